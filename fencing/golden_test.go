@@ -229,7 +229,7 @@ func (s *story) plan(target string, action Action) string {
 		levels, problems = Unfencing(target, s.devices)
 	case "take-over":
 		levels, problems = Plan(target, s.devices, s.topology, s.attrs, Reboot)
-		levels = Deadly(levels)
+		levels = PowerLevels(levels)
 	default:
 		levels, problems = Plan(target, s.devices, s.topology, s.attrs, action)
 	}

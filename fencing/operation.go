@@ -92,10 +92,10 @@ type Operation struct {
 	attemptEnds      time.Time // when it counts as lost
 	resume           time.Time // when a delay or pause is over; zero: none
 
-	others   OthersHeard // as last heard
-	before   OthersHeard // those who could be hit instead, before the first shot of this level; nil: no shot yet
-	patience time.Time   // until when one of them is waited for; zero: nobody is
-	doubts   []Doubt
+	others         OthersHeard // as last heard
+	before         OthersHeard // those who could be hit instead, before the first shot of this level; nil: no shot yet
+	othersDeadline time.Time   // until when one of them is waited for; zero: nobody is
+	doubts         []Doubt
 
 	said     []string // per step of this level: what the device said
 	lastSaid time.Time
@@ -104,10 +104,10 @@ type Operation struct {
 	offs     []Step    // all steps that succeeded, in order; to be switched on again
 	delayed  map[string]bool
 
-	reasons []Reason
-	receipt *Receipt
-	dark    string // why the target could not be switched on again
-	alarmed bool
+	reasons  []Reason
+	receipt  *Receipt
+	stillOff string // why the target could not be switched on again
+	alarmed  bool
 
 	out []Effect
 }
@@ -175,7 +175,7 @@ func (o *Operation) report(format string, args ...any) {
 // wake asks for the next tick that matters, as the last effect of a step.
 func (o *Operation) wake() {
 	var next time.Time
-	for _, t := range []time.Time{o.deadline(), o.attemptEnds, o.resume, o.patience} {
+	for _, t := range []time.Time{o.deadline(), o.attemptEnds, o.resume, o.othersDeadline} {
 		if !t.IsZero() && (next.IsZero() || t.Before(next)) {
 			next = t
 		}
@@ -215,7 +215,7 @@ func (o *Operation) tick(now time.Time) {
 		} else {
 			o.call(now)
 		}
-	case due(o.patience, now):
+	case due(o.othersDeadline, now):
 		o.settle(now)
 	}
 }

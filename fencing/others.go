@@ -65,7 +65,7 @@ const (
 // othersHeard takes in who is there. The confirmation may have waited for one of them.
 func (o *Operation) othersHeard(now time.Time, heard OthersHeard) {
 	o.others = heard
-	if o.stage == watching && !o.patience.IsZero() {
+	if o.stage == watching && !o.othersDeadline.IsZero() {
 		o.settle(now)
 	}
 }
@@ -99,10 +99,10 @@ func (o *Operation) settle(now time.Time) {
 	case len(silent) == 0 || o.levelClass() != Power:
 		o.confirm(now)
 	case now.Before(until):
-		if o.patience.IsZero() {
+		if o.othersDeadline.IsZero() {
 			o.report("listening for %s: did the shot hit another member?", strings.Join(silent, ", "))
 		}
-		o.patience = until
+		o.othersDeadline = until
 	default:
 		o.hitAnother(now, silent)
 	}
@@ -191,8 +191,8 @@ func (o *Operation) there(now time.Time, name string) bool {
 	return o.others[name].At.Add(o.spec.Timing.Watch).After(now)
 }
 
-// mayShoot turns to what has to be known first, or to the next level.
-func (o *Operation) mayShoot(now time.Time) bool {
+// mayFence turns to what has to be known first, or to the next level.
+func (o *Operation) mayFence(now time.Time) bool {
 	name := o.current().Device
 	switch q, why := o.examine(now, name); q {
 	case notNow:

@@ -240,10 +240,10 @@ func priority(d Device) int {
 	return n
 }
 
-// Deadly is what is left of levels for who has to know that the target is dead, not
+// PowerLevels is what is left of levels for who has to know that the target is dead, not
 // only cut off. Devices that take no power are left out: a node that comes back all the
 // same would have lost its disks without the log's knowing.
-func Deadly(levels []Level) []Level {
+func PowerLevels(levels []Level) []Level {
 	var out []Level
 	for _, l := range levels {
 		kept := Level{Index: l.Index}

@@ -54,7 +54,7 @@ func (o *Operation) heard(now, at time.Time) {
 	switch o.stage {
 	case verifying, watching:
 		if o.contradicts(at, o.levelClass(), o.lastSaid) {
-			o.lie(now, at)
+			o.failContradicted(now, at)
 		}
 	case recording, restoring, done:
 		if !o.alarmed && o.contradicts(at, o.receipt.Class, o.receipt.At) {
@@ -73,9 +73,9 @@ func (o *Operation) contradicts(at time.Time, class Class, said time.Time) bool 
 	return class != Fabric && at.After(said.Add(o.spec.Timing.Grace))
 }
 
-// lie gives the level up: its devices said off, the target says that it lives.
+// failContradicted gives the level up: its devices said off, the target says that it lives.
 // Which one of several lies cannot be known, so all of them are named.
-func (o *Operation) lie(now, at time.Time) {
+func (o *Operation) failContradicted(now, at time.Time) {
 	names, age := o.powerDevices(), at.Sub(o.lastSaid)
 	for _, name := range names {
 		d := Doubt{Device: name, Text: fmt.Sprintf("%s said that %s is off, but its boot %d sent a heartbeat %v later: "+

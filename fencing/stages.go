@@ -75,7 +75,7 @@ func (o *Operation) delay(s Step) time.Duration {
 
 // call runs the current device once, unless it may not shoot.
 func (o *Operation) call(now time.Time) {
-	if o.stage == acting && o.spec.Action != On && o.current().Class == Power && !o.mayShoot(now) {
+	if o.stage == acting && o.spec.Action != On && o.current().Class == Power && !o.mayFence(now) {
 		return
 	}
 	s, c := o.current(), o.currentCall()
@@ -96,7 +96,7 @@ func (o *Operation) halt() {
 	if o.attempt != "" {
 		o.emit(StopDevice{Attempt: o.attempt})
 	}
-	o.attempt, o.attemptEnds, o.resume, o.patience = "", time.Time{}, time.Time{}, time.Time{}
+	o.attempt, o.attemptEnds, o.resume, o.othersDeadline = "", time.Time{}, time.Time{}, time.Time{}
 }
 
 // result hears an answer; one to a run that is not under way is nothing.
@@ -270,7 +270,7 @@ func (o *Operation) resumeReboot(now time.Time) {
 		}
 	}
 	if len(o.offs) == 0 { // somebody has removed it meanwhile, and may put it back
-		o.dark = "no fence device is configured for it"
+		o.stillOff = "no fence device is configured for it"
 	}
 	o.stage = recording
 	o.recorded(now)
@@ -295,7 +295,7 @@ func (o *Operation) restored(now time.Time, r DeviceResult) {
 		}
 		o.report("%s could not switch %s on again: %s; %s stays fenced", s.Device, o.spec.Target, r.text(), o.spec.Target)
 		if len(o.receipt.Devices) == 0 || slices.Contains(o.receipt.Devices, s.Device) {
-			o.dark = fmt.Sprintf("%s %s", s.Device, r.text())
+			o.stillOff = fmt.Sprintf("%s %s", s.Device, r.text())
 		}
 	}
 	o.nextRestore(now)
@@ -305,7 +305,7 @@ func (o *Operation) finish(r Receipt) {
 	o.halt()
 	o.receipt = &r
 	o.stage = done
-	o.emit(Done{Receipt: r, Dark: o.dark})
+	o.emit(Done{Receipt: r, Dark: o.stillOff})
 }
 
 // levelFailed notes why and turns to the next level.
@@ -337,7 +337,7 @@ func (o *Operation) cancel(now time.Time, c Cancel) {
 	case o.Over():
 	case o.receipt != nil:
 		o.report("switching %s on again is given up: %s", o.spec.Target, c.Why)
-		o.dark = "given up: " + c.Why
+		o.stillOff = "given up: " + c.Why
 		o.finish(*o.receipt)
 	default:
 		o.fail("cancelled: " + c.Why)

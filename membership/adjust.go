@@ -44,9 +44,9 @@ func (m *Member) TakeOver(ctx context.Context, name string, boot uint64, data []
 	return out, err
 }
 
-// Rest gives this member's vote back, if it is one of two, so that the other one
+// SuspendVote gives this member's vote back, if it is one of two, so that the other one
 // goes on while this daemon is stopped. It returns when that is so.
-func (m *Member) Rest(ctx context.Context) error {
+func (m *Member) SuspendVote(ctx context.Context) error {
 	views, cancel := m.Watch()
 	defer cancel()
 	for asked := false; ; {
@@ -61,7 +61,7 @@ func (m *Member) Rest(ctx context.Context) error {
 				continue
 			}
 			asked = true
-			if _, err := m.command(ctx, core.Command{Rest: &core.Rest{Name: v.SelfName, Incarnation: v.Incarnation}}); err != nil {
+			if _, err := m.command(ctx, core.Command{Rest: &core.SuspendVote{Name: v.SelfName, Incarnation: v.Incarnation}}); err != nil {
 				return err
 			}
 		case <-ctx.Done():
@@ -84,10 +84,10 @@ func isPair(v core.View) bool {
 	return voters == 2
 }
 
-// RestOther takes the vote of another member's daemon that is over: it was fenced. The
+// SuspendVoteOf takes the vote of another member's daemon that is over: it was fenced. The
 // next one gets it back.
-func (m *Member) RestOther(ctx context.Context, name string, incarnation uint64) error {
-	_, err := m.command(ctx, core.Command{Rest: &core.Rest{Name: name, Incarnation: incarnation}})
+func (m *Member) SuspendVoteOf(ctx context.Context, name string, incarnation uint64) error {
+	_, err := m.command(ctx, core.Command{Rest: &core.SuspendVote{Name: name, Incarnation: incarnation}})
 	return err
 }
 

@@ -21,22 +21,25 @@
 //
 // # How a decision is made
 //
-// A model of the cluster goes through the stages that Decide lists. Each stage
-// is a file or a few of them; in the order in which they work:
+// Decide (decide.go) builds a model of the cluster and passes it through these
+// stages. The prefix of a file's name is its stage:
 //
-//	options, nodes, resource, resources, meta, templates,    what is configured
-//	instances, bundles, remotes, ops
-//	nodestate, history, results, outcomes, conclusions,      what is the case
-//	migration_history, failures, locks, fencing
-//	health, location, colocation, orders, tickets            what is wanted
-//	internal                                                 what follows from shape
-//	changes, digests, unfencing                              what ran with other parameters
-//	assign, merge, apply_colocation, clones, promote,        where everything goes
-//	bundle_placement, utilization
-//	probes, primitive_actions, recurring, migration,         what that takes
-//	collective_actions, notify
-//	filing, relations, order_probes, update, effects         what requires and blocks what
-//	graph, names, plan_out, reasons, placements, render      what is left, in order, and why
+//	read_    reads the configuration: options, nodes, resources, operations
+//	status_  reads node states, operation history and fail counts
+//	want_    reads the constraints, and adds those that groups and clones imply
+//	change_  finds resources that run with outdated parameters
+//	place_   assigns resources to nodes and chooses their roles
+//	act_     creates the actions that lead to this placement, including fencing
+//	order_   orders the actions and works out which are required or blocked
+//	out_     turns the remaining actions into a Plan (plan.go), with reasons
+//
+// The other files serve all stages, or have entry points of their own:
+//
+//	input_   the types of the configuration and the status
+//	model    the model's resources and actions, and their indexes
+//	eval_    scores, dates, rules and attribute sets
+//	check    [Check] and [Validations]
+//	explain  [Explain]
 //
 // Resources form a tree: groups, clones, their instances and bundles have
 // children, primitives act. Actions hang on resources; a relation between two

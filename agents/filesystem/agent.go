@@ -31,7 +31,7 @@ func DefaultConfig() Config { return Config{HelperDir: "/sbin"} }
 type Agent struct {
 	cfg   Config
 	log   hclog.Logger
-	table *bell
+	table *mountNotifier
 
 	traces *traces
 
@@ -54,7 +54,7 @@ func New(cfg Config) *Agent {
 	if log == nil {
 		log = hclog.NewNullLogger()
 	}
-	return &Agent{cfg: cfg, log: log, table: newBell(), traces: &traces{dir: cfg.RunDir, log: log, known: map[string]trace{}}, locks: map[string]chan struct{}{}, starts: map[string]int{}}
+	return &Agent{cfg: cfg, log: log, table: newMountNotifier(), traces: &traces{dir: cfg.RunDir, log: log, known: map[string]trace{}}, locks: map[string]chan struct{}{}, starts: map[string]int{}}
 }
 
 // Metadata describes the agent.

@@ -36,7 +36,7 @@ func (u *unmounting) released(ctx context.Context) (remark string, err error) {
 		}
 		// The kernel may take a moment to let go of a device. Of other sources only
 		// their users can be found.
-		if now := time.Now(); !known || !u.byDevice() || now.After(since.Add(patience)) || ctx.Err() != nil {
+		if now := time.Now(); !known || !u.byDevice() || now.After(since.Add(busyGrace)) || ctx.Err() != nil {
 			s := u.detached()
 			left = &remains{users: s.holders(), copies: u.copies(), doubt: doubt}
 			switch {

@@ -53,7 +53,7 @@ type unmounting struct {
 // The stages of a stop whose file system is busy. Something that only looked
 // (df, a backup's stat) is gone after patience.
 const (
-	patience   = 100 * time.Millisecond
+	busyGrace  = 100 * time.Millisecond
 	resignedAt = time.Second // without the right to signal
 	politeMax  = 10 * time.Second
 	maxRounds  = 20 // of unmounting with success
@@ -91,7 +91,7 @@ func (u *unmounting) unmount(ctx context.Context) error {
 		if over && holders != nil {
 			return u.busy(mounts, holders) // as it was a moment ago: another search could take too long
 		}
-		if over || now.After(u.began.Add(patience)) {
+		if over || now.After(u.began.Add(busyGrace)) {
 			s := newSearch(mounts, u.dir)
 			holders = s.holders()
 			if over {
@@ -116,7 +116,7 @@ func (u *unmounting) wait(ctx context.Context, pause time.Duration) time.Duratio
 // politeUntil is when SIGTERM has had its chance.
 func (u *unmounting) politeUntil() time.Time {
 	now := time.Now()
-	return now.Add(patience + min(u.end.Sub(now)/3, politeMax))
+	return now.Add(busyGrace + min(u.end.Sub(now)/3, politeMax))
 }
 
 // late says whether it is time to give up.

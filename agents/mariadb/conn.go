@@ -239,8 +239,8 @@ func remedy(number uint16) string {
 	return ""
 }
 
-// obey puts back what no commit is safe without, and somebody has changed with SET GLOBAL.
-func (c session) obey(ctx context.Context, op operation) error {
+// enforceSettings puts back what no commit is safe without, and somebody has changed with SET GLOBAL.
+func (c session) enforceSettings(ctx context.Context, op operation) error {
 	changed, err := c.value(ctx, "SELECT @@GLOBAL.sync_binlog<>1 OR @@GLOBAL.innodb_flush_log_at_trx_commit<>1 OR @@GLOBAL.rpl_semi_sync_master_wait_point<>'AFTER_SYNC'")
 	if err != nil || changed != "1" {
 		return err

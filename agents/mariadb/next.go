@@ -8,16 +8,16 @@ import (
 // scene is what a primary sees of itself. Its parts are asked for in this order, and the rules
 // of [next] need that.
 type scene struct {
-	me, system string
-	data       string // the folder's identity
-	record     Record
-	runs       []string      // the other nodes' servers
-	waits      bool          // each commit waits for a replica, however long that takes
-	caught     bool          // a replica that is named in the record has all that was in the log after the above was seen
-	ready      bool          // a replica has caught up, so that commits may wait for it
-	stuck      time.Duration // for how long commits have waited, or would wait, in vain
-	patience   time.Duration
-	mode       string
+	me, system  string
+	data        string // the folder's identity
+	record      Record
+	runs        []string      // the other nodes' servers
+	waits       bool          // each commit waits for a replica, however long that takes
+	caught      bool          // a replica that is named in the record has all that was in the log after the above was seen
+	ready       bool          // a replica has caught up, so that commits may wait for it
+	stuck       time.Duration // for how long commits have waited, or would wait, in vain
+	syncTimeout time.Duration
+	mode        string
 }
 
 // step is one thing to do; the rest is seen when it is done. Without any field all is well.
@@ -36,8 +36,8 @@ func next(v scene) step {
 		truth.Data = v.data
 		return step{write: &truth}
 	}
-	alone := v.mode == Sync && v.waits && (v.stuck > v.patience || len(v.runs) == 0) // without any other server there is nothing to wait for
-	if truth.Whole && (alone || !v.waits) {                                          // before commits stop waiting
+	alone := v.mode == Sync && v.waits && (v.stuck > v.syncTimeout || len(v.runs) == 0) // without any other server there is nothing to wait for
+	if truth.Whole && (alone || !v.waits) {                                             // before commits stop waiting
 		truth.Whole = false
 		return step{write: &truth}
 	}

@@ -48,7 +48,7 @@ func (m *model) ready() bool {
 
 // look is what the primary finds to be done.
 func (m *model) look() {
-	v := scene{me: "n1", system: "s", record: m.record, runs: m.runs(), waits: m.waits, ready: m.ready(), stuck: m.stuck, patience: time.Second, mode: m.mode}
+	v := scene{me: "n1", system: "s", record: m.record, runs: m.runs(), waits: m.waits, ready: m.ready(), stuck: m.stuck, syncTimeout: time.Second, mode: m.mode}
 	if v.asks() {
 		for _, f := range m.replicas {
 			v.caught = v.caught || f.run != "" && slices.Contains(m.record.With, f.run) && f.received >= m.end

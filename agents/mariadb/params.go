@@ -38,7 +38,7 @@ type settings struct {
 	replication string
 	returns     string
 	first       string
-	patience    time.Duration // how long commits wait in vain before the primary goes on alone
+	syncTimeout time.Duration // how long commits wait in vain before the primary goes on alone
 }
 
 // read takes the parameters. What is wrong has its default.
@@ -65,7 +65,7 @@ func read(values map[string]string) (settings, []agents.Problem) {
 	}
 	s.replication = r.Word("replication", Sync, Strict)
 	s.returns = r.Word("return", Manual, Copy)
-	s.patience = r.Duration("patience", 3*time.Second)
+	s.syncTimeout = r.Duration("patience", 3*time.Second)
 	if text := values["port"]; text != "" {
 		if n, err := strconv.ParseUint(text, 10, 16); err != nil || n == 0 {
 			r.Wrong("port", "%q is not a port from 1 to 65535", text)

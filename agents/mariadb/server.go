@@ -112,8 +112,8 @@ func (a *Agent) launch(s settings, options []string) (ended <-chan error, err er
 
 // end stops the server: in order while there is time, and then as in a crash, from which it
 // recovers at its next start.
-func (a *Agent) end(ctx context.Context, s settings, patience time.Duration) error {
-	hurry := time.Now().Add(patience)
+func (a *Agent) end(ctx context.Context, s settings, grace time.Duration) error {
+	hurry := time.Now().Add(grace)
 	var asked, pressed bool
 	for pause := 2 * time.Millisecond; ; pause = min(pause*3/2, 50*time.Millisecond) {
 		pid, err := a.look(s)

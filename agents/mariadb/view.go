@@ -7,11 +7,11 @@ import (
 
 // view is what a watch has seen over time.
 type view struct {
-	mu    sync.Mutex
-	why   string    // why the data can not follow the primary
-	other bool      // because it is another database, which is never copied over
-	acks  string    // how many confirmations the primary had
-	vain  time.Time // since when commits wait in vain, or would
+	mu           sync.Mutex
+	why          string    // why the data can not follow the primary
+	other        bool      // because it is another database, which is never copied over
+	acks         string    // how many confirmations the primary had
+	unackedSince time.Time // since when commits wait in vain, or would
 
 	behind trouble // why this server does not do its part at the moment
 	others trouble // why another server does not answer this one
@@ -44,15 +44,15 @@ func (v *view) waited(nobody, waits bool, acks string, now time.Time) time.Durat
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if !nobody && (!waits || acks != v.acks) {
-		v.vain = time.Time{}
-	} else if v.vain.IsZero() {
-		v.vain = now
+		v.unackedSince = time.Time{}
+	} else if v.unackedSince.IsZero() {
+		v.unackedSince = now
 	}
 	v.acks = acks
-	if v.vain.IsZero() {
+	if v.unackedSince.IsZero() {
 		return 0
 	}
-	return now.Sub(v.vain)
+	return now.Sub(v.unackedSince)
 }
 
 // trouble is told of when it has lasted for a while: each failover brings some.

@@ -71,8 +71,8 @@ func (v *server) Closed(ctx context.Context, gone bool) {
 // Look finds the server.
 func (v *server) Look() (int, error) { return v.agent.look(v.op.s) }
 
-// Care does the next thing for the server.
-func (v *server) Care(ctx context.Context, tell func(string, ...any)) error {
+// Maintain does the next thing for the server.
+func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error {
 	if v.conn == nil {
 		c, err := v.agent.local(ctx, v.op.s)
 		if err != nil {
@@ -86,7 +86,7 @@ func (v *server) Care(ctx context.Context, tell func(string, ...any)) error {
 	if err != nil {
 		return err
 	}
-	if err := v.conn.obey(ctx, v.op); err != nil {
+	if err := v.conn.enforceSettings(ctx, v.op); err != nil {
 		return err
 	}
 	v.agent.survey(v.op)
@@ -212,7 +212,7 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 	if rec.Primary != "" && rec.Primary != op.Node {
 		return scene{}, fmt.Errorf("this server takes writes, and %s is the primary", rec.Primary)
 	}
-	v := scene{me: op.Node, data: identity(op.s), record: rec, runs: a.runs(op), mode: op.s.replication, patience: op.s.patience}
+	v := scene{me: op.Node, data: identity(op.s), record: rec, runs: a.runs(op), mode: op.s.replication, syncTimeout: op.s.syncTimeout}
 	if v.system, err = c.system(ctx); err != nil {
 		return v, err
 	}

@@ -67,9 +67,9 @@ func (a *Agent) usurps(ctx context.Context, op operation) (string, error) {
 	return "", nil
 }
 
-// obey takes a setting of the agent's out of postgresql.auto.conf, where ALTER SYSTEM has put
+// enforceSettings takes a setting of the agent's out of postgresql.auto.conf, where ALTER SYSTEM has put
 // it: that file has the last word over what the server is told.
-func (c session) obey(ctx context.Context, op operation, name string) error {
+func (c session) enforceSettings(ctx context.Context, op operation, name string) error {
 	rows, err := c.rows(ctx, "SELECT 1 FROM pg_settings WHERE name = '"+name+"' AND sourcefile LIKE '%/postgresql.auto.conf'")
 	if err != nil || len(rows) == 0 {
 		return err

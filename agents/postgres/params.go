@@ -42,12 +42,12 @@ type settings struct {
 	returns     string
 	first       string
 	maxLag      uint64
-	patience    time.Duration // how long a replica may be silent before commits stop waiting for it
+	syncTimeout time.Duration // how long a replica may be silent before commits stop waiting for it
 }
 
 const (
-	defaultLag      = 16 << 20
-	defaultPatience = 3 * time.Second
+	defaultLag         = 16 << 20
+	defaultSyncTimeout = 3 * time.Second
 )
 
 // read takes the parameters. What is wrong has its default.
@@ -72,7 +72,7 @@ func read(values map[string]string) (settings, []agents.Problem) {
 	}
 	s.replication = r.Word("replication", Sync, Async, Strict)
 	s.returns = r.Word("return", Rewind, Copy, Manual)
-	s.patience = r.Duration("patience", defaultPatience)
+	s.syncTimeout = r.Duration("patience", defaultSyncTimeout)
 	if text := values["port"]; text != "" {
 		if n, err := strconv.ParseUint(text, 10, 16); err != nil || n == 0 {
 			r.Wrong("port", "%q is not a port from 1 to 65535", text)

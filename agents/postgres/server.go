@@ -134,8 +134,8 @@ func forgetOld(data string) error {
 
 // end stops the server: in order while there is time, and then as in a crash, from which
 // it recovers at its next start.
-func end(ctx context.Context, data string, patience time.Duration) error {
-	hurry := time.Now().Add(patience)
+func end(ctx context.Context, data string, grace time.Duration) error {
+	hurry := time.Now().Add(grace)
 	var asked, pressed bool
 	for pause := 2 * time.Millisecond; ; pause = min(pause*3/2, 50*time.Millisecond) {
 		r, err := look(data)

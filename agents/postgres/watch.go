@@ -73,8 +73,8 @@ func (v *server) Look() (int, error) {
 	return r.pid, nil
 }
 
-// Care does the next thing for the server.
-func (v *server) Care(ctx context.Context, tell func(string, ...any)) error {
+// Maintain does the next thing for the server.
+func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error {
 	if v.conn == nil {
 		c, err := v.op.s.local(ctx, v.found)
 		if err != nil {
@@ -121,7 +121,7 @@ func (a *Agent) lead(ctx context.Context, op operation, c session, r *running) (
 		if changed {
 			op.log.Info("commits wait for another replica", "from", v.waits, "to", *do.wait)
 		} else if err == nil { // the server has been told, and may not have looked yet
-			err = c.obey(ctx, op, "synchronous_standby_names")
+			err = c.enforceSettings(ctx, op, "synchronous_standby_names")
 		}
 		return true, err
 	}
@@ -196,7 +196,7 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 			return v, err
 		}
 		silence := op.hold.view.heard(row[0], row[3], now)
-		v.replicas = append(v.replicas, replica{name: row[0], flushed: flushed, healthy: row[1] == "streaming" && silence < op.s.patience && row[4] == "f"}) // one that is ahead has other data
+		v.replicas = append(v.replicas, replica{name: row[0], flushed: flushed, healthy: row[1] == "streaming" && silence < op.s.syncTimeout && row[4] == "f"}) // one that is ahead has other data
 	}
 	return v, nil
 }
@@ -228,7 +228,7 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 	if op.hold.view.silent(receiver, time.Now()) < 3*time.Second || op.hold.view.lost() {
 		return nil
 	}
-	if err := c.obey(ctx, op, "primary_conninfo"); err != nil {
+	if err := c.enforceSettings(ctx, op, "primary_conninfo"); err != nil {
 		return err
 	}
 	if why, gone := a.whyNot(ctx, op, c, rec); why != "" {

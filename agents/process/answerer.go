@@ -112,27 +112,27 @@ func (t *trial) ask(ctx context.Context) error {
 	return nil
 }
 
-// stranger is who answers in a process's place.
-type stranger struct {
+// foreignListener is who answers in a process's place.
+type foreignListener struct {
 	answerer
 	sockets []uint64
 }
 
 // String is "nginx (process 812)". That takes a walk through all files of all processes, so it is
 // left until somebody wants to know.
-func (s *stranger) String() string {
+func (s *foreignListener) String() string {
 	if s.pid != 0 {
 		return nameOf(s.pid)
 	}
 	return holderOf(s.sockets)
 }
 
-func (s *stranger) Error() string { return s.String() + " answers in its place" }
+func (s *foreignListener) Error() string { return s.String() + " answers in its place" }
 
 // foreign is who has answered if that is certain to be neither the process nor a descendant of it.
 // Without a process, 0, it is anybody.
-func (a *Agent) foreign(from answerer, main int) *stranger {
-	s := &stranger{answerer: from}
+func (a *Agent) foreign(from answerer, main int) *foreignListener {
+	s := &foreignListener{answerer: from}
 	if from.pid == 0 && from.at.IsValid() {
 		s.sockets = listeners(from.at)
 	}

@@ -262,22 +262,22 @@ func TestRecycledPidIsNotOurs(t *testing.T) {
 	req := request("web", "", "sleep 1000")
 	r.started(req)
 	record := r.read("web.pid")
-	stranger := exec.Command("sleep", "1000")
-	stranger.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	if err := stranger.Start(); err != nil {
+	unrelated := exec.Command("sleep", "1000")
+	unrelated.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	if err := unrelated.Start(); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = stranger.Process.Kill(); _ = stranger.Wait() })
+	t.Cleanup(func() { _ = unrelated.Process.Kill(); _ = unrelated.Wait() })
 	r.do(req, agents.Stop, "ok")
-	forged := strings.Replace(record, strings.SplitN(record, "\n", 2)[0], strconv.Itoa(stranger.Process.Pid), 1)
-	otherBoot := fmt.Sprintf("%d\nborn 1\nboot another\n", stranger.Process.Pid)
-	for _, text := range []string{forged, otherBoot, strconv.Itoa(stranger.Process.Pid) + "\n", "garbage", ""} {
+	forged := strings.Replace(record, strings.SplitN(record, "\n", 2)[0], strconv.Itoa(unrelated.Process.Pid), 1)
+	otherBoot := fmt.Sprintf("%d\nborn 1\nboot another\n", unrelated.Process.Pid)
+	for _, text := range []string{forged, otherBoot, strconv.Itoa(unrelated.Process.Pid) + "\n", "garbage", ""} {
 		if err := os.WriteFile(filepath.Join(r.dir, "web.pid"), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
 		r.do(req, agents.Monitor, "not running")
 		r.do(req, agents.Stop, "ok")
-		if !alive(stranger.Process.Pid) {
+		if !alive(unrelated.Process.Pid) {
 			t.Fatalf("with the record %q, stop killed a stranger", text)
 		}
 	}

@@ -40,9 +40,9 @@ func (a *Agent) end(ctx context.Context, req agents.Request, s settings, f found
 	a.setEnding(s.pidfile, f.main)
 	f.signal(s.stopSignal)
 	f.signal(syscall.SIGCONT) // what is halted cannot obey
-	patience, cancel := context.WithTimeout(ctx, min(s.killAfter, req.Timeout*3/4))
+	gracePeriod, cancel := context.WithTimeout(ctx, min(s.killAfter, req.Timeout*3/4))
 	defer cancel()
-	f, err := a.awaitEnd(patience, s, f, 0)
+	f, err := a.awaitEnd(gracePeriod, s, f, 0)
 	if err == nil && !f.nothing() && ctx.Err() == nil {
 		a.log.Warn("processes did not end in time, killing them", "resource", req.Resource, "pids", f.all(), "signal", s.stopSignal)
 		f, err = a.awaitEnd(ctx, s, f, syscall.SIGKILL)

@@ -48,17 +48,17 @@ func (c *claim) noteSpot(s spot) {
 	}
 }
 
-// patience is how long a start waits for a link that is down. The host's network
+// linkWait is how long a start waits for a link that is down. The host's network
 // may be restarting, which is over in a moment. If it takes longer, it is another
 // node's turn, and Await tells when this one can have the address again.
-const patience = 3 * time.Second
+const linkWait = 3 * time.Second
 
 // awaitSpot finds the place for a start. What was here before, the interface and
 // its carrier, is awaited for a moment.
 func (c *claim) awaitSpot(ctx context.Context, cfg config) (spot, agents.Result) {
-	until := time.Now().Add(patience)
+	until := time.Now().Add(linkWait)
 	if deadline, ok := ctx.Deadline(); ok {
-		until = time.Now().Add(min(patience, time.Until(deadline)/2))
+		until = time.Now().Add(min(linkWait, time.Until(deadline)/2))
 	}
 	pause := 10 * time.Millisecond
 	for {

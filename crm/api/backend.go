@@ -62,9 +62,9 @@ type Backend interface {
 	// Heartbeat says when a heartbeat of the node's present boot was last heard,
 	// zero if never.
 	Heartbeat(node string) time.Time
-	// Knock asks the machine of another member for any answer, on all links, and says what
+	// ProbeHost asks the machine of another member for any answer, on all links, and says what
 	// came; "" is silence.
-	Knock(ctx context.Context, node string) string
+	ProbeHost(ctx context.Context, node string) string
 	// TestAlerts sends a test to each recipient of the configured alerts, or of one.
 	TestAlerts(ctx context.Context, alert string) []AlertTest
 	// Check asks a member, which may be this node, whether it could run resources. It has

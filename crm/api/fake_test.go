@@ -136,7 +136,7 @@ func (f *fakeDaemon) Propose(_ context.Context, cmd state.Command) (state.Outcom
 	out := f.apply(cmd)
 	if !f.frozen {
 		f.probe(out.Ops)
-		f.obey()
+		f.executePlan()
 	}
 	return out, nil
 }
@@ -158,9 +158,9 @@ func (f *fakeDaemon) probe(ops []string) {
 	}
 }
 
-// obey carries everything out that the decision wants, one step after the
+// executePlan carries everything out that the decision wants, one step after the
 // other.
-func (f *fakeDaemon) obey() {
+func (f *fakeDaemon) executePlan() {
 	for range 50 {
 		d, err := control.Decide(f.state, time.Now(), "n1", true)
 		if err != nil {
@@ -262,7 +262,7 @@ func (f *fakeDaemon) Leave(context.Context) error                { return nil }
 func (f *fakeDaemon) GiveUp(context.Context) error               { return nil }
 func (f *fakeDaemon) Heartbeat(string) time.Time                 { return f.heard }
 
-func (f *fakeDaemon) Knock(_ context.Context, node string) string { return f.answers[node] }
+func (f *fakeDaemon) ProbeHost(_ context.Context, node string) string { return f.answers[node] }
 
 func (f *fakeDaemon) Agents() AgentSource { return f }
 

@@ -98,7 +98,7 @@ func (s *Server) postRecover(r *http.Request) (any, error) {
 			return nil, errorf(Unsafe, "nobody says that %s is off: recovering needs all other members to be without power", m.Name)
 		}
 		if !m.Witness {
-			receipt, err := s.buried(m, who, now)
+			receipt, err := s.confirmedOff(m, who, now)
 			if err != nil {
 				return nil, err
 			}
@@ -113,8 +113,8 @@ func (s *Server) postRecover(r *http.Request) (any, error) {
 	return out, nil
 }
 
-// buried is a person's word that a member is off, in whatever boot it was last seen.
-func (s *Server) buried(m Missing, who string, now time.Time) (fencing.Receipt, error) {
+// confirmedOff is a person's word that a member is off, in whatever boot it was last seen.
+func (s *Server) confirmedOff(m Missing, who string, now time.Time) (fencing.Receipt, error) {
 	spec := fencing.Spec{ID: fencing.OpID("recover-" + m.Name), Target: m.Name, Boot: s.newestBoot(m.Name), Action: fencing.Off}
 	receipt, err := fencing.ManualReceipt(spec, fencing.ManualConfirm{Who: who, Typed: m.Name}, m.Heard, now)
 	if err != nil {

@@ -18,7 +18,7 @@ func (s *Server) allSilent(ctx context.Context, others []string) error {
 	var asked sync.WaitGroup
 	for i, name := range others {
 		asked.Go(func() {
-			if how := s.backend.Knock(ctx, name); how != "" {
+			if how := s.backend.ProbeHost(ctx, name); how != "" {
 				found[i] = name + " is on: " + how + ". "
 			}
 		})
@@ -41,7 +41,7 @@ func (s *Server) silent(ctx context.Context, name string, word fencing.ManualCon
 	if word.Forced >= 2 {
 		return nil
 	}
-	if how := s.backend.Knock(ctx, name); how != "" {
+	if how := s.backend.ProbeHost(ctx, name); how != "" {
 		return errorf(Unsafe, "%s is on: %s; switch it off first, or start its daemon, which tells the cluster that it has booted; insist twice (--force --force) if that can not be its own answer", name, how)
 	}
 	return nil

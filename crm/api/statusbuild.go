@@ -47,7 +47,7 @@ func (s *Server) status(now time.Time) *Status {
 	b.failures()
 	b.resources()
 	b.fencing()
-	b.dark()
+	b.warnStillOff()
 	b.shutOut()
 	for _, fault := range b.cluster.Ailments() {
 		b.warn("%s", fault)
@@ -113,8 +113,8 @@ func (b *statusBuilder) joined() bool {
 	})
 }
 
-// dark warns of nodes that were fenced and could not be switched on again.
-func (b *statusBuilder) dark() {
+// warnStillOff warns of nodes that were fenced and could not be switched on again.
+func (b *statusBuilder) warnStillOff() {
 	for _, name := range slices.Sorted(maps.Keys(b.state.Waking)) {
 		if w := b.state.Waking[name]; w.LastError != "" {
 			b.warn("%s was fenced and is still off, %s could not switch it on (%s): if that goes on, do it by hand", name, w.Executor, w.LastError)

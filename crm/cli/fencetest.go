@@ -11,7 +11,7 @@ import (
 )
 
 func newFenceTest(app *App) *cobra.Command {
-	var shoot bool
+	var reallyFence bool
 	var typed string
 	cmd := &cobra.Command{
 		Use:   "test NODE",
@@ -27,16 +27,16 @@ What it runs ends at once, so its name must be typed, or given with --typed.`,
 		Args:              takes(1, 1, "a node"),
 		ValidArgsFunction: completeOne(app.completeNodes),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if typed != "" && !shoot {
+			if typed != "" && !reallyFence {
 				return exitf(ExitUsage, "--typed confirms a real fencing: add --shoot")
 			}
-			if err := app.testFencing(cmd.Context(), args[0]); err != nil || !shoot {
+			if err := app.testFencing(cmd.Context(), args[0]); err != nil || !reallyFence {
 				return err
 			}
-			return app.shoot(cmd.Context(), args[0], typed)
+			return app.fenceForProof(cmd.Context(), args[0], typed)
 		},
 	}
-	cmd.Flags().BoolVar(&shoot, "shoot", false, "then really fence the node: what it runs ends at once")
+	cmd.Flags().BoolVar(&reallyFence, "shoot", false, "then really fence the node: what it runs ends at once")
 	cmd.Flags().StringVar(&typed, "typed", "", "the node's name once more, instead of the question")
 	return cmd
 }
@@ -55,8 +55,8 @@ func (a *App) testFencing(ctx context.Context, node string) error {
 	return nil
 }
 
-// shoot fences a node for the proof, on its typed name.
-func (a *App) shoot(ctx context.Context, node, typed string) error {
+// fenceForProof fences a node for the proof, on its typed name.
+func (a *App) fenceForProof(ctx context.Context, node, typed string) error {
 	if typed == "" {
 		if !a.Interactive {
 			return exitf(ExitUsage, "a real fencing needs the node's name typed again: --typed %s", node)

@@ -84,8 +84,8 @@ func labText(s *lab.Status) string {
 	for _, cut := range s.Cuts {
 		b.WriteString("CUT: " + cut + "\n")
 	}
-	for _, mood := range s.Fencing {
-		b.WriteString("FENCING: " + mood + "\n")
+	for _, fault := range s.Fencing {
+		b.WriteString("FENCING: " + fault + "\n")
 	}
 	return b.String()
 }

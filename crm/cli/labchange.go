@@ -137,12 +137,12 @@ nothing. With "works" it is good again.`,
 		Args:    takes(1, -1, "works, refuses, hangs, slow or lies"),
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 			if len(args) == 0 {
-				return matching(lab.Moods(), nil, prefix), wordsOnly
+				return matching(lab.Faults(), nil, prefix), wordsOnly
 			}
 			return completeLabHosts(name)(cmd, args[1:], prefix)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return app.changeLab(cmd.Context(), *name, lab.Change{Verb: lab.Fence, Mood: lab.Mood(args[0]), Hosts: args[1:]})
+			return app.changeLab(cmd.Context(), *name, lab.Change{Verb: lab.Fence, Fault: lab.Fault(args[0]), Hosts: args[1:]})
 		},
 	}
 }

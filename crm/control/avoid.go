@@ -24,9 +24,9 @@ func (d *Decision) avoid(s *state.State, again func(*policy.Config) (*policy.Pla
 		return nil
 	}
 	d.bans = map[string]policy.Reason{}
-	b, first := d.berths(), *d
+	b, first := d.topLocations(), *d
 	for b.add(d) { // what makes room for others may have them want to go there
-		for vain := true; vain; vain = b.vain(d.Plan) {
+		for pointless := true; pointless; pointless = b.pointless(d.Plan) {
 			config := *first.Input.Config
 			bans := b.bans(unprotected)
 			first.remember(bans)
@@ -63,31 +63,31 @@ func (d *Decision) exposedNodes() []string {
 	return exposed
 }
 
-// berths tell where the outermost resources are, as long as some nodes can not be fenced.
-type berths struct {
+// topLocations tell where the outermost resources are, as long as some nodes can not be fenced.
+type topLocations struct {
 	tops   map[string]*policy.Resource // by the name of each part
 	begin  []*policy.Resource          // something of these is about to begin, anywhere
-	keeps  map[berth]policy.Role       // what may stay where it is
-	leaves map[berth]policy.Role       // what would have to begin anew there, and may do so elsewhere
+	keeps  map[topLocation]policy.Role // what may stay where it is
+	leaves map[topLocation]policy.Role // what would have to begin anew there, and may do so elsewhere
 	wanted map[*policy.Resource]int    // worth of the first plan
 	left   map[*policy.Resource]int    // the same as far as it may be carried out
 }
 
-type berth struct {
+type topLocation struct {
 	top  *policy.Resource
 	node string
 }
 
-func (d *Decision) berths() *berths {
-	b := &berths{tops: topsOf(d.Input.Config), keeps: map[berth]policy.Role{}, leaves: map[berth]policy.Role{}}
+func (d *Decision) topLocations() *topLocations {
+	b := &topLocations{tops: topsOf(d.Input.Config), keeps: map[topLocation]policy.Role{}, leaves: map[topLocation]policy.Role{}}
 	for _, p := range d.Plan.Current {
-		if at := (berth{b.top(p.Resource), p.Node}); p.Role != policy.RoleStopped && b.keeps[at] != policy.RolePromoted {
+		if at := (topLocation{b.top(p.Resource), p.Node}); p.Role != policy.RoleStopped && b.keeps[at] != policy.RolePromoted {
 			b.keeps[at] = p.Role
 		}
 	}
 	may := map[string]policy.Role{}
 	for _, x := range d.Gated {
-		at := berth{b.top(x.Resource), x.Reasons[0].Object}
+		at := topLocation{b.top(x.Resource), x.Reasons[0].Object}
 		switch role := b.keeps[at]; {
 		case !exposes(x):
 		case x.Task != policy.TaskPromote:
@@ -106,11 +106,11 @@ func (d *Decision) berths() *berths {
 // exposes says whether something may not begin because nobody could fence the node.
 func exposes(b policy.Blocked) bool { return b.Reasons[0].Rule == "unprotected" }
 
-func (b *berths) top(part string) *policy.Resource { return b.tops[state.BaseName(part)] }
+func (b *topLocations) top(part string) *policy.Resource { return b.tops[state.BaseName(part)] }
 
 // add takes in what a decision begins, if something of that may not begin where it was to. It
 // says whether that is news.
-func (b *berths) add(d *Decision) bool {
+func (b *topLocations) add(d *Decision) bool {
 	known := len(b.begin)
 	if !slices.ContainsFunc(d.Gated, func(x policy.Blocked) bool { return exposes(x) && !slices.Contains(b.begin, b.top(x.Resource)) }) {
 		return false
@@ -147,12 +147,12 @@ func (d *Decision) TellExposed(reasons []policy.Reason) {
 }
 
 // bans keep what begins off the nodes that nobody could fence.
-func (b *berths) bans(nodes []string) []policy.Constraint {
+func (b *topLocations) bans(nodes []string) []policy.Constraint {
 	var out []policy.Constraint
 	for _, top := range b.begin {
 		for _, node := range nodes {
 			ban := policy.Location{ID: "no-fencing-of-" + node + "-for-" + top.ID, Resource: top.ID, Node: node, Score: "-INFINITY"}
-			switch role := b.keeps[berth{top, node}]; {
+			switch role := b.keeps[topLocation{top, node}]; {
 			case role == "":
 			case role != policy.RolePromoted && top.Kind == policy.Clone:
 				ban.Role = string(policy.RolePromoted)
@@ -165,22 +165,22 @@ func (b *berths) bans(nodes []string) []policy.Constraint {
 	return out
 }
 
-// vain says whether something leaves its node for nothing: no other one takes more of it. It may
+// pointless says whether something leaves its node for nothing: no other one takes more of it. It may
 // stay then.
-func (b *berths) vain(plan *policy.Plan) bool {
-	placed, vain := b.worth(plan.Placement, nil), false
+func (b *topLocations) pointless(plan *policy.Plan) bool {
+	placed, pointless := b.worth(plan.Placement, nil), false
 	for at, role := range b.leaves {
 		if placed[at.top] <= b.left[at.top] {
-			vain = true
+			pointless = true
 			b.keeps[at] = role
 			delete(b.leaves, at)
 		}
 	}
-	return vain
+	return pointless
 }
 
 // missed are the reasons for what the first plan wanted and this one leaves out.
-func (b *berths) missed(held []policy.Blocked, plan *policy.Plan) []policy.Blocked {
+func (b *topLocations) missed(held []policy.Blocked, plan *policy.Plan) []policy.Blocked {
 	var out []policy.Blocked
 	placed := b.worth(plan.Placement, nil)
 	for _, x := range held {
@@ -194,7 +194,7 @@ func (b *berths) missed(held []policy.Blocked, plan *policy.Plan) []policy.Block
 
 // worth counts what is active of each outermost resource, and what is promoted once more. may
 // are the roles that some parts can have at most.
-func (b *berths) worth(places []policy.Placement, may map[string]policy.Role) map[*policy.Resource]int {
+func (b *topLocations) worth(places []policy.Placement, may map[string]policy.Role) map[*policy.Resource]int {
 	out := map[*policy.Resource]int{}
 	for _, p := range places {
 		role := cmp.Or(may[p.Resource], p.Role)

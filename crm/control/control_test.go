@@ -177,7 +177,7 @@ func TestAFailedStopLeadsToFencing(t *testing.T) {
 
 // Between two attempts at a node with a failed stop it joins again. The next attempt is for
 // somebody else all the same, and each comes later than the last one.
-func TestWhoIsShotAtInVainIsShotAtByOthers(t *testing.T) {
+func TestAFailedFencingIsRetriedByOtherNodes(t *testing.T) {
 	w := three(t, 5, cluster())
 	where := w.on("d")
 	w.hosts[where].agent.Always("d", agents.Stop, fake.Answer{Code: agents.ErrGeneric, Reason: "device busy"})
@@ -375,7 +375,7 @@ func TestAMemberThatTheMembershipDoesNotKnowIsLost(t *testing.T) {
 
 // The last leader found a node lost, and nobody has begun to shoot: this one hears
 // it, and lets it join again.
-func TestALostNodeThatIsBackIsNotShot(t *testing.T) {
+func TestALostNodeThatIsBackIsNotFenced(t *testing.T) {
 	w := three(t, 14, cluster())
 	victim := "n1"
 	if w.leader == victim {
@@ -488,7 +488,7 @@ func TestARefusedProposalIsNotRepeatedAtOnce(t *testing.T) {
 // A migration under way is given up. What replaces it waits for both halves; the
 // state machine would refuse it.
 func TestNothingChangesAResourceWhileItMigrates(t *testing.T) {
-	f := flying{here: map[string]bool{}, changing: map[string][]string{}}
+	f := inFlightSet{here: map[string]bool{}, changing: map[string][]string{}}
 	f.add(policy.Action{Task: policy.TaskMigrateTo, Resource: "vm", Node: "n1"})
 	for node, want := range map[string]bool{"n1": true, "n2": true} {
 		if got := f.conflicts(policy.Action{Task: policy.TaskStop, Resource: "vm", Node: node}); got != want {

@@ -110,9 +110,9 @@ type Propose struct {
 	Command state.Command
 }
 
-// Rest asks the membership to count without a node until a later daemon of it is
+// SuspendVote asks the membership to count without a node until a later daemon of it is
 // there, and that Answered comes back with the same Tag.
-type Rest struct {
+type SuspendVote struct {
 	Tag         string
 	Node        string
 	Incarnation uint64
@@ -127,11 +127,11 @@ type Decided struct{ Decision *Decision }
 // Note is a line for the log: a real event, in words.
 type Note struct{ Text string }
 
-func (Propose) effect() {}
-func (Rest) effect()    {}
-func (WakeAt) effect()  {}
-func (Decided) effect() {}
-func (Note) effect()    {}
+func (Propose) effect()     {}
+func (SuspendVote) effect() {}
+func (WakeAt) effect()      {}
+func (Decided) effect()     {}
+func (Note) effect()        {}
 
 // Controller is the designated controller of one node. Only the leader's acts.
 type Controller struct {
@@ -157,11 +157,11 @@ type Controller struct {
 	causes      causes
 	spared      map[string]bool // what was said of failures for which nobody is fenced
 	// since says since when, by this node's own clock, something is as it is.
-	since patience
+	since waitTimers
 	// pauses hold back what dies again and again; paused is what was said of that last.
-	pauses pauses
-	echoes map[string]echo // notifications, by action and node
-	paused string
+	pauses        pauses
+	notifyRepeats map[string]notifyRepeat // notifications, by action and node
+	paused        string
 	// tries is how often what runs nowhere was tried again, and triedIn in which version of the
 	// configuration.
 	tries   map[string]int
@@ -172,7 +172,7 @@ type Controller struct {
 
 // New makes a controller that follows.
 func New(cfg Config) *Controller {
-	return &Controller{cfg: cfg, state: state.New(), proposed: map[string]bool{}, refused: map[string]refusal{}, ordering: ordering{}, since: patience{}, pauses: pauses{}, tries: map[string]int{}, triedIn: map[string]int64{}, releases: releases{}, echoes: map[string]echo{}, together: relations{capacity: true}}
+	return &Controller{cfg: cfg, state: state.New(), proposed: map[string]bool{}, refused: map[string]refusal{}, ordering: ordering{}, since: waitTimers{}, pauses: pauses{}, tries: map[string]int{}, triedIn: map[string]int64{}, releases: releases{}, notifyRepeats: map[string]notifyRepeat{}, together: relations{capacity: true}}
 }
 
 // Step takes one event and says what to do.
@@ -239,16 +239,16 @@ func (c *Controller) act(now time.Time) []Effect {
 	t.effects = append(t.effects, Decided{Decision: d})
 	t.tellSpared(d)
 	t.fence(d)
-	t.wakeUp(d)
+	t.assignPowerOn(d)
 	t.unfence(d)
-	t.takeVotes()
+	t.suspendVotes()
 	t.order(d)
 	t.lookAgain()
 	t.keepStopped(d)
 	t.endQuarantines(d)
 	t.tryAgain(d)
 	t.forgetEndedAlone()
-	t.dismiss(d)
+	t.finishLeaving(d)
 	t.endMoves(d)
 	t.testFencing()
 	t.wake(d.Plan.RecheckAt)

@@ -57,7 +57,7 @@ func (t *turn) fenceOne(d *Decision, a policy.Action) {
 			return
 		}
 		attempt = f.Attempt + 1
-	} else if failed := t.inVain(n, reasons(a.Reasons)); failed > 0 {
+	} else if failed := t.failedFencings(n, reasons(a.Reasons)); failed > 0 {
 		if due := t.c.since.begun(joinKey(n), t.now).Add(fencejob.Backoff(failed)); t.now.Before(due) {
 			t.wake(due)
 			return
@@ -77,7 +77,7 @@ func (t *turn) fenceOne(d *Decision, a policy.Action) {
 		Attempt: attempt, DelayMS: a.FenceDelayMS, Seen: s.Index, Causes: d.causes(a.Node),
 		Left: n.Phase == state.PhaseDown,
 	}
-	begin.Fell = t.executorFell(s.Fencing[a.Node])
+	begin.Fell = t.executorLost(s.Fencing[a.Node])
 	if cmd := (state.Command{FenceBegin: begin}); cmd.TooNew(t.c.format) != nil {
 		begin.Causes, begin.Fell = nil, false // an older member could not read them
 	}
@@ -86,9 +86,9 @@ func (t *turn) fenceOne(d *Decision, a policy.Action) {
 	}
 }
 
-// executorFell says whether who was to fence is lost, with no answer so far. If the devices are
+// executorLost says whether who was to fence is lost, with no answer so far. If the devices are
 // swapped, it has switched itself off.
-func (t *turn) executorFell(f *state.Fencing) bool {
+func (t *turn) executorLost(f *state.Fencing) bool {
 	if f == nil || !f.Running {
 		return false
 	}
@@ -96,11 +96,11 @@ func (t *turn) executorFell(f *state.Fencing) bool {
 	return e != nil && e.Phase != state.PhaseMember
 }
 
-// inVain is how often in a row a member was to be shot for the same thing, and was not: a
+// failedFencings is how often in a row a member was to be shot for the same thing, and was not: a
 // failed stop, for which no device could help so far. Between two attempts the node joins
 // again, which ends its fencing; what is wrong with it stays. Each attempt is for another
 // executor all the same, and comes later than the last one.
-func (t *turn) inVain(n *state.Node, reason string) int {
+func (t *turn) failedFencings(n *state.Node, reason string) int {
 	failed := 0
 	for _, r := range slices.Backward(t.c.state.FenceLog) {
 		if r.Target != n.Name {

@@ -35,21 +35,21 @@ func Isolated(s *state.State, now time.Time, self string) ([]policy.Action, erro
 	return out, nil
 }
 
-// Solitude is how long a node has been without a majority.
+// IsolationTimer is how long a node has been without a majority.
 //
 // Invariant: nothing is ended alone on a node that others count on. Entries that arrive say
 // that it is part of a majority before the membership knows; they may have ordered what
 // stands on what it would end.
-type Solitude struct {
+type IsolationTimer struct {
 	since time.Time
 	index uint64
 }
 
 // Lasts says whether it has lasted for the limit. alone is what the membership says, and
 // index the last entry that was applied.
-func (s *Solitude) Lasts(now time.Time, alone bool, index uint64, limit time.Duration) bool {
+func (s *IsolationTimer) Lasts(now time.Time, alone bool, index uint64, limit time.Duration) bool {
 	if !alone || index != s.index {
-		*s = Solitude{index: index}
+		*s = IsolationTimer{index: index}
 		return false
 	}
 	if s.since.IsZero() {

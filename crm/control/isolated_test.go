@@ -8,7 +8,7 @@ import (
 // TestWhoGetsEntriesIsNotAlone: a node hears the leader again, and its membership still
 // counts no majority. What was ordered meanwhile must not lose what it stands on.
 func TestWhoGetsEntriesIsNotAlone(t *testing.T) {
-	var s Solitude
+	var s IsolationTimer
 	begun := time.Unix(1000, 0)
 	for _, x := range []struct {
 		after time.Duration

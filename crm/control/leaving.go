@@ -9,11 +9,11 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// dismiss lets nodes go that are drained, and those on which nothing more can be done.
+// finishLeaving lets nodes go that are drained, and those on which nothing more can be done.
 //
 // Invariant: what a node leaves running counts as running there (see [holdKept]), so
 // nothing is active twice because somebody did not want to wait.
-func (t *turn) dismiss(d *Decision) {
+func (t *turn) finishLeaving(d *Decision) {
 	for _, name := range sortedKeys(t.c.state.Nodes) {
 		n := t.c.state.Nodes[name]
 		if n.Phase != state.PhaseMember || !n.Leaving || t.inFlightOn(name) > 0 || d.looksAt(name) || !d.drained(name) && !t.stuck(d, name) {

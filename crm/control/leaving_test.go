@@ -39,8 +39,8 @@ func TestABlockedResourceDetainsNoNode(t *testing.T) {
 			h.leaving = false
 			w.bootHost(leaver)
 			w.run(time.Minute)
-			if shot := w.shot(); len(shot) > 0 {
-				w.fail("fenced: %v", shot)
+			if fencedNodes := w.fencedNodes(); len(fencedNodes) > 0 {
+				w.fail("fenced: %v", fencedNodes)
 			}
 			w.wantRunning("a", "b", "c", "d")
 		}

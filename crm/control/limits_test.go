@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// shot lists who was fenced, in order.
-func (w *world) shot() (nodes []string) {
+// fencedNodes lists who was fenced, in order.
+func (w *world) fencedNodes() (nodes []string) {
 	for _, f := range w.s.FenceLog {
 		if f.OK {
 			nodes = append(nodes, f.Target)
@@ -63,12 +63,12 @@ func TestAMistakeCostsOneMachine(t *testing.T) {
 	next.Resources = append(slices.Clone(c.Resources), primitive("typo"))
 	w.apply(state.Command{By: "test", SetConfig: &state.SetConfig{Base: 1, Policy: &next}})
 	w.run(10 * time.Minute)
-	if shot := w.shot(); len(shot) != 1 {
-		w.fail("fenced: %v", shot)
+	if fencedNodes := w.fencedNodes(); len(fencedNodes) != 1 {
+		w.fail("fenced: %v", fencedNodes)
 	}
 	w.wantRunning("a", "b", "c", "d")
 	text := w.blockedText()
-	for _, want := range []string{"stop typo on n", "fencing node " + w.shot()[0] + " for typo did not help", "'crm resource cleanup typo'", "'crm node fence n"} {
+	for _, want := range []string{"stop typo on n", "fencing node " + w.fencedNodes()[0] + " for typo did not help", "'crm resource cleanup typo'", "'crm node fence n"} {
 		if !strings.Contains(text, want) {
 			w.fail("the decision does not say %q:\n%s", want, text)
 		}
@@ -99,16 +99,16 @@ func TestARealFailedStopIsStillFenced(t *testing.T) {
 	w := three(t, 5, cluster())
 	where := w.cannotStop("d")
 	w.run(time.Minute)
-	if shot := w.shot(); !slices.Equal(shot, []string{where}) {
-		w.fail("fenced: %v, want %s", shot, where)
+	if fencedNodes := w.fencedNodes(); !slices.Equal(fencedNodes, []string{where}) {
+		w.fail("fenced: %v, want %s", fencedNodes, where)
 	}
 	w.wantRunning("a", "b", "c", "d")
 	if on := w.on("d"); on == where {
 		w.fail("d is on %s", on)
 	}
 	w.run(time.Hour)
-	if shot := w.shot(); len(shot) != 1 {
-		w.fail("fenced: %v", shot)
+	if fencedNodes := w.fencedNodes(); len(fencedNodes) != 1 {
+		w.fail("fenced: %v", fencedNodes)
 	}
 }
 
@@ -132,11 +132,11 @@ func TestNoSecondMachineForAFailedStop(t *testing.T) {
 			w.killHost(away)
 			w.run(20 * time.Second)
 		}
-		before := len(w.shot())
+		before := len(w.fencedNodes())
 		w.cannotStop("d")
 		w.run(5 * time.Minute)
-		if shot := w.shot(); len(shot) != before {
-			w.fail("fenced: %v, while %s was away", shot, away)
+		if fencedNodes := w.fencedNodes(); len(fencedNodes) != before {
+			w.fail("fenced: %v, while %s was away", fencedNodes, away)
 		}
 		w.wantRunning("a", "b", "c", "d")
 		w.breakResource(w.hosts[w.on("c")], "c")
@@ -149,8 +149,8 @@ func TestNoSecondMachineForAFailedStop(t *testing.T) {
 		h.leaving = false
 		w.bootHost(away)
 		w.run(2 * time.Minute)
-		if shot := w.shot(); len(shot) != before+1 || shot[before] != where {
-			w.fail("fenced: %v, want %s as the last one", shot, where)
+		if fencedNodes := w.fencedNodes(); len(fencedNodes) != before+1 || fencedNodes[before] != where {
+			w.fail("fenced: %v, want %s as the last one", fencedNodes, where)
 		}
 		w.wantRunning("a", "b", "c", "d")
 	}
@@ -166,14 +166,14 @@ func TestACloneCostsOneMachineUntilItIsCleanedUp(t *testing.T) {
 	stopped := "Stopped"
 	w.apply(state.Command{By: "test", SetResource: &state.SetResource{Resource: "all", TargetRole: &stopped}})
 	w.run(10 * time.Minute)
-	first := w.shot()
+	first := w.fencedNodes()
 	if len(first) != 1 {
 		w.fail("fenced: %v", first)
 	}
 	w.apply(state.Command{By: "test", Cleanup: &state.Cleanup{Resource: "e"}})
 	w.run(10 * time.Minute)
-	if shot := w.shot(); len(shot) != 2 || shot[1] == first[0] {
-		w.fail("fenced: %v", shot)
+	if fencedNodes := w.fencedNodes(); len(fencedNodes) != 2 || fencedNodes[1] == first[0] {
+		w.fail("fenced: %v", fencedNodes)
 	}
 	w.wantRunning("a", "b", "c", "d")
 }

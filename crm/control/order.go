@@ -119,16 +119,16 @@ func begins(task string) bool {
 	return task == policy.TaskStart || task == policy.TaskPromote || task == policy.TaskMigrateTo || task == policy.TaskMigrateFrom
 }
 
-// flying is what is in flight, in the two ways in which a new order can collide
+// inFlightSet is what is in flight, in the two ways in which a new order can collide
 // with it. They are the state machine's: an order that it would refuse is not
 // proposed.
-type flying struct {
+type inFlightSet struct {
 	here     map[string]bool     // node + resource: an executor does one thing at a time with it
 	changing map[string][]string // resource -> nodes where it is being changed
 }
 
-func (t *turn) inFlight() flying {
-	f := flying{here: map[string]bool{}, changing: map[string][]string{}}
+func (t *turn) inFlight() inFlightSet {
+	f := inFlightSet{here: map[string]bool{}, changing: map[string][]string{}}
 	for _, op := range t.c.state.Pending {
 		f.add(op.Action)
 	}
@@ -142,14 +142,14 @@ func historyName(a policy.Action) string {
 	return a.Resource
 }
 
-func (f flying) add(a policy.Action) {
+func (f inFlightSet) add(a policy.Action) {
 	f.here[a.Node+" "+historyName(a)] = true
 	if changing(a.Task) || migrates(a.Task) {
 		f.changing[a.Resource] = append(f.changing[a.Resource], a.Node)
 	}
 }
 
-func (f flying) conflicts(a policy.Action) bool {
+func (f inFlightSet) conflicts(a policy.Action) bool {
 	if f.here[a.Node+" "+historyName(a)] {
 		return true
 	}

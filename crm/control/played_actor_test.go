@@ -24,25 +24,25 @@ type actor struct {
 	devices map[string]bool   // fence devices that were started
 	fails   map[string]string // how an action misbehaves: an exit code, "hang", "slow SECONDS"
 
-	ledger executor.Ledger
-	wards  executor.Wards
-	runs   executor.Runs
-	lanes  map[string][]func(done func()) // what is to be done with a resource; the first is under way
-	checks map[string]func()              // ends the recurring monitor that runs at this moment
-	shots  map[string]bool
+	ledger    executor.Ledger
+	monitored executor.MonitoredResources
+	runs      executor.Runs
+	lanes     map[string][]func(done func()) // what is to be done with a resource; the first is under way
+	checks    map[string]func()              // ends the recurring monitor that runs at this moment
+	fenceRuns map[string]bool
 }
 
 func (h *actor) begin() {
 	h.up = true
 	h.boot++
 	h.devices = map[string]bool{}
-	h.is, h.lanes, h.shots = map[string]string{}, map[string][]func(func()){}, map[string]bool{}
+	h.is, h.lanes, h.fenceRuns = map[string]string{}, map[string][]func(func()){}, map[string]bool{}
 	if h.fails == nil {
 		h.fails = map[string]string{}
 	}
 	h.checks = map[string]func(){}
 	h.ledger = executor.Ledger{Node: h.name, Incarnation: h.boot}
-	h.wards, h.runs = executor.Wards{}, executor.Runs{}
+	h.monitored, h.runs = executor.MonitoredResources{}, executor.Runs{}
 }
 
 // after does something later, unless the host dies before.
@@ -66,9 +66,9 @@ func (h *actor) hear(s *state.State) {
 		h.enqueue(op.Action.HistoryID, func(done func()) { h.carryOut(op, done) })
 	}
 	for _, f := range s.Fencing {
-		if key := f.ID + "/" + strconv.Itoa(f.Attempt); f.Executor == h.name && f.Running && !h.shots[key] {
-			h.shots[key] = true
-			h.stage.shoot(*f)
+		if key := f.ID + "/" + strconv.Itoa(f.Attempt); f.Executor == h.name && f.Running && !h.fenceRuns[key] {
+			h.fenceRuns[key] = true
+			h.stage.runFencing(*f)
 		}
 	}
 }
@@ -93,7 +93,7 @@ func (h *actor) carryOut(op *state.Operation, done func()) {
 		done()
 		return
 	}
-	op = h.runs.Before(h.wards.Before(op))
+	op = h.runs.Before(h.monitored.Before(op))
 	a := &op.Action
 	if a.Task == policy.TaskCancel || a.Task == policy.TaskDelete {
 		h.report(state.Result{Op: op.ID, Resource: a.HistoryID, Record: executor.Record(agents.Result{Status: agents.Done})})
@@ -101,11 +101,11 @@ func (h *actor) carryOut(op *state.Operation, done func()) {
 		return
 	}
 	h.ask(op, func(res agents.Result) {
-		h.wards.After(op, res)
+		h.monitored.After(op, res)
 		rec := executor.RunsWith(metadata, op, h.runs.After(op, res))
 		h.report(state.Result{Op: op.ID, Resource: a.HistoryID, Record: rec})
 		if a.IntervalMS > 0 {
-			h.again(a.HistoryID, h.wards[a.HistoryID].Recurring[a.IntervalMS])
+			h.again(a.HistoryID, h.monitored[a.HistoryID].Recurring[a.IntervalMS])
 		}
 		done()
 	})
@@ -119,7 +119,7 @@ func (h *actor) report(r state.Result) {
 // again runs a recurring monitor for as long as it stands.
 func (h *actor) again(name string, r *executor.Recurring) {
 	interval := r.Op.Action.IntervalMS
-	stands := func() bool { w := h.wards[name]; return w != nil && w.Recurring[interval] == r }
+	stands := func() bool { w := h.monitored[name]; return w != nil && w.Recurring[interval] == r }
 	h.after(time.Duration(interval)*time.Millisecond, func() {
 		if !stands() {
 			return

@@ -202,7 +202,7 @@ func (s *stage) tell(c *control.Controller, ev control.Event) {
 					s.tell(c, control.Answered{Tag: e.Tag, Outcome: s.apply(e.Command)})
 				}
 			})
-		case control.Rest:
+		case control.SuspendVote:
 			s.after(time.Millisecond, func() { s.tell(c, control.Answered{Tag: e.Tag}) })
 		case control.WakeAt:
 			s.after(max(e.At.Sub(s.now), time.Millisecond), func() { s.tell(c, control.Tick{}) })
@@ -240,9 +240,9 @@ func (s *stage) boot(name string) {
 	})
 }
 
-// shoot carries out a fencing that was ordered. Some devices are faster than a notification, and
+// runFencing carries out a fencing that was ordered. Some devices are faster than a notification, and
 // most are slower.
-func (s *stage) shoot(f state.Fencing) {
+func (s *stage) runFencing(f state.Fencing) {
 	s.after(s.millis(100, 3000), func() {
 		at := s.now.UnixMilli()
 		s.calls = append(s.calls, call{at, at, "fencing off " + f.Target + " 0"})

@@ -22,8 +22,8 @@ const (
 	longestPause = 5 * time.Second
 )
 
-// matter is what a tag is about, whatever state it was proposed on.
-func matter(tag string) string {
+// tagSubject is what a tag is about, whatever state it was proposed on.
+func tagSubject(tag string) string {
 	if strings.HasPrefix(tag, "begin ") {
 		return "begin"
 	}
@@ -34,9 +34,9 @@ func matter(tag string) string {
 // once, for the next decision sees what this one missed; anything else needs
 // time to become different.
 func (c *Controller) answered(now time.Time, ev Answered) {
-	key := matter(ev.Tag)
+	key := tagSubject(ev.Tag)
 	refused := ev.Outcome.Refused
-	if ev.Err == "" && strings.HasPrefix(ev.Tag, restTag) {
+	if ev.Err == "" && strings.HasPrefix(ev.Tag, suspendVoteTag) {
 		c.refused[key] = refusal{until: now.Add(longestPause)} // the membership shows it a moment later
 		return
 	}
@@ -70,7 +70,7 @@ func (t *turn) begin(tag string) bool {
 	if c.proposed[tag] {
 		return false
 	}
-	if r := c.refused[matter(tag)]; t.now.Before(r.until) {
+	if r := c.refused[tagSubject(tag)]; t.now.Before(r.until) {
 		t.wake(r.until)
 		return false
 	}

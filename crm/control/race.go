@@ -24,7 +24,7 @@ const headStart = 2 * time.Second
 // most likely the one that is cut off. It waits until whoever still has company had
 // its turn; and who still hears all of the others need not wait for it.
 func RaceDelay(s *state.State, now time.Time, self, peer string, members map[string]Presence) time.Duration {
-	switch heard, others := company(s, self, peer, members); {
+	switch heard, others := otherMembers(s, self, peer, members); {
 	case others > 0 && heard == 0:
 		return 2 * headStart
 	case others > 0 && heard == others:
@@ -38,9 +38,9 @@ func RaceDelay(s *state.State, now time.Time, self, peer string, members map[str
 	return headStart
 }
 
-// company is how many members there are beside the two, and how many of them this node
+// otherMembers is how many members there are beside the two, and how many of them this node
 // hears.
-func company(s *state.State, self, peer string, members map[string]Presence) (heard, others int) {
+func otherMembers(s *state.State, self, peer string, members map[string]Presence) (heard, others int) {
 	for name, n := range s.Nodes {
 		if name == self || name == peer || n.Phase != state.PhaseMember {
 			continue

@@ -6,15 +6,15 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
-const restTag = "rest "
+const suspendVoteTag = "rest "
 
-// takeVotes lets the majority be counted without a node that is confirmed off. Of
+// suspendVotes lets the majority be counted without a node that is confirmed off. Of
 // five nodes three must stay without that; with it, each loss that is dealt with
 // leaves room for the next one, down to two, of which one may take over.
 //
 // A node that left in good order keeps its vote: after all were stopped one by one, any
 // majority can start again, and nobody has to know who went last.
-func (t *turn) takeVotes() {
+func (t *turn) suspendVotes() {
 	c := t.c
 	if c.state.Config.Cluster.KeepVotes {
 		return
@@ -25,9 +25,9 @@ func (t *turn) takeVotes() {
 			continue
 		}
 		last := max(n.Incarnation, m.Incarnation)
-		tag := fmt.Sprintf("%s%s %d", restTag, name, last)
+		tag := fmt.Sprintf("%s%s %d", suspendVoteTag, name, last)
 		if t.begin(tag) {
-			t.effects = append(t.effects, Rest{Tag: tag, Node: name, Incarnation: last})
+			t.effects = append(t.effects, SuspendVote{Tag: tag, Node: name, Incarnation: last})
 			t.note("node %s is off: the majority is counted without it until it is back", name)
 		}
 	}

@@ -34,10 +34,10 @@ func TestAFencedNodeLosesItsVote(t *testing.T) {
 			c := New(DefaultConfig("n1"))
 			c.Step(now, Changed{State: s})
 			c.Step(now, Members{Nodes: map[string]Presence{"n2": x.seen}})
-			var asked []Rest
+			var asked []SuspendVote
 			note := func(effects []Effect) {
 				for _, e := range effects {
-					if r, ok := e.(Rest); ok {
+					if r, ok := e.(SuspendVote); ok {
 						asked = append(asked, r)
 					}
 				}

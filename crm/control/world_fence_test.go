@@ -7,9 +7,9 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing"
 )
 
-// aim is a fencing at work. The device switches off whatever runs there when it
+// beginFencing is a fencing at work. The device switches off whatever runs there when it
 // gets to it, and sometimes it says no.
-func (w *world) aim(h *host, f state.Fencing) {
+func (w *world) beginFencing(h *host, f state.Fencing) {
 	boot, inc := h.boot, h.inc
 	fails := w.rng.IntN(4) == 0 || w.deaf
 	alive := func() bool { return h.up && h.boot == boot && h.inc == inc }
@@ -31,9 +31,9 @@ func (w *world) aim(h *host, f state.Fencing) {
 				return
 			}
 			if !fails && class != fencing.Rebooted {
-				w.shoot(h, f)
+				w.runFencing(h, f)
 			}
-			w.after(w.millis(0, 500), func() { w.shotDone(h, boot, inc, f, class, fails, time.Time{}) })
+			w.after(w.millis(0, 500), func() { w.endFencing(h, boot, inc, f, class, fails, time.Time{}) })
 		})
 	})
 }
@@ -44,11 +44,11 @@ func superseded(s *state.State, f state.Fencing) bool {
 	return now == nil || now.ID != f.ID || now.Attempt != f.Attempt
 }
 
-// shoot is the moment at which it happens. Nobody who follows orders is hit for
+// runFencing is the moment at which it happens. Nobody who follows orders is hit for
 // an earlier boot, unless by someone who is cut off and can not know, or by a call
 // that a device was in the middle of when the target had booted by itself: the log
 // says of such a fencing that the target is to be switched on once more.
-func (w *world) shoot(h *host, f state.Fencing) {
+func (w *world) runFencing(h *host, f state.Fencing) {
 	target := w.hosts[f.Target]
 	n := w.s.Nodes[f.Target]
 	if target.up && target.boot != f.Boot && n.Phase == state.PhaseMember && n.Boot == target.boot && !h.cut && !w.onItsWay[f.ID] {
@@ -78,7 +78,7 @@ func (w *world) unplug(name string) {
 	})
 }
 
-func (w *world) shotDone(h *host, boot, inc uint64, f state.Fencing, class fencing.Class, failed bool, since time.Time) {
+func (w *world) endFencing(h *host, boot, inc uint64, f state.Fencing, class fencing.Class, failed bool, since time.Time) {
 	switch {
 	case !h.up || h.boot != boot || h.inc != inc:
 		return // the executor died: the next controller hands the fencing on
@@ -90,7 +90,7 @@ func (w *world) shotDone(h *host, boot, inc uint64, f state.Fencing, class fenci
 		if !failed && !target.up && w.now.Sub(since) >= 5*time.Second {
 			w.bootHost(f.Target) // without a majority it is switched on before the receipt is recorded
 		}
-		w.after(100*time.Millisecond, func() { w.shotDone(h, boot, inc, f, class, failed, since) })
+		w.after(100*time.Millisecond, func() { w.endFencing(h, boot, inc, f, class, failed, since) })
 		return
 	}
 	end := &state.FenceEnd{ID: f.ID, Attempt: f.Attempt, Target: f.Target, Boot: f.Boot, Executor: h.name}

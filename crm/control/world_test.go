@@ -202,7 +202,7 @@ func (w *world) hear(h *host, s *state.State) {
 		key := fmt.Sprintf("%s/%d", f.ID, f.Attempt)
 		if f.Executor == h.name && f.Incarnation == h.inc && f.Running && !h.begun[key] {
 			h.begun[key] = true
-			w.aim(h, *f)
+			w.beginFencing(h, *f)
 		}
 	}
 	w.step(h, Changed{State: s})

@@ -114,9 +114,9 @@ func (d *Daemon) Heartbeat(node string) time.Time {
 	return d.member.View().Named(node).LastHeard
 }
 
-// Knock says how the machine of another member answers now, or "".
-func (d *Daemon) Knock(ctx context.Context, node string) string {
-	return d.net.Knock(ctx, d.member.View().Named(node).ID)
+// ProbeHost says how the machine of another member answers now, or "".
+func (d *Daemon) ProbeHost(ctx context.Context, node string) string {
+	return d.net.ProbeHost(ctx, d.member.View().Named(node).ID)
 }
 
 // CreateToken makes a join token.

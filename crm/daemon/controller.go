@@ -138,7 +138,7 @@ func (d *Daemon) carryOut(ctx context.Context, effects []control.Effect, answers
 		switch e := e.(type) {
 		case control.Propose:
 			go d.proposeFor(ctx, e, answers)
-		case control.Rest:
+		case control.SuspendVote:
 			go d.rest(ctx, e, answers)
 		case control.WakeAt:
 			timer.Reset(max(time.Until(e.At), 10*time.Millisecond))
@@ -177,11 +177,11 @@ func (d *Daemon) proposeFor(ctx context.Context, p control.Propose, answers chan
 }
 
 // rest has the majority counted without a node that is off.
-func (d *Daemon) rest(ctx context.Context, r control.Rest, answers chan<- control.Answered) {
+func (d *Daemon) rest(ctx context.Context, r control.SuspendVote, answers chan<- control.Answered) {
 	a := control.Answered{Tag: r.Tag}
 	wait, cancel := context.WithTimeout(ctx, proposalLimit)
 	defer cancel()
-	if err := d.member.RestOther(wait, r.Node, r.Incarnation); err != nil {
+	if err := d.member.SuspendVoteOf(wait, r.Node, r.Incarnation); err != nil {
 		a.Err = err.Error()
 	}
 	select {

@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/internal/history"
-	"github.com/holdfast-ha/holdfast/fencing/builtin/dog"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/reservation"
+	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
 	fenceexec "github.com/holdfast-ha/holdfast/fencing/executor"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -148,7 +148,7 @@ func (d *Daemon) open(ctx context.Context, member membership.Config) error {
 		return errors.Join(err, d.agents.Close())
 	}
 	d.agents.stonith.run.Programs.Held = d.fenceLock
-	d.agents.stonith.run.Devices[dog.Name] = dog.Device{Watched: d.vowOf}
+	d.agents.stonith.run.Devices[watchdogonly.Name] = watchdogonly.Device{Watched: d.vowOf}
 	d.agents.stonith.run.Devices[reservation.Name] = reservation.Device{Self: func() (string, uint64) { return d.name, d.member.View().Boot }}
 	if d.machine.past, err = history.Open(historyDir(cfg.StateDir), d.log.Named("history")); err != nil {
 		return errors.Join(fmt.Errorf("history: %w", err), d.agents.Close())

@@ -155,7 +155,7 @@ func (d *Daemon) shoot(life, ctx context.Context, log logger, s *state.State, f 
 		return err
 	}
 	if deadly {
-		if levels = fencing.Deadly(levels); len(levels) == 0 {
+		if levels = fencing.PowerLevels(levels); len(levels) == 0 {
 			return fmt.Errorf("no device switches the power of %s off, and one that only cuts it off its disks is not enough to take over", f.Target)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 func (d *Daemon) runIsolation(ctx context.Context) {
 	tick := time.NewTicker(500 * time.Millisecond)
 	defer tick.Stop()
-	var solitude control.Solitude
+	var solitude control.IsolationTimer
 	for {
 		select {
 		case <-ctx.Done():
@@ -30,7 +30,7 @@ func (d *Daemon) runIsolation(ctx context.Context) {
 			if solitude.Lasts(now, !d.majority() && d.joined(), d.machine.State().Index, limit) {
 				d.log.Warn("no majority: ending what the no-quorum-policy wants ended", "for", limit)
 				d.isolated(ctx)
-				solitude = control.Solitude{}
+				solitude = control.IsolationTimer{}
 			}
 		}
 	}

@@ -129,7 +129,7 @@ func keptNames(n *state.Node) string {
 func (d *Daemon) giveVoteBack(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	if err := d.member.Rest(ctx); err != nil {
+	if err := d.member.SuspendVote(ctx); err != nil {
 		d.log.Warn("this node could not give its vote back: the other one may fence it to go on", "error", err)
 	}
 }

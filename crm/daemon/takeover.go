@@ -50,7 +50,7 @@ func (d *Daemon) runTakeover(ctx context.Context) {
 
 // pursuit is the fencing of the other one, attempt by attempt.
 type pursuit struct {
-	wish   core.Wish
+	wish   core.TakeoverRequest
 	end    context.CancelFunc
 	proven atomic.Bool
 }

@@ -9,8 +9,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
 	"github.com/holdfast-ha/holdfast/crm/state"
-	"github.com/holdfast-ha/holdfast/fencing/builtin/dog"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/slots"
+	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
 	"github.com/holdfast-ha/holdfast/fencing/sbd"
 	"github.com/holdfast-ha/holdfast/fencing/watcher"
 )
@@ -44,8 +44,8 @@ func watchingOf(s *state.State, node string) watching {
 		case slots.Name:
 			v := slots.Device{}.Metadata().Values(dev.Params)
 			return watching{slot: slot, disks: strings.Join(slots.Disks(v.Text("devices")), " "), dog: v.Text("watchdog"), virtual: v.Flag("allow_virtual")}
-		case dog.Name:
-			v := dog.Device{}.Metadata().Values(dev.Params)
+		case watchdogonly.Name:
+			v := watchdogonly.Device{}.Metadata().Values(dev.Params)
 			if !alone.vowed && len(s.Nodes) >= fewest {
 				alone = watching{slot: slot, timeout: v.Time("timeout"), vowed: true, dog: v.Text("watchdog"), virtual: v.Flag("allow_virtual")}
 			}

@@ -20,9 +20,9 @@ func (e *Executor) adopt(s *state.State) []string {
 	}
 	e.adopted = true
 	e.runs.Adopt(s.Nodes[e.cfg.Node])
-	names := e.wards.Adopt(s.Nodes[e.cfg.Node], e.cfg.Incarnation)
+	names := e.monitored.Adopt(s.Nodes[e.cfg.Node], e.cfg.Incarnation)
 	for _, name := range names {
-		e.attend(name)
+		e.syncMonitors(name)
 	}
 	e.resume(s.Nodes[e.cfg.Node])
 	return names
@@ -82,7 +82,7 @@ func (e *Executor) EndWhile(ctx context.Context, a policy.Action, wanted func() 
 func (e *Executor) EndAll(ctx context.Context) map[string]agents.Result {
 	e.mu.Lock()
 	var all []*state.Operation
-	for _, w := range e.wards {
+	for _, w := range e.monitored {
 		all = append(all, w.Basis)
 	}
 	e.mu.Unlock()
@@ -103,7 +103,7 @@ func (e *Executor) EndAll(ctx context.Context) map[string]agents.Result {
 func (e *Executor) endAlone(op *state.Operation) agents.Result {
 	name := op.Action.HistoryID
 	e.mu.Lock()
-	was := e.wards[name]
+	was := e.monitored[name]
 	e.alone.Begins()
 	e.mu.Unlock()
 	op = e.before(op)
@@ -116,8 +116,8 @@ func (e *Executor) endAlone(op *state.Operation) agents.Result {
 		e.mu.Unlock()
 		return res
 	}
-	rec := e.wards.EndedAlone(was, &op.Action, res, time.Now())
-	e.attend(name)
+	rec := e.monitored.EndedAlone(was, &op.Action, res, time.Now())
+	e.syncMonitors(name)
 	e.mu.Unlock()
 	e.send(name, state.Result{Node: e.cfg.Node, Incarnation: e.cfg.Incarnation, Resource: name, Record: rec}, e.alone.Heard)
 	return res

@@ -46,9 +46,9 @@ func (a *Alone) Voids(op *state.Operation) bool {
 	return false
 }
 
-// Patience is how long such an order is left unanswered: until the log knows more, or half
+// HoldTime is how long such an order is left unanswered: until the log knows more, or half
 // of the time that it has. Then it is decided again.
-func (a *Alone) Patience(op *state.Operation) time.Duration {
+func (a *Alone) HoldTime(op *state.Operation) time.Duration {
 	return time.Duration(op.Action.TimeoutMS) * time.Millisecond / 2
 }
 
@@ -61,7 +61,7 @@ func (e *Executor) outdated(op *state.Operation) bool {
 	if void && quiet != nil {
 		select {
 		case <-quiet:
-		case <-time.After(e.alone.Patience(op)):
+		case <-time.After(e.alone.HoldTime(op)):
 		case <-e.ctx.Done():
 		}
 	}

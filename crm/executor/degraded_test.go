@@ -13,7 +13,7 @@ import (
 func TestWhatIsDegradedRuns(t *testing.T) {
 	for code, promoted := range map[agents.Code]agents.Code{agents.Degraded: agents.OK, agents.DegradedMaster: agents.RunningMaster} {
 		probe := &state.Operation{Action: policy.Action{Task: policy.TaskMonitor, HistoryID: "db"}}
-		w := Wards{}
+		w := MonitoredResources{}
 		w.After(probe, agents.Result{Status: agents.Done, Code: code})
 		if w["db"] == nil || w["db"].expected != int64(promoted) {
 			t.Errorf("%s: nobody looks after it as %s: %+v", code, promoted, w["db"])

@@ -47,14 +47,14 @@ type Executor struct {
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 
-	mu     sync.Mutex
-	ledger Ledger
-	lanes  map[string]*lane
-	out    map[string]*lane
-	wards  Wards
-	alone  Alone
-	runs   Runs
-	care   map[string]*care // what runs for the wards
+	mu        sync.Mutex
+	ledger    Ledger
+	lanes     map[string]*lane
+	out       map[string]*lane
+	monitored MonitoredResources
+	alone     Alone
+	runs      Runs
+	monitors  map[string]*monitorSet // what runs for the wards
 
 	kept    map[string]keptState          // what the files of runs say
 	lacks   map[string]*lack              // what has failed for lack of something, by resource
@@ -71,7 +71,7 @@ func New(cfg Config) *Executor {
 	e := &Executor{
 		cfg: cfg, ctx: ctx, cancel: cancel,
 		ledger: Ledger{Node: cfg.Node, Incarnation: cfg.Incarnation}, lanes: map[string]*lane{}, out: map[string]*lane{},
-		wards: Wards{}, care: map[string]*care{}, reported: map[string]uint64{},
+		monitored: MonitoredResources{}, monitors: map[string]*monitorSet{}, reported: map[string]uint64{},
 		kept: map[string]keptState{}, checks: map[string]context.CancelFunc{}, lacks: map[string]*lack{},
 	}
 	var err error
@@ -86,7 +86,7 @@ func New(cfg Config) *Executor {
 func (e *Executor) Close() {
 	e.cancel()
 	e.mu.Lock()
-	for _, c := range e.care {
+	for _, c := range e.monitors {
 		c.stop()
 	}
 	e.mu.Unlock()
@@ -109,13 +109,13 @@ func (e *Executor) Sync(s *state.State) {
 		e.enqueue(e.lanes, op.Action.HistoryID, func() { e.carryOut(op) })
 	}
 	for _, name := range adopted {
-		c := e.care[name]
+		c := e.monitors[name]
 		e.enqueue(e.lanes, name, func() { e.lookOnce(c, name, "found when the daemon started") })
 	}
 	if e.ledger.Member(s) {
 		settled := func(name string) bool { return !e.busyLane(name) && !e.owes(name) && s.Index >= e.reported[name] }
-		for _, name := range e.wards.DropStrangers(me, settled) {
-			e.attend(name)
+		for _, name := range e.monitored.DropUnknown(me, settled) {
+			e.syncMonitors(name)
 		}
 	}
 }
@@ -215,9 +215,9 @@ func (e *Executor) before(op *state.Operation) *state.Operation {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.endAwait(&op.Action)
-	op = e.runs.Before(e.wards.Before(op))
+	op = e.runs.Before(e.monitored.Before(op))
 	e.keepRun(op.Action.HistoryID)
-	e.attend(op.Action.HistoryID)
+	e.syncMonitors(op.Action.HistoryID)
 	return op
 }
 
@@ -226,10 +226,10 @@ func (e *Executor) before(op *state.Operation) *state.Operation {
 func (e *Executor) afterwards(op *state.Operation, res agents.Result) policy.OpRecord {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.wards.After(op, res)
+	e.monitored.After(op, res)
 	rec := e.runs.After(op, res)
 	e.keepRun(op.Action.HistoryID)
-	e.attend(op.Action.HistoryID)
+	e.syncMonitors(op.Action.HistoryID)
 	return rec
 }
 

@@ -22,7 +22,7 @@ type mended struct {
 
 // Mended takes what an agent says that it has put right by itself. It is told when a look has
 // confirmed that all is well.
-func (c *Ward) Mended(text string, now time.Time) {
+func (c *MonitoredResource) Mended(text string, now time.Time) {
 	m := &c.mended
 	for len(m.told) > 0 && now.Sub(m.told[0]) >= mendedWindow {
 		m.told = m.told[1:]
@@ -35,7 +35,7 @@ func (c *Ward) Mended(text string, now time.Time) {
 // Remark takes a look that is no news by itself, of a recurring monitor or, if that is nil, the
 // answer to Question. It is news all the same if it confirms a repair: a result as before, whose
 // reason says what was put right.
-func (c *Ward) Remark(r *Recurring, res agents.Result) (policy.OpRecord, bool) {
+func (c *MonitoredResource) Remark(r *Recurring, res agents.Result) (policy.OpRecord, bool) {
 	expected := c.expected
 	if r != nil {
 		expected = int64(r.Op.Action.ExpectedRC)

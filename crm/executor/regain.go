@@ -58,7 +58,7 @@ func (e *Executor) regain(op *state.Operation, record string, res agents.Result,
 		return
 	}
 	if op.Action.Task == policy.TaskStart && res.Status == agents.Done && res.Code == agents.OK {
-		e.forgive(name)
+		e.clearLackFailures(name)
 	}
 	if !res.Lacks && !nameless {
 		return
@@ -91,7 +91,7 @@ func (e *Executor) await(name string, l *lack) {
 		defer e.mu.Unlock()
 		if ctx.Err() == nil {
 			e.cfg.Logger.Info("this node has again what was lacking", "resource", name, "it was", l.Reason)
-			e.forgive(name)
+			e.clearLackFailures(name)
 		}
 	})
 }
@@ -111,8 +111,8 @@ func (e *Executor) awaiting(op *state.Operation) func(context.Context) bool {
 	return func(ctx context.Context) bool { return awaiter.Await(ctx, req) }
 }
 
-// forgive has the failures for a lack forgotten, after their reports. e.mu is held.
-func (e *Executor) forgive(name string) {
+// clearLackFailures has the failures for a lack forgotten, after their reports. e.mu is held.
+func (e *Executor) clearLackFailures(name string) {
 	l := e.lacks[name]
 	if l == nil {
 		return

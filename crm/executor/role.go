@@ -12,7 +12,7 @@ import (
 func (e *Executor) Role(resource string) agents.Code {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for name, w := range e.wards {
+	for name, w := range e.monitored {
 		if base, _, _ := strings.Cut(name, ":"); base == resource {
 			return w.role()
 		}
@@ -21,7 +21,7 @@ func (e *Executor) Role(resource string) agents.Code {
 }
 
 // role is the ward's role while all monitors agree to it.
-func (w *Ward) role() agents.Code {
+func (w *MonitoredResource) role() agents.Code {
 	said := []int64{w.found}
 	for _, r := range w.Recurring {
 		if r.last.Operation != "" {

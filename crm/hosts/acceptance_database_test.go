@@ -16,12 +16,12 @@ import (
 
 // database is one with a primary and replicas, whose primary's address is 10.77.0.100.
 type database struct {
-	resource string // the promotable one
-	process  string // of its server
-	connect  func(context.Context, dialer) (rows, error)
-	ready    func(*api.Status) bool // says that the next failure may come
-	mishaps  []mishap
-	patience time.Duration // until all is well again; 0: 90 s
+	resource      string // the promotable one
+	process       string // of its server
+	connect       func(context.Context, dialer) (rows, error)
+	ready         func(*api.Status) bool // says that the next failure may come
+	mishaps       []mishap
+	recoveryLimit time.Duration // until all is well again; 0: 90 s
 }
 
 // rows is a client's connection to a database.
@@ -102,7 +102,7 @@ func (c *cluster) primaryFails(db *database) {
 	for _, f := range db.mishaps {
 		var all []time.Duration
 		for range repetitions(1) {
-			c.await("the next one may take over", cmp.Or(db.patience, 90*time.Second), db.ready)
+			c.await("the next one may take over", cmp.Or(db.recoveryLimit, 90*time.Second), db.ready)
 			primary := c.promoted(db.resource)
 			since := time.Now()
 			undo := c.befall(db, f.name, primary)
@@ -119,7 +119,7 @@ func (c *cluster) primaryFails(db *database) {
 			c.t.Errorf("%s: no row for %s", f.name, ms(worst))
 		}
 	}
-	c.await("all is well again", cmp.Or(db.patience, 90*time.Second), db.ready)
+	c.await("all is well again", cmp.Or(db.recoveryLimit, 90*time.Second), db.ready)
 	if w.lost(c.t) > 0 {
 		c.t.Error("confirmed rows are lost")
 	}

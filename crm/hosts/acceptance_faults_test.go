@@ -55,10 +55,10 @@ func TestFaults(t *testing.T) {
 		{"the daemon stands still for a moment", 1, false, func(c *cluster, active string) { c.freeze(active, 2*time.Second) }},
 		{"the daemon stands still for long", 0, true, func(c *cluster, active string) { c.freeze(active, 10*time.Second) }},
 		{"the fence device answers late", 0, true, func(c *cluster, active string) {
-			c.moody.SetMood(active, hostagent.Mood{Late: hostagent.Span(5 * time.Second)})
+			c.faulty.SetFault(active, hostagent.Fault{Late: hostagent.Span(5 * time.Second)})
 			c.kill(active)
 			c.pass(10 * time.Second)
-			c.moody.SetMood(active, hostagent.Mood{})
+			c.faulty.SetFault(active, hostagent.Fault{})
 		}},
 		{"a host is off and on again at once", 1, true, func(c *cluster, active string) {
 			c.kill(active)

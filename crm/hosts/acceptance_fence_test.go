@@ -16,7 +16,7 @@ func TestNothingStartsBeforeTheFencing(t *testing.T) {
 	c.configure(`failure-timeout = "1s"`, group())
 	active := c.awaitOn(time.Now(), 30*time.Second)
 	c.await("all is quiet", 20*time.Second, c.settled)
-	c.moody.SetMood(active, hostagent.Mood{Refuse: true})
+	c.faulty.SetFault(active, hostagent.Fault{Refuse: true})
 	killed := time.Now()
 	if err := c.lab.Kill(active); err != nil {
 		t.Fatal(err)
@@ -35,7 +35,7 @@ func TestNothingStartsBeforeTheFencing(t *testing.T) {
 			t.Errorf("%v was started on %s without a fencing", span.Subject, span.Host)
 		}
 	}
-	c.moody.SetMood(active, hostagent.Mood{})
+	c.faulty.SetFault(active, hostagent.Fault{})
 	mended := time.Now()
 	next := c.awaitOn(mended, 60*time.Second, active)
 	c.fencedFirst(active, mended)
@@ -53,7 +53,7 @@ func TestTwoWithoutAWorkingDevice(t *testing.T) {
 	c.await("both may take over", 40*time.Second, c.readyToTakeOver)
 	passive := map[string]string{"n1": "n2", "n2": "n1"}[active]
 
-	c.moody.SetMood(active, hostagent.Mood{Refuse: true})
+	c.faulty.SetFault(active, hostagent.Fault{Refuse: true})
 	killed := time.Now()
 	if err := c.lab.Kill(active); err != nil {
 		t.Fatal(err)
@@ -66,7 +66,7 @@ func TestTwoWithoutAWorkingDevice(t *testing.T) {
 			t.Errorf("%v was started on %s without a fencing", span.Subject, span.Host)
 		}
 	}
-	c.moody.SetMood(active, hostagent.Mood{})
+	c.faulty.SetFault(active, hostagent.Fault{})
 	mended := time.Now()
 	c.awaitOn(mended, 60*time.Second, active)
 	c.fencedFirst(active, mended)

@@ -70,14 +70,14 @@ func TestGalera(t *testing.T) {
 	c.configure("", strings.Replace(string(text), "192.0.2.102/24", "10.77.0.100/24", 1))
 	db := &database{
 		resource: "db_ip", process: "mariadbd", connect: connectMariaDB,
-		ready:    func(s *api.Status) bool { return c.whole(s) && saying(s, "db-serves", "yes") == 3 && c.agree(s) },
-		mishaps:  []mishap{{hostKilled, 8 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, 8 * time.Second}, {standby, time.Second}},
-		patience: 5 * time.Minute, // the agent asks much, which takes long on a busy machine
+		ready:         func(s *api.Status) bool { return c.whole(s) && saying(s, "db-serves", "yes") == 3 && c.agree(s) },
+		mishaps:       []mishap{{hostKilled, 8 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, 8 * time.Second}, {standby, time.Second}},
+		recoveryLimit: 5 * time.Minute, // the agent asks much, which takes long on a busy machine
 	}
 	if !full() {
 		db.mishaps = db.mishaps[:1]
 	}
-	c.await("all nodes take writes", db.patience, db.ready)
+	c.await("all nodes take writes", db.recoveryLimit, db.ready)
 	c.powerFails(db)
 	mustExec(t, c.lab, "n1", "mariadb", "-e", "TRUNCATE shop.written")
 	c.primaryFails(db)
@@ -110,16 +110,16 @@ func (c *cluster) powerFails(db *database) {
 	c.must(c.lab.Cut("n3"))
 	c.must(c.lab.Boot(c.t.Context(), "n1"))
 	c.must(c.lab.Boot(c.t.Context(), "n2"))
-	s := c.await("two nodes have said what they have", db.patience, func(s *api.Status) bool {
+	s := c.await("two nodes have said what they have", db.recoveryLimit, func(s *api.Status) bool {
 		return saying(s, "db-last-committed", "") == 2 && len(s.Pending) == 0
 	})
 	if saying(s, "master-db", "") > 0 {
 		c.t.Fatal("a node is to begin without the third one, which may have more")
 	}
 	c.must(c.lab.Heal("n3"))
-	c.await("the database takes writes", db.patience, writes)
+	c.await("the database takes writes", db.recoveryLimit, writes)
 	c.t.Logf("the power fails everywhere: no row for %s", ms(w.outage(since)))
-	c.await("all nodes take writes", db.patience, db.ready)
+	c.await("all nodes take writes", db.recoveryLimit, db.ready)
 	if w.lost(c.t) > 0 {
 		c.t.Error("confirmed rows are lost")
 	}

@@ -39,15 +39,15 @@ func TestTwoLevels(t *testing.T) {
 	c.configure(`failure-timeout = "1s"`, levels, group())
 	active := c.awaitOn(time.Now(), 30*time.Second)
 	for _, x := range []struct {
-		name  string
-		mood  hostagent.Mood
-		alive bool // the host is well, and fenced on request
-		usual int  // repetitions
+		name          string
+		setFenceFault hostagent.Fault
+		alive         bool // the host is well, and fenced on request
+		usual         int  // repetitions
 	}{
-		{"hangs", hostagent.Mood{Hang: true}, false, 1},
-		{"lies", hostagent.Mood{Lie: true}, true, 1},
-		{"refuses", hostagent.Mood{Refuse: true}, false, 0},
-		{"fails slowly", hostagent.Mood{Slow: hostagent.Span(time.Second), Refuse: true}, false, 0},
+		{"hangs", hostagent.Fault{Hang: true}, false, 1},
+		{"lies", hostagent.Fault{Lie: true}, true, 1},
+		{"refuses", hostagent.Fault{Refuse: true}, false, 0},
+		{"fails slowly", hostagent.Fault{Slow: hostagent.Span(time.Second), Refuse: true}, false, 0},
 	} {
 		runs := x.usual
 		if full() {
@@ -56,7 +56,7 @@ func TestTwoLevels(t *testing.T) {
 		var took []time.Duration
 		for range runs {
 			c.await("all vote", 60*time.Second, c.whole)
-			c.moody.SetMood(active, x.mood)
+			c.faulty.SetFault(active, x.setFenceFault)
 			began := time.Now()
 			if x.alive {
 				mustExec(t, c.lab, active, "crm", "-y", "--no-wait", "node", "fence", active)
@@ -69,7 +69,7 @@ func TestTwoLevels(t *testing.T) {
 				t.Errorf("the first device %s, and %s was confirmed by %s", x.name, active, strings.Join(used, ", "))
 			}
 			took = append(took, record.Ended.Sub(record.Begun))
-			c.moody.SetMood(active, hostagent.Mood{})
+			c.faulty.SetFault(active, hostagent.Fault{})
 			c.await(active+" is back", 60*time.Second, c.settled)
 			c.welcome(active)
 			active = next

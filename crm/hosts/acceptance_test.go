@@ -117,11 +117,11 @@ var (
 
 // cluster is a running cluster on hosts.
 type cluster struct {
-	t     *testing.T
-	lab   *hosts.Lab
-	moody *hostagent.Moody
-	seen  *hosts.Observer
-	asked *hosts.Probe
+	t      *testing.T
+	lab    *hosts.Lab
+	faulty *hostagent.Faulty
+	seen   *hosts.Observer
+	asked  *hosts.Probe
 }
 
 // newCluster boots hosts and forms a cluster with the commands that an
@@ -168,8 +168,8 @@ func newClusterOver(t *testing.T, cfg hosts.Config, links int) *cluster {
 	if _, err := c.lab.NewDisk("shared", 16, hosts.File{Path: "/index.html", Data: []byte("from the shared disk\n")}); err != nil {
 		t.Fatal(err)
 	}
-	c.moody = &hostagent.Moody{Power: c.lab.Power()}
-	if err := c.lab.ServeFencing(hosts.FenceSocket, c.moody); err != nil {
+	c.faulty = &hostagent.Faulty{Power: c.lab.Power()}
+	if err := c.lab.ServeFencing(hosts.FenceSocket, c.faulty); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.explain)

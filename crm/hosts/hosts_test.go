@@ -134,7 +134,7 @@ func TestPlainHosts(t *testing.T) {
 func TestFencingFromInside(t *testing.T) {
 	t.Parallel()
 	lab := newLab(t, hosts.Config{Count: 2})
-	if err := lab.ServeFencing(hosts.FenceSocket, &hostagent.Moody{Power: lab.Power()}); err != nil {
+	if err := lab.ServeFencing(hosts.FenceSocket, &hostagent.Faulty{Power: lab.Power()}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat("/usr/bin/python3"); err != nil {

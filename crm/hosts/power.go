@@ -49,7 +49,7 @@ func (p power) List(context.Context) ([]string, error) { return p.lab.Hosts(), n
 
 // ServeFencing answers fence agents inside the hosts, at a socket in the folder of
 // [FenceSocket], until the lab is closed. The power is the lab's own or one that
-// misbehaves around it (hostagent.Moody). Each socket is a device of its own.
+// misbehaves around it (hostagent.Faulty). Each socket is a device of its own.
 func (l *Lab) ServeFencing(socket string, p hostagent.Power) error {
 	if p == nil {
 		return fmt.Errorf("hosts: no power to serve")

@@ -38,10 +38,10 @@ type Probe struct {
 	cancel context.CancelFunc
 	done   chan struct{}
 
-	mu      sync.Mutex
-	answers []Answer
-	bell    chan struct{} // closed at the next answer
-	fault   error
+	mu         sync.Mutex
+	answers    []Answer
+	nextAnswer chan struct{} // closed at the next answer
+	fault      error
 }
 
 // ProbeTCP opens a connection to the address each 10 ms, from the client.
@@ -74,7 +74,7 @@ func newProbe(ctx context.Context, target netip.AddrPort, http bool, space int) 
 
 func startProbe(ctx context.Context, p *Probe, space int) *Probe {
 	ctx, p.cancel = context.WithCancel(ctx)
-	p.done, p.bell = make(chan struct{}), make(chan struct{})
+	p.done, p.nextAnswer = make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(p.done)
 		if space >= 0 {
@@ -220,8 +220,8 @@ func (p *Probe) keep(a Answer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.answers = append(p.answers, a)
-	close(p.bell)
-	p.bell = make(chan struct{})
+	close(p.nextAnswer)
+	p.nextAnswer = make(chan struct{})
 }
 
 // Answers is what was answered, in order of the asking.
@@ -244,7 +244,7 @@ func (p *Probe) Err() error {
 func (p *Probe) AwaitAnswer(ctx context.Context, after time.Time) (Answer, error) {
 	for {
 		p.mu.Lock()
-		bell := p.bell
+		nextAnswer := p.nextAnswer
 		p.mu.Unlock()
 		for _, a := range p.Answers() {
 			if a.Asked.After(after) {
@@ -252,7 +252,7 @@ func (p *Probe) AwaitAnswer(ctx context.Context, after time.Time) (Answer, error
 			}
 		}
 		select {
-		case <-bell:
+		case <-nextAnswer:
 		case <-p.done:
 			return Answer{}, cmp.Or(p.Err(), errors.New("hosts: the probe has ended"))
 		case <-ctx.Done():

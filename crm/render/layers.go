@@ -185,16 +185,16 @@ func middle(b *box, left bool, otherwise float64, of func(*box) float64) float64
 // would overlap form a block, which lies where its members want to be on average.
 func spread(column []*box) {
 	type block struct {
-		first        int
-		wish, height float64 // of the top, on average
-		members      float64
+		first             int
+		preferred, height float64 // of the top, on average
+		members           float64
 	}
 	var blocks []block
 	for i, b := range column {
-		blocks = append(blocks, block{first: i, wish: b.y - b.height/2, height: b.height, members: 1})
-		for n := len(blocks); n > 1 && blocks[n-2].wish+blocks[n-2].height > blocks[n-1].wish; n-- {
+		blocks = append(blocks, block{first: i, preferred: b.y - b.height/2, height: b.height, members: 1})
+		for n := len(blocks); n > 1 && blocks[n-2].preferred+blocks[n-2].height > blocks[n-1].preferred; n-- {
 			upper, lower := &blocks[n-2], blocks[n-1]
-			upper.wish = (upper.wish*upper.members + (lower.wish-upper.height)*lower.members) / (upper.members + lower.members)
+			upper.preferred = (upper.preferred*upper.members + (lower.preferred-upper.height)*lower.members) / (upper.members + lower.members)
 			upper.height += lower.height
 			upper.members += lower.members
 			blocks = blocks[:n-1]
@@ -205,7 +205,7 @@ func spread(column []*box) {
 		if n+1 < len(blocks) {
 			end = blocks[n+1].first
 		}
-		top := k.wish
+		top := k.preferred
 		for _, b := range column[k.first:end] {
 			b.y = top + b.height/2
 			top += b.height

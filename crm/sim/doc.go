@@ -6,7 +6,7 @@
 //	          │
 //	events ─▶ hosts: power, disk, agents         true things, which no fault can argue with
 //	            └ daemons: membership/core, crm/state, crm/control, policy,
-//	              executor.Ledger, Wards and Runs, fencing.Operation, fencejob: the code that the daemon runs
+//	              executor.Ledger, MonitoredResources and Runs, fencing.Operation, fencejob: the code that the daemon runs
 //	          │
 //	          ▼
 //	        invariants after every event; everything runs when the faults are over

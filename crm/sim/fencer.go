@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
-	"github.com/holdfast-ha/holdfast/fencing/builtin/dog"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/reservation"
+	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -99,7 +99,7 @@ func (s *shot) levels(action fencing.Action) []fencing.Level {
 	devices := fencejob.Devices(c)
 	for i := range devices {
 		if s.d.h.w.opts.Watchdogs {
-			devices[i].Abilities = dog.Device{}.Metadata().Abilities()
+			devices[i].Abilities = watchdogonly.Device{}.Metadata().Abilities()
 		}
 		if s.d.h.w.opts.Disks {
 			devices[i].Abilities = reservation.Device{}.Metadata().Abilities()
@@ -113,7 +113,7 @@ func (s *shot) begin() {
 	action := fencing.Action(s.f.Action)
 	levels := s.levels(action)
 	if s.pursuit != nil {
-		levels = fencing.Deadly(levels)
+		levels = fencing.PowerLevels(levels)
 	}
 	s.beat = s.heard()
 	s.d.aims[s.f.Target] = s

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
-	"github.com/holdfast-ha/holdfast/fencing/builtin/dog"
+	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -30,7 +30,7 @@ func (w *world) text() *policy.Config {
 		find(c, "web").Params = params("web", "parts", w.file.parts)
 	}
 	if w.opts.Watchdogs {
-		c.Resources[0].Type = dog.Name
+		c.Resources[0].Type = watchdogonly.Name
 	}
 	if w.opts.Disks {
 		overDisks(c, w.file.disks)

@@ -83,7 +83,7 @@ func (d *daemon) decide(ev control.Event) {
 					d.decide(a)
 				})
 			})
-		case control.Rest:
+		case control.SuspendVote:
 			d.after(0, func() { d.rest(e) })
 		case control.WakeAt:
 			d.timer++
@@ -100,9 +100,9 @@ func (d *daemon) decide(ev control.Event) {
 }
 
 // rest has the majority counted without a node that is off.
-func (d *daemon) rest(e control.Rest) {
+func (d *daemon) rest(e control.SuspendVote) {
 	d.ask(proposalLimit, func(key uint64) core.Input {
-		return core.Propose{Key: key, Command: &core.Command{Rest: &core.Rest{Name: e.Node, Incarnation: e.Incarnation}}}
+		return core.Propose{Key: key, Command: &core.Command{Rest: &core.SuspendVote{Name: e.Node, Incarnation: e.Incarnation}}}
 	}, func(r reply) {
 		a := control.Answered{Tag: e.Tag}
 		if r.err != nil {

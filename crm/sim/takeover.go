@@ -13,7 +13,7 @@ import (
 // pursuit is the fencing of the other one of two voters, for which the membership
 // wishes: without a majority the log can not order it.
 type pursuit struct {
-	wish   core.Wish
+	wish   core.TakeoverRequest
 	begun  time.Time
 	last   *shot
 	proven bool // who is confirmed off is also switched on again

@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
-	"github.com/holdfast-ha/holdfast/fencing/builtin/dog"
+	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
 	"github.com/holdfast-ha/holdfast/fencing/sbd"
 	"github.com/holdfast-ha/holdfast/fencing/selffence"
 )
@@ -109,7 +109,7 @@ func (s *shot) await(x fencing.RunDevice) {
 	if n == nil || n.Boot != x.Boot || n.Watchdog.TimeoutMS == 0 {
 		r.Outcome, r.Reason = fencing.Failure, "it is not watched"
 	} else {
-		wait = dog.Dead(time.Duration(n.Watchdog.TimeoutMS) * time.Millisecond)
+		wait = watchdogonly.ResetTime(time.Duration(n.Watchdog.TimeoutMS) * time.Millisecond)
 	}
 	if s.d.h.w.opts.mutant.hasty {
 		wait = 0

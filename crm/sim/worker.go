@@ -15,22 +15,22 @@ import (
 
 // worker is the executor's part of a daemon: what crm/executor does in
 // goroutines. Which orders count is the executor's own Ledger, what is looked
-// after and what of it is news its Wards.
+// after and what of it is news its MonitoredResources.
 type worker struct {
 	ledger   executor.Ledger
 	lanes    map[string]*lane // per resource, what is done with it
 	reports  map[string]*lane // per resource, what the log is told of it
-	wards    executor.Wards
+	wards    executor.MonitoredResources
 	told     map[string]uint64 // per resource, the index of its last report
 	checks   map[string]func() // per resource, what ends the recurring monitor that runs at this moment
 	adopted  bool
 	alone    bool // it ends things without a majority
 	ends     executor.Alone
-	solitude control.Solitude
+	solitude control.IsolationTimer
 }
 
 func newWorker(l executor.Ledger) worker {
-	return worker{ledger: l, lanes: map[string]*lane{}, reports: map[string]*lane{}, wards: executor.Wards{}, told: map[string]uint64{}, checks: map[string]func(){}}
+	return worker{ledger: l, lanes: map[string]*lane{}, reports: map[string]*lane{}, wards: executor.MonitoredResources{}, told: map[string]uint64{}, checks: map[string]func(){}}
 }
 
 // lane does one thing after the other.
@@ -82,7 +82,7 @@ func (d *daemon) work() {
 		return
 	}
 	me := d.state.Nodes[d.h.name]
-	d.wards.DropStrangers(me, func(name string) bool {
+	d.wards.DropUnknown(me, func(name string) bool {
 		return !busy(d.lanes, name) && !busy(d.reports, name) && d.state.Index >= d.told[name]
 	})
 }
@@ -94,7 +94,7 @@ func (d *daemon) carryOut(op *state.Operation, done func()) {
 		return
 	}
 	if d.ends.Voids(op) && !d.h.w.opts.mutant.trusting {
-		d.voidWhenHeard(op, d.clock().Add(d.ends.Patience(op)), done)
+		d.voidWhenHeard(op, d.clock().Add(d.ends.HoldTime(op)), done)
 		return
 	}
 	op = d.runsBefore(d.wards.Before(op))
@@ -178,7 +178,7 @@ func (d *daemon) notice(name string) {
 }
 
 // lookOnce checks a resource that has no recurring monitor.
-func (d *daemon) lookOnce(name string, c *executor.Ward) {
+func (d *daemon) lookOnce(name string, c *executor.MonitoredResource) {
 	enqueue(d.lanes, name, func(done func()) {
 		if c == nil || d.wards[name] != c {
 			done()

@@ -124,9 +124,9 @@ func (t *transition) run() *Refusal {
 	case c.FenceConfirm != nil:
 		return t.fenceConfirm(c.FenceConfirm)
 	case c.Wake != nil:
-		return t.wake(c.Wake)
+		return t.powerOn(c.Wake)
 	case c.Woken != nil:
-		return t.woken(c.Woken)
+		return t.poweredOn(c.Woken)
 	case c.Unfence != nil:
 		return t.unfence(c.Unfence)
 	case c.Unfenced != nil:

@@ -80,7 +80,7 @@ func (t *transition) fenceEnd(e *FenceEnd) *Refusal {
 	if f == nil || f.ID != e.ID || f.Boot != e.Boot {
 		return refuse(Stale, "fencing %s of %s is over", e.ID, e.Target)
 	}
-	t.weigh(e)
+	t.updateDoubts(e)
 	rec := FenceRecord{
 		ID: f.ID, Target: f.Target, Boot: f.Boot, Action: f.Action, Executor: e.Executor, Requested: f.Requested,
 		Reason: f.Reason, Begun: f.Begun, Ended: t.c.At, Index: t.s.Index, Error: e.Error,
@@ -103,7 +103,7 @@ func (t *transition) fenceEnd(e *FenceEnd) *Refusal {
 	rec.OK, rec.Receipt = true, e.Receipt
 	t.fenced(rec)
 	if e.Wakes {
-		t.wakes(f, e)
+		t.expectPowerOn(f, e)
 	}
 	if c := e.Receipt.Class; c == fencing.Power || c == fencing.Fabric {
 		t.node(f.Target).Proven = FenceProof{At: t.c.At, By: e.Executor, Fenced: true}

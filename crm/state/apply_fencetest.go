@@ -76,7 +76,7 @@ func (t *transition) fenceTested(c *FenceTested) *Refusal {
 	test.Answers[c.Node] = c.Answer
 	if n := t.node(test.Target); n != nil && c.Answer.OK {
 		n.Proven = FenceProof{At: t.c.At, By: c.Node}
-		t.acquit(test.Target)
+		t.clearDoubts(test.Target)
 	}
 	return nil
 }

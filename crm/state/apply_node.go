@@ -40,7 +40,7 @@ func (t *transition) join(j *Join) *Refusal {
 		}
 	}
 	n := t.addNode(j.Node)
-	t.awake(j.Node)
+	t.endPowerOn(j.Node)
 	t.forgetUncertain(n)
 	t.dropPending(j.Node)
 	if j.Boot != n.Boot {
@@ -206,7 +206,7 @@ func (t *transition) forget(f *Forget) *Refusal {
 	}
 	delete(t.s.Nodes, f.Node)
 	t.dropDoubts(func(d FenceDoubt) bool { return d.Target == f.Node })
-	t.awake(f.Node)
+	t.endPowerOn(f.Node)
 	if _, ok := t.s.Settings.Nodes[f.Node]; ok {
 		t.s.Settings.Nodes = clone(t.s.Settings.Nodes)
 		delete(t.s.Settings.Nodes, f.Node)

@@ -39,7 +39,7 @@ func (t *transition) takeOver(o *TakeOver) *Refusal {
 		if e := t.s.Nodes[t.c.By]; e != nil {
 			w.Incarnation = e.Incarnation
 		}
-		t.wakings()[r.Target] = w
+		t.powerOns()[r.Target] = w
 	}
 	if r.Class == fencing.Power {
 		t.node(r.Target).Proven = FenceProof{At: t.c.At, By: t.c.By, Fenced: true}

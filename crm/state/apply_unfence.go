@@ -132,8 +132,8 @@ func (t *transition) cutOff(node string) {
 	}
 }
 
-// letIn says whether a node has access, by the devices that are configured now.
-func (n *Node) letIn(devices string) bool {
+// hasAccess says whether a node has access, by the devices that are configured now.
+func (n *Node) hasAccess(devices string) bool {
 	return n.Unfencing.Done != 0 && n.Unfencing.Devices == devices
 }
 

@@ -13,7 +13,7 @@ import (
 //
 // What was written about whether it shall run, and whether the cluster may touch it, does
 // not outlive it: it is to stop.
-func (p *parting) asItRan(r policy.Resource) policy.Resource {
+func (p *configDiff) asItRan(r policy.Resource) policy.Resource {
 	r = Unmarked(r)
 	if r.Kind != policy.Primitive {
 		whole := p.wholly(&r)
@@ -22,7 +22,7 @@ func (p *parting) asItRan(r policy.Resource) policy.Resource {
 			r.Children[i] = p.asItRan(r.Children[i])
 		}
 		if whole {
-			r.Meta = withoutWishes(r.Meta)
+			r.Meta = withoutRequests(r.Meta)
 		}
 		return r
 	}
@@ -33,13 +33,13 @@ func (p *parting) asItRan(r policy.Resource) policy.Resource {
 	if isDevice(&own) {
 		own.Meta = nil // it lets nobody in any more, and protects nothing
 	}
-	own.Meta = withoutWishes(own.Meta)
+	own.Meta = withoutRequests(own.Meta)
 	own.Operations = withDefaults(own.Operations, p.old.OpDefaults)
 	return own
 }
 
-// withoutWishes leaves out what is asked of a resource that is configured.
-func withoutWishes(sets []policy.NVSet) []policy.NVSet {
+// withoutRequests leaves out what is asked of a resource that is configured.
+func withoutRequests(sets []policy.NVSet) []policy.NVSet {
 	out := slices.Clone(sets)
 	for i := range out {
 		out[i].Pairs = slices.DeleteFunc(slices.Clone(out[i].Pairs), func(p policy.Pair) bool {

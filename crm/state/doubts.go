@@ -39,9 +39,9 @@ func (t *transition) dropDoubts(over func(FenceDoubt) bool) {
 	}
 }
 
-// weigh takes in what an attempt has shown of its devices: those that the receipt names have
+// updateDoubts takes in what an attempt has shown of its devices: those that the receipt names have
 // fenced the target, the others that said so have not.
-func (t *transition) weigh(e *FenceEnd) {
+func (t *transition) updateDoubts(e *FenceEnd) {
 	if e.Receipt != nil && e.Receipt.Class == fencing.Power {
 		t.dropDoubts(func(d FenceDoubt) bool { return d.Target == e.Target && slices.Contains(e.Receipt.Devices, d.Device) })
 	}
@@ -52,9 +52,9 @@ func (t *transition) weigh(e *FenceEnd) {
 	}
 }
 
-// acquit ends the doubts about the devices for a node that seemed to hit another machine,
+// clearDoubts ends the doubts about the devices for a node that seemed to hit another machine,
 // where that runs on in the same boot: it was only silent.
-func (t *transition) acquit(target string) {
+func (t *transition) clearDoubts(target string) {
 	t.dropDoubts(func(d FenceDoubt) bool {
 		hit := t.s.Nodes[d.Hit]
 		return d.Target == target && hit != nil && hit.Phase == PhaseMember && hit.Boot == d.HitBoot

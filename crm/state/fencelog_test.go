@@ -6,9 +6,9 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing"
 )
 
-// shoot is one loss of a node that ends with its confirmed fencing and its
+// fenceAndRejoin is one loss of a node that ends with its confirmed fencing and its
 // return.
-func (h *history) shoot(node string, boot uint64, requested string) {
+func (h *history) fenceAndRejoin(node string, boot uint64, requested string) {
 	h.t.Helper()
 	h.must(Command{Lost: &Lost{Node: node, Boot: boot}})
 	h.must(Command{FenceBegin: &FenceBegin{Target: node, Boot: boot, Action: "reboot", Reason: "lost", Requested: requested, Executor: "n1", Attempt: 1}})
@@ -24,13 +24,13 @@ func TestANodeThatIsFencedAgainAndAgainIsKeptEmpty(t *testing.T) {
 	for _, n := range []string{"n1", "n2", "n3"} {
 		h.must(Command{Join: &Join{Node: n, Boot: 1, Incarnation: 1}})
 	}
-	h.shoot("n3", 1, "")
-	h.shoot("n3", 2, "root@n1") // a person's own shots say nothing about the node
-	h.shoot("n3", 3, "")
+	h.fenceAndRejoin("n3", 1, "")
+	h.fenceAndRejoin("n3", 2, "root@n1") // a person's own shots say nothing about the node
+	h.fenceAndRejoin("n3", 3, "")
 	if h.s.Settings.Nodes["n3"].Standby {
 		t.Fatal("two losses are no pattern yet")
 	}
-	h.shoot("n3", 4, "")
+	h.fenceAndRejoin("n3", 4, "")
 	if set := h.s.Settings.Nodes["n3"]; !set.Standby || set.Quarantine != "fenced 3 times within an hour" {
 		t.Fatalf("the third loss within an hour was overlooked: %+v", set)
 	}
@@ -47,7 +47,7 @@ func TestQuarantineNeverLeavesTheClusterWithoutANode(t *testing.T) {
 	h.must(Command{Join: &Join{Node: "n1", Boot: 1, Incarnation: 1}})
 	h.must(Command{Join: &Join{Node: "n2", Boot: 1, Incarnation: 1}})
 	for boot := range uint64(3) {
-		h.shoot("n2", boot+1, "")
+		h.fenceAndRejoin("n2", boot+1, "")
 	}
 	if !h.s.Settings.Nodes["n2"].Standby {
 		t.Fatal("n2 was fenced three times")
@@ -60,7 +60,7 @@ func TestQuarantineNeverLeavesTheClusterWithoutANode(t *testing.T) {
 	yes := true
 	h.must(Command{Join: &Join{Node: "n1", Boot: 2, Incarnation: 1}})
 	h.must(Command{SetNode: &SetNode{Node: "n1", Standby: &yes}})
-	h.shoot("n2", 4, "")
+	h.fenceAndRejoin("n2", 4, "")
 	if h.s.Settings.Nodes["n2"].Standby {
 		t.Fatal("n1 is in standby: n2 is the last that may run anything")
 	}

@@ -29,7 +29,7 @@ func (c *Command) Format() uint64 {
 	if c.Cleanup != nil && c.Cleanup.Look {
 		return 8
 	}
-	if c.SetConfig.hasNews() || c.RestoreBackup != nil && c.RestoreBackup.Config.hasNews() {
+	if c.SetConfig.needsFormat8() || c.RestoreBackup != nil && c.RestoreBackup.Config.needsFormat8() {
 		return 8
 	}
 	if c.SetAttribute != nil && c.SetAttribute.Utilization || c.Forget != nil && c.Forget.Idle {
@@ -71,16 +71,16 @@ func (c *Command) Format() uint64 {
 	return 1
 }
 
-// hasNews says whether a configuration comes with something that format 8 brought.
-func (c *SetConfig) hasNews() bool {
+// needsFormat8 says whether a configuration comes with something that format 8 brought.
+func (c *SetConfig) needsFormat8() bool {
 	return c != nil && (len(c.Ends)+len(c.Remains)+len(c.Again)+len(c.Unproven) > 0 || c.Policy != nil && slices.ContainsFunc(c.Policy.Constraints, inSpread))
 }
 
 func inSpread(c policy.Constraint) bool { return c.Colocation != nil && c.Colocation.Spread != "" }
 
-// withoutNews is the same configuration for older programs: what is removed stops in no
+// withoutFormat8 is the same configuration for older programs: what is removed stops in no
 // order, and the resources of a spread keep away from each other pair by pair.
-func (c SetConfig) withoutNews() SetConfig {
+func (c SetConfig) withoutFormat8() SetConfig {
 	c.Ends, c.Remains, c.Again, c.Unproven = nil, nil, nil, nil
 	if c.Policy == nil {
 		return c
@@ -126,13 +126,13 @@ func (c *Command) Fit(inForce uint64) {
 	if inForce >= 8 {
 		return
 	}
-	if c.SetConfig.hasNews() {
-		own := c.SetConfig.withoutNews()
+	if c.SetConfig.needsFormat8() {
+		own := c.SetConfig.withoutFormat8()
 		c.SetConfig = &own
 	}
-	if c.RestoreBackup != nil && c.RestoreBackup.Config.hasNews() {
+	if c.RestoreBackup != nil && c.RestoreBackup.Config.needsFormat8() {
 		own := *c.RestoreBackup
-		own.Config = own.Config.withoutNews()
+		own.Config = own.Config.withoutFormat8()
 		c.RestoreBackup = &own
 	}
 	if c.Result != nil && c.Result.Void {

@@ -216,7 +216,7 @@ func (n *Node) transientAttributes(devices string) []policy.NVSet {
 	}
 	if devices != "" || n.Unfencing.Attempt > 0 {
 		add(policy.AttrUnfencingKnown, "true")
-		if n.letIn(devices) {
+		if n.hasAccess(devices) {
 			add(policy.AttrUnfenced, strconv.FormatInt(n.Unfencing.Done, 10))
 		} else {
 			if n.hadAccess() {

@@ -126,7 +126,7 @@ func TestALostNodeStaysUncleanUntilItsBootIsConfirmedOff(t *testing.T) {
 	h.phase("n2", PhaseMember)
 }
 
-func TestALostNodeMayReturnWhileNobodyShoots(t *testing.T) {
+func TestALostNodeMayReturnWhileNoFencingRuns(t *testing.T) {
 	h := begin(t)
 	h.join("n1", 1, 1)
 	h.join("n2", 1, 1)

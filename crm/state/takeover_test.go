@@ -4,7 +4,7 @@ import "testing"
 
 // A node may leave in good order and be shot all the same, by one that has not heard of
 // it. Then it is dark, and has to be switched on again as after any other fencing.
-func TestWhoLeftAndWasShotIsSwitchedOnAgain(t *testing.T) {
+func TestANodeThatLeftAndWasFencedIsSwitchedOnAgain(t *testing.T) {
 	h := begin(t)
 	h.join("n1", 1, 1)
 	h.join("n2", 4, 1)

@@ -37,7 +37,7 @@ func engineHears(s *State, node, attribute string) bool {
 // TestANodeIsLetIn tells by what a node is let in, and what ends that.
 func TestANodeIsLetIn(t *testing.T) {
 	h := begin(t)
-	letIn := func(boot, incarnation uint64, attempt int) {
+	hasAccess := func(boot, incarnation uint64, attempt int) {
 		t.Helper()
 		h.must(Command{Unfence: &Unfence{Node: "n1", Boot: boot, Incarnation: incarnation, Attempt: attempt, Seen: h.s.Index}})
 		if isLetIn(h.s, "n1") {
@@ -56,20 +56,20 @@ func TestANodeIsLetIn(t *testing.T) {
 	h.join("n2", 1, 1)
 	set(overDisks("/dev/x"))
 	want("the join", false)
-	letIn(1, 1, 1)
+	hasAccess(1, 1, 1)
 	want("the unfencing", true)
 	set(overDisks("/dev/x", policy.Pair{Name: "power_wait", Value: "3"}))
 	want("a parameter that protects nothing", true)
 	set(overDisks("/dev/x,/dev/y"))
 	want("one more disk", false)
-	letIn(1, 1, 2)
+	hasAccess(1, 1, 2)
 	h.join("n1", 1, 2)
 	want("a new daemon", true)
 	h.must(Command{FenceBegin: &FenceBegin{Target: "n1", Boot: 1, Action: "off", Reason: "test", Executor: "n2", Attempt: 1}})
 	h.must(Command{FenceEnd: &FenceEnd{ID: h.s.Fencing["n1"].ID, Attempt: 1, Target: "n1", Boot: 1, Executor: "n2", Error: "one of two disks"}})
 	h.join("n1", 1, 2)
 	want("a fencing that failed halfway", false)
-	letIn(1, 2, 3)
+	hasAccess(1, 2, 3)
 	set(overDisks("/dev/z"))
 	h.must(Command{Unfence: &Unfence{Node: "n1", Boot: 1, Incarnation: 2, Attempt: 4, Seen: h.index}})
 	h.must(Command{Lost: &Lost{Node: "n1", Boot: 1}})
@@ -126,19 +126,19 @@ func TestALateUnfencingDoesNoHarm(t *testing.T) {
 	h.join("n1", 1, 1)
 	h.join("n2", 1, 1)
 	h.must(Command{SetConfig: &SetConfig{Policy: overDisks("/dev/x")}})
-	letIn := func(attempt int, seen uint64) Command {
+	hasAccess := func(attempt int, seen uint64) Command {
 		return Command{Unfence: &Unfence{Node: "n1", Boot: 1, Incarnation: 1, Attempt: attempt, Seen: seen}}
 	}
 	seen := h.index
 	start := h.begin(order("db_start_0@n1", "n1", "db", policy.TaskStart, 0))
-	h.refused(Conflict, "in flight", letIn(1, h.index))
+	h.refused(Conflict, "in flight", hasAccess(1, h.index))
 	h.result(start, "n1", "db", 0)
-	h.refused(Stale, "db changed", letIn(1, seen))
-	h.refused(Stale, "not the next one", letIn(2, h.index))
+	h.refused(Stale, "db changed", hasAccess(1, seen))
+	h.refused(Stale, "not the next one", hasAccess(2, h.index))
 
 	decided := h.index
-	h.must(letIn(1, decided))
-	h.refused(Conflict, "already", letIn(2, h.index))
+	h.must(hasAccess(1, decided))
+	h.refused(Conflict, "already", hasAccess(2, h.index))
 	h.refused(Stale, "was told to let itself in", Command{Begin: &Begin{Seen: decided, Ops: []Operation{order("web_start_0@n1", "n1", "web", policy.TaskStart, 0)}}})
 	h.refused(Stale, "is over", Command{Unfenced: &Unfenced{Node: "n1", Boot: 1, Incarnation: 1, Attempt: 2}})
 
@@ -147,5 +147,5 @@ func TestALateUnfencingDoesNoHarm(t *testing.T) {
 		t.Error("let in by an attempt that failed")
 	}
 	h.must(Command{FenceBegin: &FenceBegin{Target: "n1", Boot: 1, Action: "off", Reason: "test", Executor: "n2", Attempt: 1}})
-	h.refused(Stale, "is no member", letIn(2, h.index))
+	h.refused(Stale, "is no member", hasAccess(2, h.index))
 }

@@ -21,7 +21,7 @@ func unproven(from *State, next *policy.Config) []string {
 			continue
 		}
 		for name, n := range from.Nodes {
-			if n.Proven.At != 0 && aimsAt(old, name) {
+			if n.Proven.At != 0 && mayTarget(old, name) {
 				names[name] = true
 			}
 		}
@@ -49,8 +49,8 @@ func fenceDevices(c *policy.Config) map[string]map[string]string {
 	return out
 }
 
-// aimsAt says whether a device may fence a node. One that lists no nodes finds out by itself.
-func aimsAt(device map[string]string, node string) bool {
+// mayTarget says whether a device may fence a node. One that lists no nodes finds out by itself.
+func mayTarget(device map[string]string, node string) bool {
 	list := device["param pcmk_host_list"] + " " + device["param pcmk_host_map"]
 	return strings.TrimSpace(list) == "" || slices.Contains(strings.FieldsFunc(list, func(r rune) bool { return strings.ContainsRune(" ,;:=\t\n", r) }), node)
 }

@@ -57,9 +57,9 @@ type Daemon struct {
 	life context.Context // of all seats
 	work sync.WaitGroup
 
-	join  sync.Mutex // one at a time
-	mu    sync.Mutex
-	seats map[string]*seat // by cluster id
+	join     sync.Mutex // one at a time
+	mu       sync.Mutex
+	clusters map[string]*clusterMember // by cluster id
 }
 
 var _ api.WitnessBackend = (*Daemon)(nil)
@@ -77,7 +77,7 @@ func Run(ctx context.Context, cfg Config, ready func()) error {
 		return fmt.Errorf("witness: this host's name: %w", err)
 	}
 	life, end := context.WithCancel(ctx)
-	d := &Daemon{cfg: cfg, log: cfg.Logger, mux: wire.NewMux(cfg.Logger.Named("wire")), life: life, seats: map[string]*seat{}}
+	d := &Daemon{cfg: cfg, log: cfg.Logger, mux: wire.NewMux(cfg.Logger.Named("wire")), life: life, clusters: map[string]*clusterMember{}}
 	defer d.work.Wait()
 	defer end()
 	socket, err := listen(ctx, cfg.SocketPath())
@@ -138,14 +138,14 @@ func (d *Daemon) openAll() error {
 	return nil
 }
 
-func (d *Daemon) open(id *identity.Identity, dir string) *seat {
+func (d *Daemon) open(id *identity.Identity, dir string) *clusterMember {
 	ctx, leave := context.WithCancel(d.life)
-	s := &seat{
+	s := &clusterMember{
 		id: id, dir: dir, runDir: marks(d.cfg.RunDir, id.ClusterID()), mux: d.mux, leave: leave, begun: make(chan struct{}), ended: make(chan struct{}),
 		log: d.log.With("of", id.ClusterName()),
 	}
 	d.mu.Lock()
-	d.seats[id.ClusterID()] = s
+	d.clusters[id.ClusterID()] = s
 	d.mu.Unlock()
 	d.work.Go(func() {
 		defer close(s.ended)
@@ -157,10 +157,10 @@ func (d *Daemon) open(id *identity.Identity, dir string) *seat {
 }
 
 // forget removes a seat and its files.
-func (d *Daemon) forget(s *seat) {
+func (d *Daemon) forget(s *clusterMember) {
 	d.mu.Lock()
-	if d.seats[s.id.ClusterID()] == s {
-		delete(d.seats, s.id.ClusterID())
+	if d.clusters[s.id.ClusterID()] == s {
+		delete(d.clusters, s.id.ClusterID())
 	}
 	d.mu.Unlock()
 	if err := errors.Join(os.RemoveAll(s.dir), os.RemoveAll(s.runDir)); err != nil {
@@ -169,14 +169,14 @@ func (d *Daemon) forget(s *seat) {
 	s.log.Info("this is no witness of that cluster any more", "id", s.id.ClusterID())
 }
 
-func (d *Daemon) all() []*seat {
+func (d *Daemon) all() []*clusterMember {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	out := make([]*seat, 0, len(d.seats))
-	for _, s := range d.seats {
+	out := make([]*clusterMember, 0, len(d.clusters))
+	for _, s := range d.clusters {
 		out = append(out, s)
 	}
-	slices.SortFunc(out, func(a, b *seat) int {
+	slices.SortFunc(out, func(a, b *clusterMember) int {
 		return cmp.Or(cmp.Compare(a.id.ClusterName(), b.id.ClusterName()), cmp.Compare(a.id.ClusterID(), b.id.ClusterID()))
 	})
 	return out
@@ -247,8 +247,8 @@ func (d *Daemon) refused(place daemon.Place, err error) error {
 // end stops a seat without a word to its cluster.
 func (d *Daemon) end(id string) {
 	d.mu.Lock()
-	s := d.seats[id]
-	delete(d.seats, id)
+	s := d.clusters[id]
+	delete(d.clusters, id)
 	d.mu.Unlock()
 	if s != nil {
 		s.leave()
@@ -259,7 +259,7 @@ func (d *Daemon) end(id string) {
 // Leave takes this witness out of a cluster.
 func (d *Daemon) Leave(ctx context.Context, id string, force bool) error {
 	d.mu.Lock()
-	s := d.seats[id]
+	s := d.clusters[id]
 	d.mu.Unlock()
 	if s == nil {
 		return &api.Error{Kind: api.NoSuch, Message: "this machine is no witness of cluster " + id}

@@ -10,7 +10,7 @@
 // cluster's id, and none of them can harm another one.
 //
 //	daemon.go   the seats that there are, joining and leaving
-//	seat.go     one cluster: from its files to its end
+//	member.go     one cluster: from its files to its end
 //	replica.go  the cluster's state, which a witness keeps and does not read
 //	notify.go   what systemd is told
 //

@@ -17,15 +17,15 @@ func (d *Daemon) turns(ctx context.Context) bool {
 }
 
 func (d *Daemon) summary() string {
-	seats := d.all()
+	clusters := d.all()
 	troubled := 0
-	for _, s := range seats {
+	for _, s := range clusters {
 		if v := s.vote(); !v.Quorum {
 			troubled++
 		}
 	}
 	if troubled > 0 {
-		return fmt.Sprintf("witness of %d clusters, %d of them without quorum", len(seats), troubled)
+		return fmt.Sprintf("witness of %d clusters, %d of them without quorum", len(clusters), troubled)
 	}
-	return fmt.Sprintf("witness of %d clusters", len(seats))
+	return fmt.Sprintf("witness of %d clusters", len(clusters))
 }

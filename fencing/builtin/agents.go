@@ -11,13 +11,13 @@ import (
 
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/agent"
-	"github.com/holdfast-ha/holdfast/fencing/builtin/dog"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/heuristics"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/ipmi"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/libvirt"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/redfish"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/reservation"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/slots"
+	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
 )
 
 // Device is a fence device that needs no program.
@@ -47,7 +47,7 @@ func New(programs agent.Runner) Agents {
 	return Agents{Programs: programs, Devices: map[string]Device{
 		fencing.ManualAgent:     manual{},
 		fencing.HeuristicsAgent: heuristics.Device{},
-		dog.Name:                dog.Device{},
+		watchdogonly.Name:       watchdogonly.Device{},
 		ipmi.Name:               ipmi.Device{},
 		redfish.Name:            redfish.Device{},
 		libvirt.Name:            libvirt.Device{},

@@ -166,10 +166,10 @@ func TestHangThenNextLevel(t *testing.T) {
 	})
 }
 
-// TestAgainIsNoShot: an operation that is finished here is not shot again; an
+// TestARepeatedOperationDoesNotFenceAgain: an operation that is finished here is not shot again; an
 // executor that does not know it shoots a target that is off, and makes the
 // same receipt.
-func TestAgainIsNoShot(t *testing.T) {
+func TestARepeatedOperationDoesNotFenceAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k, d := newRack(), device("good-a")
 		s := spec("f1", "n1", fencing.Off, d)
@@ -179,9 +179,9 @@ func TestAgainIsNoShot(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		shots := k.lines()
+		fencings := k.lines()
 		again, err := ex.Run(t.Context(), s, nil, hooks)
-		if err != nil || again.String() != first.String() || k.lines() != shots {
+		if err != nil || again.String() != first.String() || k.lines() != fencings {
 			t.Error(again, err, k.lines())
 		}
 		if known, ok := ex.Lookup("f1"); !ok || known.String() != first.String() {

@@ -21,7 +21,7 @@ import (
 type plant struct {
 	t       *testing.T
 	hosts   *hostagent.Memory
-	moods   map[string]*hostagent.Moody // by device
+	faults  map[string]*hostagent.Faulty // by device
 	devices []fencing.Device
 	ex      *Executor
 }
@@ -38,12 +38,12 @@ func newPlant(t *testing.T, names ...string) *plant {
 	if err := os.Symlink(self, filepath.Join(dir, "fence_hosts")); err != nil {
 		t.Fatal(err)
 	}
-	p := &plant{t: t, hosts: hostagent.NewMemory("n1", "n2"), moods: map[string]*hostagent.Moody{}}
+	p := &plant{t: t, hosts: hostagent.NewMemory("n1", "n2"), faults: map[string]*hostagent.Faulty{}}
 	runner := agent.DefaultRunner()
 	runner.Path = []string{dir}
 	for _, name := range names {
-		p.moods[name] = &hostagent.Moody{Power: p.hosts}
-		p.serve(filepath.Join(dir, name), p.moods[name])
+		p.faults[name] = &hostagent.Faulty{Power: p.hosts}
+		p.serve(filepath.Join(dir, name), p.faults[name])
 		p.devices = append(p.devices, fencing.Device{
 			Name: name, Agent: "fence_hosts", Targets: []string{"n1", "n2"},
 			Params: map[string]string{"socket": filepath.Join(dir, name), "pcmk_off_timeout": "20s", "pcmk_off_retries": "0"},
@@ -111,9 +111,9 @@ func TestRealReboot(t *testing.T) {
 
 func TestRealHangAndRefusal(t *testing.T) {
 	p := newPlant(t, "a", "b", "c")
-	p.moods["a"].SetMood("n1", hostagent.Mood{Hang: true})
+	p.faults["a"].SetFault("n1", hostagent.Fault{Hang: true})
 	p.devices[0].Params["pcmk_off_timeout"] = "500ms"
-	p.moods["b"].SetMood("n1", hostagent.Mood{Refuse: true})
+	p.faults["b"].SetFault("n1", hostagent.Fault{Refuse: true})
 	var reports []string
 	receipt, err := p.ex.Run(t.Context(), p.spec("n1", fencing.Off), nil, Hooks{
 		Progress: func(e fencing.Effect) {
@@ -136,7 +136,7 @@ func TestRealHangAndRefusal(t *testing.T) {
 // with no other level nobody gets a receipt.
 func TestRealLie(t *testing.T) {
 	p := newPlant(t, "a")
-	p.moods["a"].SetMood("n1", hostagent.Mood{Lie: true})
+	p.faults["a"].SetFault("n1", hostagent.Fault{Lie: true})
 	beats := make(chan fencing.TargetBeat, 1)
 	ctx, stop := context.WithCancel(t.Context())
 	var all sync.WaitGroup

@@ -53,9 +53,9 @@ func ask(socket string, lines ...string) (code int, out, errs string) {
 }
 
 func TestAgent(t *testing.T) {
-	hosts := &Moody{Power: NewMemory("n1", "n2")}
+	hosts := &Faulty{Power: NewMemory("n1", "n2")}
 	socket := serve(t, hosts)
-	hosts.SetMood("n2", Mood{Refuse: true})
+	hosts.SetFault("n2", Fault{Refuse: true})
 	for _, c := range []struct {
 		lines string
 		code  int
@@ -108,17 +108,17 @@ func TestByHand(t *testing.T) {
 	}
 }
 
-func TestMoodsOverTheSocket(t *testing.T) {
+func TestFaultsOverTheSocket(t *testing.T) {
 	hosts := NewMemory("n1", "n2")
-	socket := serve(t, &Moody{Power: hosts})
+	socket := serve(t, &Faulty{Power: hosts})
 	c := Client{Socket: socket}
-	mood := func(host string, m Mood) {
+	fault := func(host string, m Fault) {
 		t.Helper()
-		if err := c.SetMood(t.Context(), host, m); err != nil {
+		if err := c.SetFault(t.Context(), host, m); err != nil {
 			t.Fatal(err)
 		}
 	}
-	mood(AllHosts, Mood{Lie: true})
+	fault(AllHosts, Fault{Lie: true})
 	if code, _, errs := ask(socket, "action=off", "plug=n1"); code != 0 {
 		t.Error("the liar did not say ok:", errs)
 	}
@@ -128,18 +128,18 @@ func TestMoodsOverTheSocket(t *testing.T) {
 	if on, _ := c.Status(t.Context(), "n1"); on {
 		t.Error("the liar's status tells the truth")
 	}
-	mood("n1", Mood{})
+	fault("n1", Fault{})
 	if on, _ := c.Status(t.Context(), "n1"); !on {
 		t.Error("the lie outlives the mood")
 	}
 
-	mood("n1", Mood{Hang: true})
+	fault("n1", Fault{Hang: true})
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	if err := c.Off(ctx, "n1"); err == nil || !strings.Contains(err.Error(), "no answer") {
 		t.Error("a hanging device answered:", err)
 	}
-	mood("n1", Mood{Late: Span(time.Millisecond), Slow: Span(time.Millisecond)})
+	fault("n1", Fault{Late: Span(time.Millisecond), Slow: Span(time.Millisecond)})
 	if err := c.Off(t.Context(), "n1"); err != nil || hosts.Offs("n1") != 1 {
 		t.Error(err, hosts.Offs("n1"))
 	}
@@ -149,8 +149,8 @@ func TestMoodsOverTheSocket(t *testing.T) {
 func TestSlowAndLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hosts := NewMemory("n1")
-		m := &Moody{Power: hosts}
-		m.SetMood("n1", Mood{Slow: Span(2 * time.Second), Late: Span(3 * time.Second)})
+		m := &Faulty{Power: hosts}
+		m.SetFault("n1", Fault{Slow: Span(2 * time.Second), Late: Span(3 * time.Second)})
 		began := time.Now()
 		go func() {
 			if err := m.Off(t.Context(), "n1"); err != nil || time.Since(began) != 5*time.Second {
@@ -234,7 +234,7 @@ func FuzzAnswer(f *testing.F) {
 	f.Fuzz(func(t *testing.T, op, host, line string) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		_, _ = answer(ctx, &Moody{Power: NewMemory("n1")}, request{Op: op, Host: host})
+		_, _ = answer(ctx, &Faulty{Power: NewMemory("n1")}, request{Op: op, Host: host})
 		var out, errs bytes.Buffer
 		Main(strings.NewReader("socket=/nonexistent\naction="+op+"\n"+line), &out, &errs, nil)
 	})

@@ -19,9 +19,9 @@ const maxLine = 64 << 10
 
 // request is one line to the daemon: {"op":"off","host":"n3"}.
 type request struct {
-	Op   string `json:"op"` // off, on, status, list, mood
-	Host string `json:"host,omitempty"`
-	Mood *Mood  `json:"mood,omitempty"`
+	Op    string `json:"op"` // off, on, status, list, mood
+	Host  string `json:"host,omitempty"`
+	Fault *Fault `json:"mood,omitempty"`
 }
 
 // reply is one line back.
@@ -92,14 +92,14 @@ func answer(ctx context.Context, p Power, req request) (rep reply, err error) {
 	case "list":
 		rep.Hosts, err = p.List(ctx)
 	case "mood":
-		moody, ok := p.(interface{ SetMood(string, Mood) })
+		setFault := faultSetter(p)
 		switch {
-		case !ok:
+		case setFault == nil:
 			err = errors.New("this device has no moods")
-		case req.Mood == nil:
+		case req.Fault == nil:
 			err = errors.New("mood needs a mood")
 		default:
-			moody.SetMood(req.Host, *req.Mood)
+			setFault(req.Host, *req.Fault)
 		}
 	default:
 		err = fmt.Errorf("unknown request %q", req.Op)
@@ -174,8 +174,8 @@ func (c Client) List(ctx context.Context) ([]string, error) {
 	return rep.Hosts, err
 }
 
-// SetMood sets the device's mood towards a host or [AllHosts].
-func (c Client) SetMood(ctx context.Context, host string, mood Mood) error {
-	_, err := c.ask(ctx, request{Op: "mood", Host: host, Mood: &mood})
+// SetFault sets the device's mood towards a host or [AllHosts].
+func (c Client) SetFault(ctx context.Context, host string, fault Fault) error {
+	_, err := c.ask(ctx, request{Op: "mood", Host: host, Fault: &fault})
 	return err
 }

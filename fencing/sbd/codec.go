@@ -61,7 +61,7 @@ func (h Header) Validate() error {
 // watchdog of a given timeout on their word. It reads them every second.
 func Fresh(watchdog time.Duration) time.Duration { return max(2*time.Second, watchdog/5) }
 
-// Obeyed is how long after a message was written its node is surely reset, by a
+// ResetTime is how long after a message was written its node is surely reset, by a
 // watchdog of a given timeout.
 //
 // The last look that missed the message began before it was written, and allowed
@@ -69,7 +69,7 @@ func Fresh(watchdog time.Duration) time.Duration { return max(2*time.Second, wat
 // serve it late, but by no more than one timeout after the meal before, or the
 // watchdog has bitten already. One timeout later it does. A second is for clocks
 // that run apart.
-func (h Header) Obeyed(watchdog time.Duration) time.Duration {
+func (h Header) ResetTime(watchdog time.Duration) time.Duration {
 	return max(h.MessageWait, Fresh(watchdog)+2*watchdog+time.Second)
 }
 

@@ -15,7 +15,7 @@
 // [Seat] is a node's own slot on one disk. Beside what the program knows, a node of
 // ours says there in which boot it is watched ([Beat]), in a part of the sector that
 // the program leaves alone. That a message has been written proves only that it has
-// been written; that it lies beside such a beat, that the node ends ([Header.Obeyed]).
+// been written; that it lies beside such a beat, that the node ends ([Header.ResetTime]).
 //
 // It watches nothing and resets nobody.
 //

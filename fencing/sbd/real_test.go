@@ -72,17 +72,17 @@ func TestTheSBDProgramAgreesAboutTheSlots(t *testing.T) {
 	}
 
 	// A node of ours is watched by the same slots.
-	seat := NewSeat(dev, "n2", 7, time.Minute)
-	defer seat.Close()
-	if _, err := seat.Look(t.Context()); err != nil {
+	own := NewOwnSlot(dev, "n2", 7, time.Minute)
+	defer own.Close()
+	if _, err := own.Look(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if err := seat.Say(Watched, 5*time.Second); err != nil {
+	if err := own.Say(Watched, 5*time.Second); err != nil {
 		t.Fatal(err)
 	}
 	program(t, dev, "allocate", "n2")
 	program(t, dev, "-n", "them", "message", "n2", "off")
-	if sight, err := seat.Look(t.Context()); err != nil || sight.Message != (Message{Kind: Off, From: "them"}) || sight.Said != Watched {
+	if sight, err := own.Look(t.Context()); err != nil || sight.Message != (Message{Kind: Off, From: "them"}) || sight.Said != Watched {
 		t.Errorf("its message for our node is %+v, %v", sight, err)
 	}
 	if err := d.Send("n2", Message{Kind: Reset, From: "us", Boot: 7}); err != nil {

@@ -18,10 +18,10 @@ type chaos struct {
 	paused chan struct{}
 	disks  []string
 
-	mu    sync.Mutex
-	boots []*machine
-	shots int // under way
-	sure  int // boots that were called off
+	mu       sync.Mutex
+	boots    []*machine
+	fencings int // under way
+	sure     int // boots that were called off
 }
 
 // TestWhoIsCalledOffIsOff, whatever happens to the node, its disks, and those who
@@ -68,7 +68,7 @@ func (c *chaos) boot() {
 	c.mu.Lock()
 	c.boots = append(c.boots, m)
 	number := uint64(len(c.boots))
-	m.alone = c.shots > 0
+	m.alone = c.fencings > 0
 	c.mu.Unlock()
 	m.start("n3", number, c.disks)
 }
@@ -117,13 +117,13 @@ func (c *chaos) fence() {
 		}
 		c.mu.Lock()
 		m, number := c.boots[len(c.boots)-1], uint64(len(c.boots))
-		c.shots++
+		c.fencings++
 		c.mu.Unlock()
 		m.isolate() // the fencing is in the log
 		res, _ := ask(c.t, fencing.Reboot, number, c.disks)
 		how, _ := m.ended()
 		c.mu.Lock()
-		c.shots--
+		c.fencings--
 		if res.Outcome == fencing.Succeeded {
 			c.sure++
 			if how == "" {

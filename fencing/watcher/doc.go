@@ -10,7 +10,7 @@
 //
 //   - A slot says "watched" only while the watchdog counts, and this boot of the
 //     node obeys messages from before that was written. So a message beside it is
-//     obeyed, or the watchdog resets the machine: [sbd.Header.Obeyed] says when.
+//     obeyed, or the watchdog resets the machine: [sbd.Header.ResetTime] says when.
 //   - A disk that hangs holds up neither the others nor the watchdog.
 //   - When its context ends, or the process dies, the watchdog goes on counting:
 //     whoever watches this node next has that much time.

@@ -24,7 +24,7 @@ func ask(t *testing.T, action fencing.Action, boot uint64, disks []string) (agen
 	return res, time.Since(began)
 }
 
-const dog = 15 * time.Second
+const watchdogTimeout = 15 * time.Second
 
 func cut(m *machine) { m.end("power cut") }
 
@@ -48,7 +48,7 @@ func TestAMessageEndsItsTarget(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				disks := format(t, c.disks, dog)
+				disks := format(t, c.disks, watchdogTimeout)
 				m := boot("n3", 7, disks)
 				defer m.off()
 				time.Sleep(work)
@@ -85,7 +85,7 @@ func TestWhoCannotBeFencedIsNotCalledOff(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				disks := format(t, c.disks, dog)
+				disks := format(t, c.disks, watchdogTimeout)
 				m := boot("n3", 7, disks)
 				defer m.off()
 				time.Sleep(work)
@@ -106,7 +106,7 @@ func TestWhoCannotBeFencedIsNotCalledOff(t *testing.T) {
 // time, and reads the message only then; and the machine does not end when told to.
 func TestAHangingNodeIsWaitedFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		disks := format(t, 1, dog)
+		disks := format(t, 1, watchdogTimeout)
 		m := boot("n3", 7, disks)
 		defer m.off()
 		time.Sleep(work)
@@ -118,7 +118,7 @@ func TestAHangingNodeIsWaitedFor(t *testing.T) {
 				return 0
 			}
 			hangs = true
-			return dog - 100*time.Millisecond
+			return watchdogTimeout - 100*time.Millisecond
 		}
 		m.mu.Unlock()
 		time.Sleep(time.Second)

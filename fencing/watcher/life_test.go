@@ -24,7 +24,7 @@ func TestWhatANodeLivesBy(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				disks := format(t, c.disks, dog)
+				disks := format(t, c.disks, watchdogTimeout)
 				m := boot("n3", 7, disks)
 				defer m.off()
 				time.Sleep(work)
@@ -35,7 +35,7 @@ func TestWhatANodeLivesBy(t *testing.T) {
 				lost := time.Now()
 				time.Sleep(20 * time.Second)
 				how, at := m.ended()
-				if (how == "") != c.lives || !c.lives && at.Sub(lost) > dog+3*time.Second {
+				if (how == "") != c.lives || !c.lives && at.Sub(lost) > watchdogTimeout+3*time.Second {
 					t.Errorf("ended by %q, %v after the loss", how, at.Sub(lost))
 				}
 			})
@@ -47,7 +47,7 @@ func TestWhatANodeLivesBy(t *testing.T) {
 // watchdog counts, and a message that was written meanwhile is obeyed.
 func TestAWatcherThatIsStartedAnewGoesOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		disks := format(t, 1, dog)
+		disks := format(t, 1, watchdogTimeout)
 		first := boot("n3", 7, disks)
 		time.Sleep(20 * time.Second)
 		first.off()
@@ -70,7 +70,7 @@ func TestAWatcherThatIsStartedAnewGoesOn(t *testing.T) {
 // TestAMessageForAnEarlierBootIsNone: the node was ended by it already.
 func TestAMessageForAnEarlierBootIsNone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		disks := format(t, 3, dog)
+		disks := format(t, 3, watchdogTimeout)
 		first := boot("n3", 7, disks)
 		time.Sleep(20 * time.Second)
 		first.end("power cut")
@@ -90,14 +90,14 @@ func TestAMessageForAnEarlierBootIsNone(t *testing.T) {
 // TestADaemonIsReplacedWhileTheDisksAreLost, as long as the cluster is there.
 func TestADaemonIsReplacedWhileTheDisksAreLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		disks := format(t, 1, dog)
+		disks := format(t, 1, watchdogTimeout)
 		m := boot("n3", 7, disks)
 		defer func() { m.off() }()
 		time.Sleep(work)
 		lose(t, disks...)
 		m.die()
 		<-m.left
-		m.counts = dog
+		m.counts = watchdogTimeout
 		m.start("n3", 7, disks)
 		time.Sleep(time.Minute)
 		if how, _ := m.ended(); how != "" {
@@ -109,7 +109,7 @@ func TestADaemonIsReplacedWhileTheDisksAreLost(t *testing.T) {
 // TestANodeCanLeaveLostDisks for others.
 func TestANodeCanLeaveLostDisks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		disks := format(t, 1, dog)
+		disks := format(t, 1, watchdogTimeout)
 		m := boot("n3", 7, disks)
 		defer m.off()
 		time.Sleep(work)
@@ -129,7 +129,7 @@ func TestANodeCanLeaveLostDisks(t *testing.T) {
 func TestWhoIsWatchedNoLongerIsNotReset(t *testing.T) {
 	for _, idle := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
-			m := boot("n3", 7, format(t, 3, dog))
+			m := boot("n3", 7, format(t, 3, watchdogTimeout))
 			defer m.off()
 			time.Sleep(20 * time.Second)
 			m.leave <- idle

@@ -31,11 +31,11 @@ func (ThisMachine) Arm(device string, virtual bool, timeout time.Duration) (Watc
 		return nil, fmt.Errorf("this is a virtual machine (%s), whose watchdog stands still when the hypervisor pauses it: "+
 			"fence it by the hypervisor, or set allow_virtual = true where that never happens", how)
 	}
-	dog, err := watchdog.Open(device, timeout)
+	wd, err := watchdog.Open(device, timeout)
 	if err != nil {
 		return nil, err
 	}
-	return dog, nil
+	return wd, nil
 }
 
 // End ends this machine at once: nothing is stopped, nothing is written out. It

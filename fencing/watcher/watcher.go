@@ -67,21 +67,21 @@ func Run(ctx context.Context, cfg Config, leave <-chan bool) error {
 	ctx, stop := context.WithCancel(ctx)
 	r := &run{cfg: cfg, looks: make(chan look), vouched: make(chan time.Time), last: make(chan struct{})}
 	for i, path := range cfg.Disks {
-		r.seats.Go(func() { r.sit(ctx, i, sbd.NewSeat(path, cfg.Node, cfg.Boot, diskLimit)) })
+		r.pollers.Go(func() { r.pollDisk(ctx, i, sbd.NewOwnSlot(path, cfg.Node, cfg.Boot, diskLimit)) })
 	}
-	defer r.seats.Wait()
+	defer r.pollers.Wait()
 	defer stop()
 	timeout, found, err := r.gather(ctx, leave)
 	if err != nil || timeout == 0 {
 		return err
 	}
-	dog, err := cfg.Machine.Arm(cfg.Device, cfg.Virtual, timeout)
+	wd, err := cfg.Machine.Arm(cfg.Device, cfg.Virtual, timeout)
 	if err != nil {
 		r.conclude(sbd.Unwatched, 0)
 		return err
 	}
-	cfg.Log.Info("this node is watched", "disks", cfg.Disks, "watchdog", dog.Timeout())
-	return r.watch(ctx, dog, found, leave)
+	cfg.Log.Info("this node is watched", "disks", cfg.Disks, "watchdog", wd.Timeout())
+	return r.watch(ctx, wd, found, leave)
 }
 
 // run is one call of Run.
@@ -91,13 +91,13 @@ type run struct {
 	vouched chan time.Time
 	asking  bool
 
-	mu    sync.Mutex // guards what the slots say
-	speak bool       // what they said before holds until then: an earlier process may have left the watchdog counting
-	state sbd.State
-	dog   time.Duration
+	mu      sync.Mutex // guards what the slots say
+	speak   bool       // what they said before holds until then: an earlier process may have left the watchdog counting
+	state   sbd.State
+	timeout time.Duration
 
-	last  chan struct{} // closed when the slots are to say their last
-	seats sync.WaitGroup
+	last    chan struct{} // closed when the slots are to say their last
+	pollers sync.WaitGroup
 }
 
 type look struct {
@@ -107,8 +107,8 @@ type look struct {
 
 // watch is the loop. Only it feeds the watchdog. What was found before it began to
 // count comes first: that may be a message.
-func (r *run) watch(ctx context.Context, dog Watchdog, found []selffence.Event, leave <-chan bool) error {
-	w := selffence.New(selffence.Config{Disks: len(r.cfg.Disks), Fresh: sbd.Fresh(dog.Timeout()), Watchdog: dog.Timeout()})
+func (r *run) watch(ctx context.Context, wd Watchdog, found []selffence.Event, leave <-chan bool) error {
+	w := selffence.New(selffence.Config{Disks: len(r.cfg.Disks), Fresh: sbd.Fresh(wd.Timeout()), Watchdog: wd.Timeout()})
 	tick := time.NewTicker(loop / 2)
 	defer tick.Stop()
 	for {
@@ -116,15 +116,15 @@ func (r *run) watch(ctx context.Context, dog Watchdog, found []selffence.Event, 
 		if len(found) > 0 {
 			event, found = found[0], found[1:]
 		} else {
-			r.say(w.State(), dog.Timeout())
+			r.say(w.State(), wd.Timeout())
 			event = r.next(ctx, tick.C, leave)
 		}
 		if event == nil {
-			r.cfg.Log.Warn("the watchdog goes on counting: it resets this machine unless the daemon is started again", "within", dog.Timeout())
-			return errors.Join(ctx.Err(), dog.Abandon())
+			r.cfg.Log.Warn("the watchdog goes on counting: it resets this machine unless the daemon is started again", "within", wd.Timeout())
+			return errors.Join(ctx.Err(), wd.Abandon())
 		}
 		for _, effect := range w.Step(r.cfg.Now(), event) {
-			if over, err := r.apply(ctx, effect, dog); over {
+			if over, err := r.apply(ctx, effect, wd); over {
 				return err
 			}
 		}
@@ -153,10 +153,10 @@ func (r *run) next(ctx context.Context, tick <-chan time.Time, leave <-chan bool
 	}
 }
 
-func (r *run) apply(ctx context.Context, effect selffence.Effect, dog Watchdog) (over bool, err error) {
+func (r *run) apply(ctx context.Context, effect selffence.Effect, wd Watchdog) (over bool, err error) {
 	switch x := effect.(type) {
 	case selffence.Feed:
-		if err := dog.Feed(); err != nil {
+		if err := wd.Feed(); err != nil {
 			r.cfg.Log.Error("this machine will be reset", "error", err)
 		}
 	case selffence.Ask:
@@ -164,14 +164,14 @@ func (r *run) apply(ctx context.Context, effect selffence.Effect, dog Watchdog) 
 	case selffence.Report:
 		r.cfg.Log.Warn(x.Text)
 	case selffence.Release:
-		r.conclude(sbd.Unwatched, dog.Timeout())
+		r.conclude(sbd.Unwatched, wd.Timeout())
 		r.cfg.Log.Warn("this node is watched no longer")
-		return true, dog.Disarm()
+		return true, wd.Disarm()
 	case selffence.End:
 		r.cfg.Log.Error("this machine ends now", "message", x.Message.Kind, "from", x.Message.From)
-		count := dog.Timeout()
+		count := wd.Timeout()
 		if x.Message.Kind == sbd.Reset { // switching off and writing a dump take their time
-			count = dog.Shorten(lastCount)
+			count = wd.Shorten(lastCount)
 		}
 		r.conclude(sbd.Ending, count)
 		err := r.cfg.Machine.End(x.Message.Kind)
@@ -179,7 +179,7 @@ func (r *run) apply(ctx context.Context, effect selffence.Effect, dog Watchdog) 
 			r.cfg.Log.Error("ending this machine is left to the watchdog", "error", err)
 		}
 		<-ctx.Done() // it is never fed again
-		return true, errors.Join(ctx.Err(), dog.Abandon())
+		return true, errors.Join(ctx.Err(), wd.Abandon())
 	}
 	return false, nil
 }
@@ -190,7 +190,7 @@ func (r *run) ask(ctx context.Context) {
 		return
 	}
 	r.asking = true
-	r.seats.Go(func() {
+	r.pollers.Go(func() {
 		asked := r.cfg.Now()
 		if err := r.cfg.Vouch(ctx); err != nil {
 			asked = time.Time{}

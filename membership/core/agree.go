@@ -12,15 +12,15 @@ import (
 
 // The first byte of every message between members.
 const (
-	msgRaft     = 1 // a raft message
-	msgChunk    = 2 // a piece of a snapshot
-	msgChunkAck = 3 // the answer to it
-	msgFarewell = 4 // the leader tells a removed member that it is out
-	msgPeers    = 5 // an introduction
-	msgKnock    = 6 // a member that has started asks to be let in
-	msgEnter    = 7 // the answer to it
-	msgRaftBoot = 8 // a raft message behind its sender's boot
-	msgRaftEra  = 9 // a raft message behind its sender's era and boot
+	msgRaft           = 1 // a raft message
+	msgChunk          = 2 // a piece of a snapshot
+	msgChunkAck       = 3 // the answer to it
+	msgRemoved        = 4 // the leader tells a removed member that it is out
+	msgPeers          = 5 // an introduction
+	msgReadmitRequest = 6 // a member that has started asks to be let in
+	msgReadmit        = 7 // the answer to it
+	msgRaftBoot       = 8 // a raft message behind its sender's boot
+	msgRaftEra        = 9 // a raft message behind its sender's era and boot
 
 	msgStartOver = 10 // a member's log is not good any more
 	msgLapsed    = 11 // a voter tells the leader of such a member
@@ -46,7 +46,7 @@ func (n *Node) drain() {
 	for !n.dead {
 		n.giveAnswers()
 		n.softState() // may propose again what the old leader had
-		n.expel()
+		n.removeFencedVoter()
 		if !n.rn.HasReady() {
 			return
 		}
@@ -268,15 +268,15 @@ func (n *Node) message(in Message) {
 		n.chunkAck(in.From, body)
 	case msgPeers:
 		n.introduced(in.From, body)
-	case msgKnock:
-		n.knocked(in.From, body)
-	case msgEnter:
-		n.letIn(in.From, body)
+	case msgReadmitRequest:
+		n.handleReadmitRequest(in.From, body)
+	case msgReadmit:
+		n.handleReadmit(in.From, body)
 	case msgStartOver:
 		n.toldToStartOver(in.From, body)
 	case msgLapsed:
 		n.toldOfLapse(in.From, body)
-	case msgFarewell:
+	case msgRemoved:
 		if in.From == n.leader || n.leader == 0 {
 			n.fatal(fmt.Errorf("member %d (%s): %w", n.self.ID, n.self.Name, ErrRemoved))
 		}
@@ -291,7 +291,7 @@ func (n *Node) understandsBoot(id ID) bool {
 // raftMessage takes a raft message and the boot of its sender. Those of a member
 // that is being fenced count only if they come from the boot that is meant.
 func (n *Node) raftMessage(from ID, boot uint64, body []byte) {
-	if n.door.shut || n.answersFor(from) || n.wish.ID == from && boot > n.wish.Boot || boot != 0 && boot < n.boots[from] {
+	if n.readmission.waiting || n.answersFor(from) || n.takeoverRequest.ID == from && boot > n.takeoverRequest.Boot || boot != 0 && boot < n.boots[from] {
 		return
 	}
 	m := &raftpb.Message{}

@@ -125,9 +125,9 @@ func (n *Node) applyConf(e *raftpb.Entry) error {
 		if m.ID == n.self.ID {
 			return fmt.Errorf("member %d (%s): %w", m.ID, m.Name, ErrRemoved)
 		}
-		n.sayFarewell(m.Peer)
+		n.sendRemovalNotice(m.Peer)
 	}
 	n.peersChanged()
-	n.succeed()
+	n.finishTakeover()
 	return nil
 }

@@ -20,7 +20,7 @@ type Command struct {
 	Admit       *Admit       `json:",omitempty"`
 	Remove      *Remove      `json:",omitempty"`
 	Update      *Update      `json:",omitempty"`
-	Rest        *Rest        `json:",omitempty"`
+	Rest        *SuspendVote `json:",omitempty"`
 }
 
 // CreateToken adds a join token, and drops those that expired a day ago.
@@ -66,10 +66,10 @@ func (r *Roster) Removal(name string) Command {
 // certificate is not revoked: it ends with its own lifetime.
 type Update struct{ Peer Peer }
 
-// Rest takes the vote of a daemon that is over, so that the others count without it:
+// SuspendVote takes the vote of a daemon that is over, so that the others count without it:
 // one of two that is stopped in good order, or one of more that was fenced. The next
 // start of the daemon gets it back.
-type Rest struct {
+type SuspendVote struct {
 	Name        string
 	Incarnation uint64
 }
@@ -117,7 +117,7 @@ func (r *Roster) apply(c Command, index uint64) (any, error) {
 	case c.Update != nil:
 		return nil, r.update(*c.Update, index)
 	case c.Rest != nil:
-		return nil, r.rest(*c.Rest)
+		return nil, r.suspendVote(*c.Rest)
 	}
 	return nil, ErrBadCommand
 }
@@ -216,7 +216,7 @@ func (r *Roster) remove(c Remove) error {
 	return nil
 }
 
-func (r *Roster) rest(c Rest) error {
+func (r *Roster) suspendVote(c SuspendVote) error {
 	m := r.Named(c.Name)
 	if m == nil {
 		return fmt.Errorf("rest %q: %w", c.Name, ErrNoMember)

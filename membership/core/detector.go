@@ -50,23 +50,23 @@ type Detector struct {
 	voter       bool
 	boot        uint64
 	incarnation uint64
-	peers       []*watch // sorted by id
+	peers       []*peerState // sorted by id
 
-	started    bool
-	lastTick   time.Time
-	observing  time.Time // watching without a pause of our own since then
-	company    time.Time // a majority of the voters is heard without a break since then
-	nextBeat   time.Time
-	seq        uint64
-	sent       [128]time.Time // when seq was sent, by seq modulo 128
-	leading    bool
-	out        []Event
-	priorities []int    // of the links; what is missing is 0
-	orders     []Prefer // that changed since they were last taken
+	started       bool
+	lastTick      time.Time
+	observing     time.Time // watching without a pause of our own since then
+	majoritySince time.Time // a majority of the voters is heard without a break since then
+	nextBeat      time.Time
+	seq           uint64
+	sent          [128]time.Time // when seq was sent, by seq modulo 128
+	leading       bool
+	out           []Event
+	priorities    []int    // of the links; what is missing is 0
+	orders        []Prefer // that changed since they were last taken
 }
 
-// watch is what the detector knows about one peer.
-type watch struct {
+// peerState is what the detector knows about one peer.
+type peerState struct {
 	id          ID
 	voter       bool
 	known       bool
@@ -83,7 +83,7 @@ type watch struct {
 	echoed      time.Time // when we sent the newest packet that it echoed
 	settled     bool      // its row is evidence
 	idle        bool      // it does not lead
-	rightful    bool      // it may act for its half
+	hasRight    bool      // it may act for its half
 	row         []Sight
 	term        uint64
 	diskAge     time.Duration
@@ -118,8 +118,8 @@ func (d *Detector) SetPeers(now time.Time, selfVoter bool, peers []Watched) {
 		if p.ID == d.self {
 			continue
 		}
-		w := &watch{id: p.ID, since: now}
-		if i := slices.IndexFunc(old, func(o *watch) bool { return o.id == p.ID }); i >= 0 {
+		w := &peerState{id: p.ID, since: now}
+		if i := slices.IndexFunc(old, func(o *peerState) bool { return o.id == p.ID }); i >= 0 {
 			w = old[i]
 		}
 		w.voter, w.known, w.unsure = p.Voter, p.Known || p.Voter, p.Unsure
@@ -130,7 +130,7 @@ func (d *Detector) SetPeers(now time.Time, selfVoter bool, peers []Watched) {
 		w.links = w.links[:n]
 		d.peers = append(d.peers, w)
 	}
-	slices.SortFunc(d.peers, func(a, b *watch) int { return cmp.Compare(a.id, b.id) })
+	slices.SortFunc(d.peers, func(a, b *peerState) int { return cmp.Compare(a.id, b.id) })
 }
 
 // Beat is one heartbeat to send.
@@ -161,7 +161,7 @@ func (d *Detector) Tick(now time.Time, own Own) ([]Beat, []Event) {
 	}
 	d.lastTick, d.leading = now, own.Leading
 	if !d.hearsMajority(now) {
-		d.company = now
+		d.majoritySince = now
 	}
 	for _, p := range d.peers {
 		d.judgeLinks(now, p)
@@ -220,7 +220,7 @@ func (d *Detector) beats(now time.Time, own Own) []Beat {
 // talksTo says whether heartbeats go to p: everybody talks to everybody in a
 // small cluster; in a large one, only pairs with a voter do. If a hundred that join took
 // all others for voters, they would send ten times as much as all members later.
-func (d *Detector) talksTo(p *watch) bool {
+func (d *Detector) talksTo(p *peerState) bool {
 	answers := !p.unsure || !p.heard.IsZero() && d.lastTick.Sub(p.heard) < d.cfg.SuspectTimeout
 	return !Large(len(d.peers)) || d.voter || p.voter && answers
 }
@@ -251,11 +251,11 @@ func (d *Detector) Row(now time.Time) []Sight {
 	return row
 }
 
-func (p *watch) contacted() bool { return !p.heard.IsZero() && !p.echoed.IsZero() }
+func (p *peerState) contacted() bool { return !p.heard.IsZero() && !p.echoed.IsZero() }
 
 // rawContact is the last moment that proves both directions, without the
 // benefit of the doubt for our own pauses.
-func (d *Detector) rawContact(p *watch) time.Time {
+func (d *Detector) rawContact(p *peerState) time.Time {
 	c, echoed := p.heard, p.echoed
 	if c.IsZero() {
 		return p.since
@@ -270,7 +270,7 @@ func (d *Detector) rawContact(p *watch) time.Time {
 }
 
 // contact is rawContact, but never before we began to watch without a pause.
-func (d *Detector) contact(p *watch) time.Time {
+func (d *Detector) contact(p *peerState) time.Time {
 	return latest(d.rawContact(p), d.observing, p.since)
 }
 
@@ -292,14 +292,14 @@ func (d *Detector) Receive(at time.Time, from ID, link int, h Heartbeat) []Event
 		return nil
 	}
 	if h.Incarnation > p.incarnation || h.Boot > p.boot {
-		p.rebirth(at, h)
+		p.resetForRestart(at, h)
 	}
 	l := &p.links[link]
 	if h.Seq > l.seq {
 		l.quality.note(at, h.Large, h.Seq-l.seq-1)
 		l.seq, l.seqAt = h.Seq, at
 		p.row = append(p.row[:0], h.Row...)
-		p.settled, p.idle, p.rightful, p.term, p.diskAge, p.format = h.Settled, h.Idle, h.Rightful, h.Term, h.DiskAge, h.Format
+		p.settled, p.idle, p.hasRight, p.term, p.diskAge, p.format = h.Settled, h.Idle, h.Rightful, h.Term, h.DiskAge, h.Format
 	}
 	p.heard = latest(p.heard, at)
 	d.echo(at, p, link, h)
@@ -307,8 +307,8 @@ func (d *Detector) Receive(at time.Time, from ID, link int, h Heartbeat) []Event
 	return d.take()
 }
 
-// rebirth forgets what the peer's earlier life told.
-func (p *watch) rebirth(at time.Time, h Heartbeat) {
+// resetForRestart forgets what the peer's earlier life told.
+func (p *peerState) resetForRestart(at time.Time, h Heartbeat) {
 	p.boot, p.incarnation, p.since = h.Boot, h.Incarnation, at
 	p.echoed, p.row, p.settled = time.Time{}, nil, false
 	if p.state != StateLost {
@@ -321,7 +321,7 @@ func (p *watch) rebirth(at time.Time, h Heartbeat) {
 }
 
 // echo notes which of our packets came back, and how fast.
-func (d *Detector) echo(at time.Time, p *watch, i int, h Heartbeat) {
+func (d *Detector) echo(at time.Time, p *peerState, i int, h Heartbeat) {
 	l := &p.links[i]
 	if h.Echo == 0 || h.Echo > d.seq || d.seq-h.Echo >= uint64(len(d.sent)) || h.Echo <= l.echoSeq {
 		return
@@ -352,7 +352,7 @@ func (d *Detector) linkWindow() time.Duration {
 // greet raises a peer to Up when it earned it. A suspect one needs one proof
 // of both directions; one that was never heard, was lost, or runs a new
 // incarnation needs a link that is up.
-func (d *Detector) greet(at time.Time, p *watch) {
+func (d *Detector) greet(at time.Time, p *peerState) {
 	if p.state == Up || !p.contacted() || at.Sub(d.rawContact(p)) >= d.cfg.SuspectTimeout {
 		return
 	}
@@ -366,7 +366,7 @@ func (d *Detector) greet(at time.Time, p *watch) {
 }
 
 // judgeLinks takes links down that are silent for too long.
-func (d *Detector) judgeLinks(now time.Time, p *watch) {
+func (d *Detector) judgeLinks(now time.Time, p *peerState) {
 	for i := range p.links {
 		l := &p.links[i]
 		if now.Sub(latest(l.pong, d.observing)) <= d.linkWindow() {
@@ -380,8 +380,8 @@ func (d *Detector) judgeLinks(now time.Time, p *watch) {
 	}
 }
 
-func (d *Detector) find(id ID) *watch {
-	i, ok := slices.BinarySearchFunc(d.peers, id, func(p *watch, id ID) int { return cmp.Compare(p.id, id) })
+func (d *Detector) find(id ID) *peerState {
+	i, ok := slices.BinarySearchFunc(d.peers, id, func(p *peerState, id ID) int { return cmp.Compare(p.id, id) })
 	if !ok {
 		return nil
 	}
@@ -396,12 +396,12 @@ func (d *Detector) take() []Event {
 	return out
 }
 
-func (p *watch) event(k EventKind, format string, args ...any) Event {
+func (p *peerState) event(k EventKind, format string, args ...any) Event {
 	return Event{Kind: k, Peer: p.id, Boot: p.boot, Incarnation: p.incarnation, Reason: fmt.Sprintf(format, args...)}
 }
 
 // chooseLink finds the link to p that is in use from now on.
-func (d *Detector) chooseLink(now time.Time, p *watch) {
+func (d *Detector) chooseLink(now time.Time, p *peerState) {
 	var room [MaxLinks]path
 	paths := room[:0]
 	for i := range p.links {

@@ -64,7 +64,7 @@ func (n *Node) late(who life) bool {
 
 // forgot says what the disk of a member that has started lacks, or "". A machine that was
 // reset to an old copy does not know what it had confirmed, nor whom it had voted for.
-func (n *Node) forgot(k knock) string {
+func (n *Node) forgot(k readmitRequest) string {
 	old, newest := n.disks[k.From.ID], n.newest(k.From.ID)
 	twice, silent := n.numberedTwice(k)
 	switch {
@@ -82,7 +82,7 @@ func (n *Node) forgot(k knock) string {
 // numberedTwice says whether a member that waits is younger than the life of the same
 // number that we know: the count of starts is on the disk that was reset. The packets of
 // such a member are taken for copies, so it is silent though its messages arrive.
-func (n *Node) numberedTwice(k knock) (twice, silent bool) {
+func (n *Node) numberedTwice(k readmitRequest) (twice, silent bool) {
 	p := n.det.find(k.From.ID)
 	if p == nil || k.From.Incarnation != p.incarnation || n.now.Sub(n.det.lastTick) > n.cfg.PauseLimit {
 		return false, false // after a pause of our own, the message may be as old as that

@@ -64,17 +64,17 @@ func (n *Node) raftPacket(from ID, kind byte, body []byte) {
 		n.era = era // a new member: only those of the present era know it
 	}
 	if era != n.era {
-		n.showMyself(from)
+		n.announceEra(from)
 		return
 	}
 	n.raftMessage(from, boot, r.b)
 }
 
-// showMyself lets a member of another era judge which of both is older.
-func (n *Node) showMyself(to ID) {
+// announceEra lets a member of another era judge which of both is older.
+func (n *Node) announceEra(to ID) {
 	if p := n.det.find(to); p != nil && n.now.Sub(n.shownAt) >= confRetry {
 		n.shownAt = n.now
-		n.knockAt(p)
+		n.sendReadmitRequest(p)
 	}
 }
 
@@ -108,13 +108,13 @@ type lapsed struct {
 	at   time.Time
 }
 
-// turnAway deals with a member that may not come in with what its disk holds. A vote that
+// refuseReadmission deals with a member that may not come in with what its disk holds. A vote that
 // it still has is taken first: without its log it would help to elect anybody.
 //
 // Invariant: who is told to start over has no vote in any configuration. So only a leader
 // says it, and only one that has led for so long that nobody led after it when the member
 // knocked: since then that one can not have become a voter.
-func (n *Node) turnAway(k knock) bool {
+func (n *Node) refuseReadmission(k readmitRequest) bool {
 	why := n.lapse(k)
 	if why == "" {
 		return false
@@ -147,7 +147,7 @@ func (n *Node) noteLapse(who life, why string) lapsed {
 }
 
 // lapse says what is wrong with a member's disk, or "".
-func (n *Node) lapse(k knock) string {
+func (n *Node) lapse(k readmitRequest) string {
 	if precedes(k.Eras, n.roster.Eras) {
 		return "the cluster was recovered without this node, and its log goes on differently"
 	}
@@ -166,7 +166,7 @@ func (n *Node) toldOfLapse(from ID, body []byte) {
 	}
 	switch {
 	case s.To == (life{n.self.ID, n.boot, n.inc}):
-		n.door.refused = n.door.refused || n.door.shut
+		n.readmission.refused = n.readmission.refused || n.readmission.waiting
 	case n.leads() && n.roster.Member(s.To.ID) != nil && s.To.ID != n.self.ID && !n.late(s.To):
 		n.noteLapse(s.To, s.Why)
 	}
@@ -177,9 +177,9 @@ func (n *Node) toldOfLapse(from ID, body []byte) {
 // Where there is one, the leader does it, see nextChange.
 func (n *Node) clearPlace(id ID) {
 	if n.pair() == id && n.holds() && n.proxy.peer == 0 {
-		n.proxy, n.wish = proxy{peer: id, since: n.now}, Wish{}
+		n.proxy, n.takeoverRequest = proxy{peer: id, since: n.now}, TakeoverRequest{}
 		n.changes++
-		n.stand()
+		n.campaignByProxy()
 	}
 }
 
@@ -201,7 +201,7 @@ func (n *Node) toldToStartOver(from ID, body []byte) {
 	m := n.roster.Member(from)
 	switch {
 	case json.Unmarshal(body, &s) != nil || s.To != (life{n.self.ID, n.boot, n.inc}) || m == nil || m.Role != Voter:
-	case precedes(n.roster.Eras, s.Eras), n.door.shut && slices.Equal(n.roster.Eras, s.Eras):
+	case precedes(n.roster.Eras, s.Eras), n.readmission.waiting && slices.Equal(n.roster.Eras, s.Eras):
 		peers := slices.DeleteFunc(s.Peers, func(p Peer) bool { return p.ID == 0 || p.ID == n.self.ID || CheckPeer(p) != nil })
 		n.fatal(&StartOver{After: s.After, Eras: s.Eras, Peers: peers, Why: s.Why})
 	}

@@ -15,32 +15,32 @@ type power struct {
 	late time.Duration // longest time between that and its answer
 	back time.Duration // after which a fenced machine is on again
 
-	shots, takeovers int
-	barriers         map[uint64]ID // who took over from which barrier
+	fencings, takeovers int
+	barriers            map[uint64]ID // who took over from which barrier
 }
 
 // guard carries out what a member wishes for.
 func (h *machine) guard() {
-	wish := h.node.wish
-	if wish.ID == 0 || h.fencing == wish {
+	request := h.node.takeoverRequest
+	if request.ID == 0 || h.fencing == request {
 		return
 	}
-	h.fencing = wish
+	h.fencing = request
 	n, w := h.node, h.w
 	again := func() {
 		if h.node == n {
-			h.fencing = Wish{}
+			h.fencing = TakeoverRequest{}
 		}
 	}
-	if p := n.det.find(wish.ID); p.boot > wish.Boot { // the boot that is meant is over
-		w.after(time.Millisecond, func() { h.confirmed(n, wish) })
+	if p := n.det.find(request.ID); p.boot > request.Boot { // the boot that is meant is over
+		w.after(time.Millisecond, func() { h.confirmed(n, request) })
 		w.after(time.Second, again)
 		return
 	}
-	target := w.host(wish.ID)
+	target := w.host(request.ID)
 	wait := time.Duration(h.id-1)*w.stagger + time.Duration(w.rand.Int64N(int64(w.power.slow)+1))
 	w.after(wait, func() {
-		if h.node == n && n.wish != wish { // it is back
+		if h.node == n && n.takeoverRequest != request { // it is back
 			again()
 			return
 		}
@@ -49,10 +49,10 @@ func (h *machine) guard() {
 			return
 		}
 		if !w.bent.r4 {
-			w.power.shots++
-			target.shot()
+			w.power.fencings++
+			target.powerOff()
 		}
-		w.after(time.Duration(w.rand.Int64N(int64(w.power.late)+1)), func() { h.confirmed(n, wish) })
+		w.after(time.Duration(w.rand.Int64N(int64(w.power.late)+1)), func() { h.confirmed(n, request) })
 		w.after(w.power.late+time.Second, again)
 	})
 }
@@ -61,9 +61,9 @@ func (w *world) host(id ID) *machine {
 	return w.hosts[slices.IndexFunc(w.hosts, func(h *machine) bool { return h.id == id })]
 }
 
-// shot takes the power away. Whoever did it switches it on again; if that one
+// powerOff takes the power away. Whoever did it switches it on again; if that one
 // died, a person does.
-func (h *machine) shot() { h.losePower(h.w.power.back) }
+func (h *machine) powerOff() { h.losePower(h.w.power.back) }
 
 // losePower ends a machine, and its boot, for a while.
 func (h *machine) losePower(back time.Duration) {
@@ -80,19 +80,19 @@ func (h *machine) switchOn(boot uint64) {
 }
 
 // confirmed brings the confirmation to the member that asked for the fencing.
-func (h *machine) confirmed(n *Node, wish Wish) {
+func (h *machine) confirmed(n *Node, request TakeoverRequest) {
 	w := h.w
 	if h.node != n {
 		return
 	}
 	if h.paused {
-		w.after(10*time.Millisecond, func() { h.confirmed(n, wish) })
+		w.after(10*time.Millisecond, func() { h.confirmed(n, request) })
 		return
 	}
 	from := n.right.index
-	data := fmt.Sprintf("boot %d of %s is off, says %s at %v", wish.Boot, wish.Name, h.self.Name, w.now.UnixNano())
+	data := fmt.Sprintf("boot %d of %s is off, says %s at %v", request.Boot, request.Name, h.self.Name, w.now.UnixNano())
 	h.asked[h.life<<32|h.key+1] = data
-	key := h.propose(TakeOver{Name: wish.Name, Boot: wish.Boot, Data: []byte(data)})
+	key := h.propose(TakeOver{Name: request.Name, Boot: request.Boot, Data: []byte(data)})
 	if errors.Is(h.answer[key].Err, ErrNoRight) {
 		return
 	}
@@ -101,7 +101,7 @@ func (h *machine) confirmed(n *Node, wish Wish) {
 	}
 	w.power.barriers[from] = h.id
 	w.power.takeovers++
-	if t := w.host(wish.ID); t.node != nil && !t.node.door.shut && t.node.door.judged && (n.pair() != 0 || t.boot <= wish.Boot) {
+	if t := w.host(request.ID); t.node != nil && !t.node.readmission.waiting && t.node.readmission.judged && (n.pair() != 0 || t.boot <= request.Boot) {
 		w.fail("%s takes over from %s, which is at work in boot %d", h.self.Name, t.self.Name, t.boot)
 	}
 }

@@ -20,37 +20,37 @@ const HalfFormat = 4
 // may be on again, and is not listened to for so long.
 const halfLimit = 10 // failure timeouts
 
-// wishOfHalf is whom this member needs fenced so that its half can go on, one after the
+// requestOfHalf is whom this member needs fenced so that its half can go on, one after the
 // other. Of each half only one member acts: the first by id that has the right. Nobody
 // is fenced whom another survivor hears: by way of that one there is a majority.
-func (n *Node) wishOfHalf() Wish {
+func (n *Node) requestOfHalf() TakeoverRequest {
 	if n.majorityIsBack() {
-		n.exhume()
-		return Wish{}
+		n.dropOffRecords()
+		return TakeoverRequest{}
 	}
 	var lost []life
 	for _, l := range n.right.peers {
 		p := n.det.find(l.ID)
 		if p == nil {
-			return Wish{}
+			return TakeoverRequest{}
 		}
 		_, hearing, unsettled := n.det.survey(n.now, p)
 		switch silent := n.now.Sub(n.det.contact(p)); {
 		case silent >= n.cfg.FailureTimeout && hearing+unsettled == 0:
 			lost = append(lost, l)
-		case silent >= n.cfg.SuspectTimeout || p.rightful && l.ID < n.self.ID:
-			return Wish{} // it is not clear yet who is here, or another one acts
+		case silent >= n.cfg.SuspectTimeout || p.hasRight && l.ID < n.self.ID:
+			return TakeoverRequest{} // it is not clear yet who is here, or another one acts
 		}
 	}
 	if 2*len(lost) != len(n.right.peers)+1 || n.DiskAge() >= n.cfg.DiskTransfer {
-		return Wish{}
+		return TakeoverRequest{}
 	}
 	for _, l := range lost {
-		if !n.isBuried(l.ID) {
-			return n.wishFor(l, "silent on all links")
+		if !n.isConfirmedOff(l.ID) {
+			return n.requestFor(l, "silent on all links")
 		}
 	}
-	return Wish{}
+	return TakeoverRequest{}
 }
 
 // majorityIsBack says whether more than half of more than two voters agree: then the
@@ -59,8 +59,8 @@ func (n *Node) majorityIsBack() bool {
 	return len(n.right.peers) > 1 && n.proxy.peer == 0 && n.leader != 0
 }
 
-func (n *Node) isBuried(id ID) bool {
-	for _, b := range n.buried {
+func (n *Node) isConfirmedOff(id ID) bool {
+	for _, b := range n.confirmedOff {
 		if b.id == id {
 			return true
 		}
@@ -68,25 +68,25 @@ func (n *Node) isBuried(id ID) bool {
 	return false
 }
 
-// exhume forgets who is confirmed off: a later boot may take part soon. But where it was
+// dropOffRecords forgets who is confirmed off: a later boot may take part soon. But where it was
 // said already that the confirmation is in good hands, the log hears of it in any case.
-func (n *Node) exhume() {
-	for _, b := range n.sortBuried() {
+func (n *Node) dropOffRecords() {
+	for _, b := range n.sortOffRecords() {
 		if b.told {
 			n.propose(b.then)
 			n.owe(b.then.Key)
 		} else {
 			n.emit(Resolved{Key: b.then.Key, Err: ErrNoRight})
 		}
-		n.buried = n.buried[1:]
+		n.confirmedOff = n.confirmedOff[1:]
 	}
 }
 
-// yield ends a takeover by a half that does not agree in time, because one more has
+// abandonTakeover ends a takeover by a half that does not agree in time, because one more has
 // died or a majority has come together without this member. What was answered in the
 // dead one's name is forgotten before that one is listened to again: a leader keeps it
 // until it has stepped down for want of answers, a candidate until the next election.
-func (n *Node) yield() {
+func (n *Node) abandonTakeover() {
 	if n.proxy.peer == 0 || !n.proxy.half {
 		return
 	}
@@ -95,7 +95,7 @@ func (n *Node) yield() {
 	}
 	counts := n.role == raft.StateLeader || n.role == raft.StateCandidate && n.term == n.proxy.over
 	if n.proxy.over != 0 && !counts {
-		n.exhume()
+		n.dropOffRecords()
 		n.proxy, n.right = proxy{}, right{}
 		n.changes++
 	}

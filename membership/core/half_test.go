@@ -63,8 +63,8 @@ func TestLessThanHalfWaits(t *testing.T) {
 	if v := w.hosts[0].node.View(); v.Quorum || v.Leading {
 		t.Errorf("one of four goes on: %+v", v)
 	}
-	if w.power.shots != 0 {
-		t.Errorf("%d shots", w.power.shots)
+	if w.power.fencings != 0 {
+		t.Errorf("%d shots", w.power.fencings)
 	}
 }
 
@@ -94,13 +94,13 @@ func (w *world) halve(back time.Duration) {
 	for _, i := range w.rand.Perm(len(w.hosts))[:len(w.hosts)/2] {
 		side[w.hosts[i]] = true
 	}
-	dark := w.rand.IntN(3) == 0
+	stillOff := w.rand.IntN(3) == 0
 	for _, a := range w.hosts {
-		if dark && side[a] {
+		if stillOff && side[a] {
 			a.losePower(back)
 		}
 		for _, b := range w.hosts {
-			if !dark && side[a] != side[b] {
+			if !stillOff && side[a] != side[b] {
 				pair := [2]ID{a.id, b.id}
 				w.cut[pair] = true
 				w.after(back, func() { delete(w.cut, pair) })
@@ -124,13 +124,13 @@ func TestStormOfHalves(t *testing.T) {
 				w := newWorld(t, seed)
 				w.halfStorm(members, 60*time.Second)
 				sum.takeovers += w.power.takeovers
-				sum.shots += w.power.shots
+				sum.fencings += w.power.fencings
 			})
 		}
 	}
-	t.Logf("%d confirmed after %d shots", sum.takeovers, sum.shots)
+	t.Logf("%d confirmed after %d shots", sum.takeovers, sum.fencings)
 	if sum.takeovers < enough {
-		t.Errorf("too little happened: %d confirmed after %d shots", sum.takeovers, sum.shots)
+		t.Errorf("too little happened: %d confirmed after %d shots", sum.takeovers, sum.fencings)
 	}
 }
 
@@ -144,13 +144,13 @@ func TestAConfirmationOutlivesItsHalf(t *testing.T) {
 	}
 	var half *machine
 	w.runUntil(15*time.Second, "the first confirmation", func() bool {
-		i := slices.IndexFunc(w.hosts[:2], func(h *machine) bool { return len(h.node.buried) == 1 })
+		i := slices.IndexFunc(w.hosts[:2], func(h *machine) bool { return len(h.node.confirmedOff) == 1 })
 		if i >= 0 {
 			half = w.hosts[i]
 		}
 		return i >= 0
 	})
-	dead := half.node.buried[0]
+	dead := half.node.confirmedOff[0]
 	for _, h := range w.hosts[2:] {
 		if h.id != dead.id {
 			h.start(true)
@@ -164,7 +164,7 @@ func TestAConfirmationOutlivesItsHalf(t *testing.T) {
 // Of a half that goes on, one is left behind, and the others have come together without
 // it. By then its right is void, for those that it had buried have booted. It gives up
 // all the same, and follows.
-func TestWhoAnswersForTheDeadInVainGivesUp(t *testing.T) {
+func TestATakeoverThatCannotCommitIsAbandoned(t *testing.T) {
 	w := newWorld(t, 3)
 	w.found(4)
 	h := w.hosts[slices.IndexFunc(w.hosts, func(h *machine) bool { return h != w.leader() })]

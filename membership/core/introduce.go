@@ -76,19 +76,19 @@ func (n *Node) introduced(from ID, body []byte) {
 	in.Peers = slices.DeleteFunc(in.Peers, func(p Peer) bool {
 		return p.ID == n.self.ID || p.ID == 0 || CheckPeer(p) != nil || n.roster.IsRevoked(p.Cert)
 	})
-	n.guests = in
+	n.introducedPeers = in
 	n.peersChanged()
 }
 
-// dropGuests forgets the introduction once our own log has come as far.
-func (n *Node) dropGuests() {
-	if n.guests.Index != 0 && n.applied >= n.guests.Index {
-		n.guests = introduction{}
+// dropIntroduced forgets the introduction once our own log has come as far.
+func (n *Node) dropIntroduced() {
+	if n.introducedPeers.Index != 0 && n.applied >= n.introducedPeers.Index {
+		n.introducedPeers = introduction{}
 		n.peersChanged()
 	}
 }
 
 // knows says whether packets from this member are welcome.
 func (n *Node) knows(id ID) bool {
-	return n.roster.Member(id) != nil || slices.ContainsFunc(n.guests.Peers, func(p Peer) bool { return p.ID == id })
+	return n.roster.Member(id) != nil || slices.ContainsFunc(n.introducedPeers.Peers, func(p Peer) bool { return p.ID == id })
 }

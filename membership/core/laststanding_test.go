@@ -10,7 +10,7 @@ import (
 func (w *world) off(h *machine) {
 	h.losePower(time.Hour)
 	w.run(2 * time.Second)
-	w.command(Command{Rest: &Rest{Name: h.self.Name, Incarnation: h.life}})
+	w.command(Command{Rest: &SuspendVote{Name: h.self.Name, Incarnation: h.life}})
 }
 
 // Seven nodes are lost one after the other, each after the one before was fenced and

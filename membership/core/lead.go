@@ -11,12 +11,12 @@ import (
 )
 
 const (
-	confRetry     = time.Second      // an unapplied configuration change is proposed again
-	handoverPause = 10 * time.Second // between two offers of the leadership
-	farewellTime  = time.Second      // how long a removed member is still written to
-	lingerTime    = 10 * time.Second // how long it waits for a farewell, where that matters
-	lingerLimit   = 10 * time.Minute // and if there is nobody yet who could say it
-	promotionLag  = 100              // entries that a learner may lag to become a voter
+	confRetry         = time.Second      // an unapplied configuration change is proposed again
+	handoverPause     = 10 * time.Second // between two offers of the leadership
+	removalNoticeTime = time.Second      // how long a removed member is still written to
+	removalWait       = 10 * time.Second // how long it waits for a farewell, where that matters
+	removalWaitLimit  = 10 * time.Minute // and if there is nobody yet who could say it
+	promotionLag      = 100              // entries that a learner may lag to become a voter
 )
 
 // lead does a leader's duties: fit the raft configuration to the roster, and
@@ -133,11 +133,11 @@ func (n *Node) nextChange() (raftpb.ConfChangeType, ID) {
 		}
 	}
 	for _, m := range n.roster.Members {
-		if m.Role == Voter && m.ID != n.self.ID && n.rests(&m) && n.roster.voters(nodes) > 1 {
+		if m.Role == Voter && m.ID != n.self.ID && n.voteSuspended(&m) && n.roster.voters(nodes) > 1 {
 			return raftpb.ConfChangeAddLearnerNode, m.ID
 		}
 	}
-	if n.pair() != 0 && n.rests(n.roster.Member(n.self.ID)) {
+	if n.pair() != 0 && n.voteSuspended(n.roster.Member(n.self.ID)) {
 		return raftpb.ConfChangeAddLearnerNode, n.self.ID
 	}
 	full, away := len(n.conf.GetVoters()) >= MaxVoters, ID(0)
@@ -160,7 +160,7 @@ func (n *Node) nextChange() (raftpb.ConfChangeType, ID) {
 
 // electable says whether a member without a vote may get one.
 func (n *Node) electable(m Member) bool {
-	return m.Role == Learner && !m.Witness && !m.Observer && !n.rests(&m) && n.caughtUp(m.ID) && n.stable(m)
+	return m.Role == Learner && !m.Witness && !m.Observer && !n.voteSuspended(&m) && n.caughtUp(m.ID) && n.stable(m)
 }
 
 // absentVoter is one that is lost, or 0. Where more members are there than may vote,
@@ -182,8 +182,8 @@ func (n *Node) stable(m Member) bool {
 	return !m.Voted || len(n.conf.GetVoters()) < 2 || p != nil && n.now.Sub(p.upSince) >= n.cfg.StableTime
 }
 
-// rests says whether a member's present daemon, or the last one, has no vote any more.
-func (n *Node) rests(m *Member) bool {
+// voteSuspended says whether a member's present daemon, or the last one, has no vote any more.
+func (n *Node) voteSuspended(m *Member) bool {
 	if m == nil || m.Rests == 0 {
 		return false
 	}
@@ -201,44 +201,44 @@ func (n *Node) caughtUp(id ID) bool {
 	return n.det.Sees(id) == Up && pr.State == tracker.StateReplicate && pr.Match+promotionLag >= n.applied
 }
 
-// linger ends a member that was removed and left one voter behind. Until that one
+// awaitRemovalNotice ends a member that was removed and left one voter behind. Until that one
 // has said farewell it may not know that it is alone now; should it start again
 // before it does, it needs this member's vote to find out. So the time counts from when that
 // one is heard, and while it is away this member waits for it much longer: without the two
 // together the cluster would have no leader any more.
-func (n *Node) linger() {
+func (n *Node) awaitRemovalNotice() {
 	if n.outSince.IsZero() {
 		return
 	}
-	if last := n.conf.GetVoters(); len(last) == 1 && n.det.Sees(ID(last[0])) != Up && n.now.Sub(n.outAt) < lingerLimit {
+	if last := n.conf.GetVoters(); len(last) == 1 && n.det.Sees(ID(last[0])) != Up && n.now.Sub(n.outAt) < removalWaitLimit {
 		n.outSince = n.now
 	}
-	if n.now.Sub(n.outSince) >= lingerTime {
+	if n.now.Sub(n.outSince) >= removalWait {
 		n.fatal(fmt.Errorf("member %d (%s): %w", n.self.ID, n.self.Name, ErrRemoved))
 	}
 }
 
-// parting is a member that was removed and may still be written to.
-type parting struct {
+// removedPeer is a member that was removed and may still be written to.
+type removedPeer struct {
 	peer  Peer
 	until time.Time
 }
 
-// sayFarewell tells a removed member that it is out. Its packets are refused
+// sendRemovalNotice tells a removed member that it is out. Its packets are refused
 // from now on; ours still reach it for a moment.
-func (n *Node) sayFarewell(p Peer) {
+func (n *Node) sendRemovalNotice(p Peer) {
 	if n.role != raft.StateLeader {
 		return
 	}
-	n.parting = append(n.parting, parting{peer: p.Clone(), until: n.now.Add(farewellTime)})
-	n.emit(SendMessage{To: p.ID, Payload: []byte{msgFarewell}})
+	n.removedPeers = append(n.removedPeers, removedPeer{peer: p.Clone(), until: n.now.Add(removalNoticeTime)})
+	n.emit(SendMessage{To: p.ID, Payload: []byte{msgRemoved}})
 }
 
-// endFarewells cuts off those whose moment is over.
-func (n *Node) endFarewells() {
-	before := len(n.parting)
-	n.parting = slices.DeleteFunc(n.parting, func(p parting) bool { return !n.now.Before(p.until) })
-	if len(n.parting) != before {
+// dropRemovedPeers cuts off those whose moment is over.
+func (n *Node) dropRemovedPeers() {
+	before := len(n.removedPeers)
+	n.removedPeers = slices.DeleteFunc(n.removedPeers, func(p removedPeer) bool { return !n.now.Before(p.until) })
+	if len(n.removedPeers) != before {
 		n.peersChanged()
 	}
 }

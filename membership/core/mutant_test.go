@@ -91,25 +91,25 @@ func (h *machine) bend(in Input) (restore func()) {
 	if m.eras {
 		n.era, n.roster.Eras, n.roster.EraSince = "", nil, 0
 	}
-	if m.r1 && n.door.judged {
-		n.door.shut = false
+	if m.r1 && n.readmission.judged {
+		n.readmission.waiting = false
 	}
-	if rivals := n.rivals(); (m.r2 || m.r5 && h.held) && !n.holds() && n.proxy.peer == 0 && len(rivals) > 0 {
+	if otherEvenVoters := n.otherEvenVoters(); (m.r2 || m.r5 && h.held) && !n.holds() && n.proxy.peer == 0 && len(otherEvenVoters) > 0 {
 		n.right = right{index: max(n.applied, n.changing+1)}
-		for _, id := range rivals {
+		for _, id := range otherEvenVoters {
 			if p := n.det.find(id); p != nil {
 				n.right.peers = append(n.right.peers, life{p.id, p.boot, p.incarnation})
 			}
 		}
 	}
-	if m.half && n.proxy.peer == 0 && len(n.buried) > 0 {
-		n.proxy = proxy{peer: n.buried[0].id, since: n.now}
+	if m.half && n.proxy.peer == 0 && len(n.confirmedOff) > 0 {
+		n.proxy = proxy{peer: n.confirmedOff[0].id, since: n.now}
 	}
 	h.held = h.held || n.holds()
-	if msg, ok := in.(Message); ok && m.r3 && len(msg.Payload) > 0 && msg.Payload[0] == msgKnock {
-		wish, right := n.wish, n.right
-		n.wish = Wish{}
-		return func() { n.wish, n.right = wish, right }
+	if msg, ok := in.(Message); ok && m.r3 && len(msg.Payload) > 0 && msg.Payload[0] == msgReadmitRequest {
+		request, right := n.takeoverRequest, n.right
+		n.takeoverRequest = TakeoverRequest{}
+		return func() { n.takeoverRequest, n.right = request, right }
 	}
 	return func() {}
 }

@@ -59,24 +59,24 @@ type Node struct {
 	leader   ID
 	leaderAt time.Time // since when
 
-	// Two voters: door.go, right.go, takeover.go.
-	door      door
-	right     right
-	barrier   barrier // last proposed
-	barrierAt time.Time
-	changing  uint64        // the last entry of the log that may change the voters
-	boots     map[ID]uint64 // in which each member took part in agreement, the newest
-	era       string        // of the log, see era.go
-	disks     map[ID]memory // what the voters' disks held, see disk.go
-	lapsed    map[ID]lapsed // whose log is not good any more
-	shownAt   time.Time     // when this one last asked another era which is older
-	recovery  recovery
-	wish      Wish
-	hungAt    time.Time // when our own disk was last seen to hang
-	ticks     uint64    // of raft
-	may       bool      // as last shown, see mayGoOn
-	proxy     proxy
-	buried    []buried // confirmed off, and not yet in the log
+	// Two voters: readmission.go, right.go, takeover.go.
+	readmission     readmission
+	right           right
+	barrier         barrier // last proposed
+	barrierAt       time.Time
+	changing        uint64        // the last entry of the log that may change the voters
+	boots           map[ID]uint64 // in which each member took part in agreement, the newest
+	era             string        // of the log, see era.go
+	disks           map[ID]memory // what the voters' disks held, see disk.go
+	lapsed          map[ID]lapsed // whose log is not good any more
+	shownAt         time.Time     // when this one last asked another era which is older
+	recovery        recovery
+	takeoverRequest TakeoverRequest
+	hungAt          time.Time // when our own disk was last seen to hang
+	ticks           uint64    // of raft
+	may             bool      // as last shown, see mayGoOn
+	proxy           proxy
+	confirmedOff    []offRecord // confirmed off, and not yet in the log
 
 	led      bool // there is a leader, as far as this member can tell
 	standing int  // ticks as a candidate since there was a leader
@@ -86,18 +86,18 @@ type Node struct {
 	writes   []*write // under way, oldest first
 	lastSeq  uint64
 
-	proposals []*proposal // by key
-	reads     []*read
-	confAt    time.Time // when a configuration change was last proposed
-	handover  time.Time // when leadership was last offered to someone
-	parting   []parting
-	outSince  time.Time // this member was removed, and lingers: since when the last voter is heard
-	outAt     time.Time // when it was removed
+	proposals    []*proposal // by key
+	reads        []*read
+	confAt       time.Time // when a configuration change was last proposed
+	handover     time.Time // when leadership was last offered to someone
+	removedPeers []removedPeer
+	outSince     time.Time // this member was removed, and lingers: since when the last voter is heard
+	outAt        time.Time // when it was removed
 
-	guests introduction           // peers that the own log does not know yet
-	behind map[ID]behind          // see introduce
-	held   map[ID]*raftpb.Message // see hold
-	sights []Sight                // room for the row of the next heartbeat
+	introducedPeers introduction           // peers that the own log does not know yet
+	behind          map[ID]behind          // see introduce
+	held            map[ID]*raftpb.Message // see hold
+	sights          []Sight                // room for the row of the next heartbeat
 
 	snap    snapshotting
 	sending []*sending // snapshots on their way, by peer
@@ -118,7 +118,7 @@ func New(now time.Time, o Options) (*Node, error) {
 		cfg: o.Config, self: o.Self.Clone(), boot: o.Boot, inc: o.Incarnation, began: now, spoke: now, now: now, nextTick: now,
 		log: &store{MemoryStorage: raft.NewMemoryStorage()}, roster: &Roster{}, conf: &raftpb.ConfState{},
 		det: NewDetector(o.Config, o.Self.ID, o.Boot, o.Incarnation), behind: map[ID]behind{}, held: map[ID]*raftpb.Message{}, format: cmp.Or(o.Format, Format),
-		boots: map[ID]uint64{}, door: door{commit: o.Stored.HardState.GetCommit()}, disks: map[ID]memory{}, lapsed: map[ID]lapsed{},
+		boots: map[ID]uint64{}, readmission: readmission{commit: o.Stored.HardState.GetCommit()}, disks: map[ID]memory{}, lapsed: map[ID]lapsed{},
 	}
 	if o.Seed != nil {
 		n.roster = o.Seed.Clone()
@@ -227,7 +227,7 @@ func (n *Node) Step(now time.Time, in Input) (out []Effect) {
 	}
 	n.dispatch(in)
 	n.drain()
-	n.judge()
+	n.decideReadmission()
 	n.noteLeader()
 	return n.takeEffects()
 }
@@ -264,19 +264,19 @@ func (n *Node) dispatch(in Input) {
 // tick is the heartbeat of everything that waits.
 func (n *Node) tick() {
 	n.detect()
-	n.knocking()
+	n.requestReadmission()
 	n.goOnRecovering()
-	n.makeWish()
-	n.yield()
+	n.updateTakeoverRequest()
+	n.abandonTakeover()
 	n.release()
 	n.tickRaft()
 	n.retryProposals()
 	n.retryReads()
 	n.lead()
 	n.tickSnapshots()
-	n.endFarewells()
-	n.linger()
-	n.dropGuests()
+	n.dropRemovedPeers()
+	n.awaitRemovalNotice()
+	n.dropIntroduced()
 }
 
 // tickRaft moves raft's clock, by one tick however late we are: ticks that a
@@ -290,25 +290,25 @@ func (n *Node) tickRaft() {
 	if n.nextTick.Before(n.now) {
 		n.nextTick = n.now.Add(n.cfg.Tick)
 	}
-	if n.door.shut || n.role != raft.StateLeader && n.DiskAge() > n.cfg.DiskTransfer {
+	if n.readmission.waiting || n.role != raft.StateLeader && n.DiskAge() > n.cfg.DiskTransfer {
 		return
 	}
-	n.stand()
+	n.campaignByProxy()
 	n.ticks++
 	n.rn.Tick()
 	switch {
 	case n.role == raft.StateFollower && n.leader == 0 && n.soleVoter():
 		_ = n.rn.Campaign() // alone, there is nobody to wait for
 	case n.role == raft.StateCandidate || n.role == raft.StatePreCandidate:
-		n.standAgain()
+		n.campaignAgain()
 	}
 }
 
-// standAgain ends a split vote sooner than raft does, which waits for another
+// campaignAgain ends a split vote sooner than raft does, which waits for another
 // whole election timeout: each candidate stands once more, in the order of the
 // voters, so that the second round has one candidate. Only once until there is
 // a leader: a member that nobody hears shall not ask all the time.
-func (n *Node) standAgain() {
+func (n *Node) campaignAgain() {
 	n.standing++
 	if n.standing == 2+slices.Index(n.conf.GetVoters(), uint64(n.self.ID)) {
 		_ = n.rn.Campaign()
@@ -403,7 +403,7 @@ func (n *Node) peersChanged() {
 		}
 		watched = append(watched, Watched{ID: m.ID, Links: len(m.Addresses), Voter: m.Role == Voter, Known: m.Voted || m.Worked, Unsure: seed})
 	}
-	for _, p := range n.guests.Peers {
+	for _, p := range n.introducedPeers.Peers {
 		if n.roster.Member(p.ID) == nil {
 			watched = append(watched, Watched{ID: p.ID, Links: len(p.Addresses), Voter: true, Unsure: true})
 		}
@@ -414,10 +414,10 @@ func (n *Node) peersChanged() {
 	n.det.SetPeers(n.now, selfVoter, watched)
 	n.changes++
 	peers := n.roster.Peers(n.self.ID)
-	for _, g := range n.guests.Peers { // newer than our own record, if there is one
+	for _, g := range n.introducedPeers.Peers { // newer than our own record, if there is one
 		peers = append(slices.DeleteFunc(peers, func(p Peer) bool { return p.ID == g.ID }), g.Clone())
 	}
-	for _, p := range n.parting {
+	for _, p := range n.removedPeers {
 		peers = append(peers, p.peer.Clone())
 	}
 	n.emit(SetPeers{Self: n.self.Clone(), Peers: peers})

@@ -21,7 +21,7 @@ func TestTheOnlyVoterReturns(t *testing.T) {
 	other := w.hosts[1-slices.Index(w.hosts, l)]
 	other.losePower(time.Hour)
 	w.run(2 * time.Second)
-	l.propose(Propose{Command: &Command{Rest: &Rest{Name: other.self.Name, Incarnation: other.life}}})
+	l.propose(Propose{Command: &Command{Rest: &SuspendVote{Name: other.self.Name, Incarnation: other.life}}})
 
 	// The change to one voter is on both disks, and the leader's takes nothing more.
 	w.until(3*time.Second, "the change", func() bool {

@@ -76,7 +76,7 @@ func (n *Node) try(p *proposal) {
 // a recovery has its key already, and would be taken for a copy if this had passed it.
 func (n *Node) lowest() uint64 {
 	low := n.proposals[0].key
-	for _, b := range n.buried {
+	for _, b := range n.confirmedOff {
 		low = min(low, b.then.Key)
 	}
 	if key := n.recovery.then.Key; key != 0 {
@@ -132,7 +132,7 @@ func (n *Node) retryAtOnce() {
 		return
 	}
 	if n.majorityIsBack() {
-		n.exhume()
+		n.dropOffRecords()
 	}
 	for _, p := range slices.Clone(n.proposals) {
 		if p.bound == 0 && p.tried.Before(n.now) {

@@ -66,7 +66,7 @@ func (q *quality) judge(now time.Time, rtt time.Duration, pads bool) string {
 }
 
 // judgeQuality tells when a link becomes degraded, or is well again.
-func (d *Detector) judgeQuality(now time.Time, p *watch) {
+func (d *Detector) judgeQuality(now time.Time, p *peerState) {
 	for i := range p.links {
 		l := &p.links[i]
 		if !l.up {

@@ -104,12 +104,12 @@ func (n *Node) recover(in Recover) {
 
 func (n *Node) beginRecovery(then Propose) {
 	n.recovery = recovery{then: then}
-	n.door.shut = true // nothing else is written meanwhile
+	n.readmission.waiting = true // nothing else is written meanwhile
 	n.goOnRecovering()
 }
 
 func (n *Node) goOnRecovering() {
-	if r := &n.recovery; r.then.Key != 0 && r.index == 0 && len(n.writes) == 0 && !n.snap.busy && n.door.judged {
+	if r := &n.recovery; r.then.Key != 0 && r.index == 0 && len(n.writes) == 0 && !n.snap.busy && n.readmission.judged {
 		r.index = n.applied
 		n.emit(TakeSnapshot{Index: n.applied})
 	}
@@ -156,13 +156,13 @@ func (n *Node) beginEra(s *raftpb.Snapshot) error {
 	n.roster, n.conf, n.rosterIndex = r.Roster, s.GetMetadata().GetConfState(), n.applied
 	n.era, n.disks = lastEra(n.roster.Eras), map[ID]memory{}
 	n.snap, n.sending, n.receive = snapshotting{since: n.applied}, nil, receiving{}
-	n.right, n.wish, n.proxy, n.buried = right{}, Wish{}, proxy{}, nil
+	n.right, n.takeoverRequest, n.proxy, n.confirmedOff = right{}, TakeoverRequest{}, proxy{}, nil
 	if n.rn, err = raft.NewRawNode(n.raftConfig()); err != nil {
 		return fmt.Errorf("raft: %w", err)
 	}
 	then := n.recovery.then
-	n.recovery, n.door.refused = recovery{}, false
-	n.enter()
+	n.recovery, n.readmission.refused = recovery{}, false
+	n.endReadmission()
 	n.softState()
 	n.peersChanged()
 	n.propose(then)

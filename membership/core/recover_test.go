@@ -307,7 +307,7 @@ func TestStormOfRecoveries(t *testing.T) {
 
 // Who starts asks everybody that it hears. One whose messages do not get through must
 // not keep the others out for ever.
-func TestAMuteMemberDoesNotShutTheDoor(t *testing.T) {
+func TestAMuteMemberDoesNotBlockReadmission(t *testing.T) {
 	w := newWorld(t, 4)
 	w.found(3)
 	w.runUntil(5*time.Second, "calm", w.calm)
@@ -319,7 +319,7 @@ func TestAMuteMemberDoesNotShutTheDoor(t *testing.T) {
 	for _, h := range w.hosts {
 		h.start(true)
 	}
-	limit := (patience + 1) * w.hosts[0].cfg.FailureTimeout
+	limit := (readmitTimeouts + 1) * w.hosts[0].cfg.FailureTimeout
 	w.runUntil(limit, "a leader", func() bool { return w.leader() != nil })
 	w.mute = 0
 	w.runUntil(5*time.Second, "all are in", w.calm)

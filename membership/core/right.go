@@ -70,12 +70,12 @@ func decodeBarrier(data []byte) (barrier, bool) {
 // raiseBarrier is the leader's part: whenever one of the lives changed, or the
 // configuration, all get their right anew.
 func (n *Node) raiseBarrier() {
-	rivals := n.rivals()
-	if format := n.roster.format(); len(rivals) == 0 || n.proxy.peer != 0 || format < PairFormat || len(rivals) > 1 && format < HalfFormat {
+	otherEvenVoters := n.otherEvenVoters()
+	if format := n.roster.format(); len(otherEvenVoters) == 0 || n.proxy.peer != 0 || format < PairFormat || len(otherEvenVoters) > 1 && format < HalfFormat {
 		return
 	}
 	b := barrier{since: n.roster.VotersSince, lives: []life{{n.self.ID, n.boot, n.inc}}}
-	for _, id := range rivals {
+	for _, id := range otherEvenVoters {
 		p := n.det.find(id)
 		if p == nil || p.state != Up {
 			return
@@ -103,8 +103,8 @@ func (n *Node) applyBarrier(index uint64, data []byte) {
 	}
 	peers := slices.Delete(b.lives, me, me+1)
 	slices.SortFunc(peers, func(a, b life) int { return cmp.Compare(a.ID, b.ID) })
-	rivals := n.rivals()
-	if !slices.EqualFunc(peers, rivals, func(l life, id ID) bool { return l.ID == id }) || len(rivals) == 0 {
+	otherEvenVoters := n.otherEvenVoters()
+	if !slices.EqualFunc(peers, otherEvenVoters, func(l life, id ID) bool { return l.ID == id }) || len(otherEvenVoters) == 0 {
 		return
 	}
 	for _, p := range peers {

@@ -93,9 +93,9 @@ type machine struct {
 	asked   map[uint64]string
 	answer  map[uint64]Resolved
 	events  []Event
-	off     bool // without power
-	fencing Wish // that is being carried out
-	held    bool // it once had the right to take over
+	off     bool            // without power
+	fencing TakeoverRequest // that is being carried out
+	held    bool            // it once had the right to take over
 }
 
 func simConfig() Config {
@@ -265,7 +265,7 @@ func (h *machine) start(reboot bool) {
 		h.w.fail("start %s: %v", h.self.Name, err)
 	}
 	h.node, h.key, h.app, h.paused, h.hang, h.pending = n, 0, nil, false, time.Time{}, nil
-	h.off, h.fencing = false, Wish{}
+	h.off, h.fencing = false, TakeoverRequest{}
 	h.tick(n)
 }
 

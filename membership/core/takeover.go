@@ -20,8 +20,8 @@ import (
 // Both may wish for the death of the other at the same time. If both die, nobody
 // has taken over; if one dies, its right died before it could be used.
 
-// Wish is whom this member needs fenced to go on. The zero value is nobody.
-type Wish struct {
+// TakeoverRequest is whom this member needs fenced to go on. The zero value is nobody.
+type TakeoverRequest struct {
 	ID     ID
 	Name   string
 	Boot   uint64
@@ -38,64 +38,64 @@ type proxy struct {
 	half    bool              // more than one is off; the right may be void before this is over
 }
 
-// buried is a voter that is confirmed off.
-type buried struct {
+// offRecord is a voter that is confirmed off.
+type offRecord struct {
 	id   ID
 	then Propose // the application's word for it, once this member is a majority
 	told bool    // who asked for it has his answer, and does not wait for that
 }
 
-// makeWish begins and ends the wish. It stays while the peer boots again: that
+// updateTakeoverRequest begins and ends the wish. It stays while the peer boots again: that
 // ends the fencing, and is no reason to let it in before (rule R3).
-func (n *Node) makeWish() {
-	was := n.wish
+func (n *Node) updateTakeoverRequest() {
+	was := n.takeoverRequest
 	if n.DiskAge() >= n.cfg.DiskTransfer {
 		n.hungAt = n.now
 	}
 	switch {
 	case n.proxy.peer != 0:
-		n.wish = Wish{}
+		n.takeoverRequest = TakeoverRequest{}
 	case !n.holds():
-		n.wish = Wish{}
-		n.exhume()
+		n.takeoverRequest = TakeoverRequest{}
+		n.dropOffRecords()
 	case len(n.right.peers) > 1:
-		n.wish = n.wishOfHalf()
-	case n.wish.ID != 0:
-		if p := n.det.find(n.wish.ID); p != nil && p.state == Up && p.boot == n.wish.Boot && p.diskAge < n.cfg.DiskFailure {
-			n.wish = Wish{}
+		n.takeoverRequest = n.requestOfHalf()
+	case n.takeoverRequest.ID != 0:
+		if p := n.det.find(n.takeoverRequest.ID); p != nil && p.state == Up && p.boot == n.takeoverRequest.Boot && p.diskAge < n.cfg.DiskFailure {
+			n.takeoverRequest = TakeoverRequest{}
 		}
 	case n.hungAt.Equal(n.now):
 	default:
-		n.wish = n.wishOfTwo(n.right.peers[0])
+		n.takeoverRequest = n.requestOfTwo(n.right.peers[0])
 	}
-	if may := n.mayGoOn(); n.wish != was || may != n.may {
+	if may := n.mayGoOn(); n.takeoverRequest != was || may != n.may {
 		n.may = may
 		n.changes++
 	}
 }
 
-func (n *Node) wishOfTwo(l life) Wish {
+func (n *Node) requestOfTwo(l life) TakeoverRequest {
 	switch p := n.det.find(l.ID); {
 	case p == nil:
 	case n.now.Sub(n.det.contact(p)) >= n.cfg.FailureTimeout:
-		return n.wishFor(l, "silent on all links")
+		return n.requestFor(l, "silent on all links")
 	case min(p.diskAge, n.now.Sub(n.hungAt)) >= n.cfg.DiskFailure: // on a shared storage both hang, and come back one after the other
-		return n.wishFor(l, "its disk hangs")
+		return n.requestFor(l, "its disk hangs")
 	}
-	return Wish{}
+	return TakeoverRequest{}
 }
 
-func (n *Node) wishFor(l life, reason string) Wish {
-	return Wish{ID: l.ID, Name: n.roster.Member(l.ID).Name, Boot: l.Boot, Reason: reason, After: len(n.buried)}
+func (n *Node) requestFor(l life, reason string) TakeoverRequest {
+	return TakeoverRequest{ID: l.ID, Name: n.roster.Member(l.ID).Name, Boot: l.Boot, Reason: reason, After: len(n.confirmedOff)}
 }
 
 // barred says whether a member may not be let in, because it is being fenced or
 // its place is being cleared.
-func (n *Node) barred(id ID) bool { return n.wish.ID == id || n.answersFor(id) }
+func (n *Node) barred(id ID) bool { return n.takeoverRequest.ID == id || n.answersFor(id) }
 
 // answersFor says whether a member is confirmed off, and this one goes on without it.
 func (n *Node) answersFor(id ID) bool {
-	return n.proxy.peer != 0 && (n.proxy.peer == id || slices.ContainsFunc(n.buried, func(b buried) bool { return b.id == id }))
+	return n.proxy.peer != 0 && (n.proxy.peer == id || slices.ContainsFunc(n.confirmedOff, func(b offRecord) bool { return b.id == id }))
 }
 
 // takeOver uses the right.
@@ -113,34 +113,34 @@ func (n *Node) takeOver(in TakeOver) {
 		n.emit(Resolved{Key: in.Key, Err: fmt.Errorf("take over from %q (boot %d): %w", in.Name, in.Boot, ErrNoRight)})
 		return
 	}
-	n.buried = slices.DeleteFunc(n.buried, func(b buried) bool { return b.id == peer.ID })
-	n.buried = append(n.buried, buried{id: peer.ID, then: Propose{Key: in.Key, Data: in.Data}})
-	n.wish = Wish{}
+	n.confirmedOff = slices.DeleteFunc(n.confirmedOff, func(b offRecord) bool { return b.id == peer.ID })
+	n.confirmedOff = append(n.confirmedOff, offRecord{id: peer.ID, then: Propose{Key: in.Key, Data: in.Data}})
+	n.takeoverRequest = TakeoverRequest{}
 	n.changes++
 	if n.proxy.peer != 0 {
 		return
 	}
-	if len(n.buried) <= len(n.right.peers)/2 { // of two there is one, and perhaps no right
-		n.buried[len(n.buried)-1].told = true
+	if len(n.confirmedOff) <= len(n.right.peers)/2 { // of two there is one, and perhaps no right
+		n.confirmedOff[len(n.confirmedOff)-1].told = true
 		n.emit(Resolved{Key: in.Key})
 		return
 	}
-	n.proxy = proxy{peer: n.buried[0].id, since: n.now, half: len(n.right.peers) > 1}
+	n.proxy = proxy{peer: n.confirmedOff[0].id, since: n.now, half: len(n.right.peers) > 1}
 	if n.role != raft.StateLeader {
 		_ = n.rn.Campaign() // also where an election is open: the dead one was asked in it, and this asks again
 	}
 }
 
-// stand has this member elected with the dead one's vote, where an election was lost.
-func (n *Node) stand() {
+// campaignByProxy has this member elected with the dead one's vote, where an election was lost.
+func (n *Node) campaignByProxy() {
 	if n.proxy.peer != 0 && n.proxy.over == 0 && n.role == raft.StateFollower {
 		_ = n.rn.Campaign()
 	}
 }
 
-// expel takes the dead one out of the voters. raft drops such a proposal for as
+// removeFencedVoter takes the dead one out of the voters. raft drops such a proposal for as
 // long as an earlier change may not have been applied.
-func (n *Node) expel() {
+func (n *Node) removeFencedVoter() {
 	if n.proxy.peer == 0 || !n.leads() || n.appliedTerm != n.term || n.changing > n.applied {
 		return
 	}
@@ -180,22 +180,22 @@ func (n *Node) giveAnswers() {
 	}
 }
 
-// succeed ends the takeover when the dead one is no voter any more. What it had
+// finishTakeover ends the takeover when the dead one is no voter any more. What it had
 // said in its place is forgotten with its progress; it comes back as a learner.
-func (n *Node) succeed() {
+func (n *Node) finishTakeover() {
 	if voter, _ := inConf(n.conf, n.proxy.peer); n.proxy.peer == 0 || voter {
 		return
 	}
 	n.proxy, n.right = proxy{}, right{}
-	for _, b := range n.sortBuried() {
+	for _, b := range n.sortOffRecords() {
 		n.propose(b.then)
-		n.buried = n.buried[1:]
+		n.confirmedOff = n.confirmedOff[1:]
 	}
 }
 
-// sortBuried puts the buried in the order of their keys. In that they leave, one by one:
+// sortOffRecords puts the buried in the order of their keys. In that they leave, one by one:
 // see lowest.
-func (n *Node) sortBuried() []buried {
-	slices.SortFunc(n.buried, func(a, b buried) int { return cmp.Compare(a.then.Key, b.then.Key) })
-	return n.buried
+func (n *Node) sortOffRecords() []offRecord {
+	slices.SortFunc(n.confirmedOff, func(a, b offRecord) int { return cmp.Compare(a.then.Key, b.then.Key) })
+	return n.confirmedOff
 }

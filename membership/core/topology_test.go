@@ -269,10 +269,10 @@ func TestReturnUnderAnUnknownLeader(t *testing.T) {
 	if l := w.leader(); l != fresh || took > 900*time.Millisecond {
 		t.Errorf("caught up after %v under %s", took, l.self.Name)
 	}
-	if len(away.node.guests.Peers) != 0 {
+	if len(away.node.introducedPeers.Peers) != 0 {
 		w.run(100 * time.Millisecond)
-		if len(away.node.guests.Peers) != 0 {
-			t.Errorf("still has guests: %v", away.node.guests)
+		if len(away.node.introducedPeers.Peers) != 0 {
+			t.Errorf("still has guests: %v", away.node.introducedPeers)
 		}
 	}
 }

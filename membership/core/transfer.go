@@ -221,7 +221,7 @@ func (n *Node) arrived(from ID, data []byte) {
 		}
 		return
 	}
-	if !n.door.shut && !n.answersFor(from) && (lastEra(r.Roster.Eras) == n.era || n.applied == 0) {
+	if !n.readmission.waiting && !n.answersFor(from) && (lastEra(r.Roster.Eras) == n.era || n.applied == 0) {
 		_ = n.rn.Step(m)
 	}
 }

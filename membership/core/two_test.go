@@ -49,11 +49,11 @@ func TestStormOfTwo(t *testing.T) {
 			w := newWorld(t, seed)
 			w.pairStorm(40 * time.Second)
 			sum.takeovers += w.power.takeovers
-			sum.shots += w.power.shots
+			sum.fencings += w.power.fencings
 		})
 	}
-	if sum.takeovers < 60 || sum.shots < 60 {
-		t.Errorf("too little happened: %d takeovers after %d shots", sum.takeovers, sum.shots)
+	if sum.takeovers < 60 || sum.fencings < 60 {
+		t.Errorf("too little happened: %d takeovers after %d shots", sum.takeovers, sum.fencings)
 	}
 }
 
@@ -122,7 +122,7 @@ func TestHungDiskOfOneOfTwo(t *testing.T) {
 		h.hang = w.now.Add(20 * time.Second)
 		w.leader().say("slow")
 		w.run(25 * time.Second)
-		if w.power.shots != 0 {
+		if w.power.fencings != 0 {
 			t.Fatalf("%s was fenced for a slow disk", h.self.Name)
 		}
 		mustWork(w)
@@ -134,8 +134,8 @@ func TestHungDiskOfOneOfTwo(t *testing.T) {
 			t.Errorf("%s leads with a disk that hangs", h.self.Name)
 		}
 		w.runUntil(simConfig().DiskFailure+5*time.Second, "a takeover", other.leadsAlone)
-		if w.power.shots != 1 {
-			t.Errorf("%d shots", w.power.shots)
+		if w.power.fencings != 1 {
+			t.Errorf("%d shots", w.power.fencings)
 		}
 		mustWork(w)
 	}
@@ -148,8 +148,8 @@ func TestBothDisksHang(t *testing.T) {
 	a.hang, b.hang = w.now.Add(40*time.Second), w.now.Add(41*time.Second)
 	w.leader().say("hangs")
 	w.run(45 * time.Second)
-	if w.power.shots != 0 {
-		t.Errorf("%d shots", w.power.shots)
+	if w.power.fencings != 0 {
+		t.Errorf("%d shots", w.power.fencings)
 	}
 	mustWork(w)
 }
@@ -181,12 +181,12 @@ func TestNoneOfTwoStartsAlone(t *testing.T) {
 // Who is stopped in good order gives his vote back first, and is not fenced.
 func TestRest(t *testing.T) {
 	w, a, b := two(t)
-	a.propose(Propose{Command: &Command{Rest: &Rest{Name: "b", Incarnation: b.life}}})
+	a.propose(Propose{Command: &Command{Rest: &SuspendVote{Name: "b", Incarnation: b.life}}})
 	w.runUntil(2*time.Second, "one voter", func() bool { return w.voters() == 1 })
 	b.crash()
 	w.run(10 * time.Second)
-	if !a.leadsAlone() || w.power.shots != 0 {
-		t.Fatalf("a leads: %v, after %d shots", a.leadsAlone(), w.power.shots)
+	if !a.leadsAlone() || w.power.fencings != 0 {
+		t.Fatalf("a leads: %v, after %d shots", a.leadsAlone(), w.power.fencings)
 	}
 	b.start(false)
 	w.runUntil(5*time.Second, "two voters", func() bool { return w.voters() == 2 })

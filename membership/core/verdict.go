@@ -30,7 +30,7 @@ import (
 // A live member is one that the leader hears. A live member whose row is not
 // settled (it has just started, or paused) may hear p without having said so:
 // it delays the verdict, but not beyond 2 FT.
-func (d *Detector) judge(now time.Time, p *watch) {
+func (d *Detector) judge(now time.Time, p *peerState) {
 	silent := now.Sub(d.contact(p))
 	if silent < d.cfg.SuspectTimeout {
 		return
@@ -48,13 +48,13 @@ func (d *Detector) judge(now time.Time, p *watch) {
 		return
 	}
 	fresh := !p.known && p.heard.IsZero()
-	if silent < d.cfg.FailureTimeout || p.state == StateLost || fresh || now.Sub(d.company) < d.cfg.SuspectTimeout {
+	if silent < d.cfg.FailureTimeout || p.state == StateLost || fresh || now.Sub(d.majoritySince) < d.cfg.SuspectTimeout {
 		return
 	}
 	d.verdict(now, p, silent)
 }
 
-func (d *Detector) verdict(now time.Time, p *watch, silent time.Duration) {
+func (d *Detector) verdict(now time.Time, p *peerState, silent time.Duration) {
 	live, hearing, silentRows := d.survey(now, p)
 	late := silent >= 2*d.cfg.FailureTimeout
 	switch {
@@ -73,7 +73,7 @@ func (d *Detector) verdict(now time.Time, p *watch, silent time.Duration) {
 // survey asks the rows of all live members about p: how many members are live
 // (this one included), how many of them hear p, and how many rows are not
 // settled yet.
-func (d *Detector) survey(now time.Time, p *watch) (live, hearing, unsettled int) {
+func (d *Detector) survey(now time.Time, p *peerState) (live, hearing, unsettled int) {
 	live = 1
 	for _, w := range d.peers {
 		if w == p || !d.alive(now, w) {
@@ -106,11 +106,11 @@ func (d *Detector) hearsMajority(now time.Time) bool {
 	return voters <= 2 && d.leading || 2*heard > voters
 }
 
-func (d *Detector) alive(now time.Time, w *watch) bool {
+func (d *Detector) alive(now time.Time, w *peerState) bool {
 	return w.state == Up && now.Sub(d.contact(w)) < d.cfg.SuspectTimeout
 }
 
-func (p *watch) hears(id ID) bool {
+func (p *peerState) hears(id ID) bool {
 	s, _ := sightOf(p.row, id)
 	return s.Hears
 }
@@ -156,7 +156,7 @@ func (d *Detector) Hub(now time.Time) ID {
 	return best
 }
 
-func hearsAny(w *watch, ids []ID) bool {
+func hearsAny(w *peerState, ids []ID) bool {
 	for _, id := range ids {
 		if w.hears(id) {
 			return true

@@ -28,7 +28,7 @@ type View struct {
 	// Right: it may take over from the other one of two voters, once that one is
 	// confirmed off. Fence names that one when it is time to fence it.
 	Right   bool
-	Fence   Wish
+	Fence   TakeoverRequest
 	DiskAge time.Duration // of the oldest unfinished write here, 0 for none
 	Applied uint64        // index of the last applied log entry
 	Format  uint64        // of the log, see the constant
@@ -63,7 +63,7 @@ func (n *Node) View() View {
 	v := View{
 		ClusterID: n.roster.ClusterID, ClusterName: n.roster.ClusterName, Self: n.self.ID, SelfName: n.self.Name,
 		Boot: n.boot, Incarnation: n.inc, Term: n.term, Leader: n.leader, Leading: n.leads() && n.proxy.peer == 0,
-		Quorum: n.led && n.proxy.peer == 0, Waiting: n.door.shut, Right: n.mayGoOn(), Fence: n.wish,
+		Quorum: n.led && n.proxy.peer == 0, Waiting: n.readmission.waiting, Right: n.mayGoOn(), Fence: n.takeoverRequest,
 		DiskAge: n.DiskAge(), Applied: n.applied, Change: n.changes, Format: n.roster.format(),
 	}
 	seen := n.det.Sightings(n.leader) // sorted by id, as the members are
@@ -72,7 +72,7 @@ func (n *Node) View() View {
 	for i := range n.roster.Members {
 		m, mv := &n.roster.Members[i], &v.Members[i]
 		voter, _ := inConf(n.conf, m.ID)
-		*mv = MemberView{ID: m.ID, Name: m.Name, Role: m.Role, Voter: voter, Witness: m.Witness, Observer: m.Observer, Voted: m.Voted, Rests: n.rests(m)}
+		*mv = MemberView{ID: m.ID, Name: m.Name, Role: m.Role, Voter: voter, Witness: m.Witness, Observer: m.Observer, Voted: m.Voted, Rests: n.voteSuspended(m)}
 		first := len(addresses)
 		addresses = append(addresses, m.Addresses...)
 		mv.Addresses = slices.Clip(addresses[first:])

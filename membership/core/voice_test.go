@@ -57,8 +57,8 @@ func ageAfter(t *testing.T, v *Voice, now time.Time, o Options) {
 	}
 	n.Begin()
 	n.Succeed(v)
-	n.knockAt(n.det.peers[0])
-	var k knock
+	n.sendReadmitRequest(n.det.peers[0])
+	var k readmitRequest
 	if err := json.Unmarshal(n.Begin()[0].(SendMessage).Payload[1:], &k); err != nil {
 		t.Fatal(err)
 	}

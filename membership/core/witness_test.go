@@ -90,8 +90,8 @@ func TestWitnessDecidesBetweenTwo(t *testing.T) {
 		if l == nil || l == z {
 			t.Fatalf("seed %d: cut apart, %v leads", seed, l)
 		}
-		if wish := l.node.View().Fence; wish != (Wish{}) {
-			t.Errorf("seed %d: with a majority nobody takes over: %v", seed, wish)
+		if request := l.node.View().Fence; request != (TakeoverRequest{}) {
+			t.Errorf("seed %d: with a majority nobody takes over: %v", seed, request)
 		}
 		clear(w.cut)
 		w.run(2 * time.Second)

@@ -24,9 +24,9 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
-// door serves joins of one member on the loopback, or does with each
+// joinServer serves joins of one member on the loopback, or does with each
 // connection what do says. It returns its address.
-func door(t *testing.T, config *tls.Config, do func(*tls.Conn)) string {
+func joinServer(t *testing.T, config *tls.Config, do func(*tls.Conn)) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -52,8 +52,8 @@ func door(t *testing.T, config *tls.Config, do func(*tls.Conn)) string {
 	return l.Addr().String()
 }
 
-func (id *Identity) openDoor(t *testing.T, admit AdmitFunc) string {
-	return door(t, id.JoinTLS(), func(c *tls.Conn) { id.ServeJoin(context.Background(), c, admit) })
+func (id *Identity) serveJoins(t *testing.T, admit AdmitFunc) string {
+	return joinServer(t, id.JoinTLS(), func(c *tls.Conn) { id.ServeJoin(context.Background(), c, admit) })
 }
 
 func applicant(t testing.TB, name string) Applicant {
@@ -76,7 +76,7 @@ func TestJoin(t *testing.T) {
 	first := create(t, "prod", "n1")
 	var verifier []byte
 	n1 := core.Peer{ID: 1, Name: "n1", Addresses: []string{"10.0.0.11:7400"}, Key: first.LinkKey(), Cert: first.CertHash()}
-	address := first.openDoor(t, func(_ context.Context, r JoinRequest) (JoinAnswer, error) {
+	address := first.serveJoins(t, func(_ context.Context, r JoinRequest) (JoinAnswer, error) {
 		if !r.Verify(verifier) {
 			return JoinAnswer{}, &Refusal{Code: WrongToken}
 		}
@@ -120,11 +120,11 @@ func TestJoin(t *testing.T) {
 func TestAnyMemberAdmits(t *testing.T) {
 	first := create(t, "prod", "n1")
 	admit := func(context.Context, JoinRequest) (JoinAnswer, error) { return JoinAnswer{ID: 2}, nil }
-	second, err := join(t, token(t, first, first.openDoor(t, admit)), applicant(t, "n2"))
+	second, err := join(t, token(t, first, first.serveJoins(t, admit)), applicant(t, "n2"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	third, err := join(t, token(t, second.Identity, second.Identity.openDoor(t, admit)), applicant(t, "n3"))
+	third, err := join(t, token(t, second.Identity, second.Identity.serveJoins(t, admit)), applicant(t, "n3"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -141,7 +141,7 @@ func TestRefusals(t *testing.T) {
 			asked++
 			return JoinAnswer{}, &Refusal{code, "because\x1b[31m"}
 		}
-		address := first.openDoor(t, admit)
+		address := first.serveJoins(t, admit)
 		_, err := join(t, token(t, first, address, address), applicant(t, "n2"))
 		var refusal *Refusal
 		if !errors.As(err, &refusal) || refusal.Code != code || refusal.Reason != "because [31m" || advice[code] == "" {
@@ -157,29 +157,29 @@ func TestRefusals(t *testing.T) {
 // reported when none is left.
 func TestJoinTriesEveryAddress(t *testing.T) {
 	first, foreign := create(t, "prod", "n1"), create(t, "test", "x1")
-	busy := first.openDoor(t, func(context.Context, JoinRequest) (JoinAnswer, error) {
+	busy := first.serveJoins(t, func(context.Context, JoinRequest) (JoinAnswer, error) {
 		return JoinAnswer{}, errors.New("no leader")
 	})
-	stranger := foreign.openDoor(t, nil)
-	mute := door(t, first.JoinTLS(), func(*tls.Conn) {})
+	outsider := foreign.serveJoins(t, nil)
+	mute := joinServer(t, first.JoinTLS(), func(*tls.Conn) {})
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	dead := l.Addr().String()
 	l.Close()
-	good := first.openDoor(t, func(context.Context, JoinRequest) (JoinAnswer, error) { return JoinAnswer{ID: 2}, nil })
+	good := first.serveJoins(t, func(context.Context, JoinRequest) (JoinAnswer, error) { return JoinAnswer{ID: 2}, nil })
 
-	if _, err := join(t, token(t, first, dead, stranger, mute, busy, good), applicant(t, "n2")); err != nil {
+	if _, err := join(t, token(t, first, dead, outsider, mute, busy, good), applicant(t, "n2")); err != nil {
 		t.Errorf("with one good address: %v", err)
 	}
-	_, err = join(t, token(t, first, dead, stranger, mute, busy), applicant(t, "n2"))
+	_, err = join(t, token(t, first, dead, outsider, mute, busy), applicant(t, "n2"))
 	if err == nil {
 		t.Fatal("joined nobody")
 	}
 	for _, want := range []string{
 		dead + ": connecting", "refused",
-		stranger + ": connecting: the other side belongs to another cluster than the token's",
+		outsider + ": connecting: the other side belongs to another cluster than the token's",
 		mute + ": waiting for the answer of n1",
 		busy + ": join refused: unavailable: no leader",
 	} {
@@ -193,7 +193,7 @@ func TestJoinTriesEveryAddress(t *testing.T) {
 func TestProofNeedsTheSecret(t *testing.T) {
 	first := create(t, "prod", "n1")
 	var requests []JoinRequest
-	address := first.openDoor(t, func(_ context.Context, r JoinRequest) (JoinAnswer, error) {
+	address := first.serveJoins(t, func(_ context.Context, r JoinRequest) (JoinAnswer, error) {
 		requests = append(requests, r)
 		return JoinAnswer{ID: 2}, nil
 	})
@@ -253,7 +253,7 @@ func TestApplicantKeepsItsKeys(t *testing.T) {
 func TestCancelledJoin(t *testing.T) {
 	first := create(t, "prod", "n1")
 	ctx, cancel := context.WithCancel(context.Background())
-	address := first.openDoor(t, func(context.Context, JoinRequest) (JoinAnswer, error) {
+	address := first.serveJoins(t, func(context.Context, JoinRequest) (JoinAnswer, error) {
 		cancel()
 		<-ctx.Done()
 		return JoinAnswer{}, &Refusal{Code: Unavailable}
@@ -269,7 +269,7 @@ func TestMemberChecksTheRequest(t *testing.T) {
 		t.Error("the roster was asked")
 		return JoinAnswer{}, nil
 	}
-	address := first.openDoor(t, admit)
+	address := first.serveJoins(t, admit)
 	for _, test := range []struct {
 		name   string
 		change func(*Applicant)
@@ -298,7 +298,7 @@ func TestMemberWithoutAuthorityRefers(t *testing.T) {
 	first := create(t, "prod", "n1")
 	poor := *first
 	poor.caKey = nil
-	_, err := join(t, token(t, first, poor.openDoor(t, nil)), applicant(t, "n2"))
+	_, err := join(t, token(t, first, poor.serveJoins(t, nil)), applicant(t, "n2"))
 	if err == nil || !strings.Contains(err.Error(), "does not hold the cluster authority's key") {
 		t.Errorf("got %v", err)
 	}

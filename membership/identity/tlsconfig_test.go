@@ -37,7 +37,7 @@ func handshake(t *testing.T, server, client *tls.Config) (serverErr, clientErr e
 
 func member(t *testing.T, first *Identity, name string) *Identity {
 	t.Helper()
-	answer, err := join(t, token(t, first, first.openDoor(t, func(context.Context, JoinRequest) (JoinAnswer, error) {
+	answer, err := join(t, token(t, first, first.serveJoins(t, func(context.Context, JoinRequest) (JoinAnswer, error) {
 		return JoinAnswer{ID: 2}, nil
 	})), applicant(t, name))
 	if err != nil {

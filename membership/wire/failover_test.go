@@ -94,7 +94,7 @@ func via(m *middlebox, from, to *node) {
 // awaitLink waits until a node's stream to another uses a link.
 func awaitLink(t *testing.T, from, to *node, link int) {
 	t.Helper()
-	deadline := time.After(patience)
+	deadline := time.After(waitLimit)
 	for {
 		s := from.table.Load().byID[to.peer.ID].out.stats()
 		if s.Connected && s.Link == link {
@@ -181,7 +181,7 @@ func TestQuietStreamIsClosed(t *testing.T) {
 	n2 := nodes[1]
 	n1 := replace(t, nodes[0], hasty, n2)
 	talk(t, n1, n2, "once")
-	deadline := time.After(patience)
+	deadline := time.After(waitLimit)
 	for n1.Stats().Peers[0].Stream.Connected {
 		select {
 		case <-deadline:

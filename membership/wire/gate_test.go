@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestGateBoundsStrangers(t *testing.T) {
+func TestGateBoundsUnknownPeers(t *testing.T) {
 	var g gate
 	one := netip.MustParseAddr("10.0.0.1")
 	for i := range maxGreetingsFrom {

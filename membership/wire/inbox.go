@@ -26,7 +26,7 @@ func (n *Net) receiveMessages(link int, conn *tls.Conn, c *trackedConn, p *peer)
 	defer n.forgetStream(c, p)
 	signal(p.out.kick)
 
-	r := newLivelyReader(conn, silences*n.timing.Stall)
+	r := newActivityReader(conn, silences*n.timing.Stall)
 	done := make(chan struct{})
 	var helper sync.WaitGroup
 	helper.Go(func() { r.showLife(n.timing.Beat, done) })
@@ -91,21 +91,21 @@ func (o *outbox) received() {
 	o.mu.Unlock()
 }
 
-// livelyReader notes that something was read, so that the sender can be told,
+// activityReader notes that something was read, so that the sender can be told,
 // and gives up on a silent connection.
-type livelyReader struct {
-	conn     *tls.Conn
-	patience time.Duration
-	heard    chan struct{} // holds one value when something was read
+type activityReader struct {
+	conn      *tls.Conn
+	waitLimit time.Duration
+	heard     chan struct{} // holds one value when something was read
 }
 
-func newLivelyReader(conn *tls.Conn, patience time.Duration) *livelyReader {
-	return &livelyReader{conn: conn, patience: patience, heard: make(chan struct{}, 1)}
+func newActivityReader(conn *tls.Conn, waitLimit time.Duration) *activityReader {
+	return &activityReader{conn: conn, waitLimit: waitLimit, heard: make(chan struct{}, 1)}
 }
 
 // Read reads from the connection.
-func (r *livelyReader) Read(b []byte) (int, error) {
-	r.conn.SetReadDeadline(time.Now().Add(r.patience))
+func (r *activityReader) Read(b []byte) (int, error) {
+	r.conn.SetReadDeadline(time.Now().Add(r.waitLimit))
 	count, err := r.conn.Read(b)
 	if count > 0 {
 		signal(r.heard)
@@ -115,7 +115,7 @@ func (r *livelyReader) Read(b []byte) (int, error) {
 
 // showLife tells the sender now, and when something was read, but at most once each
 // beat, that its stream is being read.
-func (r *livelyReader) showLife(beat time.Duration, done <-chan struct{}) {
+func (r *activityReader) showLife(beat time.Duration, done <-chan struct{}) {
 	signal(r.heard)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -130,7 +130,7 @@ func (r *livelyReader) showLife(beat time.Duration, done <-chan struct{}) {
 			return
 		case <-r.heard:
 		}
-		r.conn.SetWriteDeadline(time.Now().Add(r.patience))
+		r.conn.SetWriteDeadline(time.Now().Add(r.waitLimit))
 		if _, err := r.conn.Write([]byte{1}); err != nil {
 			return // reading will notice
 		}

@@ -62,9 +62,9 @@ func TestSlowIsNotStalled(t *testing.T) {
 
 		var work sync.WaitGroup
 		broken, done := make(chan error, 1), make(chan struct{})
-		r := newLivelyReader(receiver, silences*timing.Stall)
+		r := newActivityReader(receiver, silences*timing.Stall)
 		work.Go(func() { r.showLife(timing.Beat, done) })
-		work.Go(func() { broken <- o.watch(&lifeline{conn: sender, stall: timing.Stall}) })
+		work.Go(func() { broken <- o.watch(&keepaliveConn{conn: sender, stall: timing.Stall}) })
 		long := bytes.Repeat([]byte("snapshot"), 1<<17)
 		var got []byte
 		var readErr error

@@ -60,7 +60,7 @@ func TestHTTPOverTheSharedPort(t *testing.T) {
 }
 
 // Without a certificate of a member nobody gets in, whatever it speaks.
-func TestStrangersStayOutside(t *testing.T) {
+func TestUnknownPeersAreRefused(t *testing.T) {
 	n1 := cluster(t, 1, 1)[0]
 	n1.Listener("http/1.1")
 	for _, protocols := range [][]string{{"http/1.1"}, {PeerProtocol}, {"h2"}, nil} {

@@ -208,7 +208,7 @@ var errOverheard = errors.New("overheard")
 // what was read.
 func overhear(ctx context.Context, conn net.Conn) (serverName string, whole net.Conn, err error) {
 	heard := false
-	ear := &eavesdropper{Conn: conn}
+	ear := &recordingConn{Conn: conn}
 	err = tls.Server(ear, &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		serverName, heard = hello.ServerName, true
 		return nil, errOverheard
@@ -219,21 +219,21 @@ func overhear(ctx context.Context, conn net.Conn) (serverName string, whole net.
 	return serverName, &replay{Conn: conn, from: io.MultiReader(&ear.read, conn)}, nil
 }
 
-// eavesdropper keeps what it reads, and says nothing.
-type eavesdropper struct {
+// recordingConn keeps what it reads, and says nothing.
+type recordingConn struct {
 	net.Conn
 	read bytes.Buffer
 }
 
 // Read reads from the connection.
-func (e *eavesdropper) Read(b []byte) (int, error) {
+func (e *recordingConn) Read(b []byte) (int, error) {
 	n, err := e.Conn.Read(b)
 	e.read.Write(b[:n])
 	return n, err
 }
 
 // Write swallows the alert with which the overheard handshake ends.
-func (e *eavesdropper) Write(b []byte) (int, error) { return len(b), nil }
+func (e *recordingConn) Write(b []byte) (int, error) { return len(b), nil }
 
 // replay is a connection of which some was read before.
 type replay struct {

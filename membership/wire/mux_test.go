@@ -50,13 +50,13 @@ func TestTwoClustersAtOneAddress(t *testing.T) {
 	if _, err := Listen(Config{Self: self, Identity: witnesses[0].id, Boot: 1, Incarnation: 2, Mux: mux}); err == nil || !strings.Contains(err.Error(), "use another port") {
 		t.Errorf("the same cluster twice: %v", err)
 	}
-	stranger := founder(t, "other", "x")
-	conn, err := tls.Dial("tcp", address, stranger.ClientTLS(PeerProtocol, func(string, []byte) error { return nil }))
+	outsider := founder(t, "other", "x")
+	conn, err := tls.Dial("tcp", address, outsider.ClientTLS(PeerProtocol, func(string, []byte) error { return nil }))
 	if err == nil {
 		conn.Close()
 		t.Error("a node of a cluster that is not served here was let in")
 	}
-	book.await(t, "refused a connection", stranger.ClusterID(), "not served here")
+	book.await(t, "refused a connection", outsider.ClusterID(), "not served here")
 
 	if err := witnesses[0].Close(); err != nil {
 		t.Fatal(err)

@@ -20,15 +20,15 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// patience is how long a test waits for what must happen; nothing waits that
+// waitLimit is how long a test waits for what must happen; nothing waits that
 // long when all is well.
-const patience = 20 * time.Second
+const waitLimit = 20 * time.Second
 
 // quick makes streams try again fast, so that tests are; but they are not
 // impatient, because the machine may be busy.
 func quick() Timing {
 	return Timing{
-		Beat: 20 * time.Millisecond, Stall: patience / 2, Dial: 2 * time.Second, Stagger: 100 * time.Millisecond,
+		Beat: 20 * time.Millisecond, Stall: waitLimit / 2, Dial: 2 * time.Second, Stagger: 100 * time.Millisecond,
 		BackoffMin: 5 * time.Millisecond, BackoffMax: 50 * time.Millisecond, Quiet: time.Minute, Return: 50 * time.Millisecond,
 	}
 }
@@ -67,7 +67,7 @@ func next[T any](t *testing.T, c <-chan T, what string) T {
 	select {
 	case v := <-c:
 		return v
-	case <-time.After(patience):
+	case <-time.After(waitLimit):
 		t.Fatalf("waited in vain for %s", what)
 		panic("unreachable")
 	}
@@ -113,7 +113,7 @@ func (b *logBook) awaitWhile(t *testing.T, do func(), words ...string) {
 	t.Helper()
 	again := time.NewTicker(10 * time.Millisecond)
 	defer again.Stop()
-	deadline := time.After(patience)
+	deadline := time.After(waitLimit)
 	for {
 		for line := range strings.Lines(b.String()) {
 			if containsAll(line, words) {
@@ -242,19 +242,19 @@ func introduce(nodes ...*node) {
 // joined makes a further identity of first's cluster through the join protocol.
 func joined(t testing.TB, first *identity.Identity, name string) *identity.Identity {
 	t.Helper()
-	door := open(t, first, 1, 1, 1, 1)
-	defer door.Close()
-	token, err := first.NewToken(door.Addresses())
+	joinAddr := open(t, first, 1, 1, 1, 1)
+	defer joinAddr.Close()
+	token, err := first.NewToken(joinAddr.Addresses())
 	if err != nil {
 		t.Fatal(err)
 	}
-	door.HandleJoins(func(_ context.Context, r identity.JoinRequest) (identity.JoinAnswer, error) {
+	joinAddr.HandleJoins(func(_ context.Context, r identity.JoinRequest) (identity.JoinAnswer, error) {
 		if !r.Verify(token.Verifier()) {
 			return identity.JoinAnswer{}, &identity.Refusal{Code: identity.WrongToken}
 		}
 		return identity.JoinAnswer{ID: 2}, nil
 	})
-	if err := door.Start(door.ear); err != nil {
+	if err := joinAddr.Start(joinAddr.ear); err != nil {
 		t.Fatal(err)
 	}
 	me, err := identity.NewApplicant(t.TempDir(), name, []string{"127.0.0.1:7400"}, "test")

@@ -46,7 +46,7 @@ func newOutbox(n *Net, id core.ID) *outbox {
 func (n *Net) SendMessage(to core.ID, payload []byte) {
 	p := n.table.Load().byID[to]
 	if p == nil {
-		n.strays.drop(Stranger)
+		n.strays.drop(UnknownPeer)
 		return
 	}
 	p.out.put(payload)

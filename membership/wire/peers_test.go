@@ -16,7 +16,7 @@ import (
 // awaitCut reads until the connection ends, which must not take a timeout.
 func awaitCut(t *testing.T, conn net.Conn, what string) {
 	t.Helper()
-	conn.SetReadDeadline(time.Now().Add(patience))
+	conn.SetReadDeadline(time.Now().Add(waitLimit))
 	if _, err := io.Copy(io.Discard, conn); errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("%s stayed open", what)
 	}
@@ -57,9 +57,9 @@ func TestSetPeersCutsOff(t *testing.T) {
 	if _, err := n1.Dial(context.Background(), 2, "test/1"); err == nil {
 		t.Error("the member connected to the removed node")
 	}
-	knock := func() { n2.SendMessage(1, []byte("after")) }
-	n1.log.awaitWhile(t, knock, "refused a connection", "node n2", "belongs to no present member")
-	n2.log.awaitWhile(t, knock, "no link to a peer works", "refused this node's certificate")
+	probe := func() { n2.SendMessage(1, []byte("after")) }
+	n1.log.awaitWhile(t, probe, "refused a connection", "node n2", "belongs to no present member")
+	n2.log.awaitWhile(t, probe, "no link to a peer works", "refused this node's certificate")
 	next(t, n2.lost, "word of the loss")
 	n1.receiveDatagram(0, n2.links[0].local, sealedBy(n2, n1, "after"), time.Now())
 	n1.log.await(t, "dropped a datagram", "its sender is not a member")
@@ -84,7 +84,7 @@ func TestSetPeersCutsOff(t *testing.T) {
 // talk sends until a message arrives: those sent while a peer is away are lost.
 func talk(t *testing.T, from, to *node, text string) {
 	t.Helper()
-	deadline := time.After(patience)
+	deadline := time.After(waitLimit)
 	for {
 		from.SendMessage(to.peer.ID, []byte(text))
 		select {

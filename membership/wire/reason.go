@@ -11,7 +11,7 @@ const (
 	UnknownFormat        // received: another version of the format, or no datagram of ours
 	OtherCluster         // received: for another cluster
 	NotForUs             // received: for another node
-	Stranger             // received: the sender is not in the set of peers
+	UnknownPeer          // received: the sender is not in the set of peers
 	WrongLink            // received: sealed for another link than it came in on; cables or addresses are crossed
 	OldRun               // received: of an older boot or incarnation of the sender
 	OldReceiver          // received: meant for an earlier run of this node; usual right after a start
@@ -27,7 +27,7 @@ const (
 
 var reasonNames = [reasons]string{
 	ok: "ok", Truncated: "truncated", Oversize: "oversize", UnknownFormat: "unknown-format", OtherCluster: "other-cluster",
-	NotForUs: "not-for-us", Stranger: "stranger", WrongLink: "wrong-link", OldRun: "old-run", OldReceiver: "old-receiver", TurnedBack: "turned-back",
+	NotForUs: "not-for-us", UnknownPeer: "stranger", WrongLink: "wrong-link", OldRun: "old-run", OldReceiver: "old-receiver", TurnedBack: "turned-back",
 	Replayed: "replayed", Forged: "forged", NoLink: "no-link", SendFailed: "send-failed", QueueFull: "queue-full", Away: "away",
 }
 
@@ -52,7 +52,7 @@ func (r Reason) explain() string {
 		return "it is for another cluster; two clusters must not share addresses and ports"
 	case NotForUs:
 		return "it is for another node; are two nodes configured with the same address?"
-	case Stranger:
+	case UnknownPeer:
 		return "its sender is not a member"
 	case WrongLink:
 		return "it was sent on another link; are cables or addresses crossed?"

@@ -34,7 +34,7 @@ func (o *outbox) use(conn *tls.Conn, link int) (better attempt, err error) {
 	ctx, cancel := context.WithCancel(o.ctx)
 	broken := make(chan error, 1)
 	found := make(chan attempt)
-	life := &lifeline{conn: conn, stall: o.n.timing.Stall}
+	life := &keepaliveConn{conn: conn, stall: o.n.timing.Stall}
 	var helpers sync.WaitGroup
 	helpers.Go(func() { broken <- o.watch(life) })
 	helpers.Go(func() { o.lookForBetter(ctx, link, found) })
@@ -47,7 +47,7 @@ func (o *outbox) use(conn *tls.Conn, link int) (better attempt, err error) {
 }
 
 // pump writes messages and signs of life until there is a reason to stop.
-func (o *outbox) pump(ctx context.Context, life *lifeline, broken <-chan error, found <-chan attempt) (better attempt, err error) {
+func (o *outbox) pump(ctx context.Context, life *keepaliveConn, broken <-chan error, found <-chan attempt) (better attempt, err error) {
 	conn, timing := life.conn, o.n.timing
 	beat := time.NewTicker(timing.Beat)
 	defer beat.Stop()
@@ -153,8 +153,8 @@ func (o *outbox) write(conn *tls.Conn, buf []byte, batch [][]byte) error {
 
 var errStalled = errors.New("the peer stopped reading")
 
-// lifeline is a stream whose peer has to show signs of life, unless it rests.
-type lifeline struct {
+// keepaliveConn is a stream whose peer has to show signs of life, unless it rests.
+type keepaliveConn struct {
 	conn    *tls.Conn
 	stall   time.Duration
 	mu      sync.Mutex
@@ -163,7 +163,7 @@ type lifeline struct {
 
 // rest says whether nothing is expected of the peer, because nothing was sent to it
 // for a while. It returns whether that changed.
-func (l *lifeline) rest(on bool) bool {
+func (l *keepaliveConn) rest(on bool) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.resting == on {
@@ -175,13 +175,13 @@ func (l *lifeline) rest(on bool) bool {
 }
 
 // showed notes a sign of life.
-func (l *lifeline) showed() {
+func (l *keepaliveConn) showed() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.extend()
 }
 
-func (l *lifeline) extend() {
+func (l *keepaliveConn) extend() {
 	deadline := time.Time{}
 	if !l.resting {
 		deadline = time.Now().Add(l.stall)
@@ -190,7 +190,7 @@ func (l *lifeline) extend() {
 }
 
 // watch waits for the peer's signs of life until there are none.
-func (o *outbox) watch(life *lifeline) error {
+func (o *outbox) watch(life *keepaliveConn) error {
 	conn := life.conn
 	var signs [64]byte
 	for {

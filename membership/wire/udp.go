@@ -17,7 +17,7 @@ import (
 func (n *Net) SendDatagram(to core.ID, link int, payload []byte) {
 	p := n.table.Load().byID[to]
 	if p == nil {
-		n.strays.drop(Stranger)
+		n.strays.drop(UnknownPeer)
 		return
 	}
 	addr, has := p.addr(link)
@@ -96,7 +96,7 @@ func (n *Net) receiveDatagram(link int, source netip.AddrPort, pkt []byte, at ti
 		n.dropDatagram(&n.strays, source, link, NotForUs, "")
 		return
 	case p == nil:
-		n.dropDatagram(&n.strays, source, link, Stranger, "")
+		n.dropDatagram(&n.strays, source, link, UnknownPeer, "")
 		return
 	}
 	m := &p.pair.links[link]

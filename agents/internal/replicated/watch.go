@@ -16,8 +16,8 @@ type Server interface {
 	Look() (pid int, err error) // the server's process, 0 if there is none
 	LastWords() string          // why it ended
 
-	// Care does the next thing that the server needs. It may keep a connection until HangUp.
-	Care(ctx context.Context, tell func(format string, args ...any)) error
+	// Maintain does the next thing that the server needs. It may keep a connection until HangUp.
+	Maintain(ctx context.Context, tell func(format string, args ...any)) error
 	HangUp()
 
 	// Closed lets the cluster know that clients can not read here. gone says that the server has ended.
@@ -86,7 +86,7 @@ func (w *Watch) round(ctx context.Context) {
 		w.tell("%v", j.Err())
 	}
 	limited, cancel := context.WithTimeout(ctx, 10*time.Second)
-	err = w.Server.Care(limited, w.tell)
+	err = w.Server.Maintain(limited, w.tell)
 	cancel()
 	if err == nil {
 		w.said = ""

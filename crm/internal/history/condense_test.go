@@ -25,15 +25,15 @@ func TestTheSameFailureIsToldOnce(t *testing.T) {
 		})
 		add(Event{Kind: Resource, By: node, Node: node, Resource: "ip", Task: policy.TaskStop, What: "stopped ip on " + node, Why: "start failed"})
 	}
-	shot := func(by string) {
+	fenceEntry := func(by string) {
 		add(Event{Kind: Fencing, By: by, Node: "n9", Task: "off", Failed: true, What: "off of node n9 failed: refused", Why: "no other node hears it"})
 	}
 	start("n1", "17")
-	shot("n1")
+	fenceEntry("n1")
 	start("n2", "18")
 	add(Event{Kind: Change, By: "root@n1", Resource: "web", What: "resource web: maintenance=true"})
-	shot("n2")
-	shot("n1")
+	fenceEntry("n2")
+	fenceEntry("n1")
 	add(Event{Kind: Fencing, By: "n2", Node: "n9", Task: "off", What: "off of node n9 confirmed"})
 	add(Event{Kind: Resource, By: "n1", Node: "n1", Resource: "ip", Task: policy.TaskStart, What: "started ip on n1"})
 	start("n2", "19")

@@ -46,11 +46,11 @@ type keeper struct {
 	back  func() error // returns the process to the cgroups at the top
 	lab   *hosts.Lab
 	disks []*hosts.Disk
-	fence *hostagent.Moody // the power switch
+	fence *hostagent.Faulty // the power switch
 
 	changing sync.Mutex // one change at a time
 	wires    wires
-	moods    map[string]Mood // hosts towards which the power switch misbehaves
+	faults   map[string]Fault // hosts towards which the power switch misbehaves
 
 	closing sync.Mutex
 	closed  *Removed // by whoever asked first
@@ -69,7 +69,7 @@ func Keep(ctx context.Context, in io.Reader, errs io.Writer) error {
 	defer leave()
 	k := &keeper{
 		log:    hclog.New(&hclog.LoggerOptions{Name: "lab", Level: hclog.Info, Output: errs}),
-		events: json.NewEncoder(events), began: time.Now(), leave: leave, moods: map[string]Mood{},
+		events: json.NewEncoder(events), began: time.Now(), leave: leave, faults: map[string]Fault{},
 	}
 	if err := k.start(ctx, in); err != nil {
 		_, cerr := k.close()
@@ -134,7 +134,7 @@ func (k *keeper) open(ctx context.Context) error {
 		return err
 	}
 	k.tell("%s up", are(k.lab.Hosts()))
-	k.fence = &hostagent.Moody{Power: k.lab.Power()}
+	k.fence = &hostagent.Faulty{Power: k.lab.Power()}
 	if err := k.lab.ServeFencing(hosts.FenceSocket, k.fence); err != nil {
 		return err
 	}

@@ -90,7 +90,7 @@ type Change struct {
 	Loss   int      `json:"loss,omitempty"`  // so many of a hundred packets get lost; 0: all
 	OneWay bool     `json:"one-way,omitempty"`
 	// For Fence:
-	Mood Mood `json:"mood,omitempty"`
+	Fault Fault `json:"mood,omitempty"`
 }
 
 // change carries a change out and returns what is then. It goes on if whoever asked
@@ -112,7 +112,7 @@ func (k *keeper) change(ctx context.Context, c Change) (*Status, error) {
 	case Cut, Heal:
 		err = k.rewire(c)
 	case Fence:
-		err = k.setMood(c.Hosts, c.Mood)
+		err = k.setFault(c.Hosts, c.Fault)
 	default:
 		err = fail(api.BadRequest, "this lab's keeper does not know %q: it is of another version", c.Verb)
 	}

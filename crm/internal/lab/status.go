@@ -57,7 +57,7 @@ func (k *keeper) everybody() []string { return append(k.lab.Hosts(), hosts.Clien
 // that one that hangs keeps nobody else waiting.
 func (k *keeper) status() *Status {
 	k.changing.Lock()
-	s := &Status{Name: k.options.Name, Since: k.began, Cuts: k.wires.describe(k.everybody(), k.options.Links), Fencing: describeMoods(k.moods)}
+	s := &Status{Name: k.options.Name, Since: k.began, Cuts: k.wires.describe(k.everybody(), k.options.Links), Fencing: describeFaults(k.faults)}
 	k.changing.Unlock()
 	for _, d := range k.disks {
 		s.Disks = append(s.Disks, d.Path)

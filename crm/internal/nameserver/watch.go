@@ -130,15 +130,15 @@ func (w *Watch) Begin() *Span {
 	if w == nil {
 		return nil
 	}
-	patience := quick
+	timeout := quick
 	w.mu.Lock()
 	if w.asked.IsZero() {
-		patience = 0
+		timeout = 0
 	}
 	w.mu.Unlock()
 	joined := false
 	var mu sync.Mutex
-	timer := time.AfterFunc(patience, func() {
+	timer := time.AfterFunc(timeout, func() {
 		mu.Lock()
 		defer mu.Unlock()
 		if !joined {

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// patience is how long an answer may take before the question is sent again.
-const patience = time.Second
+// resendAfter is how long an answer may take before the question is sent again.
+const resendAfter = time.Second
 
 var errSilent = errors.New("no answer")
 
@@ -35,7 +35,7 @@ func (l *link) exchange(ctx context.Context, until time.Time, next func() ([]byt
 		if _, err := l.conn.Write(packet); err != nil {
 			return broken(err)
 		}
-		again := time.Now().Add(patience)
+		again := time.Now().Add(resendAfter)
 		if again.After(until) {
 			again = until
 		}

@@ -95,7 +95,7 @@ func (d Device) run(ctx context.Context, req agent.Request) (res agent.Result) {
 		if err != nil {
 			return failure(err)
 		}
-		do = func(disk pr.Disk) error { return letIn(disk, self) }
+		do = func(disk pr.Disk) error { return register(disk, self) }
 		if req.Action == fencing.Off {
 			do = func(disk pr.Disk) error { return cutOff(disk, self, node, req.Boot) }
 		}

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/pr"
 )
 
-// letIn registers this node with a disk and makes sure that others need that, too.
-func letIn(disk pr.Disk, self Key) error {
+// register registers this node with a disk and makes sure that others need that, too.
+func register(disk pr.Disk, self Key) error {
 	keys, err := read(disk)
 	if err != nil {
 		return err
@@ -49,7 +49,7 @@ func cutOff(disk pr.Disk, self Key, node string, boot uint64) error {
 	}
 	var refused error
 	for _, k := range keys {
-		if k.condemned(node, boot) {
+		if k.preemptedBy(node, boot) {
 			refused = errors.Join(refused, disk.Preempt(uint64(self), uint64(k)))
 		}
 	}
@@ -67,7 +67,7 @@ func cutOff(disk pr.Disk, self Key, node string, boot uint64) error {
 // status says whether a boot of a node, or an earlier one, is registered.
 func status(disk pr.Disk, node string, boot uint64) (bool, error) {
 	keys, err := known(disk)
-	return slices.ContainsFunc(keys, func(k Key) bool { return k.condemned(node, boot) }), err
+	return slices.ContainsFunc(keys, func(k Key) bool { return k.preemptedBy(node, boot) }), err
 }
 
 // check looks whether a disk can be reserved, and is not reserved for something else.

@@ -30,8 +30,8 @@ func (k Key) boot() uint64 { return uint64(k) & bootMask }
 // of says whether it is a key of a node, whatever its boot.
 func (k Key) of(node string) bool { return k&^bootMask == KeyOf(node, 0) }
 
-// condemned says whether fencing a boot of a node takes this key away; boot 0 means
+// preemptedBy says whether fencing a boot of a node takes this key away; boot 0 means
 // all of them.
-func (k Key) condemned(node string, boot uint64) bool {
+func (k Key) preemptedBy(node string, boot uint64) bool {
 	return k.of(node) && (boot == 0 || k.boot() <= boot&bootMask)
 }

@@ -87,7 +87,7 @@ func (d Device) Run(ctx context.Context, req agent.Request) agent.Result {
 	case req.Action == fencing.Off:
 		m.Kind = sbd.Off
 	}
-	return shoot(ctx, set, newShot(node, m, len(set)))
+	return deliver(ctx, set, newDelivery(node, m, len(set)))
 }
 
 func outcome(o fencing.Outcome, err error) agent.Result {
@@ -101,8 +101,8 @@ func failure(err error) agent.Result {
 	return agent.Result{Outcome: fencing.Failure, Reason: err.Error()}
 }
 
-// shoot sends the message and waits until the target is surely off.
-func shoot(ctx context.Context, set sbd.Set, s *shot) agent.Result {
+// deliver sends the message and waits until the target is surely off.
+func deliver(ctx context.Context, set sbd.Set, s *delivery) agent.Result {
 	tick := time.NewTicker(pace)
 	defer tick.Stop()
 	for {
@@ -121,7 +121,7 @@ func shoot(ctx context.Context, set sbd.Set, s *shot) agent.Result {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return failure(fmt.Errorf("%s is not surely off yet; that may take %v: set pcmk_reboot_timeout and pcmk_off_timeout", s.target, s.wait()+2*still))
+			return failure(fmt.Errorf("%s is not surely off yet; that may take %v: set pcmk_reboot_timeout and pcmk_off_timeout", s.target, s.wait()+2*quietTime))
 		}
 	}
 }
@@ -176,7 +176,7 @@ func status(ctx context.Context, set sbd.Set, node string, req agent.Request) ag
 		return failure(err)
 	}
 	select {
-	case <-time.After(still):
+	case <-time.After(quietTime):
 	case <-ctx.Done():
 		return failure(ctx.Err())
 	}
@@ -187,8 +187,8 @@ func status(ctx context.Context, set sbd.Set, node string, req agent.Request) ag
 		case v.err != nil || first[i].err != nil:
 		case beat.State == sbd.Unwatched:
 			return failure(fmt.Errorf("%s does not watch its slot, so no message can fence it: see the log of its daemon", node))
-		case req.Shot > 0 && v.header.Obeyed(beat.Watchdog)+2*still > req.Shot:
-			return failure(fmt.Errorf("fencing %s may take %v, and only %v are given for it: set pcmk_reboot_timeout and pcmk_off_timeout", node, v.header.Obeyed(beat.Watchdog)+2*still, req.Shot))
+		case req.Shot > 0 && v.header.ResetTime(beat.Watchdog)+2*quietTime > req.Shot:
+			return failure(fmt.Errorf("fencing %s may take %v, and only %v are given for it: set pcmk_reboot_timeout and pcmk_off_timeout", node, v.header.ResetTime(beat.Watchdog)+2*quietTime, req.Shot))
 		case beat != first[i].slot.Beat && (req.Boot == 0 || beat.Boot == req.Boot):
 			result.Outcome = fencing.IsOn
 		}

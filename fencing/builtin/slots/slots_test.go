@@ -14,7 +14,7 @@ import (
 )
 
 // disk is a file with slots, on which n3 takes one.
-func disk(t *testing.T, h sbd.Header) (string, *sbd.Seat) {
+func disk(t *testing.T, h sbd.Header) (string, *sbd.OwnSlot) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "disk")
 	if err := os.WriteFile(path, make([]byte, 1<<20), 0o600); err != nil {
@@ -28,27 +28,27 @@ func disk(t *testing.T, h sbd.Header) (string, *sbd.Seat) {
 	if err := d.Initialize(h); err != nil {
 		t.Fatal(err)
 	}
-	seat := sbd.NewSeat(path, "n3", 7, time.Minute)
-	if _, err := seat.Look(t.Context()); err != nil {
+	own := sbd.NewOwnSlot(path, "n3", 7, time.Minute)
+	if _, err := own.Look(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	return path, seat
+	return path, own
 }
 
-func ask(t *testing.T, action fencing.Action, path string, shot time.Duration) agent.Result {
+func ask(t *testing.T, action fencing.Action, path string, fenceTimeout time.Duration) agent.Result {
 	t.Helper()
 	return Device{}.Run(t.Context(), agent.Request{
-		Agent: Name, Action: action, Timeout: time.Minute, Shot: shot, Boot: 7, Params: map[string]string{"devices": path, "plug": "n3"},
+		Agent: Name, Action: action, Timeout: time.Minute, Shot: fenceTimeout, Boot: 7, Params: map[string]string{"devices": path, "plug": "n3"},
 	})
 }
 
 func TestWhatIsAskedWithoutShooting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		path, seat := disk(t, sbd.DefaultHeader())
-		defer seat.Close()
-		expect := func(action fencing.Action, shot time.Duration, want fencing.Outcome, text string) {
+		path, own := disk(t, sbd.DefaultHeader())
+		defer own.Close()
+		expect := func(action fencing.Action, fenceTimeout time.Duration, want fencing.Outcome, text string) {
 			t.Helper()
-			got := ask(t, action, path, shot)
+			got := ask(t, action, path, fenceTimeout)
 			if got.Outcome != want || !strings.Contains(got.Reason+got.Stdout, text) {
 				t.Errorf("%s: %+v, want %s, %q", action, got, want, text)
 			}
@@ -56,14 +56,14 @@ func TestWhatIsAskedWithoutShooting(t *testing.T) {
 		expect(fencing.Monitor, 0, fencing.Succeeded, "")
 		expect(fencing.List, 0, fencing.Succeeded, "n3,\n")
 		expect(fencing.Status, time.Minute, fencing.Failure, "n3 does not watch its slot")
-		if err := seat.Say(sbd.Watched, 15*time.Second); err != nil {
+		if err := own.Say(sbd.Watched, 15*time.Second); err != nil {
 			t.Fatal(err)
 		}
 		expect(fencing.Status, time.Minute, fencing.IsOff, "")
 		expect(fencing.Status, 30*time.Second, fencing.Failure, "set pcmk_reboot_timeout")
 		go func() {
 			time.Sleep(time.Second)
-			_ = seat.Say(sbd.Watched, 15*time.Second)
+			_ = own.Say(sbd.Watched, 15*time.Second)
 		}()
 		expect(fencing.Status, time.Minute, fencing.IsOn, "")
 	})
@@ -72,8 +72,8 @@ func TestWhatIsAskedWithoutShooting(t *testing.T) {
 func TestDisksThatCannotFenceAreTold(t *testing.T) {
 	h := sbd.DefaultHeader()
 	h.MessageWait = h.Watchdog
-	path, seat := disk(t, h)
-	defer seat.Close()
+	path, own := disk(t, h)
+	defer own.Close()
 	for devices, want := range map[string]string{
 		path:                     "less than twice the watchdog",
 		path + "x":               "no such file",
@@ -91,7 +91,7 @@ func TestDisksThatCannotFenceAreTold(t *testing.T) {
 func TestANewerBootEndsTheOlder(t *testing.T) {
 	now := time.Date(2026, 10, 3, 14, 0, 0, 0, time.UTC)
 	for _, alive := range []bool{true, false} {
-		s := newShot("n3", sbd.Message{Kind: sbd.Reset, From: "n1", Boot: 7}, 1)
+		s := newDelivery("n3", sbd.Message{Kind: sbd.Reset, From: "n1", Boot: 7}, 1)
 		var proof string
 		var err error
 		for i := range 5 {
@@ -117,7 +117,7 @@ func TestANewerBootEndsTheOlder(t *testing.T) {
 func TestNobodyIsOffWhoseSlotChanges(t *testing.T) {
 	now := time.Date(2026, 10, 3, 14, 0, 0, 0, time.UTC)
 	m := sbd.Message{Kind: sbd.Reset, From: "n1", Boot: 7}
-	s := newShot("n3", m, 1)
+	s := newDelivery("n3", m, 1)
 	for i := range 300 {
 		v := view{header: sbd.DefaultHeader(), slot: sbd.Slot{Node: "n3", Message: m, Beat: sbd.Beat{State: sbd.Watched, Watchdog: 15 * time.Second, Boot: 7, Count: uint64(i)}}}
 		if _, proof, err := s.step(now.Add(time.Duration(i)*time.Second), []view{v}); proof != "" || err != nil {

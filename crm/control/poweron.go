@@ -1,0 +1,45 @@
+package control
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+// powerOnLimit is how many executors try to switch a fenced node on. A device that
+// has refused so often, over some minutes, needs a person, who may be at work
+// inside that machine.
+const powerOnLimit = 10
+
+// assignPowerOn hands the second half of a reboot to the next executor when the last one
+// is gone or has failed. One that is heard booting needs no further help: its join
+// ends the matter.
+func (t *turn) assignPowerOn(d *Decision) {
+	for _, target := range sortedKeys(t.c.state.Waking) {
+		w := t.c.state.Waking[target]
+		if m := t.c.members[target]; m.Boot > w.Boot && !m.Lost || w.Attempt >= powerOnLimit {
+			continue
+		}
+		if w.Running && t.atWork(w.Executor, w.Incarnation, powerOnKey(w)) {
+			continue
+		}
+		pause := min(max(time.Duration(w.Retry-w.Since)*time.Millisecond, 0), longestRetry)
+		if retry := t.c.since.begun(powerOnKey(w), t.now).Add(pause); !w.Running && t.now.Before(retry) {
+			t.wake(retry)
+			continue
+		}
+		executor := t.executor(d, target, w.Attempt+1)
+		if executor == "" {
+			continue
+		}
+		wake := &state.Wake{Target: target, Boot: w.Boot, Executor: executor, Attempt: w.Attempt + 1}
+		if t.propose(fmt.Sprintf("wake %s %d %d", target, w.Boot, wake.Attempt), state.Command{Wake: wake}) {
+			found := "is still off"
+			if w.LastError == "" && !w.Running {
+				found = "has not come since it was switched on"
+			}
+			t.note("node %s was fenced and %s: %s switches it on, attempt %d", target, found, executor, wake.Attempt)
+		}
+	}
+}

@@ -1,0 +1,107 @@
+package control
+
+import (
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+// waitTimers says since when something is as it is, as this node has seen it.
+//
+// Invariant: how long an executor may take, or a device, is measured by one
+// clock, this node's, and never by comparing the times of two nodes. What the log
+// carries of other clocks counts only as a difference of two times of one clock.
+// So a clock that is wrong, or jumps, expires no operation and delays no fencing.
+// It is kept while following too: a new leader does not begin to count anew.
+type waitTimers map[sinceKey]time.Time
+
+// sinceKey is what lasts: of one kind, and of one thing.
+type sinceKey struct {
+	kind    string
+	name    string
+	at      uint64 // the log's index, or a boot
+	attempt int
+	running bool
+}
+
+// observe notes what is new and forgets what is over.
+func (p waitTimers) observe(now time.Time, s *state.State) {
+	here := make(map[sinceKey]bool, len(p)+1)
+	note := func(key sinceKey) {
+		here[key] = true
+		if _, ok := p[key]; !ok {
+			p[key] = now
+		}
+	}
+	for id := range s.Pending {
+		note(opKey(id))
+	}
+	for _, f := range s.Fencing {
+		note(fenceKey(f))
+	}
+	for _, w := range s.Waking {
+		note(powerOnKey(w))
+	}
+	for _, n := range s.Nodes {
+		if n.Phase == state.PhaseMember {
+			note(joinKey(n))
+			if n.Unfencing.Attempt > 0 {
+				note(unfenceKey(n))
+			}
+			for _, key := range []sinceKey{strangeKey(n), upKey(n)} {
+				if _, ok := p[key]; ok {
+					here[key] = true
+				}
+			}
+		} else if _, ok := p[backKey(n)]; ok && n.Phase == state.PhaseLost {
+			here[backKey(n)] = true
+		}
+	}
+	for key := range p {
+		if !here[key] {
+			delete(p, key)
+		}
+	}
+}
+
+// noteUp notes which members the detector finds up in the boot in which they
+// joined, also while this node follows: it may lead in a moment.
+func (p waitTimers) noteUp(now time.Time, s *state.State, members map[string]Presence) {
+	for name, n := range s.Nodes {
+		if m, known := members[name]; known && n.Phase == state.PhaseMember && m.Boot == n.Boot && !m.Lost {
+			p.begun(upKey(n), now)
+		}
+	}
+}
+
+// begun is since when a key holds; it begins now if it is new.
+func (p waitTimers) begun(key sinceKey, now time.Time) time.Time {
+	if at, ok := p[key]; ok {
+		return at
+	}
+	p[key] = now
+	return now
+}
+
+func opKey(id string) sinceKey { return sinceKey{kind: "op", name: id} }
+
+func fenceKey(f *state.Fencing) sinceKey {
+	return sinceKey{kind: "fence", name: f.ID, attempt: f.Attempt, running: f.Running}
+}
+
+func powerOnKey(w *state.Waking) sinceKey {
+	return sinceKey{kind: "wake", name: w.Target, at: w.Boot, attempt: w.Attempt, running: w.Running}
+}
+
+func joinKey(n *state.Node) sinceKey { return sinceKey{kind: "join", name: n.Name, at: n.Joined} }
+
+// backKey is for a lost node that is heard again.
+func backKey(n *state.Node) sinceKey { return sinceKey{kind: "back", name: n.Name, at: n.Joined} }
+
+// strangeKey is for a member of which the detector says something else than the
+// log: nothing at all, or another boot.
+func strangeKey(n *state.Node) sinceKey { return sinceKey{kind: "strange", name: n.Name, at: n.Joined} }
+
+// upKey is for a member that the detector has found up since it joined: from then
+// on the detector's word about it is never one of before.
+func upKey(n *state.Node) sinceKey { return sinceKey{kind: "up", name: n.Name, at: n.Joined} }

@@ -1,0 +1,262 @@
+package executor
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// MonitoredResources are the resources that a daemon looks after, by history name. They are
+// pure, so that the simulator's daemons look after theirs by the same rules:
+// here stands what is to be looked after and what of it is news; whoever owns
+// them keeps the time and runs the agents.
+type MonitoredResources map[string]*MonitoredResource
+
+// MonitoredResource is a resource that runs here.
+type MonitoredResource struct {
+	Basis     *state.Operation     // the operation by which it runs
+	Watched   bool                 // its agent may tell at once when something changes
+	Recurring map[int64]*Recurring // monitors by interval
+
+	expected int64 // what a monitor should say: 0, or 8 when promoted
+	anyRole  bool  // the history does not say which of the two, as after a reload: the next look does
+	found    int64 // the last finding without a recurring monitor
+	mended   mended
+}
+
+// Recurring is a recurring monitor.
+type Recurring struct {
+	Op   *state.Operation
+	last policy.OpRecord // what was reported last
+}
+
+// keep begins to look after a resource, or notes that it runs by another
+// operation now.
+func (w MonitoredResources) keep(name string, op *state.Operation, expected agents.Code) *MonitoredResource {
+	c := w[name]
+	if c == nil {
+		c = &MonitoredResource{Recurring: map[int64]*Recurring{}}
+		w[name] = c
+	}
+	c.Basis, c.Watched, c.expected, c.found = op, true, int64(expected), int64(expected)
+	return c
+}
+
+// Adopt takes on what an earlier incarnation left running, and returns the names.
+// That comes before the first order is carried out: a monitor that was ordered
+// anew is not the operation by which the resource runs, and the log would refuse
+// what is told in its name.
+func (w MonitoredResources) Adopt(me *state.Node, incarnation uint64) []string {
+	var names []string
+	for _, name := range slices.Sorted(maps.Keys(me.History)) {
+		h := me.History[name]
+		if h.Last == nil || w[name] != nil || !Running(name, h) {
+			continue
+		}
+		last, _ := h.LastRecord(name)
+		expected := agents.OK
+		if last.Operation == policy.TaskPromote || agents.Code(last.RC).Healthy() == agents.RunningMaster {
+			expected = agents.RunningMaster
+		}
+		w.keep(name, &state.Operation{
+			Index: uint64(last.TransitionID), Node: me.Name, Incarnation: incarnation, Action: *h.Last,
+			Class: h.Class, Provider: h.Provider, Type: h.Type,
+		}, expected).anyRole = h.Last.Task == policy.TaskReload
+		names = append(names, name)
+	}
+	return names
+}
+
+// DropUnknown ends the care of resources of which the state knows nothing any
+// more, and returns their names. A state from before the resource's last report
+// says nothing about it: settled is true where nothing is done or to be told.
+func (w MonitoredResources) DropUnknown(me *state.Node, settled func(name string) bool) []string {
+	var names []string
+	for name := range w {
+		if me.History[name] == nil && settled(name) {
+			delete(w, name)
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// Running says whether the last one-off operation left the resource running.
+func Running(name string, h *state.ResourceHistory) bool {
+	last, ok := h.LastRecord(name)
+	if !ok || last.Status != policy.OpDone {
+		return false
+	}
+	switch last.Operation {
+	case policy.TaskStart, policy.TaskPromote, policy.TaskDemote, policy.TaskMigrateFrom:
+		return last.RC == 0
+	case policy.TaskMonitor:
+		return runs(last.RC)
+	}
+	return false
+}
+
+// runs says whether a monitor with this answer found the resource running.
+func runs(rc int64) bool {
+	code := agents.Code(rc).Healthy()
+	return code == agents.OK || code == agents.RunningMaster
+}
+
+// Before takes note of an operation that is about to be carried out: until it has
+// ended, nothing looks at the resource, for no monitor must see it half done.
+func (w MonitoredResources) Before(op *state.Operation) *state.Operation {
+	a := &op.Action
+	c := w[a.HistoryID]
+	switch {
+	case c == nil, a.Task == policy.TaskMonitor, a.Task == policy.TaskNotify:
+	case a.Task == policy.TaskCancel:
+		delete(c.Recurring, a.IntervalMS)
+	case a.Task == policy.TaskReload: // what is promoted stays so
+		own := *op
+		own.Action.ExpectedRC = int(c.expected)
+		delete(w, a.HistoryID)
+		return &own
+	default:
+		delete(w, a.HistoryID)
+	}
+	return op
+}
+
+// After begins to look after what an operation has made run, or has found.
+func (w MonitoredResources) After(op *state.Operation, res agents.Result) {
+	a := &op.Action
+	ok := res.Status == agents.Done
+	switch {
+	case a.Task == policy.TaskMonitor && a.IntervalMS > 0:
+		w.repeat(op, Record(res))
+	case a.Task == policy.TaskMonitor && ok:
+		w.probed(op, res.Code)
+	case !ok || res.Code != agents.OK:
+	case a.Task == policy.TaskPromote:
+		w.keep(a.HistoryID, op, agents.RunningMaster)
+	case a.Task == policy.TaskStart || a.Task == policy.TaskDemote || a.Task == policy.TaskMigrateFrom:
+		w.keep(a.HistoryID, op, agents.OK)
+	case a.Task == policy.TaskReload:
+		w.keep(a.HistoryID, op, agents.Code(a.ExpectedRC))
+	}
+}
+
+// repeat begins the recurring monitor of an order whose first result is already
+// reported.
+func (w MonitoredResources) repeat(op *state.Operation, first policy.OpRecord) {
+	a := &op.Action
+	c := w[a.HistoryID]
+	if c == nil {
+		c = w.keep(a.HistoryID, op, agents.Code(a.ExpectedRC))
+		c.Watched = false
+	}
+	c.Recurring[a.IntervalMS] = &Recurring{Op: op, last: first}
+	c.Watched = c.Watched || first.Status == policy.OpDone && agents.Code(first.RC).Healthy() == agents.Code(a.ExpectedRC)
+}
+
+// probed takes what a one-off look found. What runs is looked after from now on,
+// however it came to run: the history's last word is this operation, and a notice
+// that named an earlier one would be void.
+func (w MonitoredResources) probed(op *state.Operation, code agents.Code) {
+	name := op.Action.HistoryID
+	switch code = code.Healthy(); code {
+	case agents.OK, agents.RunningMaster:
+		basis := *op
+		if old := w[name]; old != nil {
+			basis.Action.Params = old.Basis.Action.Params // as it was started
+		}
+		w.keep(name, &basis, code)
+	case agents.NotRunning:
+		delete(w, name)
+	}
+}
+
+// Look takes what a recurring monitor found, and says whether that is news. why
+// is what made it look before its time, or "".
+func (r *Recurring) Look(res agents.Result, why string) (policy.OpRecord, bool) {
+	rec := Record(res)
+	if res.Status == agents.Cancelled || rec.RC == r.last.RC && rec.Status == r.last.Status {
+		return rec, false
+	}
+	r.last = rec
+	return r.told(rec, why), true
+}
+
+// told is a finding as the log is to hear it.
+func (r *Recurring) told(rec policy.OpRecord, why string) policy.OpRecord {
+	if rec.ExitReason == "" {
+		rec.ExitReason = why
+	}
+	rec.Operation, rec.IntervalMS = policy.TaskMonitor, r.Op.Action.IntervalMS
+	rec.TransitionID, rec.ExpectedRC = int64(r.Op.Index), int64(r.Op.Action.ExpectedRC)
+	return rec
+}
+
+// Nearest is the monitor that looks most often, or nil.
+func (c *MonitoredResource) Nearest() *Recurring {
+	var best *Recurring
+	for _, r := range c.Recurring {
+		if best == nil || r.Op.Action.IntervalMS < best.Op.Action.IntervalMS {
+			best = r
+		}
+	}
+	return best
+}
+
+// Question is the operation by which one looks at a resource that has no recurring
+// monitor.
+func (c *MonitoredResource) Question() *state.Operation {
+	op := *c.Basis
+	op.ID = ""
+	op.Action.Task, op.Action.IntervalMS = policy.TaskMonitor, 0
+	return &op
+}
+
+// Look takes the answer to Question, and says whether it is news.
+func (c *MonitoredResource) Look(res agents.Result, why string) (policy.OpRecord, bool) {
+	rec := Record(res)
+	if c.anyRole && rec.Status == policy.OpDone && runs(rec.RC) {
+		c.anyRole, c.expected, c.found = false, int64(agents.Code(rec.RC).Healthy()), rec.RC
+	}
+	same := rec.RC == c.found && rec.Status == policy.OpDone
+	c.found = rec.RC
+	if res.Status == agents.Cancelled || same {
+		return rec, false
+	}
+	return c.told(rec, why), true
+}
+
+// told is the answer to Question as the log is to hear it.
+func (c *MonitoredResource) told(rec policy.OpRecord, why string) policy.OpRecord {
+	if rec.ExitReason == "" {
+		rec.ExitReason = why
+	}
+	rec.Operation, rec.ExpectedRC, rec.TransitionID = state.Noticed, c.expected, int64(c.Basis.Index)
+	return rec
+}
+
+// EndedAlone takes what came of a stop or a demote that the node decided on by
+// itself, without a majority, of a resource that was in its care. It returns what
+// the log is to be told: that the resource does not run any more, or, after a
+// demote, that it is not promoted any more but runs.
+func (w MonitoredResources) EndedAlone(was *MonitoredResource, a *policy.Action, res agents.Result, now time.Time) policy.OpRecord {
+	ok := res.Status == agents.Done && res.Code == agents.OK
+	rec := Record(res)
+	rec.Operation, rec.TransitionID, rec.LastChange = state.Noticed, int64(was.Basis.Index), now.Unix()
+	switch {
+	case ok && a.Task == policy.TaskDemote:
+		rec.ExpectedRC, rec.ExitReason = int64(agents.RunningMaster), state.DemotedAlone
+		w.keep(a.HistoryID, was.Basis, agents.OK)
+	case ok:
+		rec.RC, rec.ExitReason = int64(agents.NotRunning), state.StoppedAlone
+		if r := was.Nearest(); r != nil { // told as its finding: the log may have been cleaned of the start since
+			rec.Operation, rec.IntervalMS = policy.TaskMonitor, r.Op.Action.IntervalMS
+			rec.TransitionID, rec.ExpectedRC = int64(r.Op.Index), int64(r.Op.Action.ExpectedRC)
+		}
+	}
+	return rec
+}

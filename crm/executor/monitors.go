@@ -1,0 +1,216 @@
+package executor
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// monitorSet is what runs for a ward: a goroutine for each recurring monitor, and one
+// for the watch. All fields are guarded by the executor's mutex.
+type monitorSet struct {
+	resource  *MonitoredResource
+	recurring map[*Recurring]*recurringMonitor
+	watching  bool
+	stop      context.CancelFunc
+	ctx       context.Context
+}
+
+// recurringMonitor is one recurring monitor's goroutine.
+type recurringMonitor struct {
+	cancel context.CancelFunc
+	now    chan string // look now, and why
+}
+
+// syncMonitors brings what runs for a resource in step with its ward. e.mu is held.
+func (e *Executor) syncMonitors(name string) {
+	w, c := e.monitored[name], e.monitors[name]
+	if c != nil && c.resource != w {
+		c.stop()
+		delete(e.monitors, name)
+		c = nil
+	}
+	if w == nil || e.ctx.Err() != nil {
+		return
+	}
+	if c == nil {
+		ctx, stop := context.WithCancel(e.ctx)
+		c = &monitorSet{resource: w, recurring: map[*Recurring]*recurringMonitor{}, ctx: ctx, stop: stop}
+		e.monitors[name] = c
+	}
+	for r, b := range c.recurring {
+		if w.Recurring[r.Op.Action.IntervalMS] != r {
+			b.cancel()
+			delete(c.recurring, r)
+		}
+	}
+	for _, r := range w.Recurring {
+		if c.recurring[r] == nil {
+			e.beat(name, c, r)
+		}
+	}
+	if w.Watched && !c.watching {
+		e.watch(name, c)
+	}
+}
+
+// beat runs a recurring monitor until its care ends. e.mu is held.
+func (e *Executor) beat(name string, c *monitorSet, r *Recurring) {
+	ctx, cancel := context.WithCancel(c.ctx)
+	b := &recurringMonitor{cancel: cancel, now: make(chan string, 1)}
+	c.recurring[r] = b
+	e.wg.Go(func() {
+		tick := time.NewTicker(time.Duration(r.Op.Action.IntervalMS) * time.Millisecond)
+		defer tick.Stop()
+		for {
+			why := ""
+			select {
+			case <-ctx.Done():
+				return
+			case <-tick.C:
+			case why = <-b.now:
+			}
+			e.checkInLane(ctx, name, func(ctx context.Context) { e.repeat(ctx, name, r, why) })
+		}
+	})
+}
+
+// checkInLane runs a check when the resource's lane is free, and waits for it. The
+// check's own context ends when an order has to go first.
+func (e *Executor) checkInLane(ctx context.Context, name string, check func(context.Context)) {
+	done := make(chan struct{})
+	e.mu.Lock()
+	e.enqueue(e.lanes, name, func() {
+		defer close(done)
+		own, end := context.WithCancel(ctx)
+		defer end()
+		e.mu.Lock()
+		e.checks[name] = end
+		e.mu.Unlock()
+		if own.Err() == nil {
+			check(own)
+		}
+		e.mu.Lock()
+		delete(e.checks, name)
+		e.mu.Unlock()
+	})
+	e.mu.Unlock()
+	select {
+	case <-done:
+	case <-ctx.Done():
+	}
+}
+
+// interrupt ends the check that an order would have to wait for. A monitor may take
+// longer than a stop may wait, and a stop that does not begin in time counts as one
+// that failed. e.mu is held.
+func (e *Executor) interrupt(op *state.Operation) {
+	if end := e.checks[op.Action.HistoryID]; end != nil && op.Action.Task != policy.TaskMonitor {
+		end()
+	}
+}
+
+// repeat runs a recurring monitor once more and reports a change.
+func (e *Executor) repeat(ctx context.Context, name string, r *Recurring, why string) {
+	res := e.run(ctx, r.Op)
+	if ctx.Err() != nil {
+		return
+	}
+	e.mu.Lock()
+	rec, news := r.Look(res, why)
+	if w := e.monitored[name]; w != nil && !news {
+		rec, news = w.Remark(r, res)
+	}
+	e.mu.Unlock()
+	if news {
+		e.cfg.Logger.Info("a monitor's result changed", "resource", name, "result", res.String(), "because", why)
+		e.send(name, state.Result{Node: e.cfg.Node, Incarnation: e.cfg.Incarnation, Resource: name, Record: rec}, nil)
+		e.regain(r.Op, recordOf(&r.Op.Action), res, false)
+	}
+}
+
+// watch lets the agent notice changes between monitors. e.mu is held.
+func (e *Executor) watch(name string, c *monitorSet) {
+	op := c.resource.Basis
+	spec := agents.Spec{Class: op.Class, Provider: op.Provider, Type: op.Type}
+	agent, err := e.cfg.Agents(spec)
+	if err != nil {
+		return
+	}
+	watcher, ok := agent.(agents.Watcher)
+	if !ok {
+		return
+	}
+	req, _, err := e.request(op, spec, false)
+	if err != nil {
+		return
+	}
+	req.Action, req.Interval = agents.Monitor, 0
+	req.LeftAlone = func() bool { return e.leftAlone(name) }
+	c.watching = true
+	e.wg.Go(func() {
+		err := watcher.Watch(c.ctx, req, func(ev agents.Event) {
+			e.cfg.Logger.Info("noticed", "resource", name, "what", ev.Reason)
+			if ev.Mended {
+				e.mu.Lock()
+				c.resource.Mended(ev.Reason, ev.At)
+				e.mu.Unlock()
+			}
+			e.look(c, name, ev.Reason)
+		})
+		if err != nil && c.ctx.Err() == nil {
+			e.cfg.Logger.Warn("a resource can not be watched: its monitors still look after it", "resource", name, "error", err)
+		}
+	})
+}
+
+// leftAlone says whether the cluster keeps its hands off a resource now.
+func (e *Executor) leftAlone(name string) bool {
+	return e.cfg.LeftAlone != nil && e.cfg.LeftAlone(name)
+}
+
+// look checks a resource at once: through its most frequent monitor if it has
+// one, else by itself.
+func (e *Executor) look(c *monitorSet, name, why string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.monitors[name] != c {
+		return
+	}
+	if r := c.resource.Nearest(); r != nil {
+		select {
+		case c.recurring[r].now <- why:
+		default: // it is about to look anyway
+		}
+		return
+	}
+	e.enqueue(e.lanes, name, func() { e.lookOnce(c, name, why) })
+}
+
+// lookOnce checks a resource that has no recurring monitor. In maintenance none has, and what a
+// person ends then is no failure.
+func (e *Executor) lookOnce(c *monitorSet, name, why string) {
+	if c.ctx.Err() != nil || e.leftAlone(name) {
+		return
+	}
+	e.mu.Lock()
+	question := c.resource.Question()
+	e.mu.Unlock()
+	res := e.run(c.ctx, question)
+	if c.ctx.Err() != nil {
+		return
+	}
+	e.mu.Lock()
+	rec, news := c.resource.Look(res, why)
+	if !news {
+		rec, news = c.resource.Remark(nil, res)
+	}
+	e.mu.Unlock()
+	if news {
+		e.send(name, state.Result{Node: e.cfg.Node, Incarnation: e.cfg.Incarnation, Resource: name, Record: rec}, nil)
+		e.regain(question, state.Noticed+"_0", res, false)
+	}
+}

@@ -1,0 +1,261 @@
+package state
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// remains are the sets in which something is gone, in the order of the old document.
+func (p *configDiff) remains() []Remains {
+	var out []Remains
+	at := map[string]int{} // by set
+	eachPrimitive(p.old.Resources, func(r, top *policy.Resource) {
+		set := p.find(before + top.ID)
+		if !p.gone[r.ID] {
+			return
+		}
+		if _, known := at[set]; !known {
+			at[set] = len(out)
+			out = append(out, Remains{})
+		}
+		out[at[set]].Gone = append(out[at[set]].Gone, r.ID)
+	})
+	for i := range p.old.Resources {
+		if n, ok := at[p.find(before+p.old.Resources[i].ID)]; ok {
+			out[n].Resources = append(out[n].Resources, p.asItRan(p.old.Resources[i]))
+		}
+	}
+	for i := range p.next.Resources {
+		if n, ok := at[p.find(after+p.next.Resources[i].ID)]; ok {
+			out[n].Waits = append(out[n].Waits, p.next.Resources[i].ID)
+		}
+	}
+	for n := range out {
+		p.addNewcomers(&out[n])
+		out[n].Constraints = p.earlier(&out[n])
+	}
+	for _, id := range sortedKeys(p.later) {
+		n := at[p.find(before+p.later[id])]
+		out[n].Later = append(out[n].Later, id)
+	}
+	return out
+}
+
+// addNewcomers lets what was not there before wait for what it is tied to: a new
+// database does not start without its file system.
+func (p *configDiff) addNewcomers(r *Remains) {
+	waits := map[string]bool{}
+	for _, name := range r.Waits {
+		waits[name] = true
+	}
+	for more := len(waits) > 0; more; {
+		more = false
+		for _, ties := range p.ties {
+			if !slices.ContainsFunc(ties, func(top string) bool { return waits[top] }) {
+				continue
+			}
+			for _, top := range ties {
+				if !waits[top] && p.isNew(top) {
+					waits[top], more = true, true
+					r.Waits = append(r.Waits, top)
+				}
+			}
+		}
+	}
+}
+
+// tied are, for each order and colocation of the next configuration, the top-level
+// resources that it ties together.
+func (p *configDiff) tied() [][]string {
+	var out [][]string
+	for _, c := range p.next.Constraints {
+		if c.Order == nil && c.Colocation == nil {
+			continue
+		}
+		var tops []string
+		for _, one := range spelledOut(c, p.next, p.nexts) {
+			for _, name := range named(one) {
+				if top := p.nextTop[name]; top != "" && !slices.Contains(tops, top) {
+					tops = append(tops, top)
+				}
+			}
+		}
+		out = append(out, tops)
+	}
+	return out
+}
+
+// isNew says whether nothing of a top-level resource was there before.
+func (p *configDiff) isNew(top string) bool {
+	for name := range Descendants(p.nexts[top]) {
+		if _, was := p.oldTop[name]; was {
+			return false
+		}
+	}
+	return true
+}
+
+// earlier are the constraints about what stays as it was. What stops keeps its place in
+// the order and nothing else: who did not stand on it runs on, wherever it is.
+func (p *configDiff) earlier(r *Remains) []policy.Constraint {
+	mine := map[string]bool{}
+	for i := range r.Resources {
+		for name := range Descendants(&r.Resources[i]) {
+			mine[name] = true
+		}
+	}
+	stays := func(name string) bool { return !mine[name] || !p.wholly(p.olds[name]) }
+	stands := func(name string) bool { return !isDevice(p.olds[name]) } // nothing stands on a fence device
+	var out []policy.Constraint
+	for _, c := range p.old.Constraints {
+		for _, one := range p.earlierForm(c) {
+			if !slices.ContainsFunc(named(one), func(name string) bool { return mine[name] }) {
+				continue
+			}
+			counts := stays
+			if one.Order != nil {
+				counts = stands
+			}
+			if one, ok := about(one, counts); ok {
+				out = append(out, one)
+			}
+		}
+	}
+	return out
+}
+
+func isDevice(r *policy.Resource) bool { return r != nil && r.Class == "stonith" }
+
+// wholly says whether nothing of a resource is left.
+func (p *configDiff) wholly(r *policy.Resource) bool {
+	all := r != nil && r.Kind != policy.Bundle
+	if all {
+		eachPrimitive([]policy.Resource{*r}, func(part, _ *policy.Resource) { all = all && p.gone[part.ID] })
+	}
+	return all
+}
+
+// contradicts looks for an order that is new and turns an earlier one round: both
+// together, everything would wait for everything. Such an order waits, or the group that
+// asks for it. It says whether it has found one. The remains end one after the other, so
+// that what is left of them has to fit to what is new each time.
+func (p *configDiff) contradicts(all []Remains) bool {
+	for left := range subsets(len(all)) {
+		if p.holdBack(all, p.startsWith(all, left).loop()) {
+			return true
+		}
+	}
+	return false
+}
+
+// subsets are those of so many things, the largest first; of many things only all of them
+// and each alone.
+func subsets(n int) iter.Seq[func(i int) bool] {
+	return func(yield func(func(int) bool) bool) {
+		if n > 4 {
+			for alone := -1; alone < n; alone++ {
+				if !yield(func(i int) bool { return alone < 0 || i == alone }) {
+					return
+				}
+			}
+			return
+		}
+		for set := 1<<n - 1; set > 0; set-- {
+			if !yield(func(i int) bool { return set&(1<<i) != 0 }) {
+				return
+			}
+		}
+	}
+}
+
+// startsWith is who starts after whom while some of the remains are left.
+func (p *configDiff) startsWith(all []Remains, left func(i int) bool) startOrder {
+	g, waits := startOrder{}, map[string]bool{}
+	for i, r := range all {
+		if !left(i) {
+			continue
+		}
+		for j := range r.Resources {
+			g.addResource(&r.Resources[j], orderedBy{remains: i + 1})
+		}
+		for _, c := range r.Constraints {
+			g.addConstraint(c.Order, func(name string) *policy.Resource { return p.olds[name] }, orderedBy{remains: i + 1})
+		}
+		for _, name := range r.Waits {
+			waits[name] = true
+		}
+	}
+	for i := range p.next.Resources {
+		if r := &p.next.Resources[i]; !waits[r.ID] {
+			g.addResource(r, orderedBy{resource: r.ID})
+		}
+	}
+	there := func(name string) *policy.Resource {
+		if waits[p.nextTop[name]] {
+			return nil
+		}
+		return p.nexts[name]
+	}
+	for _, c := range p.next.Constraints {
+		if c.Order != nil && p.later[c.ID()] == "" {
+			for _, one := range spelledOut(c, p.next, p.nexts) {
+				g.addConstraint(one.Order, there, orderedBy{constraint: c.ID()})
+			}
+		}
+	}
+	return g
+}
+
+// holdBack lets one of those wait that ask for a circle, if it is new.
+func (p *configDiff) holdBack(all []Remains, circle []orderedBy) bool {
+	old := ""
+	for _, why := range circle {
+		if why.remains > 0 {
+			old = all[why.remains-1].Resources[0].ID
+		}
+	}
+	if old == "" {
+		return false // it is in the next configuration by itself
+	}
+	for _, why := range circle {
+		switch {
+		case why.constraint != "" && !p.sameOrder(why.constraint):
+			p.later[why.constraint] = old
+			return true
+		case why.resource != "" && !p.sameMembers(why.resource):
+			p.unite(before+old, after+why.resource)
+			return true
+		}
+	}
+	return false
+}
+
+// sameOrder says whether an order of the next configuration was there before.
+func (p *configDiff) sameOrder(id string) bool {
+	text := func(c *policy.Config) (all []string) {
+		for _, k := range c.Constraints {
+			if k.Order != nil && k.Order.ID == id {
+				o := *k.Order
+				o.Pos, o.Sets = policy.Pos{}, slices.Clone(o.Sets)
+				for i := range o.Sets {
+					o.Sets[i].Pos = policy.Pos{}
+				}
+				all = append(all, fmt.Sprintf("%+v", o))
+			}
+		}
+		return all
+	}
+	return slices.Equal(text(p.old), text(p.next))
+}
+
+// partNames are a resource and all that it consists of, in their order.
+func partNames(r *policy.Resource) []string {
+	var out []string
+	if r != nil {
+		eachResource([]policy.Resource{*r}, func(part *policy.Resource) { out = append(out, part.ID) })
+	}
+	return out
+}

@@ -1,0 +1,96 @@
+// Package watchdogonly fences a node by doing nothing: a node that no majority of the
+// cluster vouches for is reset by its own watchdog, so it is off when that time is
+// over ([ResetTime]).
+//
+// What has to hold, and is seen to by others: the fencing is in the replicated log
+// before the device is asked, the target is vouched for only by a majority that does
+// not fence it, and what [Device.Watched] says of it comes from the same log.
+package watchdogonly
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/fencing/agent"
+	"github.com/holdfast-ha/holdfast/fencing/sbd"
+)
+
+// Name is how a configuration names this agent.
+const Name = "watchdog"
+
+// ResetTime is how long after its fencing is in the log a node is surely reset, by a
+// watchdog of a timeout: [sbd.Header.ResetTime] tells why, with "the log" for "the disks".
+func ResetTime(watchdog time.Duration) time.Duration { return sbd.Header{}.ResetTime(watchdog) }
+
+// Device is the fence device.
+type Device struct {
+	// Watched says in which boot a node is watched, and by a watchdog of which
+	// timeout; or why it is not. nil, outside of a cluster, knows of no node.
+	Watched func(node string) (boot uint64, timeout time.Duration, err error)
+}
+
+// Metadata describes the device.
+func (Device) Metadata() agent.Metadata {
+	return agent.Metadata{
+		Name: Name, ShortDesc: "Nothing but a watchdog in every node",
+		LongDesc: "A node that has lost the majority resets itself. The others wait until that is certain: twice the timeout, a fifth, and a\n" +
+			"second. For three nodes or more: of two, the one that is left has no majority either. A device \"sbd\" is faster and needs disks;\n" +
+			"beside one, this device does nothing.",
+		Params: []agent.Param{
+			{Name: "timeout", Type: "second", Default: "10", HasDefault: true, ShortDesc: "The watchdog's timeout; a node that was lost is taken for dead after 23 seconds if it is 10"},
+			{Name: "watchdog", Type: "string", Default: "/dev/watchdog", HasDefault: true, ShortDesc: "The watchdog of each target"},
+			{Name: "allow_virtual", Type: "boolean", Default: "false", HasDefault: true, ShortDesc: "Trust the watchdog of a virtual machine too. One that the hypervisor pauses counts as off, and goes on when it is continued"},
+			{Name: "plug", Type: "string", Obsoletes: "port", ShortDesc: "The node"},
+			{Name: "port", Type: "string", Deprecated: true, ShortDesc: "Old name of plug"},
+		},
+		Actions: []agent.ActionInfo{{Name: fencing.Reboot}, {Name: fencing.Status}, {Name: fencing.Monitor}},
+	}
+}
+
+// Run answers one request.
+func (d Device) Run(ctx context.Context, req agent.Request) agent.Result {
+	if req.Action == fencing.Monitor {
+		return agent.Result{Outcome: fencing.Succeeded}
+	}
+	node := d.Metadata().Values(req.Params).Text("plug")
+	wait, err := d.wait(node, req)
+	switch {
+	case err != nil:
+		return agent.Result{Outcome: fencing.Failure, Reason: err.Error()}
+	case req.Action == fencing.Status:
+		return agent.Result{Outcome: fencing.IsOn}
+	}
+	timer := time.NewTimer(wait)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return agent.Result{Outcome: fencing.Succeeded, Reason: fmt.Sprintf("no majority vouched for it for %v, within which its watchdog resets it", wait)}
+	case <-ctx.Done():
+		return agent.Result{Outcome: fencing.Failure, Reason: ctx.Err().Error()}
+	}
+}
+
+// wait is how long the target may live, if it dies by itself at all.
+func (d Device) wait(node string, req agent.Request) (time.Duration, error) {
+	if d.Watched == nil {
+		return 0, errors.New("only the daemon of a node knows who is watched")
+	}
+	boot, timeout, err := d.Watched(node)
+	if err != nil {
+		return 0, err
+	}
+	wait, limit := ResetTime(timeout), req.Timeout
+	if req.Action == fencing.Status {
+		limit = req.Shot
+	}
+	switch {
+	case req.Action == fencing.Reboot && boot != req.Boot:
+		return 0, fmt.Errorf("boot %d of %s is watched, and boot %d is to be fenced", boot, node, req.Boot)
+	case limit > 0 && limit <= wait:
+		return 0, fmt.Errorf("it takes %v until %s is surely reset, and only %v are given for it: set pcmk_reboot_timeout", wait, node, limit)
+	}
+	return wait, nil
+}

@@ -1,0 +1,191 @@
+package hostagent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+)
+
+// Fault is how a device misbehaves towards one host. The zero value is good
+// behaviour.
+type Fault struct {
+	Slow   Span `json:"slow,omitzero"`    // waits before it does anything
+	Late   Span `json:"late,omitzero"`    // does it at once, answers later
+	Hang   bool `json:"hang,omitempty"`   // never answers, until the mood changes
+	Refuse bool `json:"refuse,omitempty"` // says no
+	Lie    bool `json:"lie,omitempty"`    // says done, and does nothing; its status agrees with the lie
+}
+
+// Span is a time.Duration that reads and writes as "2s".
+type Span time.Duration
+
+// MarshalText writes the span as time.Duration does.
+func (s Span) MarshalText() ([]byte, error) { return []byte(time.Duration(s).String()), nil }
+
+// UnmarshalText reads what time.ParseDuration takes.
+func (s *Span) UnmarshalText(text []byte) error {
+	d, err := time.ParseDuration(string(text))
+	*s = Span(d)
+	return err
+}
+
+// Faulty is a Power that misbehaves as told. Without moods it is the Power that
+// it wraps.
+type Faulty struct {
+	Power
+
+	mu       sync.Mutex
+	faults   map[string]Fault
+	pretends map[string]bool // host: the state that a lie claims
+	changed  chan struct{}   // closed at the next change of mood
+	asked    map[string]int  // host: how often it was to be switched
+}
+
+// Asked is how often a host was to be switched on or off so far. From then on a request goes
+// by the mood that it has met.
+func (m *Faulty) Asked(host string) int {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.asked[host]
+}
+
+var _ Power = (*Faulty)(nil)
+
+// AllHosts is the name that sets the mood towards every host that has none of
+// its own.
+const AllHosts = "*"
+
+// SetFault sets the mood towards a host, or towards [AllHosts]. Requests that
+// hang are let go, with an error. The zero Mood ends all lies about the host.
+func (m *Faulty) SetFault(host string, fault Fault) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.faults == nil {
+		m.faults = map[string]Fault{}
+	}
+	m.faults[host] = fault
+	if !fault.Lie {
+		if host == AllHosts {
+			clear(m.pretends)
+		}
+		delete(m.pretends, host)
+	}
+	if m.changed != nil {
+		close(m.changed)
+		m.changed = nil
+	}
+}
+
+// fault returns the mood towards a host, and a channel that is closed when any
+// mood changes.
+func (m *Faulty) fault(host string) (Fault, <-chan struct{}) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.changed == nil {
+		m.changed = make(chan struct{})
+	}
+	fault, own := m.faults[host]
+	if !own {
+		fault = m.faults[AllHosts]
+	}
+	return fault, m.changed
+}
+
+// begin acts out what comes before an answer.
+func (m *Faulty) begin(ctx context.Context, host string, switches bool) (Fault, error) {
+	fault, changed := m.fault(host)
+	if switches {
+		m.mu.Lock()
+		if m.asked == nil {
+			m.asked = map[string]int{}
+		}
+		m.asked[host]++
+		m.mu.Unlock()
+	}
+	if fault.Hang {
+		select {
+		case <-changed:
+			return fault, errors.New("the device hung")
+		case <-ctx.Done():
+			return fault, ctx.Err()
+		}
+	}
+	if err := pause(ctx, fault.Slow); err != nil {
+		return fault, err
+	}
+	if fault.Refuse {
+		return fault, fmt.Errorf("the device refuses to touch %s", host)
+	}
+	return fault, nil
+}
+
+func pause(ctx context.Context, d Span) error {
+	if d <= 0 {
+		return nil
+	}
+	timer := time.NewTimer(time.Duration(d))
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// Off switches a host off, or behaves as the mood is.
+func (m *Faulty) Off(ctx context.Context, host string) error {
+	return m.set(ctx, host, false, m.Power.Off)
+}
+
+// On switches a host on, or behaves as the mood is.
+func (m *Faulty) On(ctx context.Context, host string) error {
+	return m.set(ctx, host, true, m.Power.On)
+}
+
+func (m *Faulty) set(ctx context.Context, host string, on bool, do func(context.Context, string) error) error {
+	fault, err := m.begin(ctx, host, true)
+	if err != nil {
+		return err
+	}
+	if fault.Lie {
+		m.pretend(host, on)
+	} else if err := do(ctx, host); err != nil {
+		return err
+	}
+	return pause(ctx, fault.Late)
+}
+
+func (m *Faulty) pretend(host string, on bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.pretends == nil {
+		m.pretends = map[string]bool{}
+	}
+	m.pretends[host] = on
+}
+
+// Status tells whether a host is on, or what the last lie about it said.
+func (m *Faulty) Status(ctx context.Context, host string) (bool, error) {
+	fault, err := m.begin(ctx, host, false)
+	if err != nil {
+		return false, err
+	}
+	m.mu.Lock()
+	claim, lied := m.pretends[host]
+	m.mu.Unlock()
+	if fault.Lie && lied {
+		return claim, nil
+	}
+	return m.Power.Status(ctx, host)
+}
+
+// List returns the hosts; the mood towards [AllHosts] counts.
+func (m *Faulty) List(ctx context.Context) ([]string, error) {
+	if _, err := m.begin(ctx, AllHosts, false); err != nil {
+		return nil, err
+	}
+	return m.Power.List(ctx)
+}

@@ -1,0 +1,78 @@
+package watcher
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/fencing/sbd"
+	"github.com/holdfast-ha/holdfast/fencing/selffence"
+)
+
+// pollDisk looks at one disk again and again, and says there how this node fares.
+func (r *run) pollDisk(ctx context.Context, disk int, own *sbd.OwnSlot) {
+	defer own.Close()
+	tick := time.NewTicker(loop)
+	defer tick.Stop()
+	lost := false
+	for {
+		l := look{Looked: selffence.Looked{Disk: disk, Began: r.cfg.Now()}}
+		l.Sight, l.err = own.Look(ctx)
+		if l.err != nil && !lost && ctx.Err() == nil {
+			r.cfg.Log.Error("a disk with slots is lost", "error", l.err)
+		} else if l.err == nil && lost {
+			r.cfg.Log.Warn("a disk with slots is back", "disk", own.Path())
+		}
+		lost = l.err != nil
+		select {
+		case r.looks <- l:
+		case <-r.last:
+		case <-ctx.Done():
+			return
+		}
+		if !lost {
+			r.write(own)
+		}
+		select {
+		case <-tick.C:
+		case <-r.last:
+			if !lost {
+				r.write(own)
+			}
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// write puts what there is to say into the slot. A disk that can be read only is
+// good enough to live by.
+func (r *run) write(own *sbd.OwnSlot) {
+	r.mu.Lock()
+	speak, state, wd := r.speak, r.state, r.timeout
+	r.mu.Unlock()
+	if !speak {
+		return
+	}
+	if err := own.Say(state, wd); err != nil {
+		r.cfg.Log.Warn("a slot cannot be written: this node can not be fenced by that disk", "error", err)
+	}
+}
+
+func (r *run) say(state sbd.State, wd time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.speak, r.state, r.timeout = true, state, wd
+}
+
+// conclude has every slot say its last, and waits for that as long as it is worth.
+func (r *run) conclude(state sbd.State, wd time.Duration) {
+	r.say(state, wd)
+	close(r.last)
+	done := make(chan struct{})
+	go func() { r.pollers.Wait(); close(done) }()
+	select {
+	case <-done:
+	case <-time.After(lastWord):
+	}
+}
