@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Absent says of each device that is in none of the target's levels why, for
-// those who ask; problems are what [Plan] found, and are not repeated.
+// Absent explains, for each device that is in none of the target's levels, why it is not
+// used. It does not repeat the problems that [Plan] has already reported.
 func Absent(target string, devices []Device, levels []Level, problems []Problem) []Problem {
 	var absent []Problem
 	for _, d := range devices {

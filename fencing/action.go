@@ -31,7 +31,7 @@ const (
 	// running, so its heartbeats contradict nothing, and it keeps its right to
 	// vote.
 	Fabric Class = "fabric"
-	// Manual is a person's word.
+	// Manual is an operator's confirmation that the target is off.
 	Manual Class = "manual"
 	// Rebooted means that the target itself showed a newer boot.
 	Rebooted Class = "rebooted"

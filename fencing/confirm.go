@@ -10,10 +10,10 @@ import (
 // a busy machine make.
 const FreshBeat = 10 * time.Second
 
-// CheckManual decides whether a person's confirmation may stand. The typed
-// name must be the target's own, letter by letter. While the last heartbeat of
-// the boot in question, on a link or on a disk (lastBeat; zero: none), is
-// younger than [FreshBeat], it is refused unless the person insisted twice.
+// CheckManual decides whether an operator's confirmation is accepted. The typed name must
+// match the target exactly. If the boot in question sent a heartbeat within [FreshBeat], on
+// a link or on a disk (lastBeat; zero: none), the confirmation is refused unless the
+// operator forced it twice.
 func CheckManual(target string, c ManualConfirm, lastBeat, now time.Time) error {
 	if c.Who == "" {
 		return fmt.Errorf("confirm %s off: it is not known who confirms; say who", target)
@@ -36,8 +36,8 @@ func beatAge(lastBeat, now time.Time) (age time.Duration, fresh bool) {
 	return age, age < FreshBeat
 }
 
-// ManualReceipt makes the receipt of a person's confirmation, if [CheckManual]
-// lets it stand. It serves where no operation is under way.
+// ManualReceipt makes the receipt for an operator's confirmation, if [CheckManual] accepts
+// it. Use it when no operation is under way.
 func ManualReceipt(spec Spec, c ManualConfirm, lastBeat, now time.Time) (Receipt, error) {
 	if err := CheckManual(spec.Target, c, lastBeat, now); err != nil {
 		return Receipt{}, err
@@ -64,7 +64,8 @@ func (o *Operation) CheckManual(now time.Time, c ManualConfirm) error {
 	return CheckManual(o.spec.Target, c, o.lastBeat, now)
 }
 
-// manual hears a person. It may confirm an operation that has failed, too.
+// manual handles an operator's confirmation, which is also accepted after the operation has
+// failed.
 func (o *Operation) manual(now time.Time, c ManualConfirm) {
 	if o.receipt != nil {
 		return

@@ -4,10 +4,10 @@ import "time"
 
 // Delays are the waits of one operation, already drawn.
 type Delays struct {
-	// Start comes before the very first shot: the priority delay, which lets
-	// the side with the more important resources win a race.
+	// Start comes before the first fencing attempt: the priority delay, which lets the side
+	// with the more important resources win a race.
 	Start time.Duration
-	// Device comes before the first shot of each device.
+	// Device comes before the first attempt of each device.
 	Device map[string]time.Duration
 }
 

@@ -70,9 +70,9 @@ type Seen struct {
 	Status    map[string]bool // node name: did "status" for it give an answer
 }
 
-// LetsIn says whether an agent is known to take access away instead of power, so
-// that a node has to be let in again. Its metadata says so as well ("on" is
-// automatic), but only to those who can run it.
+// LetsIn reports whether an agent is known to cut off access instead of power, so that the
+// node must be unfenced later. The agent's metadata says so too ("on" is automatic), but
+// can only be read where the agent is installed.
 func LetsIn(agent string) bool {
 	return slices.Contains([]string{
 		"scsi", "fence_scsi", "fence_mpath", "fence_brocade", "fence_cisco_mds", "fence_compute", "fence_ifmib", "fence_sanbox2",

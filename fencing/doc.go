@@ -24,14 +24,14 @@
 //   - A receipt is about one boot of one node: [Receipt.Covers] never holds for
 //     a later boot.
 //   - Late, repeated and foreign results change nothing.
-//   - A reboot is off, then verify, then the receipt, and only after the
-//     receipt is recorded ([Recorded]) the node is switched on again: a second
-//     shot never hits a fresh boot.
+//   - A reboot is off, then verify, then the receipt, and only after the receipt is
+//     recorded ([Recorded]) the node is switched on again: a repeated fencing never hits a
+//     fresh boot.
 //   - A failed "on" is reported and never takes a receipt back.
 //
-// It never runs a program, never waits and never decides who should be fenced.
-// Sub-package agent runs fence agents, executor carries out the effects,
-// hostagent is a fence device for hosts that a test bed or the demo starts.
+// It never runs a program, never waits and never decides which node should be fenced.
+// Sub-package agent runs fence agents, executor carries out the effects, hostagent is a
+// fence device for hosts that a test bed or the demo starts.
 //
 // Usage:
 //

@@ -43,8 +43,9 @@ type Alarm struct{ Text string }
 // then answer with [Recorded].
 type Confirmed struct{ Receipt Receipt }
 
-// Done ends an operation that was confirmed (or an "on" that succeeded). Dark
-// says why the target was not switched on again; empty: it was, or was not to be.
+// Done ends an operation that was confirmed (or an "on" that succeeded). Dark is the reason
+// why the target is still off. It is empty if the target was switched on again, or was
+// meant to stay off.
 type Done struct {
 	Receipt Receipt
 	Dark    string

@@ -25,10 +25,10 @@ type DeviceResult struct {
 type TargetBeat struct {
 	Boot   uint64
 	At     time.Time // when it was received here, on the clock of Step; zero: now
-	Joined bool      // the target counts itself a member (it is not waiting to be let in)
+	Joined bool      // the target counts itself a member (it is not waiting for readmission)
 }
 
-// ManualConfirm is a person's word that the target is off.
+// ManualConfirm is an operator's confirmation that the target is off.
 type ManualConfirm struct {
 	Who    string // "root@n1"
 	Typed  string // the node name as the person typed it

@@ -9,23 +9,21 @@ import (
 
 // Timing holds the times of an operation that are no device's own.
 type Timing struct {
-	// Grace is how long after a device's word a heartbeat may still arrive
-	// that was sent before it. Heartbeats are timed at their reception, so the
-	// margin is the longest time in flight: 300 ms is what we survive on a bad
-	// network, the rest is for a receiver that was scheduled late. A heartbeat
-	// later than that was sent after the device said "off".
+	// Grace is how long after a device reported "off" an earlier heartbeat may still arrive.
+	// Heartbeats are timed at their reception, so the margin is the longest time in flight:
+	// 300 ms is what we survive on a bad network, the rest is for a receiver that was
+	// scheduled late. A heartbeat later than that was sent after the device said "off".
 	Grace time.Duration
-	// Watch is how long a target that was heard within Watch before the
-	// device's word must be listened to before it counts as silent. It is
-	// Grace and five heartbeats of 100 ms more, so that a living target is
-	// missed only if all five are lost. A target that was silent already
-	// costs no waiting.
+	// Watch applies when the target was heard within Watch before the device reported "off":
+	// it must then stay silent for this long. It is Grace and five heartbeats of 100 ms more,
+	// so that a living target is missed only if all five are lost. A target that was silent
+	// already costs no waiting.
 	Watch time.Duration
 	// Pause comes before an attempt is repeated: time for a BMC to end its
 	// last session.
 	Pause time.Duration
-	// Slack is how much longer than an attempt's own timeout the carrier of
-	// the effects may take to say so.
+	// Slack is how much longer than an attempt's own timeout the executor may take to report
+	// that timeout.
 	Slack time.Duration
 }
 
@@ -46,17 +44,17 @@ type Spec struct {
 	// LastBeat is when the target's boot was last heard before the operation
 	// began, on the clock of Step; zero: long ago.
 	LastBeat time.Time
-	// SeenBoot is the latest boot in which the target was heard before the
-	// operation began. A later one than Boot needs no shot, and must get none.
+	// SeenBoot is the latest boot in which the target was heard before the operation began. If
+	// it is later than Boot, the target has already rebooted and must not be fenced.
 	SeenBoot uint64
-	// Fenced is the receipt of a reboot whose second half is left: whoever fenced
-	// the target died before it had switched it on again. Nothing is shot then.
+	// Fenced is set when an earlier executor fenced the target for a reboot and died before
+	// switching it on again. The operation then only switches the target on.
 	Fenced *Receipt
 	Timing Timing // zero: DefaultTiming
 
-	// Others are the other members as they are heard when the operation begins, Doubts what
-	// speaks against devices for this target. Asked says that a person asked for this
-	// fencing, to see whom the devices hit.
+	// Others are the other members' last heartbeats when the operation begins. Doubts are
+	// earlier findings against this target's devices. Asked means that an operator requested
+	// this fencing, to see which machine the devices switch off.
 	Others OthersHeard
 	Doubts []Doubt
 	Asked  bool
@@ -66,7 +64,7 @@ type stage int
 
 const (
 	fresh       stage = iota // nothing has happened
-	identifying              // status of a device that seems to have another one's plug
+	identifying              // status of a device that may control another node's plug
 	acting                   // off (or on), device by device
 	verifying                // status, device by device
 	watching                 // does the target stay silent?
@@ -93,8 +91,8 @@ type Operation struct {
 	resume           time.Time // when a delay or pause is over; zero: none
 
 	others         OthersHeard // as last heard
-	before         OthersHeard // those who could be hit instead, before the first shot of this level; nil: no shot yet
-	othersDeadline time.Time   // until when one of them is waited for; zero: nobody is
+	before         OthersHeard // the bystanders before this level's first attempt; nil: no attempt yet
+	othersDeadline time.Time   // end of the wait for a silent bystander; zero: not waiting
 	doubts         []Doubt
 
 	said     []string // per step of this level: what the device said
@@ -222,8 +220,8 @@ func (o *Operation) tick(now time.Time) {
 
 func due(t, now time.Time) bool { return !t.IsZero() && !now.Before(t) }
 
-// String renders the operation: one line for what it is and where it stands,
-// and one for each reason and each word of a device so far.
+// String renders the operation: one line for what it is and where it stands, and one for
+// each reason and each answer of a device so far.
 func (o *Operation) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "op %s: %s of %s boot %d: %s", o.spec.ID, o.spec.Action, o.spec.Target, o.spec.Boot, stageNames[o.stage])

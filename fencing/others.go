@@ -12,9 +12,10 @@ import (
 // off. If n1 was silent already, nothing of n1 contradicts that. But n2 falls silent at the
 // same moment.
 //
-// Invariant: a device's word counts only when everybody who was heard before its shot was
-// heard after it, too. A device that was caught is remembered ([Doubt]), and is believed
-// again only on better evidence, for the machine that it hit is silent already the next time.
+// Invariant: a device's "off" counts only if every other member that was heard before the
+// attempt is also heard after it. A device that fails this check is recorded as a [Doubt]
+// and needs better evidence from then on, because next time the machine that it switched
+// off is already silent.
 
 // Heard is when another member was last heard, and in which boot.
 type Heard struct {
@@ -23,7 +24,8 @@ type Heard struct {
 	Goes bool // it has a reason to fall silent: it leaves, or is lost or to be fenced itself
 }
 
-// OthersHeard says when the other members were last heard. Who has left is not among them.
+// OthersHeard says when the other members were last heard. Members that have left are
+// omitted.
 type OthersHeard map[string]Heard
 
 func (OthersHeard) event() {}
@@ -32,7 +34,7 @@ func (e OthersHeard) String() string {
 	return "heard " + strings.Join(slices.Sorted(maps.Keys(e)), ", ")
 }
 
-// Doubt is what speaks against a device that said of a target that it is off.
+// Doubt is evidence that a device was wrong when it reported a target as off.
 type Doubt struct {
 	Device string `json:"device"`
 	// Hit is the member that fell silent at that moment, in HitBoot; empty: nobody did, and
@@ -54,15 +56,16 @@ func (Doubted) effect() {}
 func (e Doubted) String() string { return e.Doubt.Device + " is in doubt from here on" }
 
 const (
-	// inFlight is how much later than a device's word a heartbeat of another member must be
-	// to show that the shot did not hit it. A heartbeat that is older was in the air.
+	// inFlight is how long after a device's "off" another member's heartbeat must arrive to
+	// prove that the member is still on. An earlier one may have been in transit.
 	inFlight = 100 * time.Millisecond
-	// reappear is how long a member may be silent after a shot at another one. It is the
-	// default failure timeout: who is silent for longer counts as lost anyway.
+	// reappear is how long a bystander may be silent after a fencing attempt. It equals the
+	// default failure timeout, after which the member counts as lost anyway.
 	reappear = 3 * time.Second
 )
 
-// othersHeard takes in who is there. The confirmation may have waited for one of them.
+// othersHeard records the other members' heartbeats, which the confirmation may be waiting
+// for.
 func (o *Operation) othersHeard(now time.Time, heard OthersHeard) {
 	o.others = heard
 	if o.stage == watching && !o.othersDeadline.IsZero() {
@@ -70,7 +73,8 @@ func (o *Operation) othersHeard(now time.Time, heard OthersHeard) {
 	}
 }
 
-// bystanders notes, before the first shot of a level, who could be hit instead.
+// bystanders records, before a level's first attempt, the live members that a miswired
+// device could switch off instead of the target.
 func (o *Operation) bystanders(now time.Time) {
 	o.before = OthersHeard{}
 	for name, h := range o.others {
@@ -80,8 +84,8 @@ func (o *Operation) bystanders(now time.Time) {
 	}
 }
 
-// silent are the bystanders that were not heard since the last device's word. That one of
-// them is lost by now excuses nothing: a shot that hit it would have that effect.
+// silent lists the bystanders not heard since the last device reported "off". That includes
+// any declared lost since, because switching one off by mistake has that effect.
 func (o *Operation) silent() []string {
 	var out []string
 	for _, name := range slices.Sorted(maps.Keys(o.before)) {
@@ -108,8 +112,8 @@ func (o *Operation) settle(now time.Time) {
 	}
 }
 
-// hitAnother gives the level up: its devices said that the target is off, and somebody else
-// fell silent.
+// hitAnother gives the level up: its devices said that the target is off, and another
+// member fell silent.
 func (o *Operation) hitAnother(now time.Time, silent []string) {
 	names := o.powerDevices()
 	for _, name := range names {
@@ -143,21 +147,23 @@ func (o *Operation) powerDevices() []string {
 type question int
 
 const (
-	noQuestion question = iota // it may
+	noQuestion question = iota // nothing; the device may be used
 	askStatus                  // its status tells whose plug it has
-	notNow                     // nobody could tell what its word is worth
+	notNow                     // it must not be used: its answer could not be checked
 )
 
-// examine weighs the doubts about a device. why explains notNow.
+// examine decides whether a doubted device may be used; why explains notNow. The cases:
 //
-//   - The target itself went on after the device's word: that may have come a moment too early.
-//   - The target is heard, and a person asked for this: should it fall silent by this shot,
-//     that is proof.
-//   - The machine that seemed to be hit is there in the same boot: it was not.
-//   - It is there in a later boot: the status of the target's plug must be "off", else it is
-//     the plug of that machine.
-//   - Who was to fence the target fell silent: if the plug is "on", it was not switched off.
-//     If it is "off", that one has to be back first.
+//   - The target itself was heard after the device's "off". The device may just have
+//     answered too early, so it is used.
+//   - The target is alive and an operator requested the fencing. The device is used,
+//     because the target falling silent is proof.
+//   - The machine that seemed to be switched off is up in the same boot, so the doubt is
+//     void.
+//   - That machine is up in a later boot. The status of the target's plug must be "off";
+//     otherwise it is that machine's plug.
+//   - The previous executor fell silent while fencing. If the plug is "on", this device did
+//     not switch it off. If it is "off", that executor must return first.
 func (o *Operation) examine(now time.Time, device string) (q question, why string) {
 	for _, d := range o.openDoubts(now, device) {
 		switch {
@@ -171,7 +177,7 @@ func (o *Operation) examine(now time.Time, device string) (q question, why strin
 	return q, ""
 }
 
-// openDoubts are those about a device that nothing answers yet.
+// openDoubts returns the doubts about a device that are still unresolved.
 func (o *Operation) openDoubts(now time.Time, device string) []Doubt {
 	heard := o.lastBeat.Add(o.spec.Timing.Watch).After(now)
 	return slices.DeleteFunc(slices.Clone(o.doubts), func(d Doubt) bool {
@@ -191,7 +197,8 @@ func (o *Operation) there(now time.Time, name string) bool {
 	return o.others[name].At.Add(o.spec.Timing.Watch).After(now)
 }
 
-// mayFence turns to what has to be known first, or to the next level.
+// mayFence reports whether the current device may run now. If not, it starts a status check
+// or moves on to the next level.
 func (o *Operation) mayFence(now time.Time) bool {
 	name := o.current().Device
 	switch q, why := o.examine(now, name); q {
@@ -210,8 +217,8 @@ func (o *Operation) mayFence(now time.Time) bool {
 	return true
 }
 
-// identified hears the status of the plug of a device in doubt: whether it is the plug of the
-// machine that seemed to be hit.
+// identified handles the status of a doubted device, which shows whether its plug belongs
+// to the machine that seemed to be switched off.
 func (o *Operation) identified(now time.Time, r DeviceResult) {
 	name := o.current().Device
 	for _, d := range o.openDoubts(now, name) {

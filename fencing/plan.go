@@ -240,9 +240,9 @@ func priority(d Device) int {
 	return n
 }
 
-// PowerLevels is what is left of levels for who has to know that the target is dead, not
-// only cut off. Devices that take no power are left out: a node that comes back all the
-// same would have lost its disks without the log's knowing.
+// PowerLevels filters levels for a caller that needs the target powered off, not merely cut
+// off. Fabric devices are dropped: if the node came back after all, it would have lost its
+// disks without a record in the log.
 func PowerLevels(levels []Level) []Level {
 	var out []Level
 	for _, l := range levels {
@@ -261,14 +261,14 @@ func PowerLevels(levels []Level) []Level {
 	return out
 }
 
-// Unfencing is the level by which target is let in to what fabric devices take
-// away: all of them that are about it, for it needs every one. None at all is no
-// problem, and no level; problems say of a device that should let it in why it can
-// not, and then the node is not let in.
+// Unfencing returns the level that restores target's access. It holds all fabric devices
+// that cover the target, because each one is needed. Without such devices there is no level
+// and no problem. If one of them cannot unfence the target, the problems say why and there
+// is no level.
 func Unfencing(target string, devices []Device) ([]Level, []Problem) {
 	p := &planner{target: target, action: On, devices: make(map[string]Device, len(devices))}
 	for _, d := range devices {
-		if !d.Disabled && d.Abilities.Can(On) { // what a person has to give back is not waited for
+		if !d.Disabled && d.Abilities.Can(On) { // access that an operator must restore is not waited for
 			p.devices[d.Name] = d
 		}
 	}
@@ -279,8 +279,8 @@ func Unfencing(target string, devices []Device) ([]Level, []Problem) {
 	return nil, p.problems
 }
 
-// unfencing is one level of all fabric devices that know the target, if there
-// are any: a node that is let in again needs every one of them.
+// unfencing is one level of all fabric devices that know the target, if there are any: a
+// node that is unfenced needs every one of them.
 func (p *planner) unfencing() []Level {
 	level := Level{Index: 1}
 	for _, name := range p.names() {

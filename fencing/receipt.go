@@ -25,9 +25,9 @@ func (r Receipt) Covers(boot uint64) bool {
 	return r.Class != "" && (r.Action == Off || r.Action == Reboot) && boot <= r.Boot
 }
 
-// ContradictedBy reports whether a heartbeat shows that the receipt is wrong:
-// it is of a covered boot and was sent after the receipt was made. Whoever
-// hears heartbeats asks this for as long as the receipt matters, and alarms.
+// ContradictedBy reports whether a heartbeat shows that the receipt is wrong: it is of a
+// covered boot and was sent after the receipt was made. The caller checks each heartbeat
+// for as long as the receipt matters, and raises an alarm.
 func (r Receipt) ContradictedBy(b TargetBeat, t Timing) bool {
 	return r.Covers(b.Boot) && r.Class != Fabric && b.At.After(r.At.Add(t.Grace))
 }

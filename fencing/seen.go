@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// beat hears a heartbeat of the target.
+// beat handles a heartbeat of the target.
 func (o *Operation) beat(now time.Time, b TargetBeat) {
 	at := b.At
 	if at.IsZero() || at.After(now) {
@@ -24,9 +24,9 @@ func (o *Operation) beat(now time.Time, b TargetBeat) {
 	}
 }
 
-// rebooted ends the operation without another shot: a node that shows a newer
-// boot has lost the older one for good, and must not be hit again. A shot that is
-// under way may hit it all the same, so that device is asked for "on" afterwards.
+// rebooted handles a target that shows a newer boot. The old boot is over, so the operation
+// is confirmed and the node must not be fenced again. An attempt already under way may
+// still switch it off, so that device is asked for "on" afterwards.
 func (o *Operation) rebooted(now time.Time, boot uint64) {
 	if o.receipt != nil || o.stage == failed {
 		return
@@ -46,7 +46,7 @@ func RebootedReceipt(id OpID, action Action, target string, boot, later uint64, 
 	}
 }
 
-// heard hears the very boot that is to be fenced.
+// heard handles a heartbeat from the boot that is being fenced.
 func (o *Operation) heard(now, at time.Time) {
 	if at.After(o.lastBeat) {
 		o.lastBeat = at
@@ -66,15 +66,16 @@ func (o *Operation) heard(now, at time.Time) {
 	}
 }
 
-// contradicts says whether a heartbeat received at that time was sent after
-// the target was said to be off. What only cuts storage or network off lets
-// the target live.
+// contradicts says whether a heartbeat received at that time was sent after the target was
+// said to be off. A fabric device leaves the target running, so heartbeats never contradict
+// it.
 func (o *Operation) contradicts(at time.Time, class Class, said time.Time) bool {
 	return class != Fabric && at.After(said.Add(o.spec.Timing.Grace))
 }
 
-// failContradicted gives the level up: its devices said off, the target says that it lives.
-// Which one of several lies cannot be known, so all of them are named.
+// failContradicted fails the level when its devices reported "off" but the target still
+// sends heartbeats. It cannot tell which device was wrong, so it doubts all power devices
+// of the level.
 func (o *Operation) failContradicted(now, at time.Time) {
 	names, age := o.powerDevices(), at.Sub(o.lastSaid)
 	for _, name := range names {

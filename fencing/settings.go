@@ -26,8 +26,8 @@ type Call struct {
 	Tries   int           // attempts in all, at least 1
 }
 
-// DelayRange is how long a device waits before it shoots: Base, and where Max
-// is larger, a random part up to Max in all.
+// DelayRange is how long a device waits before it fences: Base, and where Max is larger, a
+// random part up to Max in all.
 type DelayRange struct{ Base, Max time.Duration }
 
 // Settings is what the pcmk_* parameters of a device mean, defaults filled in.
@@ -221,7 +221,7 @@ func (r *reader) unknown() {
 	}
 }
 
-// delayFor is the device's delay before it shoots at target.
+// delayFor is the device's delay before it fences target.
 func (s Settings) delayFor(target string) DelayRange {
 	if s.DelayBase == nil {
 		return s.Delay

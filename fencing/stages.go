@@ -59,8 +59,8 @@ func (o *Operation) enterStep(now time.Time) {
 	o.call(now)
 }
 
-// delay is the wait before a device's first shot: once for each device, and
-// never before anything but a shot.
+// delay is the wait before a device's first fencing attempt. It applies once per device,
+// and never to a status check or to switching on after a reboot.
 func (o *Operation) delay(s Step) time.Duration {
 	if o.stage != acting || o.delayed[s.Device] {
 		return 0
@@ -73,7 +73,7 @@ func (o *Operation) delay(s Step) time.Duration {
 	return wait
 }
 
-// call runs the current device once, unless it may not shoot.
+// call runs the current device once, unless a doubt about it must be resolved first.
 func (o *Operation) call(now time.Time) {
 	if o.stage == acting && o.spec.Action != On && o.current().Class == Power && !o.mayFence(now) {
 		return
@@ -99,7 +99,7 @@ func (o *Operation) halt() {
 	o.attempt, o.attemptEnds, o.resume, o.othersDeadline = "", time.Time{}, time.Time{}, time.Time{}
 }
 
-// result hears an answer; one to a run that is not under way is nothing.
+// result handles a device's answer. Answers to any run but the current one are ignored.
 func (o *Operation) result(now time.Time, r DeviceResult) {
 	if r.Attempt == "" || r.Attempt != o.attempt {
 		return
@@ -118,8 +118,8 @@ func (o *Operation) result(now time.Time, r DeviceResult) {
 	}
 }
 
-// again repeats the attempt after a pause, if it may be. What took all of its
-// time once is not tried again: the next level is the better hope.
+// again schedules another attempt after a pause, if tries are left. A device that timed out
+// is not retried, because the next level is more likely to work.
 func (o *Operation) again(now time.Time, r DeviceResult) bool {
 	if r.Outcome == TimedOut || o.try >= o.currentCall().Tries {
 		return false
@@ -171,11 +171,11 @@ func (o *Operation) verify(now time.Time) {
 	o.watch(now)
 }
 
-// verified hears a status. "on" contradicts the device's own word, unless it
-// takes it back when asked again.
+// verified handles the status check after an "off". A status of "on" fails the level,
+// unless a retry returns "off".
 //
-// Invariant: who can tell a status has told "off" before its word counts. One that
-// says off and can not be asked may have lied.
+// Invariant: if a device supports status, its "off" counts only after the status confirms
+// it. A status check that fails is no confirmation.
 func (o *Operation) verified(now time.Time, r DeviceResult) {
 	s := o.current()
 	o.sawOn = o.sawOn || r.Outcome == IsOn
@@ -197,8 +197,8 @@ func (o *Operation) verified(now time.Time, r DeviceResult) {
 	o.verify(now)
 }
 
-// watch waits for silence, if the target was heard shortly before the last
-// device's word or since.
+// watch waits for silence, if the target was heard shortly before the last device's answer
+// or since.
 func (o *Operation) watch(now time.Time) {
 	o.stage = watching
 	until := o.lastSaid.Add(o.spec.Timing.Watch)

@@ -15,20 +15,20 @@ const (
 	msgRaft           = 1 // a raft message
 	msgChunk          = 2 // a piece of a snapshot
 	msgChunkAck       = 3 // the answer to it
-	msgRemoved        = 4 // the leader tells a removed member that it is out
+	msgRemoved        = 4 // the leader tells a removed member that it was removed
 	msgPeers          = 5 // an introduction
-	msgReadmitRequest = 6 // a member that has started asks to be let in
+	msgReadmitRequest = 6 // a member that has started requests readmission
 	msgReadmit        = 7 // the answer to it
-	msgRaftBoot       = 8 // a raft message behind its sender's boot
-	msgRaftEra        = 9 // a raft message behind its sender's era and boot
+	msgRaftBoot       = 8 // a raft message prefixed with its sender's boot
+	msgRaftEra        = 9 // a raft message prefixed with its sender's era and boot
 
-	msgStartOver = 10 // a member's log is not good any more
+	msgStartOver = 10 // tells a member to discard its log
 	msgLapsed    = 11 // a voter tells the leader of such a member
 )
 
-// write is one Ready on its way: first to disk, then its answers go out, then
-// its committed entries are applied. Rule R0 follows from this order: whatever
-// takes effect, the commit index behind it is on disk.
+// write is one raft Ready in progress: it is written to disk, then its responses are sent,
+// then its committed entries are applied. This order gives rule R0: an entry takes effect
+// only after a commit index that covers it is on disk.
 type write struct {
 	seq       uint64
 	at        time.Time
@@ -91,8 +91,8 @@ func (n *Node) enqueue(w *write) {
 
 func (n *Node) persisted(in Persisted) {
 	if in.Err != nil {
-		// A failed fsync may have dropped the data and will not say so twice:
-		// whoever tries again acknowledges what is lost.
+		// A failed fsync may have dropped the data, and reports that only once. A retry would
+		// acknowledge lost data, so the node stops.
 		n.fatal(fmt.Errorf("write to stable storage failed, this node stops: %w; repair the disk, then start it again", in.Err))
 		return
 	}
@@ -226,10 +226,10 @@ func (n *Node) post(m *raftpb.Message) {
 // maxBeat keeps a raft heartbeat in one unfragmented packet.
 const maxBeat = 1200
 
-// spares says whether a raft heartbeat need not be sent: a member without a vote waits
-// for none, and in a large cluster they are most of what a leader sends. Each gets every
-// fifth, and there only every tenth while it has all that is committed. One that a read
-// waits for always goes.
+// spares reports whether a raft heartbeat can be skipped. Learners have no election timer,
+// and in a large cluster their heartbeats are most of the leader's traffic. A learner gets
+// every fifth one, or every tenth in a large cluster while it is caught up. A heartbeat
+// that a read waits for is always sent.
 func (n *Node) spares(m *raftpb.Message) bool {
 	if m.GetType() != raftpb.MsgHeartbeat || len(m.GetContext()) > 0 {
 		return false
@@ -242,11 +242,10 @@ func (n *Node) spares(m *raftpb.Message) bool {
 	return !voter && (n.ticks+m.GetTo())%every != 0
 }
 
-// isBeat tells the messages by which a leader keeps its place. They are sent
-// all the time, may be lost, and mean the same in any order; as datagrams they
-// leave the streams, with their handshakes and system calls, to what must
-// arrive. In a large cluster, datagrams may lie for a tick before they are read: too
-// long for a heartbeat that a read waits for.
+// isBeat reports whether m is a raft heartbeat, or its response, that can go as a datagram.
+// These are frequent and tolerate loss and reordering, so they need no stream. In a large
+// cluster datagrams may be buffered for a tick, which is too long for a heartbeat that a
+// read waits for.
 func (n *Node) isBeat(m *raftpb.Message) bool {
 	beat := m.GetType() == raftpb.MsgHeartbeat || m.GetType() == raftpb.MsgHeartbeatResp
 	return beat && (len(m.GetContext()) == 0 || !Large(len(n.det.peers)))

@@ -92,7 +92,7 @@ func (n *Node) applyCommand(e *raftpb.Entry, env envelope, key uint64) {
 // applyConf carries out a change of the raft configuration.
 func (n *Node) applyConf(e *raftpb.Entry) error {
 	if e.GetIndex() <= n.roster.EraSince {
-		return nil // it would give a vote back to somebody who is lost
+		return nil // it would give a vote back to a lost member
 	}
 	var cc raftpb.ConfChangeI
 	var err error
@@ -119,7 +119,7 @@ func (n *Node) applyConf(e *raftpb.Entry) error {
 		n.once.forget(m.ID)
 		n.notify([]Event{{Kind: Removed, Peer: m.ID}})
 		if m.ID == n.self.ID && len(n.conf.GetVoters()) == 1 {
-			n.outSince, n.outAt = n.now, n.now // see linger
+			n.outSince, n.outAt = n.now, n.now // see awaitRemovalNotice
 			continue
 		}
 		if m.ID == n.self.ID {

@@ -6,15 +6,14 @@ import (
 	"time"
 )
 
-// One link to each member is in use: messages go there, and heartbeats go on all, so
-// that the state of each is known. It is the one whose network has the highest
-// priority among those that are well. When it fails, or is degraded while another one
-// is well, the next one takes over at once. A link that has failed is trusted again, and
-// gone back to, when it has been well for returnTime: one that comes and goes
-// costs no more than one change.
+// Messages to a member use one link. Heartbeats use all links, so that the state of each is
+// known. The link in use is the healthy one with the highest priority. When it fails, or is
+// degraded while another is healthy, the next one takes over at once. A failed link is used
+// again only after it has been healthy for returnTime, so a flapping link causes at most
+// one switch.
 
-// returnTime is longer than it takes a switch to start, of which the ports are up
-// before they forward.
+// returnTime is longer than a network switch takes to boot; its ports come up before they
+// forward.
 const returnTime = 10 * time.Second
 
 // path is a link to one member as the choice sees it.
@@ -22,8 +21,8 @@ type path struct {
 	priority int
 	up       bool
 	well     bool      // up, and not degraded
-	since    time.Time // it is well, or is not
-	failed   bool      // it was well before, in this life of that member
+	since    time.Time // when well last changed
+	failed   bool      // it has failed during the member's current incarnation
 }
 
 // note takes what the detector found out about the link.

@@ -66,9 +66,9 @@ func (r *Roster) Removal(name string) Command {
 // certificate is not revoked: it ends with its own lifetime.
 type Update struct{ Peer Peer }
 
-// SuspendVote takes the vote of a daemon that is over, so that the others count without it:
-// one of two that is stopped in good order, or one of more that was fenced. The next
-// start of the daemon gets it back.
+// SuspendVote removes the vote of a daemon that has ended, so that quorum is counted
+// without it. It applies to one of two voters that stops cleanly, or to a fenced voter of a
+// larger cluster. The daemon's next incarnation gets the vote back.
 type SuspendVote struct {
 	Name        string
 	Incarnation uint64

@@ -10,7 +10,7 @@ import (
 const (
 	MaxLinks   = 8       // links between two members
 	MaxVoters  = 7       // every further voter makes each commit slower and adds little
-	MaxMembers = 128     // each of the voters beats with each member
+	MaxMembers = 128     // every voter exchanges heartbeats with every member
 	MaxData    = 8 << 20 // bytes in one proposal; keeps one entry far below the transport's frame limit
 	maxPending = 4096    // proposals that one member may have under way
 )
@@ -52,9 +52,9 @@ type Config struct {
 	// (p50) to 1.3 s after the old one died; one tick between raft's heartbeats
 	// leaves five of them per shortest election.
 	ElectionTicks, HeartbeatTicks int
-	// ProposalRetry is after how long an unanswered proposal is handed to the
-	// leader again; duplicates are applied once. One second is longer than a
-	// commit on a slow disk and shorter than an operator's patience.
+	// ProposalRetry is after how long an unanswered proposal is handed to the leader again;
+	// duplicates are applied once. One second is longer than a commit on a slow disk and
+	// shorter than an operator notices.
 	ProposalRetry time.Duration
 	// NoQuorumWait is how long a proposal waits for a leader before it fails
 	// with ErrNoQuorum. 3 s covers two election rounds.
@@ -66,15 +66,14 @@ type Config struct {
 	// DiskSilence is the age at which a leader stops its raft heartbeats, so
 	// that the others elect without it if the hand-over failed.
 	DiskSilence time.Duration
-	// DiskFailure is the age at which the other one of two voters is as good as
-	// dead, if our own disk worked all that time: nothing can be decided without it,
-	// so it is fenced as if it were silent. 30 s, because a busy disk may keep a write waiting for ten and more,
-	// and what runs goes on meanwhile.
+	// DiskFailure applies to two voters. If the peer's write has been pending this long while
+	// our own disk worked, nothing can be committed, so the peer is fenced as if it were
+	// silent. 30 s, because a busy disk may keep a write waiting for ten and more, and
+	// resources keep running meanwhile.
 	DiskFailure time.Duration
-	// StableTime is how long a member that has voted before must be heard without a
-	// break, and have caught up, before it votes again. One that comes and goes would
-	// take the votes that it counts for with it. 10 s are two boots of a daemon that
-	// fails at once.
+	// StableTime is how long a member that has voted before must be heard without a break, and
+	// have caught up, before it votes again. A flapping voter would raise the quorum without
+	// helping to reach it. 10 s are two boots of a daemon that fails at once.
 	StableTime time.Duration
 	// SnapshotEntries and SnapshotBytes: a snapshot is taken when so much was
 	// applied since the last one. 10000 entries replay in well under a second.

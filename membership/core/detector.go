@@ -32,8 +32,8 @@ type Watched struct {
 	Links int
 	Voter bool
 	Known bool // it has been at work before
-	// Unsure: nobody has told us yet which of the others vote. Those who do address
-	// every member, so it is enough to answer them.
+	// Unsure means that we do not know yet which peers vote. Voters send heartbeats to every
+	// member, so it is enough to answer them.
 	Unsure bool
 }
 
@@ -150,7 +150,7 @@ type Own struct {
 	Disk    Disk
 
 	Rightful bool // it may act for its half, see half.go
-	Unread   bool // it has not read its log yet, and is no witness for others: see Voice
+	Unread   bool // it has not read its log yet, so its row is no evidence: see Voice
 }
 
 // Tick lets time pass: it returns the heartbeats that are due and the events
@@ -225,8 +225,8 @@ func (d *Detector) talksTo(p *peerState) bool {
 	return !Large(len(d.peers)) || d.voter || p.voter && answers
 }
 
-// Large says whether a cluster is, in which a member has so many others: from nine
-// members on.
+// Large reports whether a cluster in which a member has this many peers counts as large:
+// nine members or more.
 func Large(others int) bool { return others >= 8 }
 
 // settled says whether our row is evidence: since the start, or since our own
@@ -235,8 +235,8 @@ func (d *Detector) settled(now time.Time) bool {
 	return d.started && now.Sub(d.observing) >= d.cfg.SuspectTimeout
 }
 
-// Row returns this member's row of the matrix, sorted by id. Who is not in it is neither
-// heard nor lost: in a large cluster, most members talk to a few only.
+// Row returns this member's row of the matrix, sorted by id. A member that is missing from
+// it is neither heard nor lost: in a large cluster, most members talk to a few only.
 func (d *Detector) Row(now time.Time) []Sight {
 	row := make([]Sight, 0, len(d.peers))
 	for _, p := range d.peers {
@@ -307,7 +307,7 @@ func (d *Detector) Receive(at time.Time, from ID, link int, h Heartbeat) []Event
 	return d.take()
 }
 
-// resetForRestart forgets what the peer's earlier life told.
+// resetForRestart forgets what was learned from the peer's previous incarnation.
 func (p *peerState) resetForRestart(at time.Time, h Heartbeat) {
 	p.boot, p.incarnation, p.since = h.Boot, h.Incarnation, at
 	p.echoed, p.row, p.settled = time.Time{}, nil, false
@@ -316,7 +316,7 @@ func (p *peerState) resetForRestart(at time.Time, h Heartbeat) {
 	}
 	for i := range p.links {
 		l := &p.links[i]
-		*l = link{up: l.up, pong: l.pong, rtt: l.rtt} // what failed, failed with its earlier life
+		*l = link{up: l.up, pong: l.pong, rtt: l.rtt} // earlier failures belong to the previous incarnation
 	}
 }
 
@@ -431,7 +431,7 @@ func (d *Detector) chooseLink(now time.Time, p *peerState) {
 
 var onlyLink = []int{0}
 
-// Orders returns to whom the links are to be tried in another order than before.
+// Orders returns the members whose link order has changed since the last call.
 func (d *Detector) Orders() []Prefer {
 	out := d.orders
 	d.orders = nil

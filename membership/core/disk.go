@@ -2,16 +2,14 @@ package core
 
 import "fmt"
 
-// Agreement rests on disks that do not forget. A virtual machine that was reset to a
-// snapshot, or a disk that was restored from a backup, has forgotten what it had
-// confirmed. So members tell in their heartbeats what their disks hold, the others
-// remember it, and one that starts is let in only if it still has that. How it comes
-// back is told in era.go.
+// Raft assumes that a disk never loses data. A virtual machine reset to a snapshot, or a
+// disk restored from a backup, has lost entries that it acknowledged. So heartbeats carry
+// each member's log position, the others remember it, and a starting member is readmitted
+// only if its disk still has that position. Otherwise it starts over; see era.go.
 //
-// What only members knew that have started themselves since is not remembered.
+// Positions are kept in memory only, so a member forgets them when it restarts.
 
-// Disk is what a member's disk holds of agreement: its term, and the last entry of its
-// log.
+// Disk is the raft position on a member's disk: its term, and the last entry of its log.
 type Disk struct{ Term, LastTerm, Last uint64 }
 
 // lacks says whether a disk that once held old can not have become d. The term never
@@ -21,7 +19,7 @@ func (d Disk) lacks(old Disk) bool {
 	return d.Term < old.Term || d.Term == old.Term && old.LastTerm == old.Term && (d.LastTerm < old.LastTerm || d.Last < old.Last)
 }
 
-// disk is this member's.
+// disk returns this member's own position.
 func (n *Node) disk() Disk {
 	hs, _, _ := n.log.InitialState()
 	last, _ := n.log.LastIndex()
@@ -44,7 +42,7 @@ func (n *Node) remember(id ID, m memory) {
 	}
 }
 
-// newest is the last start of a member's daemon that anybody here has heard of.
+// newest returns the highest incarnation of a member that this node knows of.
 func (n *Node) newest(id ID) uint64 {
 	newest := n.disks[id].Incarnation
 	if p := n.det.find(id); p != nil {
@@ -56,7 +54,7 @@ func (n *Node) newest(id ID) uint64 {
 	return newest
 }
 
-// late says whether a word is from an earlier life than one that was heard just now.
+// late reports whether a message comes from an older incarnation than one heard just now.
 func (n *Node) late(who life) bool {
 	p := n.det.find(who.ID)
 	return p != nil && who.Incarnation < p.incarnation && n.now.Sub(p.heard) < n.cfg.SuspectTimeout
@@ -79,9 +77,10 @@ func (n *Node) forgot(k readmitRequest) string {
 	return ""
 }
 
-// numberedTwice says whether a member that waits is younger than the life of the same
-// number that we know: the count of starts is on the disk that was reset. The packets of
-// such a member are taken for copies, so it is silent though its messages arrive.
+// numberedTwice detects a reused incarnation number. The counter is on the member's disk,
+// so resetting the disk repeats it; the member is then younger than the incarnation that we
+// know by that number. Its datagrams are dropped as replays, so it looks silent although
+// its messages arrive.
 func (n *Node) numberedTwice(k readmitRequest) (twice, silent bool) {
 	p := n.det.find(k.From.ID)
 	if p == nil || k.From.Incarnation != p.incarnation || n.now.Sub(n.det.lastTick) > n.cfg.PauseLimit {

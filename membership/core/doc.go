@@ -1,5 +1,5 @@
-// Package core holds the deciding part of membership: who is here, who leads,
-// and in what order things happened.
+// Package core holds the deciding part of membership: which members are up, which one
+// leads, and in what order things happened.
 //
 // It is pure: no I/O, no clock, no goroutine, no package state, no logging.
 // Node is one member as a value machine: Step takes an input and the time and
@@ -17,14 +17,13 @@
 //	                             ▼
 //	SendDatagram, SendMessage, SetPeers, Persist, Apply, Notify, Fatal, …
 //
-// Detection (detector.go, verdict.go). Members send each other a heartbeat per
-// link every 100 ms, each with the sender's row of the connectivity matrix. A
-// link is up after two answered heartbeats and down after five missing ones. A
-// member is suspect after 0.8 s without proof of both directions; the leader
-// declares it lost after the failure timeout if no live member still hears it.
-// The rule for a member that only some hear is told at judge. A member whose
-// own ticks stopped for more than 300 ms distrusts what it did not hear, and
-// waits one full window before it accuses anyone.
+// Detection (detector.go, verdict.go). Members send each other a heartbeat per link every
+// 100 ms, each with the sender's row of the connectivity matrix. A link is up after two
+// answered heartbeats and down after five missing ones. A member is suspect after 0.8 s
+// without proof of both directions; the leader declares it lost after the failure timeout
+// if no live member still hears it. The rule for a member that only some hear is described
+// at judge. A member whose own ticks stopped for more than 300 ms distrusts what it did not
+// hear, and waits one full window before it suspects any peer.
 //
 // Agreement (agree.go, apply.go, propose.go). raft with PreVote and CheckQuorum
 // and asynchronous storage writes: while a write hangs, time goes on, messages
@@ -54,10 +53,11 @@
 // An even number of voters (witness.go) gets one more from a member that runs
 // nothing, if the cluster has one; docs/0115 tells why its vote comes and goes.
 //
-// Disks that forget, and majorities that are lost for good (disk.go, era.go, recover.go).
-// Members remember what the disks of others held, and let nobody in who has less; on a
-// person's word one member begins a new era of the log. Both are told in docs/0113.
+// Disks that lose data, and majorities that are lost for good (disk.go, era.go,
+// recover.go). Members remember what the disks of others held, and refuse to readmit a
+// member that has less. On an operator's command one member begins a new era of the log.
+// Both are told in docs/0113.
 //
-// Limits: up to seven members vote. There are no leases: who needs to know that he is
-// still part of the cluster reads the log (docs/0033).
+// Limits: up to seven members vote. There are no leases: a member that needs to know that
+// it is still part of the cluster reads the log (docs/0033).
 package core

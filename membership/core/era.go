@@ -10,12 +10,12 @@ import (
 // A recovery from a minority (recover.go) begins a new era: from there on the log is
 // not the one that the lost members know, and the same index may hold another entry.
 //
-// Invariant: no message of agreement counts between members of different eras. Who is
-// left behind in an older one, or has an older disk than it had (disk.go), starts over:
-// its log is set aside, and it comes back as a learner.
+// Invariant: raft messages between members of different eras are ignored. A member from an
+// older era, or one whose disk has lost data (disk.go), starts over: its log is set aside
+// and it returns as a learner.
 
-// EraFormat is the log's format from which on every member waits at the door when it
-// starts, so that somebody can see what its disk holds.
+// EraFormat is the first log format in which every starting member waits for readmission,
+// so that the others can check its disk.
 const EraFormat = 5
 
 // lastEra names the present one; "" is the first.
@@ -26,13 +26,13 @@ func lastEra(eras []string) string {
 	return eras[len(eras)-1]
 }
 
-// precedes says whether a history goes on in another one after a recovery.
+// precedes reports whether newer continues older with at least one more recovery.
 func precedes(older, newer []string) bool {
 	return len(older) < len(newer) && slices.Equal(older, newer[:len(older)])
 }
 
-// raftHead is what stands before a raft message: the sender's era and boot, for those
-// who understand them.
+// raftHead returns the header of a raft message: the sender's era and boot, if the receiver
+// understands them.
 func (n *Node) raftHead(to ID) (head []byte, datagram byte) {
 	switch {
 	case n.era != "":
@@ -44,7 +44,7 @@ func (n *Node) raftHead(to ID) (head []byte, datagram byte) {
 	return []byte{msgRaft}, datagramRaft
 }
 
-// raftPacket takes a raft message with the head that its first byte tells.
+// raftPacket parses the header that kind announces and handles the raft message after it.
 func (n *Node) raftPacket(from ID, kind byte, body []byte) {
 	r, era, boot := reader{b: body}, "", uint64(0)
 	if kind == msgRaftEra {
@@ -70,7 +70,8 @@ func (n *Node) raftPacket(from ID, kind byte, body []byte) {
 	n.raftMessage(from, boot, r.b)
 }
 
-// announceEra lets a member of another era judge which of both is older.
+// announceEra sends our eras to a member of a different era, which then works out which is
+// older.
 func (n *Node) announceEra(to ID) {
 	if p := n.det.find(to); p != nil && n.now.Sub(n.shownAt) >= confRetry {
 		n.shownAt = n.now
@@ -78,29 +79,29 @@ func (n *Node) announceEra(to ID) {
 	}
 }
 
-// startOver is what a member is told that can not go on with its log.
+// startOver tells a member that it must discard its log.
 type startOver struct {
-	To    life   // the very life that is meant
+	To    life   // the incarnation that is addressed
 	After uint64 // the newest incarnation that is known of it
 	Eras  []string
 	Peers []Peer
 	Why   string
 }
 
-// StartOver is why a member stops whose log is not good any more. Its owner sets the log
-// aside and starts it again without one; then it is taken in as a learner.
+// StartOver is the error with which a member stops when its log is no longer valid. The
+// caller sets the log aside and restarts the member, which is then added as a learner.
 type StartOver struct {
 	// After is the newest incarnation that is known. There were never more boots than
 	// starts, so a life whose numbers are both above it is newer than all others.
 	After uint64
 	Eras  []string
-	Peers []Peer // who is a member now
+	Peers []Peer // the current members
 	Why   string
 }
 
 func (s *StartOver) Error() string { return s.Why + ": it starts over as a learner" }
 
-// lapsed is a member whose log is not good any more.
+// lapsed records a member whose log is no longer valid.
 type lapsed struct {
 	past uint64 // the newest start of it that is known
 	why  string
@@ -108,12 +109,14 @@ type lapsed struct {
 	at   time.Time
 }
 
-// refuseReadmission deals with a member that may not come in with what its disk holds. A vote that
-// it still has is taken first: without its log it would help to elect anybody.
+// refuseReadmission handles a request from a member whose log is no longer valid, and
+// reports whether that was the case. The member's vote is removed first, because with an
+// empty log it would vote for any candidate.
 //
-// Invariant: who is told to start over has no vote in any configuration. So only a leader
-// says it, and only one that has led for so long that nobody led after it when the member
-// knocked: since then that one can not have become a voter.
+// Invariant: a member that is told to start over has no vote in any configuration. So only
+// a leader sends that message, and only after staying leader for two election timeouts
+// since the request. That rules out a newer leader at the time of the request, and the
+// member cannot have become a voter since.
 func (n *Node) refuseReadmission(k readmitRequest) bool {
 	why := n.lapse(k)
 	if why == "" {
@@ -157,8 +160,8 @@ func (n *Node) lapse(k readmitRequest) string {
 	return n.forgot(k)
 }
 
-// toldOfLapse takes a voter's word for what it remembers: as the leader, or as the one who
-// is meant, who then waits until a leader tells it to start over.
+// toldOfLapse handles a voter's report that a member's disk has lost data. The leader
+// records it. The member concerned keeps waiting until a leader tells it to start over.
 func (n *Node) toldOfLapse(from ID, body []byte) {
 	var s startOver
 	if voter, _ := inConf(n.conf, from); !voter || json.Unmarshal(body, &s) != nil {
@@ -172,9 +175,9 @@ func (n *Node) toldOfLapse(from ID, body []byte) {
 	}
 }
 
-// clearPlace takes the vote of a member that lapsed, where there is no majority without
-// it: it waits at the door and has said nothing in this life, so it can be answered for.
-// Where there is one, the leader does it, see nextChange.
+// clearPlace removes the vote of a lapsed member when there is no majority without it. The
+// member awaits readmission and has sent no raft message in this incarnation, so it is safe
+// to answer on its behalf. With a majority the leader removes it; see nextChange.
 func (n *Node) clearPlace(id ID) {
 	if n.pair() == id && n.holds() && n.proxy.peer == 0 {
 		n.proxy, n.takeoverRequest = proxy{peer: id, since: n.now}, TakeoverRequest{}
@@ -194,8 +197,8 @@ func (n *Node) nextLapsed() ID {
 	return 0
 }
 
-// toldToStartOver takes the word of a voter that is at work, about this very life. One
-// that has been let in is beyond it, unless the era is over.
+// toldToStartOver handles a voter's order to start over, if it addresses this incarnation.
+// A member that was already readmitted ignores it, unless a newer era has begun.
 func (n *Node) toldToStartOver(from ID, body []byte) {
 	var s startOver
 	m := n.roster.Member(from)

@@ -7,15 +7,15 @@ import (
 	"time"
 )
 
-// Format numbers what may stand in the log: this package's entries and the
-// application's. It grows with each kind of entry, and with each field in one,
-// that an older program would not understand. Members tell each other which one
-// they know; when all know a newer one than the log uses, the leader writes an
-// entry that says so, and only behind that entry there is anything new.
+// Format is the newest log format that this program knows. It covers this package's entries
+// and the application's, and grows with each kind of entry or field that an older program
+// would not understand. Members announce their format. Once all know a newer one than the
+// log uses, the leader appends an entry that raises it. New kinds and fields appear only
+// after that entry.
 //
-// Invariant: no member applies an entry that it does not understand, for then its
-// state would be another one than the others'. A program that is too old stops at
-// the entry that raises the format, or at its start, and says what to install.
+// Invariant: no member applies an entry that it does not understand, because its state
+// would diverge. A program that is too old stops at the entry that raises the format, or at
+// its start, and says what to install.
 const Format = 8
 
 // format is the one that the log uses. Logs from before formats had numbers have
@@ -42,7 +42,7 @@ func (n *Node) commonFormat() uint64 {
 	return max(common, 1)
 }
 
-// raiseFormat is a leader's duty.
+// raiseFormat, on the leader, proposes a newer log format once all members know it.
 func (n *Node) raiseFormat() {
 	f := n.commonFormat()
 	if f <= n.roster.format() || n.now.Sub(n.raisedAt) < confRetry {

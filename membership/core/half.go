@@ -2,27 +2,28 @@ package core
 
 import "go.etcd.io/raft/v3"
 
-// The half rule. A half of four or six voters that has lost the other half goes on as
-// one of two does, once all the others are confirmed off. What was committed is on
-// the disk of at least one of them, for it needed more than half; and nobody else can
-// go on, for the others have lost their right with their boot.
+// The half rule. When half of four or six voters lose contact with the other half, they
+// take over as one of two voters does, once the whole other half is confirmed off. Every
+// committed entry is on at least one survivor's disk, because it needed more than half. The
+// other half cannot take over, because its right ended with its boots.
 //
-// A majority is one more than a half. So one dead voter is answered for, and no other:
-// nothing is decided without the real vote, and the real disk, of every survivor. By
-// that the one with the newest entries leads, whoever had the others fenced. When the
-// dead voter is out, the half is a majority of what remains, and the usual rules hold.
+// A majority is half plus one, so this member answers for exactly one fenced voter. Every
+// decision then needs the real vote and disk of every survivor, and the survivor with the
+// newest entries leads, no matter which one did the fencing. Once the fenced voter is
+// removed, the half is a majority and the usual rules apply.
 
 // HalfFormat is the log's format from which on a half of more than two voters may
 // take over.
 const HalfFormat = 4
 
-// halfLimit is how long the survivors have to agree. Somebody who is confirmed off
-// may be on again, and is not listened to for so long.
+// halfLimit is how long the survivors have to agree. A member that was confirmed off may be
+// running again, and is ignored for this long.
 const halfLimit = 10 // failure timeouts
 
-// requestOfHalf is whom this member needs fenced so that its half can go on, one after the
-// other. Of each half only one member acts: the first by id that has the right. Nobody
-// is fenced whom another survivor hears: by way of that one there is a majority.
+// requestOfHalf returns the next voter that must be fenced for this half to take over. Only
+// one member of each half acts: the one with the lowest id that has the right. A voter that
+// another survivor still hears is not fenced, because a majority is reachable through that
+// survivor.
 func (n *Node) requestOfHalf() TakeoverRequest {
 	if n.majorityIsBack() {
 		n.dropOffRecords()
@@ -39,7 +40,7 @@ func (n *Node) requestOfHalf() TakeoverRequest {
 		case silent >= n.cfg.FailureTimeout && hearing+unsettled == 0:
 			lost = append(lost, l)
 		case silent >= n.cfg.SuspectTimeout || p.hasRight && l.ID < n.self.ID:
-			return TakeoverRequest{} // it is not clear yet who is here, or another one acts
+			return TakeoverRequest{} // the split is not clear yet, or another member acts
 		}
 	}
 	if 2*len(lost) != len(n.right.peers)+1 || n.DiskAge() >= n.cfg.DiskTransfer {
@@ -68,8 +69,9 @@ func (n *Node) isConfirmedOff(id ID) bool {
 	return false
 }
 
-// dropOffRecords forgets who is confirmed off: a later boot may take part soon. But where it was
-// said already that the confirmation is in good hands, the log hears of it in any case.
+// dropOffRecords forgets which voters are confirmed off, because a later boot of one may
+// take part soon. A confirmation that was already acknowledged to the caller is still
+// proposed to the log; the others fail with ErrNoRight.
 func (n *Node) dropOffRecords() {
 	for _, b := range n.sortOffRecords() {
 		if b.told {
@@ -82,10 +84,10 @@ func (n *Node) dropOffRecords() {
 	}
 }
 
-// abandonTakeover ends a takeover by a half that does not agree in time, because one more has
-// died or a majority has come together without this member. What was answered in the
-// dead one's name is forgotten before that one is listened to again: a leader keeps it
-// until it has stepped down for want of answers, a candidate until the next election.
+// abandonTakeover ends a half's takeover that has timed out, because another voter died or
+// a majority formed without this member. Raft must forget the answers given for the fenced
+// voter before its real messages are accepted again. So a leader waits until it has stepped
+// down, and a candidate until the next election.
 func (n *Node) abandonTakeover() {
 	if n.proxy.peer == 0 || !n.proxy.half {
 		return

@@ -39,8 +39,8 @@ type Sight struct {
 const (
 	heartbeatVersion = 1
 	datagramRaft     = 2 // a raft heartbeat, or the answer to one
-	datagramRaftBoot = 3 // the same behind its sender's boot
-	datagramRaftEra  = 4 // the same behind its sender's era and boot
+	datagramRaftBoot = 3 // the same prefixed with its sender's boot
+	datagramRaftEra  = 4 // the same prefixed with its sender's era and boot
 )
 
 var errHeartbeat = errors.New("heartbeat: malformed")
@@ -67,9 +67,9 @@ func (h *Heartbeat) AppendBinary(b []byte) []byte {
 	return b
 }
 
-// DecodeHeartbeat reads what AppendBinary wrote. It accepts bytes behind the
-// last field, where a later version may add more, and needs none behind the row.
-// room is that of an earlier Row which nobody needs any more, or nil.
+// DecodeHeartbeat reads what AppendBinary wrote. It accepts bytes behind the last field,
+// where a later version may add more, and needs none behind the row. room is an earlier Row
+// whose memory may be reused, or nil.
 func DecodeHeartbeat(b []byte, room []Sight) (Heartbeat, error) {
 	var h Heartbeat
 	if len(b) == 0 || b[0] != heartbeatVersion {

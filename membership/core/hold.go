@@ -6,14 +6,14 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// In a large cluster most members do not vote. Nothing waits for them to have an
-// entry that is not committed, so they get it when it is, together with the word that
-// it is: one message, one write to their disk and one answer instead of two of each.
-// It takes effect there no later than otherwise.
+// In a large cluster most members are learners, and no commit waits for them. So the leader
+// holds an entry back until it is committed and sends it together with the commit index.
+// That costs one message, disk write and response instead of two, and the entry is applied
+// no later.
 
-// hold returns what is to be sent in the place of m now, if anything. The rest waits
-// for raft's next message to that member, or the next tick. What comes out is what
-// raft could have said itself.
+// hold returns what is to be sent in the place of m now, if anything. The rest waits for
+// raft's next message to that member, or the next tick. The result is always a message that
+// raft could have produced itself.
 func (n *Node) hold(m *raftpb.Message) *raftpb.Message {
 	to := ID(m.GetTo())
 	if voter, _ := inConf(n.conf, to); m.GetType() != raftpb.MsgApp || voter || !Large(len(n.det.peers)) {
@@ -40,7 +40,7 @@ func follows(m, h *raftpb.Message) bool {
 	return m.GetTerm() == h.GetTerm() && m.GetIndex() == h.GetIndex()+uint64(len(h.GetEntries()))
 }
 
-// release sends what still waits: it is not committed soon.
+// release sends the held messages whose entries were not committed by this tick.
 func (n *Node) release() {
 	for _, m := range n.roster.Members { // in order
 		if h := n.held[m.ID]; h != nil {

@@ -6,22 +6,21 @@ import (
 	"time"
 )
 
-// A member that was away while others joined, or changed their keys, does not
-// know them, and refuses them: also the leader, if it is one of these, and then
-// it would never catch up. So whoever hears a member whose log is older than
-// the present roster tells it the present peers. They count as introduced:
-// packets are exchanged with them until the own log has caught up and decides.
+// A member that was down while others joined or changed their keys refuses their packets.
+// If the leader is one of them, the member would never catch up. So a voter that hears a
+// member whose log predates the roster sends it the current peers. The member exchanges
+// packets with these introduced peers until its own log has caught up.
 //
-// While many join, everybody is a little behind all the time, and catches up by
-// itself. So who knows the leader is only told when its log stands still.
+// While many members join, all lag a little and catch up by themselves. So a member that
+// knows the leader gets an introduction only when its log has stalled.
 
 const introducePause = time.Second // that long, and also between two introductions
 
 // behind is a member whose log is older than the roster.
 type behind struct {
 	applied uint64
-	since   time.Time // it stands still
-	told    time.Time // who the others are
+	since   time.Time // when applied last changed
+	told    time.Time // when it last got an introduction
 }
 
 // introduction is the message, in JSON.
@@ -30,8 +29,8 @@ type introduction struct {
 	Peers []Peer
 }
 
-// introduce tells a member that lags behind the present roster about its peers.
-// Only a voter's word counts, see introduced, so nobody else says it.
+// introduce tells a member that lags behind the present roster about its peers. Only voters
+// send introductions; see introduced.
 func (n *Node) introduce(to ID, applied uint64) {
 	if voter, _ := inConf(n.conf, n.self.ID); !voter || applied >= n.rosterIndex || n.roster.Member(to) == nil {
 		delete(n.behind, to)
@@ -57,16 +56,17 @@ func (n *Node) introduce(to ID, applied uint64) {
 	n.emit(SendMessage{To: to, Payload: append([]byte{msgPeers}, msg...)})
 }
 
-// isNewTo says whether the leader, as it is now, is a stranger to a member whose log
-// ends there. One with an empty log was told the others when it was admitted.
+// isNewTo reports whether the leader, with its current keys, is unknown to a member that
+// has applied the log up to this index. A member with an empty log learned its peers at
+// admission.
 func (n *Node) isNewTo(applied uint64) bool {
 	l := n.roster.Member(n.leader)
 	return applied > 0 && l != nil && max(l.Joined, l.Keyed) > applied
 }
 
-// introduced takes an introduction from a voter. By the own log, which is old, it need
-// not be one yet: all voters of that time may be gone for good. What we removed
-// ourselves stays out.
+// introduced handles an introduction. Our outdated log need not show the sender as a voter,
+// because all voters of that time may be gone. Peers that our log has revoked stay
+// excluded.
 func (n *Node) introduced(from ID, body []byte) {
 	var in introduction
 	m := n.roster.Member(from)
@@ -88,7 +88,7 @@ func (n *Node) dropIntroduced() {
 	}
 }
 
-// knows says whether packets from this member are welcome.
+// knows says whether packets from this member are accepted.
 func (n *Node) knows(id ID) bool {
 	return n.roster.Member(id) != nil || slices.ContainsFunc(n.introducedPeers.Peers, func(p Peer) bool { return p.ID == id })
 }

@@ -14,8 +14,8 @@ const (
 	confRetry         = time.Second      // an unapplied configuration change is proposed again
 	handoverPause     = 10 * time.Second // between two offers of the leadership
 	removalNoticeTime = time.Second      // how long a removed member is still written to
-	removalWait       = 10 * time.Second // how long it waits for a farewell, where that matters
-	removalWaitLimit  = 10 * time.Minute // and if there is nobody yet who could say it
+	removalWait       = 10 * time.Second // how long it waits for the notice; see awaitRemovalNotice
+	removalWaitLimit  = 10 * time.Minute // the same while the remaining voter is down
 	promotionLag      = 100              // entries that a learner may lag to become a voter
 )
 
@@ -174,9 +174,9 @@ func (n *Node) absentVoter() ID {
 	return 0
 }
 
-// stable says whether a member is good for a vote: one that had it and lost it has to
-// stay for a while first. Nobody waits to become the second one, for until then the
-// only voter has nobody who could go on without it.
+// stable reports whether a member has been up long enough to vote. A former voter must stay
+// up for StableTime first. A second voter is added at once, because until then no member
+// could take over from the only one.
 func (n *Node) stable(m Member) bool {
 	p := n.det.find(m.ID)
 	return !m.Voted || len(n.conf.GetVoters()) < 2 || p != nil && n.now.Sub(p.upSince) >= n.cfg.StableTime
@@ -201,11 +201,11 @@ func (n *Node) caughtUp(id ID) bool {
 	return n.det.Sees(id) == Up && pr.State == tracker.StateReplicate && pr.Match+promotionLag >= n.applied
 }
 
-// awaitRemovalNotice ends a member that was removed and left one voter behind. Until that one
-// has said farewell it may not know that it is alone now; should it start again
-// before it does, it needs this member's vote to find out. So the time counts from when that
-// one is heard, and while it is away this member waits for it much longer: without the two
-// together the cluster would have no leader any more.
+// awaitRemovalNotice delays the stop of a removed member that leaves a single voter behind.
+// Until that voter sends the removal notice it may not know that it is alone, and after a
+// restart it would need this member's vote to find out. So removalWait counts only while
+// that voter is heard. While it is down, this member waits up to removalWaitLimit, because
+// the cluster could not elect a leader without both.
 func (n *Node) awaitRemovalNotice() {
 	if n.outSince.IsZero() {
 		return
@@ -234,7 +234,7 @@ func (n *Node) sendRemovalNotice(p Peer) {
 	n.emit(SendMessage{To: p.ID, Payload: []byte{msgRemoved}})
 }
 
-// dropRemovedPeers cuts off those whose moment is over.
+// dropRemovedPeers disconnects removed members after removalNoticeTime.
 func (n *Node) dropRemovedPeers() {
 	before := len(n.removedPeers)
 	n.removedPeers = slices.DeleteFunc(n.removedPeers, func(p removedPeer) bool { return !n.now.Before(p.until) })

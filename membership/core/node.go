@@ -18,8 +18,8 @@ type Options struct {
 	Boot        uint64 // number of this host's boot
 	Incarnation uint64 // number of this daemon's start, never repeated
 	Stored      Stored
-	// Format is the newest format of the log that this program knows; 0 is Format,
-	// and whoever runs older programs in one process says otherwise.
+	// Format is the newest format of the log that this program knows; 0 is Format. A
+	// simulation of older programs sets a lower one.
 	Format uint64
 	// Seed is the roster to go by until the log brings one: what the join
 	// answer said. Ignored when Stored has a snapshot.
@@ -36,7 +36,7 @@ type Node struct {
 	inc  uint64
 
 	began    time.Time
-	spoke    time.Time // first in this life: began, or earlier, see Voice
+	spoke    time.Time // first heartbeat of this incarnation: began, or earlier, see Voice
 	format   uint64    // the newest of the log that we know
 	raisedAt time.Time // when a newer one was last proposed
 
@@ -68,7 +68,7 @@ type Node struct {
 	boots           map[ID]uint64 // in which each member took part in agreement, the newest
 	era             string        // of the log, see era.go
 	disks           map[ID]memory // what the voters' disks held, see disk.go
-	lapsed          map[ID]lapsed // whose log is not good any more
+	lapsed          map[ID]lapsed // members whose log is no longer valid
 	shownAt         time.Time     // when this one last asked another era which is older
 	recovery        recovery
 	takeoverRequest TakeoverRequest
@@ -91,7 +91,7 @@ type Node struct {
 	confAt       time.Time // when a configuration change was last proposed
 	handover     time.Time // when leadership was last offered to someone
 	removedPeers []removedPeer
-	outSince     time.Time // this member was removed, and lingers: since when the last voter is heard
+	outSince     time.Time // after this member's removal: since when the last voter is heard
 	outAt        time.Time // when it was removed
 
 	introducedPeers introduction           // peers that the own log does not know yet
@@ -261,7 +261,7 @@ func (n *Node) dispatch(in Input) {
 	}
 }
 
-// tick is the heartbeat of everything that waits.
+// tick drives all timers and retries.
 func (n *Node) tick() {
 	n.detect()
 	n.requestReadmission()
@@ -279,9 +279,9 @@ func (n *Node) tick() {
 	n.dropIntroduced()
 }
 
-// tickRaft moves raft's clock, by one tick however late we are: ticks that a
-// pause swallowed are no silence of the leader. A member whose disk hangs does
-// not stand for election.
+// tickRaft advances raft's clock by one tick, however late we are, so that a pause of our
+// own does not count as the leader's silence. A member whose disk hangs does not stand for
+// election.
 func (n *Node) tickRaft() {
 	if n.now.Before(n.nextTick) {
 		return
@@ -315,7 +315,8 @@ func (n *Node) campaignAgain() {
 	}
 }
 
-// leads is raft's own word; View.Leading says who may act on it.
+// leads reports raft's own role. Callers act on View.Leading, which stays false during a
+// takeover.
 func (n *Node) leads() bool { return n.role == raft.StateLeader }
 
 func (n *Node) soleVoter() bool {
@@ -391,7 +392,7 @@ func (n *Node) fatal(err error) {
 	n.emit(Fatal{err})
 }
 
-// peersChanged tells detector and transport whom to talk to.
+// peersChanged tells detector and transport the current peers.
 func (n *Node) peersChanged() {
 	selfVoter, seed := false, len(n.conf.GetVoters()) == 0
 	var watched []Watched

@@ -20,7 +20,7 @@ type proposal struct {
 	since time.Time
 	tried time.Time // when it was last handed to raft; zero: never
 	bound uint64    // the only term in which it may be made, 0 for any
-	owed  bool      // nobody waits for the answer any more, and nobody else would try again
+	owed  bool      // never given up: the caller has its answer and will not retry
 }
 
 func (n *Node) propose(in Propose) {
@@ -72,8 +72,9 @@ func (n *Node) try(p *proposal) {
 	}
 }
 
-// lowest is the lowest key of which something may still come. What waits for a takeover or
-// a recovery has its key already, and would be taken for a copy if this had passed it.
+// lowest returns the lowest key that may still be proposed. A proposal that waits for a
+// takeover or a recovery already has its key, and would be dropped as a duplicate if this
+// mark passed it.
 func (n *Node) lowest() uint64 {
 	low := n.proposals[0].key
 	for _, b := range n.confirmedOff {
@@ -125,8 +126,8 @@ func (n *Node) retryProposals() {
 	}
 }
 
-// retryAtOnce is called when the leader changed: what the old one had may be gone. Who
-// was confirmed off comes first, for the rest may build on that.
+// retryAtOnce resends proposals and reads after a leader change, because the old leader may
+// have lost them. Fencing confirmations go first, since other proposals may depend on them.
 func (n *Node) retryAtOnce() {
 	if n.leader == 0 {
 		return

@@ -14,7 +14,7 @@ const (
 	littleLoss = 8                      // and to be well again
 	longWay    = 100 * time.Millisecond // round trip; elections and commits wait for it several times
 	largeBeat  = 1380                   // bytes: with all headers just below an Ethernet's MTU
-	largeEvery = 10                     // every so manieth heartbeat is that large
+	largeEvery = 10                     // every tenth heartbeat is that large
 	largeLimit = 5 * time.Second        // without a large one, only small ones get through
 )
 
@@ -81,5 +81,5 @@ func (d *Detector) judgeQuality(now time.Time, p *peerState) {
 	}
 }
 
-// PadFormat is the log's format that a program knows which sends large heartbeats.
+// PadFormat is the first log format whose programs send large heartbeats.
 const PadFormat = 4

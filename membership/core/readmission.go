@@ -6,23 +6,21 @@ import (
 	"time"
 )
 
-// Rule R1. Where two vote, the other one may have fenced this node, gone on
-// alone and acknowledged what this node's log does not have. So a daemon that
-// starts as one of two voters takes no part in agreement before it is let in:
+// Rule R1. With two voters, the peer may have fenced this node, continued alone and
+// acknowledged entries that this node lacks. So a daemon that starts as one of two voters
+// takes no part in raft until it is readmitted, in one of these ways:
 //
 //   - it turns out to be the only voter, by the configuration on its own disk;
-//   - the leader lets it in, whatever part it has by now;
-//   - the other voter lets it in, which is at work and has no fencing of this
-//     node under way;
+//   - the leader readmits it, whatever its role is by now;
+//   - the other voter readmits it, if that voter is active and is not fencing this node;
 //   - all voters of its configuration wait as it does, and none of them has a
 //     newer configuration without it;
-//   - a person said that the others are off for ever, see TakeOver.Force.
+//   - an operator confirmed that the others are off for ever, see TakeOver.Force.
 //
-// With more voters nobody goes on without a majority, unless a person says so
-// (recover.go), and raft's own rules are enough as long as no disk forgets (disk.go).
-// Who starts waits there as well, so that somebody can look at what its disk holds.
-// It goes in when a leader lets it, or when a majority has nothing against it and every
-// voter that can be heard has said so.
+// With more voters, no member continues without a majority unless an operator orders it
+// (recover.go), and raft's rules suffice as long as no disk loses data (disk.go). A
+// starting member still waits, so that the others can check its disk. It is readmitted by
+// the leader, or when a majority has no objection and every reachable voter has said so.
 
 // PairFormat is the log's format from which on one of two voters may take over, so
 // that the other one has to wait.
@@ -35,29 +33,30 @@ type life struct {
 	Incarnation uint64
 }
 
-// readmitRequest is what a waiting member tells everybody that it knows.
+// readmitRequest is what a member awaiting readmission sends to its peers.
 type readmitRequest struct {
 	From   life
-	To     life     // as it last heard the receiver: what was said to an earlier life is void
+	To     life     // the receiver as last heard; a request to an earlier incarnation is void
 	Since  uint64   // log index since which its configuration has these voters
 	Voters []uint64 // of that configuration
 	Eras   []string `json:",omitempty"`
 	Disk   Disk
 	Age    time.Duration // since it started
-	AtWork bool          `json:",omitempty"` // it waits for nothing, and only says who it is
+	AtWork bool          `json:",omitempty"` // the sender is not waiting, and only identifies itself
 }
 
-// readmission is where a member waits until it is let in.
+// readmission is the state of a starting member's wait to take part in raft.
 type readmission struct {
 	waiting   bool
 	judged    bool // its own disk has been read up to the last commit
 	commit    uint64
-	others    []readmitRequest // of those who have nothing against it, the newest of each
-	grantedBy ID               // who has let it in
+	others    []readmitRequest // the newest message of each member that has no objection
+	grantedBy ID               // the member that granted readmission
 	refused   bool             // a voter remembers more of this member's disk than is there
 }
 
-// decideReadmission decides, once the own disk has told all that it knows, whether to wait.
+// decideReadmission decides whether this member must wait, once it has applied all
+// committed entries on its own disk.
 func (n *Node) decideReadmission() {
 	if n.readmission.judged || n.applied < n.readmission.commit {
 		return
@@ -96,7 +95,7 @@ func (n *Node) pair() ID {
 	return 0
 }
 
-// requestReadmission asks to be let in, again and again.
+// requestReadmission repeats the request on every tick while this member waits.
 func (n *Node) requestReadmission() {
 	if !n.readmission.waiting {
 		return
@@ -147,13 +146,14 @@ func (n *Node) handleReadmitRequest(from ID, body []byte) {
 		n.sendJSON(from, msgReadmit, k.From)
 	default:
 		if p := n.det.find(from); p != nil {
-			n.sendReadmitRequest(p) // nothing speaks against it here, but others may know more
+			n.sendReadmitRequest(p) // no objection here, but others may know more
 		}
 	}
 }
 
-// isPairPartner says whether this member is the one that could have gone on alone, and
-// has not. Either of them may not know yet that it votes.
+// isPairPartner reports whether this member is the requester's only fellow voter: the one
+// that could have continued alone, and has not. Either of them may not know yet that it
+// votes.
 func (n *Node) isPairPartner(k readmitRequest) bool {
 	voter, _ := inConf(n.conf, k.From.ID)
 	others := slices.DeleteFunc(slices.Clone(k.Voters), func(v uint64) bool { return ID(v) == k.From.ID })
@@ -173,14 +173,15 @@ func (n *Node) takesPart(id ID, boot uint64) {
 	}
 }
 
-// readmitTimeouts is how long a member that starts waits for the word of one that it hears, in
-// failure timeouts. Packets may get through between them, and messages not.
+// readmitTimeouts is how many failure timeouts a starting member waits for the answer of a
+// voter that it hears. The wait is bounded because heartbeats may get through while
+// messages do not.
 const readmitTimeouts = 2
 
-// tryReadmission lets this member in when nobody speaks against it. Whoever is heard has
-// to say so, for it may remember more of this member's disk than the leader. Without a
-// leader's word it takes a majority. One of two waits for the other one, and both must
-// wait: then nobody has gone on alone, unless one of them knows of it.
+// tryReadmission ends the wait if no voter objects. Every voter that is heard must answer,
+// because it may remember more about this member's disk than the leader does. Without a
+// grant, a majority must agree. With two voters both must be waiting: then neither has
+// continued alone, unless its configuration shows it.
 func (n *Node) tryReadmission() {
 	voters, pair, agree := n.conf.GetVoters(), n.pair() != 0, 1
 	withinWait := n.now.Sub(n.began) < readmitTimeouts*n.cfg.FailureTimeout
@@ -198,7 +199,7 @@ func (n *Node) tryReadmission() {
 		switch {
 		case ID(v) == n.readmission.grantedBy:
 		case i < 0 && (pair && n.readmission.grantedBy == 0 || withinWait && n.hears(ID(v))):
-			return // but a leader's word is enough: the other one of two may be gone for good
+			return // but a leader's grant is enough: the other one of two may be gone for good
 		case i < 0:
 			continue
 		case n.readmission.grantedBy != 0:
@@ -224,7 +225,8 @@ func (n *Node) hears(id ID) bool {
 	return p != nil && n.now.Sub(n.det.contact(p)) < n.cfg.SuspectTimeout
 }
 
-// handleReadmit takes the word of a member that is at work. It names this very life.
+// handleReadmit handles a grant from an active member. The grant must name this
+// incarnation.
 func (n *Node) handleReadmit(from ID, body []byte) {
 	var l life
 	if json.Unmarshal(body, &l) == nil && l == (life{n.self.ID, n.boot, n.inc}) {

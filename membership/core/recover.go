@@ -10,13 +10,14 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// Recovery from a minority. What was committed last may be known only to members that are
-// lost, so no rule may do this, only a person: whoever is left goes on with what it has.
+// Recovery from a minority. The latest commits may exist only on the lost members, so
+// recovery is never automatic. On an operator's command, the remaining member continues
+// with the log that it has.
 //
-// One write to the disk changes everything: a snapshot of the present state with this
-// member as the only voter, in a new era. Before it nothing has happened, after it this
-// member is a majority, and what the others may still say does not count (era.go). The
-// entries behind the snapshot stay: some of them may have been acknowledged.
+// The recovery is a single atomic write: a snapshot of the present state with this member
+// as the only voter, in a new era. Before it nothing has happened, after it this member is
+// a majority, and what the others may still say does not count (era.go). The entries after
+// the snapshot stay: some of them may have been acknowledged.
 
 // Errors of a recovery. Callers branch on them.
 var (
@@ -29,7 +30,7 @@ var (
 type Prospect struct {
 	Disk                     // the end of the log here
 	Committed, InTerm uint64 // the last entry of which this member knows that it was committed
-	Voter             bool   // it has a vote: who has none may be far behind
+	Voter             bool   // it has a vote; a learner may be far behind
 	Majority          bool   // there is one, so that nothing has to be recovered
 	Others            []Absent
 }
@@ -62,8 +63,8 @@ func (n *Node) Prospect() Prospect {
 	return p
 }
 
-// checkAbsent wants every other member to be off: on somebody's word, and silent for as
-// long as it takes to be lost. Who has no vote may still run something.
+// checkAbsent requires that every other member is named as off and has been silent for the
+// failure timeout. That includes learners, which may still run resources.
 func (n *Node) checkAbsent(off []string) error {
 	var errs []error
 	for _, a := range n.Prospect().Others {
@@ -80,9 +81,9 @@ func (n *Node) checkAbsent(off []string) error {
 	return errors.Join(errs...)
 }
 
-// recovery is one that was asked for.
+// recovery is the state of a requested recovery.
 type recovery struct {
-	then  Propose // the application's word for it; Key 0 is none
+	then  Propose // the application's entry, proposed afterwards; Key 0: no recovery
 	index uint64  // at which the application's snapshot was asked for
 }
 
@@ -115,10 +116,10 @@ func (n *Node) goOnRecovering() {
 	}
 }
 
-// recoverWith writes the new beginning.
+// recoverWith writes the snapshot that starts the new era.
 func (n *Node) recoverWith(in SnapshotTaken) {
 	roster, conf := n.roster.Clone(), &raftpb.ConfState{Voters: []uint64{uint64(n.self.ID)}}
-	roster.Eras = append(roster.Eras, fmt.Sprintf("%d.%d", n.self.ID, n.now.UnixMilli())) // the time, for numbers on a disk may come twice
+	roster.Eras = append(roster.Eras, fmt.Sprintf("%d.%d", n.self.ID, n.now.UnixMilli())) // uses the time, because counters on a restored disk may repeat
 	roster.Format, roster.VotersSince, roster.EraSince = max(roster.format(), n.format), n.applied, n.disk().Last
 	roster.setConf(conf, n.applied)
 	data, err := []byte(nil), in.Err

@@ -10,24 +10,23 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Rule R2. The right to take over from the other one of two voters comes with a
-// barrier: an entry that the leader proposes after it has applied the
-// configuration of two. Whatever was committed before lies before the barrier in
-// both logs, and whatever is committed after it needs both disks. So whoever has
-// applied the barrier has every committed entry, for as long as there are these
-// two voters. The right is never written down: it ends with this daemon, with
-// the boot of the other one that the barrier names, and with the configuration.
+// Rule R2. The right to take over from the other one of two voters comes with a barrier: an
+// entry that the leader proposes after it has applied the configuration of two. Whatever
+// was committed before lies before the barrier in both logs, and whatever is committed
+// after it needs both disks. So a member that has applied the barrier has every committed
+// entry, for as long as there are these two voters. The right is never stored on disk: it
+// ends with this daemon, with the boot of the other one that the barrier names, and with
+// the configuration.
 //
-// The same holds for a half of four or six voters, with one difference: what is
-// committed needs one disk of each half. So the half together has every committed
-// entry, and half.go says how it finds out who has the last ones. The right proves
-// there that the other half has not gone on alone: for that, it would have had this
-// boot fenced.
+// The same holds for a half of four or six voters, with one difference: what is committed
+// needs one disk of each half. So the half together has every committed entry, and half.go
+// says how it finds out which member has the latest ones. The right proves there that the
+// other half has not gone on alone: for that, it would have had this boot fenced.
 
-// right is this member's right; its zero value is none.
+// right is this member's right to take over; the zero value is none.
 type right struct {
 	index uint64 // of the barrier
-	peers []life // whom it is about: all other voters, by id
+	peers []life // all other voters, sorted by id
 }
 
 // of is the life of a voter that the right is about, or the zero value.
@@ -67,15 +66,15 @@ func decodeBarrier(data []byte) (barrier, bool) {
 	return b, !r.bad && len(r.b) == 0
 }
 
-// raiseBarrier is the leader's part: whenever one of the lives changed, or the
-// configuration, all get their right anew.
+// raiseBarrier, on the leader, proposes a new barrier whenever a voter has restarted or the
+// configuration has changed.
 func (n *Node) raiseBarrier() {
-	otherEvenVoters := n.otherEvenVoters()
-	if format := n.roster.format(); len(otherEvenVoters) == 0 || n.proxy.peer != 0 || format < PairFormat || len(otherEvenVoters) > 1 && format < HalfFormat {
+	others := n.otherEvenVoters()
+	if format := n.roster.format(); len(others) == 0 || n.proxy.peer != 0 || format < PairFormat || len(others) > 1 && format < HalfFormat {
 		return
 	}
 	b := barrier{since: n.roster.VotersSince, lives: []life{{n.self.ID, n.boot, n.inc}}}
-	for _, id := range otherEvenVoters {
+	for _, id := range others {
 		p := n.det.find(id)
 		if p == nil || p.state != Up {
 			return
@@ -93,8 +92,8 @@ func (n *Node) raiseBarrier() {
 	_ = n.rn.Propose(envelope{kind: kindBarrier, proposer: n.self.ID, incarnation: n.inc, data: b.encode()}.encode())
 }
 
-// applyBarrier gives the right to the lives that the barrier names. Read again
-// after a restart it names an earlier one, and gives nothing.
+// applyBarrier grants the right if the barrier names this incarnation. A barrier replayed
+// after a restart names an earlier one and grants nothing.
 func (n *Node) applyBarrier(index uint64, data []byte) {
 	b, ok := decodeBarrier(data)
 	me := slices.Index(b.lives, life{n.self.ID, n.boot, n.inc})
@@ -103,8 +102,8 @@ func (n *Node) applyBarrier(index uint64, data []byte) {
 	}
 	peers := slices.Delete(b.lives, me, me+1)
 	slices.SortFunc(peers, func(a, b life) int { return cmp.Compare(a.ID, b.ID) })
-	otherEvenVoters := n.otherEvenVoters()
-	if !slices.EqualFunc(peers, otherEvenVoters, func(l life, id ID) bool { return l.ID == id }) || len(otherEvenVoters) == 0 {
+	others := n.otherEvenVoters()
+	if !slices.EqualFunc(peers, others, func(l life, id ID) bool { return l.ID == id }) || len(others) == 0 {
 		return
 	}
 	for _, p := range peers {

@@ -28,7 +28,7 @@ type Member struct {
 	Role   Role
 	Joined uint64 // log index of its admission
 	Token  string `json:",omitempty"` // join token that admitted it
-	Rests  uint64 `json:",omitempty"` // the last incarnation that has no vote any more, see Rest
+	Rests  uint64 `json:",omitempty"` // the last incarnation that has no vote any more, see SuspendVote
 	Voted  bool   `json:",omitempty"` // it has had a vote
 	Keyed  uint64 `json:",omitempty"` // log index since which it has the present keys, if not those it joined with
 	Worked bool   `json:",omitempty"` // it has put something into the log
@@ -45,8 +45,8 @@ type Revocation struct {
 	Index uint64 // log index of the removal
 }
 
-// Token is a join token as the cluster remembers it; the secret itself is
-// known only to whoever was given it.
+// Token is a join token as the cluster remembers it; the secret itself is known only to the
+// token's holder.
 type Token struct {
 	ID       string
 	Hash     []byte // SHA-256 of the secret

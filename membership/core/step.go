@@ -46,12 +46,12 @@ type (
 		Key uint64
 		To  ID
 	}
-	// TakeOver reports that the other one of two voters has lost its power, in Boot
-	// and all earlier boots; only a proof of that counts, and a machine that was cut
-	// off its disks or its network is none. This member goes on alone, and then
-	// proposes Data, which should say the same to the application. It is refused with
-	// ErrNoRight when this member may lack something that was acknowledged. Force is
-	// a person's word that this is accepted, and that the other one is off for good.
+	// TakeOver reports that the other one of two voters has lost its power, in Boot and all
+	// earlier boots; only a proof of that counts, and a machine that was cut off its disks or
+	// its network is none. This member goes on alone, and then proposes Data, which should say
+	// the same to the application. It is refused with ErrNoRight when this member may lack
+	// something that was acknowledged. With Force an operator accepts that loss and confirms
+	// that the other one is off for good.
 	TakeOver struct {
 		Key   uint64
 		Name  string
@@ -59,8 +59,8 @@ type (
 		Data  []byte
 		Force bool
 	}
-	// Recover makes this voter a majority by itself, on a person's word that all other
-	// voters are off: Off names them. What only they know is lost; they come back as
+	// Recover makes this voter a majority by itself, on an operator's confirmation that all
+	// other voters are off: Off names them. What only they know is lost; they come back as
 	// learners. Then it proposes Data, which should say the same to the application.
 	Recover struct {
 		Key  uint64

@@ -10,17 +10,18 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// Rules R3 and R4. When one of two voters falls silent, or its disk hangs for good,
-// the other one can not commit anything, so the log can not order a fencing. Whoever has the right
-// (right.go) wishes for it in its View, and its owner has the node fenced. Once
-// it is confirmed that the silent boot has lost its power, its vote can do no
-// harm any more, and this member gives the answers in its place: it is elected,
-// takes the dead one out of the voters, and from then on is a majority alone.
+// Rules R3 and R4. When one of two voters falls silent, or its disk hangs for good, the
+// other cannot commit, so the log cannot order a fencing. If this member has the right to
+// take over (right.go), it puts a takeover request into its View and the caller fences the
+// peer. Once the silent boot is confirmed off, it cannot vote any more and this member
+// answers raft on its behalf: it gets elected, removes the fenced voter, and is then a
+// majority alone.
 //
-// Both may wish for the death of the other at the same time. If both die, nobody
-// has taken over; if one dies, its right died before it could be used.
+// Both voters may try to fence each other at once. If both go down, neither has taken over.
+// If one goes down, it loses its right before it can use it.
 
-// TakeoverRequest is whom this member needs fenced to go on. The zero value is nobody.
+// TakeoverRequest names the voter that must be fenced before this member can continue. The
+// zero value means no request.
 type TakeoverRequest struct {
 	ID     ID
 	Name   string
@@ -41,12 +42,13 @@ type proxy struct {
 // offRecord is a voter that is confirmed off.
 type offRecord struct {
 	id   ID
-	then Propose // the application's word for it, once this member is a majority
-	told bool    // who asked for it has his answer, and does not wait for that
+	then Propose // the application's entry, proposed once this member is a majority
+	told bool    // the caller already has its answer and does not wait for that entry
 }
 
-// updateTakeoverRequest begins and ends the wish. It stays while the peer boots again: that
-// ends the fencing, and is no reason to let it in before (rule R3).
+// updateTakeoverRequest sets or clears the takeover request. The request stays while the
+// peer reboots: the new boot completes the fencing, and must not be readmitted before that
+// (rule R3).
 func (n *Node) updateTakeoverRequest() {
 	was := n.takeoverRequest
 	if n.DiskAge() >= n.cfg.DiskTransfer {
@@ -89,8 +91,8 @@ func (n *Node) requestFor(l life, reason string) TakeoverRequest {
 	return TakeoverRequest{ID: l.ID, Name: n.roster.Member(l.ID).Name, Boot: l.Boot, Reason: reason, After: len(n.confirmedOff)}
 }
 
-// barred says whether a member may not be let in, because it is being fenced or
-// its place is being cleared.
+// barred reports whether a member must not be readmitted, because it is being fenced or
+// removed from the voters.
 func (n *Node) barred(id ID) bool { return n.takeoverRequest.ID == id || n.answersFor(id) }
 
 // answersFor says whether a member is confirmed off, and this one goes on without it.
@@ -98,7 +100,8 @@ func (n *Node) answersFor(id ID) bool {
 	return n.proxy.peer != 0 && (n.proxy.peer == id || slices.ContainsFunc(n.confirmedOff, func(b offRecord) bool { return b.id == id }))
 }
 
-// takeOver uses the right.
+// takeOver records that a voter is confirmed off, and starts answering for it once the
+// whole other side is off.
 func (n *Node) takeOver(in TakeOver) {
 	peer := n.roster.Named(in.Name)
 	switch {
@@ -120,7 +123,7 @@ func (n *Node) takeOver(in TakeOver) {
 	if n.proxy.peer != 0 {
 		return
 	}
-	if len(n.confirmedOff) <= len(n.right.peers)/2 { // of two there is one, and perhaps no right
+	if len(n.confirmedOff) <= len(n.right.peers)/2 { // more of the other half must be confirmed off first
 		n.confirmedOff[len(n.confirmedOff)-1].told = true
 		n.emit(Resolved{Key: in.Key})
 		return
@@ -180,8 +183,8 @@ func (n *Node) giveAnswers() {
 	}
 }
 
-// finishTakeover ends the takeover when the dead one is no voter any more. What it had
-// said in its place is forgotten with its progress; it comes back as a learner.
+// finishTakeover ends the takeover once the fenced member is no longer a voter. Raft drops
+// its progress, including the answers given on its behalf. It returns as a learner.
 func (n *Node) finishTakeover() {
 	if voter, _ := inConf(n.conf, n.proxy.peer); n.proxy.peer == 0 || voter {
 		return
@@ -193,8 +196,8 @@ func (n *Node) finishTakeover() {
 	}
 }
 
-// sortOffRecords puts the buried in the order of their keys. In that they leave, one by one:
-// see lowest.
+// sortOffRecords sorts the records by proposal key. They must be removed one by one in that
+// order; see lowest.
 func (n *Node) sortOffRecords() []offRecord {
 	slices.SortFunc(n.confirmedOff, func(a, b offRecord) int { return cmp.Compare(a.then.Key, b.then.Key) })
 	return n.confirmedOff

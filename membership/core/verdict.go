@@ -13,7 +13,7 @@ import (
 //	silent for FT, and no live member hears it       -> lost
 //	silent for FT, but a live member still hears it  -> partly reachable; the
 //	    leader is advised to hand over to a voter that hears more members
-//	    than itself (see Hub), under whom nobody need be lost
+//	    than itself (see Hub), so that no member need be lost
 //	silent for 2 FT, and at most half of the live members, the leader among
 //	    them, hear it                                -> lost
 //	silent for 2 FT, but more than half hear it      -> stays partly reachable
@@ -21,11 +21,10 @@ import (
 // A member that has never been at work and was never heard is not declared lost:
 // it was admitted, and has not started.
 //
-// Nobody is lost while the leader hears no majority of the voters, nor for the
-// suspect timeout after that: when a network that had failed for all works again,
-// the first to lead has not heard the others yet. Of two voters one is no
-// majority, and can tell nothing; who begins to lead has the other one's vote, and
-// waits for the suspect timeout, too.
+// No member is declared lost while the leader hears no majority of the voters, nor for the
+// suspect timeout afterwards: after a total network outage, the first leader has not heard
+// the others yet. With two voters that test is useless, so the wait starts when a member
+// becomes leader, which takes the other's vote.
 //
 // A live member is one that the leader hears. A live member whose row is not
 // settled (it has just started, or paused) may hear p without having said so:
@@ -189,9 +188,9 @@ type Sighting struct {
 	DiskAge     time.Duration
 }
 
-// Sightings returns what is known about every peer, sorted by id. A member that does
-// not lead takes the given leader's word for who is lost, and for those with whom it
-// does not talk.
+// Sightings returns what is known about every peer, sorted by id. A member that does not
+// lead adopts the given leader's verdicts on lost members and on members with which it
+// exchanges no heartbeats.
 func (d *Detector) Sightings(leader ID) []Sighting {
 	var verdicts []Sight
 	if l := d.find(leader); l != nil && l.state == Up && !d.leading {

@@ -23,7 +23,7 @@ type View struct {
 	// tell: it leads (and heard a majority within an election timeout), or it
 	// hears a leader.
 	Quorum bool
-	// Waiting: this member has started, and takes no part before another one lets it in.
+	// Waiting: this member has started, and takes no part in raft until it is readmitted.
 	Waiting bool
 	// Right: it may take over from the other one of two voters, once that one is
 	// confirmed off. Fence names that one when it is time to fence it.
@@ -45,7 +45,7 @@ type MemberView struct {
 	Witness     bool // it runs nothing, and votes where that makes the voters odd
 	Observer    bool // it never votes
 	Voted       bool // it has had a vote at some time
-	Rests       bool // its last daemon has no vote any more, see Rest
+	Rests       bool // its last daemon has no vote any more, see SuspendVote
 	State       State
 	Partial     bool // the leader cannot reach it, others can
 	Returning   bool // lost, but a later life of it was heard since
@@ -98,10 +98,9 @@ func (n *Node) View() View {
 	return v
 }
 
-// noteLeader says whether there is a leader as far as this member can tell. One that does
-// not vote never stands for election, and by that never notices that its leader is
-// gone, or leads no more: for it the detector decides. The last heartbeat of a new
-// leader may be older than its election.
+// noteLeader records whether this member knows of a live leader. A learner has no election
+// timer, so raft never tells it that the leader is gone or has stepped down; it uses the
+// detector instead. A new leader's last heartbeat may predate its election.
 func (n *Node) noteLeader() {
 	led := n.leader != 0
 	if voter, _ := inConf(n.conf, n.self.ID); led && !voter {

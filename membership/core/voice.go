@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// Voice speaks for a member that has started and has not read its log yet, which may take
-// seconds: those who do not hear it would have its machine fenced. It is a value machine,
-// as the Node is that succeeds it.
+// Voice sends heartbeats for a member that has started but is still reading its log.
+// Reading can take seconds, and a silent member would be fenced. Like the Node that
+// replaces it, it is a value machine.
 //
 // Invariant: its heartbeats say that this machine's daemon lives and is not ready, and
 // nothing else. They name no term and no entry of a log, are no evidence about other
@@ -24,9 +24,9 @@ type Voice struct {
 	until  time.Time
 }
 
-// NewVoice returns the voice of a member that talks to the members of o.Seed, which it
-// knows from an earlier life; o.Stored is not known yet. spoken is for how long earlier
-// starts have spoken without having read the log.
+// NewVoice returns a Voice that sends to the members of o.Seed, known from an earlier
+// incarnation; o.Stored is not known yet. spoken is how long earlier starts sent heartbeats
+// without finishing the log.
 func NewVoice(now time.Time, o Options, spoken time.Duration) *Voice {
 	v := &Voice{
 		det: NewDetector(o.Config, o.Self.ID, o.Boot, o.Incarnation), cfg: o.Config, format: cmp.Or(o.Format, Format),
@@ -50,16 +50,16 @@ func (v *Voice) Tick(now time.Time) []Beat {
 	return beats
 }
 
-// Receive takes a heartbeat, which the next ones answer: who hears no answer takes this
-// member for one that can only send.
+// Receive records a heartbeat so that the next ones echo it. Without the echo, peers would
+// conclude that this member can only send.
 func (v *Voice) Receive(in Datagram) {
 	if h, err := DecodeHeartbeat(in.Payload, nil); err == nil && (in.Boot == 0 || in.Boot == h.Boot) {
 		v.det.Receive(in.At, in.From, in.Link, h)
 	}
 }
 
-// Succeed lets the node go on where the voice of the same start ends, before its first
-// Step. To the others both are one life, in which the numbers of heartbeats only grow.
+// Succeed continues the heartbeat sequence of the Voice of the same start, so that peers
+// see one incarnation with growing sequence numbers. Call it before the first Step.
 func (n *Node) Succeed(v *Voice) {
 	n.spoke = v.began
 	n.det.seq, n.det.sent = v.det.seq, v.det.sent

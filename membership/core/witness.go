@@ -21,9 +21,9 @@ import (
 // older program would let it lead.
 const WitnessFormat = 4
 
-// witnessPause is between two offers of the leadership by a witness. It leads
-// only to bring the others what they lack, so it offers again as soon as raft has
-// given up on the last offer.
+// witnessPause is the pause between a witness's attempts to hand over leadership. A witness
+// leads only to replicate entries that the others lack, so it tries again as soon as raft
+// has given up the last attempt.
 const witnessPause = time.Second
 
 // nodes are the members that are no witness.
