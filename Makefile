@@ -40,10 +40,10 @@ bench: static ## decisions beside Pacemaker's, where it is installed, and benchm
 	$(GO) run ./bench -crm bin/crm $(BENCHFLAGS)
 	$(GO) test -run '^$$' -bench . -benchmem ./policy/... ./crm/state/... ./membership/...
 
-sizes: build ## what a cluster costs by its number of resources, as the table in docs/0016-sizes-and-limits.md; needs root
+sizes: build ## what a cluster costs by its number of resources, as the table in docs/limits.md; needs root
 	./bench/sizes bin/crm
 
-failover: static ## PostgreSQL's outage beside Pacemaker's and Patroni's, as the table in docs/0042-replicated-postgresql.md; needs root on Debian
+failover: static ## PostgreSQL's outage beside Pacemaker's and Patroni's, as the table in docs/limits.md; needs root on Debian
 	$(GO) run ./bench/failover -crm bin/crm $(FAILOVERFLAGS)
 
 demo: ## three nodes, a failure, a failover

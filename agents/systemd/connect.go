@@ -195,7 +195,7 @@ func open(ctx context.Context, e Endpoint) (*link, error) {
 // rouse returns when systemd answers on its own socket. A systemd that is busy, as at
 // shutdown, finds the first message together with the end of the handshake ("BEGIN"). It
 // keeps such a message in its buffer and looks there only when more arrives (measured with
-// systemd 252, see docs/0050). Whoever asks one question and waits would wait for ever. So
+// systemd 252, see docs/dev/agents.md). Whoever asks one question and waits would wait for ever. So
 // the first message is a ping, and others follow until it is answered. From then on each
 // message is read when it comes.
 func (l *link) rouse(ctx context.Context) error {

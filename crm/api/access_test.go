@@ -43,7 +43,7 @@ func accessTable() string {
 }
 
 func TestThePageSaysWhoMayUseWhat(t *testing.T) {
-	page, err := os.ReadFile("../../docs/0091-who-may-use-the-api.md")
+	page, err := os.ReadFile("../../docs/api.md")
 	if err != nil {
 		t.Fatal(err)
 	}

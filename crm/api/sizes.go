@@ -5,7 +5,7 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// What a cluster may be asked to bear: docs/0016 has the figures behind it.
+// What a cluster may be asked to bear: docs/limits.md has the figures behind it.
 const (
 	maxDocuments = 1000
 	maxResources = 10000 // groups, clones and what is in them included

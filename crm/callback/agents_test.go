@@ -221,7 +221,7 @@ var row = regexp.MustCompile("(?m)^\\| `([^`]+)` \\| `([^`]+)` \\|")
 // lacking reads the table of what does not work in the documentation.
 func lacking(t *testing.T) [][]string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/0041-agents-of-distributions.md")
+	text, err := os.ReadFile("../../docs/agents.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,7 @@ import (
 // scenarios are what was played on real Pacemaker clusters, call by call.
 const scenarios = "../../../shared/conformance/live/public"
 
-// ours has the expectations that differ on purpose, each with its reason: see docs/0009.
+// ours has the expectations that differ on purpose, each with its reason: see docs/pacemaker.md.
 const ours = "../hosts/testdata/live"
 
 // seeds are how often each is played, every time with other delays.

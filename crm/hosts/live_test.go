@@ -17,7 +17,7 @@ import (
 const players = 3
 
 // TestLive plays what was recorded on real Pacemaker clusters, call by call, on real
-// daemons. Where docs/0009 says that we differ, testdata/live has what is expected.
+// daemons. Where docs/pacemaker.md says that we differ, testdata/live has what is expected.
 func TestLive(t *testing.T) {
 	tool, err := filepath.Abs("../../../shared/conformance/live")
 	if err != nil {

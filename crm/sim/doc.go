@@ -11,7 +11,7 @@
 //	          ▼
 //	        invariants after every event; everything runs when the faults are over
 //
-// The invariants are the product's promises, I1 to I15. docs/0110 lists them; here is
+// The invariants are the product's promises, I1 to I15. docs/dev/testing.md lists them; here is
 // what they come to:
 //
 //   - nothing runs twice, and nothing that was acknowledged is lost (I1 to I5);

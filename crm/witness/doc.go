@@ -15,5 +15,5 @@
 //	notify.go   what systemd is told
 //
 // When the vote counts, and why the witness never leads for long, is said in
-// membership/core and docs/0115.
+// membership/core and docs/dev/membership.md.
 package witness

@@ -46,18 +46,18 @@
 // place, takes it out of the voters and goes on alone; the dead one comes back as a
 // learner. It may do so only while it is certain to have all that was ever
 // acknowledged: that is the right to take over. What makes it certain is told in
-// those files, and in docs/0111.
+// those files, and in docs/dev/membership.md.
 //
-// Half of four or six voters (half.go) does the same together. docs/0112 tells how.
+// Half of four or six voters (half.go) does the same together. docs/dev/membership.md tells how.
 //
 // An even number of voters (witness.go) gets one more from a member that runs
-// nothing, if the cluster has one; docs/0115 tells why its vote comes and goes.
+// nothing, if the cluster has one; docs/dev/membership.md tells why its vote comes and goes.
 //
 // Disks that lose data, and majorities that are lost for good (disk.go, era.go,
 // recover.go). Members remember what the disks of others held, and refuse to readmit a
 // member that has less. On an operator's command one member begins a new era of the log.
-// Both are told in docs/0113.
+// Both are told in docs/dev/membership.md.
 //
 // Limits: up to seven members vote. There are no leases: a member that needs to know that
-// it is still part of the cluster reads the log (docs/0033).
+// it is still part of the cluster reads the log (docs/dev/fencing.md).
 package core

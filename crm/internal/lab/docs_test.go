@@ -22,7 +22,7 @@ func TestTheDocumentedSession(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	page, err := os.ReadFile(root + "/docs/0101-labs.md")
+	page, err := os.ReadFile(root + "/docs/lab.md")
 	if err != nil {
 		t.Fatal(err)
 	}
