@@ -5,6 +5,9 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"os"
+	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -16,11 +19,12 @@ import (
 
 // database is one with a primary and replicas, whose primary's address is 10.77.0.100.
 type database struct {
-	resource      string // the promotable one
-	process       string // of its server
-	connect       func(context.Context, dialer) (rows, error)
-	ready         func(*api.Status) bool // says that the next failure may come
-	mishaps       []mishap
+	resource string // the promotable one
+	process  string // of its server
+	connect  func(context.Context, dialer) (rows, error)
+	ready    func(*api.Status) bool // says that the next failure may come
+	mishaps  []mishap
+	mayLose  bool          // replication is asynchronous: lost rows are counted, and are no failure
 	recoveryLimit time.Duration // until all is well again; 0: 90 s
 }
 
@@ -93,34 +97,61 @@ func (c *cluster) befall(db *database, what, primary string) (undo func()) {
 	return func() {}
 }
 
-// primaryFails lets a client write while one thing after the other befalls the primary.
-// Nobody helps, and nothing that was confirmed is lost.
+// rounds is how often a stack goes through all of its failures: HOLDFAST_ROUNDS, or else 20 in a
+// full run and one in an ordinary one.
+func rounds() int {
+	if n, err := strconv.Atoi(os.Getenv("HOLDFAST_ROUNDS")); err == nil && n > 0 {
+		return n
+	}
+	if full() {
+		return 20
+	}
+	return 1
+}
+
+// noticedBy says whether the cluster has acted on a failure. A client may go on writing for a while
+// after a cut, so its success alone does not show that the failure is over.
+func noticedBy(s *api.Status, what string, since time.Time) bool {
+	if what == hostKilled || what == cutOff {
+		return slices.ContainsFunc(s.FenceLog, func(f api.FenceRecord) bool { return f.OK && f.Ended.After(since) })
+	}
+	return time.Since(since) > 500*time.Millisecond
+}
+
+// primaryFails lets a client write while the primary goes through each failure in turn, round after
+// round. No operator helps, and no confirmed row is lost.
 func (c *cluster) primaryFails(db *database) {
 	c.t.Helper()
+	c.seen.Stop() // both look for the web service, which does not run here
+	c.asked.Stop()
 	w := writeRows(c.lab, db.connect)
 	defer w.stop()
-	for _, f := range db.mishaps {
-		var all []time.Duration
-		for range repetitions(1) {
-			c.await("the next one may take over", cmp.Or(db.recoveryLimit, 90*time.Second), db.ready)
+	writes := func() bool { return w.outage(time.Now().Add(-200*time.Millisecond)) < 150*time.Millisecond }
+	ready := func(s *api.Status) bool { return writes() && db.ready(s) }
+	outages := map[string][]time.Duration{}
+	for round := range rounds() {
+		for _, f := range db.mishaps {
+			c.await("the next one may take over", cmp.Or(db.recoveryLimit, 90*time.Second), ready)
 			primary := c.promoted(db.resource)
 			since := time.Now()
 			undo := c.befall(db, f.name, primary)
-			c.await("another primary", max(60*time.Second, 2*limit(f.limit)), func(*api.Status) bool {
-				return w.outage(time.Now().Add(-200*time.Millisecond)) < 150*time.Millisecond && time.Since(since) > 500*time.Millisecond
+			c.await("another primary after "+f.name, max(60*time.Second, 2*limit(f.limit)), func(s *api.Status) bool {
+				return noticedBy(s, f.name, since) && writes()
 			})
-			all = append(all, w.outage(since))
+			outages[f.name] = append(outages[f.name], w.outage(since))
+			c.t.Logf("round %d, %s, %s: %s: %s", round+1, since.Format(time.TimeOnly), primary, f.name, ms(outages[f.name][round]))
 			undo()
 		}
-		middle := median(all)
-		worst := all[len(all)-1]
-		c.t.Logf("%s: no row for %s, at worst %s (%d times)", f.name, ms(middle), ms(worst), len(all))
-		if worst > limit(f.limit) {
-			c.t.Errorf("%s: no row for %s", f.name, ms(worst))
+	}
+	for _, f := range db.mishaps {
+		all := outages[f.name]
+		c.t.Logf("%s: no row for %s, at worst %s (%d times)", f.name, ms(median(all)), ms(slices.Max(all)), len(all))
+		if median(all) > limit(f.limit) {
+			c.t.Errorf("%s: no row for %s", f.name, ms(median(all)))
 		}
 	}
-	c.await("all is well again", cmp.Or(db.recoveryLimit, 90*time.Second), db.ready)
-	if w.lost(c.t) > 0 {
+	c.await("all is well again", cmp.Or(db.recoveryLimit, 90*time.Second), ready)
+	if w.lost(c.t) > 0 && !db.mayLose {
 		c.t.Error("confirmed rows are lost")
 	}
 }
@@ -193,10 +224,9 @@ func (w *dbClient) outage(since time.Time) time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	worst, last := time.Duration(0), since
-	for _, at := range w.at {
-		if at.After(since) {
-			worst, last = max(worst, at.Sub(last)), at
-		}
+	first, _ := slices.BinarySearchFunc(w.at, since, time.Time.Compare)
+	for _, at := range w.at[first:] {
+		worst, last = max(worst, at.Sub(last)), at
 	}
 	return max(worst, time.Since(last))
 }

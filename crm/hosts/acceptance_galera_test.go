@@ -1,6 +1,7 @@
 package hosts_test
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"strings"
@@ -54,9 +55,18 @@ func TestGalera(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := newClusterOn(t, hosts.Config{Count: 3, Links: 1, WithClient: true})
+	onHosts(t, 3, func(t *testing.T, count int) { galeraFails(t, count, string(text)) })
+}
+
+// galeraFails runs on three nodes, or on two with Galera's arbitrator on the client's machine.
+func galeraFails(t *testing.T, count int, text string) {
+	if _, err := exec.LookPath("garbd"); err != nil && count == 2 {
+		t.Skip("left out: needs garbd (package galera-arbitrator-4)")
+	}
+	c := newClusterOn(t, hosts.Config{Count: count, Links: 1, WithClient: true})
+	here := strings.NewReplacer("192.0.2.102/24", "10.77.0.100/24", "n1,n2,n3", strings.Join(c.lab.Hosts(), ","), "promoted-max = 3", fmt.Sprint("promoted-max = ", count))
 	for _, name := range c.lab.Hosts() {
-		mustExec(t, c.lab, name, "bash", "-c", prepareGalera)
+		mustExec(t, c.lab, name, "bash", "-c", here.Replace(prepareGalera))
 	}
 	mustExec(t, c.lab, "n1", "bash", "-c", beginGalera)
 	if !full() { // the others begin with the same data, and not with a full copy each
@@ -67,19 +77,27 @@ func TestGalera(t *testing.T) {
 			mustExec(t, c.lab, name, "sed", "-i", "s/^safe_to_bootstrap: 1/safe_to_bootstrap: 0/", "/var/lib/mysql/grastate.dat") // only one begins
 		}
 	}
-	c.configure("", strings.Replace(string(text), "192.0.2.102/24", "10.77.0.100/24", 1))
+	c.configure("", here.Replace(text))
 	db := &database{
 		resource: "db_ip", process: "mariadbd", connect: connectMariaDB,
-		ready:         func(s *api.Status) bool { return c.whole(s) && saying(s, "db-serves", "yes") == 3 && c.agree(s) },
-		mishaps:       []mishap{{hostKilled, 8 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, 8 * time.Second}, {standby, time.Second}},
+		ready:    func(s *api.Status) bool { return saying(s, "db-serves", "yes") == count && c.mayFail(s) },
+		mishaps:  []mishap{{hostKilled, 8 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, 8 * time.Second}, {standby, time.Second}},
 		recoveryLimit: 5 * time.Minute, // the agent asks much, which takes long on a busy machine
 	}
 	if !full() {
 		db.mishaps = db.mishaps[:1]
 	}
 	c.await("all nodes take writes", db.recoveryLimit, db.ready)
-	c.powerFails(db)
-	mustExec(t, c.lab, "n1", "mariadb", "-e", "TRUNCATE shop.written")
+	if count == 2 {
+		mustExec(t, c.lab, hosts.Client, "sh", "-c", fmt.Sprintf("setsid -f garbd --group shop --address gcomm://%s:4567,%s:4567 >/run/garbd.log 2>&1",
+			c.lab.Address("n1", 0), c.lab.Address("n2", 0)))
+		c.await("the arbitrator votes", time.Minute, func(*api.Status) bool {
+			return strings.HasSuffix(mustExec(t, c.lab, "n1", "mariadb", "-NBe", "SHOW STATUS LIKE 'wsrep_cluster_size'"), "3")
+		})
+	} else {
+		c.powerFails(db)
+		mustExec(t, c.lab, "n1", "mariadb", "-e", "TRUNCATE shop.written")
+	}
 	c.primaryFails(db)
 }
 

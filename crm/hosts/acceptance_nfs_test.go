@@ -31,15 +31,19 @@ func TestNFS(t *testing.T) {
 		t.Fatal("the example does not show ganesha.conf")
 	}
 	conf = strings.ReplaceAll(conf, "\n#", "\n")[1:]
-	c := newClusterOn(t, hosts.Config{Count: 3, Links: 1, WithClient: true, Files: []hosts.File{
+	onHosts(t, 3, func(t *testing.T, count int) { nfsFails(t, count, string(text), conf) })
+}
+
+func nfsFails(t *testing.T, count int, text, conf string) {
+	c := newClusterOn(t, hosts.Config{Count: count, Links: 1, WithClient: true, Files: []hosts.File{
 		{Path: "/etc/ganesha/ganesha.conf", Data: []byte(conf)}, {Path: "/srv/files", Mode: os.ModeDir | 0o755},
 	}})
 	if _, err := c.lab.NewDisk("vg_files/data", 16); err != nil {
 		t.Fatal(err)
 	}
 	mustExec(t, c.lab, "n1", "sh", "-c", fmt.Sprintf("mount /dev/vg_files/data /srv/files && mkdir /srv/files/clients /srv/files/export && chown %d /srv/files/export && umount /srv/files", nfsUser))
-	c.configure("", strings.Replace(string(text), "192.0.2.105/24", "10.77.0.100/24", 1))
-	ready := func(s *api.Status) bool { return c.whole(s) && holder(s, "files_ip") != "" && c.agree(s) }
+	c.configure("", strings.Replace(text, "192.0.2.105/24", "10.77.0.100/24", 1))
+	ready := func(s *api.Status) bool { return c.mayFail(s) && holder(s, "files_ip") != "" }
 	c.await("the server runs", 60*time.Second, ready)
 	file := &nfsFile{address: "10.77.0.100:2049", export: "files", name: "written"}
 	c.await("the client has opened its file", 30*time.Second, func(*api.Status) bool {
@@ -50,7 +54,7 @@ func TestNFS(t *testing.T) {
 		return err == nil
 	})
 	c.primaryFails(&database{resource: "files_ip", process: "ganesha.nfsd", connect: file.connect, ready: ready, mishaps: []mishap{
-		{hostKilled, 8 * time.Second}, {standby, 3 * time.Second}, {processKilled, 2 * time.Second},
+		{hostKilled, 8 * time.Second}, {cutOff, 8 * time.Second}, {standby, 3 * time.Second}, {processKilled, 2 * time.Second},
 	}})
 	if file.reclaims < 3 {
 		t.Errorf("the client reclaimed its file %d times", file.reclaims)

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -93,7 +93,17 @@ func (c pgRows) close(ctx context.Context) { _ = c.Close(ctx) } // the client co
 
 // TestPostgres: whatever happens to a primary, the address serves again soon, what clients were
 // told stays, and nobody has to help.
-func TestPostgres(t *testing.T) {
+func TestPostgres(t *testing.T) { postgresFails(t, "sync") }
+
+// TestPostgresAsync is the same with asynchronous replication, which may lose the last commits.
+func TestPostgresAsync(t *testing.T) {
+	if !full() {
+		t.Skip("left out: needs HOLDFAST_ACCEPTANCE=full")
+	}
+	postgresFails(t, "async")
+}
+
+func postgresFails(t *testing.T, mode string) {
 	found, _ := filepath.Glob("/etc/postgresql/*/main/postgresql.conf")
 	if len(found) == 0 {
 		t.Skip("left out: needs PostgreSQL (package postgresql)")
@@ -105,7 +115,7 @@ func TestPostgres(t *testing.T) {
 			for _, name := range c.lab.Hosts() {
 				mustExec(t, c.lab, name, "bash", "-c", prepare, version)
 			}
-			c.configure("health-port = 8008", postgresUnit(t, version))
+			c.configure("health-port = 8008", strings.Replace(postgresUnit(t, version), `"sync"`, strconv.Quote(mode), 1))
 			ready := func(s *api.Status) bool {
 				return c.whole(s) && c.replicated() && (count > 2 || s.Cluster.Alone == api.AloneReady) && c.agree(s)
 			}
@@ -118,12 +128,9 @@ func TestPostgres(t *testing.T) {
 					}
 				}
 			}
-			db := &database{resource: "db", process: "postgres", connect: connectPostgres, ready: ready, mishaps: []mishap{
+			db := &database{resource: "db", process: "postgres", connect: connectPostgres, ready: ready, mayLose: mode == "async", mishaps: []mishap{
 				{hostKilled, 6 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, 6 * time.Second}, {standby, 1500 * time.Millisecond},
 			}}
-			if count == 2 { // of two that do not hear each other, the one with the primary goes on, and no client reaches it
-				db.mishaps = slices.DeleteFunc(db.mishaps, func(f mishap) bool { return f.name == cutOff })
-			}
 			c.primaryFails(db)
 		})
 	}

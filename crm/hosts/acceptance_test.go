@@ -244,12 +244,15 @@ func (c *cluster) await(what string, limit time.Duration, pleases func(*api.Stat
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
-	tick := time.NewTicker(20 * time.Millisecond)
+	began, tick := time.Now(), time.NewTicker(20*time.Millisecond)
 	defer tick.Stop()
 	for {
 		s, err := c.status(ctx)
 		if err == nil && pleases(s) {
 			return s
+		}
+		if time.Since(began) > time.Second { // a long wait should not keep the daemons busy
+			tick.Reset(200 * time.Millisecond)
 		}
 		select {
 		case <-tick.C:

@@ -1,6 +1,7 @@
 package hosts_test
 
 import (
+	"bytes"
 	"os"
 	"slices"
 	"strings"
@@ -31,8 +32,12 @@ func TestVolumes(t *testing.T) {
 	if _, err := os.Stat("/usr/sbin/vgs"); err != nil {
 		t.Skip("left out: needs vgs (package lvm2)")
 	}
+	onHosts(t, 3, volumesFail)
+}
+
+func volumesFail(t *testing.T, count int) {
 	const played = "testdata/volumes/"
-	c := newClusterOn(t, hosts.Config{Count: 3, Links: 1, Files: []hosts.File{
+	c := newClusterOn(t, hosts.Config{Count: count, Links: 1, Files: []hosts.File{
 		{Path: "/srv/data", Mode: os.ModeDir | 0o755},
 		{Path: "/srv/mirror", Mode: os.ModeDir | 0o755},
 		{Path: "/etc/lvm/lvm.conf", Data: []byte(lvmConf)},
@@ -52,6 +57,8 @@ func TestVolumes(t *testing.T) {
 	disk("/dev/vg_data/data", 16, "ext4")
 	disk("/dev/drbd0", 16, "ext4")
 	disk("/dev/roles", 1, "")
+	c.seen.Stop() // both look for the web service, which does not run here
+	c.asked.Stop()
 	folders := map[string]string{"data_fs": "/srv/data", "mirror_fs": "/srv/mirror"}
 	seen := c.lab.Observe(hosts.Subject{Mount: folders["data_fs"]}, hosts.Subject{Mount: folders["mirror_fs"]})
 	defer seen.Stop()
@@ -61,18 +68,21 @@ func TestVolumes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		if count == 2 {
+			text = bytes.Replace(text, []byte("avoids "), []byte("# avoids "), 1)
+		}
 		parts = append(parts, strings.Replace(string(text), `"xfs"`, `"ext4"`, 1))
 	}
 	c.configure("", parts...)
 	ready := func(s *api.Status) bool {
-		return c.whole(s) && c.agree(s) && holder(s, "data_fs") != "" && holder(s, "mirror_fs") != "" && len(s.Problems) == 0
+		return c.mayFail(s) && holder(s, "data_fs") != "" && holder(s, "mirror_fs") != "" && len(s.Problems) == 0
 	}
 	s := c.await("both are mounted", 90*time.Second, ready)
-	rounds := []struct{ what, fs string }{{hostKilled, "mirror_fs"}, {standby, "data_fs"}, {standby, "mirror_fs"}, {hostKilled, "data_fs"}}
+	failures := []struct{ what, fs string }{{hostKilled, "mirror_fs"}, {standby, "data_fs"}, {standby, "mirror_fs"}, {hostKilled, "data_fs"}}
 	if !full() {
-		rounds = rounds[:2]
+		failures = failures[:2]
 	}
-	for _, r := range rounds {
+	for _, r := range slices.Repeat(failures, rounds()) {
 		from := holder(s, r.fs)
 		since := time.Now()
 		undo := c.befall(&database{}, r.what, from)
