@@ -182,6 +182,12 @@ func settingIn(path, name string, depth int) string {
 func (a *Agent) prepare(ctx context.Context, op operation, j *job) error {
 	for tries := 0; ; tries++ {
 		empty := !hasData(op.s.data)
+		if !empty && isFile(rewindMark(op.s.data)) {
+			if op.s.returns != Copy {
+				return errHalfRewound(op.s.data)
+			}
+			empty = true // the copy empties it, once there is a primary
+		}
 		if !empty && op.hold.system.Load() == nil {
 			c, err := op.s.control(ctx)
 			if err != nil {
@@ -379,7 +385,13 @@ func (a *Agent) rewind(ctx context.Context, op operation, n Node, c control) err
 		}
 	}
 	source := op.s.following(copier, n.Address, a.port(op.s)) + " dbname=postgres"
+	if err := markRewind(op.s.data); err != nil {
+		return err
+	}
 	out, err := o.Tell(ctx, op.s.program("pg_rewind"), "--target-pgdata="+op.s.data, "--no-ensure-shutdown", "--source-server="+source)
+	if !rewindBrokeOff(out, err) {
+		err = errors.Join(err, unmarkRewind(op.s.data))
+	}
 	if err != nil {
 		return err
 	}
@@ -398,6 +410,9 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 	source := op.s.following(copier, n.Address, a.port(op.s))
 	for tries := 1; ; tries++ {
 		if err := replicated.Empty(op.s.data, sign, o); err != nil {
+			return err
+		}
+		if err := unmarkRewind(op.s.data); err != nil {
 			return err
 		}
 		_, err := o.Tell(ctx, op.s.program("pg_basebackup"), "--pgdata="+op.s.data, "--dbname="+source, "--checkpoint=fast", "--wal-method=stream", "--no-password")

@@ -1,0 +1,46 @@
+package postgres
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"strings"
+)
+
+// pg_rewind changes the data folder in place. If it breaks off, as when the new primary dies too, the
+// folder is a mix of two histories, and PostgreSQL's manual (pg_rewind, "Warning") asks for a new
+// copy. A file beside the folder marks a rewind that is under way.
+//
+// Invariant: no server is started on a folder with that mark, and it is not rewound again.
+func rewindMark(data string) string { return data + ".holdfast-rewind" }
+
+// markRewind puts the mark on the disk, so that it survives a loss of power.
+func markRewind(data string) error {
+	f, err := os.Create(rewindMark(data))
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}
+
+func unmarkRewind(data string) error {
+	if err := os.Remove(rewindMark(data)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// rewindBrokeOff says whether a pg_rewind with this output and result may have left the folder half
+// changed. It changes nothing before it has named the checkpoint that it rewinds from.
+func rewindBrokeOff(output string, err error) bool {
+	var exit *exec.ExitError
+	return errors.As(err, &exit) && (!exit.Exited() || strings.Contains(output, "rewinding from last common checkpoint"))
+}
+
+// errHalfRewound is the failure of a start on a marked folder.
+func errHalfRewound(data string) error {
+	return fmt.Errorf("pg_rewind broke off and left %s unusable: move the folder's content away or set return = %q to get a new copy; if you have restored it yourself, remove %s",
+		data, Copy, rewindMark(data))
+}
