@@ -51,6 +51,11 @@ func (a *Agent) call(ctx context.Context, c command) *called {
 	if result.err = cmd.Start(); result.err != nil {
 		return result
 	}
+	// Stops and monitors keep the daemon's priority: one that starves costs a recovery or the node.
+	// Other actions may launch the service.
+	if c.action != "stop" && c.action != "monitor" {
+		proc.MakeOrdinary(cmd.Process.Pid)
+	}
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)

@@ -164,6 +164,7 @@ func (a *Agent) launch(ctx context.Context, l launcher, s settings) (identity, e
 	if err := cmd.Start(); err != nil {
 		return identity{}, fmt.Errorf("start %q in %s: %w", l.argv[0], s.directory, err)
 	}
+	proc.MakeOrdinary(cmd.Process.Pid)
 	id, err := recordOf(cmd.Process.Pid, s.pidfile)
 	c := a.adopt(s, id, cmd, from)
 	if err == nil {

@@ -19,12 +19,12 @@ import (
 
 // database is one with a primary and replicas, whose primary's address is 10.77.0.100.
 type database struct {
-	resource string // the promotable one
-	process  string // of its server
-	connect  func(context.Context, dialer) (rows, error)
-	ready    func(*api.Status) bool // says that the next failure may come
-	mishaps  []mishap
-	mayLose  bool          // replication is asynchronous: lost rows are counted, and are no failure
+	resource      string // the promotable one
+	process       string // of its server
+	connect       func(context.Context, dialer) (rows, error)
+	ready         func(*api.Status) bool // says that the next failure may come
+	mishaps       []mishap
+	mayLose       bool          // replication is asynchronous: lost rows are counted, and are no failure
 	recoveryLimit time.Duration // until all is well again; 0: 90 s
 }
 
@@ -118,6 +118,20 @@ func noticedBy(s *api.Status, what string, since time.Time) bool {
 	return time.Since(since) > 500*time.Millisecond
 }
 
+// endQuarantine brings a node online that the cluster has put into standby, and says whether there was
+// one. The cluster does that after three fencings within an hour, and many rounds in a row cause more.
+func (c *cluster) endQuarantine(s *api.Status) bool {
+	for _, n := range s.Nodes {
+		if rounds() > 1 && n.Online && n.Standby {
+			ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+			_, _ = c.lab.Exec(ctx, n.Name, "crm", "-y", "--no-wait", "node", "online", n.Name) // the next status tells
+			cancel()
+			return true
+		}
+	}
+	return false
+}
+
 // primaryFails lets a client write while the primary goes through each failure in turn, round after
 // round. No operator helps, and no confirmed row is lost.
 func (c *cluster) primaryFails(db *database) {
@@ -127,7 +141,7 @@ func (c *cluster) primaryFails(db *database) {
 	w := writeRows(c.lab, db.connect)
 	defer w.stop()
 	writes := func() bool { return w.outage(time.Now().Add(-200*time.Millisecond)) < 150*time.Millisecond }
-	ready := func(s *api.Status) bool { return writes() && db.ready(s) }
+	ready := func(s *api.Status) bool { return !c.endQuarantine(s) && writes() && db.ready(s) }
 	outages := map[string][]time.Duration{}
 	for round := range rounds() {
 		for _, f := range db.mishaps {

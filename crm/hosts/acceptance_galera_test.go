@@ -80,8 +80,8 @@ func galeraFails(t *testing.T, count int, text string) {
 	c.configure("", here.Replace(text))
 	db := &database{
 		resource: "db_ip", process: "mariadbd", connect: connectMariaDB,
-		ready:    func(s *api.Status) bool { return saying(s, "db-serves", "yes") == count && c.mayFail(s) },
-		mishaps:  []mishap{{hostKilled, 8 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, 8 * time.Second}, {standby, time.Second}},
+		ready:         func(s *api.Status) bool { return saying(s, "db-serves", "yes") == count && c.mayFail(s) },
+		mishaps:       []mishap{{hostKilled, 8 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, 8 * time.Second}, {standby, time.Second}},
 		recoveryLimit: 5 * time.Minute, // the agent asks much, which takes long on a busy machine
 	}
 	if !full() {

@@ -117,7 +117,7 @@ func postgresFails(t *testing.T, mode string) {
 			}
 			c.configure("health-port = 8008", strings.Replace(postgresUnit(t, version), `"sync"`, strconv.Quote(mode), 1))
 			ready := func(s *api.Status) bool {
-				return c.whole(s) && c.replicated() && (count > 2 || s.Cluster.Alone == api.AloneReady) && c.agree(s)
+				return saying(s, "db-serves", "yes") == count && c.replicated() && c.mayFail(s)
 			}
 			c.await("a primary with replicas", 90*time.Second, ready)
 			for _, name := range c.lab.Hosts() {
@@ -127,6 +127,9 @@ func postgresFails(t *testing.T, mode string) {
 						t.Errorf("%s answers %d for %s", name, code, path)
 					}
 				}
+			}
+			if nice := mustExec(t, c.lab, "n1", "sh", "-c", "ps -o ni= -p $(pgrep -o -x postgres)"); strings.Contains(nice, "-") {
+				t.Errorf("the server has inherited the daemon's priority: nice %s", nice)
 			}
 			db := &database{resource: "db", process: "postgres", connect: connectPostgres, ready: ready, mayLose: mode == "async", mishaps: []mishap{
 				{hostKilled, 6 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, 6 * time.Second}, {standby, 1500 * time.Millisecond},

@@ -75,7 +75,7 @@ func volumesFail(t *testing.T, count int) {
 	}
 	c.configure("", parts...)
 	ready := func(s *api.Status) bool {
-		return c.mayFail(s) && holder(s, "data_fs") != "" && holder(s, "mirror_fs") != "" && len(s.Problems) == 0
+		return !c.endQuarantine(s) && c.mayFail(s) && holder(s, "data_fs") != "" && holder(s, "mirror_fs") != "" && len(s.Problems) == 0
 	}
 	s := c.await("both are mounted", 90*time.Second, ready)
 	failures := []struct{ what, fs string }{{hostKilled, "mirror_fs"}, {standby, "data_fs"}, {standby, "mirror_fs"}, {hostKilled, "data_fs"}}

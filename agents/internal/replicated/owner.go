@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -97,6 +98,7 @@ func (o Owner) Launch(log, program string, args ...string) (ended <-chan error, 
 	if err := c.Start(); err != nil {
 		return nil, err
 	}
+	proc.MakeOrdinary(c.Process.Pid)
 	done := make(chan error, 1)
 	go func() { done <- c.Wait() }()
 	return done, nil
