@@ -141,6 +141,8 @@ func ours() catalogue {
 
 func (catalogue) Lookup(spec agents.Spec) (*agents.Metadata, error) {
 	switch spec.String() {
+	case "holdfast:process":
+		return &agents.Metadata{Parameters: []agents.Parameter{{Name: "command", Type: "string", Required: true}}}, nil
 	case "holdfast:vip":
 		return &agents.Metadata{Parameters: []agents.Parameter{
 			{Name: "ip", Required: true, Short: "the address", Type: "string"},

@@ -57,6 +57,8 @@ func (c conflict) String() string {
 		return fmt.Sprintf("%q is cloned, and %s may be on one node only: all copies but one would fail", c.first.id, c.second.what)
 	case c.first.id == c.second.id:
 		return fmt.Sprintf("%q is cloned, and %s may be mounted on one node only: when two machines mount it, its file system is destroyed", c.first.id, c.second.what)
+	case strings.HasPrefix(c.second.key, commandPrefix):
+		return fmt.Sprintf("%q has %s (%s): it will run twice; if this is a new name for it, remove the old one", c.first.id, c.second.what, c.first.pos)
 	case isDevice(c.second.claim):
 		return fmt.Sprintf("%q has %s already (%s): when two machines mount it, its file system is destroyed", c.first.id, c.second.what, c.first.pos)
 	}
@@ -80,6 +82,8 @@ func (d *decoder) conflicts(c *policy.Config) []conflict {
 			switch {
 			case !taken:
 				first[cl.key] = o
+			case strings.HasPrefix(cl.key, commandPrefix) && old.pos.File == o.pos.File:
+				// Within one file the author sees both.
 			case isDevice(cl) && old.top == o.top:
 				// One machine may mount a device at several places.
 			case !old.node && inForce[o.id+" "+o.key] && !inForce[old.id+" "+old.key]:
@@ -151,9 +155,22 @@ var likeOurs = map[string]struct {
 func (d *decoder) claims(w fullResource) []claim {
 	owner, _ := d.opt.Agents.(agents.Owner)
 	if out, ok := claimsBy(owner, w); ok {
-		return out
+		return append(out, commandOf(w)...)
 	}
 	return uniqueOf(w.spec.String(), w.params, d.metadata[w.spec.String()])
+}
+
+// commandPrefix begins the claim to a command line.
+const commandPrefix = "command "
+
+// commandOf is the claim of a process to its command line. Two equal ones mostly come from a block that
+// was copied under a new name. They may also be two workers, so this only warns.
+func commandOf(w fullResource) []claim {
+	if w.spec.Class != agents.BuiltIn || w.spec.Type != "process" {
+		return nil
+	}
+	run := append(strings.Fields(w.params["command"]), w.params["directory"], w.params["environment"], w.params["user"])
+	return []claim{{key: fmt.Sprintf("%s%q", commandPrefix, run), what: "the same command", param: "command"}}
 }
 
 // claimsBy are what one of Holdfast's own agents says that a primitive takes, if it or one
