@@ -8,13 +8,12 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// avoid decides again where something was to start or to be promoted on a node that nobody
-// could fence: one node without a fence device must keep nothing down that may run elsewhere,
-// and nothing that would wait for what can not begin there. What runs on such a node stays.
+// avoid handles a plan that starts or promotes resources on a node that cannot be fenced.
+// It decides again with temporary bans for such nodes, so that these resources and their
+// dependents run elsewhere instead of staying down. Resources that already run there stay.
 //
-// Invariant: nothing that runs is stopped or demoted for the sake of a node where it may not
-// begin. It would be down for as long as that node is preferred, or be started where it was and
-// stopped again, for ever.
+// Invariant: a running resource is never stopped or demoted to move it to a node where it
+// may not start. It would stay down while that node is preferred, or restart in a loop.
 func (d *Decision) avoid(s *state.State, again func(*policy.Config) (*policy.Plan, error)) error {
 	if len(d.Gated) == 0 {
 		return nil
@@ -25,7 +24,7 @@ func (d *Decision) avoid(s *state.State, again func(*policy.Config) (*policy.Pla
 	}
 	d.bans = map[string]policy.Reason{}
 	b, first := d.topLocations(), *d
-	for b.add(d) { // what makes room for others may have them want to go there
+	for b.add(d) { // a ban frees capacity, which may draw other resources to that node
 		for pointless := true; pointless; pointless = b.pointless(d.Plan) {
 			config := *first.Input.Config
 			bans := b.bans(unprotected)
@@ -63,10 +62,10 @@ func (d *Decision) exposedNodes() []string {
 	return exposed
 }
 
-// topLocations tell where the outermost resources are, as long as some nodes can not be fenced.
+// topLocations tracks where the top-level resources are, for the bans of avoid.
 type topLocations struct {
 	tops   map[string]*policy.Resource // by the name of each part
-	begin  []*policy.Resource          // something of these is about to begin, anywhere
+	begin  []*policy.Resource          // resources of which a part is about to start or be promoted, on any node
 	keeps  map[topLocation]policy.Role // what may stay where it is
 	leaves map[topLocation]policy.Role // what would have to begin anew there, and may do so elsewhere
 	wanted map[*policy.Resource]int    // worth of the first plan
@@ -103,13 +102,13 @@ func (d *Decision) topLocations() *topLocations {
 	return b
 }
 
-// exposes says whether something may not begin because nobody could fence the node.
+// exposes reports whether an action is blocked because its node cannot be fenced.
 func exposes(b policy.Blocked) bool { return b.Reasons[0].Rule == "unprotected" }
 
 func (b *topLocations) top(part string) *policy.Resource { return b.tops[state.BaseName(part)] }
 
-// add takes in what a decision begins, if something of that may not begin where it was to. It
-// says whether that is news.
+// add records the resources that a decision starts or promotes, if one not yet recorded is
+// blocked on an unfenceable node. It reports whether it recorded any.
 func (b *topLocations) add(d *Decision) bool {
 	known := len(b.begin)
 	if !slices.ContainsFunc(d.Gated, func(x policy.Blocked) bool { return exposes(x) && !slices.Contains(b.begin, b.top(x.Resource)) }) {
@@ -124,7 +123,8 @@ func (b *topLocations) add(d *Decision) bool {
 	return len(b.begin) > known
 }
 
-// remember notes what imagined constraints stand for. No person knows their names.
+// remember stores a readable reason for each temporary ban, whose id means nothing to
+// users.
 func (d *Decision) remember(bans []policy.Constraint) {
 	why := map[string]string{}
 	for _, c := range bans {
@@ -136,8 +136,8 @@ func (d *Decision) remember(bans []policy.Constraint) {
 	}
 }
 
-// TellExposed says in reasons that a node could not be fenced, where they name what was imagined
-// for that.
+// TellExposed replaces reasons that name a temporary ban by the reason why the node cannot
+// be fenced.
 func (d *Decision) TellExposed(reasons []policy.Reason) {
 	for i, r := range reasons {
 		if told, ok := d.bans[r.Object]; ok && r.Rule == "location" {
@@ -146,7 +146,7 @@ func (d *Decision) TellExposed(reasons []policy.Reason) {
 	}
 }
 
-// bans keep what begins off the nodes that nobody could fence.
+// bans returns location constraints that keep starting resources off the given nodes.
 func (b *topLocations) bans(nodes []string) []policy.Constraint {
 	var out []policy.Constraint
 	for _, top := range b.begin {
@@ -165,8 +165,8 @@ func (b *topLocations) bans(nodes []string) []policy.Constraint {
 	return out
 }
 
-// pointless says whether something leaves its node for nothing: no other one takes more of it. It may
-// stay then.
+// pointless finds resources that would leave their node without gaining an instance or a
+// promotion elsewhere, and lets them stay. It reports whether there were any.
 func (b *topLocations) pointless(plan *policy.Plan) bool {
 	placed, pointless := b.worth(plan.Placement, nil), false
 	for at, role := range b.leaves {
@@ -192,8 +192,8 @@ func (b *topLocations) missed(held []policy.Blocked, plan *policy.Plan) []policy
 	return out
 }
 
-// worth counts what is active of each outermost resource, and what is promoted once more. may
-// are the roles that some parts can have at most.
+// worth counts the active instances of each top-level resource, promoted ones twice. may
+// caps the roles of some parts.
 func (b *topLocations) worth(places []policy.Placement, may map[string]policy.Role) map[*policy.Resource]int {
 	out := map[*policy.Resource]int{}
 	for _, p := range places {

@@ -5,21 +5,20 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// What a decision stops to run it again, elsewhere or anew, starts for the reason of that
-// decision. If something unforeseen happens between the two, a later decision orders the
-// start: it finds the resource stopped, and can only say which node is best for it. So the
-// controller remembers why, for as long as the start is still wanted. A new leader does not
-// know it.
+// When a decision moves or restarts a resource, the start has the same reason as the stop.
+// If something unexpected happens in between, a later decision orders the start, and it
+// sees only a stopped resource. So the controller remembers the original reason while the
+// start is still wanted. A new leader does not inherit it.
 
 // causes are the reasons for which something is about to begin again, by task and resource.
 type causes map[string][]policy.Reason
 
-// again is the task that ends what a task has interrupted.
+// again maps a task to the task that undoes it.
 var again = map[string]string{policy.TaskStop: policy.TaskStart, policy.TaskDemote: policy.TaskPromote}
 
 func causeKey(task, resource string) string { return task + " " + resource }
 
-// wanted are the reasons of all that a plan begins.
+// wanted returns the reasons for a plan's starts and promotions.
 func wanted(plan *policy.Plan) causes {
 	out := causes{}
 	for _, a := range plan.Actions {

@@ -26,8 +26,8 @@ type Config struct {
 	// FenceHangLimit is how long one fencing attempt may run before another
 	// executor takes over.
 	FenceHangLimit time.Duration
-	// StaleLimit is how long the detector's word may lag behind the log: a node that
-	// has just joined is heard every 100 ms, and five seconds are patience.
+	// StaleLimit is how long the failure detector may lag behind the log. A node that has just
+	// joined is heard every 100 ms, so five seconds is generous.
 	StaleLimit time.Duration
 	// JoinLimit is how long a rebooted node that is heard may take to join before
 	// its earlier boot counts as lost, so that what ran there is recovered.
@@ -69,8 +69,8 @@ type Follow struct{}
 // Changed brings the state after one or more entries were applied.
 type Changed struct{ State *state.State }
 
-// Members brings who is here. It is the whole picture each time, so a missed
-// one does no harm.
+// Members reports the presence of every node. It is the whole picture each time, so a
+// missed one does no harm.
 type Members struct {
 	Nodes  map[string]Presence
 	Format uint64 // of the log: newer commands are refused
@@ -98,7 +98,7 @@ func (Answered) event() {}
 func (Tick) event()     {}
 func (Together) event() {}
 
-// Effect is something to be done. The types are Propose, Rest, WakeAt, Decided and
+// Effect is something to be done. The types are Propose, SuspendVote, WakeAt, Decided and
 // Note.
 type Effect interface{ effect() }
 
@@ -142,31 +142,32 @@ type Controller struct {
 	leading  bool
 	term     uint64
 	proposed map[string]bool    // tags without an answer: not proposed twice
-	refused  map[string]refusal // by matter: not again before its time
+	refused  map[string]refusal // by tagSubject: when a refused proposal may be repeated
 	ordering ordering
 	related  relations
 	together relations // related, also by the nodes' capacity
 
-	// awaits is the index of the last answered proposal: on a state before it
-	// nothing is decided, because what was just done is missing there.
+	// awaits is the index of the last answered proposal. No decision is made on an older
+	// state, which would lack that proposal's effect.
 	awaits      uint64
 	decided     *Decision // the latest one, and what it was made on
 	decidedOn   *state.State
 	decidedWith []string  // nodes that the majority needs
 	progress    *progress // nil: nothing was decided by this leader yet
 	causes      causes
-	spared      map[string]bool // what was said of failures for which nobody is fenced
-	// since says since when, by this node's own clock, something is as it is.
+	spared      map[string]bool // notes already logged by tellSpared
+	// since holds the start times of all waits, on this node's clock.
 	since waitTimers
-	// pauses hold back what dies again and again; paused is what was said of that last.
+	// pauses delay the restarts of crash-looping resources; paused is the last pause that was
+	// logged.
 	pauses        pauses
 	notifyRepeats map[string]notifyRepeat // notifications, by action and node
 	paused        string
-	// tries is how often what runs nowhere was tried again, and triedIn in which version of the
-	// configuration.
+	// tries counts the retries of resources that could start nowhere; triedIn is the
+	// configuration version of the last retry.
 	tries   map[string]int
 	triedIn map[string]int64
-	// releases are the resources that were stopped well a moment ago.
+	// releases are the resources that were stopped cleanly a moment ago.
 	releases releases
 }
 
@@ -259,7 +260,8 @@ func (c *Controller) act(now time.Time) []Effect {
 	return t.effects
 }
 
-// decide is Decide, which has nothing new to say about one state within a second.
+// decide makes a decision, or reuses the last one if its inputs and the second are the
+// same.
 func (c *Controller) decide(now time.Time) (*Decision, error) {
 	var needed []string
 	for _, name := range sortedKeys(c.members) {
@@ -279,7 +281,7 @@ func (c *Controller) decide(now time.Time) (*Decision, error) {
 	return d, err
 }
 
-// turn is one look at everything.
+// turn collects the effects of one pass over the state.
 type turn struct {
 	c       *Controller
 	now     time.Time

@@ -9,14 +9,13 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// The engine decides on the present alone. In the middle of a plan the present no
-// longer says why: a service that was stopped to be started again is stopped, and
-// nothing tells that it was at home there; instances that were told of a promotion
-// would be told again. So what was decided is carried on until something happens
-// that it did not foresee.
+// The policy engine sees only the current state, which loses information in the middle of a
+// plan. A service stopped for a restart looks like any stopped service and has no
+// stickiness, and instances already notified of a promotion would be notified again. So the
+// controller keeps following a plan until something happens that the plan did not expect.
 //
-// That counts for each set of related resources by itself: what goes wrong with one
-// service changes nothing in the middle of another one's restart.
+// This applies to each set of related resources separately, so that a failure of one
+// service does not disturb the restart of another.
 
 // course is a plan that is being carried out.
 type course struct {
@@ -31,7 +30,7 @@ type course struct {
 type progress struct {
 	state   *state.State       // all that happened up to it is accounted for
 	follows map[string]*course // by set of related resources
-	owed    []policy.Action    // notifications of what was done, of courses that were given up
+	owed    []policy.Action    // post-notifications still due from abandoned courses
 	fences  map[string]bool    // nodes that were to be fenced
 }
 
@@ -48,8 +47,8 @@ type ended struct {
 //   - An earlier decision counts only while nothing has changed that it rests on: the
 //     configuration, the settings, the nodes, and what is known of the resources of its set,
 //     but by the operations that it ordered itself.
-//   - Whatever it says, nothing is started or promoted that is so elsewhere by what is known
-//     now.
+//   - Whatever it says, a resource is not started or promoted if it is now known to have
+//     that role elsewhere.
 func (c *Controller) carryOn(d *Decision) {
 	fresh := &course{plan: d.Plan, done: map[string]bool{}, known: countedOn(c.state, d.Plan)}
 	next := &progress{state: c.state, follows: map[string]*course{}, fences: map[string]bool{}}
@@ -111,9 +110,9 @@ func (c *Controller) inherit(old, next *progress, fresh *course) {
 	}
 }
 
-// begun are the sets of which a course has begun to change something. The others are not held
-// to it once something unforeseen has happened anywhere: the next decision may know better
-// where they belong.
+// begun returns the sets in which a course has started to make changes. After an unexpected
+// event anywhere, the other sets drop the course, because the next decision may place them
+// better.
 func (c *Controller) begun(co *course) map[string]bool {
 	out, flying := map[string]bool{}, inFlightKeys(c.state)
 	for _, a := range co.plan.Actions {
@@ -149,8 +148,8 @@ func subset(a, b map[string]bool) bool {
 // end notes that an operation is over. Instances of a clone that are alike have other numbers
 // in each decision, so a later one knows what was in flight by another name.
 //
-// Invariant: a start that was under way when the plan was made is not the start that the plan
-// wants after a stop. What stands on it waits for the latter.
+// Invariant: a start that was under way when the plan was made is not the start that the
+// plan wants after a stop. Dependent resources wait for the latter.
 func (co *course) end(op *state.Operation) {
 	if (op.Action.Task == policy.TaskStart || op.Action.Task == policy.TaskPromote) && co.stopsFirst(op) {
 		return
@@ -177,8 +176,8 @@ func (co *course) stopsFirst(op *state.Operation) bool {
 
 // countedOn are the ids of operations in flight that a plan counts on.
 //
-// Invariant: the engine does not see a stop that is in flight. A plan that lacks it goes on
-// from something that runs, and is worth nothing when that has stopped.
+// Invariant: the engine does not see a stop that is in flight. A plan without that stop
+// assumes that the resource runs, and is invalid once the stop completes.
 func countedOn(s *state.State, p *policy.Plan) map[string]bool {
 	out := map[string]bool{}
 	for _, op := range s.Pending {
@@ -231,9 +230,9 @@ func (c *Controller) merge(d *Decision, p *progress, fresh *course) *Decision {
 	return &merged
 }
 
-// accessFor are the actions that let nodes in, of earlier decisions, for which something
-// waits. When all has stopped that had to stop before, the new decision may see nothing on
-// that node that needs access; what the earlier one starts there does.
+// accessFor returns the unfencing actions of earlier decisions that other actions still
+// wait for. Once the preceding stops are done, the new decision may see nothing on that
+// node that needs unfencing, although the earlier one still starts resources there.
 func accessFor(s *state.State, actions []policy.Action, courses []*course) []policy.Action {
 	here, awaited := map[string]bool{}, map[string]bool{}
 	for _, a := range actions {
@@ -279,8 +278,9 @@ func (c *Controller) placements(p *progress, courses []*course) []policy.Placeme
 	return out
 }
 
-// stuck are the sets whose earlier course leads nowhere: nothing of it is in flight or may
-// begin, or it would begin what is so elsewhere. The new decision may know a way.
+// stuck returns the sets whose earlier course cannot continue: none of its actions is in
+// flight or ready, or it would start or promote a resource that already has that role
+// elsewhere. These sets switch to the new decision.
 func (c *Controller) stuck(d *Decision, p *progress, fresh *course) []string {
 	moves := map[string]bool{}
 	var out []string
@@ -310,7 +310,7 @@ func (c *Controller) stuck(d *Decision, p *progress, fresh *course) []string {
 			flying[a.ID] = true
 		}
 	}
-	for _, a := range d.Plan.Actions { // it may wait for a fence device or a fencing, which is no relative of it
+	for _, a := range d.Plan.Actions { // it may wait for a fence device or a fencing outside its set
 		if set := c.setOf(a); !moves[set] && slices.ContainsFunc(a.After, func(id string) bool { return flying[id] }) {
 			moves[set] = true
 		}
@@ -323,8 +323,8 @@ func (c *Controller) stuck(d *Decision, p *progress, fresh *course) []string {
 	return out
 }
 
-// elsewhere says whether what an action begins is so on another node already, or on as many as
-// it may be. current is where its primitive is now.
+// elsewhere reports whether the resource that an action starts already runs on another node
+// or, for a promotion, has reached promoted-max. current is where its primitive is now.
 func elsewhere(current []policy.Placement, a policy.Action) bool {
 	may, is := 1, 0
 	if n, err := strconv.Atoi(a.Meta["promoted-max"]); err == nil && a.Task == policy.TaskPromote {

@@ -19,10 +19,10 @@ type Decision struct {
 	Gated  []policy.Blocked
 	Spared []Spared
 	Doubts []state.FenceDoubt // fence devices that protect a node in the configuration only
-	Pauses []Pause            // of what fails again and again; only a daemon's controller knows them
+	Pauses []Pause            // of crash-looping resources; only a daemon's controller knows them
 
-	bans   map[string]policy.Reason // the constraints that avoid has imagined, by name, and what they stand for
-	missed []policy.Blocked         // what the plan leaves out, for nobody could fence its node; see avoid
+	bans   map[string]policy.Reason // the temporary bans of avoid, by id, with their reasons
+	missed []policy.Blocked         // actions left out because their node cannot be fenced; see avoid
 }
 
 // Decide is the one way from a state to a decision. The controller acts on it,
@@ -82,10 +82,10 @@ func inFlightKeys(s *state.State) map[string]bool {
 	return keys
 }
 
-// waiting tells which actions have a real predecessor in the plan. A pseudo
-// action carries orderings: whoever waits for it waits for what it waits for.
-// What has been done is not in the plan any more, so what is left is undone. flying are
-// the operations in flight: some are of an earlier plan.
+// waiting tells which actions have a real predecessor in the plan. A pseudo action carries
+// orderings: its successors wait for its predecessors. What has been done is not in the
+// plan any more, so what is left is undone. flying are the operations in flight: some are
+// of an earlier plan.
 func waiting(p *policy.Plan, flying map[string]bool) map[string]bool {
 	pseudo := map[string]bool{}
 	for i := range p.Actions {

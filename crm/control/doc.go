@@ -17,7 +17,7 @@
 // It never
 //
 //   - orders an operation to a node that is not a member;
-//   - starts a resource that needs protection where no working fence device could
-//     make the node let go of it;
+//   - starts a resource that needs protection where no working fence device could fence the
+//     node;
 //   - begins a second fencing attempt while the first one's executor is alive.
 package control

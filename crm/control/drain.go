@@ -8,14 +8,14 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Instances that want to be told get lists of what runs where and of what will be done. In
-// the middle of an operation such lists are wrong: a service that is being demoted counts as
-// promoted, and the others would be told of its demotion again. And where some instances are
-// still starting, nothing tells that a promotion has to come after that. So where a course
-// was given up and the new decision wants to tell or promote something, it counts only when
-// what the old one began is over and told.
+// Clone notifications carry lists of active instances and planned actions. While an
+// operation is in flight these lists are wrong: an instance being demoted still counts as
+// promoted, so its demotion would be announced again. Nor is a promotion ordered after
+// starts that are already in flight. So after a course is abandoned, a new decision that
+// notifies, promotes or demotes waits until the old operations and their notifications are
+// done.
 
-// draining are the sets that have to wait for that.
+// draining returns the sets that must wait for an abandoned course to finish.
 func (c *Controller) draining(p *progress, fresh *course) map[string]bool {
 	out := map[string]bool{}
 	for _, op := range c.state.Pending {
@@ -35,14 +35,15 @@ func (c *Controller) draining(p *progress, fresh *course) map[string]bool {
 	return out
 }
 
-// depends says whether an action rests on what all instances of its clone are.
+// depends reports whether an action depends on the state of all instances of its clone.
 func depends(a policy.Action) bool {
 	return a.Kind == policy.ResourceAction && (a.Task == policy.TaskNotify || a.Task == policy.TaskPromote || a.Task == policy.TaskDemote)
 }
 
-// hold takes out of a decision what may not begin yet: in sets that drain, all but what is
-// owed, and stops of what is still being looked for on other nodes. If it is found there, too,
-// another decision is wanted; and nothing could start before that is known, anyway.
+// hold removes actions from d.Ready that must wait. In a draining set that is everything
+// except owed notifications. A stop also waits while its resource is being probed: finding
+// it on another node too would change the decision, and it could not start before the
+// probes end anyway.
 func (c *Controller) hold(d *Decision, draining map[string]bool) {
 	sought := map[string]bool{}
 	for _, op := range c.state.Pending {

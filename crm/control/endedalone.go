@@ -9,9 +9,10 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// forgetEndedAlone takes the failures back that are none. A node without a majority ends its
-// services by itself, and the log hears of each as of one that a monitor found stopped. Once it has
-// been seen to, that must not add up to migration-threshold, nor stay until somebody cleans up.
+// forgetEndedAlone clears failures that are not real. A node without quorum stops its
+// resources itself, and each stop reaches the log as a failed monitor. Once the resource
+// has been recovered, that failure is cleared so that it neither counts towards
+// migration-threshold nor needs a manual cleanup.
 func (t *turn) forgetEndedAlone() {
 	for _, node := range sortedKeys(t.c.state.Nodes) {
 		n := t.c.state.Nodes[node]

@@ -16,8 +16,8 @@ type Exposure struct {
 	Text    string   // the reason, and what helps
 }
 
-// Exposed are those of some nodes that nobody can fence. While the cluster is about to
-// start a device for a node, that node is none of them.
+// Exposed returns those of the given nodes that cannot be fenced. It omits a node whose
+// fence device is about to start.
 func (d *Decision) Exposed(nodes []string) []Exposure {
 	if !FencingEnabled(d.Input.Config) {
 		return nil
@@ -29,8 +29,8 @@ func (d *Decision) Exposed(nodes []string) []Exposure {
 	})
 }
 
-// ExposedAfter are those of some nodes that nobody could fence once the plan is carried
-// out.
+// ExposedAfter returns those of the given nodes that cannot be fenced once the plan is
+// carried out.
 func (d *Decision) ExposedAfter(nodes []string) []string {
 	if !FencingEnabled(d.Input.Config) {
 		return nodes
@@ -45,7 +45,7 @@ func (d *Decision) ExposedAfter(nodes []string) []string {
 
 func exposed(c *policy.Config, doubts []state.FenceDoubt, plan *policy.Plan, places []policy.Placement, nodes []string) []Exposure {
 	var out []Exposure
-	away := map[string]bool{} // what a lost node has started, it can not use
+	away := map[string]bool{} // a device that was started on a lost node does not count
 	for _, n := range plan.Nodes {
 		away[n.Name] = !n.Online
 	}
@@ -109,8 +109,9 @@ func doubted(doubts []state.FenceDoubt, device string, nodes []string) bool {
 	return slices.ContainsFunc(doubts, func(d state.FenceDoubt) bool { return d.Device == device && slices.Contains(nodes, d.Target) })
 }
 
-// leftAlone says why nobody starts the devices if the cluster keeps its hands off them, as after a
-// reboot in maintenance, and what ends that.
+// leftAlone explains devices that are not started because of maintenance or
+// is-managed=false, for example after a reboot in maintenance, and names the command that
+// ends this.
 func (e *Exposure) leftAlone(c *policy.Config, plan *policy.Plan, places []policy.Placement) string {
 	if idle := allAre(plan, func(n policy.NodeView) bool { return n.Maintenance }); idle != "" {
 		return fmt.Sprintf("all nodes are in maintenance: 'crm node ready %s'", idle)
@@ -136,8 +137,8 @@ func inMaintenance(sets []policy.NVSet, name string) bool {
 	})
 }
 
-// allAre names the first node that is online if something is true of all of those, such as
-// standby: then fence devices run nowhere, and nothing is wrong with them.
+// allAre returns the first online node if so holds for all online nodes, and "" otherwise.
+// If all are in standby, for example, fence devices run nowhere without being faulty.
 func allAre(plan *policy.Plan, so func(policy.NodeView) bool) string {
 	first := ""
 	for _, n := range plan.Nodes {

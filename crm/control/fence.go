@@ -15,10 +15,10 @@ import (
 // attempt, whatever its clock says.
 const longestRetry = time.Minute
 
-// fence begins what the plan or an operator demands, hands it to another
-// executor when the first one is gone, and tries again after a failure. What has
-// begun keeps its action and its reason: the plan wants a node fenced that an
-// operator has fenced, for such a node is lost, but that is not why.
+// fence begins what the plan or an operator demands, hands it to another executor when the
+// first one is gone, and tries again after a failure. A fencing in progress keeps its
+// action and reason: a node fenced on an operator's request is lost as a result, but the
+// loss is not the reason.
 func (t *turn) fence(d *Decision) {
 	asked := map[string]policy.Action{}
 	for _, a := range d.Ready {
@@ -86,8 +86,8 @@ func (t *turn) fenceOne(d *Decision, a policy.Action) {
 	}
 }
 
-// executorLost says whether who was to fence is lost, with no answer so far. If the devices are
-// swapped, it has switched itself off.
+// executorLost reports whether the executor of a running attempt was lost before it
+// answered. With swapped devices, it may have switched itself off.
 func (t *turn) executorLost(f *state.Fencing) bool {
 	if f == nil || !f.Running {
 		return false
@@ -96,10 +96,10 @@ func (t *turn) executorLost(f *state.Fencing) bool {
 	return e != nil && e.Phase != state.PhaseMember
 }
 
-// failedFencings is how often in a row a member was to be shot for the same thing, and was not: a
-// failed stop, for which no device could help so far. Between two attempts the node joins
-// again, which ends its fencing; what is wrong with it stays. Each attempt is for another
-// executor all the same, and comes later than the last one.
+// failedFencings counts a live member's consecutive failed fencings for the same reason,
+// such as a failed stop. The node rejoins between attempts, which ends its fencing while
+// the cause remains. This count lets the next attempt still use another executor and a
+// longer backoff.
 func (t *turn) failedFencings(n *state.Node, reason string) int {
 	failed := 0
 	for _, r := range slices.Backward(t.c.state.FenceLog) {
@@ -114,10 +114,10 @@ func (t *turn) failedFencings(n *state.Node, reason string) int {
 	return failed
 }
 
-// returns says whether a lost node is about to join again: it is heard in the very
-// boot that was lost, and nobody shoots at it. Nothing of it was recovered, so
-// there is no harm in a moment's patience, and it may be one of the last two that
-// make a majority. What an operator wants shot can not return.
+// returns reports whether a lost node is about to rejoin: it is heard in the boot that was
+// lost, and no fencing attempt is running. Its resources have not been recovered yet, so a
+// short wait is harmless, and its vote may be needed for the majority. This does not apply
+// if an operator requested the fencing.
 func (t *turn) returns(n *state.Node) bool {
 	m := t.c.members[n.Name]
 	if f := t.c.state.Fencing[n.Name]; n.Phase != state.PhaseLost || !m.Up || m.Boot != n.Boot || f != nil && (f.Running || f.Requested != "") {
@@ -129,9 +129,9 @@ func (t *turn) returns(n *state.Node) bool {
 	return t.now.Before(due)
 }
 
-// bootedAgain ends a fencing whose target this node hears in a later boot. The
-// executor would see that, too, unless it is cut off from the target: then it
-// would shoot the fresh boot.
+// bootedAgain ends a fencing whose target this node hears in a later boot. The executor
+// would see that, too, unless it is cut off from the target: then it would fence the fresh
+// boot.
 func (t *turn) bootedAgain(f *state.Fencing) bool {
 	m := t.c.members[f.Target]
 	if m.Boot <= f.Boot || m.Lost {
@@ -140,7 +140,7 @@ func (t *turn) bootedAgain(f *state.Fencing) bool {
 	receipt := fencing.RebootedReceipt(fencing.OpID(f.ID), fencing.Action(f.Action), f.Target, f.Boot, m.Boot, t.now)
 	end := &state.FenceEnd{ID: f.ID, Attempt: f.Attempt, Target: f.Target, Boot: f.Boot, Receipt: &receipt}
 	cmd := state.Command{FenceEnd: end}
-	end.Wakes = f.Running && receipt.Action == fencing.Reboot // the shot may be on its way
+	end.Wakes = f.Running && receipt.Action == fencing.Reboot // the running attempt may still switch it off
 	if cmd.TooNew(t.c.format) != nil {
 		end.Wakes = false
 	}
@@ -150,8 +150,8 @@ func (t *turn) bootedAgain(f *state.Fencing) bool {
 	return true
 }
 
-// atWork says whether the daemon that was told to fence, or to switch on, is still
-// the same and within its bounds. key is since when it is at it.
+// atWork says whether the daemon that was told to fence, or to switch on, is still the same
+// incarnation and within FenceHangLimit. key identifies the attempt's timer.
 func (t *turn) atWork(executor string, incarnation uint64, key sinceKey) bool {
 	e := t.c.state.Nodes[executor]
 	if e == nil || e.Phase != state.PhaseMember || e.Incarnation != incarnation {
@@ -165,8 +165,8 @@ func (t *turn) atWork(executor string, incarnation uint64, key sinceKey) bool {
 	return false
 }
 
-// executor picks who fences: nodes on which a device for the target runs come
-// first, then this node, then the others; each further attempt takes the next.
+// executor picks the node that runs the fencing: nodes on which a device for the target
+// runs come first, then this node, then the others; each further attempt takes the next.
 func (t *turn) executor(d *Decision, target string, attempt int) string {
 	s := t.c.state
 	var order []string

@@ -8,9 +8,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Foresee decides as Decide does, and again for as long as something that was removed
-// stops in between: what waits for that follows from a later decision. It takes for
-// granted that all goes well. There is at least one decision.
+// Foresee returns the successive decisions for a state, at least one. Actions that wait for
+// a removed resource to stop appear only in a later decision, so it assumes that all
+// actions succeed and decides again while removed resources keep stopping.
 func Foresee(s *state.State, now time.Time, dc string, quorum bool, needed ...string) ([]*Decision, error) {
 	var out []*Decision
 	for {

@@ -10,15 +10,14 @@ import (
 
 // gate holds back what must not begin on a node that nobody could fence.
 //
-// Invariant: a resource that needs fencing (the default for everything but fence
-// devices) starts on a node only while at least one fence device that can fence
-// this node works, which is known once its start or monitor has succeeded, and was not found
-// to be wrong for it ([state.FenceDoubt]). Otherwise,
-// when the node is lost, its resources could never be recovered safely; better to say so
-// before than at three in the morning. The option fencing-enabled=false switches this off,
-// for laboratories.
+// Invariant: a resource that needs fencing (the default for everything but fence devices)
+// starts on a node only while at least one fence device that can fence this node works,
+// which is known once its start or monitor has succeeded, and was not found to be wrong for
+// it ([state.FenceDoubt]). Otherwise, when the node is lost, its resources could never be
+// recovered safely. The option fencing-enabled=false switches this off, for laboratories.
 //
-// What waits for a device that this very plan starts is no trouble: it comes after that.
+// If the plan itself starts a suitable device, the action is ordered after that start
+// instead.
 func gate(c *policy.Config, s *state.State, plan *policy.Plan, blocked *[]policy.Blocked) map[string]bool {
 	held := map[string]bool{}
 	holdKept(s, plan, held, blocked)
@@ -67,8 +66,9 @@ func gate(c *policy.Config, s *state.State, plan *policy.Plan, blocked *[]policy
 	return held
 }
 
-// lasting is what is there and that a plan does not stop. A fence device that is to start again,
-// with other parameters or elsewhere, may turn out not to work there.
+// lasting returns the current placements without the fence devices that the plan stops. A
+// fence device that is to start again, with other parameters or elsewhere, may turn out not
+// to work there.
 func lasting(plan *policy.Plan) []policy.Placement {
 	stops := map[string]bool{}
 	for i := range plan.Actions {
@@ -82,8 +82,8 @@ func lasting(plan *policy.Plan) []policy.Placement {
 	return slices.DeleteFunc(slices.Clone(plan.Current), func(p policy.Placement) bool { return stops[p.Resource+" "+p.Node] })
 }
 
-// home is the node on which that runs which an action begins. One half of a live migration is
-// carried out by the node that the resource leaves: that one may be any.
+// home returns the node on which the resource runs after the action. For migrate_to, which
+// is executed on the source node, that is the target.
 func home(a *policy.Action) string {
 	if a.Task == policy.TaskMigrateTo {
 		return a.MigrateTarget

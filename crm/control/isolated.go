@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Idle says that nothing runs on a node, as far as a state knows, but what the
-// cluster may not stop there; or, if not even that may be, nothing at all.
+// Idle reports whether the state shows no resources on a node other than healthy unmanaged
+// ones. With nothing set, those must be stopped too.
 func Idle(s *state.State, now time.Time, node string, nothing bool) bool {
 	d, err := Decide(s, now, node, false)
 	return err == nil && !slices.ContainsFunc(d.Plan.Current, func(p policy.Placement) bool {
@@ -17,10 +17,10 @@ func Idle(s *state.State, now time.Time, node string, nothing bool) bool {
 	})
 }
 
-// Isolated is what a node may do by itself that has lost the majority: end what
-// the no-quorum-policy wants ended, in order, and nothing else. It starts
-// nothing, promotes nothing and fences nobody: the others decide about this
-// node, and nothing that it ran starts there before it is fenced.
+// Isolated returns the actions that a node without quorum may take by itself: the stops and
+// demotions that no-quorum-policy requires, in order. It starts nothing, promotes nothing
+// and fences nobody: the others decide about this node, and nothing that it ran starts
+// there before it is fenced.
 func Isolated(s *state.State, now time.Time, self string) ([]policy.Action, error) {
 	d, err := Decide(s, now, self, false)
 	if err != nil {
@@ -37,9 +37,9 @@ func Isolated(s *state.State, now time.Time, self string) ([]policy.Action, erro
 
 // IsolationTimer is how long a node has been without a majority.
 //
-// Invariant: nothing is ended alone on a node that others count on. Entries that arrive say
-// that it is part of a majority before the membership knows; they may have ordered what
-// stands on what it would end.
+// Invariant: a node does not stop resources by itself while the others rely on it. New log
+// entries prove that it is part of a majority before the membership notices, and may have
+// started resources that depend on the ones it would stop. So each entry resets the timer.
 type IsolationTimer struct {
 	since time.Time
 	index uint64

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// kept is what still runs on a node that is about to leave: unmanaged resources,
-// and those that could not be stopped. Fence devices are nothing that runs.
+// kept is what still runs on a node that is about to leave: unmanaged resources, and those
+// that could not be stopped. Fence devices do not count.
 func kept(plan *policy.Plan, c *policy.Config, node string) []state.Kept {
 	var out []state.Kept
 	for _, p := range plan.Current {

@@ -39,18 +39,18 @@ func (d *Decision) drained(node string) bool {
 	})
 }
 
-// looksAt says whether there is anything left to find out about a node: what is
-// not known there may run there.
+// looksAt reports whether the plan still has probes for a node. An unprobed resource may be
+// running there.
 func (d *Decision) looksAt(node string) bool {
 	return slices.ContainsFunc(d.Plan.Actions, func(a policy.Action) bool {
 		return a.Kind == policy.ResourceAction && a.Task == policy.TaskMonitor && a.IntervalMS == 0 && a.Node == node
 	})
 }
 
-// stuck says whether a leaving node waits for what will not happen without a person: a
-// failure blocks the stop of what runs there, or of what has to stop before it. As long as
-// the plan has anything to do on the node, or anywhere with what belongs to the blocked
-// resources, that may free them.
+// stuck reports whether a leaving node cannot be drained without an operator: a failure
+// blocks the stop of what runs there, or of what has to stop before it. As long as the plan
+// has anything to do on the node, or anywhere with what belongs to the blocked resources,
+// that may free them.
 func (t *turn) stuck(d *Decision, node string) bool {
 	if slices.ContainsFunc(d.Plan.Actions, func(a policy.Action) bool { return a.Kind != policy.PseudoAction && a.Node == node }) {
 		return false

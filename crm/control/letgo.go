@@ -8,12 +8,12 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// letGoFor is how long a clean stop on another node speaks for what was stopped. The nodes'
-// clocks may differ by a second or two.
+// letGoFor is how long a clean stop on another node counts as recent. The nodes' clocks may
+// differ by a second or two.
 const letGoFor = 10 * time.Second
 
-// tellLetGo tells an agent of our own that another node has let go of the resource a moment
-// ago: an address, for instance, need not be looked for as long as one that nobody had.
+// tellLetGo tells a built-in agent that another node has just stopped the resource. The vip
+// agent, for example, can then shorten its duplicate address check.
 func tellLetGo(s *state.State, a *policy.Action, now time.Time) {
 	if a.Task != policy.TaskStart || a.Class != "holdfast" {
 		return

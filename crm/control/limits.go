@@ -10,9 +10,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// A resource that cannot be stopped may go on writing, so the policy fences its node.
-// That costs everything else on the node. So a living member that nobody wants fenced but
-// for a failed resource is spared
+// A resource that cannot be stopped may go on writing, so the policy fences its node. That
+// costs everything else on the node. So a live member that would be fenced only for a
+// failed resource is spared
 //
 //   - while another node that was lost or fenced is not back;
 //   - if there would be no majority without it;
@@ -21,9 +21,9 @@ import (
 //   - if a node was fenced for the same resource before: a mistake in the configuration
 //     fails on one node after the other.
 //
-// Invariant: one cause costs one machine, and never the majority. What is not fenced keeps
-// the failed resource: it is blocked there, so it starts nowhere else, and all else on the
-// node goes on.
+// Invariant: one cause costs one machine, and never the majority. A spared node keeps the
+// failed resource: it is blocked there, so it starts nowhere else, and all else on the node
+// goes on.
 
 // Spared is a failed resource for which its node is not fenced.
 type Spared struct {
@@ -45,8 +45,8 @@ type sparing struct {
 	needed []string // for the majority
 }
 
-// spare finds the failures for which nobody is fenced now. Of several nodes that may be,
-// one is.
+// spare returns the failures for which no node is fenced now. If several nodes qualify for
+// fencing, only one is fenced.
 func (p *sparing) spare(plan *policy.Plan) []Spared {
 	var out []Spared
 	may := map[string][]policy.FenceCause{}
@@ -157,7 +157,8 @@ func overlay(st *policy.Status, spared []Spared) {
 	}
 }
 
-// tell adds to what is blocked why no fencing helps, and what does.
+// tell adds to the blocked stops why their node is not fenced, and what the operator can
+// do.
 func tell(plan *policy.Plan, spared []Spared) {
 	told := map[int]bool{}
 	for _, x := range spared {

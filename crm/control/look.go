@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// lookAgain has resources looked at whose failures a person has cleaned up, and which run as
-// far as anybody knows. That is no decision of the engine: for it, all is well.
+// lookAgain probes resources that are believed to run and whose failures an operator has
+// cleaned up. The policy engine would not, because it sees them as healthy.
 func (t *turn) lookAgain() {
 	flight := t.inFlight()
 	var batch []state.Operation
@@ -27,8 +27,8 @@ func (t *turn) lookAgain() {
 	}
 }
 
-// toLookAt are the resources on a node that are looked at again, few or none of all that have
-// a history.
+// toLookAt yields the resources on a node that are marked for a new probe; usually there
+// are none.
 func toLookAt(n *state.Node) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		if n.Phase != state.PhaseMember {
@@ -42,15 +42,16 @@ func toLookAt(n *state.Node) iter.Seq[string] {
 	}
 }
 
-// looked says whether a recurring monitor has to wait until its resource was looked at: what a
-// monitor finds missing has failed, and what a probe finds missing was never there.
+// looked reports whether a recurring monitor must wait for the resource's new probe. A
+// resource that a monitor finds stopped counts as failed; one that a probe finds stopped
+// does not.
 func looked(n *state.Node, a policy.Action) bool {
 	h := n.History[historyName(a)]
 	return a.Task == policy.TaskMonitor && h != nil && h.Look && h.Last != nil
 }
 
-// probeOf asks after a resource that runs as far as anybody knows, with the parameters by which
-// it was started.
+// probeOf returns a probe for a resource that is believed to run, with the parameters that
+// it was started with.
 func probeOf(h *state.ResourceHistory, name, node string) policy.Action {
 	a := *h.Last
 	a.ID, a.Task, a.IntervalMS, a.Detail = name+"_monitor_0@"+node, policy.TaskMonitor, 0, ""

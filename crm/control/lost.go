@@ -7,11 +7,11 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
-// markLost turns the detector's word into the state's.
+// markLost proposes Lost for each member that the failure detector reports as gone.
 func (t *turn) markLost() {
 	c := t.c
 	if c.members == nil {
-		return // the detector has not spoken yet
+		return // no report from the detector yet
 	}
 	for _, name := range sortedKeys(c.state.Nodes) {
 		n := c.state.Nodes[name]

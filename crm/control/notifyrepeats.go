@@ -8,10 +8,10 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// A plan that cannot go on, because a node can not be fenced or orders contradict each other, may
-// want the same notification again as soon as it was given: what it announces has not happened.
-// Each call ends the monitor that runs at this moment, so without pauses nobody would look at the
-// resource any more, and the log would grow.
+// A plan that is stuck, because a node cannot be fenced or orderings conflict, may ask for
+// the same notification again at once, since the announced action never happens. Each
+// notification interrupts the running monitor. Without a backoff the resource would go
+// unmonitored and the log would keep growing.
 
 // notifyRepeat is how often a notification was given at short intervals, and when last.
 type notifyRepeat struct {
@@ -21,7 +21,7 @@ type notifyRepeat struct {
 
 const (
 	freeRepeats        = 4                // several changes in a row may ask for the same
-	repeatWindow       = 15 * time.Second // a later one is another matter
+	repeatWindow       = 15 * time.Second // after this gap the count starts again
 	longestRepeatPause = 20 * time.Second
 )
 

@@ -11,9 +11,10 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// ordering are the sets of related resources of which something was ordered and the log has
-// not answered, by tag. No decision knows whether that is in flight, so nothing more is
-// ordered of such a set: what it stands on could be stopped while it starts.
+// ordering holds, by proposal tag, the sets of related resources with an order that the log
+// has not answered yet. No decision knows whether that order is in flight, so nothing more
+// is ordered for the set. Otherwise a dependency could be stopped while the resource
+// starts.
 type ordering map[string]map[string]bool
 
 func (o ordering) has(set string) bool {
@@ -95,9 +96,9 @@ func (t *turn) tidy(a policy.Action) {
 	}
 }
 
-// demoted says whether a demotion has nothing to do on a node. Of a removed clone that only
-// the history knows, the engine sees one primitive on many nodes, and wants it demoted on
-// all of them while it leads on one; without this the first one would be asked for ever.
+// demoted says whether a demotion has nothing to do on a node. The engine sees a removed
+// clone as one primitive on many nodes, and demotes it on all of them while it is promoted
+// on one. Without this check the first node would be asked for ever.
 func demoted(n *state.Node, a policy.Action) bool {
 	h := n.History[historyName(a)]
 	if a.Task != policy.TaskDemote || h == nil {
@@ -166,9 +167,9 @@ func changing(task string) bool {
 	return state.Changes(task) && task != policy.TaskMigrateTo && task != policy.TaskMigrateFrom
 }
 
-// unsettled are the sets of related resources in which an operation is in flight
-// that the present decision does not want, or one of which is looked at again: until
-// that has ended, nobody knows what the others will find, so nothing of the set begins.
+// unsettled returns the sets of related resources that have an operation in flight which
+// the current decision does not want, or a resource marked for a new probe. The state of
+// such a set is uncertain, so nothing in it is started or promoted.
 func (t *turn) unsettled(d *Decision) map[string]bool {
 	wanted := map[string]bool{}
 	for _, a := range d.Plan.Actions {

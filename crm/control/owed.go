@@ -8,16 +8,15 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Instances of a clone with notify = true count on being told when an operation of their
-// clone is over, also if something came between: a database that was told that another one
-// is about to be promoted waits for the word that it was. So these notifications outlive
-// their course, and all else of the set waits for them.
+// Instances of a clone with notify = true rely on post-notifications even if the plan is
+// interrupted: a database that got pre-promote waits for post-promote. So these
+// notifications outlive their course, and the rest of the set waits for them.
 
 // owedPrefix marks their ids: the new course may have notifications of the same name.
 const owedPrefix = "owed "
 
-// owes are the notifications of a course, for the sets that give it up, which tell of something
-// that was done or is under way.
+// owes returns the post-notifications still due for the sets that abandon a course: those
+// about operations that are done or in flight.
 func (c *Controller) owes(co *course, givenUp func(set string) bool) []policy.Action {
 	flying := inFlightKeys(c.state)
 	var index map[string]int // made when there is something to tell
@@ -37,7 +36,7 @@ func (c *Controller) owes(co *course, givenUp func(set string) bool) []policy.Ac
 			continue
 		}
 		if flying[a.ID] {
-			continue // it is being told
+			continue // already in flight
 		}
 		a.ID, a.After = owedPrefix+a.ID, first
 		out = append(out, a)

@@ -10,15 +10,15 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// awaitOwners lets what is to get an address, a device, a path or a unit wait for the one
-// that still has it.
+// awaitOwners makes a resource that takes over an address, device, path or unit wait for
+// the resource that still holds it.
 //
-// Invariant: when a change of the configuration gives to one resource what another one
-// had, it starts there only after that has let go of it. Where that is not going to stop,
-// because nobody may touch it, an address or a device does not get a second owner.
+// Invariant: when a configuration change passes such a thing to another resource, the new
+// owner starts only after the old one has released it. If the old one will not stop,
+// because it is unmanaged, an address or a device gets no second owner.
 //
-// Of two resources that are configured with the same thing nothing is said here: people
-// are asked when they configure that.
+// Two resources configured with the same thing at the same time are not handled here; the
+// operator is asked when applying that configuration.
 func awaitOwners(c *policy.Config, s *state.State, plan *policy.Plan, held map[string]bool, blocked *[]policy.Blocked) {
 	wanted := map[string]bool{}
 	eachMark(plan, func(_ *policy.Action, mark string) { wanted[mark] = true })
@@ -55,7 +55,8 @@ func awaitOwners(c *policy.Config, s *state.State, plan *policy.Plan, held map[s
 	}
 }
 
-// eachMark calls f for what the starts of a plan are to get.
+// eachMark calls f for each address, device, path or unit in the parameters of a plan's
+// starts.
 func eachMark(plan *policy.Plan, f func(a *policy.Action, mark string)) {
 	for i := range plan.Actions {
 		a := &plan.Actions[i]

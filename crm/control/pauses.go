@@ -9,20 +9,20 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// A service that dies as soon as it runs would be started again some ten times a second, for
-// ever, and each round stands in the log. So it gets pauses once that is no accident any more:
-// none for the first failures, then some seconds' worth of short ones, then longer ones up to a
-// minute. A service that has run for a while is started at once.
+// A service that dies as soon as it runs would be started again some ten times a second,
+// for ever, and each round is written to the log. So restarts back off: no pause for the
+// first failures, then some seconds' worth of short ones, then longer ones up to a minute.
+// A service that has run for a while is started at once.
 const (
-	soonDead    = 10 * time.Second // who runs longer does not crash in a loop
+	soonDead    = 10 * time.Second // a service that runs longer is not crash-looping
 	noPause     = 3                // failures in a row before the first pause
 	shortPause  = time.Second
 	shortPauses = 24 // failures in a row before the pauses grow
 	longPause   = time.Minute
 )
 
-// crashes are the failures in a row of a resource on a node, as this node has seen them (see
-// patience for why by its own clock).
+// crashes are the failures in a row of a resource on a node, as this node has seen them
+// (see waitTimers for why by its own clock).
 type crashes struct {
 	count int64 // of the state
 	row   int

@@ -7,8 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
-// refusal is how often in a row a matter was refused, and when it may be
-// proposed again.
+// refusal is how often in a row a proposal was refused, and when it may be proposed again.
 type refusal struct {
 	times int
 	until time.Time

@@ -10,8 +10,8 @@ import (
 // devices have other work, and one that fails is not asked all day.
 const testPause = time.Hour
 
-// testFencing begins a test of the node whose fencing was not seen to work for
-// longest, when the configuration asks for that and its time has come.
+// testFencing starts the periodic fence test, if one is configured and due, for the node
+// that has gone longest without one.
 func (t *turn) testFencing() {
 	s := t.c.state
 	every := time.Duration(s.Config.Cluster.FenceTestMS) * time.Millisecond

@@ -7,9 +7,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// endQuarantines gives a node back that the cluster itself has put into standby, for it was
-// fenced too often, when something runs nowhere that could run there: an unreliable home is
-// better than none. (If no other node is left for anything, the state ends it by itself.)
+// endQuarantines takes a node out of the standby that the cluster imposed for repeated
+// fencing, if a resource that runs nowhere could run there. An unreliable node is better
+// than none. (If no other node is left at all, package state ends the quarantine.)
 func (t *turn) endQuarantines(d *Decision) {
 	s := t.c.state
 	quarantined := map[string]bool{}

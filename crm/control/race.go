@@ -14,15 +14,13 @@ import (
 // nodes can differ in when they miss each other, and than most devices take.
 const headStart = 2 * time.Second
 
-// RaceDelay is how long one of two nodes that have lost sight of each other waits
-// before it fences the other one, so that rarely both die. Nothing for the one
-// with the more important resources (by priority, or else by their number); where
-// all is equal, nothing for the first by name: if chance decided that, both would
-// often shoot at the same time.
+// RaceDelay is how long one of two nodes that have lost contact waits before it fences the
+// other, so that they rarely fence each other. The node with the more important resources
+// (by priority, then by number) does not wait. On a tie the first by name does not wait;
+// with random delays both would often fence at once.
 //
-// Where more than the two were at work, one that hears none of the others any more is
-// most likely the one that is cut off. It waits until whoever still has company had
-// its turn; and who still hears all of the others need not wait for it.
+// If there are further members, a node that hears none of them is probably the one that is
+// cut off, and waits longest. A node that hears all of them does not wait.
 func RaceDelay(s *state.State, now time.Time, self, peer string, members map[string]Presence) time.Duration {
 	switch heard, others := otherMembers(s, self, peer, members); {
 	case others > 0 && heard == 0:

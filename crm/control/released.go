@@ -8,11 +8,11 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// releasedFor is how long a stop that this controller has seen in the log speaks for the
-// whole network: nobody else can have taken an address in that time.
+// releasedFor is how long after a logged stop the controller assumes that no other host has
+// taken the address.
 const releasedFor = time.Second
 
-// release is a resource that was stopped well where it ran.
+// release is a resource that was stopped cleanly where it ran.
 type release struct {
 	params map[string]string // with which it ran
 	at     time.Time         // when this node saw it, by its own clock
@@ -52,7 +52,8 @@ func stoppedWell(r policy.OpRecord) bool {
 	return r.Operation == policy.TaskStop && r.Status == policy.OpDone && r.RC == 0 && !r.NeverRan
 }
 
-// tell tells an agent of our own that nobody needs to look for a rival, once for each stop.
+// tell tells a built-in agent that it may skip the duplicate address check, at most once
+// per stop.
 //
 // Invariant: an address is added without a look at the network only if the cluster knows
 // where it was until now, that it is gone from there, and that no other node has it. So the

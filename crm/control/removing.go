@@ -11,8 +11,8 @@ import (
 // the configuration.
 const RuleRemoved = "removed"
 
-// TellRemoved has reasons speak of what was removed as such: the engine knows it as
-// something that shall be stopped.
+// TellRemoved rewrites reasons about removed resources to say that they were removed. The
+// engine sees them only as target-role = Stopped.
 func TellRemoved(reasons []policy.Reason, removed []state.Remains) {
 	goneOf(removed).tell(reasons)
 }
@@ -39,8 +39,8 @@ func (g gone) tell(reasons []policy.Reason) {
 	}
 }
 
-// tellRemoved has a plan do so. And it leaves out that something can not start now which
-// only waits until a removed resource has stopped.
+// tellRemoved does the same for a whole plan. It also drops blocked starts that only wait
+// for a removed resource to stop.
 func tellRemoved(plan *policy.Plan, c *policy.Config, removed []state.Remains) {
 	if len(removed) == 0 {
 		return

@@ -7,9 +7,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// room is how many more operations may begin on each node. What begins with one decision
-// spares the next ones: each decision looks at all resources, so a limit that does not fit
-// the cluster's size makes the start of a large one cost its square.
+// room is how many more operations may begin on each node. Each decision looks at all
+// resources, so a limit that does not fit the cluster's size makes the start of a large one
+// take quadratic time.
 type room struct {
 	limit int // of operations
 	small int // of those that need no process of their own; 0: they count as all others
@@ -20,7 +20,7 @@ type room struct {
 func (t *turn) room() *room {
 	r := &room{limit: t.c.cfg.NodeLimit, small: t.c.cfg.SmallLimit, taken: map[string]int{}}
 	if v, err := strconv.Atoi(state.Option(t.c.state.Config.Policy, "node-action-limit")); err == nil && v > 0 {
-		r.limit, r.small = v, 0 // whoever sets it means all operations
+		r.limit, r.small = v, 0 // an explicit limit covers all operations
 	}
 	for _, op := range t.c.state.Pending {
 		r.take(op.Node, op.Class, op.Type) // the log keeps no agent in the action

@@ -9,11 +9,13 @@ import (
 // RuleNoRestart is the rule of the reason why something that was to restart runs on.
 const RuleNoRestart = "no-restart"
 
-// spareRestarts lets what runs well go on while it could not begin again, for nobody could fence
-// the node. Where a fence device is about to start, its stop waits for that: should the device
-// have got a wrong password, no service is down whose own change came with it.
+// spareRestarts keeps a healthy resource running if it could not be started again because
+// its node cannot be fenced. If a fence device is about to start, the stop waits for that
+// start. A wrong device password thus does not take down a service that was changed in the
+// same commit.
 //
-// Invariant: what fails or has to go stops all the same, and so does what stands on it.
+// Invariant: a resource that has failed or must leave is still stopped, and so are its
+// dependents.
 func (w *awaited) spareRestarts(unprotected, held map[string]bool, blocked *[]policy.Blocked) {
 	again := w.again(unprotected, held)
 	if len(again) == 0 {
@@ -48,8 +50,8 @@ func (w *awaited) spareRestarts(unprotected, held map[string]bool, blocked *[]po
 // ends says whether a task makes something end.
 func ends(task string) bool { return task == policy.TaskStop || task == policy.TaskDemote }
 
-// again finds what ends though it runs well, and by the id of that what would have it begin
-// again, if that may not happen there, or only after a device has started.
+// again maps each stop or demotion of a healthy resource, by action id, to the start or
+// promotion that follows it, if that is blocked or waits for a fence device.
 func (w *awaited) again(unprotected, held map[string]bool) map[string]*policy.Action {
 	well := map[string]bool{}
 	for _, p := range w.plan.Current {

@@ -8,7 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// What ends a plan is something that it did not foresee: here stands what that is.
+// A course is abandoned when something happens that its plan did not expect. This file
+// detects such events.
 
 // endedSince are the operations that were in flight in one state and are not in a later one.
 func endedSince(was, is *state.State) []ended {
@@ -48,7 +49,7 @@ func reached(r policy.OpRecord, expected int64) bool {
 	return r.Status == policy.OpDone && (r.RC == expected || r.Operation == policy.TaskDemote && r.RC == 7)
 }
 
-// surprises are the sets of which something is known that no ordered operation explains; ""
+// surprises returns the sets with a state change that no ordered operation explains; ""
 // stands for all sets.
 func (c *Controller) surprises(old *progress, over []ended) map[string]bool {
 	was, is, out := old.state, c.state, map[string]bool{}
@@ -138,8 +139,8 @@ func (c *Controller) nodeSurprises(last *progress, is *state.State, out map[stri
 	}
 }
 
-// fencedAsPlanned says whether all that is new of a node is that it was fenced, which the plans
-// have counted on: what is to start elsewhere then, and who is told of what, stands in them.
+// fencedAsPlanned reports whether the only change to a node is a fencing that the plans
+// expected. They already contain the recovery and its notifications.
 func (p *progress) fencedAsPlanned(was, is *state.Node) bool {
 	return was != nil && is != nil && p.fences[is.Name] && was.Phase == state.PhaseLost && is.Phase == state.PhaseDown && is.Fenced
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Survey is what asks the nodes anew what runs there, for somebody who is about to end a
-// maintenance: meanwhile a person may have moved things by hand. wanted picks by node and by
-// the name in its history. What is in flight, or too much for a node at once, is left out: the
-// caller surveys again for that.
+// Survey returns probes for the end of a maintenance, during which an operator may have
+// moved resources by hand. wanted selects by history name and node. Resources with an
+// operation in flight, and probes beyond a node's limit, are left out; the caller surveys
+// again for them.
 //
 // Invariant: these are probes only, and nothing is forgotten for them. Until a node has
 // answered, what was known of it stands, with its failures.
@@ -38,7 +38,7 @@ func Survey(s *state.State, now time.Time, dc string, wanted func(resource, node
 			}
 		}
 	}
-	// What does not run there as far as anybody knows, the engine probes if it knows nothing of it.
+	// Hide the history of resources that are believed stopped, so that the engine probes them.
 	plan, err := policy.Decide(state.Unasked(s, idle).Input(now.Truncate(time.Second), dc, true))
 	if err != nil {
 		return nil, err
@@ -51,8 +51,8 @@ func Survey(s *state.State, now time.Time, dc string, wanted func(resource, node
 	return batch, nil
 }
 
-// LeavesAlone says whether the cluster keeps its hands off a resource on a node: the node, the
-// resource or everything is in maintenance, or the resource is not managed.
+// LeavesAlone says whether the cluster takes no action on a resource on a node: the node,
+// the resource or everything is in maintenance, or the resource is not managed.
 func (d *Decision) LeavesAlone(resource, node string) bool {
 	return slices.ContainsFunc(d.Plan.Nodes, func(n policy.NodeView) bool { return n.Name == node && n.Maintenance }) ||
 		slices.ContainsFunc(d.Plan.Current, func(p policy.Placement) bool {

@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
-// waitTimers says since when something is as it is, as this node has seen it.
+// waitTimers records when this node first saw each condition that it times.
 //
 // Invariant: how long an executor may take, or a device, is measured by one
 // clock, this node's, and never by comparing the times of two nodes. What the log
@@ -15,7 +15,7 @@ import (
 // It is kept while following too: a new leader does not begin to count anew.
 type waitTimers map[sinceKey]time.Time
 
-// sinceKey is what lasts: of one kind, and of one thing.
+// sinceKey identifies a timed condition by kind and subject.
 type sinceKey struct {
 	kind    string
 	name    string
@@ -102,6 +102,6 @@ func backKey(n *state.Node) sinceKey { return sinceKey{kind: "back", name: n.Nam
 // log: nothing at all, or another boot.
 func strangeKey(n *state.Node) sinceKey { return sinceKey{kind: "strange", name: n.Name, at: n.Joined} }
 
-// upKey is for a member that the detector has found up since it joined: from then
-// on the detector's word about it is never one of before.
+// upKey is for a member that the detector has found up since it joined: from then on the
+// detector's verdict cannot predate the join.
 func upKey(n *state.Node) sinceKey { return sinceKey{kind: "up", name: n.Name, at: n.Joined} }

@@ -15,8 +15,9 @@ import (
 // every node, the resource runs nowhere, also long after a person has mended its configuration file.
 // So it is tried again, with growing pauses, and once after each change of the configuration.
 //
-// Invariant: that interrupts nothing. A member of a group that fails to start on one node after the
-// other takes its group along. So where something runs that it is tied to, it is tried there alone.
+// Invariant: a retry interrupts no running resource. A group member that fails on one node
+// after another would drag its group along, so if a related resource is running, the retry
+// is limited to that node.
 const (
 	firstTry   = time.Minute // after the last start has failed
 	longestTry = 16 * time.Minute

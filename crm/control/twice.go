@@ -7,9 +7,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// keepStopped has a resource stay stopped that ran on several nodes and that is not to be
-// started again by itself then (multiple-active = stop_only): when it has stopped, no decision
-// could tell why. A person starts it when the data has been looked at.
+// keepStopped sets target-role = Stopped on a resource that was active on several nodes
+// with multiple-active = stop_only. Once it has stopped, later decisions could not tell why
+// and would start it. An operator starts it after checking the data.
 func (t *turn) keepStopped(d *Decision) {
 	for _, name := range d.Plan.KeepStopped {
 		if t.c.state.Settings.Resources[name].TargetRole != "" || t.moving(name) {

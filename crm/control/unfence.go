@@ -8,9 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// unfence tells members to let themselves in to what fencing would take away from
-// them. Only the controller does so, of a node on which nothing runs or changes that
-// this is about: see state.Unfence for what that protects.
+// unfence orders members to unfence themselves. Only the controller does so, and only while
+// no resource that needs unfencing runs or changes on the node; see state.Unfence for why.
 func (t *turn) unfence(d *Decision) {
 	for _, a := range d.Ready {
 		if a.Kind == policy.FenceAction && a.Task == policy.TaskOn {
@@ -28,7 +27,7 @@ func (t *turn) unfenceOne(a policy.Action) {
 	u := n.Unfencing
 	if u.Incarnation == n.Incarnation {
 		if u.Running {
-			return // it says so when it has ended, however long it takes: only then another one is safe
+			return // a new attempt is safe only after this one has reported, however long that takes
 		}
 		pause := min(max(time.Duration(u.Retry-u.Since)*time.Millisecond, 0), longestRetry)
 		if retry := t.c.since.begun(unfenceKey(n), t.now).Add(pause); t.now.Before(retry) {
@@ -47,9 +46,9 @@ func (t *turn) unfenceOne(a policy.Action) {
 	}
 }
 
-// holdUnfencing holds back the "on" of a node on which something runs that fencing
-// has to keep out. What is managed is about to be stopped; of what is not, a person is
-// told, and of an "on" that failed, which is tried again.
+// holdUnfencing holds back a node's unfencing while a resource that requires it runs there.
+// A managed resource is about to be stopped. An unmanaged one is reported as blocking, as
+// is a failed unfencing, which is retried.
 func holdUnfencing(s *state.State, plan *policy.Plan, held map[string]bool, blocked *[]policy.Blocked) {
 	for _, a := range plan.Actions {
 		if a.Kind != policy.FenceAction || a.Task != policy.TaskOn {

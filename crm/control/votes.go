@@ -21,7 +21,7 @@ func (t *turn) suspendVotes() {
 	}
 	for _, name := range sortedKeys(c.state.Nodes) {
 		n, m := c.state.Nodes[name], c.members[name]
-		if n.Phase != state.PhaseDown || !n.Fenced || !m.Votes || !m.Lost || m.Returning { // who returns would have no vote until he starts again
+		if n.Phase != state.PhaseDown || !n.Fenced || !m.Votes || !m.Lost || m.Returning { // a returning daemon would have no vote until its next start
 			continue
 		}
 		last := max(n.Incarnation, m.Incarnation)

@@ -11,9 +11,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// adopt begins to look after resources that run here by an order which an
-// earlier incarnation carried out, and returns their names. That is done once:
-// everything later passes through this executor. e.mu is held.
+// adopt begins to monitor resources that run here by an order which an earlier incarnation
+// carried out, and returns their names. That is done once: everything later passes through
+// this executor. e.mu is held.
 func (e *Executor) adopt(s *state.State) []string {
 	if e.adopted || !e.ledger.Member(s) {
 		return nil
@@ -38,16 +38,15 @@ func (e *Executor) owes(name string) bool {
 	return l != nil && (l.running || len(l.queue) > 0)
 }
 
-// End carries out a stop or a demote on this node's own account, because it has
-// lost the majority and its policy says so. The finding goes to the log when
-// there is one again.
+// End carries out a stop or a demote without an order, because it has lost the majority and
+// its policy says so. The result goes to the log once there is a majority again.
 func (e *Executor) End(ctx context.Context, a policy.Action) agents.Result {
 	return e.EndWhile(ctx, a, func() bool { return true })
 }
 
-// EndWhile is End for as long as it is wanted: that is asked when the resource's turn
-// comes. It may have waited for a slow start, and then there is a majority again, which
-// counts on what runs here.
+// EndWhile is End, but calls wanted when the resource's lane becomes free and cancels if it
+// returns false. The action may have queued behind a slow start, and by then the majority
+// may be back and rely on the resource.
 func (e *Executor) EndWhile(ctx context.Context, a policy.Action, wanted func() bool) agents.Result {
 	name := a.HistoryID
 	if name == "" {
@@ -76,9 +75,8 @@ func (e *Executor) EndWhile(ctx context.Context, a policy.Action, wanted func() 
 	}
 }
 
-// EndAll stops all that this executor looks after, what was started last first.
-// It is for a node whose boot was fenced and that lives: it is off its disks or
-// off the network, and the others have started its resources elsewhere.
+// EndAll stops all monitored resources, in reverse order of starting. It is for a node that
+// still runs after fabric fencing, whose resources have been started elsewhere.
 func (e *Executor) EndAll(ctx context.Context) map[string]agents.Result {
 	e.mu.Lock()
 	var all []*state.Operation

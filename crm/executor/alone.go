@@ -7,25 +7,26 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Alone is what a node ends by itself, without a majority, until the log has heard of it.
+// Alone tracks the stops and demotions that a node without quorum has made by itself, until
+// their results are in the log.
 //
-// Invariant: nothing is made to run by an order that was given without knowing what this
-// node has ended, or is ending. When there is a majority again, the leader believes what the
-// log said last: it would start an address on a disk that is being unmounted.
+// Invariant: an order to start or promote is void if it was given before those results
+// reached the log. When quorum returns the leader acts on outdated state, and could start a
+// service on a disk that is being unmounted.
 type Alone struct {
 	underway int
-	heard    uint64        // where the log heard of the last one
+	heard    uint64        // log index of the last such result
 	quiet    chan struct{} // closed when nothing is under way
 }
 
-// Begins counts one more.
+// Begins records that such an action has begun.
 func (a *Alone) Begins() {
 	if a.underway++; a.quiet == nil {
 		a.quiet = make(chan struct{})
 	}
 }
 
-// Heard says that the log has one at this index, or that it need not hear of it.
+// Heard records that an action's result is in the log at index, or needs no report (0).
 func (a *Alone) Heard(index uint64) {
 	a.heard = max(a.heard, index)
 	if a.underway--; a.underway == 0 {
@@ -37,7 +38,7 @@ func (a *Alone) Heard(index uint64) {
 // Busy says whether something is under way.
 func (a *Alone) Busy() bool { return a.underway > 0 }
 
-// Voids says whether an order is out of date for it.
+// Voids reports whether an order is void under the invariant of [Alone].
 func (a *Alone) Voids(op *state.Operation) bool {
 	switch op.Action.Task {
 	case policy.TaskStart, policy.TaskPromote, policy.TaskMigrateTo, policy.TaskMigrateFrom:
@@ -46,14 +47,14 @@ func (a *Alone) Voids(op *state.Operation) bool {
 	return false
 }
 
-// HoldTime is how long such an order is left unanswered: until the log knows more, or half
-// of the time that it has. Then it is decided again.
+// HoldTime is the longest that a void order stays unanswered while the results reach the
+// log: half of its timeout. The controller then decides again.
 func (a *Alone) HoldTime(op *state.Operation) time.Duration {
 	return time.Duration(op.Action.TimeoutMS) * time.Millisecond / 2
 }
 
-// outdated says whether an order is void for what this node has ended by itself. It waits
-// until the log has heard of that, for the same would be ordered again until then.
+// outdated reports whether [Alone] voids an order. It first waits for the results to reach
+// the log, because until then the same order would be repeated.
 func (e *Executor) outdated(op *state.Operation) bool {
 	e.mu.Lock()
 	void, quiet := e.alone.Voids(op), e.alone.quiet

@@ -1,5 +1,4 @@
-// Package executor carries out this node's operations and looks after what runs
-// here.
+// Package executor carries out this node's operations and monitors its resources.
 //
 //	state ──▶ Sync ──▶ lanes (one per resource) ──▶ agents ──▶ Report ──▶ the log
 //	                   recurring monitors, watches ──▶ check ──▶ Report, on change only

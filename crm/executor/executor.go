@@ -24,13 +24,13 @@ type Config struct {
 	// error when the log has it or has refused it for good; otherwise it is called
 	// again.
 	Report func(context.Context, state.Result) (uint64, error)
-	// Regained is told that this node has again what an operation of a resource has
-	// failed for, such as "start_0" or "monitor_10000". May be nil.
+	// Regained is called when a missing prerequisite that made an operation fail is available
+	// again. operation is, for example, "start_0" or "monitor_10000". May be nil.
 	Regained func(ctx context.Context, resource, operation string)
 	// Names says whether name servers answer. Nil if nobody needs them.
 	Names *nameserver.Watch
-	// LeftAlone says whether the cluster keeps its hands off a resource of this node now.
-	// May be nil.
+	// LeftAlone reports whether a resource is unmanaged or in maintenance on this node. May be
+	// nil.
 	LeftAlone func(resource string) bool
 	// Secret returns the value behind a secret reference.
 	Secret func(name string) (string, error)
@@ -54,14 +54,14 @@ type Executor struct {
 	monitored MonitoredResources
 	alone     Alone
 	runs      Runs
-	monitors  map[string]*monitorSet // what runs for the wards
+	monitors  map[string]*monitorSet // the goroutines of each monitored resource
 
 	kept    map[string]keptState          // what the files of runs say
 	lacks   map[string]*lack              // what has failed for lack of something, by resource
 	checks  map[string]context.CancelFunc // recurring monitors that run at this moment, by resource
 	secrets sync.Map                      // the last values that were read, by name
 
-	adopted  bool              // what an earlier incarnation left running is looked after
+	adopted  bool              // the resources of an earlier incarnation have been adopted
 	reported map[string]uint64 // per resource, the index of its last report
 }
 
@@ -209,8 +209,8 @@ func (e *Executor) carryOut(op *state.Operation) {
 	e.regain(op, recordOf(a), res, nameless)
 }
 
-// before ends the care that an operation would disturb, and returns the operation
-// as the agent needs it.
+// before stops the monitors that an operation would disturb, and returns the operation as
+// the agent needs it.
 func (e *Executor) before(op *state.Operation) *state.Operation {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -221,8 +221,8 @@ func (e *Executor) before(op *state.Operation) *state.Operation {
 	return op
 }
 
-// afterwards begins to look after what an operation has made run, and returns
-// what the log is to be told.
+// afterwards starts monitoring a resource that the operation left running, and returns the
+// record for the log.
 func (e *Executor) afterwards(op *state.Operation, res agents.Result) policy.OpRecord {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -303,7 +303,7 @@ var statuses = map[agents.Status]int64{
 	agents.Cancelled: policy.OpCancelled, agents.NotInstalled: policy.OpNotInstalled, agents.NotSupported: policy.OpNotSupported,
 }
 
-// Record is an agent's result in the history's words.
+// Record converts an agent's result to a history record.
 func Record(r agents.Result) policy.OpRecord {
 	status, ok := statuses[r.Status]
 	if !ok {

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
-// lackFile is how the files end that say what a resource waits for. They lie beside
-// those of the runs, and end with the boot as these do.
+// lackFile is the suffix of the files that store a resource's lack. They are kept beside
+// the run files, and vanish with them at a reboot.
 const lackFile = ".lack"
 
 // keepLack brings a resource's file in step with what it waits for, so that the next

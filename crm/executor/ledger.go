@@ -26,8 +26,8 @@ func (l *Ledger) Member(s *state.State) bool {
 	return me != nil && me.Phase == state.PhaseMember && me.Incarnation == l.Incarnation
 }
 
-// Take returns what a state newly orders, in the log's order. Of a daemon that is
-// no member all orders are void: a member's next life begins with new ones.
+// Take returns what a state newly orders, in the log's order. While the daemon is not a
+// member, all its orders are void.
 func (l *Ledger) Take(s *state.State) []*state.Operation {
 	if !l.Member(s) {
 		clear(l.seen)
@@ -57,9 +57,9 @@ func (l *Ledger) Take(s *state.State) []*state.Operation {
 // for it any more.
 func (l *Ledger) Owed(id string) bool { return l.seen[id] }
 
-// orders are this node's pending operations as the log has them. A state may
-// bring orders of two leaders at once; taken in the log's order, the earlier
-// leader's is no voice from the past.
+// orders returns this node's pending operations in log order. One state may hold orders of
+// two leaders; in another order, the earlier leader's would be rejected for their lower
+// term.
 func (l *Ledger) orders(s *state.State) []*state.Operation {
 	var mine []*state.Operation
 	for _, op := range s.Pending {

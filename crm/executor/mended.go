@@ -7,21 +7,21 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// So many repairs of one resource are told within this time. Somebody may undo them in a loop,
-// and each one that is told is an entry of every member's log.
+// At most mostMended repairs of a resource are reported per mendedWindow. Another program
+// may undo them in a loop, and each report is a log entry on every member.
 const (
 	mostMended   = 5
 	mendedWindow = time.Minute
 )
 
-// mended is what an agent has put right by itself and nobody was told yet.
+// mended is a repair that an agent made by itself and that is not reported yet.
 type mended struct {
 	text string
-	told []time.Time // the last ones
+	told []time.Time // times of the recent repairs
 }
 
-// Mended takes what an agent says that it has put right by itself. It is told when a look has
-// confirmed that all is well.
+// Mended records a repair that the agent made by itself. It is reported once a monitor
+// confirms that the resource is healthy.
 func (c *MonitoredResource) Mended(text string, now time.Time) {
 	m := &c.mended
 	for len(m.told) > 0 && now.Sub(m.told[0]) >= mendedWindow {
@@ -32,9 +32,9 @@ func (c *MonitoredResource) Mended(text string, now time.Time) {
 	}
 }
 
-// Remark takes a look that is no news by itself, of a recurring monitor or, if that is nil, the
-// answer to Question. It is news all the same if it confirms a repair: a result as before, whose
-// reason says what was put right.
+// Remark takes an unchanged result of the monitor r, or of Question if r is nil. If the
+// result confirms a recorded repair, it returns a record to report, with the repair as its
+// reason.
 func (c *MonitoredResource) Remark(r *Recurring, res agents.Result) (policy.OpRecord, bool) {
 	expected := c.expected
 	if r != nil {

@@ -10,10 +10,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// MonitoredResources are the resources that a daemon looks after, by history name. They are
-// pure, so that the simulator's daemons look after theirs by the same rules:
-// here stands what is to be looked after and what of it is news; whoever owns
-// them keeps the time and runs the agents.
+// MonitoredResources are the resources that a daemon monitors, by history name. The type
+// decides what to monitor and which results to report; the caller keeps the timers and runs
+// the agents. It is pure, so the simulator uses the same rules.
 type MonitoredResources map[string]*MonitoredResource
 
 // MonitoredResource is a resource that runs here.
@@ -34,8 +33,7 @@ type Recurring struct {
 	last policy.OpRecord // what was reported last
 }
 
-// keep begins to look after a resource, or notes that it runs by another
-// operation now.
+// keep begins to monitor a resource, or notes that it runs by another operation now.
 func (w MonitoredResources) keep(name string, op *state.Operation, expected agents.Code) *MonitoredResource {
 	c := w[name]
 	if c == nil {
@@ -46,10 +44,9 @@ func (w MonitoredResources) keep(name string, op *state.Operation, expected agen
 	return c
 }
 
-// Adopt takes on what an earlier incarnation left running, and returns the names.
-// That comes before the first order is carried out: a monitor that was ordered
-// anew is not the operation by which the resource runs, and the log would refuse
-// what is told in its name.
+// Adopt starts monitoring the resources that an earlier incarnation left running, and
+// returns their names. Call it before the first order: a newly ordered monitor is not the
+// operation that started the resource, and the log would refuse reports based on it.
 func (w MonitoredResources) Adopt(me *state.Node, incarnation uint64) []string {
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(me.History)) {
@@ -71,9 +68,9 @@ func (w MonitoredResources) Adopt(me *state.Node, incarnation uint64) []string {
 	return names
 }
 
-// DropUnknown ends the care of resources of which the state knows nothing any
-// more, and returns their names. A state from before the resource's last report
-// says nothing about it: settled is true where nothing is done or to be told.
+// DropUnknown stops monitoring resources that have no history in the state, and returns
+// their names. A state older than a resource's last report proves nothing, so settled must
+// confirm that no operation or report is outstanding.
 func (w MonitoredResources) DropUnknown(me *state.Node, settled func(name string) bool) []string {
 	var names []string
 	for name := range w {
@@ -106,8 +103,8 @@ func runs(rc int64) bool {
 	return code == agents.OK || code == agents.RunningMaster
 }
 
-// Before takes note of an operation that is about to be carried out: until it has
-// ended, nothing looks at the resource, for no monitor must see it half done.
+// Before is called before an operation runs. It suspends monitoring if the operation
+// changes the resource, so that no monitor sees a half-finished change.
 func (w MonitoredResources) Before(op *state.Operation) *state.Operation {
 	a := &op.Action
 	c := w[a.HistoryID]
@@ -126,7 +123,7 @@ func (w MonitoredResources) Before(op *state.Operation) *state.Operation {
 	return op
 }
 
-// After begins to look after what an operation has made run, or has found.
+// After starts monitoring a resource that the operation has started or found running.
 func (w MonitoredResources) After(op *state.Operation, res agents.Result) {
 	a := &op.Action
 	ok := res.Status == agents.Done
@@ -158,9 +155,9 @@ func (w MonitoredResources) repeat(op *state.Operation, first policy.OpRecord) {
 	c.Watched = c.Watched || first.Status == policy.OpDone && agents.Code(first.RC).Healthy() == agents.Code(a.ExpectedRC)
 }
 
-// probed takes what a one-off look found. What runs is looked after from now on,
-// however it came to run: the history's last word is this operation, and a notice
-// that named an earlier one would be void.
+// probed handles a probe's result. A running resource is monitored from now on, however it
+// was started. The probe becomes its basis, because it is the latest operation in the
+// history and a report that named an earlier one would be void.
 func (w MonitoredResources) probed(op *state.Operation, code agents.Code) {
 	name := op.Action.HistoryID
 	switch code = code.Healthy(); code {
@@ -175,8 +172,8 @@ func (w MonitoredResources) probed(op *state.Operation, code agents.Code) {
 	}
 }
 
-// Look takes what a recurring monitor found, and says whether that is news. why
-// is what made it look before its time, or "".
+// Look takes a recurring monitor's result and reports whether it has changed. why is the
+// reason for an early check, or "".
 func (r *Recurring) Look(res agents.Result, why string) (policy.OpRecord, bool) {
 	rec := Record(res)
 	if res.Status == agents.Cancelled || rec.RC == r.last.RC && rec.Status == r.last.Status {
@@ -186,7 +183,7 @@ func (r *Recurring) Look(res agents.Result, why string) (policy.OpRecord, bool) 
 	return r.told(rec, why), true
 }
 
-// told is a finding as the log is to hear it.
+// told completes a monitor's record for the log.
 func (r *Recurring) told(rec policy.OpRecord, why string) policy.OpRecord {
 	if rec.ExitReason == "" {
 		rec.ExitReason = why
@@ -196,7 +193,7 @@ func (r *Recurring) told(rec policy.OpRecord, why string) policy.OpRecord {
 	return rec
 }
 
-// Nearest is the monitor that looks most often, or nil.
+// Nearest returns the monitor with the shortest interval, or nil.
 func (c *MonitoredResource) Nearest() *Recurring {
 	var best *Recurring
 	for _, r := range c.Recurring {
@@ -207,7 +204,7 @@ func (c *MonitoredResource) Nearest() *Recurring {
 	return best
 }
 
-// Question is the operation by which one looks at a resource that has no recurring
+// Question returns the one-off monitor operation for a resource without a recurring
 // monitor.
 func (c *MonitoredResource) Question() *state.Operation {
 	op := *c.Basis
@@ -216,7 +213,7 @@ func (c *MonitoredResource) Question() *state.Operation {
 	return &op
 }
 
-// Look takes the answer to Question, and says whether it is news.
+// Look takes the result of Question and reports whether it has changed.
 func (c *MonitoredResource) Look(res agents.Result, why string) (policy.OpRecord, bool) {
 	rec := Record(res)
 	if c.anyRole && rec.Status == policy.OpDone && runs(rec.RC) {
@@ -230,7 +227,7 @@ func (c *MonitoredResource) Look(res agents.Result, why string) (policy.OpRecord
 	return c.told(rec, why), true
 }
 
-// told is the answer to Question as the log is to hear it.
+// told completes the record of Question for the log.
 func (c *MonitoredResource) told(rec policy.OpRecord, why string) policy.OpRecord {
 	if rec.ExitReason == "" {
 		rec.ExitReason = why
@@ -239,10 +236,9 @@ func (c *MonitoredResource) told(rec policy.OpRecord, why string) policy.OpRecor
 	return rec
 }
 
-// EndedAlone takes what came of a stop or a demote that the node decided on by
-// itself, without a majority, of a resource that was in its care. It returns what
-// the log is to be told: that the resource does not run any more, or, after a
-// demote, that it is not promoted any more but runs.
+// EndedAlone takes the result of a stop or demotion that the node made by itself, without
+// quorum. It returns the record for the log: the resource is stopped, or runs but is no
+// longer promoted.
 func (w MonitoredResources) EndedAlone(was *MonitoredResource, a *policy.Action, res agents.Result, now time.Time) policy.OpRecord {
 	ok := res.Status == agents.Done && res.Code == agents.OK
 	rec := Record(res)
@@ -253,7 +249,7 @@ func (w MonitoredResources) EndedAlone(was *MonitoredResource, a *policy.Action,
 		w.keep(a.HistoryID, was.Basis, agents.OK)
 	case ok:
 		rec.RC, rec.ExitReason = int64(agents.NotRunning), state.StoppedAlone
-		if r := was.Nearest(); r != nil { // told as its finding: the log may have been cleaned of the start since
+		if r := was.Nearest(); r != nil { // reported as that monitor's result: a cleanup may have removed the start
 			rec.Operation, rec.IntervalMS = policy.TaskMonitor, r.Op.Action.IntervalMS
 			rec.TransitionID, rec.ExpectedRC = int64(r.Op.Index), int64(r.Op.Action.ExpectedRC)
 		}

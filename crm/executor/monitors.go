@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// monitorSet is what runs for a ward: a goroutine for each recurring monitor, and one
-// for the watch. All fields are guarded by the executor's mutex.
+// monitorSet holds the goroutines of a monitored resource: one for each recurring monitor,
+// and one for the watch. All fields are guarded by the executor's mutex.
 type monitorSet struct {
 	resource  *MonitoredResource
 	recurring map[*Recurring]*recurringMonitor
@@ -25,7 +25,7 @@ type recurringMonitor struct {
 	now    chan string // look now, and why
 }
 
-// syncMonitors brings what runs for a resource in step with its ward. e.mu is held.
+// syncMonitors starts and stops a resource's goroutines to match e.monitored. e.mu is held.
 func (e *Executor) syncMonitors(name string) {
 	w, c := e.monitored[name], e.monitors[name]
 	if c != nil && c.resource != w {
@@ -57,7 +57,7 @@ func (e *Executor) syncMonitors(name string) {
 	}
 }
 
-// beat runs a recurring monitor until its care ends. e.mu is held.
+// beat runs a recurring monitor until it is cancelled. e.mu is held.
 func (e *Executor) beat(name string, c *monitorSet, r *Recurring) {
 	ctx, cancel := context.WithCancel(c.ctx)
 	b := &recurringMonitor{cancel: cancel, now: make(chan string, 1)}
@@ -167,7 +167,7 @@ func (e *Executor) watch(name string, c *monitorSet) {
 	})
 }
 
-// leftAlone says whether the cluster keeps its hands off a resource now.
+// leftAlone reports whether a resource is unmanaged or in maintenance.
 func (e *Executor) leftAlone(name string) bool {
 	return e.cfg.LeftAlone != nil && e.cfg.LeftAlone(name)
 }
@@ -190,8 +190,8 @@ func (e *Executor) look(c *monitorSet, name, why string) {
 	e.enqueue(e.lanes, name, func() { e.lookOnce(c, name, why) })
 }
 
-// lookOnce checks a resource that has no recurring monitor. In maintenance none has, and what a
-// person ends then is no failure.
+// lookOnce checks a resource that has no recurring monitor. It skips resources in
+// maintenance, where an operator's stop is no failure.
 func (e *Executor) lookOnce(c *monitorSet, name, why string) {
 	if c.ctx.Err() != nil || e.leftAlone(name) {
 		return

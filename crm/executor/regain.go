@@ -11,10 +11,10 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// lack is what a resource has failed for on this node, and nothing else: a link, an
-// interface, a disk, a name server. The failures are to be forgotten when that is over,
-// so that the node may have the resource again without a person, and so that they do
-// not add up until the resource has to leave.
+// lack records failures whose only cause is a prerequisite missing on this node: a link, an
+// interface, a disk or a name server. They are cleared when it is back, so that the node
+// can run the resource again without an operator and they do not add up to
+// migration-threshold.
 type lack struct {
 	Op       *state.Operation // the last one that has failed for it
 	Failed   map[string]bool  // operations that have, such as "start_0"
@@ -47,9 +47,9 @@ func (e *Executor) runNamed(ctx context.Context, op *state.Operation) (res agent
 	return res, true
 }
 
-// regain takes note of how an operation has ended: of a failure for a lack, which it
-// then waits out, and of a start that shows that nothing is lacking. record is the
-// failure's name in the history, and nameless says that name servers were lacking.
+// regain handles an operation's result. After a failure for a missing prerequisite it waits
+// for that to return; a successful start clears such failures. record is the failure's name
+// in the history, and nameless means that no name server answered.
 func (e *Executor) regain(op *state.Operation, record string, res agents.Result, nameless bool) {
 	name := op.Action.HistoryID
 	e.mu.Lock()
@@ -125,9 +125,9 @@ func (e *Executor) clearLackFailures(name string) {
 	}
 }
 
-// endAwait ends the waiting when the resource is started again: what comes of that
-// start is not forgotten for the sake of an earlier one. Or nothing is to be known of
-// the resource any more. e.mu is held.
+// endAwait stops waiting for a prerequisite when the resource is deleted or started again.
+// A failure of the new start must not be cleared on account of an earlier one. e.mu is
+// held.
 func (e *Executor) endAwait(a *policy.Action) {
 	l := e.lacks[a.HistoryID]
 	switch {

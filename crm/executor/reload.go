@@ -43,7 +43,7 @@ func RunsWith(m *agents.Metadata, op *state.Operation, rec policy.OpRecord) poli
 	return rec
 }
 
-// saysHowItRuns says whether the history knows by a result with which parameters a resource
+// saysHowItRuns reports whether a result establishes the parameters with which the resource
 // runs.
 func saysHowItRuns(op *state.Operation, rec policy.OpRecord) bool {
 	if op.Action.IntervalMS > 0 || rec.Status != policy.OpDone {
@@ -58,8 +58,8 @@ func saysHowItRuns(op *state.Operation, rec policy.OpRecord) bool {
 	return false
 }
 
-// runsWith is RunsWith for an agent of this node. What can not be asked may not be reloaded:
-// a restart is never wrong.
+// runsWith is RunsWith for an agent of this node. Without metadata the resource is not
+// reloadable: a restart is never wrong.
 func (e *Executor) runsWith(ctx context.Context, op *state.Operation, rec policy.OpRecord) policy.OpRecord {
 	if !saysHowItRuns(op, rec) {
 		return rec

@@ -20,7 +20,7 @@ func (e *Executor) Role(resource string) agents.Code {
 	return agents.NotRunning
 }
 
-// role is the ward's role while all monitors agree to it.
+// role is the resource's role while all monitors agree to it.
 func (w *MonitoredResource) role() agents.Code {
 	said := []int64{w.found}
 	for _, r := range w.Recurring {
