@@ -8,9 +8,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Runs are the resources that this boot of the machine may have made run, by
-// history name. They are kept until a stop has succeeded, so they outlive the
-// daemon, a failed stop and a cleaned-up history, and they end with the boot.
+// Runs are the resources that this boot of the machine may have started, by history name.
+// They are kept until a stop has succeeded, so they outlive the daemon, a failed stop and a
+// cleaned-up history, and they end with the boot.
 //
 // They are pure, so that the simulator's hosts answer by the same rules.
 //
@@ -18,10 +18,10 @@ import (
 //
 //   - What was started is stopped with the parameters of that start. The
 //     configuration may say something else by now, or nothing at all.
-//   - A stop that cannot be made, for lack of a parameter, a secret or an agent,
-//     is a success where nothing was ever started: a person's mistake in a new
-//     resource costs no machine. Where something was started it stays a failure.
-//   - A probe that is refused tells of its node alone.
+//   - A stop that cannot be made, for lack of a parameter, a secret or an agent, is a
+//     success where nothing was ever started: a mistake in a new resource does not get a
+//     node fenced. Where something was started it stays a failure.
+//   - A refused probe affects only its own node.
 type Runs map[string]Run
 
 // Run is how a resource was started.
@@ -33,7 +33,7 @@ type Run struct {
 	untried bool // nothing was known of it before the start that is under way
 }
 
-// given are an operation's parameters, known to be all.
+// given returns an action's parameters, never nil, since nil means unknown.
 func given(a *policy.Action) map[string]string {
 	if a.Params == nil {
 		return map[string]string{}
@@ -101,7 +101,7 @@ func (r Runs) After(op *state.Operation, res agents.Result) policy.OpRecord {
 		case !known && runs(int64(res.Code)):
 			r[a.HistoryID] = Run{Params: given(a)}
 		case a.IntervalMS == 0 && res.Code == agents.NotRunning:
-			delete(r, a.HistoryID) // somebody else has stopped it: on that word it starts elsewhere, too
+			delete(r, a.HistoryID) // stopped outside the cluster; the controller trusts this result too
 		}
 	case policy.TaskStop:
 		if res.Code == agents.Degraded || res.Code == agents.DegradedMaster { // a success of monitors: here it says that something still runs
@@ -122,10 +122,10 @@ func (r Runs) After(op *state.Operation, res agents.Result) policy.OpRecord {
 	return Record(res)
 }
 
-// cannotRunHere is a refused probe in the history's words. "Not configured" would be
-// taken for a fault of the resource on every node, and "insufficient privileges" for
-// something that runs and has failed: a service that is well elsewhere would be stopped
-// because a node that has just booted lacks a file.
+// cannotRunHere records a refused probe as "not installed". "Not configured" would be taken
+// for a fault of the resource on every node, and "insufficient privileges" for something
+// that runs and has failed: a service that is healthy elsewhere would be stopped because a
+// node that has just booted lacks a file.
 func cannotRunHere(res agents.Result) policy.OpRecord {
 	if res.Status == agents.Done && res.Code != agents.ErrInstalled {
 		res.Reason = strings.TrimSuffix(res.Code.String()+": "+res.Reason, ": ")
@@ -134,9 +134,10 @@ func cannotRunHere(res agents.Result) policy.OpRecord {
 	return Record(res)
 }
 
-// mayRun is a probe of what this boot has started and never stopped, with an answer that the
-// engine takes for "it does not run". Its agent, or a program that the agent needs, may be missing while a package is
-// upgraded, and the service runs on: it would be started a second time elsewhere.
+// mayRun turns a probe result that the engine would read as "not running" into a generic
+// failure. It applies to a resource that this boot started and never stopped. During a
+// package upgrade the agent or its tools may be missing while the service runs, and it must
+// not be started a second time elsewhere.
 func mayRun(res agents.Result) policy.OpRecord {
 	what := res.Code.String()
 	if res.Status != agents.Done {
@@ -166,8 +167,8 @@ func Refused(res agents.Result) bool {
 
 func failedRecord(r policy.OpRecord) bool { return r.Status != policy.OpDone || r.RC != 0 }
 
-// Adopt takes on what an earlier daemon of this boot may have made run, where that
-// one did not keep Runs.
+// Adopt fills Runs from the history, for resources started by an earlier daemon of this
+// boot that did not keep Runs.
 func (r Runs) Adopt(me *state.Node) {
 	for name, h := range me.History {
 		if _, known := r[name]; known {

@@ -13,10 +13,9 @@ import (
 // node's memory: hidden are those, and the passwords that were configured as text,
 // to be taken out of whatever the agent says.
 //
-// What is to be started needs its secrets, and says which one is missing. What may
-// run already has to be looked after and stopped also when a secret has vanished:
-// then the last value that this daemon has read counts, and without one the agent
-// is asked without that parameter.
+// A start needs its secrets, and fails with the name of a missing one. A resource that may
+// be running must be monitored and stopped even if a secret has vanished. Then the last
+// value that this daemon read is used or, failing that, the parameter is left out.
 func (e *Executor) reveal(a *policy.Action, needed bool) (params map[string]string, hidden []string, err error) {
 	params = make(map[string]string, len(a.Params))
 	for name, value := range a.Params {

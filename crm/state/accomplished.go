@@ -2,8 +2,8 @@ package state
 
 import "github.com/holdfast-ha/holdfast/policy"
 
-// Accomplished is the state as if actions of a plan had been carried out well, in their
-// order. It is for a look ahead; nobody acts on it.
+// Accomplished returns the state as if the given actions had succeeded in order. It is used
+// for previews only.
 func Accomplished(s *State, actions []policy.Action) *State {
 	next := *s
 	t := &transition{s: &next, c: &Command{At: s.Clock}}

@@ -12,9 +12,9 @@ import (
 //
 // Invariants:
 //
-//   - A node is fenced in the boot that was lost or named, so that a fresh boot is
-//     never shot for an old one; a member that is to be shot (a failed stop, an
-//     operator's request) counts as lost from here on and gets no further order.
+//   - A node is fenced in the boot that was lost or named, so that a fresh boot is never
+//     fenced for an old one; a member that is to be fenced (a failed stop, an operator's
+//     request) counts as lost from here on and gets no further order.
 //   - A node that is down runs nothing, unless it left with what it was not allowed to
 //     stop. Only for that it can be fenced, when somebody asks for it.
 //   - A node that came back after the decision was made is not meant by it.
@@ -56,7 +56,7 @@ func (t *transition) fenceBegin(f *FenceBegin) *Refusal {
 		op.Incarnation = e.Incarnation
 	}
 	if n.Phase == PhaseMember && op.Running {
-		n = t.node(f.Target) // a member that is about to be shot follows no further orders
+		n = t.node(f.Target) // a member that is about to be fenced follows no further orders
 		n.Phase, n.Since = PhaseLost, t.c.At
 	}
 	if op.Running {
@@ -73,8 +73,8 @@ func (t *transition) fenceBegin(f *FenceBegin) *Refusal {
 
 // fenceEnd takes the outcome of an attempt.
 //
-// Invariant: only a receipt for the very boot that is being fenced makes the
-// node's resources free; it voids all that this boot was told and said.
+// Invariant: only a receipt for exactly the boot being fenced frees the node's resources.
+// It voids all orders and results of that boot.
 func (t *transition) fenceEnd(e *FenceEnd) *Refusal {
 	f := t.s.Fencing[e.Target]
 	if f == nil || f.ID != e.ID || f.Boot != e.Boot {
@@ -111,7 +111,7 @@ func (t *transition) fenceEnd(e *FenceEnd) *Refusal {
 	return nil
 }
 
-// fenceConfirm takes a person's word instead of a device's.
+// fenceConfirm applies an operator's confirmation that a node is off.
 func (t *transition) fenceConfirm(c *FenceConfirm) *Refusal {
 	n := t.s.Nodes[c.Target]
 	switch {

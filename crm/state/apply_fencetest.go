@@ -50,8 +50,8 @@ func (f *FenceTest) Awaits(node string, clock int64) bool {
 	return !answered && slices.Contains(f.Asked, node) && clock-f.At < testLife
 }
 
-// testFencing begins a test. Nobody is asked about itself: no node can confirm
-// its own end.
+// testFencing begins a test. The target is not asked, because a node cannot confirm its own
+// fencing.
 func (t *transition) testFencing(c *TestFencing) *Refusal {
 	if t.s.Nodes[c.Target] == nil {
 		return refuse(NoSuch, "there is no node %s", c.Target)

@@ -11,13 +11,12 @@ import (
 //
 // Invariants:
 //
-//   - While a fencing of the node is under way it may not join: the shot could
-//     hit the fresh boot, and the confirmation would speak of the wrong life.
-//   - What an operator wants shot may not escape by joining again. That is about
-//     the boot that was meant: a later one ends the request, unless a shot is under
-//     way.
+//   - A node may not join while a fencing attempt on it runs: the device could switch off
+//     the new boot while the receipt names the old one.
+//   - Rejoining does not cancel a fencing that an operator requested. Joining in a later
+//     boot does, unless an attempt is running.
 //   - A higher boot proves that all earlier ones are over; a lower one, or a lower
-//     incarnation of the same boot, is a voice from the past.
+//     incarnation of the same boot, is stale.
 //   - A lost node may come back in the same boot as long as nobody has begun to
 //     fence it: nothing that it ran was recovered elsewhere.
 func (t *transition) join(j *Join) *Refusal {
@@ -36,7 +35,7 @@ func (t *transition) join(j *Join) *Refusal {
 			return refuse(Conflict, "boot %d of node %s was confirmed off: it must boot again before it may join", j.Boot, j.Node)
 		}
 		if n.Phase == PhaseMember && j.Boot == n.Boot && j.Incarnation == n.Incarnation {
-			return nil // said twice
+			return nil // a duplicate
 		}
 	}
 	n := t.addNode(j.Node)
@@ -54,7 +53,7 @@ func (t *transition) join(j *Join) *Refusal {
 		delete(t.fencings(), j.Node) // between two attempts: there is nobody left to fence
 	}
 	if j.Boot != n.Boot || j.Incarnation != n.Incarnation {
-		n.Watchdog = Watchdog{} // a new daemon has yet to say so
+		n.Watchdog = Watchdog{} // a new daemon must make its own watchdog promise
 	}
 	if n.Phase != PhaseMember {
 		n.Since = t.c.At
@@ -70,8 +69,8 @@ func (t *transition) join(j *Join) *Refusal {
 	return nil
 }
 
-// lost marks a member as unclean. From here on only a confirmed fencing, a
-// higher boot, or its return before any shot, makes it clean.
+// lost marks a member as unclean. From here on only a confirmed fencing, a higher boot, or
+// its return before any fencing attempt, makes it clean.
 func (t *transition) lost(l *Lost) *Refusal {
 	n := t.s.Nodes[l.Node]
 	switch {
@@ -112,10 +111,10 @@ func (t *transition) leave(l *Leave) *Refusal {
 	return nil
 }
 
-// left takes a drained node out. It is refused while the node has operations in
-// flight: they could start something after everyone believes it is empty; and
-// when anything has changed since it was found empty, for what is known of the
-// node may have been forgotten, and forgotten is not stopped. A fencing that was asked for and not begun has nothing left to do.
+// left takes a drained node out. It is refused while the node has operations in flight,
+// which could start something on a node believed empty. It is also refused if anything has
+// changed since the node was found empty, because a dropped history does not mean that the
+// resources have stopped. A fencing that was requested but not begun is cancelled.
 func (t *transition) left(l *Left) *Refusal {
 	n := t.s.Nodes[l.Node]
 	switch {
@@ -148,10 +147,10 @@ func (t *transition) left(l *Left) *Refusal {
 	return nil
 }
 
-// watched notes what the node's watchdog is good for.
+// watched records a node's watchdog promise.
 //
-// Invariant: what stands here is the last word of the node's present daemon. The
-// others take the node for dead when the time is over that follows from it.
+// Invariant: the state holds the latest promise of the node's current daemon. The others
+// compute from it how long to wait before the node counts as reset.
 func (t *transition) watched(w *Watched) *Refusal {
 	n := t.s.Nodes[w.Node]
 	switch {

@@ -12,7 +12,8 @@ import (
 // Noticed is the operation under which a watch's finding is recorded.
 const Noticed = "asyncmon"
 
-// The reasons under which a node tells of what it has ended by itself, without a majority.
+// The exit reasons with which a node reports stops and demotions that it made without
+// quorum.
 const (
 	StoppedAlone = "stopped by the no-quorum-policy"
 	DemotedAlone = "demoted by the no-quorum-policy"
@@ -115,9 +116,9 @@ func (t *transition) results(list Results) *Refusal {
 
 // result writes what an operation came to into its node's history.
 //
-// Invariant: a result counts only for the operation that it answers, or, when a
-// watch or a recurring monitor speaks, for the very start or monitor that is
-// still the last word; so a late voice never overwrites newer truth.
+// Invariant: a result counts only for the operation that it answers. A report from a watch
+// or a recurring monitor counts only while the start or monitor that it names is still the
+// latest. So a late result never overwrites a newer one.
 func (t *transition) result(r *Result) *Refusal {
 	n := t.s.Nodes[r.Node]
 	if n == nil || n.Incarnation != r.Incarnation {
@@ -161,7 +162,7 @@ func (t *transition) noticed(n *Node, r *Result, rec policy.OpRecord) *Refusal {
 	if basis.TransitionID == 0 || basis.TransitionID != rec.TransitionID {
 		return refuse(Stale, "notice of %s on %s: an operation came between", r.Resource, r.Node)
 	}
-	if rec.IntervalMS > 0 { // the same operation once more: with other parameters it would count as redefined, and its failures as forgiven
+	if rec.IntervalMS > 0 { // keep the digest: a different one would count as a redefinition and clear the failures
 		rec.Digest = basis.Digest
 	}
 	t.write(t.node(r.Node), r.Resource, h.Class, h.Provider, h.Type, rec)
@@ -213,7 +214,7 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 		t.keepMigration(n, name, rec.Operation)
 	}
 	if op.Remember && migration(rec.Operation) {
-		t.store(n, name, op.Class, op.Provider, op.Type, rec) // if it fails, the resource is started instead: that keeps nobody from a node
+		t.store(n, name, op.Class, op.Provider, op.Type, rec) // no fail count: a failed migration falls back to a start and bans no node
 	} else {
 		t.write(n, name, op.Class, op.Provider, op.Type, rec)
 	}
@@ -322,10 +323,10 @@ func (h *ResourceHistory) LastRecord(name string) (rec policy.OpRecord, ok bool)
 	return rec, ok
 }
 
-// lastFailureID is under what the last failure is kept, whichever operation it was of. It
-// stays until a person cleans it up, its time is over, or the resource has other parameters:
-// by it a decision knows that a resource has to stay stopped (on-fail = "stop"), or its node
-// empty, after all that ran has been stopped.
+// lastFailureID is the record id of a resource's last failure, of any operation. It stays
+// until a person cleans it up, it expires, or the resource has other parameters: by it a
+// decision knows that a resource has to stay stopped (on-fail = "stop"), or its node empty,
+// after all that ran has been stopped.
 func lastFailureID(name string) string { return name + lastFailure }
 
 const lastFailure = "_last_failure_0"

@@ -96,7 +96,7 @@ func (t *transition) setNode(c *SetNode) *Refusal {
 	}
 	set.By, set.At = t.c.By, t.c.At
 	if c.Standby != nil {
-		set.Quarantine = "" // whoever says this has seen the node
+		set.Quarantine = "" // an explicit standby setting replaces the quarantine
 	}
 	t.setting(c.Node, set)
 	t.touch("nodes")
@@ -117,7 +117,7 @@ func (t *transition) setCluster(c *SetCluster) *Refusal {
 	return nil
 }
 
-// setting replaces what is asked of a node; nothing leaves no entry.
+// setting replaces a node's settings, and removes the entry if none is left.
 func (t *transition) setting(node string, set NodeSetting) {
 	t.s.Settings.Nodes = clone(t.s.Settings.Nodes)
 	if set.Standby || set.StandbyReboot || set.Maintenance {
@@ -335,8 +335,8 @@ func (t *transition) cleanOne(node, rsc string, c *Cleanup) bool {
 	}
 	h.Look = c.Look && h.Last != nil
 	if len(h.Records) == 0 || noticed || c.Look && !h.Look {
-		// Nothing but failures was known, or what was noticed once and would not be
-		// said again, or it does not run there and shall be looked at: it is probed.
+		// Drop the history so that the resource is probed. It held only failures, or a watch's
+		// report that will not be repeated, or a probe of a stopped resource was requested.
 		delete(n.History, rsc)
 	} else {
 		n.History[rsc] = &h

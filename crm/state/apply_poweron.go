@@ -2,10 +2,9 @@ package state
 
 import "github.com/holdfast-ha/holdfast/fencing"
 
-// Waking is the second half of a reboot: the node is confirmed off, and whoever
-// fenced it is to switch it on again. The state remembers that until it is done,
-// or the node is back: an executor that dies in between leaves a dark machine
-// behind, and the next one finishes its work.
+// Waking is the second half of a reboot: the node is confirmed off and its executor is to
+// switch it on again. The state keeps this until it is done or the node is back, so that
+// another executor can finish the job if the first one dies.
 type Waking struct {
 	Target      string          `json:"target"`
 	Boot        uint64          `json:"boot"` // that was fenced
@@ -13,7 +12,7 @@ type Waking struct {
 	Incarnation uint64          `json:"incarnation,omitempty"` // of the executor
 	Attempt     int             `json:"attempt"`               // 0 is the fencing's own
 	Running     bool            `json:"running"`
-	Since       int64           `json:"since"`           // begin or end of this attempt, by the clock of who said so
+	Since       int64           `json:"since"`           // begin or end of this attempt, by the proposer's clock
 	Retry       int64           `json:"retry,omitempty"` // not before, Unix milliseconds
 	LastError   string          `json:"last-error,omitempty"`
 	Receipt     fencing.Receipt `json:"receipt"`
@@ -28,7 +27,7 @@ type Wake struct {
 	Attempt  int    `json:"attempt"`
 }
 
-// Woken is the outcome of one attempt.
+// Woken is the outcome of one attempt to switch a fenced node on.
 type Woken struct {
 	Target  string `json:"target"`
 	Boot    uint64 `json:"boot"`
@@ -56,8 +55,7 @@ func (t *transition) expectPowerOn(f *Fencing, e *FenceEnd) {
 	t.powerOns()[f.Target] = w
 }
 
-// endPowerOn ends what is to be switched on, because it is there, or is not wanted any
-// more.
+// endPowerOn drops a pending power-on that is done or no longer needed.
 func (t *transition) endPowerOn(node string) {
 	if t.s.Waking[node] != nil {
 		delete(t.powerOns(), node)

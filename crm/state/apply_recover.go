@@ -2,15 +2,15 @@ package state
 
 import "github.com/holdfast-ha/holdfast/fencing"
 
-// Recovered says that one node goes on alone after the majority was lost: all others are
-// off, on a person's word.
+// Recovered says that one node goes on alone after the majority was lost: an operator has
+// confirmed that all others are off.
 type Recovered struct {
 	Node     string            `json:"node"`
 	Receipts []fencing.Receipt `json:"receipts"` // one for each other node
-	Account  string            `json:"account"`  // what the others may have known, for whoever asks later
+	Account  string            `json:"account"`  // what the others may have known, for the audit log
 }
 
-// recovered buries the others, as if each had been fenced.
+// recovered marks the other nodes as down, as if each had been fenced.
 func (t *transition) recovered(r *Recovered) *Refusal {
 	for i := range r.Receipts {
 		if t.s.Nodes[r.Receipts[i].Target] == nil {

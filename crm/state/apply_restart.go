@@ -2,9 +2,9 @@ package state
 
 import "github.com/holdfast-ha/holdfast/policy"
 
-// restart makes what runs of a resource count as started with other parameters. So one and the
-// same plan stops it and starts it again, with what depends on it, and knows that it is at home
-// where it is: after a stop by itself, nothing would tell.
+// restart marks a resource's running instances as started with outdated parameters. A
+// single plan then stops and starts it and its dependents, and stickiness keeps it on its
+// node. After a separate stop, that location would be lost.
 func (t *transition) restart(c *Restart) *Refusal {
 	r := FindResource(t.s.Config.Policy, c.Resource)
 	if r == nil {
@@ -28,10 +28,10 @@ func (t *transition) restart(c *Restart) *Refusal {
 // returnLimit is how long a promoted role is awaited where it was, in seconds.
 const returnLimit = 3600
 
-// comeBack keeps the promoted role of a clone where it is. Agents take their promotion scores
-// back when they stop, and in the midst of the restart another instance has one already. What
-// wants the role on its node is a move to there, which ends when all have restarted. It is for
-// clones with one promoted instance: of several, none could be told from the others.
+// comeBack keeps a clone's promoted role on its node across a restart. Agents clear their
+// promotion scores when they stop, so another instance could win halfway through. A move to
+// the current node prevents that, and ends when all instances have restarted. It applies
+// only to clones with one promoted instance.
 func (t *transition) comeBack(parts map[string]bool) {
 	home, promoted := "", ""
 	for _, node := range sortedKeys(t.s.Nodes) {

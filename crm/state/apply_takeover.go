@@ -22,7 +22,7 @@ func (t *transition) takeOver(o *TakeOver) *Refusal {
 		return refuse(Invalid, "a fencing of class %q does not prove that %s is off", r.Class, r.Target)
 	case !r.Covers(n.Boot):
 		return refuse(Stale, "node %s is in boot %d, and boot %d was fenced", r.Target, n.Boot, r.Boot)
-	case n.Phase == PhaseDown && !o.Wakes: // one that had left, and was shot all the same, has to be switched on
+	case n.Phase == PhaseDown && !o.Wakes: // a node that had left but was fenced anyway must be switched on
 		return nil
 	}
 	rec := FenceRecord{

@@ -1,22 +1,22 @@
 package state
 
-// Unfencing is how far a node has been let in to what fencing takes away from it:
-// the disks with a reservation, a port of a switch. It belongs to one boot.
+// Unfencing is the progress of giving a node the access that fabric fencing removes, such
+// as a disk reservation or a switch port. It belongs to one boot.
 type Unfencing struct {
 	Index       uint64 `json:"index,omitempty"`       // of the latest order; older decisions are void
 	Incarnation uint64 `json:"incarnation,omitempty"` // of the daemon that was told
 	Attempt     int    `json:"attempt,omitempty"`
 	Running     bool   `json:"running,omitempty"`
 	Devices     string `json:"devices,omitempty"` // as they were then, see forNode
-	Done        int64  `json:"done,omitempty"`    // Unix seconds; 0: it is not let in
+	Done        int64  `json:"done,omitempty"`    // Unix seconds; 0: it is not unfenced
 	Since       int64  `json:"since,omitempty"`   // end of the latest attempt, by the node's clock
 	Retry       int64  `json:"retry,omitempty"`   // not before, Unix milliseconds
 	LastError   string `json:"last-error,omitempty"`
 }
 
-// Unfence tells a member to let itself in. The attempt must be one higher than the
-// last one. Seen is the state's index on which it was decided that nothing runs
-// there which fencing has to keep out.
+// Unfence tells a member to unfence itself. The attempt must be one higher than the last
+// one. Seen is the state's index on which it was decided that no resource that requires
+// unfencing runs there.
 type Unfence struct {
 	Node        string `json:"node"`
 	Boot        uint64 `json:"boot"`
@@ -25,8 +25,8 @@ type Unfence struct {
 	Seen        uint64 `json:"seen"`
 }
 
-// Unfenced is the outcome of one attempt, from the node itself. Nothing of the
-// attempt goes on when it is said.
+// Unfenced is the outcome of one attempt, from the node itself. It is sent only after the
+// attempt has ended completely.
 type Unfenced struct {
 	Node        string `json:"node"`
 	Boot        uint64 `json:"boot"`
@@ -38,21 +38,20 @@ type Unfenced struct {
 
 // unfence begins an attempt.
 //
-// A machine may stand still at any moment, be cut off meanwhile, and go on: what it
-// was about to do, it does then. So an "on" can come after the "off", and nothing
-// that is asked or checked before it prevents that.
+// A machine may pause at any moment, be fenced meanwhile, and then continue where it was.
+// So its "on" can come after the "off", and no earlier check prevents that.
 //
-// Invariant: a late "on" does no harm, for while one may be on its way, nothing
-// runs on the node that its fencing has to keep out, and nothing of that begins.
+// Invariant: a late "on" is harmless, because while one may be pending, no resource that
+// requires unfencing runs or starts on the node.
 //
-//   - It is ordered by a decision that found all of that stopped, and refused if
-//     anything is under way there, or has changed since. Where the node had access
-//     before, that decision has looked at what nobody knew.
-//   - A decision from before the order begins nothing there ([transition.mayBegin]),
-//     and a later one finds the node not let in until the attempt has ended.
+//   - It is ordered by a decision that found all such resources stopped, and refused if
+//     anything is under way there, or has changed since. Where the node had access before,
+//     that decision has probed the resources in an unknown state.
+//   - A decision from before the order begins nothing there ([transition.mayBegin]), and a
+//     later one finds the node not unfenced until the attempt has ended.
 //   - The node itself ends an attempt before it begins the next one, and what an
 //     earlier daemon left of one, too.
-//   - A boot that was fenced never joins again, so it is not let in again, either.
+//   - A boot that was fenced never joins again, so it is not unfenced again, either.
 func (t *transition) unfence(c *Unfence) *Refusal {
 	n := t.s.Nodes[c.Node]
 	if r := present(n, c.Node, c.Boot, c.Incarnation); r != nil {
@@ -97,7 +96,8 @@ func (s *State) Unsettled(node string) bool {
 	return false
 }
 
-// present says why a daemon is not the member that is meant, or nil.
+// present refuses a command unless it names the node's current boot and incarnation and the
+// node is a member.
 func present(n *Node, name string, boot, incarnation uint64) *Refusal {
 	if n == nil || n.Phase != PhaseMember || n.Boot != boot || n.Incarnation != incarnation {
 		return refuse(Stale, "boot %d, daemon %d of node %s is no member", boot, incarnation, name)
@@ -105,8 +105,9 @@ func present(n *Node, name string, boot, incarnation uint64) *Refusal {
 	return nil
 }
 
-// unfenced ends an attempt. A node that was lost meanwhile says so, too, for it may be
-// back, and nobody would ask again; not once a fencing has begun ([transition.cutOff]).
+// unfenced ends an attempt. The result of a lost node is accepted too, because the node may
+// return and would not be asked again. It is refused once a fencing has begun
+// ([transition.cutOff]).
 func (t *transition) unfenced(c *Unfenced) *Refusal {
 	n := t.s.Nodes[c.Node]
 	if n == nil || n.Boot != c.Boot {
@@ -124,8 +125,8 @@ func (t *transition) unfenced(c *Unfenced) *Refusal {
 	return nil
 }
 
-// cutOff notes that somebody begins to take away from a node what it was let in
-// to. If that fails halfway and the node returns, it has to be let in anew.
+// cutOff marks a node as no longer unfenced when a fencing begins. If the fencing fails
+// halfway and the node returns, it must be unfenced again.
 func (t *transition) cutOff(node string) {
 	if u := t.s.Nodes[node].Unfencing; u != (Unfencing{}) {
 		t.node(node).Unfencing = Unfencing{Index: u.Index, Attempt: u.Attempt}
@@ -137,7 +138,7 @@ func (n *Node) hasAccess(devices string) bool {
 	return n.Unfencing.Done != 0 && n.Unfencing.Devices == devices
 }
 
-// hadAccess says whether a node that has to be let in was so earlier in this boot: by
+// hadAccess says whether a node that needs unfencing had access earlier in this boot: by
 // other devices, or until a fencing began. What ran there then may run still.
 func (n *Node) hadAccess() bool {
 	u := n.Unfencing

@@ -8,11 +8,11 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// asItRan is a top-level resource that stays as it was for a while. What is gone of it
-// says by itself what templates and defaults have said, for they may be gone, too.
+// asItRan returns the copy of a top-level resource that stays in force until its removed
+// parts have stopped. Templates and operation defaults are expanded into those parts,
+// because they may have been removed too.
 //
-// What was written about whether it shall run, and whether the cluster may touch it, does
-// not outlive it: it is to stop.
+// Removed parts lose target-role, is-managed and maintenance, so that they do stop.
 func (p *configDiff) asItRan(r policy.Resource) policy.Resource {
 	r = Unmarked(r)
 	if r.Kind != policy.Primitive {
@@ -31,14 +31,14 @@ func (p *configDiff) asItRan(r policy.Resource) policy.Resource {
 	}
 	own := *expanded(&r, p.old)
 	if isDevice(&own) {
-		own.Meta = nil // it lets nobody in any more, and protects nothing
+		own.Meta = nil // a removed device no longer provides unfencing
 	}
 	own.Meta = withoutRequests(own.Meta)
 	own.Operations = withDefaults(own.Operations, p.old.OpDefaults)
 	return own
 }
 
-// withoutRequests leaves out what is asked of a resource that is configured.
+// withoutRequests drops the meta attributes that say whether a resource runs or is managed.
 func withoutRequests(sets []policy.NVSet) []policy.NVSet {
 	out := slices.Clone(sets)
 	for i := range out {

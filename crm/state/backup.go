@@ -7,9 +7,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Saved is the part of the state that a backup keeps: what people and agents have set.
-// What happened, and what runs where, belongs to the cluster that it happened in. The
-// configuration is kept as text, for it is decoded anew by whoever restores it.
+// Saved is the part of the state that a backup keeps: what people and agents have set. What
+// happened, and what runs where, belongs to the cluster that it happened in. The
+// configuration is kept as text, for it is decoded anew on restore.
 func (s *State) Saved() *State {
 	out := New()
 	out.Index, out.Term, out.Clock = s.Index, s.Term, s.Clock
@@ -43,15 +43,15 @@ func NewRestoreBackup(s *State, config SetConfig, source string) *RestoreBackup 
 	return r
 }
 
-// restore replaces the configuration and everything that lies over it. Nodes that are no
-// members yet have no attributes; whoever restores is told.
+// restore replaces the configuration and everything that lies over it. Attributes of nodes
+// that are not members yet are skipped; the operator is told.
 func (t *transition) restore(r *RestoreBackup) *Refusal {
 	if refused := t.setConfig(&r.Config); refused != nil {
 		return refused
 	}
 	set := Settings{Moves: map[string]Move{}, Nodes: map[string]NodeSetting{}, Resources: r.Settings.Resources}
 	if set.Cluster = r.Settings.Cluster; !set.Cluster.Maintenance {
-		set.Cluster = t.s.Settings.Cluster // who restores something in maintenance has not ended that
+		set.Cluster = t.s.Settings.Cluster // a restore does not end a maintenance
 	}
 	for name, s := range r.Settings.Nodes {
 		if t.knownNode(name) {

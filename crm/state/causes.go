@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// causeMemory is how long a fencing for a failed resource speaks against another one for
-// the same. A mistake in the configuration fails on one node after the other, within
+// causeMemory is how long a fencing for a failed resource prevents another fencing for that
+// resource. A mistake in the configuration fails on one node after the other, within
 // minutes. A day later somebody has seen the first one, or it is another matter.
 const causeMemory = 24 * time.Hour
 
@@ -72,8 +72,9 @@ func (t *transition) noteCauses(f *FenceBegin) {
 	}
 }
 
-// forgetCauses lets nodes be fenced again for what a person has cleaned up; "" is
-// everything. What the controller tidies up has been seen by nobody.
+// forgetCauses allows fencing again for a resource that an operator has cleaned up; ""
+// means all. The controller's own cleanups do not count, since no operator has seen those
+// failures.
 func (t *transition) forgetCauses(resource string) {
 	if t.c.Term != 0 || len(t.s.FencedFor) == 0 {
 		return

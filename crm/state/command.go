@@ -73,8 +73,8 @@ type SetConfig struct {
 	// their failures are forgotten. Part fills it in.
 	Again []string `json:"again,omitempty"`
 
-	// Unproven are the nodes whose fence devices are others with this change: that they could be
-	// fenced before proves nothing. Part fills it in.
+	// Unproven are the nodes whose fence devices change, which voids their earlier fence
+	// tests. Part fills it in.
 	Unproven []string `json:"unproven,omitempty"`
 }
 
@@ -91,9 +91,9 @@ type Join struct {
 	Remember bool `json:"remember,omitempty"`
 }
 
-// Lost says that a member fell silent on all links for the failure timeout.
-// Seen is the state's index on which that was found: a node that joined after it
-// is not meant. 0 means whoever is there.
+// Lost says that a member fell silent on all links for the failure timeout. Seen is the
+// state's index on which that was found: a node that joined after it is not meant. 0 skips
+// that check.
 type Lost struct {
 	Node string `json:"node"`
 	Boot uint64 `json:"boot"`
@@ -107,23 +107,23 @@ type Leave struct {
 	Reason string `json:"reason,omitempty"`
 }
 
-// Watched says that a member's watchdog resets it unless a majority of the cluster
-// goes on saying that it may live; or, with a timeout of 0, that it does so no
-// longer. The node proposes it itself.
+// Watched is a watchdog promise: the member's watchdog resets it unless a majority keeps
+// confirming its membership. A timeout of 0 withdraws the promise. The node proposes it
+// itself.
 type Watched struct {
 	Node        string `json:"node"`
 	Boot        uint64 `json:"boot"`
 	Incarnation uint64 `json:"incarnation"`
-	Count       uint64 `json:"count"` // grows with each that this daemon says: an older one may arrive later
+	Count       uint64 `json:"count"` // grows with each promise of this daemon, since they may arrive out of order
 	TimeoutMS   int64  `json:"timeout-ms"`
 }
 
-// LetGo is what the Meta of an ordered start says ("true") when another node has stopped
-// the resource well a moment ago.
+// LetGo is set to "true" in the Meta of a start when another node stopped the resource
+// cleanly a moment ago.
 const LetGo = "let-go"
 
-// Released is what the Meta of an ordered start says ("true") when the resource was stopped
-// well this very moment, and runs nowhere: nobody needs to look for a rival.
+// Released is set to "true" in the Meta of a start when the resource has just stopped
+// cleanly and runs nowhere, so the agent need not check for another holder.
 const Released = "released"
 
 // Left says that a leaving node runs nothing any more and may go, or nothing but
@@ -169,7 +169,7 @@ type Result struct {
 	Void bool `json:"void,omitempty"`
 }
 
-// Results are some that came at the same time.
+// Results is a batch of results in one entry.
 type Results []Result
 
 // Expire ends an operation that its executor never answered.
@@ -187,8 +187,8 @@ type FenceBegin struct {
 	Executor string `json:"executor"`
 	Attempt  int    `json:"attempt"`
 	DelayMS  int64  `json:"delay-ms,omitempty"`
-	// Seen is the state's index on which it was decided: a target that joined after
-	// it is not meant. 0 means whoever is there.
+	// Seen is the state's index on which it was decided: a target that joined after it is not
+	// meant. 0 skips that check.
 	Seen uint64 `json:"seen,omitempty"`
 
 	// Requested names the operator who asked for it. Only such a request may
@@ -203,7 +203,7 @@ type FenceBegin struct {
 	// to stop (see [Kept]).
 	Left bool `json:"left,omitempty"`
 
-	// Fell says that the executor of the attempt before was lost while it was at it.
+	// Fell says that the executor of the attempt before was lost during that attempt.
 	Fell bool `json:"fell,omitempty"`
 }
 
@@ -232,7 +232,7 @@ type TakeOver struct {
 	Wakes   bool            `json:"wakes,omitempty"` // the one that takes over goes on to switch the node on
 }
 
-// FenceConfirm is a person's word that a node is off.
+// FenceConfirm is an operator's confirmation that a node is off.
 type FenceConfirm struct {
 	Target  string          `json:"target"`
 	Boot    uint64          `json:"boot"`
@@ -247,7 +247,7 @@ type TestFencing struct {
 // FenceTested is one member's answer to a test.
 type FenceTested struct {
 	ID     string     `json:"id"`
-	Node   string     `json:"node"` // who answers
+	Node   string     `json:"node"` // the answering member
 	Answer TestAnswer `json:"answer"`
 }
 
@@ -280,8 +280,8 @@ type SetAttribute struct {
 	Resource    string `json:"resource,omitempty"`
 }
 
-// SetResource changes what an operator asked of a resource. Nil fields stay; an
-// empty text returns to the configuration's word.
+// SetResource changes what an operator asked of a resource. Nil fields stay; an empty text
+// returns to the configured value.
 type SetResource struct {
 	Resource    string  `json:"resource"`
 	TargetRole  *string `json:"target-role,omitempty"`
@@ -322,8 +322,8 @@ type ForgetFencings struct {
 	Target string `json:"target,omitempty"` // empty: of all nodes
 }
 
-// Alerted says that the events of all entries up to Index were sent to whoever
-// is to be alerted.
+// Alerted says that the events of all entries up to Index were sent to the alert
+// recipients.
 type Alerted struct {
 	Index uint64 `json:"index"`
 }

@@ -8,16 +8,16 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Part completes a change of the configuration by what it ends: which resources are
-// gone with it, and what has to stay in force until they have stopped. It is for
-// whoever proposes the change, from the state that the change is made on.
+// Part fills in what a configuration change removes, and what must stay in force until the
+// removed resources have stopped. The proposer calls it with the state on which the change
+// is based.
 //
-// What is removed runs on for a moment, and it has to stop as it ran: after what stood
-// on it, before what it stood on, with its own parameters and timeouts. So the whole
-// top-level resources of which something is removed stay as they were, and what is to
-// come in their place waits. Two resources belong together when one is to take the
-// name of the other, or a place in its group, or may be the same thing under another
-// name: a file system must not be mounted anew while it is still mounted.
+// A removed resource must stop under its old configuration: after its dependents, before
+// its dependencies, with its own parameters and timeouts. So the whole top-level resources
+// of which something is removed stay as they were, and what is to come in their place
+// waits. Two resources belong together when one is to take the name of the other, or a
+// place in its group, or may be the same thing under another name: a file system must not
+// be mounted anew while it is still mounted.
 func (c *SetConfig) Part(from *State) {
 	c.Ends, c.Remains, c.Again, c.Unproven = ended(from, c.Policy), nil, timeoutCorrected(from, c.Policy), unproven(from, c.Policy)
 	for _, option := range []string{"stop-orphan-resources", "stop-removed-resources"} {
@@ -35,8 +35,8 @@ func (c *SetConfig) Part(from *State) {
 	}
 }
 
-// ended are the names that operators may have spoken of and that are gone, or something
-// else now.
+// ended returns the resource names that may have operator settings and that the next
+// configuration removes, or reuses for another kind or agent.
 func ended(from *State, next *policy.Config) []string {
 	last := from.Config.Policy
 	olds, _ := index(last)
@@ -102,8 +102,7 @@ func index(c *policy.Config) (all map[string]*policy.Resource, tops map[string]s
 	return all, tops
 }
 
-// shape is what a primitive is to those who stop it: its agent, and whether it has
-// several instances.
+// shape is what matters for stopping a primitive: its agent and how it is cloned.
 type shape struct {
 	agent                        string
 	cloned, numbered, promotable bool
@@ -118,9 +117,9 @@ func shapeOf(r, top *policy.Resource, c *policy.Config) shape {
 	return s
 }
 
-// becomes says whether what runs in one shape can go on in another one. What has
-// numbers can not go on without them, and what is promoted has to be demoted as the
-// clone that it was.
+// becomes says whether what runs in one shape can go on in another one. A change of
+// globally-unique needs a stop, and a promoted instance must be demoted while it is still a
+// clone.
 func (s shape) becomes(next shape) bool {
 	return s.agent == next.agent && s.numbered == next.numbered && (!s.promotable || next.cloned)
 }
@@ -248,8 +247,8 @@ func (p *configDiff) sameMembers(name string) bool {
 	return slices.Equal(partNames(p.olds[name]), partNames(p.nexts[name]))
 }
 
-// identity is by what one recognises a thing under another name: the same agent with
-// the same parameters, or one that speaks of the same path, device, address or unit.
+// identity returns the keys by which a renamed resource is recognised: its agent with all
+// parameters, and each path, device, address or unit that it names.
 func identity(r *policy.Resource, c *policy.Config) []string {
 	var out, all []string
 	r = expanded(r, c)

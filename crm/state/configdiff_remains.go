@@ -98,8 +98,9 @@ func (p *configDiff) isNew(top string) bool {
 	return true
 }
 
-// earlier are the constraints about what stays as it was. What stops keeps its place in
-// the order and nothing else: who did not stand on it runs on, wherever it is.
+// earlier returns the old constraints that stay in force with the remains. A removed
+// resource keeps only its orderings, so resources that are not ordered after it keep
+// running.
 func (p *configDiff) earlier(r *Remains) []policy.Constraint {
 	mine := map[string]bool{}
 	for i := range r.Resources {
@@ -108,7 +109,7 @@ func (p *configDiff) earlier(r *Remains) []policy.Constraint {
 		}
 	}
 	stays := func(name string) bool { return !mine[name] || !p.wholly(p.olds[name]) }
-	stands := func(name string) bool { return !isDevice(p.olds[name]) } // nothing stands on a fence device
+	stands := func(name string) bool { return !isDevice(p.olds[name]) } // nothing depends on a fence device
 	var out []policy.Constraint
 	for _, c := range p.old.Constraints {
 		for _, one := range p.earlierForm(c) {
@@ -138,10 +139,9 @@ func (p *configDiff) wholly(r *policy.Resource) bool {
 	return all
 }
 
-// contradicts looks for an order that is new and turns an earlier one round: both
-// together, everything would wait for everything. Such an order waits, or the group that
-// asks for it. It says whether it has found one. The remains end one after the other, so
-// that what is left of them has to fit to what is new each time.
+// contradicts looks for a new ordering that reverses one kept in the remains, which would
+// deadlock. It defers that ordering, or the group that implies it, and reports whether it
+// found one. Remains end one by one, so subsets of them are checked too.
 func (p *configDiff) contradicts(all []Remains) bool {
 	for left := range subsets(len(all)) {
 		if p.holdBack(all, p.startsWith(all, left).loop()) {
@@ -151,8 +151,8 @@ func (p *configDiff) contradicts(all []Remains) bool {
 	return false
 }
 
-// subsets are those of so many things, the largest first; of many things only all of them
-// and each alone.
+// subsets yields the non-empty subsets of n items, the full set first. For more than four
+// items it yields only the full set and each single item.
 func subsets(n int) iter.Seq[func(i int) bool] {
 	return func(yield func(func(int) bool) bool) {
 		if n > 4 {
@@ -171,7 +171,7 @@ func subsets(n int) iter.Seq[func(i int) bool] {
 	}
 }
 
-// startsWith is who starts after whom while some of the remains are left.
+// startsWith returns the start order while some of the remains are left.
 func (p *configDiff) startsWith(all []Remains, left func(i int) bool) startOrder {
 	g, waits := startOrder{}, map[string]bool{}
 	for i, r := range all {
@@ -209,7 +209,8 @@ func (p *configDiff) startsWith(all []Remains, left func(i int) bool) startOrder
 	return g
 }
 
-// holdBack lets one of those wait that ask for a circle, if it is new.
+// holdBack defers one new constraint or group of an ordering cycle, and reports whether it
+// found one.
 func (p *configDiff) holdBack(all []Remains, circle []orderedBy) bool {
 	old := ""
 	for _, why := range circle {

@@ -15,8 +15,8 @@
 //   - a command whose premise has passed (a configuration made on an older
 //     base, an order decided before something changed under it, a result of an
 //     operation that is void) changes nothing and says so;
-//   - a node's operations and history are bound to its boot and to the
-//     incarnation of its daemon: what an earlier life was told or said is void.
+//   - a node's operations and history are bound to its boot and to the incarnation of its
+//     daemon: orders and results of an earlier one are void.
 //
 // It never does I/O, and it decodes no HCL: the proposer sends text and decoded
 // form together, because a decoder of another version must not give another

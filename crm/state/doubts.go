@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// FenceDoubt is what speaks against a fence device for one node: it said that the node is
-// off, and that was wrong. See [fencing.Doubt].
+// FenceDoubt is evidence against a fence device for one node: it said that the node is off,
+// and that was wrong. See [fencing.Doubt].
 //
 // It ends when better is known: the device has fenced the node for certain, its part of the
 // configuration is another one, or a test finds the machine that it seemed to hit in the same

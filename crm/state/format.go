@@ -6,10 +6,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Format is the format of the log that a command needs (membership/core numbers
-// them): whoever proposes it makes sure that the log has come as far, for a
-// member with an older program would apply the entry differently, and its state
-// would be another one from then on.
+// Format returns the log format that a command needs (membership/core numbers them). The
+// proposer must check that the log has reached it, because a member with an older program
+// would apply the entry differently and its state would diverge.
 //
 // Apply may change what an entry means only by a new command or a new field, and
 // each of these gets the next number here.
@@ -171,7 +170,7 @@ func (c *Command) Fit(inForce uint64) {
 	}
 	if c.Forget != nil && c.Forget.Idle {
 		own := *c.Forget
-		own.Idle = false // whoever proposes it has looked
+		own.Idle = false // the proposer has checked it
 		c.Forget = &own
 	}
 	if c.Result != nil && c.Result.Record.NeverRan {

@@ -53,15 +53,15 @@ func Marks(parameter, value string) []string {
 	return marks
 }
 
-// Former is something that a resource still has and is not configured to have any more:
-// it was started with it, and runs.
+// Former is a running resource that still holds a mark which its configuration no longer
+// gives it.
 type Former struct {
 	Resource string // the primitive
 	Node     string
 }
 
-// FormerOwners finds, for each of the marks that wanted names, who still has it from its
-// last start although the configuration gives it something else.
+// FormerOwners finds, for each wanted mark, the resources that still hold it from their
+// last start although they are no longer configured with it.
 func (s *State) FormerOwners(c *policy.Config, wanted map[string]bool) map[string][]Former {
 	out := map[string][]Former{}
 	for _, node := range sortedKeys(s.Nodes) {

@@ -40,8 +40,8 @@ func (s *State) InForce() *policy.Config {
 	return &next
 }
 
-// callable says by which name a constraint calls each resource: for what is in a clone, the
-// clone stands.
+// callable maps each resource to the name that constraints use for it: the clone's name for
+// anything inside a clone.
 func callable(list []policy.Resource) map[string]string {
 	out := map[string]string{}
 	for i := range list {

@@ -154,7 +154,7 @@ func (s *State) NextExpiry(now time.Time) time.Time {
 	return time.Unix(next, 0)
 }
 
-// Status is the present in the engine's words.
+// Status converts the state to the policy engine's status.
 func (s *State) Status(dc string, quorum bool) *policy.Status {
 	st := &policy.Status{Quorum: quorum, DC: s.nodeID(dc)}
 	names := sortedKeys(s.Nodes)
@@ -179,10 +179,10 @@ func (s *State) nodeID(name string) string {
 	return name
 }
 
-// nodeState says in a CIB's words: a member is in the membership and online; a
-// lost node has left the membership while it was expected there; everything
-// else, a node that never joined included, is known to be down, because the
-// state, unlike a cluster that starts without memory, knows all who ever joined.
+// nodeState says in a CIB's words: a member is in the membership and online; a lost node
+// has left the membership while it was expected there; everything else, a node that never
+// joined included, is known to be down, because the state, unlike a cluster that starts
+// without memory, knows all nodes that ever joined.
 func (s *State) nodeState(name, devices string, inFlight []*Operation) policy.NodeState {
 	n := s.Nodes[name]
 	ns := policy.NodeState{ID: s.nodeID(name), Name: name}
@@ -206,8 +206,8 @@ func (s *State) nodeState(name, devices string, inFlight []*Operation) policy.No
 	return ns
 }
 
-// transientAttributes are the node's attributes that end with its boot, and what
-// the engine wants to know of it. devices are those by which it has to be let in.
+// transientAttributes are the node's attributes that end with its boot, and what the engine
+// wants to know of it. devices are those that must unfence it.
 func (n *Node) transientAttributes(devices string) []policy.NVSet {
 	set := policy.NVSet{ID: n.Name + "-until-reboot"}
 	add := func(name, value string) { set.Pairs = append(set.Pairs, policy.Pair{Name: name, Value: value}) }
@@ -312,8 +312,8 @@ func (o *Operation) pendingRecord() policy.OpRecord {
 		IntervalMS: o.Action.IntervalMS, CallID: -1, RC: 193, Status: policy.OpPending,
 		ExpectedRC: int64(o.Action.ExpectedRC), TransitionID: int64(o.Index), Decider: "holdfast", MagicOK: true,
 		OnNode: o.Node, LastChange: o.At / 1000, MigrateSource: o.Action.MigrateSource, MigrateTarget: o.Action.MigrateTarget,
-		// Without it the engine would take it for one with other parameters: it would
-		// forgive the resource's failures and want it restarted.
+		// Without it the engine would take it for one with other parameters: it would clear the
+		// resource's failures and want it restarted.
 		Digest: o.Action.Digest,
 	}
 }

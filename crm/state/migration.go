@@ -1,9 +1,9 @@
 package state
 
-// keepMigration keeps a node's half of a live migration when something else becomes its last
-// word. Each half tells where a resource may be only together with the other one, and with
-// what came after it: when migrate_from has failed, the resource may still run on the source,
-// unless that was stopped after its migrate_to.
+// keepMigration keeps a node's half of a live migration when a later operation replaces its
+// last record. Each half tells where a resource may be only together with the other one,
+// and with what came after it: when migrate_from has failed, the resource may still run on
+// the source, unless that was stopped after its migrate_to.
 func (t *transition) keepMigration(n *Node, name, next string) {
 	old := n.History[name]
 	if old == nil {

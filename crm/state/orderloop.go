@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// startOrder is who starts after whom. Everything begins and ends: of a primitive both
-// are one moment, and all members lie between the begin and the end of their collective.
+// startOrder is the graph of start orderings. A primitive is one vertex; a collective has a
+// begin and an end vertex, with its members in between.
 type startOrder map[string][]startsBefore
 
 type startsBefore struct {
@@ -54,8 +54,8 @@ func (g startOrder) addResource(r *policy.Resource, why orderedBy) {
 	}
 }
 
-// addConstraint adds an order. One that waits for a stop keeps two apart in time: then
-// nothing stands on anything.
+// addConstraint adds an order. Orders after a stop or demotion, and serializing ones,
+// create no start dependency and are skipped.
 func (g startOrder) addConstraint(o *policy.Order, find func(name string) *policy.Resource, why orderedBy) {
 	if o == nil || o.Kind == "Serialize" || strings.EqualFold(o.FirstAction, policy.TaskStop) || strings.EqualFold(o.FirstAction, policy.TaskDemote) {
 		return
@@ -80,7 +80,7 @@ func (g startOrder) addConstraint(o *policy.Order, find func(name string) *polic
 	}
 }
 
-// loop is what asks for the orders of one circle, or nothing.
+// loop returns the sources of the edges of one cycle, or nil.
 func (g startOrder) loop() []orderedBy {
 	const open, done = 1, 2
 	seen := map[string]int{}

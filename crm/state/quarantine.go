@@ -33,8 +33,7 @@ func (t *transition) quarantine(node string) {
 	t.audit("node %s: standby, for it was %s", node, set.Quarantine)
 }
 
-// endQuarantines gives nodes back when no other is left: an unreliable home is
-// better than none.
+// endQuarantines takes nodes out of quarantine when no other node can run resources.
 func (t *transition) endQuarantines() {
 	for _, name := range sortedKeys(t.s.Settings.Nodes) {
 		set := t.s.Settings.Nodes[name]
@@ -58,7 +57,7 @@ func (t *transition) servedWithout(node string) bool {
 	return false
 }
 
-// keptEmpty says whether a node is in standby, by a person's word or by the
+// keptEmpty says whether a node is in standby, by an operator's setting or by the
 // configuration.
 func (t *transition) keptEmpty(node string) bool {
 	if set := t.s.Settings.Nodes[node]; set.Standby || set.StandbyReboot {

@@ -40,13 +40,13 @@ func (t *transition) keepRemains(list []Remains) {
 	}
 }
 
-// endRemoved looks after each command where what was removed still runs. Where nothing
-// of it does, the configuration counts as it was set last, and nobody knows of what was
-// removed any more: its agent is not asked again.
+// endRemoved checks after each command where removed resources still run. Once a set of
+// remains runs nowhere, the new configuration applies there and the removed resources are
+// forgotten; their agents are not called again.
 //
-// Invariant: a removed resource is forgotten only when it runs nowhere and nothing of it
-// is under way. Where its fate is not known, because a daemon ended in the midst of an
-// operation, it stays until somebody has looked.
+// Invariant: a removed resource is forgotten only when it runs nowhere and nothing of it is
+// under way. Where its state is not known, because a daemon ended in the midst of an
+// operation, it stays until it has been probed.
 func (t *transition) endRemoved() {
 	if len(t.s.Removed) == 0 {
 		return
@@ -162,7 +162,7 @@ func (t *transition) letGo(n *Node, op *Operation) {
 	}
 }
 
-// Beside are the resources that stay and may have stood on what is removed, or belong to
+// Beside are the resources that stay and may have depended on what is removed, or belong to
 // it: until it has stopped, some of them can not run.
 func (r *Remains) Beside() map[string]bool {
 	out := map[string]bool{}

@@ -7,8 +7,8 @@ import (
 	"fmt"
 )
 
-// Format is the version of the snapshot's form. A binary reads its own and all
-// earlier ones, and refuses later ones: half understood state is no state.
+// Format is the version of the snapshot's form. A binary reads its own and all earlier
+// ones, and refuses later ones, which it might misread.
 const Format = 1
 
 type snapshot struct {

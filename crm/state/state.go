@@ -140,8 +140,8 @@ type Node struct {
 	Fenced      bool   `json:"fenced,omitempty"`  // Boot was confirmed off: it may not join in that boot again
 	Kept        []Kept `json:"kept,omitempty"`    // what it left running when it went; only while it is down
 
-	// Unseen are the primitives that it had left running when its daemon came back, until
-	// somebody has looked whether they run.
+	// Unseen are the primitives that it had left running when its daemon came back, until they
+	// have been probed.
 	Unseen []string `json:"unseen,omitempty"`
 
 	Watchdog  Watchdog  `json:"watchdog,omitzero"`
@@ -156,7 +156,7 @@ type Node struct {
 	Failures   map[string]Failure          `json:"failures,omitempty"`   // by "RSC#OP_INTERVALMS"
 }
 
-// Watchdog is what a node's own hardware does for its fencing.
+// Watchdog is a node's current watchdog promise; see [Watched].
 type Watchdog struct {
 	TimeoutMS int64  `json:"timeout-ms,omitempty"` // 0: nothing that anyone may rely on
 	Count     uint64 `json:"count"`                // of the last [Watched] of this daemon
@@ -181,8 +181,8 @@ type ResourceHistory struct {
 	// given: a restarted daemon looks after the resource by them.
 	Last *policy.Action `json:"last,omitempty"`
 
-	// Look says that a person has cleaned up its failures: it runs as far as anybody knows, and
-	// is looked at once more. The next result ends that.
+	// Look says that a person has cleaned up its failures: it is believed to run, and is
+	// probed once more. The next result ends that.
 	Look bool `json:"look,omitempty"`
 }
 
@@ -221,8 +221,8 @@ type NodeSetting struct {
 	At            int64  `json:"at,omitempty"`
 }
 
-// ResourceSetting is what an operator asked of a resource. Empty fields leave
-// the configuration's word.
+// ResourceSetting is what an operator asked of a resource. Empty fields leave the
+// configured value.
 type ResourceSetting struct {
 	TargetRole  string `json:"target-role,omitempty"` // Started, Stopped, Promoted, Unpromoted
 	Maintenance string `json:"maintenance,omitempty"` // "true" or "false"
@@ -292,13 +292,13 @@ type Fencing struct {
 	Executor    string `json:"executor,omitempty"`
 	Incarnation uint64 `json:"incarnation,omitempty"` // of the executor
 	Attempt     int    `json:"attempt"`
-	Since       int64  `json:"since,omitempty"` // begin or end of this attempt, by the clock of who said so
+	Since       int64  `json:"since,omitempty"` // begin or end of this attempt, by the proposer's clock
 	Running     bool   `json:"running"`         // an executor is at it
 	Retry       int64  `json:"retry,omitempty"` // not before, Unix milliseconds
 	Begun       int64  `json:"begun"`
 	DelayMS     int64  `json:"delay-ms,omitempty"`
 	LastError   string `json:"last-error,omitempty"`
-	Fell        []Fell `json:"fell,omitempty"` // who was at it, and fell silent
+	Fell        []Fell `json:"fell,omitempty"` // earlier executors that were lost during their attempts
 }
 
 // Fell is a node that was to fence another one, and was lost before it had an answer. It may

@@ -42,7 +42,7 @@ func param(r *policy.Resource, name string) (string, bool) {
 	return "", false
 }
 
-// OthersAtWork are the nodes that could fence this one: none can confirm its own end.
+// OthersAtWork are the nodes that could fence this one: none can confirm its own fencing.
 func (s *State) OthersAtWork(name string) []string {
 	var out []string
 	for _, other := range sortedKeys(s.Nodes) {

@@ -7,9 +7,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// timeoutCorrected are the resources of which an operation ran out of time and has another timeout in
-// the next configuration. Like a corrected parameter, that calls for another try: whoever
-// takes a slip of the keyboard back has the services back, without cleaning up after it.
+// timeoutCorrected are the resources of which an operation ran out of time and has another
+// timeout in the next configuration. Like a corrected parameter, that calls for another
+// try: fixing a mistyped timeout brings the service back without a cleanup.
 func timeoutCorrected(from *State, next *policy.Config) []string {
 	last := from.Config.Policy
 	if last == nil {

@@ -1,8 +1,8 @@
 package state
 
-// Unasked is the state as if nobody had asked yet what runs of some resources on some nodes, by
-// their names in the history. Fail counts stay. It is for thought only: nobody applies anything
-// to it.
+// Unasked returns the state without the histories that which selects, as if those resources
+// had not been probed. Fail counts stay. It is only for planning; no entry is applied to
+// it.
 func Unasked(s *State, which func(resource, node string) bool) *State {
 	next := *s
 	t := &transition{s: &next, c: &Command{}}

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// unfencer is a fence device by which nodes have to be let in, and what it
-// protects, in short.
+// unfencer is a fence device that provides unfencing, with a fingerprint of what it
+// protects.
 type unfencer struct {
 	device *policy.Resource
 	print  string
@@ -40,8 +40,8 @@ func unfencers(c *policy.Config) []unfencer {
 	return list
 }
 
-// forNode is what a node has to be let in to; "" is nothing. Another text means that a
-// device is new, or protects something else.
+// forNode returns the fingerprints of the devices that must unfence a node, or "". The text
+// changes when a device is added or protects something else.
 func forNode(list []unfencer, node string) string {
 	var prints []string
 	for _, u := range list {
@@ -66,7 +66,7 @@ func protects(param string) bool {
 	return true
 }
 
-// unfences says whether a resource is a fence device by which a node is let in.
+// unfences says whether a resource is a fence device that provides unfencing.
 func unfences(r *policy.Resource) bool {
 	provides, said := saysProvides(r)
 	return r.Class == "stonith" && !Removing(r) && (provides == "unfencing" || !said && fencing.LetsIn(r.Type))
@@ -83,8 +83,8 @@ func saysProvides(r *policy.Resource) (value string, said bool) {
 	return "", false
 }
 
-// provideUnfencing tells the engine of the agents that are known for it that nodes
-// have to be let in by them.
+// provideUnfencing adds provides = "unfencing" to the devices whose agent is known to need
+// it.
 func provideUnfencing(list []policy.Resource) []policy.Resource {
 	copied := false
 	for i := range list {

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// unproven are the nodes that were seen to be ones that can be fenced, by a device that is
-// another one in the next configuration, or gone.
+// unproven returns the nodes with a proven fencing whose device is changed or removed by
+// the next configuration.
 func unproven(from *State, next *policy.Config) []string {
 	if from.Config.Policy == nil {
 		return nil

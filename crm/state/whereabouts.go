@@ -2,13 +2,13 @@ package state
 
 import "slices"
 
-// whereabouts says where primitives may run. It reads what the nodes know once for all
-// who ask: after each entry of the log that is every removed resource.
+// whereabouts says where primitives may run. It indexes the histories once, because every
+// removed resource is looked up after each log entry.
 type whereabouts struct {
 	nodes    []*Node               // by name
 	numbered []map[string][]string // for each node, the instances of a primitive that have a number
 	busy     map[onNode]bool
-	probes   bool // it is looked where a resource runs of which nothing is known
+	probes   bool // resources in an unknown state get probed
 }
 
 // onNode is a primitive on a node.
