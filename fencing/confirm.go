@@ -23,7 +23,7 @@ func CheckManual(target string, c ManualConfirm, lastBeat, now time.Time) error 
 	}
 	if age, fresh := beatAge(lastBeat, now); fresh && c.Forced < 2 {
 		return fmt.Errorf("confirm %s off: it sent a heartbeat %v ago, so it is on; switch it off first, "+
-			"or insist twice (--force --force) if that heartbeat cannot be its own", target, age.Round(time.Millisecond))
+			"or insist twice (--insist --insist) if that heartbeat cannot be its own", target, age.Round(time.Millisecond))
 	}
 	return nil
 }

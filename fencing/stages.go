@@ -48,7 +48,7 @@ func (o *Operation) enterStep(now time.Time) {
 	o.try = 0
 	s := o.current()
 	if s.Class == Manual {
-		o.report("%s waits for a person: when %s is surely off, run: crm node fenced %s --confirm", s.Device, o.spec.Target, o.spec.Target)
+		o.report("%s waits for a person: when %s is surely off, run: crm node confirm-off %s", s.Device, o.spec.Target, o.spec.Target)
 		return
 	}
 	if wait := o.delay(s); wait > 0 {

@@ -42,7 +42,7 @@ func (s *Server) silent(ctx context.Context, name string, word fencing.ManualCon
 		return nil
 	}
 	if how := s.backend.ProbeHost(ctx, name); how != "" {
-		return errorf(Unsafe, "%s is on: %s; switch it off first, or start its daemon, which tells the cluster that it has booted; insist twice (--force --force) if that can not be its own answer", name, how)
+		return errorf(Unsafe, "%s is on: %s; switch it off first, or start its daemon, which tells the cluster that it has booted; insist twice (--insist --insist) if that can not be its own answer", name, how)
 	}
 	return nil
 }

@@ -1,7 +1,7 @@
 // Copyright IBM Corp. 2014, 2026
 // SPDX-License-Identifier: MPL-2.0
 //
-// Of generate.go, how a text becomes a string.
+// From github.com/hashicorp/hcl/v2/hclwrite/generate.go: how a text becomes a string.
 
 package hclformat
 

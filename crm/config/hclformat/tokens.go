@@ -1,7 +1,7 @@
 // Copyright IBM Corp. 2014, 2026
 // SPDX-License-Identifier: MPL-2.0
 //
-// Of tokens.go and parser.go, what laying out needs.
+// From github.com/hashicorp/hcl/v2/hclwrite/{tokens,parser}.go: what laying out needs.
 
 package hclformat
 
