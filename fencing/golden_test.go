@@ -1,46 +1,20 @@
 package fencing
 
 import (
-	"flag"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
+	"github.com/holdfast-ha/holdfast/internal/golden"
 )
-
-var rewrite = flag.Bool("rewrite", false, "write the goldens anew; then read the diff")
 
 // TestStories runs the scripts under testdata. A script is prose, then blocks:
 // command lines, a line "----", the output, an empty line.
 func TestStories(t *testing.T) {
-	files, err := filepath.Glob("testdata/*.txt")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no stories: %v", err)
-	}
-	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
-			old, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			got := (&story{now: origin}).play(string(old))
-			if *rewrite {
-				if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
-					t.Fatal(err)
-				}
-				return
-			}
-			if diff := cmp.Diff(string(old), got); diff != "" {
-				t.Errorf("%s (-want +got), or run with -rewrite:\n%s", file, diff)
-			}
-		})
-	}
+	golden.Scripts(t, "testdata/*.txt", func(_ *testing.T, script string) string { return (&story{now: origin}).play(script) })
 }
 
 var origin = time.Date(2026, 10, 3, 14, 6, 40, 0, time.UTC)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/golden"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -33,7 +34,7 @@ func TestRecordedDecisions(t *testing.T) {
 			})
 		}
 	})
-	if *rewrite {
+	if golden.Rewriting() {
 		writePassing(t, entries, verdicts)
 	}
 	passing := readPassing(t)

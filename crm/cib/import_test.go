@@ -5,19 +5,15 @@ import (
 	"compress/gzip"
 	"encoding/base64"
 	"encoding/json"
-	"flag"
 	"io"
 	"os"
 	"regexp"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
+	"github.com/holdfast-ha/holdfast/internal/golden"
 	"github.com/holdfast-ha/holdfast/policy"
 )
-
-var rewrite = flag.Bool("rewrite", false, "write what was found into the golden files")
 
 // TestImportEverything compares the reading of a document that has every
 // element once with a golden file, positions included.
@@ -41,19 +37,7 @@ func TestImportEverything(t *testing.T) {
 	// One line for each position keeps the golden file readable.
 	position := regexp.MustCompile(`"pos": \{\s+"file": "everything.xml",\s+"line": (\d+)\s+\}`)
 	text := position.ReplaceAllString(got.String(), `"pos": "line $1"`)
-	const golden = "testdata/everything.json"
-	if *rewrite {
-		if err := os.WriteFile(golden, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(golden)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(string(want), text); diff != "" {
-		t.Errorf("read otherwise than %s (-want +got):\n%s", golden, diff)
-	}
+	golden.File(t, "testdata/everything.json", text)
 }
 
 func TestMalformedInputIsOneErrorWithItsLine(t *testing.T) {

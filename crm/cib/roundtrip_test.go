@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/internal/golden"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -56,7 +57,7 @@ func TestRecordedRoundTrips(t *testing.T) {
 	}
 	t.Logf("%d recorded CIBs: config %d, cib %d, plan %d, xml %d", len(entries),
 		totals["config"], totals["cib"], totals["plan"], totals["xml"])
-	if *rewrite {
+	if golden.Rewriting() {
 		slices.Sort(lines)
 		if err := os.WriteFile(roundTripFile, []byte(roundTripHeader+strings.Join(lines, "")), 0o644); err != nil {
 			t.Fatal(err)
@@ -67,7 +68,7 @@ func TestRecordedRoundTrips(t *testing.T) {
 func readRoundTrips(t *testing.T) map[string][]string {
 	t.Helper()
 	text, err := os.ReadFile(roundTripFile)
-	if err != nil && !*rewrite {
+	if err != nil && !golden.Rewriting() {
 		t.Fatal(err)
 	}
 	passing := map[string][]string{}
@@ -183,20 +184,8 @@ func TestLegacyAsText(t *testing.T) {
 	}
 	text := config.Encode(doc.Decoded(), "cluster.hcl")
 	_, diags := config.Decode(config.NewSet(text), config.Options{NoLints: true, ACLsWork: true})
-	for name, got := range map[string]string{"testdata/legacy.hcl": string(text.Text), "testdata/legacy-findings.txt": diags.String()} {
-		if *rewrite {
-			if err := os.WriteFile(name, []byte(got), 0o644); err != nil {
-				t.Fatal(err)
-			}
-		}
-		want, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if diff := cmp.Diff(string(want), got); diff != "" {
-			t.Errorf("%s (-want +got; -rewrite accepts):\n%s", name, diff)
-		}
-	}
+	golden.File(t, "testdata/legacy.hcl", string(text.Text))
+	golden.File(t, "testdata/legacy-findings.txt", diags.String())
 }
 
 // TestExportIsValid asks a validator about the exports of all fixtures.

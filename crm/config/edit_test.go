@@ -3,37 +3,23 @@ package config
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/holdfast-ha/holdfast/internal/golden"
 )
 
 // stories runs every txtar file of a folder of testdata and compares its file
 // "want" with what run makes of the others.
 func stories(t *testing.T, folder string, run func(t *testing.T, ar *txtar.Archive) string) {
-	files, err := filepath.Glob(filepath.Join("testdata", folder, "*.txt"))
-	if err != nil || len(files) == 0 {
-		t.Fatal("no stories in", folder, err)
-	}
-	for _, path := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(path), ".txt"), func(t *testing.T) {
-			ar, err := txtar.ParseFile(path)
-			if err != nil {
-				t.Fatal(err)
-			}
-			got := run(t, ar)
-			if *rewrite {
-				rewriteStory(t, path, ar, got)
-				return
-			}
-			want := file0(ar, "want")
-			if diff := cmp.Diff(strings.TrimRight(want, "\n"), strings.TrimRight(got, "\n")); diff != "" {
-				t.Errorf("%s (-want +got; -rewrite accepts):\n%s", path, diff)
-			}
-		})
-	}
+	golden.Archives(t, filepath.Join("testdata", folder, "*.txt"), func(t *testing.T, ar *txtar.Archive) {
+		ar.Files = slices.DeleteFunc(ar.Files, func(f txtar.File) bool { return f.Name == "want" })
+		got := run(t, ar)
+		ar.Files = append(ar.Files, txtar.File{Name: "want", Data: []byte(got)})
+	})
 }
 
 func file0(ar *txtar.Archive, name string) string {

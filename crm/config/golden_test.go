@@ -2,15 +2,11 @@ package config
 
 import (
 	"bytes"
-	"flag"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -19,8 +15,6 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/systemd"
 	"github.com/holdfast-ha/holdfast/agents/vip"
 )
-
-var rewrite = flag.Bool("rewrite", false, "write what the tests produce into testdata; then read the diff")
 
 // TestStories reads testdata/*.txt. Each tells in prose what it shows, then
 // has documents (NAME.hcl) and what comes of them (want). Lines of the prose
@@ -31,29 +25,12 @@ var rewrite = flag.Bool("rewrite", false, "write what the tests produce into tes
 //	@ lints            also show advice
 //	@ run              as the cluster that is to act on it
 //	@ var NAME=VALUE   a value for a variable
-func TestStories(t *testing.T) {
-	files, err := filepath.Glob("testdata/*.txt")
-	if err != nil || len(files) == 0 {
-		t.Fatal("no stories in testdata", err)
-	}
-	for _, path := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(path), ".txt"), func(t *testing.T) { story(t, path) })
-	}
-}
+func TestStories(t *testing.T) { stories(t, ".", story) }
 
-func story(t *testing.T, path string) {
-	ar, err := txtar.ParseFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+func story(t *testing.T, ar *txtar.Archive) string {
 	opt := storyOptions(t, string(ar.Comment))
 	var docs []Document
-	var want []byte
 	for _, f := range ar.Files {
-		if f.Name == "want" {
-			want = f.Data
-			continue
-		}
 		docs = append(docs, Document{Name: f.Name, Text: f.Data})
 	}
 	d, diags := Decode(NewSet(docs...), opt)
@@ -64,13 +41,7 @@ func story(t *testing.T, path string) {
 		}
 		got += dump(d)
 	}
-	if *rewrite {
-		rewriteStory(t, path, ar, got)
-		return
-	}
-	if diff := cmp.Diff(strings.TrimRight(string(want), "\n"), strings.TrimRight(got, "\n")); diff != "" {
-		t.Errorf("%s (-want +got; -rewrite accepts):\n%s", path, diff)
-	}
+	return got
 }
 
 func storyOptions(t *testing.T, prose string) Options {
@@ -97,19 +68,6 @@ func storyOptions(t *testing.T, prose string) Options {
 		}
 	}
 	return opt
-}
-
-func rewriteStory(t *testing.T, path string, ar *txtar.Archive, got string) {
-	files := ar.Files[:0]
-	for _, f := range ar.Files {
-		if f.Name != "want" {
-			files = append(files, f)
-		}
-	}
-	ar.Files = append(files, txtar.File{Name: "want", Data: []byte(got)})
-	if err := os.WriteFile(path, txtar.Format(ar), 0o644); err != nil {
-		t.Fatal(err)
-	}
 }
 
 // dump is a configuration as one line per object and argument.

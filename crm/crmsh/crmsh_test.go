@@ -2,47 +2,24 @@ package crmsh
 
 import (
 	"errors"
-	"flag"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/internal/golden"
 )
-
-var rewrite = flag.Bool("rewrite", false, "write what comes out into the stories")
 
 // TestStories carries out the lines of each story, one after the other, and
 // compares what each one said and the documents in the end. The documents must
 // be valid.
 func TestStories(t *testing.T) {
-	files, err := filepath.Glob("testdata/*.txt")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no stories: %v", err)
-	}
-	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
-			archive, err := txtar.ParseFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			got := tell(t, string(archive.Files[0].Data))
-			if diff := cmp.Diff(string(archive.Files[1].Data), got); diff != "" && !*rewrite {
-				t.Errorf("(-want +got):\n%s", diff)
-			}
-			if *rewrite {
-				archive.Files[1].Data = []byte(got)
-				if err := os.WriteFile(file, txtar.Format(archive), 0o644); err != nil {
-					t.Fatal(err)
-				}
-			}
-		})
-	}
+	golden.Archives(t, "testdata/*.txt", func(t *testing.T, archive *txtar.Archive) {
+		got := tell(t, string(archive.Files[0].Data))
+		archive.Files[1].Data = []byte(got)
+	})
 }
 
 func tell(t *testing.T, lines string) string {

@@ -2,57 +2,34 @@ package render
 
 import (
 	"encoding/json"
-	"flag"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/holdfast-ha/holdfast/crm/cib"
+	"github.com/holdfast-ha/holdfast/internal/golden"
 	"github.com/holdfast-ha/holdfast/policy"
 )
-
-var rewrite = flag.Bool("rewrite", false, "write what is rendered into the golden files")
 
 // TestStatus reads stories: a CIB, the nodes and the placement that a decision
 // made of it, and for each set of options the display that is wanted. A section
 // "want brief inactive" is rendered with the options Brief and Inactive.
 func TestStatus(t *testing.T) {
-	files, err := filepath.Glob("testdata/*.txtar")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no stories: %v", err)
-	}
-	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {
-			archive, err := txtar.ParseFile(file)
-			if err != nil {
+	golden.Archives(t, "testdata/*.txtar", func(t *testing.T, archive *txtar.Archive) {
+		view := viewOf(t, archive)
+		for i, f := range archive.Files {
+			words := strings.Fields(f.Name)
+			if words[0] != "want" {
+				continue
+			}
+			var b strings.Builder
+			if err := Status(&b, view, optionsOf(words[1:])); err != nil {
 				t.Fatal(err)
 			}
-			view := viewOf(t, archive)
-			for i, f := range archive.Files {
-				words := strings.Fields(f.Name)
-				if words[0] != "want" {
-					continue
-				}
-				var b strings.Builder
-				if err := Status(&b, view, optionsOf(words[1:])); err != nil {
-					t.Fatal(err)
-				}
-				if diff := cmp.Diff(string(f.Data), b.String()); diff != "" && !*rewrite {
-					t.Errorf("%s (-want +got):\n%s", f.Name, diff)
-				}
-				archive.Files[i].Data = []byte(b.String())
-			}
-			if *rewrite {
-				if err := os.WriteFile(file, txtar.Format(archive), 0o644); err != nil {
-					t.Fatal(err)
-				}
-			}
-		})
-	}
+			archive.Files[i].Data = []byte(b.String())
+		}
+	})
 }
 
 func optionsOf(words []string) Options {

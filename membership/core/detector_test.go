@@ -1,10 +1,7 @@
 package core
 
 import (
-	"flag"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,9 +9,9 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
-)
 
-var rewrite = flag.Bool("rewrite", false, "write what came out into testdata")
+	"github.com/holdfast-ha/holdfast/internal/golden"
+)
 
 // field is a set of detectors and the network between them, driven by a
 // script. Packets take a millisecond; everybody ticks every 50 ms, each a
@@ -166,26 +163,7 @@ func (f *field) way(path string, cut bool, link []string) {
 
 // Each file is a story: prose behind #, commands behind >, and what came out.
 func TestDetectorStories(t *testing.T) {
-	files, _ := filepath.Glob("testdata/detector/*.txt")
-	if len(files) == 0 {
-		t.Fatal("no stories")
-	}
-	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
-			b, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			got := tell(string(b))
-			if *rewrite {
-				if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
-					t.Fatal(err)
-				}
-			} else if got != string(b) {
-				t.Errorf("got:\n%s\nwant:\n%s", got, b)
-			}
-		})
-	}
+	golden.Scripts(t, "testdata/detector/*.txt", func(_ *testing.T, script string) string { return tell(script) })
 }
 
 func tell(script string) string {

@@ -4,13 +4,14 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"go.etcd.io/raft/v3/raftpb"
 	"pgregory.net/rapid"
+
+	"github.com/holdfast-ha/holdfast/internal/golden"
 )
 
 // A roster's life as a story: each command with its answer, then the roster.
@@ -80,16 +81,7 @@ func TestRosterStory(t *testing.T) {
 	do("revoke t2", Command{RevokeToken: &RevokeToken{ID: "t2"}})
 	do("a command that says nothing", Command{})
 	conf("in the end", []uint64{1, 3}, nil)
-	const file = "testdata/roster.txt"
-	if *rewrite {
-		if err := os.WriteFile(file, []byte(out.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(file)
-	if err != nil || string(want) != out.String() {
-		t.Errorf("%v; got:\n%s", err, out.String())
-	}
+	golden.File(t, "testdata/roster.txt", out.String())
 }
 
 // The table of applied proposals against a dumb twin that remembers all.

@@ -1,7 +1,6 @@
 package lab
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"strings"
@@ -11,24 +10,13 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/internal/golden"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write the results into the stories")
-
 // TestImitate reads stories: a configuration, and the hosts that are made for it.
-func TestImitate(t *testing.T) {
-	const path = "testdata/imitate.txtar"
-	stories, err := txtar.ParseFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		if *rewrite {
-			if err := os.WriteFile(path, txtar.Format(stories), 0o644); err != nil {
-				t.Error(err)
-			}
-		}
-	}()
+func TestImitate(t *testing.T) { golden.Archives(t, "testdata/imitate.txtar", imitateStories) }
+
+func imitateStories(t *testing.T, stories *txtar.Archive) {
 	files := stories.Files
 	for i := 0; i+1 < len(files); i += 2 {
 		given, want := files[i], &files[i+1]
@@ -47,12 +35,7 @@ func TestImitate(t *testing.T) {
 			for _, note := range notes {
 				got += note + "\n"
 			}
-			if *rewrite {
-				want.Data = []byte(got)
-			}
-			if diff := cmp.Diff(string(want.Data), got); diff != "" {
-				t.Errorf("(-want +got):\n%s", diff)
-			}
+			want.Data = []byte(got)
 		})
 	}
 }
