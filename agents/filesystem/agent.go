@@ -9,6 +9,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/limited"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
 // Config is what an agent needs to know of its host.
@@ -67,8 +69,7 @@ type operation func(context.Context, agents.Request, config) agents.Result
 
 // Run carries one operation out.
 func (a *Agent) Run(ctx context.Context, req agents.Request) agents.Result {
-	began := time.Now()
-	return a.run(ctx, req).During(began, time.Now())
+	return limited.Run(ctx, req, a.run)
 }
 
 // Check reports the parameters that can never be right.
@@ -101,14 +102,8 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 		agents.Monitor:     a.monitor,
 		agents.ValidateAll: a.validate,
 	}[req.Action]
-	if !ok {
-		return agents.Result{
-			Status: agents.NotSupported, Code: agents.ErrUnsupported,
-			Reason: fmt.Sprintf("a file system has no action %q", req.Action),
-		}
-	}
-	if req.Timeout <= 0 {
-		return bad(agents.ErrArgs, "%s of %s: the timeout must be positive, it is %s", req.Action, req.Resource, req.Timeout)
+	if r, refused := outcome.Refusal(ctx, req, "a file system", ok); refused {
+		return r
 	}
 	cfg, problems := a.read(req.Params)
 	if problems == nil && (req.Action == agents.Start || req.Action == agents.ValidateAll) {
@@ -117,44 +112,15 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 	if problems != nil {
 		return agents.Refuse(req, problems)
 	}
-	return a.bounded(ctx, req, cfg, op)
+	// An abandoned operation keeps the lock of its directory, so the next one does not
+	// rely on a state that may still change.
+	what := fmt.Sprintf("%s of %s", req.Action, cfg.directory)
+	return limited.Detached(ctx, what, cleanup, func() agents.Result { return op(ctx, req, cfg) })
 }
 
 // cleanup is how long an operation may take to end after its deadline, before
 // it is left behind in the kernel.
 const cleanup = time.Second
-
-// bounded runs an operation beside us, so that we return in time also when a
-// system call of it hangs. It then still holds the lock of its directory,
-// which keeps the next operation from believing what may still change.
-func (a *Agent) bounded(ctx context.Context, req agents.Request, cfg config, op operation) agents.Result {
-	opCtx, cancel := context.WithTimeout(ctx, req.Timeout)
-	defer cancel()
-	done := make(chan agents.Result, 1)
-	go func() { done <- op(opCtx, req, cfg) }()
-	why := "a system call hangs in the kernel and was left behind"
-	select {
-	case r := <-done:
-		if opCtx.Err() == nil || r.Code == agents.OK {
-			return r
-		}
-		why = r.Reason
-	case <-opCtx.Done():
-		select {
-		case r := <-done:
-			why = r.Reason
-		case <-time.After(cleanup):
-		}
-	}
-	r := agents.Result{
-		Status: agents.TimedOut, Code: agents.ErrGeneric,
-		Reason: fmt.Sprintf("%s of %s did not finish: %s", req.Action, cfg.directory, why),
-	}
-	if ctx.Err() != nil {
-		r.Status = agents.Cancelled
-	}
-	return r
-}
 
 // lock takes the lock of a name, for as long as the work really lasts.
 func (a *Agent) lock(ctx context.Context, name string) (unlock func(), err error) {
@@ -190,12 +156,4 @@ func (a *Agent) startsOf(dir string) int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.starts[dir]
-}
-
-// good is success.
-func good() agents.Result { return agents.Result{Status: agents.Done, Code: agents.OK} }
-
-// bad is an answer that says no.
-func bad(code agents.Code, format string, args ...any) agents.Result {
-	return agents.Result{Status: agents.Done, Code: code, Reason: fmt.Sprintf(format, args...)}
 }

@@ -16,19 +16,20 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
 // monitor looks at the table of mounts; the deeper levels also use the disk.
 func (a *Agent) monitor(ctx context.Context, req agents.Request, c config) agents.Result {
 	t, err := readTable()
 	if err != nil {
-		return bad(agents.ErrGeneric, "cannot read the table of mounts: %v", err)
+		return outcome.Of(agents.ErrGeneric, "cannot read the table of mounts: %v", err)
 	}
 	s := a.find(c)
 	r, top := c.judge(t, s)
 	if r.Code == agents.NotRunning {
 		if why := a.leftBehind(c, s, t.place(c.directory)); why != "" {
-			return bad(agents.ErrGeneric, "%s", why)
+			return outcome.Of(agents.ErrGeneric, "%s", why)
 		}
 	}
 	if r.Code != agents.OK {
@@ -41,13 +42,13 @@ func (a *Agent) monitor(ctx context.Context, req agents.Request, c config) agent
 	}
 	unlock, err := a.lock(ctx, "the disk of "+c.directory)
 	if err != nil {
-		return bad(agents.ErrGeneric, "%v", err)
+		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	defer unlock()
 	if err := check(); err != nil {
-		return bad(agents.ErrGeneric, "%v", err)
+		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
-	return good()
+	return outcome.OK()
 }
 
 // judge says what the table means for the file system.
@@ -56,17 +57,17 @@ func (c config) judge(t table, s source) (agents.Result, *mountinfo.Info) {
 	top := t.top(dir)
 	switch {
 	case top == nil:
-		return bad(agents.NotRunning, ""), nil
+		return outcome.Of(agents.NotRunning, ""), nil
 	case s.is(top):
 	case len(t.at(dir).of(s)) > 0:
-		return bad(agents.ErrGeneric, "%s is hidden: %s is mounted over it on %s", c.device, top.Source, dir), nil
+		return outcome.Of(agents.ErrGeneric, "%s is hidden: %s is mounted over it on %s", c.device, top.Source, dir), nil
 	default:
-		return bad(agents.NotRunning, "%s has %s mounted on it, not %s", dir, top.Source, c.device), nil
+		return outcome.Of(agents.NotRunning, "%s has %s mounted on it, not %s", dir, top.Source, c.device), nil
 	}
 	if readOnly(top) && !c.options.readOnly {
-		return bad(agents.ErrGeneric, "%s on %s is read-only; after an error of the disk? see the kernel's log", c.device, dir), nil
+		return outcome.Of(agents.ErrGeneric, "%s on %s is read-only; after an error of the disk? see the kernel's log", c.device, dir), nil
 	}
-	return good(), top
+	return outcome.OK(), top
 }
 
 // checks is what the request's depth asks for beyond the table, or nil.

@@ -10,54 +10,55 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
 // start mounts the file system.
 func (a *Agent) start(ctx context.Context, _ agents.Request, c config) agents.Result {
 	unlock, err := a.lock(ctx, c.directory)
 	if err != nil {
-		return bad(agents.ErrGeneric, "%v", err)
+		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	defer unlock()
 	s := a.find(c)
 	unlockDevice, err := a.lockDevice(ctx, c, s)
 	if err != nil {
-		return bad(agents.ErrGeneric, "%v", err)
+		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	defer unlockDevice()
 	t, err := readTable()
 	if err != nil {
-		return bad(agents.ErrGeneric, "cannot read the table of mounts: %v", err)
+		return outcome.Of(agents.ErrGeneric, "cannot read the table of mounts: %v", err)
 	}
 	dir := t.place(c.directory)
 	if top := t.top(dir); top != nil && s.is(top) {
 		if readOnly(top) && !c.options.readOnly {
-			return bad(agents.ErrGeneric, "%s is mounted on %s already, but read-only", c.device, dir)
+			return outcome.Of(agents.ErrGeneric, "%s is mounted on %s already, but read-only", c.device, dir)
 		}
 		a.traces.see(c, s, top)
-		return good()
+		return outcome.OK()
 	} else if top != nil {
-		return bad(agents.ErrGeneric, "%s has %s mounted on it already, not %s", dir, top.Source, c.device)
+		return outcome.Of(agents.ErrGeneric, "%s has %s mounted on it already, not %s", dir, top.Source, c.device)
 	}
 	if hidden := t.under(dir); len(hidden) > 0 {
-		return bad(agents.ErrGeneric, "%s is mounted on %s, which a mount on %s would hide; it has to end first, or to come after this one", hidden[0].Source, hidden[0].Mountpoint, dir)
+		return outcome.Of(agents.ErrGeneric, "%s is mounted on %s, which a mount on %s would hide; it has to end first, or to come after this one", hidden[0].Source, hidden[0].Mountpoint, dir)
 	}
 	if err := a.taken(c, s, t); err != nil {
-		return bad(agents.ErrConfigured, "%v", err)
+		return outcome.Of(agents.ErrConfigured, "%v", err)
 	}
 	if s, err = c.usable(s, t); err == nil {
 		err = c.prepare(s)
 	}
 	if err != nil {
-		r := bad(agents.ErrInstalled, "%v", err)
+		r := outcome.Of(agents.ErrInstalled, "%v", err)
 		r.Lacks = true
 		return r
 	}
 	if err := a.attach(ctx, c, s, t.place(c.directory)); err != nil { // the directory may have come to be just now
-		return bad(agents.ErrGeneric, "%v", err)
+		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	a.started(c.directory)
-	return good()
+	return outcome.OK()
 }
 
 // attach mounts the file system, and notes that before and after. Whatever is on

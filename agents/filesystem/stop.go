@@ -11,13 +11,14 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
 // stop unmounts the file system, with all that is mounted below it.
 func (a *Agent) stop(ctx context.Context, _ agents.Request, c config) agents.Result {
 	unlock, err := a.lock(ctx, c.directory)
 	if err != nil {
-		return bad(agents.ErrGeneric, "%v", err)
+		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	defer unlock()
 	u := &unmounting{agent: a, cfg: c, src: a.find(c), began: time.Now()}
@@ -27,14 +28,14 @@ func (a *Agent) stop(ctx context.Context, _ agents.Request, c config) agents.Res
 		u.end = deadline.Add(-min(500*time.Millisecond, time.Until(deadline)/10))
 	}
 	if err := u.unmount(ctx); err != nil {
-		return bad(agents.ErrGeneric, "%v", err)
+		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	remark, err := u.released(ctx)
 	if err != nil {
-		return bad(agents.ErrGeneric, "%v", err)
+		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	a.traces.end(c)
-	return bad(agents.OK, "%s", remark)
+	return outcome.Of(agents.OK, "%s", remark)
 }
 
 // unmounting is one stop in progress.

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
 // validate says whether the file system could be mounted here, and warns of what
@@ -24,7 +25,7 @@ import (
 func (a *Agent) validate(_ context.Context, req agents.Request, c config) agents.Result {
 	t, err := readTable()
 	if err != nil {
-		return bad(agents.ErrGeneric, "cannot read the table of mounts: %v", err)
+		return outcome.Of(agents.ErrGeneric, "cannot read the table of mounts: %v", err)
 	}
 	s := a.find(c)
 	own := a.traces.others(c, s.dev)
@@ -37,14 +38,14 @@ func (a *Agent) validate(_ context.Context, req agents.Request, c config) agents
 		unfit = nil
 	}
 	if lacks := errors.Join(lasting, s.err, unfit, a.room(c, s, t)); lacks != nil {
-		r := bad(agents.ErrInstalled, "%s", strings.ReplaceAll(lacks.Error(), "\n", "; "))
+		r := outcome.Of(agents.ErrInstalled, "%s", strings.ReplaceAll(lacks.Error(), "\n", "; "))
 		r.Lasting = lasting != nil
 		return r
 	}
 	if taken != "" {
-		return bad(agents.ErrGeneric, "%s", strings.Join(append(doubts, taken), "; "))
+		return outcome.Of(agents.ErrGeneric, "%s", strings.Join(append(doubts, taken), "; "))
 	}
-	return bad(agents.OK, "%s", strings.Join(doubts, "; "))
+	return outcome.Of(agents.OK, "%s", strings.Join(doubts, "; "))
 }
 
 // room says whether the directory can take the mount. What the cluster itself has mounted there

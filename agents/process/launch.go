@@ -17,6 +17,7 @@ import (
 	"syscall"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 )
 
@@ -42,24 +43,24 @@ func (s settings) plan(req agents.Request) (launcher, agents.Result) {
 		if errors.Is(err, os.ErrPermission) {
 			code = agents.ErrPermission
 		}
-		r := done(code, "parameter user: %v", err)
+		r := outcome.Of(code, "parameter user: %v", err)
 		r.Lasting = true
 		return launcher{}, r
 	}
 	if info, err := os.Stat(s.directory); err != nil {
-		return launcher{}, done(agents.ErrInstalled, "parameter directory: %v", err)
+		return launcher{}, outcome.Of(agents.ErrInstalled, "parameter directory: %v", err)
 	} else if !info.IsDir() {
-		return launcher{}, done(agents.ErrInstalled, "parameter directory: %s is not a directory", s.directory)
+		return launcher{}, outcome.Of(agents.ErrInstalled, "parameter directory: %s is not a directory", s.directory)
 	}
 	if info, err := os.Stat(s.pidfile); err == nil && !info.Mode().IsRegular() {
-		return launcher{}, done(agents.ErrInstalled, "parameter pidfile: %s is not a file; name one that the agent may write", s.pidfile)
+		return launcher{}, outcome.Of(agents.ErrInstalled, "parameter pidfile: %s is not a file; name one that the agent may write", s.pidfile)
 	}
 	env := append([]string{
 		"PATH=" + searchPath, "LANG=C", "SHELL=/bin/sh", "HOME=" + who.HomeDir, "USER=" + who.Username, "LOGNAME=" + who.Username,
 	}, s.environment...)
 	env = append(env, "HOLDFAST_RESOURCE="+req.Resource, "HOLDFAST_NODE="+req.Node, markVariable+"="+s.pidfile)
 	if err := findProgram(s.command[0], s.directory, env); err != nil {
-		r := done(agents.ErrInstalled, "parameter command: %v", err)
+		r := outcome.Of(agents.ErrInstalled, "parameter command: %v", err)
 		r.Lasting = s.fromSystem()
 		return launcher{}, r
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/limited"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
 // Agent runs processes. Make one with [New].
@@ -68,15 +69,11 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 	run := map[agents.Action]func(context.Context, agents.Request, settings) agents.Result{
 		agents.Start: a.start, agents.Stop: a.stop, agents.Monitor: a.monitor, agents.ValidateAll: a.validate,
 	}[req.Action]
-	switch {
-	case run == nil:
-		return agents.Result{Status: agents.NotSupported, Code: agents.ErrUnsupported, Reason: fmt.Sprintf("a process has no action %q", req.Action)}
-	case req.Resource == "":
-		return agents.Result{Status: agents.Failed, Code: agents.ErrArgs, Reason: "the request names no resource"}
-	case req.Timeout <= 0:
-		return agents.Result{Status: agents.Failed, Code: agents.ErrArgs, Reason: fmt.Sprintf("timeout %s is not positive; give the operation a timeout", req.Timeout)}
-	case ctx.Err() != nil:
-		return gaveUp("%s was given up before it began", req.Action)
+	if r, refused := outcome.Refusal(ctx, req, "a process", run != nil); refused {
+		return r
+	}
+	if req.Resource == "" {
+		return outcome.Unnamed()
 	}
 	s, problems := a.settings(req)
 	if problems != nil && (req.Action == agents.Start || req.Action == agents.ValidateAll) {
@@ -91,7 +88,7 @@ func (a *Agent) validate(ctx context.Context, req agents.Request, s settings) ag
 	if _, r := s.plan(req); r.Code != agents.OK {
 		return r
 	}
-	return done(agents.OK, "%s", a.occupied(ctx, s, req.Elsewhere))
+	return outcome.Of(agents.OK, "%s", a.occupied(ctx, s, req.Elsewhere))
 }
 
 // monitor looks whether the main process lives, and from depth 10 on whether
@@ -100,34 +97,23 @@ func (a *Agent) monitor(ctx context.Context, req agents.Request, s settings) age
 	f, err := a.look(s.pidfile, false)
 	switch {
 	case err != nil:
-		return done(agents.ErrGeneric, "%v", err)
+		return outcome.Of(agents.ErrGeneric, "%v", err)
 	case !f.alive && len(f.left) > 0:
-		return done(agents.ErrGeneric, "%s, but its children %v still run%s", a.epitaph(s.pidfile, f.main), f.left, a.lastWords(s, f.main))
+		return outcome.Of(agents.ErrGeneric, "%s, but its children %v still run%s", a.epitaph(s.pidfile, f.main), f.left, a.lastWords(s, f.main))
 	case !f.alive && f.main.pid != 0:
-		return done(agents.NotRunning, "%s%s", a.epitaph(s.pidfile, f.main), a.lastWords(s, f.main))
+		return outcome.Of(agents.NotRunning, "%s%s", a.epitaph(s.pidfile, f.main), a.lastWords(s, f.main))
 	case !f.alive:
 		return agents.Result{Status: agents.Done, Code: agents.NotRunning}
 	case req.CheckLevel() < 10:
 		return agents.Result{Status: agents.Done}
 	case f.state == 'T' || f.state == 't':
-		return done(agents.ErrGeneric, "process %d is halted by a signal or a debugger", f.main.pid)
+		return outcome.Of(agents.ErrGeneric, "process %d is halted by a signal or a debugger", f.main.pid)
 	}
 	if _, err := askReady(ctx, s.ready, nil); err != nil {
 		if ctx.Err() != nil {
-			return gaveUp("process %d lives, but does not serve: %v", f.main.pid, err)
+			return outcome.Cancelled("process %d lives, but does not serve: %v", f.main.pid, err)
 		}
-		return done(agents.ErrGeneric, "process %d lives, but does not serve: %v", f.main.pid, err)
+		return outcome.Of(agents.ErrGeneric, "process %d lives, but does not serve: %v", f.main.pid, err)
 	}
 	return agents.Result{Status: agents.Done}
-}
-
-// done is an answer, with its reason.
-func done(code agents.Code, format string, args ...any) agents.Result {
-	return agents.Result{Status: agents.Done, Code: code, Reason: fmt.Sprintf(format, args...)}
-}
-
-// gaveUp is the result of an operation that ctx ended; Run tells a timeout
-// from a caller who gave up.
-func gaveUp(format string, args ...any) agents.Result {
-	return agents.Result{Status: agents.Cancelled, Code: agents.ErrGeneric, Reason: fmt.Sprintf(format, args...)}
 }

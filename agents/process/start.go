@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
 // Settle is how long a process without the parameter ready must live before
@@ -16,7 +17,7 @@ const Settle = 100 * time.Millisecond
 func (a *Agent) start(ctx context.Context, req agents.Request, s settings) agents.Result {
 	f, err := a.look(s.pidfile, false)
 	if err != nil {
-		return done(agents.ErrGeneric, "%v", err)
+		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	if f.alive {
 		return a.awaitReady(ctx, s, f.main, past{})
@@ -35,9 +36,9 @@ func (a *Agent) start(ctx context.Context, req agents.Request, s settings) agent
 	id, err := a.launch(ctx, l, s)
 	if err != nil {
 		if ctx.Err() != nil {
-			return gaveUp("start was given up before the command ran: %v", err)
+			return outcome.Cancelled("start was given up before the command ran: %v", err)
 		}
-		return done(agents.ErrGeneric, "%v", err)
+		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	return a.awaitReady(ctx, s, id, before)
 }
@@ -60,12 +61,12 @@ func (a *Agent) awaitReady(ctx context.Context, s settings, id identity, before 
 	for {
 		select {
 		case <-ctx.Done():
-			return gaveUp("process %d is not ready: %v; it still runs", id.pid, why)
+			return outcome.Cancelled("process %d is not ready: %v; it still runs", id.pid, why)
 		case <-ended:
 		case <-timer.C:
 		}
 		if !lives(id) {
-			return done(agents.ErrGeneric, "%s before it was ready%s", a.obituary(ctx, s.pidfile, id), a.lastWords(s, id))
+			return outcome.Of(agents.ErrGeneric, "%s before it was ready%s", a.obituary(ctx, s.pidfile, id), a.lastWords(s, id))
 		}
 		if why = t.ask(ctx); why == nil && lives(id) {
 			return agents.Result{Status: agents.Done}

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 )
 
@@ -19,14 +20,14 @@ import (
 func (a *Agent) stop(ctx context.Context, req agents.Request, s settings) agents.Result {
 	f, err := a.look(s.pidfile, true)
 	if err != nil {
-		return done(agents.ErrGeneric, "%v", err)
+		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	if r := a.end(ctx, req, s, f); r.Status != agents.Done || r.Code != agents.OK {
 		return r
 	}
 	if _, err := readRecord(s.pidfile); err == nil { // leave files alone that are not ours
 		if err := os.Remove(s.pidfile); err != nil {
-			return done(agents.ErrGeneric, "remove the pid file: %v", err)
+			return outcome.Of(agents.ErrGeneric, "remove the pid file: %v", err)
 		}
 	}
 	return agents.Result{Status: agents.Done}
@@ -52,10 +53,10 @@ func (a *Agent) end(ctx context.Context, req agents.Request, s settings, f found
 		return agents.Result{Status: agents.Done}
 	case err != nil:
 		a.setEnding(s.pidfile, identity{})
-		return done(agents.ErrGeneric, "%v", err)
+		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	a.setEnding(s.pidfile, identity{})
-	return gaveUp("processes have not ended: %s", describe(f.all()))
+	return outcome.Cancelled("processes have not ended: %s", describe(f.all()))
 }
 
 // awaitEnd waits until nothing is left, or ctx is over. With a signal it sends

@@ -5,11 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/limited"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
 // Config says where systemd is and who we are to it.
@@ -109,8 +110,7 @@ func (a *Agent) Owns(spec agents.Spec, params map[string]string) []agents.Posses
 
 // Run carries one operation out.
 func (a *Agent) Run(ctx context.Context, req agents.Request) agents.Result {
-	began := time.Now()
-	return a.run(ctx, req).During(began, time.Now())
+	return limited.Run(ctx, req, a.run)
 }
 
 // Check reports a unit's name that can never be right.
@@ -123,9 +123,6 @@ func (a *Agent) Check(spec agents.Spec, params map[string]string) []agents.Probl
 }
 
 func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
-	if req.Timeout <= 0 {
-		return bad(agents.ErrArgs, "%s of %s: the timeout must be positive, it is %s", req.Action, req.Resource, req.Timeout)
-	}
 	name, problems := unitOf(req.Agent, req.Params)
 	if problems != nil {
 		return agents.Refuse(req, problems)
@@ -137,34 +134,17 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 		agents.Reload:      a.reload,
 		agents.ValidateAll: a.validate,
 	}[req.Action]
-	if !ok {
-		return agents.Result{
-			Status: agents.NotSupported, Code: agents.ErrUnsupported,
-			Reason: fmt.Sprintf("a systemd unit has no action %q", req.Action),
-		}
+	if r, refused := outcome.Refusal(ctx, req, "a systemd unit", ok); refused {
+		return r
 	}
-	opCtx, cancel := context.WithTimeout(ctx, req.Timeout)
-	defer cancel()
-	r := op(opCtx, name)
-	if r.Status == agents.TimedOut && ctx.Err() != nil {
-		r.Status = agents.Cancelled // the caller gave up before the deadline
-	}
-	return r
-}
-
-// good is success.
-func good() agents.Result { return agents.Result{Status: agents.Done, Code: agents.OK} }
-
-// bad is an answer that says no.
-func bad(code agents.Code, format string, args ...any) agents.Result {
-	return agents.Result{Status: agents.Done, Code: code, Reason: fmt.Sprintf(format, args...)}
+	return op(ctx, name)
 }
 
 // lost is the result when systemd could not be asked to an answer.
 func lost(ctx context.Context, what string, err error) agents.Result {
 	r := agents.Result{Status: agents.Failed, Code: agents.ErrGeneric, Reason: fmt.Sprintf("%s: %v", what, err)}
 	if ctx.Err() != nil {
-		r.Status = agents.TimedOut
+		r.Status = agents.Cancelled
 	}
 	var missing *missingUnit
 	if errors.As(err, &missing) {

@@ -9,6 +9,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
 // start brings the unit up.
@@ -23,7 +24,7 @@ func (a *Agent) start(ctx context.Context, name string) agents.Result {
 			return lost(ctx, "start of "+name, err)
 		}
 		if s.up() && !mainGone(s) {
-			return good()
+			return outcome.OK()
 		}
 		if err := unusable(u, s); err != nil {
 			return refused(err)
@@ -39,7 +40,7 @@ func (a *Agent) start(ctx context.Context, name string) agents.Result {
 		return a.gaveUp(ctx, "start", u, err)
 	}
 	if s.up() {
-		return good()
+		return outcome.OK()
 	}
 	why := notStarted(u, s, result)
 	if a.cfg.Words != nil && s.Invocation != "" && s.failure() != "" {
@@ -47,7 +48,7 @@ func (a *Agent) start(ctx context.Context, name string) agents.Result {
 			why += "; it said: " + words
 		}
 	}
-	return bad(agents.ErrGeneric, "%s", why)
+	return outcome.Of(agents.ErrGeneric, "%s", why)
 }
 
 // notStarted says why a unit is down after its start job.
@@ -74,7 +75,7 @@ func (a *Agent) stop(ctx context.Context, name string) agents.Result {
 	// A job may wait that would bring a stopped unit up, such as a start that was given up
 	// half way. Stopping cancels it.
 	if now.idle() {
-		return good()
+		return outcome.OK()
 	}
 	result, err := a.insist(ctx, u, "StopUnit", a.stopMode(ctx), snapshot.down)
 	if err != nil {
@@ -86,13 +87,13 @@ func (a *Agent) stop(ctx context.Context, name string) agents.Result {
 		return a.gaveUp(ctx, "stop", u, err)
 	}
 	if s.down() {
-		return good()
+		return outcome.OK()
 	}
 	why := jobFailure("stop", result)
 	if why == "" {
 		why = "it was started again; did somebody run systemctl, or does another unit pull it in?"
 	}
-	return bad(agents.ErrGeneric, "%s did not stop: %s; it is %s", u.name, why, s)
+	return outcome.Of(agents.ErrGeneric, "%s did not stop: %s; it is %s", u.name, why, s)
 }
 
 // insist runs a job, and again when it ended unheard without its effect.
@@ -128,9 +129,9 @@ func (a *Agent) monitor(ctx context.Context, name string) agents.Result {
 	}
 	switch {
 	case s.up() && mainGone(s):
-		return bad(agents.NotRunning, "main process %d of %s is gone, though systemd still says %s", s.MainPID, u.name, s)
+		return outcome.Of(agents.NotRunning, "main process %d of %s is gone, though systemd still says %s", s.MainPID, u.name, s)
 	case s.up():
-		return good()
+		return outcome.OK()
 	case s.Load == "not-found":
 		return refused(unusable(u, s))
 	}
@@ -176,9 +177,9 @@ func (a *Agent) reload(ctx context.Context, name string) agents.Result {
 		return a.gaveUp(ctx, "reload", u, err)
 	}
 	if why := jobFailure("reload", result); why != "" {
-		return bad(agents.ErrGeneric, "%s was not reloaded: %s", u.name, why)
+		return outcome.Of(agents.ErrGeneric, "%s was not reloaded: %s", u.name, why)
 	}
-	return good()
+	return outcome.OK()
 }
 
 // refused is the result for a unit that cannot be used on this node.
@@ -187,7 +188,7 @@ func refused(err error) agents.Result {
 	if errors.As(err, &missing) {
 		return agents.Result{Status: agents.NotInstalled, Code: agents.ErrInstalled, Reason: err.Error(), Lasting: true}
 	}
-	r := bad(agents.ErrInstalled, "%v", err)
+	r := outcome.Of(agents.ErrInstalled, "%v", err)
 	r.Lasting = true
 	return r
 }
@@ -211,8 +212,5 @@ func (a *Agent) gaveUp(ctx context.Context, verb string, u unit, err error) agen
 	if verb != "monitor" {
 		now += "; its job was cancelled"
 	}
-	return agents.Result{
-		Status: agents.TimedOut, Code: agents.ErrGeneric,
-		Reason: fmt.Sprintf("%s of %s did not finish in time; %s", verb, u.name, now),
-	}
+	return outcome.Cancelled("%s of %s did not finish in time; %s", verb, u.name, now)
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 	"github.com/holdfast-ha/holdfast/agents/internal/params"
 )
 
@@ -35,7 +36,7 @@ func (a *Agent) validate(ctx context.Context, name string) agents.Result {
 		return r
 	}
 	if why := a.tangled(ctx, u); why != "" {
-		r := bad(agents.ErrInstalled, "%s", why)
+		r := outcome.Of(agents.ErrInstalled, "%s", why)
 		r.Lasting = true
 		return r
 	}
@@ -46,14 +47,14 @@ func (a *Agent) validate(ctx context.Context, name string) agents.Result {
 	if err != nil {
 		return lost(ctx, "check of "+name, err)
 	}
-	return bad(agents.OK, "%s", atBoot(name, file))
+	return outcome.Of(agents.OK, "%s", atBoot(name, file))
 }
 
 // program says whether what a service starts is there. systemd finds out at the start only, and
 // Debian's packages leave an init script behind that does nothing then, and succeeds.
 func (a *Agent) program(ctx context.Context, u unit) agents.Result {
 	if suffixOf(u.id) != ".service" {
-		return good()
+		return outcome.OK()
 	}
 	var commands [][]any // the path, the arguments, and how each of them went last
 	var root, image string
@@ -62,7 +63,7 @@ func (a *Agent) program(ctx context.Context, u unit) agents.Result {
 		return l.getAll(ctx, u.path, []property{{service, "ExecStart", &commands}, {service, "RootDirectory", &root}, {service, "RootImage", &image}})
 	})
 	if err != nil || root != "" || image != "" {
-		return good() // a start will tell
+		return outcome.OK() // a start will tell
 	}
 	for _, c := range commands {
 		file, ok := c[0].(string)
@@ -70,12 +71,12 @@ func (a *Agent) program(ctx context.Context, u unit) agents.Result {
 			continue
 		}
 		if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
-			r := bad(agents.ErrInstalled, "unit %s starts %s, which is not there on this node", u.name, file)
+			r := outcome.Of(agents.ErrInstalled, "unit %s starts %s, which is not there on this node", u.name, file)
 			r.Lasting = strings.HasPrefix(file, "/usr/") || strings.HasPrefix(file, "/bin/") || strings.HasPrefix(file, "/sbin/") // others may lie on a disk that comes with a resource
 			return r
 		}
 	}
-	return good()
+	return outcome.OK()
 }
 
 // meant suggests an installed unit. A suffix that is misspelt has got another

@@ -10,6 +10,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/limited"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
 // What the metadata advises.
@@ -80,8 +82,7 @@ func (a *Agent) Metadata(context.Context, agents.Spec) (*agents.Metadata, error)
 
 // Run carries one operation out.
 func (a *Agent) Run(ctx context.Context, req agents.Request) agents.Result {
-	began := time.Now()
-	return a.run(ctx, req).During(began, time.Now())
+	return limited.Run(ctx, req, a.run)
 }
 
 // Check reports the parameters that can never be right.
@@ -94,14 +95,8 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 		agents.Monitor:     a.monitor,
 		agents.ValidateAll: a.validate,
 	}[req.Action]
-	if !ok {
-		return agents.Result{
-			Status: agents.NotSupported, Code: agents.ErrUnsupported,
-			Reason: fmt.Sprintf("an address has no action %q", req.Action),
-		}
-	}
-	if req.Timeout <= 0 {
-		return bad(agents.ErrArgs, "%s of %s: the timeout must be positive, it is %s", req.Action, req.Resource, req.Timeout)
+	if r, refused := outcome.Refusal(ctx, req, "an address", ok); refused {
+		return r
 	}
 	cfg, problems := parse(req.Params)
 	if problems == nil && (req.Action == agents.Start || req.Action == agents.ValidateAll) {
@@ -111,46 +106,10 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 		return agents.Refuse(req, problems)
 	}
 	cfg.letGo, cfg.released = req.LetGo, req.Released
-	opCtx, cancel := context.WithTimeout(ctx, req.Timeout)
-	defer cancel()
 	// A netlink call can be stuck behind the kernel's one big lock; it is then
 	// left behind, with the claim's lock, which holds off whatever comes next.
-	done := make(chan agents.Result, 1)
-	go func() { done <- op(opCtx, a.claim(cfg.ip), cfg) }()
-	select {
-	case r := <-done:
-		if opCtx.Err() == nil || r.Code == agents.OK {
-			return r
-		}
-		return a.late(ctx, req, cfg, r.Reason)
-	case <-opCtx.Done():
-	}
-	select { // it mostly ends by itself at once
-	case r := <-done:
-		return a.late(ctx, req, cfg, r.Reason)
-	case <-time.After(500 * time.Millisecond):
-		return a.late(ctx, req, cfg, "the kernel has not answered; the call is still pending")
-	}
-}
-
-// late is the result of an operation that was cut off.
-func (a *Agent) late(ctx context.Context, req agents.Request, cfg config, why string) agents.Result {
-	r := agents.Result{Status: agents.TimedOut, Code: agents.ErrGeneric, Reason: fmt.Sprintf("%s of %s did not finish", req.Action, cfg.ip)}
-	if ctx.Err() != nil {
-		r.Status = agents.Cancelled
-	}
-	if why != "" {
-		r.Reason += ": " + why
-	}
-	return r
-}
-
-// good is success.
-func good() agents.Result { return agents.Result{Status: agents.Done, Code: agents.OK} }
-
-// bad is an answer that says no.
-func bad(code agents.Code, format string, args ...any) agents.Result {
-	return agents.Result{Status: agents.Done, Code: code, Reason: fmt.Sprintf(format, args...)}
+	what := fmt.Sprintf("%s of %s", req.Action, cfg.ip)
+	return limited.Detached(ctx, what, 500*time.Millisecond, func() agents.Result { return op(ctx, a.claim(cfg.ip), cfg) })
 }
 
 // claim is what this agent has to do with an address; there is one for ever

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
 // atOnce is how long a place may take to be found while nobody can have taken an address
@@ -18,7 +19,7 @@ const atOnce = 100 * time.Millisecond
 // start brings the address here.
 func (a *Agent) start(ctx context.Context, c *claim, cfg config) agents.Result {
 	if err := c.acquire(ctx); err != nil {
-		return bad(agents.ErrGeneric, "another operation on %s is still under way", cfg.ip)
+		return outcome.Of(agents.ErrGeneric, "another operation on %s is still under way", cfg.ip)
 	}
 	defer c.release()
 	began := time.Now()
@@ -39,7 +40,7 @@ func (a *Agent) start(ctx context.Context, c *claim, cfg config) agents.Result {
 	if err := c.announce(); err != nil {
 		a.log.Warn("the address is here, but could not be announced", "address", cfg.ip, "error", err)
 	}
-	return good()
+	return outcome.OK()
 }
 
 // bring looks for a rival and adds the address.
@@ -50,11 +51,11 @@ func (a *Agent) bring(ctx context.Context, cfg config, p spot) agents.Result {
 			questions = 1 // for a machine outside of the cluster that took it this very moment
 		}
 		if err := seekRival(ctx, p.iface, cfg.ip, ownMACs(p.table), questions); err != nil {
-			return bad(agents.ErrGeneric, "%v", err)
+			return outcome.Of(agents.ErrGeneric, "%v", err)
 		}
 	}
 	if err := ctx.Err(); err != nil {
-		return bad(agents.ErrGeneric, "given up before the address was added")
+		return outcome.Of(agents.ErrGeneric, "given up before the address was added")
 	}
 	if cfg.ip.Is4() {
 		if err := keepSecondaries(p.iface.name); err != nil {
@@ -62,22 +63,22 @@ func (a *Agent) bring(ctx context.Context, cfg config, p spot) agents.Result {
 		}
 	}
 	if err := addAddress(p.place, cfg.ip, cfg.label); err != nil {
-		return bad(agents.ErrGeneric, "%v", err)
+		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	if ctx.Err() == nil {
-		return good()
+		return outcome.OK()
 	}
 	// Nobody believes in this start any longer: leave nothing behind.
 	if r := a.removeAll(cfg); r.Code != agents.OK {
 		return r
 	}
-	return bad(agents.ErrGeneric, "given up; the address was taken away again")
+	return outcome.Of(agents.ErrGeneric, "given up; the address was taken away again")
 }
 
 // stop takes the address away.
 func (a *Agent) stop(ctx context.Context, c *claim, cfg config) agents.Result {
 	if err := c.acquire(ctx); err != nil {
-		return bad(agents.ErrGeneric, "another operation on %s is still under way", cfg.ip)
+		return outcome.Of(agents.ErrGeneric, "another operation on %s is still under way", cfg.ip)
 	}
 	defer c.release()
 	c.drop()
@@ -89,26 +90,26 @@ func (a *Agent) removeAll(cfg config) agents.Result {
 	for range 3 { // somebody may add it while we delete; not for ever
 		table, err := a.tables.read(cfg.ip)
 		if err != nil {
-			return bad(agents.ErrGeneric, "%v", err)
+			return outcome.Of(agents.ErrGeneric, "%v", err)
 		}
 		here := cfg.holders(table)
 		if len(here) == 0 {
-			return good()
+			return outcome.OK()
 		}
 		for _, f := range here {
 			if err := delAddress(f.iface.index, f.entry.prefix); err != nil {
-				return bad(agents.ErrGeneric, "cannot remove %s from %s: %v", f.entry.prefix, f.iface.name, err)
+				return outcome.Of(agents.ErrGeneric, "cannot remove %s from %s: %v", f.entry.prefix, f.iface.name, err)
 			}
 		}
 	}
-	return bad(agents.ErrGeneric, "%s comes back each time it is removed; which other program manages it?", cfg.ip)
+	return outcome.Of(agents.ErrGeneric, "%s comes back each time it is removed; which other program manages it?", cfg.ip)
 }
 
 // monitor looks at the kernel's table.
 func (a *Agent) monitor(_ context.Context, c *claim, cfg config) agents.Result {
 	table, err := a.tables.read(cfg.ip)
 	if err != nil {
-		return bad(agents.ErrGeneric, "%v", err)
+		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	s := cfg.spot(table)
 	c.noteSpot(s)
@@ -123,7 +124,7 @@ func (a *Agent) monitor(_ context.Context, c *claim, cfg config) agents.Result {
 func (cfg config) judge(table []iface) agents.Result {
 	here := cfg.holders(table)
 	if len(here) == 0 {
-		r := bad(agents.NotRunning, "")
+		r := outcome.Of(agents.NotRunning, "")
 		if other := cfg.elsewhere(table); other != "" {
 			r.Reason = fmt.Sprintf("%s is on %s, not on %s", cfg.ip, other, cfg.iface)
 		}
@@ -134,15 +135,15 @@ func (cfg config) judge(table []iface) agents.Result {
 		for _, f := range here {
 			on = append(on, f.iface.name)
 		}
-		return bad(agents.ErrGeneric, "%s is here more than once: on %s", cfg.ip, strings.Join(on, " and "))
+		return outcome.Of(agents.ErrGeneric, "%s is here more than once: on %s", cfg.ip, strings.Join(on, " and "))
 	}
 	if f := here[0]; f.entry.flags&unix.IFA_F_DADFAILED != 0 {
-		return bad(agents.ErrGeneric, "%s on %s is a duplicate: the kernel found another machine with it", cfg.ip, f.iface.name)
+		return outcome.Of(agents.ErrGeneric, "%s on %s is a duplicate: the kernel found another machine with it", cfg.ip, f.iface.name)
 	}
 	if f := here[0]; cfg.checkLink && !f.iface.up() {
-		return lacking(bad(agents.ErrGeneric, "%s", noLink(f.iface)))
+		return lacking(outcome.Of(agents.ErrGeneric, "%s", noLink(f.iface)))
 	}
-	return good()
+	return outcome.OK()
 }
 
 func noLink(i iface) string {

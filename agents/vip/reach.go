@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
 // An address brings the route to its network (fib_add_ifaddr() in net/ipv4/fib_frontend.c,
@@ -83,16 +84,16 @@ func (p place) takes(brought netip.Prefix, to netip.Addr) bool {
 func (a *Agent) Isolates(params map[string]string) agents.Result {
 	c, problems := parse(params)
 	if problems != nil {
-		return good()
+		return outcome.OK()
 	}
 	table, err := a.tables.read(c.ip)
 	if err != nil {
-		return bad(agents.ErrGeneric, "%v", err)
+		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	table = without(table, c.ip)
 	p, err := c.locate(table)
 	if err != nil {
-		return good()
+		return outcome.OK()
 	}
 	return a.isolates(c, p, table)
 }
@@ -109,7 +110,7 @@ func (a *Agent) isolates(c config, p place, table []iface) agents.Result {
 func (a *Agent) cutsOff(c config, p place, table []iface) agents.Result {
 	brought := p.network(c.ip)
 	if a.others == nil || !brought.IsValid() {
-		return good()
+		return outcome.OK()
 	}
 	for _, to := range a.others() {
 		w, _ := wayTo(to)
@@ -120,12 +121,12 @@ func (a *Agent) cutsOff(c config, p place, table []iface) agents.Result {
 		if p.iface.loopback() {
 			code = agents.ErrConfigured
 		}
-		r := bad(code, "%s and can not reach the other nodes any more; %s", c.consequence(p, brought), c.instead(p, table))
+		r := outcome.Of(code, "%s and can not reach the other nodes any more; %s", c.consequence(p, brought), c.instead(p, table))
 		r.Lasting = true
 		r.Lacks = code == agents.ErrInstalled // an interface may have lost its own address, and get it again
 		return r
 	}
-	return good()
+	return outcome.OK()
 }
 
 // swallows refuses a place whose address would take a whole network of this machine along, or all
@@ -139,13 +140,13 @@ func (c config) swallows(p place, table []iface) agents.Result {
 				continue
 			}
 			if brought.Bits() < own.Bits() || brought == own && p.iface.loopback() {
-				r := bad(agents.ErrInstalled, "%s and can not reach the machines there any more; %s", c.consequence(p, brought), c.instead(p, table))
+				r := outcome.Of(agents.ErrInstalled, "%s and can not reach the machines there any more; %s", c.consequence(p, brought), c.instead(p, table))
 				r.Lasting = true
 				return r
 			}
 		}
 	}
-	return good()
+	return outcome.OK()
 }
 
 // consequence is what the kernel makes of the address's network.

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
 // Rival says whether another machine has the address now, as before a start that nobody has asked
@@ -13,21 +14,21 @@ import (
 func (a *Agent) Rival(ctx context.Context, params map[string]string) agents.Result {
 	c, problems := parse(params)
 	if problems != nil || !c.checkDuplicate {
-		return good()
+		return outcome.OK()
 	}
 	table, err := a.tables.read(c.ip)
 	if err != nil {
-		return good()
+		return outcome.OK()
 	}
 	s := c.spot(table)
 	if s.missing != nil || s.trouble != "" || s.held || !s.iface.speaks() || !s.iface.up() {
-		return good()
+		return outcome.OK()
 	}
 	var other *rival
 	if !errors.As(seekHolder(ctx, s.iface, c.ip, ownMACs(table)), &other) {
-		return good()
+		return outcome.OK()
 	}
-	r := bad(agents.ErrInstalled, "parameter ip: another machine on %s has %s, MAC %s: with two of them, both are unreachable; take a free address", other.iface, c.ip, other.mac)
+	r := outcome.Of(agents.ErrInstalled, "parameter ip: another machine on %s has %s, MAC %s: with two of them, both are unreachable; take a free address", other.iface, c.ip, other.mac)
 	r.Lasting = true
 	return r
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
 // spot is where the address belongs, or is already, as the table has it now.
@@ -64,20 +65,20 @@ func (c *claim) awaitSpot(ctx context.Context, cfg config) (spot, agents.Result)
 	for {
 		table, err := c.agent.tables.read(cfg.ip)
 		if err != nil {
-			return spot{}, bad(agents.ErrGeneric, "%v", err)
+			return spot{}, outcome.Of(agents.ErrGeneric, "%v", err)
 		}
 		s := cfg.spot(table)
 		c.noteSpot(s)
 		if s.missing == nil && s.trouble == "" {
-			return s, good()
+			return s, outcome.OK()
 		}
 		if s.missing != nil && !c.placed.Load() {
-			return s, lacking(bad(agents.ErrInstalled, "%v", s.missing))
+			return s, lacking(outcome.Of(agents.ErrInstalled, "%v", s.missing))
 		}
 		if s.missing != nil {
 			s.trouble, s.passing = s.missing.Error(), true
 		}
-		r := bad(agents.ErrGeneric, "%s", s.trouble)
+		r := outcome.Of(agents.ErrGeneric, "%s", s.trouble)
 		if r.Lacks = s.passing; !s.passing || !time.Now().Before(until) {
 			return s, r
 		}

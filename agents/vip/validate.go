@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
 // validate says whether the address has a place on this node, and warns of what
@@ -15,7 +16,7 @@ import (
 func (a *Agent) validate(_ context.Context, c *claim, cfg config) agents.Result {
 	table, err := a.tables.read(cfg.ip)
 	if err != nil {
-		return bad(agents.ErrGeneric, "%v", err)
+		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	// What is here as the cluster's own is taken away before the start that this is about, so
 	// where it is now neither stands in its way nor proves that there is such a place.
@@ -24,12 +25,12 @@ func (a *Agent) validate(_ context.Context, c *claim, cfg config) agents.Result 
 	}
 	s := cfg.spot(table)
 	if s.missing != nil {
-		r := bad(agents.ErrInstalled, "%v", s.missing)
+		r := outcome.Of(agents.ErrInstalled, "%v", s.missing)
 		r.Lasting = true
 		return r
 	}
 	if other := cfg.belongs(table); other != "" {
-		r := bad(agents.ErrInstalled, "parameter interface: the network of %s is on %s of this node, and nobody would find the address on %s; leave the parameter out, or write prefix = %d if that is meant", cfg.ip, other, cfg.iface, cfg.ip.BitLen())
+		r := outcome.Of(agents.ErrInstalled, "parameter interface: the network of %s is on %s of this node, and nobody would find the address on %s; leave the parameter out, or write prefix = %d if that is meant", cfg.ip, other, cfg.iface, cfg.ip.BitLen())
 		r.Lasting = true
 		return r
 	}
@@ -42,7 +43,7 @@ func (a *Agent) validate(_ context.Context, c *claim, cfg config) agents.Result 
 	if s.held && !c.placed.Load() { // nobody has asked for it as a resource yet
 		doubts = append(doubts, fmt.Sprintf("parameter ip: %s is on %s already; if it is this machine's own, a stop of the resource cuts the machine off", cfg.ip, s.iface.name))
 	}
-	return bad(agents.OK, "%s", strings.Join(doubts, "; "))
+	return outcome.Of(agents.OK, "%s", strings.Join(doubts, "; "))
 }
 
 // without is the table as it is when nobody has the address.

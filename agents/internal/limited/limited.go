@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
 // Run gives an operation the request's timeout, tells a timeout from a caller who gave up, and
@@ -20,4 +21,29 @@ func Run(ctx context.Context, req agents.Request, run func(context.Context, agen
 		r.Status = agents.TimedOut
 	}
 	return r.During(began, time.Now())
+}
+
+// Detached runs work that can hang in a system call, which no context interrupts. When ctx ends,
+// work has the grace period to return; then its goroutine is abandoned. Work must therefore hold
+// a lock of its resource, so that the next operation waits for it. what names the work in the reason.
+func Detached(ctx context.Context, what string, grace time.Duration, work func() agents.Result) agents.Result {
+	done := make(chan agents.Result, 1)
+	go func() { done <- work() }()
+	var r agents.Result
+	select {
+	case r = <-done:
+		if ctx.Err() == nil || r.Code == agents.OK {
+			return r
+		}
+	case <-ctx.Done():
+		select {
+		case r = <-done:
+		case <-time.After(grace):
+			r.Reason = "a system call hangs in the kernel and was left behind"
+		}
+	}
+	if r.Reason == "" {
+		return outcome.Cancelled("%s did not finish", what)
+	}
+	return outcome.Cancelled("%s did not finish: %s", what, r.Reason)
 }

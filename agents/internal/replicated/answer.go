@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
 // answer is a result that is no success, or one with a remark.
@@ -44,17 +45,10 @@ func Result(ctx context.Context, err error) agents.Result {
 
 // Refusal is the result of a request that no agent can carry out, or false.
 func Refusal(ctx context.Context, req agents.Request, known bool) (agents.Result, bool) {
-	switch {
-	case !known:
-		return agents.Result{Status: agents.NotSupported, Code: agents.ErrUnsupported, Reason: fmt.Sprintf("%s has no action %q", req.Agent.Type, req.Action)}, true
-	case req.Resource == "":
-		return agents.Result{Status: agents.Failed, Code: agents.ErrArgs, Reason: "the request names no resource"}, true
-	case req.Timeout <= 0:
-		return agents.Result{Status: agents.Failed, Code: agents.ErrArgs, Reason: fmt.Sprintf("timeout %s is not positive; give the operation a timeout", req.Timeout)}, true
-	case ctx.Err() != nil:
-		return agents.Result{Status: agents.Cancelled, Code: agents.ErrGeneric, Reason: fmt.Sprintf("%s was given up before it began", req.Action)}, true
+	if known && req.Resource == "" {
+		return outcome.Unnamed(), true
 	}
-	return agents.Result{}, false
+	return outcome.Refusal(ctx, req, req.Agent.Type, known)
 }
 
 // BaseName is the resource without the number of its instance.
