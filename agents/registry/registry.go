@@ -38,10 +38,23 @@ type named struct {
 	agent agents.Agent
 }
 
-// builtIn lists the agents of class "holdfast", whether the set has them or not.
-func (s Set) builtIn() []named {
-	return []named{{"filesystem", s.Filesystem}, {"process", s.Process}, {"mariadb", s.MariaDB}, {"postgres", s.Postgres}, {"vip", s.VIP}, {"fake", s.Fake}}
+// shipped is the one list of the built-in agents, whether the set has them or not. The
+// configuration language, the crmsh syntax and the reference pages take the names from here.
+func (s Set) shipped() []named {
+	return []named{{"vip", s.VIP}, {"filesystem", s.Filesystem}, {"process", s.Process}, {"postgres", s.Postgres}, {"mariadb", s.MariaDB}}
 }
+
+// BuiltInNames lists the types of class "holdfast" that every daemon has.
+func BuiltInNames() []string {
+	var names []string
+	for _, b := range (Set{}).shipped() {
+		names = append(names, b.name)
+	}
+	return names
+}
+
+// builtIn lists all agents of class "holdfast", including the one for demos and tests.
+func (s Set) builtIn() []named { return append(s.shipped(), named{"fake", s.Fake}) }
 
 // classes lists the others, each of which serves all types of its class.
 func (s Set) classes() []named {
@@ -80,6 +93,9 @@ func (s Set) lookupBuiltIn(spec agents.Spec) (agents.Agent, error) {
 		if b.agent != nil {
 			have = append(have, b.name)
 		}
+	}
+	slices.Sort(have)
+	for _, b := range s.builtIn() {
 		if b.name == spec.Type && spec.Provider == "" {
 			if b.agent == nil {
 				return nil, fmt.Errorf("agent %q: this program was built without it; it has %s", spec.Type, strings.Join(have, ", "))
@@ -95,7 +111,6 @@ func (s Set) lookupBuiltIn(spec agents.Spec) (agents.Agent, error) {
 			return nil, fmt.Errorf("there is no built-in agent %q; did you mean %q?", spec.Type, other)
 		}
 	}
-	slices.Sort(have)
 	return nil, fmt.Errorf("there is no built-in agent %q; built in are %s, others are written ocf:PROVIDER:TYPE or systemd:UNIT",
 		spec.Type, strings.Join(have, ", "))
 }

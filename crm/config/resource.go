@@ -7,12 +7,17 @@ import (
 	"github.com/hashicorp/hcl/v2"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/registry"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // builtin are the agents that are part of Holdfast, by the word that names
 // them. The word "systemd" stands for the class of that name.
-var builtin = []string{"vip", "filesystem", "process", "postgres", "mariadb", "systemd"}
+var builtin = append(registry.BuiltInNames(), "systemd")
+
+// IsAgentWord reports whether the language takes a word without a class as the name of an agent:
+// a built-in agent, or a reserved name that is refused with advice.
+func IsAgentWord(word string) bool { return slices.Contains(builtin, word) || absentAgents[word] != "" }
 
 // reservedInResource are words of ours in the body of a resource; a parameter
 // of the same name goes into params {}.

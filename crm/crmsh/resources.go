@@ -14,9 +14,6 @@ var reserved = []string{
 	"utilization", "clone", "promotable", "check", "rule", "nvpair",
 }
 
-// builtIn are the agents that are named without a class.
-var builtIn = []string{"vip", "filesystem", "lvm", "exportfs", "process", "postgres", "mariadb", "systemd", "ping", "virtual_server", "fake"}
-
 func (l *line) primitive() error {
 	id, err := l.id()
 	if err != nil {
@@ -52,7 +49,7 @@ func resourceBlock(id, agent string) *block {
 // agentName is the full name of an agent: crmsh lets class and provider out.
 func agentName(agent string) string {
 	switch {
-	case strings.HasPrefix(agent, "@"), slices.Contains(builtIn, agent):
+	case strings.HasPrefix(agent, "@"), config.IsAgentWord(agent):
 		return agent
 	case agent == "remote":
 		return "ocf:pacemaker:remote" // there is no other one of that name
