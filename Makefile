@@ -7,7 +7,7 @@ TOOL     = $(GO) tool -modfile=tools.mod
 # Two test binaries at a time: host-level tests boot machines of their own.
 TESTFLAGS ?= -shuffle=on -timeout 38m
 
-.PHONY: build static test packages layers unit lint race bench sizes failover demo clean
+.PHONY: build static test packages layers unit lint docs race bench sizes failover demo clean
 
 build: ## the binary for this machine, in bin/
 	$(GO) build -o bin/crm ./crm
@@ -35,6 +35,9 @@ lint: ## vet, staticcheck, gofumpt, tidy: all silent
 	$(TOOL) staticcheck ./...
 	@out=$$($(TOOL) gofumpt -l .); if [ -n "$$out" ]; then echo "not formatted by gofumpt:"; echo "$$out"; exit 1; fi
 	$(GO) mod tidy -diff
+
+docs: ## rewrite the generated pages in docs/reference
+	$(GO) test ./crm/config ./crm/cli -run '^TestReference' -rewrite
 
 bench: static ## decisions beside Pacemaker's, where it is installed, and benchmarks with allocations
 	$(GO) run ./bench -crm bin/crm $(BENCHFLAGS)

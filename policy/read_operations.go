@@ -276,7 +276,7 @@ func (m *model) failureResponse(r *resource, task string, interval int64) respon
 		if r.launcher != nil {
 			return respRestartContainer
 		}
-	case "migrate":
+	case "migrate", "ban":
 		return respBan
 	case "block":
 		return respBlock

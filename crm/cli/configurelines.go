@@ -118,7 +118,7 @@ var options = map[string]string{
 	"maintenance-mode": "leave everything alone", "start-failure-is-fatal": "a failed start bans the node", "symmetric-cluster": "resources may run everywhere",
 	"placement-strategy": "default, utilization, minimal, balanced", "priority-fencing-delay": "advantage of the more important side",
 	"cluster-recheck-interval": "how often time rules are looked at", "concurrent-fencing": "fence several nodes at once",
-	"node-health-strategy": "what node health attributes do", "stop-orphan-resources": "stop what is no longer configured", "shutdown-lock": "keep resources on a node that reboots",
+	"node-health-strategy": "what node health attributes do", "stop-orphan-resources": "stop what is no longer configured",
 	"node-action-limit": "operations at once on a node", "enable-startup-probes": "look at resources before they are used",
 }
 

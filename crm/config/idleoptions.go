@@ -26,6 +26,7 @@ var idleOptions = []struct {
 	{"write a watchdog block into the cluster block, and fence \"watchdog\" or fence \"sbd\"", []string{"fencing-watchdog-timeout", "stonith-watchdog-timeout"}},
 	{"decisions are not written into files", []string{"pe-error-series-max", "pe-input-series-max", "pe-warn-series-max"}},
 	{"a node that shuts down has five minutes to hand over what it runs", []string{"shutdown-escalation"}},
+	{"the resources of a node that shuts down move to other nodes", []string{"shutdown-lock", "shutdown-lock-limit"}},
 	{"the cluster remembers whether a node that it does not see was off", []string{"startup-fencing"}},
 	{"what is ready begins at once", []string{"transition-delay"}},
 }

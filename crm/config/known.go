@@ -26,7 +26,7 @@ var (
 	isTimeout   = valueKind{what: "timeout"}
 	isRole      = valueKind{what: "words", words: []string{"Stopped", "Started", "Unpromoted", "Promoted"}, also: []string{"Slave", "Master"}}
 	isAction    = valueKind{what: "words", words: []string{"reboot", "off"}, exact: true}
-	onFailWords = []string{"ignore", "block", "stop", "demote", "restart", "ban", "fence", "standby", "restart-container"}
+	onFailWords = []string{"ignore", "block", "stop", "demote", "restart", "ban", "migrate", "fence", "standby", "restart-container"}
 )
 
 func words(w ...string) valueKind { return valueKind{what: "words", words: w} }
@@ -62,6 +62,8 @@ var metaKinds = map[string]valueKind{
 	"multiple-active": words("stop_start", "stop_only", "block", "stop_unexpected"), "priority": isScore, "provides": anyValue,
 	"remote-addr": anyValue, "remote-allow-migrate": isBoolean, "remote-connect-timeout": isTimeout, "remote-node": anyValue, "remote-port": isInteger,
 	"requires": words("nothing", "quorum", "fencing", "unfencing"), "resource-stickiness": isScore, "target-role": isRole,
+	// of fence devices; package fencing checks the value
+	"class": anyValue,
 	// of groups
 	"ordered": isBoolean, "collocated": isBoolean,
 	// of clones

@@ -76,7 +76,7 @@ func TestEachOptionDoesSomethingOrSaysSo(t *testing.T) {
 		}
 	}
 	// The engine reads these for Pacemaker's clusters. No state of ours makes a difference to it.
-	onlyForCIBs := []string{"startup-fencing", "node-pending-timeout", "fence-remote-without-quorum"}
+	onlyForCIBs := []string{"startup-fencing", "node-pending-timeout", "fence-remote-without-quorum", "shutdown-lock", "shutdown-lock-limit"}
 	for _, name := range sortedKeys(optionKinds) {
 		read := strings.Contains(code.String(), fmt.Sprintf("%q", name)) && !slices.Contains(onlyForCIBs, name)
 		idle := insteadOf(name) != ""
