@@ -29,8 +29,8 @@ func TestEveryDeviceIsInALevelOrSaysWhyNot(t *testing.T) {
 	}
 }
 
-// A node that was fenced is off, and its device was removed: whoever is to switch it on
-// says that nobody could, so that it is tried again.
+// A node that was fenced is off, and its device was removed: the executor reports that it
+// cannot switch the node on, so that it is tried again.
 func TestNothingToSwitchOnWith(t *testing.T) {
 	r := Receipt{Action: Reboot, Target: "n2", Boot: 3, Class: Power, At: origin}
 	o := New(Spec{ID: "wake", Target: "n2", Boot: 3, Action: Reboot, Fenced: &r}, origin)

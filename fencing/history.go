@@ -24,7 +24,7 @@ type Entry struct {
 	Boot     uint64    `json:"boot"`
 	State    State     `json:"state"`
 	Delegate string    `json:"delegate,omitempty"` // the node that ran the devices
-	Client   string    `json:"client"`             // who asked: "controller", "root", …
+	Client   string    `json:"client"`             // the requester: "controller", "root", …
 	Origin   string    `json:"origin"`             // the node where it was asked
 	Started  time.Time `json:"started"`
 	Ended    time.Time `json:"ended,omitzero"`

@@ -20,9 +20,8 @@ func Self(dir string) (core.Peer, error) {
 	return id.Self, err
 }
 
-// AddToken makes the cluster remember a join token that admits one node within
-// ttl. hash is what a joiner's proof is checked against; the secret itself stays
-// with whoever made the token.
+// AddToken makes the cluster remember a join token that admits one node within ttl. hash is
+// what a joiner's proof is checked against; the secret itself stays with the caller.
 func (m *Member) AddToken(ctx context.Context, id string, hash []byte, ttl time.Duration) error {
 	if ttl <= 0 {
 		return fmt.Errorf("join token: lifetime %v must be above 0", ttl)

@@ -1,6 +1,6 @@
-// Package membership answers who is here, who leads, and in what order things
-// happened. It is the runtime around package core: one loop goroutine that
-// steps core.Node, one storage goroutine that writes, and thin I/O.
+// Package membership answers which nodes are up, which one leads, and in what order things
+// happened. It is the runtime around package core: one loop goroutine that steps core.Node,
+// one storage goroutine that writes, and thin I/O.
 //
 //	transport ──▶ loop: core.Node.Step ──▶ transport, Application, events, views
 //	                     ▲      │

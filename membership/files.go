@@ -28,7 +28,7 @@ type Init struct {
 // JoinRequest is what a node presents to be taken in.
 type JoinRequest struct {
 	Token string    // id of the join token
-	Hash  []byte    // what the cluster remembers of it: whoever calls has checked the joiner's proof against that
+	Hash  []byte    // what the cluster remembers of it: the caller has checked the joiner's proof against that
 	Peer  core.Peer // ID is ignored
 	// Witness asks for a member that runs nothing. It is refused with ErrTooOld
 	// while a member's version knows no witnesses.

@@ -159,8 +159,8 @@ const workTime = 20 * time.Millisecond
 // later when it takes long: thousands of entries are replayed when a daemon starts, and its
 // heartbeats have to leave meanwhile, or the others would have the node fenced.
 //
-// Invariant: whoever reads the View, an event or an answer finds in the application all
-// that was decided before it.
+// Invariant: a caller that reads the View, an event or an answer finds in the application
+// all that was decided before it.
 func (m *Member) work() {
 	m.working = true
 	defer func() { m.working = false }()
@@ -251,7 +251,7 @@ func (m *Member) takeSnapshot(e core.TakeSnapshot) core.Input {
 	return core.SnapshotTaken{Index: e.Index, Data: data, Err: err}
 }
 
-// resolve answers whoever waits for key; 0 is nobody.
+// resolve answers the caller that waits for key; 0 is nobody.
 func (m *Member) resolve(key uint64, r reply) {
 	if w := m.waiters[key]; w != nil {
 		delete(m.waiters, key)

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/storage"
 )
 
-// aside is where a log goes that is not good any more, for whoever wants to know what
-// was in it. Only the last one is kept.
+// aside is the folder in which an invalid log is kept for inspection. Only the last one is
+// kept.
 const aside = "old-log"
 
 // startOver prepares the files for the next Open, if this member was told that its log is

@@ -125,8 +125,8 @@ func (v *Voice) Datagram(from core.ID, boot uint64, link int, payload []byte, at
 	}
 }
 
-// Message implements Handler. Who has not read its log can answer none; all that matters is
-// sent again.
+// Message implements Handler. A member that has not read its log can answer none; all that
+// matters is sent again.
 func (v *Voice) Message(from core.ID, payload []byte) {
 	if h := v.successor.Load(); h != nil {
 		h.Message(from, payload)

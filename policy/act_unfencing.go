@@ -6,10 +6,9 @@ import "strings"
 const (
 	// AttrUnfenced is when it was unfenced, in Unix seconds; "" or "0": it has to be.
 	AttrUnfenced = "#node-unfenced"
-	// AttrUnfencingKnown says that whoever keeps the status takes [AttrUnfenced] away
-	// when a fence device has changed. Else the engine looks for that itself, by what
-	// the devices were started with, and wants a node unfenced until they are started
-	// anew.
+	// AttrUnfencingKnown says that the caller takes [AttrUnfenced] away when a fence device
+	// has changed. Else the engine looks for that itself, by what the devices were started
+	// with, and wants a node unfenced until they are started anew.
 	AttrUnfencingKnown = "#unfencing-known"
 	// AttrUnfencedBefore says that a node that has to be unfenced had access earlier in
 	// this boot.

@@ -6,9 +6,9 @@ func ParameterDigest(params map[string]string, names string) string {
 	return parameterDigest(selected(params, names))
 }
 
-// OperationDigest is the digest of the parameters that an operation would run
-// with now, for whoever imagines its result. It is "" if the resource (an
-// instance name or a configured one) or the node does not exist.
+// OperationDigest is the digest of the parameters that an operation would run with now, for
+// a caller that simulates its result. It is "" if the resource (an instance name or a
+// configured one) or the node does not exist.
 func OperationDigest(in Input, name, node, operation string, intervalMS int64) string {
 	if in.Config == nil || in.Status == nil {
 		return ""

@@ -164,8 +164,8 @@ func (m *model) orderedSets(kind setKind, sets []NVSet, first string) []*NVSet {
 	return list
 }
 
-// fill merges sets into a table that may hold values already: whoever is first
-// wins, and the value "#default" takes a name out again.
+// fill merges sets into a table that may hold values already: the first value wins, and the
+// value "#default" takes a name out again.
 func (m *model) fill(table map[string]string, kind setKind, sets []NVSet, first string, ctx *ruleContext) {
 	switch len(sets) {
 	case 0:

@@ -1,7 +1,7 @@
 package policy
 
-// Status is what is known of the cluster's present: who is here, what ran
-// where with which result. Decide reads it and never changes it.
+// Status is what is known of the cluster's present: which nodes are up, what ran where with
+// which result. Decide reads it and never changes it.
 type Status struct {
 	Quorum        bool          `json:"quorum"`
 	DC            string        `json:"dc,omitempty"`              // node id of the designated controller
@@ -80,7 +80,7 @@ type OpRecord struct {
 	Status       int64  `json:"status"`                  // OpDone …, or Unset
 	ExpectedRC   int64  `json:"expected-rc"`             // what the decision expected; Unset when unknown
 	TransitionID int64  `json:"transition-id,omitempty"` // of the decision that asked for it; Unset when unknown
-	Decider      string `json:"decider,omitempty"`       // identity of who decided: a new one makes transition ids incomparable
+	Decider      string `json:"decider,omitempty"`       // identity of the controller: a new one makes transition ids incomparable
 	MagicOK      bool   `json:"magic-ok,omitempty"`      // TransitionID and Decider are well-formed
 	OnNode       string `json:"on-node,omitempty"`
 	ExitReason   string `json:"exit-reason,omitempty"`

@@ -92,7 +92,7 @@ func (m *model) compareInstances(a, b *resource) int {
 	return instanceNumber(a) - instanceNumber(b)
 }
 
-// boolOrder puts whoever has the property first.
+// boolOrder sorts true before false.
 func boolOrder(a, b bool) int {
 	switch {
 	case a && !b:

@@ -63,7 +63,7 @@ func (r *resource) head() *resource {
 func (m *model) settleSpreads() {
 	for _, s := range m.spreads {
 		if s.never {
-			s.plan.weight = infinity * (len(s.members) + 1) // more than all that they can wish for
+			s.plan.weight = infinity * (len(s.members) + 1) // more than the sum of all preferences
 			continue                                        // the colocations are about the members themselves
 		}
 		var leaders []*resource

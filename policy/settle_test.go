@@ -60,8 +60,8 @@ func halfMoved(text string) bool {
 	return false
 }
 
-// inACircle finds colocations that lead back to where they began: who decides on
-// the node is who is placed first, and that is another one when all are active.
+// inACircle finds colocations that lead back to where they began: the resource that is
+// placed first chooses the node, and that is another one when all are active.
 func inACircle(text string) bool {
 	with := map[string][]string{}
 	for _, m := range together.FindAllStringSubmatch(text, -1) {

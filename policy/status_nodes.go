@@ -22,7 +22,7 @@ func (h *nodeHistory) of(id string) *ResourceHistory {
 	return h.resources[id]
 }
 
-// readStatus brings the model to the cluster's present: who is here, what runs
+// readStatus brings the model to the cluster's present: which nodes are up, what runs
 // where, what failed.
 func (m *model) readStatus() {
 	for i := range m.st.Tickets {

@@ -46,7 +46,7 @@ func kindRank(r *resource) int {
 	return 4
 }
 
-// hasInfluence tells whether the dependent's wishes count for the primary x.
+// hasInfluence tells whether the dependent's preferences count for the primary x.
 func (c *colocation) hasInfluence(x *resource) bool {
 	if c.spread {
 		return false // the spread has looked at both

@@ -10,9 +10,9 @@
 //	a.Break("web", "killed by signal 9", time.Now()) // the next monitor sees it, and so does Watch
 //	fmt.Print(a.History())                           // "start db -> error: no licence", …
 //
-// [Agent.Run] waits in real time (or in the bubble of testing/synctest). Who
-// keeps time himself uses [Agent.Begin], which never waits: it says how long
-// the operation takes, and its end is asked for when that time has come.
+// [Agent.Run] waits in real time (or in the bubble of testing/synctest). A caller with its
+// own clock uses [Agent.Begin], which never waits: it says how long the operation takes,
+// and its end is asked for when that time has come.
 //
 // One Agent stands for one node: what runs here is unknown to another.
 package fake

@@ -79,7 +79,8 @@ monitor db -> not running
 	})
 }
 
-// Who keeps time himself sees an operation's length up front, and no effect before its end.
+// A caller with its own clock sees an operation's length up front, and no effect before its
+// end.
 func TestBeginDoesNotWait(t *testing.T) {
 	a := fake.New()
 	now := time.Unix(1000, 0)

@@ -12,9 +12,8 @@ type watcher struct {
 	events chan agents.Event
 }
 
-// Break makes a started resource fail at the time now and tells its watchers.
-// It gives the event for who delivers events himself, and false if the
-// resource did not run.
+// Break makes a started resource fail at the time now and tells its watchers. It gives the
+// event for a caller that delivers events itself, and false if the resource did not run.
 func (a *Agent) Break(resource, reason string, now time.Time) (agents.Event, bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

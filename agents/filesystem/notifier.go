@@ -111,8 +111,8 @@ func (b *mountNotifier) wait(mounts, quit int32) {
 	}
 }
 
-// strike rings now, and at the next reading: whoever changed the table says so,
-// because a mount and an umount between two readings leave no trace.
+// strike notifies the listeners now and at the next reading. Code that changes the mount
+// table calls it, because a mount and an umount between two readings leave no trace.
 func (b *mountNotifier) strike() {
 	b.fresh.Store(true)
 	b.ring()

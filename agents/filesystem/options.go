@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// options are mount options, sorted by who understands them.
+// options are mount options, grouped by the layer that interprets them.
 type options struct {
 	bind, recursive bool
 	readOnly        bool

@@ -15,9 +15,9 @@ import (
 // unmounted lazily, through a copy of it in another mount namespace, through a
 // second mount. Only then may another node mount it.
 //
-// Invariant: a stop that says "ok" is certain of that, also when the mount had
-// gone before the stop began. What was never mounted here since this boot is no
-// concern of this stop, whoever uses its device; then there is a remark.
+// Invariant: a stop that says "ok" is certain of that, also when the mount had gone before
+// the stop began. What was never mounted here since this boot is no concern of this stop,
+// even if its device is in use; then there is a remark.
 func (u *unmounting) released(ctx context.Context) (remark string, err error) {
 	u.src.recall(u.agent.traces.of(u.cfg))
 	known := u.src.trace != nil
@@ -121,8 +121,7 @@ func (u *unmounting) stillUsed(left remains) error {
 	return fmt.Errorf("%s "+gone+", but %s still in use%s", u.cfg.device, u.dir, what, u.others(left))
 }
 
-// others says by whom a device or file system is used that is not mounted on its
-// directory.
+// others names the users of a device or file system that is not mounted on its directory.
 func (u *unmounting) others(left remains) string {
 	who := u.usersOf(left)
 	if len(who) == 0 {
@@ -160,9 +159,9 @@ func (u *unmounting) usersOf(left remains) []string {
 	return who
 }
 
-// leftBehind says who uses a file system that has been mounted here and is not
-// any more; "" if nobody does, or if it never was. What nobody uses is forgotten:
-// whoever takes the device from now on is none of ours.
+// leftBehind names the users of a file system that was mounted here and no longer is; "" if
+// there are none, or it never was. An unused one is forgotten, so that later users of the
+// device are not attributed to this resource.
 func (a *Agent) leftBehind(c config, s source, dir string) string {
 	if s.trace == nil || s.kind == virtual || c.options.readOnly {
 		return ""

@@ -148,7 +148,8 @@ func mountedOn(t *testing.T, dir string) (source string, mounted bool) {
 	return "", false
 }
 
-// What was never mounted stops at once, whoever has the device. The answer says who.
+// A file system that was never mounted stops at once, even if its device is in use. The
+// answer names the user.
 func TestNeverMounted(t *testing.T) {
 	a, device, other := New(DefaultConfig()), disk(t), t.TempDir()
 	req := tmpfs(t, "device", device, "fstype", "ext4")

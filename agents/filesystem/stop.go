@@ -51,8 +51,8 @@ type unmounting struct {
 	asked map[int]bool // processes that got a SIGTERM
 }
 
-// The stages of a stop whose file system is busy. Something that only looked
-// (df, a backup's stat) is gone after patience.
+// The stages of a stop whose file system is busy. Something that only looked (df, a
+// backup's stat) is gone after busyGrace.
 const (
 	busyGrace  = 100 * time.Millisecond
 	resignedAt = time.Second // without the right to signal

@@ -140,7 +140,7 @@ func TestBindMountSparesTheRest(t *testing.T) {
 	expectRun(t, a, outer, agents.Monitor, "ok")
 }
 
-// Nested mounts go first, whoever made them.
+// Nested mounts go first, including those made outside the cluster.
 func TestNestedMounts(t *testing.T) {
 	a := New(DefaultConfig())
 	req := tmpfs(t)
@@ -251,8 +251,8 @@ func TestUnusedMountsStopAtOnce(t *testing.T) {
 	}
 }
 
-// A bind mount that somebody has left keeps the device busy. A stop ends it, with who uses it, unless
-// it may end nobody.
+// A bind mount that somebody has left keeps the device busy. A stop ends it, and its users,
+// unless killing is disabled.
 func TestStopEndsABindMount(t *testing.T) {
 	a := New(DefaultConfig())
 	for _, kill := range []string{"holders", "none"} {

@@ -26,7 +26,7 @@ func (a *Agent) lockDevice(ctx context.Context, c config, s source) (unlock func
 }
 
 // taken says that another file system of the cluster has the device on this node. It need
-// not be mounted any more: a program may use it after a lazy unmount. Who only reads is
+// not be mounted any more: a program may use it after a lazy unmount. A read-only mount is
 // left to the checks of what this node has.
 func (a *Agent) taken(c config, s source, t table) error {
 	if s.kind != block || s.dev == 0 || !c.exclusive() {

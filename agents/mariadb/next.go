@@ -48,8 +48,8 @@ func next(v scene) step {
 		yes := true
 		return step{wait: &yes}
 	}
-	// Who may come is named before it comes. Who is gone may have been the only one with some
-	// commit, until another one has all.
+	// A replica is recorded before it may connect. One that is gone stays recorded until
+	// another has caught up, because it may be the only one with some commit.
 	truth.With = v.runs
 	if !v.caught {
 		truth.With = union(v.record.With, v.runs)

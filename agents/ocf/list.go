@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 )
 
-// Providers lists, sorted, who provides agents on this node.
+// Providers lists, sorted, the agent providers on this node.
 func (a *Agent) Providers() []string {
 	var names []string
 	dir := filepath.Join(a.cfg.Root, "resource.d")

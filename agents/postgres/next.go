@@ -18,7 +18,7 @@ type scene struct {
 	record   Record
 	mode     string
 	maxLag   uint64
-	waits    string   // for whom commits wait; "" for nobody at all
+	waits    string   // the standbys that commits wait for; "" for none at all
 	barrier  position // how far the log was when every part of the server knew of that; 0 while it may not
 	end      position // how far the log is
 	replicas []replica
@@ -77,8 +77,8 @@ func next(v scene) step {
 	return step{}
 }
 
-// nextAsync keeps those in the record that are not far behind. Who is out comes in again at
-// half the distance, so that the log is not written at each swing.
+// nextAsync keeps in the record the replicas that are not far behind. A dropped replica is
+// added again at half the distance, so that the log is not written at each swing.
 func (v scene) nextAsync(truth Record) step {
 	if v.waits != "" {
 		return step{wait: new(string)}

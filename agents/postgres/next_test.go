@@ -57,7 +57,7 @@ func (m *model) step() step {
 	return do
 }
 
-// Whoever may become primary has all that a client was told, at every moment.
+// At every moment, each node that may become primary has all acknowledged commits.
 func TestWhoMayHasAll(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := &model{

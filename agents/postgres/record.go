@@ -17,7 +17,7 @@ type (
 // documentation for the rule by which it is written.
 type Record struct {
 	Primary  string   `json:"primary"`
-	May      []string `json:"may,omitempty"`    // who else may become primary; the best is first
+	May      []string `json:"may,omitempty"`    // other nodes that may become primary; the best is first
 	System   string   `json:"system,omitempty"` // the database's identifier
 	Timeline uint64   `json:"timeline,omitempty"`
 	End      string   `json:"end,omitempty"`  // where the log of a primary ended that was demoted in order

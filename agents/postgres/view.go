@@ -45,8 +45,8 @@ func (v *view) heard(name, text string, now time.Time) time.Duration {
 	return now.Sub(v.beats[name].at)
 }
 
-// waiting notes for whom commits wait, and returns the barrier: how far the log was when the
-// whole server knew of it, or 0.
+// waiting notes which standbys commits wait for, and returns the barrier: how far the log
+// was when the whole server knew of it, or 0.
 func (v *view) waiting(waits string, end position, now time.Time) position {
 	v.mu.Lock()
 	defer v.mu.Unlock()

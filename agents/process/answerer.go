@@ -16,10 +16,10 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 )
 
-// answerer is who is at the other end of a connection, as far as the kernel tells.
+// answerer is the process at the other end of a connection, as far as the kernel tells.
 type answerer struct {
 	at  netip.AddrPort // over TCP, on this machine: then both ends have one address
-	pid int            // over a unix socket: who made it listen (SO_PEERCRED, unix(7))
+	pid int            // over a unix socket: the process that called listen (SO_PEERCRED, unix(7))
 }
 
 func answererOf(c net.Conn) (from answerer) {
@@ -58,7 +58,7 @@ type past struct {
 	started  bool        // the process is a new one
 }
 
-// brief is how long somebody else may take to answer. Whoever is silent for longer does not serve.
+// brief is how long another process may take to answer before it counts as not serving.
 const brief = 200 * time.Millisecond
 
 // lookBack looks before a start.
@@ -112,7 +112,7 @@ func (t *trial) ask(ctx context.Context) error {
 	return nil
 }
 
-// foreignListener is who answers in a process's place.
+// foreignListener is another process that answers in place of the managed one.
 type foreignListener struct {
 	answerer
 	sockets []uint64
@@ -129,8 +129,8 @@ func (s *foreignListener) String() string {
 
 func (s *foreignListener) Error() string { return s.String() + " answers in its place" }
 
-// foreign is who has answered if that is certain to be neither the process nor a descendant of it.
-// Without a process, 0, it is anybody.
+// foreign returns the process that answered, if it is certainly neither main nor a
+// descendant of it. If main is 0, any process is foreign.
 func (a *Agent) foreign(from answerer, main int) *foreignListener {
 	s := &foreignListener{answerer: from}
 	if from.pid == 0 && from.at.IsValid() {

@@ -34,7 +34,7 @@ func awaitExit(ctx context.Context, id identity) (ended bool) {
 	}
 	f := os.NewFile(uintptr(fd), "pidfd")
 	defer f.Close()
-	if !lives(id) { // asked after the descriptor was opened, so it is his
+	if !lives(id) { // checked after the descriptor was opened, so that refers to this process
 		return true
 	}
 	conn, err := f.SyscallConn()

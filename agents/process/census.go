@@ -7,9 +7,9 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 )
 
-// census is who lived at one moment. To take it is a walk through all processes of
-// the machine, so all who ask at the same time share one: a thousand stops side by
-// side would else walk past each other's processes a thousand times.
+// census is a snapshot of the running processes. Taking one walks all processes of the
+// machine, so concurrent callers share it; otherwise a thousand parallel stops would make a
+// thousand walks.
 type census struct {
 	sessions map[int][]proc.Stat // by session
 
@@ -21,7 +21,7 @@ type census struct {
 // counter takes censuses. The zero value is ready.
 type counter struct {
 	mu      sync.Mutex
-	next    *count // not begun yet: whoever comes now may join
+	next    *count // not begun yet: new callers may share it
 	running bool
 }
 

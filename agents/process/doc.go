@@ -8,12 +8,11 @@
 //	  ready   = "tcp:127.0.0.1:80"
 //	}
 //
-// The command gets a session and process group of its own, and survives the
-// daemon that started it: nothing but files connects the two. Whoever starts
-// again finds it by its pid file, which names the pid, the moment at which the
-// kernel made the process, and the boot. A pid that was used again is thus
-// never mistaken for it. If the file is lost, the process is found by the mark
-// in its environment (HOLDFAST_PIDFILE).
+// The command gets a session and process group of its own, and survives the daemon that
+// started it: nothing but files connects the two. The next daemon finds it by its pid file,
+// which names the pid, the moment at which the kernel made the process, and the boot. A pid
+// that was used again is thus never mistaken for it. If the file is lost, the process is
+// found by the mark in its environment (HOLDFAST_PIDFILE).
 //
 //	start   gate (sh, waiting on a pipe) ─▶ pid file written ─▶ gate opens ─▶ exec command ─▶ ready?
 //	stop    stop-signal to the group ─▶ kill-after ─▶ KILL ─▶ nothing of the session is left

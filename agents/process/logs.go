@@ -34,7 +34,7 @@ type logs struct {
 	log hclog.Logger
 
 	mu    sync.Mutex
-	users map[string]int  // by path: who looks after a process that writes there
+	users map[string]int  // by path: the number of watchers of processes that write there
 	kept  map[string]bool // the resources that are configured; nil: not known
 	end   func()          // ends the goroutine; nil when none runs
 }
@@ -174,9 +174,9 @@ func (l *logs) grown(news []byte) []string {
 	return files
 }
 
-// trim moves the end of a log that has become too large into the previous one, and
-// empties it. Who writes there goes on at its beginning, because it appends. What
-// is written between the last reading and the emptying is lost.
+// trim moves the end of a log that has become too large into the previous one, and empties
+// it. The writer goes on at its beginning, because it appends. What is written between the
+// last reading and the emptying is lost.
 func trim(path string) error {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
@@ -184,7 +184,7 @@ func trim(path string) error {
 	}
 	defer f.Close()
 	var st unix.Stat_t
-	// Who does not append leaves a hole at the beginning, which takes no memory.
+	// A writer that does not append leaves a hole at the beginning, which takes no memory.
 	if err := unix.Fstat(int(f.Fd()), &st); err != nil || min(st.Size, st.Blocks*512) <= MaxLog {
 		return err
 	}

@@ -82,8 +82,8 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 	return run(ctx, req, s)
 }
 
-// validate says whether this node has what the settings name, and warns of who serves already where
-// the process is to serve.
+// validate says whether this node has what the settings name, and warns if another process
+// already serves at its address.
 func (a *Agent) validate(ctx context.Context, req agents.Request, s settings) agents.Result {
 	if _, r := s.plan(req); r.Code != agents.OK {
 		return r

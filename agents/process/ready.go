@@ -15,9 +15,9 @@ import (
 // askWithin bounds one question; a service that takes longer is asked again.
 const askWithin = 2 * time.Second
 
-// askReady asks once whether the service serves; nil is yes. before is what was
-// at the path when the process was started: a file that is still the same was
-// left by an earlier run. from is who has answered, if it was asked over a connection.
+// askReady asks once whether the service serves; nil is yes. before is what was at the path
+// when the process was started: a file that is still the same was left by an earlier run.
+// from is the process that answered, if it was asked over a connection.
 func askReady(ctx context.Context, ready string, before fs.FileInfo) (from answerer, err error) {
 	ctx, cancel := context.WithTimeout(ctx, askWithin)
 	defer cancel()

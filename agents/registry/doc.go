@@ -1,8 +1,7 @@
 // Package registry finds the agent for a spec.
 //
-// There is no global list that packages put themselves into: whoever builds a
-// daemon, a demo or a test fills in a [Set] with the agents that it has, and
-// hands it on.
+// There is no global list that packages put themselves into: the code that builds a daemon,
+// a demo or a test fills in a [Set] with the agents that it has, and hands it on.
 //
 //	set := registry.Set{VIP: vip.New(...), Process: p, OCF: o}
 //	agent, err := set.Lookup(agents.Spec{Class: "holdfast", Type: "vip"})

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
-// Config says where systemd is and who we are to it.
+// Config says where systemd is and how the cluster appears to it.
 type Config struct {
 	// Endpoints are the ways to reach the manager; the first that answers is used.
 	Endpoints []Endpoint

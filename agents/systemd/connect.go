@@ -34,7 +34,7 @@ type link struct {
 	gone    <-chan struct{} // closed when the connection has ended
 	signals chan *dbus.Signal
 
-	matching sync.Mutex     // held while a rule is sent, so that who finds it sent may rely on it
+	matching sync.Mutex     // held while a rule is sent, so that a caller that finds it sent may rely on it
 	rules    map[string]int // match rules at the bus, with their users
 
 	mu    sync.Mutex
@@ -195,9 +195,9 @@ func open(ctx context.Context, e Endpoint) (*link, error) {
 // rouse returns when systemd answers on its own socket. A systemd that is busy, as at
 // shutdown, finds the first message together with the end of the handshake ("BEGIN"). It
 // keeps such a message in its buffer and looks there only when more arrives (measured with
-// systemd 252, see docs/dev/agents.md). Whoever asks one question and waits would wait for ever. So
-// the first message is a ping, and others follow until it is answered. From then on each
-// message is read when it comes.
+// systemd 252, see docs/dev/agents.md). A client that asks one question and waits would
+// wait for ever. So the first message is a ping, and others follow until it is answered.
+// From then on each message is read when it comes.
 func (l *link) rouse(ctx context.Context) error {
 	const ping = "org.freedesktop.DBus.Peer.Ping"
 	systemd := l.conn.Object(busName, managerPath)

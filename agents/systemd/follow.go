@@ -70,7 +70,7 @@ func (w *watch) follow(ctx context.Context, name string) error {
 			if w.seen && w.last.up() && w.fell != w.last.Invocation {
 				w.fell, overdue = w.last.Invocation, nil
 				w.tell("%s is now %s", u.name, now)
-				busy = time.After(detail) // who was told looks by itself, and is in a hurry
+				busy = time.After(detail) // notified subscribers query the unit themselves, and go first
 			}
 		case <-busy:
 			busy = nil

@@ -12,8 +12,8 @@ import (
 // errUnheard says that a job ended without our hearing how.
 var errUnheard = errors.New("the job ended unheard")
 
-// jobEnded records the end of a job, for whoever waits for it, or will as soon
-// as the reply that names the job has been read.
+// jobEnded records the end of a job, for a caller that waits for it, or will as soon as the
+// reply that names the job has been read.
 func (l *link) jobEnded(path dbus.ObjectPath, result string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -183,10 +183,10 @@ const (
 	ignoringOrder = "ignore-dependencies"
 )
 
-// stopMode is how to queue a stop. Managed units are ordered before our own
-// unit, so that systemd stops them after it. But then a unit's stop job waits
-// for our own stop job, which waits for us, who wait for the unit. While our
-// own unit has a job we therefore ask systemd to leave the order aside.
+// stopMode is how to queue a stop. Managed units are ordered before our own unit, so that
+// systemd stops them after it. But then a unit's stop job waits for our own stop job, which
+// waits for this daemon, which waits for the unit. While our own unit has a job we
+// therefore ask systemd to leave the order aside.
 func (a *Agent) stopMode(ctx context.Context) string {
 	mode := replacing
 	err := a.do(ctx, func(l *link) error {

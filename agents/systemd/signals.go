@@ -50,8 +50,8 @@ func (s *subscription) rules() []string {
 	}
 }
 
-// subscribe begins to listen for changes of one unit. Whoever subscribes must
-// look at the unit afterwards, not before.
+// subscribe begins to listen for changes of one unit. The caller must look at the unit
+// afterwards, not before.
 func (a *Agent) subscribe(ctx context.Context, u unit) (*subscription, error) {
 	s := &subscription{path: u.path, id: u.id, dirty: make(chan struct{}, 1), falls: make(chan snapshot, 1)}
 	a.mu.Lock()

@@ -18,10 +18,11 @@ import (
 // give out all IPv4 addresses at once, so to look at each of a thousand would take a million
 // entries. They are read once, and then kept as the kernel's news say.
 //
-// Invariant: what is returned was so after the call began. The kernel puts the news of an IPv4
-// address into all sockets before it answers whoever changed it (rtmsg_ifa() under the lock of
-// the change in net/ipv4/devinet.c), and each call takes all news first. That does not hold for
-// what the kernel changes or tells later: links and IPv6 addresses are read anew.
+// Invariant: what is returned was so after the call began. The kernel puts the news of an
+// IPv4 address into all sockets before it answers the process that changed it (rtmsg_ifa()
+// under the lock of the change in net/ipv4/devinet.c), and each call takes all news first.
+// That does not hold for what the kernel changes or tells later: links and IPv6 addresses
+// are read anew.
 type tables struct {
 	mu   sync.Mutex
 	open bool
@@ -29,7 +30,7 @@ type tables struct {
 	buf  []byte
 
 	known bool              // ipv4 is in step with the news
-	ipv4  map[int][]address // by interface; a list never changes, so who has it may keep it
+	ipv4  map[int][]address // by interface; a list never changes, so callers may keep it
 
 	links []iface
 	asked time.Time // when links were asked for

@@ -17,7 +17,7 @@ type claim struct {
 	lock chan struct{} // one token; a mutex that can be given up waiting for
 
 	placed atomic.Bool // this node has had a place for it since the daemon began
-	ours   atomic.Bool // it is here as a service address of the cluster: wanted, for who has no lock
+	ours   atomic.Bool // it is here as a service address of the cluster: wanted, readable without the lock
 
 	// Guarded by the lock:
 	known   bool        // we have started, stopped or adopted it

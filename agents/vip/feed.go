@@ -29,7 +29,7 @@ type feed struct {
 type listener struct {
 	ip    netip.Addr
 	dirty chan struct{} // holds a token when something may have changed
-	words chan string   // who removed the address last: "" when the kernel did not say
+	words chan string   // the process that removed the address last: "" when the kernel did not say
 }
 
 func newFeed(log hclog.Logger) *feed {
@@ -171,9 +171,9 @@ func (f *feed) pokeAll() {
 	}
 }
 
-// removed tells the listeners of an address that it was deleted, and by whom:
-// the kernel passes on the port of the asking netlink socket, which is the
-// process's id for the first socket of each process.
+// removed tells the listeners of an address that it was deleted, and by which process: the
+// kernel passes on the port of the asking netlink socket, which is the process's id for the
+// first socket of each process.
 func (f *feed) removed(data []byte, port uint32) {
 	ip, ok := deletedAddress(data)
 	if !ok {

@@ -30,10 +30,10 @@ const (
 
 // port is a packet socket on one interface, for what is said of one address.
 type port struct {
-	idle bool // who only asks for the address has no part in it: several nodes may look at the same time
+	idle bool // a host that only probes for the address is no conflict: several nodes may probe at once
 
 	fd    int
-	file  *os.File // the same for Go's poller: who waits takes no thread
+	file  *os.File // the same for Go's poller: waiting takes no thread
 	index int
 	proto uint16
 }

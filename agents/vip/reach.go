@@ -129,8 +129,8 @@ func (a *Agent) cutsOff(c config, p place, table []iface) agents.Result {
 	return outcome.OK()
 }
 
-// swallows refuses a place whose address would take a whole network of this machine along, or all
-// that is behind its gateway. Whoever is sure may have it.
+// swallows refuses a place whose address would take a whole network of this machine along,
+// or all that is behind its gateway. The configuration can override this check.
 func (c config) swallows(p place, table []iface) agents.Result {
 	brought := p.network(c.ip)
 	for _, i := range table {

@@ -56,8 +56,8 @@ const (
 	theLan = `write interface = "lan0" and prefix = 24, or prefix = 32 to have it on `
 )
 
-// An address that would take the cluster's network away is refused by the check and by the start,
-// whoever put it into force, and the interface is not touched.
+// An address that would take the cluster's network away is refused by the check and by the
+// start, however it was put into force, and the interface is not touched.
 func TestNoAddressCutsTheNodeOff(t *testing.T) {
 	a := newCluster(t)
 	before, reached := addresses(t), ways(t)

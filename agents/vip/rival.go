@@ -8,9 +8,9 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
-// Rival says whether another machine has the address now, as before a start that nobody has asked
-// for yet. It is for the agents of others as well: most of them do not look, and take the address
-// from whoever has it, be it a gateway.
+// Rival says whether another machine has the address now, as before a start that nobody has
+// asked for yet. It is for the agents of others as well: most of them do not look, and take
+// the address from its current holder, even a gateway.
 func (a *Agent) Rival(ctx context.Context, params map[string]string) agents.Result {
 	c, problems := parse(params)
 	if problems != nil || !c.checkDuplicate {

@@ -55,8 +55,8 @@ func prefixOf(n *net.IPNet) (netip.Prefix, bool) {
 	return netip.PrefixFrom(ip.Unmap(), ones), true
 }
 
-// protocol marks the addresses that we added (IFA_PROTO, Linux 5.18 and later;
-// older kernels ignore it), for whoever reads "ip -d addr". It is 'H'.
+// protocol marks the addresses that we added (IFA_PROTO, Linux 5.18 and later; older
+// kernels ignore it), as shown by "ip -d addr". It is 'H'.
 const (
 	ifaProto = 11
 	protocol = 0x48

@@ -27,7 +27,7 @@ type watch struct {
 	removal *removal       // the same, of a removal
 }
 
-// removal is the account of an address that was taken away. Who did it may
+// removal is the account of an address that was taken away. The process that did it may
 // become known a moment after the address has been missed.
 type removal struct {
 	from    string
@@ -164,7 +164,7 @@ func (w *watch) missing(table []iface, r removal) {
 	w.removal = &r
 }
 
-// account tells of a removal, and by whom.
+// account reports a removal and the process that made it.
 func (w *watch) account(ctx context.Context) {
 	r := w.removal
 	if r == nil {

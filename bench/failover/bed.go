@@ -24,7 +24,7 @@ type bed struct {
 	version string // of PostgreSQL
 }
 
-// prepare is the same for every manager: who may log in, a name by which the client knows
+// prepare is the same for every manager: login rules, a name by which the client knows
 // where it wrote, and data on the first host alone.
 const prepare = `set -e
 v=$1

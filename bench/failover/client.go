@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 )
 
-// How patient the client is. Its patience adds to each outage, so there is little of it.
+// The client's timeouts add to each measured outage, so they are short.
 const (
 	writeEvery   = 5 * time.Millisecond
 	dialLimit    = 100 * time.Millisecond // for a TCP connection to one host

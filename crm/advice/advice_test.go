@@ -97,8 +97,8 @@ func TestCarryOutLeavesTheClusterAlone(t *testing.T) {
 	}
 }
 
-// A spread is one thing to whoever wrote it, and an explicit pair is named itself. Nothing
-// else is in the way.
+// A spread is one thing to its author, and an explicit pair is named itself. Nothing else
+// is in the way.
 func TestWhatIsKeptApart(t *testing.T) {
 	for _, c := range []struct{ prefix, score, spread, want string }{
 		{"vips-", "-1000", "", "take c out of spread vips (web.hcl:6)"},

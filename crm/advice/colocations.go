@@ -31,8 +31,8 @@ func (f *fixer) changeColocation(r policy.Reason, node string, all []policy.Reas
 
 func apart(c *policy.Colocation) bool { return strings.HasPrefix(c.Score, "-") }
 
-// leave lets a resource be beside one that it is kept apart from. A spread made a colocation
-// of each pair: whoever wrote it takes one of its resources out.
+// leave lets a resource be beside one that it is kept apart from. A spread made a
+// colocation of each pair, so the advice is to take one resource out of the spread.
 func (f *fixer) leave(c *policy.Colocation, r policy.Reason) Change {
 	one := Change{"remove colocation " + c.ID + place(r), func(w *imagined) { w.remove(c.ID) }}
 	name, ok := strings.CutSuffix(c.ID, "-"+c.With+"-"+c.Resource)

@@ -73,9 +73,10 @@ func (s Sender) login(client *smtp.Client, host string, params map[string]string
 	return client.Auth(smtp.PlainAuth("", params["username"], params["password"], host))
 }
 
-// encryption is how TLS is spoken with a mail server. Who logs in, or says tls = "verify", wants to
-// know that it is the right one. Without a password, TLS with whoever answers is no worse than the plain
-// text that would be sent to a server without TLS (RFC 7435), and relays in house have certificates of their own.
+// encryption returns the TLS configuration for a mail server. The certificate is verified
+// if there is a login or tls = "verify". Without a password, unverified TLS is no worse
+// than the plain text sent to a server without TLS (RFC 7435), and internal relays often
+// have self-signed certificates.
 func encryption(host string, params map[string]string) *tls.Config {
 	return &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12, InsecureSkipVerify: params["username"] == "" && params["tls"] != "verify"}
 }

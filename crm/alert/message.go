@@ -28,8 +28,8 @@ func (s Sender) message(c Call, e Event) *message {
 	if from == "" {
 		from = "holdfast@" + cmp.Or(fullName(), s.Node)
 	}
-	// Who is told twice, because a leader died while it was sending, gets the same
-	// message again: the id depends on nothing but the event and the recipient.
+	// A recipient that is told twice, because a leader died while it was sending, gets the
+	// same message again: the id depends on nothing but the event and the recipient.
 	id := sha256.Sum256(fmt.Appendf(nil, "%s\n%s\n%s\n%d\n%d\n%s", s.Cluster, c.Alert.Name, c.Recipient, e.Index, e.At.UnixNano(), e.Text))
 	return &message{
 		from: address(from), to: address(c.Recipient), date: e.At,

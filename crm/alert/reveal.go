@@ -46,8 +46,8 @@ func (s Sender) secret(name string) (string, error) {
 	return s.Secret(name)
 }
 
-// Whom names the recipient of a call, for logs and for people. Of a webhook that
-// is the host alone: with most chat services, who knows the rest may post there.
+// Whom names the recipient of a call, for logs and for people. Of a webhook that is the
+// host alone: with most chat services, anyone with the full URL may post there.
 func (s Sender) Whom(c Call) string {
 	if c.Alert.Kind != "webhook" {
 		return plain.OneLine(c.Recipient)

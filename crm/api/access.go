@@ -34,14 +34,14 @@ func Callers() []Caller {
 	return []Caller{RootCaller, UserCaller, NodeCaller, ObserverCaller, WitnessCaller}
 }
 
-// route is a pattern of an API, who may use it, and what answers.
+// route is an API pattern with its allowed callers and its handler.
 type route struct {
 	pattern string
 	callers []Caller
 	answer  http.HandlerFunc
 }
 
-// Route is a pattern of a node's API and who may use it.
+// Route is a pattern of a node's API and its allowed callers.
 type Route struct {
 	Pattern string
 	Callers []Caller

@@ -53,7 +53,7 @@ func TestThePageSaysWhoMayUseWhat(t *testing.T) {
 }
 
 // TestEachRouteIsForThoseInTheTable asks for every route as every kind of caller. The
-// handlers are replaced: who may call them is all that counts here.
+// handlers are replaced: only access control is tested here.
 func TestEachRouteIsForThoseInTheTable(t *testing.T) {
 	s := NewServer(newFakeDaemon(t, "n1"), hclog.NewNullLogger())
 	table := s.table()

@@ -79,8 +79,8 @@ func (s *Server) getAilments(*http.Request) (any, error) {
 // ailmentsLimit is how long all nodes together have to answer.
 const ailmentsLimit = 5 * time.Second
 
-// getAllAilments asks every member that is up. Who does not answer is named; one with an
-// older program has nothing to say.
+// getAllAilments asks every member that is up. A member that does not answer is named; one
+// with an older program has nothing to say.
 func (s *Server) getAllAilments(r *http.Request) (any, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), ailmentsLimit)
 	defer cancel()

@@ -15,7 +15,7 @@ import (
 
 type peerKey struct{}
 
-// peer is who is at the other end of a connection.
+// peer is the caller at the other end of a connection.
 type peer struct {
 	name string // the user of the control socket, "root@n1", or the member that a certificate names
 	kind Caller // "" for a member, see service.caller

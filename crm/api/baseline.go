@@ -102,9 +102,10 @@ func brought(before, after *policy.Config) map[string]bool {
 	return out
 }
 
-// scopeOf are the resources that a change is about: those for which the plan with it differs from
-// the plan without. What happens to any other one meanwhile is no outcome of the change, and must
-// not decide on the exit code of who made it. Nil: it can not be told, and all counts.
+// scopeOf are the resources that a change is about: those for which the plan with it
+// differs from the plan without. What happens to any other one meanwhile is no outcome of
+// the change, and must not decide on the exit code of the command that made it. Nil: it can
+// not be told, and all counts.
 func (s *Server) scopeOf(from *state.State, cmd state.Command, now time.Time) map[string]bool {
 	to, err := imagine(from, cmd, now)
 	if err != nil {

@@ -89,7 +89,7 @@ func (s *Server) clusterNames() []string {
 }
 
 // ask has every node that may run them look at the resources that a candidate brings or
-// changes. What cannot run refuses the candidate; whoever does not answer does not.
+// changes. What cannot run refuses the candidate; a silent node does not.
 func (s *Server) ask(ctx context.Context, c *Candidate, set config.Set, dec *config.Decoded) config.Diagnostics {
 	if c.Unasked {
 		return nil

@@ -8,7 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// What runs and is not well is named, by the last word about it; who is away says nothing.
+// A degraded resource is reported by its latest result; results from absent nodes are
+// ignored.
 func TestDegradedIsNamed(t *testing.T) {
 	monitor := func(call, rc int64, why string) policy.OpRecord {
 		return policy.OpRecord{Operation: policy.TaskMonitor, IntervalMS: 1000 * call, CallID: call, RC: rc, ExitReason: why}

@@ -16,7 +16,7 @@ import (
 // away uses up the time of each question.
 const testLimit = 5 * time.Minute
 
-// FenceTest says whether a node could be fenced, by whom and by what.
+// FenceTest says whether a node could be fenced, by which nodes and devices.
 type FenceTest struct {
 	Target string          `json:"target"`
 	At     time.Time       `json:"at"`

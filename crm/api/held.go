@@ -11,9 +11,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// A change can be accepted and have no effect, because somebody keeps the cluster's hands off.
-// Invariant: whoever asks for an effect is told so, for the next thing that they do may rely on
-// it: a node that "goes to standby" is rebooted.
+// A change can be accepted and have no effect, because its object is unmanaged or in
+// maintenance. Invariant: the operator is told so, because the next step may rely on the
+// effect, such as rebooting a node that "goes to standby".
 
 // actingVerbs are the changes of a resource or a node from which something is expected to happen.
 var actingVerbs = []string{"start", "stop", "promote", "demote", "manage", "restart", "move", "ban", "prefer", "standby"}

@@ -26,8 +26,8 @@ const lookLimit = 10 * time.Second
 // not wait for more than the change itself.
 const RespondAsync = "respond-async"
 
-// lookFirst has the nodes asked if a command ends a maintenance, and says who has not answered.
-// Who does not want to wait has looked already, or moved nothing.
+// lookFirst probes the nodes if a command ends a maintenance, and reports those that have
+// not answered. It is skipped if the client does not want to wait.
 func (s *Server) lookFirst(r *http.Request, cmd state.Command) ([]string, error) {
 	if !mayRelease(cmd) || r.Header.Get("Prefer") == RespondAsync {
 		return nil, nil

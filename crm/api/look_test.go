@@ -23,8 +23,8 @@ resource "process" "web" { command = "/bin/true" }
 resource "process" "db" { command = "/bin/true" }
 `
 
-// Whoever ends a maintenance learns before that what a person has moved meanwhile, and it stays
-// where it is.
+// Before a maintenance ends, the cluster finds resources that were moved by hand and leaves
+// them there.
 func TestWhatWasMovedByHandStays(t *testing.T) {
 	yes := "true"
 	type ending func(*Client, bool) (*Change, error)

@@ -11,8 +11,8 @@ type MaintenanceRequest struct {
 	Off bool `json:"off,omitempty"` // maintenance is over
 }
 
-// postMaintenance is a setting over the configuration's text: who applies a file does not
-// end the maintenance in which that is done.
+// postMaintenance is a setting over the configuration's text: applying a file does not end
+// the maintenance in which that is done.
 func (s *Server) postMaintenance(r *http.Request) (any, error) {
 	var req MaintenanceRequest
 	if err := decode(r, &req); err != nil {

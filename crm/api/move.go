@@ -88,8 +88,8 @@ func (s *Server) returns(st *state.State, m *state.Move, moving *control.Decisio
 	return to
 }
 
-// obstacles is what a node itself says against running a resource, or "". It is asked before the
-// resource stops where it is. Who does not answer in time has nothing against it.
+// obstacles is what a node itself says against running a resource, or "". It is asked
+// before the resource stops where it is. No answer in time counts as no objection.
 func (s *Server) obstacles(ctx context.Context, st *state.State, name, node string, now time.Time) string {
 	ctx, cancel := context.WithTimeout(ctx, checkLimit)
 	defer cancel()

@@ -12,8 +12,8 @@ import (
 )
 
 // olderLast sorts the warnings last that the documents in force draw as well, unless they
-// are about something that changes, and counts them: whoever changes one thing need not
-// read again what is to be said of all others.
+// are about something that changes, and counts them: an operator who changes one thing need
+// not read again what is to be said of all others.
 func (s *Server) olderLast(ctx context.Context, found config.Diagnostics, changes []config.Change) (sorted config.Diagnostics, older int) {
 	if len(found) == 0 {
 		return found, 0

@@ -14,7 +14,7 @@ import (
 
 // RecoverRequest asks this node to go on without the majority.
 type RecoverRequest struct {
-	Off []string `json:"off"` // all other members: whoever asks has seen that they have no power
+	Off []string `json:"off"` // all other members: the operator has seen that they have no power
 }
 
 // Recovery is what a node goes on with when the majority is lost, and what may be lost

@@ -49,7 +49,7 @@ type service struct {
 	http  *http.Server
 	ended chan struct{} // closed by Shutdown: streams end
 
-	member func(name string) Caller // the kind of who has a certificate of that name; nil: nobody calls with one
+	member func(name string) Caller // the kind of caller for a certificate name; nil: no caller has a certificate
 }
 
 func (s *service) open(self string, table []route, log hclog.Logger) {
@@ -82,7 +82,7 @@ func (s *service) Shutdown(ctx context.Context) error {
 	return nil
 }
 
-// table is the API of a node, and who may use each route.
+// table is the API of a node, with each route's allowed callers.
 func (s *Server) table() []route {
 	root := []Caller{RootCaller}
 	nodes := []Caller{RootCaller, NodeCaller, ObserverCaller} // what runs resources asks its like

@@ -9,8 +9,9 @@ import (
 )
 
 // A person may say that a machine is off, and what ran there starts elsewhere. Invariant: a
-// machine that answers is on, whoever says otherwise. Heartbeats alone do not show it: a member
-// that has removed this node sends it none, and a daemon may have ended where its services go on.
+// machine that answers is on, whatever the operator says. Heartbeats alone do not show it:
+// a member that has removed this node sends it none, and a daemon may have ended where its
+// services go on.
 
 // allSilent refuses to recover while one of the others answers. There is no way to insist.
 func (s *Server) allSilent(ctx context.Context, others []string) error {

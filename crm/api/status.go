@@ -24,7 +24,7 @@ const (
 type Status struct {
 	Index   uint64    `json:"index"` // of the state; a watch resumes from here
 	Time    time.Time `json:"time"`
-	Node    string    `json:"node"`    // who answers
+	Node    string    `json:"node"`    // the answering node
 	Version string    `json:"version"` // of its program
 
 	Health  Health   `json:"health"`

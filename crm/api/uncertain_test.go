@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing"
 )
 
-// A node is lost, and nobody can fence it. Whoever has its resource stopped, or removes it, is
+// A node is lost, and nobody can fence it. An operator who stops or removes its resource is
 // told that it may run on there, and what to do; about others nothing is said.
 func TestAStopOnALostNodeIsNotCertain(t *testing.T) {
 	unfenced := strings.Replace(alone, "fence ", "options { fencing-enabled = false }\nfence ", 1)

@@ -63,8 +63,8 @@ func (b *statusBuilder) asOf() {
 	}
 }
 
-// lastMajority warns while no further node may go. Whoever stops the daemons of one node after the
-// other for an upgrade would end all services with the next one.
+// lastMajority warns while no further node may go. An operator who stops the daemons of one
+// node after the other for an upgrade would end all services with the next one.
 func (b *statusBuilder) lastMajority() {
 	needed, away := b.cluster.NeededNodes(), []string{}
 	for _, m := range b.cluster.Members {

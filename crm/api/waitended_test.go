@@ -28,8 +28,8 @@ func applier(t rapid.TB, s **state.State, index *uint64) func(state.Command) sta
 	}
 }
 
-// Who waits is told the same, whether the follower looks at what has changed since its last
-// look or at everything.
+// A waiting client is told the same, whether the follower looks at what has changed since
+// its last look or at everything.
 func TestFollowerLooksAtChangesOnly(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s, index := state.New(), uint64(0)

@@ -7,7 +7,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// TestEachSettingHasItsOwnAuthor: who stops a service is not who put it into maintenance.
+// TestEachSettingHasItsOwnAuthor: one user stops a service and another puts it into
+// maintenance.
 func TestEachSettingHasItsOwnAuthor(t *testing.T) {
 	s := state.New()
 	index := uint64(0)

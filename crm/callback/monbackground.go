@@ -15,9 +15,9 @@ import (
 	"github.com/google/renameio/v2"
 )
 
-// showInBackground leaves a process behind that keeps the file up to date, and its number in
-// pidfile, by which ClusterMon watches and ends it. The first page is written here, so that
-// whoever calls learns what is wrong.
+// showInBackground leaves a process behind that keeps the file up to date, and its number
+// in pidfile, by which ClusterMon watches and ends it. The first page is written here, so
+// that the caller learns what is wrong.
 func (c *call) showInBackground(ctx context.Context, d display, pidfile string) error {
 	if err := c.show(ctx, d); err != nil {
 		return err

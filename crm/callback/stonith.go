@@ -150,10 +150,8 @@ func verb(action string) string {
 	return action
 }
 
-// fence asks for a fencing and waits for its confirmation: a script goes on as if
-// the node were off.
-// fencedSince says whether a node was certainly off at some time after a moment. Who can not find
-// out has it fenced.
+// fencedSince reports whether a node was certainly off at some time after since. It returns
+// false if the status cannot be read, so that the node is fenced.
 func (c *call) fencedSince(ctx context.Context, node string, since time.Time) bool {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()

@@ -83,7 +83,7 @@ func (in *importer) flat(e *element, alert, kind string) map[string]string {
 	return out
 }
 
-// acls reads roles and who has them. The form of schemas before 2.0, with the
+// acls reads roles and their users and groups. The form of schemas before 2.0, with the
 // permissions inside of users, is reported by its elements.
 func (in *importer) acls(parent *element) (roles []config.ACLRole, users []config.ACLSubject) {
 	for _, e := range parent.children {

@@ -103,7 +103,7 @@ func unsaid(before policy.NodeVerdict, after *policy.Explanation, fixes map[stri
 	}
 	for _, r := range now.Why {
 		if r.Rule == "colocation-preference" {
-			return "" // who wants to be with whom was decided anew
+			return "" // the colocations were decided anew
 		}
 		named := slices.ContainsFunc(before.Why, func(b policy.Reason) bool {
 			return b.Object == r.Object && colocationIsOne(b.Rule) == colocationIsOne(r.Rule)

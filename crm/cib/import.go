@@ -154,8 +154,7 @@ func (in *importer) pos(e *element) policy.Pos {
 	return policy.Pos{File: in.file, Line: e.line}
 }
 
-// maxProblems is how many problems one document can have; whoever has more
-// learns nothing from the rest.
+// maxProblems is how many problems one document can have; listing more would not help.
 const maxProblems = 1000
 
 func (in *importer) fail(e *element, object, format string, args ...any) {

@@ -86,7 +86,7 @@ type App struct {
 	origins map[string]string // the files that documents were read from, "-" for standard input
 
 	inShell bool // commands are lines of the shell or of a batch
-	inBatch bool // they are lines of a file: whoever wrote it is not asked about the file itself
+	inBatch bool // they are lines of a file: the user is not asked about the file itself
 	client  *api.Client
 	reader  *bufio.Reader
 	ballast []byte // see largeHeap

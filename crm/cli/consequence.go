@@ -10,8 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// gravely is what nobody should learn afterwards: what a change removes and stops. It is
-// said also to who has said yes beforehand.
+// gravely lists what a change removes and stops. It is printed even with --yes.
 func gravely(p *api.Plan) string {
 	var lines []string
 	add := func(format string, list []string) {

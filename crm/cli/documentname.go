@@ -40,8 +40,8 @@ func (a *App) keepsOthers(set config.Set, docs []config.Document) error {
 		old.Name, strings.Join(before, ", "), old.Name)
 }
 
-// objectsIn are the named objects of a document. A text that cannot be read is told of by whoever
-// checks it.
+// objectsIn are the named objects of a document. A text that cannot be read is reported by
+// the later validation.
 func objectsIn(d config.Document) (names []string, readable bool) {
 	none, _ := config.Decode(config.NewSet(), config.Options{NoLints: true})
 	alone, found := config.Decode(config.NewSet(d), config.Options{NoLints: true})

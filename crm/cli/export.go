@@ -51,8 +51,7 @@ there.`,
 	return cmd
 }
 
-// addPresent adds the nodes that need no description, and who is here and what
-// runs where.
+// addPresent adds the nodes that need no description, their states, and what runs where.
 func (a *App) addPresent(ctx context.Context, doc *cib.Document) error {
 	client := api.NewClient(a.Socket) // one that leaves texts as they are
 	defer client.Close()

@@ -12,8 +12,8 @@ import (
 // fenceNews is how often a person hears how a fencing goes on. Most take less.
 const fenceNews = 10 * time.Second
 
-// tellFencing says, for as long as a fencing is waited for, who is at it, by which devices,
-// and what they said. The function that it returns ends that.
+// tellFencing says, for as long as a fencing is waited for, which node runs it, by which
+// devices, and what they said. The function that it returns ends that.
 func (a *App) tellFencing(ctx context.Context, node string) (end func()) {
 	if a.NoWait || a.Output != Text {
 		return func() {}

@@ -9,7 +9,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// TestGlobalFlagsStandAnywhere: before a command and behind it, whoever reads its words.
+// TestGlobalFlagsStandAnywhere: before a command and behind it, however it parses its
+// arguments.
 func TestGlobalFlagsStandAnywhere(t *testing.T) {
 	var paths []string
 	everyCommand(newRoot(testApp()), func(c *cobra.Command) {

@@ -49,7 +49,7 @@ func (a *App) serveMetrics(ctx context.Context, address string) error {
 	stop := context.AfterFunc(ctx, func() {
 		wait, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 		defer cancel()
-		_ = server.Shutdown(wait) // who still reads is cut off
+		_ = server.Shutdown(wait) // remaining clients are cut off
 	})
 	defer stop()
 	if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {

@@ -183,7 +183,7 @@ func parts(list []api.Resource, names []string) map[string]bool {
 func (a *App) tellStopped(ctx context.Context, name string, named []string) {
 	st, err := a.API().Status(ctx)
 	if err != nil {
-		return // whoever follows the change hears of it
+		return // it is reported while the change is followed
 	}
 	members := parts(st.Resources, []string{name})
 	for _, m := range st.Manual {

@@ -91,7 +91,7 @@ func writeProblems(b *bufio.Writer, problems []policy.Problem) {
 	}
 }
 
-// nodesAfter is what the nodes look like once every action succeeded: who was
+// nodesAfter is what the nodes look like once every action succeeded: a node that was
 // fenced or asked to leave is gone.
 func nodesAfter(plan *policy.Plan) []policy.NodeView {
 	gone := make(map[string]bool)

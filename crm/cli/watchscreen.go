@@ -29,7 +29,7 @@ func (a *App) watch(ctx context.Context, v *statusView) error {
 			return a.print("%s\n", text)
 		})
 	}
-	first, err := a.API().Status(ctx) // who is not let in reads why below the command
+	first, err := a.API().Status(ctx) // an error is shown below the command line
 	if err != nil {
 		return err
 	}

@@ -230,7 +230,8 @@ func (d *decoder) checkParamValue(rng hcl.Range, p policy.Pair, def *agents.Para
 	}
 }
 
-// widthOfMask is a hint for who writes a network's width as a mask, "255.255.255.0" for 24.
+// widthOfMask is a hint for a user who writes a network's width as a mask, "255.255.255.0"
+// for 24.
 func widthOfMask(text string) string {
 	ip, err := netip.ParseAddr(text)
 	if err != nil || !ip.Is4() {

@@ -62,8 +62,8 @@ func (d *decoder) alert(b instance) {
 	d.out.Alerts = append(d.out.Alerts, a)
 }
 
-// alertSecret reads an argument that is never shown: text, or a secret of the
-// nodes. With most chat services, who knows a webhook's address may post there.
+// alertSecret reads an argument that is never shown: text, or a secret of the nodes. With
+// most chat services, anyone who knows a webhook's address may post there.
 func (d *decoder) alertSecret(b instance, name string) string {
 	at := b.attr(name)
 	if at == nil {

@@ -51,7 +51,7 @@ func (c canon) config(cfg *policy.Config) *policy.Config {
 // canon copies, and keeps the ids that something refers to.
 type canon struct {
 	keep map[string]bool
-	seen map[string]bool // all ids, for who wants to know them
+	seen map[string]bool // all ids, for callers that need them
 }
 
 func (c canon) id(id string) string {

@@ -20,8 +20,8 @@ func decodeText(text string, opt Options) (*Decoded, Diagnostics) {
 	return Decode(NewSet(Document{Name: "a.hcl", Text: []byte(text)}), opt)
 }
 
-// TestLimits: texts made to exhaust the stack, the memory or the patience of
-// the reader are refused quickly, with a sentence.
+// TestLimits: texts made to exhaust the reader's stack, memory or time are refused quickly,
+// with a sentence.
 func TestLimits(t *testing.T) {
 	many := func(s string, n int) string { return strings.Repeat(s, n) }
 	for name, text := range map[string]string{

@@ -171,7 +171,7 @@ type Options struct {
 	NodeAddresses map[string][]string // where those are reached, which no resource may take
 	ClusterNames  []string            // what the cluster is called, in itself and in the text in force; nil: not known
 	Variables     map[string]string   // values for variable blocks; text, or an HCL expression for lists and maps
-	ACLsWork      bool                // whoever acts on it carries out all that Pacemaker does, ACLs included; otherwise what does nothing here draws a warning
+	ACLsWork      bool                // the consumer carries out all that Pacemaker does, ACLs included; otherwise what does nothing here draws a warning
 	NoLints       bool                // leave out advice that no single line caused
 
 	// ToRun says that a cluster of this version is to act on the configuration: what it

@@ -41,7 +41,7 @@ func DeleteObjects(set Set, ids []string) (Set, []string, error) {
 func there(set Set, id string) bool {
 	s, err := open(set)
 	if err != nil {
-		return true // whoever reads it next says why it can not be read
+		return true // the next decoding reports the error
 	}
 	if _, err = s.find(id); err == nil {
 		return true

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 )
 
-// CommandDocument takes what commands add. It is nobody's file: whoever applies one from a
+// CommandDocument takes what commands add. It is nobody's file: applying one from a
 // repository again puts it in place of the document of that name, and what a command had
 // added there would be gone.
 const CommandDocument = "configure.hcl"

@@ -7,9 +7,9 @@ import (
 	"github.com/zclconf/go-cty/cty"
 )
 
-// FixVariables writes values into the documents, as the defaults of their
-// variable blocks. A set that is stored must read the same for everyone later,
-// so whoever commits with values commits the result of this.
+// FixVariables writes values into the documents, as the defaults of their variable blocks.
+// A set that is stored must read the same for everyone later, so a caller that commits with
+// values commits the result of this.
 func FixVariables(set Set, values map[string]string) (Set, error) {
 	for _, name := range sortedKeys(values) {
 		s, err := open(set)

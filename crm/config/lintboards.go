@@ -19,7 +19,7 @@ type boardOf struct {
 }
 
 // sharedBoard is one board for two nodes. Whichever of them is lost, the same machine is
-// shot, and the other one counts as off while it runs.
+// fenced, and the other one counts as off while it runs.
 type sharedBoard struct{ first, second boardOf }
 
 func (s sharedBoard) key() string {

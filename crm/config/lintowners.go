@@ -22,7 +22,7 @@ type claim struct {
 	exact bool   // it is certain that there is only one of it
 }
 
-// owned is a claim and who makes it.
+// owned is a claim and its owner.
 type owned struct {
 	claim
 	id, top string // the primitive, and what it is a part of

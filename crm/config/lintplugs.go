@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// lintPlugs objects to a node whose plug has the name of another node: with two lines mixed up, the
-// wrong machine is shot, and the right one counts as off while it runs.
+// lintPlugs objects to a node whose plug has the name of another node: with two lines mixed
+// up, the wrong machine is fenced, and the right one counts as off while it runs.
 func (d *decoder) lintPlugs() {
 	d.objectTo(func(c *policy.Config) []objection {
 		var out []objection

@@ -280,7 +280,7 @@ func (l *listing) alerts() {
 		} {
 			o.arg(p[0], p[1])
 		}
-		o.hide("url", a.URL) // with most chat services, who knows it may post
+		o.hide("url", a.URL) // with most chat services, anyone who knows it may post
 		o.hide("secret", a.Secret)
 		l.flat(o, "params", a.Params)
 		l.flat(o, "meta", a.Meta)

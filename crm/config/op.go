@@ -29,7 +29,7 @@ func (d *decoder) operations(b *block, owner string) policy.Operations {
 		}
 		k := key{op.Name, interval}
 		if first, ok := seen[k]; ok {
-			if o.Body.Attributes["id"] != nil { // who names it means it
+			if o.Body.Attributes["id"] != nil { // an explicit id is deliberate
 				d.warnf(o.head(), "Duplicate operation", "%q with this interval is already there in line %d; one of the two is ignored", op.Name, first.Start.Line)
 				out.List = append(out.List, op)
 				continue

@@ -161,7 +161,7 @@ func (s *source) splice(doc *file, from, to int, with string) Set {
 	if doc.name == CommandDocument && len(bytes.TrimSpace(out)) == 0 {
 		return s.set.Without(doc.name)
 	}
-	if bytes.Equal(Format(doc.text), doc.text) { // who keeps it tidy wants it tidy
+	if bytes.Equal(Format(doc.text), doc.text) { // a formatted document stays formatted
 		out = Format(out)
 	}
 	return s.set.With(Document{Name: doc.name, Text: out})

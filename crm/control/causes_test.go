@@ -66,7 +66,7 @@ func TestAStartHasTheReasonOfItsDecision(t *testing.T) {
 	}
 }
 
-// What was stopped for good starts for the reason of whoever starts it.
+// What was stopped for good starts for the reason of the decision that starts it.
 func TestAnOldReasonIsForgotten(t *testing.T) {
 	w := three(t, 5, cluster())
 	for _, role := range []string{"Stopped", "Started"} {

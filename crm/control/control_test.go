@@ -197,7 +197,7 @@ func TestAFailedFencingIsRetriedByOtherNodes(t *testing.T) {
 	}
 }
 
-// Whoever asked for "off" must not get a reboot because the device failed first.
+// A requested "off" must not become a reboot because the device failed first.
 func TestAFencingKeepsItsActionAndReason(t *testing.T) {
 	w := three(t, 5, cluster())
 	w.deaf = true
@@ -373,8 +373,8 @@ func TestAMemberThatTheMembershipDoesNotKnowIsLost(t *testing.T) {
 	}
 }
 
-// The last leader found a node lost, and nobody has begun to shoot: this one hears
-// it, and lets it join again.
+// The last leader found a node lost, and nobody has begun to fence it: this one hears it,
+// and lets it join again.
 func TestALostNodeThatIsBackIsNotFenced(t *testing.T) {
 	w := three(t, 14, cluster())
 	victim := "n1"

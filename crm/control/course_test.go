@@ -77,7 +77,7 @@ func (w *world) score(node, score string) {
 	w.apply(state.Command{By: node, SetAttribute: &state.SetAttribute{Node: node, Name: "master-p", Value: score}})
 }
 
-// Who is told of a promotion is told once before it and once after.
+// An instance is notified once before a promotion and once after.
 func TestNotificationsEnd(t *testing.T) {
 	w := three(t, 4, withPromotable(cluster(), "true"))
 	w.score("n2", "10")
@@ -149,8 +149,9 @@ func TestARestartSurvivesAChangeOfItsPlan(t *testing.T) {
 	}
 }
 
-// Agents take their scores back when they stop, and all are alike after the start: the promoted
-// role is where it was all the same, whoever is first. If its node is gone, another one has it.
+// Agents take their scores back when they stop, and all are alike after the start: the
+// promoted role is where it was all the same, whichever instance is first. If its node is
+// gone, another one has it.
 func TestARestartLeavesThePromotedRole(t *testing.T) {
 	for seed, node := range []string{"n1", "n2", "n3", "n3"} {
 		for _, name := range []string{"ms", "p"} {

@@ -13,7 +13,7 @@ func TestRaceDelay(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		a, b  policy.Resource
-		first string // who shoots first, with a on n1, b and c on n2
+		first string // the node that fences first, with a on n1, b and c on n2
 	}{
 		{"more resources", primitive("a"), primitive("b"), "n2"},
 		{"a priority counts more than a number", primitive("a", "priority", "10"), primitive("b"), "n1"},

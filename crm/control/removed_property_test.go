@@ -13,8 +13,8 @@ import (
 )
 
 // chain is a random configuration in a form that is easy to judge: links one after the
-// other, each a primitive, a group or a clone, and who of the later ones stands on whom
-// of the earlier ones.
+// other, each a primitive, a group or a clone, and the dependencies of later links on
+// earlier ones.
 type chain struct {
 	links []link
 	on    [][2]int // a later link stands on an earlier one
@@ -25,7 +25,7 @@ type link struct {
 	members []string // with their agents: "a", "a!" is another agent
 	group   bool
 	clone   bool
-	leads   bool // a promotable clone; who stands on it waits for its promotion
+	leads   bool // a promotable clone; its dependents wait for its promotion
 }
 
 func anyChain(t *rapid.T, names []string) chain {
@@ -98,8 +98,9 @@ func (c chain) config() *policy.Config {
 	return configOf(orders, list...)
 }
 
-// footing is the simple twin of what [state.SetConfig.Part] and [state.State.InForce] do
-// with whole configurations: a list of who stands on whom, as things run.
+// footing is the simple reference model of what [state.SetConfig.Part] and
+// [state.State.InForce] do with whole configurations: a list of the dependencies between
+// running resources.
 type footing struct {
 	last  chain
 	as    map[string]string // as what each primitive runs

@@ -22,7 +22,7 @@ func (w *world) beginFencing(h *host, f state.Fencing) {
 		switch {
 		case fails:
 		case target.up && target.boot > f.Boot && !target.cut && !h.cut:
-			class = fencing.Rebooted // heard in a later boot: no shot
+			class = fencing.Rebooted // heard in a later boot: the device is not used
 		case w.fabric:
 			class = fencing.Fabric
 		}

@@ -141,7 +141,7 @@ func (n *process) processes() ([]int, error) {
 	return found, nil
 }
 
-// lineage says whether a process has ended, and who its parent is.
+// lineage says whether a process has ended, and returns its parent.
 func lineage(pid int) (dead bool, parent int) {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {

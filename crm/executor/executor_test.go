@@ -448,7 +448,7 @@ func TestWhatAProbeFindsIsLookedAfter(t *testing.T) {
 	})
 }
 
-// A demoted resource runs: whoever took it for stopped would start it elsewhere.
+// A demoted resource runs: a controller that took it for stopped would start it elsewhere.
 func TestADemoteWithoutAMajorityIsNoStop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t, 1, fake.New(), state.New())

@@ -77,7 +77,7 @@ func TestTwoKilledInTheMiddleOfAFencing(t *testing.T) {
 	left := c.another(lost)
 
 	before := 0 // how often the device had been asked
-	// shoot loses a node, and then the daemon that shoots it.
+	// fenceNow kills a node, and then the daemon that fences it.
 	fenceNow := func(slow time.Duration) (asked time.Time) {
 		c.await("both may take over", 60*time.Second, c.readyToTakeOver)
 		c.moveTo(lost)

@@ -52,9 +52,8 @@ func (c *cluster) readyToTakeOver(s *api.Status) bool {
 	return c.settled(s) && s.Cluster.Alone == api.AloneReady
 }
 
-// TestTwoCut takes the network between two nodes away, while both reach the fence
-// device. One of them is shot, and never both; where one runs the service, it is the
-// other one.
+// TestTwoCut takes the network between two nodes away, while both reach the fence device.
+// One of them is fenced, and never both; where one runs the service, it is the other one.
 func TestTwoCut(t *testing.T) {
 	c := newCluster(t, 2)
 	for _, busy := range []bool{false, true} {

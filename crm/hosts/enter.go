@@ -80,9 +80,9 @@ func enter(init int) error {
 	return nil
 }
 
-// machineFiles are parts of /proc that act on the whole machine, whoever writes to
-// them. A node that resets itself writes to the first one; where it can not, it
-// calls reboot(2), which ends only its host.
+// machineFiles are parts of /proc that act on the whole machine, from any namespace. A node
+// that resets itself writes to the first one; where it can not, it calls reboot(2), which
+// ends only its host.
 var machineFiles = []string{"/proc/sysrq-trigger", "/proc/mtrr", "/proc/acpi", "/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys"}
 
 // lockMachineFiles makes them read-only where it is called, but for the settings of

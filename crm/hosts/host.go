@@ -36,7 +36,7 @@ type host struct {
 // life is a host from boot to kill.
 type life struct {
 	init    int // pid of its process 1, as seen from outside
-	pidfd   int // that very process, whoever has its pid later; -1: none
+	pidfd   int // that very process, even if its pid is reused; -1: none
 	space   netns.NsHandle
 	nl      *netlink.Handle
 	cmd     *exec.Cmd
@@ -91,7 +91,7 @@ func (h *host) follow(l *life) {
 		return
 	}
 	h.turn.Lock()
-	if h.current() != l { // it was killed, and whoever did that has tidied up
+	if h.current() != l { // it was killed, and the killing call has tidied up
 		h.turn.Unlock()
 		return
 	}

@@ -73,7 +73,7 @@ func (s *nameServer) serve(conn net.PacketConn) {
 		away := s.away
 		s.mu.Unlock()
 		if answer := s.answer(buffer[:n]); answer != nil && !away {
-			_, _ = conn.WriteTo(answer, from) // who asked asks again
+			_, _ = conn.WriteTo(answer, from) // the client retries
 		}
 	}
 }

@@ -25,7 +25,7 @@ type nfsFile struct {
 	reclaims int
 }
 
-// nfsUser is who writes.
+// nfsUser is the uid that writes.
 const nfsUser = 1000
 
 // Operations.

@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// machineRights are capabilities that act on the whole machine, whoever uses them: its
+// machineRights are capabilities that act on the whole machine, from any namespace: its
 // clock, its kernel modules, its kernel's log. Nothing that runs in a host has them,
 // however it came there: the hosts are started from the keeper's thread, [Inside] enters
 // with another one, and [Lab.Command] starts a process. Each gives them up first.

@@ -21,10 +21,9 @@ const (
 	margin     = 16.0
 )
 
-// SVG draws the graph of a plan: time runs from left to right, and an arrow
-// leads to what waits. Fencing is red, stops are orange, starts are green, and
-// events that run nothing are dots. Who points at a box reads why it is there.
-// Equal plans give equal text.
+// SVG draws the graph of a plan: time runs from left to right, and an arrow leads to what
+// waits. Fencing is red, stops are orange, starts are green, and events that run nothing
+// are dots. A box's tooltip says why it is there. Equal plans give equal text.
 func SVG(w io.Writer, plan *policy.Plan) error {
 	columns := layers(plan, func(a *policy.Action) float64 { return boxSize(a) + boxSpace }, bendSpace)
 	left, width := make([]float64, len(columns)), make([]float64, len(columns))

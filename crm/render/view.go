@@ -65,7 +65,7 @@ type FenceEvent struct {
 	Target    string
 	Outcome   Outcome
 	Delegate  string    // the node that ran the device, or ""
-	Client    string    // who asked
+	Client    string    // the requester
 	Origin    string    // the node that it was asked on
 	Reason    string    // why it failed, or ""
 	Completed time.Time // zero while pending

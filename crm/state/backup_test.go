@@ -54,7 +54,7 @@ func TestABackupBringsBackWhatWasSet(t *testing.T) {
 	}
 }
 
-// Whoever recovers a cluster has buried all others, and the log says who and why.
+// A recovery marks all other nodes as off, and the log records its author and reason.
 func TestARecoveryBuriesTheOthers(t *testing.T) {
 	h := begin(t)
 	for _, n := range []string{"n1", "n2", "n3"} {

@@ -13,7 +13,7 @@ import (
 // pointers is set.
 type Command struct {
 	At   int64  `json:"at"`             // proposed, Unix milliseconds: the only time that Apply knows
-	By   string `json:"by,omitempty"`   // who asks: "root@n1", or a node's name
+	By   string `json:"by,omitempty"`   // the author: "root@n1", or a node's name
 	Term uint64 `json:"term,omitempty"` // set on a controller's commands: refused in any other term
 
 	SetConfig    *SetConfig    `json:"set-config,omitempty"`

@@ -25,7 +25,7 @@ func TestANodeThatIsFencedAgainAndAgainIsKeptEmpty(t *testing.T) {
 		h.must(Command{Join: &Join{Node: n, Boot: 1, Incarnation: 1}})
 	}
 	h.fenceAndRejoin("n3", 1, "")
-	h.fenceAndRejoin("n3", 2, "root@n1") // a person's own shots say nothing about the node
+	h.fenceAndRejoin("n3", 2, "root@n1") // requested fencings say nothing about the node
 	h.fenceAndRejoin("n3", 3, "")
 	if h.s.Settings.Nodes["n3"].Standby {
 		t.Fatal("two losses are no pattern yet")

@@ -72,8 +72,8 @@ func TestACleanupLooksAgain(t *testing.T) {
 	}
 }
 
-// What runs and is looked at anew counts as running meanwhile: who stands on it is not stopped
-// for a question.
+// A running resource counts as running while it is probed again, so its dependents are not
+// stopped.
 func TestARefreshStopsNothing(t *testing.T) {
 	h, do := failing(t, true)
 	do("stop", 0, 0)

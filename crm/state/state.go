@@ -24,7 +24,7 @@ type State struct {
 	Fencing  map[string]*Fencing `json:"fencing,omitempty"`   // running, by target
 	Waking   map[string]*Waking  `json:"waking,omitempty"`    // fenced, to be switched on again, by target
 	FenceLog []FenceRecord       `json:"fence-log,omitempty"` // ended, newest last, bounded
-	Audit    []AuditRecord       `json:"audit,omitempty"`     // who changed what, newest last, bounded
+	Audit    []AuditRecord       `json:"audit,omitempty"`     // changes and their authors, newest last, bounded
 
 	FenceTests []FenceTest `json:"fence-tests,omitempty"` // newest last, bounded
 	FencedFor  []FencedFor `json:"fenced-for,omitempty"`  // each cause once, newest last, bounded
@@ -288,7 +288,7 @@ type Fencing struct {
 	Boot        uint64 `json:"boot"`
 	Action      string `json:"action"` // off or reboot
 	Reason      string `json:"reason"`
-	Requested   string `json:"requested,omitempty"` // who asked, when not the policy
+	Requested   string `json:"requested,omitempty"` // the requesting operator; empty if the policy decided
 	Executor    string `json:"executor,omitempty"`
 	Incarnation uint64 `json:"incarnation,omitempty"` // of the executor
 	Attempt     int    `json:"attempt"`

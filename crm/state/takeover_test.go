@@ -2,8 +2,8 @@ package state
 
 import "testing"
 
-// A node may leave in good order and be shot all the same, by one that has not heard of
-// it. Then it is dark, and has to be switched on again as after any other fencing.
+// A node may leave in good order and be fenced all the same, by one that has not heard of
+// it. Then it is off, and has to be switched on again as after any other fencing.
 func TestANodeThatLeftAndWasFencedIsSwitchedOnAgain(t *testing.T) {
 	h := begin(t)
 	h.join("n1", 1, 1)

@@ -54,7 +54,7 @@ type Daemon struct {
 	cfg  Config
 	log  hclog.Logger
 	mux  *wire.Mux
-	life context.Context // of all seats
+	life context.Context // of all cluster members
 	work sync.WaitGroup
 
 	join     sync.Mutex // one at a time
@@ -116,8 +116,8 @@ func listen(ctx context.Context, path string) (net.Listener, error) {
 	return l, nil
 }
 
-// openAll takes each seat that has files. One that cannot be read does not keep
-// the others from voting.
+// openAll opens each cluster that has files. One that cannot be read does not keep the
+// others from voting.
 func (d *Daemon) openAll() error {
 	entries, err := os.ReadDir(d.cfg.StateDir)
 	if err != nil {
@@ -156,7 +156,7 @@ func (d *Daemon) open(id *identity.Identity, dir string) *clusterMember {
 	return s
 }
 
-// forget removes a seat and its files.
+// forget removes a cluster and its files.
 func (d *Daemon) forget(s *clusterMember) {
 	d.mu.Lock()
 	if d.clusters[s.id.ClusterID()] == s {
@@ -244,7 +244,7 @@ func (d *Daemon) refused(place daemon.Place, err error) error {
 	return &api.Error{Kind: kind, Message: errors.Join(err, os.RemoveAll(place.StateDir)).Error()}
 }
 
-// end stops a seat without a word to its cluster.
+// end stops a member without telling its cluster.
 func (d *Daemon) end(id string) {
 	d.mu.Lock()
 	s := d.clusters[id]

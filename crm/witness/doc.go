@@ -3,13 +3,13 @@
 //
 //	err := witness.Run(ctx, cfg, ready)
 //
-// Two nodes, or four, that are cut into halves cannot tell who may go on. A witness
-// in a third place can: it is a member with a log of its own, and its vote makes
-// their number odd. One daemon serves any number of clusters behind one port; each
-// of them ([seat]) has its own identity, log and counters in a folder named by the
+// Two nodes, or four, that are cut into halves cannot tell which half may go on. A witness
+// in a third place can: it is a member with a log of its own, and its vote makes their
+// number odd. One daemon serves any number of clusters behind one port; each of them
+// ([clusterMember]) has its own identity, log and counters in a folder named by the
 // cluster's id, and none of them can harm another one.
 //
-//	daemon.go   the seats that there are, joining and leaving
+//	daemon.go   the clusters that it serves, joining and leaving
 //	member.go     one cluster: from its files to its end
 //	replica.go  the cluster's state, which a witness keeps and does not read
 //	notify.go   what systemd is told

@@ -146,5 +146,5 @@ func (s *clusterMember) turns(ctx context.Context) error {
 	return nil
 }
 
-// marks is where a seat keeps what must not outlive a reboot.
+// marks is where a member keeps what must not outlive a reboot.
 func marks(runDir, clusterID string) string { return filepath.Join(runDir, clusterID) }

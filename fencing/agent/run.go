@@ -49,7 +49,7 @@ type Request struct {
 	Timeout time.Duration     // must be positive
 	// Boot is the target's boot that is meant; 0: not known. Programs are not told.
 	Boot uint64
-	// Shot is, in a test, how long the device would have to switch off or reboot.
+	// Shot is set in a fence test: the timeout that a real off or reboot would get.
 	Shot time.Duration
 }
 

@@ -1,6 +1,6 @@
-// Package builtin holds the fence devices that are part of this program, and
-// is the one door to all fence agents: these by their short names ("ipmi"),
-// and the installed programs of package agent by theirs ("fence_ipmilan").
+// Package builtin holds the fence devices that are part of this program, and is the single
+// entry point for all fence agents: these by their short names ("ipmi"), and the installed
+// programs of package agent by theirs ("fence_ipmilan").
 //
 //	executor, daemon ── Agents ─┬─ Device: ipmi, …    in this process
 //	                            └─ agent.Runner       one program for each request

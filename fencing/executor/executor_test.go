@@ -166,9 +166,9 @@ func TestHangThenNextLevel(t *testing.T) {
 	})
 }
 
-// TestARepeatedOperationDoesNotFenceAgain: an operation that is finished here is not shot again; an
-// executor that does not know it shoots a target that is off, and makes the
-// same receipt.
+// TestARepeatedOperationDoesNotFenceAgain: an operation that is finished here is not run
+// again; an executor that does not know it fences a target that is off, and makes the same
+// receipt.
 func TestARepeatedOperationDoesNotFenceAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k, d := newRack(), device("good-a")

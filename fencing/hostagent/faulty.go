@@ -13,7 +13,7 @@ import (
 type Fault struct {
 	Slow   Span `json:"slow,omitzero"`    // waits before it does anything
 	Late   Span `json:"late,omitzero"`    // does it at once, answers later
-	Hang   bool `json:"hang,omitempty"`   // never answers, until the mood changes
+	Hang   bool `json:"hang,omitempty"`   // never answers, until the fault changes
 	Refuse bool `json:"refuse,omitempty"` // says no
 	Lie    bool `json:"lie,omitempty"`    // says done, and does nothing; its status agrees with the lie
 }
@@ -31,20 +31,19 @@ func (s *Span) UnmarshalText(text []byte) error {
 	return err
 }
 
-// Faulty is a Power that misbehaves as told. Without moods it is the Power that
-// it wraps.
+// Faulty is a Power that misbehaves as told. Without faults it is the Power that it wraps.
 type Faulty struct {
 	Power
 
 	mu       sync.Mutex
 	faults   map[string]Fault
 	pretends map[string]bool // host: the state that a lie claims
-	changed  chan struct{}   // closed at the next change of mood
+	changed  chan struct{}   // closed at the next change of a fault
 	asked    map[string]int  // host: how often it was to be switched
 }
 
-// Asked is how often a host was to be switched on or off so far. From then on a request goes
-// by the mood that it has met.
+// Asked is how often a host was to be switched on or off so far. A request keeps the fault
+// that was set when it was counted.
 func (m *Faulty) Asked(host string) int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -53,12 +52,11 @@ func (m *Faulty) Asked(host string) int {
 
 var _ Power = (*Faulty)(nil)
 
-// AllHosts is the name that sets the mood towards every host that has none of
-// its own.
+// AllHosts is the name that sets the fault for every host that has none of its own.
 const AllHosts = "*"
 
-// SetFault sets the mood towards a host, or towards [AllHosts]. Requests that
-// hang are let go, with an error. The zero Mood ends all lies about the host.
+// SetFault sets the fault for a host, or for [AllHosts]. Hanging requests return with an
+// error. The zero Fault also ends false status reports about the host.
 func (m *Faulty) SetFault(host string, fault Fault) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -78,8 +76,7 @@ func (m *Faulty) SetFault(host string, fault Fault) {
 	}
 }
 
-// fault returns the mood towards a host, and a channel that is closed when any
-// mood changes.
+// fault returns the fault for a host, and a channel that is closed when any fault changes.
 func (m *Faulty) fault(host string) (Fault, <-chan struct{}) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -135,12 +132,12 @@ func pause(ctx context.Context, d Span) error {
 	}
 }
 
-// Off switches a host off, or behaves as the mood is.
+// Off switches a host off, subject to its fault.
 func (m *Faulty) Off(ctx context.Context, host string) error {
 	return m.set(ctx, host, false, m.Power.Off)
 }
 
-// On switches a host on, or behaves as the mood is.
+// On switches a host on, subject to its fault.
 func (m *Faulty) On(ctx context.Context, host string) error {
 	return m.set(ctx, host, true, m.Power.On)
 }
@@ -182,7 +179,7 @@ func (m *Faulty) Status(ctx context.Context, host string) (bool, error) {
 	return m.Power.Status(ctx, host)
 }
 
-// List returns the hosts; the mood towards [AllHosts] counts.
+// List returns the hosts; the fault for [AllHosts] counts.
 func (m *Faulty) List(ctx context.Context) ([]string, error) {
 	if _, err := m.begin(ctx, AllHosts, false); err != nil {
 		return nil, err

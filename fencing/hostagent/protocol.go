@@ -19,7 +19,7 @@ const maxLine = 64 << 10
 
 // request is one line to the daemon: {"op":"off","host":"n3"}.
 type request struct {
-	Op    string `json:"op"` // off, on, status, list, mood
+	Op    string `json:"op"` // off, on, status, list, or "mood", which sets a fault
 	Host  string `json:"host,omitempty"`
 	Fault *Fault `json:"mood,omitempty"`
 }
@@ -174,7 +174,7 @@ func (c Client) List(ctx context.Context) ([]string, error) {
 	return rep.Hosts, err
 }
 
-// SetFault sets the device's mood towards a host or [AllHosts].
+// SetFault sets the device's fault for a host or [AllHosts].
 func (c Client) SetFault(ctx context.Context, host string, fault Fault) error {
 	_, err := c.ask(ctx, request{Op: "mood", Host: host, Fault: &fault})
 	return err

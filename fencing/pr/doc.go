@@ -1,6 +1,5 @@
-// Package pr speaks persistent reservations with shared disks, SCSI and NVMe: who
-// is registered with a disk may write to it, and whoever is registered may take
-// another one's registration away.
+// Package pr speaks persistent reservations with shared disks, SCSI and NVMe: a host that
+// is registered with a disk may write to it, and may remove another host's registration.
 //
 //	machine a ── key a ──┐
 //	machine b ── key b ──┤ disk: "write exclusive, registrants only"

@@ -89,7 +89,7 @@ func (s seen) Preempt(mine, theirs uint64) error {
 		}
 		found = true
 		if m == s.holder && s.reserved != None {
-			s.holder = s.machine // whoever preempts the holder holds the reservation
+			s.holder = s.machine // the host that preempts the holder holds the reservation
 		}
 		if m != s.machine {
 			delete(s.keys, m)

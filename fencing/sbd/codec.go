@@ -64,11 +64,10 @@ func Fresh(watchdog time.Duration) time.Duration { return max(2*time.Second, wat
 // ResetTime is how long after a message was written its node is surely reset, by a
 // watchdog of a given timeout.
 //
-// The last look that missed the message began before it was written, and allowed
-// one meal within Fresh. A process that was paused just before that meal may
-// serve it late, but by no more than one timeout after the meal before, or the
-// watchdog has bitten already. One timeout later it does. A second is for clocks
-// that run apart.
+// The last read that missed the message began before it was written, and allowed one
+// watchdog feed within Fresh. A process paused just before that feed may make it late, but
+// at most one timeout after the previous feed, or the watchdog has already fired. It fires
+// one timeout after the last feed. One more second covers clock drift.
 func (h Header) ResetTime(watchdog time.Duration) time.Duration {
 	return max(h.MessageWait, Fresh(watchdog)+2*watchdog+time.Second)
 }
@@ -193,7 +192,7 @@ func (k Kind) String() string {
 // Message is what lies in a slot.
 type Message struct {
 	Kind Kind
-	From string // who wrote it; "" if nobody ever did
+	From string // the sender; "" if the slot was never written
 	// Boot is the boot of the node that it is for; 0, as the sbd program leaves
 	// it, is whichever reads it.
 	Boot uint64

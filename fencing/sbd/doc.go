@@ -5,17 +5,17 @@
 //
 //	sector 0       header: number of slots, timeouts     [Header]
 //	sector 1 + 2i  slot i: whose it is                    [Slot]
-//	sector 2 + 2i  slot i: the message, and who sent it   [Message]
+//	sector 2 + 2i  slot i: the message, with its sender   [Message]
 //
 // [Disk] is one disk, read and written past every cache, each access with a time
 // limit. [Set] is all of a cluster's disks: a message counts as sent when a
 // majority has it, for a watcher that reads a majority then meets it on one disk
 // at least.
 //
-// [Seat] is a node's own slot on one disk. Beside what the program knows, a node of
-// ours says there in which boot it is watched ([Beat]), in a part of the sector that
-// the program leaves alone. That a message has been written proves only that it has
-// been written; that it lies beside such a beat, that the node ends ([Header.ResetTime]).
+// [OwnSlot] is a node's own slot on one disk. Beside what the program knows, a node of ours
+// says there in which boot it is watched ([Beat]), in a part of the sector that the program
+// leaves alone. Writing a message proves nothing by itself. Together with such a beat, it
+// proves that the node will be reset ([Header.ResetTime]).
 //
 // It watches nothing and resets nobody.
 //

@@ -35,15 +35,14 @@ func (s *OwnSlot) Path() string { return s.disk.path }
 type Sight struct {
 	Header  Header
 	Message Message
-	// Said is what the slot says about the node's present boot, written before
-	// the message was read. Who writes a message and then still reads "watched"
-	// may rely on it; after "unwatched" a node has to look once more before it
-	// stops watching.
+	// Said is what the slot says about the node's present boot, written before the message was
+	// read. A sender that writes a message and then still reads "watched" may rely on it;
+	// after "unwatched" a node has to look once more before it stops watching.
 	Said State
 }
 
-// Look reads the message for this boot, and takes a slot first if the node has
-// none. Only one call of a seat may be under way.
+// Look reads the message for this boot, and takes a slot first if the node has none. Only
+// one call on an OwnSlot may run at a time.
 func (s *OwnSlot) Look(ctx context.Context) (Sight, error) {
 	if !s.taken {
 		if err := s.take(ctx); err != nil {
@@ -108,9 +107,9 @@ func (s *OwnSlot) take(ctx context.Context) error {
 	return s.claim(ctx)
 }
 
-// clear removes what was written for an earlier boot. A message that ends this one
-// stays: the program was started anew since, and the message is to be obeyed. Who
-// waits for a message to work wrote it after this boot's first beat.
+// clear removes what was written for an earlier boot. A message that ends this one stays:
+// the program was started anew since, and the message is to be obeyed. A sender that waits
+// for a message to work wrote it after this boot's first beat.
 func (s *OwnSlot) clear(slot Slot) error {
 	ours := slot.Beat.Boot == s.boot || slot.Message.Boot == s.boot
 	if slot.Err != nil || slot.Message.Kind == Exit || !ours && slot.Message.Kind != Clear {

@@ -46,8 +46,8 @@ func (s Set) Close() error {
 // Send writes a message to all disks at the same time. It succeeds when a
 // majority has it.
 //
-// Invariant (a message that was sent is read): of n disks, any two majorities
-// share one. So whoever reads a majority after Send has returned meets it.
+// Invariant (a message that was sent is read): of n disks, any two majorities share one. So
+// a node that reads a majority after Send has returned finds the message.
 func (s Set) Send(node string, m Message) error {
 	if err := errors.Join(CheckName(node), CheckName(m.From)); err != nil {
 		return err

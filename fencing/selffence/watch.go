@@ -177,10 +177,10 @@ func (w *Watch) judge(now time.Time, e Event) {
 	}
 }
 
-// released says that no disk is needed to leave. Whoever fences this node from now on
-// has the fencing in the log behind the configuration that no longer has these disks,
-// and nobody had begun to when the cluster vouched for it. So a node can be moved off
-// disks that are lost.
+// released reports that the node may stop watching without reading a disk. Any later
+// fencing follows, in the log, the configuration that dropped these disks, and none had
+// begun when the cluster last confirmed this node. So a node can be moved off disks that
+// are lost.
 func (w *Watch) released() bool { return !w.told.IsZero() && w.vouched.After(w.told) }
 
 func (w *Watch) diskless() string {

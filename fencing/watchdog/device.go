@@ -80,8 +80,8 @@ func (d *Device) Feed() error {
 	return nil
 }
 
-// Shorten begins the last count, of the given length if the driver can do that,
-// and returns how long it is. Who calls it never feeds again.
+// Shorten begins the last count, of the given length if the driver can do that, and returns
+// how long it is. The caller must not feed again.
 func (d *Device) Shorten(timeout time.Duration) time.Duration {
 	before := d.timeout
 	if errors.Join(d.count(timeout), d.Feed()) != nil { // some drivers take the new time when they are fed

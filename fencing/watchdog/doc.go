@@ -19,6 +19,6 @@
 //
 // Usage:
 //
-//	dog, err := watchdog.Open("/dev/watchdog", 15*time.Second)
-//	err = dog.Feed() // at least every 15 s
+//	wd, err := watchdog.Open("/dev/watchdog", 15*time.Second)
+//	err = wd.Feed() // at least every 15 s
 package watchdog

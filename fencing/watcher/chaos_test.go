@@ -73,8 +73,8 @@ func (c *chaos) boot() {
 	m.start("n3", number, c.disks)
 }
 
-// pause is how long the daemon hangs before a meal. Now and then that is almost the
-// watchdog's timeout, and the worst moment to be fenced.
+// pause is how long the daemon hangs before it feeds the watchdog. Now and then that is
+// almost the watchdog's timeout, and the worst moment to be fenced.
 func (c *chaos) pause() time.Duration {
 	if c.between(0, 1) > 30*time.Millisecond {
 		return 0
@@ -99,7 +99,7 @@ func (c *chaos) breakThings() {
 			m.end("power cut")
 		case what < 3*time.Second:
 			m.die()
-			time.Sleep(c.between(0, 8)) // or never again: then the watchdog bites
+			time.Sleep(c.between(0, 8)) // or never again: then the watchdog fires
 			m.start("n3", uint64(len(c.boots)), c.disks)
 		case what < 4*time.Second && lost < len(c.disks)-1:
 			lose(c.t, c.disks[lost])

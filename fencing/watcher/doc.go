@@ -2,9 +2,9 @@
 // watchdog while the node may live on, and ends the machine when a message says
 // so. It carries out what package selffence decides.
 //
-//	disk ── seat ──┐
-//	disk ── seat ──┼── one loop ── selffence.Watch ── watchdog, machine
-//	disk ── seat ──┘      └── cluster: "is this node a member that nobody fences?"
+//	disk ── slot ──┐
+//	disk ── slot ──┼── one loop ── selffence.Watch ── watchdog, machine
+//	disk ── slot ──┘      └── cluster: "is this node a member that nobody fences?"
 //
 // Promises:
 //
@@ -12,8 +12,8 @@
 //     node obeys messages from before that was written. So a message beside it is
 //     obeyed, or the watchdog resets the machine: [sbd.Header.ResetTime] says when.
 //   - A disk that hangs holds up neither the others nor the watchdog.
-//   - When its context ends, or the process dies, the watchdog goes on counting:
-//     whoever watches this node next has that much time.
+//   - When its context ends, or the process dies, the watchdog goes on counting: the next
+//     daemon has that much time.
 //
 // It never decides who should be fenced.
 //

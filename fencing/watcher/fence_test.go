@@ -102,8 +102,8 @@ func TestWhoCannotBeFencedIsNotCalledOff(t *testing.T) {
 	}
 }
 
-// TestAHangingNodeIsWaitedFor: its daemon hangs before a meal, serves it just in
-// time, and reads the message only then; and the machine does not end when told to.
+// TestAHangingNodeIsWaitedFor: its daemon hangs before feeding the watchdog, feeds it just
+// in time, and reads the message only then; and the machine does not end when told to.
 func TestAHangingNodeIsWaitedFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disks := format(t, 1, watchdogTimeout)

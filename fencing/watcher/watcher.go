@@ -51,8 +51,8 @@ const (
 	// lastWord is how long the end waits until the slots say so: others then know
 	// early that this node is off.
 	lastWord = time.Second
-	// lastCount is the watchdog's timeout after the last meal. Some hardware knows
-	// no shorter one.
+	// lastCount is the watchdog's timeout after the last feed. Some hardware knows no shorter
+	// one.
 	lastCount = 5 * time.Second
 )
 

@@ -16,10 +16,10 @@ type power struct {
 	back time.Duration // after which a fenced machine is on again
 
 	fencings, takeovers int
-	barriers            map[uint64]ID // who took over from which barrier
+	barriers            map[uint64]ID // the member that took over, by barrier
 }
 
-// guard carries out what a member wishes for.
+// guard carries out a member's takeover request.
 func (h *machine) guard() {
 	request := h.node.takeoverRequest
 	if request.ID == 0 || h.fencing == request {
@@ -61,8 +61,8 @@ func (w *world) host(id ID) *machine {
 	return w.hosts[slices.IndexFunc(w.hosts, func(h *machine) bool { return h.id == id })]
 }
 
-// powerOff takes the power away. Whoever did it switches it on again; if that one
-// died, a person does.
+// powerOff takes the power away. The executor switches it on again; if that one died, a
+// person does.
 func (h *machine) powerOff() { h.losePower(h.w.power.back) }
 
 // losePower ends a machine, and its boot, for a while.

@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// Every way in which up to five nodes may hear each other, wherever some
-// majority of them hangs together: whoever led before, a leader works within
-// two seconds. All 5,229 runs need HOLDFAST_ACCEPTANCE=full; otherwise the
-// graphs of up to three nodes, and some of the larger ones.
+// Every way in which up to five nodes may hear each other, wherever some majority of them
+// hangs together: whichever node led before, a leader works within two seconds. All 5,229
+// runs need HOLDFAST_ACCEPTANCE=full; otherwise the graphs of up to three nodes, and some
+// of the larger ones.
 func TestLeaderInEveryGraph(t *testing.T) {
 	full := os.Getenv("HOLDFAST_ACCEPTANCE") == "full"
 	runs, worst := 0, time.Duration(0)

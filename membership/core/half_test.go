@@ -135,8 +135,8 @@ func TestStormOfHalves(t *testing.T) {
 }
 
 // One of two that are off is confirmed off, and then the other one is back: there is a
-// majority again. What was confirmed gets into the log all the same, for it was taken
-// over from whoever had found it out.
+// majority again. What was confirmed gets into the log all the same, for it was already
+// acknowledged to the caller.
 func TestAConfirmationOutlivesItsHalf(t *testing.T) {
 	w := halves(t, 4)
 	for _, h := range w.hosts[2:] {
@@ -161,8 +161,8 @@ func TestAConfirmationOutlivesItsHalf(t *testing.T) {
 	w.settle()
 }
 
-// Of a half that goes on, one is left behind, and the others have come together without
-// it. By then its right is void, for those that it had buried have booted. It gives up
+// Of a half that goes on, one is left behind, and the others have come together without it.
+// By then its right is void, for those that it had confirmed off have booted. It gives up
 // all the same, and follows.
 func TestATakeoverThatCannotCommitIsAbandoned(t *testing.T) {
 	w := newWorld(t, 3)

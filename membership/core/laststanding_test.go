@@ -50,7 +50,7 @@ func TestTheLastOneStanding(t *testing.T) {
 	w.settle()
 }
 
-// Who comes back and goes again has no vote to take along.
+// A flapping member does not get its vote back.
 func TestWhoFlapsHasNoVote(t *testing.T) {
 	w := newWorld(t, 5)
 	w.found(3)
@@ -95,8 +95,8 @@ func TestTheLastOneStandingBesideAWitness(t *testing.T) {
 	mustWork(w)
 }
 
-// A leader that starts again has not heard who was off before. Who has voted once is
-// missed all the same; only who never started is not.
+// A restarted leader has never heard a member that was already off. It still declares a
+// former voter lost, but not a member that never started.
 func TestWhoHasVotedIsMissedByANewLeader(t *testing.T) {
 	w := newWorld(t, 7)
 	w.found(3)

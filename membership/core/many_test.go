@@ -59,8 +59,8 @@ func TestObserver(t *testing.T) {
 	w.runUntil(10*time.Second, "the loss of the observer", func() bool { return a.node.View().Named(o.self.Name).State == StateLost })
 }
 
-// Who does not vote gets an entry once it is committed: it writes to its disk once,
-// where a voter writes what it has and then that it is committed.
+// A learner gets an entry once it is committed: it writes to its disk once, where a voter
+// writes what it has and then that it is committed.
 func TestWhoDoesNotVoteWritesOnce(t *testing.T) {
 	w := newWorld(t, 5)
 	w.found(MaxVoters + 3)

@@ -10,7 +10,7 @@ import (
 // storm does not notice then is not tested.
 type mutant struct {
 	r0 bool // a bare commit index is not synced
-	r1 bool // nobody waits at the door
+	r1 bool // no member waits for readmission
 	r2 bool // the right comes with the configuration, without a barrier
 	r3 bool // a node that is being fenced is let in, and the confirmation counts all the same
 	r4 bool // three seconds of silence count as confirmed
@@ -114,8 +114,8 @@ func (h *machine) bend(in Input) (restore func()) {
 	return func() {}
 }
 
-// cutInHalves cuts four nodes in two halves for long, while both reach the fence
-// device, and whoever is shot is back soon.
+// cutInHalves cuts four nodes in two halves for long, while both reach the fence device,
+// and a fenced node is back soon.
 func (w *world) cutInHalves() {
 	w.stagger, w.power.back = time.Second, time.Second
 	w.found(4)

@@ -57,8 +57,8 @@ func (s Stored) last() uint64 {
 	return s.Entries[len(s.Entries)-1].GetIndex()
 }
 
-// Who knows of a later change of the voters, and not yet that it was decided, judges
-// the log of the one that was the only voter as everybody's.
+// A member whose log has a later, uncommitted change of the voters applies raft's usual log
+// check to the former only voter.
 func TestTheOnlyVoterOfThePast(t *testing.T) {
 	w := newWorld(t, 3)
 	w.found(1)

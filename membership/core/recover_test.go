@@ -305,8 +305,8 @@ func TestStormOfRecoveries(t *testing.T) {
 	}
 }
 
-// Who starts asks everybody that it hears. One whose messages do not get through must
-// not keep the others out for ever.
+// A starting member asks every peer that it hears. One whose messages do not get through
+// must not keep the others out for ever.
 func TestAMuteMemberDoesNotBlockReadmission(t *testing.T) {
 	w := newWorld(t, 4)
 	w.found(3)

@@ -37,7 +37,7 @@ type world struct {
 	most      int // members at a time
 	bent      mutant
 	power     power
-	stagger   time.Duration // how much later each member wishes for a fencing than the one before
+	stagger   time.Duration // how much later each member requests a fencing than the one before
 
 	leaders map[place]ID     // term -> leader
 	log     map[place]string // index -> what was applied there

@@ -119,8 +119,8 @@ func (w *world) churn() {
 	}
 	ms := w.members()
 	victim := ms[w.rand.IntN(len(ms))]
-	// Who is away while everybody leaves whom it knows finds nobody any more. And of
-	// two, the one that stays may not have heard that the other one is out.
+	// A member that is down while all peers that it knows leave cannot find the cluster again.
+	// And of two, the one that stays may not have heard that the other one is out.
 	known := !slices.ContainsFunc(ms, func(h *machine) bool { return h.node == nil || h.node.applied < l.node.rosterIndex })
 	if len(l.node.conf.GetVoters()) >= 3 && known && l.node.CheckRemoval(victim.self.Name) == nil {
 		l.propose(Propose{Command: &Command{Remove: &Remove{Name: victim.self.Name}}})

@@ -61,7 +61,7 @@ func TestStormOfTwo(t *testing.T) {
 func two(t *testing.T) (w *world, a, b *machine) {
 	w = newWorld(t, 1)
 	w.found(2)
-	w.power.back = time.Hour // whoever is fenced stays off until the test says otherwise
+	w.power.back = time.Hour // a fenced node stays off until the test says otherwise
 	a, b = w.hosts[0], w.hosts[1]
 	w.ready()
 	return w, a, b
@@ -96,8 +96,8 @@ func TestTheLastOfTwo(t *testing.T) {
 	w.settle()
 }
 
-// Whoever has asked the dead one for its vote waits for no answer once it is confirmed
-// off: it leads at once, not when the next election is due.
+// A candidate that has asked the dead one for its vote waits for no answer once it is
+// confirmed off: it leads at once, not when the next election is due.
 func TestATakeoverWaitsForNoElection(t *testing.T) {
 	for seed := range uint64(20) {
 		w := newWorld(t, seed)
@@ -113,8 +113,8 @@ func TestATakeoverWaitsForNoElection(t *testing.T) {
 	}
 }
 
-// Without the disk of one of two nothing can be decided. Whichever it is, a disk that
-// is only slow costs nobody his life, and one that hangs for good does.
+// Without the disk of one of two nothing can be decided. Whichever it is, a disk that is
+// only slow gets no node fenced, and one that hangs for good does.
 func TestHungDiskOfOneOfTwo(t *testing.T) {
 	for _, sick := range []int{0, 1} {
 		w, _, _ := two(t)
@@ -178,7 +178,7 @@ func TestNoneOfTwoStartsAlone(t *testing.T) {
 	w.runUntil(2*time.Second, "a leader by force", a.leadsAlone)
 }
 
-// Who is stopped in good order gives his vote back first, and is not fenced.
+// A member that stops cleanly gives up its vote first, and is not fenced.
 func TestRest(t *testing.T) {
 	w, a, b := two(t)
 	a.propose(Propose{Command: &Command{Rest: &SuspendVote{Name: "b", Incarnation: b.life}}})

@@ -8,8 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// What a member says that has not read its log: its life, an answer to who was heard, and a
-// disk that is not well. It hears both others, and is no witness for either of them.
+// A member that has not read its log sends only its incarnation, an echo and a hanging
+// disk. It hears both others, but gives no evidence about them.
 func TestVoiceSaysNothingElse(t *testing.T) {
 	now, cfg := time.Unix(0, 0), DefaultConfig()
 	seed := &Roster{Members: []Member{{Peer: testPeer(2)}, {Peer: testPeer(3)}}}

@@ -189,7 +189,7 @@ func TestJoinTriesEveryAddress(t *testing.T) {
 	}
 }
 
-// Who reads the roster, or the wire, or has another token, can not join.
+// Reading the roster or the wire, or holding another token, is not enough to join.
 func TestProofNeedsTheSecret(t *testing.T) {
 	first := create(t, "prod", "n1")
 	var requests []JoinRequest

@@ -140,8 +140,9 @@ func ExplainRefusal(err error) error {
 var errRefused = errors.New("the other side refused this node's certificate")
 
 // IsRefusal says whether [ExplainRefusal] found that another member refused this node's
-// certificate. In TLS 1.3 a client shows its certificate after it has verified the server's, so
-// whoever finds it bad (RFC 8446, 4.4.2 and 6.2) has proven before to be that member.
+// certificate. In TLS 1.3 a client shows its certificate after it has verified the
+// server's, so a server that finds it bad (RFC 8446, 4.4.2 and 6.2) has proven before to be
+// that member.
 func IsRefusal(err error) bool {
 	return errors.Is(err, errRefused) && strings.Contains(err.Error(), "bad certificate")
 }

@@ -8,7 +8,8 @@ import (
 	"go.etcd.io/etcd/client/pkg/v3/fileutil"
 )
 
-// TestInUse: a log belongs to whoever has a segment locked, for as long as that lasts.
+// TestInUse: a log belongs to the process that has a segment locked, for as long as that
+// lasts.
 func TestInUse(t *testing.T) {
 	dir := t.TempDir()
 	expect := func(when string, want bool) {

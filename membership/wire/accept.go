@@ -48,7 +48,7 @@ func (n *Net) welcome(link int, conn net.Conn) {
 	}
 }
 
-// greet holds the handshake and passes the connection to who speaks its protocol.
+// greet holds the handshake and passes the connection to the handler of its protocol.
 func (n *Net) greet(ctx context.Context, link int, c *trackedConn) {
 	source := sourceOf(c)
 	var wanted string // server name that the caller asked for

@@ -43,9 +43,9 @@ type Config struct {
 	// the daemon. The owner persists them before Listen; the pair must grow with
 	// each start, or peers refuse this node's datagrams as replayed.
 	Boot, Incarnation uint64
-	// Logger receives connects, losses and refused strangers. Nil: silence.
+	// Logger receives connects, losses and refused unknown peers. Nil: silence.
 	Logger hclog.Logger
-	// Timing holds the stream's patience; the zero value means DefaultTiming.
+	// Timing holds the stream's timeouts; the zero value means DefaultTiming.
 	Timing Timing
 }
 

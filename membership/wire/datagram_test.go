@@ -95,7 +95,7 @@ func TestDatagramForAnEarlierLife(t *testing.T) {
 	expect(t, o, to(76), "", OldReceiver)
 }
 
-// Who claims a new boot but has not the key changes nothing.
+// A packet that claims a new boot without the key changes nothing.
 func TestForgedRestartIsIgnored(t *testing.T) {
 	a, b := founder(t, "prod", "a"), founder(t, "prod", "b")
 	s, o := pairOf(t, a, b, 1, 1)
@@ -224,7 +224,7 @@ func BenchmarkSealOpen(b *testing.B) {
 	}
 }
 
-// BenchmarkForged is what a stranger can make a node do per packet.
+// BenchmarkForged is what an unauthenticated sender can make a node do per packet.
 func BenchmarkForged(b *testing.B) {
 	s, o := pairOf(b, founder(b, "prod", "a"), founder(b, "prod", "b"), 1, 1)
 	pkt := sealed(s, 0, "beat")

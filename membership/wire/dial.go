@@ -51,7 +51,8 @@ func (n *Net) connect(ctx context.Context, to core.ID, protocol string, count in
 	return conn, link, nil
 }
 
-// race runs the attempts of one connect. Whoever comes second hangs up.
+// race runs the attempts of one connect. The first to succeed is kept, and later ones are
+// closed.
 func (n *Net) race(ctx context.Context, p *peer, protocol string, links []int) (*tls.Conn, int, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

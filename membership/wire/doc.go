@@ -6,7 +6,7 @@
 //	node ── port ─────┤ TCP  TLS 1.3, by ALPN:
 //	           link 1 │        holdfast-peer/1   messages, one stream per direction
 //	             …    │        holdfast-join/1   new machines (package identity)
-//	                  └        http/1.1, …       whoever called Net.Listener
+//	                  └        http/1.1, …       the caller of Net.Listener
 //
 // [Listen] binds a TCP listener and a UDP socket to this node's own address on
 // each link and sends from them, so a packet of link 1 never travels on link 0.

@@ -13,7 +13,7 @@ const (
 	maxJoins         = 128 // joins at a time: a whole cluster may be told to form at once
 )
 
-// gate bounds what strangers may keep busy. The zero value is ready.
+// gate bounds what unauthenticated peers may keep busy. The zero value is ready.
 type gate struct {
 	mu    sync.Mutex
 	total int

@@ -60,8 +60,8 @@ func (n *Net) Flush() {
 	}
 }
 
-// collectMost bounds how many packets of a link are taken at a time: whoever floods
-// it shall not hold up the caller.
+// collectMost bounds how many packets of a link are taken at a time, so that a flood does
+// not hold up the caller.
 const collectMost = 4096
 
 func (n *Net) collectLink(link int, from *ipv4.PacketConn, since time.Time) {

@@ -98,7 +98,7 @@ func (o *outbox) links() []int {
 	return o.order // never changed, only replaced
 }
 
-// signal wakes whoever waits on c, once.
+// signal wakes the goroutine that waits on c, once.
 func signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:

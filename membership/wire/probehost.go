@@ -73,7 +73,7 @@ func answerOf(err error, address string, here bool) string {
 }
 
 // Refused says whether a peer proved to be that member and refused this node's certificate,
-// at the last contact that there was. Whoever does so counts this node as no member: it was
+// at the last contact that there was. Such a peer counts this node as no member: it was
 // removed, or that one has not heard yet that it joined.
 func (n *Net) Refused(by core.ID) bool {
 	p := n.table.Load().byID[by]

@@ -126,8 +126,8 @@ var BootID = sync.OnceValues(func() (string, error) {
 	return strings.TrimSpace(string(id)), err
 })
 
-// SameNamespace says whether a process is in our own pid namespace, rather than
-// in a container's. Who may not know it is told no.
+// SameNamespace says whether a process is in our own pid namespace, rather than in a
+// container's. It returns false if the namespace cannot be read.
 func SameNamespace(pid int) bool {
 	theirs, err1 := os.Readlink(fmt.Sprintf("/proc/%d/ns/pid", pid))
 	ours, err2 := os.Readlink("/proc/self/ns/pid")

@@ -8,9 +8,10 @@ import (
 	"path/filepath"
 )
 
-// Empty removes what is in a data folder, the sign of a database first: a file that each one has.
-// A note beside the folder says that this was begun: what a copy that broke off has left may be
-// removed, and nothing else that is no database. Who has made a whole copy removes the note.
+// Empty removes what is in a data folder, the sign of a database first: a file that each
+// one has. A note beside the folder says that this was begun: what a copy that broke off
+// has left may be removed, and nothing else that is no database. The caller removes the
+// note after a complete copy.
 func Empty(data, sign string, o Owner) error {
 	note := data + ".holdfast-copy"
 	if err := errors.Join(os.MkdirAll(data, 0o700), os.Chmod(data, 0o700), o.Own(data)); err != nil { // servers want it closed to others

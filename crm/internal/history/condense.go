@@ -22,7 +22,7 @@ func (e Event) Text() string {
 	return strings.TrimSuffix(e.What, ": no comment") + ": " + e.Why
 }
 
-// Teller is who told of an event, for people: nobody hears a lost node.
+// Teller returns the node or user that reported an event, or "" for the loss of a node.
 func (e Event) Teller() string {
 	if e.Kind == Node && e.Failed {
 		return ""

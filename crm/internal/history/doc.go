@@ -1,5 +1,5 @@
 // Package history keeps what happened in a cluster: failures, starts, stops, moves and
-// fencings with their reasons, who came and went, and what people changed.
+// fencings with their reasons, nodes that came and went, and what people changed.
 //
 // Each member finds the events itself when it applies the log (see [Between]) and keeps
 // them for a month in files of its own (see [Store]), so every node can tell all of it,

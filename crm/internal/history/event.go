@@ -37,7 +37,7 @@ type Event struct {
 	Part     int       `json:"part,omitempty"` // of the events of one entry
 	At       time.Time `json:"at"`
 	Kind     Kind      `json:"kind"`
-	By       string    `json:"by"` // who did it: a person, or the node where it happened
+	By       string    `json:"by"` // the user, or the node where it happened
 	What     string    `json:"what"`
 	Why      string    `json:"why,omitempty"`
 	Node     string    `json:"node,omitempty"`

@@ -22,9 +22,9 @@ const (
 
 // Store keeps events in a folder.
 //
-// Whoever applies the log only hands events over: a slow disk holds up no decision. What
-// is not written yet when the daemon ends is found again when it replays the log, or, where
-// it starts with a newer snapshot, asked of the others as a gap.
+// The goroutine that applies the log only hands events over: a slow disk holds up no
+// decision. What is not written yet when the daemon ends is found again when it replays the
+// log, or, where it starts with a newer snapshot, asked of the others as a gap.
 type Store struct {
 	dir string
 	log hclog.Logger

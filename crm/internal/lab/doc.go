@@ -7,8 +7,8 @@
 //	crm lab exec, copy ──▶ the host itself, entered by its process 1
 //	crm lab probe ───────▶ the service, asked from the client's network
 //
-// The keeper is a process in the background that lives until 'crm lab down'. It does
-// what changes the machines; whoever only works in them enters them directly.
+// The keeper is a process in the background that lives until 'crm lab down'. It does what
+// changes the machines; commands that only work in them enter them directly.
 //
 // It promises to leave nothing behind. What the keeper makes vanishes with it (see
 // package hosts); what has a name is a folder in /run, and cgroups. Whether a lab

@@ -14,7 +14,7 @@ import (
 )
 
 // TestTheDocumentedSession types what the page about labs shows, and compares what is
-// printed, but for numbers and who is the DC.
+// printed, but for numbers and the DC's name.
 func TestTheDocumentedSession(t *testing.T) {
 	t.Parallel()
 	needsHosts(t)

@@ -12,7 +12,7 @@ import (
 // Fault is how the fence device behaves when a host is to be fenced.
 type Fault string
 
-// The moods.
+// The faults.
 const (
 	Works   Fault = "works"
 	Refuses Fault = "refuses"
@@ -21,7 +21,7 @@ const (
 	Lies    Fault = "lies"
 )
 
-// Faults are all moods, with what each of them means.
+// Faults are all faults, with what each of them means.
 func Faults() []string {
 	return []string{
 		string(Works) + "\tswitches hosts off and on, as usual",
@@ -32,7 +32,7 @@ func Faults() []string {
 	}
 }
 
-// device is the mood for the device itself.
+// device converts the fault to the fence device's own form.
 func (m Fault) device() (hostagent.Fault, bool) {
 	d, ok := map[Fault]hostagent.Fault{
 		Works: {}, Refuses: {Refuse: true}, Hangs: {Hang: true}, Slow: {Slow: hostagent.Span(10 * time.Second)}, Lies: {Lie: true},
@@ -58,7 +58,7 @@ func (k *keeper) setFault(names []string, m Fault) error {
 	return nil
 }
 
-// describeFaults says for which hosts the device misbehaves, a line for each mood.
+// describeFaults says for which hosts the device misbehaves, a line for each fault.
 func describeFaults(faults map[string]Fault) []string {
 	var lines []string
 	for _, m := range []Fault{Refuses, Hangs, Slow, Lies} {

@@ -29,7 +29,7 @@ func Forward(ctx context.Context, l net.Listener, init int, target netip.AddrPor
 			defer here.Close()
 			there, err := dialFrom(ctx, init, target)
 			if err != nil {
-				return // whoever connected sees that nobody answers
+				return // the client sees that nobody answers
 			}
 			join(ctx, here, there)
 		})

@@ -53,7 +53,7 @@ type keeper struct {
 	faults   map[string]Fault // hosts towards which the power switch misbehaves
 
 	closing sync.Mutex
-	closed  *Removed // by whoever asked first
+	closed  *Removed // by the first request
 	err     error
 }
 
@@ -74,10 +74,10 @@ func Keep(ctx context.Context, in io.Reader, errs io.Writer) error {
 	if err := k.start(ctx, in); err != nil {
 		_, cerr := k.close()
 		err = errors.Join(err, cerr)
-		_ = k.events.Encode(event{Error: asError(err)}) // who is gone does not ask
+		_ = k.events.Encode(event{Error: asError(err)}) // the caller may be gone
 		return err
 	}
-	_ = events.Close() // whoever called goes on without us
+	_ = events.Close() // the caller goes on without us
 	<-ctx.Done()
 	_, err := k.close()
 	return err

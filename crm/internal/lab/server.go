@@ -93,8 +93,8 @@ type Change struct {
 	Fault Fault `json:"mood,omitempty"`
 }
 
-// change carries a change out and returns what is then. It goes on if whoever asked
-// is gone: half a cut is worse than a whole one.
+// change carries a change out and returns what is then. It goes on if the client is gone:
+// half a cut is worse than a whole one.
 func (k *keeper) change(ctx context.Context, c Change) (*Status, error) {
 	ctx = context.WithoutCancel(ctx)
 	if err := k.checkChange(c); err != nil {

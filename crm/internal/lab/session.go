@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 )
 
-// Session is a command in a host, with the streams of whoever called it.
+// Session is a command in a host, with the caller's streams.
 type Session struct {
 	Command []string // empty: a login shell
 	In      io.Reader

@@ -164,10 +164,12 @@ func (s *Span) End() {
 	}
 }
 
-// Missed says whether a question since the span's begin had no answer. The last one is asked now.
-// That is likely the cause of a failure where servers have answered before, unless they are silent and the start
-// has failed within a moment: resolvers wait for a silent server for a second at least (resolv.conf(5), timeout). On a
-// busy machine a refusal may come as late as silence, so whoever only waits for the servers does not ask for that.
+// Missed says whether a question since the span's begin had no answer. The last one is
+// asked now. That is likely the cause of a failure where servers have answered before,
+// unless they are silent and the start has failed within a moment: resolvers wait for a
+// silent server for a second at least (resolv.conf(5), timeout). On a busy machine a
+// refusal may come as late as silence, so a caller that only waits for the servers ignores
+// likely.
 func (s *Span) Missed(ctx context.Context) (missed, likely bool) {
 	if s == nil {
 		return false, false

@@ -89,7 +89,7 @@ func TestNobodyNeedsNames(t *testing.T) {
 	}
 }
 
-// TestASilentServerTakesTime: who waits for one can not fail within a moment.
+// TestASilentServerTakesTime: a start that waits for one can not fail within a moment.
 func TestASilentServerTakesTime(t *testing.T) {
 	for takes, want := range map[time.Duration]bool{40 * time.Millisecond: false, 5 * time.Second: true} {
 		synctest.Test(t, func(t *testing.T) {

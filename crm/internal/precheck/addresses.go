@@ -19,7 +19,7 @@ var bringsAddress = map[string]map[string]string{
 	"ocf:heartbeat:IPv6addr": {"ip": "ipv6addr", "interface": "nic", "prefix": "cidr_netmask"},
 }
 
-// judge is what vip can say of an address: of its network, and who has it.
+// judge is what vip can say of an address: of its network, and its current holder.
 type judge interface {
 	Isolates(params map[string]string) agents.Result
 	Rival(ctx context.Context, params map[string]string) agents.Result

@@ -53,7 +53,7 @@ func Handler(n Node) http.Handler {
 		w.Header().Set("Cache-Control", "no-store")
 		w.WriteHeader(code)
 		if r.Method != http.MethodHead {
-			_ = json.NewEncoder(w).Encode(a) // whoever asked may have gone
+			_ = json.NewEncoder(w).Encode(a) // the client may have gone
 		}
 	})
 }

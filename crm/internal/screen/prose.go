@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Prose writes text for people to a terminal, and breaks lines between words. Commands
-// that stand on a line of their own stay whole: who copies one gets one.
+// Prose writes text for people to a terminal, and breaks lines between words. Commands that
+// stand on a line of their own stay whole, so that they can be copied.
 type Prose struct {
 	Out     io.Writer
 	Columns func() int // 0: as wide as it likes

@@ -47,7 +47,7 @@ func MakeRaw(f *os.File) (restore func(), err error) {
 }
 
 // Typed hands on what is typed, until stop or an error of take. It reads only what is
-// there, so that the next key after stop is for whoever reads then.
+// there, so that the next key after stop goes to the next reader.
 func Typed(from *os.File, take func(keys []byte) error) (stop func(), err error) {
 	wake, waker, err := os.Pipe()
 	if err != nil {

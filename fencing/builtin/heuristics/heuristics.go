@@ -3,7 +3,7 @@
 // should win; this device stands before the real one in its level:
 //
 //	level 1:  heuristics ──ok──> ipmi-n2 ──off──> the node counts as fenced
-//	               └─ failed: this node does not shoot
+//	               └─ failed: this node does not fence
 //
 // Promises: it switches nothing and proves nothing, so a level of it alone fences nobody. It asks every address at once and is done as
 // soon as enough have answered, for each second here is a second in which services are down.

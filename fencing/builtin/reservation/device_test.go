@@ -142,8 +142,8 @@ func (s stuck) Keys() ([]uint64, error) {
 	return s.Disk.Keys()
 }
 
-// TestADiskThatHangs holds up everything but the end of an "on": who is told that it
-// failed may cut the node off, so it must not come later.
+// TestADiskThatHangs holds up everything but the end of an "on": after a reported failure
+// the cluster may cut the node off, so it must not come later.
 func TestADiskThatHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newShelf()

@@ -82,7 +82,7 @@ func check(disk pr.Disk) error {
 	return suits(r)
 }
 
-// reserve makes sure that only who is registered can write.
+// reserve makes sure that only registered nodes can write.
 func reserve(disk pr.Disk, self Key) error {
 	r, err := disk.Reservation()
 	if err != nil {

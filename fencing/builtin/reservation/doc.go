@@ -1,7 +1,6 @@
-// Package reservation fences a node by taking its access to shared disks away: each
-// node registers a key with the disks, only who is registered may write, and the key
-// of a lost node is removed. The node keeps its power, so whoever has been cut off by
-// this device is not dead (class fabric).
+// Package reservation fences a node by taking its access to shared disks away: each node
+// registers a key with the disks, only registered nodes may write, and the key of a lost
+// node is removed. The node keeps its power, so it is not dead (class fabric).
 //
 //	on     the node itself registers its key with every disk, and reserves them
 //	off    another node takes the key away from every disk, and aborts what came by it

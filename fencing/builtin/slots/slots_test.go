@@ -113,7 +113,7 @@ func TestANewerBootEndsTheOlder(t *testing.T) {
 	}
 }
 
-// TestNobodyIsOffWhoseSlotChanges: a watchdog that does not bite.
+// TestNobodyIsOffWhoseSlotChanges: a watchdog that does not fire.
 func TestNobodyIsOffWhoseSlotChanges(t *testing.T) {
 	now := time.Date(2026, 10, 3, 14, 0, 0, 0, time.UTC)
 	m := sbd.Message{Kind: sbd.Reset, From: "n1", Boot: 7}
