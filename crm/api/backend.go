@@ -4,10 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/control"
-	"github.com/holdfast-ha/holdfast/crm/internal/history"
-	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 )
@@ -15,6 +12,8 @@ import (
 // Backend is what the API asks of the daemon that it speaks for. Every member
 // can answer every question and take every change: reads come from its own copy
 // of the state, changes go through the log.
+//
+// Other modules may implement Backend, so new methods go into [ExtendedBackend].
 type Backend interface {
 	// Self is this node's name.
 	Self() string
@@ -56,28 +55,13 @@ type Backend interface {
 	// Leave drains this node and takes it out of the cluster, for good. The daemon
 	// ends after that.
 	Leave(ctx context.Context) error
-	// GiveUp is Leave for a node that has no majority to let it go. It ends what runs
-	// here, and the others are not told.
-	GiveUp(ctx context.Context) error
 	// Heartbeat says when a heartbeat of the node's present boot was last heard,
 	// zero if never.
 	Heartbeat(node string) time.Time
-	// ProbeHost asks the machine of another member for any answer, on all links, and says what
-	// came; "" is silence.
-	ProbeHost(ctx context.Context, node string) string
 	// TestAlerts sends a test to each recipient of the configured alerts, or of one.
 	TestAlerts(ctx context.Context, alert string) []AlertTest
-	// Check asks a member, which may be this node, whether it could run resources. It has
-	// that long for all of them, and answers in their order.
-	Check(ctx context.Context, node string, questions []precheck.Question, limit time.Duration) ([]precheck.Answer, error)
-	// Describe asks another member for an agent that this node does not have.
-	Describe(ctx context.Context, node, agent string) (*agents.Metadata, error)
-	// Ailments asks a member, which may be this node, what is wrong with it.
-	Ailments(ctx context.Context, node string) ([]string, error)
 	// Agents are those of this node.
 	Agents() AgentSource
-	// Past is the history that this node keeps.
-	Past() *history.Store
 	// FenceLevels says how this node would fence another one, asking its devices.
 	FenceLevels(ctx context.Context, node string) FenceLevels
 }

@@ -164,7 +164,7 @@ func imagine(from *state.State, cmd state.Command, now time.Time) (*state.State,
 // compare decides on both states and says what differs.
 func (s *Server) compare(from, to *state.State, now time.Time, quorum bool) (*Plan, error) {
 	c := s.backend.Cluster()
-	before, err := control.Decide(from, now, c.Leader, c.Quorum, c.NeededNodes()...)
+	before, err := control.DecideNeeding(from, now, c.Leader, c.Quorum, c.NeededNodes()...)
 	if err != nil {
 		return nil, errorf(Internal, "no decision on the present state: %v", err)
 	}

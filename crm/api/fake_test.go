@@ -225,7 +225,7 @@ func (f *fakeDaemon) Cluster() Cluster {
 }
 
 func (f *fakeDaemon) Decision(now time.Time) (*control.Decision, error) {
-	return control.Decide(f.State(), now, "n1", f.quorum, f.Cluster().NeededNodes()...)
+	return control.DecideNeeding(f.State(), now, "n1", f.quorum, f.Cluster().NeededNodes()...)
 }
 
 func (f *fakeDaemon) CreateToken(_ context.Context, ttl time.Duration) (string, time.Time, error) {
@@ -298,7 +298,7 @@ func (f *fakeDaemon) AgentNames(context.Context) []string {
 }
 
 // serve gives a client of a server for the fake.
-func serve(t *testing.T, f *fakeDaemon) *Client {
+func serve(t *testing.T, f Backend) *Client {
 	t.Helper()
 	socket := filepath.Join(t.TempDir(), "s")
 	l, err := net.Listen("unix", socket)

@@ -69,7 +69,7 @@ type leftAlone struct{ nodes, places, resources map[string]bool }
 func (s *Server) leftAlone(st *state.State, now time.Time) (leftAlone, error) {
 	out := leftAlone{nodes: map[string]bool{}, places: map[string]bool{}, resources: map[string]bool{}}
 	c := s.backend.Cluster()
-	d, err := control.Decide(st, now, c.Leader, c.Quorum, c.NeededNodes()...)
+	d, err := control.DecideNeeding(st, now, c.Leader, c.Quorum, c.NeededNodes()...)
 	if err != nil {
 		return out, errorf(Internal, "no decision: %v", err)
 	}

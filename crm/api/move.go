@@ -128,7 +128,7 @@ func (s *Server) elsewhere(st *state.State, name string, from []string, now time
 		}
 	}
 	c := s.backend.Cluster()
-	d, err := control.Decide(next, now, c.Leader, c.Quorum, c.NeededNodes()...)
+	d, err := control.DecideNeeding(next, now, c.Leader, c.Quorum, c.NeededNodes()...)
 	if err != nil {
 		return "", errorf(Internal, "no decision: %v", err)
 	}

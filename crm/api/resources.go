@@ -224,7 +224,7 @@ func (s *Server) decideWith(st *state.State, cmd state.Command, now time.Time) (
 		return nil, err
 	}
 	c := s.backend.Cluster()
-	d, err := control.Decide(next, now, c.Leader, c.Quorum, c.NeededNodes()...)
+	d, err := control.DecideNeeding(next, now, c.Leader, c.Quorum, c.NeededNodes()...)
 	if err != nil {
 		return nil, errorf(Internal, "no decision: %v", err)
 	}

@@ -26,7 +26,7 @@ const (
 // Server answers requests for one daemon.
 type Server struct {
 	service
-	backend Backend
+	backend ExtendedBackend
 	catalog *Catalog
 	before  baselines
 	checked checked
@@ -36,7 +36,7 @@ type Server struct {
 
 // NewServer makes a server that listens nowhere yet.
 func NewServer(b Backend, log hclog.Logger) *Server {
-	s := &Server{backend: b, catalog: NewCatalog(b.Agents()), changing: make(chan struct{}, maxChanges)}
+	s := &Server{backend: extend(b), catalog: NewCatalog(b.Agents()), changing: make(chan struct{}, maxChanges)}
 	s.member = s.kindOfMember
 	s.open(b.Self(), s.table(), log)
 	return s

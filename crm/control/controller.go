@@ -273,7 +273,7 @@ func (c *Controller) decide(now time.Time) (*Decision, error) {
 		c.decided.At.Truncate(time.Second).Equal(now.Truncate(time.Second)) {
 		return c.decided, nil
 	}
-	d, err := Decide(c.state, now, c.cfg.Self, true, needed...)
+	d, err := DecideNeeding(c.state, now, c.cfg.Self, true, needed...)
 	if err == nil {
 		c.carryOn(d)
 	}

@@ -25,10 +25,15 @@ type Decision struct {
 	missed []policy.Blocked         // actions left out because their node cannot be fenced; see avoid
 }
 
-// Decide is the one way from a state to a decision. The controller acts on it,
-// and the same function shows an operator what a change would do. dc is the leader, and
-// needed are the nodes without which there would be no majority.
-func Decide(s *state.State, now time.Time, dc string, quorum bool, needed ...string) (*Decision, error) {
+// Decide is [DecideNeeding] for a cluster that keeps its majority without any one node.
+func Decide(s *state.State, now time.Time, dc string, quorum bool) (*Decision, error) {
+	return DecideNeeding(s, now, dc, quorum)
+}
+
+// DecideNeeding is the only path from a state to a decision. The controller acts on its
+// result, and the same function shows an operator what a change would do. dc is the
+// leader, and needed are the nodes without which there would be no majority.
+func DecideNeeding(s *state.State, now time.Time, dc string, quorum bool, needed ...string) (*Decision, error) {
 	d := &Decision{Index: s.Index, At: now, Input: s.Input(now.Truncate(time.Second), dc, quorum), Doubts: s.FenceDoubts}
 	in := d.Input
 	plan, err := policy.Decide(in)

@@ -14,7 +14,7 @@ import (
 func Foresee(s *state.State, now time.Time, dc string, quorum bool, needed ...string) ([]*Decision, error) {
 	var out []*Decision
 	for {
-		d, err := Decide(s, now, dc, quorum, needed...)
+		d, err := DecideNeeding(s, now, dc, quorum, needed...)
 		if err != nil {
 			return nil, err
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
 
-var _ api.Backend = (*Daemon)(nil)
+var _ api.ExtendedBackend = (*Daemon)(nil)
 
 // Self is this node's name.
 func (d *Daemon) Self() string { return d.name }
@@ -59,7 +59,7 @@ func (d *Daemon) decisionAt(now time.Time) (*control.Decision, error) {
 	if last := d.decision.Load(); last != nil && v.Leading && last.Index == s.Index && now.Sub(last.At) < time.Second {
 		return last, nil
 	}
-	return control.Decide(s, now, v.LeaderName, v.Quorum, d.Cluster().NeededNodes()...)
+	return control.DecideNeeding(s, now, v.LeaderName, v.Quorum, d.Cluster().NeededNodes()...)
 }
 
 // Cluster is the membership as seen here.

@@ -1,0 +1,146 @@
+package compat
+
+import (
+	"archive/zip"
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/cli"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership"
+	"github.com/holdfast-ha/holdfast/membership/core"
+	"github.com/holdfast-ha/holdfast/membership/memnet"
+)
+
+func TestReleasedFilesOpenWhole(t *testing.T) {
+	archive, err := zip.OpenReader("testdata/files.zip")
+	must(t, err)
+	defer archive.Close()
+	t.Chdir(t.TempDir())
+	must(t, os.CopyFS(".", archive))
+
+	for _, dir := range []string{"log", "snapshot"} {
+		t.Run(dir, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { testReplay(t, dir) }) })
+	}
+	t.Run("backup", testBackup)
+	t.Run("configurations", testConfigurations)
+}
+
+// testReplay opens a member's folder and expects the state that the released daemon had.
+func testReplay(t *testing.T, dir string) {
+	m := &machine{State: state.New()}
+	cfg := membership.DefaultConfig()
+	cfg.Dir, cfg.RunDir, cfg.App = dir, t.TempDir(), m
+	cfg.Transport = memnet.New(rand.New(rand.NewPCG(1, 1))).Transport()
+	member, err := membership.Open(t.Context(), cfg)
+	must(t, err)
+	synctest.Wait()
+	view := member.View()
+	must(t, member.Close())
+
+	if view.ClusterName != "released" || len(view.Members) != 3 {
+		t.Errorf("the roster is incomplete:\n%v", view)
+	}
+	if m.applied == 0 || !m.restored {
+		t.Errorf("%d entries applied; snapshot restored: %v", m.applied, m.restored)
+	}
+	contains(t, "state", asJSON(t, m.State), readJSON[any](t, dir+".json"))
+}
+
+func testBackup(t *testing.T) {
+	backup := readJSON[api.Backup](t, "backup.json")
+	saved, err := backup.Open()
+	must(t, err)
+	contains(t, "state", asJSON(t, saved), asJSON(t, backup.Content).(map[string]any)["state"])
+}
+
+func testConfigurations(t *testing.T) {
+	t.Chdir("configurations")
+	expected, err := filepath.Glob("*.json")
+	if len(expected) == 0 {
+		t.Fatalf("no configurations: %v", err)
+	}
+	for _, file := range expected {
+		dir := strings.TrimSuffix(file, ".json")
+		var out, errs bytes.Buffer
+		if code := cli.Main([]string{"crm", "export", "-o", "json", dir}, nil, &out, &errs); code != 0 {
+			t.Errorf("%s: exit code %d\n%s%s", dir, code, &out, &errs)
+			continue
+		}
+		got, released := asJSON(t, json.RawMessage(out.Bytes())).(map[string]any), readJSON[map[string]any](t, file)
+		// More arguments may be hidden from output than before, but no fewer.
+		masked, _ := got["masked"].([]any)
+		before, _ := released["masked"].([]any)
+		got["masked"] = slices.DeleteFunc(masked, func(name any) bool { return !slices.Contains(before, name) })
+		contains(t, dir, got, released)
+	}
+}
+
+// machine feeds the log to package state, as the daemon does.
+type machine struct {
+	*state.State
+	applied  int
+	restored bool
+}
+
+func (m *machine) Apply(e core.Entry) (outcome any) {
+	m.applied++
+	m.State, outcome = state.Apply(m.State, state.Entry{Index: e.Index, Term: e.Term, Data: e.Data})
+	return outcome
+}
+
+func (m *machine) Restore(snapshot []byte) (err error) {
+	m.restored = true
+	m.State, err = state.Restore(snapshot)
+	return err
+}
+
+// contains compares two JSON values. Objects may have gained members since the release.
+func contains(t *testing.T, path string, got, released any) {
+	t.Helper()
+	switch released := released.(type) {
+	case map[string]any:
+		object, _ := got.(map[string]any)
+		for name, value := range released {
+			contains(t, path+"."+name, object[name], value)
+		}
+	case []any:
+		list, _ := got.([]any)
+		if len(list) != len(released) {
+			t.Errorf("%s is %v, the release had %v", path, got, released)
+			return
+		}
+		for i, value := range released {
+			contains(t, fmt.Sprintf("%s[%d]", path, i), list[i], value)
+		}
+	default:
+		if got != released {
+			t.Errorf("%s is %v, the release had %v", path, got, released)
+		}
+	}
+}
+
+func readJSON[T any](t *testing.T, file string) (value T) {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	must(t, err)
+	must(t, json.Unmarshal(text, &value))
+	return value
+}
+
+func asJSON(t *testing.T, value any) (generic any) {
+	t.Helper()
+	text, err := json.Marshal(value)
+	must(t, err)
+	must(t, json.Unmarshal(text, &generic))
+	return generic
+}

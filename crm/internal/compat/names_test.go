@@ -1,0 +1,46 @@
+package compat
+
+import (
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// notComparable are the known incompatibilities. These structs have gained a slice or a
+// function field since the release, so == no longer compiles on their values.
+var notComparable = []string{
+	"alert.Sender", "api.Change", "api.Client", "api.FenceRecord", "api.WitnessServer",
+	"state.FenceBegin", "state.FenceEnd", "state.FenceRecord", "state.Fencing",
+}
+
+// TestReleasedNamesCompile builds a package that uses every released name with its released
+// type. After a rename, keep the old name in the package's deprecated.go. Instead of adding
+// a parameter or an interface method, add a new function or interface.
+func TestReleasedNamesCompile(t *testing.T) {
+	list, err := os.ReadFile("testdata/names/names.go")
+	must(t, err)
+	source := string(list)
+	for _, name := range notComparable {
+		source = strings.Replace(source, "var _ map["+name+"]bool", "var _ "+name, 1)
+	}
+	file := filepath.Join(t.TempDir(), "names.go")
+	must(t, os.WriteFile(file, []byte(source), 0o600))
+
+	// go test caches the result unless the test itself has looked at the changed sources.
+	for _, dir := range []string{"agents", "crm", "fencing", "membership", "policy"} {
+		must(t, filepath.WalkDir("../../../"+dir, func(_ string, _ fs.DirEntry, err error) error { return err }))
+	}
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-gcflags=-e", file).CombinedOutput(); err != nil {
+		t.Errorf("testdata/names/names.go no longer compiles: %v\n%s", err, out)
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
