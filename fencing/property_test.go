@@ -196,7 +196,7 @@ func (w *twin) run(x RunDevice) {
 			w.t.Fatalf("%s before the receipt is recorded", x.Attempt)
 		}
 		if x.Action == Off && w.confirmed != nil {
-			w.t.Fatalf("%s: a shot after it was confirmed", x.Attempt)
+			w.t.Fatalf("%s: an attempt after it was confirmed", x.Attempt)
 		}
 	}
 	w.runs[x.Attempt] = x

@@ -149,7 +149,7 @@ func (a *Agent) started(dir string) {
 	a.mu.Lock()
 	a.starts[dir]++
 	a.mu.Unlock()
-	a.table.strike()
+	a.table.markChanged()
 }
 
 func (a *Agent) startsOf(dir string) int {

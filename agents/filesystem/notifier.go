@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// mountNotifier rings when the kernel's table of mounts has changed. One thread waits
+// mountNotifier signals when the kernel's table of mounts has changed. One thread waits
 // for that on behalf of all listeners, while there are any.
 type mountNotifier struct {
 	mu        sync.Mutex
@@ -89,7 +89,7 @@ func (b *mountNotifier) begin() error {
 
 const mountTable = "/proc/self/mountinfo"
 
-// wait rings at each change until quit is readable.
+// wait notifies at each change until quit is readable.
 func (b *mountNotifier) wait(mounts, quit int32) {
 	fds := []unix.PollFd{{Fd: mounts, Events: unix.POLLPRI}, {Fd: quit, Events: unix.POLLIN}}
 	var last []byte
@@ -105,20 +105,20 @@ func (b *mountNotifier) wait(mounts, quit int32) {
 		now, err := os.ReadFile(mountTable)
 		pause = min(max(share*time.Since(began), quickest), slowest)
 		if struck || fds[0].Revents != 0 || err != nil || !bytes.Equal(now, last) {
-			b.ring()
+			b.notify()
 		}
 		last = now
 	}
 }
 
-// strike notifies the listeners now and at the next reading. Code that changes the mount
+// markChanged notifies the listeners now and at the next reading. Code that changes the mount
 // table calls it, because a mount and an umount between two readings leave no trace.
-func (b *mountNotifier) strike() {
+func (b *mountNotifier) markChanged() {
 	b.fresh.Store(true)
-	b.ring()
+	b.notify()
 }
 
-func (b *mountNotifier) ring() {
+func (b *mountNotifier) notify() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for ch := range b.listeners {

@@ -58,7 +58,7 @@ func (m *model) step() step {
 }
 
 // At every moment, each node that may become primary has all acknowledged commits.
-func TestWhoMayHasAll(t *testing.T) {
+func TestEveryCandidateHasAllCommits(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := &model{
 			now: time.Hour, mode: rapid.SampledFrom([]string{Sync, Strict}).Draw(t, "mode"),

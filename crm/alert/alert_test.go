@@ -99,7 +99,7 @@ var lost = Event{
 	Index: 12, At: time.Date(2026, 3, 1, 3, 4, 5, 678000, time.UTC), Kind: Node, Node: "n2", State: "lost", Text: "node n2 is lost",
 }
 
-func TestWhoIsTold(t *testing.T) {
+func TestWhichRecipientsAreAlerted(t *testing.T) {
 	a := config.Alert{Name: "a", Kind: "script", Path: "/a", Params: map[string]string{"x": "1", "y": "1"}, Meta: map[string]string{"timeout": "5s"}}
 	if calls := Calls(a); len(calls) != 1 || calls[0].Recipient != "" || calls[0].Timeout != 5*time.Second {
 		t.Fatalf("a script without recipients is called once: %+v", calls)

@@ -161,6 +161,8 @@ func (c *call) fencedSince(ctx context.Context, node string, since time.Time) bo
 	})
 }
 
+// fence requests a fencing and waits for its confirmation, because the calling script
+// continues as if the node were off.
 func (c *call) fence(ctx context.Context, node string, req api.NodeRequest, seconds int) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(seconds)*time.Second)
 	defer cancel()

@@ -386,7 +386,7 @@ func TestALostNodeThatIsBackIsNotFenced(t *testing.T) {
 	w.apply(state.Command{Lost: &state.Lost{Node: victim, Boot: 1}})
 	w.run(time.Second)
 	if len(w.s.Fencing)+len(w.s.FenceLog) > 0 || w.s.Nodes[victim].Phase != state.PhaseMember {
-		w.fail("%s is shot although it is heard, or does not come back", victim)
+		w.fail("%s is fenced although it is heard, or does not come back", victim)
 	}
 }
 

@@ -244,7 +244,7 @@ func (c *Controller) act(now time.Time) []Effect {
 	t.unfence(d)
 	t.suspendVotes()
 	t.order(d)
-	t.lookAgain()
+	t.reprobe()
 	t.keepStopped(d)
 	t.endQuarantines(d)
 	t.tryAgain(d)

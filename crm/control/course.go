@@ -181,7 +181,7 @@ func (co *course) stopsFirst(op *state.Operation) bool {
 func countedOn(s *state.State, p *policy.Plan) map[string]bool {
 	out := map[string]bool{}
 	for _, op := range s.Pending {
-		out[op.Key] = !changing(op.Action.Task) || slices.ContainsFunc(p.Actions, func(a policy.Action) bool {
+		out[op.Key] = !changesOnOneNode(op.Action.Task) || slices.ContainsFunc(p.Actions, func(a policy.Action) bool {
 			return a.ID == op.Key || a.Task == op.Action.Task && a.Node == op.Node && historyName(a) == op.Action.HistoryID
 		})
 	}

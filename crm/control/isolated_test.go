@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// TestWhoGetsEntriesIsNotAlone: a node hears the leader again, and its membership still
+// TestANodeThatGetsEntriesIsNotIsolated: a node hears the leader again, and its membership still
 // counts no majority. What was ordered meanwhile must not lose what it stands on.
-func TestWhoGetsEntriesIsNotAlone(t *testing.T) {
+func TestANodeThatGetsEntriesIsNotIsolated(t *testing.T) {
 	var s IsolationTimer
 	begun := time.Unix(1000, 0)
 	for _, x := range []struct {

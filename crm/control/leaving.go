@@ -16,7 +16,7 @@ import (
 func (t *turn) finishLeaving(d *Decision) {
 	for _, name := range sortedKeys(t.c.state.Nodes) {
 		n := t.c.state.Nodes[name]
-		if n.Phase != state.PhaseMember || !n.Leaving || t.inFlightOn(name) > 0 || d.looksAt(name) || !d.drained(name) && !t.stuck(d, name) {
+		if n.Phase != state.PhaseMember || !n.Leaving || t.inFlightOn(name) > 0 || d.hasProbes(name) || !d.drained(name) && !t.stuck(d, name) {
 			continue
 		}
 		left := &state.Left{Node: name, Boot: n.Boot, Seen: t.c.state.Index, Kept: kept(d.Plan, t.c.state.InForce(), name)}
@@ -39,9 +39,9 @@ func (d *Decision) drained(node string) bool {
 	})
 }
 
-// looksAt reports whether the plan still has probes for a node. An unprobed resource may be
+// hasProbes reports whether the plan still has probes for a node. An unprobed resource may be
 // running there.
-func (d *Decision) looksAt(node string) bool {
+func (d *Decision) hasProbes(node string) bool {
 	return slices.ContainsFunc(d.Plan.Actions, func(a policy.Action) bool {
 		return a.Kind == policy.ResourceAction && a.Task == policy.TaskMonitor && a.IntervalMS == 0 && a.Node == node
 	})

@@ -9,14 +9,14 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// lookAgain probes resources that are believed to run and whose failures an operator has
+// reprobe probes resources that are believed to run and whose failures an operator has
 // cleaned up. The policy engine would not, because it sees them as healthy.
-func (t *turn) lookAgain() {
+func (t *turn) reprobe() {
 	flight := t.inFlight()
 	var batch []state.Operation
 	for _, node := range sortedKeys(t.c.state.Nodes) {
 		n := t.c.state.Nodes[node]
-		for _, name := range slices.Sorted(toLookAt(n)) {
+		for _, name := range slices.Sorted(toReprobe(n)) {
 			if a := probeOf(n.History[name], name, node); !flight.conflicts(a) {
 				batch = append(batch, t.operation(a))
 			}
@@ -27,9 +27,9 @@ func (t *turn) lookAgain() {
 	}
 }
 
-// toLookAt yields the resources on a node that are marked for a new probe; usually there
+// toReprobe yields the resources on a node that are marked for a new probe; usually there
 // are none.
-func toLookAt(n *state.Node) iter.Seq[string] {
+func toReprobe(n *state.Node) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		if n.Phase != state.PhaseMember {
 			return
@@ -42,10 +42,10 @@ func toLookAt(n *state.Node) iter.Seq[string] {
 	}
 }
 
-// looked reports whether a recurring monitor must wait for the resource's new probe. A
+// awaitsReprobe reports whether a recurring monitor must wait for the resource's new probe. A
 // resource that a monitor finds stopped counts as failed; one that a probe finds stopped
 // does not.
-func looked(n *state.Node, a policy.Action) bool {
+func awaitsReprobe(n *state.Node, a policy.Action) bool {
 	h := n.History[historyName(a)]
 	return a.Task == policy.TaskMonitor && h != nil && h.Look && h.Last != nil
 }

@@ -38,21 +38,21 @@ func (t *turn) markLost() {
 func (t *turn) gone(n *state.Node) string {
 	c := t.c
 	p, known := c.members[n.Name]
-	strange := !known || p.Boot != 0 && p.Boot != n.Boot
-	if !strange {
-		delete(c.since, strangeKey(n))
+	mismatch := !known || p.Boot != 0 && p.Boot != n.Boot
+	if !mismatch {
+		delete(c.since, mismatchKey(n))
 	}
 	switch {
 	case !known:
-		return t.afterwards(strangeKey(n), c.cfg.StaleLimit, "it was taken out of the membership while it was at work")
+		return t.afterwards(mismatchKey(n), c.cfg.StaleLimit, "it was taken out of the membership while it was at work")
 	case p.Boot > n.Boot && p.Lost:
 		return "it booted again and fell silent before it joined"
 	case p.Boot > n.Boot:
-		return t.afterwards(strangeKey(n), c.cfg.JoinLimit, "it has booted again and does not join")
+		return t.afterwards(mismatchKey(n), c.cfg.JoinLimit, "it has booted again and does not join")
 	case !p.Lost:
 		return ""
-	case strange:
-		return t.afterwards(strangeKey(n), c.cfg.StaleLimit, "silent on all links since its last boot")
+	case mismatch:
+		return t.afterwards(mismatchKey(n), c.cfg.StaleLimit, "silent on all links since its last boot")
 	}
 	if _, seen := c.since[upKey(n)]; seen {
 		return "silent on all links"

@@ -45,7 +45,7 @@ func (t *turn) order(d *Decision) {
 			continue
 		}
 		n := s.Nodes[a.Node]
-		if n == nil || n.Phase != state.PhaseMember || flight.conflicts(a) || demoted(n, a) || looked(n, a) || !room.has(a) || t.pausing(a) || t.repeating(a) {
+		if n == nil || n.Phase != state.PhaseMember || flight.conflicts(a) || demoted(n, a) || awaitsReprobe(n, a) || !room.has(a) || t.pausing(a) || t.repeating(a) {
 			continue
 		}
 		if begins(a.Task) && unsettled[set] {
@@ -145,7 +145,7 @@ func historyName(a policy.Action) string {
 
 func (f inFlightSet) add(a policy.Action) {
 	f.here[a.Node+" "+historyName(a)] = true
-	if changing(a.Task) || migrates(a.Task) {
+	if changesOnOneNode(a.Task) || migrates(a.Task) {
 		f.changing[a.Resource] = append(f.changing[a.Resource], a.Node)
 	}
 }
@@ -154,7 +154,7 @@ func (f inFlightSet) conflicts(a policy.Action) bool {
 	if f.here[a.Node+" "+historyName(a)] {
 		return true
 	}
-	return changing(a.Task) && slices.ContainsFunc(f.changing[a.Resource], func(node string) bool { return node != a.Node })
+	return changesOnOneNode(a.Task) && slices.ContainsFunc(f.changing[a.Resource], func(node string) bool { return node != a.Node })
 }
 
 // migrates says whether a task is one half of a live migration, which changes a
@@ -163,7 +163,7 @@ func migrates(task string) bool {
 	return task == policy.TaskMigrateTo || task == policy.TaskMigrateFrom
 }
 
-func changing(task string) bool {
+func changesOnOneNode(task string) bool {
 	return state.Changes(task) && task != policy.TaskMigrateTo && task != policy.TaskMigrateFrom
 }
 
@@ -177,12 +177,12 @@ func (t *turn) unsettled(d *Decision) map[string]bool {
 	}
 	out := map[string]bool{}
 	for _, op := range t.c.state.Pending {
-		if !wanted[op.Key] && changing(op.Action.Task) {
+		if !wanted[op.Key] && changesOnOneNode(op.Action.Task) {
 			out[t.c.related.of(t.c.state, op.Action.Resource)] = true
 		}
 	}
 	for _, n := range t.c.state.Nodes {
-		for name := range toLookAt(n) {
+		for name := range toReprobe(n) {
 			out[t.c.related.of(t.c.state, name)] = true
 		}
 	}

@@ -14,11 +14,11 @@ import (
 // first failures, then some seconds' worth of short ones, then longer ones up to a minute.
 // A service that has run for a while is started at once.
 const (
-	soonDead    = 10 * time.Second // a service that runs longer is not crash-looping
-	noPause     = 3                // failures in a row before the first pause
-	shortPause  = time.Second
-	shortPauses = 24 // failures in a row before the pauses grow
-	longPause   = time.Minute
+	crashLoopWindow = 10 * time.Second // a service that runs longer is not crash-looping
+	noPause         = 3                // failures in a row before the first pause
+	shortPause      = time.Second
+	shortPauses     = 24 // failures in a row before the pauses grow
+	longPause       = time.Minute
 )
 
 // crashes are the failures in a row of a resource on a node, as this node has seen them
@@ -64,7 +64,7 @@ func (p pauses) observe(now time.Time, was, is *state.State) {
 			c, known := p[key]
 			switch {
 			case sum <= c.count:
-			case known && now.Sub(c.at)-c.pause() < soonDead:
+			case known && now.Sub(c.at)-c.pause() < crashLoopWindow:
 				c.row, c.at = c.row+1, now
 			default:
 				c.row, c.at = 1, now

@@ -34,7 +34,7 @@ func TestRaceDelay(t *testing.T) {
 // Of three nodes, two of which vote, the important one is cut off. The other one still
 // hears the third, and fences at once. Where each hears a part of the others, importance
 // decides as between two.
-func TestWhoIsCutOffWaits(t *testing.T) {
+func TestTheCutOffNodeWaits(t *testing.T) {
 	s := two(t, &policy.Config{Resources: []policy.Resource{primitive("a")}}, map[string]string{"a": "n1"})
 	s.Nodes["n3"] = &state.Node{Name: "n3", Phase: state.PhaseMember}
 	now := time.Unix(1_700_000_000, 0)

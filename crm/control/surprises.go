@@ -68,7 +68,7 @@ func (c *Controller) surprises(old *progress, over []ended) map[string]bool {
 		}
 	}
 	for _, op := range is.Pending {
-		if set := c.setOf(op.Action); changing(op.Action.Task) && !old.follows[set].knows(op.Key) {
+		if set := c.setOf(op.Action); changesOnOneNode(op.Action.Task) && !old.follows[set].knows(op.Key) {
 			out[set] = true // an order of an earlier decision reached the log after this one
 		}
 	}

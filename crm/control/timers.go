@@ -48,7 +48,7 @@ func (p waitTimers) observe(now time.Time, s *state.State) {
 			if n.Unfencing.Attempt > 0 {
 				note(unfenceKey(n))
 			}
-			for _, key := range []sinceKey{strangeKey(n), upKey(n)} {
+			for _, key := range []sinceKey{mismatchKey(n), upKey(n)} {
 				if _, ok := p[key]; ok {
 					here[key] = true
 				}
@@ -98,9 +98,11 @@ func joinKey(n *state.Node) sinceKey { return sinceKey{kind: "join", name: n.Nam
 // backKey is for a lost node that is heard again.
 func backKey(n *state.Node) sinceKey { return sinceKey{kind: "back", name: n.Name, at: n.Joined} }
 
-// strangeKey is for a member of which the detector says something else than the
+// mismatchKey is for a member of which the detector says something else than the
 // log: nothing at all, or another boot.
-func strangeKey(n *state.Node) sinceKey { return sinceKey{kind: "strange", name: n.Name, at: n.Joined} }
+func mismatchKey(n *state.Node) sinceKey {
+	return sinceKey{kind: "strange", name: n.Name, at: n.Joined}
+}
 
 // upKey is for a member that the detector has found up since it joined: from then on the
 // detector's verdict cannot predate the join.

@@ -52,7 +52,7 @@ func (w *world) runFencing(h *host, f state.Fencing) {
 	target := w.hosts[f.Target]
 	n := w.s.Nodes[f.Target]
 	if target.up && target.boot != f.Boot && n.Phase == state.PhaseMember && n.Boot == target.boot && !h.cut && !w.onItsWay[f.ID] {
-		w.fail("%s is shot in boot %d, as a member, for boot %d", f.Target, target.boot, f.Boot)
+		w.fail("%s is fenced in boot %d, as a member, for boot %d", f.Target, target.boot, f.Boot)
 	}
 	if w.fabric {
 		w.unplug(f.Target)

@@ -135,7 +135,7 @@ func (t *transition) fenceConfirm(c *FenceConfirm) *Refusal {
 
 func (t *transition) fenced(rec FenceRecord) {
 	n := t.node(rec.Target)
-	t.forgetLife(n)
+	t.forgetBoot(n)
 	n.Phase, n.Since, n.Leaving, n.Fenced = PhaseDown, t.c.At, false, true
 	t.cutOff(rec.Target)
 	delete(t.fencings(), rec.Target)

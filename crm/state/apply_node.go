@@ -43,7 +43,7 @@ func (t *transition) join(j *Join) *Refusal {
 	t.forgetUncertain(n)
 	t.dropPending(j.Node)
 	if j.Boot != n.Boot {
-		t.forgetLife(n)
+		t.forgetBoot(n)
 		n.Unfencing = Unfencing{}
 		t.endUntilReboot(j.Node)
 	} else {
@@ -135,7 +135,7 @@ func (t *transition) left(l *Left) *Refusal {
 	}
 	n = t.node(l.Node)
 	said := n.Attributes
-	t.forgetLife(n)
+	t.forgetBoot(n)
 	if l.Recalls {
 		n.Attributes = said
 	}
@@ -228,8 +228,8 @@ func (t *transition) forgetUncertain(n *Node) {
 	}
 }
 
-// forgetLife drops what belonged to a boot that is over.
-func (t *transition) forgetLife(n *Node) {
+// forgetBoot drops what belonged to a boot that is over.
+func (t *transition) forgetBoot(n *Node) {
 	for name := range n.History {
 		t.touch("rsc:" + name)
 	}

@@ -19,7 +19,7 @@ func (t *transition) restart(c *Restart) *Refusal {
 		}
 	}
 	if found {
-		t.comeBack(parts)
+		t.keepPromotedRole(parts)
 		t.audit("restart of %s", c.Resource)
 	}
 	return nil
@@ -28,11 +28,11 @@ func (t *transition) restart(c *Restart) *Refusal {
 // returnLimit is how long a promoted role is awaited where it was, in seconds.
 const returnLimit = 3600
 
-// comeBack keeps a clone's promoted role on its node across a restart. Agents clear their
+// keepPromotedRole keeps a clone's promoted role on its node across a restart. Agents clear their
 // promotion scores when they stop, so another instance could win halfway through. A move to
 // the current node prevents that, and ends when all instances have restarted. It applies
 // only to clones with one promoted instance.
-func (t *transition) comeBack(parts map[string]bool) {
+func (t *transition) keepPromotedRole(parts map[string]bool) {
 	home, promoted := "", ""
 	for _, node := range sortedKeys(t.s.Nodes) {
 		for _, name := range sortedKeys(t.s.Nodes[node].History) {

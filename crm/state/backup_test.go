@@ -55,7 +55,7 @@ func TestABackupBringsBackWhatWasSet(t *testing.T) {
 }
 
 // A recovery marks all other nodes as off, and the log records its author and reason.
-func TestARecoveryBuriesTheOthers(t *testing.T) {
+func TestARecoveryMarksTheOthersOff(t *testing.T) {
 	h := begin(t)
 	for _, n := range []string{"n1", "n2", "n3"} {
 		h.join(n, 3, 1)

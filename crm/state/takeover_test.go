@@ -19,7 +19,7 @@ func TestANodeThatLeftAndWasFencedIsSwitchedOnAgain(t *testing.T) {
 
 // A node that was switched on may be hit by a late "off" while it boots. So somebody
 // looks again, until it comes.
-func TestWhoWasSwitchedOnIsLookedAfterUntilHeComes(t *testing.T) {
+func TestAPowerOnIsTrackedUntilTheNodeJoins(t *testing.T) {
 	h := begin(t)
 	h.join("n1", 1, 1)
 	h.join("n2", 4, 1)

@@ -130,7 +130,7 @@ func TestFaultsOverTheSocket(t *testing.T) {
 	}
 	fault("n1", Fault{})
 	if on, _ := c.Status(t.Context(), "n1"); !on {
-		t.Error("the lie outlives the mood")
+		t.Error("the lie outlives the fault")
 	}
 
 	fault("n1", Fault{Hang: true})

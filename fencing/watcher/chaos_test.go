@@ -24,9 +24,9 @@ type chaos struct {
 	sure     int // boots that were called off
 }
 
-// TestWhoIsCalledOffIsOff, whatever happens to the node, its disks, and those who
+// TestANodeReportedOffIsOff, whatever happens to the node, its disks, and those who
 // fence it.
-func TestWhoIsCalledOffIsOff(t *testing.T) {
+func TestANodeReportedOffIsOff(t *testing.T) {
 	sure := 0
 	for seed := range uint64(10) {
 		synctest.Test(t, func(t *testing.T) {

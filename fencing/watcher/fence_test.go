@@ -68,9 +68,9 @@ func TestAMessageEndsItsTarget(t *testing.T) {
 	}
 }
 
-// TestWhoCannotBeFencedIsNotCalledOff: each of these targets lives on, or may for
+// TestAnUnfenceableNodeIsNotReportedOff: each of these targets lives on, or may for
 // all that the disks tell.
-func TestWhoCannotBeFencedIsNotCalledOff(t *testing.T) {
+func TestAnUnfenceableNodeIsNotReportedOff(t *testing.T) {
 	for name, c := range map[string]struct {
 		disks, lost int
 		boot        uint64 // to fence, of a node in boot 7

@@ -125,8 +125,8 @@ func TestANodeCanLeaveLostDisks(t *testing.T) {
 	})
 }
 
-// TestWhoIsWatchedNoLongerIsNotReset, whether something runs there or not.
-func TestWhoIsWatchedNoLongerIsNotReset(t *testing.T) {
+// TestANodeNoLongerWatchedIsNotReset, whether something runs there or not.
+func TestANodeNoLongerWatchedIsNotReset(t *testing.T) {
 	for _, idle := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
 			m := boot("n3", 7, format(t, 3, watchdogTimeout))

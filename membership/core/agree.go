@@ -195,7 +195,7 @@ func (n *Node) sendRaft(m *raftpb.Message) {
 		n.answerFor(m)
 		return
 	}
-	if n.spares(m) {
+	if n.skipsHeartbeat(m) {
 		return
 	}
 	if m.GetType() == raftpb.MsgSnap {
@@ -226,11 +226,11 @@ func (n *Node) post(m *raftpb.Message) {
 // maxBeat keeps a raft heartbeat in one unfragmented packet.
 const maxBeat = 1200
 
-// spares reports whether a raft heartbeat can be skipped. Learners have no election timer,
+// skipsHeartbeat reports whether a raft heartbeat can be skipped. Learners have no election timer,
 // and in a large cluster their heartbeats are most of the leader's traffic. A learner gets
 // every fifth one, or every tenth in a large cluster while it is caught up. A heartbeat
 // that a read waits for is always sent.
-func (n *Node) spares(m *raftpb.Message) bool {
+func (n *Node) skipsHeartbeat(m *raftpb.Message) bool {
 	if m.GetType() != raftpb.MsgHeartbeat || len(m.GetContext()) > 0 {
 		return false
 	}

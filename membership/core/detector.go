@@ -303,7 +303,7 @@ func (d *Detector) Receive(at time.Time, from ID, link int, h Heartbeat) []Event
 	}
 	p.heard = latest(p.heard, at)
 	d.echo(at, p, link, h)
-	d.greet(at, p)
+	d.markUp(at, p)
 	return d.take()
 }
 
@@ -349,10 +349,10 @@ func (d *Detector) linkWindow() time.Duration {
 	return time.Duration(d.cfg.LinkMisses) * d.cfg.Heartbeat
 }
 
-// greet raises a peer to Up when it earned it. A suspect one needs one proof
+// markUp raises a peer to Up when it earned it. A suspect one needs one proof
 // of both directions; one that was never heard, was lost, or runs a new
 // incarnation needs a link that is up.
-func (d *Detector) greet(at time.Time, p *peerState) {
+func (d *Detector) markUp(at time.Time, p *peerState) {
 	if p.state == Up || !p.contacted() || at.Sub(d.rawContact(p)) >= d.cfg.SuspectTimeout {
 		return
 	}

@@ -27,15 +27,15 @@ func (n *Node) disk() Disk {
 	return Disk{Term: hs.GetTerm(), LastTerm: term, Last: last}
 }
 
-// memory is what a voter's disk is known to have held.
-type memory struct {
+// diskRecord is what a voter's disk is known to have held.
+type diskRecord struct {
 	Incarnation uint64
 	Disk        Disk
 	Applied     uint64 // and to have applied, so it was committed
 }
 
 // remember notes what is said of a voter's disk.
-func (n *Node) remember(id ID, m memory) {
+func (n *Node) remember(id ID, m diskRecord) {
 	voter, _ := inConf(n.conf, id)
 	if old := n.disks[id]; voter && m.Incarnation >= old.Incarnation && !m.Disk.lacks(old.Disk) {
 		n.disks[id] = m

@@ -179,7 +179,7 @@ func (n *Node) toldOfLapse(from ID, body []byte) {
 // member awaits readmission and has sent no raft message in this incarnation, so it is safe
 // to answer on its behalf. With a majority the leader removes it; see nextChange.
 func (n *Node) clearPlace(id ID) {
-	if n.pair() == id && n.holds() && n.proxy.peer == 0 {
+	if n.pair() == id && n.hasTakeoverRight() && n.proxy.peer == 0 {
 		n.proxy, n.takeoverRequest = proxy{peer: id, since: n.now}, TakeoverRequest{}
 		n.changes++
 		n.campaignByProxy()

@@ -112,5 +112,5 @@ func (n *Node) mayGoOn() bool {
 			here++
 		}
 	}
-	return n.holds() && 2*here > len(n.right.peers)
+	return n.hasTakeoverRight() && 2*here > len(n.right.peers)
 }

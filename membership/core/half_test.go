@@ -16,7 +16,7 @@ func halves(t *testing.T, members int) *world {
 	w.power.back = time.Hour
 	w.runUntil(5*time.Second, "the right on all sides", func() bool {
 		for _, h := range w.hosts {
-			if !h.node.holds() {
+			if !h.node.hasTakeoverRight() {
 				return false
 			}
 		}
@@ -64,7 +64,7 @@ func TestLessThanHalfWaits(t *testing.T) {
 		t.Errorf("one of four goes on: %+v", v)
 	}
 	if w.power.fencings != 0 {
-		t.Errorf("%d shots", w.power.fencings)
+		t.Errorf("%d fencings", w.power.fencings)
 	}
 }
 
@@ -128,9 +128,9 @@ func TestStormOfHalves(t *testing.T) {
 			})
 		}
 	}
-	t.Logf("%d confirmed after %d shots", sum.takeovers, sum.fencings)
+	t.Logf("%d confirmed after %d fencings", sum.takeovers, sum.fencings)
 	if sum.takeovers < enough {
-		t.Errorf("too little happened: %d confirmed after %d shots", sum.takeovers, sum.fencings)
+		t.Errorf("too little happened: %d confirmed after %d fencings", sum.takeovers, sum.fencings)
 	}
 }
 

@@ -30,7 +30,7 @@ func TestTheLastOneStanding(t *testing.T) {
 		w.runUntil(3*time.Second, "one voter less", func() bool { return w.voters() == left })
 		mustWork(w)
 	}
-	w.runUntil(5*time.Second, "the right on both sides", func() bool { return w.leader().node.holds() })
+	w.runUntil(5*time.Second, "the right on both sides", func() bool { return w.leader().node.hasTakeoverRight() })
 	l := w.leader()
 	l.losePower(time.Hour)
 	w.runUntil(5*time.Second, "one that leads alone", func() bool { return w.leader() != nil && w.leader().leadsAlone() })
@@ -51,7 +51,7 @@ func TestTheLastOneStanding(t *testing.T) {
 }
 
 // A flapping member does not get its vote back.
-func TestWhoFlapsHasNoVote(t *testing.T) {
+func TestAFlappingMemberHasNoVote(t *testing.T) {
 	w := newWorld(t, 5)
 	w.found(3)
 	h := w.hosts[2]
@@ -97,7 +97,7 @@ func TestTheLastOneStandingBesideAWitness(t *testing.T) {
 
 // A restarted leader has never heard a member that was already off. It still declares a
 // former voter lost, but not a member that never started.
-func TestWhoHasVotedIsMissedByANewLeader(t *testing.T) {
+func TestANewLeaderMissesAFormerVoter(t *testing.T) {
 	w := newWorld(t, 7)
 	w.found(3)
 	l := w.leader()

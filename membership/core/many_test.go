@@ -61,7 +61,7 @@ func TestObserver(t *testing.T) {
 
 // A learner gets an entry once it is committed: it writes to its disk once, where a voter
 // writes what it has and then that it is committed.
-func TestWhoDoesNotVoteWritesOnce(t *testing.T) {
+func TestALearnerWritesOnce(t *testing.T) {
 	w := newWorld(t, 5)
 	w.found(MaxVoters + 3)
 	w.settle()

@@ -35,9 +35,9 @@ func TestMutants(t *testing.T) {
 		{"R0 what takes effect is on disk", mutant{r0: true}, ofTwo},
 		{"R1 a node that starts waits", mutant{r1: true}, ofTwo},
 		{"R2 the right comes with a barrier", mutant{r2: true}, ofTwo},
-		{"R3 nobody is let in while he is fenced", mutant{r3: true}, ofTwo},
+		{"R3 no readmission during a fencing", mutant{r3: true}, ofTwo},
 		{"R4 only a confirmed fencing counts", mutant{r4: true}, ofTwo},
-		{"R5 who returns has no right before the next barrier", mutant{r5: true}, ofTwo},
+		{"R5 a returning node has no right before the next barrier", mutant{r5: true}, ofTwo},
 		{"R2 of four", mutant{r2: true}, ofFour},
 		{"R4 of four", mutant{r4: true}, ofFour},
 		{"R5 of four", mutant{r5: true}, ofFour},
@@ -94,7 +94,7 @@ func (h *machine) bend(in Input) (restore func()) {
 	if m.r1 && n.readmission.judged {
 		n.readmission.waiting = false
 	}
-	if otherEvenVoters := n.otherEvenVoters(); (m.r2 || m.r5 && h.held) && !n.holds() && n.proxy.peer == 0 && len(otherEvenVoters) > 0 {
+	if otherEvenVoters := n.otherEvenVoters(); (m.r2 || m.r5 && h.held) && !n.hasTakeoverRight() && n.proxy.peer == 0 && len(otherEvenVoters) > 0 {
 		n.right = right{index: max(n.applied, n.changing+1)}
 		for _, id := range otherEvenVoters {
 			if p := n.det.find(id); p != nil {
@@ -105,7 +105,7 @@ func (h *machine) bend(in Input) (restore func()) {
 	if m.half && n.proxy.peer == 0 && len(n.confirmedOff) > 0 {
 		n.proxy = proxy{peer: n.confirmedOff[0].id, since: n.now}
 	}
-	h.held = h.held || n.holds()
+	h.held = h.held || n.hasTakeoverRight()
 	if msg, ok := in.(Message); ok && m.r3 && len(msg.Payload) > 0 && msg.Payload[0] == msgReadmitRequest {
 		request, right := n.takeoverRequest, n.right
 		n.takeoverRequest = TakeoverRequest{}

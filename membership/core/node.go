@@ -64,12 +64,12 @@ type Node struct {
 	right           right
 	barrier         barrier // last proposed
 	barrierAt       time.Time
-	changing        uint64        // the last entry of the log that may change the voters
-	boots           map[ID]uint64 // in which each member took part in agreement, the newest
-	era             string        // of the log, see era.go
-	disks           map[ID]memory // what the voters' disks held, see disk.go
-	lapsed          map[ID]lapsed // members whose log is no longer valid
-	shownAt         time.Time     // when this one last asked another era which is older
+	changing        uint64            // the last entry of the log that may change the voters
+	boots           map[ID]uint64     // in which each member took part in agreement, the newest
+	era             string            // of the log, see era.go
+	disks           map[ID]diskRecord // what the voters' disks held, see disk.go
+	lapsed          map[ID]lapsed     // members whose log is no longer valid
+	shownAt         time.Time         // when this one last asked another era which is older
 	recovery        recovery
 	takeoverRequest TakeoverRequest
 	hungAt          time.Time // when our own disk was last seen to hang
@@ -118,7 +118,7 @@ func New(now time.Time, o Options) (*Node, error) {
 		cfg: o.Config, self: o.Self.Clone(), boot: o.Boot, inc: o.Incarnation, began: now, spoke: now, now: now, nextTick: now,
 		log: &store{MemoryStorage: raft.NewMemoryStorage()}, roster: &Roster{}, conf: &raftpb.ConfState{},
 		det: NewDetector(o.Config, o.Self.ID, o.Boot, o.Incarnation), behind: map[ID]behind{}, held: map[ID]*raftpb.Message{}, format: cmp.Or(o.Format, Format),
-		boots: map[ID]uint64{}, readmission: readmission{commit: o.Stored.HardState.GetCommit()}, disks: map[ID]memory{}, lapsed: map[ID]lapsed{},
+		boots: map[ID]uint64{}, readmission: readmission{commit: o.Stored.HardState.GetCommit()}, disks: map[ID]diskRecord{}, lapsed: map[ID]lapsed{},
 	}
 	if o.Seed != nil {
 		n.roster = o.Seed.Clone()
@@ -325,7 +325,7 @@ func (n *Node) soleVoter() bool {
 
 func (n *Node) detect() {
 	beats, events := n.det.Tick(n.now, Own{
-		Leading: n.role == raft.StateLeader, Term: n.term, Applied: n.applied, DiskAge: n.DiskAge(), Format: n.format, Rightful: n.holds(), Disk: n.disk(),
+		Leading: n.role == raft.StateLeader, Term: n.term, Applied: n.applied, DiskAge: n.DiskAge(), Format: n.format, Rightful: n.hasTakeoverRight(), Disk: n.disk(),
 	})
 	for _, b := range beats {
 		n.emit(SendDatagram(b))
@@ -353,7 +353,7 @@ func (n *Node) datagram(in Datagram) {
 		return
 	}
 	n.notify(n.det.Receive(in.At, in.From, in.Link, h))
-	n.remember(in.From, memory{h.Incarnation, h.Disk, h.Applied})
+	n.remember(in.From, diskRecord{h.Incarnation, h.Disk, h.Applied})
 	n.introduce(in.From, h.Applied)
 }
 

@@ -81,7 +81,7 @@ func (n *Node) raiseBarrier() {
 		}
 		b.lives = append(b.lives, life{p.id, p.boot, p.incarnation})
 	}
-	if n.changing > n.applied || n.holds() && slices.Equal(n.right.peers, b.lives[1:]) {
+	if n.changing > n.applied || n.hasTakeoverRight() && slices.Equal(n.right.peers, b.lives[1:]) {
 		return
 	}
 	if b.since == n.barrier.since && slices.Equal(b.lives, n.barrier.lives) && n.now.Sub(n.barrierAt) < barrierPause {
@@ -115,10 +115,10 @@ func (n *Node) applyBarrier(index uint64, data []byte) {
 	n.changes++
 }
 
-// holds says whether this member has the right now. A change of the voters ends
+// hasTakeoverRight says whether this member has the right now. A change of the voters ends
 // it as soon as it is in the log: the others may have committed it already, and
 // go on without this member.
-func (n *Node) holds() bool { return n.right.index != 0 && n.changing < n.right.index }
+func (n *Node) hasTakeoverRight() bool { return n.right.index != 0 && n.changing < n.right.index }
 
 // noteEntries watches what is appended for changes of the voters.
 func (n *Node) noteEntries(entries []*raftpb.Entry) {

@@ -57,7 +57,7 @@ func (n *Node) updateTakeoverRequest() {
 	switch {
 	case n.proxy.peer != 0:
 		n.takeoverRequest = TakeoverRequest{}
-	case !n.holds():
+	case !n.hasTakeoverRight():
 		n.takeoverRequest = TakeoverRequest{}
 		n.dropOffRecords()
 	case len(n.right.peers) > 1:
@@ -109,10 +109,10 @@ func (n *Node) takeOver(in TakeOver) {
 		n.emit(Resolved{Key: in.Key, Err: fmt.Errorf("take over from %q: %w", in.Name, ErrNoMember)})
 		return
 	case n.answersFor(peer.ID):
-	case in.Force && n.pair() == peer.ID && !n.holds():
+	case in.Force && n.pair() == peer.ID && !n.hasTakeoverRight():
 		n.beginRecovery(Propose{Key: in.Key, Data: in.Data})
 		return
-	case !n.holds() || n.right.of(peer.ID).ID == 0 || in.Boot < n.right.of(peer.ID).Boot || n.majorityIsBack():
+	case !n.hasTakeoverRight() || n.right.of(peer.ID).ID == 0 || in.Boot < n.right.of(peer.ID).Boot || n.majorityIsBack():
 		n.emit(Resolved{Key: in.Key, Err: fmt.Errorf("take over from %q (boot %d): %w", in.Name, in.Boot, ErrNoRight)})
 		return
 	}

@@ -53,7 +53,7 @@ func TestStormOfTwo(t *testing.T) {
 		})
 	}
 	if sum.takeovers < 60 || sum.fencings < 60 {
-		t.Errorf("too little happened: %d takeovers after %d shots", sum.takeovers, sum.fencings)
+		t.Errorf("too little happened: %d takeovers after %d fencings", sum.takeovers, sum.fencings)
 	}
 }
 
@@ -69,7 +69,7 @@ func two(t *testing.T) (w *world, a, b *machine) {
 
 func (w *world) ready() {
 	w.t.Helper()
-	w.runUntil(5*time.Second, "the right on both sides", func() bool { return w.hosts[0].node.holds() && w.hosts[1].node.holds() })
+	w.runUntil(5*time.Second, "the right on both sides", func() bool { return w.hosts[0].node.hasTakeoverRight() && w.hosts[1].node.hasTakeoverRight() })
 }
 
 func (h *machine) leadsAlone() bool {
@@ -135,7 +135,7 @@ func TestHungDiskOfOneOfTwo(t *testing.T) {
 		}
 		w.runUntil(simConfig().DiskFailure+5*time.Second, "a takeover", other.leadsAlone)
 		if w.power.fencings != 1 {
-			t.Errorf("%d shots", w.power.fencings)
+			t.Errorf("%d fencings", w.power.fencings)
 		}
 		mustWork(w)
 	}
@@ -149,7 +149,7 @@ func TestBothDisksHang(t *testing.T) {
 	w.leader().say("hangs")
 	w.run(45 * time.Second)
 	if w.power.fencings != 0 {
-		t.Errorf("%d shots", w.power.fencings)
+		t.Errorf("%d fencings", w.power.fencings)
 	}
 	mustWork(w)
 }
@@ -179,14 +179,14 @@ func TestNoneOfTwoStartsAlone(t *testing.T) {
 }
 
 // A member that stops cleanly gives up its vote first, and is not fenced.
-func TestRest(t *testing.T) {
+func TestSuspendVote(t *testing.T) {
 	w, a, b := two(t)
 	a.propose(Propose{Command: &Command{Rest: &SuspendVote{Name: "b", Incarnation: b.life}}})
 	w.runUntil(2*time.Second, "one voter", func() bool { return w.voters() == 1 })
 	b.crash()
 	w.run(10 * time.Second)
 	if !a.leadsAlone() || w.power.fencings != 0 {
-		t.Fatalf("a leads: %v, after %d shots", a.leadsAlone(), w.power.fencings)
+		t.Fatalf("a leads: %v, after %d fencings", a.leadsAlone(), w.power.fencings)
 	}
 	b.start(false)
 	w.runUntil(5*time.Second, "two voters", func() bool { return w.voters() == 2 })

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// TestWhoRunsItIsTold: the nodes that do not run a resource know that another one does.
-func TestWhoRunsItIsTold(t *testing.T) {
+// TestTheNodeThatRunsItIsTold: the nodes that do not run a resource know that another one does.
+func TestTheNodeThatRunsItIsTold(t *testing.T) {
 	st := state.New()
 	for _, node := range []string{"n1", "n2"} {
 		st.Nodes[node] = &state.Node{Name: node, Phase: state.PhaseMember, History: map[string]*state.ResourceHistory{}}

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/agent"
 )
 
-func TestWhoIsWatchedIsDeadInTime(t *testing.T) {
+func TestAWatchedNodeIsResetInTime(t *testing.T) {
 	d := Device{Watched: func(node string) (uint64, time.Duration, error) {
 		if node == "n3" {
 			return 7, 10 * time.Second, nil
