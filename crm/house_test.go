@@ -15,10 +15,10 @@ import (
 
 const module = "github.com/holdfast-ha/holdfast/"
 
-// mayNotImport says who may not enter which room, and why.
+// mayNotImport lists the forbidden imports, each with its reason.
 var mayNotImport = []struct{ who, what, why string }{
 	{"membership", "crm", "membership knows nothing of resources: it can be understood, tested and trusted alone"},
-	{"membership", "fencing", "who is lost is decided without asking how it will be shot"},
+	{"membership", "fencing", "a node is declared lost without regard to how it will be fenced"},
 	{"membership", "agents", "the four libraries never import each other"},
 	{"membership", "policy", "the four libraries never import each other"},
 	{"fencing", "crm", "a fence operation needs devices and a target, not a cluster manager"},

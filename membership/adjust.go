@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
-// Self returns this node's own record as its files have it, for those who need
-// it before Open: a transport binds these addresses.
+// Self returns this node's own record as its files have it, for callers that need it before
+// Open: a transport binds these addresses.
 func Self(dir string) (core.Peer, error) {
 	id, err := readIdentity(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -32,10 +32,10 @@ func (m *Member) AddToken(ctx context.Context, id string, hash []byte, ttl time.
 	return err
 }
 
-// TakeOver goes on alone after the other one of two voters was fenced: boot, and
-// all before it, have lost their power. data is put into the log first of all, and
-// the answer comes once it is applied. core.ErrNoRight: this member may not, now.
-// force overrides that, on a person's word that the other one never comes back.
+// TakeOver goes on alone after the other one of two voters was fenced: boot, and all before
+// it, have lost their power. data is put into the log first of all, and the answer comes
+// once it is applied. core.ErrNoRight: this member may not, now. force overrides that, when
+// an operator confirms that the other one never comes back.
 func (m *Member) TakeOver(ctx context.Context, name string, boot uint64, data []byte, force bool) (Outcome, error) {
 	out, _, err := m.call(ctx, func(key uint64) core.Input {
 		return core.TakeOver{Key: key, Name: name, Boot: boot, Data: data, Force: force}
@@ -83,8 +83,8 @@ func isPair(v core.View) bool {
 	return voters == 2
 }
 
-// SuspendVoteOf takes the vote of another member's daemon that is over: it was fenced. The
-// next one gets it back.
+// SuspendVoteOf removes the vote of another member's daemon that was fenced. Its next
+// incarnation gets the vote back.
 func (m *Member) SuspendVoteOf(ctx context.Context, name string, incarnation uint64) error {
 	_, err := m.command(ctx, core.Command{Rest: &core.SuspendVote{Name: name, Incarnation: incarnation}})
 	return err

@@ -24,9 +24,9 @@ type lives struct {
 
 const bootIDFile = "/proc/sys/kernel/random/boot_id"
 
-// CountStart counts one more start of the daemon, for those who need the
-// numbers before Open: a transport states them in its packets. Hand the result
-// to Open in Config.Life, or the start is counted twice.
+// CountStart counts one more start of the daemon, for callers that need the numbers before
+// Open: a transport states them in its packets. Hand the result to Open in Config.Life, or
+// the start is counted twice.
 func CountStart(dir, runDir string) (Life, error) {
 	return nextLife(dir, runDir, kernelBootID())
 }

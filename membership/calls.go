@@ -37,7 +37,7 @@ func (m *Member) call(ctx context.Context, input func(key uint64) core.Input) (O
 		return Outcome{}, true, ctx.Err()
 	case <-m.done:
 		select {
-		case r := <-replies: // answered with its last breath
+		case r := <-replies: // answered just before it stopped
 			return r.Outcome, true, r.err
 		default:
 			return Outcome{}, true, m.closed()

@@ -89,12 +89,12 @@ func (m *Member) run(first []core.Effect) {
 	}
 }
 
-// always is ready.
+// always is a closed channel: a select case that is always ready.
 var always = func() <-chan struct{} { c := make(chan struct{}); close(c); return c }()
 
-// gather lets heartbeats lie until the next tick where they are many, and lets them leave
-// together. Nobody is judged between two ticks, and waking for each of them is most of what
-// it costs.
+// gather makes the transport of a large cluster buffer heartbeats until the next tick and
+// send them in batches. The detector acts only on ticks, and waking up for each packet is
+// most of the cost.
 func (m *Member) gather(others int) {
 	if g, ok := m.transport.(gatherer); ok {
 		g.Gather(core.Large(others))
@@ -278,7 +278,7 @@ func (m *Member) fail(err error) {
 	m.logger.Error("membership stops", "error", err)
 }
 
-// shutdown falls silent first, then tells everyone who waits.
+// shutdown closes the transport first, then notifies all waiters.
 func (m *Member) shutdown() {
 	if err := m.transport.Close(); err != nil {
 		m.logger.Warn("close transport", "error", err)

@@ -43,9 +43,9 @@ type chooser interface {
 	Prefer(to core.ID, links []int)
 }
 
-// gatherer is a Transport that can let datagrams lie until somebody asks for them.
+// gatherer is a Transport that can buffer datagrams until they are collected or flushed.
 type gatherer interface {
-	// Gather says whether they lie, or are sent and delivered at once.
+	// Gather switches buffering on or off.
 	Gather(on bool)
 	// Collect delivers those that have arrived, each with the time at which it did.
 	Collect()

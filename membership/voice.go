@@ -15,7 +15,8 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
-// Voice lets this node be heard from its start until Open has read its log, see core.Voice.
+// Voice sends this node's heartbeats from its start until Open has read its log; see
+// core.Voice.
 type Voice struct {
 	transport Transport
 	logger    hclog.Logger
@@ -31,12 +32,12 @@ type Voice struct {
 }
 
 // lastLife is what a daemon leaves for the next one, in the run-time folder: after a reboot
-// the others have given this node up, and nobody waits for its voice.
+// the others have given this node up, and early heartbeats no longer matter.
 type lastLife struct {
 	ClusterID string
 	Peers     []core.Peer
-	// Spoken is how many seconds the voices of daemons have spoken since the log was
-	// last read. Each start counts for one at least.
+	// Spoken is how many seconds a Voice has run since the log was last read. Each start
+	// counts for one at least.
 	Spoken int `json:",omitempty"`
 }
 
@@ -159,7 +160,8 @@ func (l lastLife) write(file string) error {
 	return errors.Join(os.WriteFile(next, b, 0o600), os.Rename(next, file))
 }
 
-// keepPeers notes for the next daemon whom it can talk to, and that this one has read the log.
+// keepPeers notes for the next daemon the current peers, and that this one has read the
+// log.
 func (m *Member) keepPeers(peers []core.Peer) {
 	l := lastLife{ClusterID: m.id.ClusterID, Peers: peers}
 	m.writes.put(func() {

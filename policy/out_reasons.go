@@ -119,7 +119,7 @@ func (m *model) whyMoved(r *resource) []Reason {
 	return []Reason{{Rule: "placement", Object: to.name, Text: text}}
 }
 
-// whyAnother says who is promoted in the place of an instance.
+// whyAnother says which instance is promoted in the place of an instance.
 func whyAnother(r *resource) []Reason {
 	var list []Reason
 	r.top.primitives(func(p *resource) {

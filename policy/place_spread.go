@@ -126,7 +126,8 @@ func (s *spread) respect(m *model, r *resource, i int) {
 	}
 }
 
-// reserved says who has a node that two never share, though its turn came later.
+// reserved names the resource that was given a node which two may not share, although it
+// was placed later.
 func (r *resource) reserved(n *node) []Reason {
 	var list []Reason
 	for _, c := range r.withThis {

@@ -108,7 +108,7 @@ func (r remains) ofOurs(dir string) bool {
 	return len(r.users) > 0 || slices.ContainsFunc(r.copies, func(c copied) bool { return c.mountpoint == dir })
 }
 
-// stillUsed names who has the file system.
+// stillUsed names the users of the file system.
 func (u *unmounting) stillUsed(left remains) error {
 	what := "it is"
 	if u.src.kind == block {

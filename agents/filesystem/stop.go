@@ -179,7 +179,7 @@ func (u *unmounting) evict(s search, all []holder, hard bool) {
 	}
 }
 
-// busy is the error that names who holds the file system.
+// busy is the error that names the holders of the file system.
 func (u *unmounting) busy(mounts table, all []holder) error {
 	why := ""
 	if !u.cfg.kill {

@@ -136,10 +136,10 @@ func (c config) doubts(s source) []string {
 	return nil
 }
 
-// taken says who has the device elsewhere on this node, or "": no start goes well until that has
-// ended. Where another node of the cluster runs the resource, and nobody
-// on this one has the device, it is that node which has it: hosts with one kernel see that.
-// own are the other places where the cluster has the device here: they end before a start.
+// taken says what uses the device elsewhere on this node, or "": no start succeeds until
+// that has ended. Where another node of the cluster runs the resource, and nobody on this
+// one has the device, it is that node which has it: hosts with one kernel see that. own are
+// the other places where the cluster has the device here: they end before a start.
 func (c config) taken(t table, s source, own []trace, runs bool) string {
 	if s.kind != block || s.err != nil || c.options.subvolume {
 		return ""

@@ -14,8 +14,9 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
-// promote makes a primary of the replica. The server takes no writes until the cluster's log says
-// who the primary is. If the node dies before that, the record still tells the truth.
+// promote makes a primary of the replica. The server takes no writes until the cluster's
+// log names it as the primary. If the node dies before that, the record still tells the
+// truth.
 func (a *Agent) promote(ctx context.Context, op operation) error {
 	if a.cfg.Cluster == nil {
 		return errors.New("there is no cluster to ask")

@@ -163,8 +163,8 @@ func (s *settings) remote(ctx context.Context, address, port string) (session, e
 	return session{c}, err
 }
 
-// identify asks a server who it is (IDENTIFY_SYSTEM, and the parameter in_hot_standby or, in
-// version 13, transaction_read_only).
+// identify asks a server for its identity (IDENTIFY_SYSTEM, and the parameter
+// in_hot_standby or, in version 13, transaction_read_only).
 func (c session) identify(ctx context.Context) (peer, error) {
 	row, err := c.row(ctx, 3, "IDENTIFY_SYSTEM")
 	if err != nil {

@@ -119,7 +119,7 @@ func TestItSettles(t *testing.T) {
 	}
 }
 
-// Without synchronous commits, those may who are not far behind.
+// Without synchronous commits, replicas with little lag may become primary.
 func TestLag(t *testing.T) {
 	m := &model{now: time.Hour, mode: Async, record: Record{Primary: "n1", System: "s", Timeline: 1}, end: 100, replicas: map[string]replica{"n2": {flushed: 99, healthy: true}, "n3": {flushed: 90, healthy: true}}}
 	for _, c := range []struct {

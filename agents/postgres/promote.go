@@ -15,9 +15,9 @@ import (
 
 // promote makes a primary of the replica.
 //
-// Until the cluster's log says who the primary is, commits wait: synchronous_standby_names
-// of a replica holds a name that nobody has. If the node dies before that, the record
-// still tells the truth, and nothing that a client was told is lost.
+// Until the cluster's log names the primary, commits wait: synchronous_standby_names of a
+// replica holds a name that nobody has. If the node dies before that, the record still
+// tells the truth, and nothing that a client was told is lost.
 func (a *Agent) promote(ctx context.Context, op operation) error {
 	if a.cfg.Cluster == nil {
 		return errors.New("there is no cluster to ask")

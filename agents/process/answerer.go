@@ -154,8 +154,8 @@ func (a *Agent) foreign(from answerer, main int) *foreignListener {
 	return s
 }
 
-// occupied says who serves where a new process is to serve; "" if nobody does, or the resource
-// itself. Where another node runs it, hosts with one kernel may see that one.
+// occupied says which process serves where a new process is to serve; "" if none does, or
+// the resource itself. Where another node runs it, hosts with one kernel may see that one.
 func (a *Agent) occupied(ctx context.Context, s settings, elsewhere bool) string {
 	f, err := a.look(s.pidfile, false)
 	if err != nil || s.ready == "" || elsewhere && !f.alive {

@@ -61,7 +61,8 @@ func TestSomebodyElseAnswers(t *testing.T) {
 			t.Errorf("%s, while another node runs it: %s", ready, got)
 		}
 
-		// One that goes on without its port is not ready either, and the reason names who has it.
+		// One that goes on without its port is not ready either, and the reason names the port's
+		// owner.
 		req = request("patient", "", "sleep 1000")
 		req.Params["ready"], req.Timeout = ready, 3*time.Second
 		t.Cleanup(func() { r.do(request("patient", "", "sleep 1000"), agents.Stop, "ok") })
@@ -115,7 +116,8 @@ func TestAnswersThatBeginAfterTheStart(t *testing.T) {
 	}
 }
 
-// reserve finds a port on which nobody listens, and keeps it for those who share it (SO_REUSEPORT).
+// reserve finds a port on which nobody listens, and keeps it for sockets that share it
+// (SO_REUSEPORT).
 func reserve(t *testing.T) (address string) {
 	t.Helper()
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)

@@ -75,8 +75,8 @@ func newCensus() (*census, error) {
 	return c, nil
 }
 
-// withMark are the processes that bear the mark of a pid file. The environments
-// are read once for all who ask this census.
+// withMark are the processes that bear the mark of a pid file. The environments are read
+// once per census.
 func (c *census) withMark(pidfile string) []proc.Stat {
 	c.once.Do(func() {
 		c.marked = map[string][]proc.Stat{}

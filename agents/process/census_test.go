@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 )
 
-// All who ask while a walk is under way share the next one, and nobody gets the
-// one that was begun before the question.
+// Callers that arrive while a walk is under way share the next one, and nobody gets the one
+// that was begun before the question.
 func TestCensusIsShared(t *testing.T) {
 	for _, asking := range []int{1, 2, 100} {
 		synctest.Test(t, func(t *testing.T) { share(t, asking) })

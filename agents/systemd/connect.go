@@ -131,8 +131,8 @@ func (a *Agent) connect(ctx context.Context) (*link, error) {
 	return nil, errors.Join(errs...)
 }
 
-// adopt makes l the connection: subscriptions first, then those who wait are
-// told to look again, because what happened meanwhile was not signalled to us.
+// adopt makes l the connection: subscriptions first, then waiters are told to look again,
+// because what happened meanwhile was not signalled to us.
 func (a *Agent) adopt(ctx context.Context, l *link) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -47,7 +47,7 @@ func (l *link) enqueue(ctx context.Context, method string, args ...any) (dbus.Ob
 	return path, ended, err
 }
 
-// forget closes the channel of a job, so that all who wait for it go on. l.mu is held.
+// forget closes the channel of a job, so that its waiters go on. l.mu is held.
 func (l *link) forget(path dbus.ObjectPath) {
 	if ch, ok := l.jobs[path]; ok {
 		close(ch)

@@ -43,7 +43,7 @@ func (l *listener) poke() {
 	}
 }
 
-// blame returns who removed the address, and forgets it. It is false when the
+// blame returns the process that removed the address, and forgets it. It is false when the
 // kernel has told of no removal since it was asked last.
 func (l *listener) blame() (who string, told bool) {
 	select {

@@ -108,7 +108,8 @@ func (r *rival) Error() string {
 	return fmt.Sprintf("%s is held by another machine on %s, MAC %s; not added", r.ip, r.iface, r.mac)
 }
 
-// seekHolder is one question of seekRival, for which another one who asks is no rival.
+// seekHolder sends one probe as seekRival does, but ignores hosts that are only probing
+// too.
 func seekHolder(ctx context.Context, i iface, ip netip.Addr, own map[string]bool) error {
 	return seek(ctx, i, ip, own, 1, true)
 }

@@ -221,7 +221,7 @@ func TestRepair(t *testing.T) {
 	}
 }
 
-// The culprit is named when the kernel says who it was and it still runs.
+// The culprit is named when the kernel identifies it and it still runs.
 func TestCulpritIsNamed(t *testing.T) {
 	newSegment(t)
 	a := newAgent(t)
@@ -251,7 +251,7 @@ func TestCulpritIsNamed(t *testing.T) {
 	}
 }
 
-// The watch may miss the address before the kernel has told who took it: it is
+// The watch may miss the address before the kernel has told which process took it: it is
 // put back at once, and the account waits for the name.
 func TestCulpritIsAwaited(t *testing.T) {
 	newSegment(t)

@@ -32,7 +32,7 @@ type watch struct {
 type removal struct {
 	from    string
 	who     string
-	known   bool // the kernel has told who; "" is an answer
+	known   bool // the kernel has named the process; "" is an answer
 	outcome string
 	mended  bool // it is back
 	at      time.Time

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Between lists what one entry of the log made happen, in a fixed order. A state
-// shares with the one before it all that did not change, so this looks at little.
+// Between lists the events that one log entry caused, in a fixed order. Consecutive states
+// share their unchanged parts, so the comparison is cheap.
 func Between(before, after *state.State) []Event {
 	var events []Event
 	at := time.UnixMilli(after.Clock)
@@ -79,8 +79,8 @@ func attributes(old, now *state.Node) []Event {
 	return events
 }
 
-// operations finds the results that this entry brought. What was merely looked
-// at and found as expected is no news.
+// operations finds the results that this entry brought. Monitors with the expected result
+// cause no event.
 func operations(old, now *state.Node, index uint64) []Event {
 	var events []Event
 	var changed []string // a node may have thousands of resources, and one entry is about few
@@ -125,8 +125,8 @@ func lastStops(before, after *state.State, now *state.Node) []Event {
 	return events
 }
 
-// quiet says that a result is what anybody would expect: a look at a resource
-// that found it as it should be, or that only asked what runs.
+// quiet reports whether a result needs no alert: a monitor with the expected result, or a
+// probe with a normal answer.
 func quiet(r policy.OpRecord) bool {
 	if r.Operation != policy.TaskMonitor || r.Status != policy.OpDone {
 		return false
@@ -135,9 +135,8 @@ func quiet(r policy.OpRecord) bool {
 	return r.RC == r.ExpectedRC || r.IntervalMS == 0 && answers
 }
 
-// remark says that a node has reported a look that found all well although nobody had ordered
-// it: its reason tells what was put right there. Such a report names the same order as the one
-// before it.
+// remark reports whether a healthy monitor result announces a repair that the agent made.
+// Such a report has a reason and names the same order as the previous result.
 func remark(old *state.ResourceHistory, id string, r policy.OpRecord) bool {
 	if old == nil || r.IntervalMS == 0 || r.ExitReason == "" {
 		return false

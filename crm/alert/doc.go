@@ -12,7 +12,7 @@
 //     being sent when a controller died may be told twice.
 //   - Scripts are called as Pacemaker calls its alert agents: the same variables,
 //     so those that exist go on working.
-//   - A recipient that hangs costs the others nothing and the cluster nothing.
+//   - A hanging recipient delays neither other recipients nor the cluster.
 //
 // It never decides anything, and nobody waits for it.
 package alert

@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
-// keep is how many events a member remembers. What is older when somebody comes
-// to send it is no news any more.
+// keep is how many events a member remembers. Older ones are dropped even if they were
+// never sent.
 const keep = 1000
 
 // Queue is the latest events, as each member finds them when it applies the log.

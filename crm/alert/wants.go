@@ -31,8 +31,8 @@ func Wants(a config.Alert, e Event) bool {
 	return e.Kind != Attribute || len(a.SelectAttributes) == 0 || slices.Contains(a.SelectAttributes, e.Attribute)
 }
 
-// Calls lists whom an alert goes to. Mail and webhook have an address of their
-// own; a script is called once for each recipient, or once without any.
+// Calls lists an alert's recipients. Mail and webhook have an address of their own; a
+// script is called once for each recipient, or once without any.
 func Calls(a config.Alert) []Call {
 	whole := Call{Alert: a, Params: a.Params, Timeout: 30 * time.Second, Format: "%H:%M:%S.%06N"}
 	if !whole.set(a.Meta) {

@@ -23,8 +23,8 @@ var hooks = &http.Client{CheckRedirect: func(req *http.Request, via []*http.Requ
 	return nil
 }}
 
-// webhook posts the event as JSON. With a secret, the header Holdfast-Signature
-// carries the body's HMAC-SHA256, so that the receiver can tell who speaks.
+// webhook posts the event as JSON. With a secret, the header Holdfast-Signature carries the
+// body's HMAC-SHA256, so that the receiver can authenticate the sender.
 func (s Sender) webhook(ctx context.Context, c Call, e Event) error {
 	body, err := json.Marshal(struct {
 		Cluster string `json:"cluster"`

@@ -29,7 +29,7 @@ const (
 	UnknownCaller Caller = "stranger"
 )
 
-// Callers are those who can have rights.
+// Callers lists the kinds of caller.
 func Callers() []Caller {
 	return []Caller{RootCaller, UserCaller, NodeCaller, ObserverCaller, WitnessCaller}
 }
@@ -56,7 +56,7 @@ func Routes() []Route {
 	return out
 }
 
-// mux answers on a table's routes, each for those who may use it.
+// mux answers on a table's routes, each for its allowed callers.
 func (s *service) mux(table []route) http.Handler {
 	mux := http.NewServeMux()
 	for _, r := range table {
@@ -78,8 +78,8 @@ func (s *service) allow(r route) http.HandlerFunc {
 	}
 }
 
-// caller says who asks. What kind of member somebody is may have been learned since the
-// connection was made.
+// caller returns the kind of a request's caller. A member's kind may have been learned
+// since the connection was made.
 func (s *service) caller(ctx context.Context) Caller {
 	p, _ := ctx.Value(peerKey{}).(peer)
 	if p.kind == "" && s.member != nil {

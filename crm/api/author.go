@@ -21,7 +21,7 @@ type peer struct {
 	kind Caller // "" for a member, see service.caller
 }
 
-// withAuthor notes who is at the other end of a connection.
+// withAuthor notes the caller at the other end of a connection.
 func (s *service) withAuthor(ctx context.Context, conn net.Conn) context.Context {
 	return context.WithValue(ctx, peerKey{}, s.peer(conn))
 }
@@ -48,8 +48,8 @@ func (s *service) peer(conn net.Conn) peer {
 	return peer{kind: UnknownCaller}
 }
 
-// localCaller is what a user at the control socket may be. The one whom the daemon runs
-// as can do all that the daemon can, whatever the API says.
+// localCaller is what a user at the control socket may be. The daemon's own user can do all
+// that the daemon can, whatever the API says.
 func localCaller(uid uint32, daemon int) Caller {
 	if uid == 0 || int(uid) == daemon {
 		return RootCaller

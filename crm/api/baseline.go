@@ -62,7 +62,7 @@ func (b *baselines) get(index uint64) *baseline {
 func (s *Server) present(cmd state.Command, now time.Time) *baseline {
 	from := s.backend.State()
 	base := &baseline{ready: map[string]bool{}, blocked: map[string]bool{}}
-	base.scope = sync.OnceValue(func() map[string]bool { return s.scopeOf(from, cmd, now) }) // for those who wait
+	base.scope = sync.OnceValue(func() map[string]bool { return s.scopeOf(from, cmd, now) }) // for waiting clients
 	d, err := s.backend.Decision(now)
 	if err != nil {
 		return base

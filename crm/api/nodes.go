@@ -82,7 +82,7 @@ func (s *Server) node(name string) (*state.Node, error) {
 	return nil, errorf(NoSuch, "there is no node %s: the cluster knows %s", name, strings.Join(s.knownNodes(), ", "))
 }
 
-// fence asks for the fencing of a node. The controller picks who does it.
+// fence asks for the fencing of a node. The controller picks the executor.
 func (s *Server) fence(r *http.Request, name string, req NodeRequest) (any, error) {
 	n, err := s.node(name)
 	if err != nil {

@@ -8,8 +8,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// stranded lists what ran on nodes that are lost and not fenced. The plan has it start elsewhere
-// after the fencing, so it is not blocked in the plan's eyes; for those who use it, it is away.
+// stranded lists what ran on nodes that are lost and not fenced. The plan has it start
+// elsewhere after the fencing, so the plan does not list it as blocked, although it is
+// unavailable.
 func (b *statusBuilder) stranded() {
 	b.sinceWhen()
 	for _, n := range b.out.Nodes {

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// ExportWithStatus is Export with the status, so that tools which decide on a CIB
-// see who is here and what runs where.
+// ExportWithStatus is Export with the status, so that tools which decide on a CIB see which
+// nodes are up and what runs where.
 func (d *Document) ExportWithStatus(w io.Writer) error {
 	root := d.tree()
 	if d.Status == nil {

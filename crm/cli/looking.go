@@ -17,8 +17,8 @@ func (a *App) changeOf(verb string, off bool, change func() (*api.Change, error)
 	return change()
 }
 
-// looked makes a change that ends a maintenance: the nodes are asked first what runs there. It
-// says so if that takes a while, and then who has not answered.
+// looked makes a change that ends a maintenance: the nodes are asked first what runs there.
+// It says so if that takes a while, and then which nodes have not answered.
 func (a *App) looked(change func() (*api.Change, error)) (*api.Change, error) {
 	answered, over := make(chan struct{}), make(chan struct{})
 	go func() {

@@ -196,8 +196,8 @@ func (a *App) confirmFence(ctx context.Context, node string, off bool) error {
 	return a.confirm(fmt.Sprintf("Node %s will be %s at once, without stopping what it runs. Continue?", node, what))
 }
 
-// servicesOn are the resources that are active on a node. A fence device is none: it
-// only says who watches it.
+// servicesOn are the resources that are active on a node. Fence devices are left out: their
+// location only says which node monitors them.
 func servicesOn(st *api.Status, node string) []string {
 	var out []string
 	for _, n := range st.Nodes {

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// fencedNodes lists who was fenced, in order.
+// fencedNodes lists the fenced nodes, in order.
 func (w *world) fencedNodes() (nodes []string) {
 	for _, f := range w.s.FenceLog {
 		if f.OK {

@@ -13,7 +13,7 @@ const suspendVoteTag = "rest "
 // leaves room for the next one, down to two, of which one may take over.
 //
 // A node that left in good order keeps its vote: after all were stopped one by one, any
-// majority can start again, and nobody has to know who went last.
+// majority can start again, and it does not matter which stopped last.
 func (t *turn) suspendVotes() {
 	c := t.c
 	if c.state.Config.Cluster.KeepVotes {

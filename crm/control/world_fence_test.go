@@ -44,10 +44,10 @@ func superseded(s *state.State, f state.Fencing) bool {
 	return now == nil || now.ID != f.ID || now.Attempt != f.Attempt
 }
 
-// runFencing is the moment at which it happens. Nobody who follows orders is hit for
-// an earlier boot, unless by someone who is cut off and can not know, or by a call
-// that a device was in the middle of when the target had booted by itself: the log
-// says of such a fencing that the target is to be switched on once more.
+// runFencing switches the target off. No member is hit for an earlier boot, unless by an
+// executor that is cut off and can not know, or by a call that a device was in the middle
+// of when the target had booted by itself: the log says of such a fencing that the target
+// is to be switched on once more.
 func (w *world) runFencing(h *host, f state.Fencing) {
 	target := w.hosts[f.Target]
 	n := w.s.Nodes[f.Target]

@@ -157,7 +157,7 @@ func (w *world) fail(format string, args ...any) {
 	w.t.Fatalf("%s\n%s", fmt.Sprintf(format, args...), strings.Join(w.trace, "\n"))
 }
 
-// apply commits a command and tells everyone who can hear.
+// apply commits a command and tells every reachable node.
 func (w *world) apply(c state.Command) state.Outcome {
 	if c.At == 0 {
 		c.At = w.now.UnixMilli()

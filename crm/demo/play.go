@@ -59,7 +59,7 @@ func (p *play) commit(ctx context.Context) error {
 	return nil
 }
 
-// awaitService waits for the first answer, and says who serves.
+// awaitService waits for the first answer, and says which node serves.
 func (p *play) awaitService(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, stepLimit, fmt.Errorf("the service did not start within %v", stepLimit))
 	defer cancel()
@@ -196,7 +196,7 @@ func (p *play) comeBack(ctx context.Context, back, active string) error {
 	if err != nil {
 		return err
 	}
-	if answer.Text != page { // it says who serves, and since when
+	if answer.Text != page { // it says which node serves, and since when
 		return fmt.Errorf("the service did not stay as it was: %q, and before %s came back %q", answer.Text, back, page)
 	}
 	if err := p.show(ctx, active); err != nil {

@@ -70,7 +70,8 @@ func redisFails(t *testing.T, count int, text string) {
 	mustExec(t, c.lab, first, "bash", "-c", earlierData)
 	mustExec(t, c.lab, first, "/run/holdfast/bin/crm_attribute", "--type", "crm_config", "--name", "redis_REPL_INFO", "-s", "redis_replication", "-v", first)
 	c.configure("", strings.Replace(text, "192.0.2.104/24", "10.77.0.100/24", 1))
-	// The agent says itself whom it promoted, and its start lasts until the copy is whole.
+	// The agent says itself which node it promoted, and its start lasts until the copy is
+	// whole.
 	ready := func(s *api.Status) bool {
 		return c.mayFail(s) && holder(s, "redis") != ""
 	}

@@ -103,7 +103,7 @@ func Run(ctx context.Context, cfg Config, ready func()) error {
 	return nil
 }
 
-// listen opens the control socket. Somebody who answers there is another daemon.
+// listen opens the control socket. It fails if another daemon answers there.
 func listen(ctx context.Context, path string) (net.Listener, error) {
 	if c, err := (&net.Dialer{}).DialContext(ctx, "unix", path); err == nil {
 		c.Close()

@@ -59,7 +59,7 @@ func (s *clusterMember) run(ctx context.Context) error {
 	}
 }
 
-// serve is one life of the membership.
+// serve runs one incarnation of the membership.
 func (s *clusterMember) serve(ctx context.Context) error {
 	dir := daemon.MembershipDir(s.dir)
 	self, err := membership.Self(dir)
@@ -104,7 +104,7 @@ func (s *clusterMember) get() (*membership.Member, error) {
 	return s.member, s.problem
 }
 
-// vote tells how it goes.
+// vote returns the witness's status in this cluster.
 func (s *clusterMember) vote() api.Vote {
 	out := api.Vote{Cluster: s.id.ClusterName(), ID: s.id.ClusterID(), Name: s.id.Node()}
 	m, problem := s.get()
@@ -129,8 +129,8 @@ func (s *clusterMember) vote() api.Vote {
 	return out
 }
 
-// turns says whether the membership answers. One with a problem is known already,
-// and a new process would have the same.
+// turns checks that the membership's loop responds. A member with a known problem passes,
+// because restarting the process would not help it.
 func (s *clusterMember) turns(ctx context.Context) error {
 	m, _ := s.get()
 	if m == nil {

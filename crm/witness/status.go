@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// turns says whether every membership does.
+// turns reports whether the loops of all memberships respond.
 func (d *Daemon) turns(ctx context.Context) bool {
 	for _, s := range d.all() {
 		if err := s.turns(ctx); err != nil {

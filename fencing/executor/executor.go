@@ -37,8 +37,8 @@ type Hooks struct {
 	// there, or when its context ends. It is called once, if the target is
 	// fenced. After an error nothing is switched on again. nil records nothing.
 	Record func(context.Context, fencing.Receipt) error
-	// Others, if set, brings who else is heard, see [fencing.OthersHeard]. Without it a
-	// device that switches another machine off is noticed only if the target is heard.
+	// Others, if set, brings the other members' heartbeats, see [fencing.OthersHeard]. Without
+	// it a device that switches another machine off is noticed only if the target is heard.
 	Others <-chan fencing.OthersHeard
 }
 

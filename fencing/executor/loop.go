@@ -74,8 +74,8 @@ func (r *run) loop(ctx context.Context, beats <-chan fencing.TargetBeat) (fencin
 	return r.outcome()
 }
 
-// drain hears the heartbeats that were received before an answer, or before a
-// wait was over: they bear on what that is worth.
+// drain delivers pending heartbeats before a device's answer or a timer, because they may
+// contradict it.
 func (r *run) drain(ctx context.Context, beats <-chan fencing.TargetBeat) {
 	for {
 		select {

@@ -12,8 +12,8 @@ type Disk interface {
 	Reservation() (Reservation, error)
 	// Register replaces whatever this machine had registered.
 	Register(key uint64) error
-	// Reserve refuses writes to all who are not registered. [ErrConflict] if the disk
-	// is reserved by another key, or this machine is not registered by this one.
+	// Reserve refuses writes from hosts that are not registered. [ErrConflict] if the disk is
+	// reserved by another key, or this machine is not registered by this one.
 	Reserve(key uint64) error
 	// Preempt takes away every registration by the key theirs and aborts what came by
 	// it. [ErrConflict] if this machine is not registered by the key mine.
@@ -24,7 +24,7 @@ type Disk interface {
 // Type is a kind of reservation, by its SCSI code.
 type Type uint8
 
-// The kinds of reservations that let nobody write who is not registered.
+// The kinds of reservations that let only registered hosts write.
 const (
 	None            Type = 0
 	RegistrantsOnly Type = 5 // write exclusive, registrants only: what this package makes

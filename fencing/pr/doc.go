@@ -11,8 +11,8 @@
 // [Target] is a disk in memory that obeys the same rules (SPC-4, 5.13); both pass the
 // same tests, the real one against the kernel's own SCSI target.
 //
-// It promises that an order that succeeded is on the disk, and survives the disk's
-// loss of power. It never decides whom to cut off: builtin/reservation does.
+// It promises that an order that succeeded is on the disk, and survives the disk's loss of
+// power. It never decides which node to cut off: builtin/reservation does.
 //
 // Usage:
 //

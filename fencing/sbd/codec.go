@@ -57,8 +57,8 @@ func (h Header) Validate() error {
 	return nil
 }
 
-// Fresh is how long ago a node may have begun to read its slots when it feeds a
-// watchdog of a given timeout on their word. It reads them every second.
+// Fresh is the maximum age of the slot read that allows a node to feed a watchdog with the
+// given timeout. Slots are read every second.
 func Fresh(watchdog time.Duration) time.Duration { return max(2*time.Second, watchdog/5) }
 
 // ResetTime is how long after a message was written its node is surely reset, by a

@@ -73,7 +73,7 @@ func (s *OwnSlot) Look(ctx context.Context) (Sight, error) {
 	return sight, nil
 }
 
-// Say writes how this boot fares.
+// Say writes this boot's state and watchdog timeout into the slot.
 func (s *OwnSlot) Say(state State, watchdog time.Duration) error {
 	if !s.taken {
 		return fmt.Errorf("%s: node %s has no slot on it now", s.disk.path, s.node)
@@ -134,8 +134,8 @@ func free(h Header, slots []Slot) (int, error) {
 	return 0, errors.New("all slots are taken: write new ones with crm sbd create, while no node watches it")
 }
 
-// claim writes the node's name into a free slot, and has it if it stands there
-// still when every other node that found the slot free has written its own.
+// claim writes the node's name into a free slot and waits for competing nodes to write
+// theirs. The node has the slot if its name is still there.
 func (s *OwnSlot) claim(ctx context.Context) error {
 	if err := s.disk.write(s.offset(), s.header.EncodeSlot(s.node)); err != nil {
 		return err

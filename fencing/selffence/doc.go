@@ -1,18 +1,18 @@
-// Package selffence decides whether this node may live on: whether its watchdog
-// is fed. It is pure, as package fencing: events and time in, effects out.
+// Package selffence decides whether this node's watchdog is fed. It is pure, as package
+// fencing: events and time in, effects out.
 //
-//	Looked (a disk) ──┐              ┌── Feed     nobody wanted this node's end
-//	Vouched (cluster) ├──> [Watch] ──┼── End      somebody does
+//	Looked (a disk) ──┐              ┌── Feed     no fencing is requested
+//	Vouched (cluster) ├──> [Watch] ──┼── End      a message fences this node
 //	Leave, Tick ──────┘              ├── Release  nobody relies on the watchdog any more
 //	                                 └── Ask, Report
 //
 // Promises:
 //
-//   - The watchdog is fed only on evidence that is fresh. Evidence is a moment up
-//     to which nobody had asked for this node's end: enough disks were read since
-//     and none had a message, or the cluster, asked since, says that this node is
-//     its member and is not being fenced. So the loss of the disks alone does not
-//     end a node of a healthy cluster, and the loss of both does.
+//   - The watchdog is fed only on evidence that is fresh. Evidence is a moment up to which
+//     no fencing of this node was requested: enough disks were read since and none had a
+//     message, or the cluster, asked since, says that this node is its member and is not
+//     being fenced. So the loss of the disks alone does not reset a node of a healthy
+//     cluster, and the loss of both does.
 //   - After a message that ends the node it is never fed again.
 //   - It is released only when nobody can count on it: the slots say "unwatched",
 //     and no message had been written before they did; or the configuration no longer

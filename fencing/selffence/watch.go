@@ -8,9 +8,9 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/sbd"
 )
 
-// Config is what a node that is watched goes by.
+// Config is the configuration of a [Watch].
 type Config struct {
-	Disks int // with slots, 0 to 3; with none the node lives by the cluster alone, and is released only when idle
+	Disks int // with slots, 0 to 3; with none the node relies on the cluster's confirmation alone, and is released only when idle
 	// Fresh is how old evidence may be; see [sbd.Fresh].
 	Fresh time.Duration
 	// Watchdog is the hardware's timeout.
@@ -27,8 +27,8 @@ type Looked struct {
 	Sight sbd.Sight
 }
 
-// Vouched says that the cluster, asked at a time, had this node as a member that
-// nobody fences.
+// Vouched says that the cluster, when asked at that time, confirmed that this node is a
+// member and is not being fenced.
 type Vouched struct{ Asked time.Time }
 
 // Leave says that this node is to be watched no longer, as the configuration in the
@@ -53,8 +53,7 @@ type Effect interface {
 // Feed feeds the watchdog, now.
 type Feed struct{}
 
-// Ask asks the cluster whether this node may live; the answer is [Vouched], or
-// none.
+// Ask asks the cluster to confirm this node's membership; the answer is [Vouched], or none.
 type Ask struct{}
 
 // End ends this machine as a message says. Nothing follows it.
@@ -84,11 +83,11 @@ type Watch struct {
 	looked  []time.Time // by disk: when the last look began that found nothing against this node
 	left    []time.Time // by disk: the same, where the slot said "unwatched" before
 	vouched time.Time
-	heard   sbd.Message // the last one that only wants to be heard
+	heard   sbd.Message // the last harmless message, so that a test is reported once
 	leaving bool
 	told    time.Time // when the configuration wanted that; zero: a message did, or nobody
 	idle    bool
-	starved bool // reported
+	starved bool // the lack of evidence was reported
 	over    bool
 	out     []Effect
 }

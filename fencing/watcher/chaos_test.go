@@ -24,8 +24,7 @@ type chaos struct {
 	sure     int // boots that were called off
 }
 
-// TestANodeReportedOffIsOff, whatever happens to the node, its disks, and those who
-// fence it.
+// TestANodeReportedOffIsOff, whatever happens to the node, its disks, and its executors.
 func TestANodeReportedOffIsOff(t *testing.T) {
 	sure := 0
 	for seed := range uint64(10) {

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/selffence"
 )
 
-// pollDisk looks at one disk again and again, and says there how this node fares.
+// pollDisk keeps reading this node's slot on one disk and writing the node's state to it.
 func (r *run) pollDisk(ctx context.Context, disk int, own *sbd.OwnSlot) {
 	defer own.Close()
 	tick := time.NewTicker(loop)
@@ -45,8 +45,8 @@ func (r *run) pollDisk(ctx context.Context, disk int, own *sbd.OwnSlot) {
 	}
 }
 
-// write puts what there is to say into the slot. A disk that can be read only is
-// good enough to live by.
+// write writes the node's state into the slot. A failure is only logged, because a readable
+// disk is enough to keep feeding the watchdog.
 func (r *run) write(own *sbd.OwnSlot) {
 	r.mu.Lock()
 	speak, state, wd := r.speak, r.state, r.timeout
@@ -65,7 +65,7 @@ func (r *run) say(state sbd.State, wd time.Duration) {
 	r.speak, r.state, r.timeout = true, state, wd
 }
 
-// conclude has every slot say its last, and waits for that as long as it is worth.
+// conclude writes a final state into every slot, and waits at most lastWord for that.
 func (r *run) conclude(state sbd.State, wd time.Duration) {
 	r.say(state, wd)
 	close(r.last)

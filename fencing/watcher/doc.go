@@ -15,7 +15,7 @@
 //   - When its context ends, or the process dies, the watchdog goes on counting: the next
 //     daemon has that much time.
 //
-// It never decides who should be fenced.
+// It never decides which node should be fenced.
 //
 // Usage:
 //

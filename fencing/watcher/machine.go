@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/watchdog"
 )
 
-// Machine is what a node runs on, and ends with.
+// Machine is the host of a node: its watchdog and the means to reset it.
 type Machine interface {
 	// Arm starts the watchdog that is called device, with a timeout or a shorter
 	// one. virtual allows one that stands still together with its machine.

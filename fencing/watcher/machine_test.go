@@ -176,7 +176,7 @@ func format(t *testing.T, n int, watchdog time.Duration) []string {
 // the same moment as one of its own looks.
 const work = 5*time.Second + 300*time.Millisecond
 
-// lose takes disks away from everybody who reads them.
+// lose takes disks away from all their readers.
 func lose(t *testing.T, paths ...string) {
 	t.Helper()
 	for _, path := range paths {

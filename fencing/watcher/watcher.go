@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/selffence"
 )
 
-// Watchdog is one that counts; [watchdog.Device] is.
+// Watchdog is a running watchdog, such as a [watchdog.Device].
 type Watchdog interface {
 	Timeout() time.Duration
 	Feed() error
@@ -26,7 +26,7 @@ type Watchdog interface {
 type Config struct {
 	Node  string
 	Boot  uint64
-	Disks []string // none: it lives by the cluster alone
+	Disks []string // none: it relies on the cluster's confirmation alone
 	// Timeout is the watchdog's where there are no disks to tell it. With disks it is
 	// that of a watchdog which an earlier process of this boot left counting, or 0:
 	// such a one is taken over also while the disks are lost.
@@ -48,8 +48,8 @@ const (
 	loop = time.Second
 	// diskLimit is how long one access to a disk may take.
 	diskLimit = 3 * time.Second
-	// lastWord is how long the end waits until the slots say so: others then know
-	// early that this node is off.
+	// lastWord bounds the wait for the final slot writes, which tell the others early that
+	// this node is going down.
 	lastWord = time.Second
 	// lastCount is the watchdog's timeout after the last feed. Some hardware knows no shorter
 	// one.
@@ -96,7 +96,7 @@ type run struct {
 	state   sbd.State
 	timeout time.Duration
 
-	last    chan struct{} // closed when the slots are to say their last
+	last    chan struct{} // closed when the final state is to be written
 	pollers sync.WaitGroup
 }
 

@@ -61,7 +61,7 @@ func (n *Node) late(who life) bool {
 }
 
 // forgot says what the disk of a member that has started lacks, or "". A machine that was
-// reset to an old copy does not know what it had confirmed, nor whom it had voted for.
+// reset to an old copy does not know what it had confirmed, nor its vote.
 func (n *Node) forgot(k readmitRequest) string {
 	old, newest := n.disks[k.From.ID], n.newest(k.From.ID)
 	twice, silent := n.numberedTwice(k)

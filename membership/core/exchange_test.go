@@ -21,9 +21,9 @@ func TestRemoveTheDeadOneOfTwo(t *testing.T) {
 	mustWork(w)
 }
 
-// A node is away while both that voted when it went are replaced: the other one of the
-// two by a new machine. What is left of those whom it knows did not vote then. It comes
-// in all the same.
+// A node is away while both that voted when it went are replaced: the other one of the two
+// by a new machine. The remaining peers that it knows did not vote then. It comes in all
+// the same.
 func TestReturnWhenTheOtherVoterIsGone(t *testing.T) {
 	w := newWorld(t, 10)
 	w.found(3)

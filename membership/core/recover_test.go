@@ -125,9 +125,9 @@ func (w *world) oldLeaders() int {
 	return n
 }
 
-// The lost ones come back and can not hear who went on without them. They are a cluster
-// again, as anybody had to expect who said that they were off for good. When the network
-// works again, one of both ends: the older one.
+// The lost ones come back and can not hear the member that went on without them. They are a
+// cluster again, which is the risk of wrongly confirming them off. When the network works
+// again, one of both ends: the older one.
 func TestTheOldClusterEndsWhenItHearsOfTheNewOne(t *testing.T) {
 	for seed := range uint64(10) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

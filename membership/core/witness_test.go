@@ -20,7 +20,7 @@ func (w *world) invite(n int) *machine {
 	return h
 }
 
-// votes lists who votes, as the leader has it.
+// votes lists the voters, as the leader has it.
 func (w *world) votes() string {
 	l := w.leader()
 	if l == nil {

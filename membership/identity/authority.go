@@ -139,8 +139,7 @@ func issue(ca *x509.Certificate, caKey ed25519.PrivateKey, clusterID, node strin
 	return x509.ParseCertificate(der)
 }
 
-// certificateOf reads who a node certificate was made for. It checks no
-// signature.
+// certificateOf reads which node a node certificate was made for. It checks no signature.
 func certificateOf(cert *x509.Certificate) (clusterID, node string, err error) {
 	for _, u := range cert.URIs {
 		if u.Scheme != uriScheme || len(u.Path) < 2 {

@@ -34,7 +34,7 @@ func (n *Net) acceptOn(link int, l net.Listener) {
 	}
 }
 
-// welcome takes a caller in who has not proven anything yet.
+// welcome accepts a connection that is not authenticated yet.
 func (n *Net) welcome(link int, conn net.Conn) {
 	source := sourceOf(conn)
 	if !n.gate.enter(source) {
@@ -127,7 +127,7 @@ func (n *Net) serveJoin(ctx context.Context, conn *tls.Conn) error {
 	return nil
 }
 
-// logRefused says once in a while who was turned away, and why.
+// logRefused says once in a while which caller was refused, and why.
 func (n *Net) logRefused(c *trackedConn, wanted string, err error) {
 	if n.ctx.Err() != nil {
 		return

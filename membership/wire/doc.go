@@ -8,10 +8,10 @@
 //	             …    │        holdfast-join/1   new machines (package identity)
 //	                  └        http/1.1, …       the caller of Net.Listener
 //
-// [Listen] binds a TCP listener and a UDP socket to this node's own address on
-// each link and sends from them, so a packet of link 1 never travels on link 0.
-// [Net.SetPeers] says who may talk; it takes effect at once, also on open
-// connections. Nothing is sent to and accepted from anyone else.
+// [Listen] binds a TCP listener and a UDP socket to this node's own address on each link
+// and sends from them, so a packet of link 1 never travels on link 0. [Net.SetPeers] says
+// which peers may talk; it takes effect at once, also on open connections. Nothing is sent
+// to and accepted from anyone else.
 //
 // Messages are delivered at most once, in order while a stream lives, and
 // dropped when the peer is away or the queue overflows: raft sends again. The
@@ -24,6 +24,6 @@
 // replayed, truncated and foreign ones are dropped, counted, and named in a
 // rate-limited log line.
 //
-// What it never does: decide who is a member or who is alive, resolve names, or
-// keep a message for a peer that is away.
+// What it never does: decide which nodes are members or alive, resolve names, or keep a
+// message for a peer that is away.
 package wire

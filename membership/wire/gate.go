@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// Limits on callers that have not shown who they are.
+// Limits on unauthenticated callers.
 const (
 	maxGreetings     = 256 // handshakes at a time
 	maxGreetingsFrom = 32  // from one address

@@ -18,9 +18,9 @@ func (e clockedEar) Datagram(from core.ID, boot uint64, link int, payload []byte
 	e.ear.Datagram(from, boot, link, payload, at)
 }
 
-// While a node gathers, what is sent to it lies until it asks, and still has the time
-// at which it came. Then it gets everything at once again.
-func TestGatheredDatagramsLieUntilAskedFor(t *testing.T) {
+// While a node gathers, what is sent to it is buffered until it asks, and still has the
+// time at which it came. Then it gets everything at once again.
+func TestGatheredDatagramsWaitUntilAskedFor(t *testing.T) {
 	n1 := open(t, founder(t, "prod", "n1"), 1, 2, 1, 1)
 	n2 := open(t, joined(t, n1.id, "n2"), 2, 2, 1, 1)
 	introduce(n1, n2)

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 )
 
-// LockedBy says who has locked a file of a database (fcntl), "" if nobody has. Servers lock their
-// data so that no second one touches it.
+// LockedBy says which process has locked a file of a database (fcntl), "" if none has.
+// Servers lock their data so that no second one touches it.
 func LockedBy(path string) string {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {

@@ -12,8 +12,8 @@ const (
 	quick = time.Second            // what starts within that time is not accompanied by questions
 )
 
-// Watch asks name servers while somebody needs to know whether they answer. All who
-// do share one question. A nil Watch asks nobody and misses nothing.
+// Watch asks name servers while somebody needs to know whether they answer. Concurrent
+// callers share one query. A nil Watch asks nobody and misses nothing.
 type Watch struct {
 	ask func(context.Context) bool
 

@@ -55,8 +55,8 @@ func (Device) Metadata() agent.Metadata {
 // Run answers one request.
 func (d Device) Run(ctx context.Context, req agent.Request) agent.Result {
 	if req.Action == fencing.On {
-		// Nothing of an "on" may go on when it has failed: the cluster may then cut this node
-		// off. So it takes as long as the disks take.
+		// A registration must not complete after "on" was reported as failed, because the cluster
+		// may then cut this node off. So "on" waits as long as the disks take.
 		return d.run(ctx, req)
 	}
 	// A disk that hangs is left to the kernel. What it does late does no harm: an

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/pr"
 )
 
-// register registers this node with a disk and makes sure that others need that, too.
+// register registers this node with a disk and makes sure that the disk is reserved.
 func register(disk pr.Disk, self Key) error {
 	keys, err := read(disk)
 	if err != nil {
@@ -105,8 +105,7 @@ func reserved(disk pr.Disk) error {
 	return suits(r)
 }
 
-// suits says why a reservation does not keep out who is not registered, or keeps out
-// others, too.
+// suits returns an error unless a reservation lets exactly the registered nodes write.
 func suits(r pr.Reservation) error {
 	switch r.Type {
 	case pr.RegistrantsOnly, pr.RegistrantsOnly + 2: // the latter: all registrants hold it
@@ -127,8 +126,8 @@ func read(disk pr.Disk) ([]Key, error) {
 	return slices.Compact(keys), err
 }
 
-// known are the keys, if all of them are this package's: behind any other one there
-// may be the very node that is to be cut off.
+// known returns the registered keys. It fails if one was not made by this package, because
+// that key may belong to the target.
 func known(disk pr.Disk) ([]Key, error) {
 	keys, err := read(disk)
 	for _, k := range keys {

@@ -10,7 +10,7 @@
 // A [Key] names the node and its boot. So an "off" that comes late never cuts off a
 // later boot of its target, and whatever is registered with a disk can be told.
 //
-// It never says "off" while somebody is registered by a key that it can not tell: that
-// may be the target, by another program's key. What keeps a late "on" from doing harm
-// is not here: see Unfence in crm/state.
+// It never says "off" while an unrecognised key is registered: that may be the target, by
+// another program's key. What keeps a late "on" from doing harm is not here: see Unfence in
+// crm/state.
 package reservation

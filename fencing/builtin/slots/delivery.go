@@ -97,7 +97,7 @@ func (s *delivery) step(now time.Time, views []view) (write []int, proof string,
 func (s *delivery) look(now time.Time, d *diskProgress, v view) {
 	d.err = v.err
 	if v.err != nil {
-		return // what is known of it stays: a message that lies there is not gone because we cannot read it
+		return // keep the last state: a failed read does not remove a written message
 	}
 	beat := v.slot.Beat
 	if d.seen && beat != d.beat {
@@ -116,8 +116,8 @@ func (s *delivery) look(now time.Time, d *diskProgress, v view) {
 	}
 }
 
-// does tells whether a message does what ours would. Another node may fence the
-// same target, and two that put theirs in the place of the other's end nothing.
+// does reports whether a message has the same effect as ours. Another node may be fencing
+// the same target, and two senders that kept overwriting each other would never finish.
 func (s *delivery) does(m sbd.Message) bool {
 	if m.Boot != 0 && m.Boot != s.message.Boot {
 		return false

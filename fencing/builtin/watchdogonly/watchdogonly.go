@@ -2,9 +2,9 @@
 // cluster vouches for is reset by its own watchdog, so it is off when that time is
 // over ([ResetTime]).
 //
-// What has to hold, and is seen to by others: the fencing is in the replicated log
-// before the device is asked, the target is vouched for only by a majority that does
-// not fence it, and what [Device.Watched] says of it comes from the same log.
+// The caller must guarantee: the fencing is in the replicated log before the device is
+// asked, the target is vouched for only by a majority that does not fence it, and what
+// [Device.Watched] says of it comes from the same log.
 package watchdogonly
 
 import (
@@ -73,7 +73,8 @@ func (d Device) Run(ctx context.Context, req agent.Request) agent.Result {
 	}
 }
 
-// wait is how long the target may live, if it dies by itself at all.
+// wait returns the time until the target's watchdog has certainly reset it, or an error if
+// that cannot be relied on.
 func (d Device) wait(node string, req agent.Request) (time.Duration, error) {
 	if d.Watched == nil {
 		return 0, errors.New("only the daemon of a node knows who is watched")
