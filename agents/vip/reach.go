@@ -130,7 +130,7 @@ func (a *Agent) cutsOff(c config, p place, table []iface) agents.Result {
 }
 
 // swallows refuses a place whose address would take a whole network of this machine along,
-// or all that is behind its gateway. The check before a commit can be overridden.
+// or all that is behind its gateway. A commit can still be forced.
 func (c config) swallows(p place, table []iface) agents.Result {
 	brought := p.network(c.ip)
 	for _, i := range table {
