@@ -178,7 +178,7 @@ func (d *decoder) checkParams(raw *hclsyntax.Block, r policy.Resource, meta *age
 			if def.Secret {
 				d.masked[maskKey(r.ID, "params."+p.Name)] = true
 			}
-			d.checkParamValue(rng, p, def)
+			d.checkParamType(rng, r, p, def)
 		}
 	}
 }
@@ -208,16 +208,16 @@ func paramRanges(raw *hclsyntax.Block) map[string]hcl.Range {
 }
 
 // checkParamValue compares a value with the type that the agent gives.
-func (d *decoder) checkParamValue(rng hcl.Range, p policy.Pair, def *agents.Parameter) {
+func (d *decoder) checkParamValue(rng hcl.Range, p policy.Pair, def *agents.Parameter, hint bool) {
 	text, _, isRef := secretref.Parse(p.Value)
 	if isRef || p.NoValue {
 		return
 	}
-	s := scalar{text: text, rng: rng}
+	s := scalar{text: text, rng: rng, literal: hint}
 	switch def.Type {
 	case "integer":
 		if _, err := strconv.ParseInt(strings.TrimSpace(p.Value), 10, 64); err != nil {
-			d.errorf(rng, "Wrong number", "%s = %q is no whole number%s", p.Name, p.Value, widthOfMask(p.Value))
+			d.unfit(s, rng, "Wrong number", "%s = %q is no whole number%s", p.Name, p.Value, widthOfMask(p.Value))
 		}
 	case "boolean":
 		d.checkKind(s, p.Name, isBoolean)
