@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"slices"
+	"strings"
 	"unsafe"
 
 	"github.com/holdfast-ha/holdfast/policy"
@@ -105,6 +106,7 @@ func parse(r io.Reader, file string, limit int64) (*element, error) {
 	if err != nil {
 		return nil, err
 	}
+	text = strings.TrimPrefix(text, "\ufeff")
 	if root, ok := scan(text); ok {
 		return root, nil
 	}

@@ -1,12 +1,14 @@
 package crmsh
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/config/hclformat"
 	"github.com/holdfast-ha/holdfast/crm/internal/secretref"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // block is an HCL block in the making.
@@ -38,27 +40,53 @@ func (b *block) inner(c *block) {
 	}
 }
 
-// sets adds name/value pairs as a block: meta, utilization, attributes.
-func (b *block) sets(kind string, pairs []pair) {
-	c := newBlock(kind)
-	for _, p := range pairs {
-		c.pair(p)
+// optional adds arguments, name and value in turn, except those that are empty.
+func (b *block) optional(pairs ...string) {
+	for i := 0; i < len(pairs); i += 2 {
+		if pairs[i+1] != "" {
+			b.set(pairs[i], pairs[i+1])
+		}
 	}
-	b.inner(c)
 }
 
-// pair adds an argument, in the literal form where its name is none of HCL's.
-func (b *block) pair(p pair) {
-	value := literal(p.value)
-	if b.head == "params" {
-		value = parameter(p.value)
+// sets adds each set as a block: params, meta, utilization, attributes.
+func (b *block) sets(kind string, sets []policy.NVSet) {
+	for _, s := range sets {
+		c := newBlock(kind)
+		c.fill(s)
+		b.inner(c)
 	}
-	if isIdentifier(p.name) {
-		b.raw(p.name, value)
+}
+
+// fill adds the contents of a set.
+func (b *block) fill(s policy.NVSet) {
+	b.optional("id", s.ID, "id-ref", s.IDRef)
+	b.score(s.Score)
+	b.rules(s.Rules)
+	for _, p := range s.Pairs {
+		b.pair(p)
+	}
+}
+
+// pair adds an argument, or an nvpair block where an argument cannot express it.
+func (b *block) pair(p policy.Pair) {
+	value := literal(p.Value)
+	if b.head == "params" {
+		value = parameter(p.Value)
+	}
+	if simple(p) && !slices.Contains([]string{"id", "id-ref", "score"}, p.Name) {
+		b.raw(p.Name, value)
 		return
 	}
-	b.lines = append(b.lines, "nvpair {\nname = "+quote(p.name)+"\nvalue = "+value+"\n}")
+	c := newBlock("nvpair")
+	c.optional("id", p.ID, "id-ref", p.IDRef, "name", p.Name)
+	if !p.NoValue {
+		c.raw("value", value)
+	}
+	b.lines = append(b.lines, strings.TrimSpace(c.text()))
 }
+
+func simple(p policy.Pair) bool { return isIdentifier(p.Name) && p.ID == "" && !p.NoValue }
 
 func (b *block) text() string {
 	return string(config.Format([]byte(b.head + " {\n" + strings.Join(b.lines, "\n") + "\n}\n")))
@@ -99,44 +127,28 @@ func isIdentifier(name string) bool {
 	return name != ""
 }
 
-// reference is a resource with its role or action, "db:Promoted", as HCL.
-func reference(word string) string {
-	name, what, _ := strings.Cut(word, ":")
-	switch strings.ToLower(what) {
-	case "master":
-		what = "Promoted"
-	case "slave":
-		what = "Unpromoted"
+// reference is a name with an optional role or action, as HCL: db.Promoted.
+func reference(name, suffix string) string {
+	text := strings.TrimSuffix(name+"."+suffix, ".")
+	if !isIdentifier(name) || suffix != "" && !isIdentifier(suffix) {
+		return quote(text)
 	}
-	if !isIdentifier(name) {
-		if what != "" {
-			return quote(name + "." + what)
-		}
-		return quote(name)
-	}
-	if what != "" {
-		return name + "." + what
-	}
-	return name
+	return text
 }
 
 func references(words []string) string {
 	list := make([]string, len(words))
 	for i, w := range words {
-		list[i] = reference(w)
+		list[i] = reference(w, "")
 	}
 	return "[" + strings.Join(list, ", ") + "]"
 }
 
-// score is a score as HCL: crmsh writes inf, -inf, mandatory, advisory.
-func score(word string) string {
-	switch strings.ToLower(strings.TrimSuffix(word, ":")) {
-	case "inf", "+inf", "infinity", "+infinity", "mandatory":
-		return "INFINITY"
-	case "-inf", "-infinity":
-		return "-INFINITY"
-	case "advisory":
-		return "0"
+// score adds a score, unless it is empty.
+func (b *block) score(value string) {
+	if value == "INFINITY" || value == "-INFINITY" {
+		b.raw("score", value)
+		return
 	}
-	return literal(strings.TrimSuffix(word, ":"))
+	b.optional("score", value)
 }

@@ -3,9 +3,9 @@ package crmsh
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/importer/crmtext"
 )
 
 // Command is one kind of line.
@@ -21,32 +21,46 @@ type Command struct {
 // Commands lists all kinds of lines, as a help lists them.
 func Commands() []Command {
 	return []Command{
-		{
-			"primitive", "ID AGENT [NAME=VALUE]… [meta NAME=VALUE…] [op NAME NAME=VALUE…]…", "Add a resource or fence device",
-			"primitive ip IPaddr2 ip=10.0.0.100 op monitor interval=5s", (*line).primitive,
-		},
-		{"group", "ID RESOURCE… [meta NAME=VALUE…]", "Put resources into a group, in start order", "group web fs ip www", (*line).group},
-		{"clone", "ID RESOURCE [meta NAME=VALUE…]", "Run a resource or group on several nodes", "clone lb haproxy meta interleave=true", (*line).clone},
-		{"ms", "ID RESOURCE [meta NAME=VALUE…]", "Make a promotable clone", "ms pg-ha pg meta notify=true", (*line).promotable},
-		{"location", "ID RESOURCE SCORE: NODE | rule SCORE: EXPRESSION", "Prefer, avoid or forbid nodes", "location l1 web 100: n1", (*line).location},
-		{"colocation", "ID SCORE: RESOURCE[:ROLE] WITH[:ROLE]…", "Keep resources together or apart", "colocation c1 inf: web db:Promoted", (*line).colocation},
-		{"order", "ID [KIND:] FIRST[:ACTION] THEN[:ACTION]…", "Order the actions of resources", "order o1 Mandatory: db:promote web:start", (*line).order},
-		{"property", "NAME=VALUE…", "Set cluster options", "property no-quorum-policy=stop", (*line).property},
-		{"rsc_defaults", "NAME=VALUE…", "Set defaults of resources", "rsc_defaults resource-stickiness=100", (*line).rscDefaults},
-		{"op_defaults", "NAME=VALUE…", "Set defaults of operations", "op_defaults timeout=60s", (*line).opDefaults},
-		{"node", "NAME [attributes NAME=VALUE…] [utilization NAME=VALUE…]", "Describe a node", "node n1 attributes rack=a", (*line).node},
-		{"tag", "ID OBJECT…", "Give several objects a name", "tag services web db", (*line).tag},
-		{"fencing_topology", "[NODE:] DEVICE[,DEVICE]…", "Say which devices fence a node, in levels", "fencing_topology n1: ipmi-n1 sbd", (*line).topology},
-		{"rsc_template", "ID AGENT [NAME=VALUE]… [op …]", "Add a template for resources", "rsc_template vm VirtualDomain op monitor interval=30s", (*line).template},
-		{"rsc_ticket", "ID TICKET: RESOURCE[:ROLE] [loss-policy=WORD]", "Tie a resource to a ticket (refused: not in this version)", "rsc_ticket t1 paris: web loss-policy=stop", (*line).ticket},
+		statement("primitive", "Add a resource or fence device", "primitive ip IPaddr2 ip=10.0.0.100 op monitor interval=5s", (*line).primitive),
+		statement("group", "Put resources into a group, in start order", "group web fs ip www", (*line).group),
+		statement("clone", "Run a resource or group on several nodes", "clone lb haproxy meta interleave=true", (*line).clone),
+		statement("ms", "Make a promotable clone", "ms pg-ha pg meta notify=true", (*line).clone),
+		statement("location", "Prefer, avoid or forbid nodes", "location l1 web 100: n1", (*line).location),
+		statement("colocation", "Keep resources together or apart", "colocation c1 inf: web db:Promoted", (*line).colocation),
+		statement("order", "Order the actions of resources", "order o1 Mandatory: db:promote web:start", (*line).order),
+		statement("property", "Set cluster options", "property no-quorum-policy=stop", (*line).section),
+		statement("rsc_defaults", "Set defaults of resources", "rsc_defaults resource-stickiness=100", (*line).section),
+		statement("op_defaults", "Set defaults of operations", "op_defaults timeout=60s", (*line).section),
+		statement("node", "Describe a node", "node n1 attributes rack=a", (*line).node),
+		statement("tag", "Give several objects a name", "tag services web db", (*line).tag),
+		statement("fencing_topology", "Say which devices fence a node, in levels", "fencing_topology n1: ipmi-n1 sbd", (*line).topology),
+		statement("rsc_template", "Add a template for resources", "rsc_template vm VirtualDomain op monitor interval=30s", (*line).primitive),
+		statement("rsc_ticket", "Tie a resource to a ticket (refused: not in this version)", "rsc_ticket t1 paris: web loss-policy=stop", (*line).ticket),
 		{
 			"modgroup", "ID add RESOURCE [before|after RESOURCE] | remove RESOURCE", "Add a resource to a group, move it within, or take it out",
 			"modgroup web add extra before www", (*line).modgroup,
 		},
 		{"ungroup", "ID…", "Dissolve a group; its members stay, and go on running", "ungroup web", (*line).ungroup},
-		{"bundle", "ID podman|docker …", "Say what to use instead of a bundle", "bundle b podman image=app", (*line).bundle},
-		{"monitor", "RESOURCE[:ROLE] INTERVAL[:TIMEOUT]", "Add a monitor operation", "monitor web 10s:20s", (*line).monitor},
+		statement("bundle", "Say what to use instead of a bundle", "bundle b podman image=app", nil),
+		statement("monitor", "Add a monitor operation", "monitor web 10s:20s", (*line).monitor),
+		statement("alert", "Call a script when the cluster acts", "alert log /usr/local/bin/note select fencing to /var/log/fenced", (*line).alert),
+		statement("role", "Add a set of permissions (kept, but not enforced in this version)", "role watcher read xpath:/cib", (*line).role),
+		statement("acl_target", "Give roles to a user (kept, but not enforced in this version)", "acl_target nagios watcher", (*line).subject),
+		statement("acl_group", "Give roles to a group (kept, but not enforced in this version)", "acl_group staff watcher", (*line).subject),
 	}
+}
+
+// statement is a command whose words package crmtext parses.
+func statement(name, help, example string, apply func(*line) error) Command {
+	return Command{name, crmtext.Usage(name), help, example, func(l *line) (err error) {
+		if l.Statement, err = crmtext.Parse(append([]string{name}, l.words...)); err != nil {
+			return err
+		}
+		if l.ID != "" && l.exists(l.ID) {
+			return &ExistsError{l.ID}
+		}
+		return apply(l)
+	}}
 }
 
 // Refused says that a line of this kind is answered, and never taken: lists leave it out.
@@ -55,12 +69,7 @@ func (c Command) Refused() bool { return c.Name == "bundle" }
 // Find finds a command by name; "master" and "simple" names that crmsh takes
 // are taken too.
 func Find(name string) (Command, bool) {
-	switch name {
-	case "master":
-		name = "ms"
-	case "collocation":
-		name = "colocation"
-	}
+	name, _ = crmtext.Keyword(name)
 	all := Commands()
 	i := slices.IndexFunc(all, func(c Command) bool { return c.Name == name })
 	if i < 0 {
@@ -96,6 +105,8 @@ func Apply(set config.Set, words []string) (out config.Set, notes []string, err 
 
 // line is one line on its way into the documents.
 type line struct {
+	*crmtext.Statement // nil for modgroup and ungroup
+
 	command Command
 	words   []string
 	set     config.Set
@@ -116,30 +127,9 @@ func (l *line) next() (string, bool) {
 	return w, true
 }
 
-// id takes the next word as the name of a new object.
-func (l *line) id() (string, error) {
-	id, ok := l.next()
-	if !ok || strings.Contains(id, "=") {
-		return "", l.usage()
-	}
-	if _, _, err := config.Source(l.set, id); err == nil {
-		return "", &ExistsError{id}
-	}
-	return id, nil
-}
-
-// pairs takes NAME=VALUE words, as many as there are.
-func (l *line) pairs() []pair {
-	var out []pair
-	for len(l.words) > 0 {
-		name, value, ok := strings.Cut(l.words[0], "=")
-		if !ok || name == "" {
-			break
-		}
-		out = append(out, pair{name, value})
-		l.words = l.words[1:]
-	}
-	return out
+func (l *line) exists(id string) bool {
+	_, _, err := config.Source(l.set, id)
+	return err == nil
 }
 
 // done refuses what is left over.
@@ -150,12 +140,7 @@ func (l *line) done() error {
 	return nil
 }
 
-func (l *line) add(b *block) error {
-	set, err := config.AddBlock(l.set, "", b.text())
-	if err == nil {
-		l.set = set
-	}
+func (l *line) add(b *block) (err error) {
+	l.set, err = config.AddBlock(l.set, "", b.text())
 	return err
 }
-
-type pair struct{ name, value string }

@@ -1,82 +1,100 @@
 package crmsh
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// comparisons are the operators of crmsh and of HCL.
-var comparisons = map[string]string{
-	"eq": "==", "ne": "!=", "lt": "<", "lte": "<=", "gt": ">", "gte": ">=",
-	"==": "==", "!=": "!=", "<": "<", "<=": "<=", ">": ">", ">=": ">=",
+// signs are HCL's comparison operators.
+var signs = map[string]string{"eq": "==", "ne": "!=", "lt": "<", "lte": "<=", "gt": ">", "gte": ">="}
+
+func (b *block) rules(rules []policy.Rule) {
+	for _, r := range rules {
+		c := newBlock("rule")
+		c.optional("id", r.ID, "id-ref", r.IDRef, "role", r.Role)
+		c.score(r.Score)
+		if r.ScoreAttribute != "" {
+			c.raw("score", attributeText(r.ScoreAttribute))
+		}
+		if r.IDRef == "" {
+			c.raw("when", when(r))
+		}
+		b.inner(c)
+	}
 }
 
-// expression reads "not_defined ping or ping lte 0" up to the next rule.
-func (l *line) expression() (string, error) {
+func when(r policy.Rule) string {
 	var parts []string
-	joint := ""
-	for {
-		part, err := l.condition()
-		if err != nil {
-			return "", err
-		}
-		parts = append(parts, part)
-		if len(l.words) == 0 || l.words[0] == "rule" {
-			break
-		}
-		word, _ := l.next()
-		word = strings.ToLower(word)
-		if word != "and" && word != "or" || joint != "" && joint != word {
-			return "", fmt.Errorf("%q is not understood: conditions are joined by one of and, or", word)
-		}
-		joint = word
+	for _, c := range r.Conditions {
+		parts = append(parts, condition(c))
 	}
-	sign := map[string]string{"": "", "and": " && ", "or": " || "}[joint]
-	return strings.Join(parts, sign), nil
+	if r.BooleanOp == "or" {
+		return strings.Join(parts, " || ")
+	}
+	return strings.Join(parts, " && ")
 }
 
-func (l *line) condition() (string, error) {
-	word, ok := l.next()
-	if !ok {
-		return "", l.usage()
-	}
-	switch strings.ToLower(word) {
-	case "defined", "not_defined":
-		name, ok := l.next()
-		if !ok {
-			return "", l.usage()
+func condition(c policy.Condition) string {
+	switch {
+	case c.Rule != nil:
+		return "(" + when(*c.Rule) + ")"
+	case c.Date != nil:
+		return dateCondition(*c.Date)
+	case c.Op != nil:
+		return "op(" + object([]policy.Pair{{Name: "name", Value: c.Op.Name}, {Name: "interval", Value: c.Op.Interval}}) + ")"
+	case c.Resource != nil:
+		field := func(name string, value *string) policy.Pair {
+			return policy.Pair{Name: name, Value: *cmp.Or(value, new(string))}
 		}
-		text := "defined(" + attributeText(name) + ")"
-		if strings.EqualFold(word, "not_defined") {
-			text = "!" + text
-		}
-		return text, nil
-	case "date":
-		return "", fmt.Errorf("conditions of time are written in HCL: 'edit' the location and use date_before, date_after, date_between or date_spec")
+		return "rsc(" + object([]policy.Pair{field("class", c.Resource.Class), field("provider", c.Resource.Provider), field("type", c.Resource.Type)}) + ")"
 	}
-	op, ok := l.next()
-	value, ok2 := l.next()
-	kind, bare, typed := strings.Cut(op, ":")
-	if typed {
-		op = bare
-	}
-	sign := comparisons[strings.ToLower(op)]
-	if !ok || !ok2 || sign == "" {
-		return "", fmt.Errorf("%q is no condition: write ATTRIBUTE eq VALUE (or ne, lt, lte, gt, gte), defined ATTRIBUTE or not_defined ATTRIBUTE", strings.TrimSpace(word+" "+op+" "+value))
-	}
-	return attributeText(word) + " " + sign + " " + comparedValue(kind, typed, value), nil
+	return comparison(*c.Attribute)
 }
 
-func comparedValue(kind string, typed bool, value string) string {
-	if !typed {
-		return literal(value)
+func comparison(t policy.AttributeTest) string {
+	subject, value := attributeText(t.Attribute), literal(t.Value)
+	switch {
+	case t.Operation == "defined":
+		return "defined(" + subject + ")"
+	case t.Operation == "not_defined":
+		return "!defined(" + subject + ")"
+	case t.ValueSource != "":
+		value = t.ValueSource + "." + reference(t.Value, "")
+	case t.Type != "":
+		value = quote(t.Value)
 	}
-	switch strings.ToLower(kind) {
-	case "number", "integer", "version", "string":
-		return strings.ToLower(kind) + "(" + quote(value) + ")"
+	if t.Type != "" {
+		value = t.Type + "(" + value + ")"
 	}
-	return literal(value)
+	return subject + " " + signs[t.Operation] + " " + value
+}
+
+func dateCondition(t policy.DateTest) string {
+	switch {
+	case t.HasSpec:
+		return "date_spec(" + object(t.Spec) + ")"
+	case t.HasDuration:
+		return "date_for(" + quote(t.Start) + ", " + object(t.Duration) + ")"
+	case t.End == "":
+		return "date_after(" + quote(t.Start) + ")"
+	case t.Start == "":
+		return "date_before(" + quote(t.End) + ")"
+	}
+	return "date_between(" + quote(t.Start) + ", " + quote(t.End) + ")"
+}
+
+// object writes the pairs that have a value as an HCL object.
+func object(pairs []policy.Pair) string {
+	var fields []string
+	for _, p := range pairs {
+		if p.Value != "" {
+			fields = append(fields, p.Name+" = "+quote(p.Value))
+		}
+	}
+	return "{ " + strings.Join(fields, ", ") + " }"
 }
 
 // attributeText is the subject of a condition.

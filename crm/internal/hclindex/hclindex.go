@@ -1,0 +1,139 @@
+// Package hclindex finds the objects of a configuration in its HCL text, for code
+// that rearranges the text or maps lines to objects.
+package hclindex
+
+import (
+	"slices"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+)
+
+// An object's key is its name. Blocks without a name, and nodes, whose names are a
+// namespace of their own, have keys that contain a space.
+const (
+	Cluster          = "cluster block"
+	Options          = "cluster options"
+	ResourceDefaults = "defaults resource"
+	OpDefaults       = "defaults op"
+	Topology         = "fencing topology"
+)
+
+// NodeKey is the key of a node.
+func NodeKey(name string) string { return "node " + name }
+
+// PairKey is the key of one cluster option or default.
+func PairKey(section, name string) string { return section + " " + name }
+
+// Entry is an object, or one cluster option or default.
+type Entry struct {
+	Key   string
+	Name  string // "" for a block without a name
+	Range hcl.Range
+	Block *hclsyntax.Block // nil for an option or default
+	Top   bool             // not inside another block
+}
+
+// Of lists the entries of a document in the order of its text, outer ones first.
+// The text must be generated, or have passed config.Decode, which limits nesting.
+func Of(text []byte) ([]Entry, error) {
+	file, found := hclsyntax.ParseConfig(text, "", hcl.InitialPos)
+	if found.HasErrors() {
+		return nil, found
+	}
+	var out []Entry
+	for _, b := range file.Body.(*hclsyntax.Body).Blocks {
+		out = add(out, b, true)
+	}
+	slices.SortStableFunc(out, func(a, b Entry) int { return a.Range.Start.Byte - b.Range.Start.Byte })
+	return out, nil
+}
+
+func add(out []Entry, b *hclsyntax.Block, top bool) []Entry {
+	e := Entry{Range: b.Range(), Block: b, Top: top}
+	if len(b.Labels) > 0 {
+		e.Name = b.Labels[len(b.Labels)-1]
+	}
+	switch b.Type {
+	case "options":
+		e.Key = Options
+	case "defaults":
+		e.Key, e.Name = "defaults "+e.Name, ""
+	case "cluster":
+		e.Key = Cluster
+	case "fence_topology":
+		e.Key = Topology
+	case "node":
+		e.Key = NodeKey(e.Name)
+	case "variable", "locals":
+		e.Key = b.Type + " " + e.Name
+	default:
+		e.Key = e.Name
+	}
+	out = append(out, e)
+	if b.Type == "options" || b.Type == "defaults" {
+		for name, a := range b.Body.Attributes {
+			out = append(out, Entry{Key: PairKey(e.Key, name), Name: name, Range: a.SrcRange})
+		}
+	}
+	for _, inner := range b.Body.Blocks {
+		switch inner.Type {
+		case "resource", "group":
+			out = add(out, inner, false)
+		case "clone", "promotable":
+			name := e.Name + "-clone"
+			if id := inner.Body.Attributes["id"]; id != nil {
+				name = Word(id.Expr)
+			}
+			out = append(out, Entry{Key: name, Name: name, Range: inner.Range(), Block: inner})
+		}
+	}
+	return out
+}
+
+// Word is the text of a quoted string or of a bare name with dots. It is "" for
+// any other expression.
+func Word(e hcl.Expression) string {
+	switch e := e.(type) {
+	case *hclsyntax.TemplateExpr:
+		if e.IsStringLiteral() {
+			value, _ := e.Value(nil)
+			return value.AsString()
+		}
+	case *hclsyntax.ScopeTraversalExpr:
+		text := e.Traversal.RootName()
+		for _, step := range e.Traversal[1:] {
+			attribute, ok := step.(hcl.TraverseAttr)
+			if !ok {
+				return ""
+			}
+			text += "." + attribute.Name
+		}
+		return text
+	}
+	return ""
+}
+
+// Edit replaces the bytes From to To of a text.
+type Edit struct {
+	From, To int
+	Text     string
+}
+
+// Replace is the edit that replaces a range.
+func Replace(r hcl.Range, text string) Edit { return Edit{r.Start.Byte, r.End.Byte, text} }
+
+// Apply returns the text with the edits made. An edit that begins inside an
+// earlier one is skipped.
+func Apply(text []byte, edits []Edit) []byte {
+	slices.SortStableFunc(edits, func(a, b Edit) int { return a.From - b.From })
+	var out []byte
+	done := 0
+	for _, e := range edits {
+		if e.From >= done {
+			out = append(append(out, text[done:e.From]...), e.Text...)
+			done = e.To
+		}
+	}
+	return append(out, text[done:]...)
+}

@@ -1,0 +1,33 @@
+package hclindex
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
+)
+
+func TestRenameChangesReferencesAndNothingElse(t *testing.T) {
+	const text = `# db is the database
+resource "ocf:heartbeat:Stateful" "NAME" {
+  state = "db"
+  promotable {CLONE}
+}
+
+resource "vip" "db2" {
+  with    = { NAME = 100 }
+  after   = [NAME.promote]
+  prefers = [db]
+}
+
+tag "all" {
+  members = [literal("NAME"), db2, db-clone]
+}
+`
+	before := strings.NewReplacer("NAME", "db", "CLONE", "").Replace(text)
+	want := strings.NewReplacer("NAME", "pg", "CLONE", "\n    id = \"db-clone\"\n  ").Replace(text)
+	set, err := Rename(config.NewSet(config.Document{Name: "a.hcl", Text: []byte(before)}), "db", "pg")
+	if got := string(set.Documents[0].Text); err != nil || got != want {
+		t.Errorf("%v\n%s", err, got)
+	}
+}

@@ -1,0 +1,141 @@
+package importer
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/golden"
+)
+
+// catalog describes the agent ocf:heartbeat:Store, and knows nothing of the others.
+type catalog struct{}
+
+func (catalog) Lookup(spec agents.Spec) (*agents.Metadata, error) {
+	if spec.Type != "Store" {
+		return nil, nil
+	}
+	return &agents.Metadata{
+		Parameters: []agents.Parameter{{Name: "path"}},
+		Actions: []agents.ActionDef{
+			{Name: "start", Timeout: 4 * time.Minute},
+			{Name: "monitor", Interval: 10 * time.Second, Role: "Master"},
+			{Name: "monitor", Interval: 10 * time.Second, Role: "Slave"},
+			{Name: "meta-data", Timeout: time.Second},
+		},
+	}, nil
+}
+func (catalog) FenceMetadata(string) (*agents.Metadata, error) { return nil, nil }
+func (catalog) Agents() []string                               { return nil }
+
+// TestTranslations imports the files of each archive together. The last section
+// holds the remarks and the HCL.
+func TestTranslations(t *testing.T) {
+	golden.Archives(t, "testdata/*.txtar", func(t *testing.T, archive *txtar.Archive) {
+		last := len(archive.Files) - 1
+		var files []File
+		for _, f := range archive.Files[:last] {
+			files = append(files, File{f.Name, f.Data})
+		}
+		r, err := Import(files, Options{Native: bytes.Contains(archive.Comment, []byte("--native")), Agents: catalog{}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r.Invalid || r.Altered || Recognize(r.Text) != HCL {
+			t.Errorf("invalid: %v, altered: %v, recognised as %q", r.Invalid, r.Altered, Recognize(r.Text))
+		}
+		var got []byte
+		for _, remark := range slices.Concat(r.Remarks, r.Findings) {
+			got = fmt.Appendln(got, remark)
+		}
+		archive.Files[last].Data = append(append(got, '\n'), r.Text...)
+	})
+}
+
+const create = "pcs resource create a Dummy\n"
+
+// mistakes are inputs and the beginnings of their errors.
+var mistakes = [][2]string{
+	{"", "f: empty"},
+	{"Dear all,\n", "f:1: this is not a CIB"},
+	{"Cluster Name: c\n", "f:1: this is a listing"},
+	{"resource \"process\" \"a\" {\n command = \"pcs resource cleanup\"\n}\n", "f is HCL already"},
+	{"<cib>\n<configuration>\n<resources><primi", "f:3: malformed XML"},
+	{"primitive a Dummy\n\ngroup a b\n", `f:3: "a" is already defined at f:1`},
+	{"primitive a Dummy\nprimitve b Dummy\n", `f:2: "primitve" begins no line of crmsh that can be imported: did you mean primitive?`},
+	{"primitive a Dummy \\\n", "f:1: this statement ends with a backslash"},
+	{"group g web\nprimitive webb Dummy\n", `f:1: group: the input defines no resource "web": did you mean "webb"?`},
+	{"primitive a Dummy\ngroup g a\ngroup h a\n", `f:3: group: "a" is already in "g"`},
+	{"clone c c\n", `f:1: clone: the clone "c" cannot be in`},
+	{"primitive a Dummy state=“x”\n", "f:1: the value of state begins with a typographic quote"},
+	{create + create, `f:2: pcs resource create: "a" is already defined at f:1`},
+	{create + "pcs constraint order a than a\n" + create, "f:2: pcs constraint order: expected"},
+	{create + "pcs constraint location a prefers n1=much\n", `f:2: pcs constraint location: "much" is no score`},
+	{create + "pcs resource update a --grup g\n", "f:2: pcs: the flag --grup"},
+	{create + "  op monitor interval=5s\n", `f:2: "op" is no command`},
+	{create + "pcs resource update a x='1\n", "f:2: shell syntax"},
+	{create + "pcs resource update a x=<address> y=1\n", "f:2: <address> is a placeholder"},
+	{create + "pcs resource update a x=$(hostname)\n", "f:2: this uses the output of a command"},
+	{create + "pcs resource update a x=$HOME\n", "f:2: the script alone does not tell the value of $HOME"},
+	{create + "X=1; test -f x && X=2\npcs resource update a x=$X\n", "f:3: the script alone does not tell the value of $X"},
+	{"if test -f x; then\n" + create + "else\n" + create + "fi\n", "f:1: several branches"},
+	{"for n in a b; do\n[ $n = a ] && continue\npcs node attribute $n x=1\ndone\n", "f:1: line 2 may skip"},
+	{create + "f() { f; }; f\n", "f:2: the script repeats or nests too much"},
+	{create + "X=ab; for i in {1..60}; do X=$X$X; done\npcs resource update a x=$X\n", "f:3: the variables of the script expand to too much"},
+	{"totem {\n token: soon\n}\n", "f:2: token is a number"},
+	{"totem {\n}\nnodelist {\n node {\n", `f:4: the section "node" is not closed`},
+}
+
+func TestMistakesGiveOneErrorWithTheirLine(t *testing.T) {
+	large := [2]string{strings.Repeat("node n1\n", MaxText/8+1), "f:1048577: the file passes 8 MiB here"}
+	for _, m := range append(mistakes, large) {
+		if _, err := Import([]File{{"f", []byte(m[0])}}, Options{}); err == nil || !strings.HasPrefix(err.Error(), m[1]) {
+			t.Errorf("%.200q: got %v, want %s", m[0], err, m[1])
+		}
+	}
+}
+
+// TestCollectedCases imports the small cases that are kept beside the repository.
+func TestCollectedCases(t *testing.T) {
+	names, _ := filepath.Glob("../../../../shared/cases/pacemaker/*")
+	if len(names) == 0 {
+		t.Skip("there are no cases beside the repository")
+	}
+	for _, name := range names {
+		text, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, err := Import([]File{{name, bytes.TrimPrefix(text, []byte("\ufeff"))}}, Options{})
+		if err != nil {
+			t.Error(err)
+		} else if r.Altered || len(r.Findings) > 0 {
+			t.Errorf("%s: altered: %v, findings: %v", name, r.Altered, r.Findings)
+		}
+	}
+}
+
+// FuzzImport checks that no input panics, and that every error names its file.
+func FuzzImport(f *testing.F) {
+	names, _ := filepath.Glob("testdata/*.txtar")
+	for _, name := range names {
+		archive, err := txtar.ParseFile(name)
+		if err != nil {
+			f.Fatal(err)
+		}
+		f.Add(archive.Files[0].Data)
+	}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		if _, err := Import([]File{{"input", text}}, Options{Native: true}); err != nil && !strings.HasPrefix(err.Error(), "input") {
+			t.Errorf("the error names no file: %v", err)
+		}
+	})
+}
