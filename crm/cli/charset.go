@@ -11,7 +11,9 @@ import (
 // their files or save them in the encodings of their systems, and where lines end with
 // carriage returns alone, the first comment would go on to the end.
 func asWritten(text []byte) []byte {
-	if order := widths(text); order != nil {
+	if wide, ok := fromUTF32(text); ok {
+		text = wide
+	} else if order := widths(text); order != nil {
 		units := make([]uint16, len(text)/2)
 		for i := range units {
 			units[i] = order.Uint16(text[2*i:])
@@ -69,4 +71,17 @@ func fromWindows(text []byte) []byte {
 		}
 	}
 	return []byte(string(out))
+}
+
+// fromUTF32 converts a text that begins with a byte-order mark of UTF-32.
+func fromUTF32(text []byte) (out []byte, ok bool) {
+	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
+		if len(text) >= 4 && order.Uint32(text) == 0xfeff {
+			for ; len(text) >= 4; text = text[4:] {
+				out = utf8.AppendRune(out, rune(order.Uint32(text)))
+			}
+			return out, true
+		}
+	}
+	return nil, false
 }

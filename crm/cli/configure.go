@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/importer"
 )
 
 // newConfigure is "crm configure".
@@ -14,7 +15,7 @@ func newConfigure(app *App) *cobra.Command {
 	cmd := app.noun("configure", "Look at and change the configuration",
 		newConfigureShow(app), newConfigureLoad(app), newConfigureSave(app), newConfigureEdit(app), newConfigureDiff(app),
 		newConfigureSet(app), newConfigureUnset(app), newConfigureDelete(app), newConfigureVerify(app), newConfigurePlan(app),
-		newConfigureCommit(app), newConfigureRefresh(app))
+		newConfigureCommit(app), newConfigureRefresh(app), newConfigureRename(app), newConfigureGetProperty(app))
 	cmd.Long = "Look at and change the configuration. As one-shot commands, changes show their plan, ask, and are carried out; inside of the shell they change a working copy, until 'commit'."
 	cmd.AddCommand(crmshCommands(app)...)
 	return cmd
@@ -22,10 +23,14 @@ func newConfigure(app *App) *cobra.Command {
 
 func newConfigureShow(app *App) *cobra.Command {
 	return &cobra.Command{
-		Use:               "show [NAME…]",
-		Short:             "Print the configuration, or some documents or blocks of it",
-		Example:           "  crm configure show\n  crm configure show web db",
-		ValidArgsFunction: app.completeObjects,
+		Use:   "show [xml | NAME | type:TYPE | tag:TAG | related:NAME | changed]…",
+		Short: "Print the configuration, or some documents or blocks of it",
+		Long: `Print the configuration, or some documents or blocks of it. type:TYPE selects the
+blocks of one type, by its name in HCL or in crmsh; tag:TAG the members of a tag;
+related:NAME a resource and its constraints; "changed" what the working copy changes.
+"xml" as the first word prints the selection as a Pacemaker CIB.`,
+		Example:           "  crm configure show\n  crm configure show web db\n  crm configure show type:order\n  crm configure show xml web",
+		ValidArgsFunction: app.completeSelectors,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := app.API().Config(cmd.Context())
 			if err != nil {
@@ -36,7 +41,7 @@ func newConfigureShow(app *App) *cobra.Command {
 				set = app.Draft.Set
 			}
 			if len(args) > 0 {
-				return app.showBlocks(set, args)
+				return app.showSelected(cmd.Context(), set, args)
 			}
 			return app.showAsIs(c, func() string { return documentsText(set) })
 		},
@@ -54,36 +59,10 @@ func documentsText(set config.Set) string {
 	return joinDocuments(set.Documents)
 }
 
-func (a *App) showBlocks(set config.Set, names []string) error {
-	type block struct {
-		Name     string `json:"name"`
-		Document string `json:"document"`
-		Text     string `json:"text"`
-	}
-	var blocks []block
-	for _, name := range names {
-		if d, ok := set.Document(name); ok { // all messages name documents, so people ask for them
-			blocks = append(blocks, block{name, name, string(d.Text)})
-			continue
-		}
-		doc, text, err := config.Source(set, name)
-		if err != nil {
-			return exitf(ExitNoSuchObject, "%w", err)
-		}
-		blocks = append(blocks, block{name, doc, text})
-	}
-	return a.showAsIs(blocks, func() string {
-		var texts []string
-		for _, b := range blocks {
-			texts = append(texts, strings.TrimRight(b.Text, "\n")+"\n")
-		}
-		return strings.Join(texts, "\n")
-	})
-}
-
 func newConfigureLoad(app *App) *cobra.Command {
 	vars := map[string]string{}
 	var comment string
+	var opt importer.Options
 	cmd := &cobra.Command{
 		Use:   "load replace|update|push FILE…",
 		Short: "Read configuration from files",
@@ -91,17 +70,26 @@ func newConfigureLoad(app *App) *cobra.Command {
 "update" puts each file in place of the document of the same name and leaves the
 others; "replace", or "push", leaves no other document. What 'crm configure save'
 wrote goes back to where it came from. The plan is shown, and asked about when it
-does something.`,
+does something.
+
+The files of a Pacemaker cluster are translated as by 'crm import'. With these,
+"update" replaces objects of the same name, adds the others, and removes nothing.`,
 		Example:   "  crm configure load update web.hcl\n  crm configure load replace cluster/ -y",
 		Args:      takes(2, -1, "replace, update or push, and files"),
 		ValidArgs: []string{"replace", "update", "push"},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			docs, err := app.readDocuments(args[1:])
+			if comment == "" {
+				comment = "load " + strings.Join(args, " ")
+			}
+			if args[0] == "xml" && len(args) > 2 { // crmsh has to be told the format
+				args = args[1:]
+			}
+			foreign, docs, err := app.readLoad(args[1:])
 			if err != nil {
 				return err
 			}
-			if comment == "" {
-				comment = "load " + strings.Join(args, " ")
+			if len(foreign) > 0 {
+				return app.loadForeign(cmd.Context(), args[0], comment, foreign, opt)
 			}
 			return app.beside(cmd.Context(), docs, app.editConfig(cmd.Context(), comment, func(set config.Set) (config.Set, []string, error) {
 				return app.load(set, args[0], docs, vars)
@@ -110,6 +98,7 @@ does something.`,
 	}
 	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of variable blocks: NAME=VALUE")
 	cmd.Flags().StringVar(&comment, "comment", "", "why, for the history")
+	cmd.Flags().BoolVar(&opt.Native, "native", false, nativeHelp)
 	app.takesName(cmd)
 	return cmd
 }

@@ -1,11 +1,17 @@
 package cli
 
 import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/hclindex"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 )
 
@@ -118,14 +124,41 @@ func newConfigureDelete(app *App) *cobra.Command {
 places in groups, lists and tags. Members of a group and the group can be named together, in
 any order. What runs is stopped, after what stands on it: that is shown and asked about.
 To keep the members of a group, use 'crm configure ungroup'. A clone that is made within
-its resource leaves that resource.`,
+its resource leaves that resource. Of a node that is a member, only the block is deleted:
+its fencing and its constraints stay.`,
 		Example:           "  crm configure delete web\n  crm configure delete c1 o1 -y",
 		Args:              takes(1, -1, "an object"),
 		ValidArgsFunction: app.completeObjects,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return app.editConfig(cmd.Context(), "delete "+strings.Join(args, " "), func(set config.Set) (config.Set, []string, error) {
-				return config.DeleteObjects(set, args)
+				return app.deleteObjects(cmd.Context(), set, args)
 			})
 		},
 	}
+}
+
+// deleteObjects deletes objects. A member of the cluster stays one without its block,
+// so references to it stay too: taken out of a device's targets, it could not be fenced.
+func (a *App) deleteObjects(ctx context.Context, set config.Set, names []string) (config.Set, []string, error) {
+	st, err := a.API().Status(ctx)
+	if err != nil {
+		return set, nil, err
+	}
+	var others, notes []string
+	for _, name := range names {
+		member := slices.ContainsFunc(st.Nodes, func(n api.Node) bool { return n.Name == name && n.Phase != "" })
+		document, text, _ := config.Source(set, name)
+		if entries, _ := hclindex.Of([]byte(text)); !member || len(entries) == 0 || entries[0].Key != hclindex.NodeKey(name) {
+			others = append(others, name)
+			continue
+		}
+		d, _ := set.Document(document)
+		d.Text = bytes.Replace(append([]byte("\n"), d.Text...), []byte("\n"+text), []byte("\n"), 1)[1:]
+		if set = set.With(d); document == config.CommandDocument && len(bytes.TrimSpace(d.Text)) == 0 {
+			set = set.Without(document)
+		}
+		notes = append(notes, fmt.Sprintf("%s is still a member, with its fencing and constraints; to remove it for good: crm cluster remove %[1]s", name))
+	}
+	set, more, err := config.DeleteObjects(set, others)
+	return set, append(notes, more...), err
 }

@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/importer"
 )
 
 // maxDocument bounds what is read from one file, in bytes.
@@ -19,10 +20,15 @@ const maxDocument = 8 << 20
 // readDocuments reads configuration files; folders stand for their *.hcl files,
 // "-" for standard input.
 func (a *App) readDocuments(paths []string) ([]config.Document, error) {
+	return a.documentsIn(paths, nil)
+}
+
+// documentsIn is readDocuments with the texts of some paths read already.
+func (a *App) documentsIn(paths []string, texts map[string][]byte) ([]config.Document, error) {
 	var docs []config.Document
 	a.origins = map[string]string{}
 	for _, path := range paths {
-		found, err := a.readPath(path)
+		found, err := a.readPath(path, texts)
 		if err != nil {
 			return nil, err
 		}
@@ -30,8 +36,8 @@ func (a *App) readDocuments(paths []string) ([]config.Document, error) {
 			return nil, exitf(ExitUsage, "--as names the document of one file: a name without a folder, and no file that holds several documents")
 		}
 		for _, d := range found {
-			if bytes.HasPrefix(bytes.TrimSpace(d.Text), []byte("<")) {
-				return nil, exitf(ExitData, "%s is XML; if it is the CIB of a Pacemaker cluster, translate it first: crm import %[1]s > cluster.hcl", path)
+			if format := importer.Recognize(d.Text); format.Foreign() {
+				return nil, exitf(ExitData, "%s looks like %s; translate it first: crm import %[1]s > cluster.hcl", path, format)
 			}
 			if slices.ContainsFunc(docs, func(o config.Document) bool { return o.Name == d.Name }) {
 				return nil, exitf(ExitUsage, "two of the files are named %s, and documents are told apart by their names", d.Name)
@@ -45,10 +51,17 @@ func (a *App) readDocuments(paths []string) ([]config.Document, error) {
 	return docs, nil
 }
 
-func (a *App) readPath(path string) ([]config.Document, error) {
+func (a *App) readPath(path string, texts map[string][]byte) ([]config.Document, error) {
+	name := cmp.Or(a.as, filepath.Base(path))
+	if path == "-" {
+		name = cmp.Or(a.as, inputName)
+	}
+	if text, ok := texts[path]; ok {
+		return documentsOf(name, text), nil
+	}
 	if path == "-" {
 		text, err := bounded(a.In, "standard input")
-		return documentsOf(cmp.Or(a.as, inputName), asWritten(text)), err
+		return documentsOf(name, asWritten(text)), err
 	}
 	info, err := os.Stat(path)
 	if err != nil {
@@ -56,7 +69,7 @@ func (a *App) readPath(path string) ([]config.Document, error) {
 	}
 	if !info.IsDir() {
 		text, err := readFile(path)
-		return documentsOf(cmp.Or(a.as, filepath.Base(path)), asWritten(text)), err
+		return documentsOf(name, asWritten(text)), err
 	}
 	files, err := filepath.Glob(filepath.Join(path, "*.hcl"))
 	if err != nil || len(files) == 0 {

@@ -2,14 +2,20 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
-	"reflect"
+	"io"
+	"os"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/cib"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/daemon"
+	"github.com/holdfast-ha/holdfast/crm/internal/importer"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -34,71 +40,113 @@ func newOutputForm(forms ...string) *outputForm { return &outputForm{chosen: for
 // newImport is "crm import".
 func newImport(app *App) *cobra.Command {
 	form := newOutputForm("hcl", "json")
-	var preserve bool
+	var opt importer.Options
 	cmd := &cobra.Command{
-		Use:   "import FILE",
+		Use:   "import FILE…",
 		Short: "Translate the configuration of a Pacemaker cluster",
-		Long: `Translate a Pacemaker CIB into the configuration language, or into JSON. FILE is
-cib.xml, the output of "cibadmin --query", a recorded pe-input file, or "-" for
-standard input. Nothing is changed anywhere: look at the result, then load it.
+		Long: `Translate the files of a Pacemaker cluster into one HCL document, or into JSON.
+Each FILE ("-": standard input) is recognised by its content: a CIB or a part of
+one, crmsh text, a script of pcs or crm commands, corosync.conf, or the settings
+of sbd. No cluster is needed, no script is run, and nothing is changed.
 
-What Pacemaker tolerates and Holdfast refuses is written literally, as in
-timeout = literal("soon"): it is kept, and draws a warning. What could not be
-translated is told on standard error.
+Remarks go to standard error: what was replaced or left out, and the line to write
+where you have to decide. What Pacemaker tolerates and Holdfast refuses is kept
+literally, as in timeout = literal("soon"), and draws a warning.
 
-Exit codes: 0; 65 when FILE is no CIB; 78 when the result needs your hand before
-it can be loaded.`,
-		Example: "  crm import /var/lib/pacemaker/cib/cib.xml > cluster.hcl\n  cibadmin --query | crm import -",
-		Args:    takes(1, 1, "one file"),
-		RunE: func(_ *cobra.Command, args []string) error {
-			return app.importCIB(args[0], form.chosen, preserve)
-		},
+Exit codes: 0; 65 when a FILE is malformed or of no known kind; 66 when it cannot
+be read; 78 when the result has errors that you must correct.`,
+		Example: "  crm import /var/lib/pacemaker/cib/cib.xml /etc/corosync/corosync.conf > cluster.hcl\n  crm import --native setup.sh\n  cibadmin --query | crm import -",
+		Args:    takes(1, -1, "a file"),
+		RunE:    func(_ *cobra.Command, args []string) error { return app.importFiles(args, form.chosen, opt) },
 	}
 	cmd.Flags().VarP(form, "output", "o", "print the configuration as hcl or json")
-	cmd.Flags().BoolVar(&preserve, "preserve-ids", false, "keep the ids of sets, pairs, operations and rules that nothing refers to")
+	cmd.Flags().BoolVar(&opt.PreserveIDs, "preserve-ids", false, "keep the ids of sets, pairs, operations and rules that nothing refers to")
+	cmd.Flags().BoolVar(&opt.Native, "native", false, nativeHelp)
 	return cmd
 }
 
-func (a *App) importCIB(file, form string, preserve bool) error {
-	doc, err := readCIB(a, file)
+const nativeHelp = "import addresses, file systems and services with the built-in agents"
+
+func (a *App) importFiles(paths []string, form string, opt importer.Options) error {
+	var files []importer.File
+	for _, name := range paths {
+		f, err := a.readImport(name)
+		if err != nil {
+			return err
+		}
+		files = append(files, f)
+	}
+	r, err := translate(files, opt)
 	if err != nil {
 		return err
 	}
-	for _, p := range doc.Problems {
-		a.note("%s", problemLine(p))
-	}
-	encode := config.Encode
-	if preserve {
-		encode = config.EncodeWithIDs
-	}
-	text := encode(doc.Decoded(), "cluster.hcl")
-	back, found := config.Decode(config.NewSet(text), config.Options{NoLints: true})
-	a.printFindings(found)
-	if form == "json" && !found.HasErrors() {
-		err = a.printJSON(back)
+	remarks := slices.Concat(r.Remarks, r.Findings)
+	a.printRemarks(remarks)
+	if form == "json" && !r.Invalid {
+		err = a.printJSON(struct {
+			*config.Decoded
+			Remarks []importer.Remark `json:"remarks,omitempty"`
+		}{r.Decoded, remarks})
 	} else {
-		err = a.printAsIs("%s", text.Text)
+		err = a.printAsIs("%s", r.Text)
 	}
-	switch {
-	case err != nil:
-		return err
-	case found.HasErrors():
-		return exitf(ExitConfig, "the configuration of %s cannot be loaded as it is: mend what is told above", file)
-	case !reflect.DeepEqual(config.Canonical(doc.Config), config.Canonical(back.Policy)):
-		return exitf(ExitSoftware, "the translation of %s does not read back as the same configuration: please report this with the file", file)
-	}
-	return nil
+	return cmp.Or(err, usable(r, strings.Join(paths, ", ")))
 }
 
-func problemLine(p policy.Problem) string {
-	text := p.Text
-	if p.Object != "" {
-		text = p.Object + ": " + text
+// readImport reads a file as UTF-8, up to the size of the largest CIB.
+func (a *App) readImport(name string) (importer.File, error) {
+	in := a.In
+	if name == "-" {
+		name = "standard input"
+	} else {
+		f, err := os.Open(name)
+		if err != nil {
+			return importer.File{}, fileError(err)
+		}
+		defer f.Close()
+		in = f
 	}
-	if at := p.Pos.String(); at != "" {
-		text = at + ": " + text
+	text, err := io.ReadAll(io.LimitReader(in, cib.MaxSize+1))
+	switch {
+	case err != nil:
+		return importer.File{}, exitf(ExitData, "%w", err)
+	case len(text) > cib.MaxSize:
+		return importer.File{}, exitf(ExitData, "%s: larger than %d MiB: this is not a cluster's configuration", name, cib.MaxSize>>20)
+	case !importer.Compressed(text):
+		text = asWritten(text)
 	}
-	return text
+	return importer.File{Name: name, Text: text}, nil
+}
+
+// translate imports files with the help of this machine's agents.
+func translate(files []importer.File, opt importer.Options) (r *importer.Result, err error) {
+	local, err := daemon.Agents(daemon.DefaultConfig())
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = cmp.Or(err, local.Close()) }()
+	opt.Agents = &agentsHere{Catalog: api.NewCatalog(local), root: os.Geteuid() == 0}
+	if r, err = importer.Import(files, opt); err != nil {
+		return nil, exitf(ExitData, "%w", err)
+	}
+	return r, nil
+}
+
+func (a *App) printRemarks(remarks []importer.Remark) {
+	for _, r := range remarks {
+		a.note("%s", r)
+	}
+}
+
+// usable fails for a translation that must not be loaded.
+func usable(r *importer.Result, source string) error {
+	switch {
+	case r.Invalid:
+		return exitf(ExitConfig, "the configuration of %s cannot be loaded as it is: correct the errors above", source)
+	case r.Altered:
+		return exitf(ExitSoftware, "the translation of %s does not read back as the same configuration: please report this with the file", source)
+	}
+	return nil
 }
 
 // exportXML writes what a CIB can hold of a configuration, and tells what not.

@@ -18,7 +18,7 @@ func newNode(app *App) *cobra.Command {
 		release(app.nodeVerb("online", "Let a node run resources again", `Let a node run resources again. What moved away comes back only if its stickiness
 is lower than its preference. A node that was fenced three times within an hour is
 put into standby by the cluster, and waits there for this command.`, false)),
-		newNodeMaintenance(app),
+		newNodeMaintenance(app), newNodeValue(app, "attribute"), newNodeValue(app, "utilization"), newNodeValue(app, "status-attr"),
 		app.nodeVerb("ready", "Take a node back into the cluster's care", `Take a node back into the cluster's care. All nodes are asked first what runs there, so
 that what was moved by hand stays where it is, and what would happen then is shown.`, true),
 	)
@@ -59,7 +59,7 @@ func (a *App) changeNodes(ctx context.Context, nodes []string, verb string, req 
 			return err
 		}
 	}
-	return nil
+	return a.heldByAttribute(ctx, nodes, verb)
 }
 
 // changeNode carries a verb out. With shows, what it leads to is shown first,
@@ -130,7 +130,7 @@ func switched(args []string) (nodes []string, on bool) {
 func newNodeStandby(app *App) *cobra.Command {
 	req := api.NodeRequest{}
 	cmd := &cobra.Command{
-		Use:   "standby NODE… [on|off]",
+		Use:   "standby NODE… [on|off|reboot|forever]",
 		Short: "Move everything away from a node and keep it empty",
 		Long: `Move everything away from a node and keep it empty, until 'crm node online' or,
 with --until-reboot, its next boot. What moves and what ends is shown first.`,
@@ -138,6 +138,9 @@ with --until-reboot, its next boot. What moves and what ends is shown first.`,
 		Args:              takes(1, -1, "a node"),
 		ValidArgsFunction: app.completeNodes,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if last := len(args) - 1; last > 0 && (args[last] == "reboot" || args[last] == "forever") { // crmsh's lifetimes
+				args, req.UntilReboot = args[:last], args[last] == "reboot"
+			}
 			nodes, on := switched(args)
 			if !on {
 				return app.changeNodes(cmd.Context(), nodes, "online", api.NodeRequest{}, false)

@@ -23,7 +23,8 @@ func newResource(app *App) *cobra.Command {
 		app.resourceVerb("restart", "Stop a resource and start it again", "Stop a resource, and what depends on it, and start it again where it is.", true),
 		app.resourceVerb("promote", "Promote a promotable clone", "Promote as many instances of a promotable clone as it is configured for.", false),
 		app.resourceVerb("demote", "Keep a promotable clone unpromoted", "Demote all instances of a promotable clone and keep them so until 'crm resource promote'.", true),
-		newResourceClear(app), newResourceDebug(app),
+		newResourceClear(app), newResourceDebug(app), newResourceFailcount(app), newResourceConstraints(app), newResourceScores(app),
+		newResourceValue(app, "param"), newResourceValue(app, "meta"), newResourceValue(app, "utilization"),
 		app.resourceVerb("manage", "Let the cluster act on a resource again", "Let the cluster act on a resource again, after 'unmanage'. All nodes are asked first whether it runs there.", false),
 		app.resourceVerb("unmanage", "Watch a resource, but do not act on it", "Watch a resource, but neither start, stop nor recover it.", false),
 	)
@@ -134,7 +135,7 @@ func newResourceClear(app *App) *cobra.Command {
 	cmd.Aliases = []string{"unmove", "unmigrate", "unban"} // as crmsh calls it
 	cmd.Flags().StringVar(&req.Node, "node", "", "only what is about this node")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return app.changeResources(cmd.Context(), args, "clear", req, false)
+		return app.changeOnNode(cmd.Context(), args, "clear", req)
 	}
 	return cmd
 }
@@ -142,7 +143,7 @@ func newResourceClear(app *App) *cobra.Command {
 func newResourceCleanup(app *App) *cobra.Command {
 	req := api.ResourceRequest{}
 	cmd := &cobra.Command{
-		Use:     "cleanup [NAME…]",
+		Use:     "cleanup [NAME…] [NODE]",
 		Aliases: []string{"refresh"},
 		Short:   "Forget the failures of resources",
 		Long: `Forget the failures of resources (without a name: of all), so that banned nodes
@@ -156,7 +157,7 @@ the whole history is forgotten and each resource is looked at again.`,
 				args = []string{"-"}
 			}
 			req.Forget = req.Forget || cmd.CalledAs() == "refresh"
-			return app.changeResources(cmd.Context(), args, "cleanup", req, false)
+			return app.changeOnNode(cmd.Context(), args, "cleanup", req)
 		},
 	}
 	cmd.Flags().StringVar(&req.Node, "node", "", "on this node only")

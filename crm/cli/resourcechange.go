@@ -195,3 +195,18 @@ func (a *App) tellStopped(ctx context.Context, name string, named []string) {
 		}
 	}
 }
+
+// changeOnNode is changeResources for "RESOURCE… [NODE]", as crmsh has it. A last
+// word that names both a resource and a node means the resource.
+func (a *App) changeOnNode(ctx context.Context, args []string, verb string, req api.ResourceRequest) error {
+	if last := len(args) - 1; last > 0 && req.Node == "" {
+		st, err := a.API().Status(ctx)
+		if err != nil {
+			return err
+		}
+		if _, unknown := pickNodes(st, args[last:]); unknown == nil && findResource(st.Resources, args[last]) == nil {
+			args, req.Node = args[:last], args[last]
+		}
+	}
+	return a.changeResources(ctx, args, verb, req, false)
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/callback"
+	"github.com/holdfast-ha/holdfast/crm/internal/replaced"
 	"github.com/holdfast-ha/holdfast/crm/shell"
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
 )
@@ -168,25 +169,12 @@ func noArguments(cmd *cobra.Command, args []string) error {
 		return exitf(ExitUsage, "%s takes no arguments, but got %q", cmd.CommandPath(), args[0])
 	}
 	hint := fmt.Sprintf("see: %s --help", cmd.CommandPath())
-	if other := otherWords[cmd.CommandPath()+" "+args[0]]; other != "" {
+	if other := replaced.By(cmd.CommandPath(), args[0]); other != "" {
 		hint = other
 	} else if near := shell.Nearest(cmd, args[0]); near != "" {
 		hint = "did you mean " + near + "?"
 	}
 	return exitf(ExitUsage, "%s has no command %q (%s)", cmd.CommandPath(), args[0], hint)
-}
-
-// otherWords are what others call commands, and what to write here. The nearest word could mean
-// the opposite.
-var otherWords = map[string]string{
-	"crm node offline":     "to move everything away: crm node standby NODE",
-	"crm node drain":       "to move everything away: crm node standby NODE",
-	"crm node delete":      "for good: crm cluster remove NODE",
-	"crm node remove":      "for good: crm cluster remove NODE",
-	"crm resource delete":  "to take it out of the configuration: crm configure delete NAME",
-	"crm resource remove":  "to take it out of the configuration: crm configure delete NAME",
-	"crm resource enable":  "crm resource start NAME",
-	"crm resource disable": "crm resource stop NAME",
 }
 
 // noun is a command that only holds others.

@@ -2,13 +2,16 @@ package shell
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/importer/crmtext"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 )
@@ -24,12 +27,13 @@ func (s *Session) RunBatch(ctx context.Context, in io.Reader, goOn bool) (int, e
 	s.Batch = true
 	lines := bufio.NewScanner(in)
 	lines.Buffer(make([]byte, 0, 64<<10), maxLine)
-	code, number, pending := codeOK, 0, ""
-	for !s.done && lines.Scan() && ctx.Err() == nil {
+	b := &batch{session: s, goOn: goOn}
+	number, pending := 0, ""
+	for !s.done && !b.stopped() && lines.Scan() && ctx.Err() == nil {
 		number++
 		text, err := asTyped(lines.Text())
 		if err != nil {
-			code = s.usage("line %d %v", number, err)
+			b.code = s.usage("line %d %v", number, err)
 			break
 		}
 		if cut, ok := continued(text); ok {
@@ -40,25 +44,68 @@ func (s *Session) RunBatch(ctx context.Context, in io.Reader, goOn bool) (int, e
 		if strings.HasPrefix(strings.TrimSpace(text), "#") {
 			continue
 		}
-		if c := s.Line(ctx, text); c != codeOK {
-			code = c
-			if !goOn {
-				fmt.Fprintf(s.Err, "stopped at line %d: %s\n", number, secretive.Remark(plain.OneLine(text)))
-				break
-			}
-		}
+		b.add(ctx, batchLine{number, text})
 	}
+	b.flush(ctx)
 	if err := lines.Err(); err != nil {
 		return codeUsage, fmt.Errorf("line %d: %w", number+1, err)
 	}
-	if code != codeOK {
+	if b.code != codeOK {
 		s.Host.CloseDraft()
-		return code, nil
+		return b.code, nil
 	}
 	if pending != "" {
 		return s.usage("line %d continues, and there is no next one", number), nil
 	}
 	return s.End(ctx), nil
+}
+
+// batch runs lines. Consecutive definitions in the configure level are collected
+// first, because crmsh lets a line of a file name an object that a later line defines.
+type batch struct {
+	session *Session
+	goOn    bool
+	code    int // of the last line that failed
+
+	lines      []batchLine
+	statements []*crmtext.Statement // one for each of lines
+}
+
+type batchLine struct {
+	number int
+	text   string
+}
+
+func (b *batch) stopped() bool { return b.code != codeOK && !b.goOn }
+
+func (b *batch) add(ctx context.Context, l batchLine) {
+	words, _, err := crmtext.Split(l.text)
+	if err == nil && len(words) == 0 {
+		return
+	}
+	if s, err := crmtext.Parse(words); err == nil && slices.Equal(b.session.level, []string{draftLevel}) {
+		b.lines, b.statements = append(b.lines, l), append(b.statements, s)
+		return
+	}
+	b.flush(ctx)
+	b.run(ctx, l)
+}
+
+// flush runs the collected definitions, each after those that it needs.
+func (b *batch) flush(ctx context.Context) {
+	for _, i := range crmtext.Order(b.statements) {
+		b.run(ctx, b.lines[i])
+	}
+	b.lines, b.statements = nil, nil
+}
+
+func (b *batch) run(ctx context.Context, l batchLine) {
+	if b.stopped() {
+		return
+	}
+	if b.code = cmp.Or(b.session.Line(ctx, l.text), b.code); b.stopped() {
+		fmt.Fprintf(b.session.Err, "stopped at line %d: %s\n", l.number, secretive.Remark(plain.OneLine(l.text)))
+	}
 }
 
 // asTyped is a line without what editors and terminals add to it: the mark at the

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/nearest"
+	"github.com/holdfast-ha/holdfast/crm/internal/replaced"
 )
 
 // meaning is what a line stands for.
@@ -101,7 +102,9 @@ func find(cmd *cobra.Command, word string) (child *cobra.Command, exact bool, er
 
 func unknown(cmd *cobra.Command, word string) error {
 	hint := "see: help"
-	if near := Nearest(cmd, word); near != "" {
+	if other := replaced.By(cmd.CommandPath(), word); other != "" {
+		hint = other
+	} else if near := Nearest(cmd, word); near != "" {
 		hint = "did you mean " + near + "?"
 	}
 	return fmt.Errorf("there is no command %q here (%s)", word, hint)

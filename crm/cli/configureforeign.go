@@ -1,0 +1,71 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"os"
+	"path/filepath"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/importer"
+)
+
+// readLoad reads the files of "configure load": those of a Pacemaker cluster, or
+// else HCL documents.
+func (a *App) readLoad(paths []string) (foreign []importer.File, docs []config.Document, err error) {
+	texts := map[string][]byte{} // a pipe can be read only once
+	for _, name := range paths {
+		if info, err := os.Stat(name); err == nil && info.IsDir() {
+			continue
+		}
+		f, err := a.readImport(name)
+		switch {
+		case err != nil:
+			return nil, nil, err
+		case importer.Recognize(f.Text).Foreign():
+			foreign = append(foreign, f)
+		default:
+			if texts[name], err = bounded(bytes.NewReader(f.Text), f.Name); err != nil {
+				return nil, nil, err
+			}
+		}
+	}
+	switch len(foreign) {
+	case 0:
+		docs, err = a.documentsIn(paths, texts)
+	case len(paths):
+	default:
+		err = exitf(ExitData, "%s needs translating, and other files do not: load them separately", foreign[0].Name)
+	}
+	return foreign, docs, err
+}
+
+// loadForeign translates files and loads the result. Like typed lines, it goes into
+// the document that no applied file replaces, unless --as names another.
+func (a *App) loadForeign(ctx context.Context, how, comment string, files []importer.File, opt importer.Options) error {
+	document := cmp.Or(a.as, config.CommandDocument)
+	if filepath.Base(document) != document {
+		return exitf(ExitUsage, "--as names a document: a name without a folder")
+	}
+	r, err := translate(files, opt)
+	if err != nil {
+		return err
+	}
+	a.printRemarks(r.Remarks)
+	if err := usable(r, files[0].Name); err != nil {
+		a.printRemarks(r.Findings)
+		return err
+	}
+	names, err := a.API().Names(ctx)
+	if err != nil {
+		return err
+	}
+	return a.editConfig(ctx, comment, func(set config.Set) (config.Set, []string, error) {
+		if how == "update" {
+			set, err := importer.Merge(set, document, r, names.Nodes)
+			return set, nil, err
+		}
+		return a.load(set, how, []config.Document{{Name: document, Text: r.Text}}, nil)
+	})
+}

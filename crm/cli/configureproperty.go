@@ -1,0 +1,101 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/importer/model"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// optionDefaults lists the cluster options that have a default: their names, the one
+// that takes precedence first, and the value. A test compares it with the reference.
+var optionDefaults = [][2]string{
+	{"fencing-enabled stonith-enabled", "true"},
+	{"fencing-action stonith-action", "reboot"},
+	{"fencing-timeout stonith-timeout", "60s"},
+	{"concurrent-fencing", "true"},
+	{"priority-fencing-delay", "0s"},
+	{"no-quorum-policy", "stop"},
+	{"maintenance-mode", "false"},
+	{"stop-all-resources", "false"},
+	{"symmetric-cluster", "true"},
+	{"start-failure-is-fatal", "true"},
+	{"enable-startup-probes", "true"},
+	{"stop-removed-resources stop-orphan-resources", "true"},
+	{"cancel-removed-actions stop-orphan-actions", "true"},
+	{"placement-strategy", "default"},
+	{"node-health-strategy", "none"},
+	{"node-health-base", "0"},
+	{"node-health-green", "0"},
+	{"node-health-yellow", "0"},
+	{"node-health-red", "-INFINITY"},
+	{"enable-acl", "false"},
+}
+
+func newConfigureGetProperty(app *App) *cobra.Command {
+	var asBoolean bool
+	cmd := &cobra.Command{
+		Use:     "get_property NAME…",
+		Aliases: []string{"get-property"},
+		Short:   "Print the value of cluster options, or their default",
+		Long: `Print the value of cluster options, one on a line, or their default if they are not
+set. Values behind a rule are not considered. maintenance-mode is also true after
+'crm maintenance on'. The exit code is 105 for an option without a value or default.`,
+		Example: "  crm configure get_property no-quorum-policy\n  crm configure get_property --true stonith-enabled",
+		Args:    takes(1, -1, "a cluster option"),
+		ValidArgsFunction: func(_ *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+			var names []string
+			for _, o := range optionDefaults {
+				names = append(names, strings.Fields(o[0])...)
+			}
+			return matching(names, args, prefix), wordsOnly
+		},
+		RunE: func(cmd *cobra.Command, args []string) error { return app.showOptions(cmd.Context(), args, asBoolean) },
+	}
+	cmd.Flags().BoolVarP(&asBoolean, "true", "t", false, "print true or false, however the value is spelled")
+	return cmd
+}
+
+func (a *App) showOptions(ctx context.Context, names []string, asBoolean bool) error {
+	d, err := a.presentDecoded(ctx)
+	if err != nil {
+		return err
+	}
+	st, err := a.API().Status(ctx)
+	if err != nil {
+		return err
+	}
+	var values []namedValue
+	var text strings.Builder
+	for _, name := range names {
+		value := optionValue(d.Policy, name)
+		switch {
+		case value == "":
+			return exitf(ExitNoSuchObject, "the option %s is not set, and has no default", name)
+		case name == "maintenance-mode" && st.Options.Maintenance:
+			value = "true"
+		case asBoolean:
+			value = strconv.FormatBool(model.IsTrue(value))
+		}
+		values = append(values, namedValue{Name: name, Value: &value})
+		text.WriteString(plain.Part(value) + "\n")
+	}
+	return a.show(values, text.String)
+}
+
+func optionValue(c *policy.Config, name string) string {
+	for _, o := range optionDefaults {
+		if names := strings.Fields(o[0]); slices.Contains(names, name) {
+			return cmp.Or(state.Option(c, names[0]), state.Option(c, names[len(names)-1]), o[1])
+		}
+	}
+	return state.Option(c, name)
+}

@@ -1,0 +1,248 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/cib"
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/hclindex"
+	"github.com/holdfast-ha/holdfast/crm/internal/importer/model"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// shownBlock is one piece of configuration text.
+type shownBlock struct {
+	Name     string `json:"name"`
+	Document string `json:"document"`
+	Text     string `json:"text"`
+
+	key, kind string
+}
+
+// crmshTypes are crmsh's names for kinds of objects, as block types or keys.
+var crmshTypes = map[string][]string{
+	"primitive": {"resource", "fence"}, "clone": {"promotable", "master"}, "ms": {"promotable", "master"}, "promotable": {"master"},
+	"property": {"options"}, "rsc_defaults": {hclindex.ResourceDefaults}, "op_defaults": {hclindex.OpDefaults},
+	"rsc_template": {"template"}, "rsc_ticket": {"ticket"}, "fencing_topology": {"fence_topology"}, "role": {"acl_role"}, "acl_target": {"acl_user"},
+}
+
+func typeNames() []string {
+	names := slices.AppendSeq(config.BlockTypes(), maps.Keys(crmshTypes))
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// decoded reads documents that the cluster has accepted.
+func (a *App) decoded(ctx context.Context, set config.Set) (*config.Decoded, error) {
+	names, err := a.API().Names(ctx)
+	if err != nil {
+		return nil, err
+	}
+	d, _ := config.Decode(set, config.Options{NoLints: true, KnownNodes: names.Nodes, Former: func(_, _ string) bool { return true }})
+	return d, nil
+}
+
+// presentDecoded is the working copy, or the configuration in force, decoded.
+func (a *App) presentDecoded(ctx context.Context) (*config.Decoded, error) {
+	set, err := a.present(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return a.decoded(ctx, set)
+}
+
+// blocksOf lists the objects of a configuration with their text. Constraints that
+// are written inside a resource are listed as the blocks that they stand for.
+func blocksOf(set config.Set, d *config.Decoded) []shownBlock {
+	var out []shownBlock
+	written := map[string]bool{}
+	for _, doc := range set.Documents {
+		entries, _ := hclindex.Of(doc.Text)
+		var top hclindex.Entry
+		for _, e := range entries {
+			shown := e
+			switch {
+			case e.Block == nil:
+				continue
+			case e.Top:
+				top = e
+			case len(e.Block.Labels) == 0: // a clone is shown with what it clones
+				shown = top
+			}
+			written[e.Key] = true
+			text := string(config.Format(shown.Range.SliceBytes(doc.Text)))
+			out = append(out, shownBlock{Name: cmp.Or(e.Name, e.Block.Type), Document: doc.Name, Text: text, key: e.Key, kind: e.Block.Type})
+		}
+	}
+	for _, c := range d.Policy.Constraints {
+		if id := c.ID(); !written[id] {
+			text := config.Show(d, id)
+			kind, _, _ := strings.Cut(text, " ")
+			out = append(out, shownBlock{Name: id, Document: model.ConstraintPos(c).File, Text: text, key: id, kind: kind})
+		}
+	}
+	return out
+}
+
+// named finds a document or an object by its name.
+func named(set config.Set, name string) (shownBlock, error) {
+	if d, ok := set.Document(name); ok { // messages name documents, so people ask for them
+		return shownBlock{Name: name, Document: name, Text: string(d.Text)}, nil
+	}
+	doc, text, err := config.Source(set, name)
+	if err != nil {
+		return shownBlock{}, exitf(ExitNoSuchObject, "%w", err)
+	}
+	return shownBlock{Name: name, Document: doc, Text: text}, nil
+}
+
+// showSelected is "configure show" with arguments. An object that is called "xml" or
+// "changed" takes precedence over the keyword.
+func (a *App) showSelected(ctx context.Context, set config.Set, words []string) error {
+	blocks, asXML := []shownBlock{}, false
+	for i, word := range words {
+		switch b, err := named(set, word); {
+		case err == nil:
+			blocks = append(blocks, b)
+		case word == "xml" && i == 0:
+			asXML = true
+		default:
+			more, err := a.selected(ctx, set, word, err)
+			if err != nil {
+				return err
+			}
+			blocks = append(blocks, more...)
+		}
+	}
+	if asXML {
+		return a.showXML(ctx, set, blocks, len(words) == 1)
+	}
+	return a.showBlocks(blocks)
+}
+
+func (a *App) showBlocks(blocks []shownBlock) error {
+	return a.showAsIs(blocks, func() string {
+		var texts []string
+		for _, b := range blocks {
+			texts = append(texts, strings.TrimRight(b.Text, "\n")+"\n")
+		}
+		return strings.Join(slices.Compact(texts), "\n")
+	})
+}
+
+// selected lists the blocks for a selector. If the word is none, it returns notFound.
+func (a *App) selected(ctx context.Context, set config.Set, word string, notFound error) ([]shownBlock, error) {
+	d, err := a.decoded(ctx, set)
+	if err != nil {
+		return nil, err
+	}
+	var keys, kinds []string
+	switch selector, value, _ := strings.Cut(word, ":"); {
+	case word == "changed":
+		return a.changedBlocks(ctx, blocksOf(set, d))
+	case selector == "type":
+		if !slices.Contains(typeNames(), value) {
+			return nil, exitf(ExitUsage, "there is no type %q; there are: %s", value, strings.Join(typeNames(), ", "))
+		}
+		kinds = append([]string{value}, crmshTypes[value]...)
+	case selector == "tag":
+		i := slices.IndexFunc(d.Policy.Tags, func(t policy.Tag) bool { return t.ID == value })
+		if i < 0 {
+			return nil, exitf(ExitNoSuchObject, "there is no tag %s", value)
+		}
+		keys = d.Policy.Tags[i].Members
+	case selector == "related":
+		keys, err = constraintsOn(d.Policy, value)
+		keys = append(keys, value)
+	case slices.Contains(d.Names.Constraints, word):
+		keys = []string{word}
+	default:
+		return nil, notFound
+	}
+	return slices.DeleteFunc(blocksOf(set, d), func(b shownBlock) bool {
+		return !slices.Contains(keys, b.key) && !slices.Contains(kinds, b.kind) && (b.kind != "defaults" || !slices.Contains(kinds, b.key))
+	}), err
+}
+
+// changedBlocks keeps the blocks that the working copy has added or changed.
+func (a *App) changedBlocks(ctx context.Context, blocks []shownBlock) ([]shownBlock, error) {
+	if a.Draft == nil {
+		return nil, nil // outside the shell, every change is committed at once
+	}
+	base := a.Draft.Base.Set()
+	d, err := a.decoded(ctx, base)
+	if err != nil {
+		return nil, err
+	}
+	old := blocksOf(base, d)
+	return slices.DeleteFunc(blocks, func(b shownBlock) bool { return slices.Contains(old, b) }), nil
+}
+
+// showXML prints a CIB with everything, or with the objects in the given blocks. A
+// member of a group or clone comes with that group or clone.
+func (a *App) showXML(ctx context.Context, set config.Set, blocks []shownBlock, everything bool) error {
+	d, err := a.decoded(ctx, set)
+	if err != nil {
+		return err
+	}
+	if !everything {
+		keepOnly(d, blocks)
+	}
+	doc := cib.FromDecoded(d)
+	doc.Status = nil
+	if a.Output != JSON {
+		return a.exportXML(d, doc)
+	}
+	var text strings.Builder
+	if err := doc.ExportWithStatus(&text); err != nil {
+		return exitf(ExitData, "%w", err)
+	}
+	return a.printJSON(map[string]string{"xml": text.String()})
+}
+
+func keepOnly(d *config.Decoded, blocks []shownBlock) {
+	keys := map[string]bool{}
+	for _, b := range blocks {
+		entries, _ := hclindex.Of([]byte(b.Text))
+		for _, e := range entries {
+			keys[e.Key] = true
+		}
+	}
+	c := d.Policy
+	other := func(r policy.Resource) bool {
+		return !slices.ContainsFunc(idsIn(r), func(id string) bool { return keys[id] })
+	}
+	c.Resources, c.Templates = slices.DeleteFunc(c.Resources, other), slices.DeleteFunc(c.Templates, other)
+	c.Nodes = slices.DeleteFunc(c.Nodes, func(n policy.Node) bool { return !keys[hclindex.NodeKey(n.Name)] })
+	c.Constraints = slices.DeleteFunc(c.Constraints, func(k policy.Constraint) bool { return !keys[k.ID()] })
+	c.Tags = slices.DeleteFunc(c.Tags, func(t policy.Tag) bool { return !keys[t.ID] })
+	c.FencingLevels = slices.DeleteFunc(c.FencingLevels, func(policy.FenceLevel) bool { return !keys[hclindex.Topology] })
+	d.Alerts = slices.DeleteFunc(d.Alerts, func(x config.Alert) bool { return !keys[x.Name] })
+	d.Roles = slices.DeleteFunc(d.Roles, func(x config.ACLRole) bool { return !keys[x.Name] })
+	d.Users = slices.DeleteFunc(d.Users, func(x config.ACLSubject) bool { return !keys[x.Name] })
+	for key, sets := range map[string]*[]policy.NVSet{hclindex.Options: &c.Options, hclindex.ResourceDefaults: &c.ResourceDefaults, hclindex.OpDefaults: &c.OpDefaults} {
+		if !keys[key] {
+			*sets = nil
+		}
+	}
+}
+
+func (a *App) completeSelectors(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+	objects, _ := a.completeObjects(cmd, args, prefix)
+	if prefix == "" {
+		return objects, wordsOnly
+	}
+	n, words := a.names(cmd), []string{"xml", "changed"}
+	for i, values := range [][]string{typeNames(), n.Tags, n.Resources} {
+		for _, value := range values {
+			words = append(words, [...]string{"type:", "tag:", "related:"}[i]+value)
+		}
+	}
+	return append(objects, matching(words, args, prefix)...), wordsOnly
+}

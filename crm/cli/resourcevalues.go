@@ -1,0 +1,88 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/importer/model"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// newResourceValue is "resource param", "resource meta" or "resource utilization".
+func newResourceValue(app *App, word string) *cobra.Command {
+	about := map[string]struct{ kind, what, example string }{
+		"param":       {"params", "a parameter", "port 8080"},
+		"meta":        {"meta", "a meta-attribute", "priority 10"},
+		"utilization": {"utilization", "a capacity requirement", "memory 2048"},
+	}[word]
+	measured := func(v namedValue) api.Attribute {
+		return api.Attribute{Resource: v.Object, Name: v.Name, Utilization: true}
+	}
+	get := func(ctx context.Context, v namedValue) (*string, error) {
+		if word == "utilization" {
+			return app.attributeValue(ctx, measured(v))
+		}
+		app.noteManualRules(ctx, v)
+		sets, err := app.resourceSets(ctx, v.Object, about.kind)
+		if value, ok := model.Value(sets, v.Name); ok {
+			return &value, nil
+		}
+		return nil, err
+	}
+	change := func(ctx context.Context, v namedValue) error {
+		if _, err := app.resourceSets(ctx, v.Object, about.kind); err != nil {
+			return err
+		}
+		app.noteManualRules(ctx, v)
+		if err := app.editValue(ctx, about.kind, v, ""); err != nil || word != "utilization" {
+			return err
+		}
+		return app.dropOverride(ctx, measured(v), v.Value)
+	}
+	return app.valueCommand(&cobra.Command{
+		Use:   word + " RESOURCE",
+		Short: "Show, set or delete " + about.what + " of a resource",
+		Long: "Show, set or delete " + about.what + ` of a resource. A change edits the configuration,
+as 'crm configure set' does. "show" exits with 105 if the resource itself has no such value.`,
+		Example: fmt.Sprintf("  crm resource %s web set %s\n  crm resource %[1]s web show %[3]s", word, about.example, strings.Fields(about.example)[0]),
+		ValidArgsFunction: completeVerb(app.completeResources, func(cmd *cobra.Command, name string) []string {
+			sets, _ := app.resourceSets(cmd.Context(), name, about.kind)
+			return pairNames(sets)
+		}),
+	}, get, change)
+}
+
+func (a *App) resourceSets(ctx context.Context, name, kind string) ([]policy.NVSet, error) {
+	d, err := a.presentDecoded(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r := state.FindResource(d.Policy, name)
+	if r == nil {
+		return nil, exitf(ExitNoSuchObject, "there is no resource %s", name)
+	}
+	return map[string][]policy.NVSet{"params": r.Params, "meta": r.Meta, "utilization": r.Utilization}[kind], nil
+}
+
+// noteManualRules warns that commands such as "resource stop" override the
+// meta-attributes that they correspond to.
+func (a *App) noteManualRules(ctx context.Context, v namedValue) {
+	if !slices.Contains([]string{"target-role", "is-managed", "maintenance"}, v.Name) {
+		return
+	}
+	st, err := a.API().Status(ctx)
+	if err != nil {
+		return // the command's own request reports it
+	}
+	for _, m := range st.Manual {
+		if m.Object == v.Object {
+			a.note("%s, which takes precedence over the configuration (undo: %s)", m.Text, m.Undo)
+		}
+	}
+}

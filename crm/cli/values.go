@@ -1,0 +1,134 @@
+package cli
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/secretive"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// namedValue is a parameter, attribute or option, as commands show and set it.
+type namedValue struct {
+	Object string  `json:"object,omitempty"`
+	Name   string  `json:"name"`
+	Value  *string `json:"value"` // nil: not set
+}
+
+// valueCommand completes a command of the form "OBJECT show|set|delete NAME [VALUE]".
+// change gets a nil value for "delete".
+func (a *App) valueCommand(cmd *cobra.Command, get func(context.Context, namedValue) (*string, error), change func(context.Context, namedValue) error) *cobra.Command {
+	cmd.Use += " show|set|delete NAME [VALUE]"
+	cmd.DisableFlagParsing = true // a value may begin with a dash
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		words, help, err := globalFlags(cmd, args)
+		switch {
+		case err != nil:
+			return err
+		case help:
+			return cmd.Help()
+		case len(words) == 4 && words[1] == "set":
+			return change(cmd.Context(), namedValue{words[0], words[2], &words[3]})
+		case len(words) == 3 && words[1] == "delete":
+			return change(cmd.Context(), namedValue{words[0], words[2], nil})
+		case len(words) != 3 || words[1] != "show":
+			return wrongWords(cmd)
+		}
+		v := namedValue{Object: words[0], Name: words[2]}
+		if v.Value, err = get(cmd.Context(), v); err != nil {
+			return err
+		}
+		if v.Value == nil {
+			return exitf(ExitNoSuchObject, "%s is not set for %s", v.Name, v.Object)
+		}
+		return a.show(v, func() string { return plain.Part(*v.Value) + "\n" })
+	}
+	return cmd
+}
+
+func wrongWords(cmd *cobra.Command) error {
+	return exitf(ExitUsage, "it is written: %s %s", cmd.Parent().CommandPath(), cmd.Use)
+}
+
+// completeVerb offers an object, then show, set and delete, then the words of third.
+func completeVerb(first completer, third func(cmd *cobra.Command, object string) []string) completer {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		switch len(args) {
+		case 0:
+			return first(cmd, nil, prefix)
+		case 1:
+			return matching([]string{"show", "set", "delete"}, nil, prefix), wordsOnly
+		case 2:
+			ctx, cancel := context.WithTimeout(contextOf(cmd), completionLimit)
+			defer cancel()
+			cmd.SetContext(ctx)
+			return matching(third(cmd, args[0]), nil, prefix), wordsOnly
+		}
+		return nil, wordsOnly
+	}
+}
+
+func pairNames(sets []policy.NVSet) []string {
+	var names []string
+	for _, s := range sets {
+		for _, p := range s.Pairs {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}
+
+// editValue sets or removes a value in one kind of set of an object. If the object
+// has no block and blank is one, that is added first.
+func (a *App) editValue(ctx context.Context, kind string, v namedValue, blank string) error {
+	where := kind + "." + v.Name
+	comment := "unset " + v.Object + "." + where
+	if v.Value != nil {
+		comment = secretive.Command([]string{"set", v.Object + "." + where, *v.Value})
+	}
+	return a.editConfig(ctx, comment, func(set config.Set) (_ config.Set, _ []string, err error) {
+		if _, _, missing := config.Source(set, v.Object); missing != nil && blank != "" {
+			if v.Value == nil {
+				return set, nil, nil
+			}
+			if set, err = config.AddBlock(set, "", blank); err != nil {
+				return set, nil, err
+			}
+		}
+		if kind == "attributes" && (v.Name == "standby" || v.Name == "maintenance") { // a node block may also have these as arguments
+			if set, err = config.DeleteArgument(set, v.Object, v.Name); err != nil {
+				return set, nil, err
+			}
+		}
+		if v.Value == nil {
+			set, err = config.DeleteArgument(set, v.Object, where)
+		} else {
+			set, err = config.SetArgument(set, v.Object, where, *v.Value)
+		}
+		return set, nil, err
+	})
+}
+
+// dropOverride removes a value that an agent or crm_attribute has set, if it hides
+// the one that was just written into the configuration.
+func (a *App) dropOverride(ctx context.Context, which api.Attribute, want *string) error {
+	got, err := a.API().Attribute(ctx, which)
+	if err != nil || got.Value == nil || want != nil && *got.Value == *want {
+		return err
+	}
+	a.note("The value of %s that was set outside the configuration is removed.", which.Name)
+	_, err = a.API().SetAttribute(ctx, which)
+	return err
+}
+
+func (a *App) attributeValue(ctx context.Context, which api.Attribute) (*string, error) {
+	got, err := a.API().Attribute(ctx, which)
+	if err != nil {
+		return nil, err
+	}
+	return got.Value, nil
+}

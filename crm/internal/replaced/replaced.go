@@ -1,0 +1,62 @@
+// Package replaced knows the commands of crmsh and pcs that Holdfast does not have,
+// and what to use instead. The command with the nearest spelling could mean the opposite.
+package replaced
+
+// By returns advice for a word typed below a command such as "crm node", or "".
+func By(command, word string) string { return Words()[command+" "+word] }
+
+// Words maps each such command to its advice.
+func Words() map[string]string {
+	return map[string]string{
+		"crm cib":                        "there are no shadow configurations: edit a file, then crm plan FILE and crm apply FILE",
+		"crm cibstatus":                  "to see what a failure would lead to: crm plan --if node-fail=NODE",
+		"crm cluster copy":               "the configuration reaches all nodes by itself; for other files use scp",
+		"crm cluster crash_test":         "crm fence test NODE, or failures in a lab: crm lab",
+		"crm cluster disable":            "on each node: systemctl disable holdfast",
+		"crm cluster enable":             "on each node: systemctl enable holdfast",
+		"crm cluster health":             "crm doctor",
+		"crm cluster restart":            "on each node in turn: systemctl restart holdfast",
+		"crm cluster run":                "Holdfast runs no shell commands on other nodes: use ssh",
+		"crm cluster start":              "on each node: systemctl start holdfast",
+		"crm cluster stop":               "on each node: systemctl stop holdfast",
+		"crm configure cib":              "there are no shadow configurations: edit a file, then crm plan FILE and crm apply FILE",
+		"crm configure default-timeouts": "for the timeouts that an agent advises: crm ra info AGENT",
+		"crm configure erase":            "crm configure delete NAME…, or crm configure load replace FILE",
+		"crm configure filter":           "use the program as the editor: EDITOR='sed -i s/OLD/NEW/' crm configure edit",
+		"crm configure graph":            "for the actions in their order: crm configure plan",
+		"crm configure ptest":            "crm configure plan",
+		"crm configure rsctest":          "crm resource debug",
+		"crm configure schema":           "the configuration has no schema versions",
+		"crm configure simulate":         "crm configure plan",
+		"crm configure template":         "to start from an example: crm new",
+		"crm configure upgrade":          "the configuration has no schema versions",
+		"crm configure user":             "crm configure acl_target",
+		"crm configure validate-all":     "crm configure verify",
+		"crm configure xml":              "put the element into a file: crm configure load update FILE",
+		"crm corosync":                   "there is no Corosync; for links and votes: crm cluster status",
+		"crm node clearstate":            "if you have seen that it is off: crm node confirm-off NODE",
+		"crm node delete":                "for good: crm cluster remove NODE",
+		"crm node drain":                 "to move everything away: crm node standby NODE",
+		"crm node offline":               "to move everything away: crm node standby NODE",
+		"crm node remove":                "for good: crm cluster remove NODE",
+		"crm node server":                "for the addresses of the nodes: crm cluster status",
+		"crm node unstandby":             "crm node online NODE",
+		"crm options":                    "there are no stored preferences: use EDITOR, NO_COLOR and the flags of crm --help",
+		"crm report":                     "to collect facts: crm status, crm history, crm doctor and crm cluster backup",
+		"crm resource create":            "crm configure primitive NAME AGENT",
+		"crm resource delete":            "to take it out of the configuration: crm configure delete NAME",
+		"crm resource disable":           "crm resource stop NAME",
+		"crm resource enable":            "crm resource start NAME",
+		"crm resource operations":        "for what has run and failed: crm history",
+		"crm resource remove":            "to take it out of the configuration: crm configure delete NAME",
+		"crm resource reprobe":           "crm resource cleanup --probe",
+		"crm resource secret":            "to refer to a secret on the nodes: crm resource param NAME set PARAMETER secret:SECRET",
+		"crm resource trace":             "to run an operation and see its output: crm resource debug",
+		"crm resource untrace":           "crm resource debug leaves no tracing behind",
+		"crm script":                     "to start from an example: crm new",
+		"crm site":                       "this version has no tickets: each site is a cluster of its own",
+		"crm stonith":                    "crm fence",
+		"crm template":                   "to start from an example: crm new",
+		"crm verify":                     "crm configure verify",
+	}
+}
