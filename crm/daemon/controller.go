@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/fenceloop"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
@@ -61,7 +62,7 @@ func (d *Daemon) runController(ctx context.Context) {
 				leading = 0
 				step(control.Follow{})
 			}
-			step(control.Members{Nodes: presence(v), Format: v.Format})
+			step(control.Members{Nodes: fenceloop.Presence(v), Format: v.Format})
 		}
 	}
 }
@@ -116,21 +117,6 @@ func (d *Daemon) becomeLeader(ctx context.Context, term uint64, leads chan<- uin
 		case <-ctx.Done():
 		}
 	}
-}
-
-// presence is the detector's word about each member.
-func presence(v core.View) map[string]control.Presence {
-	out := make(map[string]control.Presence, len(v.Members))
-	for _, m := range v.Members {
-		if m.Witness {
-			continue // it runs nothing, so nobody needs to know whether it is off
-		}
-		out[m.Name] = control.Presence{
-			Boot: m.Boot, Lost: m.State == core.StateLost, Up: m.State == core.Up, Votes: m.Voter && !m.Rests, Incarnation: m.Incarnation, Returning: m.Returning,
-			Needed: m.State == core.Up && v.Needs(m.Name),
-		}
-	}
-	return out
 }
 
 func (d *Daemon) carryOut(ctx context.Context, effects []control.Effect, answers chan<- control.Answered, timer *time.Timer) {

@@ -39,12 +39,9 @@ type Daemon struct {
 	agents    *agentSet
 	exec      *executor.Executor
 	fenceExec *fenceexec.Executor
-	aims      aims
-	found     findings
 	reports   chan reported
 	handsOff  handsOff
 	strays    strays
-	noted     chan struct{} // a shot was noted: see revive
 	fenceLock *os.File
 
 	decision       atomic.Pointer[control.Decision]
@@ -105,7 +102,7 @@ func start(ctx context.Context, cfg Config, newKeys bool) (*Daemon, error) {
 	if err := os.MkdirAll(cfg.secretsDir(), 0o700); err != nil { // where people are told to put secrets
 		return nil, fmt.Errorf("folder for secrets: %w", err)
 	}
-	d := &Daemon{cfg: cfg, newKeys: newKeys, otherKeys: make(chan struct{}, 1), log: cfg.Logger, id: id, name: id.Node(), machine: newMachine(), reports: make(chan reported), defaults: core.DefaultConfig(), dissolved: make(chan struct{}, 1), noted: make(chan struct{}, 1), retire: make(chan bool, 1), unwatched: make(chan struct{})}
+	d := &Daemon{cfg: cfg, newKeys: newKeys, otherKeys: make(chan struct{}, 1), log: cfg.Logger, id: id, name: id.Node(), machine: newMachine(), reports: make(chan reported), defaults: core.DefaultConfig(), dissolved: make(chan struct{}, 1), retire: make(chan bool, 1), unwatched: make(chan struct{})}
 	d.failureTimeout.Store(int64(d.defaults.FailureTimeout))
 	member, err := d.speak()
 	if err != nil {
@@ -234,7 +231,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 		return errors.Join(err, d.close())
 	}
 	for _, loop := range []func(context.Context){
-		d.runController, d.runJoin, d.runExecutor, d.runReports, d.runFencer, d.runTakeover, d.finish, d.revive, d.runFenceTests, d.runIsolation,
+		d.runController, d.runJoin, d.runExecutor, d.runReports, d.runFenceLoop, d.runFenceTests,
 		d.runSettings, d.runRoles, d.runAlerts, d.runNotify, d.runWatch, d.runKeys,
 		d.machine.past.Run, d.runHistory, d.runStrays,
 	} {

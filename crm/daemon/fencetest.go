@@ -43,7 +43,7 @@ func (d *Daemon) runFenceTests(ctx context.Context) {
 // testFencing asks every device of every level, all at the same time, as they
 // would be asked for the target.
 func (d *Daemon) testFencing(ctx context.Context, s *state.State, target string) state.TestAnswer {
-	list, levels, problems := d.planFencing(ctx, s, target, fencing.Reboot)
+	list, levels, problems := d.planReboot(ctx, s, target)
 	found := make([][]executor.Finding, len(list))
 	var asked sync.WaitGroup
 	for i, dev := range list {
@@ -67,6 +67,13 @@ func (d *Daemon) testFencing(ctx context.Context, s *state.State, target string)
 	slices.SortStableFunc(answer.Devices, func(a, b state.DeviceAnswer) int { return a.Level - b.Level })
 	answer.OK = slices.ContainsFunc(levels, func(l fencing.Level) bool { return works(l, answer.Devices) })
 	return answer
+}
+
+// planReboot returns the devices, and the levels in which they would reboot the target.
+func (d *Daemon) planReboot(ctx context.Context, s *state.State, target string) ([]fencing.Device, []fencing.Level, []fencing.Problem) {
+	devices := d.learnDevices(ctx, s, target)
+	levels, problems := devices.Levels(s, target, fencing.Reboot)
+	return devices.List, levels, problems
 }
 
 // alive is how fresh a heartbeat must be to contradict a device that calls its
@@ -126,7 +133,7 @@ func problemTexts(problems []fencing.Problem) []string {
 
 // FenceLevels says how this node would fence another one.
 func (d *Daemon) FenceLevels(ctx context.Context, target string) api.FenceLevels {
-	list, levels, problems := d.planFencing(ctx, d.machine.State(), target, fencing.Reboot)
+	list, levels, problems := d.planReboot(ctx, d.machine.State(), target)
 	out := api.FenceLevels{Target: target, From: d.name, Levels: []api.FenceLevel{}, Absent: problemTexts(append(problems, fencing.Absent(target, list, levels, problems)...))}
 	for _, l := range levels {
 		level := api.FenceLevel{Index: l.Index}

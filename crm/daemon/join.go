@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/fenceloop"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -42,9 +43,7 @@ func (d *Daemon) runJoin(ctx context.Context) {
 
 // joined says whether the state counts this very daemon as a member.
 func (d *Daemon) joined() bool {
-	n := d.machine.State().Nodes[d.name]
-	v := d.member.View()
-	return n != nil && n.Phase == state.PhaseMember && n.Boot == v.Boot && n.Incarnation == v.Incarnation
+	return fenceloop.Joined(d.machine.State().Nodes[d.name], d.member.View())
 }
 
 // wantsIn says whether this node should be a member and is none. One that

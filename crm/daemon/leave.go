@@ -6,9 +6,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/identity"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // restarts says whether this daemon ends only to begin again, as for an upgrade, and makes
@@ -184,4 +186,23 @@ func (d *Daemon) stopAll(ctx context.Context) bool {
 func (d *Daemon) forgetCluster() error {
 	d.log.Warn("this node was removed from the cluster")
 	return errors.Join(rememberFormer(d.cfg.StateDir, d.member.View()), setAside(d.cfg.StateDir), identity.Remove(d.cfg.StateDir))
+}
+
+// endAll runs stops and demotes of independent resources side by side, for as long as
+// that is wanted.
+func (d *Daemon) endAll(ctx context.Context, s *state.State, actions []policy.Action, wanted func() bool) *state.State {
+	type ended struct {
+		action policy.Action
+		result agents.Result
+	}
+	results := make(chan ended, len(actions))
+	for _, a := range actions {
+		go func() { results <- ended{a, d.exec.EndWhile(ctx, a, wanted)} }()
+	}
+	for range actions {
+		e := <-results
+		d.log.Info("ended without a majority", "resource", e.action.Resource, "action", e.action.Task, "result", e.result.String())
+		s = state.Ended(s, d.name, e.action, e.result.Status == agents.Done && e.result.Code == agents.OK, time.Now().UnixMilli())
+	}
+	return s
 }

@@ -1,12 +1,13 @@
 package sim
 
 import (
+	"context"
 	"errors"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/executor"
-	"github.com/holdfast-ha/holdfast/crm/fencejob"
+	"github.com/holdfast-ha/holdfast/crm/internal/fenceloop"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
@@ -29,9 +30,8 @@ type daemon struct {
 	timer   uint64 // the latest WakeAt
 
 	joining bool
-	pursuit *pursuit
 	worker
-	fencer
+	fenceDriver
 	life
 }
 
@@ -41,6 +41,14 @@ type reply struct {
 	out   state.Outcome
 	value any
 	err   error
+}
+
+// failure is the error or the refusal, or nil.
+func (r reply) failure() error {
+	if r.out.Refused != nil {
+		return r.out.Refused
+	}
+	return r.err
 }
 
 var errTimeout = errors.New("no answer in time")
@@ -58,9 +66,9 @@ func (h *host) startDaemon() {
 		return
 	}
 	d := &daemon{
-		h: h, node: n, pursuit: &pursuit{}, inc: h.starts, state: h.w.machine.first, waiting: map[uint64]func(reply){},
+		h: h, node: n, inc: h.starts, state: h.w.machine.first, waiting: map[uint64]func(reply){},
 		control: *control.New(control.DefaultConfig(h.name)),
-		worker:  newWorker(executor.Ledger{Node: h.name, Incarnation: h.starts}), fencer: newFencer(),
+		worker:  newWorker(executor.Ledger{Node: h.name, Incarnation: h.starts}), fenceDriver: newFenceDriver(h),
 	}
 	h.daemon = d
 	h.w.log(h.name, "the daemon starts (%d)", d.inc)
@@ -68,10 +76,8 @@ func (h *host) startDaemon() {
 	if h.witness {
 		return
 	}
-	d.lookAfter(1)
-	d.after(fencejob.Backoff(1), func() { d.finish(1) })
 	d.after(250*time.Millisecond, d.joinLoop)
-	d.after(500*time.Millisecond, d.isolation)
+	d.startFenceLoop()
 	if h.w.opts.Watchdogs {
 		d.after(0, d.live)
 	}
@@ -223,14 +229,25 @@ func (d *daemon) propose(c state.Command, term uint64, then func(reply)) {
 	d.ask(proposalLimit, func(key uint64) core.Input { return core.Propose{Key: key, Data: data, LeaderTerm: term} }, then)
 }
 
+// firstPause is the pause before a failed proposal is first repeated.
+const firstPause = 20 * time.Millisecond
+
 // insist proposes until the log has the command or refuses it.
-func (d *daemon) insist(c state.Command, pause time.Duration, then func(reply)) {
+func (d *daemon) insist(c state.Command, then func(reply)) {
+	d.insistWhile(func() bool { return true }, c, firstPause, then)
+}
+
+func (d *daemon) insistWhile(wanted func() bool, c state.Command, pause time.Duration, then func(reply)) {
+	if !wanted() {
+		then(reply{err: context.Canceled})
+		return
+	}
 	d.propose(c, 0, func(r reply) {
 		if r.err == nil {
 			then(r)
 			return
 		}
-		d.after(pause, func() { d.insist(c, min(2*pause, time.Second), then) })
+		d.after(pause, func() { d.insistWhile(wanted, c, min(2*pause, time.Second), then) })
 	})
 }
 
@@ -254,8 +271,7 @@ func (d *daemon) ring() {
 	d.after(d.h.w.between(0, 5*time.Millisecond), func() {
 		d.rung = false
 		d.work()
-		d.fence()
-		d.unfence()
+		d.stepFencing(fenceloop.Changed{})
 		d.decide(control.Changed{State: d.state})
 	})
 }

@@ -88,7 +88,7 @@ func (w *world) abide(h *host) {
 func (w *world) renew(h *host) {
 	h.gone = errTaken
 	h.stop("it is taken away")
-	h.leaving, h.disk, h.shots, h.boot, h.starts = false, disk{}, map[string]state.Fencing{}, 0, 0
+	h.leaving, h.disk, h.notes, h.boot, h.starts = false, disk{}, map[string]state.Fencing{}, 0, 0
 	clear(h.ran)
 	h.edition++
 	w.replace(h)

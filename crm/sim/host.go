@@ -24,31 +24,31 @@ type host struct {
 
 	witness bool // it runs the membership, and nothing else of the daemon
 
-	up      bool
-	broken  bool          // nothing can switch it on
-	doomed  int           // it loses power when it has applied so many entries more
-	outage  time.Duration // for so long
-	boot    uint64
-	starts  uint64 // of the daemon, in all boots
-	disk    disk
-	shots   map[string]state.Fencing // notes on the disk, by target: see revive
-	agent   *fake.Agent
-	open    []*fake.Operation // under way
-	runs    executor.Runs     // since it was switched on
-	daemon  *daemon
-	frozen  time.Time // the daemon does nothing before that
-	skew    time.Duration
-	drift   int64             // parts per million
-	blamed  time.Time         // a fault gives reason to fence it until then
-	emptied time.Time         // a person wants nothing to run there until then
-	cutOff  time.Time         // its links gave it reason to fence the other one of two voters until then
-	gone    error             // the daemon stopped for good
-	meals   int               // of its watchdog
-	letting bool              // its kernel has an "on" for it under way
-	format  uint64            // of the log that its program knows; 0: ours
-	leaving bool              // it is to be drained and let go
-	ran     map[string]uint64 // per resource, the last boot in which it was active there
-	edition int               // how many machines have had this name before
+	up        bool
+	broken    bool          // nothing can switch it on
+	doomed    int           // it loses power when it has applied so many entries more
+	outage    time.Duration // for so long
+	boot      uint64
+	starts    uint64 // of the daemon, in all boots
+	disk      disk
+	notes     map[string]state.Fencing // notes on the disk, by target
+	agent     *fake.Agent
+	open      []*fake.Operation // under way
+	runs      executor.Runs     // since it was switched on
+	daemon    *daemon
+	frozen    time.Time // the daemon does nothing before that
+	skew      time.Duration
+	drift     int64             // parts per million
+	blamed    time.Time         // a fault gives reason to fence it until then
+	emptied   time.Time         // a person wants nothing to run there until then
+	cutOff    time.Time         // its links gave it reason to fence the other one of two voters until then
+	gone      error             // the daemon stopped for good
+	meals     int               // of its watchdog
+	unfencing bool              // its kernel has an "on" for it under way
+	format    uint64            // of the log that its program knows; 0: ours
+	leaving   bool              // it is to be drained and let go
+	ran       map[string]uint64 // per resource, the last boot in which it was active there
+	edition   int               // how many machines have had this name before
 }
 
 // clock is what a host's own clock shows.
@@ -62,7 +62,7 @@ func (h *host) start() {
 	if h.up || h.gone != nil {
 		return
 	}
-	h.up, h.agent, h.open, h.letting = true, fake.New(), nil, false
+	h.up, h.agent, h.open, h.unfencing = true, fake.New(), nil, false
 	h.runs = executor.Runs{}
 	for rsc := range h.w.stuck {
 		h.ail(rsc, agents.Stop, unstoppable)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/fenceloop"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
@@ -13,7 +14,7 @@ func (d *daemon) watchView() {
 	if d.h.witness {
 		return
 	}
-	d.pursue()
+	d.stepFencing(fenceloop.Changed{})
 	v := d.view
 	switch {
 	case v.Leading && d.leading != v.Term:
@@ -24,21 +25,7 @@ func (d *daemon) watchView() {
 		d.leading = 0
 		d.decide(control.Follow{})
 	}
-	d.decide(control.Members{Nodes: presence(v), Format: v.Format})
-}
-
-func presence(v core.View) map[string]control.Presence {
-	nodes := make(map[string]control.Presence, len(v.Members))
-	for _, m := range v.Members {
-		if m.Witness {
-			continue
-		}
-		nodes[m.Name] = control.Presence{
-			Boot: m.Boot, Lost: m.State == core.StateLost, Up: m.State == core.Up, Votes: m.Voter && !m.Rests, Incarnation: m.Incarnation, Returning: m.Returning,
-			Needed: m.State == core.Up && v.Needs(m.Name),
-		}
-	}
-	return nodes
+	d.decide(control.Members{Nodes: fenceloop.Presence(v), Format: v.Format})
 }
 
 // becomeLeader waits until all that earlier terms committed is applied here.

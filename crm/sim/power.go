@@ -36,8 +36,8 @@ func (p *power) refuses(w *world, action fencing.Action) string {
 }
 
 // useDevice runs the device once for a fencing.
-func (w *world) useDevice(s *shot, x fencing.RunDevice) {
-	from, boot, seen := s.d.h, s.d.h.boot, s.target().Boot
+func (w *world) useDevice(s *fenceOp, x fencing.RunDevice) {
+	from, boot, seen := s.d.h, s.d.h.boot, s.d.node.View().Named(x.Target).Boot
 	answer := func(o fencing.Outcome, why string) {
 		s.d.run(func() { s.step(fencing.DeviceResult{Attempt: x.Attempt, Outcome: o, Reason: why}) })
 	}
@@ -72,7 +72,7 @@ func (w *world) useDevice(s *shot, x fencing.RunDevice) {
 
 // press is the moment at which the switch moves. seen is in which boot the
 // executor had heard the target when it asked for this.
-func (w *world) press(s *shot, x fencing.RunDevice, seen uint64) fencing.Outcome {
+func (w *world) press(s *fenceOp, x fencing.RunDevice, seen uint64) fencing.Outcome {
 	if w.power.blind.After(w.now) {
 		if x.Action == fencing.Status {
 			return fencing.IsOff

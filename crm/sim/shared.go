@@ -39,7 +39,7 @@ func (w *world) reserve(by *host, boot uint64, action fencing.Action, target str
 }
 
 // cut is an "off", or a look at what came of one.
-func (w *world) cut(s *shot, x fencing.RunDevice, seen uint64) fencing.Outcome {
+func (w *world) cut(s *fenceOp, x fencing.RunDevice, seen uint64) fencing.Outcome {
 	target := w.host(x.Target)
 	if x.Action == fencing.Status && w.opts.mutant.credulous {
 		return fencing.IsOff
@@ -68,47 +68,27 @@ func (w *world) attend() {
 	w.after(w.between(5*time.Second, 20*time.Second), w.attend)
 }
 
-// unfence lets this node in when the log says so.
-func (d *daemon) unfence() {
-	u, mine := fencejob.MineToUnfence(d.state, d.h.name, d.h.boot, d.inc)
-	if mine && u.Attempt > d.let {
-		d.let = u.Attempt
-		d.letIn(u)
-	}
-}
-
-// letIn waits until nothing is left of an earlier attempt, asks whether this one is
-// still wanted, and gives the order. The daemon may stand still at any moment, and
-// what the kernel was told happens whatever becomes of the daemon.
-func (d *daemon) letIn(u state.Unfence) {
-	h, w := d.h, d.h.w
-	if d.letting || h.letting {
-		d.after(100*time.Millisecond, func() { d.letIn(u) })
+// awaitOldAgents waits until the kernel has finished an earlier daemon's "on".
+func (d *daemon) awaitOldAgents(then func(error)) {
+	if d.h.unfencing {
+		d.after(100*time.Millisecond, func() { d.awaitOldAgents(then) })
 		return
 	}
-	d.letting = true
-	tell := func(failed string) {
-		d.run(func() {
-			d.insist(state.Command{By: h.name, Unfenced: fencejob.Unfenced(u, failed, d.clock())}, 20*time.Millisecond, func(reply) {})
-		})
-	}
-	d.barrier(proposalLimit, func(err error) {
-		now, mine := fencejob.MineToUnfence(d.state, h.name, h.boot, d.inc)
-		if err != nil || !mine || now.Attempt != u.Attempt {
-			d.letting = false
-			tell("it is not wanted any more")
-			return
-		}
-		boot := h.boot
-		d.after(w.between(0, 5*time.Millisecond), func() {
-			d.letting, h.letting = false, true
-			w.register(h, boot, func(r agent.Result) {
-				h.letting = false
-				tell(r.Reason)
-				if w.opts.mutant.stray {
-					w.after(w.between(0, 30*time.Second), func() { w.register(h, boot, func(agent.Result) {}) })
-				}
-			})
+	then(nil)
+}
+
+// unfence registers this node with the disks. The daemon may be paused just before, and
+// the kernel finishes the command even if the daemon ends.
+func (d *daemon) unfence(then func(error)) {
+	h, w, boot := d.h, d.h.w, d.h.boot
+	d.after(w.between(0, 5*time.Millisecond), func() {
+		h.unfencing = true
+		w.register(h, boot, func(r agent.Result) {
+			h.unfencing = false
+			d.run(func() { then(r.Err()) })
+			if w.opts.mutant.stray {
+				w.after(w.between(0, 30*time.Second), func() { w.register(h, boot, func(agent.Result) {}) })
+			}
 		})
 	})
 }

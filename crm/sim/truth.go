@@ -176,19 +176,19 @@ func (t *truth) ordered(d *daemon, op *state.Operation) {
 // shot is I7: nobody is fenced without a reason, or for as long as it takes
 // because a person asked for it; and I9: a boot that began after the one that is
 // to be fenced is not shot by anyone who could know of it.
-func (t *truth) shot(w *world, s *shot, target *host, seen uint64) {
+func (t *truth) shot(w *world, s *fenceOp, target *host, seen uint64) {
 	if !target.up {
 		return
 	}
 	w.stats.Fencings++
 	// Either of two may be the one that goes on, and so may the last one that votes: when
 	// its links fail, the majority has lost the others.
-	pair := s.pursuit != nil || w.opts.Nodes == 2 || s.d.view.Voters() <= 2
-	if either := pair && !w.now.After(s.d.h.cutOff); w.now.After(target.blamed) && !either && s.f.Requested == "" {
-		w.violate("I7", "%s is fenced by %s, and nothing is wrong with it: %s", target.name, s.d.h.name, s.f.Reason)
+	pair := s.Takeover || w.opts.Nodes == 2 || s.d.view.Voters() <= 2
+	if either := pair && !w.now.After(s.d.h.cutOff); w.now.After(target.blamed) && !either && s.Fencing.Requested == "" {
+		w.violate("I7", "%s is fenced by %s, and nothing is wrong with it: %s", target.name, s.d.h.name, s.Fencing.Reason)
 	}
-	if target.boot > s.f.Boot && seen > s.f.Boot && !w.opts.Disks {
-		w.violate("I9", "%s shoots %s in boot %d for boot %d, though it has heard boot %d", s.d.h.name, target.name, target.boot, s.f.Boot, seen)
+	if target.boot > s.Fencing.Boot && seen > s.Fencing.Boot && !w.opts.Disks {
+		w.violate("I9", "%s shoots %s in boot %d for boot %d, though it has heard boot %d", s.d.h.name, target.name, target.boot, s.Fencing.Boot, seen)
 	}
 }
 

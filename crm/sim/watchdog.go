@@ -101,23 +101,23 @@ func (d *daemon) judge(e selffence.Event) {
 	}
 }
 
-// await is the fence device that waits until a target's watchdog has bitten.
-func (s *shot) await(x fencing.RunDevice) {
+// awaitWatchdog is the fence device that waits until a target's watchdog has bitten.
+func (o *fenceOp) awaitWatchdog(x fencing.RunDevice) {
 	r := fencing.DeviceResult{Attempt: x.Attempt, Outcome: fencing.Succeeded}
-	n := s.d.state.Nodes[x.Target]
+	n := o.d.state.Nodes[x.Target]
 	wait := time.Millisecond
 	if n == nil || n.Boot != x.Boot || n.Watchdog.TimeoutMS == 0 {
 		r.Outcome, r.Reason = fencing.Failure, "it is not watched"
 	} else {
 		wait = watchdogonly.ResetTime(time.Duration(n.Watchdog.TimeoutMS) * time.Millisecond)
 	}
-	if s.d.h.w.opts.mutant.hasty {
+	if o.d.h.w.opts.mutant.hasty {
 		wait = 0
 	}
-	s.d.after(wait, func() {
-		if !s.stopped[x.Attempt] {
-			s.stopped[x.Attempt] = true
-			s.step(r)
+	o.d.after(wait, func() {
+		if !o.stopped[x.Attempt] {
+			o.stopped[x.Attempt] = true
+			o.step(r)
 		}
 	})
 }

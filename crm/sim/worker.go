@@ -6,7 +6,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
-	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/internal/secretref"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -17,16 +16,14 @@ import (
 // goroutines. Which orders count is the executor's own Ledger, what is looked
 // after and what of it is news its MonitoredResources.
 type worker struct {
-	ledger   executor.Ledger
-	lanes    map[string]*lane // per resource, what is done with it
-	reports  map[string]*lane // per resource, what the log is told of it
-	wards    executor.MonitoredResources
-	told     map[string]uint64 // per resource, the index of its last report
-	checks   map[string]func() // per resource, what ends the recurring monitor that runs at this moment
-	adopted  bool
-	alone    bool // it ends things without a majority
-	ends     executor.Alone
-	solitude control.IsolationTimer
+	ledger  executor.Ledger
+	lanes   map[string]*lane // per resource, what is done with it
+	reports map[string]*lane // per resource, what the log is told of it
+	wards   executor.MonitoredResources
+	told    map[string]uint64 // per resource, the index of its last report
+	checks  map[string]func() // per resource, what ends the recurring monitor that runs at this moment
+	adopted bool
+	ends    executor.Alone
 }
 
 func newWorker(l executor.Ledger) worker {
@@ -287,7 +284,7 @@ func (d *daemon) report(name string, r state.Result) { d.reportThen(name, r, fun
 func (d *daemon) reportThen(name string, r state.Result, heard func(index uint64)) {
 	r.Node, r.Incarnation = d.h.name, d.inc
 	enqueue(d.reports, name, func(done func()) {
-		d.insist(state.Command{By: d.h.name, Result: &r}, 20*time.Millisecond, func(a reply) {
+		d.insist(state.Command{By: d.h.name, Result: &r}, func(a reply) {
 			d.told[name] = a.index
 			heard(a.index)
 			done()

@@ -34,7 +34,7 @@ func TestAnEarlierDaemonsFenceAgentIsWaitedFor(t *testing.T) {
 		return &Daemon{fenceLock: lock}
 	}
 	first := daemon()
-	if err := first.outlive(t.Context()); err != nil {
+	if err := first.awaitOldAgents(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	runner := agent.DefaultRunner()
@@ -62,7 +62,7 @@ func TestAnEarlierDaemonsFenceAgentIsWaitedFor(t *testing.T) {
 	defer second.fenceLock.Close()
 	soon, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
-	if err := second.outlive(soon); err == nil || !strings.Contains(err.Error(), "does not end") {
+	if err := second.awaitOldAgents(soon); err == nil || !strings.Contains(err.Error(), "does not end") {
 		t.Errorf("an agent is still at work: %v", err)
 	}
 	if err := os.WriteFile(pipe, []byte("end\n"), 0o600); err != nil {
@@ -70,7 +70,7 @@ func TestAnEarlierDaemonsFenceAgentIsWaitedFor(t *testing.T) {
 	}
 	<-ended
 	first.fenceLock.Close()
-	if err := second.outlive(t.Context()); err != nil {
+	if err := second.awaitOldAgents(t.Context()); err != nil {
 		t.Error(err)
 	}
 }

@@ -1,0 +1,148 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/fenceloop"
+)
+
+// fenceDriver carries out the effects of the fencing loop. Each request has a goroutine,
+// so a stuck device or disk delays only the job that waits for it.
+type fenceDriver struct {
+	*Daemon
+	stopped <-chan struct{} // closed when the loop takes no more events
+	events  chan fenceloop.Event
+	running map[fenceloop.ID]fenceRequest // used only by runFenceLoop's goroutine
+}
+
+// eventBuffer lets a fencing operation report without waiting for a step of the loop.
+const eventBuffer = 64
+
+// fenceRequest is a running request.
+type fenceRequest struct {
+	id      fenceloop.ID
+	cancel  context.CancelFunc
+	proceed chan error // holds the one answer to fenceloop.Confirmed
+}
+
+// runFenceLoop steps the fencing loop whenever the state or the view changes, or a request
+// has something to report.
+func (d *Daemon) runFenceLoop(ctx context.Context) {
+	views, cancel := d.member.Watch()
+	defer cancel()
+	f := &fenceDriver{Daemon: d, stopped: ctx.Done(), events: make(chan fenceloop.Event, eventBuffer), running: map[fenceloop.ID]fenceRequest{}}
+	loop := fenceloop.New(d.name, rand.Float64)
+	var event fenceloop.Event = fenceloop.Started{Notes: readNotes(d.cfg.StateDir)}
+	for ctx.Err() == nil { // the loop must not see requests that the shutdown has ended
+		changed := d.machine.bell.wait()
+		in := fenceloop.Input{State: d.machine.State(), View: d.member.View(), Now: time.Now(), FailureTimeout: time.Duration(d.failureTimeout.Load())}
+		for _, effect := range loop.Step(in, event) {
+			f.apply(ctx, effect)
+		}
+		if done, ok := event.(fenceloop.Done); ok {
+			delete(f.running, done.ID)
+		}
+		event = fenceloop.Changed{}
+		select {
+		case event = <-f.events:
+		case <-changed:
+		case _, open := <-views:
+			if !open {
+				views = nil
+			}
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (f *fenceDriver) apply(ctx context.Context, effect fenceloop.Effect) {
+	switch e := effect.(type) {
+	case fenceloop.Start:
+		ctx, cancel := context.WithCancel(ctx)
+		r := fenceRequest{id: e.ID, cancel: cancel, proceed: make(chan error, 1)}
+		f.running[e.ID] = r
+		f.work.Go(func() {
+			defer cancel()
+			f.send(f.perform(ctx, r, e.Request))
+		})
+	case fenceloop.Cancel:
+		f.running[e.ID].cancel()
+	case fenceloop.Proceed:
+		f.running[e.ID].proceed <- e.Err
+	case fenceloop.Log:
+		f.log.Log(hclog.LevelFromString(string(e.Level)), e.Text, e.Fields...)
+	}
+}
+
+func (f *fenceDriver) send(e fenceloop.Event) {
+	select {
+	case f.events <- e:
+	case <-f.stopped:
+	}
+}
+
+// perform runs one request to its end.
+func (f *fenceDriver) perform(ctx context.Context, running fenceRequest, request fenceloop.Request) fenceloop.Done {
+	done := fenceloop.Done{ID: running.id}
+	switch r := request.(type) {
+	case fenceloop.Sleep:
+		select {
+		case <-time.After(r.For):
+		case <-ctx.Done():
+		}
+	case fenceloop.LearnDevices:
+		done.Devices = f.learnDevices(ctx, r.State, r.Target)
+	case fenceloop.Fence:
+		done.StillOff, done.Err = f.fence(ctx, running, r)
+	case fenceloop.PowerOn:
+		done.StillOff, done.Err = f.switchOn(ctx, r.Spec)
+	case fenceloop.Unfence:
+		_, done.Err = f.switchOn(ctx, r.Spec)
+	case fenceloop.Propose:
+		done.Err = f.insist(ctx, r.Command)
+	case fenceloop.TakeOver:
+		done.Err = f.takeOver(ctx, r.Receipt, r.Command, false)
+	case fenceloop.Barrier:
+		wait, cancel := context.WithTimeout(ctx, proposalLimit)
+		defer cancel()
+		done.Err = f.member.Barrier(wait)
+	case fenceloop.WriteNote:
+		done.Err = writeNote(f.cfg.StateDir, r.Fencing)
+	case fenceloop.RemoveNote:
+		done.Err = removeNote(f.cfg.StateDir, r.Target)
+	case fenceloop.AwaitOldAgents:
+		done.Err = f.awaitOldAgents(ctx)
+	case fenceloop.StopResource:
+		done.Err = f.stopResource(ctx, r)
+	case fenceloop.StopAll:
+		f.stopFencedBoot(ctx)
+	default:
+		done.Err = fmt.Errorf("unknown request %T", r)
+	}
+	return done
+}
+
+func (f *fenceDriver) stopResource(ctx context.Context, r fenceloop.StopResource) error {
+	result := f.exec.EndWhile(ctx, r.Action, func() bool { return fenceloop.StillIsolated(f.machine.State(), f.member.View(), r.Index) })
+	f.log.Info("ended without a majority", "resource", r.Action.Resource, "action", r.Action.Task, "result", result.String())
+	if result.Status != agents.Done || result.Code != agents.OK {
+		return errors.New(result.String())
+	}
+	return nil
+}
+
+func (f *fenceDriver) stopFencedBoot(ctx context.Context) {
+	results := f.exec.EndAll(ctx)
+	for _, name := range slices.Sorted(maps.Keys(results)) {
+		f.log.Error("this boot was fenced and goes on: ended what runs here; boot this machine again", "resource", name, "result", results[name].String())
+	}
+}

@@ -1,0 +1,124 @@
+package daemon
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/fencejob"
+	"github.com/holdfast-ha/holdfast/crm/internal/fenceloop"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/fencing/executor"
+)
+
+// fence runs a fencing operation and passes its findings and its receipt to the loop.
+func (f *fenceDriver) fence(ctx context.Context, running fenceRequest, r fenceloop.Fence) (stillOff string, err error) {
+	log := f.log.With("target", r.Spec.Target, "fencing", r.Fencing.ID, "attempt", r.Fencing.Attempt)
+	beats, others, stop := f.beats(ctx, r.Spec.Target)
+	defer stop()
+	_, err = f.fenceExec.Run(ctx, r.Spec, beats, executor.Hooks{
+		Others: others,
+		Progress: func(e fencing.Effect) {
+			logEffect(log, e)
+			switch e := e.(type) {
+			case fencing.Doubted:
+				f.send(fenceloop.Doubted{ID: running.id, Doubt: e.Doubt})
+			case fencing.Done:
+				stillOff = e.Dark
+			}
+		},
+		Record: func(_ context.Context, receipt fencing.Receipt) error {
+			f.send(fenceloop.Confirmed{ID: running.id, Receipt: receipt})
+			select {
+			case err := <-running.proceed: // the loop answers a cancelled request too
+				return err
+			case <-f.stopped:
+				return context.Canceled
+			}
+		},
+	})
+	return stillOff, err
+}
+
+// switchOn runs an operation that only gives "on".
+func (f *fenceDriver) switchOn(ctx context.Context, spec fencing.Spec) (stillOff string, err error) {
+	log := f.log.With("target", spec.Target)
+	_, err = f.fenceExec.Run(ctx, spec, nil, executor.Hooks{Progress: func(e fencing.Effect) {
+		logEffect(log, e)
+		if done, ok := e.(fencing.Done); ok {
+			stillOff = done.Dark
+		}
+	}})
+	return stillOff, err
+}
+
+// learnDevices asks the agent of each configured device what it can do for the target.
+func (d *Daemon) learnDevices(ctx context.Context, s *state.State, target string) fenceloop.Devices {
+	out := fenceloop.Devices{LacksSecret: map[string]bool{}}
+	for _, dev := range fencejob.Devices(s.Config.Policy) {
+		for _, value := range dev.Params {
+			if _, err := d.reveal(value); err != nil {
+				out.LacksSecret[dev.Name] = true
+			}
+		}
+		learnt, problems := d.fenceExec.Learn(ctx, d.withSecrets(dev), target)
+		out.List, out.Problems = append(out.List, learnt), append(out.Problems, problems...)
+	}
+	return out
+}
+
+// device is one configured fence device as it is now.
+func (d *Daemon) device(name string) (fencing.Device, bool) {
+	for _, dev := range fencejob.Devices(d.machine.State().Config.Policy) {
+		if dev.Name == name {
+			return d.withSecrets(dev), true
+		}
+	}
+	return fencing.Device{}, false
+}
+
+// beats brings the target's heartbeats, as this node hears them, to a fencing, and who else
+// is heard: a device that says "off" of a node that still beats is not believed, nor is one
+// that silences another node.
+func (d *Daemon) beats(ctx context.Context, target string) (<-chan fencing.TargetBeat, <-chan fencing.OthersHeard, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	ch, others := make(chan fencing.TargetBeat), make(chan fencing.OthersHeard)
+	d.work.Go(func() {
+		tick := time.NewTicker(10 * time.Millisecond) // services wait for what is heard here
+		defer tick.Stop()
+		var last time.Time
+		for {
+			view := d.member.View()
+			if beat := fenceloop.Heartbeat(d.machine.State(), view, target); beat.At.After(last) {
+				last = beat.At
+				select {
+				case ch <- beat:
+				case <-ctx.Done():
+					return
+				}
+			}
+			select {
+			case others <- fencejob.Others(d.machine.State(), view, target, time.Now()):
+			case <-ctx.Done():
+				return
+			}
+			select {
+			case <-tick.C:
+			case <-ctx.Done():
+				return
+			}
+		}
+	})
+	return ch, others, cancel
+}
+
+func logEffect(log logger, e fencing.Effect) {
+	switch e := e.(type) {
+	case fencing.Alarm:
+		log.Error("fencing alarm", "text", e.Text)
+	case fencing.Confirmed:
+		log.Warn("fencing confirmed", "receipt", e.Receipt.String())
+	default:
+		log.Info("fencing", "step", e.String())
+	}
+}

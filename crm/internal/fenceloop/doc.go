@@ -1,0 +1,26 @@
+// Package fenceloop decides what one node does about fencing. The daemon and the
+// simulator both drive it, so the simulator tests the decisions that the daemon makes.
+//
+//	time, state, view, event ─▶ Loop.Step ─▶ Start, Cancel, Proceed, Log
+//	                     ▲                      │
+//	                     └────── driver ◀───────┘  devices, log, disk, timers, resources
+//
+// The loop runs six kinds of job:
+//
+//	ordered.go    fence a node because the log orders it
+//	takeover.go   fence the other half of the voters, without which there is no majority
+//	poweron.go    switch a fenced node on again
+//	recovery.go   switch on a node that an interrupted fencing may have left off
+//	unfence.go    give this node access to its disks
+//	isolation.go  stop resources when this node has no majority, or was fenced and still runs
+//
+// The first two share attempt.go. A job is a sequence of functions, written top to
+// bottom. Each starts a request or a wait (wait.go) and names the function that continues.
+//
+// The loop does no I/O and reads no clock. It does not choose the node to fence
+// (crm/control and membership/core do), nor judge a device's answer (fencing.Operation
+// does). docs/dev/fencing.md lists its rules.
+//
+//	loop := fenceloop.New(name, rand.Float64)
+//	effects := loop.Step(input, fenceloop.Started{Notes: notesOnDisk})
+package fenceloop

@@ -1,0 +1,91 @@
+package fenceloop
+
+import (
+	"github.com/holdfast-ha/holdfast/crm/fencejob"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership/core"
+)
+
+// startRecovery resumes what earlier daemons of this node left unfinished, according to
+// their notes and according to the log.
+func (l *Loop) startRecovery(notes []state.Fencing) {
+	for _, f := range notes {
+		n := &note{f}
+		l.notes[f.Target] = n
+		l.followNote(n, 1)
+	}
+	l.followUnfinished(1)
+}
+
+// followNote checks a note at growing intervals until it is removed or replaced. It holds
+// the target's lock during a check, so it never switches on what an attempt is switching off.
+func (l *Loop) followNote(n *note, round int) {
+	if !l.isCurrent(n) {
+		return
+	}
+	l.sleep(fencejob.Backoff(round), func() {
+		l.lock(l.targets, n.Target, func() {
+			l.checkNote(n, round, func() {
+				l.targets.unlock(n.Target)
+				l.followNote(n, round+1)
+			})
+		})
+	})
+}
+
+func (l *Loop) checkNote(n *note, round int, then func()) {
+	s, v := l.in.State, l.in.View
+	switch {
+	case !l.isCurrent(n):
+	case v.Fence.Name == n.Target || fencejob.Hunted(s, n.Target, v.Quorum): // it is meant to be off
+	case fencejob.Settled(s, n.Target, l.isUp(n.Target), v.Right, v.Quorum, v.Voters(), round):
+		l.removeNote(n)
+	default:
+		l.powerOnBlindly(n.Fencing, round, then)
+		return
+	}
+	then()
+}
+
+// followUnfinished switches on the targets of reboots that the log had assigned to an
+// earlier daemon of this node. It ends when there is a majority, which assigns them anew.
+func (l *Loop) followUnfinished(round int) {
+	l.sleep(fencejob.Backoff(round), func() {
+		if !l.in.View.Quorum {
+			l.powerOnUnfinished(fencejob.Unfinished(l.in.State, l.self, l.in.View.Incarnation), round)
+		}
+	})
+}
+
+func (l *Loop) powerOnUnfinished(rest []state.Fencing, round int) {
+	if len(rest) == 0 {
+		l.followUnfinished(round + 1)
+		return
+	}
+	l.powerOnBlindly(rest[0], round, func() { l.powerOnUnfinished(rest[1:], round) })
+}
+
+// powerOnBlindly switches on a node that may be off; that does no harm if it is on. It is
+// cancelled when the node is heard or a takeover needs it off, so that a slow device
+// does not delay the node's next fencing.
+func (l *Loop) powerOnBlindly(f state.Fencing, round int, then func()) {
+	unwanted := func() bool { return l.isUp(f.Target) || l.in.View.Fence.Name == f.Target }
+	if unwanted() || l.recovering[f.Target] {
+		then()
+		return
+	}
+	j, ended := &job{}, false
+	l.recovering[f.Target] = true
+	l.when(func() bool { return ended || unwanted() }, func() { l.cancel(j) })
+	l.log(Warn, "an interrupted fencing may have left a node off: switching it on", "target", f.Target, "boot", f.Boot, "attempt", round)
+	l.powerOn(j, l.in.State, fencejob.Revive(f.Target, f.Boot, round, nil), func(stillOff string) {
+		ended = true
+		delete(l.recovering, f.Target)
+		if stillOff != "" && !j.cancelled {
+			l.log(Error, "the node can not be switched on", "target", f.Target, "error", stillOff)
+		}
+		then()
+	})
+}
+
+func (l *Loop) isUp(node string) bool { return l.in.View.Named(node).State == core.Up }

@@ -1,0 +1,113 @@
+package fenceloop
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/fencejob"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership/core"
+)
+
+// takeover fences the other one of two voters, or one node of the other half of more.
+// There is no majority that could order this, so the membership requests it. Attempts
+// are repeated until one succeeds or the request is withdrawn.
+type takeover struct {
+	job
+	loop      *Loop
+	request   core.TakeoverRequest
+	state     *state.State // when the request was seen
+	begun     int64        // Unix milliseconds; part of the fencing's ID
+	attempts  int
+	confirmed bool // the target is off
+}
+
+// rebootPoll is how often a paused takeover checks whether its target has rebooted. It
+// is also the shortest pause between attempts.
+const rebootPoll = 200 * time.Millisecond
+
+// followTakeoverRequest replaces the takeover when the request changes. A successful
+// takeover ends the request too, and is not cancelled: it has yet to switch its target on.
+func (l *Loop) followTakeoverRequest() {
+	old, request := l.takeover, l.in.View.Fence
+	if request == old.request {
+		return
+	}
+	if !old.confirmed {
+		l.cancel(&old.job)
+	}
+	l.takeover = &takeover{loop: l, request: request, begun: old.begun}
+	if request.ID != 0 {
+		l.takeover.start()
+	}
+}
+
+// start lets the less important side wait, so that the two rarely switch each other off.
+// Once a node of the other half is off, that race is decided.
+func (t *takeover) start() {
+	l, r := t.loop, t.request
+	t.state = l.in.State
+	t.begun = max(l.in.Now.UnixMilli(), t.begun+1) // no two takeovers share an ID
+	var delay time.Duration
+	if r.After == 0 {
+		delay = control.RaceDelay(t.state, l.in.Now, l.self, r.Name, Presence(l.in.View))
+	}
+	l.log(Warn, "fencing the other node, to take over", "target", r.Name, "boot", r.Boot, "reason", r.Reason, "after", delay)
+	t.attemptAfter(delay)
+}
+
+// attemptAfter pauses before the next attempt. The pause ends early when the target is
+// heard in a later boot, which proves as much as a device could.
+func (t *takeover) attemptAfter(pause time.Duration) {
+	if pause <= 0 {
+		t.attempt()
+		return
+	}
+	t.loop.sleep(min(pause, rebootPoll), func() {
+		switch {
+		case t.cancelled:
+		case t.loop.in.View.Named(t.request.Name).Boot > t.request.Boot:
+			t.attempt()
+		default:
+			t.attemptAfter(pause - rebootPoll)
+		}
+	})
+}
+
+func (t *takeover) attempt() {
+	t.attempts++
+	f := state.Fencing{
+		ID: fencejob.TakeOverID(time.UnixMilli(t.begun)), Attempt: t.attempts, Target: t.request.Name, Boot: t.request.Boot,
+		Action: string(fencejob.Action(t.state.Config.Policy)), Reason: t.request.Reason + fencejob.Needed,
+	}
+	a := &attempt{loop: t.loop, job: &t.job, state: t.state, fencing: f, takeover: true, record: t.record, failed: t.failed}
+	a.start()
+}
+
+// record takes over. The target is switched on even if that fails, because there is then
+// no majority without it.
+//
+// Invariant: the target has lost power. A node that is only cut off from its disks still
+// runs, and could take over as well.
+func (t *takeover) record(a *attempt) {
+	r := *a.receipt
+	if !r.Class.Dead() {
+		a.proceed(fmt.Errorf("%s is cut off, but may not be off: taking over needs a device that switches its power", r.Target))
+		return
+	}
+	t.confirmed = true
+	cmd := state.Command{By: t.loop.self, TakeOver: &state.TakeOver{Reason: a.fencing.Reason, Begun: t.begun, Receipt: r, Wakes: a.powersOn}}
+	t.loop.request(TakeOver{r, cmd}, func(d Done) {
+		if d.Err != nil {
+			a.log(Error, "the other node is off, and this one could not take over", "error", d.Err)
+		}
+		a.proceed(nil)
+	})
+}
+
+func (t *takeover) failed(a *attempt, err error) {
+	backoff := fencejob.Backoff(t.attempts)
+	a.log(Error, "fencing failed: nobody takes over, and what runs goes on", "error", err, "next", backoff)
+	t.attemptAfter(backoff)
+}

@@ -1,0 +1,36 @@
+package fenceloop
+
+import (
+	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/membership/core"
+)
+
+// Joined reports whether n, this node's entry in the state, counts the running daemon as
+// a member. n may be nil.
+func Joined(n *state.Node, v core.View) bool {
+	return n != nil && n.Phase == state.PhaseMember && n.Boot == v.Boot && n.Incarnation == v.Incarnation
+}
+
+// Heartbeat is the latest heartbeat of a target, for a running [Fence]. Its time is zero
+// if the target was never heard.
+func Heartbeat(s *state.State, v core.View, target string) fencing.TargetBeat {
+	m, n := v.Named(target), s.Nodes[target]
+	return fencing.TargetBeat{Boot: m.Boot, At: m.LastHeard, Joined: n != nil && n.Boot == m.Boot}
+}
+
+// Presence translates the failure detector's view of each member for package control.
+func Presence(v core.View) map[string]control.Presence {
+	out := make(map[string]control.Presence, len(v.Members))
+	for _, m := range v.Members {
+		if m.Witness {
+			continue // it runs nothing, so nobody needs to know whether it is off
+		}
+		out[m.Name] = control.Presence{
+			Boot: m.Boot, Lost: m.State == core.StateLost, Up: m.State == core.Up, Votes: m.Voter && !m.Rests, Incarnation: m.Incarnation, Returning: m.Returning,
+			Needed: m.State == core.Up && v.Needs(m.Name),
+		}
+	}
+	return out
+}

@@ -1,0 +1,134 @@
+package sim
+
+import (
+	"fmt"
+
+	"github.com/holdfast-ha/holdfast/crm/fencejob"
+	"github.com/holdfast-ha/holdfast/crm/internal/fenceloop"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/fencing/builtin/reservation"
+	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
+	"github.com/holdfast-ha/holdfast/membership/core"
+)
+
+// fenceDriver carries out the effects of the fencing loop under virtual time.
+type fenceDriver struct {
+	fenceLoop   *fenceloop.Loop
+	fenceEvents []fenceloop.Event // the first one is being handled
+	fenceOps    map[fenceloop.ID]*fenceOp
+	cancelled   map[fenceloop.ID]bool
+}
+
+func newFenceDriver(h *host) fenceDriver {
+	return fenceDriver{fenceLoop: fenceloop.New(h.name, h.w.rng.Float64), fenceOps: map[fenceloop.ID]*fenceOp{}, cancelled: map[fenceloop.ID]bool{}}
+}
+
+func (d *daemon) startFenceLoop() {
+	var notes []state.Fencing
+	for _, target := range sortedKeys(d.h.notes) {
+		notes = append(notes, d.h.notes[target])
+	}
+	d.stepFencing(fenceloop.Started{Notes: notes})
+}
+
+// stepFencing hands events to the loop. An event that an effect causes at once waits
+// until the remaining effects of that step are carried out.
+func (d *daemon) stepFencing(events ...fenceloop.Event) {
+	stepping := len(d.fenceEvents) > 0
+	d.fenceEvents = append(d.fenceEvents, events...)
+	if stepping {
+		return
+	}
+	for ; len(d.fenceEvents) > 0 && d.h.daemon == d; d.fenceEvents = d.fenceEvents[1:] {
+		in := fenceloop.Input{Now: d.clock(), State: d.state, View: d.node.View(), FailureTimeout: d.h.w.timing.FailureTimeout}
+		for _, effect := range d.fenceLoop.Step(in, d.fenceEvents[0]) {
+			d.applyFenceEffect(effect)
+		}
+	}
+}
+
+func (d *daemon) applyFenceEffect(effect fenceloop.Effect) {
+	switch e := effect.(type) {
+	case fenceloop.Start:
+		d.startFenceRequest(e.ID, e.Request)
+	case fenceloop.Cancel:
+		d.cancelled[e.ID] = true
+		if o := d.fenceOps[e.ID]; o != nil {
+			o.step(fencing.Cancel{Why: "it is not wanted any more"})
+		}
+	case fenceloop.Proceed:
+		d.fenceOps[e.ID].proceed(e.Err)
+	case fenceloop.Log:
+		d.h.w.log(d.h.name, "logs: %s %v", e.Text, e.Fields)
+	}
+}
+
+func (d *daemon) startFenceRequest(id fenceloop.ID, request fenceloop.Request) {
+	done := func(err error) { d.stepFencing(fenceloop.Done{ID: id, Err: err}) }
+	switch r := request.(type) {
+	case fenceloop.Sleep:
+		d.after(r.For, func() { done(nil) })
+	case fenceloop.LearnDevices:
+		d.stepFencing(fenceloop.Done{ID: id, Devices: d.h.w.fenceDevices(r.State)})
+	case fenceloop.Fence:
+		d.startFenceOp(id, r).listen()
+	case fenceloop.PowerOn:
+		d.startFenceOp(id, fenceloop.Fence{Spec: r.Spec})
+	case fenceloop.Unfence:
+		d.unfence(done)
+	case fenceloop.Propose:
+		d.insistWhile(func() bool { return !d.cancelled[id] }, r.Command, firstPause, func(a reply) { done(a.failure()) })
+	case fenceloop.TakeOver:
+		d.takeOver(r.Receipt, r.Command, done)
+	case fenceloop.Barrier:
+		d.barrier(proposalLimit, done)
+	case fenceloop.WriteNote:
+		d.h.notes[r.Fencing.Target] = r.Fencing
+		done(nil)
+	case fenceloop.RemoveNote:
+		delete(d.h.notes, r.Target)
+		done(nil)
+	case fenceloop.AwaitOldAgents:
+		d.awaitOldAgents(done)
+	case fenceloop.StopResource:
+		d.stopWhile(r.Action, func() bool { return fenceloop.StillIsolated(d.state, d.view, r.Index) }, done)
+	case fenceloop.StopAll:
+		d.stopInOrder(d.allStops(), done)
+	default:
+		done(fmt.Errorf("unknown request %T", r))
+	}
+}
+
+// fenceDevices are the configured devices with the abilities of the simulated kind.
+func (w *world) fenceDevices(s *state.State) fenceloop.Devices {
+	list := fencejob.Devices(s.Config.Policy)
+	for i := range list {
+		switch {
+		case w.opts.Disks:
+			list[i].Abilities = reservation.Device{}.Metadata().Abilities()
+		case w.opts.Watchdogs:
+			list[i].Abilities = watchdogonly.Device{}.Metadata().Abilities()
+		}
+	}
+	return fenceloop.Devices{List: list}
+}
+
+// takeOver makes this node a majority, and c the first thing that it decides.
+func (d *daemon) takeOver(r fencing.Receipt, c state.Command, then func(error)) {
+	c.At = d.clock().UnixMilli()
+	data, err := c.Encode()
+	if err != nil {
+		then(err)
+		return
+	}
+	d.ask(proposalLimit, func(key uint64) core.Input {
+		return core.TakeOver{Key: key, Name: r.Target, Boot: r.Boot, Data: data}
+	}, func(a reply) {
+		if a.err == nil {
+			d.h.w.stats.Takeovers++
+			d.h.w.log(d.h.name, "has taken over from %s", r.Target)
+		}
+		then(a.failure())
+	})
+}

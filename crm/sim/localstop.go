@@ -1,0 +1,78 @@
+package sim
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+var errNotStopped = errors.New("the resource was not stopped")
+
+// stopWhile stops or demotes a resource without an order, if that is still wanted when
+// the resource's turn comes.
+func (d *daemon) stopWhile(a policy.Action, wanted func() bool, then func(error)) {
+	a.HistoryID = historyName(a)
+	d.interrupt(&state.Operation{Action: a})
+	enqueue(d.lanes, a.HistoryID, func(done func()) {
+		ended := func(ok bool) {
+			done()
+			if !ok {
+				then(errNotStopped)
+				return
+			}
+			then(nil)
+		}
+		if !wanted() {
+			ended(false)
+			return
+		}
+		d.endOne(a, ended)
+	})
+}
+
+// stopInOrder runs stops one after the other, whatever their results.
+func (d *daemon) stopInOrder(stops []policy.Action, then func(error)) {
+	if len(stops) == 0 {
+		then(nil)
+		return
+	}
+	d.stopWhile(stops[0], func() bool { return true }, func(error) { d.stopInOrder(stops[1:], then) })
+}
+
+// endOne ends one resource and tells the log when there is one again.
+func (d *daemon) endOne(a policy.Action, then func(ok bool)) {
+	name := historyName(a)
+	a.HistoryID = name
+	was := d.wards[name]
+	op := d.runsBefore(d.wards.Before(&state.Operation{Action: a}))
+	d.ends.Begins()
+	d.runAgent(op.Action, func(res agents.Result) {
+		d.h.runs.After(op, res)
+		if was != nil {
+			d.reportThen(name, state.Result{Resource: name, Record: d.wards.EndedAlone(was, &a, res, d.clock())}, d.ends.Heard)
+		} else {
+			d.ends.Heard(0)
+		}
+		then(res.Status == agents.Done && res.Code == agents.OK)
+	})
+}
+
+// allStops are the stops of all monitored resources, in the reverse order of their starts.
+func (d *daemon) allStops() []policy.Action {
+	var started []*state.Operation
+	for _, name := range sortedKeys(d.wards) {
+		started = append(started, d.wards[name].Basis)
+	}
+	slices.SortStableFunc(started, func(a, b *state.Operation) int { return cmp.Or(cmp.Compare(b.Index, a.Index), cmp.Compare(b.ID, a.ID)) })
+	var stops []policy.Action
+	for _, op := range started {
+		a := op.Action
+		a.Task, a.IntervalMS, a.StartDelayMS = policy.TaskStop, 0, 0
+		stops = append(stops, a)
+	}
+	return stops
+}
