@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/fake"
-	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
 // TestDisksAlone: the promises hold also where a node that was fenced runs on, without
@@ -38,7 +37,7 @@ func TestADaemonThatEndsGivesNoOnAnyMore(t *testing.T) {
 	w := newWorld(Options{Seed: 1, Nodes: 3, Disks: true})
 	w.form()
 	h := w.hosts[2]
-	h.daemon.letIn(state.Unfence{Node: h.name, Boot: h.boot, Incarnation: h.daemon.inc, Attempt: 2}) // it asks whether that is still wanted
+	h.daemon.unfence(func(error) { t.Error("the unfencing outlived its daemon") })
 	h.restartDaemon(time.Second)
 	w.run(2 * time.Second)
 	reconfigure(w, Fault{With: 1}, nil, nil) // one more disk: everybody has to be let in anew

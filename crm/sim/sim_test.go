@@ -11,6 +11,7 @@ import (
 // run. What a seed does changes with the code, so each finding has a test of its
 // own, too, where the fault was.
 var past = []Options{
+	{Seed: 77000020, Nodes: 3, Disks: true, Duration: time.Minute},           // without a power device, a takeover failed for ever although its target had rebooted
 	{Seed: 4025593, Nodes: 4, Duration: time.Minute},                         // an agent said of what had never run that it is degraded, and could not stop it
 	{Seed: 4012699, Nodes: 5, Duration: time.Minute},                         // one half had fenced a node of the other, and said that it was on again before it took over
 	{Seed: 4006770, Nodes: 3, Duration: time.Minute},                         // a daemon ended before it heard that a start was refused, so nobody could tell that nothing ran

@@ -43,15 +43,14 @@ func (a *attempt) start() {
 // Invariant: the write of the note has ended before a device is used.
 func (a *attempt) prepare(levels []fencing.Level, err error) {
 	l, f := a.loop, a.fencing
-	if err != nil {
+	if a.takeover && err == nil {
+		if levels = fencing.PowerLevels(levels); len(levels) == 0 {
+			err = fmt.Errorf("no device switches the power of %s off, and one that only cuts it off its disks is not enough to take over", f.Target)
+		}
+	}
+	if err != nil && (a.job.cancelled || !a.targetRebooted()) {
 		a.fail(err)
 		return
-	}
-	if a.takeover {
-		if levels = fencing.PowerLevels(levels); len(levels) == 0 {
-			a.fail(fmt.Errorf("no device switches the power of %s off, and one that only cuts it off its disks is not enough to take over", f.Target))
-			return
-		}
 	}
 	a.log(Warn, "fencing begins", "boot", f.Boot, "action", f.Action, "reason", f.Reason)
 	if v := l.in.View; a.reboots() && (v.Voters() <= 2 || !v.Quorum) {
@@ -59,6 +58,14 @@ func (a *attempt) prepare(levels []fencing.Level, err error) {
 		return
 	}
 	a.run(levels)
+}
+
+// targetRebooted reports whether the target is heard in a later boot. The operation then
+// confirms the fencing without a device, so the lack of one is no obstacle. Two voters
+// that have no power device regain their majority in this way.
+func (a *attempt) targetRebooted() bool {
+	f := a.fencing
+	return f.Boot != 0 && a.loop.in.View.Named(f.Target).Boot > f.Boot
 }
 
 // run starts the operation. It passes on the boot in which the target is heard now, so

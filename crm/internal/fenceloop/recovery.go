@@ -37,7 +37,7 @@ func (l *Loop) checkNote(n *note, round int, then func()) {
 	s, v := l.in.State, l.in.View
 	switch {
 	case !l.isCurrent(n):
-	case v.Fence.Name == n.Target || fencejob.Hunted(s, n.Target, v.Quorum): // it is meant to be off
+	case l.shouldBeOff(n.Target):
 	case fencejob.Settled(s, n.Target, l.isUp(n.Target), v.Right, v.Quorum, v.Voters(), round):
 		l.removeNote(n)
 	default:
@@ -66,10 +66,10 @@ func (l *Loop) powerOnUnfinished(rest []state.Fencing, round int) {
 }
 
 // powerOnBlindly switches on a node that may be off; that does no harm if it is on. It is
-// cancelled when the node is heard or a takeover needs it off, so that a slow device
+// cancelled when the node is heard or is to be fenced, so that a slow device
 // does not delay the node's next fencing.
 func (l *Loop) powerOnBlindly(f state.Fencing, round int, then func()) {
-	unwanted := func() bool { return l.isUp(f.Target) || l.in.View.Fence.Name == f.Target }
+	unwanted := func() bool { return l.isUp(f.Target) || l.shouldBeOff(f.Target) }
 	if unwanted() || l.recovering[f.Target] {
 		then()
 		return
@@ -86,6 +86,11 @@ func (l *Loop) powerOnBlindly(f state.Fencing, round int, then func()) {
 		}
 		then()
 	})
+}
+
+// shouldBeOff reports whether a takeover or a majority wants the node fenced.
+func (l *Loop) shouldBeOff(node string) bool {
+	return l.in.View.Fence.Name == node || fencejob.Hunted(l.in.State, node, l.in.View.Quorum)
 }
 
 func (l *Loop) isUp(node string) bool { return l.in.View.Named(node).State == core.Up }

@@ -64,15 +64,17 @@ func (t *takeover) attemptAfter(pause time.Duration) {
 		t.attempt()
 		return
 	}
-	t.loop.sleep(min(pause, rebootPoll), func() {
-		switch {
-		case t.cancelled:
-		case t.loop.in.View.Named(t.request.Name).Boot > t.request.Boot:
-			t.attempt()
-		default:
-			t.attemptAfter(pause - rebootPoll)
+	l, over := t.loop, false
+	var poll func()
+	poll = func() {
+		over = over || t.cancelled || l.in.View.Named(t.request.Name).Boot > t.request.Boot
+		if !over {
+			l.sleep(rebootPoll, poll)
 		}
-	})
+	}
+	l.sleep(rebootPoll, poll)
+	l.sleep(pause, func() { over = true })
+	l.when(func() bool { return over }, t.attempt)
 }
 
 func (t *takeover) attempt() {
