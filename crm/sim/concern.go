@@ -123,7 +123,8 @@ func (h *host) ended(name string, a policy.Action, was fake.State, res agents.Re
 	if a.Task == policy.TaskStop && !ok && h.ran[name] == h.boot && res.Reason != fake.Refused {
 		h.blamed = later(h.blamed, h.w.now.Add(forgiven)) // it may run on, so the node has to go
 	}
-	if lost := h.collapse(); lost != "" && a.Task == policy.TaskStop && is == fake.Stopped && was == fake.Started {
+	// A fenced boot stops everything, even below a failed stop: it can not write any more.
+	if lost := h.collapse(); lost != "" && !h.fenced() && a.Task == policy.TaskStop && is == fake.Stopped && was == fake.Started {
 		h.w.violate("I13", "%s is stopped on %s while %s stands on it", rsc, h.name, lost)
 	}
 }

@@ -57,10 +57,16 @@ func (w *world) cut(s *fenceOp, x fencing.RunDevice, seen uint64) fencing.Outcom
 	return r.Outcome
 }
 
+// fenced reports whether the log records the host's current boot as fenced.
+func (h *host) fenced() bool {
+	n := h.w.truth.state.Nodes[h.name]
+	return n != nil && n.Phase == state.PhaseDown && n.Fenced && n.Boot == h.boot
+}
+
 // attend is a person who boots machines that were cut off and run on.
 func (w *world) attend() {
 	for _, h := range w.hosts {
-		if n := w.truth.state.Nodes[h.name]; h.up && n != nil && n.Phase == state.PhaseDown && n.Fenced && n.Boot == h.boot {
+		if h.up && h.fenced() {
 			h.stop("it was cut off, and somebody boots it")
 			h.start()
 		}
