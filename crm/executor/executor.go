@@ -196,6 +196,9 @@ func (e *Executor) carryOut(op *state.Operation) {
 		e.report(op, a.HistoryID, Record(agents.Result{Status: agents.Done})) // there is nothing to ask the agent
 		return
 	}
+	if !e.awaitStartDelay(a) {
+		return
+	}
 	res, nameless := e.runNamed(e.ctx, op)
 	if e.ctx.Err() != nil {
 		return // the daemon ends: the next one finds out what is true
@@ -207,6 +210,20 @@ func (e *Executor) carryOut(op *state.Operation) {
 	}
 	e.report(op, a.HistoryID, rec)
 	e.regain(op, recordOf(a), res, nameless)
+}
+
+// awaitStartDelay waits for an order's start-delay, and returns false if the daemon ends
+// first. Only the ordered run waits: a monitor's repetitions and checks after an event do not.
+func (e *Executor) awaitStartDelay(a *policy.Action) bool {
+	if a.StartDelayMS <= 0 {
+		return true
+	}
+	select {
+	case <-time.After(time.Duration(a.StartDelayMS) * time.Millisecond):
+		return true
+	case <-e.ctx.Done():
+		return false
+	}
 }
 
 // before stops the monitors that an operation would disturb, and returns the operation as
@@ -258,12 +275,6 @@ func (e *Executor) ask(ctx context.Context, op *state.Operation) agents.Result {
 	req, hidden, err := e.request(op, spec, needsSecrets)
 	if err != nil {
 		return agents.Result{Status: agents.Done, Code: agents.ErrInstalled, Reason: err.Error()}
-	}
-	if d := time.Duration(op.Action.StartDelayMS) * time.Millisecond; d > 0 {
-		select {
-		case <-time.After(d):
-		case <-ctx.Done():
-		}
 	}
 	res := agent.Run(ctx, req)
 	res.Reason, res.Output = fenceagent.Hide(hidden, res.Reason), fenceagent.Hide(hidden, res.Output)
