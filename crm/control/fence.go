@@ -78,9 +78,6 @@ func (t *turn) fenceOne(d *Decision, a policy.Action) {
 		Left: n.Phase == state.PhaseDown,
 	}
 	begin.Fell = t.executorLost(s.Fencing[a.Node])
-	if cmd := (state.Command{FenceBegin: begin}); cmd.TooNew(t.c.format) != nil {
-		begin.Causes, begin.Fell = nil, false // an older member could not read them
-	}
 	if t.propose(fmt.Sprintf("fence %s %d %d", a.Node, n.Boot, attempt), state.Command{FenceBegin: begin}) {
 		t.note("fence %s (boot %d) by %s, attempt %d: %s", a.Node, n.Boot, executor, attempt, begin.Reason)
 	}

@@ -138,7 +138,7 @@ func (d *Daemon) carryOut(ctx context.Context, effects []control.Effect, answers
 
 func (d *Daemon) proposeFor(ctx context.Context, p control.Propose, answers chan<- control.Answered) {
 	a := control.Answered{Tag: p.Tag}
-	data, err := p.Command.Encode()
+	data, err := p.Command.EncodeFor(d.member.View().Format)
 	if err == nil {
 		wait, cancel := context.WithTimeout(ctx, proposalLimit)
 		defer cancel()

@@ -12,12 +12,10 @@ import (
 // Propose brings a command to the log and waits until it is applied here.
 func (d *Daemon) Propose(ctx context.Context, cmd state.Command) (state.Outcome, error) {
 	cmd.At = time.Now().UnixMilli()
-	format := d.member.View().Format
-	cmd.Fit(format)
-	if r := cmd.TooNew(format); r != nil {
+	data, err := cmd.EncodeFor(d.member.View().Format)
+	if r, ok := errors.AsType[*state.Refusal](err); ok {
 		return state.Outcome{Refused: r}, nil
 	}
-	data, err := cmd.Encode()
 	if err != nil {
 		return state.Outcome{}, err
 	}

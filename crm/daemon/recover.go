@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
 // Prospect says what this node would go on with alone.
@@ -26,7 +27,7 @@ func (d *Daemon) Prospect(ctx context.Context) (*api.Recovery, error) {
 // Recover makes this node a majority by itself.
 func (d *Daemon) Recover(ctx context.Context, off []string, cmd state.Command) error {
 	cmd.At = time.Now().UnixMilli()
-	data, err := cmd.Encode()
+	data, err := cmd.EncodeFor(core.Format) // a recovery raises the log to this program's format
 	if err != nil {
 		return err
 	}

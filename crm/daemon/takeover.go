@@ -20,7 +20,7 @@ func (d *Daemon) takeOver(ctx context.Context, r fencing.Receipt, cmd state.Comm
 	ctx, cancel := context.WithTimeout(ctx, proposalLimit)
 	defer cancel()
 	cmd.At = time.Now().UnixMilli()
-	data, err := cmd.Encode()
+	data, err := cmd.EncodeFor(d.member.View().Format)
 	if err != nil {
 		return err
 	}

@@ -158,8 +158,8 @@ func newClusterOver(t *testing.T, cfg hosts.Config, links int) *cluster {
 		t.Fatal(err)
 	}
 	cfg.WithSystemd = true
+	cfg.Files = append([]hosts.File{{Path: "/usr/local/bin/crm", Mode: 0o755, From: binary}}, cfg.Files...) // a test may replace it
 	cfg.Files = append(cfg.Files,
-		hosts.File{Path: "/usr/local/bin/crm", Mode: 0o755, From: binary},
 		hosts.File{Path: "/usr/lib/holdfast/fence/fence_hosts", Link: "/usr/local/bin/crm"},
 		hosts.File{Path: "/etc/nginx/nginx.conf", Data: []byte(nginxConf)},
 		hosts.File{Path: "/srv/www/.keep"},
@@ -282,6 +282,12 @@ func (c *cluster) whole(s *api.Status) bool {
 // configure replaces the configuration.
 func (c *cluster) configure(clusterBody string, parts ...string) {
 	c.t.Helper()
+	c.configureOn("n1", clusterBody, parts...)
+}
+
+// configureOn replaces the configuration through one host's daemon.
+func (c *cluster) configureOn(host, clusterBody string, parts ...string) {
+	c.t.Helper()
 	text := fmt.Sprintf(`cluster "test" { %s }
 fence "fence_hosts" "power" {
   targets = [%s]
@@ -292,7 +298,7 @@ defaults "resource" { resource-stickiness = 100 }
 %s`, clusterBody, strings.Join(c.lab.Hosts(), ", "), hosts.FenceSocket, strings.Join(parts, "\n"))
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
-	client := c.client("n1")
+	client := c.client(host)
 	defer client.Close()
 	now, err := client.Config(ctx)
 	if err != nil {

@@ -216,12 +216,11 @@ func (d *daemon) resolve(key uint64, r reply) {
 // propose brings a command to the log.
 func (d *daemon) propose(c state.Command, term uint64, then func(reply)) {
 	c.At = d.clock().UnixMilli()
-	c.Fit(d.view.Format)
-	if r := c.TooNew(d.view.Format); r != nil {
+	data, err := c.EncodeFor(d.view.Format)
+	if r, ok := errors.AsType[*state.Refusal](err); ok {
 		then(reply{out: state.Outcome{Refused: r}})
 		return
 	}
-	data, err := c.Encode()
 	if err != nil {
 		then(reply{err: err})
 		return

@@ -6,71 +6,89 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Format returns the log format that a command needs (membership/core numbers them). The
-// proposer must check that the log has reached it, because a member with an older program
-// would apply the entry differently and its state would diverge.
+// EncodeFor renders a command for a log whose format is inForce. Everything that the daemon
+// or the simulator proposes goes through it. It leaves out new fields that the cluster can do
+// without, and returns a [*Refusal] if the command still needs a newer format.
 //
-// Apply may change what an entry means only by a new command or a new field, and
-// each of these gets the next number here.
+// Invariant: an entry holds nothing that is newer than the log's format. A member with an
+// older program would skip the entry while the others apply it, and its state would diverge.
+func (c *Command) EncodeFor(inForce uint64) ([]byte, error) {
+	own := *c
+	own.Fit(inForce)
+	if r := own.TooNew(inForce); r != nil {
+		return nil, r
+	}
+	return own.Encode()
+}
+
+// Format returns the log format that a command needs (membership/core numbers them).
+//
+// Apply may change what an entry means, or fill a new field of the state, only for a new
+// command or a new field, and each of these gets the next number here.
 func (c *Command) Format() uint64 {
-	if c.Result != nil && c.Result.Record.NeverRan || c.FenceBegin != nil && (len(c.FenceBegin.Causes) > 0 || c.FenceBegin.Left || c.FenceBegin.Fell) {
+	format := max(c.formatWithoutConfig(), c.SetConfig.format())
+	if c.RestoreBackup != nil {
+		format = max(format, c.RestoreBackup.Config.format())
+	}
+	return format
+}
+
+func (c *Command) formatWithoutConfig() uint64 {
+	switch {
+	case c.Results != nil, c.Restart != nil, c.SetCluster != nil,
+		c.Join != nil && c.Join.Remember,
+		c.Left != nil && c.Left.Recalls,
+		c.Forget != nil && c.Forget.Idle,
+		c.Begin != nil && slices.ContainsFunc(c.Begin.Ops, func(op Operation) bool { return op.Remember }),
+		c.Result != nil && (c.Result.Void || c.Result.Record.NeverRan),
+		c.FenceBegin != nil && (len(c.FenceBegin.Causes) > 0 || c.FenceBegin.Left || c.FenceBegin.Fell),
+		c.FenceEnd != nil && len(c.FenceEnd.Doubts) > 0,
+		c.Cleanup != nil && c.Cleanup.Look,
+		c.SetAttribute != nil && (c.SetAttribute.Utilization || c.SetAttribute.Resource != ""),
+		c.StartMove != nil && c.StartMove.Returns,
+		c.RestoreBackup != nil && c.RestoreBackup.Settings.needsFormat8():
 		return 8
-	}
-	if c.FenceEnd != nil && len(c.FenceEnd.Doubts) > 0 {
-		return 8
-	}
-	if c.Join != nil && c.Join.Remember || c.Left != nil && c.Left.Recalls || c.Result != nil && c.Result.Void {
-		return 8
-	}
-	if c.Begin != nil && slices.ContainsFunc(c.Begin.Ops, func(op Operation) bool { return op.Remember }) {
-		return 8
-	}
-	if c.Cleanup != nil && c.Cleanup.Look {
-		return 8
-	}
-	if c.SetConfig.needsFormat8() || c.RestoreBackup != nil && c.RestoreBackup.Config.needsFormat8() {
-		return 8
-	}
-	if c.SetAttribute != nil && c.SetAttribute.Utilization || c.Forget != nil && c.Forget.Idle {
-		return 8
-	}
-	if c.SetConfig != nil && c.SetConfig.Cluster.HealthPort != 0 {
-		return 8
-	}
-	if c.SetConfig.promotesBuiltIn() || c.RestoreBackup != nil && c.RestoreBackup.Config.promotesBuiltIn() {
-		return 8
-	}
-	if c.Results != nil || c.Restart != nil || c.SetCluster != nil || c.RestoreBackup != nil && c.RestoreBackup.Settings.Cluster != (ClusterSetting{}) {
-		return 8
-	}
-	if c.SetConfig != nil && len(c.SetConfig.Cluster.Priorities) > 0 {
-		return 7
-	}
-	if c.Woken != nil && c.Woken.looksAgain() {
+	case c.Woken != nil && c.Woken.looksAgain():
 		return 6
-	}
-	if c.Unfence != nil || c.Unfenced != nil || c.Recovered != nil || c.RestoreBackup != nil {
+	case c.Unfence != nil, c.Unfenced != nil, c.Recovered != nil, c.RestoreBackup != nil:
 		return 5
-	}
-	if c.SetConfig != nil && c.SetConfig.Cluster.KeepVotes {
-		return 4
-	}
-	if c.TakeOver != nil {
+	case c.TakeOver != nil:
 		return 3
-	}
-	if c.SetConfig != nil && (c.SetConfig.Cluster.WatchdogMS != 0 || c.SetConfig.Cluster.FenceTestMS != 0) {
-		return 2
-	}
-	if c.Wake != nil || c.Woken != nil || c.Alerted != nil || c.ForgetFencings != nil || c.Watched != nil || c.FenceEnd != nil && c.FenceEnd.Wakes {
-		return 2
-	}
-	if c.SetAttribute != nil && (c.SetAttribute.Lasting || c.SetAttribute.Node == "") {
+	case c.Wake != nil, c.Woken != nil, c.Alerted != nil, c.ForgetFencings != nil, c.Watched != nil,
+		c.FenceEnd != nil && c.FenceEnd.Wakes,
+		c.SetAttribute != nil && (c.SetAttribute.Lasting || c.SetAttribute.Node == ""):
 		return 2
 	}
 	return 1
 }
 
-// needsFormat8 says whether a configuration comes with something that format 8 brought.
+// format returns the log format that a configuration needs, whether it is applied or restored.
+func (c *SetConfig) format() uint64 {
+	switch {
+	case c == nil:
+		return 1
+	case c.needsFormat8(), c.Cluster.HealthPort != 0, c.usesFormat8Agent():
+		return 8
+	case len(c.Cluster.Priorities) > 0:
+		return 7
+	case c.Cluster.KeepVotes:
+		return 4
+	case c.Cluster.WatchdogMS != 0, c.Cluster.FenceTestMS != 0:
+		return 2
+	}
+	return 1
+}
+
+func (s *Settings) needsFormat8() bool {
+	for _, m := range s.Moves {
+		if m.Returns {
+			return true
+		}
+	}
+	return s.Cluster != ClusterSetting{}
+}
+
+// needsFormat8 says whether a configuration has something that withoutFormat8 leaves out.
 func (c *SetConfig) needsFormat8() bool {
 	return c != nil && (len(c.Ends)+len(c.Remains)+len(c.Again)+len(c.Unproven) > 0 || c.Policy != nil && slices.ContainsFunc(c.Policy.Constraints, inSpread))
 }
@@ -97,14 +115,16 @@ func (c SetConfig) withoutFormat8() SetConfig {
 	return c
 }
 
-// promotesBuiltIn says whether a built-in agent has the promoted role. The engine of an older
-// program ignores such a clone, and would stop it.
-func (c *SetConfig) promotesBuiltIn() bool {
-	if c == nil || c.Policy == nil {
+// usesFormat8Agent says whether a resource has an agent that older programs lack. They could
+// not probe or stop it, and their engine would stop a promotable clone of a built-in agent.
+func (c *SetConfig) usesFormat8Agent() bool {
+	if c.Policy == nil {
 		return false
 	}
 	found := false
-	look := func(r *policy.Resource) { found = found || r.Class != "ocf" && policy.Promotable(r.Class, r.Type) }
+	look := func(r *policy.Resource) {
+		found = found || r.Class == "lsb" || r.Class == "service" || r.Class != "ocf" && policy.Promotable(r.Class, r.Type)
+	}
 	eachResource(c.Policy.Resources, look)
 	eachResource(c.Policy.Templates, look)
 	return found
@@ -149,6 +169,11 @@ func (c *Command) Fit(inForce uint64) {
 		own := *c.Left
 		own.Recalls = false
 		c.Left = &own
+	}
+	if c.FenceBegin != nil {
+		own := *c.FenceBegin
+		own.Causes, own.Fell = nil, false // the fencing goes ahead without a record of them
+		c.FenceBegin = &own
 	}
 	if c.FenceEnd != nil && len(c.FenceEnd.Doubts) > 0 {
 		own := *c.FenceEnd

@@ -1,0 +1,239 @@
+package hosts_test
+
+import (
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership/core"
+)
+
+// The release that clusters are upgraded from, and its log format.
+const (
+	release       = "284fcca"
+	releaseFormat = 7
+)
+
+// The steps of docs/install.md for one node.
+const (
+	upgradeSteps = "install -m 755 /opt/crm-new /usr/local/bin/crm && systemctl kill --kill-who=main --signal=KILL holdfast"
+	goBackSteps  = "install -m 755 /opt/crm-old /usr/local/bin/crm && systemctl restart holdfast && rm -rf /run/holdfast/started"
+)
+
+// workers run on every node, so that each daemon that is replaced has a process to adopt.
+const workers = `clone "workers" {
+  resource "process" "worker" {
+    command = "/bin/sleep 86400"
+    op "monitor" { interval = "5s" }
+  }
+}`
+
+// TestUpgrade takes a cluster from the release to this program, node by node, while a
+// client uses the service. The mixed cluster has to work under a leader of either version.
+func TestUpgrade(t *testing.T) {
+	old := releasedProgram(t)
+	current, err := program()
+	if err != nil {
+		t.Fatal(err)
+	}
+	began := time.Now()
+	c := newCluster(t, 3,
+		hosts.File{Path: "/usr/local/bin/crm", Mode: 0o755, From: old},
+		hosts.File{Path: "/opt/crm-old", Mode: 0o755, From: old},
+		hosts.File{Path: "/opt/crm-new", Mode: 0o755, From: current},
+	)
+	c.configure("", group(), workers)
+	c.awaitOn(began, 30*time.Second)
+
+	t.Log("the leader is upgraded, and goes back")
+	leader := c.await("all vote", 40*time.Second, c.whole).Cluster.Leader
+	c.replaceDaemon(leader, upgradeSteps, releaseFormat)
+	c.replaceDaemon(leader, goBackSteps, releaseFormat)
+
+	last := c.await("all vote", 40*time.Second, c.whole).Cluster.Leader
+	others := slices.DeleteFunc(c.lab.Hosts(), func(name string) bool { return name == last })
+	first, second := others[0], others[1]
+
+	t.Log("an old leader")
+	c.moveAndCompare(first)
+	c.replaceDaemon(first, upgradeSteps, releaseFormat)
+	c.wantLeader(last)
+	c.addAndRemove(last, first)
+	c.failOver(first)
+	c.moveAndCompare(second)
+	c.replaceDaemon(second, upgradeSteps, releaseFormat)
+
+	t.Log("a new leader")
+	c.moveAndCompare(last)
+	c.failOver(last)
+	c.wantLeader(first, second)
+	c.addAndRemove(first, last)
+	c.moveAndCompare(last)
+	c.moveAndCompare(first)
+
+	t.Log("one node goes back")
+	c.replaceDaemon(first, goBackSteps, releaseFormat)
+	c.moveAndCompare(last)
+
+	t.Log("all are upgraded")
+	c.replaceDaemon(first, upgradeSteps, releaseFormat)
+	c.replaceDaemon(last, upgradeSteps, core.Format)
+	c.addAndRemove(last, first)
+	c.moveAndCompare(second)
+	c.neverTwo()
+	t.Logf("took %v without the builds", time.Since(began).Round(time.Second))
+}
+
+// releasedProgram builds the release from the repository's history.
+func releasedProgram(t *testing.T) string {
+	if reasons := hosts.Missing(true); len(reasons) > 0 {
+		t.Skipf("left out: %s", strings.Join(reasons, "; "))
+	}
+	if testing.Short() {
+		t.Skip("left out: boots hosts (-short)")
+	}
+	dir := t.TempDir()
+	if out, err := exec.Command("git", "-C", "../..", "archive", "-o", filepath.Join(dir, "source.tar"), release).CombinedOutput(); err != nil {
+		t.Skipf("left out: needs git and a clone with commit %s: %v: %s", release, err, out)
+	}
+	build := exec.Command("sh", "-c", "tar -xf source.tar && CGO_ENABLED=0 go build -buildvcs=false -trimpath -ldflags '-s -w' -o crm-old ./crm")
+	build.Dir = dir
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("building %s: %v: %s", release, err, out)
+	}
+	return filepath.Join(dir, "crm-old")
+}
+
+// replaceDaemon runs the steps on a host, and expects the log to have a format afterwards.
+func (c *cluster) replaceDaemon(host, steps string, format uint64) {
+	c.t.Helper()
+	c.await("all vote", 40*time.Second, c.whole)
+	was := c.equalStates().Nodes[host].Incarnation
+	c.untouched("replacing the daemon of "+host, func() {
+		mustExec(c.t, c.lab, host, "sh", "-c", steps)
+		c.await("the next daemon has joined, and the log has the expected format", 30*time.Second, func(s *api.Status) bool {
+			joined := slices.ContainsFunc(s.Nodes, func(n api.Node) bool { return n.Name == host && n.Incarnation > was })
+			return joined && c.whole(s) && c.logFormat() == format
+		})
+	})
+}
+
+// logFormat asks every host, because the release does not report the format.
+func (c *cluster) logFormat() (format uint64) {
+	for _, host := range c.lab.Hosts() {
+		client := c.client(host)
+		if answer, err := client.Cluster(c.t.Context()); err == nil {
+			format = max(format, answer.Format)
+		}
+		client.Close()
+	}
+	return format
+}
+
+// addAndRemove adds a resource through one host and removes it through another.
+func (c *cluster) addAndRemove(adds, removes string) {
+	c.t.Helper()
+	holders := func() (count int) {
+		c.equalStates()
+		for _, host := range c.lab.Hosts() {
+			count += strings.Count(mustExec(c.t, c.lab, host, "ip", "-o", "address"), "10.77.0.101/")
+		}
+		return count
+	}
+	c.untouched("adding and removing a resource", func() {
+		c.configureOn(adds, "", group(), workers, `resource "vip" "extra" { ip = "10.77.0.101/24" }`)
+		added := holders()
+		c.configureOn(removes, "", group(), workers)
+		if left := holders(); added != 1 || left != 0 {
+			c.t.Fatalf("%d hosts had the added address, and %d after its removal", added, left)
+		}
+	})
+}
+
+// untouched checks that a change stops, starts and fences nothing of what runs.
+func (c *cluster) untouched(what string, change func()) {
+	c.t.Helper()
+	running := func() map[string]any {
+		s := c.equalStates()
+		facts := map[string]any{"fencings": len(s.FenceLog), "observed starts": len(c.seen.Spans())}
+		for host, n := range s.Nodes {
+			facts[host+" failures"] = len(n.Failures)
+			facts[host+" processes"] = mustExec(c.t, c.lab, host, "pgrep", "-x", "nginx|sleep")
+			for _, name := range []string{"data", "address", "web"} {
+				facts[host+" "+name], _ = n.History[name].LastRecord(name)
+			}
+		}
+		return facts
+	}
+	before, began := running(), time.Now()
+	change()
+	if diff := cmp.Diff(before, running()); diff != "" {
+		c.t.Fatalf("%s touched the services:\n%s", what, diff)
+	}
+	c.awaitOn(began, 10*time.Second)
+	c.t.Logf("%s: the longest pause between answers was %s", what, ms(c.outage(began)))
+}
+
+// moveAndCompare moves the service to a host, with that host's own program, and compares the states.
+func (c *cluster) moveAndCompare(host string) {
+	c.t.Helper()
+	if from := c.awaitOn(time.Now(), 20*time.Second); from != host {
+		mustExec(c.t, c.lab, host, "crm", "-y", "resource", "move", "service", host)
+		if on := c.awaitOn(time.Now(), 20*time.Second, from); on != host {
+			c.t.Fatalf("the service was moved to %s and is on %s", host, on)
+		}
+	}
+	c.equalStates()
+}
+
+// failOver kills the host that runs the service, and waits until it is a member again.
+func (c *cluster) failOver(host string) {
+	c.t.Helper()
+	killed := time.Now()
+	if err := c.lab.Kill(host); err != nil {
+		c.t.Fatal(err)
+	}
+	c.awaitOn(killed, 30*time.Second, host)
+	c.fencedFirst(host, killed)
+	c.await(host+" is back", 40*time.Second, c.settled)
+	c.equalStates()
+}
+
+func (c *cluster) wantLeader(among ...string) {
+	c.t.Helper()
+	if leader := c.await("all is quiet", 20*time.Second, c.settled).Cluster.Leader; !slices.Contains(among, leader) {
+		c.t.Fatalf("%s leads, want one of %v", leader, among)
+	}
+}
+
+// equalStates waits until the cluster is quiet and all nodes have applied the same entries,
+// and checks that they have the same state.
+func (c *cluster) equalStates() *state.State {
+	c.t.Helper()
+	var common *state.State
+	c.await("all is quiet, and all nodes are at one index", 30*time.Second, func(status *api.Status) bool {
+		for i, host := range c.lab.Hosts() {
+			client := c.client(host)
+			s, err := client.State(c.t.Context())
+			client.Close()
+			if err != nil || s.Index != status.Index {
+				return false
+			}
+			if i == 0 {
+				common = s
+			} else if diff := cmp.Diff(common, s); diff != "" {
+				c.t.Fatalf("at index %d the state of %s differs from that of n1:\n%s", s.Index, host, diff)
+			}
+		}
+		return c.settled(status)
+	})
+	return common
+}

@@ -1,0 +1,133 @@
+package state
+
+import (
+	"cmp"
+	"errors"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// releasedFormat is the log format of the release whose fields testdata/released-fields.txt lists.
+const releasedFormat = 7
+
+// eachNewField calls visit for every JSON field below root that the release lacks, on every
+// path that leads to it. During the call, that field alone is set in root.
+func eachNewField(t *testing.T, root any, visit func(path, tag string)) {
+	text, err := os.ReadFile("testdata/released-fields.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	released := map[string][]string{}
+	for line := range strings.Lines(string(text)) {
+		name, fields, _ := strings.Cut(line, ":")
+		released[name] = strings.Fields(fields)
+	}
+	var walk func(v reflect.Value, path string, above []reflect.Type, visit func(path, tag string))
+	walk = func(v reflect.Value, path string, above []reflect.Type, visit func(path, tag string)) {
+		defer v.SetZero()
+		switch v.Kind() {
+		case reflect.Pointer:
+			walk(fill(v).Elem(), path, above, visit)
+		case reflect.Slice:
+			walk(fill(v).Index(0), path, above, visit)
+		case reflect.Map:
+			value := reflect.New(v.Type().Elem()).Elem()
+			walk(value, path, above, func(path, tag string) {
+				fill(v).SetMapIndex(reflect.Zero(v.Type().Key()), value)
+				visit(path, tag)
+			})
+		case reflect.Struct:
+			if slices.Contains(above, v.Type()) {
+				return
+			}
+			for field, value := range v.Fields() {
+				tag := field.Tag.Get("json")
+				switch name := cmp.Or(strings.Split(tag, ",")[0], field.Name); {
+				case tag == "-", !field.IsExported():
+				case slices.Contains(released[v.Type().String()], name):
+					walk(value, path+"."+name, append(above, v.Type()), visit)
+				default:
+					fill(value)
+					visit(path+"."+name, tag)
+					value.SetZero()
+				}
+			}
+		}
+	}
+	walk(reflect.ValueOf(root).Elem(), "", nil, visit)
+}
+
+// fill gives v the least value that JSON does not omit.
+func fill(v reflect.Value) reflect.Value {
+	switch t := v.Type(); t.Kind() {
+	case reflect.Pointer:
+		v.Set(reflect.New(t.Elem()))
+	case reflect.Slice:
+		v.Set(reflect.MakeSlice(t, 1, 1))
+	case reflect.Map:
+		v.Set(reflect.MakeMap(t))
+		v.SetMapIndex(reflect.Zero(t.Key()), reflect.Zero(t.Elem()))
+	case reflect.Struct:
+		fill(v.Field(0))
+	case reflect.Bool:
+		v.SetBool(true)
+	case reflect.String:
+		v.SetString("x")
+	default:
+		v.Set(reflect.ValueOf(1).Convert(t))
+	}
+	return v
+}
+
+func TestNewFieldsNeedANewFormat(t *testing.T) {
+	var c Command
+	var stripped []string
+	eachNewField(t, &c, func(path, _ string) {
+		data, err := c.EncodeFor(releasedFormat)
+		if c.Format() <= releasedFormat {
+			t.Errorf("the release does not know %s: give it a format in Command.Format", path)
+		}
+		if _, refused := errors.AsType[*Refusal](err); refused {
+			return
+		}
+		if name := path[strings.LastIndex(path, ".")+1:]; err != nil || strings.Contains(string(data), `"`+name+`":`) {
+			t.Errorf("%s reaches a log of format %d: %s, %v", path, releasedFormat, data, err)
+		}
+		stripped = append(stripped, path)
+	})
+	for _, path := range []string{".join.remember", ".begin.ops.remember", ".result.void", ".left.recalls", ".fence-begin.causes", ".fence-begin.fell", ".fence-end.doubts"} {
+		if !slices.Contains(stripped, path) {
+			t.Errorf("%s must be left out, not refused: a mixed cluster needs the command", path)
+		}
+	}
+}
+
+// The release rejects an entry or a snapshot with an unknown field, even an empty one.
+func TestNewFieldsAreOmittedWhenEmpty(t *testing.T) {
+	for _, root := range []any{&Command{}, &State{}} {
+		eachNewField(t, root, func(path, tag string) {
+			if !strings.Contains(tag, ",omit") {
+				t.Errorf("%T%s needs omitempty, or omitzero for a struct", root, path)
+			}
+		})
+	}
+}
+
+func TestNewAgentsNeedANewFormat(t *testing.T) {
+	for agent, refused := range map[string]bool{
+		"lsb:nginx": true, "service:nginx": true, "holdfast:postgres": true, "holdfast:mariadb": true, "holdfast:vip": false, "ocf:pgsql": false,
+	} {
+		class, name, _ := strings.Cut(agent, ":")
+		config := SetConfig{Policy: &policy.Config{Resources: []policy.Resource{{Class: class, Type: name}}}}
+		for _, c := range []Command{{SetConfig: &config}, {RestoreBackup: &RestoreBackup{Config: config}}} {
+			if _, err := c.EncodeFor(releasedFormat); (err != nil) != refused {
+				t.Errorf("%s: error %v, want a refusal: %v", agent, err, refused)
+			}
+		}
+	}
+}
