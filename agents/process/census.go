@@ -15,6 +15,7 @@ type census struct {
 
 	once   sync.Once
 	marked map[string][]proc.Stat // by the pid file that their environment names
+	tagged map[uint64][]proc.Stat
 	all    []proc.Stat
 }
 
@@ -78,15 +79,26 @@ func newCensus() (*census, error) {
 // withMark are the processes that bear the mark of a pid file. The environments are read
 // once per census.
 func (c *census) withMark(pidfile string) []proc.Stat {
-	c.once.Do(func() {
-		c.marked = map[string][]proc.Stat{}
-		for _, s := range c.all {
-			if file, ok := markOf(s.PID); ok {
-				c.marked[file] = append(c.marked[file], s)
-			}
-		}
-	})
+	c.once.Do(c.index)
 	return c.marked[pidfile]
+}
+
+// withTag are the processes that have the tag of a pid file.
+func (c *census) withTag(pidfile string) []proc.Stat {
+	c.once.Do(c.index)
+	return c.tagged[tagFor(pidfile)]
+}
+
+func (c *census) index() {
+	c.marked, c.tagged = map[string][]proc.Stat{}, map[uint64][]proc.Stat{}
+	for _, s := range c.all {
+		if file, ok := markOf(s.PID); ok {
+			c.marked[file] = append(c.marked[file], s)
+		}
+		if tag := tagOf(s.PID); tag != 0 {
+			c.tagged[tag] = append(c.tagged[tag], s)
+		}
+	}
 }
 
 // markOf is the pid file that a process's environment names. That of a container

@@ -15,7 +15,7 @@
 // found by the mark in its environment (HOLDFAST_PIDFILE).
 //
 //	start   gate (sh, waiting on a pipe) ─▶ pid file written ─▶ gate opens ─▶ exec command ─▶ ready?
-//	stop    stop-signal to the group ─▶ kill-after ─▶ KILL ─▶ nothing of the session is left
+//	stop    stop-signal to the group ─▶ kill-after ─▶ KILL ─▶ no descendant is left
 //	watch   pidfd: an event within milliseconds of the end
 //
 // The gate closes the gap between the birth of the process and the record of
@@ -26,7 +26,7 @@
 //
 //   - two are never started for one resource: a main process, or children that
 //     it left behind, are found first, by the kernel's own records;
-//   - stop succeeds only when nothing of the session is left;
+//   - stop succeeds only when no descendant is left;
 //   - a process of someone else is never signalled;
 //   - the daemon's children are reaped.
 //
@@ -59,6 +59,6 @@
 // a talkative program should log for itself. [Agent.Keep] removes the logs of
 // resources that have been deleted.
 //
-// A command that puts itself into the background in a session of its own is
-// lost to this agent: it must stay in the foreground.
+// The command must stay in the foreground. One that daemonizes counts as failed, and
+// the stop that follows ends the processes that it left (see tag.go).
 package process

@@ -166,6 +166,9 @@ func (a *Agent) launch(ctx context.Context, l launcher, s settings) (identity, e
 		return identity{}, fmt.Errorf("start %q in %s: %w", l.argv[0], s.directory, err)
 	}
 	proc.MakeOrdinary(cmd.Process.Pid)
+	if err := setTag(cmd.Process.Pid, s.pidfile); err != nil {
+		a.log.Warn("if the command daemonizes and overwrites its environment, a stop will not find it", "pid", cmd.Process.Pid, "error", err)
+	}
 	id, err := recordOf(cmd.Process.Pid, s.pidfile)
 	c := a.adopt(s, id, cmd, from)
 	if err == nil {

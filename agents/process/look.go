@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/proc"
@@ -15,7 +16,7 @@ type found struct {
 	main    identity // of the main process, alive or not; pid 0: unknown
 	alive   bool     // whether the main process lives
 	state   byte     // of the main process, if it lives
-	left    []int    // the other living processes of its session, sorted
+	left    []int    // its living descendants, sorted
 }
 
 func (f found) nothing() bool { return !f.alive && len(f.left) == 0 }
@@ -58,12 +59,12 @@ func (a *Agent) look(pidfile string, children bool) (found, error) {
 	if err != nil {
 		return found{}, err
 	}
-	candidates := c.sessions[f.main.pid]
 	if f.main.pid == 0 {
-		candidates = c.withMark(pidfile)
-		if f.findMain(candidates, boot); f.main.pid != 0 {
-			candidates = c.sessions[f.main.pid]
-		}
+		f.findMain(c.withMark(pidfile), boot)
+	}
+	candidates := slices.Concat(c.withMark(pidfile), c.withTag(pidfile))
+	if f.main.pid != 0 {
+		candidates = append(candidates, c.sessions[f.main.pid]...)
 	}
 	for _, s := range candidates {
 		if s.PID != f.main.pid && f.owns(s) {
@@ -71,6 +72,7 @@ func (a *Agent) look(pidfile string, children bool) (found, error) {
 		}
 	}
 	slices.Sort(f.left)
+	f.left = slices.Compact(f.left)
 	return f, nil
 }
 
@@ -84,24 +86,17 @@ func (f *found) findMain(marked []proc.Stat, boot string) {
 	}
 }
 
-// owns says whether a process belongs to the resource: it is in the main
-// process's session, not older, and bears no other mark; or, when there is no
-// record of a main process, it bears our mark and its own leader is gone.
+// owns says whether a process belongs to the resource: it has the resource's mark or tag, or it is
+// in the main process's session, is not older, and has no other resource's mark.
 //
-// The kernel does not use a number again while it still names a session, so
-// membership alone is nearly proof. The marks are for the rest, and are not
-// asked for alone because programs overwrite their environment.
+// The kernel does not use a number again while it still names a session, so membership alone is nearly
+// proof. It is needed for a process without a tag that has overwritten its environment.
 func (f *found) owns(s proc.Stat) bool {
-	if f.main.pid == 0 {
-		if file, ok := markOf(s.PID); !ok || file != f.pidfile {
-			return false
-		}
-		_, err := proc.Read(s.Session)
-		return errors.Is(err, fs.ErrNotExist)
-	}
-	if s.Session != f.main.pid || s.Born < f.main.born {
+	if s.PID == os.Getpid() {
 		return false
 	}
-	file, ok := proc.Variable(s.PID, markVariable)
-	return !ok || file == f.pidfile
+	if file, ok := markOf(s.PID); ok {
+		return file == f.pidfile
+	}
+	return f.main.pid != 0 && s.Session == f.main.pid && s.Born >= f.main.born || hasTag(s.PID, f.pidfile)
 }

@@ -3,10 +3,12 @@ package process
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
+	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 )
 
 // Settle is how long a process without the parameter ready must live before
@@ -66,7 +68,7 @@ func (a *Agent) awaitReady(ctx context.Context, s settings, id identity, before 
 		case <-timer.C:
 		}
 		if !lives(id) {
-			return outcome.Of(agents.ErrGeneric, "%s before it was ready%s", a.obituary(ctx, s.pidfile, id), a.lastWords(s, id))
+			return outcome.Of(agents.ErrGeneric, "%s before it was ready%s%s", a.obituary(ctx, s.pidfile, id), a.daemonized(s, id), a.lastWords(s, id))
 		}
 		if why = t.ask(ctx); why == nil && lives(id) {
 			return agents.Result{Status: agents.Done}
@@ -86,4 +88,15 @@ func (a *Agent) obituary(ctx context.Context, pidfile string, id identity) strin
 		}
 	}
 	return a.epitaph(pidfile, id)
+}
+
+// daemonized is the hint for a command that has ended and left a process in another session, or "".
+func (a *Agent) daemonized(s settings, id identity) string {
+	f, _ := a.look(s.pidfile, true) // without an answer there is no hint
+	for _, pid := range f.left {
+		if p, err := proc.Read(pid); err == nil && p.Session != id.pid {
+			return fmt.Sprintf("; it has daemonized as process %d, but the command must stay in the foreground", pid)
+		}
+	}
+	return ""
 }

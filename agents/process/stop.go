@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 )
 
-// stop ends the process and everything in its session.
+// stop ends the process and its descendants.
 func (a *Agent) stop(ctx context.Context, req agents.Request, s settings) agents.Result {
 	f, err := a.look(s.pidfile, true)
 	if err != nil {
@@ -83,7 +83,7 @@ func (a *Agent) awaitEnd(ctx context.Context, s settings, f found, signal syscal
 	}
 }
 
-// signal sends to the main process's group, and to each process of its session
+// signal sends to the main process's group, and to each descendant
 // that is not in it, exactly to those that were found.
 func (f found) signal(signal syscall.Signal) {
 	if f.alive {
