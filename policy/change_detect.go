@@ -88,6 +88,11 @@ func (m *model) checkOperation(r *resource, n *node, o *OpRecord) {
 		m.cancelChanged(r, n, o)
 		return
 	}
+	if o.DigestsOf != "" {
+		earlier := *o
+		earlier.Operation = o.DigestsOf
+		o = &earlier
+	}
 	switch o.Operation {
 	case TaskMonitor, TaskStart, TaskPromote, TaskMigrateFrom:
 	default:

@@ -100,6 +100,10 @@ type OpRecord struct {
 	SecureDigest  string `json:"secure-digest,omitempty"`
 	SecureParams  string `json:"secure-params,omitempty"`
 	FeatureSet    string `json:"feature-set,omitempty"`
+
+	// DigestsOf is set where the digests are those of an earlier operation, and names it. A demoted
+	// resource still runs with the parameters of its start or promotion.
+	DigestsOf string `json:"digests-of,omitempty"`
 }
 
 // TicketState is a geo-cluster ticket.

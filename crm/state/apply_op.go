@@ -186,9 +186,7 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 	rec.Key = fmt.Sprintf("%s_%s_%d", name, rec.Operation, rec.IntervalMS)
 	rec.ExpectedRC = int64(op.Action.ExpectedRC)
 	rec.Digest = op.Action.Digest
-	if op.Action.Task == policy.TaskDemote && restarting(n, name) {
-		rec.Digest = policy.RestartAsked // its stop is still to come
-	}
+	keepDigests(n, op, &rec)
 	rec.MigrateSource, rec.MigrateTarget = op.Action.MigrateSource, op.Action.MigrateTarget
 	switch op.Action.Task {
 	case policy.TaskNotify:

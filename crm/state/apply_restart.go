@@ -1,6 +1,10 @@
 package state
 
-import "github.com/holdfast-ha/holdfast/policy"
+import (
+	"cmp"
+
+	"github.com/holdfast-ha/holdfast/policy"
+)
 
 // restart marks a resource's running instances as started with outdated parameters. A
 // single plan then stops and starts it and its dependents, and stickiness keeps it on its
@@ -85,4 +89,22 @@ func restarting(n *Node, name string) bool {
 	}
 	last, _ := h.LastRecord(name)
 	return last.Digest == policy.RestartAsked
+}
+
+// keepDigests gives the record of a demotion the digests of the operation before it. The engine compares
+// only the last operation with the configuration, and a demotion applies no parameters.
+//
+// Invariant: a restart that is due, on request or for changed parameters, is still due after a demotion.
+func keepDigests(n *Node, op *Operation, rec *policy.OpRecord) {
+	name := op.Action.HistoryID
+	if op.Action.Task != policy.TaskDemote || n.History[name] == nil {
+		return
+	}
+	switch last, _ := n.History[name].LastRecord(name); {
+	case restarting(n, name):
+		rec.Digest = policy.RestartAsked
+	case op.Remember && last.Digest != "":
+		rec.DigestsOf = cmp.Or(last.DigestsOf, last.Operation)
+		rec.Digest, rec.RestartDigest, rec.RestartParams = last.Digest, last.RestartDigest, last.RestartParams
+	}
 }

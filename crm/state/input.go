@@ -279,9 +279,7 @@ func (n *Node) history(inFlight []*Operation) []policy.ResourceHistory {
 				r.Class, r.Provider, r.Type = op.Class, op.Provider, op.Type
 			}
 			rec := op.pendingRecord()
-			if op.Action.Task == policy.TaskDemote && restarting(n, name) {
-				rec.Digest = policy.RestartAsked // the engine looks at the last operation alone
-			}
+			keepDigests(n, op, &rec)
 			ops = append(ops, rec)
 		}
 		r.Ops = slices.Clip(ops[first:])
