@@ -109,6 +109,8 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 			return replicated.Says(agents.DegradedMaster, "%s: clients can not write", full)
 		case behind != "":
 			return replicated.Says(agents.DegradedMaster, "%s", behind)
+		case op.s.replication == Strict && !c.hasReplica(ctx):
+			return replicated.Says(agents.DegradedMaster, "commits wait: replication is strict, and no replica follows")
 		case others != "":
 			return replicated.Says(agents.DegradedMaster, "a failover may not be possible: %s", others)
 		}
@@ -132,6 +134,12 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return replicated.Says(agents.Degraded, "a failover may not be possible: %s", others)
 	}
 	return nil
+}
+
+// hasReplica says whether a replica confirms the primary's commits.
+func (c session) hasReplica(ctx context.Context) bool {
+	status, err := c.semiSync(ctx)
+	return err == nil && status["clients"] != "0"
 }
 
 // reload takes over changed parameters. The watch goes by them from now on.

@@ -61,6 +61,9 @@ func next(v scene) step {
 			return step{wait: &best}
 		case v.mode == Sync && v.waits != "":
 			return step{wait: new(string)}
+		case v.mode == Strict && v.waits == "": // the mode was changed while the primary was alone
+			absent := nobody
+			return step{wait: &absent}
 		}
 		return step{}
 	}

@@ -116,6 +116,10 @@ func TestItSettles(t *testing.T) {
 		if len(m.record.May) != 0 || m.waits != alone {
 			t.Errorf("%s: alone, %v may, and commits wait for %q, not %q", mode, m.record.May, m.waits, alone)
 		}
+		m.mode = Strict
+		if settle(); m.waits == "" {
+			t.Errorf("from %s to strict without a replica: commits do not wait", mode)
+		}
 	}
 }
 

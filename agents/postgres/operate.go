@@ -119,6 +119,9 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		if full := noRoom(op.s.data); full != "" {
 			return replicated.Says(agents.DegradedMaster, "%s: clients can not write", full)
 		}
+		if op.s.replication == Strict && !c.hasSyncReplica(ctx) {
+			return replicated.Says(agents.DegradedMaster, "commits wait: replication is strict, and no replica follows")
+		}
 		return replicated.Says(agents.RunningMaster, "")
 	}
 	if why := op.hold.view.astray(); why != "" {
@@ -134,6 +137,12 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return replicated.Says(agents.Degraded, "this replica follows nobody: %s", why)
 	}
 	return nil
+}
+
+// hasSyncReplica says whether a replica confirms the primary's commits.
+func (c session) hasSyncReplica(ctx context.Context) bool {
+	rows, err := c.rows(ctx, "SELECT 1 FROM pg_stat_replication WHERE sync_state = 'sync'")
+	return err == nil && len(rows) > 0
 }
 
 // demote makes a replica of a primary. The log of the database ends in order, and the

@@ -516,3 +516,15 @@ func (w *town) noticed(what string) {
 		}
 	}
 }
+
+// With strict replication and no replica, clients hang. The monitor says why.
+func TestStrictWithoutAReplica(t *testing.T) {
+	w := newTown(t)
+	w.do("n1", agents.Start)
+	w.do("n1", agents.Promote)
+	monitor := w.request("n1", agents.Monitor)
+	monitor.Params["replication"] = Strict
+	if r := w.agents["n1"].Run(t.Context(), monitor); r.Code != agents.DegradedMaster || !strings.Contains(r.Reason, "commits wait") {
+		t.Errorf("monitor: %s", r)
+	}
+}

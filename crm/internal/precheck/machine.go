@@ -1,6 +1,7 @@
 package precheck
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -85,7 +86,7 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 		}
 	}
 	if r.Code == agents.OK && a.Reason == "" {
-		a.Reason = remarkOn(q, params)
+		a.Reason = cmp.Or(remarkOn(q, params), remarkOnBoot("/etc", q.Agent, params))
 	}
 	return a
 }
