@@ -41,6 +41,9 @@ type Plan struct {
 	Exposed     []string           `json:"exposed,omitempty"`        // nodes that can be fenced now, and could not be any more
 	Nodes       []policy.NodeView  `json:"nodes"`
 	Placement   []policy.Placement `json:"placement"` // once everything is done
+
+	// AfterPromotion are stopped in Placement, and start once a clone that the plan starts is promoted.
+	AfterPromotion []string `json:"after-promotion,omitempty"`
 }
 
 // Movement is the change of one resource's place or role.
@@ -179,6 +182,7 @@ func (s *Server) compare(from, to *state.State, now time.Time, quorum bool) (*Pl
 	}
 	p.Moves = movements(before.Plan.Placement, after.Plan.Placement)
 	p.Blocked = blocked(after)
+	p.AfterPromotion = s.afterPromotion(p, to, now, quorum)
 	nodes := sortedKeys(to.Nodes)
 	already := before.ExposedAfter(nodes)
 	p.Exposed = slices.DeleteFunc(after.ExposedAfter(nodes), func(n string) bool { return slices.Contains(already, n) })

@@ -38,6 +38,9 @@ func afterwards(p *api.Plan) []string {
 	if ends := stopping(p); len(ends) > 0 {
 		out = append(out, "Will not run anywhere: "+strings.Join(ends, ", "))
 	}
+	if len(p.AfterPromotion) > 0 {
+		out = append(out, "Stopped until an instance is promoted, which its agent decides after the start: "+strings.Join(p.AfterPromotion, ", "))
+	}
 	if moves := moving(p); len(moves) > 0 {
 		out = append(out, "Moves: "+strings.Join(moves, ", "))
 		if balancing(p) {
@@ -67,7 +70,7 @@ func byWhom(m api.ManualRule) string {
 func stopping(p *api.Plan) []string {
 	var out []string
 	for _, m := range p.Moves {
-		if m.Stops() {
+		if m.Stops() && !slices.Contains(p.AfterPromotion, m.Resource) {
 			out = append(out, m.Resource+" ("+strings.Join(nodesOf(m.From), ", ")+")")
 		}
 	}

@@ -81,6 +81,7 @@ func Decode(set Set, opt Options) (*Decoded, Diagnostics) {
 	d.reportUnheeded()
 	d.lintParams()
 	d.lintOwners()
+	d.lintServes()
 	d.lintNested()
 	d.lintBoards()
 	d.lintPlugs()

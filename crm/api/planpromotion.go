@@ -1,0 +1,50 @@
+package api
+
+import (
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// afterPromotion names the resources that a plan leaves stopped only for want of a promoted instance.
+// An agent sets its promotion score after its start, so no plan that starts a clone can show its promotion.
+// The decision is therefore made once more, as if each instance that starts had a score.
+func (s *Server) afterPromotion(p *Plan, to *state.State, now time.Time, quorum bool) []string {
+	placed, scored := byResource(p.Placement), to
+	for _, a := range p.Actions {
+		name := state.BaseName(a.Resource)
+		if a.Task != policy.TaskStart || !allUnpromoted(placed[name]) {
+			continue
+		}
+		score := &state.SetAttribute{Node: a.Node, Name: "master-" + name, Value: "1"}
+		if next, err := imagine(scored, state.Command{SetAttribute: score}, now); err == nil {
+			scored = next
+		}
+	}
+	if scored == to {
+		return nil
+	}
+	c := s.backend.Cluster()
+	steps, err := control.Foresee(scored, now, c.Leader, quorum, c.NeededNodes()...)
+	if err != nil {
+		return nil // the plan stands without this remark
+	}
+	var names []string
+	for _, m := range movements(p.Placement, steps[len(steps)-1].Plan.Placement) {
+		if len(m.From) == 0 {
+			names = append(names, m.Resource)
+		}
+	}
+	return names
+}
+
+func allUnpromoted(instances []policy.Placement) bool {
+	for _, p := range instances {
+		if p.Role != policy.RoleUnpromoted {
+			return false
+		}
+	}
+	return len(instances) > 0
+}

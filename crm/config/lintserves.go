@@ -1,0 +1,63 @@
+package config
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// lintServes objects to a rule that still tests NAME-serves when the database NAME is renamed or removed.
+// The attribute is not set again, so the resources that the rule places would stop.
+func (d *decoder) lintServes() {
+	if d.opt.InForce == nil {
+		return
+	}
+	before := databases(d.opt.InForce)
+	if len(before) == 0 {
+		return
+	}
+	d.objectTo(func(c *policy.Config) (out []objection) {
+		now := databases(c)
+		for _, con := range c.Constraints {
+			if con.Location == nil {
+				continue
+			}
+			for _, attr := range testedAttributes(con.Location.Rules...) {
+				if db, ok := strings.CutSuffix(attr, "-serves"); ok && before[db] && !now[db] {
+					out = append(out, objection{
+						key: con.Location.ID + " " + attr, pos: con.Location.Pos, title: "Attribute of a removed database",
+						text:    fmt.Sprintf("the attribute %s is set by %q, which this change removes: a renamed database sets it under its new name", attr, db),
+						forcing: true, mild: len(now) == 0,
+					})
+				}
+			}
+		}
+		return out
+	})
+}
+
+// databases are the resources whose agent sets the node attribute NAME-serves.
+func databases(c *policy.Config) map[string]bool {
+	out := map[string]bool{}
+	for _, w := range fullResources(c) {
+		if w.spec.Class == agents.BuiltIn && (w.spec.Type == "postgres" || w.spec.Type == "mariadb") {
+			out[w.id] = true
+		}
+	}
+	return out
+}
+
+func testedAttributes(rules ...policy.Rule) (names []string) {
+	for _, r := range rules {
+		for _, c := range r.Conditions {
+			if c.Attribute != nil {
+				names = append(names, c.Attribute.Attribute)
+			} else if c.Rule != nil {
+				names = append(names, testedAttributes(*c.Rule)...)
+			}
+		}
+	}
+	return names
+}

@@ -1,0 +1,30 @@
+package config
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestARuleOnARenamedDatabase(t *testing.T) {
+	const text = `resource "postgres" "%s" {
+  data = "/srv/pg"
+  promotable {}
+}
+resource "vip" "readers" { ip = "10.0.0.9" }
+location "where_served" {
+  resource = readers
+  rule {
+    when  = node.attr.%s-serves != "yes"
+    score = "-INFINITY"
+  }
+}
+`
+	old, _ := decodeText(fmt.Sprintf(text, "db", "db"), Options{})
+	for attribute, refused := range map[string]bool{"db": true, "pg": false} {
+		_, found := decodeText(fmt.Sprintf(text, "pg", attribute), Options{ToRun: true, InForce: old.Policy})
+		if found.HasErrors() != refused || strings.Contains(fmt.Sprint(found), "db-serves is set by") != refused {
+			t.Errorf("with %s-serves: %v", attribute, found)
+		}
+	}
+}
