@@ -127,7 +127,8 @@ func (c *cluster) replaceDaemon(host, steps string, format uint64) {
 }
 
 // logFormat asks every host, because the release does not report the format.
-func (c *cluster) logFormat() (format uint64) {
+func (c *cluster) logFormat() uint64 {
+	format := uint64(releaseFormat)
 	for _, host := range c.lab.Hosts() {
 		client := c.client(host)
 		if answer, err := client.Cluster(c.t.Context()); err == nil {

@@ -117,7 +117,7 @@ func (w *world) fenceDevices(s *state.State) fenceloop.Devices {
 // takeOver makes this node a majority, and c the first thing that it decides.
 func (d *daemon) takeOver(r fencing.Receipt, c state.Command, then func(error)) {
 	c.At = d.clock().UnixMilli()
-	data, err := c.Encode()
+	data, err := c.EncodeFor(d.view.Format)
 	if err != nil {
 		then(err)
 		return
