@@ -35,8 +35,8 @@ type agentSet struct {
 	mariadb   *mariadb.Agent
 }
 
-// MachineAgents are the agents of this machine, to be looked at where no daemon
-// runs. Close it after use.
+// MachineAgents returns this machine's agents, for use without a daemon. Close the result after
+// use.
 type MachineAgents interface {
 	api.AgentSource
 	io.Closer
@@ -45,8 +45,8 @@ type MachineAgents interface {
 // Agents finds the agents of this machine.
 func Agents(cfg Config) (MachineAgents, error) { return newAgentSet(cfg) }
 
-// newAgentSet makes the agents. Those of a whole class are kept even where the
-// class can do nothing on this machine: they say so when they are asked.
+// newAgentSet creates the agents. A class that can not work on this machine is included, and
+// reports that when it is used.
 func newAgentSet(cfg Config) (*agentSet, error) {
 	proc, err := process.New(filepath.Join(cfg.RunDir, "processes"), cfg.Logger)
 	if err != nil {
@@ -79,7 +79,7 @@ func (s *agentSet) Lookup(spec agents.Spec) (agents.Agent, error) {
 	return s.Set.Lookup(spec)
 }
 
-// Close ends what agents do on their own; resources stay as they are.
+// Close ends the agents' background work. Resources keep running.
 func (s *agentSet) Close() error { return errors.Join(s.systemd.Close(), s.vip.Close()) }
 
 // AgentMetadata describes a resource agent.

@@ -12,26 +12,26 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// newsAge is how old an event may be that is still sent: a cluster that was
-// without a controller for longer has more to tell than that.
-const newsAge = 10 * time.Minute
+// maxAlertAge is the age beyond which an event is no longer sent. Events grow that old only while
+// the cluster has no controller.
+const maxAlertAge = 10 * time.Minute
 
-// runAlerts sends what happened, on the node that leads. How far it came is
-// written into the log, where the next leader finds it.
+// runAlerts sends alerts on the leader. It records its progress in the log, so that the next
+// leader continues from there.
 func (d *Daemon) runAlerts(ctx context.Context) {
 	done := uint64(0)
 	var alerts []config.Alert
-	var read *policy.Config // the configuration that they are of
+	var read *policy.Config // the configuration from which the recipients were read
 	for {
-		changed := d.machine.bell.wait()
+		changed := d.machine.changes.wait()
 		if s := d.machine.State(); d.member.View().Leading {
 			done = max(done, s.Alerted)
 			if events := d.machine.news.After(done); len(events) > 0 {
 				done = events[len(events)-1].Index
-				if read != s.Config.Policy { // to read thousands of resources for each event would cost more than all else
+				if read != s.Config.Policy { // scanning thousands of resources for each event would be too slow
 					read, alerts = s.Config.Policy, api.Alerts(s)
 				}
-				d.tellAll(ctx, alerts, events)
+				d.sendToAll(ctx, alerts, events)
 			}
 		}
 		select {
@@ -42,15 +42,14 @@ func (d *Daemon) runAlerts(ctx context.Context) {
 	}
 }
 
-// tellAll sends events to everyone who wants them, each recipient at its own
-// pace, and notes it.
-func (d *Daemon) tellAll(ctx context.Context, alerts []config.Alert, events []alert.Event) {
+// sendToAll sends events to all their recipients concurrently, and records the progress.
+func (d *Daemon) sendToAll(ctx context.Context, alerts []config.Alert, events []alert.Event) {
 	var all sync.WaitGroup
 	told := false
 	for _, a := range alerts {
 		var wanted []alert.Event
 		for _, e := range events {
-			if alert.Wants(a, e) && time.Since(e.At) < newsAge {
+			if alert.Wants(a, e) && time.Since(e.At) < maxAlertAge {
 				wanted = append(wanted, e)
 			}
 		}
@@ -59,7 +58,7 @@ func (d *Daemon) tellAll(ctx context.Context, alerts []config.Alert, events []al
 		}
 		for _, c := range alert.Calls(a) {
 			told = true
-			all.Go(func() { d.tellOne(ctx, c, wanted) })
+			all.Go(func() { d.sendToOne(ctx, c, wanted) })
 		}
 	}
 	all.Wait()
@@ -67,14 +66,14 @@ func (d *Daemon) tellAll(ctx context.Context, alerts []config.Alert, events []al
 		return
 	}
 	note := state.Command{By: d.name, Alerted: &state.Alerted{Index: events[len(events)-1].Index}}
-	if err := d.insist(ctx, note); err != nil && ctx.Err() == nil {
+	if err := d.proposeWithRetry(ctx, note); err != nil && ctx.Err() == nil {
 		d.log.Warn("alerts were sent, but not noted: another leader may send them again", "error", err)
 	}
 }
 
-// tellOne sends events to one recipient, in order. One that does not answer is
-// not asked again for the rest of them, so that news does not pile up behind it.
-func (d *Daemon) tellOne(ctx context.Context, c alert.Call, events []alert.Event) {
+// sendToOne sends events to one recipient, in order. If the recipient does not answer, the
+// remaining events are skipped so that no backlog builds up.
+func (d *Daemon) sendToOne(ctx context.Context, c alert.Call, events []alert.Event) {
 	sender := d.sender()
 	for i, e := range events {
 		if err := sender.Send(ctx, c, e); err != nil && ctx.Err() == nil {

@@ -29,7 +29,7 @@ func (d *Daemon) State() *state.State { return d.machine.State() }
 func (d *Daemon) Sync(ctx context.Context) error { return d.member.Barrier(ctx) }
 
 // Changed is closed at the next change of the state or the view.
-func (d *Daemon) Changed() <-chan struct{} { return d.machine.bell.wait() }
+func (d *Daemon) Changed() <-chan struct{} { return d.machine.changes.wait() }
 
 // Decision is the decision on the state as applied here, with the pauses that this
 // node's controller knows of.
@@ -44,7 +44,7 @@ func (d *Daemon) Decision(now time.Time) (*control.Decision, error) {
 	return &own, nil
 }
 
-// notePauses keeps what the controller says for those who ask.
+// notePauses stores the controller's current pauses for the API.
 func (d *Daemon) notePauses(list []control.Pause) {
 	if len(list) > 0 {
 		d.pauses.Store(&list)
@@ -121,7 +121,7 @@ func (d *Daemon) ProbeHost(ctx context.Context, node string) string {
 
 // CreateToken makes a join token.
 func (d *Daemon) CreateToken(ctx context.Context, ttl time.Duration) (string, time.Time, error) {
-	token, err := d.id.NewToken(d.doors())
+	token, err := d.id.NewToken(d.joinAddresses())
 	if err != nil {
 		return "", time.Time{}, err
 	}
@@ -132,17 +132,17 @@ func (d *Daemon) CreateToken(ctx context.Context, ttl time.Duration) (string, ti
 	return token.Reveal(), expires, nil
 }
 
-// maxDoors keeps a token short enough to be typed.
-const maxDoors = 8
+// maxJoinAddresses keeps a token short enough to be typed.
+const maxJoinAddresses = 8
 
-// doors are addresses at which a machine with a token may ask: this node's, and those
-// of other nodes, in case this one is off by then.
-func (d *Daemon) doors() []string {
+// joinAddresses returns the addresses that go into a join token: this node's, and those of other nodes
+// in case this one is off when the token is used.
+func (d *Daemon) joinAddresses() []string {
 	v := d.member.View()
 	out := slices.Clone(v.Named(v.SelfName).Addresses)
 	for _, m := range v.Members {
-		// A witness has no key to admit anybody with.
-		if m.Name != v.SelfName && m.State == core.Up && !m.Witness && len(out)+len(m.Addresses) <= maxDoors {
+		// A witness has no key with which to admit members.
+		if m.Name != v.SelfName && m.State == core.Up && !m.Witness && len(out)+len(m.Addresses) <= maxJoinAddresses {
 			out = append(out, m.Addresses...)
 		}
 	}
@@ -152,7 +152,7 @@ func (d *Daemon) doors() []string {
 // RemoveMember takes a member that is down out of the cluster.
 func (d *Daemon) RemoveMember(ctx context.Context, name string) error {
 	if n := d.machine.State().Nodes[name]; n != nil {
-		if why := n.StillRuns(); why != nil { // members with an older program do not look
+		if why := n.StillRuns(); why != nil { // members that run an older version do not check this
 			return why
 		}
 		out, err := d.Propose(ctx, state.Command{By: d.name, Forget: &state.Forget{Node: name, Idle: true}})
@@ -190,12 +190,11 @@ func (d *Daemon) admit(ctx context.Context, r identity.JoinRequest) (identity.Jo
 	return identity.JoinAnswer{ID: answer.Self.ID, Peers: append(answer.Members, answer.Self), WithholdAuthority: r.Witness}, nil
 }
 
-// forgetNamesake drops what is known of an earlier machine of that name. It may have
-// joined once more while it was removed; its boots would be counted on, and the new
-// machine taken for one that had joined before.
+// forgetNamesake drops the state of an earlier machine with the same name. That machine may
+// have rejoined during its removal, and its boot count would then be applied to the new one.
 func (d *Daemon) forgetNamesake(ctx context.Context, roster *core.Roster, name string) error {
 	if roster.Named(name) != nil || d.machine.State().Nodes[name] == nil {
-		return nil // it asks once more, or is the first of that name
+		return nil // a repeated request, or the first machine of that name
 	}
 	out, err := d.Propose(ctx, state.Command{By: d.name, Forget: &state.Forget{Node: name, Idle: true}})
 	if err == nil && out.Refused != nil {

@@ -44,7 +44,7 @@ func (d *Daemon) Describe(ctx context.Context, node, agent string) (*agents.Meta
 	return client.Agent(ctx, agent)
 }
 
-// Ailments asks a member what is wrong with it.
+// Ailments asks a member for its health problems.
 func (d *Daemon) Ailments(ctx context.Context, node string) ([]string, error) {
 	if node == d.name {
 		return d.Cluster().Ailments(), nil
@@ -57,8 +57,7 @@ func (d *Daemon) Ailments(ctx context.Context, node string) ([]string, error) {
 	return client.Ailments(ctx)
 }
 
-// disk is how full the file system with this node's state is. To ask takes no access to
-// the disk itself.
+// disk reports the usage of the file system that holds this node's state. It does no disk I/O.
 func (d *Daemon) disk() api.Disk {
 	var st unix.Statfs_t
 	if unix.Statfs(d.cfg.StateDir, &st) != nil {
@@ -76,8 +75,8 @@ func (d *Daemon) peer(node string) (*api.Client, error) {
 	return api.NewNodeClient(node, func(ctx context.Context) (net.Conn, error) { return d.net.Dial(ctx, member.ID, "http/1.1") }), nil
 }
 
-// CheckHere asks this machine what it would be asked if it were the first node of a
-// cluster with that configuration. It needs no daemon.
+// CheckHere runs the checks that this machine would get as the first node of a cluster with
+// that configuration. It needs no daemon.
 func CheckHere(ctx context.Context, cfg Config, c *policy.Config) (found []precheck.Finding, err error) {
 	set, err := newAgentSet(cfg)
 	if err != nil {
@@ -97,7 +96,7 @@ func CheckHere(ctx context.Context, cfg Config, c *policy.Config) (found []prech
 	return round.Findings(nil), nil
 }
 
-// machine is what answers such questions for a machine with this configuration.
+// machine returns the checker for a machine with this configuration.
 func (c Config) machine(node string, lookup func(agents.Spec) (agents.Agent, error)) precheck.Machine {
 	return precheck.Machine{Node: node, Agents: lookup, Secret: c.secret, Secrets: c.secretsDir()}
 }

@@ -33,8 +33,8 @@ type Config struct {
 	// DrainLimit is how long a stopping daemon waits until its resources have
 	// moved away. After that it stops what it can, and the others fence.
 	DrainLimit time.Duration
-	// Machine is what this node runs on, and is ended by a message on a shared disk
-	// or by its watchdog. Daemons that share a machine must not share this.
+	// Machine controls the watchdog and the reset of the machine that this node runs on. Daemons
+	// that share a machine must not share this value.
 	Machine watcher.Machine
 	// Version of the binary.
 	Version string

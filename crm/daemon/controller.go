@@ -11,8 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
-// proposalLimit bounds how long the controller waits for one of its proposals:
-// longer than a slow disk, shorter than a person's patience.
+// proposalLimit bounds the wait for one proposal. It allows for a slow disk.
 const proposalLimit = 10 * time.Second
 
 // runController feeds the controller and carries out what it says. Its effects
@@ -32,7 +31,7 @@ func (d *Daemon) runController(ctx context.Context) {
 	}
 	leading := uint64(0)
 	for {
-		changed := d.machine.bell.wait()
+		changed := d.machine.changes.wait()
 		began := time.Now()
 		step(control.Changed{State: d.machine.State()})
 		gather(ctx, time.Since(began))
@@ -41,7 +40,7 @@ func (d *Daemon) runController(ctx context.Context) {
 			return
 		case <-changed:
 		case a := <-answers:
-			step(append(control.Together{a}, othersOf(answers)...))
+			step(append(control.Together{a}, drainAnswers(answers)...))
 		case <-timer.C:
 			step(control.Tick{})
 		case term := <-leads:
@@ -67,9 +66,9 @@ func (d *Daemon) runController(ctx context.Context) {
 	}
 }
 
-// gather lets results come in after a decision that took long, so that the next one sees
-// many of them: with thousands of resources, to decide after each would take all of a
-// processor, and be no faster.
+// gather pauses after a slow decision, so that the next one sees many results at once. With
+// thousands of resources, deciding after each result would use a whole processor and be no
+// faster.
 func gather(ctx context.Context, took time.Duration) {
 	const quick, longest = 3 * time.Millisecond, 100 * time.Millisecond
 	if took < quick {
@@ -81,8 +80,8 @@ func gather(ctx context.Context, took time.Duration) {
 	}
 }
 
-// othersOf takes what else has been answered, so that one decision sees it all.
-func othersOf(answers <-chan control.Answered) control.Together {
+// drainAnswers collects the other answers that have arrived, so that one decision sees them all.
+func drainAnswers(answers <-chan control.Answered) control.Together {
 	var all control.Together
 	for {
 		select {
@@ -94,8 +93,8 @@ func othersOf(answers <-chan control.Answered) control.Together {
 	}
 }
 
-// becomeLeader waits until all that earlier terms committed is applied here: a
-// controller that decided on less would decide on the past.
+// becomeLeader waits until all entries of earlier terms are applied here. Otherwise the
+// controller would decide on a stale state.
 func (d *Daemon) becomeLeader(ctx context.Context, term uint64, leads chan<- uint64) {
 	for ctx.Err() == nil {
 		v := d.member.View()
@@ -125,7 +124,7 @@ func (d *Daemon) carryOut(ctx context.Context, effects []control.Effect, answers
 		case control.Propose:
 			go d.proposeFor(ctx, e, answers)
 		case control.SuspendVote:
-			go d.rest(ctx, e, answers)
+			go d.suspendVote(ctx, e, answers)
 		case control.WakeAt:
 			timer.Reset(max(time.Until(e.At), 10*time.Millisecond))
 		case control.Decided:
@@ -162,8 +161,8 @@ func (d *Daemon) proposeFor(ctx context.Context, p control.Propose, answers chan
 	}
 }
 
-// rest has the majority counted without a node that is off.
-func (d *Daemon) rest(ctx context.Context, r control.SuspendVote, answers chan<- control.Answered) {
+// suspendVote suspends the vote of a node that is off, so that the majority is counted without it.
+func (d *Daemon) suspendVote(ctx context.Context, r control.SuspendVote, answers chan<- control.Answered) {
 	a := control.Answered{Tag: r.Tag}
 	wait, cancel := context.WithTimeout(ctx, proposalLimit)
 	defer cancel()

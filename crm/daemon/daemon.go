@@ -36,32 +36,31 @@ type Daemon struct {
 	remote  net.Listener // for the API's callers on other nodes
 	member  *membership.Member
 
-	agents    *agentSet
-	exec      *executor.Executor
-	fenceExec *fenceexec.Executor
-	reports   chan reported
-	handsOff  handsOff
-	strays    strays
-	fenceLock *os.File
+	agents         *agentSet
+	exec           *executor.Executor
+	fenceExec      *fenceexec.Executor
+	reports        chan reported
+	unmanagedCache unmanagedCache
+	strays         strays
+	fenceLock      *os.File
 
-	decision       atomic.Pointer[control.Decision]
-	pauses         atomic.Pointer[[]control.Pause] // of what fails again and again; nil: there are none
-	leaving        atomic.Bool
-	newKeys        bool          // it shows keys that may not be in force, see rekey.go
-	otherKeys      chan struct{} // one value: begin again with the others
-	dissolved      chan struct{} // one value: the cluster's last member left
-	work           sync.WaitGroup
-	defaults       core.Config
-	failureTimeout atomic.Int64  // nanoseconds, as configured now
-	hadUnits       bool          // belongs to runSettings
-	retire         chan bool     // one value, for runWatch: this daemon ends, and whether nothing runs here
-	unwatched      chan struct{} // closed when runWatch has ended
-	vows           uint64        // made so far; belongs to runWatch
+	decision         atomic.Pointer[control.Decision]
+	pauses           atomic.Pointer[[]control.Pause] // of resources that keep failing; nil if there are none
+	leaving          atomic.Bool
+	newKeys          bool          // this daemon uses new keys that may not be in force yet, see rekey.go
+	otherKeys        chan struct{} // one value: restart with the other key pair
+	dissolved        chan struct{} // one value: the cluster's last member left
+	work             sync.WaitGroup
+	defaults         core.Config
+	failureTimeout   atomic.Int64  // nanoseconds, as configured now
+	hadUnits         bool          // used only by runSettings
+	retire           chan bool     // one value, for runSelfFencing: the daemon is ending; true if no resource runs here
+	selfFencingEnded chan struct{} // closed when runSelfFencing has ended
+	promises         uint64        // watchdog promises made so far; used only by runSelfFencing
 }
 
-// Run is the daemon's life: from its files to ctx's end, or to an error that it
-// can not live with. ready is called when this node has a view of the cluster.
-// When ctx ends the node drains first, unless it can not.
+// Run runs the daemon until ctx ends or a fatal error occurs. ready is called when this node
+// has a view of the cluster. When ctx ends, the node drains first if it can.
 func Run(ctx context.Context, cfg Config, ready func()) error {
 	ready = sync.OnceFunc(ready)
 	for newKeys := true; ; {
@@ -74,8 +73,8 @@ func Run(ctx context.Context, cfg Config, ready func()) error {
 			newKeys = !d.newKeys
 			continue
 		}
-		// The cluster does not go on from this node's log. It was set aside, and what
-		// runs here is looked after by the next daemon, as after any restart.
+		// This node's log has diverged from the cluster's and was set aside. The next daemon adopts
+		// the running resources, as after any restart.
 		var s *core.StartOver
 		if ctx.Err() != nil || !errors.As(err, &s) {
 			return err
@@ -102,9 +101,9 @@ func start(ctx context.Context, cfg Config, newKeys bool) (*Daemon, error) {
 	if err := os.MkdirAll(cfg.secretsDir(), 0o700); err != nil { // where people are told to put secrets
 		return nil, fmt.Errorf("folder for secrets: %w", err)
 	}
-	d := &Daemon{cfg: cfg, newKeys: newKeys, otherKeys: make(chan struct{}, 1), log: cfg.Logger, id: id, name: id.Node(), machine: newMachine(), reports: make(chan reported), defaults: core.DefaultConfig(), dissolved: make(chan struct{}, 1), retire: make(chan bool, 1), unwatched: make(chan struct{})}
+	d := &Daemon{cfg: cfg, newKeys: newKeys, otherKeys: make(chan struct{}, 1), log: cfg.Logger, id: id, name: id.Node(), machine: newMachine(), reports: make(chan reported), defaults: core.DefaultConfig(), dissolved: make(chan struct{}, 1), retire: make(chan bool, 1), selfFencingEnded: make(chan struct{})}
 	d.failureTimeout.Store(int64(d.defaults.FailureTimeout))
-	member, err := d.speak()
+	member, err := d.startHeartbeats()
 	if err != nil {
 		return nil, err
 	}
@@ -132,7 +131,7 @@ func installCallbacks(cfg Config) error {
 	return nil
 }
 
-// open opens everything but the network, on which this node is heard meanwhile.
+// open opens everything but the network, which is already sending heartbeats.
 func (d *Daemon) open(ctx context.Context, member membership.Config) error {
 	cfg, err := d.cfg, installCallbacks(d.cfg)
 	if err != nil {
@@ -145,7 +144,7 @@ func (d *Daemon) open(ctx context.Context, member membership.Config) error {
 		return errors.Join(err, d.agents.Close())
 	}
 	d.agents.stonith.run.Programs.Held = d.fenceLock
-	d.agents.stonith.run.Devices[watchdogonly.Name] = watchdogonly.Device{Watched: d.vowOf}
+	d.agents.stonith.run.Devices[watchdogonly.Name] = watchdogonly.Device{Watched: d.promiseOf}
 	d.agents.stonith.run.Devices[reservation.Name] = reservation.Device{Self: func() (string, uint64) { return d.name, d.member.View().Boot }}
 	if d.machine.past, err = history.Open(historyDir(cfg.StateDir), d.log.Named("history")); err != nil {
 		return errors.Join(fmt.Errorf("history: %w", err), d.agents.Close())
@@ -166,11 +165,10 @@ func (d *Daemon) open(ctx context.Context, member membership.Config) error {
 	return nil
 }
 
-// endOrphans ends calls of agents that an earlier daemon left under way. A start
-// that went on after this daemon has looked would make a resource run of which
-// nobody knows, so nothing is joined before they are gone. It is called with the
-// node's addresses bound: a daemon that was started beside a running one fails
-// there, before it could end what that one is doing.
+// endOrphans kills resource agents that an earlier daemon left running. A start that finished
+// after this daemon's probe would leave a resource running unnoticed, so the node does not join
+// before they are gone. The node's addresses are bound first: a second daemon fails there,
+// before it can kill the agents of the running one.
 func (d *Daemon) endOrphans(ctx context.Context) error {
 	ended, err := d.agents.ocf.EndOrphans(ctx, d.name)
 	if err != nil {
@@ -182,9 +180,9 @@ func (d *Daemon) endOrphans(ctx context.Context) error {
 	return nil
 }
 
-// speak binds the node's addresses and lets heartbeats leave. It comes before all that may
-// take long: the others have this machine fenced when it is silent for too long.
-func (d *Daemon) speak() (cfg membership.Config, err error) {
+// startHeartbeats binds the node's addresses and starts sending heartbeats. It precedes all slow work,
+// because a node that is silent for too long is fenced.
+func (d *Daemon) startHeartbeats() (cfg membership.Config, err error) {
 	dir := MembershipDir(d.cfg.StateDir)
 	self, err := membership.Self(dir)
 	if err != nil {
@@ -200,7 +198,7 @@ func (d *Daemon) speak() (cfg membership.Config, err error) {
 	if err != nil {
 		return cfg, err
 	}
-	d.remote = d.net.Listener("http/1.1") // who calls meanwhile waits for an answer
+	d.remote = d.net.Listener("http/1.1") // early callers wait until the API is served
 	cfg = membership.DefaultConfig()
 	cfg.Dir, cfg.RunDir, cfg.Name, cfg.Life = dir, d.cfg.RunDir, d.name, life
 	cfg.Transport, cfg.App, cfg.Logger = d.net, d.machine, d.log.Named("membership")
@@ -222,7 +220,7 @@ func (d *Daemon) openMembership(ctx context.Context, cfg membership.Config) (err
 	return nil
 }
 
-// run is the daemon at work.
+// run starts the loops, waits for a reason to end, and shuts down.
 func (d *Daemon) run(ctx context.Context, ready func()) error {
 	life, end := context.WithCancel(context.WithoutCancel(ctx))
 	servers, err := d.serve(life)
@@ -232,7 +230,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 	}
 	for _, loop := range []func(context.Context){
 		d.runController, d.runJoin, d.runExecutor, d.runReports, d.runFenceLoop, d.runFenceTests,
-		d.runSettings, d.runRoles, d.runAlerts, d.runNotify, d.runWatch, d.runKeys,
+		d.runSettings, d.runRoles, d.runAlerts, d.runNotify, d.runSelfFencing, d.runKeys,
 		d.machine.past.Run, d.runHistory, d.runStrays,
 	} {
 		d.work.Go(func() { loop(life) })
@@ -255,7 +253,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 	if removed {
 		err = nil
 	}
-	d.unwatch(idle || removed)
+	d.endSelfFencing(idle || removed)
 	end()
 	servers()
 	err = errors.Join(err, d.close())
@@ -274,7 +272,7 @@ func (d *Daemon) close() error {
 // runExecutor hands each new state to the executor.
 func (d *Daemon) runExecutor(ctx context.Context) {
 	for {
-		changed := d.machine.bell.wait()
+		changed := d.machine.changes.wait()
 		d.exec.Sync(d.machine.State())
 		select {
 		case <-changed:
@@ -301,6 +299,6 @@ func (d *Daemon) serve(ctx context.Context) (stop func(), err error) {
 	return func() {
 		wait, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
-		_ = server.Shutdown(wait) // what does not end by then is cut
+		_ = server.Shutdown(wait) // requests that are still running are dropped
 	}, nil
 }

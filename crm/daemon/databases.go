@@ -28,7 +28,7 @@ func (c databaseCluster) Nodes() []postgres.Node {
 	return nodes
 }
 
-// Attribute is as the log has it here.
+// Attribute reads an attribute from the local copy of the state.
 func (c databaseCluster) Attribute(node, name string) string {
 	st := c.machine.State()
 	if node == "" {
@@ -40,7 +40,7 @@ func (c databaseCluster) Attribute(node, name string) string {
 	return ""
 }
 
-// SetAttribute brings it to the log.
+// SetAttribute writes an attribute through the log.
 func (c databaseCluster) SetAttribute(ctx context.Context, node, name, value string) error {
 	ctx, cancel := context.WithTimeout(ctx, proposalLimit)
 	defer cancel()

@@ -1,13 +1,13 @@
-// Package daemon is the place where everything meets: the only one with
-// goroutines, timers and effects of the cluster as a whole.
+// Package daemon runs one node. It connects the pure packages to goroutines,
+// timers, the network and the disk.
 //
 //	membership ─ log ─▶ machine (state) ─▶ executor   runs what is ordered here
-//	     │                    │       └──▶ fencer     fences what this node was told to
+//	     │                    │       └──▶ fenceloop  fences, unfences, takes over
 //	     └─ view ─▶ controller loop ◀─┘               decides, while this node leads
 //	                    API ◀─ state, view, decision ─▶ shell, commands, other nodes
 //
-// Each loop is thin: it takes what a pure package says and carries it out. What
-// may be lost when the process dies is nothing that anybody was told: orders and
+// Each loop is thin: it takes what a pure package says and carries it out. A
+// crash of the process loses nothing that was acknowledged: orders and
 // results live in the log, resources live in the host, and the next daemon
 // adopts them.
 package daemon

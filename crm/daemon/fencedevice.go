@@ -31,7 +31,7 @@ func newFenceDevice(run builtin.Agents, runDir string) *fenceDevice {
 	return &fenceDevice{run: run, dir: filepath.Join(runDir, "fence-devices")}
 }
 
-// Metadata is that of the fence agent, in the resource agents' words.
+// Metadata converts the fence agent's metadata to that of a resource agent.
 func (f *fenceDevice) Metadata(ctx context.Context, spec agents.Spec) (*agents.Metadata, error) {
 	m, err := f.run.Metadata(ctx, spec.Type)
 	if err != nil {
@@ -54,8 +54,8 @@ func fenceMetadata(m agent.Metadata) *agents.Metadata {
 	return out
 }
 
-// named says that the cluster gives a parameter itself, at each operation: no
-// device needs it in the configuration.
+// named reports whether the cluster supplies a parameter at each operation, so that the
+// configuration need not.
 func named(parameter string) bool {
 	return slices.Contains([]string{"action", "plug", "port", "nodename"}, parameter)
 }
@@ -81,8 +81,7 @@ func (f *fenceDevice) Run(ctx context.Context, req agents.Request) agents.Result
 	return agents.Result{Status: agents.NotSupported, Code: agents.ErrUnsupported, Reason: fmt.Sprintf("a fence device has no action %q", req.Action)}
 }
 
-// validate asks the agent whether its parameters make sense. Most agents want to hear of a
-// machine that they would fence.
+// validate asks the agent to check its parameters. Most agents need a target for that.
 func (f *fenceDevice) validate(ctx context.Context, req agents.Request) agents.Result {
 	params := fencing.Device{Name: req.Resource, Agent: req.Agent.Type, Params: req.Params}.AgentParams()
 	if params["plug"]+params["port"] == "" {

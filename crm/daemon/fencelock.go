@@ -11,8 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// fenceLock is a file that every fence agent of this daemon has open. Once this daemon
-// has locked it, no later one can do so before they and this daemon are gone.
+// fenceLock opens a file that every fence agent of this daemon inherits. Once this daemon has
+// locked it, a later daemon can lock it only after this one and all its fence agents have
+// ended.
 func fenceLock(runDir string) (*os.File, error) {
 	f, err := os.OpenFile(filepath.Join(runDir, "fence-agents.lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
@@ -21,12 +22,12 @@ func fenceLock(runDir string) (*os.File, error) {
 	return f, nil
 }
 
-// leftoversLimit is how long an earlier daemon's fence agents are waited for at a time.
-const leftoversLimit = time.Minute
+// oldAgentsLimit is how long an earlier daemon's fence agents are waited for at a time.
+const oldAgentsLimit = time.Minute
 
-// awaitOldAgents waits until nothing is left of what an earlier daemon's fence agents did.
+// awaitOldAgents waits until the fence agents of earlier daemons have ended.
 func (d *Daemon) awaitOldAgents(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, leftoversLimit)
+	ctx, cancel := context.WithTimeout(ctx, oldAgentsLimit)
 	defer cancel()
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()

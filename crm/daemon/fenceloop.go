@@ -43,7 +43,7 @@ func (d *Daemon) runFenceLoop(ctx context.Context) {
 	loop := fenceloop.New(d.name, rand.Float64)
 	var event fenceloop.Event = fenceloop.Started{Notes: readNotes(d.cfg.StateDir)}
 	for ctx.Err() == nil { // the loop must not see requests that the shutdown has ended
-		changed := d.machine.bell.wait()
+		changed := d.machine.changes.wait()
 		in := fenceloop.Input{State: d.machine.State(), View: d.member.View(), Now: time.Now(), FailureTimeout: time.Duration(d.failureTimeout.Load())}
 		for _, effect := range loop.Step(in, event) {
 			f.apply(ctx, effect)
@@ -108,7 +108,7 @@ func (f *fenceDriver) perform(ctx context.Context, running fenceRequest, request
 	case fenceloop.Unfence:
 		_, done.Err = f.switchOn(ctx, r.Spec)
 	case fenceloop.Propose:
-		done.Err = f.insist(ctx, r.Command)
+		done.Err = f.proposeWithRetry(ctx, r.Command)
 	case fenceloop.TakeOver:
 		done.Err = f.takeOver(ctx, r.Receipt, r.Command, false)
 	case fenceloop.Barrier:

@@ -77,14 +77,14 @@ func (d *Daemon) device(name string) (fencing.Device, bool) {
 	return fencing.Device{}, false
 }
 
-// beats brings the target's heartbeats, as this node hears them, to a fencing, and who else
-// is heard: a device that says "off" of a node that still beats is not believed, nor is one
-// that silences another node.
+// beats feeds a fencing operation the heartbeats of the target and of the other members. The
+// operation rejects a device's "off" if the target keeps sending, or if another node falls
+// silent.
 func (d *Daemon) beats(ctx context.Context, target string) (<-chan fencing.TargetBeat, <-chan fencing.OthersHeard, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	ch, others := make(chan fencing.TargetBeat), make(chan fencing.OthersHeard)
 	d.work.Go(func() {
-		tick := time.NewTicker(10 * time.Millisecond) // services wait for what is heard here
+		tick := time.NewTicker(10 * time.Millisecond) // this interval adds to the failover time
 		defer tick.Stop()
 		var last time.Time
 		for {

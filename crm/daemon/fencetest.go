@@ -18,7 +18,7 @@ import (
 func (d *Daemon) runFenceTests(ctx context.Context) {
 	begun := map[string]bool{}
 	for {
-		changed := d.machine.bell.wait()
+		changed := d.machine.changes.wait()
 		s := d.machine.State()
 		for _, test := range s.FenceTests {
 			if begun[test.ID] || !test.Awaits(d.name, max(s.Clock, time.Now().UnixMilli())) {
@@ -27,7 +27,7 @@ func (d *Daemon) runFenceTests(ctx context.Context) {
 			begun[test.ID] = true
 			d.work.Go(func() {
 				answer := d.testFencing(ctx, s, test.Target)
-				if err := d.insist(ctx, state.Command{By: d.name, FenceTested: &state.FenceTested{ID: test.ID, Node: d.name, Answer: answer}}); err != nil && ctx.Err() == nil {
+				if err := d.proposeWithRetry(ctx, state.Command{By: d.name, FenceTested: &state.FenceTested{ID: test.ID, Node: d.name, Answer: answer}}); err != nil && ctx.Err() == nil {
 					d.log.Warn("the answer to a fencing test came too late", "target", test.Target, "error", err)
 				}
 			})
@@ -60,7 +60,7 @@ func (d *Daemon) testFencing(ctx context.Context, s *state.State, target string)
 			if f.Action == fencing.Status {
 				a.Plug = plug
 			}
-			a.OK, a.Text = d.believed(s, target, f)
+			a.OK, a.Text = d.judgeAnswer(s, target, f)
 			answer.Devices = append(answer.Devices, a)
 		}
 	}
@@ -80,9 +80,9 @@ func (d *Daemon) planReboot(ctx context.Context, s *state.State, target string) 
 // sender off.
 const alive = time.Second
 
-// believed judges an answer. A device that calls a living node off has another
-// machine on that plug: it would shoot that one, and confirm this one.
-func (d *Daemon) believed(s *state.State, target string, f executor.Finding) (ok bool, text string) {
+// judgeAnswer judges a device's answer. A device that reports a running node as off has another
+// machine on that plug, and would switch the wrong one off.
+func (d *Daemon) judgeAnswer(s *state.State, target string, f executor.Finding) (ok bool, text string) {
 	n := s.Nodes[target]
 	switch {
 	case !f.OK():

@@ -52,7 +52,7 @@ func InitCluster(p Place, cluster string, now time.Time) error {
 	if err := forgetFormer(p.StateDir); err != nil {
 		return err
 	}
-	return id.Save(p.StateDir) // last: without an identity the rest counts for nothing
+	return id.Save(p.StateDir) // last, because the other files are ignored without an identity
 }
 
 // JoinCluster has this machine admitted to a cluster and makes its files. After
@@ -91,9 +91,8 @@ func JoinCluster(ctx context.Context, p Place, token identity.Token) (*identity.
 
 func historyDir(stateDir string) string { return filepath.Join(stateDir, "history") }
 
-// setAside makes room for a new membership. What is there belongs to a cluster that
-// this machine has left, or to a beginning that was cut off before it had an
-// identity; one earlier is kept, in case someone wants to know.
+// setAside moves old files away before a new membership. They belong to a cluster that this
+// machine has left, or to an interrupted setup. One earlier set is kept for diagnosis.
 func setAside(stateDir string) error {
 	var failed error
 	for _, dir := range []string{MembershipDir(stateDir), historyDir(stateDir)} {

@@ -18,11 +18,10 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
-// A machine that left a cluster and shall return to it has to join. Who makes a new cluster of the
-// same name instead has two of them, with one configuration and the same disks, and none knows of
-// the other: both mount them.
-//
-// So a machine remembers which cluster it has left, and [StillThere] asks whether that lives on.
+// A machine that has left a cluster must join to return to it. Creating a new cluster of the
+// same name instead gives two clusters that do not know each other and mount the same disks. So
+// a machine records the cluster that it leaves, and [StillThere] checks whether that still
+// exists.
 
 // formerCluster is what is kept of a cluster that this machine has left.
 type formerCluster struct {
@@ -37,7 +36,7 @@ type formerNode struct {
 
 func formerFile(stateDir string) string { return filepath.Join(stateDir, "left.json") }
 
-// rememberFormer keeps the names and addresses of those that this machine leaves behind.
+// rememberFormer saves the names and addresses of the remaining members.
 func rememberFormer(stateDir string, v core.View) error {
 	f := formerCluster{Name: v.ClusterName}
 	for _, m := range v.Members {

@@ -21,7 +21,7 @@ func (d *Daemon) GiveUp(ctx context.Context) error {
 		return d.Leave(ctx)
 	}
 	idle := d.leave()
-	if d.member.View().Quorum { // it came back meanwhile, and is asked after all
+	if d.member.View().Quorum { // the majority has returned meanwhile
 		return d.Leave(ctx)
 	}
 	if !idle {

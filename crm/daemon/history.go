@@ -26,8 +26,8 @@ func (d *Daemon) runHistory(ctx context.Context) {
 	}
 }
 
-// fillGap takes the first answer. Who was away at the same time knows no more than this
-// one, so the word of a member that tells nothing is not the last.
+// fillGap fetches missing history from the first member that has any. An empty answer is not
+// final, because that member may have been away at the same time.
 func (d *Daemon) fillGap(ctx context.Context, gap history.Gap) {
 	answered := false
 	for _, m := range d.member.View().Members {

@@ -14,9 +14,9 @@ import (
 func (d *Daemon) runJoin(ctx context.Context) {
 	pause := time.NewTicker(250 * time.Millisecond)
 	defer pause.Stop()
-	refusal := "" // the last one that was told
+	refusal := "" // the last one that was logged
 	for {
-		changed := d.machine.bell.wait()
+		changed := d.machine.changes.wait()
 		if d.wantsIn() {
 			refusal = d.tryJoin(ctx, refusal)
 		}
@@ -56,9 +56,9 @@ func (d *Daemon) wantsIn() bool {
 	return !d.leaving.Load() || n != nil && n.Phase == state.PhaseLost
 }
 
-// tryJoin returns why this node was not taken in, or "". What the state machine
-// would refuse is not proposed: a node that has to wait, perhaps for its next
-// boot, must not fill the log.
+// tryJoin returns the reason why this node was not admitted, or "". A join that would be
+// refused is not proposed, so that a node which has to wait, perhaps until its next boot, does
+// not fill the log.
 func (d *Daemon) tryJoin(ctx context.Context, told string) string {
 	v := d.member.View()
 	if !v.Quorum {

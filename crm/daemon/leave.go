@@ -13,9 +13,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// restarts says whether this daemon ends only to begin again, as for an upgrade, and makes
-// the node ready for that. What runs here goes on, as when a daemon crashes: the next one
-// speaks before the others count the node as lost, and finds all where it is.
+// restarts reports whether this daemon is being restarted, as for an upgrade, and prepares for
+// that. Resources keep running: the next daemon sends heartbeats before the node counts as
+// lost, and adopts them.
 func (d *Daemon) restarts() bool {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
@@ -27,8 +27,7 @@ func (d *Daemon) restarts() bool {
 	return true
 }
 
-// handOver lets another node lead, so that nobody has to find out first that this one is
-// silent.
+// handOver transfers leadership, so that the others need not wait for an election timeout.
 func (d *Daemon) handOver(ctx context.Context) {
 	if !d.member.View().Leading {
 		return
@@ -38,10 +37,9 @@ func (d *Daemon) handOver(ctx context.Context) {
 	}
 }
 
-// leave drains this node: it hands leadership on, asks the controller to move
-// its resources away, and waits until it runs nothing. Without a majority, or
-// past the limit, it stops by itself what it can; what still runs then is for
-// the others to fence. idle says that nothing does.
+// leave drains this node: it transfers leadership, asks the controller to move its resources,
+// and waits until none runs. Without a majority, or after the limit, it stops what it can by
+// itself; if a resource still runs, the others fence the node. idle reports that none does.
 func (d *Daemon) leave() (idle bool) {
 	d.leaving.Store(true)
 	ctx, cancel := context.WithTimeout(context.Background(), d.cfg.DrainLimit)
@@ -58,7 +56,7 @@ func (d *Daemon) leave() (idle bool) {
 	var alone time.Time // since when there is no majority
 	waits := waiting{since: started}
 	for !d.left() {
-		changed := d.machine.bell.wait()
+		changed := d.machine.changes.wait()
 		waits.tell(d)
 		switch {
 		case d.member.View().Quorum:
@@ -81,22 +79,22 @@ func (d *Daemon) leave() (idle bool) {
 		}
 	}
 	d.log.Info("drained", "took", time.Since(started).Round(time.Millisecond))
-	d.tellKept()
+	d.logKept()
 	d.giveVoteBack(ctx)
 	return d.idle()
 }
 
-// tellEvery is how often the journal says for what a leaving node waits.
-const tellEvery = 5 * time.Second
+// logWaitEvery is how often a leaving node logs what it is waiting for.
+const logWaitEvery = 5 * time.Second
 
-// waiting tells those who wait for this node to go what it still waits for.
+// waiting logs what a leaving node is still waiting for.
 type waiting struct {
-	since time.Time // it was told, or the wait has begun
+	since time.Time // the last message, or the start of the wait
 	last  string
 }
 
 func (w *waiting) tell(d *Daemon) {
-	if time.Since(w.since) < tellEvery {
+	if time.Since(w.since) < logWaitEvery {
 		return
 	}
 	w.since = time.Now()
@@ -110,8 +108,9 @@ func (w *waiting) tell(d *Daemon) {
 	}
 }
 
-// tellKept names what this node leaves running, because it could or might not stop it.
-func (d *Daemon) tellKept() {
+// logKept logs the resources that stay running because this node could not stop them or was
+// not allowed to.
+func (d *Daemon) logKept() {
 	n := d.machine.State().Nodes[d.name]
 	if n == nil || len(n.Kept) == 0 {
 		return
@@ -136,15 +135,15 @@ func (d *Daemon) giveVoteBack(ctx context.Context) {
 	}
 }
 
-// idle says that this node left by itself. One that was fenced may run things
-// that the others believe to have ended.
+// idle reports whether this node left cleanly. A fenced node may still run resources that the
+// others consider stopped.
 func (d *Daemon) idle() bool {
 	n := d.machine.State().Nodes[d.name]
 	return n == nil || n.Phase == state.PhaseDown && !n.Fenced
 }
 
-// askToLeave says once that this node wants to go, and again when it was taken
-// back. Saying it at each change would be a change itself.
+// askToLeave proposes to leave, unless the state already records that. Proposing it at every
+// change would cause another change.
 func (d *Daemon) askToLeave(ctx context.Context) {
 	if n := d.machine.State().Nodes[d.name]; n == nil || n.Leaving || n.Phase != state.PhaseMember {
 		return
@@ -165,39 +164,37 @@ func (d *Daemon) left() bool {
 	return n == nil || n.Phase == state.PhaseDown
 }
 
-// stopAll ends everything that runs here, in order, as if this node were in
-// standby and alone. It says whether the watchdog may be stopped. Others that rely on
-// it alone will take this node for off, so not even what the cluster does not manage
-// may run then.
+// stopAll stops all local resources in order, as if this node were alone and in standby. It
+// reports whether the watchdog may be stopped. With watchdog-only fencing the others will
+// consider this node off, so not even unmanaged resources may still run.
 func (d *Daemon) stopAll(ctx context.Context) bool {
 	s := state.AllStopped(d.machine.State())
 	for ctx.Err() == nil {
 		actions, err := control.Isolated(s, time.Now(), d.name)
 		if err != nil || len(actions) == 0 {
-			return err == nil && control.Idle(s, time.Now(), d.name, watchingOf(s, d.name).vowed)
+			return err == nil && control.Idle(s, time.Now(), d.name, selfFencingOf(s, d.name).promised)
 		}
-		s = d.endAll(ctx, s, actions, func() bool { return true })
+		s = d.endAll(ctx, s, actions)
 	}
 	return false
 }
 
-// forgetCluster removes this node's files of a cluster that it was removed from.
-// They are kept aside, in case someone wants to know.
+// forgetCluster sets this node's files aside after it was removed from the cluster. They are
+// kept for diagnosis.
 func (d *Daemon) forgetCluster() error {
 	d.log.Warn("this node was removed from the cluster")
 	return errors.Join(rememberFormer(d.cfg.StateDir, d.member.View()), setAside(d.cfg.StateDir), identity.Remove(d.cfg.StateDir))
 }
 
-// endAll runs stops and demotes of independent resources side by side, for as long as
-// that is wanted.
-func (d *Daemon) endAll(ctx context.Context, s *state.State, actions []policy.Action, wanted func() bool) *state.State {
+// endAll runs stops and demotes of independent resources concurrently.
+func (d *Daemon) endAll(ctx context.Context, s *state.State, actions []policy.Action) *state.State {
 	type ended struct {
 		action policy.Action
 		result agents.Result
 	}
 	results := make(chan ended, len(actions))
 	for _, a := range actions {
-		go func() { results <- ended{a, d.exec.EndWhile(ctx, a, wanted)} }()
+		go func() { results <- ended{a, d.exec.End(ctx, a)} }()
 	}
 	for range actions {
 		e := <-results

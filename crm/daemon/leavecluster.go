@@ -9,8 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
-// Leave drains this node and takes it out of the cluster. The membership ends
-// with it, and by that the daemon.
+// Leave drains this node and removes it from the cluster. The daemon then ends.
 func (d *Daemon) Leave(ctx context.Context) error {
 	v := d.member.View()
 	if !v.Quorum {

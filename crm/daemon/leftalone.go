@@ -8,20 +8,19 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
-// handsOff is the decision by which this daemon knows what the cluster leaves alone. A daemon
-// that begins asks that of each resource that it finds, and a decision for each of a thousand
-// would keep it busy for longer than the others wait for a sign of life.
-type handsOff struct {
+// unmanagedCache caches the decision that says which resources are unmanaged. A starting daemon asks
+// that for each resource, and a thousand decisions would take longer than the failure timeout.
+type unmanagedCache struct {
 	mu   sync.Mutex
 	last *control.Decision // or nil
 }
 
-// leftAlone says whether the cluster keeps its hands off a resource on this node.
+// leftAlone reports whether a resource is unmanaged on this node.
 func (d *Daemon) leftAlone(resource string) bool {
-	h := &d.handsOff
+	h := &d.unmanagedCache
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if now := time.Now(); !stillTells(h.last, d.machine.State(), resource, now) {
+	if now := time.Now(); !stillValid(h.last, d.machine.State(), resource, now) {
 		is, err := d.Decision(now)
 		if err != nil {
 			return false
@@ -31,13 +30,12 @@ func (d *Daemon) leftAlone(resource string) bool {
 	return h.last.LeavesAlone(resource, d.name)
 }
 
-// stillTells says whether an earlier decision tells of a resource what one on the present state
-// would.
+// stillValid reports whether an earlier decision is still valid for a resource.
 //
-// Invariant: none from before a change of the configuration, of what operators ask for, of the
-// nodes, or of the resource itself. In maintenance a person may take an address to another node;
-// what did not know of it would put the address back.
-func stillTells(d *control.Decision, s *state.State, resource string, now time.Time) bool {
+// Invariant: a change of the configuration, the operators' settings, the nodes or the resource
+// invalidates it. In maintenance an operator may move an address to another node, and a stale
+// decision would put it back.
+func stillValid(d *control.Decision, s *state.State, resource string, now time.Time) bool {
 	return d != nil && now.Sub(d.At) < time.Second && // rules may depend on the time
 		d.Index >= max(s.Changed["config"], s.Changed["nodes"], s.Changed["rsc:"+resource])
 }

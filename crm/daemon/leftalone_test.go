@@ -27,11 +27,11 @@ func TestAnEarlierDecisionTellsUntilSomethingChanges(t *testing.T) {
 	} {
 		s := state.New()
 		s.Index, s.Changed[c.topic] = 30, c.index
-		if got := stillTells(d, s, "address", now.Add(c.later)); got != c.tells {
+		if got := stillValid(d, s, "address", now.Add(c.later)); got != c.tells {
 			t.Errorf("%s changed at %d, %s later: %t", c.topic, c.index, c.later, got)
 		}
 	}
-	if stillTells(nil, state.New(), "address", now) {
+	if stillValid(nil, state.New(), "address", now) {
 		t.Error("without a decision")
 	}
 	s := state.New()
@@ -40,7 +40,7 @@ func TestAnEarlierDecisionTellsUntilSomethingChanges(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s, _ = state.Apply(s, state.Entry{Index: 11, Term: 1, Data: data}); stillTells(d, s, "address", now) {
+	if s, _ = state.Apply(s, state.Entry{Index: 11, Term: 1, Data: data}); stillValid(d, s, "address", now) {
 		t.Error("maintenance began, and the earlier decision still counts")
 	}
 }

@@ -14,7 +14,7 @@ import (
 // present state without a lock, because a state never changes.
 type machine struct {
 	current atomic.Pointer[state.State]
-	bell    bell
+	changes changeNotifier
 	news    alert.Queue
 	past    *history.Store
 }
@@ -36,7 +36,7 @@ func (m *machine) Apply(e core.Entry) any {
 	m.past.Note(history.Between(before, next, news))
 	m.current.Store(next)
 	m.news.Add(news)
-	m.bell.ring()
+	m.changes.notify()
 	return out
 }
 
@@ -55,18 +55,18 @@ func (m *machine) Restore(b []byte) error {
 	}
 	m.past.Jumped(history.Place{Term: s.Term, Index: s.Index})
 	m.current.Store(s)
-	m.bell.ring()
+	m.changes.notify()
 	return nil
 }
 
-// bell wakes everyone who waits for a change. A waiter takes the channel before
-// it looks, so that it never misses one.
-type bell struct {
+// changeNotifier wakes all goroutines that wait for a change. A waiter takes the channel before it reads
+// the state, so that it misses no change.
+type changeNotifier struct {
 	mu sync.Mutex
 	ch chan struct{}
 }
 
-func (b *bell) wait() <-chan struct{} {
+func (b *changeNotifier) wait() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.ch == nil {
@@ -75,7 +75,7 @@ func (b *bell) wait() <-chan struct{} {
 	return b.ch
 }
 
-func (b *bell) ring() {
+func (b *changeNotifier) notify() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.ch != nil {

@@ -7,10 +7,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lockMemory keeps what this process has used in memory: on a machine that swaps,
-// heartbeats and the watchdog's meals would come too late. Pages are locked as they
-// are used, so the runtime's large reservations cost nothing. Where there is a limit
-// it is not done, for at that limit the process would get no more memory at all.
+// lockMemory keeps this process from being swapped out, which would delay heartbeats and the
+// feeding of the watchdog. Pages are locked on first use, so the runtime's large reservations
+// cost nothing. Nothing is locked if locked memory is limited, because allocations would fail
+// at that limit.
 func lockMemory() error {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_MEMLOCK, &limit); err != nil {

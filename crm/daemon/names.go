@@ -8,9 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/membership"
 )
 
-// nameServers watches this machine's name servers for what is started here. A cluster
-// on loopback is a demo or a test: what happens there is no business of any server, so
-// nobody is asked.
+// nameServers monitors this machine's name servers for the executor. A cluster on loopback is a
+// demo or a test, and sends no queries.
 func (d *Daemon) nameServers() *nameserver.Watch {
 	self, err := membership.Self(MembershipDir(d.cfg.StateDir))
 	if err != nil || !slices.ContainsFunc(self.Addresses, reachable) {

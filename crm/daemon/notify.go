@@ -9,14 +9,14 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// runNotify tells systemd what the daemon is doing. A membership loop that hangs has
-// stopped to lead, to vote and to follow, and the right thing is a new process.
+// runNotify reports the daemon's status to systemd. If the membership loop hangs, systemd's
+// watchdog restarts the daemon.
 func (d *Daemon) runNotify(ctx context.Context) {
 	Notify(ctx, d.log, d.summary, func(ctx context.Context) bool { return d.answers(ctx) == nil })
 }
 
-// Notify tells systemd how a daemon goes until ctx ends, and feeds its watchdog only
-// while turns says in time that its loops still turn.
+// Notify reports a daemon's status to systemd until ctx ends. It feeds systemd's watchdog only
+// while turns confirms in time that the daemon's loops are running.
 func Notify(ctx context.Context, log hclog.Logger, summary func() string, turns func(context.Context) bool) {
 	interval, err := sd.SdWatchdogEnabled(false)
 	if err != nil {

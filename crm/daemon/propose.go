@@ -30,9 +30,9 @@ func (d *Daemon) Propose(ctx context.Context, cmd state.Command) (state.Outcome,
 	return answer, nil
 }
 
-// insist proposes a command until the log has it or refuses it. It is for
-// commands whose repetition changes nothing.
-func (d *Daemon) insist(ctx context.Context, cmd state.Command) error {
+// proposeWithRetry proposes a command until the log applies or refuses it. The command must be
+// idempotent.
+func (d *Daemon) proposeWithRetry(ctx context.Context, cmd state.Command) error {
 	for pause := 20 * time.Millisecond; ; pause = min(2*pause, time.Second) {
 		wait, cancel := context.WithTimeout(ctx, proposalLimit)
 		out, err := d.Propose(wait, cmd)
@@ -51,10 +51,10 @@ func (d *Daemon) insist(ctx context.Context, cmd state.Command) error {
 	}
 }
 
-// regained forgets that an operation failed here for lack of something that has come
-// back, as a person would do by 'crm resource cleanup'.
+// regained clears an operation's failure after the missing prerequisite has returned, as 'crm
+// resource cleanup' would.
 func (d *Daemon) regained(ctx context.Context, resource, operation string) {
-	err := d.insist(ctx, state.Command{By: d.name, Cleanup: &state.Cleanup{Resource: resource, Node: d.name, Operation: operation}})
+	err := d.proposeWithRetry(ctx, state.Command{By: d.name, Cleanup: &state.Cleanup{Resource: resource, Node: d.name, Operation: operation}})
 	if err != nil {
 		d.log.Info("a failure is not forgotten", "resource", resource, "operation", operation, "error", err)
 	}

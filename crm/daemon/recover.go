@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
-// Prospect says what this node would go on with alone.
+// Prospect describes the state from which this node would continue after [Daemon.Recover].
 func (d *Daemon) Prospect(ctx context.Context) (*api.Recovery, error) {
 	p, err := d.member.Prospect(ctx)
 	if err != nil {

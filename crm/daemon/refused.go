@@ -5,13 +5,12 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
-// refused says whether this node was removed from the cluster while it was away. Nobody sends
-// it the entry of the log that says so, for it is no member; but whoever has applied that entry
-// refuses its certificate.
+// refused reports whether this node was removed from the cluster while it was away. It no
+// longer receives the log, but members that have applied the removal refuse its certificate.
 //
-// So does a member that was away when this node joined and has not caught up. Of those there is
-// never a majority, because a majority had to agree to the join; and where there is only one
-// other voter, that one did.
+// So does a member that missed this node's join and has not caught up. Such members are never a
+// majority, because a majority agreed to the join; if there is only one other voter, that voter
+// agreed.
 func refused(v core.View, by func(core.ID) bool) api.Alone {
 	if v.Quorum {
 		return ""

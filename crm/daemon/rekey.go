@@ -14,21 +14,20 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
 
-// A node's keys are replaced while it works: new ones are made and kept beside the
-// old ones, the roster is told, and the daemon begins again with them, as after a
-// restart. From the moment when the others know the new keys they refuse the old ones, so
-// this node may never hear that its change went through. Therefore the keys beside are
-// tried first, and then the old ones, until the roster says which are in force.
+// To replace its keys, a node stores new ones beside the old ones, updates the roster, and
+// restarts its daemon. The others refuse the old keys as soon as they know the new ones, so the
+// node may never hear that the update succeeded. It therefore tries the new keys and then the
+// old ones, until the roster says which are in force.
 
 var errOtherKeys = errors.New("this daemon begins again with other keys")
 
-// keysTrial is how long a daemon whose keys may not be in force waits for anybody to
-// answer, before it tries the others.
+// keysTrial is how long a daemon with two key pairs waits for an answer before it tries the
+// other pair.
 const keysTrial = 10 * time.Second
 
 func newKeysDir(stateDir string) string { return filepath.Join(stateDir, "new-keys") }
 
-// loadKeys reads this node's identity: the one beside, if there is one and it is wanted.
+// loadKeys reads this node's identity. It reads the new keys if they exist and are wanted.
 func loadKeys(stateDir string, newKeys bool) (*identity.Identity, bool, error) {
 	id, err := identity.Load(stateDir)
 	if err != nil || !newKeys {
@@ -51,7 +50,7 @@ func (d *Daemon) Rekey(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := d.strangerTo(roster); err != nil {
+	if err := d.lockedOutMember(roster); err != nil {
 		return err
 	}
 	self := roster.Named(d.name).Peer.Clone()
@@ -68,9 +67,9 @@ func (d *Daemon) Rekey(ctx context.Context) error {
 	return nil
 }
 
-// strangerTo finds a member that would know nobody any more: one that is away learns new
-// keys from a voter whose keys it knows.
-func (d *Daemon) strangerTo(roster *core.Roster) error {
+// lockedOutMember finds an absent member that could not reconnect after this change. Such a member
+// learns new keys only from a voter whose keys it knows.
+func (d *Daemon) lockedOutMember(roster *core.Roster) error {
 	v := d.member.View()
 	for _, away := range v.Members {
 		if away.Name == d.name || away.State == core.Up {
@@ -94,8 +93,7 @@ func (d *Daemon) useOtherKeys() {
 	}
 }
 
-// runKeys finds out whether the keys that this daemon shows are in force, if there are
-// two pairs.
+// runKeys finds out which keys are in force, if there are two pairs.
 func (d *Daemon) runKeys(ctx context.Context) {
 	beside := newKeysDir(d.cfg.StateDir)
 	if _, err := identity.Load(beside); err != nil {

@@ -17,15 +17,15 @@ type answered struct {
 	err   error
 }
 
-// mostResults bounds what one entry brings. An entry of hundreds takes no longer than one of a
-// single result, and longer ones would hold up the heartbeats that share their stream.
-const mostResults = 128
+// maxResults limits the results in one entry. Hundreds take no longer than one, but larger
+// entries would delay the heartbeats that share their stream.
+const maxResults = 128
 
 // report brings an executor's result to the log. A refusal is an answer: the
 // result is void, and asking again would not change that.
 func (d *Daemon) report(ctx context.Context, r state.Result) (uint64, error) {
 	if together := (state.Command{Results: &state.Results{r}}); together.TooNew(d.member.View().Format) != nil {
-		return d.bring(ctx, state.Command{Result: &r})
+		return d.proposeResults(ctx, state.Command{Result: &r})
 	}
 	mine := reported{r, make(chan answered, 1)}
 	select {
@@ -41,9 +41,8 @@ func (d *Daemon) report(ctx context.Context, r state.Result) (uint64, error) {
 	}
 }
 
-// runReports proposes results. Those that come while others are on their way go together: a
-// node that starts a thousand resources has so much to tell that one entry for each would
-// cost more than the starts.
+// runReports proposes results. Results that arrive during a proposal are batched: with a
+// thousand resources, one entry for each would cost more than the starts.
 func (d *Daemon) runReports(ctx context.Context) {
 	for {
 		var all []reported
@@ -53,7 +52,7 @@ func (d *Daemon) runReports(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		for more := true; more && len(all) < mostResults; {
+		for more := true; more && len(all) < maxResults; {
 			select {
 			case r := <-d.reports:
 				all = append(all, r)
@@ -69,15 +68,15 @@ func (d *Daemon) runReports(ctx context.Context) {
 			}
 			cmd = state.Command{Results: &results}
 		}
-		index, err := d.bring(ctx, cmd)
+		index, err := d.proposeResults(ctx, cmd)
 		for _, r := range all {
 			r.answer <- answered{index, err}
 		}
 	}
 }
 
-// bring proposes results once.
-func (d *Daemon) bring(ctx context.Context, cmd state.Command) (uint64, error) {
+// proposeResults proposes results once.
+func (d *Daemon) proposeResults(ctx context.Context, cmd state.Command) (uint64, error) {
 	wait, cancel := context.WithTimeout(ctx, proposalLimit)
 	defer cancel()
 	cmd.By = d.name

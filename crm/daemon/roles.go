@@ -14,20 +14,20 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// runRoles answers load balancers at the port that the configuration names. A port that
-// somebody else has is tried again: who stands in the way may go.
+// runRoles answers load balancers on the configured port. If the port is in use, it keeps
+// trying.
 func (d *Daemon) runRoles(ctx context.Context) {
 	var server *http.Server
 	port, said := 0, false
 	end := func() {
 		if server != nil {
-			_ = server.Close() // those who ask, ask again
+			_ = server.Close() // load balancers retry
 			server = nil
 		}
 	}
 	defer end()
 	for {
-		changed := d.machine.bell.wait()
+		changed := d.machine.changes.wait()
 		if want := d.machine.State().Config.Cluster.HealthPort; want != port {
 			end()
 			port, said = want, false
@@ -58,7 +58,7 @@ func (d *Daemon) runRoles(ctx context.Context) {
 	}
 }
 
-// roleSource is this node as load balancers may know it.
+// roleSource provides this node's answers to load balancers.
 type roleSource struct{ *Daemon }
 
 // Names are the resources, and those with a promoted role.

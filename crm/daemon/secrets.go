@@ -12,9 +12,8 @@ import (
 
 func (d *Daemon) secret(name string) (string, error) { return d.cfg.secret(name) }
 
-// secret reads what stands behind secret("NAME") on this node: a systemd
-// credential of that name, or the file secrets/NAME of the state folder. The
-// value never enters the replicated state.
+// secret reads the value of secret("NAME") on this node: a systemd credential of that name, or
+// the file secrets/NAME in the state folder. The value never enters the replicated state.
 func (c Config) secret(name string) (string, error) {
 	if name == "" || name != filepath.Base(name) || strings.HasPrefix(name, ".") {
 		return "", fmt.Errorf("%q is no name of a secret", name)
@@ -37,8 +36,8 @@ func (c Config) secret(name string) (string, error) {
 	return "", fmt.Errorf("this node has no secret %q: put it into %s", name, filepath.Join(c.secretsDir(), name))
 }
 
-// reveal is the text that a parameter's value stands for on this node. With an
-// error it stays the reference.
+// reveal resolves a parameter value that may refer to a secret. On error it returns the
+// reference.
 func (d *Daemon) reveal(value string) (string, error) {
 	text, name, isRef := secretref.Parse(value)
 	if !isRef {

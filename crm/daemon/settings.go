@@ -10,14 +10,13 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// runSettings applies what the configuration says about the daemon itself: the
-// failure timeout, the priorities of the networks, and the drop-ins of the units that
-// the cluster manages. It looks when the configuration has changed, and once more when
-// what that has removed has stopped, so a commit costs at most two reloads of systemd.
+// runSettings applies the daemon's own settings: the failure timeout, the network priorities,
+// and the drop-ins of managed units. It runs when the configuration changes, and again when
+// removed resources have stopped, so a commit costs at most two reloads of systemd.
 func (d *Daemon) runSettings(ctx context.Context) {
 	done, removing := int64(-1), 0
 	for {
-		changed := d.machine.bell.wait()
+		changed := d.machine.changes.wait()
 		s := d.machine.State()
 		if s.Config.Version == done && len(s.Removed) != removing {
 			d.applyDropIns(ctx, s)
@@ -60,8 +59,8 @@ func (d *Daemon) applyPriorities(s *state.State) {
 	}
 }
 
-// applyDropIns keeps systemd from restarting, or ending early, what the cluster
-// manages, what was removed and still runs included.
+// applyDropIns keeps systemd from restarting managed units or stopping them early. That
+// includes removed resources that still run.
 func (d *Daemon) applyDropIns(ctx context.Context, s *state.State) {
 	units := managedUnits(slices.Concat(s.Config.Policy.Resources, s.InForce().Resources))
 	if len(units) == 0 && !d.hadUnits {

@@ -15,9 +15,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Somebody starts by hand on this node what the cluster runs on another one, or a unit pulls it in.
-// The cluster has not started it, so no monitor looks there. Two of them can destroy the data, and
-// only a person knows which one was meant: so nothing is stopped, and the status says it.
+// A resource that the cluster runs on another node can be started here by hand, or as a
+// dependency of a unit. No monitor covers that copy. Two copies can destroy data, and only an
+// operator knows which one is wanted, so the status reports it and nothing is stopped.
 
 const (
 	strayEvery = 5 * time.Second
@@ -40,7 +40,7 @@ func (s *strays) list() []string {
 	return out
 }
 
-// note keeps what was found of a resource, and says whether that is new. "" is nothing.
+// note stores a finding about a resource, or "" for none, and reports whether it is new.
 func (s *strays) note(resource, text string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -56,7 +56,7 @@ func (s *strays) note(resource, text string) bool {
 	return news
 }
 
-// keep forgets all others.
+// keep drops the findings about all other resources.
 func (s *strays) keep(names map[string]bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -92,12 +92,13 @@ func (d *Daemon) runStrays(ctx context.Context) {
 			d.lookForStray(ctx, &all[next])
 			next++
 		}
-		d.tellOthers(ctx)
+		d.publishProblems(ctx)
 	}
 }
 
-// tellOthers lets the status of every node say what is wrong with this one, by an attribute of it.
-func (d *Daemon) tellOthers(ctx context.Context) {
+// publishProblems publishes this node's problems in a node attribute, so that the status shows them
+// on every node.
+func (d *Daemon) publishProblems(ctx context.Context) {
 	view, c := d.member.View(), d.Cluster()
 	me := d.machine.State().Nodes[d.name]
 	if !view.Quorum || me == nil || me.Phase != state.PhaseMember {
@@ -110,7 +111,7 @@ func (d *Daemon) tellOthers(ctx context.Context) {
 	}
 }
 
-// cheap are the resources that run on one node at a time, and that cost nothing to ask for.
+// cheap returns the single-instance resources that are cheap to probe.
 func cheap(st *state.State, node string) []policy.Action {
 	var out []policy.Action
 	for a := range policy.Validations(st.Input(time.Now(), "", true)) {
@@ -148,7 +149,7 @@ func (d *Daemon) lookForStray(ctx context.Context, a *policy.Action) {
 	}
 }
 
-// remedyFor is how a person ends what runs here.
+// remedyFor tells an operator how to stop the local copy.
 func remedyFor(a *policy.Action) string {
 	switch {
 	case a.Class == "systemd":

@@ -8,7 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing"
 )
 
-// TakeOver makes this node a majority on a person's word.
+// TakeOver makes this node a majority after an operator has confirmed that the other node is
+// off.
 func (d *Daemon) TakeOver(ctx context.Context, r fencing.Receipt, who string, acceptLoss bool) error {
 	d.log.Warn("a person says that the other node is off: taking over", "target", r.Target, "who", who, "accept-loss", acceptLoss)
 	cmd := state.Command{By: who, TakeOver: &state.TakeOver{Reason: "confirmed by " + who, Receipt: r}}

@@ -35,7 +35,7 @@ func TestWhenAFencingAttemptIsOver(t *testing.T) {
 	}
 }
 
-// Whoever has fenced a node says that it is on again when the log has the receipt, or waits for none.
+// A power-on is reported once the log has the receipt, or no longer waits for one.
 func TestTheLogHearsOfTheEndBeforeItHearsOfTheReturn(t *testing.T) {
 	s := &state.State{
 		Fencing:  map[string]*state.Fencing{"n2": {ID: "f7", Target: "n2"}},
@@ -73,11 +73,11 @@ func TestAnEarlierDaemonsRebootsAreUnfinished(t *testing.T) {
 func TestAWokenNodeIsLookedAfterAFewTimes(t *testing.T) {
 	now := time.UnixMilli(1_000_000)
 	for _, c := range []struct {
-		what    string
-		attempt int
-		dark    string
-		format  uint64
-		pause   time.Duration
+		what     string
+		attempt  int
+		stillOff string
+		format   uint64
+		pause    time.Duration
 	}{
 		{"switched on: look again", 0, "", 6, 30 * time.Second},
 		{"and later once more", 1, "", 6, time.Minute},
@@ -89,13 +89,13 @@ func TestAWokenNodeIsLookedAfterAFewTimes(t *testing.T) {
 		if c.pause > 0 {
 			want = now.Add(c.pause).UnixMilli()
 		}
-		if w := Woken("n2", 4, c.attempt, c.dark, now, c.format); w.Retry != want || w.Error != c.dark {
+		if w := PowerOnReport("n2", 4, c.attempt, c.stillOff, now, c.format); w.Retry != want || w.Error != c.stillOff {
 			t.Errorf("%s: %+v, want a pause of %s", c.what, w, c.pause)
 		}
 	}
 }
 
-func TestWhoLeftAndMayHaveBeenShotHasToBeSeen(t *testing.T) {
+func TestWhenANoteIsObsolete(t *testing.T) {
 	s := &state.State{Nodes: map[string]*state.Node{
 		"n2": {Phase: state.PhaseDown}, "n3": {Phase: state.PhaseMember}, "n4": {Phase: state.PhaseDown, Fenced: true},
 	}}

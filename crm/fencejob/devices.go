@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Devices are the configured fence devices in the fencing layer's words. The
-// agents' abilities are added by whoever runs them.
+// Devices converts the configured fence devices for package fencing. The caller adds the
+// agents' abilities.
 func Devices(c *policy.Config) []fencing.Device {
 	timeout := fenceTimeout(c)
 	var out []fencing.Device

@@ -1,6 +1,6 @@
 // Package fencejob says what the log's fencings mean for a node: which of them
 // it has to carry out, by which devices, and when one is over.
 //
-// It is pure: configuration and state in, answers out. The daemon runs the
-// devices; the simulator does the same under virtual time.
+// It is pure: configuration and state in, answers out. The fencing loop
+// (crm/internal/fenceloop) acts on the answers.
 package fencejob

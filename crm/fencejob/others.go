@@ -9,9 +9,9 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
-// Others are the members that a fence device could hit instead of the target, as this node
-// hears them. A witness is none: it is no machine of the cluster. Nor is who left in good
-// order. This node is there, and hits itself without seeing the end of that.
+// Others returns the members that a miswired device could hit instead of the target, with their
+// last heartbeats. Witnesses and nodes that left cleanly are excluded. This node is included,
+// but would not live to see itself hit.
 func Others(s *state.State, v core.View, target string, now time.Time) fencing.OthersHeard {
 	out := fencing.OthersHeard{v.SelfName: {Boot: v.Boot, At: now, Goes: true}}
 	for _, m := range v.Members {
@@ -25,8 +25,9 @@ func Others(s *state.State, v core.View, target string, now time.Time) fencing.O
 	return out
 }
 
-// Findings are what one daemon has found against fence devices, by target. Without a majority
-// the log does not hear of them, and the daemon may go on to take over by the same device.
+// Findings are one daemon's evidence against fence devices, by target. Without a majority it
+// does not reach the log, but it must count when the daemon tries a takeover with the same
+// device.
 type Findings map[string]Finding
 
 // Finding is about one target. It ends with the configuration in which it was made.
@@ -48,8 +49,8 @@ func (f Findings) About(target string, version int64) []fencing.Doubt {
 	return nil
 }
 
-// Suspect adds to the fencing of a target what speaks against its devices, and who else could
-// be hit by them. own are this daemon's findings.
+// Suspect adds to spec the evidence against its devices, and the other members that they could
+// hit. own are this daemon's findings.
 func Suspect(spec *fencing.Spec, s *state.State, v core.View, own Findings, now time.Time) {
 	spec.Others = Others(s, v, spec.Target, now)
 	spec.Doubts = append(s.DoubtsAbout(spec.Target), own.About(spec.Target, s.Config.Version)...)
@@ -60,7 +61,7 @@ func Suspect(spec *fencing.Spec, s *state.State, v core.View, own Findings, now 
 	spec.Asked = f.Requested != ""
 	fell := f.Fell
 	if e := s.Nodes[f.Executor]; e != nil && f.Running && e.Name != v.SelfName {
-		fell = append(slices.Clip(fell), state.Fell{Node: e.Name, Boot: e.Boot}) // who takes over asks, for without a majority the log has lost nobody
+		fell = append(slices.Clip(fell), state.Fell{Node: e.Name, Boot: e.Boot}) // during a takeover the log can not record that the executor was lost
 	}
 	for _, x := range fell {
 		spec.Doubts = append(spec.Doubts, fencing.Doubt{Hit: x.Node, HitBoot: x.Boot, Unsure: true, Text: x.Node + " was to fence " + spec.Target + ", and fell silent"})

@@ -20,7 +20,7 @@ func reconfigure(w *world, f Fault, _, _ *host) {
 	w.concern("web", f.For)
 	w.file.parts = fmt.Sprint(f.At.Milliseconds())
 	w.concernDevice(f.For)
-	w.file.disks = []string{"/dev/x", "/dev/x,/dev/y"}[f.With%2] // sometimes one more, so that everybody has to be let in anew
+	w.file.disks = []string{"/dev/x", "/dev/x,/dev/y"}[f.With%2] // sometimes adds a disk, so that every node has to be unfenced again
 	w.applyFile()
 }
 
@@ -52,8 +52,7 @@ func (d *daemon) askToLeave() {
 	}
 }
 
-// bridge leaves a node that hears everybody between two halves that do not hear
-// each other.
+// bridge splits the cluster into two halves, with one node that still reaches both.
 func bridge(by int) func(*world, Fault, *host, *host) {
 	return func(w *world, _ Fault, h, _ *host) {
 		for i, a := range w.hosts {

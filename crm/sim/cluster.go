@@ -36,7 +36,7 @@ func (w *world) form() {
 		w.admit(w.opts.Nodes + 1)
 	}
 	if w.opts.Disks {
-		w.after(0, w.attend)
+		w.after(0, w.rebootFenced)
 	}
 	w.applyFile()
 	w.settle(Settle)
@@ -120,7 +120,7 @@ func (w *world) settle(limit time.Duration) {
 	}
 }
 
-// missing is what keeps the cluster from being well, or "".
+// missing returns the reason why the cluster is not healthy, or "".
 func (w *world) missing() string {
 	l := w.leader()
 	if l == nil {
@@ -162,7 +162,7 @@ func (w *world) missing() string {
 	return ""
 }
 
-// client is somebody who changes things all the time.
+// client keeps writing changes to the log.
 func (w *world) client() {
 	nodes := w.nodes()
 	h := nodes[w.rng.IntN(len(nodes))]

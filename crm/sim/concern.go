@@ -12,16 +12,16 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// concern notes that something happens to a resource for a while: somebody changes it,
-// or it fails. It may be stopped for that, with all that belongs to it.
+// concern records that a resource is being changed or is failing, so that it and its partners
+// may be stopped for a while.
 func (w *world) concern(rsc string, during time.Duration) {
 	for _, p := range partners(rsc) {
-		w.truth.concerned[p] = later(w.truth.concerned[p], w.now.Add(during+forgiven))
+		w.truth.concerned[p] = later(w.truth.concerned[p], w.now.Add(during+faultGrace))
 	}
 }
 
-// concernDevice notes that somebody changes the fence device. Where it is the disks that
-// fence, every service has to stop until its node is let in by the new one.
+// concernDevice records a change of the fence device. With disk fencing, every service has to
+// stop until its node is unfenced again.
 func (w *world) concernDevice(during time.Duration) {
 	for _, rsc := range single {
 		if w.opts.Disks {
@@ -30,13 +30,13 @@ func (w *world) concernDevice(during time.Duration) {
 	}
 }
 
-// empties notes that a node is to run nothing for a while, by a person's word.
+// empties records that an operator wants a node to run nothing for a while.
 func (w *world) empties(h *host, during time.Duration) {
-	h.emptied = later(h.emptied, w.now.Add(during+forgiven))
+	h.emptied = later(h.emptied, w.now.Add(during+faultGrace))
 }
 
-// interrupts is I10: a service that is well is stopped only for what concerns it. That
-// is its own change or failure, and what happens to its node.
+// interrupts checks I10: a healthy service is stopped only because of its own change or
+// failure, or because of its node.
 func (t *truth) interrupts(w *world, op *state.Operation) {
 	rsc := op.Action.HistoryID
 	if op.Action.Task != policy.TaskStop || !slices.Contains(single, rsc) {
@@ -63,10 +63,10 @@ func forbidden(n *state.Node, rsc string) bool {
 	return false
 }
 
-// condemned is I11: a member is fenced only for what ran there in this boot; and I12: a
-// resource that fails costs one machine, until a person has seen to it. before is the
-// state that the order was given on.
-func (t *truth) condemned(w *world, before *state.State, f *state.FenceBegin) {
+// checkFenceOrder checks I11: a member is fenced only for a resource that ran there in this boot; and
+// I12: a failing resource costs one machine until an operator cleans up. before is the state on
+// which the order was decided.
+func (t *truth) checkFenceOrder(w *world, before *state.State, f *state.FenceBegin) {
 	n := before.Nodes[f.Target]
 	if f.Requested != "" || n.Phase != state.PhaseMember || before.Fencing[f.Target] != nil {
 		return
@@ -103,8 +103,8 @@ type bootOf struct {
 	boot uint64
 }
 
-// ended takes what an operation came to, in truth. It is not heard when the daemon that has begun it
-// is gone: then nobody knows of a start that it was refused.
+// ended records the true outcome of an operation. heard is false if the daemon that began it
+// has ended; the cluster then can not know that a start was refused.
 func (h *host) ended(name string, a policy.Action, was fake.State, res agents.Result, heard bool) {
 	rsc := thing(name)
 	is := h.agent.State(rsc)
@@ -121,7 +121,7 @@ func (h *host) ended(name string, a policy.Action, was fake.State, res agents.Re
 		h.w.concern(rsc, 0)
 	}
 	if a.Task == policy.TaskStop && !ok && h.ran[name] == h.boot && res.Reason != fake.Refused {
-		h.blamed = later(h.blamed, h.w.now.Add(forgiven)) // it may run on, so the node has to go
+		h.blamed = later(h.blamed, h.w.now.Add(faultGrace)) // it may run on, so the node has to go
 	}
 	// A fenced boot stops everything, even below a failed stop: it can not write any more.
 	if lost := h.collapse(); lost != "" && !h.fenced() && a.Task == policy.TaskStop && is == fake.Stopped && was == fake.Started {
@@ -129,8 +129,8 @@ func (h *host) ended(name string, a policy.Action, was fake.State, res agents.Re
 	}
 }
 
-// protected says whether a fence device works, as the log can know it: when it hears what an
-// operation came to, what the agent really answered counts.
+// protected reports whether a fence device works, judged by the agent's true answers to the
+// operations that the log has recorded.
 func (t *truth) protected(c *state.Command, s *state.State) bool {
 	if c != nil && c.Result != nil && c.Result.Resource == "power" {
 		t.devices[c.Result.Node] = t.works[c.Result.Op] || c.Result.Op == "" && c.Result.Record.RC == 0
@@ -143,17 +143,17 @@ func (t *truth) protected(c *state.Command, s *state.State) bool {
 	return false
 }
 
-// begins is I14: nothing is ordered to start while no fence device works; and I15: nothing
-// is changed in maintenance, whatever people do to the configuration then. Either counts
-// from the moment at which whoever decided could know it.
+// begins checks I14: no start is ordered while no fence device works; and I15: nothing is
+// started or stopped in maintenance. Both apply from the entry at which the controller could
+// know.
 func (t *truth) begins(w *world, b *state.Begin, out state.Outcome) {
 	for _, id := range out.Ops {
 		op := t.state.Pending[id]
 		task, rsc := op.Action.Task, op.Action.HistoryID
 		switch {
 		case !slices.Contains(single, rsc) || task != policy.TaskStart && task != policy.TaskStop:
-		case t.resting > 0 && b.Seen >= t.resting:
-			w.violate("I15", "%s of %s is ordered on %s, in maintenance since entry %d", task, rsc, op.Node, t.resting)
+		case t.maintenance > 0 && b.Seen >= t.maintenance:
+			w.violate("I15", "%s of %s is ordered on %s, in maintenance since entry %d", task, rsc, op.Node, t.maintenance)
 		case task == policy.TaskStart && t.exposed > 0 && b.Seen >= t.exposed:
 			w.violate("I14", "%s is to start on %s, and no fence device works since entry %d", rsc, op.Node, t.exposed)
 		}

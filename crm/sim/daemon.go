@@ -19,11 +19,11 @@ type daemon struct {
 	node *core.Node
 	inc  uint64
 
-	state   *state.State
-	view    core.View
-	key     uint64
-	waiting map[uint64]func(reply)
-	rung    bool // the loops are about to look at the state
+	state     *state.State
+	view      core.View
+	key       uint64
+	waiting   map[uint64]func(reply)
+	notifying bool // a notification of the loops is scheduled
 
 	control control.Controller
 	leading uint64 // the term that this daemon prepares to control, or controls
@@ -32,7 +32,7 @@ type daemon struct {
 	joining bool
 	worker
 	fenceDriver
-	life
+	selfFencing
 }
 
 // reply is what became of a proposal or a read.
@@ -79,7 +79,7 @@ func (h *host) startDaemon() {
 	d.after(250*time.Millisecond, d.joinLoop)
 	d.startFenceLoop()
 	if h.w.opts.Watchdogs {
-		d.after(0, d.live)
+		d.after(0, d.serviceWatchdog)
 	}
 }
 
@@ -97,8 +97,8 @@ func (d *daemon) run(do func()) {
 	}
 }
 
-// after is a timer of the daemon: it never rings early by the host's own clock,
-// however slow that is.
+// after sets a timer of the daemon. It never fires early by the host's clock, however slow that
+// is.
 func (d *daemon) after(wait time.Duration, do func()) {
 	if d.h.drift < 0 && wait > 0 {
 		wait += time.Duration(int64(wait)/1_000_000*-d.h.drift) + 2*time.Microsecond
@@ -145,7 +145,7 @@ func (d *daemon) perform(e core.Effect) core.Input {
 			return nil
 		}
 		d.state = s
-		d.ring()
+		d.notify()
 	case core.TakeSnapshot:
 		data, err := w.machine.snapshot(d.state)
 		return core.SnapshotTaken{Index: e.Index, Data: data, Err: err}
@@ -160,16 +160,16 @@ func (d *daemon) perform(e core.Effect) core.Input {
 }
 
 func (d *daemon) apply(e core.Apply) {
-	before, data := d.h.w.opts.mutant.bend(d.state, e.Entry.Data)
+	before, data := d.h.w.opts.mutant.mutate(d.state, e.Entry.Data)
 	next, out := d.h.w.machine.apply(before, state.Entry{Index: e.Entry.Index, Term: e.Entry.Term, Data: data})
 	d.h.w.truth.applied(d, e.Entry, next, out)
 	d.state = next
-	d.h.meet()
+	d.h.countEntry()
 	d.resolve(e.Key, reply{index: e.Entry.Index, out: out})
-	d.ring()
+	d.notify()
 }
 
-// fatal is a daemon that can not go on; its unit starts it again.
+// fatal ends a daemon after a fatal error. Its unit restarts it.
 func (d *daemon) fatal(err error) {
 	h := d.h
 	h.w.log(h.name, "the daemon stops: %v", err)
@@ -200,7 +200,7 @@ func (d *daemon) ask(limit time.Duration, in func(key uint64) core.Input, then f
 	d.run(func() { d.step(in(key)) })
 }
 
-// resolve answers whoever waits, a moment later: it is another goroutine.
+// resolve delivers a reply after a short delay, as a switch of goroutines would.
 func (d *daemon) resolve(key uint64, r reply) {
 	if then := d.waiting[key]; then != nil {
 		delete(d.waiting, key)
@@ -261,14 +261,14 @@ func (d *daemon) barrier(limit time.Duration, then func(error)) {
 	})
 }
 
-// ring lets the loops look at the state soon; they miss what lies between.
-func (d *daemon) ring() {
-	if d.rung || d.h.witness {
+// notify schedules a notification of the loops. They see only the latest state.
+func (d *daemon) notify() {
+	if d.notifying || d.h.witness {
 		return
 	}
-	d.rung = true
+	d.notifying = true
 	d.after(d.h.w.between(0, 5*time.Millisecond), func() {
-		d.rung = false
+		d.notifying = false
 		d.work()
 		d.stepFencing(fenceloop.Changed{})
 		d.decide(control.Changed{State: d.state})

@@ -23,7 +23,7 @@ type disk struct {
 
 func (d *daemon) persist(e core.Persist) {
 	k := &d.h.disk
-	if d.h.w.opts.mutant.forgetful {
+	if d.h.w.opts.mutant.dropsHardState {
 		e.Write.HardState = nil
 	}
 	if d.h.w.opts.mutant.early {
@@ -31,20 +31,20 @@ func (d *daemon) persist(e core.Persist) {
 	}
 	k.pending = append(k.pending, e)
 	if len(k.pending) == 1 {
-		d.spin()
+		d.completeWrite()
 	}
 }
 
-// spin does the oldest write after a while, and not before a hang is over. It is
-// the machine's work: a frozen daemon's writes reach the disk.
-func (d *daemon) spin() {
+// completeWrite completes the oldest write after a delay, and not before a hang is over. The writes of a
+// frozen daemon also reach the disk.
+func (d *daemon) completeWrite() {
 	w, k := d.h.w, &d.h.disk
 	wait := w.between(100*time.Microsecond, max(k.slow, 2*time.Millisecond)) + max(k.hang.Sub(w.now), 0)
 	w.after(wait, func() {
 		switch {
 		case d.h.daemon != d:
 		case k.hang.After(w.now):
-			d.spin()
+			d.completeWrite()
 		default:
 			e := k.pending[0]
 			k.pending = k.pending[1:]
@@ -56,7 +56,7 @@ func (d *daemon) spin() {
 				k.write(e.Write)
 			}
 			if len(k.pending) > 0 {
-				d.spin()
+				d.completeWrite()
 			}
 			if !w.opts.mutant.early {
 				d.run(func() { d.step(done) })

@@ -4,9 +4,9 @@
 //
 //	seed ─▶ faults (a list, so that it can be shortened)
 //	          │
-//	events ─▶ hosts: power, disk, agents         true things, which no fault can argue with
+//	events ─▶ hosts: power, disk, agents         the ground truth
 //	            └ daemons: membership/core, crm/state, crm/control, policy,
-//	              executor.Ledger, MonitoredResources and Runs, fencing.Operation, fencejob: the code that the daemon runs
+//	              executor.Ledger, MonitoredResources and Runs, fencing.Operation, fenceloop: the code that the daemon runs
 //	          │
 //	          ▼
 //	        invariants after every event; everything runs when the faults are over
@@ -24,7 +24,7 @@
 //
 // A seed decides everything: equal seeds give equal traces, byte for byte.
 // Modelled, because the real thing has goroutines or does I/O, are the daemon's
-// loops, the lanes of the executor, the network, the disk, and the power switch.
+// drivers, the lanes of the executor, the network, the disk, and the power switch.
 //
 //	r := sim.Run(ctx, sim.Options{Seed: 7, Trace: os.Stdout})
 //	fmt.Println(r.Violation)

@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// deed is what somebody does on an ordinary day, mistakes included, and how it is
-// taken back. It blames no node: whoever is fenced for it is fenced for nothing.
-type deed struct {
+// everydayFault is an everyday action or mistake, and how it is undone. It never justifies fencing a
+// node.
+type everydayFault struct {
 	text    string
 	weight  int
 	longest time.Duration
@@ -22,9 +22,8 @@ type deed struct {
 	do      func(w *world, f Fault, h *host) (undo func())
 }
 
-// deeds are changes of the configuration, and agents and links that are not as good as
-// they should be: see ailments.
-var deeds = map[string]deed{
+// everydayFaults are configuration changes, and minor faults of agents and links (agentfaults.go).
+var everydayFaults = map[string]everydayFault{
 	"typo":          {"an operator adds a resource with a mistyped parameter", 2, 30 * time.Second, nil, add("refuse", "6")},
 	"typo-here":     {"an operator adds a resource with parameters that do not fit NODE", 1, 30 * time.Second, nil, add("refuse", "6@NODE")},
 	"no-agent":      {"an operator adds a resource whose program is installed nowhere", 1, 30 * time.Second, nil, add("refuse", "5")},
@@ -46,14 +45,14 @@ var deeds = map[string]deed{
 	"lazy":          {"somebody unmounts the disk of the database while it is in use", 1, 20 * time.Second, nil, unmountLazily},
 	"maintenance":   {"an operator applies a file in maintenance", 2, 20 * time.Second, nil, maintain},
 	"update":        {"an operator updates NODE, whose services run on", 2, 25 * time.Second, nil, update},
-	"dark":          {"NODE loses its power while an operator updates it, who has it fenced then", 1, 40 * time.Second, nil, goDark},
+	"dark":          {"NODE loses its power while an operator updates it, who has it fenced then", 1, 40 * time.Second, nil, crashInUpdate},
 	"answer":        {"an agent answers on NODE to WHAT", 5, 12 * time.Second, answers(), answer},
 	"hang":          {"the monitors of WHAT hang on NODE", 1, 25 * time.Second, []string{"disk", "db", "address", "web"}, hang},
 	"flap":          {"the links of NODE come and go", 1, 20 * time.Second, nil, flap},
 }
 
-// add is a new resource with one parameter, NODE standing for a node's name. It is
-// deleted again by whoever notices that it does not work.
+// add adds a resource with one parameter, in which NODE stands for a node's name. The resource
+// is deleted again later.
 func add(name, value string) func(*world, Fault, *host) func() {
 	return func(w *world, f Fault, h *host) func() {
 		r := primitive(fmt.Sprintf("new%d", f.At.Milliseconds()))
@@ -64,17 +63,18 @@ func add(name, value string) func(*world, Fault, *host) func() {
 }
 
 func mistype(w *world, f Fault, _ *host) func() {
-	return w.meddle("web", f, func(c *policy.Config) { find(c, "web").Params = params("web", "refuse", "6") })
+	return w.changeResource("web", f, func(c *policy.Config) { find(c, "web").Params = params("web", "refuse", "6") })
 }
 
-// misfit is for web on one node only, as when that lacks a file. Where web runs then, it
-// is well, whatever the others say when they are asked.
+// misfit makes web fail on one node only, as if a file were missing there. It stays healthy
+// where it runs.
 func misfit(w *world, f Fault, h *host) func() {
-	return w.meddle("web", Fault{}, func(c *policy.Config) { find(c, "web").Params = params("web", "refuse", "6@"+h.name) })
+	return w.changeResource("web", Fault{}, func(c *policy.Config) { find(c, "web").Params = params("web", "refuse", "6@"+h.name) })
 }
 
-// meddle is a change that concerns a resource, and so is its end.
-func (w *world) meddle(rsc string, f Fault, change func(*policy.Config)) func() {
+// changeResource makes a change that may interrupt a resource, both when it is made and when it is
+// undone.
+func (w *world) changeResource(rsc string, f Fault, change func(*policy.Config)) func() {
 	w.concern(rsc, f.For)
 	undo := w.edit(func(c *policy.Config) {
 		if find(c, rsc) != nil {
@@ -93,7 +93,7 @@ func (w *world) meddle(rsc string, f Fault, change func(*policy.Config)) func() 
 }
 
 func deleteOne(w *world, f Fault, _ *host) func() {
-	return w.meddle(f.What, f, func(c *policy.Config) { c.Resources = without(c.Resources, f.What) })
+	return w.changeResource(f.What, f, func(c *policy.Config) { c.Resources = without(c.Resources, f.What) })
 }
 
 // without are resources without one, wherever it stands. A group that is empty then
@@ -112,7 +112,7 @@ func without(list []policy.Resource, id string) []policy.Resource {
 // in another file.
 func applyHalf(w *world, f Fault, _ *host) func() {
 	w.concern("web", f.For)
-	undo := w.meddle("service", f, func(c *policy.Config) {
+	undo := w.changeResource("service", f, func(c *policy.Config) {
 		c.Resources = without(without(without(c.Resources, "address"), "db"), "web")
 	})
 	return func() {
@@ -122,13 +122,13 @@ func applyHalf(w *world, f Fault, _ *host) func() {
 }
 
 func rename(w *world, f Fault, _ *host) func() {
-	return w.meddle("service", f, func(c *policy.Config) { find(c, "service").ID = "services" })
+	return w.changeResource("service", f, func(c *policy.Config) { find(c, "service").ID = "services" })
 }
 
 // renameDB leaves the database what it is: the one of the new name must not start while the
 // other one runs, nor be taken for stopped.
 func renameDB(w *world, f Fault, _ *host) func() {
-	return w.meddle("db", f, func(c *policy.Config) { *find(c, "db") = primitive("database") })
+	return w.changeResource("db", f, func(c *policy.Config) { *find(c, "db") = primitive("database") })
 }
 
 // clone is a resource that runs on every node for a while.
@@ -145,7 +145,7 @@ func addClone(w *world, _ Fault, _ *host) func() {
 // twin is a second resource for what web is: the same address, or the same unit.
 const twin = "twin"
 
-// thing is what an agent has to do with: two resources can be the same.
+// thing returns the real object behind a resource. Two resources can share one.
 func thing(rsc string) string {
 	switch rsc {
 	case twin:
@@ -156,11 +156,11 @@ func thing(rsc string) string {
 	return rsc
 }
 
-// addTwin lets two resources claim one thing. Each of them may run it, so it may run twice,
-// and whoever is stopped takes it from the other one.
+// addTwin adds a second resource for web's object. The object may then run twice, and stopping
+// one resource also stops the other.
 func addTwin(w *world, f Fault, _ *host) func() {
-	w.truth.twice = later(w.truth.twice, w.now.Add(f.For+forgiven))
-	return w.meddle("web", f, func(c *policy.Config) {
+	w.truth.twice = later(w.truth.twice, w.now.Add(f.For+faultGrace))
+	return w.changeResource("web", f, func(c *policy.Config) {
 		if find(c, twin) == nil {
 			c.Resources = append(c.Resources, primitive(twin))
 		}
@@ -197,17 +197,17 @@ func stopDevice(w *world, _ Fault, _ *host) func() {
 	stop := func(role string) state.Command {
 		return state.Command{SetResource: &state.SetResource{Resource: "power", TargetRole: &role}}
 	}
-	w.words["role"]++ // whoever wanted it to run has no say any more
+	w.words["role"]++ // supersedes earlier requests to start it
 	w.operate(stop("Stopped"))
 	return func() { w.insist("role", stop("")) }
 }
 
-// drawDeeds adds an ordinary day to what else goes wrong. In every third run it is all
-// that happens: where machines die all the time, there is always one that may be fenced.
-func drawDeeds(rng *rand.Rand, nodes int, during time.Duration, faults []Fault) []Fault {
+// drawEveryday adds everyday faults to the others. Every third run has only these, because
+// frequent crashes would justify almost any fencing.
+func drawEveryday(rng *rand.Rand, nodes int, during time.Duration, faults []Fault) []Fault {
 	var bag []string
-	for _, name := range sortedKeys(deeds) {
-		for range deeds[name].weight {
+	for _, name := range sortedKeys(everydayFaults) {
+		for range everydayFaults[name].weight {
 			bag = append(bag, name)
 		}
 	}
@@ -217,7 +217,7 @@ func drawDeeds(rng *rand.Rand, nodes int, during time.Duration, faults []Fault) 
 	}
 	for at := time.Duration(rng.Int64N(pause)); at < during; at += time.Duration(rng.Int64N(pause)) {
 		f := Fault{At: at, Kind: bag[rng.IntN(len(bag))], Node: 1 + rng.IntN(nodes), With: 1}
-		d := deeds[f.Kind]
+		d := everydayFaults[f.Kind]
 		if len(d.whats) > 0 {
 			f.What = d.whats[rng.IntN(len(d.whats))]
 		}

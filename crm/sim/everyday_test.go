@@ -11,10 +11,10 @@ import (
 // TestEachDeedAlone: a cluster in which nothing else is wrong bears each of them on every
 // node, one after the other. Only what can not be stopped, or heard, costs a machine.
 func TestEachDeedAlone(t *testing.T) {
-	for _, name := range sortedKeys(deeds) {
+	for _, name := range sortedKeys(everydayFaults) {
 		t.Run(name, func(t *testing.T) {
 			o := Options{Seed: 1, Nodes: 3, Duration: 90 * time.Second}
-			whats := deeds[name].whats
+			whats := everydayFaults[name].whats
 			for i := range 3 {
 				f := Fault{At: time.Duration(i)*30*time.Second + time.Second, For: 20 * time.Second, Kind: name, Node: i + 1, With: 1}
 				if len(whats) > 0 {
@@ -36,15 +36,15 @@ func TestEachDeedAlone(t *testing.T) {
 // TestEverydayMutants: without the rule, an ordinary day costs a machine.
 func TestEverydayMutants(t *testing.T) {
 	for _, m := range []struct {
-		rule    string // that is switched off
-		promise string
-		deed    string
-		what    string
-		bends   mutant
+		rule          string // that is switched off
+		promise       string
+		everydayFault string
+		what          string
+		mutant        mutant
 	}{
-		{"a stop of what never ran is no failure", "I11", "typo", "", mutant{literal: true}},
+		{"a stop of what never ran is no failure", "I11", "typo", "", mutant{rawStopResult: true}},
 		{"what runs is stopped as it was started", "I7", "mistype", "", mutant{forgetsStarts: true}},
-		{"a missing secret keeps nobody from a stop", "I11", "no-secret", "", mutant{secretive: true, literal: true}},
+		{"a missing secret keeps nobody from a stop", "I11", "no-secret", "", mutant{alwaysNeedsSecrets: true, rawStopResult: true}},
 		{"a failed resource costs one machine", "I12", "stuck", "", mutant{entry: func(s *state.State, c *state.Command) *state.State {
 			if c.FenceBegin != nil {
 				c.FenceBegin.Causes = nil
@@ -72,12 +72,12 @@ func TestEverydayMutants(t *testing.T) {
 		}}},
 	} {
 		t.Run(m.rule, func(t *testing.T) {
-			o := Options{Nodes: 3, Duration: 60 * time.Second, Faults: []Fault{{At: time.Second, For: 59 * time.Second, Kind: m.deed, Node: 1, With: 1, What: m.what}}}
+			o := Options{Nodes: 3, Duration: 60 * time.Second, Faults: []Fault{{At: time.Second, For: 59 * time.Second, Kind: m.everydayFault, Node: 1, With: 1, What: m.what}}}
 			well, err := Run(t.Context(), o)
 			if err != nil || well.Violation != nil {
 				t.Fatalf("with the rule: %v, %v", well.Violation, err)
 			}
-			o.mutant = m.bends
+			o.mutant = m.mutant
 			r := noticed(t, o)
 			t.Logf("seed %d notices: %v", r.Seed, r.Violation)
 			if r.Violation.Promise != m.promise {
@@ -93,7 +93,7 @@ func TestARealFailedStopCostsItsMachine(t *testing.T) {
 	w := newWorld(Options{Seed: 1, Nodes: 3, Faults: []Fault{}})
 	w.form()
 	was := w.on("disk")
-	w.strike(Fault{Kind: "lazy", Node: 1, With: 1, For: time.Minute})
+	w.inject(Fault{Kind: "lazy", Node: 1, With: 1, For: time.Minute})
 	w.run(15 * time.Second)
 	if is := w.on("address"); w.violation != nil || w.stats.Fencings != 1 || was.boot != 2 || is == nil || is == was {
 		t.Errorf("%d machines were fenced, %s is in boot %d: %v", w.stats.Fencings, was.name, was.boot, w.violation)
@@ -109,11 +109,11 @@ func TestARealFailedStopCostsItsMachine(t *testing.T) {
 // as the service moves.
 func TestAStopThatSaysOKHasToBeCertain(t *testing.T) {
 	defer seeded(1)()
-	w := newWorld(Options{Seed: 1, Nodes: 3, Faults: []Fault{}, mutant: mutant{careless: true}})
+	w := newWorld(Options{Seed: 1, Nodes: 3, Faults: []Fault{}, mutant: mutant{stopsBusyDisk: true}})
 	w.form()
 	node := 1 + slices.Index(w.hosts, w.on("disk"))
-	w.strike(Fault{Kind: "lazy", Node: 1, With: 1, For: time.Minute})
-	w.strike(Fault{Kind: "standby", Node: node, With: 1, For: time.Minute})
+	w.inject(Fault{Kind: "lazy", Node: 1, With: 1, For: time.Minute})
+	w.inject(Fault{Kind: "standby", Node: node, With: 1, For: time.Minute})
 	w.run(15 * time.Second)
 	if w.violation == nil || w.violation.Promise != "I1" {
 		t.Errorf("nobody notices that: %v", w.violation)
@@ -125,9 +125,9 @@ func TestAStopThatSaysOKHasToBeCertain(t *testing.T) {
 // it had left.
 func TestOnlyProofFreesWhatRanOn(t *testing.T) {
 	for _, m := range []struct {
-		rule  string
-		frees bool
-		bends mutant
+		rule   string
+		frees  bool
+		mutant mutant
 	}{
 		{"with all rules", true, mutant{}},
 		{"who has left can not be fenced", false, mutant{entry: func(s *state.State, c *state.Command) *state.State {
@@ -139,10 +139,10 @@ func TestOnlyProofFreesWhatRanOn(t *testing.T) {
 	} {
 		t.Run(m.rule, func(t *testing.T) {
 			defer seeded(1)()
-			w := newWorld(Options{Seed: 1, Nodes: 3, Faults: []Fault{}, mutant: m.bends})
+			w := newWorld(Options{Seed: 1, Nodes: 3, Faults: []Fault{}, mutant: m.mutant})
 			w.form()
 			h := w.on("quiet")
-			w.strike(Fault{Kind: "dark", Node: 1 + slices.Index(w.hosts, h), With: 1, For: 40 * time.Second})
+			w.inject(Fault{Kind: "dark", Node: 1 + slices.Index(w.hosts, h), With: 1, For: 40 * time.Second})
 			w.run(9 * time.Second)
 			if n := w.truth.state.Nodes[h.name]; n.Phase != state.PhaseDown || len(n.Kept) == 0 || w.on("quiet") != h {
 				t.Fatalf("%s is %s and keeps %v", h.name, n.Phase, n.Kept)
@@ -163,18 +163,18 @@ func TestOnlyProofFreesWhatRanOn(t *testing.T) {
 // nothing with its parameters.
 func TestARefusedProbeCostsNobodyElse(t *testing.T) {
 	for _, m := range []struct {
-		rule  string
-		holds bool
-		bends mutant
-	}{{"with all rules", true, mutant{}}, {"the log is told what the probe says", false, mutant{blunt: true}}} {
+		rule   string
+		holds  bool
+		mutant mutant
+	}{{"with all rules", true, mutant{}}, {"the log is told what the probe says", false, mutant{rawProbeResult: true}}} {
 		t.Run(m.rule, func(t *testing.T) {
 			defer seeded(1)()
-			w := newWorld(Options{Seed: 1, Nodes: 3, Faults: []Fault{}, mutant: m.bends})
+			w := newWorld(Options{Seed: 1, Nodes: 3, Faults: []Fault{}, mutant: m.mutant})
 			w.form()
 			other := 1 + (slices.Index(w.hosts, w.on("web"))+1)%3
-			w.strike(Fault{Kind: "misfit", Node: other, With: 1, For: 3 * time.Minute})
+			w.inject(Fault{Kind: "misfit", Node: other, With: 1, For: 3 * time.Minute})
 			w.run(time.Minute)
-			w.strike(Fault{Kind: "crash", Node: other, With: 1, For: 5 * time.Second})
+			w.inject(Fault{Kind: "crash", Node: other, With: 1, For: 5 * time.Second})
 			w.run(30 * time.Second)
 			if holds := w.violation == nil; holds != m.holds || !holds && w.violation.Promise != "I10" {
 				t.Errorf("web runs: %v, %v", w.on("web") != nil, w.violation)

@@ -25,30 +25,29 @@ type Fault struct {
 
 // String is one line for people: "at 12.5s n2 loses power for 8s".
 func (f Fault) String() string {
-	text := cmp.Or(kinds[f.Kind].text, deeds[f.Kind].text, f.Kind)
+	text := cmp.Or(kinds[f.Kind].text, everydayFaults[f.Kind].text, f.Kind)
 	text = strings.NewReplacer("NODE", fmt.Sprintf("n%d", f.Node), "WITH", fmt.Sprintf("n%d", f.With), "WHAT", f.What).Replace(text)
 	return fmt.Sprintf("at %v %s for %v", f.At.Round(time.Millisecond), text, f.For.Round(time.Millisecond))
 }
 
-// kind is how a fault begins and ends. Both must bear to happen whatever else is
-// the case.
+// kind is how a fault begins and ends. Both must work in any state of the cluster.
 type kind struct {
 	text    string
 	weight  int
 	longest time.Duration
-	blames  blame // who may be fenced for it
+	blames  blame // the nodes that may be fenced for it
 	begin   func(w *world, f Fault, h, with *host)
 	end     func(w *world, f Fault, h, with *host)
 }
 
-// blame says whom a fault gives reason to fence.
+// blame says for which nodes a fault justifies a fencing.
 type blame int
 
 const (
-	nobody   blame = iota
-	whoWaits       // whoever is to be fenced already, for it takes longer now
+	nobody         blame = iota
+	pendingTargets       // nodes that are already due to be fenced, because that now takes longer
 	theNode
-	theLinks // of the node: where there are two, nobody can tell whose they are
+	theLinks // the node's links; two nodes can not tell whose links failed
 	both
 	everybody
 )
@@ -65,7 +64,7 @@ var kinds = map[string]kind{
 	}},
 	"crash-entry": {"the leader loses power as it applies an entry", 3, 20 * time.Second, nobody, func(w *world, f Fault, _, _ *host) {
 		if l := w.leader(); l != nil {
-			l.doomed, l.outage = 1+f.With, f.For
+			l.crashAfter, l.outage = 1+f.With, f.For
 		}
 	}, nothing},
 	"blackout": {"everybody loses power, and NODE has it back first", 1, 10 * time.Second, everybody, func(w *world, _ Fault, _, _ *host) {
@@ -120,26 +119,27 @@ var kinds = map[string]kind{
 	"configure":  {"an operator changes a parameter of web", 1, time.Second, nobody, reconfigure, nothing},
 	"leave":      {"NODE is drained and away", 1, 20 * time.Second, nobody, leave, comeBack},
 	"exchange":   {"NODE leaves for good, and another machine takes its name", 0, 20 * time.Second, nobody, leave, exchange},
-	"fence-dead": {"the fence device does not answer", 1, 20 * time.Second, whoWaits, func(w *world, f Fault, _, _ *host) { w.power.dead = w.now.Add(f.For) }, nothing},
-	"fence-sick": {"the fence device refuses", 1, 20 * time.Second, whoWaits, func(w *world, f Fault, _, _ *host) { w.power.sick = w.now.Add(f.For) }, nothing},
+	"fence-dead": {"the fence device does not answer", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.dead = w.now.Add(f.For) }, nothing},
+	"fence-sick": {"the fence device refuses", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.failing = w.now.Add(f.For) }, nothing},
 	"fence-slow": {
-		"the fence device acts and answers late", 1, 25 * time.Second, whoWaits,
+		"the fence device acts and answers late", 1, 25 * time.Second, pendingTargets,
 		func(w *world, _ Fault, _, _ *host) { w.power.slow, w.power.late = 8*time.Second, 8*time.Second },
 		func(w *world, _ Fault, _, _ *host) { w.power.slow, w.power.late = 0, 0 },
 	},
-	"fence-lies":  {"the fence device says off and does nothing", 1, 20 * time.Second, whoWaits, func(w *world, f Fault, _, _ *host) { w.power.lies = w.now.Add(f.For) }, nothing},
-	"fence-mute":  {"the fence device acts and does not answer", 1, 20 * time.Second, whoWaits, func(w *world, f Fault, _, _ *host) { w.power.mute = w.now.Add(f.For) }, nothing},
-	"fence-moody": {"the fence device refuses every other time", 1, 20 * time.Second, whoWaits, func(w *world, f Fault, _, _ *host) { w.power.moody = w.now.Add(f.For) }, nothing},
-	"fence-dark":  {"the fence device switches nothing on", 1, 20 * time.Second, whoWaits, func(w *world, f Fault, _, _ *host) { w.power.dark = w.now.Add(f.For) }, nothing},
-	// Chance never draws the next two. Who is hit by mistake stays off until a person comes.
+	"fence-lies":  {"the fence device says off and does nothing", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.lies = w.now.Add(f.For) }, nothing},
+	"fence-mute":  {"the fence device acts and does not answer", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.mute = w.now.Add(f.For) }, nothing},
+	"fence-moody": {"the fence device refuses every other time", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.flaky = w.now.Add(f.For) }, nothing},
+	"fence-dark":  {"the fence device switches nothing on", 1, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.noPowerOn = w.now.Add(f.For) }, nothing},
+	// The next two are never drawn at random. A node that is hit by mistake stays off until an
+	// operator acts.
 	"fence-swapped": {
 		"the fence device takes NODE for WITH, and WITH for NODE", 0, 20 * time.Second, both,
 		func(w *world, _ Fault, h, with *host) { w.power.swaps = [2]*host{h, with} },
 		func(w *world, _ Fault, _, _ *host) { w.power.swaps = [2]*host{} },
 	},
-	// Of a silent target, nobody could tell the lie.
-	"fence-blind": {"the fence device says that all is off and does nothing", 0, 20 * time.Second, whoWaits, func(w *world, f Fault, _, _ *host) { w.power.blind = w.now.Add(f.For) }, nothing},
-	// Nor this one: whoever is barred for long breaks the promise that all are well.
+	// The lie can not be detected if the target is silent.
+	"fence-blind": {"the fence device says that all is off and does nothing", 0, 20 * time.Second, pendingTargets, func(w *world, f Fault, _, _ *host) { w.power.blind = w.now.Add(f.For) }, nothing},
+	// Not drawn either: a node that can not unfence for long breaks I6.
 	"barred": {
 		"the disks do not let NODE in", 0, 20 * time.Second, theNode, func(w *world, _ Fault, h, _ *host) { w.power.bars = h },
 		func(w *world, _ Fault, _, _ *host) { w.power.bars = nil },
@@ -241,8 +241,8 @@ func (w *world) operate(c state.Command) {
 	}
 }
 
-// insist is an operator who tries until it is done, or until somebody has said something
-// else of the same topic.
+// insist repeats an operator's command until it succeeds, or a later command on the same topic
+// supersedes it.
 func (w *world) insist(topic string, c state.Command) {
 	w.words[topic]++
 	w.repeat(topic, w.words[topic], c)
@@ -271,9 +271,9 @@ func (w *world) repeat(topic string, word int, c state.Command) {
 	})
 }
 
-// otherwise says whether a resource has another role than the one that was just asked for. What was
-// asked before, of a daemon without a majority, may have got into the log later. The status shows it,
-// and whoever has said the last word looks there.
+// otherwise reports whether a resource's role differs from the one just requested. An earlier
+// request, made without a majority, may have reached the log later. An operator would see that
+// in the status.
 func (w *world) otherwise(c state.Command) bool {
 	l := w.leader()
 	if l == nil || c.SetResource == nil || c.SetResource.TargetRole == nil {
@@ -300,8 +300,8 @@ func drawFaults(rng *rand.Rand, nodes int, during time.Duration) []Fault {
 	return slices.Clip(faults)
 }
 
-// drawExchange adds, to every fourth run, a machine that is replaced. It has a chance of
-// its own, so that the other faults stay the same.
+// drawExchange adds the replacement of a machine to every fourth run. It has its own random
+// source, so that the other faults stay the same.
 func drawExchange(rng *rand.Rand, nodes int, during time.Duration, faults []Fault) []Fault {
 	if rng.IntN(4) > 0 {
 		return faults
@@ -311,22 +311,22 @@ func drawExchange(rng *rand.Rand, nodes int, during time.Duration, faults []Faul
 	return append(faults, f)
 }
 
-// strike begins a fault and plans its end.
-func (w *world) strike(f Fault) {
+// inject begins a fault and plans its end.
+func (w *world) inject(f Fault) {
 	k, ok := kinds[f.Kind]
-	d, daily := deeds[f.Kind]
+	d, daily := everydayFaults[f.Kind]
 	if !ok && !daily || f.Node < 1 || f.Node > len(w.hosts) || f.With < 1 || f.With > len(w.hosts) {
 		return
 	}
 	w.log("", "FAULT %s", f)
 	h, with := w.hosts[f.Node-1], w.hosts[f.With-1]
 	for _, o := range w.hosts {
-		if k.blames == everybody || k.blames == whoWaits && w.now.Before(o.blamed) || k.blames >= theNode && o == h || k.blames == both && o == with {
-			o.blamed = later(o.blamed, w.now.Add(f.For+forgiven))
+		if k.blames == everybody || k.blames == pendingTargets && w.now.Before(o.blamed) || k.blames >= theNode && o == h || k.blames == both && o == with {
+			o.blamed = later(o.blamed, w.now.Add(f.For+faultGrace))
 		}
 	}
 	if k.blames == theLinks {
-		h.cutOff = later(h.cutOff, w.now.Add(f.For+forgiven))
+		h.cutOff = later(h.cutOff, w.now.Add(f.For+faultGrace))
 	}
 	if daily {
 		w.after(f.For, d.do(w, f, h))
@@ -336,9 +336,9 @@ func (w *world) strike(f Fault) {
 	w.after(f.For, func() { k.end(w, f, h, with) })
 }
 
-// forgiven is how long after a fault a node may still be fenced for it: for the
+// faultGrace is how long after a fault a node may still be fenced for it: for the
 // failure timeout, for not joining in time, or by a slow device.
-const forgiven = 45 * time.Second
+const faultGrace = 45 * time.Second
 
 func later(a, b time.Time) time.Time {
 	if a.After(b) {
@@ -354,12 +354,12 @@ func (w *world) heal() {
 	for _, wait := range []time.Duration{0, 25 * time.Second} {
 		w.after(wait, func() { w.insist("cleanup", state.Command{Cleanup: &state.Cleanup{Look: true}}) })
 	}
-	w.after(20*time.Second, w.lendAHand)
+	w.after(20*time.Second, w.powerOnByHand)
 }
 
-// lendAHand is a person who switches a machine on where the cluster can not. With a mistyped
-// fence device and without a majority, which is needed to correct it, the status asks for that.
-func (w *world) lendAHand() {
+// powerOnByHand switches a machine on by hand. The status asks for that when the fence device is
+// misconfigured and there is no majority to correct it.
+func (w *world) powerOnByHand() {
 	for _, h := range w.hosts {
 		if !h.up && !h.broken && h.gone == nil && w.leader() == nil && w.mistyped() {
 			w.log(h.name, "somebody switches it on")

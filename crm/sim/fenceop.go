@@ -22,7 +22,7 @@ type fenceOp struct {
 }
 
 func (d *daemon) startFenceOp(id fenceloop.ID, r fenceloop.Fence) *fenceOp {
-	if d.h.w.opts.mutant.blinkered {
+	if d.h.w.opts.mutant.ignoresOthers {
 		r.Spec.Others = nil
 	}
 	o := &fenceOp{Fence: r, d: d, op: fencing.New(r.Spec, d.clock()), stopped: map[string]bool{}, result: fenceloop.Done{ID: id}}
@@ -41,7 +41,7 @@ func (o *fenceOp) listen() {
 		o.beat = beat.At
 		o.step(beat)
 	}
-	if !d.h.w.opts.mutant.blinkered {
+	if !d.h.w.opts.mutant.ignoresOthers {
 		o.step(fencejob.Others(d.state, view, o.Spec.Target, d.clock()))
 	}
 	d.after(50*time.Millisecond, o.listen)

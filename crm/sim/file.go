@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// file is what the administrators want the configuration to be: what they mean, with
-// the changes and mistakes over it that nobody has taken back yet.
+// file is the operators' configuration file: the intended configuration, plus the changes and
+// mistakes that are not undone yet.
 type file struct {
 	edits   []*edit // oldest first
 	parts   string  // of web, when somebody has changed its parameters

@@ -13,8 +13,8 @@ import (
 
 var errDisk = errors.New("input/output error")
 
-// host is one machine. Its disk survives everything, its agents a restart of
-// the daemon, its daemon nothing.
+// host is one machine. Its disk survives a power loss, and its resources survive a restart of
+// the daemon.
 type host struct {
 	w    *world
 	name string
@@ -24,31 +24,31 @@ type host struct {
 
 	witness bool // it runs the membership, and nothing else of the daemon
 
-	up        bool
-	broken    bool          // nothing can switch it on
-	doomed    int           // it loses power when it has applied so many entries more
-	outage    time.Duration // for so long
-	boot      uint64
-	starts    uint64 // of the daemon, in all boots
-	disk      disk
-	notes     map[string]state.Fencing // notes on the disk, by target
-	agent     *fake.Agent
-	open      []*fake.Operation // under way
-	runs      executor.Runs     // since it was switched on
-	daemon    *daemon
-	frozen    time.Time // the daemon does nothing before that
-	skew      time.Duration
-	drift     int64             // parts per million
-	blamed    time.Time         // a fault gives reason to fence it until then
-	emptied   time.Time         // a person wants nothing to run there until then
-	cutOff    time.Time         // its links gave it reason to fence the other one of two voters until then
-	gone      error             // the daemon stopped for good
-	meals     int               // of its watchdog
-	unfencing bool              // its kernel has an "on" for it under way
-	format    uint64            // of the log that its program knows; 0: ours
-	leaving   bool              // it is to be drained and let go
-	ran       map[string]uint64 // per resource, the last boot in which it was active there
-	edition   int               // how many machines have had this name before
+	up         bool
+	broken     bool          // nothing can switch it on
+	crashAfter int           // it loses power when it has applied so many entries more
+	outage     time.Duration // for so long
+	boot       uint64
+	starts     uint64 // of the daemon, in all boots
+	disk       disk
+	notes      map[string]state.Fencing // fencing notes on the disk, by target
+	agent      *fake.Agent
+	open       []*fake.Operation // under way
+	runs       executor.Runs     // since it was switched on
+	daemon     *daemon
+	frozen     time.Time // the daemon does nothing before that
+	skew       time.Duration
+	drift      int64             // parts per million
+	blamed     time.Time         // a fault gives reason to fence it until then
+	emptied    time.Time         // a person wants nothing to run there until then
+	cutOff     time.Time         // its links gave it reason to fence the other one of two voters until then
+	gone       error             // the daemon stopped for good
+	feeds      int               // how often its watchdog was fed
+	unfencing  bool              // its kernel has an "on" for it under way
+	format     uint64            // of the log that its program knows; 0: ours
+	leaving    bool              // it is to be drained and let go
+	ran        map[string]uint64 // per resource, the last boot in which it was active there
+	edition    int               // how many machines have had this name before
 }
 
 // clock is what a host's own clock shows.
@@ -65,24 +65,24 @@ func (h *host) start() {
 	h.up, h.agent, h.open, h.unfencing = true, fake.New(), nil, false
 	h.runs = executor.Runs{}
 	for rsc := range h.w.stuck {
-		h.ail(rsc, agents.Stop, unstoppable)
+		h.misbehave(rsc, agents.Stop, unstoppable)
 	}
 	h.boot++
 	h.w.log(h.name, "boots (%d)", h.boot)
 	h.startDaemon()
 }
 
-// meet lets a doomed host lose power a moment after an entry, when whoever asked for
-// that knows of it, or does not yet.
-func (h *host) meet() {
-	if h.doomed == 0 {
+// countEntry counts applied entries for a scheduled power loss. The power fails just after the entry,
+// before or after its proposer gets the answer.
+func (h *host) countEntry() {
+	if h.crashAfter == 0 {
 		return
 	}
-	if h.doomed--; h.doomed > 0 {
+	if h.crashAfter--; h.crashAfter > 0 {
 		return
 	}
 	w := h.w
-	h.blamed = later(h.blamed, w.now.Add(h.outage+forgiven))
+	h.blamed = later(h.blamed, w.now.Add(h.outage+faultGrace))
 	w.after(w.between(0, 3*time.Millisecond), func() {
 		h.broken = true
 		h.stop("its power fails with an entry")

@@ -47,13 +47,13 @@ func (d *daemon) stopInOrder(stops []policy.Action, then func(error)) {
 func (d *daemon) endOne(a policy.Action, then func(ok bool)) {
 	name := historyName(a)
 	a.HistoryID = name
-	was := d.wards[name]
-	op := d.runsBefore(d.wards.Before(&state.Operation{Action: a}))
+	was := d.monitored[name]
+	op := d.runsBefore(d.monitored.Before(&state.Operation{Action: a}))
 	d.ends.Begins()
 	d.runAgent(op.Action, func(res agents.Result) {
 		d.h.runs.After(op, res)
 		if was != nil {
-			d.reportThen(name, state.Result{Resource: name, Record: d.wards.EndedAlone(was, &a, res, d.clock())}, d.ends.Heard)
+			d.reportThen(name, state.Result{Resource: name, Record: d.monitored.EndedAlone(was, &a, res, d.clock())}, d.ends.Heard)
 		} else {
 			d.ends.Heard(0)
 		}
@@ -64,8 +64,8 @@ func (d *daemon) endOne(a policy.Action, then func(ok bool)) {
 // allStops are the stops of all monitored resources, in the reverse order of their starts.
 func (d *daemon) allStops() []policy.Action {
 	var started []*state.Operation
-	for _, name := range sortedKeys(d.wards) {
-		started = append(started, d.wards[name].Basis)
+	for _, name := range sortedKeys(d.monitored) {
+		started = append(started, d.monitored[name].Basis)
 	}
 	slices.SortStableFunc(started, func(a, b *state.Operation) int { return cmp.Or(cmp.Compare(b.Index, a.Index), cmp.Compare(b.ID, a.ID)) })
 	var stops []policy.Action

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
-// machine does what all hosts would do alike once for all of them: a State never changes,
-// and Apply, Snapshot and Restore are pure.
+// machine caches the results of Apply, Snapshot and Restore for all hosts. They are pure, and a
+// State is immutable.
 type machine struct {
 	first *state.State
 	done  map[uint64]applied // by index

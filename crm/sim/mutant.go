@@ -11,38 +11,38 @@ type mutant struct {
 	entry func(s *state.State, c *state.Command) *state.State
 	// early says that a write is on disk before it is.
 	early bool
-	// forgetful leaves the hard state out of writes: term, vote, commit index.
-	forgetful bool
-	// credulous believes a device although its status or the target says otherwise.
-	credulous bool
-	// immortal feeds a watchdog although nobody vouches for its node.
-	immortal bool
-	// hasty does not wait until a watchdog has bitten.
-	hasty bool
-	// stray leaves something of an "on" under way when its end is told.
-	stray bool
-	// literal tells the log what an agent answers to a stop, whether or not anything was
+	// dropsHardState leaves the hard state out of writes: term, vote, commit index.
+	dropsHardState bool
+	// trustsDevice believes a device although its status or the target says otherwise.
+	trustsDevice bool
+	// alwaysFeeds feeds a watchdog although no majority confirms the node's membership.
+	alwaysFeeds bool
+	// skipsWatchdogWait does not wait for the target's watchdog to expire.
+	skipsWatchdogWait bool
+	// lateUnfence reports an unfencing as ended while part of it is still running.
+	lateUnfence bool
+	// rawStopResult tells the log what an agent answers to a stop, whether or not anything was
 	// ever started.
-	literal bool
-	// blunt does so with the answer to a probe.
-	blunt bool
+	rawStopResult bool
+	// rawProbeResult does so with the answer to a probe.
+	rawProbeResult bool
 	// forgetsStarts stops what runs with the parameters that the configuration has by then.
 	forgetsStarts bool
-	// secretive asks for the secrets of a resource whatever is done with it, and takes their
+	// alwaysNeedsSecrets asks for the secrets of a resource whatever is done with it, and takes their
 	// lack for a mistake in the configuration.
-	secretive bool
-	// careless lets a stop succeed while the disk is still in use.
-	careless bool
-	// rash lets a new leader decide before it has applied what others committed.
-	rash bool
-	// blinkered does not look who else falls silent when a device is used.
-	blinkered bool
-	// trusting starts what was ordered before the log knew what the node has ended alone.
-	trusting bool
+	alwaysNeedsSecrets bool
+	// stopsBusyDisk lets a stop succeed while the disk is still in use.
+	stopsBusyDisk bool
+	// skipsBarrier lets a new leader decide before it has applied what others committed.
+	skipsBarrier bool
+	// ignoresOthers does not check whether other nodes fall silent when a device is used.
+	ignoresOthers bool
+	// runsStaleOrders starts what was ordered before the log knew what the node has ended alone.
+	runsStaleOrders bool
 }
 
-// bend gives the state and the data that an entry has under a mutant.
-func (m *mutant) bend(s *state.State, data []byte) (*state.State, []byte) {
+// mutate gives the state and the data that an entry has under a mutant.
+func (m *mutant) mutate(s *state.State, data []byte) (*state.State, []byte) {
 	if m.entry == nil {
 		return s, data
 	}

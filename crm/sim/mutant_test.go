@@ -11,9 +11,9 @@ import (
 // mutants are safety rules, each switched off, and from which seed on the search
 // for a run that notices is short.
 var mutants = []struct {
-	rule  string // that is switched off
-	seen  uint64 // first seed to try
-	bends mutant
+	rule   string // that is switched off
+	seen   uint64 // first seed to try
+	mutant mutant
 }{
 	{"only a device's word confirms a fencing", 5, mutant{entry: func(s *state.State, c *state.Command) *state.State {
 		if e := c.FenceEnd; e != nil && e.Receipt == nil {
@@ -29,8 +29,8 @@ var mutants = []struct {
 		return s
 	}}},
 	{"what is acknowledged is on disk", 44, mutant{early: true}},
-	{"term, vote and commit index are on disk", 1, mutant{forgetful: true}},
-	{"a device's word is verified", 5, mutant{credulous: true}},
+	{"term, vote and commit index are on disk", 1, mutant{dropsHardState: true}},
+	{"a device's word is verified", 5, mutant{trustsDevice: true}},
 }
 
 func receipt(target string, boot uint64) *fencing.Receipt {
@@ -39,8 +39,8 @@ func receipt(target string, boot uint64) *fencing.Receipt {
 
 // A new leader that decides at once misses only what was acknowledged in the last
 // milliseconds of the old one: so leaders die with their entries, again and again.
-func TestWhoeverDecidesKnowsWhatWasAcknowledged(t *testing.T) {
-	o := Options{Seed: 7, Nodes: 3, mutant: mutant{rash: true}}
+func TestANewControllerKnowsWhatWasAcknowledged(t *testing.T) {
+	o := Options{Seed: 7, Nodes: 3, mutant: mutant{skipsBarrier: true}}
 	for at := time.Second; at < 110*time.Second; at += 3 * time.Second {
 		o.Faults = append(o.Faults, Fault{At: at, For: time.Second, Kind: "crash-entry", Node: 1, With: 1})
 	}
@@ -51,7 +51,7 @@ func TestWhoeverDecidesKnowsWhatWasAcknowledged(t *testing.T) {
 func TestMutants(t *testing.T) {
 	for _, m := range mutants {
 		t.Run(m.rule, func(t *testing.T) {
-			r := noticed(t, Options{Seed: m.seen, mutant: m.bends})
+			r := noticed(t, Options{Seed: m.seen, mutant: m.mutant})
 			t.Logf("seed %d notices: %v", r.Seed, r.Violation)
 		})
 	}
@@ -81,7 +81,7 @@ func noticed(t *testing.T, o Options) Result {
 
 // A failing seed tells its story in few words.
 func TestShrink(t *testing.T) {
-	o := Options{Seed: 1, Duration: 40 * time.Second, mutant: mutants[1].bends}
+	o := Options{Seed: 1, Duration: 40 * time.Second, mutant: mutants[1].mutant}
 	long := noticed(t, o)
 	o.Seed = long.Seed
 	short, err := Shrink(t.Context(), o, long)
@@ -96,7 +96,7 @@ func TestShrink(t *testing.T) {
 // TestOrdersFromBeforeKnowNothing: a node that had no majority is unmounting a disk when
 // there is one again, and the leader orders to start what stands on it.
 func TestOrdersFromBeforeKnowNothing(t *testing.T) {
-	o := Options{Seed: 12006728, Duration: time.Minute, mutant: mutant{trusting: true}}
+	o := Options{Seed: 12006728, Duration: time.Minute, mutant: mutant{runsStaleOrders: true}}
 	r := noticed(t, o)
 	t.Logf("seed %d notices: %v", r.Seed, r.Violation)
 	o.Seed, o.mutant = r.Seed, mutant{}

@@ -18,8 +18,8 @@ const usual = 3 * time.Millisecond
 
 func newNetwork() network { return network{cut: map[[2]*host]int{}, slowest: usual} }
 
-// packet is on its way to a member. There are more of them than of all else, so it is one
-// object, and no functions in functions.
+// packet is a packet in flight. Packets are the most frequent events, so each is one
+// allocation, without closures.
 type packet struct {
 	from    *host
 	self    core.ID // of the sender, whose machine may be replaced meanwhile

@@ -9,17 +9,17 @@ import (
 
 // power is the fence device: a switch that has a line of its own to every host.
 type power struct {
-	dead  time.Time     // it answers nothing before that, and does nothing
-	sick  time.Time     // it says no before that
-	slow  time.Duration // longest time until it acts
-	late  time.Duration // how long after it acted it answers
-	lies  time.Time     // it says "off" before that, and does nothing
-	mute  time.Time     // it acts and does not answer before that
-	moody time.Time     // before that it says no every other time
-	dark  time.Time     // it switches nothing on before that
-	blind time.Time     // all is off, it says before that, and does nothing
-	bars  *host         // it lets this one not in
-	swaps [2]*host      // the plug of each is taken for that of the other one
+	dead      time.Time     // until then it neither acts nor answers
+	failing   time.Time     // until then it refuses every request
+	slow      time.Duration // longest time until it acts
+	late      time.Duration // how long after it acted it answers
+	lies      time.Time     // until then it acknowledges "off" without acting
+	mute      time.Time     // until then it acts but does not answer
+	flaky     time.Time     // until then it refuses half of the requests
+	noPowerOn time.Time     // until then it refuses "on"
+	blind     time.Time     // until then it reports every plug as off, and does not act
+	bars      *host         // this host can not unfence
+	swaps     [2]*host      // the plugs of these two are swapped
 }
 
 // refuses is why the device does nothing and says so, or "".
@@ -27,9 +27,9 @@ func (p *power) refuses(w *world, action fencing.Action) string {
 	switch {
 	case w.mistyped():
 		return "a parameter makes no sense"
-	case p.sick.After(w.now), p.moody.After(w.now) && w.rng.IntN(2) == 0:
+	case p.failing.After(w.now), p.flaky.After(w.now) && w.rng.IntN(2) == 0:
 		return "the device says no"
-	case p.dark.After(w.now) && action == fencing.On:
+	case p.noPowerOn.After(w.now) && action == fencing.On:
 		return "it has no power to give"
 	}
 	return ""
@@ -70,8 +70,8 @@ func (w *world) useDevice(s *fenceOp, x fencing.RunDevice) {
 	})
 }
 
-// press is the moment at which the switch moves. seen is in which boot the
-// executor had heard the target when it asked for this.
+// press carries out a device's action. seen is the boot in which the fencing node had heard the
+// target when it made the request.
 func (w *world) press(s *fenceOp, x fencing.RunDevice, seen uint64) fencing.Outcome {
 	if w.power.blind.After(w.now) {
 		if x.Action == fencing.Status {
@@ -88,8 +88,8 @@ func (w *world) press(s *fenceOp, x fencing.RunDevice, seen uint64) fencing.Outc
 		if w.power.lies.After(w.now) {
 			return fencing.Succeeded
 		}
-		if target.name == x.Target { // who is hit by mistake has done nothing
-			w.truth.shot(w, s, target, seen)
+		if target.name == x.Target { // I7 does not apply to a host that is hit by mistake
+			w.truth.checkFencing(w, s, target, seen)
 		}
 		target.stop("fenced by " + s.d.h.name)
 	case fencing.On:
@@ -97,7 +97,7 @@ func (w *world) press(s *fenceOp, x fencing.RunDevice, seen uint64) fencing.Outc
 			target.start()
 		}
 	case fencing.Status:
-		if target.up && !w.opts.mutant.credulous {
+		if target.up && !w.opts.mutant.trustsDevice {
 			return fencing.IsOn
 		}
 		return fencing.IsOff

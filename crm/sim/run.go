@@ -17,14 +17,14 @@ type Options struct {
 	Seed uint64
 	// Nodes is how many members the cluster has; 0 lets the seed choose 3 to 5.
 	Nodes int
-	// Duration is how long things go wrong; 0 is two minutes. After it comes peace,
-	// in which everything has to run again within Settle.
+	// Duration is how long faults occur; 0 is two minutes. Afterwards everything has to run again
+	// within Settle.
 	Duration time.Duration
 	// Faults is what goes wrong; nil lets the seed choose.
 	Faults []Fault
-	// Witness is a member more, which runs nothing.
+	// Witness adds a member that runs nothing.
 	Witness bool
-	// Watchdogs are all that fences a node then; else there is a power switch.
+	// Watchdogs selects watchdog-only fencing instead of a power switch.
 	Watchdogs bool
 	// Disks fence by persistent reservations: a node that is cut off runs on.
 	Disks bool
@@ -109,7 +109,7 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	w.form()
 	faults := w.opts.Faults
 	for _, f := range faults {
-		w.after(f.At, func() { w.strike(f) })
+		w.after(f.At, func() { w.inject(f) })
 	}
 	w.after(0, w.client)
 	for end := w.now.Add(w.opts.Duration); w.now.Before(end) && w.violation == nil; {
@@ -124,8 +124,7 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	return Result{Seed: o.Seed, Nodes: w.opts.Nodes, Violation: w.violation, Faults: faults, Stats: w.stats}, nil
 }
 
-// storm is what chance lets happen to machines, links and disks, and what operators do
-// on purpose.
+// storm draws random faults of machines, links and disks, and deliberate actions of operators.
 func (o Options) storm() []Fault {
 	faults := drawFaults(rand.New(rand.NewPCG(o.Seed, 3)), o.members(), o.Duration)
 	if o.Disks { // a person would have to take the old machine's key off the disks
@@ -139,7 +138,7 @@ func newWorld(o Options) *world {
 	o.Nodes = cmp.Or(o.Nodes, 3+rng.IntN(3))
 	o.Duration = cmp.Or(o.Duration, 2*time.Minute)
 	if o.Faults == nil {
-		o.Faults = drawDeeds(rand.New(rand.NewPCG(o.Seed, 5)), o.Nodes, o.Duration, o.storm())
+		o.Faults = drawEveryday(rand.New(rand.NewPCG(o.Seed, 5)), o.Nodes, o.Duration, o.storm())
 	}
 	begun := time.Unix(1_800_000_000, 0).UTC()
 	calm := !slices.ContainsFunc(o.Faults, func(f Fault) bool { return kinds[f.Kind].begin != nil })

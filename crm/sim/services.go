@@ -14,7 +14,8 @@ import (
 // a quiet service that nobody ever touches.
 var single = []string{"disk", "db", "address", "web", "quiet"}
 
-// stack is what stands on what: a database that loses its file system is killed.
+// stack lists the dependencies between resources: a database that loses its file system is
+// killed.
 var stack = []string{"disk", "db", "address"}
 
 // configuration is what the administrators mean: a fence device and the services.
@@ -52,14 +53,14 @@ func partners(rsc string) []string {
 	return []string{rsc}
 }
 
-// mayStart lets a start fail that lacks what it stands on.
+// mayStart makes a start fail if a dependency is not running.
 func (h *host) mayStart(rsc string) {
 	if i := slices.Index(stack, rsc); i > 0 && h.agent.State(stack[i-1]) != fake.Started {
 		h.agent.Script(rsc, agents.Start, fake.Answer{Delay: 300 * time.Millisecond, Code: agents.ErrGeneric, Reason: stack[i-1] + " is missing"})
 	}
 }
 
-// collapse breaks what has lost what it stands on, and says what that was.
+// collapse breaks resources whose dependency has stopped, and names the one that broke.
 func (h *host) collapse() (lost string) {
 	for i := 1; i < len(stack); i++ {
 		if s := h.agent.State(stack[i]); s != fake.Started || h.agent.State(stack[i-1]) == fake.Started {

@@ -17,18 +17,18 @@ var past = []Options{
 	{Seed: 4006770, Nodes: 3, Duration: time.Minute},                         // a daemon ended before it heard that a start was refused, so nobody could tell that nothing ran
 	{Seed: 5000584, Nodes: 5, Duration: time.Minute},                         // the log heard that a node was switched on, and only then that it was off: it waited for that for ever
 	{Seed: 1006240, Nodes: 3, Duration: time.Minute},                         // a database broke where nobody could fence it any more, and its file system kept it there
-	{Seed: 210067, Nodes: 3, Disks: true},                                    // who was cut off and came back started its services before it was let in
+	{Seed: 210067, Nodes: 3, Disks: true},                                    // a node that was cut off and came back started its services before it was let in
 	{Seed: 2300500144, Nodes: 2, Witness: true, Duration: 178 * time.Second}, // the operator cleaned up before the last start had failed
 	{Seed: 2300310331, Nodes: 2, Duration: 178 * time.Second},                // a frozen daemon wrote on after a failed write
 	{Seed: 2100011990, Nodes: 2, Duration: 178 * time.Second},                // a stop failed, and so did the fencing: it began anew each second, and never counted its attempts
 	{Seed: 1500003083, Nodes: 4, Duration: 178 * time.Second},                // one of two that were off was confirmed off, the other one came back, and the log never heard of it
-	{Seed: 800022240, Nodes: 5, Duration: 178 * time.Second},                 // three of five were shot by a device that did not answer, and stayed off
+	{Seed: 800022240, Nodes: 5, Duration: 178 * time.Second},                 // three of five were fenced by a device that did not answer, and stayed off
 	{Seed: 800007074, Nodes: 3, Duration: 178 * time.Second},                 // the last one that voted was cut off, and had one of the others fenced: it may
 	{Seed: 600007454, Nodes: 3, Duration: 178 * time.Second},                 // the word for a takeover was taken for a copy, for later ones had come first
-	{Seed: 700002298, Nodes: 2, Duration: 178 * time.Second},                 // a daemon ended after it had given a shot up, and before it missed the target
+	{Seed: 700002298, Nodes: 2, Duration: 178 * time.Second},                 // a daemon ended after it had given a fencing up, and before it missed the target
 	{Seed: 700003387, Nodes: 4, Witness: true, Duration: 178 * time.Second},  // the same as the next one, with half of four left
 	{Seed: 500007181, Nodes: 3, Duration: 178 * time.Second},                 // an operator had one of the last two fenced, and the device did not answer
-	{Seed: 200300045, Nodes: 3, Disks: true},                                 // who had booted again was still waited for, and a cut came before the end of that
+	{Seed: 200300045, Nodes: 3, Disks: true},                                 // a node that had booted again was still waited for, and a cut came before the end of that
 	{Seed: 200102291, Nodes: 3, Disks: true},                                 // the first to lead again of the last two voters had the other one fenced
 	{Seed: 100009804, Nodes: 2, Witness: true},                               // the only voter lost its power before its disk knew that it was the only one
 	{Seed: 200001932, Nodes: 5, Disks: true},                                 // to let a node in waited for a stop, that for a look, and that for letting it in
@@ -36,26 +36,26 @@ var past = []Options{
 	{Seed: 100015264, Nodes: 2, Witness: true},                               // a node waited, for the witness knew a configuration without it that was over
 	{Seed: 90001483},           // of a half that went on, one was left behind and never gave up
 	{Seed: 70001780},           // a late removal hit the machine that had taken the name
-	{Seed: 70001843},           // who had left, and was hit by a takeover that was given up, stayed off
+	{Seed: 70001843},           // a node that had left, and was hit by a takeover that was given up, stayed off
 	{Seed: 60000556, Nodes: 2}, // the dead one of two was taken out between the takeover and its return
-	{Seed: 60001156},           // who was away waited for one that had left for good
-	{Seed: 60001829},           // all that voted when he went had left for good
-	{Seed: 20003495, Nodes: 3, Duration: 178 * time.Second}, // who was cut off won the race against two that heard each other
-	{Seed: 20000919, Nodes: 4, Duration: 178 * time.Second}, // who came back as his vote was taken never got it again
+	{Seed: 60001156},           // a node that was away waited for one that had left for good
+	{Seed: 60001829},           // all that voted when a node went had left for good
+	{Seed: 20003495, Nodes: 3, Duration: 178 * time.Second}, // a node that was cut off won the race against two that heard each other
+	{Seed: 20000919, Nodes: 4, Duration: 178 * time.Second}, // a node that came back as its vote was taken never got it again
 	{Seed: 6100237, Nodes: 3},                               // a device lied, and then refused to be asked
 	{Seed: 6100578},                                         // a takeover that was given up hit one that had left in good order
 	{Seed: 6001734},                                         // a late "off" hit a node that had just been switched on
 	{Seed: 3, Nodes: 3},                                     // a fenced machine stayed off, for its executor had died
 	{Seed: 7, Nodes: 4},
-	{Seed: 46, Nodes: 3, Duration: 30 * time.Second}, // after an outage of the whole network a healthy node was shot
+	{Seed: 46, Nodes: 3, Duration: 30 * time.Second}, // after an outage of the whole network a healthy node was fenced
 	{Seed: 5001, Nodes: 5},                           // nobody looked after what an earlier daemon had started
 	{Seed: 5096, Nodes: 4},                           // a fencing forgot that a person had asked for it
-	{Seed: 100142, Nodes: 3},                         // a shot hit a fresh boot, and nobody switched that on
-	{Seed: 200035, Nodes: 3},                         // the last two of three shot each other's majority away
+	{Seed: 100142, Nodes: 3},                         // a fencing hit a fresh boot, and nobody switched that on
+	{Seed: 200035, Nodes: 3},                         // the last two of three fenced each other's majority away
 	{Seed: 910842, Nodes: 3},                         // a member without a vote took one that had stepped down for the leader
-	{Seed: 911360, Nodes: 3},                         // a new leader did not miss who had lost his vote
+	{Seed: 911360, Nodes: 3},                         // a new leader did not miss a node that had lost its vote
 	{Seed: 910010, Nodes: 2},                         // the note of a fencing was gone before its target was on
-	{Seed: 2002565, Nodes: 2},                        // who had left in good order and was shot stayed off
+	{Seed: 2002565, Nodes: 2},                        // a node that had left in good order and was fenced stayed off
 }
 
 // TestPromises runs what has failed before, and always the same seeds: for

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// truth is what really happened, in nobody's opinion, and holds the promises
-// against it.
+// truth records what really happened, independently of any node's view, and checks the
+// invariants against it.
 type truth struct {
 	single  []string           // resources that may run once, deleted ones too
 	last    map[string]*host   // where each was last started
@@ -24,13 +24,13 @@ type truth struct {
 	known   map[uint64]uint64 // the same when each term began
 	orders  map[uint64]uint64 // highest term by which a daemon was ordered, by incarnation and host
 
-	fencedFor map[string]bootOf    // per resource that could not be stopped, who was fenced for it
-	twice     time.Time            // until then two resources are the same as web
-	works     map[string]bool      // operations after which the fence device worked
-	devices   map[string]bool      // by node, whether the fence device worked there when the log last heard of it
-	resting   uint64               // the entry since which the cluster is in maintenance; 0: it is not
-	exposed   uint64               // the entry since which no fence device works; 0: one does
-	concerned map[string]time.Time // until when something happens to a resource that is reason to stop it
+	fencedFor   map[string]bootOf    // by resource that could not be stopped: the boot that was fenced for it
+	twice       time.Time            // until then two resources are the same as web
+	works       map[string]bool      // operations after which the fence device worked
+	devices     map[string]bool      // by node, whether the fence device worked there when the log last heard of it
+	maintenance uint64               // the entry since which the cluster is in maintenance; 0: it is not
+	exposed     uint64               // the entry since which no fence device works; 0: one does
+	concerned   map[string]time.Time // until when something happens to a resource that is reason to stop it
 }
 
 func newTruth() truth {
@@ -110,29 +110,29 @@ func (t *truth) applied(d *daemon, e core.Entry, next *state.State, out state.Ou
 	} else if t.exposed == 0 {
 		t.exposed = e.Index
 	}
-	t.judges(w, before, e, out)
+	t.checkCommand(w, before, e, out)
 	for _, id := range out.Ops {
 		t.recovers(w, next, next.Pending[id])
 		t.interrupts(w, next.Pending[id])
 	}
 }
 
-// judges looks at a command that counts.
-func (t *truth) judges(w *world, before *state.State, e core.Entry, out state.Outcome) {
+// checkCommand checks a command that the log has accepted.
+func (t *truth) checkCommand(w *world, before *state.State, e core.Entry, out state.Outcome) {
 	if c := out.Command; c != nil {
 		if c.Term != 0 && c.Term != e.Term {
 			w.violate("I5", "what was decided in term %d counts in term %d: %.200s", c.Term, e.Term, e.Data)
 		}
 		if c.FenceBegin != nil {
-			t.condemned(w, before, c.FenceBegin)
+			t.checkFenceOrder(w, before, c.FenceBegin)
 		}
 		if c.Begin != nil {
 			t.begins(w, c.Begin, out)
 		}
 		if c.SetCluster != nil && c.SetCluster.Maintenance != nil {
-			t.resting = 0
+			t.maintenance = 0
 			if *c.SetCluster.Maintenance {
-				t.resting = e.Index
+				t.maintenance = e.Index
 			}
 		}
 		if c.Cleanup != nil && c.Term == 0 { // a person has seen what happened
@@ -141,8 +141,8 @@ func (t *truth) judges(w *world, before *state.State, e core.Entry, out state.Ou
 	}
 }
 
-// controls is I2 for controllers: whoever begins to decide knows all that was
-// acknowledged before, also what an operator has forbidden a moment ago.
+// controls checks I2 for controllers: a new controller knows every entry that was acknowledged
+// before its term.
 func (t *truth) controls(d *daemon) {
 	if before := t.known[d.leading]; d.state.Index < before {
 		d.h.w.violate("I2", "%s begins to decide on the log up to %d, but %d was acknowledged before it led", d.h.name, d.state.Index, before)
@@ -173,16 +173,14 @@ func (t *truth) ordered(d *daemon, op *state.Operation) {
 	t.orders[key] = op.Term
 }
 
-// shot is I7: nobody is fenced without a reason, or for as long as it takes
-// because a person asked for it; and I9: a boot that began after the one that is
-// to be fenced is not shot by anyone who could know of it.
-func (t *truth) shot(w *world, s *fenceOp, target *host, seen uint64) {
+// checkFencing checks I7: a node is fenced only for a fault or on request; and I9: a node that has
+// heard a later boot of the target does not switch that boot off.
+func (t *truth) checkFencing(w *world, s *fenceOp, target *host, seen uint64) {
 	if !target.up {
 		return
 	}
 	w.stats.Fencings++
-	// Either of two may be the one that goes on, and so may the last one that votes: when
-	// its links fail, the majority has lost the others.
+	// With two voters or fewer, a failure of the fencing node's own links also justifies it.
 	pair := s.Takeover || w.opts.Nodes == 2 || s.d.view.Voters() <= 2
 	if either := pair && !w.now.After(s.d.h.cutOff); w.now.After(target.blamed) && !either && s.Fencing.Requested == "" {
 		w.violate("I7", "%s is fenced by %s, and nothing is wrong with it: %s", target.name, s.d.h.name, s.Fencing.Reason)

@@ -11,16 +11,16 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/selffence"
 )
 
-// bite is the timeout of every watchdog.
-const bite = 5 * time.Second
+// watchdogTimeout is the timeout of every watchdog.
+const watchdogTimeout = 5 * time.Second
 
-// feed begins the count of a machine's watchdog anew. It is hardware: whatever
-// happens to the daemon, it bites, and the machine boots.
+// feed restarts a machine's watchdog. The watchdog is hardware: when it expires the machine
+// reboots, whatever the daemon does.
 func (h *host) feed() {
-	h.meals++
-	meal, boot := h.meals, h.boot
-	h.w.after(bite, func() {
-		if h.up && h.boot == boot && h.meals == meal {
+	h.feeds++
+	feed, boot := h.feeds, h.boot
+	h.w.after(watchdogTimeout, func() {
+		if h.up && h.boot == boot && h.feeds == feed {
 			h.reset("its watchdog bites")
 		}
 	})
@@ -37,34 +37,34 @@ func (h *host) reset(why string) {
 	})
 }
 
-// life is the part of a daemon that feeds its watchdog while it may.
-type life struct {
-	watch  *selffence.Watch // nil: the watchdog was not started by this daemon
-	asking bool
-	vows   uint64
+// selfFencing is the part of a daemon that feeds the watchdog.
+type selfFencing struct {
+	watch    *selffence.Watch // nil: the watchdog was not started by this daemon
+	asking   bool
+	promises uint64
 }
 
 // monotonic is a clock that nobody sets.
 func (h *host) monotonic() time.Time { return h.clock().Add(-h.skew) }
 
-// live looks after the watchdog twice a second, and tells the others of it.
-func (d *daemon) live() {
-	d.after(500*time.Millisecond, d.live)
+// serviceWatchdog services the watchdog twice a second, and keeps the watchdog promise in the log.
+func (d *daemon) serviceWatchdog() {
+	d.after(500*time.Millisecond, d.serviceWatchdog)
 	if d.watch == nil {
-		d.askToLive()
+		d.confirmMembership()
 		return
 	}
-	d.judge(selffence.Tick{})
-	if n := d.state.Nodes[d.h.name]; d.joined() && n.Watchdog.TimeoutMS != bite.Milliseconds() {
-		d.vows++
+	d.stepSelfFencing(selffence.Tick{})
+	if n := d.state.Nodes[d.h.name]; d.joined() && n.Watchdog.TimeoutMS != watchdogTimeout.Milliseconds() {
+		d.promises++
 		d.propose(state.Command{By: d.h.name, Watched: &state.Watched{
-			Node: d.h.name, Boot: d.h.boot, Incarnation: d.inc, Count: d.vows, TimeoutMS: bite.Milliseconds(),
+			Node: d.h.name, Boot: d.h.boot, Incarnation: d.inc, Count: d.promises, TimeoutMS: watchdogTimeout.Milliseconds(),
 		}}, 0, func(reply) {})
 	}
 }
 
-// askToLive asks the cluster whether this node is a member that nobody fences.
-func (d *daemon) askToLive() {
+// confirmMembership asks a majority whether this node is a member and is not being fenced.
+func (d *daemon) confirmMembership() {
 	if d.asking {
 		return
 	}
@@ -73,35 +73,36 @@ func (d *daemon) askToLive() {
 	d.barrier(proposalLimit, func(err error) {
 		d.asking = false
 		n := d.state.Nodes[d.h.name]
-		if err == nil && fencejob.Condemns(d.state.Fencing[d.h.name], d.h.boot) && !d.h.w.opts.mutant.immortal {
+		if err == nil && fencejob.WantsReboot(d.state.Fencing[d.h.name], d.h.boot) && !d.h.w.opts.mutant.alwaysFeeds {
 			d.h.reset("it does what the majority wants")
 			return
 		}
-		if !d.h.w.opts.mutant.immortal && (err != nil || n == nil || n.Phase != state.PhaseMember || d.state.Fencing[d.h.name] != nil) {
+		if !d.h.w.opts.mutant.alwaysFeeds && (err != nil || n == nil || n.Phase != state.PhaseMember || d.state.Fencing[d.h.name] != nil) {
 			return
 		}
 		if d.watch == nil {
 			d.h.feed()
-			d.watch = selffence.New(selffence.Config{Fresh: sbd.Fresh(bite), Watchdog: bite})
+			d.watch = selffence.New(selffence.Config{Fresh: sbd.Fresh(watchdogTimeout), Watchdog: watchdogTimeout})
 		}
-		d.judge(selffence.Vouched{Asked: asked})
+		d.stepSelfFencing(selffence.Vouched{Asked: asked})
 	})
 }
 
-// judge carries out what is decided on an event. A meal may be late: the daemon can
-// be paused just before it.
-func (d *daemon) judge(e selffence.Event) {
+// stepSelfFencing steps the self-fencing machine. The feeding may be late, because the daemon can be
+// paused just before it.
+func (d *daemon) stepSelfFencing(e selffence.Event) {
 	for _, effect := range d.watch.Step(d.h.monotonic(), e) {
 		switch effect.(type) {
 		case selffence.Feed:
 			d.after(d.h.w.between(0, time.Millisecond), d.h.feed)
 		case selffence.Ask:
-			d.askToLive()
+			d.confirmMembership()
 		}
 	}
 }
 
-// awaitWatchdog is the fence device that waits until a target's watchdog has bitten.
+// awaitWatchdog is the watchdog-only fence device: it waits until the target's watchdog has
+// expired.
 func (o *fenceOp) awaitWatchdog(x fencing.RunDevice) {
 	r := fencing.DeviceResult{Attempt: x.Attempt, Outcome: fencing.Succeeded}
 	n := o.d.state.Nodes[x.Target]
@@ -111,7 +112,7 @@ func (o *fenceOp) awaitWatchdog(x fencing.RunDevice) {
 	} else {
 		wait = watchdogonly.ResetTime(time.Duration(n.Watchdog.TimeoutMS) * time.Millisecond)
 	}
-	if o.d.h.w.opts.mutant.hasty {
+	if o.d.h.w.opts.mutant.skipsWatchdogWait {
 		wait = 0
 	}
 	o.d.after(wait, func() {

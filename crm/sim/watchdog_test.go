@@ -28,15 +28,15 @@ func TestWatchdogsAlone(t *testing.T) {
 // TestWatchdogMutants: the rules that see to it are needed.
 func TestWatchdogMutants(t *testing.T) {
 	for _, m := range []struct {
-		rule  string // that is switched off
-		seen  uint64
-		bends mutant
+		rule   string // that is switched off
+		seen   uint64
+		mutant mutant
 	}{
-		{"who is not vouched for is not fed", 61, mutant{immortal: true}},
-		{"the others wait until a watchdog has bitten", 1, mutant{hasty: true}},
+		{"who is not vouched for is not fed", 61, mutant{alwaysFeeds: true}},
+		{"the others wait until a watchdog has bitten", 1, mutant{skipsWatchdogWait: true}},
 	} {
 		t.Run(m.rule, func(t *testing.T) {
-			r := noticed(t, Options{Seed: m.seen, Watchdogs: true, mutant: m.bends})
+			r := noticed(t, Options{Seed: m.seen, Watchdogs: true, mutant: m.mutant})
 			t.Logf("seed %d notices: %v", r.Seed, r.Violation)
 		})
 	}

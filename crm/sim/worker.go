@@ -12,22 +12,21 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// worker is the executor's part of a daemon: what crm/executor does in
-// goroutines. Which orders count is the executor's own Ledger, what is looked
-// after and what of it is news its MonitoredResources.
+// worker models the goroutines of crm/executor. The decisions are the executor's own: Ledger
+// for orders, MonitoredResources for monitors.
 type worker struct {
-	ledger  executor.Ledger
-	lanes   map[string]*lane // per resource, what is done with it
-	reports map[string]*lane // per resource, what the log is told of it
-	wards   executor.MonitoredResources
-	told    map[string]uint64 // per resource, the index of its last report
-	checks  map[string]func() // per resource, what ends the recurring monitor that runs at this moment
-	adopted bool
-	ends    executor.Alone
+	ledger    executor.Ledger
+	lanes     map[string]*lane // per resource, what is done with it
+	reports   map[string]*lane // per resource, what the log is told of it
+	monitored executor.MonitoredResources
+	told      map[string]uint64 // per resource, the index of its last report
+	checks    map[string]func() // per resource, what ends the recurring monitor that runs at this moment
+	adopted   bool
+	ends      executor.Alone
 }
 
 func newWorker(l executor.Ledger) worker {
-	return worker{ledger: l, lanes: map[string]*lane{}, reports: map[string]*lane{}, wards: executor.MonitoredResources{}, told: map[string]uint64{}, checks: map[string]func(){}}
+	return worker{ledger: l, lanes: map[string]*lane{}, reports: map[string]*lane{}, monitored: executor.MonitoredResources{}, told: map[string]uint64{}, checks: map[string]func(){}}
 }
 
 // lane does one thing after the other.
@@ -65,7 +64,7 @@ func (d *daemon) work() {
 	if !d.adopted && d.ledger.Member(d.state) {
 		d.adopted = true
 		d.h.runs.Adopt(d.state.Nodes[d.h.name])
-		adopted = d.wards.Adopt(d.state.Nodes[d.h.name], d.inc)
+		adopted = d.monitored.Adopt(d.state.Nodes[d.h.name], d.inc)
 	}
 	for _, op := range d.ledger.Take(d.state) {
 		d.h.w.truth.ordered(d, op)
@@ -73,13 +72,13 @@ func (d *daemon) work() {
 		enqueue(d.lanes, op.Action.HistoryID, func(done func()) { d.carryOut(op, done) })
 	}
 	for _, name := range adopted {
-		d.lookOnce(name, d.wards[name])
+		d.lookOnce(name, d.monitored[name])
 	}
 	if !d.ledger.Member(d.state) {
 		return
 	}
 	me := d.state.Nodes[d.h.name]
-	d.wards.DropUnknown(me, func(name string) bool {
+	d.monitored.DropUnknown(me, func(name string) bool {
 		return !busy(d.lanes, name) && !busy(d.reports, name) && d.state.Index >= d.told[name]
 	})
 }
@@ -90,11 +89,11 @@ func (d *daemon) carryOut(op *state.Operation, done func()) {
 		done() // it became void while it waited
 		return
 	}
-	if d.ends.Voids(op) && !d.h.w.opts.mutant.trusting {
+	if d.ends.Voids(op) && !d.h.w.opts.mutant.runsStaleOrders {
 		d.voidWhenHeard(op, d.clock().Add(d.ends.HoldTime(op)), done)
 		return
 	}
-	op = d.runsBefore(d.wards.Before(op))
+	op = d.runsBefore(d.monitored.Before(op))
 	if op.Action.Task == policy.TaskCancel || op.Action.Task == policy.TaskDelete {
 		d.answer(op, executor.Record(agents.Result{Status: agents.Done}))
 		done()
@@ -105,13 +104,13 @@ func (d *daemon) carryOut(op *state.Operation, done func()) {
 			d.h.w.truth.works[op.ID] = true
 		}
 		rec := d.h.runs.After(op, res)
-		if m := d.h.w.opts.mutant; m.literal || m.blunt && op.Action.Task == policy.TaskMonitor {
+		if m := d.h.w.opts.mutant; m.rawStopResult || m.rawProbeResult && op.Action.Task == policy.TaskMonitor {
 			rec = executor.Record(res)
 		}
 		d.answer(op, rec)
-		d.wards.After(op, res)
+		d.monitored.After(op, res)
 		if a := &op.Action; a.IntervalMS > 0 {
-			d.again(a.HistoryID, d.wards[a.HistoryID].Recurring[a.IntervalMS])
+			d.again(a.HistoryID, d.monitored[a.HistoryID].Recurring[a.IntervalMS])
 		}
 		done()
 	})
@@ -131,7 +130,7 @@ func (d *daemon) voidWhenHeard(op *state.Operation, until time.Time, done func()
 func (d *daemon) again(name string, r *executor.Recurring) {
 	interval := r.Op.Action.IntervalMS
 	d.after(time.Duration(interval)*time.Millisecond, func() {
-		if c := d.wards[name]; c != nil && c.Recurring[interval] == r {
+		if c := d.monitored[name]; c != nil && c.Recurring[interval] == r {
 			d.repeat(name, r)
 			d.again(name, r)
 		}
@@ -141,7 +140,7 @@ func (d *daemon) again(name string, r *executor.Recurring) {
 // repeat runs a recurring monitor once more and reports a change.
 func (d *daemon) repeat(name string, r *executor.Recurring) {
 	enqueue(d.lanes, name, func(done func()) {
-		if c := d.wards[name]; c == nil || c.Recurring[r.Op.Action.IntervalMS] != r {
+		if c := d.monitored[name]; c == nil || c.Recurring[r.Op.Action.IntervalMS] != r {
 			done()
 			return
 		}
@@ -162,9 +161,9 @@ func (d *daemon) interrupt(op *state.Operation) {
 	}
 }
 
-// notice is what a watch does when a resource breaks: look at once.
+// notice checks a resource at once, as the executor does when an agent signals a failure.
 func (d *daemon) notice(name string) {
-	c := d.wards[name]
+	c := d.monitored[name]
 	switch {
 	case c == nil || !c.Watched:
 	case c.Nearest() != nil:
@@ -177,7 +176,7 @@ func (d *daemon) notice(name string) {
 // lookOnce checks a resource that has no recurring monitor.
 func (d *daemon) lookOnce(name string, c *executor.MonitoredResource) {
 	enqueue(d.lanes, name, func(done func()) {
-		if c == nil || d.wards[name] != c {
+		if c == nil || d.monitored[name] != c {
 			done()
 			return
 		}
@@ -245,11 +244,11 @@ func (d *daemon) runAgent(a policy.Action, then func(agents.Result)) (cancel fun
 // lacks is the answer to an operation that can not do without a secret, or nil: no node
 // has any.
 func (d *daemon) lacks(a *policy.Action) *agents.Result {
-	secretive := d.h.w.opts.mutant.secretive
+	alwaysNeedsSecrets := d.h.w.opts.mutant.alwaysNeedsSecrets
 	for _, value := range a.Params {
-		if _, secret, isRef := secretref.Parse(value); isRef && (secretive || d.h.runs.NeedsSecrets(a)) {
+		if _, secret, isRef := secretref.Parse(value); isRef && (alwaysNeedsSecrets || d.h.runs.NeedsSecrets(a)) {
 			res := &agents.Result{Status: agents.Done, Code: agents.ErrInstalled, Reason: "this node has no secret " + secret}
-			if secretive {
+			if alwaysNeedsSecrets {
 				res.Code = agents.ErrConfigured
 			}
 			return res

@@ -23,7 +23,7 @@ type world struct {
 	calm   bool // only people and agents make mistakes
 	timing core.Config
 	file   file
-	words  map[string]int  // by topic, how often operators have said something
+	words  map[string]int  // the number of operators' commands, by topic
 	stuck  map[string]bool // resources that no node can stop
 	shared
 	truth truth

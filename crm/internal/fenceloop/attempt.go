@@ -93,7 +93,7 @@ func (a *attempt) doubted(d fencing.Doubt) {
 
 // confirmed records the receipt even if the job was cancelled: the target is off either way.
 func (a *attempt) confirmed(r fencing.Receipt) {
-	a.receipt, a.powersOn = &r, fencejob.Wakes(r, a.loop.in.View.Format)
+	a.receipt, a.powersOn = &r, fencejob.NeedsPowerOn(r, a.loop.in.View.Format)
 	a.record(a)
 }
 

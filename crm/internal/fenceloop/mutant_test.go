@@ -62,7 +62,7 @@ var mutants = []struct{ rule, file, old, new string }{
 	{"power-on after a failed takeover", "takeover.go", "a.proceed(nil)", "if BROKEN { a.proceed(d.Err); return }; @"},
 	{"a takeover is retried", "takeover.go", "t.attemptAfter(backoff)", skip},
 
-	{"only own power-ons", "poweron.go", "fencejob.MineToWake(w, l.self, l.in.View.Incarnation)", always},
+	{"only own power-ons", "poweron.go", "fencejob.MineToPowerOn(w, l.self, l.in.View.Incarnation)", always},
 	{"a withdrawn power-on is cancelled", "poweron.go", "l.cancel(j)", skip},
 	{"and not reported", "poweron.go", "!j.cancelled", always},
 	{"power-ons have distinct IDs", "poweron.go", `spec.ID += fencing.OpID(fmt.Sprintf(".%d", j.latest))`, skip},
@@ -77,7 +77,7 @@ var mutants = []struct{ rule, file, old, new string }{
 	{"recovery waits for an attempt", "recovery.go", "l.lock(l.targets,", "if BROKEN { clear(l.targets) }; @"},
 	{"a removed note switches nothing on", "recovery.go", "case !l.isCurrent(n)", "@ && !BROKEN"},
 	{"the note stays during a fencing", "recovery.go", "l.shouldBeOff(n.Target)", never},
-	{"a node that is being fenced stays off", "recovery.go", "fencejob.Hunted(l.in.State, node, l.in.View.Quorum)", never},
+	{"a node that is being fenced stays off", "recovery.go", "fencejob.BeingFenced(l.in.State, node, l.in.View.Quorum)", never},
 	{"an obsolete note is removed", "recovery.go", "l.removeNote(n)", skip},
 	{"unfinished reboots are finished", "recovery.go", "l.followUnfinished(1)", skip},
 	{"but not with a majority", "recovery.go", "!l.in.View.Quorum", always},

@@ -16,7 +16,7 @@ func (l *Loop) acceptPowerOns() {
 	s := l.in.State
 	for _, target := range slices.Sorted(maps.Keys(s.Waking)) {
 		w := s.Waking[target]
-		if fencejob.MineToWake(w, l.self, l.in.View.Incarnation) && !l.accepted[fencejob.WakeKey(w)] {
+		if fencejob.MineToPowerOn(w, l.self, l.in.View.Incarnation) && !l.accepted[fencejob.PowerOnKey(w)] {
 			l.startPowerOn(w)
 		}
 	}
@@ -24,11 +24,11 @@ func (l *Loop) acceptPowerOns() {
 
 // startPowerOn runs an ordered power-on, and cancels it if the log withdraws the order.
 func (l *Loop) startPowerOn(w *state.Waking) {
-	j, s, key := &job{}, l.in.State, fencejob.WakeKey(w)
+	j, s, key := &job{}, l.in.State, fencejob.PowerOnKey(w)
 	l.accepted[key] = true
 	l.when(func() bool {
 		current := l.in.State.Waking[w.Target]
-		return current == nil || fencejob.WakeKey(current) != key
+		return current == nil || fencejob.PowerOnKey(current) != key
 	}, func() {
 		delete(l.accepted, key)
 		l.cancel(j)
@@ -64,7 +64,7 @@ func (l *Loop) powerOn(j *job, s *state.State, spec fencing.Spec, then func(stil
 // retryPowerOn repeats a failed power-on while there is no majority. No controller can
 // assign it to another node then, and the majority may need the target.
 func (l *Loop) retryPowerOn(s *state.State, w *state.Waking, retry int, stillOff string, then func(stillOff string)) {
-	pause := fencejob.Alone(retry, stillOff, l.in.View.Quorum)
+	pause := fencejob.PowerOnPause(retry, stillOff, l.in.View.Quorum)
 	if pause == 0 {
 		then(stillOff)
 		return
@@ -86,7 +86,7 @@ func (l *Loop) retryPowerOn(s *state.State, w *state.Waking, retry int, stillOff
 func (l *Loop) reportPowerOn(fencingID string, w *state.Waking, stillOff string, then func()) {
 	recorded := func() bool { return fencejob.Recorded(l.in.State, w.Target, fencingID) }
 	l.whenOrAfter(recorded, fencejob.RecordLimit, func() {
-		report := fencejob.Woken(w.Target, w.Boot, w.Attempt, stillOff, l.in.Now, l.in.View.Format)
+		report := fencejob.PowerOnReport(w.Target, w.Boot, w.Attempt, stillOff, l.in.Now, l.in.View.Format)
 		l.request(Propose{state.Command{By: l.self, Woken: report}}, func(d Done) {
 			if d.Err != nil {
 				l.log(Debug, "the log no longer waits for this node to be switched on", "target", w.Target, "reason", d.Err)

@@ -34,11 +34,10 @@ func (l *Loop) followNote(n *note, round int) {
 }
 
 func (l *Loop) checkNote(n *note, round int, then func()) {
-	s, v := l.in.State, l.in.View
 	switch {
 	case !l.isCurrent(n):
 	case l.shouldBeOff(n.Target):
-	case fencejob.Settled(s, n.Target, l.isUp(n.Target), v.Right, v.Quorum, v.Voters(), round):
+	case fencejob.NoteObsolete(l.in.State, l.in.View, n.Target, round):
 		l.removeNote(n)
 	default:
 		l.powerOnBlindly(n.Fencing, round, then)
@@ -78,7 +77,7 @@ func (l *Loop) powerOnBlindly(f state.Fencing, round int, then func()) {
 	l.recovering[f.Target] = true
 	l.when(func() bool { return ended || unwanted() }, func() { l.cancel(j) })
 	l.log(Warn, "an interrupted fencing may have left a node off: switching it on", "target", f.Target, "boot", f.Boot, "attempt", round)
-	l.powerOn(j, l.in.State, fencejob.Revive(f.Target, f.Boot, round, nil), func(stillOff string) {
+	l.powerOn(j, l.in.State, fencejob.BlindPowerOn(f.Target, f.Boot, round, nil), func(stillOff string) {
 		ended = true
 		delete(l.recovering, f.Target)
 		if stillOff != "" && !j.cancelled {
@@ -90,7 +89,7 @@ func (l *Loop) powerOnBlindly(f state.Fencing, round int, then func()) {
 
 // shouldBeOff reports whether a takeover or a majority wants the node fenced.
 func (l *Loop) shouldBeOff(node string) bool {
-	return l.in.View.Fence.Name == node || fencejob.Hunted(l.in.State, node, l.in.View.Quorum)
+	return l.in.View.Fence.Name == node || fencejob.BeingFenced(l.in.State, node, l.in.View.Quorum)
 }
 
 func (l *Loop) isUp(node string) bool { return l.in.View.Named(node).State == core.Up }

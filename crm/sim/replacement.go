@@ -46,19 +46,19 @@ func (w *world) dismiss(h *host) {
 	}
 	if n := l.daemon.state.Nodes[h.name]; n != nil && n.Phase != state.PhaseDown { // somebody called it back
 		comeBack(w, Fault{}, h, nil)
-		w.abide(h)
+		w.awaitLateRemoval(h)
 		return
 	}
 	if l.daemon.node.CheckRemoval(h.name) != nil { // then it stays
 		comeBack(w, Fault{}, h, nil)
-		w.abide(h)
+		w.awaitLateRemoval(h)
 		return
 	}
 	removal, stays := l.daemon.node.Roster().Removal(h.name), false
 	w.forget(l, h, func(forgotten bool) {
 		if stays = !forgotten; stays {
 			comeBack(w, Fault{}, h, nil)
-			w.abide(h)
+			w.awaitLateRemoval(h)
 			return
 		}
 		l.daemon.ask(proposalLimit, func(key uint64) core.Input {
@@ -72,16 +72,16 @@ func (w *world) dismiss(h *host) {
 	})
 }
 
-// pickedUp is how long a machine that is no member any more stands there, with all that still runs.
+// pickedUp is how long a removed machine keeps running before it is taken away.
 const pickedUp = 3 * time.Second
 
-// abide waits whether a removal that was given up happens all the same.
-func (w *world) abide(h *host) {
+// awaitLateRemoval waits to see whether an abandoned removal still takes effect.
+func (w *world) awaitLateRemoval(h *host) {
 	if l := w.leader(); l != nil && l.daemon.node.Roster().Named(h.name) == nil {
 		w.after(pickedUp, func() { w.renew(h) })
 		return
 	}
-	w.after(time.Second, func() { w.abide(h) })
+	w.after(time.Second, func() { w.awaitLateRemoval(h) })
 }
 
 // renew puts a new machine in the place of one that is no member any more.
@@ -124,14 +124,14 @@ func (w *world) replace(h *host) {
 		w.invite(l, peer(1+slices.Index(w.hosts, h), edition), false, func(m core.Member) {
 			if h.edition == edition && h.gone != nil {
 				h.self, h.id, h.seed, h.gone = m.Peer, m.ID, l.daemon.node.Roster(), nil
-				h.format = core.Format + 1 // whoever installs a machine today takes the newest version
+				h.format = core.Format + 1 // a new machine gets the newest version
 				h.start()
 			}
 		})
 	})
 }
 
-// confirmOff is the word of the person who took a machine away.
+// confirmOff confirms, as an operator, that a removed machine is off.
 func (w *world) confirmOff(l *host, n *state.Node) {
 	spec := fencing.Spec{ID: fencing.OpID("manual-" + n.Name), Target: n.Name, Boot: n.Boot, Action: fencing.Off}
 	receipt, err := fencing.ManualReceipt(spec, fencing.ManualConfirm{Who: "operator", Typed: n.Name}, l.daemon.view.Named(n.Name).LastHeard, l.clock())
@@ -140,8 +140,8 @@ func (w *world) confirmOff(l *host, n *state.Node) {
 	}
 }
 
-// invite makes a token, and admits somebody with it. Who asks twice gets the same answer.
-// By the clock of another leader the token may have expired: then that one makes a new one.
+// invite creates a token and admits a machine with it. A repeated request gets the same answer.
+// If the token has expired by a new leader's clock, that leader creates another.
 func (w *world) invite(l *host, p core.Peer, witness bool, then func(core.Member)) {
 	id := fmt.Sprintf("t-%s-%d", p.Name, p.Key[1])
 	w.admitWith(l, id, p, witness, func(r reply) {

@@ -54,10 +54,10 @@ func TestOneThatIsNotLetInStopsNobodyElse(t *testing.T) {
 	defer seeded(1)()
 	w := newWorld(Options{Seed: 1, Nodes: 3, Disks: true, Faults: []Fault{}})
 	w.form()
-	w.strike(Fault{Kind: "barred", Node: 3, With: 1, For: time.Hour})
-	w.strike(Fault{Kind: "crash", Node: 3, With: 1, For: 5 * time.Second})
+	w.inject(Fault{Kind: "barred", Node: 3, With: 1, For: time.Hour})
+	w.inject(Fault{Kind: "crash", Node: 3, With: 1, For: 5 * time.Second})
 	w.run(30 * time.Second)
-	w.strike(Fault{Kind: "crash", Node: 1, With: 2, For: time.Hour})
+	w.inject(Fault{Kind: "crash", Node: 1, With: 2, For: time.Hour})
 	w.run(30 * time.Second)
 	if w.violation != nil {
 		t.Fatal(w.violation)
@@ -72,15 +72,15 @@ func TestOneThatIsNotLetInStopsNobodyElse(t *testing.T) {
 // TestDiskMutants: the rules that see to it are needed.
 func TestDiskMutants(t *testing.T) {
 	for _, m := range []struct {
-		rule  string // that is switched off
-		seen  uint64
-		bends mutant
+		rule   string // that is switched off
+		seen   uint64
+		mutant mutant
 	}{
-		{"nothing of an \"on\" goes on when its end is told", 18, mutant{stray: true}},
-		{"the device reads back what it has done", 5, mutant{credulous: true}},
+		{"nothing of an \"on\" goes on when its end is told", 18, mutant{lateUnfence: true}},
+		{"the device reads back what it has done", 5, mutant{trustsDevice: true}},
 	} {
 		t.Run(m.rule, func(t *testing.T) {
-			r := noticed(t, Options{Seed: m.seen, Disks: true, mutant: m.bends})
+			r := noticed(t, Options{Seed: m.seen, Disks: true, mutant: m.mutant})
 			t.Logf("seed %d notices: %v", r.Seed, r.Violation)
 			if r.Violation.Promise != "I1" {
 				t.Error("that is not what the rule is for")

@@ -14,17 +14,17 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// shared are the disks that all hosts share, where they are what fences them.
+// shared are the shared disks, for fencing by reservations.
 type shared map[string]*pr.Target
 
 func newShared() shared { return shared{"/dev/x": pr.NewTarget(), "/dev/y": pr.NewTarget()} }
 
-// writes says whether what runs on a host can change its data, which is on the first
-// disk; the second one comes and goes, and everybody has to be let in anew for it.
+// writes reports whether a host can write to the first disk, which holds the data. The second
+// disk is added and removed to force unfencings.
 func (w *world) writes(h *host) bool { return !w.opts.Disks || w.shared["/dev/x"].Write(h.name) == nil }
 
 // reserve asks the fence device for something, on a host, at this moment.
-func (w *world) reserve(by *host, boot uint64, action fencing.Action, target string, condemned uint64) agent.Result {
+func (w *world) reserve(by *host, boot uint64, action fencing.Action, target string, targetBoot uint64) agent.Result {
 	device := reservation.Device{
 		Self: func() (string, uint64) { return by.name, boot },
 		Open: func(path string) (pr.Disk, error) { return w.shared[path].From(by.name), nil },
@@ -35,13 +35,13 @@ func (w *world) reserve(by *host, boot uint64, action fencing.Action, target str
 	}
 	params := configured[0].AgentParams()
 	params["plug"] = target
-	return device.Run(context.Background(), agent.Request{Agent: reservation.Name, Action: action, Params: params, Boot: condemned})
+	return device.Run(context.Background(), agent.Request{Agent: reservation.Name, Action: action, Params: params, Boot: targetBoot})
 }
 
-// cut is an "off", or a look at what came of one.
+// cut runs "off" or "status" of the reservation device.
 func (w *world) cut(s *fenceOp, x fencing.RunDevice, seen uint64) fencing.Outcome {
 	target := w.host(x.Target)
-	if x.Action == fencing.Status && w.opts.mutant.credulous {
+	if x.Action == fencing.Status && w.opts.mutant.trustsDevice {
 		return fencing.IsOff
 	}
 	if x.Action == fencing.Off && w.power.lies.After(w.now) {
@@ -51,7 +51,7 @@ func (w *world) cut(s *fenceOp, x fencing.RunDevice, seen uint64) fencing.Outcom
 	r := w.reserve(s.d.h, s.d.h.boot, x.Action, x.Target, x.Boot)
 	w.log(s.d.h.name, "%s %s: %s %s", x.Action, x.Target, r.Outcome, r.Reason)
 	if x.Action == fencing.Off && wrote && !w.writes(target) {
-		w.truth.shot(w, s, target, seen)
+		w.truth.checkFencing(w, s, target, seen)
 	}
 	w.truth.look(w)
 	return r.Outcome
@@ -63,15 +63,15 @@ func (h *host) fenced() bool {
 	return n != nil && n.Phase == state.PhaseDown && n.Fenced && n.Boot == h.boot
 }
 
-// attend is a person who boots machines that were cut off and run on.
-func (w *world) attend() {
+// rebootFenced acts as an operator who reboots machines that are fenced and still running.
+func (w *world) rebootFenced() {
 	for _, h := range w.hosts {
 		if h.up && h.fenced() {
 			h.stop("it was cut off, and somebody boots it")
 			h.start()
 		}
 	}
-	w.after(w.between(5*time.Second, 20*time.Second), w.attend)
+	w.after(w.between(5*time.Second, 20*time.Second), w.rebootFenced)
 }
 
 // awaitOldAgents waits until the kernel has finished an earlier daemon's "on".
@@ -92,14 +92,14 @@ func (d *daemon) unfence(then func(error)) {
 		w.register(h, boot, func(r agent.Result) {
 			h.unfencing = false
 			d.run(func() { then(r.Err()) })
-			if w.opts.mutant.stray {
+			if w.opts.mutant.lateUnfence {
 				w.after(w.between(0, 30*time.Second), func() { w.register(h, boot, func(agent.Result) {}) })
 			}
 		})
 	})
 }
 
-// register is an "on" in the hands of the kernel, which waits for a disk that does not
+// register is the kernel's part of an unfencing. It waits for as long as the disk does not
 // answer.
 func (w *world) register(h *host, boot uint64, then func(agent.Result)) {
 	w.after(w.between(time.Millisecond, max(w.power.slow, 500*time.Millisecond)), func() {
@@ -128,7 +128,7 @@ func (w *world) register(h *host, boot uint64, then func(agent.Result)) {
 	})
 }
 
-// mayStart is part of I3: what fencing has to keep out starts only where it can.
+// mayStart checks part of I3: a protected resource starts only on a node that is unfenced.
 func (t *truth) mayStart(h *host, rsc string) {
 	n := t.state.Nodes[h.name]
 	if h.w.opts.Disks && h.agent.State(rsc) == fake.Stopped && n != nil && n.Phase == state.PhaseMember && n.Boot == h.boot && !h.w.writes(h) {

@@ -62,11 +62,11 @@ func awaitAsked(t *testing.T, action string, nodes ...*node) *node {
 	}
 }
 
-// TestAnEarlierDaemonsShotHoldsNothingBack: of two nodes one is lost, and the daemon of
+// TestAStuckPowerOnDelaysNoFencing: of two nodes one is lost, and the daemon of
 // the other one dies while its fence device is stuck. The next one tries to switch the
 // lost node on, and that is stuck, too. When the node is back by itself and is lost
 // again, it is fenced all the same.
-func TestAnEarlierDaemonsShotHoldsNothingBack(t *testing.T) {
+func TestAStuckPowerOnDelaysNoFencing(t *testing.T) {
 	lost, left := newNode(t, "n1"), newNode(t, "n2")
 	formOf(t, lost, left)
 	for _, n := range []*node{lost, left} {
@@ -105,10 +105,10 @@ func TestAnEarlierDaemonsShotHoldsNothingBack(t *testing.T) {
 	left.until("a majority by itself", func(s *api.Status) bool { return s.Cluster.Quorum && s.Cluster.Voters == 1 })
 }
 
-// TestWhoMayHaveBeenShotIsSwitchedOn: the fence device acts, but does not answer, and while
+// TestATargetThatMayBeOffIsSwitchedOn: the fence device acts, but does not answer, and while
 // one of three nodes is being fenced another one is lost. There is no majority that goes on
 // with the fencing, so its executor switches the target on.
-func TestWhoMayHaveBeenShotIsSwitchedOn(t *testing.T) {
+func TestATargetThatMayBeOffIsSwitchedOn(t *testing.T) {
 	lost, a, b := newNode(t, "n1"), newNode(t, "n2"), newNode(t, "n3")
 	formOf(t, lost, a, b)
 	for _, n := range []*node{lost, a, b} {

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
-// watchView tells the controller who is here and who leads.
+// watchView passes a changed view to the fencing loop and the controller.
 func (d *daemon) watchView() {
 	if d.h.witness {
 		return
@@ -33,8 +33,8 @@ func (d *daemon) becomeLeader(term uint64) {
 	if d.leading != term {
 		return
 	}
-	if d.h.w.opts.mutant.rash {
-		d.takeOffice(term)
+	if d.h.w.opts.mutant.skipsBarrier {
+		d.startControlling(term)
 		return
 	}
 	d.barrier(proposalLimit, func(err error) {
@@ -43,12 +43,12 @@ func (d *daemon) becomeLeader(term uint64) {
 		case err != nil:
 			d.after(50*time.Millisecond, func() { d.becomeLeader(term) })
 		default:
-			d.takeOffice(term)
+			d.startControlling(term)
 		}
 	})
 }
 
-func (d *daemon) takeOffice(term uint64) {
+func (d *daemon) startControlling(term uint64) {
 	d.h.w.log(d.h.name, "controls in term %d", term)
 	d.h.w.truth.controls(d)
 	d.decide(control.Changed{State: d.state})
@@ -71,7 +71,7 @@ func (d *daemon) decide(ev control.Event) {
 				})
 			})
 		case control.SuspendVote:
-			d.after(0, func() { d.rest(e) })
+			d.after(0, func() { d.suspendVote(e) })
 		case control.WakeAt:
 			d.timer++
 			timer := d.timer
@@ -86,8 +86,8 @@ func (d *daemon) decide(ev control.Event) {
 	}
 }
 
-// rest has the majority counted without a node that is off.
-func (d *daemon) rest(e control.SuspendVote) {
+// suspendVote suspends the vote of a node that is off.
+func (d *daemon) suspendVote(e control.SuspendVote) {
 	d.ask(proposalLimit, func(key uint64) core.Input {
 		return core.Propose{Key: key, Command: &core.Command{Rest: &core.SuspendVote{Name: e.Node, Incarnation: e.Incarnation}}}
 	}, func(r reply) {

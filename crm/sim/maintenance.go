@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// update takes a node into maintenance and lets its daemon leave, as whoever installs a new
-// version does. Its services run on, and nobody may touch them.
+// update puts a node in maintenance and stops its daemon, as for an upgrade. Its services must
+// keep running.
 func update(w *world, _ Fault, h *host) func() {
 	keep := func(on bool) state.Command {
 		return state.Command{SetNode: &state.SetNode{Node: h.name, Maintenance: &on}}
@@ -32,12 +32,12 @@ func update(w *world, _ Fault, h *host) func() {
 	}
 }
 
-// goDark is an update during which the machine loses its power. Its services wait for proof
-// of that, which a person asks for.
-func goDark(w *world, f Fault, h *host) func() {
+// crashInUpdate is an update during which the machine loses power. Its services wait until an operator
+// has it fenced.
+func crashInUpdate(w *world, f Fault, h *host) func() {
 	end := update(w, f, h)
 	w.after(f.For/4, func() {
-		h.blamed = later(h.blamed, w.now.Add(f.For+forgiven))
+		h.blamed = later(h.blamed, w.now.Add(f.For+faultGrace))
 		h.broken = true
 		h.stop("its power fails during an update")
 	})
@@ -60,8 +60,8 @@ func maintain(w *world, f Fault, h *host) func() {
 	}
 }
 
-// endMaintenance is an operator who looks whether it is over: the word that began it may have
-// been under way to a node that was cut off, and come after the one that ended it.
+// endMaintenance ends maintenance and checks the result. The command that began it may have
+// been delayed on a node that was cut off, and arrive later.
 func (w *world) endMaintenance(word int) {
 	if w.words["keep"] != word {
 		return // somebody wants it again
@@ -82,8 +82,8 @@ func (w *world) seeMaintenance(word int) {
 	}
 }
 
-// askToFence is "crm node fence". The API refuses it where nobody else is at work, and where
-// there would be no majority without the node.
+// askToFence is "crm node fence". The API refuses it if no other node is active, or if the
+// majority needs the node.
 func (w *world) askToFence(h *host) {
 	s, l := w.truth.state, w.leader()
 	n := s.Nodes[h.name]

@@ -23,9 +23,9 @@ func answers() []string {
 	return all
 }
 
-// answer has an agent say one thing for a while, whatever is true. Only one lie is left
-// out, for nobody could know better: that what runs does not run. So what is said not to
-// run has ended, and what was started with success may die at once.
+// answer makes an agent return a fixed result for a while, regardless of the truth. It never
+// reports a running resource as stopped, which no cluster could detect: the resource really
+// ends then.
 func answer(w *world, f Fault, h *host) func() {
 	var action agents.Action
 	var rsc string
@@ -40,18 +40,18 @@ func answer(w *world, f Fault, h *host) func() {
 	case action == agents.Start && code == agents.OK:
 		a.Leaves = new(fake.Broken)
 	}
-	return h.ail(rsc, action, a)
+	return h.misbehave(rsc, action, a)
 }
 
 func hang(_ *world, f Fault, h *host) func() {
 	if !h.up {
 		return func() {}
 	}
-	return h.ail(f.What, agents.Monitor, fake.Answer{Delay: fake.Forever})
+	return h.misbehave(f.What, agents.Monitor, fake.Answer{Delay: fake.Forever})
 }
 
-// ail has an agent answer so until the function that it returns is called.
-func (h *host) ail(rsc string, action agents.Action, a fake.Answer) (heal func()) {
+// misbehave makes an agent misbehave until the returned function is called.
+func (h *host) misbehave(rsc string, action agents.Action, a fake.Answer) (heal func()) {
 	agent := h.agent
 	agent.Always(rsc, action, a)
 	return agent.Behave
@@ -67,7 +67,8 @@ func (w *world) on(rsc string) *host {
 	return nil
 }
 
-// stopByHand ends something behind the cluster's back. What stands on it breaks.
+// stopByHand stops a resource without the cluster's knowledge. Resources that depend on it
+// break.
 func stopByHand(w *world, f Fault, _ *host) func() {
 	if h := w.on(f.What); h != nil {
 		w.concern(f.What, f.For)
@@ -78,17 +79,17 @@ func stopByHand(w *world, f Fault, _ *host) func() {
 	return func() {}
 }
 
-// unmountLazily leaves a disk in use by whoever had it open, which ends with the boot only.
+// unmountLazily unmounts a disk but leaves it in use until the next boot.
 func unmountLazily(w *world, f Fault, _ *host) func() {
 	h := w.on("disk")
 	if h == nil {
 		return func() {}
 	}
 	a := fake.Answer{Code: agents.ErrGeneric, Reason: "it is still in use"}
-	if w.opts.mutant.careless {
+	if w.opts.mutant.stopsBusyDisk {
 		a = fake.Answer{Leaves: new(fake.Broken)}
 	}
-	heal := h.ail("disk", agents.Stop, a)
+	heal := h.misbehave("disk", agents.Stop, a)
 	h.fails("disk", "unmounted lazily")
 	h.collapse()
 	return heal
@@ -96,13 +97,12 @@ func unmountLazily(w *world, f Fault, _ *host) func() {
 
 var unstoppable = fake.Answer{Delay: time.Second, Code: agents.ErrGeneric, Reason: "it is busy"}
 
-// stick is an agent that can not stop web on any node, and an operator who changes its
-// parameters all the same.
+// stick makes web impossible to stop on every node, while an operator changes its parameters.
 func stick(w *world, f Fault, h *host) func() {
 	w.stuck["web"] = true
 	for _, o := range w.nodes() {
 		if o.up {
-			o.ail("web", agents.Stop, unstoppable)
+			o.misbehave("web", agents.Stop, unstoppable)
 		}
 	}
 	reconfigure(w, f, h, nil)
@@ -117,7 +117,7 @@ func stick(w *world, f Fault, h *host) func() {
 
 // flap takes all links of a node away and brings them back, again and again.
 func flap(w *world, f Fault, h *host) func() {
-	h.blamed, h.cutOff = later(h.blamed, w.now.Add(f.For+forgiven)), later(h.cutOff, w.now.Add(f.For+forgiven))
+	h.blamed, h.cutOff = later(h.blamed, w.now.Add(f.For+faultGrace)), later(h.cutOff, w.now.Add(f.For+faultGrace))
 	cut, over := false, false
 	toggle := func() {
 		by := 1

@@ -1,0 +1,190 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/fencejob"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/fencing/builtin/slots"
+	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
+	"github.com/holdfast-ha/holdfast/fencing/sbd"
+	"github.com/holdfast-ha/holdfast/fencing/watcher"
+)
+
+// selfFencing is this node's self-fencing configuration. The zero value means none.
+type selfFencing struct {
+	slot     string // the name of its slot
+	disks    string
+	watchdog string
+	timeout  time.Duration // of the watchdog, if no SBD disk specifies it
+	promised bool          // watchdog-only fencing: the others rely on this node's promise
+	// virtual allows the watchdog of a virtual machine, which pauses with the machine.
+	virtual bool
+}
+
+// selfFencingOf prefers the node's first SBD device, then its first watchdog-only device. Without
+// either it uses the cluster's watchdog block, which resets a node whose daemon hangs and does
+// not count as fencing.
+func selfFencingOf(s *state.State, node string) selfFencing {
+	var alone selfFencing
+	if c := s.Config.Cluster; c.WatchdogMS > 0 {
+		alone = selfFencing{slot: node, timeout: time.Duration(c.WatchdogMS) * time.Millisecond, watchdog: c.Watchdog, virtual: true}
+	}
+	for _, dev := range fencejob.Devices(s.Config.Policy) {
+		_, slot, ok := dev.Plug(node)
+		if !ok || dev.Disabled {
+			continue
+		}
+		switch dev.Agent {
+		case slots.Name:
+			v := slots.Device{}.Metadata().Values(dev.Params)
+			return selfFencing{slot: slot, disks: strings.Join(slots.Disks(v.Text("devices")), " "), watchdog: v.Text("watchdog"), virtual: v.Flag("allow_virtual")}
+		case watchdogonly.Name:
+			v := watchdogonly.Device{}.Metadata().Values(dev.Params)
+			if !alone.promised && len(s.Nodes) >= minWatchdogNodes {
+				alone = selfFencing{slot: slot, timeout: v.Time("timeout"), promised: true, watchdog: v.Text("watchdog"), virtual: v.Flag("allow_virtual")}
+			}
+		}
+	}
+	return alone
+}
+
+// selfFencingRetry is the pause after self-fencing failed to start.
+const selfFencingRetry = 10 * time.Second
+
+// runSelfFencing keeps self-fencing in line with the configuration until [Daemon.endSelfFencing] is called.
+// If ctx ends first, the watchdog stays armed.
+func (d *Daemon) runSelfFencing(ctx context.Context) {
+	defer close(d.selfFencingEnded)
+	var tried selfFencing // the configuration whose run has ended; not repeated before retry
+	var retry <-chan time.Time
+	said := ""
+	for {
+		changed := d.machine.changes.wait()
+		want := selfFencingOf(d.machine.State(), d.name)
+		if want != tried {
+			tried, retry = selfFencing{}, nil
+		}
+		if want != tried { // so it is not the zero value
+			over, err := d.selfFenceWith(ctx, want)
+			if over {
+				return
+			}
+			tried, retry = want, nil // without an error, the watchdog was released on request
+			if err == nil {
+				said = ""
+			} else {
+				retry = time.After(selfFencingRetry)
+				if said != err.Error() {
+					said = err.Error()
+					d.log.Error("this node is not watched: neither a hang nor a message on the disks ends it", "error", err)
+				}
+			}
+			continue
+		}
+		select {
+		case <-changed:
+		case <-retry:
+			tried = selfFencing{}
+		case <-d.retire:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// selfFenceWith runs self-fencing until its configuration changes. over means that the daemon is
+// ending.
+func (d *Daemon) selfFenceWith(ctx context.Context, w selfFencing) (over bool, err error) {
+	leave, ended := make(chan bool, 2), make(chan error, 1)
+	machine, confirmMembership, takeBack := d.cfg.Machine, d.confirmMembership, func() { leave <- false }
+	timeout, stopped := w.timeout, func() {}
+	switch {
+	case w.disks != "":
+		count := timeoutSaver{d.cfg.Machine, filepath.Join(d.cfg.RunDir, "watchdog")}
+		machine, timeout, stopped = count, count.left(), count.forget
+	case w.promised:
+		var end func()
+		machine, takeBack, end = d.startPromise(ctx, leave)
+		confirmMembership = d.rebootIfFenced
+		defer end()
+	default:
+		confirmMembership, takeBack = d.answers, func() { leave <- true }
+	}
+	d.work.Go(func() {
+		err := watcher.Run(ctx, watcher.Config{
+			Node: w.slot, Boot: d.member.View().Boot, Disks: strings.Fields(w.disks), Timeout: timeout,
+			Machine: machine, Device: w.watchdog, Virtual: w.virtual, Vouch: confirmMembership, Now: watcher.Now, Log: d.log.Named("watcher"),
+		}, leave)
+		if err == nil {
+			stopped()
+		}
+		ended <- err
+	})
+	for leaving := false; ; {
+		changed := d.machine.changes.wait()
+		if !leaving && selfFencingOf(d.machine.State(), d.name) != w {
+			leaving = true
+			takeBack()
+		}
+		select {
+		case <-changed:
+		case idle := <-d.retire:
+			if idle {
+				leave <- true
+				err = <-ended
+			}
+			return true, err
+		case err := <-ended:
+			return ctx.Err() != nil, err
+		}
+	}
+}
+
+// confirmMembership asks a majority whether this node is a member and is not being fenced. Every ordered
+// fencing is in the log before it begins.
+func (d *Daemon) confirmMembership(ctx context.Context) error {
+	if err := d.member.Barrier(ctx); err != nil {
+		return err
+	}
+	s := d.machine.State()
+	if fencejob.WantsReboot(s.Fencing[d.name], d.member.View().Boot) {
+		return errRebootOrdered
+	}
+	if n := s.Nodes[d.name]; n == nil || n.Phase != state.PhaseMember || s.Fencing[d.name] != nil {
+		return errors.New("this node is no member now, or is being fenced")
+	}
+	return nil
+}
+
+var errRebootOrdered = errors.New("a majority wants this machine rebooted")
+
+// rebootIfFenced is confirmMembership for watchdog-only fencing, and resets the machine at once if the
+// log orders its reboot. A node without a promise could otherwise be neither fenced nor
+// admitted. The others also learn sooner that it is off.
+func (d *Daemon) rebootIfFenced(ctx context.Context) error {
+	err := d.confirmMembership(ctx)
+	if errors.Is(err, errRebootOrdered) {
+		d.log.Error("this machine ends now", "reason", err)
+		err = errors.Join(err, d.cfg.Machine.End(sbd.Reset))
+	}
+	return err
+}
+
+// answers checks that the membership loop responds.
+func (d *Daemon) answers(ctx context.Context) error {
+	_, err := d.member.Roster(ctx)
+	return err
+}
+
+// endSelfFencing ends self-fencing at shutdown. If a resource may still run, the watchdog stays armed
+// and resets the machine unless a new daemon starts in time.
+func (d *Daemon) endSelfFencing(idle bool) {
+	d.retire <- idle
+	<-d.selfFencingEnded
+}

@@ -1,0 +1,105 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/fencing/watcher"
+)
+
+// A watchdog promise is a log entry by which this node undertakes to reset itself when no
+// majority confirms its membership. With watchdog-only fencing, the others consider it off on
+// that promise alone.
+//
+// Invariant: the promise stands only while the watchdog is armed. It is made after arming.
+// Before disarming, the node withdraws it and confirms that no fencing of it has begun.
+
+// minWatchdogNodes is the smallest cluster that can use watchdog-only fencing. Of two nodes, the survivor
+// has no majority and would reset itself too.
+const minWatchdogNodes = 3
+
+// promiseOf returns a node's watchdog promise from the log.
+func (d *Daemon) promiseOf(node string) (boot uint64, timeout time.Duration, err error) {
+	s := d.machine.State()
+	n := s.Nodes[node]
+	switch {
+	case n == nil:
+		return 0, 0, fmt.Errorf("%s is not in the cluster", node)
+	case len(s.Nodes) < minWatchdogNodes:
+		return 0, 0, fmt.Errorf("a cluster of %d nodes cannot fence by watchdogs alone: who is left has no majority and resets itself as well; add a node, disks (sbd), or a device that switches power", len(s.Nodes))
+	case n.Watchdog.TimeoutMS == 0:
+		return 0, 0, fmt.Errorf("%s is not watched by its watchdog: see the log of its daemon", node)
+	}
+	return n.Boot, time.Duration(n.Watchdog.TimeoutMS) * time.Millisecond, nil
+}
+
+// startPromise keeps the promise in step with the watchdog. Arming the returned machine makes the
+// promise. takeBack withdraws it, and then releases the watchdog. end waits until no more
+// proposals are made.
+func (d *Daemon) startPromise(ctx context.Context, leave chan<- bool) (machine watcher.Machine, takeBack, end func()) {
+	ctx, stop := context.WithCancel(ctx)
+	armed, over, done := make(chan time.Duration, 1), make(chan struct{}), make(chan struct{})
+	go func() {
+		defer close(done)
+		d.renewPromise(ctx, armed, over)
+		for ctx.Err() == nil {
+			if d.proposePromise(ctx, 0); d.confirmMembership(ctx) == nil {
+				leave <- true
+				return
+			}
+			select {
+			case <-time.After(time.Second):
+			case <-ctx.Done():
+			}
+		}
+	}()
+	return armReporter{d.cfg.Machine, armed}, func() { close(over) }, func() { stop(); <-done }
+}
+
+// renewPromise renews the promise whenever the log lacks it, as after this node was lost and has
+// rejoined.
+func (d *Daemon) renewPromise(ctx context.Context, armed <-chan time.Duration, over <-chan struct{}) {
+	var timeout time.Duration
+	for {
+		changed := d.machine.changes.wait()
+		if n := d.machine.State().Nodes[d.name]; timeout > 0 && d.joined() && n.Watchdog.TimeoutMS != timeout.Milliseconds() {
+			d.proposePromise(ctx, timeout)
+		}
+		select {
+		case timeout = <-armed:
+		case <-changed:
+		case <-over:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// proposePromise proposes a promise, or its withdrawal if timeout is 0. A refusal means that this node is
+// not a member; renewPromise repeats the promise when it is.
+func (d *Daemon) proposePromise(ctx context.Context, timeout time.Duration) {
+	v := d.member.View()
+	d.promises++
+	word := &state.Watched{Node: d.name, Boot: v.Boot, Incarnation: v.Incarnation, Count: d.promises, TimeoutMS: timeout.Milliseconds()}
+	if err := d.proposeWithRetry(ctx, state.Command{By: d.name, Watched: word}); err != nil && ctx.Err() == nil {
+		d.log.Warn("the cluster does not know what this node's watchdog does", "error", err)
+	}
+}
+
+// armReporter wraps a machine and reports when its watchdog is armed.
+type armReporter struct {
+	watcher.Machine
+	armed chan<- time.Duration
+}
+
+// Arm starts the watchdog.
+func (t armReporter) Arm(device string, virtual bool, timeout time.Duration) (watcher.Watchdog, error) {
+	watchdog, err := t.Machine.Arm(device, virtual, timeout)
+	if err == nil {
+		t.armed <- watchdog.Timeout()
+	}
+	return watchdog, err
+}
