@@ -32,9 +32,6 @@ var retiredWords = []struct{ words, instead string }{
 // SO_LINGER.
 var allowedNames = []string{"Dark", "Shot", "Linger", "SetsockoptLinger"}
 
-// uncheckedDirs still use some of the words.
-var uncheckedDirs = []string{"crm/daemon", "crm/fencejob", "crm/internal/fenceloop", "crm/sim"}
-
 var wordOfName = regexp.MustCompile(`[A-Z]?[a-z]+`)
 
 func TestNamesAvoidRetiredWords(t *testing.T) {
@@ -45,7 +42,7 @@ func TestNamesAvoidRetiredWords(t *testing.T) {
 		}
 	}
 	for _, f := range sources(t) {
-		if path.Base(f.path) == "deprecated.go" || slices.Contains(uncheckedDirs, f.dir) {
+		if path.Base(f.path) == "deprecated.go" {
 			continue
 		}
 		names := map[string]bool{f.path: true}
