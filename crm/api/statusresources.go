@@ -142,10 +142,10 @@ func (b *statusBuilder) manual() {
 			if n.StandbyReboot {
 				text += " until it boots"
 			}
-			if n.Quarantine != "" {
-				text += ", for it was " + n.Quarantine
-			}
 			by, at := made("standby")
+			if n.Quarantine != "" { // the audit names the node that reported the fencing
+				text, by = text+", for it was "+n.Quarantine, "holdfast"
+			}
 			b.rule(ManualRule{Kind: "node", ID: "standby-" + name, Object: name, Text: text, Undo: "crm node online " + name, Author: by, At: at})
 		}
 		if n.Maintenance {
