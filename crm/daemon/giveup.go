@@ -24,12 +24,20 @@ func (d *Daemon) GiveUp(ctx context.Context) error {
 	if d.member.View().Quorum { // the majority has returned meanwhile
 		return d.Leave(ctx)
 	}
-	if !idle {
+	if !idle && !d.startedNothing() {
 		d.leaving.Store(false)
 		return errors.New("this node can not tell that all services have ended here, so it stays a member: see 'crm status', or stop its daemon and what still runs, and say 'crm cluster leave -F' again")
 	}
 	d.dissolved <- struct{}{}
 	return nil
+}
+
+// startedNothing reports whether the cluster has started no resource here since the machine booted. A node
+// that was fenced and removed never joins in its new boot, and its log still describes the old one.
+func (d *Daemon) startedNothing() bool {
+	n := d.machine.State().Nodes[d.name]
+	started, err := LeftRunning(d.cfg.RunDir)
+	return n != nil && n.Boot < d.member.View().Boot && err == nil && len(started) == 0
 }
 
 // ErrRuns is returned by [Abandon] while a daemon works with the files.

@@ -8,7 +8,7 @@ cluster "web" {
 
   # Two networks between the nodes: one may fail without anyone noticing.
   network "main" {}
-  network "back" { port = 7414 }
+  network "back" {}
 
   # A node that hangs resets itself.
   watchdog {

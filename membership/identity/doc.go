@@ -23,7 +23,7 @@
 //   - a mistyped token is told apart from a wrong one before anything is sent;
 //   - whatever arrives is bounded in size and in time, and checked before use;
 //   - an expired certificate or a wrong wall clock never splits a running
-//     cluster: expiry is reported ([Identity.NotAfter]), not enforced.
+//     cluster: expiry ([Identity.NotAfter]) is not enforced.
 //
 // What it never does: decide who may join, or keep the roster. It opens no
 // listener; package wire does.
