@@ -74,6 +74,10 @@ func (s *service) allow(r route) http.HandlerFunc {
 			s.fail(w, req, errorf(Privilege, "%s is not open to this %s", r.pattern, who))
 			return
 		}
+		if err := checkQuery(req); err != nil {
+			s.fail(w, req, err)
+			return
+		}
 		r.answer(w, req)
 	}
 }

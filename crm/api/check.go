@@ -30,7 +30,7 @@ type CheckRequest struct {
 }
 
 // CheckOptions are how strictly a candidate is checked. They stand in the address, as
-// "?force=yes": a daemon that does not know them ignores them.
+// "?force=yes": a daemon of the first release ignores them.
 type CheckOptions struct {
 	// Force accepts what is refused for its likely harm only, and what no node could run as
 	// things are.

@@ -107,6 +107,9 @@ func (c *Client) Plan(ctx context.Context, cand Candidate) (*Plan, error) {
 
 // Commit puts a candidate into force.
 func (c *Client) Commit(ctx context.Context, cand Candidate) (*Change, error) {
+	if cand.Documents == nil {
+		cand.Documents = []state.Document{}
+	}
 	return call[Change](ctx, c, http.MethodPost, "config"+cand.query(), cand)
 }
 

@@ -207,6 +207,9 @@ func (s *Server) postConfig(r *http.Request) (any, error) {
 	if err := c.read(r); err != nil {
 		return nil, err
 	}
+	if c.Documents == nil {
+		return nil, errorf(BadRequest, `the request has no "documents": to remove the whole configuration, send an empty list`)
+	}
 	c.CheckOptions = s.beforeCommit(&c)
 	cmd, _, _, err := s.command(r.Context(), &c)
 	if err != nil {
