@@ -28,6 +28,9 @@ func (b *statusBuilder) sinceWhen() {
 func downSince(s *state.State, resource string) int64 {
 	ended, tried := int64(0), int64(0)
 	for _, n := range s.Nodes {
+		if slices.ContainsFunc(n.Kept, func(k state.Kept) bool { return k.Resource == resource }) {
+			return 0 // it was left running there
+		}
 		h := n.History[resource]
 		if h == nil {
 			continue

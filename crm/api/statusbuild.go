@@ -29,6 +29,7 @@ func (s *Server) status(now time.Time) *Status {
 		Placement: decision.Plan.Current, Problems: decision.Plan.Problems, Shape: shape(b.config), Blocked: blocked(decision),
 		Spared: decision.Spared,
 	}
+	b.leftRunning()
 	b.sinceBoot()
 	b.removing()
 	b.options()

@@ -9,22 +9,31 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// uncertain are the stops that a change wants of nodes that are lost and not fenced. Such a node
-// hears no order, and what ran there may run on.
+// uncertain are the stops that a change wants of nodes that are lost and not fenced, or that left
+// without stopping their resources. Such a node hears no order, and what ran there may run on.
 //
 // Invariant: nobody is told that something has stopped as long as that is not certain. The next
 // thing that people do is to use its data or its address elsewhere.
 func (f *follower) uncertain(s *state.State, d *control.Decision) []policy.Blocked {
 	var out []policy.Blocked
+	ends := func(id string) bool {
+		name := state.BaseName(id)
+		return (f.parts[name] || f.object == "" && f.scope[name]) && !goesOn(d.Plan.Placement, name)
+	}
 	for _, node := range sortedKeys(s.Nodes) {
 		n := s.Nodes[node]
+		for _, k := range n.Kept {
+			if ends(k.Resource) {
+				out = append(out, policy.Blocked{Task: policy.TaskStop, Resource: k.Resource, Node: node, Reasons: []policy.Reason{{
+					Rule: "kept", Object: node, Text: leftRunningText(node, k.Resource),
+				}}})
+			}
+		}
 		if n.Phase != state.PhaseLost {
 			continue
 		}
 		for _, id := range sortedKeys(n.History) {
-			name := state.BaseName(id)
-			about := f.parts[name] || f.object == "" && f.scope[name]
-			if !about || !n.MayRun(id) || goesOn(d.Plan.Placement, name) {
+			if !n.MayRun(id) || !ends(id) {
 				continue
 			}
 			out = append(out, policy.Blocked{Task: policy.TaskStop, Resource: id, Node: node, Reasons: []policy.Reason{{
