@@ -14,13 +14,19 @@ type bond struct {
 
 // loops warns of mandatory orders that wait for each other, so that nothing in
 // them ever starts, and of colocations that lead back to where they began. Plain
-// pairs are looked at; whatever else contradicts itself is in the plan as blocked.
+// pairs and groups are looked at; whatever else contradicts itself is in the plan as blocked.
 func (k *checker) loops() {
 	orders, together := map[string][]bond{}, map[string][]bond{}
+	// A group waits with its first member, and is waited for until its last member has started.
+	firstMember := map[string]string{}
+	for i := range k.cfg.Resources {
+		addGroupOrder(&k.cfg.Resources[i], orders, firstMember)
+	}
 	for _, x := range k.cfg.Constraints {
-		if c := x.Order; c != nil && len(c.Sets) == 0 && (c.Kind == "" || c.Kind == "Mandatory") && c.Score == "" {
+		if c := x.Order; c != nil && len(c.Sets) == 0 && (c.Kind == "" || c.Kind == "Mandatory") && (c.Score == "" || strings.TrimPrefix(c.Score, "+") == "INFINITY") {
 			first, then := either(c.FirstAction, TaskStart), either(c.ThenAction, either(c.FirstAction, TaskStart))
 			key := then + " " + c.Then
+			key = either(firstMember[key], key)
 			orders[key] = append(orders[key], bond{c.ID, key, first + " " + c.First, c.Pos})
 		}
 		if c := x.Colocation; c != nil && len(c.Sets) == 0 && c.WithRole == "" && strings.TrimPrefix(c.Score, "+") == "INFINITY" {
@@ -33,6 +39,26 @@ func (k *checker) loops() {
 		k.problems[before+i].Grave = true
 	}
 	k.loop(together, "%s lead in a circle: which of them decides on the node depends on their order; remove one of them")
+}
+
+// addGroupOrder adds the order in which the members of a group, or of a cloned one, start.
+func addGroupOrder(r *Resource, orders map[string][]bond, firstMember map[string]string) {
+	if r.Kind == Clone && len(r.Children) == 1 {
+		r = &r.Children[0]
+	}
+	unordered := slices.ContainsFunc(r.Meta, func(s NVSet) bool {
+		return slices.ContainsFunc(s.Pairs, func(p Pair) bool { return p.Name == "ordered" && !isTrue(p.Value) })
+	})
+	if r.Kind != Group || len(r.Children) == 0 || unordered {
+		return
+	}
+	later := TaskStart + " " + r.ID
+	for _, member := range slices.Backward(r.Children) {
+		earlier := TaskStart + " " + member.ID
+		orders[later] = append(orders[later], bond{r.ID, later, earlier, r.Pos})
+		later = earlier
+	}
+	firstMember[TaskStart+" "+r.ID] = later
 }
 
 // loop warns of each loop at the constraint that closes it.
@@ -54,7 +80,7 @@ func (k *checker) loop(bonds map[string][]bond, format string) {
 				for _, x := range path[first:] {
 					ids = append(ids, x.id)
 				}
-				k.warnf(b.id, b.pos, format, strings.Join(ids, ", "))
+				k.warnf(b.id, b.pos, format, strings.Join(slices.Compact(ids), ", "))
 			}
 			path = path[:len(path)-1]
 		}

@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/policy"
@@ -47,6 +48,24 @@ func TestATimeoutThatWorksIsNotReplacedByAHopelessOne(t *testing.T) {
 			t.Errorf("%s\nis refused with -F: %s", text, found)
 		} else if _, again := decodeText(text, Options{ToRun: true, InForce: dec.Policy}); again.HasErrors() {
 			t.Errorf("%s\nis refused when it is in force: %s", text, again)
+		}
+	}
+}
+
+// An order against that of a group changes nothing while the group runs, and prevents its next start.
+func TestAnOrderAgainstAGroupIsGrave(t *testing.T) {
+	dummy := func(id string) policy.Resource {
+		return policy.Resource{ID: id, Kind: policy.Primitive, Class: "ocf", Provider: "heartbeat", Type: "Dummy"}
+	}
+	for orders, grave := range map[string]bool{"ab": false, "ba": true, "ca": true, "xg": false, "ax xc": false, "bx xg": true, "gx xb": true} {
+		c := &policy.Config{Resources: []policy.Resource{
+			{ID: "g", Kind: policy.Group, Children: []policy.Resource{dummy("a"), dummy("b"), dummy("c")}}, dummy("x"),
+		}}
+		for pair := range strings.FieldsSeq(orders) {
+			c.Constraints = append(c.Constraints, policy.Constraint{Order: &policy.Order{ID: pair, First: pair[:1], Then: pair[1:]}})
+		}
+		if found := Problems(Set{}, policy.Check(c)).Grave(); (len(found) > 0) != grave {
+			t.Errorf("%s: %v", orders, found)
 		}
 	}
 }
