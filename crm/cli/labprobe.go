@@ -87,7 +87,7 @@ func probeText(r *lab.Report) string {
 	text := fmt.Sprintf("%s gave %s in %.0f s, ", r.Target, plural(r.Answers, "answer"), float64(r.MS)/1000)
 	switch n := len(r.Gaps); {
 	case r.Answers == 0:
-		return fmt.Sprintf("%s did not answer once in %.0f s\n", r.Target, float64(r.MS)/1000)
+		return fmt.Sprintf("%s did not answer once in %.0f s (an HTTP error counts as no answer)\n", r.Target, float64(r.MS)/1000)
 	case n == 0:
 		return text + "and was never away\n"
 	case r.Gaps[n-1].Open:
