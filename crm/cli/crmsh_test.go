@@ -7,7 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/replaced"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 func TestOptionDefaultsAreThoseOfTheReference(t *testing.T) {
@@ -79,5 +81,12 @@ func TestImportReadsEveryEncoding(t *testing.T) {
 				t.Errorf("%q gives %q, want %q", saved, got, want)
 			}
 		}
+	}
+}
+
+func TestOnlyAMovingFenceDeviceNeedsNoQuestion(t *testing.T) {
+	all, to := []api.Resource{{ID: "power", Agent: "stonith:ipmi"}, {ID: "web", Agent: "vip"}}, []policy.Placement{{Node: "n2"}}
+	if !deviceMoves(all, "power", to) || deviceMoves(all, "power", nil) || deviceMoves(all, "web", to) {
+		t.Error("a device that moves needs no question; one that stops does, and so does a service that moves")
 	}
 }

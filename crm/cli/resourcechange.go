@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // changeResources carries a verb out on one resource after the other. All of them are tried
@@ -149,7 +150,7 @@ func (a *App) others(ctx context.Context, names []string, plans []*api.Plan) ([]
 	}
 	for _, p := range plans {
 		for _, m := range p.Moves {
-			if len(m.From) > 0 {
+			if len(m.From) > 0 && !deviceMoves(st.Resources, m.Resource, m.To) {
 				add(m.Resource, m.String())
 			}
 		}
@@ -209,4 +210,11 @@ func (a *App) changeOnNode(ctx context.Context, args []string, verb string, req 
 		}
 	}
 	return a.changeResources(ctx, args, verb, req, false)
+}
+
+// deviceMoves reports whether a move only gives a fence device another node to
+// monitor it. That interrupts nothing, so it needs no question.
+func deviceMoves(all []api.Resource, name string, to []policy.Placement) bool {
+	r := findResource(all, name)
+	return r != nil && strings.HasPrefix(r.Agent, "stonith:") && len(to) > 0
 }
