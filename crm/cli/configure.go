@@ -89,6 +89,7 @@ The files of a Pacemaker cluster are translated as by 'crm import'. With these,
 				return err
 			}
 			if len(foreign) > 0 {
+				opt.Variables = vars
 				return app.loadForeign(cmd.Context(), args[0], comment, foreign, opt)
 			}
 			return app.beside(cmd.Context(), docs, app.editConfig(cmd.Context(), comment, func(set config.Set) (config.Set, []string, error) {

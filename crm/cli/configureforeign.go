@@ -6,6 +6,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/importer"
@@ -48,6 +49,14 @@ func (a *App) loadForeign(ctx context.Context, how, comment string, files []impo
 	if filepath.Base(document) != document {
 		return exitf(ExitUsage, "--as names a document: a name without a folder")
 	}
+	d, err := a.presentDecoded(ctx)
+	if err != nil {
+		return err
+	}
+	names := d.Names
+	if opt.Existing = []string{}; how == "update" {
+		opt.Existing = append(opt.Existing, slices.Concat(names.Resources, names.Fences, names.Templates, names.Tags)...)
+	}
 	r, err := translate(files, opt)
 	if err != nil {
 		return err
@@ -55,10 +64,6 @@ func (a *App) loadForeign(ctx context.Context, how, comment string, files []impo
 	a.printRemarks(r.Remarks)
 	if err := usable(r, files[0].Name); err != nil {
 		a.printRemarks(r.Findings)
-		return err
-	}
-	names, err := a.API().Names(ctx)
-	if err != nil {
 		return err
 	}
 	return a.editConfig(ctx, comment, func(set config.Set) (config.Set, []string, error) {

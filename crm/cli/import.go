@@ -61,6 +61,7 @@ be read; 78 when the result has errors that you must correct.`,
 	}
 	cmd.Flags().VarP(form, "output", "o", "print the configuration as hcl or json")
 	cmd.Flags().BoolVar(&opt.PreserveIDs, "preserve-ids", false, "keep the ids of sets, pairs, operations and rules that nothing refers to")
+	cmd.Flags().StringToStringVar(&opt.Variables, "var", nil, "values that a script takes from outside: NAME=VALUE, or 1=VALUE for $1")
 	cmd.Flags().BoolVar(&opt.Native, "native", false, nativeHelp)
 	return cmd
 }

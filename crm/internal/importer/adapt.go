@@ -20,6 +20,8 @@ func adapt(c *model.Cluster, opt Options) {
 	for _, r := range c.Resources() {
 		c.At = r.Pos
 		switch {
+		case r.Kind == policy.Clone:
+			remarkCloneParams(c, r)
 		case r.Kind != policy.Primitive:
 		case r.Class == model.FenceClass:
 			liftDevice(c, r)
@@ -136,6 +138,10 @@ func nameCluster(c *model.Cluster) {
 
 // remarkLeftovers points at what operators' commands have left in the configuration.
 func remarkLeftovers(c *model.Cluster) {
+	if value, _ := model.Value(c.Config.Options, "maintenance-mode"); model.IsTrue(value) {
+		c.At = originOf(c, hclindex.PairKey(hclindex.Options, "maintenance-mode")).Pos
+		c.Remark("", "the cluster was in maintenance, and starts and recovers nothing until:", "crm maintenance off")
+	}
 	for _, n := range c.Config.Nodes {
 		for _, state := range []string{"standby", "maintenance"} {
 			if value, _ := model.Value(n.Attributes, state); model.IsTrue(value) {
@@ -154,4 +160,14 @@ func remarkLeftovers(c *model.Cluster) {
 
 func originOf(c *model.Cluster, key string) model.Origin {
 	return *cmp.Or(c.Origins[key], &model.Origin{Sequence: len(c.Origins)})
+}
+
+// remarkCloneParams finds the options of a clone among its parameters, where old
+// guides put them.
+func remarkCloneParams(c *model.Cluster, r *model.Resource) {
+	for _, name := range []string{"clone-max", "master-max", "notify", "interleave", "globally-unique"} {
+		if value, ok := model.Value(r.Params, name); ok {
+			c.Remark(r.ID, name+" is passed to the agent, and has no effect on the clone; outside the params block, write:", name+" = "+value)
+		}
+	}
 }

@@ -26,7 +26,7 @@ var (
 
 func (in *reader) readScript(file, text string) error {
 	changes := 0
-	_, err := script.Read(in.cluster, file, text, func(c script.Command) (bool, error) {
+	_, err := script.Read(in.cluster, file, text, in.variables, func(c script.Command) (bool, error) {
 		changed, err := in.command(c)
 		if changed {
 			changes++
@@ -41,12 +41,7 @@ func (in *reader) readScript(file, text string) error {
 
 // command takes one command of a script. Those of other programs are skipped.
 func (in *reader) command(c script.Command) (changed bool, err error) {
-	words := c.Words
-	if slices.Contains(wrappers, words[0]) {
-		words = words[max(0, slices.IndexFunc(words, func(w string) bool {
-			return slices.Contains(lowLevel, path.Base(w)) || path.Base(w) == "pcs" || path.Base(w) == "crm"
-		})):]
-	}
+	words := unwrapped(c.Words)
 	switch program := path.Base(words[0]); {
 	case program == "pcs":
 		if err := in.crmsh.Resolve(); err != nil {
@@ -90,4 +85,21 @@ func (in *reader) crm(w model.Words, c script.Command) (changed bool, err error)
 		err = in.crmsh.Command(w)
 	}
 	return in.crmsh.Changes > before, err
+}
+
+// unwrapped drops sudo and its like from a command, with their options, variables
+// and time limits.
+func unwrapped(words []string) []string {
+	if !slices.Contains(wrappers, words[0]) {
+		return words
+	}
+	for i := 1; i < len(words); i++ {
+		switch word := words[i]; {
+		case word == "-u" || word == "-g":
+			i++
+		case !slices.Contains(wrappers, word) && strings.IndexAny(word, "-0123456789") != 0 && !strings.Contains(word, "="):
+			return words[i:]
+		}
+	}
+	return words
 }

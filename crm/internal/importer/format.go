@@ -54,7 +54,7 @@ func Recognize(text []byte) Format {
 		return HCL
 	case crmtext.Begins(word) && !strings.HasPrefix(first, word+` "`), crmtext.Prompt().MatchString(first):
 		return Crmsh
-	case shown().MatchString(first):
+	case aroundListing().MatchString(first) && crmshLine().Match(text):
 		return Crmsh
 	case script.Configures(string(text)):
 		return Script
@@ -68,8 +68,9 @@ func Recognize(text []byte) Format {
 	return ""
 }
 
-// shown matches the command that was pasted together with crmsh's output.
-var shown = model.Pattern(`^\s*([^\n]*[#$] ?)?(sudo )?crm conf\w*( show)?[ \t]*(\n|$)`)
+// aroundListing matches the lines that get pasted together with crmsh's output: the
+// command, crmsh's messages, and the next prompt.
+var aroundListing = model.Pattern(`(?m)^((.*[#$] ?)?(sudo )?crm conf\w*( show| edit)?|(INFO|WARNING): .*|(\[.*\]|\S+[@:]\S+) ?[#$])[ \t]*$`)
 
 // firstStatement is the start of the first line that is neither blank nor a
 // comment, with single spaces between its words.

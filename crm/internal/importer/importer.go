@@ -2,6 +2,7 @@ package importer
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -29,6 +30,14 @@ type Options struct {
 	Native      bool                // use built-in agents where they do the same
 	PreserveIDs bool                // write the ids that nothing refers to
 	Agents      config.AgentCatalog // nil: agents are not asked
+
+	// Variables are the values that a script takes from outside: "VIP", or "1" for
+	// its first argument.
+	Variables map[string]string
+
+	// Existing names the objects of the cluster that the result is added to, which
+	// constraints may refer to. It is nil if there is no cluster to ask.
+	Existing []string
 }
 
 // Remark is something that a person should look at.
@@ -60,7 +69,7 @@ func Import(files []File, opt Options) (*Result, error) {
 			}
 		}
 	}
-	if err := in.crmsh.Resolve(); err != nil {
+	if err := cmp.Or(in.crmsh.Resolve(), in.cluster.CheckReferences(opt.Existing)); err != nil {
 		return nil, err
 	}
 	adapt(in.cluster, opt)
@@ -71,14 +80,15 @@ func isXML(text []byte) bool { return Compressed(text) || strings.HasPrefix(firs
 
 // reader passes each file to the package for its format.
 type reader struct {
-	cluster *model.Cluster
-	crmsh   *crmtext.Reader
-	pcs     *pcs.Reader
+	cluster   *model.Cluster
+	crmsh     *crmtext.Reader
+	pcs       *pcs.Reader
+	variables map[string]string
 }
 
 func newReader(opt Options) *reader {
 	c := model.New()
-	in := &reader{cluster: c, pcs: &pcs.Reader{Cluster: c, Agents: opt.Agents}}
+	in := &reader{cluster: c, variables: opt.Variables, pcs: &pcs.Reader{Cluster: c, Agents: opt.Agents}}
 	in.crmsh = &crmtext.Reader{Cluster: c, XML: func(text string, at policy.Pos) error {
 		return in.readCIB(File{Name: at.File, Text: []byte(strings.Repeat("\n", at.Line-1) + text)})
 	}}
@@ -100,8 +110,7 @@ func (in *reader) read(f File) error {
 	text := strings.TrimRight(lineEnds.Replace(colour().ReplaceAllString(string(f.Text), "")), "\x1a\x00")
 	switch Recognize([]byte(text)) {
 	case Crmsh:
-		echo := shown().FindString(text)
-		return in.crmsh.Read(text[len(echo):], policy.Pos{File: f.Name, Line: 1 + strings.Count(echo, "\n")})
+		return in.crmsh.Read(aroundListing().ReplaceAllString(text, ""), policy.Pos{File: f.Name, Line: 1})
 	case Script:
 		return in.readScript(f.Name, text)
 	case Corosync:
@@ -123,7 +132,7 @@ func (in *reader) read(f File) error {
 // readSBD reads /etc/sysconfig/sbd, which consists of shell assignments. Its
 // comments are the distribution's, and are dropped.
 func (in *reader) readSBD(file, text string) error {
-	values, err := script.Read(model.New(), file, text, func(script.Command) (bool, error) { return false, nil })
+	values, err := script.Read(model.New(), file, text, nil, func(script.Command) (bool, error) { return false, nil })
 	in.cluster.At = policy.Pos{File: file}
 	in.cluster.SetSBD(model.List(values["SBD_DEVICE"]))
 	return err

@@ -13,6 +13,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/importer/model"
 	"github.com/holdfast-ha/holdfast/internal/golden"
 )
 
@@ -45,7 +46,7 @@ func TestTranslations(t *testing.T) {
 		for _, f := range archive.Files[:last] {
 			files = append(files, File{f.Name, f.Data})
 		}
-		r, err := Import(files, Options{Native: bytes.Contains(archive.Comment, []byte("--native")), Agents: catalog{}})
+		r, err := Import(files, Options{Native: bytes.Contains(archive.Comment, []byte("--native")), Agents: catalog{}, Variables: map[string]string{"1": "/srv"}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -71,7 +72,6 @@ var mistakes = [][2]string{
 	{"<cib>\n<configuration>\n<resources><primi", "f:3: malformed XML"},
 	{"primitive a Dummy\n\ngroup a b\n", `f:3: "a" is already defined at f:1`},
 	{"primitive a Dummy\nprimitve b Dummy\n", `f:2: "primitve" begins no line of crmsh that can be imported: did you mean primitive?`},
-	{"primitive a Dummy \\\n", "f:1: this statement ends with a backslash"},
 	{"group g web\nprimitive webb Dummy\n", `f:1: group: the input defines no resource "web": did you mean "webb"?`},
 	{"primitive a Dummy\ngroup g a\ngroup h a\n", `f:3: group: "a" is already in "g"`},
 	{"clone c c\n", `f:1: clone: the clone "c" cannot be in`},
@@ -90,13 +90,19 @@ var mistakes = [][2]string{
 	{"for n in a b; do\n[ $n = a ] && continue\npcs node attribute $n x=1\ndone\n", "f:1: line 2 may skip"},
 	{create + "f() { f; }; f\n", "f:2: the script repeats or nests too much"},
 	{create + "X=ab; for i in {1..60}; do X=$X$X; done\npcs resource update a x=$X\n", "f:3: the variables of the script expand to too much"},
+	{"pcs resource create website Dummy\npcs constraint location webiste prefers n1\n", `f:2: there is no resource "webiste": did you mean "website"?`},
+	{"crm configure <<END\nprimitive a Dummy \\\n x=1\nprimitive a Dummy\nEND\n", `f:4: "a" is already defined at f:2`},
 	{"totem {\n token: soon\n}\n", "f:2: token is a number"},
 	{"totem {\n}\nnodelist {\n node {\n", `f:4: the section "node" is not closed`},
 }
 
 func TestMistakesGiveOneErrorWithTheirLine(t *testing.T) {
 	large := [2]string{strings.Repeat("node n1\n", MaxText/8+1), "f:1048577: the file passes 8 MiB here"}
-	for _, m := range append(mistakes, large) {
+	var many strings.Builder
+	for i := range model.MaxObjects + 1 {
+		fmt.Fprintf(&many, "<primitive id='r%d'/>\n", i)
+	}
+	for _, m := range append(mistakes, large, [2]string{many.String(), "f:20001: more than 20000 objects"}) {
 		if _, err := Import([]File{{"f", []byte(m[0])}}, Options{}); err == nil || !strings.HasPrefix(err.Error(), m[1]) {
 			t.Errorf("%.200q: got %v, want %s", m[0], err, m[1])
 		}

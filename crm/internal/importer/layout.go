@@ -4,11 +4,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/hclindex"
 	"github.com/holdfast-ha/holdfast/crm/internal/importer/model"
-	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // inSourceOrder interleaves the top-level blocks as their objects were defined.
@@ -78,7 +78,15 @@ func withComments(text []byte, c *model.Cluster) []byte {
 func commentLines(comments []string) string {
 	var b strings.Builder
 	for _, comment := range comments {
-		b.WriteString("#" + strings.TrimRight(plain.Part(comment), " ") + "\n")
+		b.WriteString("#" + strings.TrimRight(strings.Map(printable, comment), " ") + "\n")
 	}
 	return b.String()
+}
+
+// printable replaces the characters that would end a comment or disturb a terminal.
+func printable(c rune) rune {
+	if unicode.In(c, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp) {
+		return ' '
+	}
+	return c
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config/hclformat"
 	"github.com/holdfast-ha/holdfast/crm/internal/hclindex"
 	"github.com/holdfast-ha/holdfast/crm/internal/importer/model"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // documentName names the result while it is checked.
@@ -48,12 +49,15 @@ func check(text []byte, c *model.Cluster, want *config.Decoded) *Result {
 	r.Altered = !r.Invalid && !reflect.DeepEqual(config.Canonical(want.Policy), config.Canonical(r.Decoded.Policy))
 	if r.Invalid {
 		found = found.Errors()
+	} else {
+		found = withRefusals(found, r.Decoded.Policy)
 	}
 	entries, _ := hclindex.Of(r.Text) // without entries, the findings have no source line
 	for _, d := range found {
 		e := entryAt(entries, d)
 		explained := d.Title == "Agent not checked" && slices.ContainsFunc(r.Remarks, func(o Remark) bool { return o.Object == e.Name })
-		if !explained {
+		refused := d.Title == "Unknown resource" && e.Block != nil && classOf(e) == "constraint" && !r.Invalid // withRefusals reports it
+		if !explained && !refused {
 			r.Findings = append(r.Findings, finding(c, e, d))
 		}
 	}
@@ -122,4 +126,15 @@ func sorted(remarks []Remark) []Remark {
 	remarks = slices.Clone(remarks)
 	slices.SortStableFunc(remarks, func(a, b Remark) int { return cmp.Or(strings.Compare(a.Pos.File, b.Pos.File), a.Pos.Line-b.Pos.Line) })
 	return slices.Compact(remarks)
+}
+
+// withRefusals adds what the policy engine would refuse. These are warnings here,
+// because other documents may supply what is missing.
+func withRefusals(found config.Diagnostics, cfg *policy.Config) config.Diagnostics {
+	for _, p := range policy.Check(cfg) {
+		if p.Error {
+			found = append(found, config.Diagnostic{Severity: config.Warning, Title: "Not valid on its own", Text: p.Text, Start: config.Point{Line: p.Pos.Line}})
+		}
+	}
+	return found
 }

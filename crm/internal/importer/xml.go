@@ -43,6 +43,9 @@ func (in *reader) readCIB(f File) error {
 		return err
 	}
 	in.cluster.AddCIB(doc)
+	if err := in.cluster.TooLarge(); err != nil {
+		return err
+	}
 	if !Compressed(text) && bytes.Contains(text, []byte("<!--")) {
 		xmlComments(in.cluster, text)
 	}

@@ -2,7 +2,6 @@ package crmtext
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -38,11 +37,11 @@ func (r *Reader) Read(text string, start policy.Pos) error {
 	defer func() { r.level = "" }()
 	for i, l := range all {
 		at := policy.Pos{File: start.File, Line: start.Line + l.number}
-		if i == len(all)-1 && !complete {
-			return model.ErrorAt(at, errors.New("this statement ends with a backslash, and no line follows: is the file cut off?"))
-		}
 		c.At = at
-		if err := r.line(strings.TrimSpace(l.text)); err != nil {
+		if i == len(all)-1 && !complete { // crmsh accepts this too
+			c.Remark("", "this statement ends with a backslash, and no line follows: is the file cut off?", "")
+		}
+		if err := cmp.Or(r.line(strings.TrimSpace(l.text)), c.TooLarge()); err != nil {
 			return model.ErrorAt(at, err)
 		}
 	}

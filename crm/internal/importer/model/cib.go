@@ -20,7 +20,9 @@ func (c *Cluster) AddCIB(doc *cib.Document) {
 	c.addSets(hclindex.ResourceDefaults, from.ResourceDefaults)
 	c.addSets(hclindex.OpDefaults, from.OpDefaults)
 	for _, r := range slices.Concat(from.Templates, from.Resources) {
-		c.addTree(r, nil)
+		if c.addTree(r, nil); c.TooLarge() != nil {
+			return
+		}
 	}
 	if len(from.FencingLevels) > 0 {
 		c.At = from.FencingLevels[0].Pos

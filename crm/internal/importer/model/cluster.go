@@ -31,6 +31,7 @@ type Cluster struct {
 	Pending []string           // comments that wait for the next object
 	Remarks []Remark
 
+	overflow  policy.Pos // of the first object beyond MaxObjects
 	defined   map[string]policy.Pos
 	resources []*Resource // members included, in the order of definition
 	byID      map[string]*Resource
@@ -98,6 +99,9 @@ func (c *Cluster) Touch(key string) {
 	if o == nil {
 		o = &Origin{Pos: c.At, Sequence: len(c.Origins)}
 		c.Origins[key] = o
+		if len(c.Origins) == MaxObjects+1 {
+			c.overflow = c.At
+		}
 	}
 	o.Comments, c.Pending = append(o.Comments, c.Pending...), nil
 }
@@ -113,7 +117,7 @@ func (c *Cluster) Define(id string) error {
 		return fmt.Errorf("%q cannot be a name: begin with a letter, then use ASCII letters, digits, _ - and dots", id)
 	}
 	c.claim(id)
-	return nil
+	return c.TooLarge()
 }
 
 func (c *Cluster) claim(id string) {
@@ -191,4 +195,16 @@ func (c *Cluster) Decoded() *config.Decoded {
 func (c *Cluster) DefinedAt(id string) (policy.Pos, bool) {
 	pos, ok := c.defined[id]
 	return pos, ok
+}
+
+// MaxObjects is how many names package config accepts in one configuration.
+const MaxObjects = 20000
+
+// TooLarge fails once there are more objects than a configuration may have. Writing
+// and checking them first would take minutes and gigabytes.
+func (c *Cluster) TooLarge() error {
+	if len(c.Origins) <= MaxObjects {
+		return nil
+	}
+	return ErrorAt(c.overflow, fmt.Errorf("more than %d objects: no configuration can have so many", MaxObjects))
 }

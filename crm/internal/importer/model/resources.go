@@ -171,3 +171,32 @@ func (r *Resource) AddOps(ops ...policy.Op) error {
 	r.Operations.List = append(r.Operations.List, ops...)
 	return nil
 }
+
+// CheckReferences looks at constraints on resources that the input does not define.
+// outside names the objects of the cluster that the input is loaded into, and any
+// other name is a mistake. If outside is nil, the input may be one part of a
+// configuration, and only a name that resembles a defined one counts as a mistake.
+func (c *Cluster) CheckReferences(outside []string) error {
+	var defined []string
+	for _, k := range c.Config.Constraints {
+		if ConstraintPos(k).Line > 0 {
+			continue // from a CIB, which is taken as it stands
+		}
+		for _, id := range Named(k) {
+			if c.Has(id) || slices.Contains(outside, id) {
+				continue
+			}
+			if defined == nil {
+				defined = slices.Concat(slices.Sorted(maps.Keys(c.byID)), outside)
+			}
+			err := fmt.Errorf("there is no resource %q", id)
+			if near := nearest.Name(id, defined); near != "" && nearest.Distance(id, near) <= 2 {
+				err = fmt.Errorf("%w: did you mean %q?", err, near)
+			} else if outside == nil {
+				continue
+			}
+			return ErrorAt(c.defined[k.ID()], err)
+		}
+	}
+	return nil
+}

@@ -12,20 +12,6 @@ import (
 
 const infinity = "INFINITY"
 
-// add adds a constraint. Like pcs, it refuses one about a resource that does not exist.
-func (c *call) add(k policy.Constraint) error {
-	if err := c.Done(); err != nil {
-		return err
-	}
-	for _, id := range model.Named(k) {
-		if !c.Cluster.Has(id) {
-			_, err := c.Cluster.Resource(id)
-			return err
-		}
-	}
-	return c.Cluster.AddConstraint(k)
-}
-
 // checkScore gives a score its usual spelling; the default is INFINITY.
 func checkScore(score *string) error {
 	value, ok := model.Score(cmp.Or(*score, infinity))
@@ -73,7 +59,7 @@ func (c *call) location() error {
 			l.Score = strings.TrimPrefix("-"+strings.TrimPrefix(l.Score, "+"), "--")
 		}
 		l.ID = c.Cluster.FreeID("location", l.Resource+l.Pattern, l.Node, l.Score)
-		if err := c.add(policy.Constraint{Location: &l}); err != nil {
+		if err := c.Cluster.AddConstraint(policy.Constraint{Location: &l}); err != nil {
 			return err
 		}
 	}
@@ -87,7 +73,7 @@ func (c *call) locationAdd() error {
 	id, l := c.Next(), locationOf(c.Next())
 	l.ID, l.Node = id, c.Next()
 	c.options(&l.Score, model.Fields{"resource-discovery": &l.Discovery})
-	return cmp.Or(checkScore(&l.Score), c.add(policy.Constraint{Location: &l}))
+	return cmp.Or(checkScore(&l.Score), c.Cluster.AddConstraint(policy.Constraint{Location: &l}))
 }
 
 func (c *call) locationRule(l policy.Location) error {
@@ -105,7 +91,7 @@ func (c *call) locationRule(l policy.Location) error {
 	}
 	r.Role = model.Role(r.Role)
 	l.Rules = []policy.Rule{r}
-	return c.add(policy.Constraint{Location: &l})
+	return c.Cluster.AddConstraint(policy.Constraint{Location: &l})
 }
 
 var ruleToken = model.Pattern(`"[^"]*"|'[^']*'|[()]|[^\s()]+`)
@@ -163,7 +149,7 @@ func (c *call) colocation() error {
 		return err
 	}
 	k.ID = cmp.Or(k.ID, c.Cluster.FreeID("colocation", k.Resource, k.With, k.Score))
-	return c.add(policy.Constraint{Colocation: k})
+	return c.Cluster.AddConstraint(policy.Constraint{Colocation: k})
 }
 
 // withAction reads "[ACTION] RESOURCE".
@@ -196,7 +182,7 @@ func (c *call) order() error {
 		o.Score = ""
 	}
 	o.ID = cmp.Or(o.ID, c.Cluster.FreeID("order", o.First, o.Then, cmp.Or(o.Kind, o.Score, "mandatory")))
-	return c.add(policy.Constraint{Order: o})
+	return c.Cluster.AddConstraint(policy.Constraint{Order: o})
 }
 
 // sets reads "A B [OPTIONS] [set C D [OPTIONS]]… [setoptions]", and proposes a name.
@@ -219,7 +205,7 @@ func (c *call) colocationSets() (err error) {
 		return err
 	}
 	c.options(&k.Score, model.Fields{"id": &k.ID, "influence": &k.Influence})
-	return cmp.Or(checkScore(&k.Score), c.add(policy.Constraint{Colocation: k}))
+	return cmp.Or(checkScore(&k.Score), c.Cluster.AddConstraint(policy.Constraint{Colocation: k}))
 }
 
 func (c *call) orderSets() (err error) {
@@ -229,7 +215,7 @@ func (c *call) orderSets() (err error) {
 	}
 	c.options(&o.Score, orderFields(o))
 	o.Kind, _ = model.OrderKind(o.Kind)
-	return c.add(policy.Constraint{Order: o})
+	return c.Cluster.AddConstraint(policy.Constraint{Order: o})
 }
 
 func (c *call) ticket() error {
@@ -239,7 +225,7 @@ func (c *call) ticket() error {
 	}
 	t.ID = c.Cluster.FreeID("ticket", t.Ticket, t.Resource)
 	c.Fill(model.Fields{"id": &t.ID, "loss-policy": &t.LossPolicy})
-	return c.add(policy.Constraint{Ticket: t})
+	return c.Cluster.AddConstraint(policy.Constraint{Ticket: t})
 }
 
 func (c *call) ticketSets() (err error) {
@@ -248,7 +234,7 @@ func (c *call) ticketSets() (err error) {
 		return err
 	}
 	c.Fill(model.Fields{"id": &t.ID, "loss-policy": &t.LossPolicy, "ticket": &t.Ticket})
-	return c.add(policy.Constraint{Ticket: t})
+	return c.Cluster.AddConstraint(policy.Constraint{Ticket: t})
 }
 
 func (c *call) deleteColocation() error {

@@ -53,18 +53,18 @@ func (w *walker) choice(c *syntax.IfClause) error {
 // binary follows &&, || and pipes. A command that configures the cluster is taken
 // to succeed.
 func (w *walker) binary(c *syntax.BinaryCmd) error {
+	piped := c.Op == syntax.Pipe || c.Op == syntax.PipeAll
+	if call, ok := c.X.Cmd.(*syntax.CallExpr); piped && ok && len(call.Args) == 1 && call.Args[0].Lit() == "cat" {
+		next := *c.Y // "cat <<END | crm" is "crm <<END"
+		next.Redirs = slices.Concat(c.X.Redirs, next.Redirs)
+		return w.statement(&next)
+	}
 	before := w.changes
 	if err := w.statement(c.X); err != nil {
 		return err
 	}
 	switch succeeded := w.changes > before; {
-	case c.Op == syntax.Pipe || c.Op == syntax.PipeAll:
-		next := *c.Y
-		if call, ok := c.X.Cmd.(*syntax.CallExpr); ok && len(call.Args) == 1 && call.Args[0].Lit() == "cat" {
-			next.Redirs = slices.Concat(c.X.Redirs, next.Redirs)
-		}
-		return w.statement(&next)
-	case succeeded && c.Op == syntax.AndStmt:
+	case piped, succeeded && c.Op == syntax.AndStmt:
 		return w.statement(c.Y)
 	case succeeded:
 		return nil

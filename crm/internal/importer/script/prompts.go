@@ -16,7 +16,8 @@ var (
 	promptedTool = model.Pattern(`(?m)^` + prompt + tool)
 	hashed       = model.Pattern(`^[ \t]*# ?((sudo\s+)?(pcs|crm)\s)`)
 	anyTool      = model.Pattern(`(?m)^([^#\n]*[\s;&|(/="'])?(pcs|crm)(["']?$|[ \t]+(-|<<|"?\$|(cluster|resource|stonith|constraint|property|node|alert|acl|tag|quorum|conf\w*)\b))`)
-	blankAfter   = model.Pattern(`(?m)\\[ \t]+$`)
+	blankAfter   = model.Pattern(`(?m)[ \t]+$`)
+	secondPrompt = model.Pattern(`\\\n> ( *(--|[\w-]+=|[\w-]+ +[a-zA-Z-]))`) // no redirection looks like this
 	noBreakSpace = model.Pattern(`"[^"\n]*"|'[^'\n]*'|\x{a0}`)
 )
 
@@ -29,7 +30,8 @@ func Configures(text string) bool {
 // numbers: the prompts and the commands' output go. A bare "#" counts as a prompt
 // only if the text has no other pcs or crm command, and no #! line.
 func withoutPrompts(text string) string {
-	text = blankAfter().ReplaceAllString(text, `\`)
+	text = blankAfter().ReplaceAllString(text, "")
+	text = secondPrompt().ReplaceAllString(text, "\\\n$1")
 	text = noBreakSpace().ReplaceAllStringFunc(text, func(s string) string {
 		if s == "\u00a0" {
 			return " "

@@ -35,6 +35,8 @@ type Handler func(Command) (changed bool, err error)
 type walker struct {
 	cluster   *model.Cluster
 	file      string
+	lines     []string
+	given     map[string]string
 	handle    Handler
 	variables variables
 	functions map[string]*syntax.Stmt
@@ -48,18 +50,20 @@ type walker struct {
 }
 
 // Read passes each command of a script to handle, with the position and comments
-// set in the cluster. It returns the variables whose final values are known.
-func Read(c *model.Cluster, file, text string, handle Handler) (map[string]string, error) {
+// set in the cluster. given supplies the variables that would be unknown otherwise.
+// It returns the variables whose final values are known.
+func Read(c *model.Cluster, file, text string, given map[string]string, handle Handler) (map[string]string, error) {
 	if line := tooDeep(text); line > 0 {
 		return nil, model.ErrorAt(policy.Pos{File: file, Line: line}, errors.New("brackets are nested too deep"))
 	}
-	parsed, err := syntax.NewParser(syntax.KeepComments(true)).Parse(strings.NewReader(withoutPrompts(text)), "")
+	text = withoutPrompts(text)
+	parsed, err := syntax.NewParser(syntax.KeepComments(true)).Parse(strings.NewReader(text), "")
 	if mistake, ok := errors.AsType[syntax.ParseError](err); ok {
 		return nil, model.ErrorAt(policy.Pos{File: file, Line: int(mistake.Pos.Line())}, errors.New("shell syntax: "+mistake.Text))
 	} else if err != nil {
 		return nil, model.ErrorAt(policy.Pos{File: file}, err)
 	}
-	w := &walker{cluster: c, file: file, handle: handle, variables: variables{}, functions: map[string]*syntax.Stmt{}}
+	w := &walker{cluster: c, file: file, lines: strings.Split(text, "\n"), given: given, handle: handle, variables: variables{}, functions: map[string]*syntax.Stmt{}}
 	if err := w.list(parsed.Stmts); err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"mvdan.cc/sh/v3/expand"
 	"mvdan.cc/sh/v3/syntax"
@@ -149,6 +150,7 @@ func (w *walker) input(c *Command, redirects []*syntax.Redirect) {
 		case r.Hdoc != nil:
 			c.InputLine = int(r.Hdoc.Pos().Line())
 			c.Input, err = w.expand(r.Hdoc, expand.Document)
+			c.Input = w.realign(c.Input, c.InputLine)
 		case r.Op == syntax.RdrIn && i+1 < len(redirects) && redirects[i+1].OpPos == r.End():
 			err = fmt.Errorf("<%s> is a placeholder: write the value", r.Word.Lit())
 		}
@@ -186,6 +188,9 @@ func (w *walker) knowable(word *syntax.Word) (err error) {
 
 // use checks one reference to a variable.
 func (w *walker) use(name string, hasDefault bool) error {
+	if value, ok := w.given[name]; ok && !w.variables[name].Set {
+		w.variables[name] = text(value)
+	}
 	value, assigned := w.variables[name]
 	w.bytes += len(value.Str) + 16*len(value.List)
 	switch {
@@ -194,7 +199,23 @@ func (w *walker) use(name string, hasDefault bool) error {
 	case !assigned && hasDefault:
 		w.cluster.Remark("$"+name, "is not set in the script: its default is used", "")
 	case !value.Set:
-		return fmt.Errorf("the script alone does not tell the value of $%s: write %[1]s=VALUE before this line", name)
+		return fmt.Errorf("the script alone does not tell the value of $%s: give it with --var %[1]s=VALUE", name)
 	}
 	return nil
+}
+
+// realign adds an empty line for each line that the shell has joined to the one before
+// in a here-document, so that messages have the script's line numbers.
+func (w *walker) realign(document string, first int) string {
+	var out strings.Builder
+	source := w.lines[min(first-1, len(w.lines)):]
+	for line := range strings.Lines(document) {
+		out.WriteString(line)
+		for len(source) > 0 && strings.HasSuffix(source[0], `\`) && !strings.HasSuffix(line, "\\\n") {
+			out.WriteByte('\n')
+			source = source[1:]
+		}
+		source = source[min(1, len(source)):]
+	}
+	return out.String()
 }
