@@ -30,6 +30,9 @@ func (f *follower) ended(s *state.State) []Event {
 					Task: rec.Operation, Resource: name, Node: node, Interval: rec.IntervalMS, OK: !failedRecord(rec),
 					Result: render.ResultText(rec.RC), Reason: rec.ExitReason, ExecMS: rec.ExecMS,
 				}
+				if e.OK && h.Last != nil && h.Last.Task == policy.TaskReload && (e.Task == policy.TaskStart || e.Task == policy.TaskPromote) {
+					e.Task = policy.TaskReload // the history records it as the operation that gave the role
+				}
 				if !e.OK {
 					f.failed = append(f.failed, e)
 				} else if e.Task == policy.TaskStop {

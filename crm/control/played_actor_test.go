@@ -251,6 +251,7 @@ func (h *actor) act(rsc, task string, meta map[string]string) time.Duration {
 			return 0
 		}
 		h.is[rsc], score = "promoted", "100"
+		h.stage.checkPromoted(rsc, meta["promoted-max"])
 	case policy.TaskDemote:
 		if h.is[rsc] != "" {
 			h.is[rsc] = "started"
@@ -266,6 +267,19 @@ func (h *actor) act(rsc, task string, meta map[string]string) time.Duration {
 		h.stage.apply(state.Command{By: h.name, SetAttribute: &state.SetAttribute{Node: h.name, Name: "master-" + rsc, Value: score, Delete: score == ""}})
 	})
 	return 25 * time.Millisecond
+}
+
+// checkPromoted fails the test if more live hosts have the promoted role than the clone allows.
+func (s *stage) checkPromoted(rsc, limit string) {
+	count := 0
+	for _, h := range s.hosts {
+		if h.up && h.is[rsc] == "promoted" {
+			count++
+		}
+	}
+	if most, err := strconv.Atoi(limit); err == nil && count > most {
+		s.t.Fatalf("%s is promoted on %d hosts\n%s", rsc, count, strings.Join(s.trace, "\n"))
+	}
 }
 
 func (h *actor) answer(rsc, task string) agents.Code {

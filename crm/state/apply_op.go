@@ -205,7 +205,13 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 		}
 		if rec.Status == policy.OpDone && rec.RC == 0 {
 			rec.Operation = policy.TaskStart // the resource runs with these parameters as if started with them
-			rec.Key = name + "_start_0"
+			// Invariant: a promoted instance still counts as promoted. Otherwise the next move would promote
+			// a second one without a demotion.
+			if h := n.History[name]; op.Remember && h != nil {
+				if last, _ := h.LastRecord(name); leads(last) {
+					rec.Operation = policy.TaskPromote
+				}
+			}
 		}
 	}
 	if op.Remember && rec.IntervalMS == 0 {

@@ -63,7 +63,7 @@ func (t *transition) keepPromotedRole(parts map[string]bool) {
 
 // leads says whether a resource is promoted after an operation.
 func leads(last policy.OpRecord) bool {
-	return !failed(last) && (last.Operation == policy.TaskPromote || last.Operation == policy.TaskMonitor && last.RC == 8)
+	return !failed(last) && (last.Operation == policy.TaskPromote || last.Operation == policy.TaskMonitor && (last.RC == 8 || last.RC == 191))
 }
 
 func (t *transition) restartOne(node, name string) bool {
