@@ -142,6 +142,9 @@ func TestAPairInTrouble(t *testing.T) {
 	events := watch(second, two)
 	until(t, "the replica may take over, though nobody writes", func() bool { return strings.Contains(all.Attribute("", "mariadb-"+one.Resource), `"whole":true`) })
 
+	// A promotion beside a live primary would lose the commits that this one still confirms.
+	second.does(t, two, agents.Promote, agents.ErrGeneric, "the server on n1 still is a primary")
+
 	// The password changes while the replica is connected, which notices nothing.
 	tell(first, one, "ALTER USER replicator@'%' IDENTIFIED BY 'new'")
 	first.comesTo(t, one, agents.DegradedMaster, "the account's password is not replication-password")

@@ -51,7 +51,8 @@ func (a *Agent) tell(ctx context.Context, op operation, serves bool) error {
 	if serves {
 		score = a.merit(rec, op)
 	}
-	return errors.Join(a.score(ctx, op, score), a.serves(ctx, op, serves))
+	// Before the first promotion it is not known which node has the right data.
+	return errors.Join(a.score(ctx, op, score), a.serves(ctx, op, serves && rec.Primary != ""))
 }
 
 // stop ends the server, and what is done with its data. Only then do the others hear that it

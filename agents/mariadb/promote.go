@@ -97,6 +97,9 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, rec Record
 	if err != nil {
 		return false, err
 	}
+	if a.stillPrimary(ctx, op, rec.Primary) {
+		return false, fmt.Errorf("the server on %s still is a primary", rec.Primary)
+	}
 	status, err := c.row(ctx, "SHOW SLAVE STATUS")
 	if err != nil {
 		return false, err
@@ -122,7 +125,7 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, rec Record
 		}
 	}
 	if rec.Primary == "" && err != nil && op.s.first == "" {
-		return false, err
+		return false, fmt.Errorf("there has been no primary yet, and only one node may have data: %w; %s", err, howToCopy(op.s, "NODE"))
 	}
 	best := other{peer: peer{at: target}}
 	for _, o := range all {
@@ -138,6 +141,24 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, rec Record
 		}
 	}
 	return slices.ContainsFunc(all, func(o other) bool { return slices.Contains(with, o.run) && o.at.covers(best.at) }), nil
+}
+
+// stillPrimary says whether the server of another node answers and takes writes. The cluster demotes or
+// fences it before a promotion; this check keeps confirmed commits safe if it has not.
+func (a *Agent) stillPrimary(ctx context.Context, op operation, node string) bool {
+	n, known := replicated.Find(a.cfg.Cluster, node)
+	if !known || !slices.ContainsFunc(a.runs(op), func(r string) bool { return nodeOf(r) == node }) {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	p, err := op.s.ask(ctx, n)
+	return err == nil && !p.replica
+}
+
+// howToCopy tells an operator how to replace a node's data. Its server has to stop first.
+func howToCopy(s settings, node string) string {
+	return fmt.Sprintf("to replace a node's data by a copy: 'crm resource ban %s %s', empty %s there, then 'crm resource clear %s'", s.name, node, s.data, s.name)
 }
 
 // witnesses are the servers that know what was confirmed. must says whether each of them has to

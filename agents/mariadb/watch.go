@@ -288,7 +288,7 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(s
 		return err
 	}
 	if id != rec.System {
-		op.hold.view.stray(fmt.Sprintf("%s holds another database than %s: to have a copy made, move the folder's content away", op.s.data, n.Name), true)
+		op.hold.view.stray(fmt.Sprintf("%s holds another database than %s; %s", op.s.data, n.Name, howToCopy(op.s, op.Node)), true)
 		tell("%s", op.hold.view.astray())
 		return nil
 	}
