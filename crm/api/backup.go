@@ -7,11 +7,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // BackupFormat is the version of a backup's form. A binary reads its own and all earlier
@@ -93,8 +95,25 @@ func (s *Server) postRestore(r *http.Request) (any, error) {
 		return nil, err
 	}
 	change, err := s.change(r, state.Command{RestoreBackup: state.NewRestoreBackup(saved, *cmd.SetConfig, b.String())}, "", "restored "+b.String())
-	if out, ok := change.(*Change); ok && out.Plan != nil {
-		out.Plan.Changes, out.Plan.Diagnostics = config.Diff(s.decodeInForce(), dec), diags
+	if out, ok := change.(*Change); ok {
+		out.Notes = append(out.Notes, notRestored(saved, now, dec.Policy)...)
+		if out.Plan != nil {
+			out.Plan.Changes, out.Plan.Diagnostics = config.Diff(s.decodeInForce(), dec), diags
+		}
 	}
 	return change, err
+}
+
+// notRestored names the nodes whose settings a restore leaves out, because they have not joined yet.
+// A node block in the configuration keeps a node's rules and standby, but not its attributes.
+func notRestored(saved, now *state.State, c *policy.Config) (notes []string) {
+	for _, name := range sortedKeys(saved.Nodes) {
+		_, set := saved.Settings.Nodes[name]
+		ruled := slices.ContainsFunc(saved.Settings.Rules, func(r state.ManualRule) bool { return r.Node == name })
+		configured := slices.ContainsFunc(c.Nodes, func(n policy.Node) bool { return n.Name == name })
+		if now.Nodes[name] == nil && ((set || ruled) && !configured || len(saved.Nodes[name].Lasting) > 0) {
+			notes = append(notes, "node "+name+" has not joined yet, so what the backup sets for it (bans, standby, attributes) is left out: restore again when 'crm status' shows it online")
+		}
+	}
+	return notes
 }

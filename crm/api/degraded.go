@@ -15,15 +15,38 @@ func (b *statusBuilder) degraded() {
 			continue
 		}
 		for _, name := range sortedKeys(n.History) {
-			var last policy.OpRecord
-			for _, r := range n.History[name].Records {
-				if r.CallID > last.CallID {
-					last = r
-				}
-			}
-			if last.Degraded() {
-				b.warn("%s on %s is degraded: %s", name, node, cmp.Or(last.ExitReason, "its agent does not say why"))
+			if why := whyDegraded(n.History[name]); why != "" {
+				b.warn("%s on %s is degraded: %s", name, node, why)
 			}
 		}
 	}
+}
+
+// whyDegraded is the agent's reason if its latest result was "degraded", or "".
+func whyDegraded(h *state.ResourceHistory) string {
+	var last policy.OpRecord
+	for _, r := range h.Records {
+		if r.CallID > last.CallID {
+			last = r
+		}
+	}
+	if !last.Degraded() {
+		return ""
+	}
+	return cmp.Or(last.ExitReason, "its agent does not say why")
+}
+
+// degradedOn is the reason why a part of a resource is degraded on a node, or "".
+func degradedOn(st *state.State, resource, node string) string {
+	n := st.Nodes[node]
+	if n == nil {
+		return ""
+	}
+	parts := state.Descendants(state.FindResource(st.Config.Policy, resource))
+	for _, name := range sortedKeys(n.History) {
+		if why := whyDegraded(n.History[name]); why != "" && parts[state.BaseName(name)] {
+			return why
+		}
+	}
+	return ""
 }

@@ -26,6 +26,10 @@ func TestDegradedIsNamed(t *testing.T) {
 		"n2": {Phase: state.PhaseMember, History: history(monitor(1, 190, "it was copied"), monitor(2, 0, ""))},
 		"n3": {Phase: state.PhaseLost, History: history(monitor(1, 190, "it is copied"))},
 	}}}
+	b.state.Config.Policy = &policy.Config{Resources: []policy.Resource{{ID: "dbs", Kind: policy.Clone, Children: []policy.Resource{{ID: "db"}}}}}
+	if on1, on2 := degradedOn(b.state, "dbs", "n1"), degradedOn(b.state, "dbs", "n2"); on1 != "it is copied" || on2 != "" {
+		t.Errorf("against a move to n1: %q; to n2: %q", on1, on2)
+	}
 	b.degraded()
 	if want := []string{"db on n1 is degraded: it is copied"}; !slices.Equal(b.warnings, want) {
 		t.Errorf("%q, not %q", b.warnings, want)

@@ -57,6 +57,9 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 		}
 		return nil, errorf(NotApplicable, "%s can not go to %s: %s", name, req.Node, s.whyNot(st, name, req.Node, now))
 	}
+	if why := degradedOn(st, name, req.Node); why != "" && !req.Force {
+		return nil, errorf(Unsafe, "%s was degraded on %s at its last monitor, so its promotion may fail: %s (-F moves it all the same)", name, req.Node, why)
+	}
 	if why := s.obstacles(r.Context(), st, name, req.Node, now); why != "" && !req.Force {
 		return nil, errorf(Unsafe, "%s would not start on %s: %s (-F moves it all the same)", name, req.Node, why)
 	}

@@ -52,7 +52,7 @@ func newClusterRestore(app *App) *cobra.Command {
 		Long: `Put a backup into force, here or in a new cluster: its configuration takes the place
 of the present one, and so does what was asked of nodes and resources. What changes,
 and what the cluster will do, is shown first. Nodes do not come with a backup: let
-them join before, or restore once more when they have, for their attributes.`,
+them join before, or restore once more when they have, for their settings.`,
 		Example: "  crm cluster restore /root/prod.backup\n  gpg -d prod.gpg | crm -y cluster restore -",
 		Args:    takes(1, 1, "a file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -72,6 +72,9 @@ them join before, or restore once more when they have, for their attributes.`,
 				return err
 			}
 			app.note("From %s:\n%s%s", b, settingsText(saved, names.Nodes), planText(dry.Plan))
+			for _, note := range dry.Notes {
+				app.note("Warning: %s", note)
+			}
 			if err := app.confirm("Put it into force?"); err != nil {
 				return err
 			}
