@@ -74,6 +74,8 @@ func (l *Loop) proposeReceipt(a *attempt, cmd state.Command) {
 	decided := func() bool { return answer != nil || a.job.cancelled }
 	l.whenOrWithoutQuorum(decided, func() {
 		switch {
+		case answer != nil && l.receiptRecorded(a.fencing.ID):
+			a.proceed(nil)
 		case answer != nil:
 			a.proceed(answer.Err)
 		case a.job.cancelled:
@@ -83,6 +85,12 @@ func (l *Loop) proposeReceipt(a *attempt, cmd state.Command) {
 			a.proceed(nil)
 		}
 	})
+}
+
+// receiptRecorded reports whether the log has this node's receipt for a fencing. A proposal whose
+// outcome is unknown is repeated, and the log refuses the second copy although it took the first.
+func (l *Loop) receiptRecorded(id string) bool {
+	return slices.ContainsFunc(l.in.State.FenceLog, func(r state.FenceRecord) bool { return r.ID == id && r.OK && r.Executor == l.self })
 }
 
 // whenOrWithoutQuorum calls then when ready holds, or when there has been no majority for
