@@ -46,14 +46,15 @@ func (d *Daemon) joined() bool {
 	return fenceloop.Joined(d.machine.State().Nodes[d.name], d.member.View())
 }
 
-// wantsIn says whether this node should be a member and is none. One that
-// drains and was lost meanwhile joins again to finish that, unless it has left.
+// wantsIn says whether this node should be a member and is none. A daemon that is
+// stopping joins too, unless the node has left: only a member takes the orders that drain it.
+// It may have been lost meanwhile, or have been told to stop just after a restart.
 func (d *Daemon) wantsIn() bool {
 	if d.joined() {
 		return false
 	}
 	n := d.machine.State().Nodes[d.name]
-	return !d.leaving.Load() || n != nil && n.Phase == state.PhaseLost
+	return !d.leaving.Load() || n != nil && n.Phase != state.PhaseDown
 }
 
 // tryJoin returns the reason why this node was not admitted, or "". A join that would be

@@ -143,9 +143,9 @@ func (d *Daemon) idle() bool {
 }
 
 // askToLeave proposes to leave, unless the state already records that. Proposing it at every
-// change would cause another change.
+// change would cause another change. It waits for this daemon's join, which would undo it.
 func (d *Daemon) askToLeave(ctx context.Context) {
-	if n := d.machine.State().Nodes[d.name]; n == nil || n.Leaving || n.Phase != state.PhaseMember {
+	if n := d.machine.State().Nodes[d.name]; n == nil || n.Leaving || !d.joined() {
 		return
 	}
 	wait, cancel := context.WithTimeout(ctx, 5*time.Second)

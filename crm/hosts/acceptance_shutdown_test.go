@@ -10,12 +10,13 @@ import (
 
 // TestShutdown is about machines that somebody shuts down without moving the services
 // away first. systemd ends the message bus at the same moment as our daemon, which has
-// yet to stop a unit by then. The services go on elsewhere, and nobody is fenced.
+// yet to stop a unit by then. The services go on elsewhere, and nobody is fenced. That
+// also holds just after an upgrade, when the new daemon has not joined yet.
 func TestShutdown(t *testing.T) {
 	c := newCluster(t, 3)
 	c.configure("", group())
 	for range repetitions(1) {
-		for _, verb := range []string{"reboot", "poweroff"} {
+		for _, verb := range []string{"reboot", "poweroff", "restart holdfast; systemctl reboot"} {
 			c.shutDown(verb)
 		}
 	}
@@ -30,7 +31,7 @@ func (c *cluster) shutDown(verb string) {
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	_, _ = c.lab.Exec(ctx, active, "systemctl", verb) // its answer may end with the host
+	_, _ = c.lab.Exec(ctx, active, "sh", "-c", "systemctl "+verb) // its answer may end with the host
 	next := c.awaitOn(began, time.Minute, active)
 	if verb == "poweroff" {
 		c.await(active+" is off", time.Minute, func(*api.Status) bool { return !c.lab.On(active) })
