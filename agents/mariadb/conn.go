@@ -182,6 +182,13 @@ type peer struct {
 	system  string
 	at      position
 	replica bool
+	managed bool
+}
+
+// managed says whether a server writes the cluster's binary log. One that was started by hand does not.
+func (c session) managed(ctx context.Context) (bool, error) {
+	v, err := c.value(ctx, "SELECT @@GLOBAL.log_bin AND @@GLOBAL.log_bin_basename LIKE '%holdfast-bin'")
+	return v == "1", err
 }
 
 func (s *settings) ask(ctx context.Context, n Node) (p peer, err error) {
@@ -194,6 +201,9 @@ func (s *settings) ask(ctx context.Context, n Node) (p peer, err error) {
 		return p, err
 	}
 	if p.replica, err = c.replica(ctx); err != nil {
+		return p, err
+	}
+	if p.managed, err = c.managed(ctx); err != nil {
 		return p, err
 	}
 	p.at, err = c.position(ctx)

@@ -59,8 +59,14 @@ func (a *Agent) tell(ctx context.Context, op operation, serves bool) error {
 // has ended: it can not confirm anything any more.
 func (a *Agent) stop(ctx context.Context, op operation) error {
 	op.hold.jobs.Drop()
+	pid, _ := a.look(op.s) // end reports the same error
 	if err := a.end(ctx, op.s, op.Timeout*3/4); err != nil {
 		return err
+	}
+	if pid != 0 {
+		if err := noteStopped(op.s); err != nil {
+			op.log.Info("a server that is run by hand on this data will not be noticed", "error", err)
+		}
 	}
 	if a.cfg.Cluster != nil {
 		if err := errors.Join(a.score(ctx, op, ""), a.serves(ctx, op, false), a.ended(ctx, op)); err != nil {
@@ -103,7 +109,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return fmt.Errorf("server %d does not answer: %w", pid, err)
 	}
 	op.takeOverPassword()
-	full, others := replicated.NoRoom(op.s.data), op.hold.view.others.lasts()
+	full, others, byHand := replicated.NoRoom(op.s.data), op.hold.view.others.lasts(), unlogged(op.s)
 	if !replica {
 		switch behind := op.hold.view.behind.lasts(); {
 		case full != "":
@@ -114,6 +120,8 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 			return replicated.Says(agents.DegradedMaster, "commits wait: replication is strict, and no replica follows")
 		case others != "":
 			return replicated.Says(agents.DegradedMaster, "a failover may not be possible: %s", others)
+		case byHand != "":
+			return replicated.Says(agents.DegradedMaster, "%s", byHand)
 		}
 		return replicated.Says(agents.RunningMaster, "")
 	}
@@ -133,6 +141,8 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return replicated.Says(agents.Degraded, "this replica follows nobody: %s", behind)
 	case others != "":
 		return replicated.Says(agents.Degraded, "a failover may not be possible: %s", others)
+	case byHand != "":
+		return replicated.Says(agents.Degraded, "%s", byHand)
 	}
 	return nil
 }

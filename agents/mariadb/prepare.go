@@ -58,6 +58,9 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 	if rec.Primary != "" && rec.Primary != op.Node {
 		role = []string{"--init-rpl-role=SLAVE", "--rpl-semi-sync-slave-enabled=ON"}
 	}
+	if err := checkStopped(op.s, rec.Primary == op.Node); err != nil {
+		return err
+	}
 	j.Now(false, "the server starts")
 	if err := a.register(ctx, op); err != nil {
 		return err
@@ -82,6 +85,10 @@ func (a *Agent) awaitData(ctx context.Context, op operation, j *job) error {
 		}
 		if rec, err := a.record(op.s); err == nil && rec.Primary != "" && rec.Primary != op.Node {
 			op.hold.view.stray("another server had the data", false)
+		} else if rec.Primary == op.Node {
+			if err := markUnlogged(op.s); err != nil {
+				return err
+			}
 		}
 		j.Now(true, "%s is in use by %s", op.s.data, who)
 		if err := replicated.Pause(ctx, 200*time.Millisecond); err != nil {
@@ -174,6 +181,8 @@ func (a *Agent) primary(ctx context.Context, op operation) (Node, error) {
 	switch {
 	case err != nil:
 		return n, fmt.Errorf("the primary on %s: %s", n.Name, inWords(err))
+	case !p.managed: // a copy would empty this node's folder, and then fail
+		return n, fmt.Errorf("the server on %s was not started by the cluster", n.Name)
 	case p.replica:
 		return n, fmt.Errorf("%s was the primary, and is none now", n.Name)
 	}
@@ -187,7 +196,11 @@ func (a *Agent) fill(ctx context.Context, op operation, j *job) error {
 		if err == nil {
 			return a.copyFrom(ctx, op, j, n)
 		}
-		j.Now(true, "%s has no database, and waits for a primary to copy from: %v", op.s.data, err)
+		state := "has no database"
+		if hasData(op.s.data) {
+			state = "is kept as it is"
+		}
+		j.Now(true, "%s %s, and waits for a primary to copy from: %v", op.s.data, state, err)
 		if err := replicated.Pause(ctx, 200*time.Millisecond); err != nil {
 			return err
 		}

@@ -346,6 +346,8 @@ func (a *Agent) check(op operation, status map[string]string, tell func(string, 
 	switch {
 	case status["Last_SQL_Errno"] != "0" && status["Slave_SQL_Running"] == "No":
 		why = "the replication has stopped: " + status["Last_SQL_Error"]
+	case strings.Contains(status["Last_IO_Error"], "Binary log is not open"):
+		// A server that was started by hand answers in the primary's place. That says nothing of this data.
 	case status["Last_IO_Errno"] == "1236": // ER_MASTER_FATAL_ERROR_READING_BINLOG: it has not what follows on this data
 		why = "the data can not follow the primary: " + status["Last_IO_Error"]
 	}
