@@ -100,6 +100,7 @@ func operations(old, now *state.Node, index uint64) []Event {
 			if quiet(r) && !remark(old.History[name], id, r) || slices.ContainsFunc(events, func(e Event) bool { return e.Resource == name }) {
 				continue // a failure stands in two records
 			}
+			r.Operation = h.Task(r)
 			events = append(events, operation(now.Name, name, r))
 		}
 	}

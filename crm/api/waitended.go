@@ -27,11 +27,8 @@ func (f *follower) ended(s *state.State) []Event {
 				}
 				f.seen[key] = true
 				e := Ended{
-					Task: rec.Operation, Resource: name, Node: node, Interval: rec.IntervalMS, OK: !failedRecord(rec),
+					Task: h.Task(rec), Resource: name, Node: node, Interval: rec.IntervalMS, OK: !failedRecord(rec),
 					Result: render.ResultText(rec.RC), Reason: rec.ExitReason, ExecMS: rec.ExecMS,
-				}
-				if e.OK && h.Last != nil && h.Last.Task == policy.TaskReload && (e.Task == policy.TaskStart || e.Task == policy.TaskPromote) {
-					e.Task = policy.TaskReload // the history records it as the operation that gave the role
 				}
 				if !e.OK {
 					f.failed = append(f.failed, e)

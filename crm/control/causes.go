@@ -1,6 +1,9 @@
 package control
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -11,19 +14,42 @@ import (
 // start is still wanted. A new leader does not inherit it.
 
 // causes are the reasons for which something is about to begin again, by task and resource.
-type causes map[string][]policy.Reason
+type causes map[string]cause
+
+// cause are the reasons of a start or promotion that was planned on a node.
+type cause struct {
+	node    string
+	reasons []policy.Reason
+}
+
+// on returns the reasons that still hold if the operation runs on a node. Those that argued for
+// another node do not.
+func (c cause) on(node string) []policy.Reason {
+	if node == c.node {
+		return c.reasons
+	}
+	return slices.DeleteFunc(slices.Clone(c.reasons), func(r policy.Reason) bool {
+		return r.Rule != "failed" && slices.Contains(strings.Fields(strings.ReplaceAll(r.Text, ",", " ")), c.node)
+	})
+}
 
 // again maps a task to the task that undoes it.
 var again = map[string]string{policy.TaskStop: policy.TaskStart, policy.TaskDemote: policy.TaskPromote}
 
-func causeKey(task, resource string) string { return task + " " + resource }
+// causeKey identifies an instance of a clone by its node, because its number changes between decisions.
+func causeKey(task string, a *policy.Action) string {
+	if name := state.BaseName(a.Resource); name != a.Resource {
+		return task + " " + name + " " + a.Node
+	}
+	return task + " " + a.Resource
+}
 
 // wanted returns the reasons for a plan's starts and promotions.
 func wanted(plan *policy.Plan) causes {
 	out := causes{}
 	for _, a := range plan.Actions {
 		if a.Task == policy.TaskStart || a.Task == policy.TaskPromote {
-			out[causeKey(a.Task, a.Resource)] = a.Reasons
+			out[causeKey(a.Task, &a)] = cause{a.Node, a.Reasons}
 		}
 	}
 	return out
@@ -37,17 +63,17 @@ func (c *Controller) explain(plan *policy.Plan, ops []state.Operation) {
 	}
 	now, kept := wanted(plan), causes{}
 	for key, why := range c.causes {
-		if now[key] != nil {
+		if now[key].reasons != nil {
 			kept[key] = why
 		}
 	}
 	c.causes = kept
 	for i := range ops {
 		a := &ops[i].Action
-		if why := kept[causeKey(a.Task, a.Resource)]; why != nil {
+		if why := kept[causeKey(a.Task, a)].on(a.Node); len(why) > 0 {
 			a.Reasons = why
 		}
-		if key := causeKey(again[a.Task], a.Resource); now[key] != nil && kept[key] == nil {
+		if key := causeKey(again[a.Task], a); now[key].reasons != nil && kept[key].reasons == nil {
 			kept[key] = now[key]
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // whyOrdered are the reasons that the last order of an operation came with.
@@ -75,5 +76,28 @@ func TestAnOldReasonIsForgotten(t *testing.T) {
 	}
 	if why := w.whyOrdered("start d"); !strings.Contains(why, "no node scores better") {
 		w.fail("it starts because %q", why)
+	}
+}
+
+// A later decision renumbers the instances of a clone, or chooses another node. The start then does not
+// carry a reason that was about a different instance or node.
+func TestAReasonStaysWithItsNode(t *testing.T) {
+	action := func(task, resource, node, rule, why string) policy.Action {
+		return policy.Action{Task: task, Resource: resource, Node: node, Reasons: []policy.Reason{{Rule: rule, Text: why}}}
+	}
+	for _, x := range []struct{ stopped, rule, why, started, on, want string }{
+		{"db:0", "failed", "it failed on n1", "db:0", "n2", "new"},
+		{"db:0", "failed", "it failed on n1", "db:1", "n1", "it failed on n1"},
+		{"ip", "colocation", "must be with db, which is on n1", "ip", "n2", "new"},
+		{"ip", "failed", "it failed on n1", "ip", "n2", "it failed on n1"},
+	} {
+		c := &Controller{}
+		planned, start := action("start", x.stopped, "n1", x.rule, x.why), action("start", x.started, x.on, "", "new")
+		c.explain(&policy.Plan{Actions: []policy.Action{planned}}, []state.Operation{{Action: action("stop", x.stopped, "n1", "", "")}})
+		ops := []state.Operation{{Action: start}}
+		c.explain(&policy.Plan{Actions: []policy.Action{start}}, ops)
+		if got := ops[0].Action.Reasons[0].Text; got != x.want {
+			t.Errorf("%+v: %q", x, got)
+		}
 	}
 }

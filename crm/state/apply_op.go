@@ -228,6 +228,16 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 	}
 }
 
+// Task is the operation that produced a record of this history. It differs from the record's own
+// for a reload, which is stored as the start or promotion that gave the resource its role.
+func (h *ResourceHistory) Task(r policy.OpRecord) string {
+	gaveRole := r.Operation == policy.TaskStart || r.Operation == policy.TaskPromote
+	if gaveRole && !failed(r) && h.Last != nil && h.Last.Task == policy.TaskReload {
+		return policy.TaskReload
+	}
+	return r.Operation
+}
+
 // reloadFailed keeps a failed reload beside the start, by which the resource still runs. That has the
 // new parameters' digest: the next change of them is seen, and the same one is not tried for ever.
 func (t *transition) reloadFailed(n *Node, name string, op *Operation, rec policy.OpRecord) {

@@ -123,3 +123,14 @@ func TestADaemonThatWasRestarted(t *testing.T) {
 		t.Errorf("%q, not %q", got, want)
 	}
 }
+
+func TestAReloadIsNoStart(t *testing.T) {
+	l := &story{t: t, s: state.New()}
+	l.apply(state.Command{Join: &state.Join{Node: "n1", Boot: 1, Incarnation: 1}})
+	l.run("n1", policy.Action{Resource: "db", Task: policy.TaskStart}, policy.OpRecord{})
+	l.told()
+	l.run("n1", policy.Action{Resource: "db", Task: policy.TaskReload}, policy.OpRecord{})
+	if got := l.told(); got != "reloaded db on n1" {
+		t.Errorf("got %q", got)
+	}
+}
