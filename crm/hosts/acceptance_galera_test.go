@@ -81,7 +81,7 @@ func galeraFails(t *testing.T, count int, text string) {
 	db := &database{
 		resource: "db_ip", process: "mariadbd", connect: connectMariaDB,
 		ready:         func(s *api.Status) bool { return saying(s, "db-serves", "yes") == count && c.mayFail(s) },
-		mishaps:       []mishap{{hostKilled, 8 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, 8 * time.Second}, {standby, time.Second}},
+		mishaps:       []mishap{{hostKilled, 8 * time.Second}, {cutOff, 10 * time.Second}, {processKilled, 8 * time.Second}, {standby, time.Second}},
 		recoveryLimit: 5 * time.Minute, // the agent asks much, which takes long on a busy machine
 	}
 	if !full() {

@@ -104,7 +104,7 @@ func TestMariaDB(t *testing.T) {
 		c.primaryFails(&database{
 			resource: "db", process: "mariadbd", connect: connectMariaDB,
 			ready:   func(s *api.Status) bool { return c.mayFail(s) && c.takesOver() },
-			mishaps: []mishap{{hostKilled, 6 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, 6 * time.Second}, {standby, 3 * time.Second}},
+			mishaps: []mishap{{hostKilled, 8 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, 6 * time.Second}, {standby, 3 * time.Second}},
 		})
 	})
 }

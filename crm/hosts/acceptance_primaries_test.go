@@ -56,7 +56,7 @@ func TestTwoPrimaries(t *testing.T) {
 	mustExec(t, c.lab, "n1", "bash", "-c", prepareTwoPrimaries, "1", c.lab.Address("n2", 0).String())
 	mustExec(t, c.lab, "n2", "bash", "-c", prepareTwoPrimaries, "2", c.lab.Address("n1", 0).String())
 	c.configure("", strings.Replace(string(text), "192.0.2.106/24", "10.77.0.100/24", 1))
-	mishaps := []mishap{{hostKilled, 6 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, 6 * time.Second}, {standby, 3 * time.Second}}
+	mishaps := []mishap{{hostKilled, 8 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, 6 * time.Second}, {standby, 3 * time.Second}}
 	if !full() {
 		mishaps = mishaps[:1]
 	}
