@@ -68,11 +68,14 @@ func (a *Agent) usurps(ctx context.Context, op operation) (string, error) {
 }
 
 // enforceSettings takes a setting of the agent's out of postgresql.auto.conf, where ALTER SYSTEM has put
-// it: that file has the last word over what the server is told.
+// it: that file has the last word over what the server is told. Otherwise the server may have missed a reload.
 func (c session) enforceSettings(ctx context.Context, op operation, name string) error {
 	rows, err := c.rows(ctx, "SELECT 1 FROM pg_settings WHERE name = '"+name+"' AND sourcefile LIKE '%/postgresql.auto.conf'")
-	if err != nil || len(rows) == 0 {
+	if err != nil {
 		return err
+	}
+	if len(rows) == 0 {
+		return c.reloadIfStale(ctx, name)
 	}
 	op.log.Warn("a setting that the cluster needs was set with ALTER SYSTEM; it is reset", "setting", name)
 	if _, err := c.rows(ctx, "ALTER SYSTEM RESET "+name); err != nil {

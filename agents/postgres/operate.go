@@ -119,6 +119,9 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		if full := noRoom(op.s.data); full != "" {
 			return replicated.Says(agents.DegradedMaster, "%s: clients can not write", full)
 		}
+		if why := c.configError(ctx); why != "" {
+			return replicated.Says(agents.DegradedMaster, "%s", why)
+		}
 		if op.s.replication == Strict && !c.hasSyncReplica(ctx) {
 			return replicated.Says(agents.DegradedMaster, "commits wait: replication is strict, and no replica follows")
 		}
@@ -129,6 +132,9 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	}
 	if full := noRoom(op.s.data); full != "" {
 		return replicated.Says(agents.Degraded, "%s: this replica does not keep up", full)
+	}
+	if why := c.configError(ctx); why != "" {
+		return replicated.Says(agents.Degraded, "%s", why)
 	}
 	if void != "" {
 		return replicated.Says(agents.Degraded, "this replica may not become primary: %s", void)

@@ -1,0 +1,39 @@
+package postgres
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/agents"
+)
+
+// The primary's configuration gets a typo, and its only replica stops. The monitor names the line, and
+// commits go on as soon as it is corrected.
+func TestATypoInTheServersConfiguration(t *testing.T) {
+	w := newTown(t)
+	w.do("n1", agents.Start)
+	w.do("n1", agents.Promote)
+	w.do("n2", agents.Start)
+	w.await("a replica that may", func(r Record) bool { return len(r.May) == 1 })
+	path := filepath.Join(w.dir, "n1", "postgresql.conf")
+	good, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.file(path, string(good)+"shared_buffers = 2MB\n") // needs a restart, and is no error
+	w.code("n1", agents.RunningMaster)
+	w.file(path, string(good)+"shared_bufers = 1\n")
+	w.do("n2", agents.Stop)
+	w.await("no replica may", func(r Record) bool { return len(r.May) == 0 })
+	if r := w.run("n1", agents.Monitor); r.Code != agents.DegradedMaster || !strings.Contains(r.Reason, "postgresql.conf:7: unrecognized") {
+		t.Errorf("monitor: %s", r)
+	}
+	for w.ask("n1", "SELECT count(*) FROM pg_file_settings WHERE name = 'synchronous_standby_names' AND setting = ''") == "[[0]]" {
+		continue // until the agent has written the setting that the server ignores
+	}
+	w.file(path, string(good))
+	w.ask("n1", "INSERT INTO t VALUES (1)")
+	w.code("n1", agents.RunningMaster)
+}
