@@ -51,6 +51,10 @@ func downSince(s *state.State, resource string) int64 {
 			ended = max(ended, last.LastChange)
 		}
 	}
+	// A fenced node's history is gone, and the resource may have run there after this stop.
+	if ended > 0 && slices.ContainsFunc(s.FenceLog, func(f state.FenceRecord) bool { return f.OK && f.Ended/1000 > ended }) {
+		return 0
+	}
 	if ended > 0 {
 		return ended
 	}

@@ -16,6 +16,10 @@ func TestDownSince(t *testing.T) {
 		}
 		return &state.Node{History: map[string]*state.ResourceHistory{"web": {Records: records}}}
 	}
+	fenced := &state.State{Nodes: map[string]*state.Node{"n1": node(100, 0)}, FenceLog: []state.FenceRecord{{Target: "n2", OK: true, Ended: 300_000}}}
+	if got := downSince(fenced, "web"); got != 0 {
+		t.Errorf("it may have run on the fenced node, and is said to be down since %d", got)
+	}
 	for name, c := range map[string]struct {
 		nodes map[string]*state.Node
 		want  int64

@@ -22,8 +22,15 @@ var actingVerbs = []string{"start", "stop", "promote", "demote", "manage", "rest
 func (s *Server) tellHeld(r *http.Request, answer any, err error) (any, error) {
 	node := r.PathValue("node")
 	name, verb := r.PathValue("rsc"), r.PathValue("verb")
-	if c, ok := answer.(*Change); ok && err == nil && !c.DryRun && slices.Contains(actingVerbs, verb) {
+	switch c, ok := answer.(*Change); {
+	case !ok || err != nil || c.DryRun:
+	case slices.Contains(actingVerbs, verb):
 		c.Held = s.held(name, node)
+	case verb == "maintenance" && name != "" && !isTrue(s.backend.State().Settings.Resources[name].Maintenance):
+		// Its own maintenance has ended, but that of its clone, group or a member may go on.
+		for _, why := range s.held(name, node) {
+			c.Notes = append(c.Notes, "still in force: "+why)
+		}
 	}
 	return answer, err
 }

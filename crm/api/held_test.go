@@ -73,3 +73,14 @@ func must[T any](v T, err error) T {
 	}
 	return v
 }
+
+// Maintenance is ended for a group, but was set for one of its members.
+func TestTheEndOfAnotherMaintenance(t *testing.T) {
+	c := serve(t, newFakeDaemon(t, "n1"))
+	must(c.Commit(t.Context(), document(stack)))
+	must(c.Resource(t.Context(), "db", "maintenance", ResourceRequest{}, false))
+	change := must(c.Resource(t.Context(), "service", "maintenance", ResourceRequest{Off: true}, false))
+	if !strings.Contains(strings.Join(change.Notes, " "), "crm resource maintenance db off") {
+		t.Errorf("notes: %q", change.Notes)
+	}
+}

@@ -21,7 +21,7 @@ func (a *App) follow(ctx context.Context, c *api.Change, tolerant bool) error {
 		if err := a.show(c, func() string { return sentence(c.Text) }); err != nil || len(c.Held) == 0 {
 			return err
 		}
-		a.note("note: accepted, and WITHOUT EFFECT for now: %s", strings.Join(c.Held, "; "))
+		a.note("note: accepted, and WITHOUT EFFECT for now: %s. Resources that this does not hold may still stop or move: see 'crm status'", strings.Join(c.Held, "; "))
 		return nil
 	}
 	if a.Output == Text {
