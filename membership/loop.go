@@ -66,12 +66,17 @@ func (m *Member) run(first []core.Effect) {
 		case <-m.stop:
 			return
 		case <-more:
-			m.collect()
+			// select chooses at random, so a backlog could win over the tick many times in a row and
+			// hold the heartbeats up. A tick that is due goes first.
+			select {
+			case <-ticker.C:
+				m.tick()
+			default:
+				m.collect()
+			}
 			m.work()
 		case <-ticker.C:
-			m.collect()
-			m.step(core.Tick{})
-			m.refresh()
+			m.tick()
 		case in := <-m.arrivals:
 			m.step(in)
 		case <-m.written.ready:
@@ -87,6 +92,12 @@ func (m *Member) run(first []core.Effect) {
 			m.serve(r)
 		}
 	}
+}
+
+func (m *Member) tick() {
+	m.collect()
+	m.step(core.Tick{})
+	m.refresh()
 }
 
 // always is a closed channel: a select case that is always ready.
