@@ -49,7 +49,7 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 	}
 	op.hold.view.stray("", false)
 	op.log.Info("the data was copied", "from", n.Name)
-	return errors.Join(removeIfThere(unloggedFile(op.s)), os.Remove(op.s.data+".holdfast-copy"))
+	return errors.Join(replicated.RemoveIfThere(unloggedFile(op.s)), os.Remove(op.s.data+".holdfast-copy"))
 }
 
 // load brings the primary's dump into a new server.

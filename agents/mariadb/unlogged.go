@@ -1,11 +1,11 @@
 package mariadb
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
 // A server that is started by hand on the primary's data does not write the cluster's binary log, so its
@@ -40,7 +40,7 @@ func checkStopped(s settings, wasPrimary bool) error {
 			return err
 		}
 	}
-	return removeIfThere(stoppedFile(s))
+	return replicated.RemoveIfThere(stoppedFile(s))
 }
 
 // unlogged is the warning about marked data, or "".
@@ -49,11 +49,4 @@ func unlogged(s settings) string {
 		return ""
 	}
 	return fmt.Sprintf("a server outside the cluster ran on this data, and the other nodes lack whatever it wrote: if it wrote, have them copied anew before a switchover; then remove %s", unloggedFile(s))
-}
-
-func removeIfThere(path string) error {
-	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return nil
 }

@@ -3,10 +3,11 @@ package postgres
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
 // pg_rewind changes the data folder in place. If it breaks off, as when the new primary dies too, the
@@ -25,12 +26,7 @@ func markRewind(data string) error {
 	return errors.Join(f.Sync(), f.Close())
 }
 
-func unmarkRewind(data string) error {
-	if err := os.Remove(rewindMark(data)); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return nil
-}
+func unmarkRewind(data string) error { return replicated.RemoveIfThere(rewindMark(data)) }
 
 // rewindBrokeOff says whether a pg_rewind with this output and result may have left the folder half
 // changed. It changes nothing before it has named the checkpoint that it rewinds from.

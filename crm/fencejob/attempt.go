@@ -109,8 +109,12 @@ func Over(f *state.Fencing, s *state.State, self string) (over, void bool) {
 	if now := s.Fencing[f.Target]; now != nil && now.ID == f.ID {
 		return now.Attempt != f.Attempt || !now.Running, now.Attempt != f.Attempt
 	}
-	own := slices.ContainsFunc(s.FenceLog, func(r state.FenceRecord) bool { return r.ID == f.ID && r.OK && r.Executor == self })
-	return true, !own
+	return true, !HasReceipt(s, f.ID, self)
+}
+
+// HasReceipt reports whether the log has an executor's receipt for a fencing.
+func HasReceipt(s *state.State, id, executor string) bool {
+	return slices.ContainsFunc(s.FenceLog, func(r state.FenceRecord) bool { return r.ID == id && r.OK && r.Executor == executor })
 }
 
 // TakeOverID is the ID of a takeover's fencing. It reaches the log only when there is a

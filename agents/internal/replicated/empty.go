@@ -39,3 +39,11 @@ func Empty(data, sign string, o Owner) error {
 	}
 	return nil
 }
+
+// RemoveIfThere removes a file. One that does not exist is no error.
+func RemoveIfThere(path string) error {
+	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}

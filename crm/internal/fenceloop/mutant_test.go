@@ -43,7 +43,7 @@ var mutants = []struct{ rule, file, old, new string }{
 	{"an ordered fencing tries a takeover", "ordered.go", "a.receipt.Class.Dead()", never},
 	{"the receipt is recorded before power-on", "ordered.go", "answer != nil || a.job.cancelled", always},
 	{"a refused receipt leaves the target off", "ordered.go", "a.proceed(answer.Err)", "if BROKEN { answer.Err = nil }; @"},
-	{"a repeated receipt counts as recorded", "ordered.go", "l.receiptRecorded(a.fencing.ID)", never},
+	{"a repeated receipt counts as recorded", "ordered.go", "fencejob.HasReceipt(l.in.State, a.fencing.ID, l.self)", never},
 	{"cancellation leaves the target off", "ordered.go", "case a.job.cancelled", "@ && !BROKEN"},
 	{"power-on without a majority", "ordered.go", "!l.in.View.Quorum", never},
 	{"a majority restarts that limit", "ordered.go", "!ready() && l.in.View.Quorum", never},

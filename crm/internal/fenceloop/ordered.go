@@ -74,7 +74,8 @@ func (l *Loop) proposeReceipt(a *attempt, cmd state.Command) {
 	decided := func() bool { return answer != nil || a.job.cancelled }
 	l.whenOrWithoutQuorum(decided, func() {
 		switch {
-		case answer != nil && l.receiptRecorded(a.fencing.ID):
+		case answer != nil && fencejob.HasReceipt(l.in.State, a.fencing.ID, l.self):
+			// A proposal whose outcome is unknown is repeated, and the log refuses the second copy.
 			a.proceed(nil)
 		case answer != nil:
 			a.proceed(answer.Err)
@@ -85,12 +86,6 @@ func (l *Loop) proposeReceipt(a *attempt, cmd state.Command) {
 			a.proceed(nil)
 		}
 	})
-}
-
-// receiptRecorded reports whether the log has this node's receipt for a fencing. A proposal whose
-// outcome is unknown is repeated, and the log refuses the second copy although it took the first.
-func (l *Loop) receiptRecorded(id string) bool {
-	return slices.ContainsFunc(l.in.State.FenceLog, func(r state.FenceRecord) bool { return r.ID == id && r.OK && r.Executor == l.self })
 }
 
 // whenOrWithoutQuorum calls then when ready holds, or when there has been no majority for
