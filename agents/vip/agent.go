@@ -3,11 +3,15 @@ package vip
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/netip"
+	"os"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/limited"
@@ -20,13 +24,18 @@ const (
 	interval = 10 * time.Second
 )
 
-// Agent holds addresses. It works in the network namespace of its process.
+// Agent holds addresses, in the network namespace of its process unless a resource names another.
 type Agent struct {
 	log     hclog.Logger
-	feed    *feed
+	feed    *feed // of links and addresses
+	routes  *feed // of routes and rules too, for the addresses that have some
 	speaker speaker
 	tables  tables
 	others  func() []netip.Addr // where the other nodes are reached; nil: not known
+
+	home       *os.File // the namespace that it works in; nil: that of the process
+	namespaces namespaces
+	macvlans   sync.Mutex // held while one is made or deleted: those of an interface share its settings
 
 	life context.Context // ends with Close; bounds the announcements
 	end  context.CancelFunc
@@ -50,19 +59,24 @@ func New(log hclog.Logger) *Agent {
 		log = hclog.NewNullLogger()
 	}
 	life, end := context.WithCancel(context.Background())
-	return &Agent{log: log, feed: newFeed(log), life: life, end: end, claims: map[netip.Addr]*claim{}}
+	routes := newFeed(log, unix.RTNLGRP_IPV4_ROUTE, unix.RTNLGRP_IPV6_ROUTE, unix.RTNLGRP_IPV4_RULE, unix.RTNLGRP_IPV6_RULE)
+	return &Agent{log: log, feed: newFeed(log), routes: routes, life: life, end: end, claims: map[netip.Addr]*claim{}}
 }
 
 // Close ends the announcements that are still under way. Addresses stay.
 func (a *Agent) Close() error {
 	a.end()
+	for _, n := range a.namespaces.useOpen(everyNamespace) {
+		n.agent.end()
+		a.namespaces.release(n)
+	}
 	a.busy.Wait()
 	a.speaker.close()
 	a.tables.Close()
 	return nil
 }
 
-// Owns is the address.
+// Owns names the address, its virtual MAC, and its routes and rules.
 func (a *Agent) Owns(_ agents.Spec, params map[string]string) []agents.Possession {
 	c, problems := parse(params)
 	if problems != nil {
@@ -72,7 +86,23 @@ func (a *Agent) Owns(_ agents.Spec, params map[string]string) []agents.Possessio
 	if c.ip.IsLinkLocalUnicast() {
 		thing += " on " + c.iface // each network has its own
 	}
-	return []agents.Possession{{Parameter: "ip", Thing: thing}}
+	owned := []agents.Possession{{Parameter: "ip", Thing: thing}}
+	if c.mac != nil {
+		owned = append(owned, agents.Possession{Parameter: "mac", Thing: fmt.Sprintf("MAC %s on %s", c.mac, c.iface)})
+	}
+	for _, r := range c.routing {
+		parameter := "routes"
+		if _, ok := r.(rule); ok {
+			parameter = "rules"
+		}
+		owned = append(owned, agents.Possession{Parameter: parameter, Thing: r.identity()})
+	}
+	if c.namespace != "" {
+		for i := range owned {
+			owned[i].Thing += " in the namespace " + c.namespace
+		}
+	}
+	return owned
 }
 
 // Metadata describes the agent.
@@ -88,12 +118,15 @@ func (a *Agent) Run(ctx context.Context, req agents.Request) agents.Result {
 // Check reports the parameters that can never be right.
 func (a *Agent) Check(_ agents.Spec, params map[string]string) []agents.Problem { return Check(params) }
 
+// operation is carried out by the agent of the address's namespace.
+type operation func(*Agent, context.Context, *claim, config) agents.Result
+
 func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
-	op, ok := map[agents.Action]func(context.Context, *claim, config) agents.Result{
-		agents.Start:       a.start,
-		agents.Stop:        a.stop,
-		agents.Monitor:     a.monitor,
-		agents.ValidateAll: a.validate,
+	op, ok := map[agents.Action]operation{
+		agents.Start:       (*Agent).start,
+		agents.Stop:        (*Agent).stop,
+		agents.Monitor:     (*Agent).monitor,
+		agents.ValidateAll: (*Agent).validate,
 	}[req.Action]
 	if r, refused := outcome.Refusal(ctx, req, "an address", ok); refused {
 		return r
@@ -109,7 +142,7 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 	// A netlink call can be stuck behind the kernel's one big lock; it is then
 	// left behind, with the claim's lock, which holds off whatever comes next.
 	what := fmt.Sprintf("%s of %s", req.Action, cfg.ip)
-	return limited.Detached(ctx, what, 500*time.Millisecond, func() agents.Result { return op(ctx, a.claim(cfg.ip), cfg) })
+	return limited.Detached(ctx, what, 500*time.Millisecond, func() agents.Result { return a.perform(ctx, req.Action, op, cfg) })
 }
 
 // claim is what this agent has to do with an address; there is one for ever
@@ -125,27 +158,8 @@ func (a *Agent) claim(ip netip.Addr) *claim {
 	return c
 }
 
-// Announce tells the neighbours again where the addresses are that this agent
-// holds, as after a network has healed. It returns after the first of the
-// usual five announcements of each, with the errors of those.
-func (a *Agent) Announce(ctx context.Context) error {
+func (a *Agent) allClaims() []*claim {
 	a.mu.Lock()
-	claims := make([]*claim, 0, len(a.claims))
-	for _, c := range a.claims {
-		claims = append(claims, c)
-	}
-	a.mu.Unlock()
-	var failed error
-	for _, c := range claims {
-		if err := c.acquire(ctx); err != nil {
-			return err
-		}
-		if c.wanted {
-			if err := c.announce(); err != nil {
-				failed = fmt.Errorf("%w (and perhaps others)", err)
-			}
-		}
-		c.release()
-	}
-	return failed
+	defer a.mu.Unlock()
+	return slices.Collect(maps.Values(a.claims))
 }

@@ -23,7 +23,7 @@ type claim struct {
 	known   bool        // we have started, stopped or adopted it
 	wanted  bool        // it is to be here
 	place   place       // where, when wanted
-	label   string      //
+	cfg     config      // what, when wanted
 	repairs []time.Time // those of the last minute
 	resign  bool        // too many: the cluster decides now
 	stopAnn context.CancelFunc
@@ -52,8 +52,8 @@ func (c *claim) acquire(ctx context.Context) error {
 func (c *claim) release() { <-c.lock }
 
 // hold remembers that the address is to be here from now on.
-func (c *claim) hold(p place, label string) {
-	c.known, c.wanted, c.place, c.label = true, true, p, label
+func (c *claim) hold(p place, cfg config) {
+	c.known, c.wanted, c.place, c.cfg = true, true, p, cfg
 	c.ours.Store(true)
 	c.repairs, c.resign = nil, false
 }
@@ -87,44 +87,4 @@ func (c *claim) mayRepair(now time.Time) bool {
 	}
 	c.repairs = append(c.repairs, now)
 	return true
-}
-
-// echoes are when an announcement is repeated: neighbours and switches lose
-// some, most of all while a link comes up.
-var echoes = [...]time.Duration{200 * time.Millisecond, 200 * time.Millisecond, 400 * time.Millisecond, 800 * time.Millisecond}
-
-// announce tells the neighbours now, and again four times in the next 1.6 s.
-func (c *claim) announce() error {
-	c.silence()
-	err := c.agent.speaker.announce(c.place.iface, c.ip)
-	ctx, cancel := context.WithCancel(c.agent.life)
-	done := make(chan struct{})
-	c.stopAnn, c.annDone = cancel, done
-	where, ip, log, speaker := c.place.iface, c.ip, c.agent.log, &c.agent.speaker
-	c.agent.busy.Go(func() {
-		defer close(done)
-		defer cancel()
-		for _, pause := range echoes {
-			timer := time.NewTimer(pause)
-			select {
-			case <-ctx.Done():
-				timer.Stop()
-				return
-			case <-timer.C:
-			}
-			if err := speaker.announce(where, ip); err != nil {
-				log.Debug("announcement failed", "address", ip, "error", err)
-			}
-		}
-	})
-	return err
-}
-
-// silence ends the announcements and waits for their end.
-func (c *claim) silence() {
-	if c.stopAnn != nil {
-		c.stopAnn()
-		<-c.annDone
-		c.stopAnn = nil
-	}
 }

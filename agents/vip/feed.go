@@ -18,7 +18,8 @@ import (
 // feed is one subscription to the kernel's news about links and addresses,
 // shared by all watches. It runs while there are listeners.
 type feed struct {
-	log hclog.Logger
+	log  hclog.Logger
+	more []uint // further groups of news
 
 	mu        sync.Mutex
 	listeners map[*listener]struct{}
@@ -32,8 +33,8 @@ type listener struct {
 	words chan string   // the process that removed the address last: "" when the kernel did not say
 }
 
-func newFeed(log hclog.Logger) *feed {
-	return &feed{log: log, listeners: map[*listener]struct{}{}}
+func newFeed(log hclog.Logger, more ...uint) *feed {
+	return &feed{log: log, more: more, listeners: map[*listener]struct{}{}}
 }
 
 func (l *listener) poke() {
@@ -76,7 +77,7 @@ func (f *feed) listen(ip netip.Addr) (*listener, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.stop == nil {
-		sock, err := subscribe()
+		sock, err := subscribe(f.more)
 		if err != nil {
 			return nil, err
 		}
@@ -111,8 +112,8 @@ func (f *feed) leave(l *listener) {
 	}
 }
 
-func subscribe() (*nl.NetlinkSocket, error) {
-	s, err := nl.Subscribe(unix.NETLINK_ROUTE, unix.RTNLGRP_LINK, unix.RTNLGRP_IPV4_IFADDR, unix.RTNLGRP_IPV6_IFADDR)
+func subscribe(more []uint) (*nl.NetlinkSocket, error) {
+	s, err := nl.Subscribe(unix.NETLINK_ROUTE, append([]uint{unix.RTNLGRP_LINK, unix.RTNLGRP_IPV4_IFADDR, unix.RTNLGRP_IPV6_IFADDR}, more...)...)
 	if err != nil {
 		return nil, err
 	}
@@ -154,8 +155,12 @@ func (f *feed) run(sock *nl.NetlinkSocket, done <-chan struct{}) {
 		}
 		for _, m := range msgs {
 			switch m.Header.Type {
-			case unix.RTM_NEWLINK, unix.RTM_DELLINK:
+			case unix.RTM_NEWLINK, unix.RTM_DELLINK, unix.RTM_DELRULE:
 				f.pokeAll()
+			case unix.RTM_DELROUTE:
+				if len(m.Data) >= unix.SizeofRtMsg && nl.DeserializeRtMsg(m.Data).Protocol == protocol {
+					f.pokeAll()
+				}
 			case unix.RTM_DELADDR:
 				f.removed(m.Data, m.Header.Pid)
 			}

@@ -2,7 +2,9 @@ package vip
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net/netip"
 	"strings"
 	"time"
 
@@ -36,7 +38,14 @@ func (a *Agent) start(ctx context.Context, c *claim, cfg config) agents.Result {
 			return r
 		}
 	}
-	c.hold(spot.place, cfg.label)
+	if err := a.complete(cfg, spot.place, spot.held); err != nil {
+		c.drop()
+		if r := a.removeAll(cfg); r.Code != agents.OK {
+			return outcome.Of(agents.ErrGeneric, "%v; %s", err, r.Reason)
+		}
+		return outcome.Of(agents.ErrGeneric, "%v", err)
+	}
+	c.hold(spot.place, cfg)
 	if err := c.announce(); err != nil {
 		a.log.Warn("the address is here, but could not be announced", "address", cfg.ip, "error", err)
 	}
@@ -62,7 +71,10 @@ func (a *Agent) bring(ctx context.Context, cfg config, p spot) agents.Result {
 			a.log.Debug("promote_secondaries could not be set", "interface", p.iface.name, "error", err)
 		}
 	}
-	if err := addAddress(p.place, cfg.ip, cfg.label); err != nil {
+	if err := a.put(cfg, p.place); err != nil {
+		if cfg.mac != nil {
+			err = errors.Join(err, a.removeMacvlan(cfg))
+		}
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	if ctx.Err() == nil {
@@ -75,6 +87,36 @@ func (a *Agent) bring(ctx context.Context, cfg config, p spot) agents.Result {
 	return outcome.Of(agents.ErrGeneric, "given up; the address was taken away again")
 }
 
+// put adds the address, with a virtual MAC on its macvlan.
+func (a *Agent) put(cfg config, p place) (err error) {
+	if cfg.mac != nil {
+		if p.iface, err = a.addMacvlan(cfg, p.iface); err != nil {
+			return err
+		}
+	}
+	return addAddress(p, cfg.ip, cfg.label)
+}
+
+// complete adds what is lacking of the things that go with the address. One that was found
+// here may be without its virtual MAC.
+func (a *Agent) complete(cfg config, p place, found bool) error {
+	if found && cfg.mac != nil {
+		table, err := a.table(cfg)
+		if err != nil {
+			return err
+		}
+		own, _ := cfg.locate(table)
+		p.connected = own.connected
+		if err := delAddress(p.iface.index, netip.PrefixFrom(cfg.ip, p.prefix)); err != nil {
+			return fmt.Errorf("cannot move %s from %s to its virtual MAC: %w", cfg.ip, p.iface.name, err)
+		}
+		if err := a.put(cfg, p); err != nil {
+			return err
+		}
+	}
+	return a.addRouting(cfg, p.iface)
+}
+
 // stop takes the address away.
 func (a *Agent) stop(ctx context.Context, c *claim, cfg config) agents.Result {
 	if err := c.acquire(ctx); err != nil {
@@ -85,10 +127,22 @@ func (a *Agent) stop(ctx context.Context, c *claim, cfg config) agents.Result {
 	return a.removeAll(cfg)
 }
 
-// removeAll deletes every entry of the address, and looks that none is left.
+// removeAll removes the address and all that goes with it. What fails does not keep the rest here.
 func (a *Agent) removeAll(cfg config) agents.Result {
+	failed := removeRouting(cfg)
+	if cfg.mac != nil {
+		failed = errors.Join(failed, a.removeMacvlan(cfg))
+	}
+	if r := a.removeAddress(cfg); r.Code != agents.OK || failed == nil {
+		return r
+	}
+	return outcome.Of(agents.ErrGeneric, "%v", failed)
+}
+
+// removeAddress deletes every entry of the address, and looks that none is left.
+func (a *Agent) removeAddress(cfg config) agents.Result {
 	for range 3 { // somebody may add it while we delete; not for ever
-		table, err := a.tables.read(cfg.ip)
+		table, err := a.table(cfg)
 		if err != nil {
 			return outcome.Of(agents.ErrGeneric, "%v", err)
 		}
@@ -107,7 +161,7 @@ func (a *Agent) removeAll(cfg config) agents.Result {
 
 // monitor looks at the kernel's table.
 func (a *Agent) monitor(_ context.Context, c *claim, cfg config) agents.Result {
-	table, err := a.tables.read(cfg.ip)
+	table, err := a.table(cfg)
 	if err != nil {
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
@@ -116,6 +170,15 @@ func (a *Agent) monitor(_ context.Context, c *claim, cfg config) agents.Result {
 	r := cfg.judge(table)
 	if r.Code == agents.NotRunning && s.missing != nil && c.placed.Load() { // it went with its interface
 		r.Reason, r.Lacks = s.missing.Error(), true
+	}
+	with, err := a.survey(cfg)
+	switch {
+	case err != nil:
+		return outcome.Of(agents.ErrGeneric, "%v", err)
+	case r.Code == agents.OK && len(with.lacking) > 0:
+		return outcome.Of(agents.ErrGeneric, "%s is here, but %s is missing or was changed", cfg.ip, with.lacking[0])
+	case r.Code == agents.NotRunning && len(with.present) > 0: // only a stop removes it
+		r.Code, r.Reason = agents.ErrGeneric, fmt.Sprintf("%s is not here, but %s is left", cfg.ip, with.present[0])
 	}
 	return r
 }
@@ -143,7 +206,23 @@ func (cfg config) judge(table []iface) agents.Result {
 	if f := here[0]; cfg.checkLink && !f.iface.up() {
 		return lacking(outcome.Of(agents.ErrGeneric, "%s", noLink(f.iface)))
 	}
+	if trouble := cfg.trackedTrouble(table); trouble != "" {
+		return lacking(outcome.Of(agents.ErrGeneric, "%s", trouble))
+	}
 	return outcome.OK()
+}
+
+// trackedTrouble describes the first tracked interface that cannot pass traffic.
+func (cfg config) trackedTrouble(table []iface) string {
+	for _, name := range cfg.tracked {
+		switch at := indexOf(table, name); {
+		case at < 0:
+			return fmt.Sprintf("tracked interface %s does not exist", name)
+		case !table[at].up():
+			return "tracked " + noLink(table[at])
+		}
+	}
+	return ""
 }
 
 func noLink(i iface) string {

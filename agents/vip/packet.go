@@ -12,7 +12,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 )
 
@@ -195,12 +194,8 @@ type speaker struct {
 	shut bool
 }
 
-// announce tells the neighbours once that ip is here, with the MAC that the
-// interface has now: a bond's changes.
+// announce tells the neighbours once that ip is here.
 func (s *speaker) announce(i iface, ip netip.Addr) error {
-	if link, err := netlink.LinkByIndex(i.index); err == nil {
-		i.mac = link.Attrs().HardwareAddr
-	}
 	if i.mute() {
 		return fmt.Errorf("%s is no Ethernet; the neighbours find out by themselves", i.name)
 	}

@@ -2,9 +2,11 @@ package vip
 
 import (
 	"bytes"
+	"net"
 	"net/netip"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -21,6 +23,15 @@ type config struct {
 	letGo          bool // by another node of the cluster, a moment ago
 	released       bool // by the cluster, this very moment
 	checkLink      bool
+
+	namespace     string           // "": the daemon's
+	mac           net.HardwareAddr // nil: the interface's own
+	routing       []routing        // the routes, then the rules
+	tracked       []string         // other interfaces that must have a carrier
+	linkWait      time.Duration
+	awaitsNew     bool             // a start also waits for an interface that was never seen
+	announceEvery time.Duration    // 0: only after a change
+	mistakes      []agents.Problem // in these; see flaws
 }
 
 // maxLabel is IFNAMSIZ without its terminating zero.
@@ -38,8 +49,7 @@ func parse(values map[string]string) (config, []agents.Problem) {
 	case strings.Contains(c.iface, ":"):
 		name, _, _ := strings.Cut(c.iface, ":")
 		r.Wrong("interface", "%q is a label; write interface = %q and label = %q", c.iface, name, c.iface)
-	// What the kernel takes for a name: dev_valid_name() in net/core/dev.c.
-	case len(c.iface) > maxLabel || strings.ContainsAny(c.iface, "/ \t\n\v\f\r") || c.iface == "." || c.iface == "..":
+	case c.iface != "" && !isInterfaceName(c.iface):
 		r.Wrong("interface", "%q cannot be the name of an interface", c.iface)
 	case c.iface == "" && c.ip.IsLinkLocalUnicast() && c.ip.Is6():
 		r.Wrong("interface", "it is needed for %s: each interface has a network fe80::/64", c.ip)
@@ -50,7 +60,16 @@ func parse(values map[string]string) (config, []agents.Problem) {
 	if c.label != "" && c.ip.Is6() {
 		r.Wrong("label", "%q cannot be given to %s: only IPv4 addresses have labels; leave it out", c.label, c.ip)
 	}
+	if c.namespace = values["namespace"]; strings.ContainsAny(c.namespace, "/\x00") || c.namespace == "." || c.namespace == ".." || len(c.namespace) > 255 {
+		r.Wrong("namespace", "%q is not a name as ip netns list shows them", c.namespace)
+	}
+	c.parseOptions(values)
 	return c, r.Problems
+}
+
+// isInterfaceName says whether the kernel takes a name: dev_valid_name() in net/core/dev.c.
+func isInterfaceName(name string) bool {
+	return len(name) <= maxLabel && !strings.ContainsAny(name, "/: \t\n\v\f\r") && name != "." && name != ".."
 }
 
 // parseAddress reads the address, which may carry its prefix length.
@@ -93,7 +112,7 @@ func (c *config) parseAddress(r *params.Reader) {
 // flaws are what else can never be right. The kernel takes such an address all
 // the same, so one may be up, and monitor and stop look for it.
 func (c config) flaws() []agents.Problem {
-	var r params.Reader
+	r := params.Reader{Problems: c.mistakes}
 	if c.ip == netip.AddrFrom4([4]byte{255, 255, 255, 255}) || isBroadcast(c.ip, c.prefix) {
 		r.Wrong("ip", "%s is a broadcast address, which no machine can have", c.ip)
 	}
@@ -148,6 +167,34 @@ func metadata() *agents.Metadata {
 			{
 				Name: "check-link", Type: "boolean", Default: "true", Short: "an interface without carrier is a failure",
 				Long: "Start and monitor fail when the interface is down or has no carrier. A start waits for it for a moment first, and the node may have the address again when the link is back.",
+			},
+			{
+				Name: "link-wait", Type: "time", Default: "3s", Short: "how long a start waits for the link",
+				Long: "At most half of the start's timeout. If it is given, a start also waits for an interface that does not exist yet.",
+			},
+			{
+				Name: "track-interfaces", Type: "string", Short: "other interfaces that must be up",
+				Long: "Names, separated by spaces or commas. Start and monitor fail while one of them is missing, down or without a carrier.",
+			},
+			{
+				Name: "announce-every", Type: "time", Short: "repeat the announcement for ever",
+				Long: "An address is announced five times within 2 s, and again after 5 s and 30 s. This adds a regular announcement, at most one a second. The default is 60s with mac, else 0 (none).",
+			},
+			{
+				Name: "mac", Type: "string", Short: "virtual MAC",
+				Long: "A MAC that moves with the address, such as 00:00:5e:00:01:33, on a macvlan above the interface. It needs the parameter interface.",
+			},
+			{
+				Name: "routes", Type: "string", Short: "routes that go with the address",
+				Long: "As for ip route add, separated by semicolons or line ends: a destination with via, dev, src, table, metric, mtu, scope, onlink, blackhole, unreachable or prohibit.",
+			},
+			{
+				Name: "rules", Type: "string", Short: "routing rules that go with the address",
+				Long: "As for ip rule add, separated by semicolons or line ends: a table with from, to, iif, oif, fwmark, not or priority.",
+			},
+			{
+				Name: "namespace", Type: "string", Short: "network namespace",
+				Long: "The namespace that has the interface, as ip netns list shows it. The agent does not make it.",
 			},
 		},
 		Actions: []agents.ActionDef{

@@ -60,7 +60,7 @@ func (c config) locate(table []iface) (place, error) {
 	var best place
 	width := -1
 	for _, i := range table {
-		if c.iface != "" && i.name != c.iface || c.iface == "" && i.loopback() {
+		if c.iface != "" && i.name != c.iface || c.iface == "" && (i.loopback() || i.virtual()) {
 			continue
 		}
 		if net, ok := c.network(i); ok && net.Bits() > width {

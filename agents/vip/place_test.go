@@ -103,7 +103,7 @@ func TestRepairsAreBounded(t *testing.T) {
 	if c.mayRepair(now.Add(time.Hour)) {
 		t.Error("a claim that was given up is repaired again later")
 	}
-	c.hold(place{}, "")
+	c.hold(place{}, config{})
 	for i := range 10 {
 		if !c.mayRepair(now.Add(time.Duration(i) * 21 * time.Second)) {
 			t.Errorf("repair %d of one each 21 s was refused", i+1)

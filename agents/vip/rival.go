@@ -16,7 +16,14 @@ func (a *Agent) Rival(ctx context.Context, params map[string]string) agents.Resu
 	if problems != nil || !c.checkDuplicate {
 		return outcome.OK()
 	}
-	table, err := a.tables.read(c.ip)
+	if r := a.perform(ctx, agents.ValidateAll, (*Agent).findHolder, c); r.Lasting {
+		return r
+	}
+	return outcome.OK() // also if it cannot be told
+}
+
+func (a *Agent) findHolder(ctx context.Context, _ *claim, c config) agents.Result {
+	table, err := a.table(c)
 	if err != nil {
 		return outcome.OK()
 	}

@@ -38,6 +38,9 @@ func (c config) spot(table []iface) spot {
 		s.missing = fmt.Errorf("parameter ip: %s is the broadcast address of the network of %s; take another", c.ip, s.iface.name)
 	case c.checkLink && !s.iface.up():
 		s.trouble, s.passing = noLink(s.iface), true
+	default:
+		s.trouble = c.trackedTrouble(table)
+		s.passing = s.trouble != ""
 	}
 	return s
 }
@@ -49,21 +52,21 @@ func (c *claim) noteSpot(s spot) {
 	}
 }
 
-// linkWait is how long a start waits for a link that is down. The host's network
+// linkWait is how long a start waits by default for a link that is down. The host's network
 // may be restarting, which is over in a moment. If it takes longer, it is another
 // node's turn, and Await tells when this one can have the address again.
 const linkWait = 3 * time.Second
 
 // awaitSpot finds the place for a start. What was here before, the interface and
-// its carrier, is awaited for a moment.
+// its carrier, is awaited for a moment. With link-wait, so is an interface that is yet to come.
 func (c *claim) awaitSpot(ctx context.Context, cfg config) (spot, agents.Result) {
-	until := time.Now().Add(linkWait)
+	until := time.Now().Add(cfg.linkWait)
 	if deadline, ok := ctx.Deadline(); ok {
-		until = time.Now().Add(min(linkWait, time.Until(deadline)/2))
+		until = time.Now().Add(min(cfg.linkWait, time.Until(deadline)/2))
 	}
 	pause := 10 * time.Millisecond
 	for {
-		table, err := c.agent.tables.read(cfg.ip)
+		table, err := c.agent.table(cfg)
 		if err != nil {
 			return spot{}, outcome.Of(agents.ErrGeneric, "%v", err)
 		}
@@ -72,7 +75,7 @@ func (c *claim) awaitSpot(ctx context.Context, cfg config) (spot, agents.Result)
 		if s.missing == nil && s.trouble == "" {
 			return s, outcome.OK()
 		}
-		if s.missing != nil && !c.placed.Load() {
+		if s.missing != nil && !c.placed.Load() && !cfg.awaitsNew {
 			return s, lacking(outcome.Of(agents.ErrInstalled, "%v", s.missing))
 		}
 		if s.missing != nil {
@@ -102,7 +105,7 @@ const (
 	unseen = time.Second            // how long something may be back of which the feed does not tell, such as the host's own address
 )
 
-// Await waits for the interface, its carrier, or its own address.
+// Await waits for the namespace, the interface, its carrier, or its own address.
 func (a *Agent) Await(ctx context.Context, req agents.Request) bool {
 	cfg, problems := parse(req.Params)
 	if problems != nil {
@@ -129,12 +132,23 @@ func (a *Agent) Await(ctx context.Context, req agents.Request) bool {
 		case <-timer.C:
 			quiet = true
 		}
-		table, err := a.tables.read(cfg.ip)
-		s := cfg.spot(table)
-		now := err == nil && s.missing == nil && s.trouble == "" && (s.held || a.cutsOff(cfg, s.place, table).Code == agents.OK)
+		now := a.perform(ctx, agents.ValidateAll, (*Agent).hasPlace, cfg).Code == agents.OK
 		if now && well && quiet {
 			return true
 		}
 		well = now
 	}
+}
+
+// hasPlace succeeds if a start would find all that it needs.
+func (a *Agent) hasPlace(_ context.Context, _ *claim, cfg config) agents.Result {
+	table, err := a.table(cfg)
+	s := cfg.spot(table)
+	switch {
+	case err != nil || s.missing != nil || s.trouble != "":
+		return outcome.Of(agents.ErrGeneric, "")
+	case s.held:
+		return outcome.OK()
+	}
+	return a.cutsOff(cfg, s.place, table)
 }

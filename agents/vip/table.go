@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"strings"
 
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
@@ -32,6 +33,9 @@ func (i iface) up() bool { return i.flags&unix.IFF_UP != 0 && i.flags&unix.IFF_L
 
 func (i iface) loopback() bool { return i.flags&unix.IFF_LOOPBACK != 0 }
 
+// virtual says that the interface is the macvlan of some address.
+func (i iface) virtual() bool { return strings.HasPrefix(i.name, macvlanPrefix) }
+
 // speaks says that neighbours are found by ARP or neighbour discovery here.
 func (i iface) speaks() bool {
 	return i.flags&(unix.IFF_NOARP|unix.IFF_LOOPBACK|unix.IFF_POINTOPOINT) == 0 && len(i.mac) == 6
@@ -55,7 +59,7 @@ func prefixOf(n *net.IPNet) (netip.Prefix, bool) {
 	return netip.PrefixFrom(ip.Unmap(), ones), true
 }
 
-// protocol marks the addresses that we added (IFA_PROTO, Linux 5.18 and later; older
+// protocol marks the routes, rules and addresses that we added (IFA_PROTO, Linux 5.18 and later; older
 // kernels ignore it), as shown by "ip -d addr". It is 'H'.
 const (
 	ifaProto = 11
@@ -69,14 +73,15 @@ const (
 // then, or the host has none even when its address is back; so it has no
 // IFA_F_NOPREFIXROUTE (fib_add_ifaddr() in net/ipv4/fib_frontend.c). IPv6 knows
 // no such order. There the flag keeps the kernel from adding a second route, and
-// the first one stays for as long as any address of the network does.
+// the first one stays for as long as any address of the network does. A macvlan
+// leaves the route to the interface below it, so that the host's traffic stays there.
 func addAddress(p place, ip netip.Addr, label string) error {
 	flags := uint32(0)
 	if ip.Is6() {
 		flags |= unix.IFA_F_NODAD // we have looked for duplicates ourselves
-		if p.connected {
-			flags |= unix.IFA_F_NOPREFIXROUTE
-		}
+	}
+	if p.connected && (ip.Is6() || p.iface.virtual()) {
+		flags |= unix.IFA_F_NOPREFIXROUTE
 	}
 	req := nl.NewNetlinkRequest(unix.RTM_NEWADDR, unix.NLM_F_CREATE|unix.NLM_F_EXCL|unix.NLM_F_ACK)
 	addressMessage(req, p.iface.index, netip.PrefixFrom(ip, p.prefix))

@@ -14,7 +14,7 @@ import (
 // validate says whether the address has a place on this node, and warns of what
 // is odd about it.
 func (a *Agent) validate(_ context.Context, c *claim, cfg config) agents.Result {
-	table, err := a.tables.read(cfg.ip)
+	table, err := a.table(cfg)
 	if err != nil {
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
@@ -38,6 +38,11 @@ func (a *Agent) validate(_ context.Context, c *claim, cfg config) agents.Result 
 		if r := a.isolates(cfg, s.place, table); r.Code != agents.OK {
 			return r
 		}
+	}
+	if cfg.mac != nil && s.iface.name != "" && !s.iface.speaks() {
+		r := outcome.Of(agents.ErrInstalled, "parameter mac: %s is no Ethernet interface, and cannot have a virtual MAC", s.iface.name)
+		r.Lasting = true
+		return r
 	}
 	doubts := cfg.doubts(s)
 	if s.held && !c.placed.Load() { // nobody has asked for it as a resource yet

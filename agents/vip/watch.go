@@ -1,9 +1,11 @@
 package vip
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -22,6 +24,9 @@ type watch struct {
 	linkSeen bool
 	linkUp   bool
 	absent   bool // its absence has been told
+
+	tracked    string // the trouble of a tracked interface that was told last
+	incomplete bool   // it has been told that something could not be restored
 
 	told    []agents.Event // to be emitted when the claim's lock is free again
 	removal *removal       // the same, of a removal
@@ -46,11 +51,56 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 	if problems != nil {
 		return fmt.Errorf("watch of %s: %s", req.Resource, agents.Sentence(problems))
 	}
-	news, err := a.feed.listen(cfg.ip)
-	if err != nil {
+	if cfg.namespace == "" {
+		return a.watch(ctx, req, cfg, emit)
+	}
+	// The watch may begin before the namespace exists, and it may be replaced later.
+	for {
+		if n, err := a.namespaces.use(a, cfg.namespace); err == nil {
+			err = n.watch(ctx, req, cfg, emit)
+			a.namespaces.release(n)
+			if err != nil {
+				return err
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(unseen):
+		}
+	}
+}
+
+// watch watches an address until ctx ends or the namespace loses its name.
+func (n *namespace) watch(ctx context.Context, req agents.Request, cfg config, emit func(agents.Event)) error {
+	named, cancel := context.WithCancel(ctx)
+	var looking sync.WaitGroup
+	looking.Go(func() {
+		defer cancel()
+		n.awaitDeletion(named)
+	})
+	err := n.agent.watch(named, req, cfg, emit)
+	cancel()
+	looking.Wait()
+	if err == nil && ctx.Err() == nil {
+		emit(agents.NewEvent(req.Resource, "the network namespace %s was deleted", n.name))
+	}
+	return err
+}
+
+func (a *Agent) watch(ctx context.Context, req agents.Request, cfg config, emit func(agents.Event)) error {
+	feed := a.feed
+	if len(cfg.routing) > 0 {
+		feed = a.routes
+	}
+	var news *listener
+	if err := a.tryInside(func() (err error) {
+		news, err = feed.listen(cfg.ip)
+		return err
+	}); err != nil {
 		return fmt.Errorf("watch of %s: cannot listen to the kernel: %w", req.Resource, err)
 	}
-	defer a.feed.leave(news)
+	defer feed.leave(news)
 	w := &watch{agent: a, claim: a.claim(cfg.ip), cfg: cfg, news: news, resource: req.Resource, alone: req.LeftAlone}
 	news.poke() // look once: what happened before we listened was not told to us
 	for {
@@ -58,7 +108,9 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 		case <-ctx.Done():
 			return nil
 		case <-news.dirty:
-			w.look(ctx)
+			if err := a.inside(func() { w.look(ctx) }); err != nil {
+				w.tell("%v", err)
+			}
 			w.account(ctx) // not under the claim: it may have to wait
 			for _, e := range w.told {
 				emit(e)
@@ -78,7 +130,7 @@ func (w *watch) look(ctx context.Context) {
 	defer c.release()
 	seen := time.Now()
 	who, known := w.news.blame() // before the table is read: it shows every removal told of so far
-	table, err := w.agent.tables.read(w.cfg.ip)
+	table, err := w.agent.table(w.cfg)
 	if err != nil {
 		w.tell("%v", err)
 		return
@@ -92,9 +144,50 @@ func (w *watch) look(ctx context.Context) {
 	defer func() { w.begun = true }()
 	if !c.known || !c.wanted && !w.begun { // stopped here once, and found here since: somebody has moved it by hand
 		p, _ := w.cfg.locate(table)
-		c.hold(place{here[0].iface, here[0].entry.prefix.Bits(), p.connected}, w.cfg.label)
+		c.hold(place{here[0].iface, here[0].entry.prefix.Bits(), p.connected}, w.cfg)
+		if w.cfg.announceEvery > 0 {
+			w.announce()
+		}
 	}
 	w.link(here[0].iface)
+	if trouble := w.cfg.trackedTrouble(table); trouble != w.tracked {
+		w.tracked = trouble
+		w.tell("%s", cmp.Or(trouble, "the tracked interfaces are back"))
+	}
+	if c.wanted && here[0].iface.up() && (w.alone == nil || !w.alone()) {
+		w.restore(seen)
+	}
+}
+
+// restore puts back a virtual MAC, route or rule that is lacking while the address is here.
+// The kernel itself deletes the routes of an interface that is set down.
+func (w *watch) restore(now time.Time) {
+	c := w.claim
+	with, err := w.agent.survey(w.cfg)
+	if err != nil || len(with.lacking) == 0 {
+		w.incomplete = false
+		return
+	}
+	if w.incomplete { // what a failed attempt did to the tables must not lead to the next one
+		return
+	}
+	err = fmt.Errorf("it happened %d times in a minute", maxRepairs)
+	if c.mayRepair(now) {
+		err = w.agent.complete(w.cfg, c.place, true)
+	}
+	if w.incomplete = err != nil; w.incomplete {
+		w.tell("%s was removed or changed, and is not put back: %v", with.lacking[0], err)
+		return
+	}
+	w.tell("%s was removed or changed; put back", with.lacking[0])
+	w.told[len(w.told)-1].Mended = true
+	w.announce()
+}
+
+func (w *watch) announce() {
+	if err := w.claim.announce(); err != nil {
+		w.agent.log.Warn("the address is here, but could not be announced", "address", w.cfg.ip, "error", err)
+	}
 }
 
 // link tells about a carrier that came or went.
@@ -108,9 +201,7 @@ func (w *watch) link(i iface) {
 		w.tell("%s", noLink(i))
 	case known:
 		w.tell("interface %s has its carrier back", i.name)
-		if err := w.claim.announce(); err != nil { // the switch may have forgotten us
-			w.agent.log.Warn("could not announce again", "address", w.cfg.ip, "error", err)
-		}
+		w.announce() // the switch may have forgotten us
 	}
 }
 
@@ -189,14 +280,15 @@ func (w *watch) repair(table []iface) error {
 	if err != nil {
 		return err
 	}
-	if err := addAddress(p, w.cfg.ip, c.label); err != nil {
+	if err := w.agent.put(w.cfg, p); err != nil {
 		return err
 	}
 	c.place, w.absent = p, false
-	if err := c.announce(); err != nil {
-		w.agent.log.Warn("the address is back, but could not be announced", "address", w.cfg.ip, "error", err)
+	w.announce()
+	if !p.iface.up() { // it takes no routes now; restore adds them when it does
+		return nil
 	}
-	return nil
+	return w.agent.addRouting(w.cfg, p.iface)
 }
 
 func (w *watch) tell(format string, args ...any) {

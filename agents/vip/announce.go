@@ -1,0 +1,111 @@
+package vip
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// repeats are the times after the first announcement at which it is repeated. The early ones
+// are for frames that get lost. The late ones are for a switch port that does not forward yet:
+// the spanning tree protocol takes up to 30 s for that.
+var repeats = [...]time.Duration{
+	200 * time.Millisecond, 400 * time.Millisecond, 800 * time.Millisecond, 1600 * time.Millisecond, 5 * time.Second, 30 * time.Second,
+}
+
+// nextRepeat is the time of the announcement that follows the one at last. It is 0 if none does.
+func nextRepeat(last, every time.Duration) (next time.Duration) {
+	if every > 0 {
+		next = (last/every + 1) * every
+	}
+	for _, at := range repeats {
+		if at > last && (next == 0 || at < next) {
+			return at
+		}
+	}
+	return next
+}
+
+// Announce tells the neighbours again where the addresses are that this agent holds, as after a
+// split of the network has healed. It returns after the first announcement of each, with the
+// errors of those; the usual repetitions follow.
+func (a *Agent) Announce(ctx context.Context) error {
+	var failed error
+	for _, c := range a.allClaims() {
+		if err := c.acquire(ctx); err != nil {
+			return err
+		}
+		var err error
+		if c.wanted {
+			err = a.tryInside(c.announce)
+		}
+		c.release()
+		if err != nil {
+			failed = fmt.Errorf("%w (and perhaps others)", err)
+		}
+	}
+	open := a.namespaces.useOpen(everyNamespace)
+	defer a.namespaces.release(open...)
+	for _, n := range open {
+		failed = errors.Join(failed, n.agent.Announce(ctx))
+	}
+	return failed
+}
+
+// announce tells the neighbours now, and starts the repetitions. The caller holds the claim.
+func (c *claim) announce() error {
+	c.silence()
+	a, cfg := c.agent, c.cfg
+	err := a.announceOnce(cfg)
+	ctx, cancel := context.WithCancel(a.life)
+	done := make(chan struct{})
+	c.stopAnn, c.annDone = cancel, done
+	a.busy.Go(func() {
+		defer close(done)
+		defer cancel()
+		a.repeat(ctx, cfg)
+	})
+	return err
+}
+
+func (a *Agent) repeat(ctx context.Context, cfg config) {
+	for last, next := time.Duration(0), nextRepeat(0, cfg.announceEvery); next > 0; last, next = next, nextRepeat(next, cfg.announceEvery) {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(next - last):
+		}
+		if err := a.tryInside(func() error { return a.announceOnce(cfg) }); err != nil {
+			a.log.Debug("announcement failed", "address", cfg.ip, "error", err)
+		}
+	}
+}
+
+// announceOnce announces the address from the interface that has it now.
+//
+// Invariant: an address that is not here is not announced. Somebody may have moved it by hand,
+// and the announcement would draw its traffic to this node.
+func (a *Agent) announceOnce(cfg config) error {
+	table, err := a.tables.read(cfg.ip)
+	if err != nil {
+		return err
+	}
+	if cfg.mac != nil {
+		cfg.iface = cfg.macvlan()
+	}
+	here := cfg.holders(table)
+	if len(here) == 0 {
+		return nil
+	}
+	return a.speaker.announce(here[0].iface, cfg.ip)
+}
+
+// silence ends the announcements and waits for their end.
+func (c *claim) silence() {
+	if c.stopAnn != nil {
+		c.stopAnn()
+		<-c.annDone
+		c.stopAnn = nil
+	}
+}
