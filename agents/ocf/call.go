@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
 const (
@@ -54,7 +55,7 @@ func (a *Agent) call(ctx context.Context, c command) *called {
 	// Stops and monitors keep the daemon's priority: one that starves costs a recovery or the node.
 	// Other actions may launch the service.
 	if c.action != "stop" && c.action != "monitor" {
-		proc.MakeOrdinary(cmd.Process.Pid)
+		program.MakeOrdinary(cmd.Process.Pid)
 	}
 	ended := make(chan struct{})
 	go func() {

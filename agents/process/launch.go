@@ -9,16 +9,15 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
-	"os/user"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 	"github.com/holdfast-ha/holdfast/agents/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
 // gate waits for a word on descriptor 3 and becomes the command. If the daemon
@@ -37,7 +36,7 @@ type launcher struct {
 // plan checks on this node what the settings name: user, directory, program.
 // What is missing makes the node, not the configuration, unfit.
 func (s settings) plan(req agents.Request) (launcher, agents.Result) {
-	who, cred, err := account(s.user)
+	who, cred, err := program.Account(s.user)
 	if err != nil {
 		code := agents.ErrInstalled
 		if errors.Is(err, os.ErrPermission) {
@@ -71,46 +70,6 @@ func (s settings) plan(req agents.Request) (launcher, agents.Result) {
 // disk of the cluster's is mounted there.
 func (s settings) fromSystem() bool {
 	return !strings.Contains(s.command[0], "/") && !slices.ContainsFunc(s.environment, func(v string) bool { return strings.HasPrefix(v, "PATH=") })
-}
-
-// account looks a user up, "USER" or "USER:GROUP"; "" is ourselves.
-func account(text string) (*user.User, *syscall.Credential, error) {
-	me, err := user.Current()
-	if text == "" || err != nil {
-		return me, nil, err
-	}
-	name, group, hasGroup := strings.Cut(text, ":")
-	who, err := user.Lookup(name)
-	if err != nil {
-		return nil, nil, fmt.Errorf("user %q does not exist on this node", name)
-	}
-	if who.Uid == me.Uid && !hasGroup {
-		return who, nil, nil
-	}
-	if os.Geteuid() != 0 {
-		return nil, nil, fmt.Errorf("only root can run a command as %s: %w", text, os.ErrPermission)
-	}
-	gid := who.Gid
-	if hasGroup {
-		g, err := user.LookupGroup(group)
-		if err != nil {
-			return nil, nil, fmt.Errorf("group %q does not exist on this node", group)
-		}
-		gid = g.Gid
-	}
-	more, err := who.GroupIds()
-	if err != nil {
-		return nil, nil, fmt.Errorf("list the groups of user %q: %w", name, err)
-	}
-	numbers := make([]uint32, 0, len(more)+2)
-	for _, id := range append([]string{who.Uid, gid}, more...) {
-		n, err := strconv.ParseUint(id, 10, 32)
-		if err != nil {
-			return nil, nil, fmt.Errorf("user %q: id %q is no number", name, id)
-		}
-		numbers = append(numbers, uint32(n))
-	}
-	return who, &syscall.Credential{Uid: numbers[0], Gid: numbers[1], Groups: numbers[2:]}, nil
 }
 
 // findProgram looks where the shell's exec will look.
@@ -165,7 +124,7 @@ func (a *Agent) launch(ctx context.Context, l launcher, s settings) (identity, e
 	if err := cmd.Start(); err != nil {
 		return identity{}, fmt.Errorf("start %q in %s: %w", l.argv[0], s.directory, err)
 	}
-	proc.MakeOrdinary(cmd.Process.Pid)
+	program.MakeOrdinary(cmd.Process.Pid)
 	if err := setTag(cmd.Process.Pid, s.pidfile); err != nil {
 		a.log.Warn("if the command daemonizes and overwrites its environment, a stop will not find it", "pid", cmd.Process.Pid, "error", err)
 	}

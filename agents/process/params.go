@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/params"
+	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
 // settings are a request's parameters, understood.
@@ -53,7 +54,7 @@ func Check(values map[string]string) []agents.Problem {
 func read(values map[string]string, s settings) (settings, []agents.Problem) {
 	r := params.Reader{Values: values}
 	var err error
-	if s.command, err = words(values["command"]); err != nil {
+	if s.command, err = program.Words(values["command"]); err != nil {
 		r.Wrong("command", "%v", err)
 	} else if len(s.command) == 0 || s.command[0] == "" {
 		r.Wrong("command", "it is required: the program and its arguments")
@@ -99,7 +100,7 @@ func absolute(path string) bool {
 
 // variables reads the parameter environment.
 func variables(text string) ([]string, error) {
-	list, err := words(text)
+	list, err := program.Words(text)
 	if err != nil {
 		return nil, err
 	}

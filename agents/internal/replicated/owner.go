@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
 // Owner is the system's user who runs a server.
@@ -82,7 +82,7 @@ func (o Owner) Own(path string) error {
 
 // Launch starts a server and returns at once. It outlives this program. What it says goes to a
 // file; ended tells how it ended, if it does while this program lives.
-func (o Owner) Launch(log, program string, args ...string) (ended <-chan error, err error) {
+func (o Owner) Launch(log, server string, args ...string) (ended <-chan error, err error) {
 	f, err := os.OpenFile(log, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o640)
 	if err != nil {
 		return nil, err
@@ -93,12 +93,12 @@ func (o Owner) Launch(log, program string, args ...string) (ended <-chan error, 
 			return nil, err
 		}
 	}
-	c := o.Command(context.Background(), program, args...)
+	c := o.Command(context.Background(), server, args...)
 	c.Stdout, c.Stderr = f, f
 	if err := c.Start(); err != nil {
 		return nil, err
 	}
-	proc.MakeOrdinary(c.Process.Pid)
+	program.MakeOrdinary(c.Process.Pid)
 	done := make(chan error, 1)
 	go func() { done <- c.Wait() }()
 	return done, nil

@@ -1,4 +1,4 @@
-package process
+package program
 
 import (
 	"os/exec"
@@ -23,14 +23,14 @@ func TestWords(t *testing.T) {
 		`echo $HOME * # not special`: {"echo", "$HOME", "*", "#", "not", "special"},
 		"é 'ü ö'":                    {"é", "ü ö"},
 	} {
-		got, err := words(line)
+		got, err := Words(line)
 		if err != nil || !cmp.Equal(got, want) {
-			t.Errorf("words(%q) = %q, %v; want %q", line, got, err, want)
+			t.Errorf("Words(%q) = %q, %v; want %q", line, got, err, want)
 		}
 	}
 	for _, bad := range []string{"'a", `"a`, `a\`, `"a\`, "a\x00b"} {
-		if got, err := words(bad); err == nil {
-			t.Errorf("words(%q) = %q without an error", bad, got)
+		if got, err := Words(bad); err == nil {
+			t.Errorf("Words(%q) = %q without an error", bad, got)
 		}
 	}
 }
@@ -43,7 +43,7 @@ func TestWordsAgainstShell(t *testing.T) {
 	piece := rapid.SampledFrom([]string{"a", "b", " ", "  ", "'", `"`, `\`, "é", "."})
 	rapid.Check(t, func(t *rapid.T) {
 		line := strings.Join(rapid.SliceOfN(piece, 0, 8).Draw(t, "line"), "")
-		got, err := words(line)
+		got, err := Words(line)
 		if err != nil {
 			return // a shell would wait for more
 		}
@@ -56,21 +56,12 @@ func TestWordsAgainstShell(t *testing.T) {
 			got = []string{""} // printf prints its format once
 		}
 		if !cmp.Equal(got, want) {
-			t.Fatalf("words(%q) = %q, the shell says %q", line, got, want)
+			t.Fatalf("Words(%q) = %q, the shell says %q", line, got, want)
 		}
 	})
 }
 
 func FuzzWords(f *testing.F) {
 	f.Add(`nginx -g 'daemon off;' "a\"b" c\ d`)
-	f.Fuzz(func(t *testing.T, line string) { _, _ = words(line) })
-}
-
-func FuzzParseRecord(f *testing.F) {
-	f.Add("812\nborn 12\nboot x\n")
-	f.Fuzz(func(t *testing.T, text string) {
-		if id, err := parseRecord(text); err == nil && (id.pid <= 1 || id.boot == "") {
-			t.Errorf("%q gave %+v", text, id)
-		}
-	})
+	f.Fuzz(func(t *testing.T, line string) { _, _ = Words(line) })
 }

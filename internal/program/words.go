@@ -1,13 +1,13 @@
-package process
+package program
 
 import (
 	"errors"
 	"strings"
 )
 
-// words splits a command line as a shell would, without anything that a shell
-// would do with the words afterwards; see the package's documentation.
-func words(line string) ([]string, error) {
+// Words splits a command line as a shell would, without anything that a shell
+// would do with the words afterwards: no variables, patterns or pipes.
+func Words(line string) ([]string, error) {
 	var out []string
 	var word strings.Builder
 	inWord := false

@@ -1,0 +1,76 @@
+package check
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"strconv"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/program"
+)
+
+// askProgram runs the command in a process group of its own, and kills the group at the end.
+//
+// A program that touches a hung disk may survive SIGKILL, and hang before its exec, too. The
+// answer does not wait for it.
+func (c Check) askProgram(ctx context.Context, t Target) (string, error) {
+	type result struct {
+		text string
+		err  error
+	}
+	done := make(chan result, 1)
+	go func() {
+		text, err := c.runProgram(ctx, t)
+		done <- result{text, err}
+	}()
+	select {
+	case r := <-done:
+		return r.text, r.err
+	case <-ctx.Done():
+		return "", ctx.Err()
+	}
+}
+
+func (c Check) runProgram(ctx context.Context, t Target) (string, error) {
+	who, cred, err := program.Account(c.user)
+	if err != nil {
+		return "", unable{err}
+	}
+	var output beginning
+	cmd := exec.CommandContext(ctx, c.argv[0], c.argv[1:]...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = "/", &output, &output
+	cmd.Env = []string{
+		"PATH=" + os.Getenv("PATH"), "LANG=C", "HOME=" + who.HomeDir, "USER=" + who.Username, "LOGNAME=" + who.Username,
+		"CHECK_ADDRESS=" + t.Host, "CHECK_PORT=" + strconv.Itoa(t.Port),
+	}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Credential: cred}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	cmd.WaitDelay = 50 * time.Millisecond // for children that keep the output open
+	if err := cmd.Start(); err != nil {
+		return "", unable{fmt.Errorf("it can not be run: %s", cause(err))}
+	}
+	program.MakeOrdinary(cmd.Process.Pid)
+	_ = cmd.Wait()   // the state below says how it ended
+	_ = cmd.Cancel() // what it left running
+	text := cmd.ProcessState.String()
+	if words := plain.LastLines(string(output), 2); words != "" {
+		text += ": " + words
+	}
+	if !cmd.ProcessState.Success() {
+		return "", errors.New(text)
+	}
+	return text, nil
+}
+
+// beginning keeps the first MaxBody bytes that are written to it.
+type beginning []byte
+
+func (b *beginning) Write(p []byte) (int, error) {
+	*b = append(*b, p[:min(len(p), MaxBody-len(*b))]...)
+	return len(p), nil
+}
