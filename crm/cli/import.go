@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/daemon"
 	"github.com/holdfast-ha/holdfast/crm/internal/importer"
+	"github.com/holdfast-ha/holdfast/crm/internal/importer/keepalived"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -43,11 +45,14 @@ func newImport(app *App) *cobra.Command {
 	var opt importer.Options
 	cmd := &cobra.Command{
 		Use:   "import FILE…",
-		Short: "Translate the configuration of a Pacemaker cluster",
+		Short: "Translate the configuration of a Pacemaker cluster or of keepalived",
 		Long: `Translate the files of a Pacemaker cluster into one HCL document, or into JSON.
 Each FILE ("-": standard input) is recognised by its content: a CIB or a part of
 one, crmsh text, a script of pcs or crm commands, corosync.conf, or the settings
 of sbd. No cluster is needed, no script is run, and nothing is changed.
+
+A keepalived.conf is translated too, with the files that it includes. Give those
+of all nodes together, and their priorities become preferences.
 
 Remarks go to standard error: what was replaced or left out, and the line to write
 where you have to decide. What Pacemaker tolerates and Holdfast refuses is kept
@@ -55,7 +60,7 @@ literally, as in timeout = literal("soon"), and draws a warning.
 
 Exit codes: 0; 65 when a FILE is malformed or of no known kind; 66 when it cannot
 be read; 78 when the result has errors that you must correct.`,
-		Example: "  crm import /var/lib/pacemaker/cib/cib.xml /etc/corosync/corosync.conf > cluster.hcl\n  crm import --native setup.sh\n  cibadmin --query | crm import -",
+		Example: "  crm import /var/lib/pacemaker/cib/cib.xml /etc/corosync/corosync.conf > cluster.hcl\n  crm import --native setup.sh\n  cibadmin --query | crm import -\n  crm import lb1/keepalived.conf lb2/keepalived.conf > cluster.hcl",
 		Args:    takes(1, -1, "a file"),
 		RunE:    func(_ *cobra.Command, args []string) error { return app.importFiles(args, form.chosen, opt) },
 	}
@@ -119,6 +124,29 @@ func (a *App) readImport(name string) (importer.File, error) {
 	return importer.File{Name: name, Text: text}, nil
 }
 
+// readIncluded reads the files that a line of keepalived.conf includes.
+func readIncluded(pattern string) (files []keepalived.File, err error) {
+	names, err := filepath.Glob(pattern)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		info, err := os.Stat(name)
+		if err != nil || !info.Mode().IsRegular() {
+			continue
+		}
+		if info.Size() > importer.MaxText {
+			return nil, fmt.Errorf("%s is larger than %d MiB", name, importer.MaxText>>20)
+		}
+		text, err := os.ReadFile(name)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, keepalived.File{Name: name, Text: asWritten(text)})
+	}
+	return files, nil
+}
+
 // translate imports files with the help of this machine's agents.
 func translate(files []importer.File, opt importer.Options) (r *importer.Result, err error) {
 	local, err := daemon.Agents(daemon.DefaultConfig())
@@ -126,6 +154,7 @@ func translate(files []importer.File, opt importer.Options) (r *importer.Result,
 		return nil, err
 	}
 	defer func() { err = cmp.Or(err, local.Close()) }()
+	opt.Include = readIncluded
 	opt.Agents = &agentsHere{Catalog: api.NewCatalog(local), root: os.Geteuid() == 0}
 	if r, err = importer.Import(files, opt); err != nil {
 		return nil, exitf(ExitData, "%w", err)

@@ -1,9 +1,10 @@
-// Package importer translates the files of a Pacemaker cluster into one HCL document.
+// Package importer translates the files of a Pacemaker cluster, or of keepalived, into one HCL document.
 //
 //	CIB ─────────── cib ───────┐
 //	crmsh text ──── crmtext ───┤
 //	shell script ── script, pcs ┼─ model.Cluster ─ adapt ─ config.Encode ─ layout ─ check
 //	corosync.conf ─ corosync ──┘
+//	keepalived.conf ─ keepalived ─ check
 //
 // The format of a file is recognised by its content. Malformed input gives one
 // error with its file and line. Whatever is changed or left out gives a remark.

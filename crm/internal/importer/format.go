@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/importer/crmtext"
+	"github.com/holdfast-ha/holdfast/crm/internal/importer/keepalived"
 	"github.com/holdfast-ha/holdfast/crm/internal/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/internal/importer/script"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -21,6 +22,8 @@ const (
 	Script   Format = "a script of pcs or crm commands"
 	Corosync Format = "a corosync.conf"
 	SBD      Format = "the settings of sbd"
+
+	Keepalived Format = "a keepalived.conf"
 )
 
 // Foreign reports whether files of this format can be imported.
@@ -48,6 +51,8 @@ func Recognize(text []byte) Format {
 	switch {
 	case Compressed(text), strings.HasPrefix(first, "<"):
 		return CIB
+	case keepalived.Recognize(text):
+		return Keepalived
 	case corosyncStart().MatchString(first) && corosyncPart().Match(text):
 		return Corosync
 	case hclStart().MatchString(first) && word != "function" && word != "alert" || strings.HasPrefix(first, `alert "`):
@@ -64,6 +69,8 @@ func Recognize(text []byte) Format {
 		return Corosync
 	case sbdSetting().Match(text):
 		return SBD
+	case keepalived.Mentioned(text):
+		return Keepalived
 	}
 	return ""
 }

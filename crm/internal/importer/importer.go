@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/importer/corosync"
 	"github.com/holdfast-ha/holdfast/crm/internal/importer/crmtext"
+	"github.com/holdfast-ha/holdfast/crm/internal/importer/keepalived"
 	"github.com/holdfast-ha/holdfast/crm/internal/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/internal/importer/pcs"
 	"github.com/holdfast-ha/holdfast/crm/internal/importer/script"
@@ -38,6 +39,10 @@ type Options struct {
 	// Existing names the objects of the cluster that the result is added to, which
 	// constraints may refer to. It is nil if there is no cluster to ask.
 	Existing []string
+
+	// Include reads the files that a keepalived.conf includes. If it is nil, each include
+	// gives a remark.
+	Include keepalived.Include
 }
 
 // Remark is something that a person should look at.
@@ -58,6 +63,9 @@ type Result struct {
 // Import translates files into one document. CIBs are read first, so that the
 // commands in other files can change what they define.
 func Import(files []File, opt Options) (*Result, error) {
+	if slices.ContainsFunc(files, isKeepalived) {
+		return importKeepalived(files, opt)
+	}
 	in := newReader(opt)
 	for _, cibs := range []bool{true, false} {
 		for _, f := range files {
@@ -104,8 +112,8 @@ func (in *reader) read(f File) error {
 	if isXML(f.Text) {
 		return in.readCIB(f)
 	}
-	if len(f.Text) > MaxText {
-		return fmt.Errorf("%s:%d: the file passes %d MiB here, the limit for anything but a CIB", f.Name, 1+bytes.Count(f.Text[:MaxText], []byte("\n")), MaxText>>20)
+	if err := withinLimit(f); err != nil {
+		return err
 	}
 	text := strings.TrimRight(lineEnds.Replace(colour().ReplaceAllString(string(f.Text), "")), "\x1a\x00")
 	switch Recognize([]byte(text)) {
@@ -126,7 +134,14 @@ func (in *reader) read(f File) error {
 	case strings.HasPrefix(first, "Cluster Name:"), strings.HasPrefix(first, "Resource"):
 		return fmt.Errorf("%s:1: this is a listing of 'pcs config', which is not complete enough to import: use the output of 'pcs cluster cib'", f.Name)
 	}
-	return fmt.Errorf("%s:1: this is not a CIB, crmsh text, a script of pcs or crm commands, or a corosync.conf", f.Name)
+	return fmt.Errorf("%s:1: this is not a CIB, crmsh text, a script of pcs or crm commands, a corosync.conf or a keepalived.conf", f.Name)
+}
+
+func withinLimit(f File) error {
+	if len(f.Text) > MaxText {
+		return fmt.Errorf("%s:%d: the file passes %d MiB here, the limit for anything but a CIB", f.Name, 1+bytes.Count(f.Text[:MaxText], []byte("\n")), MaxText>>20)
+	}
+	return nil
 }
 
 // readSBD reads /etc/sysconfig/sbd, which consists of shell assignments. Its

@@ -1,0 +1,223 @@
+package keepalived
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents/vip"
+)
+
+// holder is where an address is defined.
+type holder struct {
+	group *group
+	line  *statement
+}
+
+// instance is a vrrp_instance while its addresses are translated.
+type instance struct {
+	*statement
+	device *statement // its interface; may be nil
+	vmac   *statement // use_vmac; may be nil
+	macs   int        // given out so far
+}
+
+// addresses adds a vip for each address of an instance. The first one tracks the interfaces.
+// The last one has the routes and rules, which may need any of the addresses.
+func (t *translator) addresses(g *group, s *statement) {
+	in := &instance{statement: s, device: cmp.Or(s.last("interface"), t.global.last("default_interface")), vmac: s.last("use_vmac")}
+	lines := s.items("virtual_ipaddress", "virtual_ipaddress_excluded")
+	for i, line := range lines {
+		name := s.word(1) + "_ip"
+		if i > 0 {
+			name += strconv.Itoa(i + 1)
+		}
+		b := newBlock("resource", "vip", t.name(name, line))
+		b.comments = takeComments(line)
+		ip := t.vip(b, in, line)
+		if i == 0 {
+			t.trackInterfaces(b, g, in)
+		}
+		if i == len(lines)-1 {
+			t.routing(b, in, ip, "routes")
+			t.routing(b, in, ip, "rules")
+		}
+		if problems := vip.Check(b.values()); len(problems) > 0 {
+			t.fail(line, "%s", strings.TrimPrefix(problems[0].Text, "parameter "))
+		}
+		key := ip.String()
+		if ip.IsLinkLocalUnicast() {
+			key += "%" + b.values()["interface"]
+		}
+		if earlier, taken := t.holders[key]; taken {
+			t.fail(line, "the address %s is already defined at %s", ip, earlier.line.pos)
+		}
+		if t.err != nil {
+			return
+		}
+		t.holders[key] = holder{g, line}
+		b.add(monitor())
+		g.add(b)
+		g.addresses++
+	}
+}
+
+// vip translates one line of virtual_ipaddress.
+func (t *translator) vip(b *block, in *instance, line *statement) netip.Addr {
+	text, length, _ := strings.Cut(line.keyword(), "/")
+	ip := t.address(line, text)
+	b.setText("ip", ip.String()+"/"+cmp.Or(length, strconv.Itoa(ip.BitLen()))) // keepalived's default
+	options := t.addressOptions(line)
+	own := t.value(in.device)
+	device := cmp.Or(in.lowerDevice(options["dev"]), own)
+	b.setText("interface", device, in.device)
+	_, wantsMAC := options["use_vmac"]
+	if wantsMAC || in.vmac != nil && device == own || in.last("use_vmac_addr") != nil && device != own {
+		b.setText("mac", t.virtualMAC(in, ip), in.vmac)
+		if options["label"] != "" {
+			t.remark(line, "", "the label %s is left out: an address with a virtual MAC has an interface of its own", options["label"])
+		}
+	} else if ip.Is4() {
+		b.setText("label", options["label"])
+	}
+	if ignore := in.last("dont_track_primary"); ignore != nil && device == own {
+		b.set("check-link", false, ignore)
+	}
+	if every := cmp.Or(in.last("garp_master_refresh"), t.global.last("vrrp_garp_master_refresh")); t.seconds(every, 0) > 0 {
+		b.setText("announce-every", duration(t.seconds(every, 0)), every)
+	}
+	namespace := t.global.last("net_namespace")
+	b.setText("namespace", t.value(namespace), namespace)
+	return ip
+}
+
+// addressOptions reads the words after an address, and reports those without an equivalent.
+func (t *translator) addressOptions(line *statement) map[string]string {
+	options := map[string]string{}
+	var lost []string
+	for i := 1; i < len(line.words); i++ {
+		name, value := line.words[i], ""
+		if slices.Contains([]string{"dev", "label", "brd", "broadcast", "scope", "peer", "preferred_lft"}, name) {
+			if i++; i == len(line.words) {
+				t.fail(line, "a value must follow %s", name)
+			}
+			value = line.word(i)
+		}
+		options[name] = value
+		if !slices.Contains([]string{"dev", "label", "use_vmac"}, name) && value != "global" && value != "+" {
+			lost = append(lost, strings.TrimSpace(name+" "+value))
+		}
+	}
+	if len(lost) > 0 {
+		t.remark(line, "", "%s: left out, because vip has no such setting: %s", line.keyword(), strings.Join(lost, ", "))
+	}
+	return options
+}
+
+// lowerDevice replaces the name of keepalived's macvlan by that of the interface below it.
+func (in *instance) lowerDevice(name string) string {
+	if in.vmac != nil && name != "" && (name == in.vmac.word(1) || name == "vrrp."+in.routerID().word(1)) {
+		return in.device.word(1)
+	}
+	return name
+}
+
+func (in *instance) routerID() *statement { return in.last("virtual_router_id") }
+
+// virtualMAC gives the first address of an instance the MAC that it had (RFC 5798, section 7.3).
+// Each address needs its own, so the others get locally administered ones.
+func (t *translator) virtualMAC(in *instance, ip netip.Addr) string {
+	source := cmp.Or(in.vmac, in.statement)
+	if in.routerID() == nil {
+		t.fail(source, "a virtual MAC needs virtual_router_id")
+	}
+	id, family := t.number(in.routerID(), 1, 1, 255), 1
+	if ip.Is6() {
+		family = 2
+	}
+	if in.macs++; in.macs > 1 {
+		t.remark(source, "", "use_vmac: each address needs a MAC of its own. The first keeps that of VRRP; the others get new ones, which are announced")
+		return fmt.Sprintf("02:5e:%02x:%02x:%02x:%02x", in.macs>>8, in.macs&0xff, family, id)
+	}
+	t.remark(source, "", "use_vmac: the interface is named vmac-XXXXXXXX now; correct firewall rules and scripts that name the old one")
+	for _, word := range []string{in.vmac.word(1), in.vmac.word(2)} {
+		switch strings.Count(strings.TrimSuffix(word, ":"), ":") {
+		case 5:
+			return word
+		case 4:
+			return fmt.Sprintf("%s:%02x", strings.TrimSuffix(word, ":"), id)
+		}
+	}
+	return fmt.Sprintf("00:00:5e:00:%02x:%02x", family, id)
+}
+
+// trackInterfaces names the interfaces that an instance needs beside that of its first address.
+func (t *translator) trackInterfaces(b *block, g *group, in *instance) {
+	var names []string
+	if in.last("dont_track_primary") == nil && in.device != nil {
+		names = append(names, in.device.word(1))
+	}
+	items := in.items("track_interface")
+	if g.sync != nil && g.addresses == 0 {
+		items = append(items, g.sync.items("track_interface")...)
+	}
+	for _, item := range items {
+		if t.countsAsFault(item, nil) && !slices.Contains(names, in.lowerDevice(item.keyword())) {
+			names = append(names, in.lowerDevice(item.keyword()))
+		}
+	}
+	own := b.values()["interface"]
+	b.setText("track-interfaces", strings.Join(slices.DeleteFunc(names, func(name string) bool { return name == own }), " "), items...)
+}
+
+// routing translates virtual_routes or virtual_rules. The agent judges each entry.
+func (t *translator) routing(b *block, in *instance, ip netip.Addr, parameter string) {
+	var entries []string
+	items := in.items("virtual_" + parameter)
+	for _, item := range items {
+		entry := in.routingEntry(item.words, parameter == "rules", ip)
+		if problems := vip.Check(map[string]string{"ip": ip.String(), parameter: entry}); len(problems) > 0 {
+			t.remark(item, "", "left out: %s", strings.TrimPrefix(problems[0].Text, "parameter "))
+			continue
+		}
+		entries = append(entries, entry)
+	}
+	b.setText(parameter, strings.Join(entries, "; "), items...)
+}
+
+// routingEntry writes a route or rule in the words of ip(8). One that names no address is for IPv4
+// unless it says inet6, whereas the agent would take the family of ip.
+func (in *instance) routingEntry(words []string, rule bool, ip netip.Addr) string {
+	var out []string
+	for i, word := range words {
+		switch {
+		case slices.Contains([]string{"no_track", "inet", "inet6"}, word):
+		case word == "gw":
+			out = append(out, "via")
+		case word == "default6":
+			out = append(out, "::/0")
+		case i > 0 && slices.Contains([]string{"dev", "iif", "oif"}, words[i-1]):
+			out = append(out, in.lowerDevice(word))
+		default:
+			out = append(out, word)
+		}
+	}
+	named := slices.ContainsFunc(out, func(word string) bool {
+		text, _, _ := strings.Cut(word, "/")
+		_, err := netip.ParseAddr(text)
+		return err == nil
+	})
+	six := slices.Contains(words, "inet6")
+	everything := map[bool]string{false: "0.0.0.0/0", true: "::/0"}[six]
+	switch at := slices.Index(out, "default"); {
+	case named || six == ip.Is6():
+	case rule:
+		out = append(out, "to", everything)
+	case at >= 0:
+		out[at] = everything
+	}
+	return strings.Join(out, " ")
+}

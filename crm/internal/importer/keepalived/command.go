@@ -1,0 +1,80 @@
+package keepalived
+
+import (
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/importer/model"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+)
+
+var (
+	// credentials matches the usual ways to give a program a password.
+	credentials = model.Pattern(`(?i:(pass(word|wd)?|pwd|secret|token|api[_-]?key)=\S|--(pass(word)?|token|secret)\s+\S|authorization:|://[^/\s:]+:[^/\s]+@)` +
+		`|\b(mysql|mariadb)\w*\b.*\s-p\S|\bredis-cli\b.*\s-a\s|\bcurl\b.*\s(-u|--user)\s*\S+:|\bsshpass\b|\bipmitool\b.*\s-P|\bldap\w+\b.*\s-w`)
+	passwordLine = model.Pattern(`(?i)\b(auth_pass\s+|password\s*[:=]\s*|^\W*password\s+|^\W*\$\w*pass\w*=)\S.*`)
+	shellSyntax  = model.Pattern("[|&;<>`]|\\$\\(")
+	quotedPart   = model.Pattern(`'[^']*'|"[^"]*"`)
+	plainWord    = model.Pattern(`^[\w@%+=:,./-]+$`)
+)
+
+// commentText is a comment without its first sign, and without the password of a line that was
+// commented out.
+func commentText(comment string) string {
+	text := strings.TrimRight(plain.Text(comment[1:]), " \t")
+	if credentials().MatchString(text) {
+		return " (a comment with a password was left out)"
+	}
+	return passwordLine().ReplaceAllString(text, "${1}(left out)")
+}
+
+// shellQuote makes one word of a text, for a shell and for the command of a check or process.
+func shellQuote(text string) string {
+	switch {
+	case plainWord().MatchString(text):
+		return text
+	case strings.Contains(text, "'") && !strings.ContainsAny(text, "\"$`\\"):
+		return `"` + text + `"`
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}
+
+// scriptDir is where a person is asked to put the commands that have a password.
+const scriptDir = "/usr/local/libexec/holdfast/"
+
+// withoutPassword returns a command, or the path of a script in its place if it seems to have a
+// password: every node stores the configuration, and every operator can read it.
+func (t *translator) withoutPassword(s *statement, command, name string) string {
+	if !credentials().MatchString(command) {
+		return command
+	}
+	path := scriptDir + identifier(name)
+	t.remark(s, "install -D -m 700 SCRIPT "+path, "%s: this command seems to have a password, and is not copied. Put it into a script, and on each node run:", s.keyword())
+	return path
+}
+
+// checkCommand is the command of a check that runs the script of a statement. No shell runs a
+// check, so one is named where the script needs it.
+func (t *translator) checkCommand(s *statement, name string) string {
+	if len(s.words) < 2 {
+		t.fail(s, "%s needs a command", s.keyword())
+	}
+	command := t.withoutPassword(s, strings.Join(s.words[1:], " "), name)
+	switch {
+	case !shellSyntax().MatchString(quotedPart().ReplaceAllString(command, "")):
+		return command
+	case strings.Contains(command, "/dev/tcp/") || strings.Contains(command, "[["):
+		return "/bin/bash -c " + shellQuote(command)
+	}
+	return "/bin/sh -c " + shellQuote(command)
+}
+
+// scriptUser is the user of a script: the one given, else that of global_defs. It is "" for root.
+func (t *translator) scriptUser(given string) string {
+	if given == "" {
+		given = t.global.last("script_user").word(1)
+	}
+	if given == "root" {
+		return ""
+	}
+	return given
+}

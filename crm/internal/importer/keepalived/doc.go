@@ -1,0 +1,13 @@
+// Package keepalived translates keepalived.conf(5) into HCL.
+//
+//	file ─ expand ─ parse ─ statements of a node ─ merge ─ groups, virtual servers, alert ─ HCL
+//
+// Each file is the configuration of one node, or of several if it has lines with @ID. An object
+// that several nodes define is taken from the first; their priorities become preferences.
+//
+// Every statement is either translated or named in a remark: translating marks a statement as
+// used, and the rest is reported at the end. Malformed input gives one error with its line.
+// Passwords are dropped while the text is split into words, so no later step can print them.
+//
+// The package runs no script, and reads included files only through its caller.
+package keepalived

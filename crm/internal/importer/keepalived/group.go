@@ -1,0 +1,194 @@
+package keepalived
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// group is a sync group with its instances, or an instance alone.
+type group struct {
+	*block
+	name      string
+	sync      *statement // may be nil
+	instances []*statement
+	addresses int
+}
+
+// sources are the statements that may track and notify.
+func (g *group) sources() []*statement {
+	if g.sync == nil {
+		return g.instances
+	}
+	return append(slices.Clone(g.instances), g.sync)
+}
+
+// named indexes the top-level statements with a keyword by their names.
+func (t *translator) named(keyword string) map[string]*statement {
+	byName := map[string]*statement{}
+	for _, s := range t.top {
+		if !s.is(keyword) {
+			continue
+		}
+		if byName[t.value(s)] = s; !s.block {
+			t.fail(s, "a { must follow %s", s)
+		}
+	}
+	return byName
+}
+
+// groups translates the instances. Each group stands in the place of its first statement.
+func (t *translator) groups() {
+	groupOf := t.syncGroups()
+	tracks := trackable{t.named("vrrp_script"), t.named("vrrp_track_process")}
+	for _, s := range t.top {
+		g := groupOf[s]
+		if g == nil && s.is("vrrp_instance") {
+			g = &group{instances: []*statement{s}}
+		}
+		if g == nil || g.block != nil || t.err != nil {
+			continue
+		}
+		if t.group(g, tracks); len(g.blocks) > 0 {
+			t.output[s] = []*block{g.block}
+		}
+	}
+}
+
+// syncGroups finds the group of each sync group and of its members.
+func (t *translator) syncGroups() map[*statement]*group {
+	instances, groupOf := t.named("vrrp_instance"), map[*statement]*group{}
+	t.named("vrrp_sync_group")
+	for _, s := range (&statement{children: t.top}).all("vrrp_sync_group") {
+		g := &group{sync: s}
+		for _, item := range s.items("group") {
+			for _, name := range item.words {
+				switch instance := instances[name]; {
+				case instance == nil:
+					t.remark(item, "", "%s: there is no vrrp_instance %s, so it is no member", s, name)
+				case groupOf[instance] != nil:
+					t.fail(item, "the instance %s is already in %s", name, groupOf[instance].sync)
+				default:
+					groupOf[instance], groupOf[s], g.instances = g, g, append(g.instances, instance)
+				}
+			}
+		}
+	}
+	return groupOf
+}
+
+func (t *translator) group(g *group, tracks trackable) {
+	sources := g.sources()
+	head := sources[len(sources)-1]
+	g.name = t.name(head.word(1), head)
+	g.block = newBlock("group", g.name)
+	for _, instance := range g.instances {
+		instance.used = true
+		t.addresses(g, instance)
+	}
+	t.notifications(g)
+	if len(g.blocks) == 0 {
+		t.remark(head, "", "%s is left out: it has no address and no notify script", head)
+		return
+	}
+	checks := t.trackers(g, tracks)
+	g.blocks[0].add(checks...)
+	t.placement(g, len(checks) > 0)
+	g.comments = takeComments(sources...)
+}
+
+// placement translates priorities and preemption.
+func (t *translator) placement(g *group, checked bool) {
+	instance, meta := g.instances[0], newBlock("meta")
+	ranks := t.ranks[instance]
+	best := slices.MaxFunc(ranks, func(a, b rank) int { return a.priority - b.priority })
+	equal := !slices.ContainsFunc(ranks, func(r rank) bool { return r.priority != best.priority })
+	var scores, names []string
+	for _, r := range ranks {
+		scores, names = append(scores, fmt.Sprintf("%s = %d", r.node, r.priority)), append(names, r.node)
+	}
+	switch {
+	case !equal:
+		g.set("prefers", "{ "+strings.Join(scores, ", ")+" }", instance.last("priority"))
+		t.remark(&statement{}, "", "nodes: the names %s are guessed from the input; correct them where the cluster's nodes have others", strings.Join(names, ", "))
+	case len(ranks) == 1 && best.preempts:
+		t.remark(instance, "prefers = { NODE = 100 }", "%s: one node's file does not tell which node is preferred. Import the files of all nodes together, or add to the group:", instance)
+	}
+	if !best.preempts || equal && len(ranks) > 1 {
+		meta.set("resource-stickiness", 1000, instance.last("nopreempt"))
+	}
+	if checked { // as in keepalived, a failed check moves the addresses, and the node may have them again later
+		meta.set("migration-threshold", 1)
+		meta.setText("failure-timeout", "60s")
+	}
+	if len(meta.arguments) > 0 {
+		g.blocks = slices.Insert(g.blocks, 0, meta)
+	}
+}
+
+// notifications makes a process of the notify scripts. It runs those for the master when it
+// starts, after the addresses, and those for the backup when it is stopped.
+func (t *translator) notifications(g *group) {
+	for _, s := range g.sources() {
+		up, down, both := s.last("notify_master"), s.last("notify_backup"), s.last("notify")
+		if down == nil {
+			down = s.last("notify_stop")
+		}
+		scripts := slices.DeleteFunc([]*statement{up, down, both}, func(s *statement) bool { return s == nil })
+		if len(scripts) == 0 {
+			continue
+		}
+		name := t.name(s.word(1)+"_notify", s)
+		b := newBlock("resource", "process", name)
+		onStart, onStop := t.notifyCommands(s, up, both, "MASTER"), t.notifyCommands(s, down, both, "BACKUP")
+		b.setText("command", "/bin/sh -c "+shellQuote(fmt.Sprintf("leave() { %sexit; }; trap leave TERM; %ssleep infinity & wait", onStop, onStart)), scripts...)
+		b.setText("user", t.notifyUser(scripts))
+		b.add(monitor())
+		g.add(b)
+		t.remark(scripts[0], `resource "systemd" "NAME" { unit = "NAME.service" }`, "%s runs the notify scripts, but only on the node that takes or gives up the "+
+			"addresses, and ignores their results. If they start and stop a service, put that into the group instead:", name)
+	}
+}
+
+// notifyCommands are the commands for one state, each followed by a semicolon.
+func (t *translator) notifyCommands(owner, own, both *statement, state string) (commands string) {
+	for _, s := range []*statement{own, both} {
+		if s == nil {
+			continue
+		}
+		if s.word(1) == "" {
+			t.fail(s, "%s needs a command", s.keyword())
+		}
+		command := strings.TrimRight(t.withoutPassword(s, s.word(1), owner.word(1)+"_"+s.keyword()), "; ")
+		if s == both {
+			kind, priority := "GROUP", 0
+			if ranks := t.ranks[owner]; len(ranks) > 0 {
+				kind, priority = "INSTANCE", ranks[0].priority
+			}
+			command += fmt.Sprintf(" %s %s %s %d", kind, shellQuote(owner.word(1)), state, priority)
+		}
+		if strings.ContainsAny(command, "&#") { // it must not swallow what follows
+			command = "/bin/sh -c " + shellQuote(command)
+		}
+		commands += command + "; "
+	}
+	return commands
+}
+
+func (t *translator) notifyUser(scripts []*statement) string {
+	user := t.scriptUser(scripts[0].word(2))
+	for _, s := range scripts {
+		if other := t.scriptUser(s.word(2)); other != user {
+			t.remark(s, "", "%s runs as the user of %s, although it names another", s.keyword(), scripts[0].keyword())
+		} else if s.word(2) != "" && user != "" {
+			t.remark(s, "", "%s: as in keepalived, %q is taken as the user; an argument belongs inside the command's quotes", s.keyword(), user)
+		}
+	}
+	return user
+}
+
+func monitor() *block {
+	b := newBlock("op", "monitor")
+	b.setText("interval", "10s")
+	return b
+}

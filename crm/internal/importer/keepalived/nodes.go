@@ -1,0 +1,206 @@
+package keepalived
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// maxNodes bounds the @IDs of one file.
+const maxNodes = 32
+
+// node is the configuration as one node reads it.
+type node struct {
+	id   string // from @ID
+	file string
+	root *statement
+}
+
+// rank is what one node says about its claim to an instance.
+type rank struct {
+	node     string
+	priority int
+	preempts bool
+}
+
+// read reads each file, once for each @ID in it.
+func (t *translator) read(files []File, include Include) (nodes []node, err error) {
+	spent := &budget{}
+	for _, f := range files {
+		expand := func(id string) (*expander, error) {
+			e := &expander{id: id, include: include, spent: spent, values: map[string]string{}}
+			return e, e.file(f)
+		}
+		e, err := expand("")
+		if err != nil {
+			return nil, err
+		}
+		ids := e.ids
+		if len(ids) > maxNodes {
+			return nil, errorAt(policy.Pos{File: f.Name, Line: 1}, "lines with @ name more than %d nodes", maxNodes)
+		}
+		if len(ids) < 2 { // the lines with @^ID are those of another node
+			ids = append(ids, "")
+		}
+		for _, id := range ids {
+			if len(ids) > 1 {
+				if e, err = expand(id); err != nil {
+					return nil, err
+				}
+			}
+			root, err := parse(e.lines)
+			if err != nil {
+				return nil, err
+			}
+			nodes, t.remarks = append(nodes, node{id, f.Name, root}), append(t.remarks, e.remarks...)
+		}
+	}
+	return nodes, nil
+}
+
+// nodeNames guesses the names of nodes from the first source that tells them all apart.
+func nodeNames(nodes []node) []string {
+	sources := []func(node) string{
+		func(n node) string {
+			for _, defs := range n.root.all("global_defs") {
+				return defs.last("router_id").word(1)
+			}
+			return ""
+		},
+		func(n node) string {
+			return strings.Trim(strings.NewReplacer("keepalived", "", ".conf", "").Replace(filepath.Base(n.file)), "._-")
+		},
+		func(n node) string { return filepath.Base(strings.TrimSuffix(filepath.Dir(n.file), configDir)) },
+	}
+	var names []string
+	for _, source := range sources {
+		names = nil
+		for _, n := range nodes {
+			if name := cmp.Or(n.id, source(n)); name != "" && name == identifier(name) && !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+		}
+		if len(names) == len(nodes) {
+			return names
+		}
+	}
+	names = nil
+	for i := range nodes {
+		names = append(names, fmt.Sprintf("node%d", i+1))
+	}
+	return names
+}
+
+// identity is the same for the statements of two nodes that define one object.
+func identity(s *statement) string {
+	if s.is("virtual_server") {
+		return s.String() + " " + strings.ToLower(cmp.Or(s.last("protocol").word(1), "tcp"))
+	}
+	return s.String()
+}
+
+// merge makes one list of the statements of all nodes.
+func (t *translator) merge(nodes []node) {
+	first := map[string]*statement{}
+	for i, name := range nodeNames(nodes) {
+		own := map[string]*statement{}
+		for _, s := range nodes[i].root.children {
+			key := identity(s)
+			if earlier := own[key]; earlier != nil && s.is(topLevel[1:]...) {
+				t.fail(s, "%s is already defined at %s", s, earlier.pos)
+			}
+			keys, taken := []string{key, addressKey(s)}, first[key]
+			if i > 0 && own[keys[1]] == nil {
+				taken = cmp.Or(taken, first[keys[1]]) // nodes may call one instance by different names
+			}
+			if taken == nil || own[key] != nil {
+				taken, t.top = s, append(t.top, s)
+			} else {
+				t.compare(taken, s)
+			}
+			for _, k := range slices.DeleteFunc(keys, func(k string) bool { return k == "" }) {
+				own[k], first[k] = s, cmp.Or(first[k], taken)
+			}
+			if s.is("vrrp_instance") {
+				t.rank(taken, s, name)
+			}
+		}
+		if i == 0 {
+			t.top = append(t.top, &statement{comments: nodes[0].root.comments, used: true})
+		}
+	}
+	t.gatherGlobals()
+}
+
+func (t *translator) gatherGlobals() {
+	for _, s := range t.top {
+		switch {
+		case s.is("global_defs"):
+			s.used, t.global.children = true, append(t.global.children, s.children...)
+		case s.is("net_namespace"):
+			t.global.children = append(t.global.children, s)
+		}
+	}
+}
+
+// addressKey is the first address of an instance, else "".
+func addressKey(s *statement) string {
+	for _, list := range s.children {
+		if s.is("vrrp_instance") && list.is("virtual_ipaddress") && len(list.children) > 0 {
+			return list.children[0].keyword()
+		}
+	}
+	return ""
+}
+
+// rank notes the claim of a node to an instance.
+func (t *translator) rank(instance, s *statement, name string) {
+	state := s.last("state")
+	if state != nil && !strings.EqualFold(state.word(1), "MASTER") && !strings.EqualFold(state.word(1), "BACKUP") {
+		t.remark(state, "", "state %s is neither MASTER nor BACKUP, and is taken as BACKUP", state.word(1))
+	}
+	// nopreempt has no effect on an instance that begins as master.
+	choice := s.last("nopreempt", "preempt")
+	preempts := !choice.is("nopreempt") || strings.EqualFold(state.word(1), "MASTER")
+	t.ranks[instance] = append(t.ranks[instance], rank{name, t.number(s.last("priority"), 100, 1, 255), preempts})
+	if !slices.Contains(t.nodes, name) {
+		t.nodes = append(t.nodes, name)
+	}
+}
+
+// ofOneNode are the keywords in which nodes are meant to differ.
+var ofOneNode = []string{"state", "priority", "nopreempt", "preempt", "preempt_delay", "router_id", "unicast_src_ip", "unicast_peer", "mcast_src_ip"}
+
+// compare reports where another node's definition differs from the one that is taken.
+func (t *translator) compare(taken, other *statement) {
+	var differing []string
+	ours, theirs := contents(taken), contents(other)
+	for _, s := range slices.Concat(other.children, taken.children) {
+		if k := s.keyword(); ours[k] != theirs[k] && !s.is(ofOneNode...) && !slices.Contains(differing, k) {
+			differing = append(differing, k)
+		}
+	}
+	switch {
+	case len(differing) > 0 && taken.pos == other.pos:
+		t.remark(other, "", "%s: the nodes differ in %s; a cluster has one configuration, and the first node's is taken", other, strings.Join(differing, ", "))
+	case len(differing) > 0:
+		t.remark(other, "", "%s differs in %s from %s; a cluster has one configuration, and that one is taken", other, strings.Join(differing, ", "), taken.pos)
+	}
+}
+
+// contents is the text of a block's statements, by keyword.
+func contents(s *statement) map[string]string {
+	parts := map[string][]string{}
+	for _, child := range s.children {
+		child.walk(func(inner *statement) { parts[child.keyword()] = append(parts[child.keyword()], inner.String()) })
+	}
+	texts := map[string]string{}
+	for keyword, list := range parts {
+		texts[keyword] = strings.Join(list, "\n")
+	}
+	return texts
+}

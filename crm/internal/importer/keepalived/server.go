@@ -1,0 +1,258 @@
+package keepalived
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+)
+
+// maxListeners bounds what a virtual_server_group expands to. It is the cluster's limit of virtual servers.
+const maxListeners = 100
+
+// service is a virtual_server of keepalived for one address and port.
+type service struct {
+	*statement
+	listen netip.AddrPort
+	method string
+}
+
+// realServer is a server of a service.
+type realServer struct {
+	*statement
+	address netip.AddrPort // as written
+	weight  int
+}
+
+// virtualServers adds each virtual server to the group that has its address.
+func (t *translator) virtualServers() {
+	lists, defined := t.named("virtual_server_group"), map[string]*statement{}
+	for _, s := range (&statement{children: t.top}).all("virtual_server") {
+		protocol := strings.ToLower(cmp.Or(t.value(s.last("protocol")), "tcp"))
+		listeners := t.listeners(s, lists)
+		if why := unsupported(s, protocol, listeners); why != "" {
+			t.remark(s, "", "%s is left out: %s", s, why)
+			s.dismiss()
+			continue
+		}
+		for _, listen := range listeners {
+			key := protocol + " " + listen.String()
+			if earlier := defined[key]; earlier != nil {
+				t.fail(s, "the virtual server %s is already defined at %s", key, earlier.pos)
+			}
+			if defined[key] = s; t.err != nil {
+				return
+			}
+			t.virtualServer(service{statement: s, listen: listen}, protocol)
+		}
+	}
+}
+
+func unsupported(s *statement, protocol string, listeners []netip.AddrPort) string {
+	switch {
+	case protocol != "tcp" && protocol != "udp":
+		return "only TCP and UDP are balanced"
+	case len(listeners) == 0:
+		return "a virtual server needs an address and a port, and cannot select by firewall mark"
+	case len(s.all("real_server")) == 0:
+		return "it has no real_server"
+	}
+	return ""
+}
+
+// listeners are the addresses and ports of a virtual_server.
+func (t *translator) listeners(s *statement, lists map[string]*statement) (found []netip.AddrPort) {
+	switch {
+	case !s.block:
+		t.fail(s, "a { must follow %s", s)
+		return nil
+	case s.word(1) == "fwmark":
+		return nil
+	case s.word(1) != "group":
+		return []netip.AddrPort{t.endpoint(s)}
+	}
+	list := lists[s.word(2)]
+	if list == nil {
+		t.fail(s, "there is no virtual_server_group %q", s.word(2))
+		return nil
+	}
+	list.dismiss()
+	for _, item := range list.children {
+		if item.is("fwmark") {
+			t.remark(item, "", "%s is left out: a virtual server cannot select by firewall mark", item)
+			continue
+		}
+		first, last := t.addressRange(item)
+		for ip := first; ip.IsValid() && ip.Compare(last) <= 0 && t.err == nil; ip = ip.Next() {
+			if found = append(found, netip.AddrPortFrom(ip, t.port(item, item.word(1)))); len(found) > maxListeners {
+				t.fail(item, "this makes more than %d virtual servers", maxListeners)
+			}
+		}
+	}
+	return found
+}
+
+// addressRange reads an address, 192.0.2.1-9, 192.0.2.1-192.0.2.9 or 192.0.2.8/29.
+func (t *translator) addressRange(item *statement) (first, last netip.Addr) {
+	if network, err := netip.ParsePrefix(item.keyword()); err == nil {
+		first = network.Masked().Addr()
+		last = first
+		for n := 0; n <= maxListeners && network.Contains(last.Next()); n++ {
+			last = last.Next()
+		}
+		return first, last
+	}
+	from, to, ranged := strings.Cut(item.keyword(), "-")
+	if first = t.address(item, from); !ranged {
+		return first, first
+	}
+	if !strings.ContainsAny(to, ".:") {
+		to = from[:strings.LastIndexAny(from, ".:")+1] + to
+	}
+	if last = t.address(item, to); last.Less(first) {
+		t.fail(item, "the range %s ends before it begins", item.keyword())
+	}
+	return first, last
+}
+
+func (t *translator) virtualServer(s service, protocol string) {
+	ports := fmt.Sprint(s.listen.Port())
+	if s.listen.Port() == 0 {
+		ports = "1-65535"
+		t.remark(s.statement, `listen = "tcp:8000-8010"`, "%s takes all ports; name those that are meant:", s)
+	}
+	g, prefix := t.holders[s.listen.Addr().String()].group, "lb"
+	if g != nil {
+		prefix = g.name
+	}
+	b := newBlock("resource", "virtual_server", t.name(prefix+"_"+protocol+ports, s.statement))
+	if g == nil || g.addresses > 1 {
+		b.setText("address", s.listen.Addr().String())
+	}
+	b.setText("listen", protocol+":"+ports)
+	s.method = t.forwarding(b, s)
+	servers := t.realServers(s, t.scheduling(b, s))
+	t.whenServersFail(b, s, servers)
+	checks := t.serverChecks(s, servers)
+	b.add(serverBlocks(s, servers)...)
+	b.add(checks...)
+	b.add(monitor())
+	b.comments = takeComments(s.statement)
+	if t.global.last("net_namespace") != nil {
+		t.remark(s.statement, "", "%s: a virtual server works in the node's own network namespace, and not in that of net_namespace", s)
+	}
+	if g != nil {
+		g.add(b)
+		return
+	}
+	t.output[s.statement] = append(t.output[s.statement], b)
+	t.remark(s.statement, fmt.Sprintf(`resource "vip" "NAME" { ip = %q }`, s.listen.Addr()), "%s: no vrrp_instance has this address, and the virtual server "+
+		"runs on one node only. Put it into a group after:", s)
+}
+
+// forwarding translates lb_kind. With NAT, IPVS leaves the client's address, so the servers answer through the director.
+func (t *translator) forwarding(b *block, s service) (method string) {
+	kind := s.last("lb_kind", "lvs_method")
+	method = map[string]string{"": "nat", "NAT": "nat", "DR": "direct", "TUN": "tunnel"}[strings.ToUpper(kind.word(1))]
+	if method == "" {
+		t.fail(kind, "%s %q is none of NAT, DR and TUN", kind.keyword(), kind.word(1))
+	}
+	if kind.word(2) != "" && kind.word(3) != "ipip" {
+		t.remark(kind, "", "%s: the tunnel is plain IP in IP now", kind)
+	}
+	b.setText("method", method, kind)
+	if method == "nat" {
+		b.setText("return", "route")
+	}
+	return method
+}
+
+// scheduling translates lb_algo and persistence, and says whether the scheduler heeds weights.
+func (t *translator) scheduling(b *block, s service) (weighted bool) {
+	algorithm, persistence := s.last("lb_algo", "lvs_sched"), s.last("persistence_timeout")
+	name := algorithm.word(1)
+	bySource := (name == "sh" || name == "mh") && s.last("sh-port", "mh-port") == nil
+	if bySource || persistence != nil && persistence.word(1) != "0" {
+		b.set("sticky", true, persistence)
+	}
+	if !slices.Contains([]string{"", "rr", "wrr", "sh", "mh"}, name) {
+		t.remark(algorithm, "", "%s has no equivalent: a hash spreads new connections by the servers' weights, whatever their load", algorithm)
+	}
+	return name != "rr" && name != "lc"
+}
+
+func (t *translator) realServers(s service, weighted bool) (servers []realServer) {
+	defined := map[netip.AddrPort]*statement{}
+	for _, rs := range s.all("real_server") {
+		server := realServer{rs, t.endpoint(rs), t.number(rs.last("weight"), 1, 0, 65535)}
+		if earlier := defined[s.destination(server.address)]; earlier != nil {
+			t.fail(rs, "the server %s is already defined at %s", hostPort(server.address), earlier.pos)
+		}
+		defined[s.destination(server.address)] = rs
+		if server.weight == 0 {
+			t.remark(rs, "", "%s is left out: with weight 0 it gets no connections", rs)
+			rs.dismiss()
+			continue
+		}
+		if !weighted {
+			server.weight = 1
+		}
+		servers = append(servers, server)
+	}
+	return servers
+}
+
+// destination is where packets for a server go. Only NAT can change the port.
+func (s service) destination(server netip.AddrPort) netip.AddrPort {
+	if s.method != "nat" || server.Port() == 0 || s.listen.Port() == 0 {
+		return netip.AddrPortFrom(server.Addr(), s.listen.Port())
+	}
+	return server
+}
+
+func serverBlocks(s service, servers []realServer) (blocks []*block) {
+	perHost := map[netip.Addr]int{}
+	for _, server := range servers {
+		perHost[server.address.Addr()]++
+	}
+	for _, server := range servers {
+		name := "ip-" + strings.NewReplacer(".", "-", ":", "-").Replace(server.address.Addr().String())
+		if perHost[server.address.Addr()] > 1 {
+			name += fmt.Sprint("-", server.address.Port())
+		}
+		b := newBlock("server", name)
+		b.setText("address", hostPort(s.destination(server.address)))
+		if server.weight != 1 {
+			b.set("weight", server.weight, server.last("weight"))
+		}
+		b.comments = takeComments(server.statement)
+		blocks = append(blocks, b)
+	}
+	return blocks
+}
+
+// whenServersFail translates quorum and sorry_server. keepalived counts weights, and Holdfast servers.
+func (t *translator) whenServersFail(b *block, s service, servers []realServer) {
+	quorum := s.last("quorum")
+	if wanted := t.number(quorum, 1, 0, 1<<30); wanted > 1 {
+		var weights []int
+		for _, server := range servers {
+			weights = append(weights, t.number(server.last("weight"), 1, 0, 65535))
+		}
+		slices.Sort(weights)
+		count := 0
+		for sum := 0; sum < wanted && count < len(weights); count++ {
+			sum += weights[len(weights)-1-count]
+		}
+		if count > 1 {
+			b.set("quorum", count, quorum)
+		}
+		t.remark(quorum, "", "%s was a sum of weights, which %d of the servers can reach. With fewer good ones the virtual server fails, and its group may move", quorum, count)
+	}
+	if sorry := s.last("sorry_server"); sorry != nil {
+		b.setText("sorry", hostPort(s.destination(t.endpoint(sorry))), sorry)
+	} else {
+		b.setText("all-failed", "refuse")
+	}
+}
