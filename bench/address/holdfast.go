@@ -1,0 +1,80 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/hosts"
+)
+
+type holdfast struct {
+	failureTimeout string
+	fences         bool
+}
+
+const holdfastConfig = `
+cluster "bench" { failure-timeout = %q }
+%s
+resource "vip" "address" {
+  ip = "%s/24"
+  meta { resource-stickiness = 100 }
+  op "monitor" { interval = "10s" }
+}
+`
+
+const fenceDevice = `fence "fence_hosts" "power" {
+  targets = [n1, n2, n3]
+  socket  = "` + hosts.FenceSocket + `"
+}`
+
+const formCluster = `set -e
+if [ "$(hostname)" = n1 ]; then set -- init bench --address "$1"; else set -- join "$2" --address "$1"; fi
+crm cluster "$@" --name "$(hostname)"`
+
+func (holdfast) unit() string { return "holdfast" }
+
+func (h holdfast) start(ctx context.Context, lab *hosts.Lab) (err error) {
+	var token string
+	for _, host := range lab.Hosts() {
+		if _, err := lab.Exec(ctx, host, "sh", "-c", formCluster, "sh", lab.Address(host, 0).String(), strings.TrimSpace(token)); err != nil {
+			return err
+		}
+		if token, err = lab.Exec(ctx, "n1", "crm", "cluster", "token"); err != nil {
+			return err
+		}
+	}
+	fencing := "options { fencing-enabled = false }"
+	if h.fences {
+		fencing = fenceDevice
+	}
+	if err := lab.Install("n1", hosts.File{Path: "/root/bench.hcl", Data: fmt.Appendf(nil, holdfastConfig, h.failureTimeout, fencing, service.Addr())}); err != nil {
+		return err
+	}
+	_, err = lab.Exec(ctx, "n1", "crm", "-y", "apply", "/root/bench.hcl")
+	return err
+}
+
+func (holdfast) ready(ctx context.Context, lab *hosts.Lab, _ string) bool {
+	return !slices.ContainsFunc(lab.Hosts(), func(host string) bool {
+		client := api.NewClient(lab.Path(host, "/run/holdfast/crm.sock"))
+		defer client.Close()
+		s, err := client.Status(ctx)
+		if err != nil || s.Cluster.Voters < 3 || len(s.Pending)+len(s.Next)+len(s.Fencing) > 0 {
+			return true
+		}
+		for _, n := range s.Nodes {
+			if n.Phase != "member" || n.Membership != "up" {
+				return true
+			}
+		}
+		return false
+	})
+}
+
+func (holdfast) move(ctx context.Context, lab *hosts.Lab, holder string) error {
+	_, err := lab.Exec(ctx, holder, "sh", "-c", "crm -y resource move address && crm -y resource clear address")
+	return err
+}

@@ -1,0 +1,148 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/fencing/hostagent"
+)
+
+var service = netip.MustParseAddrPort("10.77.0.100:8080")
+
+// manager moves the address.
+type manager interface {
+	unit() string
+	start(context.Context, *hosts.Lab) error
+	// ready says whether all three hosts take part and nothing is about to move.
+	ready(ctx context.Context, lab *hosts.Lab, holder string) bool
+	move(ctx context.Context, lab *hosts.Lab, holder string) error
+}
+
+// setup is a manager with its settings.
+type setup struct {
+	name, settings string
+	manager
+}
+
+// event is what happens to the holder of the address.
+type event string
+
+const (
+	moved   event = "planned move"
+	stopped event = "systemctl stop"
+	killed  event = "power cut"
+)
+
+var events = []event{moved, stopped, killed}
+
+// staysOff is the hosts' power switch. A real machine boots for longer than a takeover lasts.
+type staysOff struct{ hostagent.Power }
+
+func (staysOff) On(context.Context, string) error { return nil }
+
+// turn makes new hosts and lets each event happen once.
+func (s setup) turn(ctx context.Context, files []hosts.File, tell func(event, time.Duration)) (err error) {
+	lab, err := hosts.New(ctx, hosts.Config{Count: 3, WithSystemd: true, Files: files})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, lab.Close()) }()
+	if err := lab.ServeFencing(hosts.FenceSocket, staysOff{lab.Power()}); err != nil {
+		return err
+	}
+	for _, host := range lab.Hosts() {
+		server, err := serve(lab, host)
+		if err != nil {
+			return err
+		}
+		defer server.Close()
+	}
+	if err := s.start(ctx, lab); err != nil {
+		return err
+	}
+	probe := lab.ProbeHTTP(service)
+	defer probe.Stop()
+	for _, e := range events {
+		outage, err := s.measure(ctx, lab, probe, e)
+		if err != nil {
+			return fmt.Errorf("%s: %w", e, err)
+		}
+		tell(e, outage)
+	}
+	return nil
+}
+
+// serve answers with the host's name, in the host's network.
+func serve(lab *hosts.Lab, host string) (*http.Server, error) {
+	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, host) })}
+	return server, hosts.Inside(lab.Init(host), func() error {
+		listener, err := net.Listen("tcp4", fmt.Sprint(":", service.Port()))
+		if err == nil {
+			go server.Serve(listener)
+		}
+		return err
+	})
+}
+
+func (s setup) measure(ctx context.Context, lab *hosts.Lab, probe *hosts.Probe, e event) (time.Duration, error) {
+	holder, err := awaitHolder(ctx, probe, func(host string) bool { return s.ready(ctx, lab, host) })
+	if err != nil {
+		return 0, fmt.Errorf("before it: %w", err)
+	}
+	since := time.Now()
+	switch e {
+	case moved:
+		err = s.move(ctx, lab, holder)
+	case stopped:
+		_, err = lab.Exec(ctx, holder, "systemctl", "stop", s.unit())
+	case killed:
+		err = lab.Kill(holder)
+	}
+	if err == nil {
+		_, err = awaitHolder(ctx, probe, func(host string) bool { return host != holder })
+	}
+	outage := longestGap(probe.Answers(), since)
+	if err == nil && e == stopped {
+		_, err = lab.Exec(ctx, holder, "systemctl", "start", s.unit())
+	}
+	return outage, err
+}
+
+// awaitHolder waits until one host has given all answers for a second, and is acceptable.
+func awaitHolder(ctx context.Context, probe *hosts.Probe, acceptable func(host string) bool) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	defer cancel()
+	var holder string
+	var since time.Time
+	for {
+		answer, err := probe.AwaitAnswer(ctx, time.Now())
+		switch {
+		case err != nil:
+			return "", fmt.Errorf("no host holds the address steadily (the last was %q): %w", holder, err)
+		case answer.Text == holder && time.Since(since) < time.Second:
+		case answer.Text == holder && acceptable(holder):
+			return holder, nil
+		default:
+			holder, since = answer.Text, time.Now()
+		}
+	}
+}
+
+// longestGap is the longest time between two answers that ends after a moment.
+func longestGap(answers []hosts.Answer, since time.Time) (gap time.Duration) {
+	answers = slices.SortedFunc(slices.Values(answers), func(a, b hosts.Answer) int { return a.At.Compare(b.At) })
+	for i := 1; i < len(answers); i++ {
+		if answers[i].At.After(since) {
+			gap = max(gap, answers[i].At.Sub(answers[i-1].At))
+		}
+	}
+	return gap
+}
