@@ -97,7 +97,7 @@ func (k keepalived) start(ctx context.Context, lab *hosts.Lab) error {
 // ready waits for the host with the highest priority to preempt the others.
 func (keepalived) ready(_ context.Context, lab *hosts.Lab, holder string) bool {
 	for _, host := range lab.Hosts() {
-		if handicap, _ := lab.Read(host, "/run/handicap"); string(handicap) != "100\n" {
+		if handicap, _ := os.ReadFile(lab.Path(host, "/run/handicap")); string(handicap) != "100\n" {
 			return host == holder
 		}
 	}

@@ -23,7 +23,7 @@ func (t *translator) mail() {
 		return
 	}
 	if relay == nil || !wanted {
-		t.remark(list, `alert "mail" "admins" { … }`, "notification_email is left out: without smtp_server and smtp_alert, keepalived sent no mail. To get some, add:")
+		t.remark(list, `alert "mail" "admins" { … }`, "notification_email is left out: keepalived sent no mail, which takes both smtp_server and smtp_alert. To get some, add:")
 		return
 	}
 	b := newBlock("alert", "mail", t.name("notification_email", list))

@@ -147,8 +147,8 @@ func (t *translator) virtualServer(s service, protocol string) {
 		return
 	}
 	t.output[s.statement] = append(t.output[s.statement], b)
-	t.remark(s.statement, fmt.Sprintf(`resource "vip" "NAME" { ip = %q }`, s.listen.Addr()), "%s: no vrrp_instance has this address, and the virtual server "+
-		"runs on one node only. Put it into a group after:", s)
+	t.remark(s.statement, `resource "vip" "NAME" { ip = "ADDRESS" }`, "%s: no vrrp_instance has its address, and a virtual server "+
+		"runs on one node only. Put it into a group, after:", s)
 }
 
 // forwarding translates lb_kind. With NAT, IPVS leaves the client's address, so the servers answer through the director.
