@@ -201,11 +201,15 @@ func readLinks() ([]iface, error) {
 	}
 	table := make([]iface, 0, len(links))
 	for _, l := range links {
-		a := l.Attrs()
-		table = append(table, iface{index: a.Index, name: a.Name, mac: a.HardwareAddr, flags: a.RawFlags})
+		table = append(table, ifaceOf(l))
 	}
 	slices.SortFunc(table, func(a, b iface) int { return a.index - b.index })
 	return table, nil
+}
+
+func ifaceOf(l netlink.Link) iface {
+	a := l.Attrs()
+	return iface{index: a.Index, name: a.Name, mac: a.HardwareAddr, flags: a.RawFlags}
 }
 
 func undisturbed[T any](dump func() (T, error)) (out T, err error) {

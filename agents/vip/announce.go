@@ -4,7 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"time"
+
+	"github.com/vishvananda/netlink"
+	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/sys/unix"
 )
 
 // repeats are the times after the first announcement at which it is repeated. The early ones
@@ -57,6 +62,11 @@ func (a *Agent) Announce(ctx context.Context) error {
 func (c *claim) announce() error {
 	c.silence()
 	a, cfg := c.agent, c.cfg
+	if cfg.mac == nil {
+		cfg.iface = c.place.iface.name
+	} else {
+		cfg.iface = cfg.macvlan()
+	}
 	err := a.announceOnce(cfg)
 	ctx, cancel := context.WithCancel(a.life)
 	done := make(chan struct{})
@@ -82,23 +92,36 @@ func (a *Agent) repeat(ctx context.Context, cfg config) {
 	}
 }
 
-// announceOnce announces the address from the interface that has it now.
+// announceOnce announces the address from cfg.iface.
 //
 // Invariant: an address that is not here is not announced. Somebody may have moved it by hand,
 // and the announcement would draw its traffic to this node.
 func (a *Agent) announceOnce(cfg config) error {
-	table, err := a.tables.read(cfg.ip)
+	link, err := netlink.LinkByName(cfg.iface) // its MAC may have changed, as a bond's does
 	if err != nil {
+		return fmt.Errorf("interface %s: %w", cfg.iface, err)
+	}
+	i := ifaceOf(link)
+	if held, err := a.holds(i, cfg.ip); !held {
 		return err
 	}
-	if cfg.mac != nil {
-		cfg.iface = cfg.macvlan()
+	return a.speaker.announce(i, cfg.ip)
+}
+
+// holds says whether an interface has an address, without reading all addresses anew: the IPv4
+// table is kept, and the kernel can be asked for a single IPv6 address.
+func (a *Agent) holds(i iface, ip netip.Addr) (bool, error) {
+	if ip.Is4() {
+		table, err := a.tables.read(ip)
+		return len(config{ip: ip, iface: i.name}.holders(table)) > 0, err
 	}
-	here := cfg.holders(table)
-	if len(here) == 0 {
-		return nil
+	req := nl.NewNetlinkRequest(unix.RTM_GETADDR, 0)
+	addressMessage(req, i.index, netip.PrefixFrom(ip, 0))
+	_, err := req.Execute(unix.NETLINK_ROUTE, unix.RTM_NEWADDR)
+	if errors.Is(err, unix.EADDRNOTAVAIL) {
+		return false, nil
 	}
-	return a.speaker.announce(here[0].iface, cfg.ip)
+	return err == nil, err
 }
 
 // silence ends the announcements and waits for their end.

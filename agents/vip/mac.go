@@ -128,7 +128,7 @@ func (a *Agent) addMacvlan(cfg config, lower iface) (iface, error) {
 	if err != nil {
 		return iface{}, fmt.Errorf("parameter mac: cannot set up %s with %s above %s: %w", name, cfg.mac, lower.name, err)
 	}
-	return iface{index: link.Attrs().Index, name: name}, nil
+	return ifaceOf(link), nil
 }
 
 // separateARP makes the macvlan and the interface below it speak for their own addresses only.

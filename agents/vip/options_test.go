@@ -155,6 +155,26 @@ func TestWhatIsRemovedIsSeenAndPutBack(t *testing.T) {
 	expectRun(t, a, req, agents.Stop, "ok")
 }
 
+// The kernel deletes the routes of an interface that is set down, and tells nobody.
+func TestRoutesReturnWithTheLink(t *testing.T) {
+	s := newSegment(t)
+	a := newAgent(t)
+	req := request(map[string]string{"ip": "10.77.0.126", "routes": "10.6.0.0/16 via 10.77.0.2", "check-link": "false"})
+	expectRun(t, a, req, agents.Start, "ok")
+	events := watching(t, a, req)
+	lan, err := netlink.LinkByName("lan0")
+	s.check(err)
+	s.check(netlink.LinkSetDown(lan))
+	s.check(netlink.LinkSetUp(lan))
+	if got := next(t, events); !strings.HasSuffix(got, "; put back") { // the watch has tried while the link was down
+		if then := next(t, events); !strings.HasSuffix(then, "; put back") {
+			t.Errorf("got %q, then %q", got, then)
+		}
+	}
+	expectRun(t, a, req, agents.Monitor, "ok")
+	expectRun(t, a, req, agents.Stop, "ok")
+}
+
 func TestFailedStartLeavesNothing(t *testing.T) {
 	s := newSegment(t)
 	a := newAgent(t)
@@ -216,16 +236,20 @@ func TestNeighboursSeeTheVirtualMAC(t *testing.T) {
 
 // After a healed split the neighbours are told again, but never of an address that has left.
 func TestOnlyWhatIsHereIsAnnounced(t *testing.T) {
+	t.Run("IPv4", func(t *testing.T) { testAnnounce(t, "10.77.0.122", "10.77.0.123", "/24") })
+	t.Run("IPv6", func(t *testing.T) { testAnnounce(t, "fd77::122", "fd77::123", "/64") })
+}
+
+func testAnnounce(t *testing.T, left, held, prefix string) {
 	s := newSegment(t)
 	a := newAgent(t)
 	lan, err := netlink.LinkByName("lan0")
 	s.check(err)
-	const left, held = "10.77.0.122", "10.77.0.123"
 	for _, ip := range []string{left, held} {
 		expectRun(t, a, request(map[string]string{"ip": ip}), agents.Start, "ok")
 		a.claim(testAddr(ip)).silence()
 	}
-	s.check(changeAddress(netlink.AddrDel, lan, left+"/24"))
+	s.check(changeAddress(netlink.AddrDel, lan, left+prefix))
 	learnt := func(ip string) (mac string) {
 		s.inFar(func() (err error) { mac, err = neighbour(ip); return err })
 		return mac

@@ -137,6 +137,7 @@ func (w *watch) look(ctx context.Context) {
 	}
 	here := w.cfg.holders(table)
 	if len(here) == 0 {
+		w.incomplete = false
 		w.missing(table, removal{who: who, known: known, at: seen})
 		return
 	}
@@ -168,15 +169,14 @@ func (w *watch) restore(now time.Time) {
 		w.incomplete = false
 		return
 	}
-	if w.incomplete { // what a failed attempt did to the tables must not lead to the next one
-		return
-	}
 	err = fmt.Errorf("it happened %d times in a minute", maxRepairs)
 	if c.mayRepair(now) {
 		err = w.agent.complete(w.cfg, c.place, true)
 	}
-	if w.incomplete = err != nil; w.incomplete {
+	if err != nil && !w.incomplete {
 		w.tell("%s was removed or changed, and is not put back: %v", with.lacking[0], err)
+	}
+	if w.incomplete = err != nil; w.incomplete {
 		return
 	}
 	w.tell("%s was removed or changed; put back", with.lacking[0])
