@@ -1,0 +1,70 @@
+package balance
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strconv"
+	"strings"
+
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
+)
+
+// Advice lists what on this node would keep the service from working well, each with its remedy.
+// The agent changes no setting of the machine itself.
+func Advice(s Service) []string {
+	var advice, unreachable []string
+	remote := s.Clone != ""
+	servers := s.Servers
+	if s.Sorry != nil {
+		servers = append([]Server{*s.Sorry}, servers...)
+	}
+	for _, server := range servers {
+		routes, err := netlink.RouteGet(server.Address.AsSlice())
+		if errors.Is(err, unix.ENETUNREACH) || errors.Is(err, unix.EHOSTUNREACH) {
+			unreachable = append(unreachable, fmt.Sprintf("%s (%s)", server.Name, server.Address))
+		}
+		remote = remote || len(routes) == 0 || routes[0].Type != unix.RTN_LOCAL
+	}
+	if n := len(unreachable); n > 3 {
+		unreachable = append(unreachable[:3], fmt.Sprintf("and %d more", n-3))
+	}
+	if len(unreachable) > 0 {
+		advice = append(advice, "this node has no route to the server "+strings.Join(unreachable, ", ")+": correct the address, or add a route")
+	}
+	return append(advice, settingsAdvice(s, remote, os.DirFS("/proc/sys"))...)
+}
+
+// settingsAdvice judges the kernel's settings. remote says that some server is on another machine.
+// A setting that does not exist belongs to a module that is not loaded yet, and is passed over.
+func settingsAdvice(s Service, remote bool, sysctl fs.FS) []string {
+	number := func(name string) int {
+		text, _ := fs.ReadFile(sysctl, strings.ReplaceAll(name, ".", "/"))
+		n, err := strconv.Atoi(strings.TrimSpace(string(text)))
+		if err != nil {
+			return -1
+		}
+		return n
+	}
+	var advice []string
+	needs := func(needed bool, name, otherwise string) {
+		if needed && number(name) == 0 {
+			advice = append(advice, fmt.Sprintf("%s: set %s = 1", otherwise, name))
+		}
+	}
+	nat := s.Method == table.NAT
+	const off = "forwarding is off, so servers on other machines get no connections"
+	needs(nat && remote && s.Address.Is4(), "net.ipv4.ip_forward", off)
+	needs(nat && remote && s.Address.Is6(), "net.ipv6.conf.all.forwarding", off)
+	needs(nat, "net.netfilter.nf_conntrack_tcp_loose", "connections will not outlive a change of director, and clients of a failed server will hang")
+	needs(!nat, "net.ipv4.vs.expire_nodest_conn", "clients of a failed server will hang instead of getting a reset")
+	const limit = "net.netfilter.nf_conntrack_max"
+	if used, most := number("net.netfilter.nf_conntrack_count"), number(limit); nat && most > 0 && used*5 >= most*4 {
+		advice = append(advice, fmt.Sprintf("the table of tracked connections is %d %% full, and a full one drops new connections: raise %s above %d", used*100/most, limit, most))
+	}
+	return advice
+}

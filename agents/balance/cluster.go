@@ -1,0 +1,46 @@
+package balance
+
+import "context"
+
+// Cluster is what a director needs of the cluster's state. Only Record may block.
+type Cluster interface {
+	// Instances gives the name and address of each node on which a clone runs now. The connections
+	// to a node that leaves this list are reset.
+	Instances(clone string) []Server
+	// Settings are those of the operators, by server name. Expired drains are left out.
+	Settings(resource string) map[string]Setting
+	// Verdicts are those in the replicated log, by server name.
+	Verdicts(resource string) map[string]Verdict
+	// Record replaces the verdicts in the log. It may fail or block without quorum.
+	Record(ctx context.Context, resource string, all map[string]Verdict) error
+	// Changed is closed at the next change of the cluster's state.
+	Changed() <-chan struct{}
+}
+
+// Setting is what an operator has set for one server.
+type Setting struct {
+	Drained bool `json:"drained,omitempty"`
+	Weight  *int `json:"weight,omitempty"` // nil: as configured
+}
+
+// Verdict is what the checks say of a server. A server that has not been judged yet has none.
+type Verdict struct {
+	Good  bool   `json:"good"`
+	Since int64  `json:"since"` // Unix milliseconds
+	Why   string `json:"why,omitempty"`
+}
+
+// Join connects the agent to the cluster's state, which must be up to date. Until then a virtual
+// server that was found running goes by what this node knew last.
+func (a *Agent) Join(c Cluster) {
+	a.joined.Store(&c)
+	a.poke("")
+}
+
+// cluster is nil before Join.
+func (a *Agent) cluster() Cluster {
+	if c := a.joined.Load(); c != nil {
+		return *c
+	}
+	return nil
+}

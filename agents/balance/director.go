@@ -1,0 +1,239 @@
+package balance
+
+import (
+	"context"
+	"io"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents/balance/internal/nft"
+	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
+)
+
+// director keeps the kernel's table of one running virtual server up to date. The resource's lock
+// guards its fields.
+type director struct {
+	*resource
+	ctx        context.Context // ends with the stop
+	end        context.CancelFunc
+	judge      *judge
+	unrecorded chan struct{} // the verdicts may differ from those in the log
+	inherited  atomic.Bool   // the verdicts in the log have been read
+
+	service   Service
+	instances []Server
+	settings  map[string]Setting
+
+	status    Status          // what applied was made from
+	applied   table.Table     // what we last gave the kernel
+	condition table.Condition // of the kernel's table, compared with applied
+	cutter    cutter
+	guard     io.Closer // nil if there is none
+	guarded   []Listen  // the ports for which a guard was last asked
+	written   string    // the memo on disk
+
+	quorate bool   // the quorum has been reached since the start
+	told    string // the last health that the watch was told of
+}
+
+// direct makes this node the director, beginning with what the memo says.
+func (r *resource) direct(s Service, m memo) *director {
+	d := &director{resource: r, unrecorded: make(chan struct{}, 1), service: s, instances: m.Instances, settings: m.Settings, applied: m.Table}
+	d.ctx, d.end = context.WithCancel(r.agent.life)
+	d.judge = newJudge(m.Verdicts, func() { signal(r.wake) })
+	r.director = d
+	r.agent.background(d.run)
+	r.agent.background(func() { d.record(d.ctx) })
+	return d
+}
+
+// dismiss ends the director's work, if there is one, and leaves the table as it is.
+func (r *resource) dismiss() {
+	if d := r.director; d != nil {
+		d.end()
+		d.judge.running.Wait()
+		d.dropGuard()
+		r.director = nil
+	}
+	r.agent.mu.Lock()
+	defer r.agent.mu.Unlock()
+	delete(r.agent.checks, r.name)
+}
+
+// run updates after every change, and once a second, since a drain expires without one.
+func (d *director) run() {
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	for complained := ""; d.acquire(d.ctx) == nil; {
+		var changed <-chan struct{}
+		if c := d.agent.cluster(); c != nil {
+			changed = c.Changed()
+		}
+		if d.ctx.Err() != nil {
+			d.release()
+			return
+		}
+		if err := d.update(false); err == nil {
+			complained = ""
+		} else if err.Error() != complained {
+			complained = err.Error()
+			d.agent.log.Warn("cannot update a virtual server; trying again every second", "resource", d.name, "error", err)
+			d.tell(false, "%v", err)
+		}
+		d.release()
+		select {
+		case <-d.ctx.Done():
+		case <-d.wake:
+		case <-changed:
+		case <-tick.C:
+		}
+	}
+}
+
+// plan gathers the inputs and decides.
+func (d *director) plan() (Status, memo) {
+	if c := d.agent.cluster(); c != nil {
+		if !d.inherited.Load() {
+			d.judge.inherit(c.Verdicts(d.name))
+		}
+		defer d.inherited.Store(true)
+		d.settings = c.Settings(d.name)
+		var instances []Server
+		if d.service.Clone != "" {
+			instances = c.Instances(d.service.Clone)
+		}
+		d.cutter.noteDeparted(d.service.Members(d.instances), d.service.Members(instances))
+		d.instances = instances
+	}
+	members := d.service.Members(d.instances)
+	d.judge.follow(d.ctx, d.service, members)
+	verdicts := d.judge.all()
+	st := d.service.Decide(members, d.settings, verdicts)
+	return st, memo{Table: d.service.tableFor(st), Instances: d.instances, Settings: d.settings, Verdicts: verdicts}
+}
+
+// enforce gives the kernel the wanted table, whatever it has.
+func (d *director) enforce() error {
+	st, want := d.plan()
+	return d.apply(st, want, true)
+}
+
+// update follows changes of the servers, and repairs the table if the watch allows it. It reads the
+// kernel's table if look is set or there is a reason to.
+//
+// A table that somebody else changed, and that we may not repair, is not touched at all.
+func (d *director) update(look bool) error {
+	defer signal(d.unrecorded)
+	st, want := d.plan()
+	before, changed := d.condition, !want.Table.Equal(d.applied)
+	if d.suspect.Swap(false) || look || changed || before != table.Intact {
+		condition, err := d.agent.kernel(d.applied.Method).Inspect(d.name, d.applied)
+		if err != nil {
+			d.suspect.Store(true)
+			return err
+		}
+		d.condition = condition
+	}
+	found := d.condition
+	if found != table.Intact && !d.mayRepair() {
+		if found != before {
+			d.tell(false, "%s", d.damage(found))
+		}
+		d.dropGuard()
+		return nil
+	}
+	if err := d.apply(st, want, changed || found != table.Intact); err != nil {
+		return err
+	}
+	if found != table.Intact {
+		d.tell(true, "%s; it was put back", d.damage(found))
+	}
+	return nil
+}
+
+// apply writes the table if it has to, and does what follows from it.
+func (d *director) apply(st Status, want memo, write bool) error {
+	k := d.agent.kernel(want.Table.Method)
+	if write {
+		if err := k.Apply(d.name, want.Table); err != nil {
+			return err
+		}
+		if err := d.removePorts(want.Table); err != nil {
+			return err
+		}
+	}
+	d.cutter.noteChange(d.applied, want.Table, st)
+	d.status, d.applied, d.condition = st, want.Table, table.Intact
+	d.raiseGuard()
+	if cuts := d.cutter.due(d.someoneServes()); len(cuts) > 0 {
+		if err := k.Cut(d.applied, cuts); err != nil {
+			d.agent.log.Warn("cannot end the connections of a failed server", "resource", d.name, "error", err)
+		}
+	}
+	d.writeMemo(want)
+	d.noteHealth()
+	return nil
+}
+
+// removePorts deletes the IPVS services of ports that are no longer wanted. An nftables table is
+// replaced as a whole.
+func (d *director) removePorts(want table.Table) error {
+	if want.Method == table.NAT {
+		return nil
+	}
+	gone := d.applied
+	gone.Listen = nil
+	for _, l := range d.applied.Listen {
+		for _, port := range l.Ports() {
+			if !want.Listens(l.Protocol, port) {
+				gone.Listen = append(gone.Listen, Listen{Protocol: l.Protocol, First: port, Last: port})
+			}
+		}
+	}
+	return d.agent.lvs.Remove(d.name, gone)
+}
+
+// raiseGuard protects connections from a flush of the ruleset, where the kernel can do that.
+func (d *director) raiseGuard() {
+	if d.applied.Method != table.NAT || slices.Equal(d.guarded, d.applied.Listen) {
+		return
+	}
+	d.dropGuard()
+	guard, err := d.agent.nft.Guard(d.name, d.applied)
+	if err != nil {
+		d.agent.log.Warn("'nft flush ruleset' will reset busy connections; preventing that needs Linux 5.12", "resource", d.name, "error", err)
+	}
+	d.guard, d.guarded = guard, d.applied.Listen
+}
+
+func (d *director) dropGuard() {
+	if d.guard != nil {
+		_ = d.guard.Close() // if the deletion fails, the table goes with its socket
+	}
+	d.guard, d.guarded = nil, nil
+}
+
+// someoneServes reports whether clients are better off after a reset. It is false while the servers
+// in rotation fail their checks too: then the check may be wrong, and all-failed will keep them all.
+func (d *director) someoneServes() bool {
+	if d.service.AllFailed != Keep || d.status.Fallback != "" {
+		return d.status.Fallback != Keep
+	}
+	return slices.ContainsFunc(d.status.Servers, func(s ServerStatus) bool {
+		complaint, answered := d.judge.complaint(s.Name)
+		return s.InRotation && answered && complaint == nil
+	})
+}
+
+// damage says what somebody did to the table.
+func (d *director) damage(c table.Condition) string {
+	what := "the nftables table " + nft.Prefix + d.name
+	if d.applied.Method != table.NAT {
+		what = "the IPVS service on " + d.applied.Address.String()
+	}
+	if c == table.Absent {
+		return what + " was removed by somebody else"
+	}
+	return what + " was changed by somebody else"
+}

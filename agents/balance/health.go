@@ -1,0 +1,82 @@
+package balance
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
+)
+
+// describe is the status with the latest answers of the checks.
+func (d *director) describe() Status {
+	st := d.status
+	st.Servers = slices.Clone(st.Servers)
+	for i, s := range st.Servers {
+		if answer, _ := d.judge.complaint(s.Name); answer != nil {
+			st.Servers[i].Answer = answer.String()
+		}
+	}
+	if st.Sorry != nil {
+		st.Sorry = new(*st.Sorry)
+	}
+	return st
+}
+
+// health is the monitor's result for an intact table.
+//
+// The resource fails when it loses its quorum, not because it lacks it. After the recovery it starts
+// below the quorum, from the verdicts in the log, and is only degraded until it has reached the quorum
+// again. So an outage of the servers costs one restart or move, and the checks keep running.
+func (d *director) health() agents.Result {
+	st := d.status
+	count := fmt.Sprintf("%d of %d servers are good", st.Good, len(st.Servers))
+	notFailed := 0
+	for _, s := range st.Servers {
+		if s.State != Failed {
+			notFailed++
+		}
+	}
+	switch {
+	case notFailed < st.Quorum && d.quorate:
+		return outcome.Of(agents.ErrGeneric, "%s, and quorum is %d%s", count, st.Quorum, st.firstFailure())
+	case notFailed < st.Quorum:
+		return outcome.Of(agents.Degraded, "%s, and quorum is %d%s", count, st.Quorum, st.firstFailure())
+	case st.Fallback != "":
+		return outcome.Of(agents.Degraded, "no server is available; new connections %s%s", fallbackEffects[st.Fallback], st.firstFailure())
+	}
+	for _, s := range st.Servers {
+		if answer, _ := d.judge.complaint(s.Name); answer != nil && answer.Unable {
+			return outcome.Of(agents.Degraded, "the server %s cannot be checked: %s", s.Name, answer)
+		}
+	}
+	return outcome.OK()
+}
+
+var fallbackEffects = map[Fallback]string{
+	Keep: "go to those that failed last", Sorry: "go to the sorry server", Refuse: "are refused",
+}
+
+func (st Status) firstFailure() string {
+	for _, s := range st.Servers {
+		if s.State == Failed {
+			return fmt.Sprintf(" (%s: %s)", s.Name, s.Reason)
+		}
+	}
+	return ""
+}
+
+// noteHealth has the monitor run when its result would change.
+func (d *director) noteHealth() {
+	d.quorate = d.quorate || d.status.Good >= d.status.Quorum
+	result := d.health()
+	before := d.told
+	d.told = result.Code.String() + string(d.status.Fallback)
+	switch {
+	case before == "" || before == d.told:
+	case result.Code == agents.OK:
+		d.tell(false, "%d of %d servers are good", d.status.Good, len(d.status.Servers))
+	default:
+		d.tell(false, "%s", result.Reason)
+	}
+}

@@ -1,0 +1,94 @@
+package nft
+
+import (
+	"encoding/binary"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/google/nftables"
+	"github.com/google/nftables/expr"
+	"github.com/mdlayher/netlink"
+	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
+)
+
+const (
+	guardPrefix = "holdfast.guard-"
+	tableOwned  = 0x2 // NFT_TABLE_F_OWNER, since Linux 5.12
+)
+
+// Guard protects a virtual server's clients between a "flush ruleset" and the repair.
+//
+// When its last NAT chain goes, the kernel stops translating established connections too, and the
+// director answers their packets with resets. The guard is a table that belongs to our socket, which
+// a flush leaves alone. Its empty NAT chain keeps the translation going. Its rules drop new
+// connections that nothing has translated, so that the client tries again instead of being refused.
+//
+// The kernel removes the table when the guard is closed or the process ends.
+func (k *Kernel) Guard(name string, t table.Table) (io.Closer, error) {
+	var socket *netlink.Conn
+	keep := func(c *netlink.Conn) error { socket = c; return prepare(c) }
+	c, err := nftables.New(nftables.AsLasting(), nftables.WithNetNSFd(k.Namespace), nftables.WithSockOptions(keep))
+	if err != nil {
+		return nil, explain(err)
+	}
+	guard := &nftables.Table{Family: nftables.TableFamilyINet, Name: guardPrefix + name}
+	var drops []rule
+	for _, l := range t.Listen {
+		drops = append(drops, newBuilder(t).dropping("wait for the repair of", l, expr.CtStateBitNEW|expr.CtStateBitINVALID))
+	}
+	if err = addOwnedTable(socket, guard.Name); err == nil {
+		addChains(c, guard, []chain{
+			hooked("prerouting", nftables.ChainTypeNAT, nftables.ChainHookPrerouting, *nftables.ChainPriorityNATDest-1, nil),
+			hooked("input", nftables.ChainTypeFilter, nftables.ChainHookInput, *nftables.ChainPriorityFilter-1, drops),
+		})
+		err = c.Flush()
+	}
+	if err != nil {
+		socket.Close()
+		return nil, fmt.Errorf("cannot add the nftables table %s: %w", guard.Name, err)
+	}
+	return ownedTable{socket, guard.Name}, nil
+}
+
+// ownedTable is a table with the socket that owns it.
+type ownedTable struct {
+	socket *netlink.Conn
+	name   string
+}
+
+// Close deletes the table. Closing the socket would not be enough while a child process, between
+// fork and exec, has a copy of it.
+func (o ownedTable) Close() error {
+	defer o.socket.Close()
+	if err := o.socket.SetDeadline(time.Now().Add(patience)); err != nil {
+		return err
+	}
+	return commit(o.socket, unix.NFT_MSG_DELTABLE, 0, netlink.Attribute{Type: unix.NFTA_TABLE_NAME, Data: []byte(o.name + "\x00")})
+}
+
+// addOwnedTable sends the transaction itself, because the library cannot set a table's flags.
+func addOwnedTable(c *netlink.Conn, name string) error {
+	return commit(c, unix.NFT_MSG_NEWTABLE, netlink.Create,
+		netlink.Attribute{Type: unix.NFTA_TABLE_NAME, Data: []byte(name + "\x00")},
+		netlink.Attribute{Type: unix.NFTA_TABLE_FLAGS, Data: binary.BigEndian.AppendUint32(nil, tableOwned)})
+}
+
+// commit sends a transaction of one message.
+func commit(c *netlink.Conn, kind int, flags netlink.HeaderFlags, attributes ...netlink.Attribute) error {
+	data, err := netlink.MarshalAttributes(attributes)
+	if err != nil {
+		return err
+	}
+	mark := func(kind netlink.HeaderType) netlink.Message {
+		return netlink.Message{Header: netlink.Header{Type: kind, Flags: netlink.Request}, Data: []byte{0, 0, 0, unix.NFNL_SUBSYS_NFTABLES}}
+	}
+	change := message(kind, flags|netlink.Acknowledge, unix.NFPROTO_INET, data)
+	if _, err := c.SendMessages([]netlink.Message{mark(unix.NFNL_MSG_BATCH_BEGIN), change, mark(unix.NFNL_MSG_BATCH_END)}); err != nil {
+		return err
+	}
+	_, err = c.Receive()
+	return err
+}

@@ -1,0 +1,65 @@
+package table
+
+import (
+	"hash/fnv"
+	"math"
+	"net/netip"
+)
+
+// Size is the number of slots. It does not grow with the number of servers, because another size
+// would send nearly every client to another server.
+const Size = 4093
+
+// Slots maps each slot to a server. A slot without a server holds the zero value.
+type Slots [Size]netip.AddrPort
+
+// Slots gives each slot to the target with the best score for it (weighted rendezvous hashing).
+//
+// Invariant: a score depends only on the slot and the target itself. So a change of one target
+// moves slots only to or from that target.
+//
+// Directors of different versions must agree, so the scores may never change.
+func (t Table) Slots() *Slots {
+	var slots Slots
+	var best [Size]float64
+	for _, target := range t.Targets {
+		if target.Weight <= 0 {
+			continue
+		}
+		name := fnv.New64a()
+		name.Write([]byte(target.Address.String()))
+		seed := name.Sum64()
+		for i := range slots {
+			if s := float64(target.Weight) / -math.Log(uniform(seed, uint64(i))); s > best[i] {
+				best[i], slots[i] = s, target.Address
+			}
+		}
+	}
+	return &slots
+}
+
+// uniform is the nth number of the SplitMix64 sequence of a seed, scaled to lie between 0 and 1.
+func uniform(seed, n uint64) float64 {
+	x := seed + (n+1)*0x9e3779b97f4a7c15
+	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
+	x = (x ^ x>>27) * 0x94d049bb133111eb
+	x ^= x >> 31
+	return (float64(x>>12) + 0.5) / (1 << 52)
+}
+
+// Change gives one slot to another server. From or To is the zero value for an empty slot.
+type Change struct {
+	Slot     int
+	From, To netip.AddrPort
+}
+
+// Diff lists the changes that turn have into want.
+func Diff(have, want *Slots) []Change {
+	var changes []Change
+	for i := range want {
+		if have[i] != want[i] {
+			changes = append(changes, Change{Slot: i, From: have[i], To: want[i]})
+		}
+	}
+	return changes
+}

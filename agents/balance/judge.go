@@ -1,0 +1,168 @@
+package balance
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/check"
+)
+
+// judge runs the checks of one virtual server and keeps the verdicts.
+type judge struct {
+	changed func() // called when a verdict changes; it must not block
+	running sync.WaitGroup
+
+	mu       sync.Mutex
+	servers  map[string]*subject
+	verdicts map[string]Verdict
+}
+
+// subject is one server under its checks.
+type subject struct {
+	target check.Target
+	probes map[string]*probe // by the check's text
+}
+
+// probe is one check of one server.
+//
+// A new probe does not know whether the server was good. So it follows both assumptions, and has
+// a result once they agree. Until then the server keeps the verdict that it had.
+type probe struct {
+	stop          context.CancelFunc
+	ifGood, ifNot check.Health
+	last          *check.Answer
+}
+
+func newJudge(verdicts map[string]Verdict, changed func()) *judge {
+	j := &judge{changed: changed, servers: map[string]*subject{}, verdicts: map[string]Verdict{}}
+	maps.Copy(j.verdicts, verdicts)
+	return j
+}
+
+// follow starts and ends probes so that each member has the service's checks. Probes that stay
+// keep their count of answers. They all end with ctx.
+func (j *judge) follow(ctx context.Context, s Service, members []Server) {
+	checks := map[string]check.Check{}
+	for _, c := range s.Checks {
+		checks[c.String()] = c
+	}
+	targets := map[string]check.Target{}
+	for _, m := range members {
+		if len(checks) > 0 && s.reaches(m) {
+			targets[m.Name] = s.Target(m)
+		}
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for name, server := range j.servers {
+		if server.target != targets[name] {
+			server.keepOnly(nil)
+			delete(j.servers, name)
+			if server.target.Host != targets[name].Host { // the verdict was on another machine
+				delete(j.verdicts, name)
+			}
+		}
+	}
+	maps.DeleteFunc(j.verdicts, func(name string, _ Verdict) bool { return targets[name] == check.Target{} })
+	for name, target := range targets {
+		if j.servers[name] == nil {
+			j.servers[name] = &subject{target: target, probes: map[string]*probe{}}
+		}
+		j.servers[name].keepOnly(checks)
+		for text, c := range checks {
+			if j.servers[name].probes[text] == nil {
+				j.servers[name].probes[text] = j.start(ctx, name, c, target)
+			}
+		}
+	}
+}
+
+func (s *subject) keepOnly(checks map[string]check.Check) {
+	for text, p := range s.probes {
+		if _, wanted := checks[text]; !wanted {
+			p.stop()
+			delete(s.probes, text)
+		}
+	}
+}
+
+func (j *judge) start(ctx context.Context, name string, c check.Check, target check.Target) *probe {
+	ctx, stop := context.WithCancel(ctx)
+	p := &probe{stop: stop, ifGood: check.Health{Good: true}}
+	j.running.Go(func() {
+		tick := time.NewTicker(c.Interval)
+		defer tick.Stop()
+		for ctx.Err() == nil {
+			answer := c.Run(ctx, target)
+			j.mu.Lock()
+			if ctx.Err() == nil {
+				p.ifGood, p.ifNot, p.last = p.ifGood.After(answer, c), p.ifNot.After(answer, c), &answer
+				j.weigh(name)
+			}
+			j.mu.Unlock()
+			select {
+			case <-ctx.Done():
+			case <-tick.C:
+			}
+		}
+	})
+	return p
+}
+
+// weigh changes a server's verdict if one check has failed or all have passed. j.mu is held.
+func (j *judge) weigh(name string) {
+	verdict, passed := Verdict{Good: true}, true
+	for _, p := range j.servers[name].probes {
+		if !p.ifGood.Good {
+			verdict = Verdict{Why: p.ifGood.Why}
+		}
+		passed = passed && p.ifNot.Good
+	}
+	old, judged := j.verdicts[name]
+	if verdict.Good && !passed || judged && old.Good == verdict.Good {
+		return
+	}
+	verdict.Since = time.Now().UnixMilli()
+	j.verdicts[name] = verdict
+	j.changed()
+}
+
+// inherit takes over the verdicts of servers that have none yet.
+func (j *judge) inherit(verdicts map[string]Verdict) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for name, v := range verdicts {
+		if _, judged := j.verdicts[name]; !judged {
+			j.verdicts[name] = v
+		}
+	}
+}
+
+func (j *judge) all() map[string]Verdict {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return maps.Clone(j.verdicts)
+}
+
+// complaint returns the latest answer of a check of the server that did not pass, or nil. answered
+// is false while a check has yet to answer.
+func (j *judge) complaint(name string) (answer *check.Answer, answered bool) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	server := j.servers[name]
+	if server == nil {
+		return nil, true
+	}
+	answered = true
+	for _, text := range slices.Sorted(maps.Keys(server.probes)) {
+		if last := server.probes[text].last; last == nil {
+			answered = false
+		} else if !last.OK && answer == nil {
+			answer = last
+		}
+	}
+	return answer, answered
+}

@@ -1,0 +1,60 @@
+package balance
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"net/url"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"github.com/google/renameio/v2"
+
+	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
+)
+
+// memo is what a director knew last. It is kept in the run directory from start to stop, so that a
+// restarted daemon computes the same table before it has heard from the cluster.
+type memo struct {
+	Table     table.Table        `json:"table"`
+	Instances []Server           `json:"instances,omitempty"`
+	Settings  map[string]Setting `json:"settings,omitempty"`
+	Verdicts  map[string]Verdict `json:"verdicts,omitempty"`
+}
+
+func (r *resource) memoPath() string {
+	return filepath.Join(r.agent.dir, url.PathEscape(r.name)+".json")
+}
+
+// readMemo returns nil if there is no usable memo.
+func (r *resource) readMemo() *memo {
+	var m memo
+	text, err := os.ReadFile(r.memoPath())
+	if err != nil || json.Unmarshal(text, &m) != nil || !m.Table.Address.IsValid() {
+		return nil
+	}
+	return &m
+}
+
+// writeMemo only warns if it fails, since traffic does not depend on the memo.
+func (d *director) writeMemo(m memo) {
+	text, err := json.Marshal(m)
+	if string(text) == d.written {
+		return
+	}
+	d.written = string(text)
+	if err = errors.Join(err, os.MkdirAll(d.agent.dir, 0o700)); err == nil {
+		err = renameio.WriteFile(d.memoPath(), text, 0o600, renameio.WithTempDir(d.agent.dir))
+	}
+	if err != nil {
+		d.agent.log.Warn("cannot save the state of a virtual server for a restart of the daemon", "resource", d.name, "error", err)
+	}
+}
+
+func (r *resource) removeMemo() error {
+	if err := os.Remove(r.memoPath()); !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR) {
+		return err
+	}
+	return nil
+}

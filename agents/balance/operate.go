@@ -1,0 +1,215 @@
+package balance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
+)
+
+// resource is one virtual server on this node, whether it runs or not.
+type resource struct {
+	agent   *Agent
+	name    string
+	wake    chan struct{} // has the director look now
+	suspect atomic.Bool   // the kernel's table may have changed
+
+	lock     chan struct{} // held for all work in the kernel; guards the fields below
+	director *director     // nil unless it runs
+	watch    *watch        // nil unless it is watched
+}
+
+func (r *resource) acquire(ctx context.Context) error {
+	select {
+	case r.lock <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (r *resource) release() { <-r.lock }
+
+// failure is the result for an error of the kernel.
+func failure(err error) agents.Result {
+	if !errors.Is(err, table.ErrUnavailable) {
+		return outcome.Of(agents.ErrGeneric, "%v", err)
+	}
+	result := outcome.Of(agents.ErrInstalled, "%v", err)
+	result.Lasting = true
+	return result
+}
+
+func (r *resource) validate(s Service) agents.Result {
+	if err := r.agent.kernel(s.Method).Available(); err != nil {
+		return failure(fmt.Errorf("method %s: %w", s.Method, err))
+	}
+	return outcome.Of(agents.OK, "%s", strings.Join(Advice(s), "; "))
+}
+
+// start makes the table from the verdicts in the log. It succeeds however few servers are good:
+// only a running director can see them come back.
+func (r *resource) start(s Service) agents.Result {
+	if last := r.lastTable(); last != nil && !s.continues(*last) {
+		if result := r.stop(s); result.Code != agents.OK {
+			return result
+		}
+	}
+	if r.director != nil {
+		return r.reload(s)
+	}
+	if result := r.validate(s); result.Code != agents.OK {
+		return result
+	}
+	if err := r.agent.admit(r.name, s); err != nil {
+		return outcome.Of(agents.ErrInstalled, "%v", err)
+	}
+	d := r.direct(s, memo{Table: s.emptyTable()})
+	if err := d.enforce(); err != nil {
+		if result := r.stop(s); result.Code != agents.OK {
+			return outcome.Of(agents.ErrGeneric, "%v; %s", err, result.Reason)
+		}
+		return failure(err)
+	}
+	return r.validate(s) // some settings exist only now that connection tracking is loaded
+}
+
+func (r *resource) reload(s Service) agents.Result {
+	if result, runs := r.adopt(s); !runs {
+		return result
+	}
+	d := r.director
+	if !s.continues(d.applied) {
+		return outcome.Of(agents.ErrGeneric, "address and method cannot change while %s runs; restart it", r.name)
+	}
+	if err := r.agent.admit(r.name, s); err != nil {
+		return outcome.Of(agents.ErrGeneric, "%v", err)
+	}
+	if s.Clone != d.service.Clone { // the old servers may well live on
+		d.instances = nil
+	}
+	if s.Quorum > d.service.Quorum { // no server was lost
+		d.quorate = false
+	}
+	d.service = s
+	if err := d.enforce(); err != nil {
+		return outcome.Of(agents.ErrGeneric, "%v", err)
+	}
+	return r.validate(s)
+}
+
+// continues reports whether the service can take over a table without a stop.
+func (s Service) continues(t table.Table) bool { return s.Address == t.Address && s.Method == t.Method }
+
+// lastTable is the table that this node made last, or nil if it was stopped since.
+func (r *resource) lastTable() *table.Table {
+	if r.director != nil {
+		return &r.director.applied
+	}
+	if m := r.readMemo(); m != nil {
+		return &m.Table
+	}
+	return nil
+}
+
+func (r *resource) stop(s Service) agents.Result {
+	last := s.emptyTable()
+	if t := r.lastTable(); t != nil {
+		last = *t
+	}
+	r.dismiss()
+	// A kernel without nftables or IPVS balances nothing.
+	if err := r.agent.kernel(last.Method).Remove(r.name, last); err != nil && !errors.Is(err, table.ErrUnavailable) {
+		return outcome.Of(agents.ErrGeneric, "%v", err)
+	}
+	if err := r.removeMemo(); err != nil {
+		return outcome.Of(agents.OK, "%v", err)
+	}
+	return outcome.OK()
+}
+
+// refuse answers a request with wrong parameters. What was started with others is still seen and stopped.
+func (r *resource) refuse(req agents.Request, problems []agents.Problem) agents.Result {
+	switch {
+	case req.Action != agents.Stop && req.Action != agents.Monitor, r.lastTable() == nil:
+		return agents.Refuse(req, problems)
+	case req.Action == agents.Stop:
+		return r.stop(Service{})
+	case r.director != nil:
+		return r.monitor(r.director.service)
+	}
+	return outcome.Of(agents.ErrGeneric, "it was started with other parameters than these: %s", agents.Sentence(problems))
+}
+
+// adopt resumes the checks and repairs of a table that an earlier daemon left. It changes nothing in
+// the table. If the virtual server does not run, the result says so.
+func (r *resource) adopt(s Service) (result agents.Result, runs bool) {
+	if r.director != nil {
+		return outcome.OK(), true
+	}
+	m := r.readMemo()
+	if m == nil {
+		m = &memo{Table: s.emptyTable()}
+	}
+	condition, err := r.agent.kernel(m.Table.Method).Inspect(r.name, m.Table)
+	switch {
+	case errors.Is(err, table.ErrUnavailable), err == nil && condition == table.Absent:
+		return outcome.Of(agents.NotRunning, ""), false
+	case err != nil:
+		return failure(err), false
+	case !s.continues(m.Table):
+		return outcome.Of(agents.ErrGeneric, "it runs on %s with the method %s, which is not what its parameters say", m.Table.Address, m.Table.Method), false
+	}
+	_ = r.agent.admit(r.name, s) // it runs already
+	r.direct(s, *m).condition = condition
+	return outcome.OK(), true
+}
+
+func (r *resource) monitor(s Service) agents.Result {
+	found := r.director == nil
+	if result, runs := r.adopt(s); !runs {
+		return result
+	}
+	d := r.director
+	if err := d.update(true); err != nil {
+		return outcome.Of(agents.ErrGeneric, "%v", err)
+	}
+	switch {
+	case d.condition == table.Absent:
+		return outcome.Of(agents.NotRunning, "%s", d.damage(d.condition))
+	case d.condition == table.Altered && found: // the watch that follows a probe repairs it
+		return outcome.Of(agents.Degraded, "%s", d.damage(d.condition))
+	case d.condition == table.Altered:
+		return outcome.Of(agents.ErrGeneric, "%s", d.damage(d.condition))
+	}
+	return d.health()
+}
+
+// admit counts a virtual server against the limits of the node.
+func (a *Agent) admit(name string, s Service) error {
+	own := len(s.Checks) * len(s.Servers)
+	if c := a.cluster(); c != nil && s.Clone != "" {
+		own = len(s.Checks) * len(c.Instances(s.Clone))
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	others, checks := 0, own
+	for other, n := range a.checks {
+		if other != name {
+			others, checks = others+1, checks+n
+		}
+	}
+	switch {
+	case others >= MaxVirtualServers:
+		return fmt.Errorf("this node runs %d virtual servers already, which is the limit; place some on other nodes", others)
+	case checks > MaxChecks:
+		return fmt.Errorf("this node would run %d checks of servers, more than the limit of %d; place some virtual servers on other nodes", checks, MaxChecks)
+	}
+	a.checks[name] = own
+	return nil
+}
