@@ -123,7 +123,7 @@ func (m *model) opInfo(r *resource, key opKey) *opInfo {
 		}
 	}
 	probe := key.task == TaskMonitor && key.interval == 0
-	if _, have := info.meta["timeout"]; !have && probe {
+	if _, have := info.meta["timeout"]; !have && (probe || op != nil && op.Check() != "") {
 		if t := m.monitorTimeout(r); t != "" {
 			info.meta["timeout"] = t
 		}
@@ -148,13 +148,13 @@ func (m *model) opInfo(r *resource, key opKey) *opInfo {
 }
 
 // monitorTimeout is the timeout of the most frequent monitor, which probes
-// borrow.
+// and health checks borrow for their calls of the agent.
 func (m *model) monitorTimeout(r *resource) string {
 	ops := m.operations(r)
 	best, bestMS := -1, int64(0)
 	for i := range ops {
 		ms := ops[i].intervalMS()
-		if ops[i].Name == TaskMonitor && ms > 0 && !ops[i].disabled() && (best < 0 || ms < bestMS) {
+		if ops[i].Name == TaskMonitor && ms > 0 && !ops[i].disabled() && ops[i].Check() == "" && (best < 0 || ms < bestMS) {
 			best, bestMS = i, ms
 		}
 	}
@@ -220,7 +220,8 @@ func (op *Op) mayDemote() bool {
 }
 
 // promotedMonitorOnFail is what a demote inherits from the monitor of promoted
-// instances.
+// instances. It inherits nothing from a health check: one whose failures are
+// ignored must not make a failed demotion count as done.
 func (m *model) promotedMonitorOnFail(r *resource) string {
 	found := ""
 	ops := m.operations(r)
@@ -228,7 +229,7 @@ func (m *model) promotedMonitorOnFail(r *resource) string {
 		op := &ops[i]
 		v := attr(op.Attributes, "on-fail")
 		if op.Name == TaskMonitor && v != "" && parseRole(attr(op.Attributes, "role")) == promoted &&
-			op.intervalMS() > 0 && !op.disabled() && !strings.EqualFold(v, "demote") {
+			op.intervalMS() > 0 && !op.disabled() && op.Check() == "" && !strings.EqualFold(v, "demote") {
 			found = v
 		}
 	}

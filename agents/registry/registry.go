@@ -12,15 +12,16 @@ import (
 
 // Set is the agents that a program has. A nil field is one that it lacks.
 type Set struct {
-	VIP        agents.Agent // holdfast:vip
-	Filesystem agents.Agent // holdfast:filesystem
-	Process    agents.Agent // holdfast:process
-	Postgres   agents.Agent // holdfast:postgres
-	MariaDB    agents.Agent // holdfast:mariadb
-	Systemd    agents.Agent // systemd:UNIT, every unit
-	OCF        agents.Agent // ocf:PROVIDER:TYPE, every program
-	LSB        agents.Agent // lsb:NAME, every init script
-	Service    agents.Agent // service:NAME, a unit or an init script
+	VIP           agents.Agent // holdfast:vip
+	Filesystem    agents.Agent // holdfast:filesystem
+	Process       agents.Agent // holdfast:process
+	Postgres      agents.Agent // holdfast:postgres
+	MariaDB       agents.Agent // holdfast:mariadb
+	VirtualServer agents.Agent // holdfast:virtual_server
+	Systemd       agents.Agent // systemd:UNIT, every unit
+	OCF           agents.Agent // ocf:PROVIDER:TYPE, every program
+	LSB           agents.Agent // lsb:NAME, every init script
+	Service       agents.Agent // service:NAME, a unit or an init script
 
 	// Fake, if set, is holdfast:fake: resources in memory, for demos and tests.
 	Fake agents.Agent
@@ -41,7 +42,10 @@ type named struct {
 // shipped is the one list of the built-in agents, whether the set has them or not. The
 // configuration language, the crmsh syntax and the reference pages take the names from here.
 func (s Set) shipped() []named {
-	return []named{{"vip", s.VIP}, {"filesystem", s.Filesystem}, {"process", s.Process}, {"postgres", s.Postgres}, {"mariadb", s.MariaDB}}
+	return []named{
+		{"vip", s.VIP}, {"filesystem", s.Filesystem}, {"process", s.Process}, {"postgres", s.Postgres}, {"mariadb", s.MariaDB},
+		{"virtual_server", s.VirtualServer},
+	}
 }
 
 // BuiltInNames lists the types of class "holdfast" that every daemon has.

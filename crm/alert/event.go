@@ -14,6 +14,7 @@ const (
 	Fencing   Kind = "fencing"
 	Resource  Kind = "resources"
 	Attribute Kind = "attributes"
+	Servers   Kind = "servers" // of a virtual server
 )
 
 // Event is something that happened.
@@ -35,6 +36,11 @@ type Event struct {
 	Status   int64         `json:"status"`
 	Took     time.Duration `json:"took-ns,omitempty"`
 	Reason   string        `json:"reason,omitempty"` // what the agent said of a failure
+
+	// The servers of a virtual server that have failed, and those that have returned, separated by
+	// blanks.
+	Failed string `json:"failed-servers,omitempty"`
+	Good   string `json:"good-servers,omitempty"`
 
 	Attribute string `json:"attribute,omitempty"`
 	Value     string `json:"value,omitempty"`

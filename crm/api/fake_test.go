@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/agents/vip"
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/history"
@@ -356,4 +357,8 @@ func withLab(t *testing.T, nodes ...string) (*fakeDaemon, *Client) {
 		t.Fatal(err)
 	}
 	return f, c
+}
+
+func (*fakeDaemon) Directed(context.Context, string, string, uint64) (*balance.Status, error) {
+	return nil, errorf(Timeout, "no answer")
 }

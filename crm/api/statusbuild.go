@@ -55,6 +55,7 @@ func (s *Server) status(now time.Time) *Status {
 	}
 	b.ailing()
 	b.manual()
+	b.virtualServers()
 	b.judge()
 	b.out.Warnings = b.warnings
 	return b.out

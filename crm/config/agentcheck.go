@@ -103,6 +103,9 @@ func (d *decoder) checkAgent(b *block, r *policy.Resource) {
 		return
 	}
 	for _, p := range meta.Parameters {
+		if isVirtualServer(r) && p.Name == "address" {
+			continue // the group may have it: see addressVirtualServers
+		}
 		if p.Required && !p.Deprecated && p.Default == "" && !given(sets, p.Name) && !(p.Replaces != "" && given(sets, p.Replaces)) {
 			hint := ""
 			if p.Short != "" {
@@ -116,10 +119,15 @@ func (d *decoder) checkAgent(b *block, r *policy.Resource) {
 // templateSpec reads a template's agent without reporting again what its own
 // reading reports.
 func (d *decoder) templateSpec(in instance) (agents.Spec, bool) {
-	quiet := &decoder{report: report{files: d.files}, opt: d.opt, names: d.names}
+	quiet := d.quiet()
 	probe := policy.Resource{}
 	ok := quiet.agentOf(quiet.block(in.Block, in.ctx), &probe)
 	return agents.Spec{Class: probe.Class, Provider: probe.Provider, Type: probe.Type}, ok
+}
+
+// quiet returns a decoder whose diagnostics nobody sees.
+func (d *decoder) quiet() *decoder {
+	return &decoder{report: report{files: d.files}, opt: d.opt, names: d.names, masked: map[string]bool{}}
 }
 
 // templateNames are the parameters that a template gives, by name only.

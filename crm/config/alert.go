@@ -12,7 +12,7 @@ var setAlertMeta = setKind{what: "meta-attribute", scope: inOptions, known: map[
 	"timeout": isTimeout, "timestamp-format": anyValue, "enabled": isBoolean,
 }}
 
-var eventKinds = []string{"nodes", "fencing", "resources", "attributes"}
+var eventKinds = []string{"nodes", "fencing", "resources", "servers", "attributes"}
 
 // alert reads an alert.
 func (d *decoder) alert(b instance) {

@@ -43,8 +43,9 @@ type decoder struct {
 	topology  map[string]hcl.Range
 	clusterAt hcl.Range
 
-	literalAgents []string // resources whose agents are taken as they stand
-	inBundle      bool     // the resource that is being read runs in a container
+	literalAgents      []string // resources whose agents are taken as they stand
+	inBundle           bool     // the resource that is being read runs in a container
+	cloned, promotable bool     // the resource that is being read is in a clone, and in one with roles
 }
 
 // Decode reads a configuration. It reports all problems at once. The result is

@@ -42,11 +42,5 @@ func (c databaseCluster) Attribute(node, name string) string {
 
 // SetAttribute writes an attribute through the log.
 func (c databaseCluster) SetAttribute(ctx context.Context, node, name, value string) error {
-	ctx, cancel := context.WithTimeout(ctx, proposalLimit)
-	defer cancel()
-	out, err := c.Propose(ctx, state.Command{By: c.name, SetAttribute: &state.SetAttribute{Node: node, Name: name, Value: value, Delete: value == ""}})
-	if err == nil && out.Refused != nil {
-		return out.Refused
-	}
-	return err
+	return c.proposeForAgent(ctx, state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: name, Value: value, Delete: value == ""}})
 }

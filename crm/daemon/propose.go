@@ -59,3 +59,15 @@ func (d *Daemon) regained(ctx context.Context, resource, operation string) {
 		d.log.Info("a failure is not forgotten", "resource", resource, "operation", operation, "error", err)
 	}
 }
+
+// proposeForAgent proposes a command once, in this node's name. A refusal is an error.
+func (d *Daemon) proposeForAgent(ctx context.Context, cmd state.Command) error {
+	ctx, cancel := context.WithTimeout(ctx, proposalLimit)
+	defer cancel()
+	cmd.By = d.name
+	out, err := d.Propose(ctx, cmd)
+	if err == nil && out.Refused != nil {
+		return out.Refused
+	}
+	return err
+}

@@ -193,11 +193,12 @@ func (r *Recurring) told(rec policy.OpRecord, why string) policy.OpRecord {
 	return rec
 }
 
-// Nearest returns the monitor with the shortest interval, or nil.
+// Nearest returns the monitor with the shortest interval, or nil. Health checks do not count:
+// they do not ask the agent, and have an on-fail of their own.
 func (c *MonitoredResource) Nearest() *Recurring {
 	var best *Recurring
 	for _, r := range c.Recurring {
-		if best == nil || r.Op.Action.IntervalMS < best.Op.Action.IntervalMS {
+		if !r.isCheck() && (best == nil || r.Op.Action.IntervalMS < best.Op.Action.IntervalMS) {
 			best = r
 		}
 	}

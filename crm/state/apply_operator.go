@@ -63,6 +63,7 @@ func (t *transition) endSettings(gone []string) {
 			delete(t.s.Needs, name)
 		}
 		t.clearRules(&ClearRules{Resource: name})
+		t.endServers(name)
 	}
 }
 

@@ -24,7 +24,11 @@ func anyCommand(t *rapid.T, s *State) Command {
 		boot, incarnation = n.Boot, n.Incarnation
 	}
 	c := Command{At: s.Clock + int64(rapid.IntRange(0, 500).Draw(t, "later"))}
-	switch rapid.IntRange(0, 25).Draw(t, "what") {
+	switch rapid.IntRange(0, 27).Draw(t, "what") {
+	case 26:
+		c.SetVerdicts = &SetVerdicts{Resource: rsc, Node: node, Verdicts: map[string]Verdict{"s": {Good: rapid.Bool().Draw(t, "good"), Since: c.At}}}
+	case 27:
+		c.SetServer = &SetServer{Resource: rsc, Server: "s", Drain: &ServerDrain{On: rapid.Bool().Draw(t, "drained")}, Weight: &ServerWeight{On: rapid.Bool().Draw(t, "weighted")}}
 	case 0:
 		c.Join = &Join{Node: node, Boot: boot + uint64(rapid.IntRange(0, 1).Draw(t, "boots")), Incarnation: incarnation + 1, Remember: rapid.Bool().Draw(t, "remember")}
 	case 1:

@@ -19,5 +19,6 @@ group "service" {
     command = "/usr/local/bin/crm demo-web 10.77.0.100:80"
     ready   = "tcp:10.77.0.100:80" # a start is done when this accepts
     op "monitor" { interval = "10s" }
+    check "http" { address = "10.77.0.100" } # notices a process that hangs
   }
 }

@@ -49,6 +49,8 @@ group "nfs" {
     op "start" { timeout = "100s" }
     op "stop" { timeout = "100s" }
     op "monitor" { interval = "15s" }
+    # The unit stays active when the server hangs. This calls its null procedure on port 2049 (8.1).
+    check "exec" { command = "rpcinfo -T tcp -a 127.0.0.1.8.1 100003 4" }
   }
 
   resource "ocf:heartbeat:exportfs" "nfs_export" {

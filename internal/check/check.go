@@ -71,7 +71,7 @@ type Answer struct {
 	Unable bool          `json:"unable,omitempty"`
 	Asked  string        `json:"asked"` // "http://10.0.1.13:8443/health"
 	Text   string        `json:"text"`  // one printable line: "503", "connection refused"
-	Took   time.Duration `json:"-"`
+	Took   time.Duration `json:"took-ns"`
 }
 
 // String is the question and its answer.

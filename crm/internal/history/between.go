@@ -41,6 +41,8 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 			add(Event{Kind: Node, By: e.Node, Node: e.Node, What: e.Text, Failed: e.State == "lost" && strings.HasSuffix(e.Text, "lost")})
 		case alert.Resource:
 			add(operation(before, e))
+		case alert.Servers:
+			add(Event{Kind: Resource, By: e.Node, Node: e.Node, Resource: e.Resource, Task: e.Task, What: e.Text, Failed: e.Task != alert.ServerGood})
 		}
 	}
 	for _, name := range restarted(before, after) {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Strictness says which findings refuse a configuration.
@@ -16,6 +17,9 @@ type Strictness struct {
 // systemd starts it at boot as well.
 const remark = "Runs, but"
 
+// checkFails is the heading of a new health check that did not pass.
+const checkFails = "The check fails now"
+
 // The headings of what two resources have.
 const (
 	twiceDisk = "Two owners of a disk"
@@ -24,7 +28,7 @@ const (
 
 // FromNodes says whether a diagnostic is what nodes said.
 func FromNodes(d config.Diagnostic) bool {
-	return slices.Contains([]string{remark, twiceDisk, twiceUnit, Doubt.String(), Lack.String(), Wrong.String()}, d.Title)
+	return slices.Contains([]string{remark, checkFails, twiceDisk, twiceUnit, Doubt.String(), Lack.String(), Wrong.String()}, d.Title)
 }
 
 // Diagnostics tells findings at the lines that they are about.
@@ -32,10 +36,15 @@ func Diagnostics(set config.Set, dec *config.Decoded, found []Finding, strict St
 	var out config.Diagnostics
 	for _, f := range found {
 		at := dec.FindParameter(f.Resource, f.Parameter)
+		if f.check != (policy.Pos{}) {
+			at = f.check
+		}
 		d := config.Diagnostic{
 			Severity: config.Warning, Title: f.Weight.String(), Text: f.String(), File: at.File, Start: config.Point{Line: at.Line},
 		}
 		switch {
+		case f.check != (policy.Pos{}):
+			d.Title = checkFails
 		case f.twice != "":
 			d.Title = f.twice
 		case f.runs && f.Weight == Doubt:

@@ -1,0 +1,125 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/api"
+)
+
+// newLB is "crm lb". Without a verb it shows the status.
+func newLB(app *App) *cobra.Command {
+	cmd := app.noun("lb", "Show and steer the servers of virtual servers", newLBStatus(app), newLBDrain(app), newLBReady(app), newLBWeight(app))
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return app.showVirtualServers(cmd.Context(), "") }
+	return cmd
+}
+
+func newLBStatus(app *App) *cobra.Command {
+	return &cobra.Command{
+		Use:               "status [VIRTUAL-SERVER]",
+		Short:             "Show the servers with their state, weight and connections",
+		Example:           "  crm lb status\n  crm lb status web_lb -o json",
+		Args:              takes(0, 1, "a virtual server"),
+		ValidArgsFunction: completeOne(app.completeServers),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return app.showVirtualServers(cmd.Context(), cmp.Or(args...))
+		},
+	}
+}
+
+func (a *App) showVirtualServers(ctx context.Context, name string) error {
+	all, err := a.API().VirtualServers(ctx, name)
+	if err != nil {
+		return err
+	}
+	return a.showAsIs(all, func() string {
+		texts := make([]string, len(all))
+		for i, vs := range all {
+			texts[i] = virtualServerText(vs, time.Now())
+		}
+		return cmp.Or(strings.Join(texts, "\n"), "no virtual server is configured\n")
+	})
+}
+
+func virtualServerText(vs api.VirtualServer, now time.Time) string {
+	where := "on " + vs.Director
+	if vs.Director == "" {
+		where = "stopped"
+	}
+	text := fmt.Sprintf("%s  %s %s  %s  %s  %d of %s good", vs.Resource, vs.Address, strings.Join(vs.Listen, " "), vs.Method, where, vs.Good, plural(len(vs.Servers), "server"))
+	if vs.Quorum > 0 {
+		text += fmt.Sprintf(" (needs %d)", vs.Quorum)
+	}
+	rows := [][]string{{"", "SERVER", "ADDRESS", "WEIGHT", "STATE", "CONNECTIONS", ""}}
+	for _, s := range vs.Servers {
+		rows = append(rows, []string{"", s.Name, s.Endpoint(), strconv.Itoa(s.Weight), string(s.State), connectionsText(vs, s), serverRemark(s, now)})
+	}
+	if s := vs.Sorry; s != nil {
+		rows = append(rows, []string{"", "(sorry)", s.Endpoint(), "", map[bool]string{true: "in use", false: "spare"}[s.InRotation], connectionsText(vs, *s)})
+	}
+	text += "\n" + table(rows)
+	for _, set := range vs.Settings {
+		text += fmt.Sprintf("  %s, by %s %s ago", set.Text, set.Author, ago(now.Sub(set.At)))
+		if !set.Expires.IsZero() {
+			text += ", until " + stamp(set.Expires)
+		}
+		text += "\n"
+	}
+	if vs.Fallback != "" && vs.Director != "" {
+		text += "  no server is available: new connections " + map[balance.Fallback]string{
+			balance.Keep: "go to those that failed last", balance.Sorry: "go to the sorry server", balance.Refuse: "are refused",
+		}[vs.Fallback] + "\n"
+	}
+	if vs.Silent != "" {
+		text += "  " + vs.Director + " did not count the connections: " + vs.Silent + "\n"
+	}
+	return text
+}
+
+func connectionsText(vs api.VirtualServer, s balance.ServerStatus) string {
+	if !vs.Counted {
+		return "-"
+	}
+	return strconv.Itoa(s.Connections)
+}
+
+func serverRemark(s balance.ServerStatus, now time.Time) string {
+	switch {
+	case s.State == balance.Failed && s.Since != 0:
+		return "for " + ago(now.Sub(time.UnixMilli(s.Since))) + ": " + s.Reason
+	case s.State == balance.Failed:
+		return s.Reason
+	case s.Answer != "":
+		return "last answer: " + s.Answer
+	}
+	return ""
+}
+
+// completeServers completes a virtual server, and then one of its servers.
+func (a *App) completeServers(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+	ctx, cancel := context.WithTimeout(contextOf(cmd), time.Second)
+	defer cancel()
+	st, err := a.API().Status(ctx)
+	if err != nil {
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	}
+	var names []string
+	for _, vs := range st.VirtualServers {
+		if len(args) == 0 {
+			names = append(names, vs.Resource)
+		} else if slices.Equal(args, []string{vs.Resource}) {
+			for _, s := range vs.Servers {
+				names = append(names, s.Name)
+			}
+		}
+	}
+	return matching(names, nil, prefix), cobra.ShellCompDirectiveNoFileComp
+}

@@ -1,0 +1,75 @@
+package daemon
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/lb"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+// joinBalancing hands the cluster to the agent of virtual servers once this daemon is a member.
+// Before that the log is being replayed, and old verdicts must not change where packets go.
+func (d *Daemon) joinBalancing(ctx context.Context) {
+	joined := func(s *state.State) bool {
+		return s.Nodes[d.name] != nil && s.Nodes[d.name].Incarnation == d.member.View().Incarnation
+	}
+	if d.machine.await(ctx, joined) == nil {
+		d.agents.balance.Join(balancedCluster{d})
+	}
+}
+
+// Directed asks the director of a virtual server, which may be this node, for its servers.
+func (d *Daemon) Directed(ctx context.Context, node, resource string, index uint64) (*balance.Status, error) {
+	if node == d.name {
+		if err := d.machine.await(ctx, func(s *state.State) bool { return s.Index >= index }); err != nil {
+			return nil, err
+		}
+		status, err := d.agents.balance.Status(ctx, resource)
+		return &status, err
+	}
+	client, err := d.peer(node)
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	return client.Directed(ctx, resource, index)
+}
+
+// balancedCluster is the cluster as the agent of virtual servers sees it.
+type balancedCluster struct{ d *Daemon }
+
+func (c balancedCluster) view() lb.View { return lb.View{State: c.d.machine.State(), Now: time.Now()} }
+
+// Instances implements balance.Cluster.
+func (c balancedCluster) Instances(clone string) []balance.Server {
+	v := c.view()
+	v.Addresses = map[string][]string{}
+	for _, m := range c.d.member.View().Members {
+		v.Addresses[m.Name] = m.Addresses
+	}
+	return v.Instances(clone)
+}
+
+// Settings implements balance.Cluster.
+func (c balancedCluster) Settings(resource string) map[string]balance.Setting {
+	return c.view().Settings(resource)
+}
+
+// Verdicts implements balance.Cluster.
+func (c balancedCluster) Verdicts(resource string) map[string]balance.Verdict {
+	return c.view().Verdicts(resource)
+}
+
+// Changed implements balance.Cluster.
+func (c balancedCluster) Changed() <-chan struct{} { return c.d.machine.changes.wait() }
+
+// Record implements balance.Cluster.
+func (c balancedCluster) Record(ctx context.Context, resource string, all map[string]balance.Verdict) error {
+	set := &state.SetVerdicts{Resource: resource, Node: c.d.name, Verdicts: map[string]state.Verdict{}}
+	for name, v := range all {
+		set.Verdicts[name] = state.Verdict(v)
+	}
+	return c.d.proposeForAgent(ctx, state.Command{SetVerdicts: set})
+}

@@ -1,0 +1,148 @@
+package state
+
+import (
+	"strconv"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// VirtualServerType is the type of the built-in agent that balances connections.
+const VirtualServerType = "virtual_server"
+
+// Verdict is what the checks of a virtual server have found of one of its servers. It is in the
+// log so that a restarted daemon or a new director goes on from it.
+type Verdict struct {
+	Good  bool   `json:"good,omitempty"`
+	Since int64  `json:"since,omitempty"` // Unix milliseconds
+	Why   string `json:"why,omitempty"`
+}
+
+// ServerSetting is what an operator asked of one server of a virtual server.
+type ServerSetting struct {
+	Drain  ServerDrain  `json:"drain,omitzero"`
+	Weight ServerWeight `json:"weight,omitzero"`
+}
+
+// ServerDrain keeps new connections from a server. The zero value does not.
+type ServerDrain struct {
+	On    bool   `json:"on,omitempty"`
+	Until int64  `json:"until,omitempty"` // Unix milliseconds; 0 is until further notice
+	By    string `json:"by,omitempty"`
+	At    int64  `json:"at,omitempty"`
+}
+
+// Holds reports whether the server is drained at that time.
+func (d ServerDrain) Holds(now time.Time) bool {
+	return d.On && (d.Until == 0 || now.UnixMilli() < d.Until)
+}
+
+// ServerWeight replaces a server's configured weight. The zero value does not.
+type ServerWeight struct {
+	On    bool   `json:"on,omitempty"`
+	Value int    `json:"value,omitempty"`
+	By    string `json:"by,omitempty"`
+	At    int64  `json:"at,omitempty"`
+}
+
+// SetVerdicts replaces the verdicts on the servers of a virtual server.
+type SetVerdicts struct {
+	Resource string             `json:"resource"`
+	Node     string             `json:"node"` // the director
+	Verdicts map[string]Verdict `json:"verdicts,omitempty"`
+}
+
+// SetServer changes the settings of a server. Nil leaves one as it is; Apply fills in author and
+// time.
+type SetServer struct {
+	Resource string        `json:"resource"`
+	Server   string        `json:"server"`
+	Drain    *ServerDrain  `json:"drain,omitempty"`
+	Weight   *ServerWeight `json:"weight,omitempty"`
+}
+
+// setVerdicts takes a director's verdicts.
+//
+// Invariant: a late report of a former director does not overwrite those of the present one.
+func (t *transition) setVerdicts(c *SetVerdicts) *Refusal {
+	if FindResource(t.s.Config.Policy, c.Resource) == nil {
+		return refuse(NoSuch, "there is no resource %s", c.Resource)
+	}
+	n := t.s.Nodes[c.Node]
+	if n == nil || n.Phase != PhaseMember || !n.MayRun(c.Resource) && t.s.RunsElsewhere(c.Resource, c.Node) {
+		return refuse(Stale, "%s is not the director of %s", c.Node, c.Resource)
+	}
+	t.s.Verdicts = withEntry(t.s.Verdicts, c.Resource, c.Verdicts)
+	return nil
+}
+
+func (t *transition) setServer(c *SetServer) *Refusal {
+	if FindResource(t.s.Config.Policy, c.Resource) == nil {
+		return refuse(NoSuch, "there is no resource %s", c.Resource)
+	}
+	servers := clone(t.s.Settings.Servers[c.Resource])
+	set := servers[c.Server]
+	if d := c.Drain; d != nil {
+		said := "ready"
+		if set.Drain = (ServerDrain{}); d.On {
+			said, set.Drain = "drained", ServerDrain{On: true, Until: d.Until, By: t.c.By, At: t.c.At}
+		}
+		if set.Drain.Until != 0 {
+			said += " for " + (time.Duration(d.Until-t.c.At) * time.Millisecond).Round(time.Second).String()
+		}
+		t.audit("resource %s: server %s %s", c.Resource, c.Server, said)
+	}
+	if w := c.Weight; w != nil {
+		said := "as configured"
+		if set.Weight = (ServerWeight{}); w.On {
+			said, set.Weight = strconv.Itoa(w.Value), ServerWeight{On: true, Value: w.Value, By: t.c.By, At: t.c.At}
+		}
+		t.audit("resource %s: server %s weight %s", c.Resource, c.Server, said)
+	}
+	if servers[c.Server] = set; set == (ServerSetting{}) {
+		delete(servers, c.Server)
+	}
+	t.s.Settings.Servers = withEntry(t.s.Settings.Servers, c.Resource, servers)
+	return nil
+}
+
+// endServers forgets the servers of a virtual server that is gone.
+func (t *transition) endServers(resource string) {
+	if t.s.Verdicts[resource] != nil {
+		t.s.Verdicts = withEntry(t.s.Verdicts, resource, nil)
+	}
+	if t.s.Settings.Servers[resource] != nil {
+		t.s.Settings.Servers = withEntry(t.s.Settings.Servers, resource, nil)
+	}
+}
+
+// withEntry returns a copy of all with another entry for the resource, or without one if that
+// is empty.
+func withEntry[T any](all map[string]map[string]T, resource string, entry map[string]T) map[string]map[string]T {
+	all = clone(all)
+	if all[resource] = entry; len(entry) == 0 {
+		delete(all, resource)
+	}
+	return all
+}
+
+// ServingNodes lists the nodes on which all parts of a resource run.
+func (s *State) ServingNodes(r *policy.Resource) []string {
+	count, parts := map[string]int{}, 0
+	eachResource([]policy.Resource{*r}, func(part *policy.Resource) {
+		if part.Kind != policy.Primitive {
+			return
+		}
+		parts++
+		for node := range s.Instances(part.ID) {
+			count[node]++
+		}
+	})
+	var nodes []string
+	for _, node := range sortedKeys(count) {
+		if count[node] == parts {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
