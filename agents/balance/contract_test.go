@@ -2,6 +2,7 @@ package balance
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -58,4 +59,19 @@ func must(t testing.TB, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+func TestAKernelWithoutNftables(t *testing.T) {
+	lb := newNode(t, newCluster(), with())
+	if lb.agent.nft.Available() == nil {
+		t.Skip("left out: needs a kernel without nftables, or a user other than root")
+	}
+	for _, action := range []agents.Action{agents.ValidateAll, agents.Start} {
+		if r := lb.expect(action, agents.ErrInstalled); !strings.HasPrefix(r.Reason, "method nat: nftables is not available on this node: ") {
+			t.Errorf("%s says %q", action, r.Reason)
+		} else {
+			t.Log(r.Reason)
+		}
+	}
+	lb.expect(agents.Monitor, agents.NotRunning)
 }

@@ -36,6 +36,10 @@ type probe struct {
 	last          *check.Answer
 }
 
+func (p *probe) take(a check.Answer, c check.Check) {
+	p.ifGood, p.ifNot, p.last = p.ifGood.After(a, c), p.ifNot.After(a, c), &a
+}
+
 func newJudge(verdicts map[string]Verdict, changed func()) *judge {
 	j := &judge{changed: changed, servers: map[string]*subject{}, verdicts: map[string]Verdict{}}
 	maps.Copy(j.verdicts, verdicts)
@@ -99,7 +103,7 @@ func (j *judge) start(ctx context.Context, name string, c check.Check, target ch
 			answer := c.Run(ctx, target)
 			j.mu.Lock()
 			if ctx.Err() == nil {
-				p.ifGood, p.ifNot, p.last = p.ifGood.After(answer, c), p.ifNot.After(answer, c), &answer
+				p.take(answer, c)
 				j.weigh(name)
 			}
 			j.mu.Unlock()

@@ -44,7 +44,13 @@ func flowOf(t table.Table, entry *netlink.ConntrackFlow) (flow, bool) {
 			return f, true
 		}
 	}
-	return f, false
+	// A server's packet may have passed while this node had no table. Its entry would keep the
+	// connection from being translated now. The last turn of the loop has set f.server to its source.
+	f.virtual = f.server
+	return f, t.Return == table.Route && f.protocol == table.TCP && f.server == endpoint(entry.Reverse.DstIP, entry.Reverse.DstPort) &&
+		slices.ContainsFunc(t.Targets, func(target table.Target) bool {
+			return table.Serves(target.Address, f.server) && (target.Address.Port() != 0 || t.Listens(table.TCP, f.server.Port()))
+		})
 }
 
 func endpoint(ip net.IP, port uint16) netip.AddrPort {
@@ -97,7 +103,7 @@ func (k *Kernel) Connections(t table.Table) (map[netip.AddrPort]int, error) {
 func (k *Kernel) Cut(t table.Table, cuts []table.Cut) error {
 	var waiting []flow
 	err := k.forget(t, func(f flow) bool {
-		cut := slices.ContainsFunc(cuts, func(c table.Cut) bool {
+		cut := f.translated() && slices.ContainsFunc(cuts, func(c table.Cut) bool {
 			return table.Serves(c.Server, f.server) && (!c.OnlyUDP || f.protocol == table.UDP)
 		})
 		if cut && f.open && f.protocol == table.TCP {

@@ -1,0 +1,326 @@
+package balance
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/google/nftables"
+
+	"github.com/holdfast-ha/holdfast/agents"
+)
+
+// quickCheck judges a server as quickly as a check can.
+const quickCheck = "tcp port=81 interval=500ms timeout=500ms fail-after=2 pass-after=1"
+
+var full = os.Getenv("HOLDFAST_ACCEPTANCE") == "full"
+
+// held is the number of connections that tests hold open.
+func held() int {
+	if full {
+		return 1000
+	}
+	return 90
+}
+
+func bothFamilies(t *testing.T, test func(*testing.T, *network)) {
+	t.Run("IPv4", func(t *testing.T) { test(t, newNetwork(t, false)) })
+	t.Run("IPv6", func(t *testing.T) { test(t, newNetwork(t, true)) })
+}
+
+// three starts the servers a, b and c, and returns the parameters for them with more pairs.
+func (n *network) three(more ...string) ([]*backend, map[string]string) {
+	servers := []*backend{n.serve(n.servers, "a", 11, 8080), n.serve(n.servers, "b", 12, 8080), n.serve(n.servers, "c", 13, 8080)}
+	params := map[string]string{"address": n.virtual.String(), "listen": "tcp:80 udp:80", "server": list(servers...)}
+	for pair := range slices.Chunk(more, 2) {
+		params[pair[0]] = pair[1]
+	}
+	return servers, params
+}
+
+// reaches expects new connections at exactly these servers. With 80 connections, a server that has
+// a quarter of the slots is missed once in ten billion runs.
+func (n *network) reaches(protocol string, port uint16, servers string) {
+	n.t.Helper()
+	clients := n.connect(protocol, port, 80)
+	if got := strings.Join(slices.Sorted(maps.Keys(spread(clients))), " "); got != servers {
+		n.t.Errorf("new %s connections reach %q, want %q", protocol, got, servers)
+	}
+	for _, c := range clients {
+		c.Close()
+	}
+}
+
+func flushRuleset(t *testing.T) {
+	c := &nftables.Conn{}
+	c.FlushRuleset()
+	must(t, c.Flush())
+}
+
+func TestConnectionsAreSpread(t *testing.T) {
+	bothFamilies(t, func(t *testing.T, n *network) {
+		servers, params := n.three()
+		local := n.serve(n.directors[0], "local", 1, 8080)
+		params["server"] = list(append(servers, local)...)
+		lb := newNode(t, newCluster(), params).start()
+		clients := n.connect("tcp", 80, 80)
+		for _, s := range lb.status().Servers {
+			if want := spread(clients)[s.Name]; s.Connections != want || want == 0 {
+				t.Errorf("%s has %d connections, and the status says %d", s.Name, want, s.Connections)
+			}
+		}
+		n.reaches("udp", 80, "a b c local")
+		_, err := n.dialFrom(n.directors[0], "tcp", 80)
+		must(t, err)
+
+		lb.reload("server", list(servers...))
+		if c := n.connect("tcp", 80, 1)[0]; c.seenAs != n.ip("in", 1).String() && c.seenAs != n.gateway.String() {
+			t.Errorf("with masquerade the server sees %s", c.seenAs)
+		}
+		lb.reload("return", "route")
+		if c := n.connect("tcp", 80, 1)[0]; c.seenAs != n.ip("out", 9).String() {
+			t.Errorf("with route the server sees %s", c.seenAs)
+		}
+		lb.reload("sticky", "true")
+		if got := spread(n.connect("tcp", 80, 20)); len(got) != 1 {
+			t.Errorf("one client of a sticky service reaches %v", got)
+		}
+
+		lb.expect(agents.Stop, agents.OK)
+		tables, err := (&nftables.Conn{}).ListTables()
+		must(t, err)
+		s, _ := Parse(lb.params)
+		flows, err := lb.agent.nft.Connections(s.emptyTable())
+		must(t, err)
+		if files, _ := os.ReadDir(lb.agent.dir); len(tables)+len(flows)+len(files) > 0 {
+			t.Errorf("the stop left %v, %v and %v", tables, flows, files)
+		}
+	})
+}
+
+func TestServersWithoutAPortKeepThatOfTheClient(t *testing.T) {
+	bothFamilies(t, func(t *testing.T, n *network) {
+		a, b := n.serve(n.servers, "a", 11, 8005), n.serve(n.servers, "b", 12, 9000)
+		newNode(t, newCluster(), map[string]string{
+			"address": n.virtual.String(), "listen": "tcp:8000-8010", "server": "a=" + a.Address.String() + " " + list(b),
+		}).start()
+		n.reaches("tcp", 8005, "a b")
+		if _, err := n.dialFrom(n.client, "tcp", 8011); !errors.Is(err, syscall.ECONNREFUSED) {
+			t.Errorf("a port beyond the range: %v", err)
+		}
+	})
+}
+
+func TestChangesTouchNoConnection(t *testing.T) {
+	ways := []string{"masquerade"}
+	if full {
+		ways = append(ways, "route")
+	}
+	for _, way := range ways {
+		t.Run(way, func(t *testing.T) {
+			n, cluster := newNetwork(t, false), newCluster()
+			servers, params := n.three("return", way)
+			d := n.serve(n.servers, "d", 14, 8080)
+			lb := newNode(t, cluster, params).start()
+			busy := keepBusy(t, n.connect("tcp", 80, held()))
+			set := func(s map[string]Setting) { cluster.change(func() { cluster.settings = s }); lb.status() }
+			step := func(what, reached string, change func()) {
+				t.Helper()
+				change()
+				report(t, what, busy.losses(), 0)
+				n.reaches("tcp", 80, reached)
+			}
+			step("weights", "a b", func() { set(map[string]Setting{"a": {Weight: new(2)}, "c": {Weight: new(0)}}) })
+			step("drain", "b c", func() { set(map[string]Setting{"a": {Drained: true}}) })
+			step("a server added", "b c d", func() { lb.reload("server", list(append(servers, d)...)) })
+			step("a server removed", "c d", func() { lb.reload("server", list(servers[0], servers[2], d)) })
+			step("a port added", "c d", func() { lb.reload("listen", "tcp:80 tcp:443") })
+			step("flush ruleset", "c d", func() {
+				began := time.Now()
+				flushRuleset(t)
+				t.Logf("repaired after %s", lb.event(true).At.Sub(began))
+			})
+			step("the daemon is down", "c d", lb.restartDaemon)
+			step("the daemon is back", "c d", func() { lb.expect(agents.Monitor, agents.OK); lb.watch() })
+			step("flush ruleset before the cluster is known", "c d", func() { flushRuleset(t); lb.event(true) })
+			step("ready", "a c d", func() { lb.agent.Join(cluster); set(nil) })
+			if full {
+				step("1,000 changes", "a c d", func() {
+					for i := range 1000 {
+						set(map[string]Setting{"acd"[i%3:][:1]: {Drained: i < 999 && i%2 == 0, Weight: new(1 + (999-i)%5)}})
+					}
+				})
+			}
+		})
+	}
+}
+
+func report(t *testing.T, what string, lost, want int) {
+	t.Helper()
+	t.Logf("%s: lost %d of %d", what, lost, held())
+	if lost != want {
+		t.Errorf("%s: %d connections were lost, want %d", what, lost, want)
+	}
+}
+
+// The director moves and comes back, in the order of a group that has the virtual server first.
+func TestConnectionsOutliveTheirDirector(t *testing.T) {
+	bothFamilies(t, func(t *testing.T, n *network) {
+		_, params := n.three("return", "route")
+		moves(t, n, params)
+	})
+}
+
+func moves(t *testing.T, n *network, params map[string]string) {
+	cluster := newCluster()
+	nodes := [2]*node{newNode(t, cluster, params), newNode(t, cluster, params)}
+	nodes[1].agent.nft.Namespace = int(n.directors[1].namespace)
+	nodes[0].start()
+	busy := keepBusy(t, n.connect("tcp", 80, held()))
+	busy.losses()
+	for _, to := range []int{1, 0} {
+		began := time.Now()
+		n.sink(1 - to)
+		nodes[1-to].expect(agents.Stop, agents.OK)
+		nodes[to].expect(agents.Start, agents.OK)
+		n.float(to)
+		report(t, fmt.Sprintf("a move of %s", time.Since(began).Round(time.Millisecond)), busy.losses(), 0)
+		counted := 0
+		for _, s := range nodes[to].status().Servers {
+			counted += s.Connections
+		}
+		if counted != held() {
+			t.Errorf("the new director counts %d connections", counted)
+		}
+	}
+}
+
+func TestClientsOfADeadServerAreReset(t *testing.T) {
+	bothFamilies(t, func(t *testing.T, n *network) {
+		cluster := newCluster()
+		cluster.noQuorum = true // traffic does not wait for the log
+		servers, params := n.three("checks", quickCheck)
+		lb := newNode(t, cluster, params).start()
+		lb.await(Good, Good, Good)
+		streams, datagrams := n.connect("tcp", 80, held()), n.connect("udp", 80, 30)
+		servers[0].vanish()
+		for _, c := range streams {
+			if c.server != "a" {
+				continue
+			}
+			if _, err := c.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) { // it sends nothing
+				t.Fatalf("a waiting client of the dead server: %v", err)
+			}
+		}
+		t.Logf("the last reset came %s after the verdict", time.Since(time.UnixMilli(lb.status().Servers[0].Since)))
+		report(t, "a dead server", keepBusy(t, streams).losses(), spread(streams)["a"])
+		for _, c := range datagrams {
+			before := c.server
+			if err := c.greet("udp"); err != nil || (c.server == before) == (before == "a") {
+				t.Errorf("a UDP client of %s is now at %q: %v", before, c.server, err)
+			}
+		}
+		n.reaches("tcp", 80, "b c")
+	})
+}
+
+func TestWhenAllFail(t *testing.T) {
+	n, cluster := newNetwork(t, false), newCluster()
+	servers, params := n.three("checks", quickCheck)
+	lb := newNode(t, cluster, params).start()
+	lb.await(Good, Good, Good)
+	for _, s := range servers {
+		s.sick()
+	}
+	lb.await(Failed, Failed, Failed)
+	if _, err := n.dialFrom(n.client, "tcp", 80); err != nil || lb.status().Fallback != Keep {
+		t.Errorf("a wrong check stops the traffic: %v, %+v", err, lb.status())
+	}
+	lb.expect(agents.Monitor, agents.Degraded)
+
+	lb.reload("sorry", n.serve(n.servers, "sorry", 20, 80).Endpoint())
+	n.reaches("tcp", 80, "sorry")
+	lb.reload("all-failed", "refuse")
+	for _, protocol := range []string{"tcp", "udp"} {
+		if _, err := n.dialFrom(n.client, protocol, 80); !errors.Is(err, syscall.ECONNREFUSED) {
+			t.Errorf("%s is not refused: %v", protocol, err)
+		}
+	}
+	servers[1].recover()
+	lb.await(Failed, Good, Failed)
+	n.reaches("tcp", 80, "b")
+	lb.expect(agents.Monitor, agents.OK)
+}
+
+// Losing the quorum fails the resource once. It then starts from the verdicts in the log.
+func TestQuorum(t *testing.T) {
+	n, cluster := newNetwork(t, false), newCluster()
+	servers, params := n.three("checks", quickCheck, "quorum", "3")
+	lb := newNode(t, cluster, params).start()
+	lb.await(Good, Good, Good)
+	servers[2].sick()
+	want := "2 of 3 servers are good, and quorum is 3 (c: tcp 10.0.1.13:81"
+	if e, r := lb.event(false), lb.expect(agents.Monitor, agents.ErrGeneric); !strings.HasPrefix(r.Reason, want) || e.Reason != r.Reason {
+		t.Errorf("the watch says %q, the monitor %q", e.Reason, r.Reason)
+	}
+	lb.expect(agents.Stop, agents.OK)
+	eventually(t, "the log has the verdict", func() bool { return cluster.Verdicts("lb")["c"].Why != "" })
+
+	lb.expect(agents.Start, agents.OK)
+	lb.expect(agents.Monitor, agents.Degraded)
+	n.reaches("tcp", 80, "a b")
+
+	lb.restartDaemon()
+	lb.expect(agents.Monitor, agents.Degraded)
+	n.reaches("tcp", 80, "a b")
+	servers[2].recover()
+	lb.await(Good, Good, Good)
+	lb.expect(agents.Monitor, agents.OK)
+}
+
+func TestServersOfAClone(t *testing.T) {
+	n, cluster := newNetwork(t, false), newCluster()
+	servers, params := n.three("server", "", "servers", "web", "port", "8080")
+	lb := newNode(t, cluster, params).start()
+	lb.expect(agents.Monitor, agents.Degraded)
+	cluster.change(func() { cluster.instances = []Server{servers[0].Server, servers[1].Server} })
+	lb.event(false)
+	n.reaches("tcp", 80, "a b")
+	clients := n.connect("tcp", 80, held())
+	servers[0].vanish()
+	cluster.change(func() { cluster.instances = []Server{servers[1].Server, servers[2].Server} })
+	report(t, "a node of the clone is lost", keepBusy(t, clients).losses(), spread(clients)["a"])
+	n.reaches("tcp", 80, "b c")
+}
+
+func TestNothingIsRepairedInMaintenance(t *testing.T) {
+	n := newNetwork(t, false)
+	_, params := n.three()
+	lb := newNode(t, newCluster(), params).start()
+	c, ours := &nftables.Conn{}, &nftables.Table{Family: nftables.TableFamilyINet, Name: "holdfast-lb"}
+	for what, damage := range map[string]func(){
+		"changed by somebody else": func() { c.FlushSet(&nftables.Set{Table: ours, Name: "slots"}) },
+		"was changed":              func() { c.FlushTable(ours) },
+		"was removed":              c.FlushRuleset,
+	} {
+		lb.leftAlone.Store(true)
+		damage()
+		must(t, c.Flush())
+		if e := lb.event(false); !strings.Contains(e.Reason, what) {
+			t.Errorf("the watch says %q, want %q", e.Reason, what)
+		}
+		lb.status()
+		if _, err := n.dialFrom(n.client, "tcp", 80); !errors.Is(err, syscall.ECONNREFUSED) {
+			t.Errorf("the table %s, and a connection gives: %v", what, err)
+		}
+		lb.leftAlone.Store(false)
+		lb.expect(agents.Monitor, agents.OK)
+		n.reaches("tcp", 80, "a b c")
+	}
+}

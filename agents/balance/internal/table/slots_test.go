@@ -1,0 +1,95 @@
+package table
+
+import (
+	"fmt"
+	"hash/crc32"
+	"math"
+	"net/netip"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+)
+
+func target(n, weight int) Target {
+	return Target{netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, byte(n >> 8), byte(n)}), 80), weight}
+}
+
+func someTargets(most int) *rapid.Generator[[]Target] {
+	one := rapid.Custom(func(t *rapid.T) Target {
+		return target(rapid.IntRange(1, 999).Draw(t, "host"), rapid.IntRange(1, 5).Draw(t, "weight"))
+	})
+	return rapid.SliceOfNDistinct(one, 1, most, func(t Target) netip.AddrPort { return t.Address })
+}
+
+func slotsOf(targets []Target) *Slots { return Table{Targets: targets}.Slots() }
+
+func TestAChangeMovesOnlyTheSlotsOfItsServer(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		before := someTargets(20).Draw(t, "servers")
+		after := slices.Clone(before)
+		after[0].Weight = rapid.IntRange(0, 9).Draw(t, "new weight")
+		gains := after[0].Weight > before[0].Weight
+		if after[0].Weight == 0 {
+			after = after[1:]
+		}
+		slots, want := slotsOf(before), slotsOf(after)
+		for _, c := range Diff(slots, want) {
+			if gains && c.To != before[0].Address || !gains && c.From != before[0].Address {
+				t.Fatalf("%+v has nothing to do with %v", c, before[0])
+			}
+			slots[c.Slot] = c.To
+		}
+		if *slots != *want {
+			t.Fatal("the changes do not lead to the wanted slots")
+		}
+	})
+}
+
+func TestTheOrderOfServersDoesNotMatter(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		targets := someTargets(10).Draw(t, "servers")
+		if *slotsOf(targets) != *slotsOf(rapid.Permutation(targets).Draw(t, "order")) {
+			t.Fatal("two directors have different slots")
+		}
+	})
+}
+
+func TestSlotsFollowWeights(t *testing.T) {
+	for _, c := range []struct {
+		weights []int
+		within  float64
+	}{
+		{[]int{1, 1}, 0.1},
+		{[]int{2, 1, 1}, 0.1},
+		{[]int{5, 3, 2, 0}, 0.1},
+		{slices.Repeat([]int{1}, 8), 0.1},
+		{slices.Repeat([]int{1}, 16), 0.2},
+		{slices.Repeat([]int{1}, 128), 0.7},
+	} {
+		var targets []Target
+		sum, counts, worst := 0, map[netip.AddrPort]float64{}, 0.0
+		for i, w := range c.weights {
+			targets, sum = append(targets, target(i+1, w)), sum+w
+		}
+		for _, server := range slotsOf(targets) {
+			counts[server]++
+		}
+		for _, v := range targets {
+			share := float64(Size*v.Weight) / float64(sum)
+			worst = max(worst, math.Abs(counts[v.Address]-share)/max(share, 1))
+		}
+		t.Logf("%d servers: at most %.0f %% off", len(targets), worst*100)
+		if worst > c.within {
+			t.Errorf("weights %v are not followed", c.weights)
+		}
+	}
+}
+
+// Connections outlive a rolling upgrade only if both versions compute the same slots.
+func TestSlotsNeverChange(t *testing.T) {
+	slots := slotsOf([]Target{target(1, 1), target(2, 2), {netip.MustParseAddrPort("[fd00::1]:0"), 3}})
+	if sum := crc32.ChecksumIEEE(fmt.Append(nil, *slots)); sum != 0x1aa68cf4 {
+		t.Errorf("the checksum of the slots is %#x", sum)
+	}
+}
