@@ -315,7 +315,9 @@ func TestNothingIsRepairedInMaintenance(t *testing.T) {
 		if e := lb.event(false); !strings.Contains(e.Reason, what) {
 			t.Errorf("the watch says %q, want %q", e.Reason, what)
 		}
-		lb.status()
+		if st := lb.status(); !strings.Contains(st.Damage, what) {
+			t.Errorf("the status says %q, want %q", st.Damage, what)
+		}
 		if _, err := n.dialFrom(n.client, "tcp", 80); !errors.Is(err, syscall.ECONNREFUSED) {
 			t.Errorf("the table %s, and a connection gives: %v", what, err)
 		}

@@ -26,6 +26,10 @@ type Status struct {
 	Good     int            `json:"good"` // servers that pass their checks, drained ones included
 	Quorum   int            `json:"quorum"`
 	Fallback Fallback       `json:"fallback,omitempty"` // the one that is active; "" while a server takes connections
+
+	// Damage says that somebody changed the kernel's table and it is not repaired, as in maintenance.
+	// The status then tells what the table should do.
+	Damage string `json:"damage,omitempty"`
 }
 
 // ServerStatus is the condition of one server. Its weight is the one in effect.

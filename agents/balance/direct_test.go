@@ -35,10 +35,7 @@ func (n *network) serveDirectly(name string, host int, method string) *backend {
 	m.set("ipv4/conf/"+holder+"/rp_filter", "0")
 	m.set("ipv4/conf/in/rp_filter", "0")
 	b := n.serve(m, name, host, 80)
-	var l net.Listener
-	m.must(func() (err error) { l, err = net.Listen("tcp", net.JoinHostPort(n.virtual.String(), "80")); return err })
-	n.t.Cleanup(func() { l.Close() })
-	go accept(l, func(c net.Conn) {
+	go accept(m.listen(n.virtual, 80), func(c net.Conn) {
 		c.Write([]byte(name + "\n"))
 		echo(n.t.Context(), c)
 	})

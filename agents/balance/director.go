@@ -25,7 +25,7 @@ type director struct {
 	instances []Server
 	settings  map[string]Setting
 
-	status    Status          // what applied was made from
+	status    Status          // the latest decision
 	applied   table.Table     // what we last gave the kernel
 	condition table.Condition // of the kernel's table, compared with applied
 	cutter    cutter
@@ -141,6 +141,7 @@ func (d *director) update(look bool) error {
 			d.tell(false, "%s", d.damage(found))
 		}
 		d.dropGuard()
+		d.status, d.status.Damage = st, d.damage(found)
 		return nil
 	}
 	if err := d.apply(st, want, changed || found != table.Intact); err != nil {

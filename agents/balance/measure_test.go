@@ -77,6 +77,17 @@ func TestMeasureMoves(t *testing.T) {
 	}
 }
 
+func TestMeasureFlushWithoutTheDaemon(t *testing.T) {
+	n := measuring(t)
+	_, params := n.three()
+	lb := newNode(t, newCluster(), params).start()
+	busy := keepBusy(t, n.connect("tcp", 80, held()))
+	lb.restartDaemon()
+	flushRuleset(t)
+	lb.expect(agents.Monitor, agents.NotRunning)
+	t.Logf("lost %d of %d", busy.losses(), held())
+}
+
 func TestMeasureRotation(t *testing.T) {
 	n := measuring(t)
 	servers, params := n.three("checks", "tcp port=81 interval=1s timeout=500ms fail-after=3 pass-after=2")

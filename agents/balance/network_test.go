@@ -65,6 +65,13 @@ func (m *machine) link(name string) (link netlink.Link) {
 	return link
 }
 
+func (m *machine) listen(a netip.Addr, port uint16) (l net.Listener) {
+	m.t.Helper()
+	m.must(func() (err error) { l, err = net.Listen("tcp", netip.AddrPortFrom(a, port).String()); return err })
+	m.t.Cleanup(func() { l.Close() })
+	return l
+}
+
 // address adds or deletes an address on the link "out" or "in".
 func (m *machine) address(change func(netlink.Link, *netlink.Addr) error, link string, a netip.Addr) {
 	m.t.Helper()

@@ -123,11 +123,15 @@ func (r *resource) stop(s Service) agents.Result {
 		last = *t
 	}
 	r.dismiss()
-	// A kernel without nftables or IPVS balances nothing.
-	if err := r.agent.kernel(last.Method).Remove(r.name, last); err != nil && !errors.Is(err, table.ErrUnavailable) {
+	err := r.agent.kernel(last.Method).Remove(r.name, last)
+	switch {
+	case errors.Is(err, table.ErrUnavailable): // such a kernel balances nothing
+		err = nil
+	case err != nil && !errors.Is(err, table.ErrTracking):
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
-	if err := r.removeMemo(); err != nil {
+	// The table is gone. What else is left is no reason to fail the stop and have the node fenced.
+	if err := errors.Join(err, r.removeMemo()); err != nil {
 		return outcome.Of(agents.OK, "%v", err)
 	}
 	return outcome.OK()

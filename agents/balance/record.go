@@ -18,12 +18,13 @@ const (
 // director, so that traffic never waits for the log. What changed just before a stop is still
 // written, because the next director starts from it.
 func (d *director) record(ctx context.Context) {
-	for ctx.Err() == nil {
+	for stopped := false; !stopped; {
 		select {
 		case <-ctx.Done():
 		case <-d.unrecorded:
 			pause(ctx, gathering)
 		}
+		stopped = ctx.Err() != nil
 		cluster, all := d.agent.cluster(), d.judge.all()
 		if cluster == nil || !d.inherited.Load() || d.agent.life.Err() != nil || maps.EqualFunc(all, cluster.Verdicts(d.name), sameVerdict) {
 			continue
@@ -31,7 +32,7 @@ func (d *director) record(ctx context.Context) {
 		limited, cancel := context.WithTimeout(d.agent.life, recordTimeout)
 		err := cluster.Record(limited, d.name, all)
 		cancel()
-		if err != nil {
+		if err != nil || !maps.EqualFunc(all, cluster.Verdicts(d.name), sameVerdict) {
 			d.agent.log.Debug("verdicts are not in the log yet", "resource", d.name, "error", err)
 			pause(ctx, time.Second)
 		}

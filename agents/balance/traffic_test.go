@@ -23,25 +23,21 @@ const patience = time.Minute
 // answers with the same greeting. Its checks go to a port of their own.
 type backend struct {
 	Server
-	on     *machine
-	health netip.AddrPort
-	sick   func() // closes the port of the checks
+	on   *machine
+	sick func() // closes the port of the checks
 }
 
 // serve starts a server on a machine's address. Every test has new namespaces, so ports are free.
 func (n *network) serve(m *machine, name string, host int, port uint16) *backend {
 	b := &backend{Server: Server{Name: name, Address: n.ip("in", host), Port: port}, on: m}
-	b.health = netip.AddrPortFrom(b.Address, 81)
 	m.address(netlink.AddrReplace, "in", b.Address)
-	var l net.Listener
 	var p net.PacketConn
-	m.must(func() (err error) { l, err = net.Listen("tcp", b.Endpoint()); return err })
 	m.must(func() (err error) { p, err = net.ListenPacket("udp", b.Endpoint()); return err })
-	n.t.Cleanup(func() { l.Close(); p.Close() })
+	n.t.Cleanup(func() { p.Close() })
 	greeting := func(from net.Addr) []byte {
 		return fmt.Appendf(nil, "%s %s\n", name, netip.MustParseAddrPort(from.String()).Addr())
 	}
-	go accept(l, func(c net.Conn) {
+	go accept(m.listen(b.Address, port), func(c net.Conn) {
 		c.Write(greeting(c.RemoteAddr()))
 		echo(n.t.Context(), c)
 	})
@@ -86,10 +82,8 @@ func accept(l net.Listener, talk func(net.Conn)) {
 
 // recover opens the port of the checks.
 func (b *backend) recover() {
-	var l net.Listener
-	b.on.must(func() (err error) { l, err = net.Listen("tcp", b.health.String()); return err })
+	l := b.on.listen(b.Address, 81)
 	b.sick = func() { l.Close() }
-	b.on.t.Cleanup(b.sick)
 	go accept(l, func(net.Conn) {})
 }
 

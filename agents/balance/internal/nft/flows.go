@@ -82,7 +82,7 @@ func (k *Kernel) forget(t table.Table, match func(flow) bool) error {
 		_, err = h.ConntrackDeleteFilters(netlink.ConntrackTable, netlink.InetFamily(newBuilder(t).family), visitor{t, match})
 	}
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
-		return fmt.Errorf("cannot go through the tracked connections (module nf_conntrack_netlink): %w", err)
+		return fmt.Errorf("%w: %w", table.ErrTracking, err)
 	}
 	return nil
 }

@@ -118,3 +118,6 @@ const (
 // ErrUnavailable is matched by the errors of a kernel that lacks nftables or IPVS, or does not let
 // this process use them.
 var ErrUnavailable = errors.New("not available on this node")
+
+// ErrTracking is matched by errors about tracked connections. The table itself is as it should be.
+var ErrTracking = errors.New("cannot go through the tracked connections (module nf_conntrack_netlink)")
