@@ -47,7 +47,9 @@ func (m *model) mergeOperations(t, own Operations) Operations {
 	have := map[key]bool{}
 	merged := Operations{List: slices.Clone(own.List)}
 	for i := range own.List {
-		have[keyOf(&own.List[i])] = true
+		if own.List[i].Check() == "" { // a health check does not replace the template's monitor
+			have[keyOf(&own.List[i])] = true
+		}
 	}
 	for i := range t.List {
 		if !have[keyOf(&t.List[i])] {

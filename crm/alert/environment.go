@@ -19,7 +19,7 @@ func (s Sender) environment(c Call, e Event) []string {
 	add("timestamp", timestamp(c.Format, e.At))
 	number("timestamp_epoch", e.At.Unix())
 	number("timestamp_usec", int64(e.At.Nanosecond()/1000))
-	add("kind", map[Kind]string{Node: "node", Fencing: "fencing", Resource: "resource", Attribute: "attribute"}[e.Kind])
+	add("kind", map[Kind]string{Node: "node", Fencing: "fencing", Resource: "resource", Servers: "resource", Attribute: "attribute"}[e.Kind])
 	add("node", e.Node)
 	if e.Kind == Node || e.Kind == Attribute {
 		if s.Number != nil && s.Number(e.Node) != 0 {
@@ -33,7 +33,7 @@ func (s Sender) environment(c Call, e Event) []string {
 		add("desc", e.Text)
 		add("task", e.Task)
 		number("rc", e.RC)
-	case Resource:
+	case Resource, Servers:
 		add("desc", e.Text)
 		add("task", e.Task)
 		add("rsc", e.Resource)

@@ -115,3 +115,12 @@ func (s *Server) postRemove(r *http.Request) (any, error) {
 	}
 	return &Change{Text: "node " + req.Node + " is no member any more", Object: req.Node, Notes: s.stillNamed(req.Node)}, nil
 }
+
+// addresses are those of the members, by name.
+func (c Cluster) addresses() map[string][]string {
+	out := map[string][]string{}
+	for _, m := range c.Members {
+		out[m.Name] = m.Addresses
+	}
+	return out
+}

@@ -10,6 +10,7 @@ import (
 var dryRunRoutes = []string{
 	"/v1/nodes/{node}/{verb}", "/v1/resources/{rsc}/{verb}", "/v1/attribute", "/v1/fencing/{node}/cleanup",
 	"/v1/cluster/maintenance", "/v1/cluster/recover", "/v1/cluster/restore", "/v1/plan", "/v1/validate",
+	"/v1/virtual-servers/{rsc}/{server}/{verb}",
 }
 
 // checkQuery refuses a change with a query parameter that its route would ignore. A mistyped

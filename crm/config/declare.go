@@ -23,6 +23,10 @@ func (d *decoder) declareAll(blocks []*hclsyntax.Block) {
 
 // unknownBlock reports a block that there is not, or not yet.
 func (d *decoder) unknownBlock(raw *hclsyntax.Block) {
+	if raw.Type == "check" || raw.Type == "server" {
+		d.errorf(raw.DefRange(), "Wrong block", "a %s stands inside the resource that it belongs to", raw.Type)
+		return
+	}
 	if instead, ok := absentBlocks[raw.Type]; ok {
 		d.absent(raw.DefRange(), "block "+raw.Type, instead)
 		return

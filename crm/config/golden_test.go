@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/agents/filesystem"
 	"github.com/holdfast-ha/holdfast/agents/registry"
 	"github.com/holdfast-ha/holdfast/agents/systemd"
@@ -94,11 +96,13 @@ func dump(d *Decoded) string {
 type catalogue struct{ registry.Set }
 
 func ours() catalogue {
-	return catalogue{registry.Set{VIP: vip.New(nil), Filesystem: filesystem.New(filesystem.DefaultConfig()), Systemd: systemd.New(systemd.DefaultConfig())}}
+	return catalogue{registry.Set{VirtualServer: balance.New(balance.Config{}), VIP: vip.New(nil), Filesystem: filesystem.New(filesystem.DefaultConfig()), Systemd: systemd.New(systemd.DefaultConfig())}}
 }
 
 func (catalogue) Lookup(spec agents.Spec) (*agents.Metadata, error) {
 	switch spec.String() {
+	case "holdfast:virtual_server":
+		return balance.New(balance.Config{}).Metadata(context.Background(), spec)
 	case "holdfast:process":
 		return &agents.Metadata{Parameters: []agents.Parameter{{Name: "command", Type: "string", Required: true}}}, nil
 	case "holdfast:vip":

@@ -24,6 +24,7 @@ func (d *decoder) group(b *block, suffix string) (policy.Resource, bool) {
 			r.Children = append(r.Children, child)
 		}
 	}
+	d.addressVirtualServers(r.Children)
 	if len(b.blocks("resource")) == 0 {
 		d.errorf(b.head(), "Empty group", "a group has at least one resource")
 	}

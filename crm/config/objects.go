@@ -230,6 +230,10 @@ func (l *listing) resource(kind string, r policy.Resource, parent string) {
 }
 
 func (l *listing) op(o *object, op policy.Op) {
+	if op.Check() != "" {
+		l.check(o, op)
+		return
+	}
 	name := "op." + op.Name
 	if op.Interval != "" {
 		name += "." + op.Interval

@@ -27,9 +27,11 @@ var reservedInResource = []string{"description", "for_each", "prefers", "avoids"
 func (d *decoder) topResource(in instance) {
 	var r policy.Resource
 	var ok bool
+	d.cloned, d.promotable = d.clones(in.block)
 	switch in.Type {
 	case "resource":
 		r, ok = d.resource(in.block, in.suffix)
+		d.addressVirtualServers([]policy.Resource{r})
 	case "group":
 		r, ok = d.group(in.block, in.suffix)
 	case "bundle":
@@ -78,11 +80,13 @@ func (d *decoder) primitiveBody(b *block, r *policy.Resource) {
 	r.Meta = d.nvsets(b, "meta", r.ID+"-meta", setMeta)
 	r.Utilization = d.nvsets(b, "utilization", r.ID+"-utilization", setInteger)
 	r.Operations = d.operations(b, r.ID)
-	if c := b.blocks("check"); len(c) > 0 {
-		d.absent(c[0].head(), "block check", absentBlocks["check"])
+	if isVirtualServer(r) {
+		direct.Pairs = d.virtualServer(b, direct.ID)
+	} else {
+		d.checkOperations(b, r)
 	}
 	b.wanted = append(b.wanted, "clone", "promotable")
-	direct.Pairs = d.pairs(b, b.takeRest(), direct.ID, kind)
+	direct.Pairs = append(direct.Pairs, d.pairs(b, b.takeRest(), direct.ID, kind)...)
 	if len(direct.Pairs) > 0 {
 		r.Params = append(r.Params, direct)
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/agents/filesystem"
 	"github.com/holdfast-ha/holdfast/agents/lsb"
 	"github.com/holdfast-ha/holdfast/agents/mariadb"
@@ -33,6 +34,7 @@ type agentSet struct {
 	process   *process.Agent
 	databases *postgres.Agent
 	mariadb   *mariadb.Agent
+	balance   *balance.Agent
 }
 
 // MachineAgents returns this machine's agents, for use without a daemon. Close the result after
@@ -66,6 +68,8 @@ func newAgentSet(cfg Config) (*agentSet, error) {
 	s.databases = postgres.New(postgres.Config{RunDir: filepath.Join(cfg.RunDir, "postgres"), Logger: cfg.Logger.Named("postgres")})
 	s.mariadb = mariadb.New(mariadb.Config{RunDir: filepath.Join(cfg.RunDir, "mariadb"), Logger: cfg.Logger.Named("mariadb")})
 	s.Set = registry.Set{VIP: s.vip, Postgres: s.databases, MariaDB: s.mariadb, Filesystem: filesystem.New(mounts), Process: proc, Systemd: s.systemd, OCF: programs}
+	s.balance = balance.New(balance.Config{RunDir: cfg.RunDir, Logger: cfg.Logger.Named("virtual_server")})
+	s.VirtualServer = s.balance
 	scripts := lsb.New("/etc/init.d", programs)
 	s.LSB, s.Service = scripts, lsb.NewService(s.systemd, scripts)
 	return s, nil
@@ -80,7 +84,9 @@ func (s *agentSet) Lookup(spec agents.Spec) (agents.Agent, error) {
 }
 
 // Close ends the agents' background work. Resources keep running.
-func (s *agentSet) Close() error { return errors.Join(s.systemd.Close(), s.vip.Close()) }
+func (s *agentSet) Close() error {
+	return errors.Join(s.systemd.Close(), s.vip.Close(), s.balance.Close())
+}
 
 // AgentMetadata describes a resource agent.
 func (s *agentSet) AgentMetadata(ctx context.Context, spec agents.Spec) (*agents.Metadata, error) {

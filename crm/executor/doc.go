@@ -2,6 +2,7 @@
 //
 //	state ──▶ Sync ──▶ lanes (one per resource) ──▶ agents ──▶ Report ──▶ the log
 //	                   recurring monitors, watches ──▶ check ──▶ Report, on change only
+//	                   health checks, outside the lanes ──▶ Report, on change only
 //
 // Orders are entries of the replicated log; Sync picks those that are for this
 // node and this incarnation of its daemon. One resource does one thing at a time,

@@ -163,6 +163,10 @@ func (t *transition) run() *Refusal {
 		return t.recovered(c.Recovered)
 	case c.RestoreBackup != nil:
 		return t.restore(c.RestoreBackup)
+	case c.SetVerdicts != nil:
+		return t.setVerdicts(c.SetVerdicts)
+	case c.SetServer != nil:
+		return t.setServer(c.SetServer)
 	case c.Alerted != nil:
 		t.s.Alerted = max(t.s.Alerted, min(c.Alerted.Index, t.s.Index))
 		return nil

@@ -35,7 +35,7 @@ func (c *Command) Format() uint64 {
 
 func (c *Command) formatWithoutConfig() uint64 {
 	switch {
-	case c.Results != nil, c.Restart != nil, c.SetCluster != nil,
+	case c.Results != nil, c.Restart != nil, c.SetCluster != nil, c.SetVerdicts != nil, c.SetServer != nil,
 		c.Join != nil && c.Join.Remember,
 		c.Left != nil && c.Left.Recalls,
 		c.Forget != nil && c.Forget.Idle,
@@ -85,7 +85,7 @@ func (s *Settings) needsFormat8() bool {
 			return true
 		}
 	}
-	return s.Cluster != ClusterSetting{}
+	return s.Cluster != ClusterSetting{} || len(s.Servers) > 0
 }
 
 // needsFormat8 says whether a configuration has something that withoutFormat8 leaves out.
@@ -117,13 +117,16 @@ func (c SetConfig) withoutFormat8() SetConfig {
 
 // usesFormat8Agent says whether a resource has an agent that older programs lack. They could
 // not probe or stop it, and their engine would stop a promotable clone of a built-in agent.
+// A health check counts too: they would take it for a plain monitor.
 func (c *SetConfig) usesFormat8Agent() bool {
 	if c.Policy == nil {
 		return false
 	}
 	found := false
 	look := func(r *policy.Resource) {
-		found = found || r.Class == "lsb" || r.Class == "service" || r.Class != "ocf" && policy.Promotable(r.Class, r.Type)
+		found = found || r.Class == "lsb" || r.Class == "service" || r.Class != "ocf" && policy.Promotable(r.Class, r.Type) ||
+			r.Class == "holdfast" && r.Type == VirtualServerType ||
+			slices.ContainsFunc(r.Operations.List, func(op policy.Op) bool { return op.Check() != "" })
 	}
 	eachResource(c.Policy.Resources, look)
 	eachResource(c.Policy.Templates, look)

@@ -38,6 +38,10 @@ type State struct {
 	// Needs is the utilization of resources as agents have measured it, by resource.
 	Needs map[string]map[string]string `json:"needs,omitempty"`
 
+	// Verdicts are those on the servers of virtual servers, by resource and server. No decision
+	// looks at them.
+	Verdicts map[string]map[string]Verdict `json:"verdicts,omitempty"`
+
 	Alerted uint64 `json:"alerted,omitempty"` // events up to this index were sent
 
 	// Changed holds, per topic, the index of the last change that can make an
@@ -201,6 +205,8 @@ type Settings struct {
 	Resources map[string]ResourceSetting `json:"resources,omitempty"`
 	Rules     []ManualRule               `json:"rules,omitempty"`
 	Moves     map[string]Move            `json:"moves,omitempty"` // by resource
+
+	Servers map[string]map[string]ServerSetting `json:"servers,omitempty"` // by virtual server and server
 }
 
 // ClusterSetting is what an operator asked of the whole cluster.

@@ -44,13 +44,18 @@ group "postgres" {
     }
   }
 
-  # The same with the packaged unit in place of the agent, which then looks no
-  # deeper than whether the process lives:
+  # The same with the packaged unit in place of the agent. A unit only says
+  # whether the process lives, so a check asks the server:
   #
   # resource "systemd" "pg" {
   #   unit = "postgresql@15-main.service"
   #   op "start" { timeout = "300s" }
   #   op "monitor" { interval = "10s" }
+  #   check "exec" {
+  #     command = "psql -XAtc 'select 1'"
+  #     user    = "postgres"
+  #     grace   = "300s"
+  #   }
   # }
 
   resource "vip" "pg_ip" {

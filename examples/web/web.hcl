@@ -25,7 +25,8 @@ group "web" {
     unit = "nginx.service"
     op "start" { timeout = "100s" } # systemd's own timeout and a little more
     op "stop" { timeout = "100s" }
-    op "monitor" { interval = "10s" }
+    op "monitor" { interval = "10s" }     # does it run?
+    check "http" { status = ["200-499"] } # does it answer?
   }
 
   # Last, so that nobody is sent to a server that is not there yet.

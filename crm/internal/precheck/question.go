@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/check"
 )
 
 // Question asks a node whether it could run a resource.
@@ -46,6 +47,9 @@ type Answer struct {
 	// Devices are the numbers of the devices that were asked for, by name: "253:4". One
 	// that the node does not have is left out.
 	Devices map[string]string `json:"devices,omitempty"`
+
+	// Checks are the answers to a [Trial].
+	Checks []check.Answer `json:"checks,omitempty"`
 }
 
 // Secret is one that a parameter refers to.

@@ -1,0 +1,113 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/lb"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+// ServerRequest are the arguments of a verb on a server of a virtual server.
+type ServerRequest struct {
+	For    int64 `json:"for,omitempty"`    // drain: seconds; 0: until "ready"
+	Weight *int  `json:"weight,omitempty"` // weight; absent: as configured
+	Force  bool  `json:"force,omitempty"`  // also if no server is left for new connections
+}
+
+// postServer drains a server, ends that, or sets its weight.
+func (s *Server) postServer(r *http.Request) (any, error) {
+	var req ServerRequest
+	if err := decode(r, &req); err != nil {
+		return nil, err
+	}
+	v := viewOf(s.backend.State(), s.backend.Cluster(), time.Now())
+	set := &state.SetServer{Resource: r.PathValue("rsc"), Server: r.PathValue("server")}
+	service, ok := lb.Service(state.FindResource(v.State.Config.Policy, set.Resource))
+	if !ok {
+		return nil, s.noVirtualServer(v.State, set.Resource)
+	}
+	if err := s.knownServer(v, service, set); err != nil {
+		return nil, err
+	}
+	effect, err := req.fill(set, r.PathValue("verb"), v.Now)
+	if err != nil {
+		return nil, err
+	}
+	cmd := state.Command{By: author(r.Context()), SetServer: set}
+	after := v
+	if after.State, err = imagine(v.State, cmd, v.Now); err != nil {
+		return nil, err
+	}
+	if serves(v, service, set.Resource) && !serves(after, service, set.Resource) && !req.Force {
+		return nil, errorf(Unsafe, "%s is the last server that takes connections for %s; -F takes it out all the same", set.Server, set.Resource)
+	}
+	text := fmt.Sprintf("server %s of %s %s", set.Server, set.Resource, effect)
+	if dryRun(r) {
+		return &Change{DryRun: true, Object: set.Resource, Text: text}, nil
+	}
+	return s.propose(r.Context(), cmd, set.Resource, text)
+}
+
+// fill completes the command for a verb, and says what it does.
+func (req ServerRequest) fill(set *state.SetServer, verb string, now time.Time) (string, error) {
+	const year = 365 * 24 * 3600
+	switch {
+	case req.For < 0 || req.For > year:
+		return "", errorf(BadRequest, "a drain lasts at most a year, or until it is ended")
+	case verb == "drain" && req.For > 0:
+		until := now.Add(time.Duration(req.For) * time.Second)
+		set.Drain = &state.ServerDrain{On: true, Until: until.UnixMilli()}
+		return "gets no new connections until " + until.UTC().Format("2006-01-02 15:04:05 MST"), nil
+	case verb == "drain":
+		set.Drain = &state.ServerDrain{On: true}
+		return "gets no new connections", nil
+	case verb == "ready":
+		set.Drain = &state.ServerDrain{}
+		return "is no longer drained", nil
+	case verb != "weight":
+		return "", errorf(NoSuch, "the verbs for a server are drain, ready and weight, not %q", verb)
+	case req.Weight == nil:
+		set.Weight = &state.ServerWeight{}
+		return "has its configured weight", nil
+	case *req.Weight < 0 || *req.Weight > balance.MaxWeight:
+		return "", errorf(BadRequest, "a weight is a number from 0 to %d", balance.MaxWeight)
+	}
+	set.Weight = &state.ServerWeight{On: true, Value: *req.Weight}
+	return fmt.Sprintf("has weight %d", *req.Weight), nil
+}
+
+// knownServer refuses a name that is no server. With a clone any node is one, so that a node can
+// be drained before the clone starts there; and a setting that outlived its server can be ended.
+func (s *Server) knownServer(v lb.View, service balance.Service, set *state.SetServer) error {
+	var names []string
+	for _, server := range service.Servers {
+		names = append(names, server.Name)
+	}
+	if service.Clone != "" {
+		names = s.knownNodes()
+	}
+	if _, left := v.State.Settings.Servers[set.Resource][set.Server]; left || slices.Contains(names, set.Server) {
+		return nil
+	}
+	if near := Nearest(set.Server, names); near != "" {
+		return errorf(NoSuch, "%s has no server %s: did you mean %s?", set.Resource, set.Server, near)
+	}
+	return errorf(NoSuch, "%s has no server %s; it has %s", set.Resource, set.Server, strings.Join(names, ", "))
+}
+
+// serves reports whether some server that has not failed takes new connections.
+func serves(v lb.View, s balance.Service, resource string) bool {
+	return s.Decide(v.Members(s), v.Settings(resource), v.Verdicts(resource)).Fallback == ""
+}
+
+// SetServer carries out the verb drain, ready or weight on a server of a virtual server.
+func (c *Client) SetServer(ctx context.Context, resource, server, verb string, req ServerRequest) (*Change, error) {
+	return call[Change](ctx, c, http.MethodPost, "virtual-servers/"+url.PathEscape(resource)+"/"+url.PathEscape(server)+"/"+verb, req)
+}

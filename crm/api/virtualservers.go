@@ -1,0 +1,179 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/lb"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// directorLimit is how long a director has to count its connections.
+const directorLimit = 5 * time.Second
+
+// VirtualServer is a virtual server with the condition of its servers.
+type VirtualServer struct {
+	Resource string   `json:"resource"`
+	Address  string   `json:"address"`
+	Listen   []string `json:"listen"` // "tcp:443"
+	Method   string   `json:"method"`
+	Clone    string   `json:"clone,omitempty"`    // whose nodes are the servers
+	Director string   `json:"director,omitempty"` // "" while it is stopped
+	balance.Status
+
+	// Counted says that the director has answered. Otherwise the servers are described as the log
+	// knows them, without connections, and Silent may say why.
+	Counted bool   `json:"counted"`
+	Silent  string `json:"silent,omitempty"`
+
+	Settings []ManualRule `json:"settings,omitempty"` // drains and weights
+}
+
+func viewOf(st *state.State, c Cluster, now time.Time) lb.View {
+	return lb.View{State: st, Addresses: c.addresses(), Now: now}
+}
+
+// virtualServers describes all virtual servers from the log alone.
+func virtualServers(v lb.View) []VirtualServer {
+	var all []VirtualServer
+	state.EachResource(v.State.Config.Policy, func(r *policy.Resource) {
+		s, ok := lb.Service(r)
+		if !ok {
+			return
+		}
+		one := VirtualServer{
+			Resource: r.ID, Address: s.Address.String(), Method: string(s.Method), Clone: s.Clone, Director: v.Director(r.ID),
+			Status: s.Decide(v.Members(s), v.Settings(r.ID), v.Verdicts(r.ID)), Settings: serverSettings(v, r.ID),
+		}
+		for _, l := range s.Listen {
+			one.Listen = append(one.Listen, l.String())
+		}
+		all = append(all, one)
+	})
+	return all
+}
+
+func serverSettings(v lb.View, resource string) []ManualRule {
+	var rules []ManualRule
+	servers := v.State.Settings.Servers[resource]
+	for _, name := range sortedKeys(servers) {
+		if d := servers[name].Drain; d.Holds(v.Now) {
+			rules = append(rules, ManualRule{
+				Kind: "server", ID: "drain-" + resource + "-" + name, Object: resource, Text: fmt.Sprintf("server %s of %s is drained", name, resource),
+				Undo: "crm lb ready " + resource + " " + name, Author: d.By, At: milli(d.At), Expires: milli(d.Until),
+			})
+		}
+		if w := servers[name].Weight; w.On {
+			rules = append(rules, ManualRule{
+				Kind: "server", ID: "weight-" + resource + "-" + name, Object: resource, Text: fmt.Sprintf("server %s of %s has weight %d", name, resource, w.Value),
+				Undo: "crm lb weight " + resource + " " + name + " default", Author: w.By, At: milli(w.At),
+			})
+		}
+	}
+	return rules
+}
+
+// virtualServers adds the virtual servers to a status, and warns of their failed servers.
+func (b *statusBuilder) virtualServers() {
+	b.out.VirtualServers = virtualServers(viewOf(b.state, b.cluster, b.now))
+	for i, vs := range b.out.VirtualServers {
+		b.out.Manual, b.out.VirtualServers[i].Settings = append(b.out.Manual, vs.Settings...), nil
+		failed := slices.DeleteFunc(slices.Clone(vs.Servers), func(s balance.ServerStatus) bool { return s.State != balance.Failed })
+		switch {
+		case vs.Director == "" || len(failed) == 0:
+		case len(failed) == 1:
+			b.warn("server %s of %s has failed: %s", failed[0].Name, vs.Resource, failed[0].Reason)
+		default:
+			b.warn("%d of %d servers of %s have failed: see 'crm lb status %s'", len(failed), len(vs.Servers), vs.Resource, vs.Resource)
+		}
+	}
+}
+
+// getVirtualServers describes all virtual servers, or those in the resource that the query
+// names, with the connections that their directors count.
+func (s *Server) getVirtualServers(r *http.Request) (any, error) {
+	st := s.backend.State()
+	all := virtualServers(viewOf(st, s.backend.Cluster(), time.Now()))
+	if name := r.URL.Query().Get("resource"); name != "" {
+		parts := state.Descendants(state.FindResource(st.Config.Policy, name))
+		if all = slices.DeleteFunc(all, func(vs VirtualServer) bool { return !parts[vs.Resource] }); len(all) == 0 {
+			return nil, s.noVirtualServer(st, name)
+		}
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), directorLimit)
+	defer cancel()
+	var asked sync.WaitGroup
+	for i := range all {
+		if vs := &all[i]; vs.Director != "" {
+			asked.Go(func() {
+				if status, err := s.backend.Directed(ctx, vs.Director, vs.Resource, st.Index); err != nil {
+					vs.Silent = whySilent(err)
+				} else {
+					vs.Status, vs.Counted = *status, true
+				}
+			})
+		}
+	}
+	asked.Wait()
+	return append([]VirtualServer{}, all...), nil
+}
+
+func (s *Server) noVirtualServer(st *state.State, name string) error {
+	if state.FindResource(st.Config.Policy, name) == nil {
+		return s.noResource(name)
+	}
+	return errorf(NotApplicable, "%s is no virtual server; 'crm lb status' lists them", name)
+}
+
+// getDirected answers another member about a virtual server that runs here.
+func (s *Server) getDirected(r *http.Request) (any, error) {
+	index, err := strconv.ParseUint(cmp.Or(r.URL.Query().Get("index"), "0"), 10, 64)
+	if err != nil {
+		return nil, errorf(BadRequest, "index must be a number of the log")
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), directorLimit)
+	defer cancel()
+	status, err := s.backend.Directed(ctx, s.backend.Self(), r.PathValue("rsc"), index)
+	if err != nil {
+		return nil, errorf(Unavailable, "%v", err)
+	}
+	return status, nil
+}
+
+// serverTrials are the checks of a virtual server's servers, from its director or else from here.
+func (s *Server) serverTrials(st *state.State, r *policy.Resource) []trial {
+	service, ok := lb.Service(r)
+	if !ok || len(service.Checks) == 0 {
+		return nil
+	}
+	v := viewOf(st, s.backend.Cluster(), time.Now())
+	t := trial{resource: r.ID, node: cmp.Or(v.Director(r.ID), s.backend.Self()), checks: check.Text(service.Checks...)}
+	for _, server := range v.Members(service) {
+		t.servers, t.targets = append(t.servers, server.Name), append(t.targets, service.Target(server))
+	}
+	return []trial{t}
+}
+
+// VirtualServers describes the virtual servers in a resource, or all for "".
+func (c *Client) VirtualServers(ctx context.Context, resource string) ([]VirtualServer, error) {
+	list, err := call[[]VirtualServer](ctx, c, http.MethodGet, "virtual-servers?"+url.Values{"resource": {resource}}.Encode(), nil)
+	if err != nil {
+		return nil, err
+	}
+	return *list, nil
+}
+
+// Directed asks the node behind the client about a virtual server that it runs.
+func (c *Client) Directed(ctx context.Context, resource string, index uint64) (*balance.Status, error) {
+	return call[balance.Status](ctx, c, http.MethodGet, "virtual-servers/"+url.PathEscape(resource)+"/local?index="+strconv.FormatUint(index, 10), nil)
+}

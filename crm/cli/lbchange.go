@@ -1,0 +1,138 @@
+package cli
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/api"
+)
+
+// drainPoll is how often a drain that is waited for counts the connections.
+const drainPoll = 500 * time.Millisecond
+
+func newLBDrain(app *App) *cobra.Command {
+	var length time.Duration
+	cmd := &cobra.Command{
+		Use:   "drain VIRTUAL-SERVER SERVER",
+		Short: "Give a server no new connections, and let it finish the others",
+		Long: `Give a server no new connections. Those that it has go on. The drain lasts until
+'crm lb ready', or for the time of --for; no apply, restart or change of director ends it.
+With --wait the command returns when the last connection has ended.`,
+		Example:           "  crm lb drain web_lb app2\n  crm lb drain web_lb app2 --for 30min --wait\n  crm lb drain web_lb app2 --wait=10min",
+		Args:              takes(2, 2, "a virtual server and one of its servers"),
+		ValidArgsFunction: app.completeServers,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			seconds := int64((length + time.Second - 1) / time.Second)
+			if err := app.setServer(cmd.Context(), args[0], args[1], "drain", api.ServerRequest{For: seconds}); err != nil || !cmd.Flags().Changed("wait") {
+				return err
+			}
+			return app.awaitDrained(cmd.Context(), args[0], args[1])
+		},
+	}
+	cmd.Flags().Var(lasting{&length}, "for", "end the drain after this time")
+	return cmd
+}
+
+func newLBReady(app *App) *cobra.Command {
+	return &cobra.Command{
+		Use:               "ready VIRTUAL-SERVER SERVER",
+		Short:             "End the drain of a server",
+		Example:           "  crm lb ready web_lb app2",
+		Args:              takes(2, 2, "a virtual server and one of its servers"),
+		ValidArgsFunction: app.completeServers,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return app.setServer(cmd.Context(), args[0], args[1], "ready", api.ServerRequest{})
+		},
+	}
+}
+
+func newLBWeight(app *App) *cobra.Command {
+	return &cobra.Command{
+		Use:               "weight VIRTUAL-SERVER SERVER WEIGHT|default",
+		Short:             "Change a server's share of new connections",
+		Long:              "Override the configured weight of a server, until it is set to 'default'. Open connections go on.",
+		Example:           "  crm lb weight web_lb app1 3\n  crm lb weight web_lb app1 default",
+		Args:              takes(3, 3, "a virtual server, one of its servers and a weight"),
+		ValidArgsFunction: app.completeServers,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			var req api.ServerRequest
+			if args[2] != "default" {
+				weight, err := strconv.Atoi(args[2])
+				if err != nil {
+					return exitf(ExitUsage, "the weight %q is neither a whole number nor 'default'", args[2])
+				}
+				req.Weight = &weight
+			}
+			return app.setServer(cmd.Context(), args[0], args[1], "weight", req)
+		},
+	}
+}
+
+// setServer changes a setting, and returns when the director goes by it: whoever drains a server
+// may switch it off next.
+func (a *App) setServer(ctx context.Context, resource, server, verb string, req api.ServerRequest) error {
+	req.Force = a.Force
+	c, err := a.API().SetServer(ctx, resource, server, verb, req)
+	if err != nil {
+		return err
+	}
+	if err := a.show(c, func() string { return sentence(c.Text) }); err != nil {
+		return err
+	}
+	vs, s, err := a.server(ctx, resource, server)
+	switch {
+	case err != nil:
+		return err
+	case vs.Silent != "":
+		a.note("note: the director %s has not confirmed it: %s", vs.Director, vs.Silent)
+	case verb == "ready" && s.State == balance.Failed:
+		a.note("note: it gets no connections while it fails its checks: %s", s.Reason)
+	}
+	return nil
+}
+
+// server asks the director about one server. It is the zero value if the server is none now.
+func (a *App) server(ctx context.Context, resource, name string) (vs api.VirtualServer, s balance.ServerStatus, err error) {
+	all, err := a.API().VirtualServers(ctx, resource)
+	if err != nil {
+		return vs, s, err
+	}
+	if i := slices.IndexFunc(all[0].Servers, func(s balance.ServerStatus) bool { return s.Name == name }); i >= 0 {
+		s = all[0].Servers[i]
+	}
+	return all[0], s, nil
+}
+
+// awaitDrained counts a server's connections until there are none.
+func (a *App) awaitDrained(ctx context.Context, resource, server string) error {
+	began, told := time.Now(), -1
+	tick := time.NewTicker(drainPoll)
+	defer tick.Stop()
+	for {
+		vs, s, err := a.server(ctx, resource, server)
+		switch {
+		case err != nil:
+			return err
+		case !slices.ContainsFunc(vs.Settings, func(m api.ManualRule) bool { return m.ID == "drain-"+resource+"-"+server }):
+			return exitf(ExitFailure, "the drain of %s has ended before its connections did", server)
+		case vs.Director == "" || vs.Counted && !s.InRotation && s.Connections == 0:
+			a.note("no connection is left: %s can be worked on, and returns with 'crm lb ready %s %s'", server, resource, server)
+			return nil
+		case a.Wait > 0 && time.Since(began) > time.Duration(a.Wait):
+			return exitf(ExitTimeout, "%s still has %s after %s, and stays drained", server, plural(s.Connections, "connection"), time.Duration(a.Wait))
+		case vs.Counted && s.Connections != told:
+			told = s.Connections
+			a.note("%s left", plural(told, "connection"))
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return exitf(ExitFailure, "interrupted: %s stays drained", server)
+		}
+	}
+}

@@ -1,0 +1,167 @@
+package config
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/hcl/v2"
+
+	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// maxChecks bounds the checks of one resource.
+const maxChecks = 16
+
+// checkBlocks returns the check blocks of a resource.
+func (d *decoder) checkBlocks(b *block) []*block {
+	all := b.blocks("check")
+	if len(all) > maxChecks {
+		d.errorf(all[maxChecks].head(), "Too many checks", "a resource has at most %d checks", maxChecks)
+		return nil
+	}
+	return all
+}
+
+// healthCheck reads the arguments that all checks have. The caller reads its own and calls done.
+func (d *decoder) healthCheck(b *block) (check.Check, bool) {
+	if b.Body.Attributes["url"] != nil {
+		d.errorf(b.rangeOf("url"), "Unknown argument", `a check has no url; write its parts, as in address = "127.0.0.1:8443", path = "/health" and tls = true`)
+		b.takeRest()
+		return check.Check{}, false
+	}
+	if !b.labels("KIND") {
+		b.takeRest()
+		return check.Check{}, false
+	}
+	kind := check.Kind(b.label(0))
+	if !slices.Contains(check.Kinds(), b.label(0)) {
+		d.errorf(b.LabelRanges[0], "Unknown check", "there is no check %q.%s", kind, orKnown(b.label(0), check.Kinds()))
+		b.takeRest()
+		return check.Check{}, false
+	}
+	args, before := map[string]string{}, len(d.found)
+	for _, name := range check.ArgumentNames(kind) {
+		if text := checkArgumentText(b, name); text != "" {
+			args[name] = text
+		}
+	}
+	if len(d.found) > before {
+		return check.Check{}, false
+	}
+	c, problems := check.New(kind, args)
+	for _, p := range problems {
+		d.errorf(b.rangeOf(p.Argument), "Wrong check", "%s", p.Text)
+	}
+	return c, len(problems) == 0
+}
+
+// checkArgumentText reads an argument in any spelling of the language, and returns it in the one
+// of package check.
+func checkArgumentText(b *block, name string) string {
+	switch name {
+	case "interval", "timeout", "grace":
+		text, length := b.duration(name, true)
+		if same, err := time.ParseDuration(text); text != "" && (err != nil || same != length) {
+			return length.String()
+		}
+		return text
+	case "tls", "insecure":
+		if b.isTrue(name) {
+			return "true"
+		}
+		return ""
+	case "status":
+		return strings.Join(b.texts(name), ",")
+	}
+	return b.text(name)
+}
+
+// rangeOf is where an argument stands, or else the block's head.
+func (b *block) rangeOf(name string) hcl.Range {
+	if a := b.Body.Attributes[name]; a != nil {
+		return a.SrcRange
+	}
+	return b.head()
+}
+
+// checkOperations turns the checks of a resource into recurring monitors.
+//
+// The history tells a resource's monitors apart by their intervals. So each check gets a few
+// milliseconds more than it asks for: an odd number, and the next even one in the promoted role.
+func (d *decoder) checkOperations(b *block, r *policy.Resource) {
+	for i, inner := range d.checkBlocks(b) {
+		if r.Kind == policy.Template || r.Class == fenceClass {
+			d.errorf(inner.head(), "Wrong block", "a check belongs into the resource whose service it asks, not into a template or fence device")
+			continue
+		}
+		c, ok := d.healthCheck(inner)
+		onFail := inner.word("on-fail", "restart", "stop", "demote", "standby", "fence", "block", "ignore")
+		role := inner.word("role", "Promoted", "Unpromoted")
+		inner.done()
+		switch {
+		case !ok:
+			continue
+		case c.Kind == check.TCP && c.Port == 0:
+			d.errorf(inner.head(), "Missing argument", `a check "tcp" needs a port, for example port = 5432`)
+		case !d.promotable && (role != "" || onFail == "demote"):
+			d.errorf(inner.head(), "Not promotable", "role and on-fail = \"demote\" are for promotable resources, and %q is none", r.ID)
+		case role == "Unpromoted" && onFail == "demote":
+			d.errorf(inner.rangeOf("on-fail"), "Wrong value", "an unpromoted instance can not be demoted")
+		}
+		every := c.Interval + time.Duration(2*i+1)*time.Millisecond
+		if role != "Promoted" {
+			d.addCheck(inner, r, c, every, "", strings.TrimPrefix(onFail, "demote"))
+		}
+		if d.promotable && role != "Unpromoted" {
+			d.addCheck(inner, r, c, every+time.Millisecond, "Promoted", onFail)
+		}
+	}
+}
+
+func (d *decoder) addCheck(b *block, r *policy.Resource, c check.Check, every time.Duration, role, onFail string) {
+	op := policy.Op{Name: policy.TaskMonitor, Interval: strconv.FormatInt(every.Milliseconds(), 10) + "ms", Pos: posOf(b.head())}
+	if repeats(r.Operations.List, op) {
+		d.errorf(b.head(), "Duplicate operation", "this check and another monitor of %q both count as the one every %s; change one interval", r.ID, op.Interval)
+	}
+	op.ID = opID(r.ID, op)
+	for _, p := range []policy.Pair{{Name: "role", Value: role, Pos: op.Pos}, {Name: "on-fail", Value: onFail, Pos: op.Pos}} {
+		if p.Value != "" {
+			op.Attributes = append(op.Attributes, p)
+		}
+	}
+	pair := policy.Pair{ID: op.ID + "-params-" + policy.CheckParameter, Name: policy.CheckParameter, Value: c.String(), Pos: op.Pos}
+	op.Params = []policy.NVSet{{ID: op.ID + "-params", Pos: op.Pos, Pairs: []policy.Pair{pair}}}
+	r.Operations.List = append(r.Operations.List, op)
+}
+
+// clones reports whether a top-level block is or has a clone, and whether that is promotable.
+// What is inside has to know before the clone is read, so problems are left for that reading.
+func (d *decoder) clones(top *block) (cloned, promotable bool) {
+	quiet := d.quiet()
+	b := quiet.block(top.Block, top.ctx)
+	clones := b.blocks("clone", "promotable")
+	if b.Type == "clone" || b.Type == "master" {
+		clones = []*block{b}
+	}
+	return len(clones) > 0, len(clones) > 0 && truth(quiet.cloneMeta(clones[0], ""), "promotable")
+}
+
+// check lists a health check for plans and diffs, as "check.http" or "check.http[2]".
+func (l *listing) check(o *object, op policy.Op) {
+	kind, text, _ := strings.Cut(op.Check(), " ")
+	base := strings.TrimSuffix("check."+kind+"."+op.Role(), ".")
+	name := base
+	for n := 2; slices.ContainsFunc(o.args, func(a argument) bool { return a.name == name }); n++ {
+		name = fmt.Sprintf("%s[%d]", base, n)
+	}
+	for _, a := range op.Attributes {
+		if a.Name != "role" {
+			text += " " + a.Name + "=" + a.Value
+		}
+	}
+	o.arg(name, orElse(strings.TrimSpace(text), "with its defaults"))
+}

@@ -1,0 +1,148 @@
+package config
+
+import (
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// isVirtualServer reports whether a resource balances connections.
+func isVirtualServer(r *policy.Resource) bool {
+	return r.Class == agents.BuiltIn && r.Type == "virtual_server"
+}
+
+// virtualServer reads the lists, blocks and references of a virtual server, and returns them as
+// the flat parameters that its agent takes. The agent judges their values.
+func (d *decoder) virtualServer(b *block, setID string) []policy.Pair {
+	if d.cloned || b.Type == "template" {
+		d.errorf(b.head(), "Wrong block", "a virtual server has one director and its own servers, so it is neither cloned nor a template")
+	}
+	var pairs []policy.Pair
+	add := func(name, value string, at hcl.Range) {
+		if b.Body.Attributes[name] != nil && !slices.Contains(b.asked, name) {
+			b.attr(name)
+			d.errorf(b.rangeOf(name), "Duplicate argument", "%s is what the blocks of this resource become; write the blocks or this argument", name)
+		}
+		pairs = append(pairs, policy.Pair{ID: setID + "-" + name, Name: name, Value: value, Pos: posOf(at)})
+	}
+	if listen := b.texts("listen"); len(listen) > 0 {
+		add("listen", strings.Join(listen, " "), b.rangeOf("listen"))
+	}
+	if a := b.attr("servers"); a != nil {
+		if name, ok := d.plain(a.Expr, b.ctx, []string{"resource", "group", "clone"}, "clone"); ok {
+			add("servers", name, a.SrcRange)
+		}
+	}
+	if blocks := b.blocks("server"); len(blocks) > 0 {
+		add("server", d.servers(blocks), blocks[0].head())
+	}
+	if blocks := d.checkBlocks(b); len(blocks) > 0 {
+		add("checks", d.serverChecks(blocks), blocks[0].head())
+	}
+	return pairs
+}
+
+// addressVirtualServers gives each virtual server among the members of a group, unless it has
+// an address of its own, that of the group's vip.
+func (d *decoder) addressVirtualServers(members []policy.Resource) {
+	var addresses []string
+	place := map[string]int{}
+	for i, r := range members {
+		if ip, ok := value(r.Params, "ip"); ok && (r.Type == "vip" || r.Type == "IPaddr2") {
+			ip, _, _ = strings.Cut(ip, "/")
+			addresses, place[ip] = append(addresses, ip), i
+		}
+	}
+	for i := range members {
+		r := &members[i]
+		address, own := value(r.Params, "address")
+		switch {
+		case !isVirtualServer(r):
+			continue
+		case own || len(r.Params) == 0: // without any parameter, others are missing too
+		case len(addresses) == 1:
+			address = addresses[0]
+			set := &r.Params[0]
+			set.Pairs = append(set.Pairs, policy.Pair{ID: set.ID + "-address", Name: "address", Value: address, Pos: r.Pos})
+		case len(addresses) == 0:
+			d.errorf(d.rangeOf(r.ID), "Missing argument", `a virtual server needs an address: put it into a group with a vip, or write address = "…"`)
+		default:
+			d.errorf(d.rangeOf(r.ID), "Missing argument", `the group has the addresses %s; say with address = "…" which one is balanced`, listed(addresses))
+		}
+		if at, ok := place[address]; ok && at < i && !d.opt.NoLints {
+			d.warnf(d.rangeOf(r.ID), "Address first", "write %q before %q: while a node has the address and does not balance yet, it resets the clients' connections", r.ID, members[at].ID)
+		}
+	}
+}
+
+// servers writes server blocks as NAME=ADDRESS*WEIGHT, separated by blanks.
+func (d *decoder) servers(blocks []*block) string {
+	var words []string
+	names, addresses := map[string]int{}, map[string]string{}
+	for _, s := range blocks {
+		if !s.labels("NAME") {
+			continue
+		}
+		name, address := s.label(0), s.required("address", `"10.0.1.11:8443"`)
+		weight := s.integer("weight", 1, 0, balance.MaxWeight)
+		s.done()
+		switch line, twice := names[name]; {
+		case !validNode(name):
+			d.errorf(s.LabelRanges[0], "Wrong name", "%q can not name a server; use letters, digits, dots, dashes and underscores", name)
+		case twice:
+			d.errorf(s.head(), "Duplicate server", "the server %q is already there in line %d", name, line)
+		case address == "":
+		case !isServerAddress(address):
+			d.errorf(s.rangeOf("address"), "Wrong address", "address = %q: write IP or IP:PORT with a port from 1 to 65535, and IPv6 in brackets", address)
+		case addresses[address] != "":
+			d.errorf(s.rangeOf("address"), "Duplicate server", "%s is the address of %q already; a larger share is a weight", address, addresses[address])
+		default:
+			words = append(words, serverWord(name, address, weight))
+		}
+		names[name], addresses[address] = s.TypeRange.Start.Line, name
+	}
+	return strings.Join(words, " ")
+}
+
+func serverWord(name, address string, weight int) string {
+	if ip, err := netip.ParseAddr(address); err == nil && ip.Is6() {
+		address = "[" + address + "]"
+	}
+	if weight == 1 {
+		return name + "=" + address
+	}
+	return name + "=" + address + "*" + strconv.Itoa(weight)
+}
+
+func isServerAddress(text string) bool {
+	if at, err := netip.ParseAddrPort(text); err == nil {
+		return at.Port() != 0
+	}
+	_, err := netip.ParseAddr(strings.Trim(text, "[]"))
+	return err == nil
+}
+
+// serverChecks reads the checks by which each server is judged.
+func (d *decoder) serverChecks(blocks []*block) string {
+	var checks []check.Check
+	for _, inner := range blocks {
+		for _, name := range []string{"on-fail", "role", "grace"} {
+			if inner.attr(name) != nil {
+				d.errorf(inner.rangeOf(name), "Unknown argument", "%s is for checks of a resource; a server that fails gets no more connections", name)
+			}
+		}
+		if c, ok := d.healthCheck(inner); ok {
+			checks = append(checks, c)
+		}
+		inner.done()
+	}
+	return check.Text(checks...)
+}

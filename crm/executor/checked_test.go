@@ -1,0 +1,65 @@
+package executor
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// Each story has one answer a second: + passes, - fails, ? could not be made. Below it stands
+// what is reported: F a failure, R running, D degraded, N not running, and a dot for nothing.
+func TestWhatACheckReports(t *testing.T) {
+	for _, story := range []struct {
+		name, answers, want string
+		agent, expected     agents.Code
+	}{
+		{name: "single bad answers do not count", answers: "+-+-+--", want: "......F"},
+		{name: "a failure is reported once, and ends after two good answers", answers: "+----+-++", want: "..F.....R"},
+		{name: "a slow starter has its grace", answers: "----+--", want: "......F"},
+		{name: "a service that never answers fails after its grace", answers: "-------", want: "......F"},
+		{name: "a check that can not be made fails nothing", answers: "????????+", want: "D.......R"},
+		{name: "nor does it end a failure", answers: "+--??", want: "..F.."},
+		{name: "another node that answers does not make it run here", agent: agents.NotRunning, answers: "+--+++", want: "..F.N."},
+		{name: "a promoted instance fails as such", agent: agents.RunningMaster, expected: agents.RunningMaster, answers: "+--++?", want: "..P.MG"},
+	} {
+		checks, err := check.Parse("http grace=5s")
+		if err != nil {
+			t.Fatal(err)
+		}
+		now := time.Unix(0, 0)
+		s := checkedService{check: checks[0], health: check.Health{Good: true}, began: now}
+		r := &Recurring{Op: &state.Operation{Action: policy.Action{ExpectedRC: int(story.expected)}}, last: policy.OpRecord{RC: int64(story.expected)}}
+		var got strings.Builder
+		for _, c := range story.answers {
+			a := check.Answer{OK: c == '+', Unable: c == '?'}
+			res, askAgent := s.take(r, a, now)
+			if askAgent {
+				res = new(withAnswer(agents.Result{Status: agents.Done, Code: story.agent}, a))
+			}
+			mark := "."
+			if res != nil {
+				if rec, news := r.Look(*res, ""); news {
+					mark = map[int64]string{0: "R", 1: "F", 7: "N", 8: "M", 9: "P", 190: "D", 191: "G"}[rec.RC]
+				}
+			}
+			got.WriteString(mark)
+			now = now.Add(time.Second)
+		}
+		if got.String() != story.want {
+			t.Errorf("%s:\nanswers %s\n    got %s\n   want %s", story.name, story.answers, got.String(), story.want)
+		}
+	}
+}
+
+func TestWatchesNeverLookThroughACheck(t *testing.T) {
+	checked := &Recurring{Op: &state.Operation{Action: policy.Action{IntervalMS: 1001, Params: map[string]string{policy.CheckParameter: "http"}}}}
+	monitor := &Recurring{Op: &state.Operation{Action: policy.Action{IntervalMS: 10000}}}
+	if got := (&MonitoredResource{Recurring: map[int64]*Recurring{1001: checked, 10000: monitor}}).Nearest(); got != monitor {
+		t.Errorf("the nearest monitor is %+v", got)
+	}
+}
