@@ -30,7 +30,7 @@ func importKeepalived(files []File, opt Options) (*Result, error) {
 	}
 	r := &Result{Text: made.Text, Remarks: sorted(made.Remarks)}
 	var found config.Diagnostics
-	r.Decoded, found = decode(r.Text, nil)
+	r.Decoded, found = decode(r.Text, opt.Agents)
 	if r.Invalid = found.HasErrors(); r.Invalid {
 		found = found.Errors()
 	}

@@ -116,6 +116,8 @@ func (t *translator) placement(g *group, checked bool) {
 	}
 	if !best.preempts || equal && len(ranks) > 1 {
 		meta.set("resource-stickiness", 1000, instance.last("nopreempt"))
+	} else if equal { // nothing moves it back and forth, and a preference that is added wins
+		meta.set("resource-stickiness", 1)
 	}
 	if checked { // as in keepalived, a failed check moves the addresses, and the node may have them again later
 		meta.set("migration-threshold", 1)

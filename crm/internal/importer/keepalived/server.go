@@ -6,10 +6,12 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents/balance"
 )
 
-// maxListeners bounds what a virtual_server_group expands to. It is the cluster's limit of virtual servers.
-const maxListeners = 100
+// maxListeners bounds what a virtual_server_group expands to.
+const maxListeners = balance.MaxVirtualServers
 
 // service is a virtual_server of keepalived for one address and port.
 type service struct {
@@ -55,6 +57,8 @@ func unsupported(s *statement, protocol string, listeners []netip.AddrPort) stri
 		return "only TCP and UDP are balanced"
 	case len(listeners) == 0:
 		return "a virtual server needs an address and a port, and cannot select by firewall mark"
+	case slices.ContainsFunc(listeners, func(a netip.AddrPort) bool { return a.Port() == 0 }):
+		return "a virtual server cannot take all ports; write one of them there, import again, and add the others to listen"
 	case len(s.all("real_server")) == 0:
 		return "it has no real_server"
 	}
@@ -118,10 +122,6 @@ func (t *translator) addressRange(item *statement) (first, last netip.Addr) {
 
 func (t *translator) virtualServer(s service, protocol string) {
 	ports := fmt.Sprint(s.listen.Port())
-	if s.listen.Port() == 0 {
-		ports = "1-65535"
-		t.remark(s.statement, `listen = "tcp:8000-8010"`, "%s takes all ports; name those that are meant:", s)
-	}
 	g, prefix := t.holders[s.listen.Addr().String()].group, "lb"
 	if g != nil {
 		prefix = g.name
@@ -143,12 +143,14 @@ func (t *translator) virtualServer(s service, protocol string) {
 		t.remark(s.statement, "", "%s: a virtual server works in the node's own network namespace, and not in that of net_namespace", s)
 	}
 	if g != nil {
-		g.add(b)
+		// It starts before the addresses: a node that has one and does not balance yet resets connections.
+		first := slices.IndexFunc(g.blocks, func(b *block) bool { return strings.HasPrefix(b.head, `resource "vip"`) })
+		g.blocks = slices.Insert(g.blocks, first, b)
 		return
 	}
 	t.output[s.statement] = append(t.output[s.statement], b)
 	t.remark(s.statement, `resource "vip" "NAME" { ip = "ADDRESS" }`, "%s: no vrrp_instance has its address, and a virtual server "+
-		"runs on one node only. Put it into a group, after:", s)
+		"runs on one node only. Put it into a group, before:", s)
 }
 
 // forwarding translates lb_kind. With NAT, IPVS leaves the client's address, so the servers answer through the director.
@@ -185,18 +187,13 @@ func (t *translator) scheduling(b *block, s service) (weighted bool) {
 func (t *translator) realServers(s service, weighted bool) (servers []realServer) {
 	defined := map[netip.AddrPort]*statement{}
 	for _, rs := range s.all("real_server") {
-		server := realServer{rs, t.endpoint(rs), t.number(rs.last("weight"), 1, 0, 65535)}
+		server := realServer{rs, t.endpoint(rs), t.number(rs.last("weight"), 1, 0, balance.MaxWeight)}
 		if earlier := defined[s.destination(server.address)]; earlier != nil {
 			t.fail(rs, "the server %s is already defined at %s", hostPort(server.address), earlier.pos)
 		}
 		defined[s.destination(server.address)] = rs
-		if server.weight == 0 {
-			t.remark(rs, "", "%s is left out: with weight 0 it gets no connections", rs)
-			rs.dismiss()
-			continue
-		}
 		if !weighted {
-			server.weight = 1
+			server.weight = min(server.weight, 1)
 		}
 		servers = append(servers, server)
 	}
@@ -205,7 +202,7 @@ func (t *translator) realServers(s service, weighted bool) (servers []realServer
 
 // destination is where packets for a server go. Only NAT can change the port.
 func (s service) destination(server netip.AddrPort) netip.AddrPort {
-	if s.method != "nat" || server.Port() == 0 || s.listen.Port() == 0 {
+	if s.method != "nat" || server.Port() == 0 {
 		return netip.AddrPortFrom(server.Addr(), s.listen.Port())
 	}
 	return server
@@ -238,7 +235,7 @@ func (t *translator) whenServersFail(b *block, s service, servers []realServer) 
 	if wanted := t.number(quorum, 1, 0, 1<<30); wanted > 1 {
 		var weights []int
 		for _, server := range servers {
-			weights = append(weights, t.number(server.last("weight"), 1, 0, 65535))
+			weights = append(weights, t.number(server.last("weight"), 1, 0, balance.MaxWeight))
 		}
 		slices.Sort(weights)
 		count := 0
