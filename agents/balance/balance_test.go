@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 )
 
-// quickCheck judges a server as quickly as a check can.
-const quickCheck = "tcp port=81 interval=500ms timeout=500ms fail-after=2 pass-after=1"
+// quickCheck notices a closed port as quickly as a check can, and does not mind a busy machine.
+const quickCheck = "tcp port=81 interval=500ms timeout=1m fail-after=1 pass-after=1"
 
 var full = os.Getenv("HOLDFAST_ACCEPTANCE") == "full"
 
@@ -209,7 +209,7 @@ func TestClientsOfADeadServerAreReset(t *testing.T) {
 		lb := newNode(t, cluster, params).start()
 		lb.await(Good, Good, Good)
 		streams, datagrams := n.connect("tcp", 80, held()), n.connect("udp", 80, 30)
-		servers[0].vanish()
+		servers[0].sick() // it keeps its connections, and sends nothing on them
 		for _, c := range streams {
 			if c.server != "a" {
 				continue

@@ -6,6 +6,7 @@ import (
 	"os"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
@@ -73,6 +74,7 @@ func testIPVS(t *testing.T, n *network, method string) {
 	lb.expect(agents.Monitor, agents.OK)
 	lb.reload("sticky", "true")
 	talk := func(c *client) error {
+		c.SetDeadline(time.Now().Add(patience))
 		c.Write([]byte("t"))
 		_, err := c.Read(make([]byte, 1))
 		return err

@@ -54,13 +54,7 @@ func message(kind int, flags netlink.HeaderFlags, family byte, attributes []byte
 
 // attribute returns the value of a message's attribute, or nil.
 func attribute(m netlink.Message, kind uint16) []byte {
-	attributes, _ := netlink.UnmarshalAttributes(m.Data[min(headerSize, len(m.Data)):])
-	for _, a := range attributes {
-		if a.Type == kind {
-			return a.Data
-		}
-	}
-	return nil
+	return nested(m.Data[min(headerSize, len(m.Data)):], kind)
 }
 
 // generation is the number that the kernel raises with every transaction.
