@@ -10,7 +10,8 @@ import (
 )
 
 // forgetEndedAlone clears failures that are not real. A node without quorum stops its
-// resources itself, and each stop reaches the log as a failed monitor. Once the resource
+// resources itself, and below log format 8 each stop reaches the log as a failed monitor.
+// Once the resource
 // has been recovered, that failure is cleared so that it neither counts towards
 // migration-threshold nor needs a manual cleanup.
 func (t *turn) forgetEndedAlone() {

@@ -34,3 +34,28 @@ func TestWhatWasEndedAloneIsNoFailure(t *testing.T) {
 		}
 	}
 }
+
+// The cluster's own stop does not set off what a monitor's on-fail asks for.
+func TestAStopWithoutQuorumIsAStop(t *testing.T) {
+	for _, onFail := range []string{"fence", "block", "stop", "standby", "ignore"} {
+		c := cluster()
+		d := &c.Resources[len(c.Resources)-1]
+		d.Operations.List = []policy.Op{{ID: "m", Name: policy.TaskMonitor, Interval: "10s", Attributes: []policy.Pair{{Name: "on-fail", Value: onFail}}}}
+		w := three(t, 9, c)
+		where := w.on("d")
+		monitor := w.s.Nodes[where].History["d"].Records["d_monitor_10000"]
+		w.hosts[where].agent.Set("d", fake.Stopped)
+		w.apply(state.Command{By: where, Result: &state.Result{
+			Node: where, Incarnation: w.s.Nodes[where].Incarnation, Resource: "d", Alone: true,
+			Record: policy.OpRecord{Operation: policy.TaskMonitor, IntervalMS: 10000, TransitionID: monitor.TransitionID, RC: 7, ExitReason: state.StoppedAlone},
+		}})
+		if failures := w.s.Nodes[where].Failures; len(failures) > 0 {
+			w.fail("on-fail %s: it counts as %v", onFail, failures)
+		}
+		w.run(5 * time.Second)
+		w.wantRunning("d")
+		if len(w.s.FenceLog) > 0 {
+			w.fail("on-fail %s: %s was fenced", onFail, w.s.FenceLog[0].Target)
+		}
+	}
+}

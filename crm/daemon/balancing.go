@@ -71,5 +71,5 @@ func (c balancedCluster) Record(ctx context.Context, resource string, all map[st
 	for name, v := range all {
 		set.Verdicts[name] = state.Verdict(v)
 	}
-	return c.d.proposeForAgent(ctx, state.Command{SetVerdicts: set})
+	return c.d.proposeOnce(ctx, state.Command{SetVerdicts: set})
 }

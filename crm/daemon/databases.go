@@ -42,5 +42,5 @@ func (c databaseCluster) Attribute(node, name string) string {
 
 // SetAttribute writes an attribute through the log.
 func (c databaseCluster) SetAttribute(ctx context.Context, node, name, value string) error {
-	return c.proposeForAgent(ctx, state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: name, Value: value, Delete: value == ""}})
+	return c.proposeOnce(ctx, state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: name, Value: value, Delete: value == ""}})
 }

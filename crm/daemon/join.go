@@ -76,6 +76,8 @@ func (d *Daemon) tryJoin(ctx context.Context, told string) string {
 	out, err := state.Outcome{Refused: state.Rehearse(d.machine.State(), cmd)}, error(nil)
 	if out.Refused == nil {
 		out, err = d.Propose(wait, cmd)
+	} else {
+		d.tellSurvived(wait, v.Boot)
 	}
 	switch {
 	case err != nil:
@@ -88,4 +90,15 @@ func (d *Daemon) tryJoin(ctx context.Context, told string) string {
 		return out.Refused.Text
 	}
 	return told
+}
+
+// tellSurvived tells the cluster, once, that this boot runs although a device has confirmed it off.
+func (d *Daemon) tellSurvived(ctx context.Context, boot uint64) {
+	cmd := state.Command{Survived: &state.Survived{Node: d.name, Boot: boot}}
+	if state.Rehearse(d.machine.State(), cmd) != nil {
+		return
+	}
+	if err := d.proposeOnce(ctx, cmd); err != nil {
+		d.log.Debug("the cluster does not know yet that this boot has survived its fencing", "error", err)
+	}
 }

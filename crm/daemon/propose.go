@@ -60,8 +60,8 @@ func (d *Daemon) regained(ctx context.Context, resource, operation string) {
 	}
 }
 
-// proposeForAgent proposes a command once, in this node's name. A refusal is an error.
-func (d *Daemon) proposeForAgent(ctx context.Context, cmd state.Command) error {
+// proposeOnce proposes a command once, in this node's name. A refusal is an error.
+func (d *Daemon) proposeOnce(ctx context.Context, cmd state.Command) error {
 	ctx, cancel := context.WithTimeout(ctx, proposalLimit)
 	defer cancel()
 	cmd.By = d.name

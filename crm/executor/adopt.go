@@ -117,6 +117,6 @@ func (e *Executor) endAlone(op *state.Operation) agents.Result {
 	rec := e.monitored.EndedAlone(was, &op.Action, res, time.Now())
 	e.syncMonitors(name)
 	e.mu.Unlock()
-	e.send(name, state.Result{Node: e.cfg.Node, Incarnation: e.cfg.Incarnation, Resource: name, Record: rec}, e.alone.Heard)
+	e.send(name, state.Result{Node: e.cfg.Node, Incarnation: e.cfg.Incarnation, Resource: name, Record: rec, Alone: true}, e.alone.Heard)
 	return res
 }

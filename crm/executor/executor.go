@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/nameserver"
 	"github.com/holdfast-ha/holdfast/crm/state"
-	fenceagent "github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -56,10 +55,10 @@ type Executor struct {
 	runs      Runs
 	monitors  map[string]*monitorSet // the goroutines of each monitored resource
 
-	kept    map[string]keptState          // what the files of runs say
-	lacks   map[string]*lack              // what has failed for lack of something, by resource
-	checks  map[string]context.CancelFunc // recurring monitors that run at this moment, by resource
-	secrets sync.Map                      // the last values that were read, by name
+	kept   map[string]keptState          // what the files of runs say
+	lacks  map[string]*lack              // what has failed for lack of something, by resource
+	checks map[string]context.CancelFunc // recurring monitors that run at this moment, by resource
+	held   map[string]secretValues       // the secrets that each resource runs with
 
 	adopted  bool              // the resources of an earlier incarnation have been adopted
 	reported map[string]uint64 // per resource, the index of its last report
@@ -78,6 +77,7 @@ func New(cfg Config) *Executor {
 	if e.runs, err = readRuns(cfg.RunDir); err != nil {
 		cfg.Logger.Warn("what earlier daemons of this boot have started is taken from the cluster's history alone", "error", err)
 	}
+	e.held = readSecrets(cfg.RunDir, e.runs)
 	return e
 }
 
@@ -264,31 +264,21 @@ func (e *Executor) run(ctx context.Context, op *state.Operation) agents.Result {
 }
 
 func (e *Executor) ask(ctx context.Context, op *state.Operation) agents.Result {
-	spec := agents.Spec{Class: op.Class, Provider: op.Provider, Type: op.Type}
-	agent, err := e.cfg.Agents(spec)
+	agent, err := e.cfg.Agents(specOf(op))
 	if err != nil {
 		return agents.Result{Status: agents.NotInstalled, Code: agents.ErrInstalled, Reason: err.Error()}
 	}
-	e.mu.Lock()
-	needsSecrets := e.runs.NeedsSecrets(&op.Action)
-	e.mu.Unlock()
-	req, hidden, err := e.request(op, spec, needsSecrets)
-	if err != nil {
-		return agents.Result{Status: agents.Done, Code: agents.ErrInstalled, Reason: err.Error()}
-	}
-	res := agent.Run(ctx, req)
-	res.Reason, res.Output = fenceagent.Hide(hidden, res.Reason), fenceagent.Hide(hidden, res.Output)
-	return res
+	return e.askWithSecrets(ctx, agent, op)
 }
 
-// request turns an operation into what an agent is asked. hidden are the values
-// that nobody else may read.
-func (e *Executor) request(op *state.Operation, spec agents.Spec, needsSecrets bool) (req agents.Request, hidden []string, err error) {
+func specOf(op *state.Operation) agents.Spec {
+	return agents.Spec{Class: op.Class, Provider: op.Provider, Type: op.Type}
+}
+
+// request turns an operation into what an agent is asked.
+func (e *Executor) request(op *state.Operation, secrets secretValues) agents.Request {
 	a := &op.Action
-	params, hidden, err := e.reveal(a, needsSecrets)
-	if err != nil {
-		return agents.Request{}, nil, err
-	}
+	params, _ := secrets.reveal(a)
 	delete(params, policy.CheckParameter)
 	meta := map[string]string{"on_node": e.cfg.Node, "on_node_uuid": e.cfg.Node}
 	for k, v := range a.Meta {
@@ -299,10 +289,10 @@ func (e *Executor) request(op *state.Operation, spec agents.Spec, needsSecrets b
 		timeout = 20 * time.Second
 	}
 	return agents.Request{
-		Resource: a.HistoryID, Agent: spec, Action: agents.Action(a.Task), Interval: time.Duration(a.IntervalMS) * time.Millisecond,
+		Resource: a.HistoryID, Agent: specOf(op), Action: agents.Action(a.Task), Interval: time.Duration(a.IntervalMS) * time.Millisecond,
 		Timeout: timeout, Params: params, Meta: meta, Node: e.cfg.Node,
 		LetGo: a.Meta[state.LetGo] == "true", Released: a.Meta[state.Released] == "true" && fresh(op),
-	}, hidden, nil
+	}
 }
 
 // fresh says whether an order was given just now, by the clocks of its leader and this

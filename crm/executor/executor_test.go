@@ -461,7 +461,7 @@ func TestADemoteWithoutAMajorityIsNoStop(t *testing.T) {
 			t.Fatalf("result %v, state %q", res, n.agent.State("a"))
 		}
 		n.want("a rc 0", "a rc 0", "noticed a rc 0")
-		if got := n.s.Nodes["n1"].Failures["a#asyncmon_0"]; got.Count != 1 {
+		if last, _ := n.s.Nodes["n1"].History["a"].LastRecord("a"); last.Operation != policy.TaskDemote || len(n.s.Nodes["n1"].Failures) > 0 {
 			t.Fatalf("the cluster does not know: %+v", n.s.Nodes["n1"])
 		}
 		n.agent.Break("a", "killed by signal 9", time.Now())

@@ -138,8 +138,7 @@ func (e *Executor) reportChange(ctx context.Context, name string, r *Recurring, 
 // watch lets the agent notice changes between monitors. e.mu is held.
 func (e *Executor) watch(name string, c *monitorSet) {
 	op := c.resource.Basis
-	spec := agents.Spec{Class: op.Class, Provider: op.Provider, Type: op.Type}
-	agent, err := e.cfg.Agents(spec)
+	agent, err := e.cfg.Agents(specOf(op))
 	if err != nil {
 		return
 	}
@@ -147,10 +146,7 @@ func (e *Executor) watch(name string, c *monitorSet) {
 	if !ok {
 		return
 	}
-	req, _, err := e.request(op, spec, false)
-	if err != nil {
-		return
-	}
+	req := e.runningRequest(op)
 	req.Action, req.Interval = agents.Monitor, 0
 	req.LeftAlone = func() bool { return e.leftAlone(name) }
 	c.watching = true

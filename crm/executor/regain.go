@@ -98,16 +98,12 @@ func (e *Executor) await(name string, l *lack) {
 
 // awaiting is how the agent waits for all that a start needs, nil if it does not.
 func (e *Executor) awaiting(op *state.Operation) func(context.Context) bool {
-	spec := agents.Spec{Class: op.Class, Provider: op.Provider, Type: op.Type}
-	agent, err := e.cfg.Agents(spec)
+	agent, err := e.cfg.Agents(specOf(op))
 	awaiter, ok := agent.(agents.Awaiter)
 	if err != nil || !ok {
 		return nil
 	}
-	req, _, err := e.request(op, spec, false)
-	if err != nil {
-		return nil
-	}
+	req := e.runningRequest(op)
 	return func(ctx context.Context) bool { return awaiter.Await(ctx, req) }
 }
 

@@ -64,7 +64,7 @@ func (e *Executor) runsWith(ctx context.Context, op *state.Operation, rec policy
 	if !saysHowItRuns(op, rec) {
 		return rec
 	}
-	spec := agents.Spec{Class: op.Class, Provider: op.Provider, Type: op.Type}
+	spec := specOf(op)
 	agent, err := e.cfg.Agents(spec)
 	if err != nil {
 		return rec

@@ -64,6 +64,9 @@ var errNoRun = errors.New("it does not say how a resource was started")
 // goes on: then only a restart of the daemon forgets. e.mu is held.
 func (e *Executor) keepRun(name string) {
 	run, known := e.runs[name]
+	if !known {
+		e.keepSecrets(name, nil)
+	}
 	was := e.kept[name]
 	if e.cfg.RunDir == "" || known == was.known && maps.Equal(run.Params, was.params) && (run.Params == nil) == (was.params == nil) {
 		return
@@ -88,10 +91,14 @@ func writeRun(dir, name string, run Run, known bool) error {
 	return writeKept(dir, name, ".json", keptRun{name, run})
 }
 
+func keptPath(dir, name, kind string) string {
+	sum := sha256.Sum256([]byte(name)) // a name may be longer than a file's
+	return filepath.Join(dir, hex.EncodeToString(sum[:16])+kind)
+}
+
 // writeKept writes what is kept of a resource, or removes it if that is nil.
 func writeKept(dir, name, kind string, what any) error {
-	sum := sha256.Sum256([]byte(name)) // a name may be longer than a file's
-	path := filepath.Join(dir, hex.EncodeToString(sum[:16])+kind)
+	path := keptPath(dir, name, kind)
 	if what == nil {
 		if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
 			return err

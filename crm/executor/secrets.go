@@ -1,55 +1,184 @@
 package executor
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
+	"time"
 
+	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/secretref"
+	"github.com/holdfast-ha/holdfast/crm/state"
 	fenceagent "github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// reveal replaces references to secrets by their values, which never leave this
-// node's memory: hidden are those, and the passwords that were configured as text,
-// to be taken out of whatever the agent says.
+// The file of a secret can be changed or removed while its resource runs, by mistake or to rotate
+// a password. The executor can not tell which.
 //
-// A start needs its secrets, and fails with the name of a missing one. A resource that may
-// be running must be monitored and stopped even if a secret has vanished. Then the last
-// value that this daemon read is used or, failing that, the parameter is left out.
-func (e *Executor) reveal(a *policy.Action, needed bool) (params map[string]string, hidden []string, err error) {
-	params = make(map[string]string, len(a.Params))
-	for name, value := range a.Params {
-		text, secret, isRef := secretref.Parse(value)
+// Invariants:
+//
+//   - A resource that may be running is monitored and stopped with the values that it was started
+//     with. The present values are tried only if those fail, and are kept if they work.
+//   - Its agent is never called without a secret: it might look in the wrong place, and report a
+//     running resource as stopped.
+
+// secretValues are the values of secrets, by name.
+type secretValues map[string]string
+
+// present reads the secrets that an action's parameters refer to. The error is about the first
+// one that is missing.
+func (e *Executor) present(a *policy.Action) (secretValues, error) {
+	values := secretValues{}
+	var missing error
+	for _, param := range slices.Sorted(maps.Keys(a.Params)) {
+		_, name, isRef := secretref.Parse(a.Params[param])
+		if !isRef {
+			continue
+		}
+		value, err := "", errors.New("this node has no secrets")
+		if e.cfg.Secret != nil {
+			value, err = e.cfg.Secret(name)
+		}
+		if err == nil {
+			values[name] = value
+		} else if missing == nil {
+			missing = fmt.Errorf("parameter %s: %w", param, err)
+		}
+	}
+	return values, missing
+}
+
+// over returns v, completed by the values of base that it lacks.
+func (v secretValues) over(base secretValues) secretValues {
+	out := secretValues{}
+	maps.Copy(out, base)
+	maps.Copy(out, v)
+	return out
+}
+
+// reveal replaces references by values, and leaves out a parameter whose secret has none.
+func (v secretValues) reveal(a *policy.Action) (params map[string]string, complete bool) {
+	params, complete = make(map[string]string, len(a.Params)), true
+	for param, value := range a.Params {
+		text, name, isRef := secretref.Parse(value)
 		if isRef {
-			if text, err = e.secret(secret, needed); err != nil {
-				if needed {
-					return nil, nil, fmt.Errorf("parameter %s: %w", name, err)
-				}
-				e.cfg.Logger.Warn("the agent is asked without a secret", "resource", a.Resource, "action", a.Task, "parameter", name, "error", err)
+			var known bool
+			if text, known = v[name]; !known {
+				complete = false
 				continue
 			}
 		}
-		if text != "" && (isRef || fenceagent.Secret(name)) {
-			hidden = append(hidden, text)
-		}
-		params[name] = text
+		params[param] = text
 	}
-	return params, hidden, nil
+	return params, complete
 }
 
-// secret is a secret's value: what the node has now, else, where a new start does
-// not need it, what it had.
-func (e *Executor) secret(name string, needed bool) (string, error) {
-	if e.cfg.Secret == nil {
-		return "", errors.New("this node has no secrets")
+// askWithSecrets calls the agent with the right values of the operation's secrets, and takes them
+// out of what it says.
+func (e *Executor) askWithSecrets(ctx context.Context, agent agents.Agent, op *state.Operation) agents.Result {
+	a := &op.Action
+	now, missing := e.present(a)
+	e.mu.Lock()
+	_, mayRun := e.runs[a.HistoryID]
+	held, needed := e.held[a.HistoryID], e.runs.NeedsSecrets(a)
+	e.mu.Unlock()
+	var res agents.Result
+	switch {
+	case mayRun && (len(now) > 0 || missing != nil) && (!needed || a.Task == policy.TaskPromote):
+		res = e.askRunning(ctx, agent, op, held, now, missing)
+	case needed && missing != nil:
+		res = agents.Result{Status: agents.Done, Code: agents.ErrInstalled, Reason: missing.Error()}
+	case a.Task == policy.TaskStart || a.Task == policy.TaskMigrateFrom: // also one that fails may leave something to stop
+		e.hold(a.HistoryID, now)
+		fallthrough
+	default:
+		if res = agent.Run(ctx, e.request(op, now)); needed && succeeded(a, res) {
+			e.hold(a.HistoryID, now)
+		}
 	}
-	value, err := e.cfg.Secret(name)
-	if err == nil {
-		e.secrets.Store(name, value)
-		return value, nil
+	hidden := slices.Concat(slices.Collect(maps.Values(now)), slices.Collect(maps.Values(held)))
+	for param, value := range a.Params {
+		if text, _, _ := secretref.Parse(value); fenceagent.Secret(param) {
+			hidden = append(hidden, text)
+		}
 	}
-	if last, ok := e.secrets.Load(name); ok && !needed {
-		return last.(string), nil
+	res.Reason, res.Output = fenceagent.Hide(hidden, res.Reason), fenceagent.Hide(hidden, res.Output)
+	return res
+}
+
+// askRunning is askWithSecrets for a resource that may be running.
+func (e *Executor) askRunning(ctx context.Context, agent agents.Agent, op *state.Operation, held, now secretValues, missing error) agents.Result {
+	a := &op.Action
+	first, other := changeable(ctx, agent, op, held, now).over(held.over(now)), now.over(held)
+	if maps.Equal(first, other) && op.Class != "stonith" {
+		other = held.over(now)
 	}
-	return "", err
+	if _, complete := first.reveal(a); !complete { // an older daemon started it, and the file is gone
+		code := agents.ErrGeneric
+		if a.Task == policy.TaskMonitor {
+			code = degraded(agents.Code(a.ExpectedRC))
+		}
+		return agents.Result{Status: agents.Done, Code: code, Reason: "its agent can not be asked: " + missing.Error()}
+	}
+	req, began := e.request(op, first), time.Now()
+	res := agent.Run(ctx, req)
+	if left := req.Timeout - time.Since(began); !succeeded(a, res) && !maps.Equal(first, other) && left > 0 && ctx.Err() == nil {
+		req = e.request(op, other)
+		req.Timeout = left
+		if second := agent.Run(ctx, req); succeeded(a, second) {
+			res, first = second, other
+		}
+	}
+	if !succeeded(a, res) {
+		return res
+	}
+	e.hold(a.HistoryID, first)
+	if a.IntervalMS == 0 || res.Code != res.Code.Healthy() {
+		return res
+	}
+	for _, name := range slices.Sorted(maps.Keys(now)) {
+		if first[name] != now[name] {
+			res.Code, res.Reason = degraded(res.Code), fmt.Sprintf("the secret %s has changed since the start: the next start uses the new value", name)
+		}
+	}
+	if missing != nil {
+		res.Code, res.Reason = degraded(res.Code), "it could not be started here again: "+missing.Error()
+	}
+	return res
+}
+
+// changeable returns the changed values that take effect at once: those of parameters that the
+// agent can reload, the passwords of built-in agents, and those of a fence device, which fencing
+// reads anew each time.
+func changeable(ctx context.Context, agent agents.Agent, op *state.Operation, held, now secretValues) secretValues {
+	if op.Class == "stonith" || maps.Equal(held, now) {
+		return now
+	}
+	out := secretValues{}
+	m, err := agent.Metadata(ctx, specOf(op))
+	if err != nil {
+		return out
+	}
+	for _, p := range m.Parameters {
+		_, name, _ := secretref.Parse(op.Action.Params[p.Name])
+		if value, there := now[name]; there && (p.Reloadable || p.Secret && op.Class == agents.BuiltIn) {
+			out[name] = value
+		}
+	}
+	return out
+}
+
+// succeeded reports whether an operation went well; a monitor has to find the resource running.
+func succeeded(a *policy.Action, res agents.Result) bool {
+	return res.Status == agents.Done && (res.Code == agents.OK || a.Task == policy.TaskMonitor && runs(int64(res.Code)))
+}
+
+// runningRequest is the request for a watch or a wait: with the secrets that the resource runs with.
+// e.mu is held.
+func (e *Executor) runningRequest(op *state.Operation) agents.Request {
+	now, _ := e.present(&op.Action) // a parameter without its secret is left out
+	return e.request(op, e.held[op.Action.HistoryID].over(now))
 }

@@ -53,7 +53,7 @@ func (d *daemon) endOne(a policy.Action, then func(ok bool)) {
 	d.runAgent(op.Action, func(res agents.Result) {
 		d.h.runs.After(op, res)
 		if was != nil {
-			d.reportThen(name, state.Result{Resource: name, Record: d.monitored.EndedAlone(was, &a, res, d.clock())}, d.ends.Heard)
+			d.reportThen(name, state.Result{Resource: name, Alone: true, Record: d.monitored.EndedAlone(was, &a, res, d.clock())}, d.ends.Heard)
 		} else {
 			d.ends.Heard(0)
 		}

@@ -165,6 +165,8 @@ func (t *transition) run() *Refusal {
 		return t.restore(c.RestoreBackup)
 	case c.SetVerdicts != nil:
 		return t.setVerdicts(c.SetVerdicts)
+	case c.Survived != nil:
+		return t.survived(c.Survived)
 	case c.SetServer != nil:
 		return t.setServer(c.SetServer)
 	case c.Alerted != nil:

@@ -162,6 +162,9 @@ func (t *transition) noticed(n *Node, r *Result, rec policy.OpRecord) *Refusal {
 	if basis.TransitionID == 0 || basis.TransitionID != rec.TransitionID {
 		return refuse(Stale, "notice of %s on %s: an operation came between", r.Resource, r.Node)
 	}
+	if r.Alone && t.endedAlone(r.Node, r.Resource, rec) {
+		return nil
+	}
 	if rec.IntervalMS > 0 { // keep the digest: a different one would count as a redefinition and clear the failures
 		rec.Digest = basis.Digest
 	}

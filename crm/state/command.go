@@ -50,6 +50,7 @@ type Command struct {
 	Alerted      *Alerted      `json:"alerted,omitempty"`
 	SetVerdicts  *SetVerdicts  `json:"set-verdicts,omitempty"`
 	SetServer    *SetServer    `json:"set-server,omitempty"`
+	Survived     *Survived     `json:"survived,omitempty"`
 
 	ForgetFencings *ForgetFencings `json:"forget-fencings,omitempty"`
 
@@ -169,6 +170,9 @@ type Result struct {
 	// Void says that the operation was not carried out, because what it was decided on is
 	// not so any more. It leaves no record, and is decided again.
 	Void bool `json:"void,omitempty"`
+
+	// Alone says that the node has stopped or demoted the resource by itself, without quorum.
+	Alone bool `json:"alone,omitempty"`
 }
 
 // Results is a batch of results in one entry.

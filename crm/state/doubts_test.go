@@ -77,3 +77,24 @@ func TestWhatEndsADoubt(t *testing.T) {
 func doubted(s *State, device, target string) bool {
 	return slices.ContainsFunc(s.DoubtsAbout(target), func(d fencing.Doubt) bool { return d.Device == device })
 }
+
+// A node that was cut off is not heard while a device lies about it. It tells when it is back.
+func TestANodeThatSurvivesItsFencingCastsDoubt(t *testing.T) {
+	for class, doubts := range map[fencing.Class]bool{fencing.Power: true, fencing.Fabric: false} {
+		h := begin(t)
+		h.join("n1", 1, 1)
+		h.join("n3", 1, 1)
+		survived := Command{Survived: &Survived{Node: "n1", Boot: 1}}
+		h.refused(Stale, "no device", survived)
+		h.must(Command{Lost: &Lost{Node: "n1", Boot: 1}})
+		h.must(Command{FenceBegin: &FenceBegin{Target: "n1", Boot: 1, Action: "reboot", Reason: "lost", Executor: "n3", Attempt: 1}})
+		r := receipt("n1", 1)
+		r.Devices, r.Class = []string{"ipmi-n1"}, class
+		h.must(Command{FenceEnd: &FenceEnd{ID: h.s.Fencing["n1"].ID, Attempt: 1, Target: "n1", Boot: 1, Executor: "n3", Receipt: r}})
+		h.apply(survived)
+		if doubted(h.s, "ipmi-n1", "n1") != doubts || (h.s.Nodes["n1"].Proven.At == 0) != doubts {
+			t.Errorf("class %s: doubts %+v, proof %+v", class, h.s.FenceDoubts, h.s.Nodes["n1"].Proven)
+		}
+		h.refused(Stale, "no device", survived) // once is enough
+	}
+}

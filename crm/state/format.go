@@ -35,12 +35,12 @@ func (c *Command) Format() uint64 {
 
 func (c *Command) formatWithoutConfig() uint64 {
 	switch {
-	case c.Results != nil, c.Restart != nil, c.SetCluster != nil, c.SetVerdicts != nil, c.SetServer != nil,
+	case c.Results != nil, c.Restart != nil, c.SetCluster != nil, c.SetVerdicts != nil, c.SetServer != nil, c.Survived != nil,
 		c.Join != nil && c.Join.Remember,
 		c.Left != nil && c.Left.Recalls,
 		c.Forget != nil && c.Forget.Idle,
 		c.Begin != nil && slices.ContainsFunc(c.Begin.Ops, func(op Operation) bool { return op.Remember }),
-		c.Result != nil && (c.Result.Void || c.Result.Record.NeverRan || c.Result.Record.DigestsOf != ""),
+		c.Result != nil && (c.Result.Void || c.Result.Alone || c.Result.Record.NeverRan || c.Result.Record.DigestsOf != ""),
 		c.FenceBegin != nil && (len(c.FenceBegin.Causes) > 0 || c.FenceBegin.Left || c.FenceBegin.Fell),
 		c.FenceEnd != nil && len(c.FenceEnd.Doubts) > 0,
 		c.Cleanup != nil && c.Cleanup.Look,
@@ -161,6 +161,11 @@ func (c *Command) Fit(inForce uint64) {
 		own := *c.Result
 		own.Void = false
 		own.Record = policy.OpRecord{RC: 1, Status: policy.OpError, ExitReason: "this node was ending services by itself"}
+		c.Result = &own
+	}
+	if c.Result != nil && c.Result.Alone {
+		own := *c.Result
+		own.Alone = false // it counts as a failed monitor, then, which the controller clears later
 		c.Result = &own
 	}
 	if c.Join != nil && c.Join.Remember {

@@ -24,7 +24,9 @@ func anyCommand(t *rapid.T, s *State) Command {
 		boot, incarnation = n.Boot, n.Incarnation
 	}
 	c := Command{At: s.Clock + int64(rapid.IntRange(0, 500).Draw(t, "later"))}
-	switch rapid.IntRange(0, 27).Draw(t, "what") {
+	switch rapid.IntRange(0, 28).Draw(t, "what") {
+	case 28:
+		c.Survived = &Survived{Node: node, Boot: boot}
 	case 26:
 		c.SetVerdicts = &SetVerdicts{Resource: rsc, Node: node, Verdicts: map[string]Verdict{"s": {Good: rapid.Bool().Draw(t, "good"), Since: c.At}}}
 	case 27:

@@ -329,7 +329,8 @@ type FenceRecord struct {
 	Begun     int64            `json:"begun"`
 	Ended     int64            `json:"ended"`
 	Index     uint64           `json:"index"`
-	Doubts    []fencing.Doubt  `json:"doubts,omitempty"` // devices that were wrong
+	Doubts    []fencing.Doubt  `json:"doubts,omitempty"`   // devices that were wrong
+	Survived  bool             `json:"survived,omitempty"` // the boot was confirmed off, and went on running
 }
 
 // AuditRecord says who changed what.

@@ -5,6 +5,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
 // Hide replaces secret values in a text that is shown: as they are, as part of an
@@ -43,6 +45,7 @@ func (s secrets) forms() []string {
 	var all []string
 	for _, value := range s {
 		all = append(all, value, url.QueryEscape(value), url.PathEscape(value))
+		all = append(all, innerValues(value)...)
 		if lines := strings.Split(value, "\n"); len(lines) > 1 { // a key: programs show its lines
 			for _, line := range lines {
 				if line = strings.TrimSpace(line); len(line) >= 8 {
@@ -54,4 +57,26 @@ func (s secrets) forms() []string {
 	all = slices.DeleteFunc(all, func(v string) bool { return v == "" })
 	slices.SortFunc(all, func(a, b string) int { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) })
 	return slices.Compact(all)
+}
+
+// innerValues are the passwords inside a secret that is a list of settings or an address, such as
+// "PW=abc" or "postgres://app:abc@db/". A program prints those without what surrounds them. Very
+// short values are passed over: hiding each "1" or "on" would hide the whole text.
+func innerValues(secret string) []string {
+	var values []string
+	words, err := program.Words(secret)
+	if err != nil {
+		words = strings.Fields(secret)
+	}
+	for _, word := range words {
+		if u, err := url.Parse(word); err == nil {
+			password, _ := u.User.Password()
+			values = append(values, password)
+		}
+		for _, setting := range append(strings.FieldsFunc(word, func(r rune) bool { return strings.ContainsRune(",;&", r) }), word) {
+			_, value, _ := strings.Cut(setting, "=")
+			values = append(values, value)
+		}
+	}
+	return slices.DeleteFunc(values, func(v string) bool { return len(v) < 4 })
 }

@@ -3,7 +3,7 @@ package agent
 import "testing"
 
 func TestHide(t *testing.T) {
-	secrets := []string{"pw", "s3cret", "s3cret longer", "a/b&c", "-----KEY-----\nMIIBVwIBADAN\n-----END-----"}
+	secrets := []string{"pw", "s3cret", "s3cret longer", "a/b&c", "-----KEY-----\nMIIBVwIBADAN\n-----END-----", "V=1 PW='open sesame'", "db://app:tiger@db/?key=lion"}
 	for text, want := range map[string]string{
 		"nothing":                        "nothing",
 		"got s3cret longer, and s3cret.": "got ***, and ***.",
@@ -11,6 +11,8 @@ func TestHide(t *testing.T) {
 		"bad line: MIIBVwIBADAN":         "bad line: ***",
 		"pw refused":                     "(not shown: it holds a secret)",
 		"password=s3cr…":                 "password=***…",
+		"try 1: open sesame refused":     "try 1: *** refused",
+		"neither tiger nor lion":         "neither *** nor ***",
 		"a long text…":                   "a long text…",
 	} {
 		if got := Hide(secrets, text); got != want {

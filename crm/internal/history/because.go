@@ -25,7 +25,8 @@ func because(s *state.State, task string, r policy.Reason) string {
 	begins := task == policy.TaskStart || task == policy.TaskPromote
 	switch {
 	case begins && r.Rule == "node-lost" && strings.HasPrefix(r.Text, "node "+r.Object+" is unclean"):
-		if slices.ContainsFunc(s.FenceLog, func(f state.FenceRecord) bool { return f.Target == r.Object && f.OK }) {
+		n := s.Nodes[r.Object]
+		if n != nil && n.Phase != state.PhaseLost && slices.ContainsFunc(s.FenceLog, func(f state.FenceRecord) bool { return f.Target == r.Object && f.OK }) {
 			return "it ran on " + r.Object + ", which has been fenced"
 		}
 		return "it ran on " + r.Object + ", which is lost"

@@ -118,6 +118,9 @@ func operation(before *state.State, e alert.Event) Event {
 			out.Why = reasons(before, &op.Action)
 		}
 	}
+	if e.Reason == state.StoppedAlone || e.Reason == state.DemotedAlone {
+		out.Why = e.Node + " had no quorum (no-quorum-policy)"
+	}
 	result := agents.Code(e.RC).String()
 	if e.Status == policy.OpTimeout {
 		result = "timed out"

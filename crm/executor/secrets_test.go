@@ -1,0 +1,95 @@
+package executor
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// guarded is an agent whose service takes the password of its start.
+type guarded struct {
+	password   string
+	reloadable bool
+	tried      []string
+}
+
+func (g *guarded) Metadata(context.Context, agents.Spec) (*agents.Metadata, error) {
+	return &agents.Metadata{Parameters: []agents.Parameter{{Name: "login", Reloadable: g.reloadable}}}, nil
+}
+
+func (g *guarded) Run(_ context.Context, req agents.Request) agents.Result {
+	given := req.Params["login"]
+	g.tried = append(g.tried, given)
+	if req.Action == agents.Start {
+		g.password = given
+	}
+	if given != g.password {
+		return agents.Result{Status: agents.Done, Code: agents.ErrGeneric, Reason: given + " was refused"}
+	}
+	return agents.Result{Status: agents.Done}
+}
+
+// A resource is started with the secret "old". Then the file, and perhaps the service's own password,
+// is changed and the daemon restarted.
+func TestASecretChangesUnderARunningResource(t *testing.T) {
+	for name, c := range map[string]struct {
+		file, service string
+		reloadable    bool
+		want          string // of a monitor and a stop: the values tried, the code and the reason
+	}{
+		"a typo in the file":  {"typo", "old", false, "[old] 190 the secret pw has changed since the start: the next start uses the new value; [old] 0 "},
+		"the file is removed": {"", "old", false, "[old] 190 it could not be started here again: parameter login: this node has no secret pw; [old] 0 "},
+		"a rotation":          {"new", "new", false, "[old new] 0 ; [new] 0 "},
+		"the agent takes it":  {"new", "new", true, "[new] 0 ; [new] 0 "},
+		"a typo that it took": {"typo", "old", true, "[typo old] 190 the secret pw has changed since the start: the next start uses the new value; [typo old] 0 "},
+		"nothing works":       {"new", "other", false, "[old new] 1 *** was refused; [old new] 1 *** was refused"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			dir, service, secrets := t.TempDir(), &guarded{reloadable: c.reloadable}, map[string]string{"pw": "old"}
+			n := restart(t, newNode(t, 1, fake.New(), state.New()), dir, service, secrets)
+			do := func(task string, interval int64) string {
+				op := &state.Operation{Action: policy.Action{Task: task, IntervalMS: interval, HistoryID: "db", Params: map[string]string{"login": "secret:pw"}}}
+				service.tried = nil
+				res := n.exec.run(t.Context(), n.exec.before(op))
+				n.exec.afterwards(op, res)
+				return fmt.Sprint(service.tried, " ", int(res.Code), " ", res.Reason)
+			}
+			do(policy.TaskStart, 0)
+			n.exec.Close()
+			if service.password, secrets["pw"] = c.service, c.file; c.file == "" {
+				delete(secrets, "pw")
+			}
+			n = restart(t, n, dir, service, secrets)
+			got := do(policy.TaskMonitor, 10000) + "; " + do(policy.TaskStop, 0)
+			if got != c.want {
+				t.Errorf("%s:\n got %s\nwant %s", name, got, c.want)
+			}
+			if left, _ := os.ReadDir(dir); strings.HasSuffix(got, " 0 ") && len(left) > 0 {
+				t.Errorf("%s: the stop left %v", name, left)
+			}
+		})
+	}
+}
+
+// An older daemon kept no values. Without one, the agent's "not running" would prove nothing.
+func TestAnAgentIsNotAskedWithoutItsSecret(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		service := &guarded{}
+		n := restart(t, newNode(t, 1, fake.New(), state.New()), "", service, nil)
+		n.exec.runs["db"] = Run{}
+		for task, want := range map[string]agents.Code{policy.TaskMonitor: agents.Degraded, policy.TaskStop: agents.ErrGeneric} {
+			res := n.exec.run(t.Context(), &state.Operation{Action: policy.Action{Task: task, HistoryID: "db", Params: map[string]string{"login": "secret:pw"}}})
+			if res.Code != want || service.tried != nil {
+				t.Errorf("%s: %v, and the agent was given %q", task, res, service.tried)
+			}
+		}
+	})
+}
