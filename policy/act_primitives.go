@@ -103,6 +103,7 @@ type steps struct {
 	needStop    bool
 	needPromote bool
 	migrate     bool
+	multiple    bool // it runs on several nodes, and not because it migrates
 }
 
 // primitiveActions creates the actions of one primitive: down and up again in
@@ -166,6 +167,7 @@ func (s *steps) considerMultiple() {
 	if !multiple {
 		return
 	}
+	s.multiple = true
 	switch r.multiple {
 	case "stop_start":
 		s.needStop = true
@@ -259,8 +261,8 @@ func (s *steps) stop(required bool) {
 		switch {
 		case r.assigned == nil:
 			a.setReason(Reason{Rule: "no-node", Object: r.id, Text: "no node may run " + r.id}, true)
-		case r.stopUnexpected && r.restarting:
-			a.setReason(Reason{Rule: "multiple-active", Object: r.id, Text: "being multiply active"}, true)
+		case s.multiple && r.restarting:
+			a.setReason(Reason{Rule: "multiple-active", Object: r.id, Text: r.id + " was found running on several nodes"}, true)
 		}
 		if !r.managed {
 			a.flags &^= actRunnable
