@@ -62,7 +62,7 @@ func expanded(r *policy.Resource, c *policy.Config) *policy.Resource {
 	own.Utilization = slices.Concat(t.Utilization, r.Utilization)
 	list := slices.Clone(r.Operations.List)
 	for _, op := range t.Operations.List {
-		if !slices.ContainsFunc(list, func(o policy.Op) bool { return o.Name == op.Name && attribute(o, "role") == attribute(op, "role") }) {
+		if !slices.ContainsFunc(list, func(o policy.Op) bool { return o.Name == op.Name && o.Role() == op.Role() && o.Check() == "" }) {
 			list = append(list, op)
 		}
 	}

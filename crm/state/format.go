@@ -115,22 +115,30 @@ func (c SetConfig) withoutFormat8() SetConfig {
 	return c
 }
 
-// usesFormat8Agent says whether a resource has an agent that older programs lack. They could
-// not probe or stop it, and their engine would stop a promotable clone of a built-in agent.
-// A health check counts too: they would take it for a plain monitor.
+// usesFormat8Agent says whether a resource needs an agent, or a part of one, that older programs lack.
 func (c *SetConfig) usesFormat8Agent() bool {
 	if c.Policy == nil {
 		return false
 	}
 	found := false
-	look := func(r *policy.Resource) {
-		found = found || r.Class == "lsb" || r.Class == "service" || r.Class != "ocf" && policy.Promotable(r.Class, r.Type) ||
-			r.Class == "holdfast" && r.Type == VirtualServerType ||
-			slices.ContainsFunc(r.Operations.List, func(op policy.Op) bool { return op.Check() != "" })
-	}
+	look := func(r *policy.Resource) { found = found || needsFormat8Agent(expanded(r, c.Policy)) }
 	eachResource(c.Policy.Resources, look)
 	eachResource(c.Policy.Templates, look)
 	return found
+}
+
+// format8AddressParams are the parameters of vip that older programs would ignore.
+var format8AddressParams = []string{"routes", "rules", "mac", "namespace", "track-interfaces", "link-wait", "announce-every"}
+
+// needsFormat8Agent is true of what older programs could not probe or stop, or would run in another
+// way: their engine stops a promotable clone of a built-in agent, and takes a health check for a
+// plain monitor.
+func needsFormat8Agent(r *policy.Resource) bool {
+	given := func(name string) bool { _, ok := param(r, name); return ok }
+	builtIn := r.Class == "holdfast"
+	return r.Class == "lsb" || r.Class == "service" || r.Class != "ocf" && policy.Promotable(r.Class, r.Type) ||
+		builtIn && r.Type == VirtualServerType || builtIn && r.Type == "vip" && slices.ContainsFunc(format8AddressParams, given) ||
+		slices.ContainsFunc(r.Operations.List, func(op policy.Op) bool { return op.Check() != "" })
 }
 
 // TooNew says why a command may not be proposed yet, or nil. inForce is the log's
