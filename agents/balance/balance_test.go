@@ -150,13 +150,6 @@ func TestChangesTouchNoConnection(t *testing.T) {
 			step("the daemon is back", "c d", func() { lb.expect(agents.Monitor, agents.OK); lb.watch() })
 			step("flush ruleset before the cluster is known", "c d", func() { flushRuleset(t); lb.event(true) })
 			step("ready", "a c d", func() { lb.agent.Join(cluster); set(nil) })
-			if full {
-				step("1,000 changes", "a c d", func() {
-					for i := range 1000 {
-						set(map[string]Setting{"acd"[i%3:][:1]: {Drained: i < 999 && i%2 == 0, Weight: new(1 + (999-i)%5)}})
-					}
-				})
-			}
 		})
 	}
 }
@@ -205,7 +198,9 @@ func TestClientsOfADeadServerAreReset(t *testing.T) {
 	bothFamilies(t, func(t *testing.T, n *network) {
 		cluster := newCluster()
 		cluster.noQuorum = true // traffic does not wait for the log
-		servers, params := n.three("checks", quickCheck)
+		// The verdict comes after the first keepalive probes, and clients answer only one such segment.
+		n.client.set("ipv4/tcp_invalid_ratelimit", "600000")
+		servers, params := n.three("checks", strings.Replace(quickCheck, "fail-after=1", "fail-after=4", 1))
 		lb := newNode(t, cluster, params).start()
 		lb.await(Good, Good, Good)
 		streams, datagrams := n.connect("tcp", 80, held()), n.connect("udp", 80, 30)

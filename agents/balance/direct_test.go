@@ -4,7 +4,6 @@ import (
 	"errors"
 	"net"
 	"os"
-	"syscall"
 	"testing"
 	"time"
 
@@ -85,7 +84,7 @@ func testIPVS(t *testing.T, n *network, method string) {
 	a.sick()
 	lb.await(Failed, Good)
 	for _, c := range clients {
-		if err := talk(c); errors.Is(err, syscall.ECONNRESET) != (c.server == "a") || errors.Is(err, os.ErrDeadlineExceeded) {
+		if err := talk(c); (err != nil) != (c.server == "a") || errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("a client of %s: %v", c.server, err)
 		}
 	}

@@ -81,11 +81,27 @@ func TestMeasureFlushWithoutTheDaemon(t *testing.T) {
 	n := measuring(t)
 	_, params := n.three()
 	lb := newNode(t, newCluster(), params).start()
-	busy := keepBusy(t, n.connect("tcp", 80, held()))
+	busy := keepBusyWithin(t, n.connect("tcp", 80, held()), 8*time.Second)
 	lb.restartDaemon()
 	flushRuleset(t)
 	lb.expect(agents.Monitor, agents.NotRunning)
 	t.Logf("lost %d of %d", busy.losses(), held())
+}
+
+func TestMeasureManyChanges(t *testing.T) {
+	n, cluster := measuring(t), newCluster()
+	_, params := n.three()
+	lb := newNode(t, cluster, params).start()
+	busy := keepBusy(t, n.connect("tcp", 80, 99))
+	for i := range 1000 {
+		cluster.change(func() {
+			cluster.settings = map[string]Setting{"abc"[i%3:][:1]: {Drained: i%2 == 0, Weight: new(2 + i%5)}}
+		})
+		lb.status() // returns when the kernel has the change
+	}
+	if lost := busy.losses(); lost > 0 {
+		t.Errorf("lost %d of 99", lost)
+	}
 }
 
 func TestMeasureRotation(t *testing.T) {

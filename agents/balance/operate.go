@@ -122,6 +122,10 @@ func (r *resource) stop(s Service) agents.Result {
 	if t := r.lastTable(); t != nil {
 		last = *t
 	}
+	if d := r.director; d != nil && d.guard != nil {
+		defer d.guard.Close() // it keeps connections translated until they are all forgotten
+		d.guard = nil
+	}
 	r.dismiss()
 	err := r.agent.kernel(last.Method).Remove(r.name, last)
 	switch {

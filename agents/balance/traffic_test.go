@@ -76,6 +76,7 @@ func accept(l net.Listener, talk func(net.Conn)) {
 		if err != nil {
 			return
 		}
+		c.(*net.TCPConn).SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: time.Second, Interval: time.Hour})
 		go func() { defer c.Close(); talk(c) }()
 	}
 }

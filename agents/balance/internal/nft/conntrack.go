@@ -20,15 +20,29 @@ type entry struct {
 	protocol        byte
 	original, reply tuple
 	closed          bool // by both ends, or by a reset
+	status          uint32
 }
 
 type tuple struct{ from, to netip.AddrPort }
 
-// sweep shows each tracked connection of a family to match, and deletes those for which it is true.
+// selection chooses entries by the bits of their status. The zero value chooses all.
+type selection struct{ bits, mask uint32 }
+
+const attributeStatusMask = 26 // CTA_STATUS_MASK
+
+// attributes have the kernel do the choosing, since Linux 5.15. An older one ignores them.
+func (s selection) attributes() []byte {
+	if s.mask == 0 {
+		return nil
+	}
+	return slices.Concat(nl.NewRtAttr(nl.CTA_STATUS, nl.BEUint32Attr(s.bits)).Serialize(), nl.NewRtAttr(attributeStatusMask, nl.BEUint32Attr(s.mask)).Serialize())
+}
+
+// sweep shows the selected connections of a family to match, and deletes those for which it is true.
 //
 // A director may track a million connections. The library would hold them all in memory and decode
 // every field, so they are decoded here as they arrive.
-func (k *Kernel) sweep(family byte, match func(entry) bool) error {
+func (k *Kernel) sweep(family byte, which selection, match func(entry) bool) error {
 	namespace := netns.None()
 	if k.Namespace != 0 {
 		namespace = netns.NsHandle(k.Namespace)
@@ -45,8 +59,9 @@ func (k *Kernel) sweep(family byte, match func(entry) bool) error {
 		return r
 	}
 	var matched [][]byte
-	err = request(nl.IPCTNL_MSG_CT_GET, unix.NLM_F_DUMP, []byte{family, 0, 0, 0}).ExecuteIter(unix.NETLINK_NETFILTER, 0, func(m []byte) bool {
-		if len(m) > headerSize && match(decodeEntry(m[headerSize:])) {
+	dump := request(nl.IPCTNL_MSG_CT_GET, unix.NLM_F_DUMP, append([]byte{family, 0, 0, 0}, which.attributes()...))
+	err = dump.ExecuteIter(unix.NETLINK_NETFILTER, 0, func(m []byte) bool {
+		if e := decodeEntry(m[min(headerSize, len(m)):]); e.status&which.mask == which.bits && match(e) {
 			matched = append(matched, slices.Clone(m))
 		}
 		return true
@@ -68,6 +83,9 @@ func (k *Kernel) sweep(family byte, match func(entry) bool) error {
 func decodeEntry(data []byte) (e entry) {
 	e.original, e.protocol = decodeTuple(nested(data, nl.CTA_TUPLE_ORIG))
 	e.reply, _ = decodeTuple(nested(data, nl.CTA_TUPLE_REPLY))
+	if status := nested(data, nl.CTA_STATUS); len(status) == 4 {
+		e.status = binary.BigEndian.Uint32(status)
+	}
 	if state := nested(data, nl.CTA_PROTOINFO, nl.CTA_PROTOINFO_TCP, nl.CTA_PROTOINFO_TCP_STATE); len(state) == 1 {
 		e.closed = state[0] == nl.TCP_CONNTRACK_TIME_WAIT || state[0] == nl.TCP_CONNTRACK_CLOSE
 	}

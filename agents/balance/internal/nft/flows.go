@@ -1,6 +1,7 @@
 package nft
 
 import (
+	"errors"
 	"net/netip"
 	"slices"
 
@@ -42,11 +43,25 @@ func flowOf(t table.Table, e entry) (flow, bool) {
 	return f, true
 }
 
-// forget deletes the table's flows for which match is true.
+// forget deletes the table's translated flows for which match is true. The kernel leaves out the
+// others, such as the many of the checks.
 func (k *Kernel) forget(t table.Table, match func(flow) bool) error {
-	return k.sweep(newBuilder(t).family, func(e entry) bool {
+	visit := func(e entry) bool {
 		f, ours := flowOf(t, e)
-		return ours && match(f)
+		return ours && f.translated() && match(f)
+	}
+	err := k.sweep(newBuilder(t).family, selection{statusDNAT, statusDNAT}, visit)
+	if err != nil || t.Return != table.Route {
+		return err
+	}
+	return k.sweep(newBuilder(t).family, selection{statusSNAT, statusSNAT | statusDNAT}, visit) // those that a server began
+}
+
+// forgetUntranslated deletes the flows that began while there was no table, so that it applies to them.
+func (k *Kernel) forgetUntranslated(t table.Table) error {
+	return k.sweep(newBuilder(t).family, selection{}, func(e entry) bool {
+		f, ours := flowOf(t, e)
+		return ours && !f.translated()
 	})
 }
 
@@ -54,7 +69,7 @@ func (k *Kernel) forget(t table.Table, match func(flow) bool) error {
 func (k *Kernel) Connections(t table.Table) (map[netip.AddrPort]int, error) {
 	counts := map[netip.AddrPort]int{}
 	return counts, k.forget(t, func(f flow) bool {
-		if f.open && f.translated() {
+		if f.open {
 			counts[f.server]++
 		}
 		return false
@@ -66,7 +81,7 @@ func (k *Kernel) Connections(t table.Table) (map[netip.AddrPort]int, error) {
 func (k *Kernel) Cut(t table.Table, cuts []table.Cut) error {
 	var waiting []flow
 	err := k.forget(t, func(f flow) bool {
-		cut := f.translated() && slices.ContainsFunc(cuts, func(c table.Cut) bool {
+		cut := slices.ContainsFunc(cuts, func(c table.Cut) bool {
 			return table.Serves(c.Server, f.server) && (!c.OnlyUDP || f.protocol == table.UDP)
 		})
 		if cut && f.open && f.protocol == table.TCP {
@@ -74,8 +89,8 @@ func (k *Kernel) Cut(t table.Table, cuts []table.Cut) error {
 		}
 		return cut
 	})
-	if err != nil || len(waiting) == 0 {
+	if len(waiting) == 0 {
 		return err
 	}
-	return k.provokeResets(t.Address, waiting)
+	return errors.Join(err, k.provokeResets(t.Address, waiting))
 }

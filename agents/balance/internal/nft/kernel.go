@@ -82,7 +82,7 @@ func (k *Kernel) Apply(name string, want table.Table) error {
 	case err != nil:
 		return fmt.Errorf("cannot write the nftables table %s: %w", Prefix+name, err)
 	case !have.exists:
-		return k.forget(want, func(f flow) bool { return !f.translated() })
+		return k.forgetUntranslated(want)
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func (k *Kernel) Remove(name string, last table.Table) error {
 	if err != nil {
 		return fmt.Errorf("cannot delete the nftables table %s: %w", Prefix+name, err)
 	}
-	return k.forget(last, flow.translated)
+	return k.forget(last, func(flow) bool { return true })
 }
 
 // write adds to the transaction what turns the present slots into the wanted table. Without

@@ -14,8 +14,8 @@ import (
 // provokeResets ends connections whose entries have just been deleted.
 //
 // A client that waits for an answer sends nothing, so nothing would tell it that its server is gone.
-// A reset counts only with the right sequence number, which we do not know. So the client gets an
-// empty segment with a wrong number. It must answer with an acknowledgment (RFC 9293, 3.10.7.4),
+// A reset counts only with the right sequence number, which we do not know. So the client gets a
+// segment with a wrong number. It must answer with an acknowledgment (RFC 9293, 3.10.7.4),
 // which reaches the director's own TCP. That knows no such connection and sends a valid reset.
 func (k *Kernel) provokeResets(virtual netip.Addr, flows []flow) error {
 	family := unix.AF_INET6
@@ -40,7 +40,7 @@ func (k *Kernel) provokeResets(virtual netip.Addr, flows []flow) error {
 	return raw.Control(func(fd uintptr) {
 		for _, f := range flows {
 			// A client that cannot be reached now gets its reset when it sends again.
-			_ = unix.Sendto(int(fd), emptySegment(f.virtual, f.client), unix.MSG_DONTWAIT, socketAddress(f.client.Addr()))
+			_ = unix.Sendto(int(fd), straySegment(f.virtual, f.client), unix.MSG_DONTWAIT, socketAddress(f.client.Addr()))
 		}
 	})
 }
@@ -52,13 +52,14 @@ func socketAddress(a netip.Addr) unix.Sockaddr {
 	return &unix.SockaddrInet6{Addr: a.As16()}
 }
 
-// emptySegment is a TCP header with the flag ACK and the sequence number 0.
-func emptySegment(from, to netip.AddrPort) []byte {
-	const size, checksumOffset = 20, 16
+// straySegment has the flag ACK, the sequence number 0 and two bytes of data. Linux limits its answers
+// to segments without data (tcp_invalid_ratelimit), and a keepalive probe may just have had its answer.
+func straySegment(from, to netip.AddrPort) []byte {
+	const header, size, checksumOffset = 20, 22, 16
 	segment := make([]byte, size)
 	binary.BigEndian.PutUint16(segment[portOffset:], from.Port())
 	binary.BigEndian.PutUint16(segment[destinationPort:], to.Port())
-	segment[tcpFlagsOffset-1], segment[tcpFlagsOffset] = size/4<<4, tcpACK
+	segment[tcpFlagsOffset-1], segment[tcpFlagsOffset] = header/4<<4, tcpACK
 	sum := uint32(unix.IPPROTO_TCP + size) // the pseudo-headers of IPv4 and IPv6 add up alike
 	for word := range slices.Chunk(slices.Concat(from.Addr().AsSlice(), to.Addr().AsSlice(), segment), 2) {
 		sum += uint32(binary.BigEndian.Uint16(word))

@@ -17,6 +17,7 @@ const seed = 0x686f6c64
 
 // Values of the kernel's headers that x/sys lacks.
 const (
+	statusSNAT      = 1 << 4 // IPS_SRC_NAT
 	statusDNAT      = 1 << 5 // IPS_DST_NAT
 	tcpFlagsOffset  = 13
 	tcpSYN, tcpACK  = 0x02, 0x10
