@@ -63,7 +63,7 @@ type ownedTable struct {
 // fork and exec, has a copy of it.
 func (o ownedTable) Close() error {
 	defer o.socket.Close()
-	if err := o.socket.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := o.socket.SetDeadline(time.Now().Add(answerTimeout)); err != nil {
 		return err
 	}
 	return commit(o.socket, unix.NFT_MSG_DELTABLE, 0, netlink.Attribute{Type: unix.NFTA_TABLE_NAME, Data: []byte(o.name + "\x00")})

@@ -20,8 +20,8 @@ const (
 	// headerSize is that of struct nfgenmsg, which precedes the attributes of every message.
 	headerSize = 4
 
-	// patience bounds the wait for an answer of the kernel.
-	patience = 15 * time.Second
+	// answerTimeout bounds the wait for an answer of the kernel.
+	answerTimeout = 15 * time.Second
 )
 
 func (k *Kernel) dial() (*netlink.Conn, error) {
@@ -42,7 +42,7 @@ func explain(err error) error {
 
 // prepare enlarges the buffers, beyond the system's maximum if we may, and sets a deadline.
 func prepare(c *netlink.Conn) error {
-	return errors.Join(c.SetReadBuffer(bufferSize), c.SetWriteBuffer(bufferSize), c.SetDeadline(time.Now().Add(patience)))
+	return errors.Join(c.SetReadBuffer(bufferSize), c.SetWriteBuffer(bufferSize), c.SetDeadline(time.Now().Add(answerTimeout)))
 }
 
 func message(kind int, flags netlink.HeaderFlags, family byte, attributes []byte) netlink.Message {

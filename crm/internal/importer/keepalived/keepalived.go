@@ -129,9 +129,9 @@ func (t *translator) aboutTheCluster() {
 	}
 }
 
-// name makes an unused name of an object from a wish.
-func (t *translator) name(wish string, s *statement) string {
-	base := identifier(wish)
+// name makes an unused name of an object from the preferred one.
+func (t *translator) name(preferred string, s *statement) string {
+	base := identifier(preferred)
 	name := base
 	for n := 2; t.origins[name] != (policy.Pos{}) || slices.Contains(t.nodes, name); n++ {
 		name = fmt.Sprintf("%s_%d", base, n)
