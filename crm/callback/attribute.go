@@ -1,94 +1,179 @@
 package callback
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"regexp"
+	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 )
 
+// attributeCall is what a command line of crm_attribute asks for.
+type attributeCall struct {
+	*call
+	api.Attribute
+	promotion, lifetime, section, setName, other string
+	quiet                                        bool
+}
+
 // crmAttribute is crm_attribute(8).
 func crmAttribute(ctx context.Context, c *call) error {
+	a := &attributeCall{call: c}
 	f := c.flags
-	name := f.StringP("name", "n", "", "the attribute")
-	promotion := f.StringP("promotion", "p", "", "the promotion score of a resource, or of the one whose agent calls")
+	f.StringVarP(&a.Name, "name", "n", "", "the attribute")
+	f.StringVarP(&a.promotion, "promotion", "p", "", "the promotion score of a resource, or of the one whose agent calls")
 	f.Lookup("promotion").NoOptDefVal = "-"
-	node := f.StringP("node", "N", "", "the node")
-	lifetime := f.StringP("lifetime", "l", "", "reboot or forever")
-	section := f.StringP("type", "t", "", "nodes, status or crm_config")
+	f.StringVarP(&a.Node, "node", "N", "", "the node")
+	f.StringVarP(&a.lifetime, "lifetime", "l", "", "reboot or forever")
+	f.StringVarP(&a.section, "type", "t", "", "nodes, status, crm_config, rsc_defaults or op_defaults")
 	value := f.StringP("update", "v", "", "set it to this value")
 	f.BoolP("query", "G", false, "print its value, as without any command")
 	remove := f.BoolP("delete", "D", false, "remove it")
-	quiet := f.BoolP("quiet", "q", false, "print the value alone")
-	old := f.BoolP("Quiet", "Q", false, "the same")
-	other := f.StringP("default", "d", "", "the value to print where there is none")
-	f.StringP("set-name", "s", "", "taken, and of no effect")
-	utilization := f.BoolP("utilization", "z", false, "it is how much the node has of something")
-	if err := c.parse(); err != nil {
+	f.BoolVarP(&a.quiet, "quiet", "q", false, "print the value alone")
+	f.BoolVarP(&a.quiet, "Quiet", "Q", false, "the same")
+	f.StringVarP(&a.other, "default", "d", "", "the value to print where there is none")
+	f.StringVarP(&a.setName, "set-name", "s", "", "with crm_config: it is an attribute of the cluster, and no option")
+	f.BoolVarP(&a.Utilization, "utilization", "z", false, "it is how much the node has of something")
+	c.replaced("name one attribute with --name; crm_mon -A lists them", "pattern P=", "id i=")
+	if err := c.parseFlags(); err != nil {
 		return err
 	}
-	a := api.Attribute{Name: *name, Node: *node, Lasting: *lifetime == "forever" || *lifetime == "" && *promotion == "" && *section != "status"}
+	if a.promotion == "-" && f.NArg() == 1 && !c.byAgent() { // pflag takes an optional value only behind "="
+		a.promotion = f.Arg(0)
+	} else if err := c.refuseWords(); err != nil {
+		return err
+	}
+	if err := a.resolve(ctx); err != nil {
+		return err
+	}
+	if f.Changed("update") {
+		a.Value = value
+	} else if !*remove {
+		return a.query(ctx)
+	}
+	return a.store(ctx)
+}
+
+// resolve works out which attribute the flags mean, and completes the section.
+func (a *attributeCall) resolve(ctx context.Context) (err error) {
 	switch {
-	case *section != "" && *section != "nodes" && *section != "status" && *section != "crm_config":
-		return usage("no attributes of " + *section + " are kept")
-	case *lifetime != "" && *lifetime != "reboot" && *lifetime != "forever":
+	case !slices.Contains([]string{"", "nodes", "status", "crm_config", "rsc_defaults", "op_defaults"}, a.section):
+		return usage("no attributes of " + a.section + " are kept")
+	case a.lifetime != "" && a.lifetime != "reboot" && a.lifetime != "forever":
 		return usage("a lifetime is reboot or forever")
+	case a.promotion == "-" && a.env("OCF_RESOURCE_INSTANCE") == "":
+		return usage("--promotion needs a resource: no agent calls")
+	case a.promotion == "-":
+		a.Name = "master-" + a.env("OCF_RESOURCE_INSTANCE")
+	case a.promotion != "":
+		a.Name = "master-" + a.promotion
+	case a.Name == "":
+		return usage("which attribute? --name; crm_mon -A lists those of the nodes")
 	}
-	if *promotion != "" {
-		resource := *promotion
-		if resource == "-" {
-			resource = c.env("OCF_RESOURCE_INSTANCE")
-		}
-		if resource == "" {
-			return usage("--promotion needs a resource: no agent calls")
-		}
-		a.Name = "master-" + resource
+	if a.section == "" && !a.Utilization && a.Node == "" && a.promotion == "" && a.lifetime == "" {
+		a.section = "crm_config"
 	}
-	if a.Name == "" {
-		return usage("which attribute? --name")
+	if a.section == "crm_config" || defaultsPath[a.section] != "" {
+		a.Node = ""
+		return nil
 	}
-	a.Utilization = *utilization
-	ofNode := a.Utilization || a.Node != "" || *promotion != "" || *lifetime != "" || *section == "nodes" || *section == "status"
-	if *section == "crm_config" {
-		ofNode, a.Node = false, ""
+	a.Lasting = a.lifetime == "forever" || a.lifetime == "" && a.promotion == "" && a.section != "status"
+	a.section = map[bool]string{true: "nodes", false: "status"}[a.Lasting]
+	if a.Node == "" {
+		ctx, cancel := context.WithTimeout(ctx, answerLimit)
+		defer cancel()
+		a.Node, err = a.self(ctx)
+	}
+	return err
+}
+
+// defaultsPath is where 'crm configure set' has the sections of defaults.
+var defaultsPath = map[string]string{"rsc_defaults": "defaults.resource.", "op_defaults": "defaults.op."}
+
+// optionName is the form of all cluster options: "no-quorum-policy". What agents keep beside
+// them is named after a resource: "db_REPL_INFO".
+var optionName = regexp.MustCompile(`^[a-z]+(-[a-z]+)+$`)
+
+func (a *attributeCall) isOption() bool {
+	return a.section == "crm_config" && !a.byAgent() && optionName.MatchString(a.Name) && (a.setName == "" || a.setName == "cib-bootstrap-options")
+}
+
+// isSwitch says whether it is one of the node attributes that 'crm node' sets.
+func (a *attributeCall) isSwitch() bool {
+	return a.Node != "" && !a.Utilization && !a.byAgent() && (a.Name == "standby" || a.Name == "maintenance")
+}
+
+func (a *attributeCall) store(ctx context.Context) error {
+	value := ""
+	if a.Value != nil {
+		value = *a.Value
+	}
+	switch {
+	case a.isSwitch():
+		return a.switchNode(ctx, a.Node, a.Name, cmp.Or(value, "off"), !a.Lasting)
+	case a.isOption():
+		return a.setProperties(ctx, []setting{{a.Name, value}})
+	case defaultsPath[a.section] != "" && a.byAgent():
+		return usage("defaults stand in the configuration: 'crm configure edit'")
+	case defaultsPath[a.section] != "":
+		return a.setDefaults(ctx, a.section, []setting{{a.Name, value}})
 	}
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
-	if ofNode && a.Node == "" {
-		var err error
-		if a.Node, err = c.self(ctx); err != nil {
-			return err
-		}
-	}
-	if !ofNode {
-		a.Lasting = false // all of the cluster's last
-	}
-	switch {
-	case f.Changed("update"):
-		a.Value = value
-		return c.set(ctx, a)
-	case *remove:
-		return c.set(ctx, a)
-	}
-	got, err := c.daemon.Attribute(ctx, a)
+	return a.set(ctx, a.Attribute)
+}
+
+func (a *attributeCall) query(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	defer cancel()
+	value, err := a.lookUp(ctx)
 	switch {
 	case err != nil:
 		return err
-	case got.Value == nil && f.Changed("default"):
-		got.Value = other
-	case got.Value == nil:
+	case value == nil && a.flags.Changed("default"):
+		value = &a.other
+	case value == nil:
 		return missing{}
 	}
-	if *quiet || *old {
-		fmt.Fprintln(c.out, *got.Value)
-		return nil
-	}
-	scope := "crm_config"
-	if ofNode {
-		scope = map[bool]string{true: "nodes", false: "status"}[a.Lasting]
-	}
-	fmt.Fprintf(c.out, "scope=%s  name=%s value=%s\n", scope, a.Name, *got.Value)
+	a.printValue(a.quiet, a.section, a.Name, *value)
 	return nil
+}
+
+// lookUp finds the value; nil if there is none.
+func (a *attributeCall) lookUp(ctx context.Context) (*string, error) {
+	if a.isOption() || a.isSwitch() || defaultsPath[a.section] != "" {
+		v, err := a.snapshot(ctx)
+		if err != nil {
+			return nil, err
+		}
+		values := v.defaults(a.section)
+		if asked := v.state.Settings.Nodes[a.Node]; a.isOption() {
+			values = v.properties()
+		} else if a.Name == "standby" && (a.Lasting && asked.Standby || !a.Lasting && asked.StandbyReboot) || a.Name == "maintenance" && a.Lasting && asked.Maintenance {
+			values[a.Name] = "on"
+		}
+		if value, ok := values[cmp.Or(olderNames[a.Name], a.Name)]; ok {
+			return &value, nil
+		}
+		if !a.isSwitch() {
+			return nil, nil
+		}
+	}
+	got, err := a.daemon.Attribute(ctx, a.Attribute)
+	if err != nil {
+		return nil, err
+	}
+	return got.Value, nil
+}
+
+func (c *call) printValue(quiet bool, scope, name, value string) {
+	if quiet {
+		fmt.Fprintln(c.out, value)
+		return
+	}
+	fmt.Fprintf(c.out, "scope=%s  name=%s value=%s\n", scope, name, value)
 }
 
 func (c *call) set(ctx context.Context, a api.Attribute) error {
@@ -102,80 +187,3 @@ func crmMaster(ctx context.Context, c *call) error {
 	return crmAttribute(ctx, c)
 }
 
-// attrdUpdater is attrd_updater(8). There is no dampening: a decision is cheap,
-// and an unchanged value costs nothing.
-func attrdUpdater(ctx context.Context, c *call) error {
-	f := c.flags
-	name := f.StringP("name", "n", "", "the attribute")
-	node := f.StringP("node", "N", "", "the node; default this one")
-	update := f.StringP("update", "U", "", "set it to this value")
-	old := f.StringP("value", "v", "", "the same")
-	both := f.StringP("update-both", "B", "", "the same")
-	query := f.BoolP("query", "Q", false, "print its value")
-	all := f.BoolP("all", "A", false, "on all nodes")
-	remove := f.BoolP("delete", "D", false, "remove it")
-	for long, short := range map[string]string{"delay": "d", "set": "s", "section": "S", "lifetime": "l"} {
-		f.StringP(long, short, "", "taken, and of no effect")
-	}
-	for long, short := range map[string]string{"private": "p", "quiet": "q", "refresh": "R", "update-delay": "Y"} {
-		f.BoolP(long, short, false, "taken, and of no effect")
-	}
-	if err := c.parse(); err != nil {
-		return err
-	}
-	if *name == "" {
-		return usage("which attribute? --name")
-	}
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
-	defer cancel()
-	a := api.Attribute{Name: *name, Node: *node}
-	if a.Node == "" {
-		var err error
-		if a.Node, err = c.self(ctx); err != nil {
-			return err
-		}
-	}
-	for flag, value := range map[string]*string{"update": update, "value": old, "update-both": both} {
-		if f.Changed(flag) {
-			a.Value = value
-			return c.set(ctx, a)
-		}
-	}
-	if *remove {
-		return c.set(ctx, a)
-	}
-	if !*query {
-		return nil // --refresh and the like: there is nothing to repeat
-	}
-	return c.printAttribute(ctx, a, *all)
-}
-
-func (c *call) printAttribute(ctx context.Context, a api.Attribute, all bool) error {
-	nodes := []string{a.Node}
-	if all {
-		cluster, err := c.daemon.Cluster(ctx)
-		if err != nil {
-			return err
-		}
-		nodes = nil
-		for _, m := range cluster.Members {
-			nodes = append(nodes, m.Name)
-		}
-	}
-	found := false
-	for _, node := range nodes {
-		a.Node = node
-		got, err := c.daemon.Attribute(ctx, a)
-		if err != nil {
-			return err
-		}
-		if got.Value != nil {
-			found = true
-			fmt.Fprintf(c.out, "name=%q host=%q value=%q\n", a.Name, node, *got.Value)
-		}
-	}
-	if !found {
-		return missing{}
-	}
-	return nil
-}

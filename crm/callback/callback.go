@@ -9,11 +9,16 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/nearest"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // standsFor is the version of Pacemaker whose manual pages say what is answered here. The
@@ -23,43 +28,49 @@ const standsFor = "2.1.5"
 // answerLimit is how long an agent waits for the daemon.
 const answerLimit = 5 * time.Second
 
+// stack is what stands where Pacemaker names Corosync.
+const stack = "holdfast"
+
 // call is one command line being answered.
 type call struct {
 	name   string
+	about  string // the first line of its help
 	flags  *pflag.FlagSet
 	args   []string
 	env    func(string) string
 	out    io.Writer
 	errs   io.Writer
+	socket string
 	daemon *api.Client
+
+	// For changes that are made by a crm command.
+	yes  bool   // a person, too, is asked nothing
+	wait string // crm's flag for how long to wait; "": as crm does
 }
-
-var commands = map[string]func(context.Context, *call) error{
-	"crm_attribute": crmAttribute, "crm_master": crmMaster, "attrd_updater": attrdUpdater,
-	"crm_node": crmNode, "crm_mon": crmMon, "stonith_admin": stonithAdmin, "pacemakerd": pacemakerd,
-	"crm_resource": crmResource, "crm_simulate": crmSimulate, "cibadmin": cibadmin,
-}
-
-// Names lists the commands.
-func Names() []string { return slices.Sorted(maps.Keys(commands)) }
-
-// Knows says whether a program's path is one of the commands.
-func Knows(path string) bool { return commands[filepath.Base(path)] != nil }
 
 // Main answers one command line, the command's name first, and returns the exit
 // code. The daemon's socket is the one that HOLDFAST_SOCKET names, or else the
 // given one.
 func Main(ctx context.Context, args []string, socket string, out, errs io.Writer) int {
-	c := &call{name: filepath.Base(args[0]), args: args[1:], env: os.Getenv, out: out, errs: errs}
+	name := filepath.Base(args[0])
+	command := commands[name]
+	c := &call{name: name, about: command.about, args: args[1:], env: os.Getenv, out: out, errs: errs, socket: socket, wait: "--no-wait"}
 	c.daemon = api.NewClient(socket)
 	defer c.daemon.Close()
 	c.flags = pflag.NewFlagSet(c.name, pflag.ContinueOnError)
 	c.flags.SetOutput(out)
-	err := commands[c.name](ctx, c)
-	if err == nil || errors.Is(err, pflag.ErrHelp) {
+	err := command.answer(ctx, c)
+	var done exited
+	switch {
+	case err == nil || errors.Is(err, pflag.ErrHelp):
 		return 0
+	case errors.As(err, &done):
+		return int(done)
 	}
-	fmt.Fprintf(errs, "%s: %v\n", c.name, err)
+	fmt.Fprintf(errs, "%s: %s\n", c.name, plain.Text(err.Error()))
+	if strings.HasPrefix(name, "corosync-") {
+		return 1 // their only code for an error
+	}
 	return code(err)
 }
 
@@ -131,23 +142,77 @@ func code(err error) int {
 	return 1
 }
 
-// parse reads the flags; each of Pacemaker's commands has those that are added here.
-func (c *call) parse() error {
-	version := c.flags.BoolP("version", "$", false, "print the version of Pacemaker whose commands these are")
-	if c.flags.Lookup("verbose") == nil {
-		c.flags.CountP("verbose", "V", "taken, and of no effect")
-	}
-	if err := c.flags.Parse(c.args); err != nil {
-		if errors.Is(err, pflag.ErrHelp) {
-			return err
+// byAgent says whether a resource agent calls. It has to be answered within seconds, and never
+// changes the configuration's text.
+func (c *call) byAgent() bool {
+	return c.env("OCF_RESOURCE_INSTANCE") != "" || c.env("OCF_RESKEY_CRM_meta_on_node") != ""
+}
+
+// line prints one line. Control characters in the values are made harmless; tabs in the format stay.
+func (c *call) line(format string, values ...any) {
+	fmt.Fprintln(c.out, printable(format, values...))
+}
+
+func printable(format string, values ...any) string {
+	values = slices.Clone(values)
+	for i, v := range values {
+		if text, ok := v.(string); ok {
+			values[i] = plain.Part(text)
 		}
-		return usage(err.Error())
 	}
-	if *version {
-		fmt.Fprintf(c.out, "Pacemaker %s\nAnswered by Holdfast\n", standsFor)
-		return pflag.ErrHelp
+	return fmt.Sprintf(format, values...)
+}
+
+// clock is a time as Pacemaker's commands print most.
+func clock(t time.Time) string { return t.Local().Format(time.ANSIC) }
+
+// stamp is a time as they print those of failures and fencings.
+func stamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
+
+func digit(yes bool) int { return map[bool]int{true: 1}[yes] }
+
+func plural(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
 	}
-	return nil
+	return fmt.Sprintf("%d %s", n, noun)
+}
+
+// withSeconds limits the time for an answer; without a positive number it is answerLimit.
+func withSeconds(ctx context.Context, seconds int) (context.Context, context.CancelFunc) {
+	if seconds <= 0 {
+		return context.WithTimeout(ctx, answerLimit)
+	}
+	return context.WithTimeout(ctx, time.Duration(seconds)*time.Second)
+}
+
+// noSuch is the error for a name that is not among the known ones.
+func noSuch(kind, name string, known []string) error {
+	text := fmt.Sprintf("%s '%s' does not exist", kind, name)
+	if near := nearest.Name(name, known); near != "" {
+		text += " (did you mean " + near + "?)"
+	}
+	return &api.Error{Kind: api.NoSuch, Message: text}
+}
+
+// nodeOf finds a node in the status.
+func nodeOf(st *api.Status, name string) (api.Node, error) {
+	var known []string
+	for _, n := range st.Nodes {
+		if n.Name == name {
+			return n, nil
+		}
+		known = append(known, n.Name)
+	}
+	return api.Node{}, noSuch("node", name, known)
+}
+
+// resourceOf finds a resource in the shape of the configuration.
+func resourceOf(st *api.Status, name string) (*policy.Resource, error) {
+	if r := state.FindResource(st.Shape, name); r != nil {
+		return r, nil
+	}
+	return nil, noSuch("resource", name, slices.Collect(maps.Keys(resourcesOf(st).agents)))
 }
 
 // self is the node that is meant when none is named: for an agent in a container

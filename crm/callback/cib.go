@@ -1,117 +1,95 @@
 package callback
 
 import (
-	"bytes"
 	"context"
-	"encoding/xml"
 	"fmt"
+	"slices"
 	"strings"
-	"time"
-
-	"github.com/holdfast-ha/holdfast/crm/cib"
-	"github.com/holdfast-ha/holdfast/crm/state"
-	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// cibadmin is cibadmin(8) --query: the configuration, the nodes and their attributes as the XML
-// that Pacemaker keeps. What was done to resources is not in it: 'crm_resource -O' has that.
+// scopes are the sections of a CIB that --scope can name.
+var scopes = []string{
+	"configuration", "crm_config", "nodes", "resources", "constraints", "rsc_defaults", "op_defaults",
+	"acls", "alerts", "fencing-topology", "tags", "status",
+}
+
+// cibadmin is cibadmin(8) --query: the configuration and the status as the XML that Pacemaker keeps.
 func cibadmin(ctx context.Context, c *call) error {
 	f := c.flags
-	query := f.BoolP("query", "Q", false, "print it")
-	scope := f.StringP("scope", "o", "", "print one section alone")
-	path := f.StringP("xpath", "A", "", "print the elements that an XPath selects")
-	alone := f.BoolP("no-children", "n", false, "without what is inside of them")
-	for long, short := range map[string]string{"local": "l", "sync-call": "s", "force": "f"} {
-		f.BoolP(long, short, false, "taken, and of no effect")
-	}
+	query := f.BoolP("query", "Q", false, "print the CIB")
+	var s selection
+	f.StringVarP(&s.scope, "scope", "o", "", "print one section alone")
+	f.StringVarP(&s.path, "xpath", "A", "", "print the elements that an XPath selects")
+	f.BoolVarP(&s.alone, "no-children", "n", false, "without what is inside of them")
+	f.BoolVarP(&s.asPaths, "node-path", "e", false, "print their paths instead")
+	seconds := f.IntP("timeout", "t", int(answerLimit.Seconds()), "how many seconds the answer may take")
+	c.needless("every node has the whole CIB, and nothing is asked", "local l", "sync-call s", "force f")
+	c.replaced("'crm configure load update FILE' takes a CIB", "create C", "modify M", "replace R", "patch P", "allow-create c", "xml-text X=", "xml-file x=", "xml-pipe p")
+	c.replaced("'crm configure delete NAME' deletes objects", "delete D", "delete-all d", "erase E")
+	c.replaced("'crm history' and 'crm rollback' know the versions of the configuration", "bump B", "upgrade u", "md5-sum 5", "md5-sum-versioned 6", "empty a")
+	c.replaced("every node has the same CIB, and root reads all of it", "node N=", "user U=", "show-access S")
 	if err := c.parse(); err != nil {
 		return err
 	}
 	if !*query {
 		return usage("only --query is answered here: 'crm configure' changes the configuration")
 	}
-	if *scope != "" {
-		*path = "//" + *scope
-	}
-	var steps []step
-	if *path != "" {
-		var err error
-		if steps, err = parsePath(*path); err != nil {
-			return err
-		}
-	}
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	ctx, cancel := withSeconds(ctx, *seconds)
 	defer cancel()
-	st, err := c.daemon.Status(ctx)
+	return c.printCIB(ctx, s)
+}
+
+// selection is the part of a CIB that is asked for, and how.
+type selection struct {
+	scope, path    string
+	alone, asPaths bool
+}
+
+func (s selection) expression() (expression, error) {
+	switch {
+	case s.path != "":
+		return parsePath(s.path)
+	case s.scope == "" || s.scope == "all":
+		return parsePath("/cib")
+	case !slices.Contains(scopes, s.scope):
+		return nil, usage(fmt.Sprintf("a CIB has no section %q: there are %s", s.scope, strings.Join(scopes, ", ")))
+	}
+	return parsePath("/cib/" + s.scope + " | /cib/configuration/" + s.scope)
+}
+
+func (c *call) printCIB(ctx context.Context, s selection) error {
+	path, err := s.expression()
 	if err != nil {
 		return err
 	}
-	all, err := c.daemon.State(ctx)
+	v, err := c.snapshot(ctx)
 	if err != nil {
 		return err
 	}
-	root, err := document(all, st.Cluster.Leader, st.Cluster.Quorum)
+	root, err := v.document()
 	if err != nil {
 		return err
 	}
-	found := []*element{root}
-	if steps != nil {
-		found = find(root, steps)
-	}
-	if *alone {
-		for _, e := range found {
+	all := newElement("xpath-query")
+	found := selectFrom(root, path)
+	for _, n := range found {
+		e := *n.element
+		if s.alone {
 			e.Children = nil
 		}
+		all.add(&e)
 	}
-	switch len(found) {
-	case 0:
+	switch {
+	case len(found) == 0:
 		return missing{}
-	case 1:
-		found[0].write(c.out, 0)
+	case s.asPaths:
+		for _, n := range found {
+			c.line("%s", n.path())
+		}
+	case len(found) == 1:
+		all.Children[0].write(c.out, 0)
 	default:
-		(&element{XMLName: xml.Name{Local: "xpath-query"}, Children: found}).write(c.out, 0)
+		all.write(c.out, 0)
 	}
 	return nil
-}
-
-// document is the state in a CIB's words, with what agents have set as part of the nodes.
-func document(s *state.State, leader string, quorum bool) (*element, error) {
-	cfg := *s.Config.Policy
-	cfg.Nodes = s.Effective(time.Now()).Nodes
-	var text bytes.Buffer
-	if err := cib.Export(&cfg, &text); err != nil {
-		return nil, err
-	}
-	root := &element{}
-	if err := xml.Unmarshal(text.Bytes(), root); err != nil {
-		return nil, fmt.Errorf("the configuration as XML: %w", err)
-	}
-	status := &element{XMLName: xml.Name{Local: "status"}}
-	for _, n := range s.Status(leader, quorum).Nodes {
-		status.Children = append(status.Children, nodeState(n))
-	}
-	root.Children = append(root.Children, status)
-	return root, nil
-}
-
-func nodeState(n policy.NodeState) *element {
-	e := newElement("node_state", "id", n.ID, "uname", n.Name)
-	for _, a := range []struct {
-		name  string
-		value *string
-	}{{"in_ccm", n.InCCM}, {"crmd", n.Online}, {"join", n.Join}, {"expected", n.Expected}} {
-		if a.value != nil {
-			e.Attrs = append(e.Attrs, xml.Attr{Name: xml.Name{Local: a.name}, Value: *a.value})
-		}
-	}
-	set := newElement("instance_attributes", "id", "status-"+n.ID)
-	for _, attributes := range n.Attributes {
-		for _, p := range attributes.Pairs {
-			set.Children = append(set.Children, newElement("nvpair", "id", "status-"+n.ID+"-"+strings.ReplaceAll(p.Name, ":", "_"), "name", p.Name, "value", p.Value))
-		}
-	}
-	kept := newElement("transient_attributes", "id", n.ID)
-	kept.Children = []*element{set}
-	e.Children = []*element{kept}
-	return e
 }

@@ -3,11 +3,12 @@ package callback
 import (
 	"bytes"
 	"context"
-	"encoding/xml"
 	"fmt"
 	"html"
 	"io"
 	"os"
+	"slices"
+	"strings"
 
 	"github.com/google/renameio/v2"
 
@@ -18,67 +19,47 @@ import (
 
 // display is what crm_mon shows, and where.
 type display struct {
-	format  string // text, xml, old-xml or html
-	file    string // "": standard output
-	refresh int    // seconds after which a page is to be read again; 0: never
-	asker   string // the node whose agent asks; "": a person does
-	options render.Options
+	format   string // text, xml, old-xml or html
+	file     string // "": standard output
+	refresh  int    // seconds after which a page is to be read again; 0: never
+	asker    string // the node whose agent asks; "": a person does
+	request  string // the command line, which the XML repeats
+	sections sections
+	timing   bool   // operations with their times
+	node     string // show only this one
+	resource string // the same
+	options  render.Options
 }
 
-// crmMon is crm_mon(8): the status that people know, the XML form in which agents look for
-// nodes and roles, and the page that ClusterMon has written again and again.
+// crmMon is crm_mon(8): the status that people know, the XML form in which agents and monitoring
+// look for nodes and roles, and the page that ClusterMon has written again and again.
 func crmMon(ctx context.Context, c *call) error {
 	f := c.flags
-	d := display{asker: c.env("OCF_RESKEY_CRM_meta_on_node")}
-	once := f.BoolP("one-shot", "1", false, "print it once, as always without a file")
-	f.BoolVarP(&d.options.Inactive, "inactive", "r", false, "stopped resources too")
-	f.BoolVarP(&d.options.ByNode, "group-by-node", "n", false, "resources under their nodes")
-	f.BoolVarP(&d.options.Brief, "brief", "b", false, "count the resources")
-	f.BoolVarP(&d.options.NoHeaders, "hide-headers", "D", false, "without titles")
-	f.StringVar(&d.format, "output-as", "text", "text, xml or html")
-	f.StringVar(&d.file, "output-to", "", "write it to a file")
-	page := f.StringP("as-html", "h", "", "the same as --output-as=html --output-to=FILE")
-	old := f.BoolP("as-xml", "X", false, "XML as older versions print it")
+	d := display{asker: c.env("OCF_RESKEY_CRM_meta_on_node"), request: strings.Join(append([]string{c.name}, c.args...), " ")}
+	choose := d.declare(c)
+	once := f.BoolP("one-shot", "1", false, "print it once, as always unless on a terminal or with a file")
+	simple := f.BoolP("simple-status", "s", false, "print one line, and exit with 0, 1 or 2 as Nagios wants it")
 	background := f.BoolP("daemonize", "d", false, "write the file again and again, in the background")
 	pidfile := f.StringP("pid-file", "p", "", "where the number of that process stands")
 	interval := f.StringP("interval", "i", "5s", "how often it is written")
-	f.StringP("external-agent", "E", "", "not supported: alerts call programs")
-	for long, short := range map[string]string{
-		"failcounts": "f", "operations": "o", "timing-details": "t", "tickets": "c", "show-node-attributes": "A", "show-detail": "R",
-		"disable-ncurses": "N", "quiet": "Q",
-	} {
-		f.BoolP(long, short, false, "taken, and of no effect")
-	}
 	if err := c.parse(); err != nil {
 		return err
-	}
-	if f.Changed("external-agent") {
-		return usage("events are told by alerts, which call the same programs: an 'alert' block in the configuration")
 	}
 	every, err := fencing.ParseDuration(*interval)
 	if err != nil || every <= 0 {
 		return usage("the interval " + *interval + " is no duration above 0")
 	}
-	if *page != "" {
-		d.format, d.file = "html", *page
+	if err := choose(); err != nil {
+		return err
 	}
-	if *old {
-		d.format = "old-xml"
-	}
-	switch d.format {
-	case "console", "text":
-		d.format = "text"
-	case "xml", "old-xml", "html":
-	default:
-		return usage("the formats are text, xml and html")
-	}
-	if d.file == "-" {
-		d.file = ""
-	}
-	if d.file == "" && *background {
+	switch {
+	case *simple:
+		return c.simpleStatus(ctx)
+	case d.file == "" && *background:
 		return usage("in the background it needs a file to write: --output-to")
-	}
-	if *once || d.file == "" {
+	case len(c.args) == 0 && c.byPerson():
+		return c.showBy(ctx, "watch")
+	case *once || d.file == "":
 		return c.show(ctx, d)
 	}
 	d.refresh = int(every.Seconds())
@@ -88,15 +69,124 @@ func crmMon(ctx context.Context, c *call) error {
 	return c.keepShowing(ctx, d, every)
 }
 
-// show prints the status once.
-func (c *call) show(ctx context.Context, d display) error {
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
-	defer cancel()
-	st, err := c.daemon.Status(ctx)
-	if err != nil {
+// declare adds the flags that choose format and content. Its result completes d once they are parsed.
+func (d *display) declare(c *call) func() error {
+	f := c.flags
+	f.BoolVarP(&d.options.Inactive, "inactive", "r", false, "stopped resources too")
+	f.BoolVarP(&d.options.ByNode, "group-by-node", "n", false, "resources under their nodes")
+	f.BoolVarP(&d.options.Brief, "brief", "b", false, "count the resources")
+	f.BoolVarP(&d.options.NoHeaders, "hide-headers", "D", false, "without the summary and the titles")
+	f.BoolVarP(&d.timing, "timing-details", "t", false, "operations with their times")
+	f.StringVar(&d.node, "node", "", "only what concerns this node")
+	f.StringVar(&d.resource, "resource", "", "only what concerns this resource")
+	f.StringVar(&d.format, "output-as", "text", "text, xml or html")
+	f.StringVar(&d.file, "output-to", "", "write it to a file")
+	page := f.StringP("as-html", "h", "", "the same as --output-as=html --output-to=FILE")
+	old := f.BoolP("as-xml", "X", false, "XML as older versions print it")
+	chosen := declareSections(c)
+	c.needless("there is one kind of text", "disable-ncurses N", "quiet Q", "text-fancy", "show-detail R")
+	c.replaced("events are told by alerts, which call the same programs: an 'alert' block in the configuration",
+		"external-agent E=", "external-recipient e=", "watch-fencing W")
+	c.replaced("--output-as=html writes a plain page", "web-cgi w", "html-cgi", "html-stylesheet=", "html-title=")
+	return func() error {
+		switch {
+		case *old:
+			d.format = "old-xml"
+		case *page != "":
+			d.format, d.file = "html", *page
+		case d.format == "console":
+			d.format = "text"
+		case !slices.Contains([]string{"text", "xml", "html"}, d.format):
+			return usage("the formats are text, xml and html")
+		}
+		if d.file == "-" {
+			d.file = ""
+		}
+		var err error
+		d.sections, err = chosen(d)
 		return err
 	}
-	return d.print(c.out, func(w io.Writer) error { return d.write(w, st) })
+}
+
+func (d display) isXML() bool { return strings.HasSuffix(d.format, "xml") }
+
+// show prints the status once.
+func (c *call) show(ctx context.Context, d display) error {
+	v, err := c.look(ctx, d)
+	if err != nil {
+		if d.format == "xml" && d.file == "" {
+			result(d.request).add(newElement("status", "code", code(err), "message", err.Error())).write(c.out, 0)
+		}
+		return err
+	}
+	return d.print(c.out, func(w io.Writer) error { return d.write(w, v) })
+}
+
+// look asks for what a display needs, and checks the names that it is limited to.
+func (c *call) look(ctx context.Context, d display) (v snapshot, err error) {
+	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	defer cancel()
+	if d.sections["operations"] || d.sections["bans"] || d.sections["attributes"] && !c.byAgent() {
+		if v, err = c.snapshot(ctx); err == nil {
+			v.addLastingAttributes()
+		}
+	} else {
+		v.Status, err = c.daemon.Status(ctx)
+	}
+	if err == nil && d.node != "" && d.node != "*" {
+		_, err = nodeOf(v.Status, d.node)
+	}
+	if err == nil && d.resource != "" && d.resource != "*" {
+		_, err = resourceOf(v.Status, d.resource)
+	}
+	return v, err
+}
+
+// simpleStatus prints the line for Nagios. Its severity is that of 'crm status simple'.
+func (c *call) simpleStatus(ctx context.Context) error {
+	v, err := c.look(ctx, display{})
+	if err != nil {
+		c.line("CLUSTER CRIT: %s", err.Error())
+		return exited(2)
+	}
+	count := map[string]int{}
+	var problems []string
+	for _, n := range v.Nodes {
+		count[nodeWord(n)]++
+		if !n.Online {
+			problems = append(problems, "offline node: "+n.Name)
+		}
+	}
+	problems = append(problems, v.Reasons...)
+	switch {
+	case v.Health == api.Failed:
+		c.line("CLUSTER CRIT: %s", strings.Join(problems, ", "))
+		return exited(2)
+	case len(problems) > 0:
+		c.line("CLUSTER WARN: %s", strings.Join(problems, ", "))
+		return exited(1)
+	}
+	text := plural(count["Online"], "node") + " online"
+	for _, word := range []string{"Standby", "Maintenance"} {
+		if count[word] > 0 {
+			text += ", " + plural(count[word], strings.ToLower(word)+" node")
+		}
+	}
+	c.line("CLUSTER OK: %s, %s configured", text, plural(len(v.Placement), "resource instance"))
+	return nil
+}
+
+// nodeWord is a node's state in one word.
+func nodeWord(n api.Node) string {
+	switch {
+	case !n.Online:
+		return "Offline"
+	case n.KeptEmpty():
+		return "Standby"
+	case n.Maintenance:
+		return "Maintenance"
+	}
+	return "Online"
 }
 
 // print writes to the file, which a reader sees whole at any time, or else to out.
@@ -114,22 +204,17 @@ func (d display) print(out io.Writer, write func(io.Writer) error) error {
 	return renameio.WriteFile(d.file, text.Bytes(), 0o644)
 }
 
-func (d display) write(w io.Writer, st *api.Status) error {
-	switch d.format {
-	case "text":
-		return render.Status(w, st.View(), d.options)
-	case "html":
-		var text bytes.Buffer
-		if err := render.Status(&text, st.View(), d.options); err != nil {
-			return err
-		}
+func (d display) write(w io.Writer, v snapshot) error {
+	var text bytes.Buffer
+	if d.isXML() {
+		d.xml(v).write(&text, 0)
+	} else {
+		text.WriteString(d.text(v))
+	}
+	if d.format == "html" {
 		return d.page(w, text.String())
 	}
-	text, err := xml.MarshalIndent(monitorOf(st, d.format == "old-xml", d.asker), "", "  ")
-	if err != nil {
-		return err
-	}
-	_, err = fmt.Fprintf(w, "%s%s\n", xml.Header, text)
+	_, err := text.WriteTo(w)
 	return err
 }
 

@@ -32,7 +32,7 @@ func TestMasterExists(t *testing.T) {
 			c.is.Node = "n1"
 			for _, format := range []string{"xml", "old-xml"} {
 				var out bytes.Buffer
-				if err := (display{format: format}).write(&out, &api.Status{Placement: []policy.Placement{c.is}}); err != nil {
+				if err := (display{format: format, sections: sectionsOf("all")}).write(&out, snapshot{Status: &api.Status{Shape: &policy.Config{}, Placement: []policy.Placement{c.is}}}); err != nil {
 					t.Fatal(err)
 				}
 				if exists.Match(out.Bytes()) != c.want {
@@ -54,8 +54,8 @@ func TestOneBegins(t *testing.T) {
 	}
 	for asker, want := range map[string]int{"n3": 0, "n1": 1, "n2": 2, "n4": 0, "": 0} { // n3 was ordered by an earlier entry of the log
 		found := 0
-		for _, r := range monitorOf(st, false, asker).Resources {
-			if r.Role == string(policy.RolePromoted) {
+		for _, r := range instancesFor(st, asker) {
+			if r.Role == policy.RolePromoted {
 				found++
 			}
 		}
@@ -73,9 +73,9 @@ func TestNobodyJoinsALostPrimary(t *testing.T) {
 		Placement: []policy.Placement{{Resource: "db:0", Node: "n1", Role: policy.RolePromoted}, {Resource: "db:1", Node: "n3", Role: policy.RolePromoted}, {Resource: "db:2", Node: "n4", Role: policy.RolePromoted}},
 	}
 	for asker, want := range map[string][]bool{"n2": {false, true, true}, "": {false, false, false}} {
-		for i, r := range monitorOf(st, false, asker).Resources {
+		for i, r := range instancesFor(st, asker) {
 			if r.Failed != want[i] {
-				t.Errorf("asked by %q, %s has failed: %t", asker, r.ID, r.Failed)
+				t.Errorf("asked by %q, %s has failed: %t", asker, r.Resource, r.Failed)
 			}
 		}
 	}

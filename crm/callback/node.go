@@ -18,7 +18,8 @@ func crmNode(ctx context.Context, c *call) error {
 	list := f.BoolP("list", "l", false, "list the members: number, name, state")
 	partition := f.BoolP("partition", "p", false, "list the members that this node reaches")
 	quorum := f.BoolP("quorum", "q", false, "print 1 with quorum, 0 without")
-	f.BoolP("quiet", "Q", false, "taken, and of no effect")
+	c.needless("only the answer is printed", "quiet Q")
+	c.replaced("'crm cluster remove NODE' takes a node out of the cluster", "remove R=", "force f")
 	if err := c.parse(); err != nil {
 		return err
 	}

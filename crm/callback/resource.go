@@ -2,7 +2,9 @@ package callback
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -16,61 +18,161 @@ import (
 type resourceCall struct {
 	*call
 	resource, node, lifetime, value string
+	operation, interval, timeout    string
 	quiet, meta, utilization        bool
+	expired                         bool
+
+	// verbs answer the flags that are commands, given their values.
+	verbs map[string]func(context.Context, string) error
 }
 
-// crmResource is crm_resource(8): where resources are, what was done to them, what they need of
-// a node, and an operator's bans. Parameters stand in the configuration's text, which no agent
-// changes.
+// crmResource is crm_resource(8): where resources are, what was done to them, their values, and
+// an operator's bans.
 func crmResource(ctx context.Context, c *call) error {
-	r := &resourceCall{call: c}
-	f := c.flags
+	r := &resourceCall{call: c, verbs: map[string]func(context.Context, string) error{}}
+	r.declareOptions()
+	r.declareChanges()
+	r.declareQueries()
+	if err := c.parse(); err != nil {
+		return err
+	}
+	verb, err := c.oneOf(slices.Sorted(maps.Keys(r.verbs))...)
+	if err != nil {
+		return err
+	}
+	if verb == "" {
+		verb = "list"
+	}
+	limit := answerLimit
+	if !c.byAgent() && slices.Contains([]string{"wait", "restart", "set-parameter", "delete-parameter", "delete"}, verb) || strings.HasPrefix(verb, "force-") {
+		if limit, err = fencing.ParseDuration(r.timeout); err != nil || limit <= 0 {
+			return usage("the timeout " + r.timeout + " is no duration such as 90s")
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	return r.verbs[verb](ctx, c.flags.Lookup(verb).Value.String())
+}
+
+func (r *resourceCall) declareOptions() {
+	f := r.flags
 	f.StringVarP(&r.resource, "resource", "r", "", "the resource")
 	f.StringVarP(&r.node, "node", "N", "", "the node")
 	f.StringVarP(&r.lifetime, "lifetime", "u", "", "how long a ban or a move counts")
 	f.StringVarP(&r.value, "parameter-value", "v", "", "the value to set")
+	f.StringVarP(&r.operation, "operation", "n", "", "with --cleanup: of this operation alone")
+	f.StringVarP(&r.interval, "interval", "I", "0", "the interval of that operation")
+	f.StringVarP(&r.timeout, "timeout", "T", "30m", "how long --wait, --restart and --force-… may take")
 	f.BoolVarP(&r.quiet, "quiet", "Q", false, "print the answer alone")
 	f.BoolVarP(&r.meta, "meta", "m", false, "it is a meta-attribute")
 	f.BoolVarP(&r.utilization, "utilization", "z", false, "it is what the resource needs of a node")
-	f.BoolP("force", "f", false, "taken, and of no effect")
-	promoted := f.Bool("promoted", false, "not supported: a ban counts for every role")
-	f.BoolVar(promoted, "master", false, "the same")
-	asked := map[string]func(context.Context, string) error{}
-	verb := func(long, short, usage string, do func(context.Context) error) {
-		f.BoolP(long, short, false, usage)
-		asked[long] = func(ctx context.Context, _ string) error { return do(ctx) }
+	f.BoolVarP(&r.expired, "expired", "e", false, "with --clear: leave what still holds; the rest has ended by itself")
+	r.needless("nothing is asked; to override a refusal, use crm with -F", "force f")
+	r.needless("names are unique", "resource-type t=")
+	r.replaced("a ban for one role alone is a 'location' block with a role in the configuration", "promoted", "master")
+	r.replaced("'crm resource restart' restarts a resource, and 'crm plan --if' imagines a failure", "fail F")
+	r.replaced("'crm plan FILE' shows whether a change restarts a resource", "digests")
+	r.replaced("'crm configure edit' changes single sets, and several resources at once", "set-name s=", "nvpair i=", "recursive")
+	r.replaced("'crm ra info AGENT' describes an agent", "show-metadata=")
+	r.replaced("'crm validate FILE' and 'crm resource debug validate-all' check parameters", "validate", "class=", "agent=", "provider=", "option=")
+}
+
+// verb adds a flag that is a command, and takes no value.
+func (r *resourceCall) verb(spec, help string, do func(context.Context) error) {
+	r.verbs[r.declare(spec, help).Name] = func(ctx context.Context, _ string) error { return do(ctx) }
+}
+
+func (r *resourceCall) declareChanges() {
+	r.verb("ban B", "keep it off a node", func(ctx context.Context) error { return r.rule(ctx, "ban") })
+	r.verb("move M", "move it to a node, or away from where it is", func(ctx context.Context) error { return r.rule(ctx, "move") })
+	r.verb("clear U", "end bans and moves", r.clear)
+	r.verb("cleanup C", "forget its failures", func(ctx context.Context) error { return r.cleanup(ctx, false) })
+	r.verb("refresh R", "forget its history, and look at it again", func(ctx context.Context) error { return r.cleanup(ctx, true) })
+	r.verb("restart", "stop it and start it where it is", r.restart)
+	r.verb("delete D", "remove it from the configuration", func(ctx context.Context) error { return r.configure(ctx, "configure", "delete") })
+	r.verb("wait", "wait until the cluster has nothing left to do", r.settle)
+	for flag, action := range map[string]string{"start": "start", "stop": "stop", "promote": "promote", "demote": "demote", "check": "monitor"} {
+		r.verb("force-"+flag, "the same as 'crm resource debug "+action+"'", func(ctx context.Context) error {
+			return r.about(ctx, "resource", "debug", action)
+		})
 	}
-	verb("ban", "B", "keep it off a node", func(ctx context.Context) error { return r.rule(ctx, "ban") })
-	verb("move", "M", "move it to a node, or away from where it is", func(ctx context.Context) error { return r.rule(ctx, "move") })
-	verb("clear", "U", "end bans and moves", func(ctx context.Context) error { return r.change(ctx, "clear", api.ResourceRequest{Node: r.node}) })
-	verb("cleanup", "C", "forget its failures", func(ctx context.Context) error { return r.change(ctx, "cleanup", api.ResourceRequest{Node: r.node}) })
-	verb("refresh", "R", "forget its history, and look at it again", func(ctx context.Context) error {
-		return r.change(ctx, "cleanup", api.ResourceRequest{Node: r.node, Forget: true})
-	})
-	verb("restart", "", "stop it and start it where it is", func(ctx context.Context) error { return r.change(ctx, "restart", api.ResourceRequest{}) })
-	verb("locate", "W", "print the nodes that run it", r.locate)
-	verb("list", "L", "list the resources, and what they are doing", r.list)
-	verb("list-raw", "l", "list the names of the instances", r.names)
-	verb("list-operations", "O", "list what was done to resources", r.operations)
-	verb("list-all-operations", "o", "the same", r.operations)
-	for long, short := range map[string]string{"get-parameter": "g", "set-parameter": "p", "delete-parameter": "d"} {
-		f.StringP(long, short, "", "with --utilization or --meta")
-	}
-	asked["get-parameter"], asked["set-parameter"], asked["delete-parameter"] = r.get, r.set, r.remove
-	if err := c.parse(); err != nil {
+	r.verbs[r.declare("set-parameter p=", "set a parameter, or with --meta or --utilization one of those").Name] = r.set
+	r.verbs[r.declare("delete-parameter d=", "remove one").Name] = r.remove
+}
+
+// about prints what a crm command says of the resource.
+func (r *resourceCall) about(ctx context.Context, words ...string) error {
+	name, err := r.name()
+	if err != nil {
 		return err
 	}
-	if *promoted {
-		return usage("a ban for one role alone is a 'location' block with a role in the configuration")
+	return r.showBy(ctx, append(words, name)...)
+}
+
+// configure changes the resource in the configuration's text, which no agent may.
+func (r *resourceCall) configure(ctx context.Context, noun, verb string, more ...string) error {
+	name, err := r.name()
+	if err != nil {
+		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
-	defer cancel()
-	for name, do := range asked {
-		if f.Changed(name) {
-			return do(ctx, f.Lookup(name).Value.String())
+	if r.byAgent() {
+		return usage("that stands in the configuration: 'crm configure edit " + name + "'")
+	}
+	return r.changeBy(ctx, append([]string{noun, verb, name}, more...)...)
+}
+
+func (r *resourceCall) clear(ctx context.Context) error {
+	if r.expired {
+		_, err := r.members(ctx)
+		return err
+	}
+	return r.change(ctx, "clear", api.ResourceRequest{Node: r.node})
+}
+
+func (r *resourceCall) cleanup(ctx context.Context, forget bool) error {
+	operation, err := operationKey(r.operation, r.interval)
+	if err != nil {
+		return err
+	}
+	return r.change(ctx, "cleanup", api.ResourceRequest{Node: r.node, Operation: operation, Forget: forget})
+}
+
+// restart waits for the start, unless an agent calls.
+func (r *resourceCall) restart(ctx context.Context) error {
+	if r.byAgent() {
+		return r.change(ctx, "restart", api.ResourceRequest{})
+	}
+	if r.node != "" {
+		return usage("all instances are restarted together: for one node, --ban and then --clear")
+	}
+	r.wait = "--wait"
+	err := r.configure(ctx, "resource", "restart")
+	if err != nil && ctx.Err() != nil {
+		return fmt.Errorf("%s has not restarted yet: %w", r.resource, ctx.Err())
+	}
+	return err
+}
+
+// settle waits until nothing is under way and nothing is planned.
+func (c *call) settle(ctx context.Context) error {
+	idle := errors.New("idle")
+	err := c.daemon.Watch(ctx, 0, func(st *api.Status) error {
+		busy := slices.ContainsFunc(st.Pending, func(o api.Operation) bool { return o.Interval == 0 }) ||
+			slices.ContainsFunc(st.Next, func(a policy.Action) bool { return a.Kind != policy.PseudoAction && a.IntervalMS == 0 })
+		if busy || len(st.Fencing) > 0 {
+			return nil
 		}
+		return idle
+	})
+	switch {
+	case errors.Is(err, idle):
+		return nil
+	case ctx.Err() != nil:
+		return fmt.Errorf("the cluster is still at work (see 'crm status'): %w", ctx.Err())
+	case err == nil:
+		return &api.Error{Kind: api.NotConnected, Message: "the daemon ended before the cluster had finished"}
 	}
-	return usage("what about resources? --list, --locate, --list-operations, --ban, --clear, --cleanup, or --utilization with a parameter; for more: crm resource")
+	return err
 }
 
 // name is the resource as the configuration has it: an agent may say "db:0".
@@ -107,6 +209,9 @@ func (r *resourceCall) rule(ctx context.Context, verb string) error {
 	if verb == "move" && r.node == "" {
 		verb = "ban" // from where it is
 	}
+	if verb == "move" && req.For > 0 {
+		verb, req.Score = "prefer", "INFINITY" // a move leaves nothing that could last
+	}
 	name, err := r.name()
 	if err != nil {
 		return err
@@ -119,7 +224,7 @@ func (r *resourceCall) rule(ctx context.Context, verb string) error {
 	if err := r.change(ctx, verb, req); err != nil {
 		return err
 	}
-	if !r.quiet {
+	if !r.quiet && verb != "move" && req.For == 0 {
 		fmt.Fprintf(r.errs, "WARNING: this holds until 'crm resource clear %s'\n", r.resource)
 	}
 	return nil
@@ -136,70 +241,3 @@ func whole(c *policy.Config, name string) string {
 	return name
 }
 
-// active lists where a resource, or a part of it, is active.
-func (r *resourceCall) active(st *api.Status, name string) []policy.Placement {
-	parts := map[string]bool{name: true}
-	if rsc := state.FindResource(st.Shape, name); rsc != nil {
-		parts = state.Descendants(rsc)
-	}
-	return slices.DeleteFunc(slices.Clone(st.Placement), func(p policy.Placement) bool {
-		return !parts[state.BaseName(p.Resource)] || p.Node == "" || p.Role == policy.RoleStopped
-	})
-}
-
-func (r *resourceCall) locate(ctx context.Context) error {
-	name, err := r.name()
-	if err != nil {
-		return err
-	}
-	st, err := r.daemon.Status(ctx)
-	if err != nil {
-		return err
-	}
-	if _, known := resourcesOf(st).agents[name]; !known {
-		return missing{}
-	}
-	here := r.active(st, name)
-	for _, p := range here {
-		switch {
-		case r.quiet:
-			fmt.Fprintln(r.out, p.Node)
-		case p.Role == policy.RolePromoted:
-			fmt.Fprintf(r.out, "resource %s is running on: %s Promoted\n", r.resource, p.Node)
-		default:
-			fmt.Fprintf(r.out, "resource %s is running on: %s\n", r.resource, p.Node)
-		}
-	}
-	if len(here) == 0 && !r.quiet {
-		fmt.Fprintf(r.out, "resource %s is NOT running\n", r.resource)
-	}
-	return nil
-}
-
-func (r *resourceCall) list(ctx context.Context) error {
-	st, err := r.daemon.Status(ctx)
-	if err != nil {
-		return err
-	}
-	known := resourcesOf(st)
-	for _, p := range st.Placement {
-		m := known.instance(p)
-		fmt.Fprintln(r.out, strings.TrimSpace(fmt.Sprintf("%s\t(%s):\t %s %s", m.ID, m.Agent, m.Role, p.Node)))
-	}
-	return nil
-}
-
-func (r *resourceCall) names(ctx context.Context) error {
-	st, err := r.daemon.Status(ctx)
-	if err != nil {
-		return err
-	}
-	var names []string
-	for _, p := range st.Placement {
-		if !slices.Contains(names, p.Resource) {
-			names = append(names, p.Resource)
-			fmt.Fprintln(r.out, p.Resource)
-		}
-	}
-	return nil
-}

@@ -1,9 +1,11 @@
 package callback
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
@@ -61,48 +63,60 @@ func (r *resourceCall) valueOf(ctx context.Context, what string) (string, error)
 	return "", missing{}
 }
 
-// set sets an amount, or one of the meta-attributes that operators set beside the
-// configuration's text.
 func (r *resourceCall) set(ctx context.Context, what string) error {
 	if !r.flags.Changed("parameter-value") {
 		return usage("which value? --parameter-value")
 	}
-	if r.meta {
-		return r.operate(ctx, what, r.value)
-	}
-	return r.measured(ctx, what, &r.value)
+	return r.store(ctx, what, &r.value)
 }
 
-func (r *resourceCall) remove(ctx context.Context, what string) error {
-	if r.meta {
-		return r.operate(ctx, what, "")
-	}
-	return r.measured(ctx, what, nil)
-}
+func (r *resourceCall) remove(ctx context.Context, what string) error { return r.store(ctx, what, nil) }
 
-func (r *resourceCall) measured(ctx context.Context, what string, value *string) error {
+// store sets a value, or with nil removes it. Amounts, and the meta-attributes that operators
+// set, are kept beside the configuration's text; all else changes that text.
+func (r *resourceCall) store(ctx context.Context, what string, value *string) error {
 	name, err := r.name()
 	if err != nil {
 		return err
 	}
-	if !r.utilization {
-		return usage("parameters stand in the configuration: 'crm configure edit " + name + "'")
+	if r.utilization {
+		return r.call.set(ctx, api.Attribute{Name: what, Value: value, Utilization: true, Resource: name})
 	}
-	return r.call.set(ctx, api.Attribute{Name: what, Value: value, Utilization: true, Resource: name})
+	text, edit := "", []string{"delete", what}
+	if value != nil {
+		text, edit = *value, []string{"set", what, *value}
+	}
+	if !r.meta {
+		return r.configure(ctx, "resource", "param", edit...)
+	}
+	verb, off, err := operatorVerb(what, text)
+	switch {
+	case err != nil:
+		return err
+	case verb == "":
+		return r.configure(ctx, "resource", "meta", edit...)
+	}
+	return r.change(ctx, verb, api.ResourceRequest{Off: off})
 }
 
-// operate does what a meta-attribute asks for by the verb that says the same.
-func (r *resourceCall) operate(ctx context.Context, what, value string) error {
-	verbs := map[[2]string]string{
-		{"target-role", "Stopped"}: "stop", {"target-role", "Started"}: "start", {"target-role", ""}: "start",
-		{"target-role", "Promoted"}: "promote", {"target-role", "Master"}: "promote",
-		{"target-role", "Unpromoted"}: "demote", {"target-role", "Slave"}: "demote",
-		{"is-managed", "false"}: "unmanage", {"is-managed", "true"}: "manage", {"is-managed", ""}: "manage",
-		{"maintenance", "true"}: "maintenance", {"maintenance", "false"}: "maintenance", {"maintenance", ""}: "maintenance",
+// operatorVerb is the verb of 'crm resource' that does what a meta-attribute asks for; "" if the
+// attribute belongs in the configuration. An empty value removes it.
+func operatorVerb(name, value string) (verb string, off bool, err error) {
+	switch name {
+	case "target-role":
+		verb = map[string]string{
+			"": "start", "started": "start", "stopped": "stop", "promoted": "promote", "master": "promote", "unpromoted": "demote", "slave": "demote",
+		}[strings.ToLower(value)]
+		if verb == "" {
+			err = usage("target-role is Started, Stopped, Promoted or Unpromoted, not '" + value + "'")
+		}
+		return verb, false, err
+	case "is-managed":
+		on, err := boolean(name, cmp.Or(value, "true"))
+		return map[bool]string{true: "manage", false: "unmanage"}[on], false, err
+	case "maintenance":
+		on, err := boolean(name, cmp.Or(value, "false"))
+		return "maintenance", !on, err
 	}
-	verb, ok := verbs[[2]string{what, value}]
-	if !ok {
-		return usage("the meta-attribute " + what + " stands in the configuration: 'crm configure edit " + r.resource + "'")
-	}
-	return r.change(ctx, verb, api.ResourceRequest{Off: what == "maintenance" && value != "true"})
+	return "", false, nil
 }

@@ -13,89 +13,160 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing"
 )
 
+// stonithCall is what a command line of stonith_admin asks for.
+type stonithCall struct {
+	*call
+	timeout                 int
+	tolerance, delay        string
+	quiet, verbose, cleanup bool
+}
+
 // stonithAdmin is stonith_admin(8): what scripts ask of fencing. Devices are
 // defined in the configuration alone.
 func stonithAdmin(ctx context.Context, c *call) error {
-	f := c.flags
-	able := f.StringP("list", "l", "", "list the devices that can fence a node")
-	registered := f.BoolP("list-registered", "L", false, "list the devices")
-	installed := f.BoolP("list-installed", "I", false, "list the fence agents of this node")
-	history := f.StringP("history", "H", "", "how a node was last fenced; * for all")
-	last := f.StringP("last", "h", "", "when a node was last fenced")
-	off := f.StringP("fence", "F", "", "switch a node off, and wait until that is confirmed")
-	reboot := f.StringP("reboot", "B", "", "reboot a node, and wait until that is confirmed")
-	confirm := f.StringP("confirm", "C", "", "say that a node is off")
-	timeout := f.IntP("timeout", "t", 120, "how many seconds a fencing may take")
-	quiet := f.BoolP("quiet", "q", false, "with --history: print the time alone, in seconds since 1970")
-	verbose := f.BoolP("verbose", "V", false, "with --history: all that is known")
-	clean := f.BoolP("cleanup", "c", false, "with --history: forget failed fencings")
-	f.BoolP("broadcast", "b", false, "taken, and of no effect: every node knows the same")
-	tolerance := f.String("tolerance", "0", "with --fence and --reboot: do nothing if the node was fenced no longer ago than this")
-	for long, short := range map[string]string{"tag": "T", "delay": "y"} {
-		f.StringP(long, short, "", "taken, and of no effect")
-	}
+	s := &stonithCall{call: c}
+	verbs := s.declareAll()
 	if err := c.parse(); err != nil {
 		return err
 	}
-	enough, err := fencing.ParseDuration(*tolerance)
+	verb, err := c.oneOf(verbs...)
 	if err != nil {
-		return usage("--tolerance: " + err.Error())
-	}
-	switch node := cmp.Or(*off, *reboot); {
-	case node != "" && enough > 0 && c.fencedSince(ctx, node, time.Now().Add(-enough)):
-		return nil
-	case *off != "":
-		return c.fence(ctx, *off, api.NodeRequest{Off: true}, *timeout)
-	case *reboot != "":
-		return c.fence(ctx, *reboot, api.NodeRequest{}, *timeout)
-	case *confirm != "":
-		_, err := c.daemon.Node(ctx, *confirm, "confirm-off", api.NodeRequest{Typed: *confirm}, false)
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(*timeout)*time.Second)
+	if verb == "" && s.cleanup {
+		verb = "history"
+	} else if verb == "" {
+		return usage("what about fencing? --list, --history, --fence, --reboot or --confirm; devices are defined by: crm configure")
+	}
+	object := c.flags.Lookup(verb).Value.String()
+	if object == "" && verb != "history" {
+		return usage("--" + verb + " needs a name")
+	}
+	ctx, cancel := withSeconds(ctx, s.timeout)
 	defer cancel()
-	if *clean {
-		_, err := c.daemon.CleanupFencing(ctx, strings.TrimPrefix(*history, "*"))
+	switch verb {
+	case "fence", "reboot":
+		return s.request(ctx, object, verb == "fence")
+	case "confirm":
+		_, err := c.daemon.Node(ctx, object, "confirm-off", api.NodeRequest{Typed: object}, false)
+		return err
+	case "history", "last":
+		return s.past(ctx, verb, object)
+	}
+	return s.list(ctx, verb, object)
+}
+
+// declareAll adds the flags, and names those that are commands.
+func (s *stonithCall) declareAll() (verbs []string) {
+	for spec, help := range map[string]string{
+		"list l=": "list the devices that can fence a node", "list-registered L": "list the devices",
+		"list-installed I": "list the fence agents of this node", "list-targets s=": "list the nodes that a device can fence",
+		"history H=": "how a node was last fenced; * for all", "last h=": "when a node was last fenced",
+		"fence F=": "switch a node off, and wait until that is confirmed", "reboot B=": "reboot a node, and wait until that is confirmed",
+		"confirm C=": "say that a node is off",
+	} {
+		verbs = append(verbs, s.declare(spec, help).Name)
+	}
+	f := s.flags
+	f.IntVarP(&s.timeout, "timeout", "t", 120, "how many seconds a fencing may take")
+	f.BoolVarP(&s.quiet, "quiet", "q", false, "with --history: print the time alone, in seconds since 1970")
+	f.BoolVarP(&s.verbose, "verbose", "V", false, "with --history: all that is known")
+	f.BoolVarP(&s.cleanup, "cleanup", "c", false, "with --history: forget failed fencings")
+	f.StringVar(&s.tolerance, "tolerance", "0", "with --fence and --reboot: do nothing if the node was fenced no longer ago than this")
+	f.StringVarP(&s.delay, "delay", "y", "0", "only 0: delays are parameters of the devices")
+	s.needless("every node has the same history, and it names who asked", "broadcast b", "tag T=")
+	s.replaced("devices and levels stand in the configuration: 'crm configure edit'",
+		"register R=", "deregister D=", "register-level r=", "deregister-level d=", "device v=", "index i=", "option o=", "env-option e=")
+	s.replaced("'crm fence test NODE' asks the devices", "query Q=", "validate K")
+	s.replaced("'crm ra info stonith:AGENT' describes an agent", "metadata M", "agent a=")
+	s.replaced("the cluster unfences a node when it joins", "unfence U=")
+	s.replaced("name the node; crm_node -N ID prints its name", "as-node-id n")
+	return slices.Sorted(slices.Values(verbs))
+}
+
+func (s *stonithCall) request(ctx context.Context, node string, off bool) error {
+	enough, err := fencing.ParseDuration(s.tolerance)
+	switch {
+	case err != nil:
+		return usage("--tolerance: " + err.Error())
+	case s.delay != "0" && !s.byAgent():
+		return usage("--delay is not supported: delays are parameters of the devices, such as pcmk_delay_base")
+	case enough > 0 && s.fencedSince(ctx, node, time.Now().Add(-enough)):
+		return nil
+	}
+	return s.fence(ctx, node, api.NodeRequest{Off: off})
+}
+
+func (s *stonithCall) past(ctx context.Context, verb, node string) error {
+	if s.cleanup {
+		_, err := s.daemon.CleanupFencing(ctx, strings.TrimPrefix(node, "*"))
 		return err
 	}
-	if *installed {
-		all, err := c.daemon.Agents(ctx)
-		if err != nil {
-			return err
-		}
-		return c.found("fence agent", "installed", slices.DeleteFunc(all, func(a string) bool { return !strings.HasPrefix(a, "stonith:") }))
-	}
-	st, err := c.daemon.Status(ctx)
+	st, err := s.daemon.Status(ctx)
 	if err != nil {
 		return err
 	}
-	switch {
-	case *registered:
-		var names []string
-		for _, r := range st.Resources {
-			if strings.HasPrefix(r.Agent, "stonith:") {
-				names = append(names, r.ID)
-			}
-		}
-		return c.found("fence device", "found", names)
-	case *able != "":
-		levels, err := c.daemon.FenceLevels(ctx, *able)
+	if verb == "history" || s.quiet {
+		s.history(st, node, s.quiet, s.verbose && verb == "history")
+	} else if i := slices.IndexFunc(st.FenceLog, func(f api.FenceRecord) bool { return f.Target == node && f.OK }); i >= 0 {
+		s.line("Node %s last fenced at: %s", node, clock(st.FenceLog[i].Ended))
+	} else {
+		s.line("Node %s has never been fenced", node)
+	}
+	return nil
+}
+
+func (s *stonithCall) list(ctx context.Context, verb, object string) error {
+	switch verb {
+	case "list-installed":
+		all, err := s.daemon.Agents(ctx)
 		if err != nil {
 			return err
 		}
-		var names []string
-		for _, l := range levels.Levels {
-			for _, d := range l.Devices {
-				names = append(names, d.Device)
+		return s.found("fence agent", "installed", kept(all, func(a string) bool { return strings.HasPrefix(a, "stonith:") }))
+	case "list":
+		names, err := s.devicesFor(ctx, object)
+		if err != nil {
+			return err
+		}
+		return s.found("fence device", "found", names)
+	}
+	st, err := s.daemon.Status(ctx)
+	if err != nil {
+		return err
+	}
+	var names []string
+	if verb == "list-registered" {
+		for name, agent := range resourcesOf(st).agents {
+			if strings.HasPrefix(agent, "stonith:") {
+				names = append(names, name)
 			}
 		}
-		return c.found("fence device", "found", names)
-	case *last != "":
-		return c.history(st, *last, *quiet, false)
-	case *history != "":
-		return c.history(st, *history, *quiet, *verbose)
+		return s.found("fence device", "found", names)
 	}
-	return usage("what about fencing? --list, --history, --fence, --reboot or --confirm; devices are defined by: crm configure")
+	for _, n := range st.Nodes {
+		devices, err := s.devicesFor(ctx, n.Name)
+		if err != nil {
+			return err
+		}
+		if slices.Contains(devices, object) {
+			names = append(names, n.Name)
+		}
+	}
+	return s.found("fence target", "found", names)
+}
+
+func (c *call) devicesFor(ctx context.Context, node string) (names []string, err error) {
+	levels, err := c.daemon.FenceLevels(ctx, node)
+	if err != nil {
+		return nil, err
+	}
+	for _, l := range levels.Levels {
+		for _, d := range l.Devices {
+			names = append(names, d.Device)
+		}
+	}
+	return names, nil
 }
 
 func (c *call) found(what, how string, names []string) error {
@@ -104,10 +175,7 @@ func (c *call) found(what, how string, names []string) error {
 	for _, n := range names {
 		fmt.Fprintln(c.out, strings.TrimPrefix(n, "stonith:"))
 	}
-	if len(names) != 1 {
-		what += "s"
-	}
-	fmt.Fprintf(c.out, "%d %s %s\n", len(names), what, how)
+	c.line("%s %s", plural(len(names), what), how)
 	if len(names) == 0 {
 		return missing{}
 	}
@@ -116,38 +184,33 @@ func (c *call) found(what, how string, names []string) error {
 
 // history prints fencings, newest first; without all only the last success of
 // each node.
-func (c *call) history(st *api.Status, node string, quiet, all bool) error {
-	seen := map[string]bool{}
+func (c *call) history(st *api.Status, node string, quiet, all bool) {
+	meant := func(target string) bool { return node == "*" || node == "" || target == node }
+	what := func(action string) string { return cmp.Or(map[string]string{"off": "turning off"}[action], action) }
+	events, seen := 0, map[string]bool{}
+	for _, f := range st.Fencing {
+		if all && !quiet && meant(f.Target) {
+			events++
+			c.line("%s of %s pending: client=%s, origin=%s", what(f.Action), f.Target, cmp.Or(f.Requested, stack), st.Cluster.Leader)
+		}
+	}
 	for _, f := range st.FenceLog {
-		if node != "*" && node != "" && f.Target != node || !all && (seen[f.Target] || !f.OK) {
+		if !meant(f.Target) || !all && (seen[f.Target] || !f.OK) {
 			continue
 		}
-		seen[f.Target] = true
-		result := "was able to"
-		if !f.OK {
-			result = "failed to"
-		}
+		events, seen[f.Target] = events+1, true
 		if quiet {
-			fmt.Fprintln(c.out, f.Ended.Unix())
+			c.line("%d", f.Ended.Unix())
 			continue
 		}
-		client := f.Requested
-		if client == "" {
-			client = "the cluster"
-		}
-		fmt.Fprintf(c.out, "%s %s %s node %s on behalf of %s at %s\n", f.Executor, result, verb(f.Action), f.Target, client, f.Ended.Format("2006-01-02 15:04:05 -07:00"))
+		c.line("%s of %s %s: delegate=%s, client=%s, origin=%[4]s, %[6]s='%s'", what(f.Action), f.Target, map[bool]string{true: "successful", false: "failed"}[f.OK],
+			cmp.Or(f.Executor, "a human"), cmp.Or(f.Requested, stack), map[bool]string{true: "completed", false: "last-successful"}[all], stamp(f.Ended))
 	}
-	if quiet && len(seen) == 0 {
-		fmt.Fprintln(c.out, 0)
+	if !quiet {
+		c.line("%s found", plural(events, "event"))
+	} else if events == 0 {
+		c.line("0")
 	}
-	return nil
-}
-
-func verb(action string) string {
-	if action == "off" {
-		return "turn off"
-	}
-	return action
 }
 
 // fencedSince reports whether a node was certainly off at some time after since. It returns
@@ -163,9 +226,7 @@ func (c *call) fencedSince(ctx context.Context, node string, since time.Time) bo
 
 // fence requests a fencing and waits for its confirmation, because the calling script
 // continues as if the node were off.
-func (c *call) fence(ctx context.Context, node string, req api.NodeRequest, seconds int) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(seconds)*time.Second)
-	defer cancel()
+func (c *call) fence(ctx context.Context, node string, req api.NodeRequest) error {
 	req.Reason = "stonith_admin"
 	change, err := c.daemon.Node(ctx, node, "fence", req, false)
 	if err != nil {
@@ -186,5 +247,5 @@ func (c *call) fence(ctx context.Context, node string, req api.NodeRequest, seco
 	if ctx.Err() != nil {
 		return fmt.Errorf("node %s is not confirmed off: %w", node, ctx.Err())
 	}
-	return err
+	return cmp.Or(err, fmt.Errorf("node %s is not confirmed off: the daemon has ended", node))
 }

@@ -1,0 +1,129 @@
+package callback
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// instancesFor is where every instance is, as an agent on a node is to see it, or with "" anybody else.
+func instancesFor(st *api.Status, asker string) []policy.Placement {
+	list := slices.Clone(st.Placement)
+	for i, p := range list {
+		if p.Pending == policy.TaskPromote {
+			list[i].Role = policy.RoleUnpromoted
+			if asker != "" && promotedBefore(st, p, asker) {
+				list[i].Role = policy.RolePromoted
+			}
+		}
+		if asker != "" && slices.ContainsFunc(st.Nodes, func(n api.Node) bool { return n.Name == p.Node && away(n) }) {
+			list[i].Failed = true // nobody can join it
+		}
+	}
+	return list
+}
+
+// away says whether a node is lost, or was never heard since this one has booted: after a power
+// failure everywhere, the log still has the primaries of before.
+func away(n api.Node) bool { return !n.Online || n.Membership == "lost" || n.Membership == "unknown" }
+
+// promotedBefore says whether an instance that is on its way to be promoted was so before the one
+// that an agent promotes on the asking node.
+//
+// The agent of galera asks during its promotion whether there is a primary to join, and
+// begins a new database if not. If its own promotion counted, nobody would ever begin. If
+// none did, two that are promoted at the same time could begin one each. Invariant: of any
+// two, one counts for the other. The order is that of the log, so that a node that knows of
+// a promotion knows of all before it.
+func promotedBefore(st *api.Status, p policy.Placement, asker string) bool {
+	promotion := func(node string) *api.Operation {
+		for i, op := range st.Pending {
+			if op.Task == policy.TaskPromote && op.Node == node && state.BaseName(op.Resource) == state.BaseName(p.Resource) {
+				return &st.Pending[i]
+			}
+		}
+		return nil
+	}
+	own, other := promotion(asker), promotion(p.Node)
+	return own != nil && other != nil && cmp.Or(cmp.Compare(other.Index, own.Index), cmp.Compare(other.ID, own.ID)) < 0
+}
+
+// resources are what is known of them by their configured names.
+type resources struct {
+	agents map[string]string
+	unique map[string]bool // its instances differ, and are called by their numbers, too
+}
+
+func resourcesOf(st *api.Status) resources {
+	known := resources{agents: map[string]string{}, unique: map[string]bool{}}
+	var learn func([]api.Resource)
+	learn = func(list []api.Resource) {
+		for _, r := range list {
+			known.agents[r.ID] = r.Agent
+			learn(r.Children)
+		}
+	}
+	learn(st.Resources)
+	var look func(list []policy.Resource, unique bool)
+	look = func(list []policy.Resource, unique bool) {
+		for i := range list {
+			r := &list[i]
+			known.unique[r.ID] = unique || r.Kind == policy.Clone && isTrue(meta(r, "globally-unique"))
+			look(r.Children, known.unique[r.ID])
+		}
+	}
+	if st.Shape != nil {
+		look(st.Shape.Resources, false)
+	}
+	return known
+}
+
+// name is how an agent calls an instance, in OCF_RESOURCE_INSTANCE too: "db" for each of
+// some that are all alike, "db:0" where they differ.
+func (k resources) name(instance string) string {
+	if base := state.BaseName(instance); !k.unique[base] {
+		return base
+	}
+	return instance
+}
+
+// underWay are the words for operations that are not over.
+var underWay = map[string]string{
+	policy.TaskStart: "Starting", policy.TaskStop: "Stopping", policy.TaskPromote: "Promoting", policy.TaskDemote: "Demoting",
+	policy.TaskMigrateTo: "Migrating", policy.TaskMigrateFrom: "Migrating",
+}
+
+func isTrue(text string) bool {
+	return slices.Contains([]string{"true", "yes", "on", "y", "1"}, strings.ToLower(text))
+}
+
+// meta is a meta-attribute as it stands in the configuration, or "".
+func meta(r *policy.Resource, name string) string { return pairsOf(r.Meta)[name] }
+
+// inherited is a meta-attribute of a resource, or else of what it is part of, of its template
+// or of the defaults.
+func inherited(cfg *policy.Config, id, name string) string {
+	var look func(list []policy.Resource, above string) (string, bool)
+	look = func(list []policy.Resource, above string) (string, bool) {
+		for i := range list {
+			r := &list[i]
+			value := cmp.Or(meta(r, name), above)
+			if t := slices.IndexFunc(cfg.Templates, func(t policy.Resource) bool { return t.ID == r.Template }); t >= 0 {
+				value = cmp.Or(meta(r, name), meta(&cfg.Templates[t], name), above)
+			}
+			if r.ID == id {
+				return value, true
+			}
+			if value, found := look(r.Children, value); found {
+				return value, true
+			}
+		}
+		return "", false
+	}
+	value, _ := look(cfg.Resources, pairsOf(cfg.ResourceDefaults)[name])
+	return value
+}

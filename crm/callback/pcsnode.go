@@ -1,0 +1,135 @@
+package callback
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// switchNodes begins or ends standby or maintenance. All names are checked before the first change.
+func (p *pcsCall) switchNodes(ctx context.Context, to setting) error {
+	v, err := p.look(ctx, display{})
+	if err != nil {
+		return err
+	}
+	nodes := p.words
+	switch {
+	case p.has("all") && len(nodes) > 0:
+		return usage("name nodes or give --all, not both")
+	case p.has("all"):
+		for _, n := range v.Nodes {
+			nodes = append(nodes, n.Name)
+		}
+	case len(nodes) == 0:
+		nodes = []string{v.Node}
+	}
+	for _, name := range nodes {
+		if _, err := nodeOf(v.Status, name); err != nil {
+			return err
+		}
+	}
+	if to.value == "on" {
+		return p.changeBy(ctx, append([]string{"node", to.name}, nodes...)...)
+	}
+	for _, name := range nodes {
+		if err := p.switchNode(ctx, name, to.name, to.value, false); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// nodeValues shows or sets the attributes or the utilization of nodes.
+func (p *pcsCall) nodeValues(ctx context.Context) error {
+	kind := strings.TrimPrefix(p.command, "node ")
+	v, err := p.ask(ctx)
+	if err == nil && len(p.words) > 0 {
+		_, err = nodeOf(v.Status, p.words[0])
+	}
+	if err != nil {
+		return err
+	}
+	if len(p.words) > 1 {
+		return p.setNodeValues(ctx, kind)
+	}
+	p.line("Node %s:", map[string]string{"attribute": "Attributes", "utilization": "Utilization"}[kind])
+	for _, n := range v.config().Nodes {
+		values := pairsOf(map[string][]policy.NVSet{"attribute": n.Attributes, "utilization": n.Utilization}[kind])
+		text := ""
+		for _, name := range slices.Sorted(maps.Keys(values)) {
+			text += " " + name + "=" + values[name]
+		}
+		if text != "" && (len(p.words) == 0 || p.words[0] == n.Name) {
+			p.line(" %s:%s", n.Name, text)
+		}
+	}
+	return nil
+}
+
+func (p *pcsCall) setNodeValues(ctx context.Context, kind string) error {
+	node := p.words[0]
+	settings, err := settingsOf(p.words[1:])
+	for _, s := range settings {
+		switch {
+		case err != nil:
+		case kind == "attribute" && (s.name == "standby" || s.name == "maintenance"):
+			err = p.switchNode(ctx, node, s.name, cmp.Or(s.value, "off"), false)
+		case s.value == "":
+			err = p.changeBy(ctx, "node", kind, node, "delete", s.name)
+		default:
+			err = p.changeBy(ctx, "node", kind, node, "set", s.name, s.value)
+		}
+	}
+	return err
+}
+
+func (p *pcsCall) changeProperties(ctx context.Context) error {
+	words := slices.Clone(p.words)
+	if p.command == "property unset" {
+		for i, name := range words {
+			if strings.Contains(name, "=") {
+				return usage("'pcs property unset' takes names without values")
+			}
+			words[i] += "="
+		}
+	}
+	settings, err := settingsOf(words)
+	if err != nil {
+		return err
+	}
+	return p.setProperties(ctx, settings)
+}
+
+// fenceNode waits until the node is confirmed off, because the caller goes on as if it were.
+func (p *pcsCall) fenceNode(ctx context.Context) error {
+	args := []string{"node", "fence", p.words[0]}
+	if p.has("off") {
+		args = append(args, "--off")
+	}
+	p.wait = "--wait=120s"
+	if err := p.changeBy(ctx, args...); err != nil {
+		return err
+	}
+	p.line("Node: %s fenced", p.words[0])
+	return nil
+}
+
+// confirmNode needs a person, or --force in a script, as in pcs.
+func (p *pcsCall) confirmNode(ctx context.Context) error {
+	node := p.words[0]
+	args := []string{"fence", "confirm", node}
+	if p.yes {
+		args = append(args, "--typed", node)
+	} else if !p.byPerson() {
+		return usage("if " + node + " is not really off, data can be lost: look at the machine, and then give --force")
+	}
+	if err := p.changeBy(ctx, args...); err != nil {
+		return err
+	}
+	p.line("Node: %s confirmed fenced", node)
+	return nil
+}

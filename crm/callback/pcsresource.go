@@ -1,0 +1,307 @@
+package callback
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// keepFencing refuses to take away the last devices that can fence a node. crm asks about that,
+// and for a script the answer would be yes; pcs wants --force.
+func (p *pcsCall) keepFencing(ctx context.Context) error {
+	if p.yes || p.byPerson() {
+		return nil
+	}
+	v, err := p.look(ctx, display{})
+	if err != nil || !v.Options.Fencing {
+		return err
+	}
+	going := map[string]bool{}
+	for _, name := range p.words {
+		r, err := resourceOf(v.Status, name)
+		if err != nil {
+			return err
+		}
+		maps.Copy(going, state.Descendants(r))
+	}
+	for _, n := range v.Nodes {
+		devices, err := p.devicesFor(ctx, n.Name)
+		if err != nil {
+			return err
+		}
+		if len(devices) > 0 && !slices.ContainsFunc(devices, func(d string) bool { return !going[d] }) {
+			return usage("no device would be left that can fence " + n.Name + ": give --force to go on")
+		}
+	}
+	return nil
+}
+
+func (p *pcsCall) disable(ctx context.Context) error {
+	if err := p.keepFencing(ctx); err != nil {
+		return err
+	}
+	return p.changeBy(ctx, slices.Concat([]string{"resource", "stop", fmt.Sprint("--safe=", p.has("safe"))}, p.words)...)
+}
+
+// remove waits until the resources have stopped, as pcs does. A group goes with its members.
+func (p *pcsCall) remove(ctx context.Context) error {
+	if err := p.keepFencing(ctx); err != nil {
+		return err
+	}
+	v, err := p.look(ctx, display{})
+	if err != nil {
+		return err
+	}
+	names := map[string]bool{}
+	for _, name := range p.words {
+		r, err := resourceOf(v.Status, name)
+		if err != nil {
+			return err
+		}
+		maps.Copy(names, state.Descendants(r))
+	}
+	p.wait = "--wait"
+	return p.changeBy(ctx, append([]string{"configure", "delete"}, slices.Sorted(maps.Keys(names))...)...)
+}
+
+func (p *pcsCall) restart(ctx context.Context) error {
+	if !p.has("wait") {
+		p.wait = "--wait"
+	}
+	if err := p.changeBy(ctx, "resource", "restart", p.words[0]); err != nil {
+		return err
+	}
+	p.line("%s successfully restarted", p.words[0])
+	return nil
+}
+
+// place moves or bans. A move that is to leave a constraint is a preference with the score
+// INFINITY, or without a node a ban from where the resource is.
+func (p *pcsCall) place(ctx context.Context) error {
+	values, err := p.values("lifetime")
+	if err != nil {
+		return err
+	}
+	if len(p.words) == 0 || len(p.words) > 2 {
+		return usage("name one resource, and at most one node")
+	}
+	args := []string{"resource", "ban"}
+	switch {
+	case p.command == "resource move" && values["lifetime"] == "":
+		args[1] = "move"
+		if !p.has("wait") {
+			p.wait = "--wait" // pcs returns when the resource has arrived
+		}
+	case p.has("promoted") || p.has("master"):
+		return usage("the promoted role moves without a lifetime: no rule is left behind")
+	case p.command != "resource ban" && len(p.words) == 2:
+		args = []string{"resource", "prefer", "--score=INFINITY"}
+	}
+	if text := values["lifetime"]; text != "" {
+		lifetime, err := fencing.ParseDuration(text)
+		if err != nil || lifetime <= 0 {
+			return usage("the lifetime " + text + " is no duration such as PT5M")
+		}
+		args = append(args, fmt.Sprintf("--for=%ds", int64(lifetime.Seconds())))
+	}
+	return p.changeBy(ctx, append(args, p.words...)...)
+}
+
+func (p *pcsCall) clear(ctx context.Context) error {
+	args := []string{"resource", "clear", p.words[0]}
+	if len(p.words) > 1 {
+		args = append(args, "--node", p.words[1])
+	}
+	return p.changeBy(ctx, args...)
+}
+
+func (p *pcsCall) cleanup(ctx context.Context) error {
+	values, err := p.values("node", "operation", "interval")
+	if err != nil {
+		return err
+	}
+	operation, err := operationKey(values["operation"], cmp.Or(values["interval"], "0"))
+	if err != nil {
+		return err
+	}
+	args := append([]string{"resource", "cleanup"}, p.words...)
+	if strings.HasSuffix(p.command, " refresh") {
+		args = append(args, "--probe")
+	}
+	for flag, value := range map[string]string{"--node": values["node"], "--operation": operation} {
+		if value != "" {
+			args = append(args, flag, value)
+		}
+	}
+	return p.changeBy(ctx, args...)
+}
+
+// create has the command translated as 'crm import' does it. Loading replaces objects of the
+// same name, so names that are taken are refused here, and a group that exists is joined by a
+// second command of the same change.
+func (p *pcsCall) create(ctx context.Context) error {
+	v, err := p.ask(ctx)
+	if err != nil {
+		return err
+	}
+	root, err := v.document()
+	if err != nil {
+		return err
+	}
+	line := slices.Concat([]string{"pcs"}, strings.Fields(p.command), p.words)
+	commands := [][]string{{"load", "update", "/dev/fd/3"}}
+	names := createdNames(p.words)
+	join, err := p.joinGroup(v.Status)
+	if group := p.options["group"]; err != nil {
+		return err
+	} else if join != nil {
+		commands = append(commands, join)
+	} else if p.has("group") {
+		line, names = append(line, "--group", group), append(names, group)
+	}
+	for _, name := range names {
+		if root.Children[0].withID(name) != nil {
+			return fmt.Errorf("'%s' already exists", name)
+		}
+	}
+	for _, option := range []string{"disabled", "no-default-ops", "future"} {
+		if p.has(option) {
+			line = append(line, "--"+option)
+		}
+	}
+	return p.configureBy(ctx, commands, quoted(line)+"\n")
+}
+
+// createdNames are those of the resource and of its clone.
+func createdNames(words []string) []string {
+	i := 2 + slices.IndexFunc(words[2:], func(w string) bool { return w == "clone" || w == "promotable" })
+	switch {
+	case i < 2:
+		return []string{words[0]}
+	case i+1 < len(words) && !strings.Contains(words[i+1], "=") && words[i+1] != "meta" && words[i+1] != "op":
+		return []string{words[0], words[i+1]}
+	}
+	return []string{words[0], words[0] + "-clone"}
+}
+
+// joinGroup is the command that adds the new resource to --group; nil if there is no such group yet.
+func (p *pcsCall) joinGroup(st *api.Status) ([]string, error) {
+	var place []string
+	for _, side := range []string{"before", "after"} {
+		if p.has(side) {
+			place = append(place, side, p.options[side])
+		}
+	}
+	if r := state.FindResource(st.Shape, p.options["group"]); r != nil && r.Kind == policy.Group {
+		return append([]string{"modgroup", r.ID, "add", p.words[0]}, place...), nil
+	}
+	if place != nil {
+		return nil, usage("--" + place[0] + " needs a --group that exists")
+	}
+	return nil, nil
+}
+
+// update changes parameters, operations and meta-attributes in one commit. The meta-attributes
+// that operators set follow as the commands that say the same.
+func (p *pcsCall) update(ctx context.Context) error {
+	v, err := p.ask(ctx)
+	if err != nil {
+		return err
+	}
+	if _, err := resourceOf(v.Status, p.words[0]); err != nil {
+		return err
+	}
+	r := state.FindResource(v.state.Config.Policy, p.words[0])
+	if r == nil {
+		return usage(p.words[0] + " is being removed")
+	}
+	words := p.words[1:]
+	if strings.HasSuffix(p.command, " meta") || r.Kind == policy.Clone && words[0] != "meta" {
+		words = append([]string{"meta"}, words...)
+	}
+	commands, orders, err := updates(r, words)
+	if err != nil {
+		return err
+	}
+	err = p.commit(ctx, commands)
+	for _, args := range orders {
+		if err == nil {
+			err = p.changeBy(ctx, args...)
+		}
+	}
+	return err
+}
+
+// updates reads "[NAME=VALUE…] [op NAME NAME=VALUE…] [meta NAME=VALUE…]" as commands of
+// 'crm configure', and orders of 'crm resource'.
+func updates(r *policy.Resource, words []string) (commands, orders [][]string, err error) {
+	for len(words) > 0 {
+		path, present := ".params.", pairsOf(r.Params)
+		if words[0] == "meta" {
+			path, present, words = ".meta.", pairsOf(r.Meta), words[1:]
+		} else if words[0] == "op" && len(words) > 1 {
+			path, present, words = ".op."+words[1]+".", operationValues(r, words[1]), words[2:]
+		}
+		end := slices.IndexFunc(append(slices.Clone(words), "op"), func(w string) bool { return w == "op" || w == "meta" })
+		settings, err := settingsOf(words[:end])
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, s := range settings {
+			verb, off, err := operatorVerb(s.name, s.value)
+			switch {
+			case path != ".meta." || verb == "" && err == nil:
+				commands = append(commands, edits(r.ID+path, []setting{s}, present)...)
+			case err != nil:
+				return nil, nil, err
+			case verb == "maintenance":
+				orders = append(orders, []string{"resource", verb, r.ID, map[bool]string{true: "off", false: "on"}[off]})
+			default:
+				orders = append(orders, []string{"resource", verb, r.ID})
+			}
+		}
+		words = words[end:]
+	}
+	return commands, orders, nil
+}
+
+func operationValues(r *policy.Resource, name string) map[string]string {
+	var sets []policy.NVSet
+	for _, op := range r.Operations.List {
+		if op.Name == name {
+			sets = append(sets, policy.NVSet{Pairs: op.Attributes})
+		}
+	}
+	return pairsOf(sets)
+}
+
+func (p *pcsCall) defaults(ctx context.Context) error {
+	section := "rsc_defaults"
+	if strings.Contains(p.command, " op ") {
+		section = "op_defaults"
+	}
+	if len(p.words) > 0 && p.words[0] != "config" || strings.HasSuffix(p.command, " update") {
+		settings, err := settingsOf(p.words)
+		if err != nil {
+			return err
+		}
+		return p.setDefaults(ctx, section, settings)
+	}
+	v, err := p.ask(ctx)
+	if err != nil {
+		return err
+	}
+	if len(v.defaults(section)) == 0 {
+		p.line("No defaults set")
+	}
+	p.printPairs("", "Meta Attrs: "+section+"-meta_attributes", v.defaults(section))
+	return nil
+}

@@ -1,0 +1,193 @@
+package callback
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/render"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+func (r *resourceCall) declareQueries() {
+	r.verb("locate W", "print the nodes that run it", r.locate)
+	r.verb("list L", "list the resources and what they are doing, as without any command", r.list)
+	r.verb("list-raw l", "list the names of the instances", r.names)
+	r.verb("list-operations O", "list what was done to resources", r.operations)
+	r.verb("list-all-operations o", "the same", r.operations)
+	r.verb("query-xml q", "print its configuration as XML", r.queryXML)
+	r.verb("query-xml-raw w", "the same", r.queryXML)
+	r.verb("why Y", "say whether it runs, and then what 'crm explain' says", r.why)
+	for _, spec := range []string{"constraints a", "stack A"} {
+		r.verb(spec, "the same as 'crm resource constraints'", func(ctx context.Context) error { return r.about(ctx, "resource", "constraints") })
+	}
+	r.verb("list-standards", "list the classes of agents", func(ctx context.Context) error { return r.listAgents(ctx, "", 0) })
+	r.verb("list-ocf-providers", "list the providers of OCF agents", func(ctx context.Context) error { return r.listAgents(ctx, "ocf:", 1) })
+	r.verbs[r.declare("list-agents=", "list the agents of CLASS or CLASS:PROVIDER").Name] = func(ctx context.Context, of string) error {
+		return r.listAgents(ctx, of+":", -1)
+	}
+	r.verbs[r.declare("get-parameter g=", "print a parameter, or with --meta or --utilization one of those").Name] = r.get
+}
+
+// places are where the resource is active, each node once.
+func (r *resourceCall) places(ctx context.Context) ([]policy.Placement, error) {
+	name, err := r.name()
+	if err != nil {
+		return nil, err
+	}
+	st, err := r.daemon.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	rsc, err := resourceOf(st, name)
+	if _, orphan := resourcesOf(st).agents[name]; err != nil && orphan {
+		rsc = &policy.Resource{ID: name}
+	} else if err != nil {
+		return nil, err
+	}
+	var places []policy.Placement
+	for _, p := range activeIn(st, rsc) {
+		if i := slices.IndexFunc(places, func(q policy.Placement) bool { return q.Node == p.Node }); i < 0 {
+			places = append(places, p)
+		} else if p.Role == policy.RolePromoted {
+			places[i] = p
+		}
+	}
+	return places, nil
+}
+
+func (r *resourceCall) locate(ctx context.Context) error {
+	places, err := r.places(ctx)
+	if err != nil {
+		return err
+	}
+	for _, p := range places {
+		switch {
+		case r.quiet:
+			r.line("%s", p.Node)
+		case p.Role == policy.RolePromoted:
+			r.line("resource %s is running on: %s Promoted", r.resource, p.Node)
+		default:
+			r.line("resource %s is running on: %s", r.resource, p.Node)
+		}
+	}
+	if len(places) == 0 && !r.quiet {
+		fmt.Fprintf(r.errs, "resource %s is NOT running\n", r.resource)
+	}
+	return nil
+}
+
+func (r *resourceCall) why(ctx context.Context) error {
+	places, err := r.places(ctx)
+	if err != nil {
+		return err
+	}
+	name, _ := r.name() // places has checked it
+	x, err := r.daemon.Explain(ctx, name, r.node)
+	if err != nil {
+		return err
+	}
+	text := "is not running"
+	if slices.ContainsFunc(places, func(p policy.Placement) bool { return r.node == "" || p.Node == r.node }) {
+		text = "is running"
+	}
+	if r.node != "" {
+		text += " on host " + r.node
+	}
+	r.line("Resource %s %s", name, text)
+	fmt.Fprint(r.out, x.Text())
+	return nil
+}
+
+// list prints the resources. Agents get one line for each instance.
+func (r *resourceCall) list(ctx context.Context) error {
+	d := display{resource: r.resource, options: render.Options{Inactive: true}}
+	v, err := r.look(ctx, d)
+	if err != nil {
+		return err
+	}
+	if r.byAgent() {
+		known := resourcesOf(v.Status)
+		for _, p := range instancesFor(v.Status, "") {
+			agent := known.agents[state.BaseName(p.Resource)]
+			fmt.Fprintln(r.out, strings.TrimSpace(fmt.Sprintf("%s\t(%s):\t %s %s", known.name(p.Resource), agent, p.Role, p.Node)))
+		}
+		return nil
+	}
+	lines := resourceLines(v.Status, d, func(policy.Resource) bool { return true })
+	if lines == nil {
+		r.line("NO resources configured")
+		return nil
+	}
+	fmt.Fprintf(r.out, "Full List of Resources:\n%s\n", strings.Join(lines, "\n"))
+	return nil
+}
+
+func (r *resourceCall) names(ctx context.Context) error {
+	st, err := r.daemon.Status(ctx)
+	if err != nil {
+		return err
+	}
+	var names []string
+	for _, p := range st.Placement {
+		if !slices.Contains(names, p.Resource) {
+			names = append(names, p.Resource)
+			fmt.Fprintln(r.out, p.Resource)
+		}
+	}
+	return nil
+}
+
+func (r *resourceCall) queryXML(ctx context.Context) error {
+	name, err := r.name()
+	if err != nil {
+		return err
+	}
+	v, err := r.snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	if _, err := resourceOf(v.Status, name); err != nil {
+		return err
+	}
+	root, err := v.document()
+	if err != nil {
+		return err
+	}
+	e := root.withID(name)
+	if e == nil {
+		return missing{} // it was removed between the two questions
+	}
+	for _, line := range resourceLines(v.Status, display{resource: name, options: render.Options{Inactive: true}}, func(policy.Resource) bool { return true }) {
+		fmt.Fprintln(r.out, strings.TrimLeft(line, " *"))
+	}
+	r.line("Resource XML:")
+	e.write(r.out, 0)
+	return nil
+}
+
+// listAgents prints one part, or with -1 the last one, of the agents whose names begin with prefix.
+func (c *call) listAgents(ctx context.Context, prefix string, part int) error {
+	all, err := c.daemon.Agents(ctx)
+	if err != nil {
+		return err
+	}
+	var names []string
+	for _, agent := range all {
+		if !strings.Contains(agent, ":") {
+			agent = stack + ":" + agent
+		}
+		if parts := strings.Split(agent, ":"); strings.HasPrefix(agent, prefix) {
+			names = append(names, parts[(part+len(parts))%len(parts)])
+		}
+	}
+	if names == nil {
+		return missing{}
+	}
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		c.line("%s", name)
+	}
+	return nil
+}

@@ -1,0 +1,201 @@
+package callback
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/xml"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/cib"
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// snapshot is what the daemon knows, for commands that need more than the status.
+type snapshot struct {
+	*api.Status
+	state *state.State
+}
+
+func (c *call) snapshot(ctx context.Context) (snapshot, error) {
+	st, err := c.daemon.Status(ctx)
+	if err != nil {
+		return snapshot{}, err
+	}
+	all, err := c.daemon.State(ctx)
+	return snapshot{st, all}, err
+}
+
+// input is what the cluster decides on.
+func (v snapshot) input() policy.Input {
+	return v.state.Input(v.Time, v.Cluster.Leader, v.Cluster.Quorum)
+}
+
+// nodeID is a member's number, as crm_node prints it, or the name of a node that never joined.
+func nodeID(st *api.Status, name string) string {
+	for _, m := range st.Cluster.Members {
+		if m.Name == name && m.Number != 0 {
+			return strconv.FormatUint(m.Number, 10)
+		}
+	}
+	return name
+}
+
+// olderNames are the names that Pacemaker 2.1, and so every script, has for some options.
+var olderNames = map[string]string{
+	"fencing-enabled": "stonith-enabled", "fencing-action": "stonith-action", "fencing-timeout": "stonith-timeout",
+	"fencing-max-attempts": "stonith-max-attempts", "fencing-watchdog-timeout": "stonith-watchdog-timeout", "fencing-reaction": "fence-reaction",
+	"stop-removed-resources": "stop-orphan-resources", "cancel-removed-actions": "stop-orphan-actions",
+}
+
+// properties are the cluster's options that hold without a rule, under their older names, with
+// those that Pacemaker sets by itself and those that agents have set.
+func (v snapshot) properties() map[string]string {
+	all := map[string]string{}
+	for _, set := range v.state.Config.Policy.Options {
+		for _, p := range set.Pairs {
+			if value := state.Option(v.state.Config.Policy, p.Name); value != "" {
+				all[p.Name] = value
+			}
+		}
+	}
+	for name, older := range olderNames {
+		if value, ok := all[name]; ok {
+			all[older] = value
+			delete(all, name)
+		}
+	}
+	for name, value := range v.state.Attributes {
+		all[name] = cmp.Or(all[name], value)
+	}
+	all["cluster-name"], all["cluster-infrastructure"], all["dc-version"] = v.Cluster.Name, stack, v.Version
+	if _, set := all["maintenance-mode"]; set || v.Options.Maintenance {
+		all["maintenance-mode"] = strconv.FormatBool(v.Options.Maintenance)
+	}
+	return all
+}
+
+// config is the configuration as Pacemaker would keep it: what operators and agents have set
+// is part of it, and each name has one value.
+func (v snapshot) config() *policy.Config {
+	cfg := *v.state.Effective(v.Time)
+	options := policy.NVSet{ID: "cib-bootstrap-options"}
+	properties := v.properties()
+	for _, name := range slices.Sorted(maps.Keys(properties)) {
+		options.Pairs = append(options.Pairs, policy.Pair{Name: name, Value: properties[name]})
+	}
+	ruled := slices.DeleteFunc(slices.Clone(cfg.Options), func(set policy.NVSet) bool { return len(set.Rules) == 0 })
+	cfg.Options = append([]policy.NVSet{options}, ruled...)
+	for i := range cfg.Nodes {
+		n := &cfg.Nodes[i]
+		n.ID, n.Attributes, n.Utilization = nodeID(v.Status, n.Name), withoutHidden(n.Attributes), withoutHidden(n.Utilization)
+	}
+	cfg.Resources = resourcesWithoutHidden(cfg.Resources)
+	cfg.Constraints = slices.Concat(v.state.InForce().Constraints, v.manualRules())
+	return &cfg
+}
+
+// addLastingAttributes completes the nodes of the status, which have only those until the next boot.
+func (v snapshot) addLastingAttributes() {
+	for _, configured := range v.state.Effective(v.Time).Nodes {
+		if i := slices.IndexFunc(v.Nodes, func(n api.Node) bool { return n.Name == configured.Name }); i >= 0 {
+			all := pairsOf(configured.Attributes)
+			maps.Copy(all, v.Nodes[i].Attributes)
+			delete(all, "standby") // crm_mon shows it as the node's state
+			v.Nodes[i].Attributes = all
+		}
+	}
+}
+
+// manualRules are the operators' bans and preferences, under the ids that scripts look for.
+func (v snapshot) manualRules() []policy.Constraint {
+	var list []policy.Constraint
+	taken := map[string]bool{}
+	for _, r := range v.state.Settings.Rules {
+		if r.Expires != 0 && r.Expires <= v.Time.Unix() {
+			continue
+		}
+		id := "cli-prefer-" + r.Resource
+		if strings.HasPrefix(r.Score, "-") {
+			id = "cli-ban-" + r.Resource + "-on-" + r.Node
+		} else if taken[id] {
+			id += "-on-" + r.Node
+		}
+		taken[id] = true
+		list = append(list, policy.Constraint{Location: &policy.Location{ID: id, Resource: r.Resource, Node: r.Node, Score: r.Score, Role: "Started"}})
+	}
+	return list
+}
+
+func resourcesWithoutHidden(list []policy.Resource) []policy.Resource {
+	list = slices.Clone(list)
+	for i := range list {
+		r := &list[i]
+		r.Meta, r.Utilization, r.Children = withoutHidden(r.Meta), withoutHidden(r.Utilization), resourcesWithoutHidden(r.Children)
+	}
+	return list
+}
+
+// withoutHidden drops the values that an earlier set with the score INFINITY overrides, as an
+// operator's setting does.
+func withoutHidden(sets []policy.NVSet) []policy.NVSet {
+	var out []policy.NVSet
+	decided := map[string]bool{}
+	for _, set := range sets {
+		set.Pairs = slices.DeleteFunc(slices.Clone(set.Pairs), func(p policy.Pair) bool { return decided[p.Name] })
+		for _, p := range set.Pairs {
+			decided[p.Name] = set.Score == "INFINITY" && len(set.Rules) == 0
+		}
+		if len(set.Pairs) > 0 || set.IDRef != "" {
+			out = append(out, set)
+		}
+	}
+	return out
+}
+
+// document is the whole CIB.
+func (v snapshot) document() (*element, error) {
+	doc := &cib.Document{}
+	opt := config.Options{NoLints: true, ACLsWork: true, KnownNodes: slices.Sorted(maps.Keys(v.state.Nodes))}
+	if d, found := config.Decode((&api.Configuration{Documents: v.state.Config.Documents}).Set(), opt); !found.HasErrors() {
+		doc = cib.FromDecoded(d) // for alerts and permissions, which only the text has
+	}
+	doc.Config, doc.Status = v.config(), v.state.Status(v.Cluster.Leader, v.Cluster.Quorum)
+	doc.Status.DC = nodeID(v.Status, v.Cluster.Leader)
+	for i := range doc.Status.Nodes {
+		doc.Status.Nodes[i].ID = nodeID(v.Status, doc.Status.Nodes[i].Name)
+	}
+	var text bytes.Buffer
+	if err := doc.ExportWithStatus(&text); err != nil {
+		return nil, err
+	}
+	root := &element{}
+	if err := xml.Unmarshal(text.Bytes(), root); err != nil {
+		return nil, fmt.Errorf("the configuration as XML: %w", err)
+	}
+	root.set("epoch", v.Config.Version).set("num_updates", v.Index).set("have-quorum", digit(v.Cluster.Quorum))
+	if !v.Config.At.IsZero() {
+		root.set("cib-last-written", clock(v.Config.At)).optional("update-user", v.Config.Author)
+	}
+	return root, nil
+}
+
+// pairsOf merges sets without a rule: the first value of a name counts.
+func pairsOf(sets []policy.NVSet) map[string]string {
+	all := map[string]string{}
+	for _, set := range slices.Backward(sets) {
+		for _, p := range set.Pairs {
+			if len(set.Rules) == 0 {
+				all[p.Name] = p.Value
+			}
+		}
+	}
+	return all
+}

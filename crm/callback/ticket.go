@@ -1,0 +1,37 @@
+package callback
+
+import "context"
+
+// crmTicket is crm_ticket(8) for a cluster that refuses tickets: lists are empty, and a question
+// about one finds none.
+func crmTicket(ctx context.Context, c *call) error {
+	for _, spec := range []string{"info l", "details L", "raw w", "query-xml q", "constraints c"} {
+		c.declare(spec, "list the tickets: there are none")
+	}
+	c.declare("ticket t=", "the ticket")
+	c.declare("get-attr G=", "print an attribute of a ticket")
+	other := c.flags.StringP("default", "d", "", "the value to print where there is none")
+	c.needless("nothing is asked or explained", "quiet Q", "force f")
+	c.replaced("this version has no tickets; 'crm resource start' and 'crm resource stop' switch the resources of a site",
+		"grant g", "revoke r", "standby s", "activate a", "set-attr S=", "delete-attr D=", "cleanup C", "attr-value v=", "set-name n=", "nvpair i=")
+	if err := c.parse(); err != nil {
+		return err
+	}
+	verb, err := c.oneOf("info", "details", "raw", "query-xml", "constraints", "get-attr")
+	if err != nil {
+		return err
+	}
+	if verb == "" {
+		return usage("what about tickets? --info, --details or --get-attr")
+	}
+	if _, err := c.members(ctx); err != nil {
+		return err
+	}
+	switch {
+	case verb == "get-attr" && c.flags.Changed("default"):
+		c.line("%s", *other)
+	case verb == "get-attr" || verb == "query-xml" || verb == "constraints" || c.flags.Changed("ticket"):
+		return missing{}
+	}
+	return nil
+}
