@@ -24,38 +24,40 @@ func attrdUpdater(ctx context.Context, c *call) error {
 	if err := c.parse(); err != nil {
 		return err
 	}
-	if *name == "" && f.Changed("refresh") {
-		_, err := c.members(ctx)
+	var value *string
+	for flag, given := range map[string]*string{"update": update, "value": old, "update-both": both} {
+		if f.Changed(flag) {
+			value = given
+		}
+	}
+	idle := value == nil && !*remove && !*query
+	switch {
+	case idle && f.Changed("refresh"):
+		_, err := c.members(ctx) // there is nothing to repeat
 		return err
-	}
-	if *name == "" {
+	case *name == "":
 		return usage("which attribute? --name")
+	case idle && !c.byAgent():
+		return usage("what about the attribute? --update, --query or --delete; there is no delay to change")
+	case idle:
+		return nil
 	}
+	return c.transient(ctx, api.Attribute{Name: *name, Node: *node, Value: value}, value != nil || *remove, *all)
+}
+
+// transient stores or prints an attribute until the next boot; without a node, of this one.
+func (c *call) transient(ctx context.Context, a api.Attribute, store, all bool) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
-	a := api.Attribute{Name: *name, Node: *node}
 	if a.Node == "" {
-		var err error
 		if a.Node, err = c.self(ctx); err != nil {
 			return err
 		}
 	}
-	for flag, value := range map[string]*string{"update": update, "value": old, "update-both": both} {
-		if f.Changed(flag) {
-			a.Value = value
-			return c.set(ctx, a)
-		}
-	}
-	if *remove {
+	if store {
 		return c.set(ctx, a)
 	}
-	if !*query && !c.byAgent() && !f.Changed("refresh") {
-		return usage("what about the attribute? --update, --query or --delete; there is no delay to change")
-	}
-	if !*query {
-		return nil // --refresh and the like: there is nothing to repeat
-	}
-	return c.printAttribute(ctx, a, *all)
+	return c.printAttribute(ctx, a, all)
 }
 
 func (c *call) printAttribute(ctx context.Context, a api.Attribute, all bool) error {

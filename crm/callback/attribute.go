@@ -186,4 +186,3 @@ func crmMaster(ctx context.Context, c *call) error {
 	c.args = append([]string{"--promotion"}, c.args...)
 	return crmAttribute(ctx, c)
 }
-

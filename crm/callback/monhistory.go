@@ -63,7 +63,9 @@ func (d display) histories(v snapshot, n api.Node) []*resourceHistory {
 		}
 	}
 	for _, h := range list {
-		slices.SortFunc(h.operations, func(a, b policy.OpRecord) int { return cmp.Or(cmp.Compare(a.CallID, b.CallID), cmp.Compare(a.ID, b.ID)) })
+		slices.SortFunc(h.operations, func(a, b policy.OpRecord) int {
+			return cmp.Or(cmp.Compare(a.CallID, b.CallID), cmp.Compare(a.ID, b.ID))
+		})
 		h.operations = slices.CompactFunc(h.operations, func(a, b policy.OpRecord) bool { return a.CallID == b.CallID && a.RC == b.RC })
 	}
 	slices.SortFunc(list, func(a, b *resourceHistory) int { return cmp.Compare(a.id, b.id) })

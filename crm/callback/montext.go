@@ -23,6 +23,17 @@ func (b *block) item(depth int, format string, values ...any) {
 	b.lines = append(b.lines, strings.Repeat("  ", depth)+"* "+printable(format, values...))
 }
 
+// text is the block, or nothing if it has no lines.
+func (b block) text(titled bool) string {
+	switch {
+	case len(b.lines) == 0:
+		return ""
+	case titled:
+		return b.title + ":\n" + b.text(false)
+	}
+	return strings.Join(b.lines, "\n") + "\n"
+}
+
 // resourceLine matches "  * web (holdfast:process): ", where Pacemaker has tabs that scripts cut at.
 var resourceLine = regexp.MustCompile(`^(\s*\* \S+) (\(\S+\):) `)
 
@@ -61,10 +72,8 @@ func (d display) text(v snapshot) string {
 	}
 	var parts []string
 	for _, b := range slices.Concat(blocks, []block{d.attributes(v.Status), d.history(v)}, last, []block{bans}) {
-		if len(b.lines) > 0 && d.options.NoHeaders {
-			parts = append(parts, strings.Join(b.lines, "\n")+"\n")
-		} else if len(b.lines) > 0 {
-			parts = append(parts, b.title+":\n"+strings.Join(b.lines, "\n")+"\n")
+		if len(b.lines) > 0 {
+			parts = append(parts, b.text(!d.options.NoHeaders))
 		}
 	}
 	return strings.Join(parts, "\n")

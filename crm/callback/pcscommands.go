@@ -41,11 +41,16 @@ func addClusterCommands(add addCommand) {
 	add("status cluster, cluster status", "", 0, 0, (*pcsCall).statusCluster)
 	add("status quorum, quorum status", "", 0, 0, (*pcsCall).statusQuorum)
 	add("status corosync", "", 0, 0, (*pcsCall).statusQuorum)
+	add("cluster start", "[NODE…] [--all]"+waits, 0, -1, (*pcsCall).ensureStarted)
 	add("cluster cib", "[scope=SECTION] [--config]", 0, 1, (*pcsCall).cib)
 	for verb, to := range map[string]setting{
 		"standby": {"standby", "on"}, "unstandby": {"standby", "off"}, "maintenance": {"maintenance", "on"}, "unmaintenance": {"maintenance", "off"},
 	} {
-		add("node "+verb+", cluster "+verb, "[NODE…] [--all]"+waits, 0, -1, func(p *pcsCall, ctx context.Context) error { return p.switchNodes(ctx, to) })
+		names := "node " + verb
+		if to.name == "standby" {
+			names += ", cluster " + verb // as in pcs 0.9
+		}
+		add(names, "[NODE…] [--all]"+waits, 0, -1, func(p *pcsCall, ctx context.Context) error { return p.switchNodes(ctx, to) })
 	}
 	add("node attribute, node utilization", "[NODE [NAME=VALUE…]]", 0, -1, (*pcsCall).nodeValues)
 	add("property", "", 0, 0, (*pcsCall).showProperties)
@@ -74,6 +79,8 @@ func addResourceCommands(add addCommand) {
 		2, -1, (*pcsCall).create)
 	add("resource update", "RESOURCE [NAME=VALUE…] [op NAME NAME=VALUE…] [meta NAME=VALUE…]"+waits, 2, -1, (*pcsCall).update)
 	add("resource meta", "RESOURCE NAME=VALUE…"+waits, 2, -1, (*pcsCall).update)
+	add("resource clone, resource promotable", "RESOURCE [CLONE] [meta] [NAME=VALUE…]"+waits, 1, -1, (*pcsCall).clone)
+	add("resource group add", "GROUP RESOURCE… [--before|--after MEMBER]"+waits, 2, -1, (*pcsCall).addToGroup)
 	add("resource delete, resource remove", "RESOURCE…", 1, -1, (*pcsCall).remove)
 	add("resource defaults, resource op defaults, resource defaults update, resource op defaults update", "[NAME=VALUE…]", 0, -1, (*pcsCall).defaults)
 	add("resource describe", "AGENT", 1, 1, shows("ra", "info"))
@@ -108,7 +115,6 @@ var pcsReplaced = map[string]string{
 	"cluster enable":       "'systemctl enable holdfast' on each node",
 	"cluster node":         "'crm cluster join' on the new node, or 'crm cluster remove NODE'",
 	"cluster setup":        "'crm cluster init', and 'crm cluster join' on the other nodes",
-	"cluster start":        "'systemctl start holdfast' on each node",
 	"cluster stop":         "'systemctl stop holdfast' on each node",
 	"cluster verify":       "'crm configure verify'",
 	"config":               "'crm configure show', 'crm cluster backup' and 'crm rollback'",
@@ -119,10 +125,8 @@ var pcsReplaced = map[string]string{
 	"qdevice":              "a witness takes its place: 'crm witness --help'",
 	"quorum":               "'crm cluster status' shows the votes; see also 'crm witness' and 'crm cluster recover'",
 	"resource bundle":      "this version has no bundles",
-	"resource clone":       "'crm configure clone ID RESOURCE'",
-	"resource group":       "'crm configure group' and 'crm configure modgroup'",
+	"resource group":       "'crm configure modgroup' and 'crm configure ungroup'",
 	"resource op":          "'crm configure monitor' and 'crm configure set NAME.op.…'",
-	"resource promotable":  "'crm configure ms ID RESOURCE'",
 	"resource relocate":    "'crm resource move NAME'",
 	"resource unclone":     "'crm configure delete CLONE'",
 	"resource ungroup":     "'crm configure ungroup GROUP'",

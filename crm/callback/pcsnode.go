@@ -7,8 +7,47 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/policy"
 )
+
+// nodes reads "[NODE…] [--all]". Without either it is this node.
+func (p *pcsCall) nodes(st *api.Status) (nodes []api.Node, err error) {
+	names := p.words
+	switch {
+	case p.has("all") && len(names) > 0:
+		return nil, usage("name nodes or give --all, not both")
+	case p.has("all"):
+		return st.Nodes, nil
+	case len(names) == 0:
+		names = []string{st.Node}
+	}
+	for _, name := range names {
+		n, err := nodeOf(st, name)
+		if err != nil {
+			return nil, err
+		}
+		nodes = append(nodes, n)
+	}
+	return nodes, nil
+}
+
+// ensureStarted succeeds if the nodes run already, which is what playbooks make sure of. No node
+// can start the daemon of another.
+func (p *pcsCall) ensureStarted(ctx context.Context) error {
+	v, err := p.look(ctx, display{})
+	if err != nil {
+		return err
+	}
+	nodes, err := p.nodes(v.Status)
+	for _, n := range nodes {
+		if !n.Online {
+			return usage(n.Name + " is not online, and is not started from here: 'systemctl start holdfast' on that node")
+		}
+		p.line("%s: Cluster is running already", n.Name)
+	}
+	return err
+}
 
 // switchNodes begins or ends standby or maintenance. All names are checked before the first change.
 func (p *pcsCall) switchNodes(ctx context.Context, to setting) error {
@@ -16,21 +55,13 @@ func (p *pcsCall) switchNodes(ctx context.Context, to setting) error {
 	if err != nil {
 		return err
 	}
-	nodes := p.words
-	switch {
-	case p.has("all") && len(nodes) > 0:
-		return usage("name nodes or give --all, not both")
-	case p.has("all"):
-		for _, n := range v.Nodes {
-			nodes = append(nodes, n.Name)
-		}
-	case len(nodes) == 0:
-		nodes = []string{v.Node}
+	meant, err := p.nodes(v.Status)
+	if err != nil {
+		return err
 	}
-	for _, name := range nodes {
-		if _, err := nodeOf(v.Status, name); err != nil {
-			return err
-		}
+	var nodes []string
+	for _, n := range meant {
+		nodes = append(nodes, n.Name)
 	}
 	if to.value == "on" {
 		return p.changeBy(ctx, append([]string{"node", to.name}, nodes...)...)

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -51,7 +50,8 @@ func (p *pcsCall) disable(ctx context.Context) error {
 	return p.changeBy(ctx, slices.Concat([]string{"resource", "stop", fmt.Sprint("--safe=", p.has("safe"))}, p.words)...)
 }
 
-// remove waits until the resources have stopped, as pcs does. A group goes with its members.
+// remove waits until the resources have stopped, as pcs does. A group or clone goes with its
+// members, and with the last of them.
 func (p *pcsCall) remove(ctx context.Context) error {
 	if err := p.keepFencing(ctx); err != nil {
 		return err
@@ -68,8 +68,19 @@ func (p *pcsCall) remove(ctx context.Context) error {
 		}
 		maps.Copy(names, state.Descendants(r))
 	}
+	addEmptied(v.Shape.Resources, names)
 	p.wait = "--wait"
 	return p.changeBy(ctx, append([]string{"configure", "delete"}, slices.Sorted(maps.Keys(names))...)...)
+}
+
+// addEmptied adds the groups and clones to names that have no other members.
+func addEmptied(list []policy.Resource, names map[string]bool) {
+	for _, r := range list {
+		addEmptied(r.Children, names)
+		if len(r.Children) > 0 && !slices.ContainsFunc(r.Children, func(c policy.Resource) bool { return !names[c.ID] }) {
+			names[r.ID] = true
+		}
+	}
 }
 
 func (p *pcsCall) restart(ctx context.Context) error {
@@ -142,71 +153,6 @@ func (p *pcsCall) cleanup(ctx context.Context) error {
 		}
 	}
 	return p.changeBy(ctx, args...)
-}
-
-// create has the command translated as 'crm import' does it. Loading replaces objects of the
-// same name, so names that are taken are refused here, and a group that exists is joined by a
-// second command of the same change.
-func (p *pcsCall) create(ctx context.Context) error {
-	v, err := p.ask(ctx)
-	if err != nil {
-		return err
-	}
-	root, err := v.document()
-	if err != nil {
-		return err
-	}
-	line := slices.Concat([]string{"pcs"}, strings.Fields(p.command), p.words)
-	commands := [][]string{{"load", "update", "/dev/fd/3"}}
-	names := createdNames(p.words)
-	join, err := p.joinGroup(v.Status)
-	if group := p.options["group"]; err != nil {
-		return err
-	} else if join != nil {
-		commands = append(commands, join)
-	} else if p.has("group") {
-		line, names = append(line, "--group", group), append(names, group)
-	}
-	for _, name := range names {
-		if root.Children[0].withID(name) != nil {
-			return fmt.Errorf("'%s' already exists", name)
-		}
-	}
-	for _, option := range []string{"disabled", "no-default-ops", "future"} {
-		if p.has(option) {
-			line = append(line, "--"+option)
-		}
-	}
-	return p.configureBy(ctx, commands, quoted(line)+"\n")
-}
-
-// createdNames are those of the resource and of its clone.
-func createdNames(words []string) []string {
-	i := 2 + slices.IndexFunc(words[2:], func(w string) bool { return w == "clone" || w == "promotable" })
-	switch {
-	case i < 2:
-		return []string{words[0]}
-	case i+1 < len(words) && !strings.Contains(words[i+1], "=") && words[i+1] != "meta" && words[i+1] != "op":
-		return []string{words[0], words[i+1]}
-	}
-	return []string{words[0], words[0] + "-clone"}
-}
-
-// joinGroup is the command that adds the new resource to --group; nil if there is no such group yet.
-func (p *pcsCall) joinGroup(st *api.Status) ([]string, error) {
-	var place []string
-	for _, side := range []string{"before", "after"} {
-		if p.has(side) {
-			place = append(place, side, p.options[side])
-		}
-	}
-	if r := state.FindResource(st.Shape, p.options["group"]); r != nil && r.Kind == policy.Group {
-		return append([]string{"modgroup", r.ID, "add", p.words[0]}, place...), nil
-	}
-	if place != nil {
-		return nil, usage("--" + place[0] + " needs a --group that exists")
-	}
-	return nil, nil
 }
 
 // update changes parameters, operations and meta-attributes in one commit. The meta-attributes

@@ -240,4 +240,3 @@ func whole(c *policy.Config, name string) string {
 	}
 	return name
 }
-

@@ -20,9 +20,8 @@ func (r *resourceCall) declareQueries() {
 	r.verb("query-xml q", "print its configuration as XML", r.queryXML)
 	r.verb("query-xml-raw w", "the same", r.queryXML)
 	r.verb("why Y", "say whether it runs, and then what 'crm explain' says", r.why)
-	for _, spec := range []string{"constraints a", "stack A"} {
-		r.verb(spec, "the same as 'crm resource constraints'", func(ctx context.Context) error { return r.about(ctx, "resource", "constraints") })
-	}
+	r.verb("constraints a", "list its locations and colocations", func(ctx context.Context) error { return r.constraints(ctx, false) })
+	r.verb("stack A", "the same, and those of what it is colocated with", func(ctx context.Context) error { return r.constraints(ctx, true) })
 	r.verb("list-standards", "list the classes of agents", func(ctx context.Context) error { return r.listAgents(ctx, "", 0) })
 	r.verb("list-ocf-providers", "list the providers of OCF agents", func(ctx context.Context) error { return r.listAgents(ctx, "ocf:", 1) })
 	r.verbs[r.declare("list-agents=", "list the agents of CLASS or CLASS:PROVIDER").Name] = func(ctx context.Context, of string) error {
@@ -74,7 +73,11 @@ func (r *resourceCall) locate(ctx context.Context) error {
 		}
 	}
 	if len(places) == 0 && !r.quiet {
-		fmt.Fprintf(r.errs, "resource %s is NOT running\n", r.resource)
+		to := r.errs // as in Pacemaker: scripts test whether the output is empty
+		if r.byAgent() {
+			to = r.out
+		}
+		fmt.Fprintf(to, "resource %s is NOT running\n", r.resource)
 	}
 	return nil
 }
@@ -103,7 +106,10 @@ func (r *resourceCall) why(ctx context.Context) error {
 
 // list prints the resources. Agents get one line for each instance.
 func (r *resourceCall) list(ctx context.Context) error {
-	d := display{resource: r.resource, options: render.Options{Inactive: true}}
+	d := display{options: render.Options{Inactive: true}}
+	if !r.byAgent() {
+		d.resource = r.resource
+	}
 	v, err := r.look(ctx, d)
 	if err != nil {
 		return err

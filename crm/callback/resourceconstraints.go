@@ -1,0 +1,68 @@
+package callback
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// constraints lists the locations and colocations of a resource, or of the group or clone that
+// it is part of; with stack also those of all that are colocated with it.
+func (r *resourceCall) constraints(ctx context.Context, stack bool) error {
+	name, err := r.name()
+	if err != nil {
+		return err
+	}
+	v, err := r.snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	if _, err := resourceOf(v.Status, name); err != nil {
+		return err
+	}
+	cfg := v.config()
+	queue := []string{name}
+	seen := map[string]bool{}
+	for ; len(queue) > 0; queue = queue[1:] {
+		top := around(cfg.Resources, queue[0])
+		if top == nil || seen[top[0].ID] {
+			continue
+		}
+		seen[top[0].ID] = true
+		if others := r.printConstraints(cfg, state.FindResource(cfg, top[0].ID)); stack {
+			queue = append(queue, others...)
+		}
+	}
+	if len(cfg.Tags) > 0 || slices.ContainsFunc(cfg.Constraints, func(c policy.Constraint) bool {
+		return len(c.Sets()) > 0 || c.Location != nil && (c.Location.Node == "" || c.Location.Pattern != "")
+	}) {
+		fmt.Fprintf(r.errs, "Constraints with sets, rules, patterns or tags are not listed: crm resource constraints %s\n", name)
+	}
+	return nil
+}
+
+// printConstraints prints those of one top-level resource, and names what it is colocated with.
+func (r *resourceCall) printConstraints(cfg *policy.Config, rsc *policy.Resource) (others []string) {
+	parts := state.Descendants(rsc)
+	dependents, locations := block{title: "Resources colocated with " + rsc.ID}, block{title: "Locations"}
+	primaries := block{title: "Resources " + rsc.ID + " is colocated with"}
+	for _, c := range cfg.Constraints {
+		switch l, with := c.Location, c.Colocation; {
+		case l != nil && parts[l.Resource] && l.Node != "":
+			locations.item(1, "Node %s (score=%s, id=%s, rsc=%s)", l.Node, l.Score, l.ID, l.Resource)
+		case with != nil && parts[with.With]:
+			dependents.item(1, "%s (score=%s, id=%s)", with.Resource, with.Score, with.ID)
+			others = append(others, with.Resource)
+		case with != nil && parts[with.Resource]:
+			primaries.item(1, "%s (score=%s, id=%s)", with.With, with.Score, with.ID)
+			others = append(others, with.With)
+		}
+	}
+	for _, b := range []block{dependents, locations, primaries} {
+		fmt.Fprint(r.out, b.text(true))
+	}
+	return others
+}
