@@ -94,10 +94,11 @@ func (c *call) parseFlags() error {
 }
 
 // refuseOtherCIB stops a script that means to work on a file. Going on would change the
-// running cluster instead.
+// running cluster instead. Agents set CIB_file to a fresh copy of the cluster's own CIB before
+// they call crm_mon, so the cluster's status is the right answer for them.
 func (c *call) refuseOtherCIB() error {
 	for _, name := range []string{"CIB_file", "CIB_shadow", "CIB_server"} {
-		if c.env(name) != "" {
+		if c.env(name) != "" && !c.byAgent() {
 			return usage(name + " is set, but only the cluster of this machine is answered for: 'crm simulate --cib FILE' and 'crm import FILE' read a CIB")
 		}
 	}

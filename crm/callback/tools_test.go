@@ -80,6 +80,15 @@ func TestAnotherCIBIsRefused(t *testing.T) {
 	}
 }
 
+// The agents of Redis and Galera look for their primary with CIB_file set.
+func TestAgentsMayNameACopyOfTheCIB(t *testing.T) {
+	t.Setenv("CIB_file", "copy.xml")
+	t.Setenv("OCF_RESOURCE_INSTANCE", "redis")
+	if code, _, errs := ask(t, "crm_mon -1 --output-as=xml"); code != 102 {
+		t.Errorf("the daemon is not asked: code %d, %q", code, errs)
+	}
+}
+
 func TestChangeOfAnInstance(t *testing.T) {
 	on := func(node string, role policy.Role) policy.Placement { return policy.Placement{Node: node, Role: role} }
 	started, failed := on("n1", policy.RoleStarted), policy.Placement{Node: "n1", Role: policy.RoleStarted, Failed: true}
