@@ -66,7 +66,7 @@ func (c *call) printCIB(ctx context.Context, s selection) error {
 	if err != nil {
 		return err
 	}
-	root, err := v.document()
+	root, err := v.document(!c.byAgent())
 	if err != nil {
 		return err
 	}

@@ -67,7 +67,7 @@ var literalAgent = regexp.MustCompile(`(?m)^\s*(resource|fence) "literal:`)
 
 // refuseTaken refuses names that an object of the configuration has.
 func (v snapshot) refuseTaken(names ...string) error {
-	root, err := v.document()
+	root, err := v.document(true)
 	if err != nil {
 		return err
 	}

@@ -158,7 +158,7 @@ func (r *resourceCall) queryXML(ctx context.Context) error {
 	if _, err := resourceOf(v.Status, name); err != nil {
 		return err
 	}
-	root, err := v.document()
+	root, err := v.document(false)
 	if err != nil {
 		return err
 	}

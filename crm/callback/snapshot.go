@@ -160,12 +160,15 @@ func withoutHidden(sets []policy.NVSet) []policy.NVSet {
 	return out
 }
 
-// document is the whole CIB.
-func (v snapshot) document() (*element, error) {
+// document is the CIB. Alerts and permissions are in it only if whole is set: they cost a reading
+// of the configuration's text, which agents would pay at each monitor.
+func (v snapshot) document(whole bool) (*element, error) {
 	doc := &cib.Document{}
-	opt := config.Options{NoLints: true, ACLsWork: true, KnownNodes: slices.Sorted(maps.Keys(v.state.Nodes))}
-	if d, found := config.Decode((&api.Configuration{Documents: v.state.Config.Documents}).Set(), opt); !found.HasErrors() {
-		doc = cib.FromDecoded(d) // for alerts and permissions, which only the text has
+	if whole {
+		opt := config.Options{NoLints: true, ACLsWork: true, KnownNodes: slices.Sorted(maps.Keys(v.state.Nodes))}
+		if d, found := config.Decode((&api.Configuration{Documents: v.state.Config.Documents}).Set(), opt); !found.HasErrors() {
+			doc = cib.FromDecoded(d)
+		}
 	}
 	doc.Config, doc.Status = v.config(), v.state.Status(v.Cluster.Leader, v.Cluster.Quorum)
 	doc.Status.DC = nodeID(v.Status, v.Cluster.Leader)
