@@ -22,7 +22,7 @@ import (
 func TestMain(m *testing.M) {
 	run := func() { os.Exit(Main(os.Args, os.Stdin, os.Stdout, os.Stderr)) }
 	commands := map[string]func(){"crm": run}
-	for _, name := range callback.Names() {
+	for _, name := range callback.Tools() {
 		commands[name] = run
 	}
 	testscript.Main(m, commands)
