@@ -41,6 +41,9 @@ func (r *Reader) Read(text string, start policy.Pos) error {
 		if i == len(all)-1 && !complete { // crmsh accepts this too
 			c.Remark("", "this statement ends with a backslash, and no line follows: is the file cut off?", "")
 		}
+		if l.repair != "" {
+			c.Remark("", l.repair, "")
+		}
 		if err := cmp.Or(r.line(strings.TrimSpace(l.text)), c.TooLarge()); err != nil {
 			return model.ErrorAt(at, err)
 		}

@@ -31,7 +31,8 @@ type Cluster struct {
 	Pending []string           // comments that wait for the next object
 	Remarks []Remark
 
-	overflow  policy.Pos // of the first object beyond MaxObjects
+	overflow  policy.Pos                 // of the first object beyond MaxObjects
+	repeated  map[string]*repeatedRemark // by text
 	defined   map[string]policy.Pos
 	resources []*Resource // members included, in the order of definition
 	byID      map[string]*Resource
@@ -84,12 +85,30 @@ func ErrorAt(pos policy.Pos, err error) error {
 
 // New returns an empty cluster.
 func New() *Cluster {
-	return &Cluster{Origins: map[string]*Origin{}, defined: map[string]policy.Pos{}, byID: map[string]*Resource{}}
+	return &Cluster{repeated: map[string]*repeatedRemark{}, Origins: map[string]*Origin{}, defined: map[string]policy.Pos{}, byID: map[string]*Resource{}}
 }
 
 // Remark records a remark about the current statement.
 func (c *Cluster) Remark(object, text, write string) {
 	c.Remarks = append(c.Remarks, Remark{Pos: c.At, Object: object, Text: text, Write: write})
+}
+
+// RemarkOnce is Remark for a text that holds for many objects: it names the first and counts
+// the others.
+func (c *Cluster) RemarkOnce(object, text, write string) {
+	first, ok := c.repeated[text]
+	if !ok {
+		c.repeated[text] = &repeatedRemark{index: len(c.Remarks), object: object}
+		c.Remark(object, text, write)
+		return
+	}
+	first.others++
+	c.Remarks[first.index].Object = fmt.Sprintf("%s and %d more", first.object, first.others)
+}
+
+type repeatedRemark struct {
+	index, others int
+	object        string
 }
 
 // Touch records that the current statement is about an object, which takes the

@@ -5,9 +5,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
+	"mvdan.cc/sh/v3/expand"
 	"mvdan.cc/sh/v3/syntax"
 )
+
+var errSeveralBranches = errors.New("several branches configure the cluster, and the import cannot tell which one runs: remove the others")
 
 // branches follows alternatives whose condition cannot be evaluated. If only one
 // of them configures the cluster, as in "on the first node" or "unless it exists",
@@ -23,7 +27,7 @@ func (w *walker) branches(branches ...[]*syntax.Stmt) error {
 			taken++
 		}
 		if taken > 1 {
-			return errors.New("several branches configure the cluster, and the import cannot tell which one runs: remove the others")
+			return errSeveralBranches
 		}
 		if err != nil {
 			return err
@@ -48,6 +52,31 @@ func (w *walker) choice(c *syntax.IfClause) error {
 		branches = append(branches, slices.Concat(other.Cond, other.Then))
 	}
 	return w.branches(branches...)
+}
+
+// selection follows the one branch of a "case" whose word and patterns are known and plain,
+// and otherwise all of them.
+func (w *walker) selection(c *syntax.CaseClause) error {
+	word, unknown := w.expand(c.Word, expand.Literal)
+	decided := unknown == nil
+	var branches [][]*syntax.Stmt
+	for _, item := range c.Items {
+		for _, p := range item.Patterns {
+			decided = decided && item.Op == syntax.Break && (p.Lit() == "*" || p.Lit() != "" && !strings.ContainsAny(p.Lit(), `*?[\`))
+			if decided && (p.Lit() == word || p.Lit() == "*") {
+				return w.list(item.Stmts)
+			}
+		}
+		branches = append(branches, item.Stmts)
+	}
+	if decided {
+		return nil
+	}
+	err := w.branches(branches...)
+	if errors.Is(err, errSeveralBranches) && unknown != nil {
+		return fmt.Errorf("%w, or choose one: %w", err, unknown)
+	}
+	return err
 }
 
 // binary follows &&, || and pipes. A command that configures the cluster is taken
@@ -126,8 +155,16 @@ func (w *walker) undecidedLoop(body []*syntax.Stmt) error {
 func (w *walker) function(body *syntax.Stmt, c Command) error {
 	outer := maps.Clone(w.variables)
 	w.variables.arguments(c.Words[1:], c.Unknown == nil)
+	defer func(outer *Command) { w.caller = outer }(w.caller)
+	if w.caller = nil; c.Unknown != nil {
+		w.caller = &c
+	}
 	err := w.statement(body)
-	w.variables.arguments(outer["@"].List, outer["@"].Set)
+	for _, name := range strings.Split("@*123456789", "") {
+		if w.variables[name] = outer[name]; !outer.has(name) {
+			delete(w.variables, name)
+		}
+	}
 	syntax.Walk(body, func(n syntax.Node) bool {
 		if d, ok := n.(*syntax.DeclClause); ok && d.Variant.Value == "local" {
 			for _, a := range d.Args {

@@ -21,9 +21,10 @@ var (
 	noBreakSpace = model.Pattern(`"[^"\n]*"|'[^'\n]*'|\x{a0}`)
 )
 
-// Configures reports whether a text has a pcs or crm command.
+// Configures reports whether a text has a pcs or crm command, or writes crmsh text to a file.
 func Configures(text string) bool {
-	return (strings.Contains(text, "pcs") || strings.Contains(text, "crm")) && anyTool().MatchString(withoutPrompts(text))
+	return (strings.Contains(text, "pcs") || strings.Contains(text, "crm")) && anyTool().MatchString(withoutPrompts(text)) ||
+		strings.Contains(text, "<<") && writesCrmsh().MatchString(text)
 }
 
 // withoutPrompts turns a pasted terminal session into a script with the same line

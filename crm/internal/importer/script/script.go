@@ -40,6 +40,9 @@ type walker struct {
 	handle    Handler
 	variables variables
 	functions map[string]*syntax.Stmt
+	written   []writtenText    // not loaded yet
+	caller    *Command         // of the enclosing function, if some of its arguments are unknown
+	reasons   map[string]error // why variables are unknown, where an assignment says so
 
 	steps, depth, bytes int
 	changes             int
@@ -57,18 +60,42 @@ func Read(c *model.Cluster, file, text string, given map[string]string, handle H
 		return nil, model.ErrorAt(policy.Pos{File: file, Line: line}, errors.New("brackets are nested too deep"))
 	}
 	text = withoutPrompts(text)
-	parsed, err := syntax.NewParser(syntax.KeepComments(true)).Parse(strings.NewReader(text), "")
+	parsed, err := parse(text)
 	if mistake, ok := errors.AsType[syntax.ParseError](err); ok {
 		return nil, model.ErrorAt(policy.Pos{File: file, Line: int(mistake.Pos.Line())}, errors.New("shell syntax: "+mistake.Text))
 	} else if err != nil {
 		return nil, model.ErrorAt(policy.Pos{File: file}, err)
 	}
-	w := &walker{cluster: c, file: file, lines: strings.Split(text, "\n"), given: given, handle: handle, variables: variables{}, functions: map[string]*syntax.Stmt{}}
+	w := &walker{cluster: c, file: file, lines: strings.Split(text, "\n"), given: given, handle: handle, variables: variables{}, reasons: map[string]error{}, functions: map[string]*syntax.Stmt{}}
 	if err := w.list(parsed.Stmts); err != nil {
+		return nil, err
+	}
+	if err := w.unloaded(); err != nil {
 		return nil, err
 	}
 	w.comments(parsed.Last)
 	return w.variables.known(), nil
+}
+
+var unclosed = model.Pattern("^unclosed here-document .(\\w+).$")
+
+// parse reads a script. A backslash that is left over at the end of a here-document would
+// swallow its delimiter, and is dropped.
+func parse(text string) (*syntax.File, error) {
+	parser := syntax.NewParser(syntax.KeepComments(true))
+	parsed, err := parser.Parse(strings.NewReader(text), "")
+	if mistake, ok := errors.AsType[syntax.ParseError](err); ok {
+		if m := unclosed().FindStringSubmatch(mistake.Text); m != nil {
+			return parser.Parse(strings.NewReader(strings.ReplaceAll(text+"\n", "\\\n"+m[1]+"\n", "\n"+m[1]+"\n")), "")
+		}
+	}
+	return parsed, err
+}
+
+// passesOn reports whether a word is "$@".
+func passesOn(word *syntax.Word) bool {
+	var text strings.Builder
+	return syntax.NewPrinter().Print(&text, word) == nil && text.String() == `"$@"`
 }
 
 // tooDeep finds nesting that would exhaust the parser's stack, and returns its line.
@@ -155,11 +182,7 @@ func (w *walker) command(s *syntax.Stmt) error {
 	case *syntax.IfClause:
 		return w.choice(c)
 	case *syntax.CaseClause:
-		var branches [][]*syntax.Stmt
-		for _, item := range c.Items {
-			branches = append(branches, item.Stmts)
-		}
-		return w.branches(branches...)
+		return w.selection(c)
 	case *syntax.ArithmCmd, *syntax.LetClause:
 		w.forgetAll(c)
 	}
@@ -175,6 +198,9 @@ func (w *walker) call(call *syntax.CallExpr, redirects []*syntax.Redirect) error
 	if c.Words, c.Unknown = w.fields(call.Args); len(c.Words) == 0 {
 		return nil
 	}
+	if w.caller != nil && passesOn(call.Args[len(call.Args)-1]) { // a wrapper, such as run() { "$@"; }
+		c.Words, c.Unknown = slices.Concat(c.Words[:len(c.Words)-1], w.caller.Words[1:]), w.caller.Unknown
+	}
 	w.input(&c, redirects)
 	switch name := c.Words[0]; {
 	case w.functions[name] != nil:
@@ -187,9 +213,26 @@ func (w *walker) call(call *syntax.CallExpr, redirects []*syntax.Redirect) error
 		return nil
 	case name == "shift":
 		rest := w.variables["@"]
+		w.caller = nil
 		w.variables.arguments(rest.List[min(1, len(rest.List)):], rest.Set && len(c.Words) == 1)
 		return nil
+	case w.remember(c, redirects):
+		return nil
 	}
+	commands := w.loaded(c, redirects)
+	if len(commands) == 0 {
+		return w.run(c)
+	}
+	for _, c := range commands {
+		if err := w.run(c); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// run passes a command on. What is unknown in it matters only if it configures something.
+func (w *walker) run(c Command) error {
 	changed, err := w.handle(c)
 	if changed {
 		w.changes++

@@ -38,6 +38,8 @@ func (v variables) Set(name string, value expand.Variable) error {
 
 func (v variables) forget(name string) { v[name] = expand.Variable{} }
 
+func (v variables) has(name string) bool { _, ok := v[name]; return ok }
+
 func (v variables) known() map[string]string {
 	out := map[string]string{}
 	for name, value := range v {
@@ -89,7 +91,7 @@ func (w *walker) assign(list []*syntax.Assign) {
 		if old, assigned := w.variables[name]; a.Append && assigned {
 			value.Set, value.Str, value.List = old.Set, old.Str+value.Str, slices.Concat(old.List, value.List)
 		}
-		w.variables[name] = value
+		w.variables[name], w.reasons[name] = value, err
 		if err != nil || a.Index != nil {
 			w.variables.forget(name)
 		}
@@ -149,13 +151,30 @@ func (w *walker) input(c *Command, redirects []*syntax.Redirect) {
 			c.Input, c.InputLine = r.Hdoc.Lit(), int(r.Hdoc.Pos().Line())
 		case r.Hdoc != nil:
 			c.InputLine = int(r.Hdoc.Pos().Line())
-			c.Input, err = w.expand(r.Hdoc, expand.Document)
+			c.Input, err = w.expand(w.withKeywords(r.Hdoc), expand.Document)
 			c.Input = w.realign(c.Input, c.InputLine)
 		case r.Op == syntax.RdrIn && i+1 < len(redirects) && redirects[i+1].OpPos == r.End():
 			err = fmt.Errorf("<%s> is a placeholder: write the value", r.Word.Lit())
 		}
 		c.Unknown = cmp.Or(c.Unknown, err)
 	}
+}
+
+// withKeywords keeps crmsh's $id= and $role= as text in a here-document. People forget to
+// escape them, and the shell would make nonsense of the line.
+func (w *walker) withKeywords(document *syntax.Word) *syntax.Word {
+	parts := slices.Clone(document.Parts)
+	for i := 1; i < len(parts); i++ {
+		p, isVariable := parts[i-1].(*syntax.ParamExp)
+		next, isText := parts[i].(*syntax.Lit)
+		if !isVariable || !isText || !p.Short || w.variables.has(p.Param.Value) {
+			continue
+		}
+		if name, _, assigns := strings.Cut(p.Param.Value+next.Value, "="); assigns && slices.Contains([]string{"id", "id-ref", "role"}, name) {
+			parts[i-1] = &syntax.Lit{Value: "$" + p.Param.Value}
+		}
+	}
+	return &syntax.Word{Parts: parts}
 }
 
 var defaulting = []syntax.ParExpOperator{syntax.DefaultUnset, syntax.DefaultUnsetOrNull, syntax.AssignUnset, syntax.AssignUnsetOrNull}
@@ -186,6 +205,8 @@ func (w *walker) knowable(word *syntax.Word) (err error) {
 	return err
 }
 
+var errUnknownVariable = errors.New("the script alone does not tell the value of")
+
 // use checks one reference to a variable.
 func (w *walker) use(name string, hasDefault bool) error {
 	if value, ok := w.given[name]; ok && !w.variables[name].Set {
@@ -198,8 +219,10 @@ func (w *walker) use(name string, hasDefault bool) error {
 		return errors.New("the variables of the script expand to too much text")
 	case !assigned && hasDefault:
 		w.cluster.Remark("$"+name, "is not set in the script: its default is used", "")
+	case !value.Set && errors.Is(w.reasons[name], errUnknownVariable):
+		return w.reasons[name] // giving that one serves all that are made of it
 	case !value.Set:
-		return fmt.Errorf("the script alone does not tell the value of $%s: give it with --var %[1]s=VALUE", name)
+		return fmt.Errorf("%w $%s: give it with --var %[2]s=VALUE", errUnknownVariable, name)
 	}
 	return nil
 }
