@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/agents/ocf"
+	"github.com/holdfast-ha/holdfast/crm/internal/nodelog"
 	"github.com/holdfast-ha/holdfast/fencing/watcher"
 )
 
@@ -36,6 +37,8 @@ type Config struct {
 	// Machine controls the watchdog and the reset of the machine that this node runs on. Daemons
 	// that share a machine must not share this value.
 	Machine watcher.Machine
+	// RecentLog holds the last lines that Logger wrote, for reports; it may be nil.
+	RecentLog *nodelog.Tail
 	// Version of the binary.
 	Version string
 	Logger  hclog.Logger

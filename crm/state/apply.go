@@ -141,6 +141,8 @@ func (t *transition) run() *Refusal {
 		return t.setNode(c.SetNode)
 	case c.SetCluster != nil:
 		return t.setCluster(c.SetCluster)
+	case c.SetDraft != nil:
+		return t.setDraft(c.SetDraft)
 	case c.SetAttribute != nil:
 		return t.setAttribute(c.SetAttribute)
 	case c.SetResource != nil:

@@ -49,6 +49,8 @@ type Command struct {
 	Cleanup      *Cleanup      `json:"cleanup,omitempty"`
 	Alerted      *Alerted      `json:"alerted,omitempty"`
 
+	SetDraft *SetDraft `json:"set-draft,omitempty"`
+
 	ForgetFencings *ForgetFencings `json:"forget-fencings,omitempty"`
 
 	Recovered     *Recovered     `json:"recovered,omitempty"`

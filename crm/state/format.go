@@ -39,6 +39,7 @@ func (c *Command) formatWithoutConfig() uint64 {
 		c.Join != nil && c.Join.Remember,
 		c.Left != nil && c.Left.Recalls,
 		c.Forget != nil && c.Forget.Idle,
+		c.SetDraft != nil,
 		c.Begin != nil && slices.ContainsFunc(c.Begin.Ops, func(op Operation) bool { return op.Remember }),
 		c.Result != nil && (c.Result.Void || c.Result.Record.NeverRan || c.Result.Record.DigestsOf != ""),
 		c.FenceBegin != nil && (len(c.FenceBegin.Causes) > 0 || c.FenceBegin.Left || c.FenceBegin.Fell),

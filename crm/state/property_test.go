@@ -24,7 +24,7 @@ func anyCommand(t *rapid.T, s *State) Command {
 		boot, incarnation = n.Boot, n.Incarnation
 	}
 	c := Command{At: s.Clock + int64(rapid.IntRange(0, 500).Draw(t, "later"))}
-	switch rapid.IntRange(0, 25).Draw(t, "what") {
+	switch rapid.IntRange(0, 26).Draw(t, "what") {
 	case 0:
 		c.Join = &Join{Node: node, Boot: boot + uint64(rapid.IntRange(0, 1).Draw(t, "boots")), Incarnation: incarnation + 1, Remember: rapid.Bool().Draw(t, "remember")}
 	case 1:
@@ -106,6 +106,9 @@ func anyCommand(t *rapid.T, s *State) Command {
 			c.SetAttribute.Node, c.SetAttribute.Resource = "", rsc
 		}
 		c.SetAttribute.Delete = rapid.Bool().Draw(t, "removed")
+	case 26:
+		text := DraftText{Documents: []Document{{Name: "a.hcl", Text: "# " + node}}}
+		c.SetDraft = &SetDraft{Name: rsc, Seen: s.Drafts[rsc].Revision, Delete: rapid.Bool().Draw(t, "deleted"), DraftText: text}
 	case 23:
 		c.Restart = &Restart{Resource: rsc}
 	case 20:

@@ -35,6 +35,9 @@ type State struct {
 	// them.
 	Attributes map[string]string `json:"attributes,omitempty"`
 
+	// Drafts are configurations in preparation, by name.
+	Drafts map[string]Draft `json:"drafts,omitempty"`
+
 	// Needs is the utilization of resources as agents have measured it, by resource.
 	Needs map[string]map[string]string `json:"needs,omitempty"`
 
