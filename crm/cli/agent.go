@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/daemon"
+	"github.com/holdfast-ha/holdfast/crm/internal/nodelog"
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
@@ -29,7 +30,8 @@ moves its resources away first. It is what the unit holdfast.service runs.`,
 		Example: "  crm agent\n  crm agent --state-dir /tmp/n1/state --run-dir /tmp/n1/run",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			log, err := daemonLog(app.Err, level)
+			cfg.RecentLog = new(nodelog.Tail)
+			log, err := daemonLog(io.MultiWriter(cfg.RecentLog, app.Err), level)
 			if err != nil {
 				return err
 			}

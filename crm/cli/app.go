@@ -85,6 +85,10 @@ type App struct {
 	as      string            // --as: the name of the document that is read
 	origins map[string]string // the files that documents were read from, "-" for standard input
 
+	inUse     *string           // the draft on the cluster that is worked on; the lines of a shell share it
+	preferred map[string]string // see "crm options"; shared in the same way
+	waitGiven bool              // -w or --no-wait was typed, for this command or its shell
+
 	inShell bool // commands are lines of the shell or of a batch
 	inBatch bool // they are lines of a file: the user is not asked about the file itself
 	client  *api.Client
@@ -132,7 +136,7 @@ func NewApp(in io.Reader, out, errs io.Writer) *App {
 		Output:      Text,
 		Socket:      defaultSocket(),
 	}
-	a.Ask = a.askLine
+	a.Ask, a.inUse = a.askLine, new(os.Getenv("CIB_shadow"))
 	return a
 }
 
@@ -221,7 +225,7 @@ func (a *App) showAsIs(value any, fn func() string) error {
 	if a.Output == JSON {
 		return a.printJSON(value)
 	}
-	return a.printAsIs("%s", fn())
+	return a.page(fn())
 }
 
 // printError writes the one line that says what went wrong.

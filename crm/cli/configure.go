@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/importer"
 )
@@ -15,7 +16,8 @@ func newConfigure(app *App) *cobra.Command {
 	cmd := app.noun("configure", "Look at and change the configuration",
 		newConfigureShow(app), newConfigureLoad(app), newConfigureSave(app), newConfigureEdit(app), newConfigureDiff(app),
 		newConfigureSet(app), newConfigureUnset(app), newConfigureDelete(app), newConfigureVerify(app), newConfigurePlan(app),
-		newConfigureCommit(app), newConfigureRefresh(app), newConfigureRename(app), newConfigureGetProperty(app))
+		newConfigureCommit(app), newConfigureRefresh(app), newConfigureRename(app), newConfigureGetProperty(app),
+		newConfigureFilter(app), newConfigureErase(app))
 	cmd.Long = "Look at and change the configuration. As one-shot commands, changes show their plan, ask, and are carried out; inside of the shell they change a working copy, until 'commit'."
 	cmd.AddCommand(crmshCommands(app)...)
 	return cmd
@@ -23,12 +25,13 @@ func newConfigure(app *App) *cobra.Command {
 
 func newConfigureShow(app *App) *cobra.Command {
 	return &cobra.Command{
-		Use:   "show [xml | NAME | type:TYPE | tag:TAG | related:NAME | changed]…",
+		Use:   "show [xml | NAME | type:TYPE | tag:TAG | related:NAME | obscure:PATTERN | changed]…",
 		Short: "Print the configuration, or some documents or blocks of it",
 		Long: `Print the configuration, or some documents or blocks of it. type:TYPE selects the
 blocks of one type, by its name in HCL or in crmsh; tag:TAG the members of a tag;
 related:NAME a resource and its constraints; "changed" what the working copy changes.
-"xml" as the first word prints the selection as a Pacemaker CIB.`,
+"xml" as the first word prints the selection as a Pacemaker CIB. obscure:PATTERN masks
+passwords, and the values of names that match the shell pattern.`,
 		Example:           "  crm configure show\n  crm configure show web db\n  crm configure show type:order\n  crm configure show xml web",
 		ValidArgsFunction: app.completeSelectors,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -40,6 +43,10 @@ related:NAME a resource and its constraints; "changed" what the working copy cha
 			if app.Draft != nil {
 				set = app.Draft.Set
 			}
+			if args, set, err = obscured(args, set); err != nil {
+				return err
+			}
+			c.Documents = api.Documents(set)
 			if len(args) > 0 {
 				return app.showSelected(cmd.Context(), set, args)
 			}

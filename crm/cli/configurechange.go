@@ -70,6 +70,9 @@ func objectPath(text string) (object, path string, err error) {
 	if !ok || object == "" || path == "" {
 		return "", "", exitf(ExitUsage, "%q is no NAME.PATH such as web.meta.priority", text)
 	}
+	if op, _, deep := strings.Cut(path, "."); deep && object != "options" && slices.Contains(traceable, op) {
+		path = "op." + path // crmsh writes web.monitor.timeout
+	}
 	return object, path, nil
 }
 

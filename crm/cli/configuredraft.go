@@ -82,20 +82,18 @@ func newConfigureDiff(app *App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			changes := plan.Changes
-			if changes == nil {
-				changes = []config.Change{}
-			}
-			return app.show(changes, func() string {
-				if len(changes) == 0 {
-					return "No difference.\n"
-				}
-				return config.DiffText(changes)
-			})
+			return app.showChanges(plan.Changes)
 		},
 	}
 	app.takesName(cmd)
 	return cmd
+}
+
+func (a *App) showChanges(changes []config.Change) error {
+	if len(changes) == 0 {
+		return a.show([]config.Change{}, func() string { return "No difference.\n" })
+	}
+	return a.show(changes, func() string { return config.DiffText(changes) })
 }
 
 // candidate is the configuration in force with files put into it, or without
@@ -138,12 +136,16 @@ func newConfigureCommit(app *App) *cobra.Command {
 		Short: "Put the working copy into force",
 		Long: `Put the working copy into force: the plan is shown, and asked about when it does
 something. When somebody else changed the configuration meanwhile, both changes
-are merged object by object; what both touched is shown.`,
+are merged object by object; what both touched is shown. While a draft is in use,
+the changes go into that (see 'crm cib').`,
 		Example: "  commit\n  commit --comment \"new address\"",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if app.Draft == nil {
 				return errNoDraft("commit")
+			}
+			if app.Draft.stored != nil {
+				return app.saveDraft(cmd.Context())
 			}
 			return app.commitDraft(cmd.Context(), comment)
 		},
@@ -172,17 +174,27 @@ func (a *App) commitDraft(ctx context.Context, comment string) error {
 func (a *App) rebase(now *api.Configuration) error {
 	merged, conflicts := config.Rebase(a.Draft.Base.Set(), a.Draft.Set, now.Set())
 	a.note("Version %d by %s came in between (%s).", now.Version, now.Author, now.Comment)
-	if len(conflicts) > 0 {
-		for _, c := range conflicts {
-			a.note("%s", c)
-		}
-		if !a.Force {
-			return exitf(ExitStale, "%s changed here and there: 'refresh' takes theirs and drops all of yours; 'commit -F' keeps theirs for these and yours for the rest", plural(len(conflicts), "object"))
-		}
+	drop := "'refresh'"
+	if a.Draft.stored != nil {
+		drop = "'crm cib reset " + a.Draft.stored.name + "'"
+	}
+	if err := a.refuseConflicts(conflicts, drop); err != nil {
+		return err
 	}
 	a.Draft.Base, a.Draft.Set = now, merged
 	a.note("Your changes were put on top of it.")
 	return nil
+}
+
+// refuseConflicts shows what two people have both changed, and fails without -F.
+func (a *App) refuseConflicts(conflicts []config.Conflict, drop string) error {
+	for _, c := range conflicts {
+		a.note("%s", c)
+	}
+	if len(conflicts) == 0 || a.Force {
+		return nil
+	}
+	return exitf(ExitStale, "%s changed here and there: %s takes theirs and drops all of yours; 'commit -F' keeps theirs for these and yours for the rest", plural(len(conflicts), "object"), drop)
 }
 
 func newConfigureRefresh(app *App) *cobra.Command {

@@ -25,7 +25,7 @@ opens again with your text. A line "# ---- NAME.hcl" begins a document.`,
 		Example:           "  crm configure edit\n  crm configure edit web",
 		ValidArgsFunction: app.completeObjects,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if words := editor(); !(app.Interactive && app.Terminal) && slices.Contains(onTerminals, filepath.Base(words[0])) {
+			if words := app.editor(); !(app.Interactive && app.Terminal) && slices.Contains(onTerminals, filepath.Base(words[0])) {
 				return exitf(ExitUsage, "%s needs a terminal: use 'crm configure save FILE', change the file, then 'crm apply FILE'", words[0])
 			}
 			mine := ""
@@ -54,9 +54,9 @@ func (a *App) keep(text string) {
 }
 
 // editor is the command line of the person's editor.
-func editor() []string {
-	for _, name := range []string{"VISUAL", "EDITOR"} {
-		if words := strings.Fields(os.Getenv(name)); len(words) > 0 {
+func (a *App) editor() []string {
+	for _, command := range []string{a.preferred["editor"], os.Getenv("VISUAL"), os.Getenv("EDITOR")} {
+		if words := strings.Fields(command); len(words) > 0 {
 			return words
 		}
 	}
@@ -175,7 +175,7 @@ func (a *App) inEditor(ctx context.Context, text string) (string, error) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		return "", exitf(ExitCannotCreate, "%w", err)
 	}
-	words := editor()
+	words := a.editor()
 	run := exec.CommandContext(ctx, words[0], append(words[1:], file)...)
 	run.Stdin, run.Stdout, run.Stderr = a.In, a.Out, a.Err
 	if err := run.Run(); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/hclindex"
 	"github.com/holdfast-ha/holdfast/crm/internal/importer/model"
+	"github.com/holdfast-ha/holdfast/crm/internal/mask"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -100,6 +101,22 @@ func named(set config.Set, name string) (shownBlock, error) {
 		return shownBlock{}, exitf(ExitNoSuchObject, "%w", err)
 	}
 	return shownBlock{Name: name, Document: doc, Text: text}, nil
+}
+
+// obscured takes the words "obscure:PATTERN" out of a selection, and applies them.
+func obscured(words []string, set config.Set) (rest []string, _ config.Set, err error) {
+	var patterns []string
+	for _, word := range words {
+		if pattern, ok := strings.CutPrefix(word, "obscure:"); ok {
+			patterns = append(patterns, pattern)
+		} else {
+			rest = append(rest, word)
+		}
+	}
+	if patterns, err = namePatterns(patterns); len(patterns) > 0 {
+		set = mask.New(patterns...).Configuration(set)
+	}
+	return rest, set, err
 }
 
 // showSelected is "configure show" with arguments. An object that is called "xml" or

@@ -42,6 +42,16 @@ func TestReplacedWordsPointToCommands(t *testing.T) {
 			}
 		}
 	}
+	for command, words := range replaced.Arguments() {
+		for pattern, advice := range words {
+			regexp.MustCompile(pattern)
+			for _, line := range append(regexp.MustCompile(`crm( [a-z][a-z_-]*)+`).FindAllString(advice, -1), command) {
+				if !exists(line) {
+					t.Errorf("%s %s: there is no %s", command, pattern, line)
+				}
+			}
+		}
+	}
 }
 
 func TestImportReadsEveryEncoding(t *testing.T) {

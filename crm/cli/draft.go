@@ -15,6 +15,8 @@ type Draft struct {
 	Base  *api.Configuration
 	Set   config.Set
 	Dirty bool
+
+	stored *storedDraft // nil: it is a copy of the configuration in force
 }
 
 // edit is a change of documents. It also says in words what was touched beside
@@ -109,7 +111,7 @@ func (a *App) commit(ctx context.Context, c api.Candidate) error {
 	}
 	a.tellNotes(change)
 	if a.Draft != nil {
-		if err := a.refreshDraft(ctx); err != nil {
+		if err := a.afterCommit(ctx); err != nil {
 			return err
 		}
 	}
@@ -150,14 +152,7 @@ func (a *App) confirmPlan(p *api.Plan) error {
 	return a.confirm("Commit?")
 }
 
-func (a *App) refreshDraft(ctx context.Context) error {
-	base, err := a.API().Config(ctx)
-	if err != nil {
-		return err
-	}
-	a.Draft.Base, a.Draft.Set, a.Draft.Dirty = base, base.Set(), false
-	return nil
-}
+func (a *App) refreshDraft(ctx context.Context) error { return a.useDraft(ctx, a.draftInUse()) }
 
 // printNews writes what is to be said of what a plan changes. Of all else it says how much
 // there is.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -12,7 +13,9 @@ import (
 // newHistory is "crm history".
 func newHistory(app *App) *cobra.Command {
 	cmd := app.noun("history", "See what happened and why, who changed what, and earlier configurations",
-		newHistoryEvents(app), newHistoryVersions(app), newHistoryShow(app), newHistoryDiff(app))
+		newHistoryEvents(app), newHistoryVersions(app), newHistoryShow(app), newHistoryDiff(app),
+		newHistoryTransitions(app), newHistoryTransition(app), newHistoryLogs(app),
+		newHistoryOf(app, "resource", app.completeResources), newHistoryOf(app, "node", app.completeNodes))
 	cmd.RunE = app.tellEvents(cmd)
 	cmd.Example = "  crm history --since 3h --resource web\n  crm history versions\n  crm history diff 41 42"
 	return cmd
@@ -48,6 +51,18 @@ func parseVersion(text string) (int64, error) {
 	return n, nil
 }
 
+// versionNamed is the configuration with a number, or the "live" one.
+func (a *App) versionNamed(ctx context.Context, text string) (*api.Configuration, error) {
+	if text == "live" {
+		return a.API().Config(ctx)
+	}
+	n, err := parseVersion(text)
+	if err != nil {
+		return nil, err
+	}
+	return a.API().Version(ctx, n)
+}
+
 func newHistoryShow(app *App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "show VERSION",
@@ -55,11 +70,7 @@ func newHistoryShow(app *App) *cobra.Command {
 		Example: "  crm history show 41",
 		Args:    takes(1, 1, "a version"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			n, err := parseVersion(args[0])
-			if err != nil {
-				return err
-			}
-			c, err := app.API().Version(cmd.Context(), n)
+			c, err := app.versionNamed(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -71,37 +82,21 @@ func newHistoryShow(app *App) *cobra.Command {
 func newHistoryDiff(app *App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "diff VERSION [VERSION]",
+		Aliases: []string{"wdiff"},
 		Short:   "Show what changed between two configurations",
 		Long:    "Show what changed between two configurations, object by object; with one version, what changed since.",
 		Example: "  crm history diff 41 42\n  crm history diff 41",
 		Args:    takes(1, 2, "one or two versions"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var decoded []*config.Decoded
-			for _, text := range args {
-				n, err := parseVersion(text)
-				if err != nil {
-					return err
-				}
-				c, err := app.API().Version(cmd.Context(), n)
+			for _, text := range append(args, "live")[:2] {
+				c, err := app.versionNamed(cmd.Context(), text)
 				if err != nil {
 					return err
 				}
 				decoded = append(decoded, decodeQuietly(c))
 			}
-			if len(decoded) == 1 {
-				c, err := app.API().Config(cmd.Context())
-				if err != nil {
-					return err
-				}
-				decoded = append(decoded, decodeQuietly(c))
-			}
-			changes := config.Diff(decoded[0], decoded[1])
-			return app.show(changes, func() string {
-				if len(changes) == 0 {
-					return "No difference.\n"
-				}
-				return config.DiffText(changes)
-			})
+			return app.showChanges(config.Diff(decoded[0], decoded[1]))
 		},
 	}
 }

@@ -15,19 +15,23 @@ import (
 // newMaintenance is "crm maintenance".
 func newMaintenance(app *App) *cobra.Command {
 	return &cobra.Command{
-		Use:   "maintenance on|off",
+		Use:   "maintenance on|off [RESOURCE]",
 		Short: "Leave the whole cluster alone, or take it back",
 		Long: `Leave the whole cluster alone: resources keep running, and nothing is started, stopped,
 watched, recovered or fenced. Only 'crm maintenance off' ends that, and no change of the
 configuration. Before it is taken back, all nodes are asked what runs there, so that what
-was moved by hand stays where it is, and what would happen then is shown.`,
+was moved by hand stays where it is, and what would happen then is shown.
+With a resource it is 'crm resource maintenance'.`,
 		Example:   "  crm maintenance on\n  crm maintenance off",
-		Args:      takes(1, 1, "on or off"),
+		Args:      takes(1, 2, "on or off"),
 		ValidArgs: []string{"on", "off"},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			on, err := onOff(args)
 			if err != nil {
 				return err
+			}
+			if len(args) > 1 {
+				return app.changeResources(cmd.Context(), args[1:], "maintenance", api.ResourceRequest{Off: !on}, !on)
 			}
 			if on {
 				return app.maintenanceOn(cmd.Context())

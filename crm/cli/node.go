@@ -34,9 +34,8 @@ func release(online *cobra.Command) *cobra.Command {
 // nodeVerb is a change of one node that has no arguments of its own.
 func (a *App) nodeVerb(verb, short, long string, shows bool) *cobra.Command {
 	return &cobra.Command{
-		Use: verb + " NODE…", Short: short, Long: long,
+		Use: verb + " [NODE…]", Short: short, Long: long,
 		Example:           "  crm node " + verb + " n2",
-		Args:              takes(1, -1, "a node"),
 		ValidArgsFunction: a.completeNodes,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.changeNodes(cmd.Context(), args, verb, api.NodeRequest{}, shows)
@@ -45,8 +44,15 @@ func (a *App) nodeVerb(verb, short, long string, shows bool) *cobra.Command {
 }
 
 // changeNodes carries a verb out on one node after the other: what the second leads to depends
-// on the first. All of them are tried before anything is done.
+// on the first. All of them are tried before anything is done. As in crmsh, no node means this one.
 func (a *App) changeNodes(ctx context.Context, nodes []string, verb string, req api.NodeRequest, shows bool) error {
+	if len(nodes) == 0 {
+		c, err := a.API().Cluster(ctx)
+		if err != nil {
+			return err
+		}
+		nodes = []string{c.Self}
+	}
 	if len(nodes) > 1 {
 		for _, node := range nodes {
 			if _, err := a.API().Node(ctx, node, verb, req, true); err != nil {
@@ -107,7 +113,7 @@ func newNodeMaintenance(app *App) *cobra.Command {
 or recovered there until 'crm node ready', or 'crm node maintenance NODE off'. A node that the
 others do not hear any more is fenced all the same: before work on its network, 'crm maintenance
 on' leaves the whole cluster alone.`, false)
-	cmd.Use = "maintenance NODE… [on|off]"
+	cmd.Use = "maintenance [NODE…] [on|off]"
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		nodes, on := switched(args)
 		if !on {
@@ -130,15 +136,15 @@ func switched(args []string) (nodes []string, on bool) {
 func newNodeStandby(app *App) *cobra.Command {
 	req := api.NodeRequest{}
 	cmd := &cobra.Command{
-		Use:   "standby NODE… [on|off|reboot|forever]",
+		Use:   "standby [NODE…] [on|off|reboot|forever]",
 		Short: "Move everything away from a node and keep it empty",
 		Long: `Move everything away from a node and keep it empty, until 'crm node online' or,
-with --until-reboot, its next boot. What moves and what ends is shown first.`,
+with --until-reboot, its next boot. What moves and what ends is shown first. Without a
+name it is this node, as for online, maintenance and ready.`,
 		Example:           "  crm node standby n2\n  crm node standby n2 --until-reboot -y",
-		Args:              takes(1, -1, "a node"),
 		ValidArgsFunction: app.completeNodes,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if last := len(args) - 1; last > 0 && (args[last] == "reboot" || args[last] == "forever") { // crmsh's lifetimes
+			if last := len(args) - 1; last >= 0 && (args[last] == "reboot" || args[last] == "forever") { // crmsh's lifetimes
 				args, req.UntilReboot = args[:last], args[last] == "reboot"
 			}
 			nodes, on := switched(args)

@@ -25,7 +25,7 @@ func newRAList(app *App) *cobra.Command {
 		Use:     "list [CLASS[:PROVIDER]]",
 		Short:   "List the agents that this node has",
 		Example: "  crm ra list\n  crm ra list ocf:heartbeat\n  crm ra list stonith",
-		Args:    takes(0, 1, "at most a class"),
+		Args:    takes(0, 2, "at most a class and a provider"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			all, err := app.agents(cmd.Context())
 			if err != nil {
@@ -33,7 +33,7 @@ func newRAList(app *App) *cobra.Command {
 			}
 			out := []string{}
 			for _, name := range all {
-				if len(args) == 0 || inClass(name, args[0]) {
+				if len(args) == 0 || inClass(name, strings.Join(args, ":")) {
 					out = append(out, name)
 				}
 			}
@@ -85,6 +85,13 @@ func newRAInfo(app *App) *cobra.Command {
 		ValidArgsFunction: completeOne(app.completeAgents),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			meta, err := app.agentMetadata(cmd.Context(), agentOfLine(args[0]))
+			for _, prefix := range []string{"ocf:heartbeat:", "ocf:pacemaker:"} { // crmsh leaves these out
+				if err != nil && !strings.Contains(args[0], ":") {
+					if found, missing := app.agentMetadata(cmd.Context(), prefix+args[0]); missing == nil {
+						meta, err = found, nil
+					}
+				}
+			}
 			if err != nil {
 				return err
 			}

@@ -23,7 +23,7 @@ func newResource(app *App) *cobra.Command {
 		app.resourceVerb("restart", "Stop a resource and start it again", "Stop a resource, and what depends on it, and start it again where it is.", true),
 		app.resourceVerb("promote", "Promote a promotable clone", "Promote as many instances of a promotable clone as it is configured for.", false),
 		app.resourceVerb("demote", "Keep a promotable clone unpromoted", "Demote all instances of a promotable clone and keep them so until 'crm resource promote'.", true),
-		newResourceClear(app), newResourceDebug(app), newResourceFailcount(app), newResourceConstraints(app), newResourceScores(app),
+		newResourceClear(app), newResourceTrace(app), newResourceUntrace(app), newResourceDebug(app), newResourceFailcount(app), newResourceConstraints(app), newResourceScores(app),
 		newResourceValue(app, "param"), newResourceValue(app, "meta"), newResourceValue(app, "utilization"),
 		app.resourceVerb("manage", "Let the cluster act on a resource again", "Let the cluster act on a resource again, after 'unmanage'. All nodes are asked first whether it runs there.", false),
 		app.resourceVerb("unmanage", "Watch a resource, but do not act on it", "Watch a resource, but neither start, stop nor recover it.", false),

@@ -44,10 +44,10 @@ func (a *App) Run(ctx context.Context, args []string) ExitCode {
 	if args == nil {
 		args = []string{} // for cobra nil means os.Args
 	}
+	a.usePreferences()
 	root := rootFor(a, args)
-	root.SetArgs(joinWait(root, args))
-	if err := root.ExecuteContext(ctx); err != nil {
-		return a.fail(ctx, args, err)
+	if err := a.execute(ctx, root, args); err != nil {
+		return a.fail(ctx, args, withAdvice(root, args, err))
 	}
 	return ExitOK
 }
@@ -64,6 +64,7 @@ func commands() []command {
 		{"agent", newAgent},
 		{"alert", newAlert},
 		{"apply", newApply},
+		{"cib", newCIB},
 		{"cluster", newCluster},
 		{"completion", newCompletion},
 		{"configure", newConfigure},
@@ -83,8 +84,10 @@ func commands() []command {
 		{"metrics", newMetrics},
 		{"new", newNew},
 		{"node", newNode},
+		{"options", newOptions},
 		{"plan", newPlan},
 		{"ra", newRA},
+		{"report", newReport},
 		{"resource", newResource},
 		{"rollback", newRollback},
 		{"sbd", newSBD},
@@ -135,6 +138,7 @@ command is a shell with the same commands in levels; lines from a pipe are comma
 	root.CompletionOptions.DisableDefaultCmd = true
 	app.globalFlags(root)
 	root.Flags().StringVarP(&shell.file, "file", "f", "", "carry out the lines of a file, - for standard input")
+	root.Flags().StringP("draft", "c", "", "before the command: work on this draft (see: crm cib --help)")
 	root.Flags().BoolVar(&shell.goOn, "keep-going", false, "with -f: go on after a line that failed")
 	for _, c := range list {
 		root.AddCommand(c.build(app))
@@ -153,6 +157,7 @@ func (a *App) globalFlags(root *cobra.Command) {
 	f.StringVar(&a.Socket, "socket", a.Socket, "the daemon's control socket (HOLDFAST_SOCKET)")
 	noColor := f.Bool("no-color", false, "no colours")
 	root.PersistentPreRun = func(*cobra.Command, []string) {
+		a.useWaitPreference(root)
 		if *noColor {
 			a.Color, a.ErrColor = false, false
 		}

@@ -42,6 +42,7 @@ func TestScripts(t *testing.T) {
 			"rc_of":   checkCodeOf,
 			"capture": capture,
 			"json":    checkJSON,
+			"manual":  runManual,
 		},
 	})
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"os"
 	"os/signal"
@@ -140,7 +141,7 @@ func (h *shellHost) Tree() *cobra.Command {
 // Run runs a line on a copy of the app, so that its flags end with it.
 func (h *shellHost) Run(ctx context.Context, args []string) int {
 	own := *h.app
-	if len(args) > 0 && args[0] != "configure" {
+	if len(args) > 0 && args[0] != "configure" && args[0] != "cib" {
 		own.Draft = nil // 'maintenance on' means now, whatever level it is typed in
 	}
 	return int(own.Run(ctx, args))
@@ -176,13 +177,13 @@ func (h *shellHost) Where(ctx context.Context) string {
 	case !c.Quorum:
 		return "no-quorum/" + c.Self
 	}
-	return "live/" + c.Self
+	return cmp.Or(h.app.draftInUse(), "live") + "/" + c.Self
 }
 
 // OpenDraft begins a working copy. Without a daemon the level has none, and
 // only its help works.
 func (h *shellHost) OpenDraft(ctx context.Context) error {
-	base, err := h.app.API().Config(ctx)
+	d, err := h.app.openWorkingCopy(ctx, h.app.draftInUse())
 	if err != nil {
 		if codeOf(err) == ExitNotConnected {
 			h.app.note("no daemon answers here: only help works in this level")
@@ -190,7 +191,7 @@ func (h *shellHost) OpenDraft(ctx context.Context) error {
 		}
 		return err
 	}
-	h.app.Draft = &Draft{Base: base, Set: base.Set()}
+	h.app.Draft = d
 	return nil
 }
 

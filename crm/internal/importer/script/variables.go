@@ -205,7 +205,13 @@ func (w *walker) knowable(word *syntax.Word) (err error) {
 	return err
 }
 
-var errUnknownVariable = errors.New("the script alone does not tell the value of")
+// unknownVariable is the error for a variable of that name.
+type unknownVariable string
+
+// Error says how to give the value.
+func (name unknownVariable) Error() string {
+	return fmt.Sprintf("the script alone does not tell the value of $%s: give it with --var %[1]s=VALUE", string(name))
+}
 
 // use checks one reference to a variable.
 func (w *walker) use(name string, hasDefault bool) error {
@@ -213,16 +219,17 @@ func (w *walker) use(name string, hasDefault bool) error {
 		w.variables[name] = text(value)
 	}
 	value, assigned := w.variables[name]
+	source, _ := errors.AsType[unknownVariable](w.reasons[name])
 	w.bytes += len(value.Str) + 16*len(value.List)
 	switch {
 	case w.bytes > maxBytes:
 		return errors.New("the variables of the script expand to too much text")
 	case !assigned && hasDefault:
 		w.cluster.Remark("$"+name, "is not set in the script: its default is used", "")
-	case !value.Set && errors.Is(w.reasons[name], errUnknownVariable):
-		return w.reasons[name] // giving that one serves all that are made of it
+	case !value.Set && syntax.ValidName(string(source)):
+		return source // giving that one serves all that are made of it
 	case !value.Set:
-		return fmt.Errorf("%w $%s: give it with --var %[2]s=VALUE", errUnknownVariable, name)
+		return unknownVariable(name)
 	}
 	return nil
 }

@@ -1,0 +1,105 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"os/exec"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/hclindex"
+)
+
+func newConfigureFilter(app *App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "filter COMMAND [NAME…]",
+		Short: "Change the configuration, or some objects, with a program",
+		Long: `Pass the configuration, or the blocks of some objects, through a shell command, and take
+what it prints. The text is the HCL that 'crm configure edit' shows. Nothing changes if
+the command fails or prints nothing.`,
+		Example: "  crm configure filter \"sed s/192.0.2./198.51.100./\"\n  crm configure filter \"sed s/10s/30s/\" web db",
+		Args:    takes(1, -1, "a command"),
+		ValidArgsFunction: func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+			if len(args) == 0 {
+				return nil, wordsOnly
+			}
+			return app.completeObjects(cmd, args, prefix)
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			// The command stays out of the history: it may hold a password, in any form.
+			return app.editConfig(cmd.Context(), strings.Join(append([]string{"filter"}, args[1:]...), " "), func(set config.Set) (config.Set, []string, error) {
+				out, err := app.filtered(cmd.Context(), set, args[0], args[1:])
+				return out, nil, err
+			})
+		},
+	}
+}
+
+func (a *App) filtered(ctx context.Context, set config.Set, command string, names []string) (config.Set, error) {
+	text, err := editable(set, names)
+	if err != nil {
+		return set, err
+	}
+	run := exec.CommandContext(ctx, "/bin/sh", "-c", command)
+	run.Stdin, run.Stderr = strings.NewReader(text), a.Err
+	pipe, err := run.StdoutPipe()
+	if err == nil {
+		err = run.Start()
+	}
+	if err != nil {
+		return set, exitf(ExitUnavailable, "the filter: %w", err)
+	}
+	out, tooMuch := bounded(pipe, "the output of the filter")
+	_ = pipe.Close() // ends a filter that prints without end
+	switch err := run.Wait(); {
+	case tooMuch != nil:
+		return set, tooMuch
+	case err != nil:
+		return set, exitf(ExitFailure, "the filter failed (%w), and nothing was changed", err)
+	case string(out) == text:
+		return set, nil
+	case len(bytes.TrimSpace(out)) == 0:
+		return set, exitf(ExitData, "the filter printed nothing, and nothing was changed")
+	case len(names) == 0 && len(set.Documents) > 0 && !slices.ContainsFunc(strings.Split(string(out), "\n"), headingLine.MatchString):
+		return set, exitf(ExitData, "the filter must keep the lines \"# ---- NAME.hcl\", which name the documents; nothing was changed")
+	}
+	return edited(set, names, string(out))
+}
+
+func newConfigureErase(app *App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "erase",
+		Short: "Remove everything but the cluster block and the nodes",
+		Long: `Remove all resources, fence devices, constraints, options and alerts. The cluster block
+and the nodes stay. It is refused while resources run, unless -F is given or a draft is
+in use. 'crm rollback' brings the configuration back.`,
+		Example: "  crm configure erase",
+		Args:    noArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			st, err := app.API().Status(cmd.Context())
+			if err != nil {
+				return err
+			}
+			for _, n := range st.Nodes {
+				if running := servicesOn(st, n.Name); len(running) > 0 && !app.Force && app.draftInUse() == "" {
+					return exitf(ExitUnsafe, "%s runs on %s: stop all resources first, or erase and stop them with -F", running[0], n.Name)
+				}
+			}
+			return app.editConfig(cmd.Context(), "erase", func(set config.Set) (config.Set, []string, error) { return erased(set), nil, nil })
+		},
+	}
+}
+
+// erased keeps the blocks that describe the machines, and the values that these may use.
+func erased(set config.Set) config.Set {
+	var docs []config.Document
+	for _, d := range set.Documents {
+		if text := hclindex.Only(d.Text, "cluster", "node", "variable", "locals"); len(text) > 0 {
+			docs = append(docs, config.Document{Name: d.Name, Text: text})
+		}
+	}
+	return config.NewSet(docs...)
+}

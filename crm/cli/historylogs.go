@@ -1,0 +1,107 @@
+package cli
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/nodelog"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+)
+
+// logLine is a line of one node's log.
+type logLine struct {
+	Node string `json:"node"`
+	nodelog.Line
+}
+
+// periodFlags gives a command --since and --until, with the letters that crmsh's report has for them.
+func periodFlags(cmd *cobra.Command, since string) func() (nodelog.Period, error) {
+	var until string
+	cmd.Flags().StringVarP(&since, "since", "f", since, "how long ago, or since when, in UTC: 3h, 2d, 22:00, \"2026-03-01 22:00\"")
+	cmd.Flags().StringVarP(&until, "until", "t", "", "the end of the period, written the same way")
+	return func() (p nodelog.Period, err error) {
+		now := time.Now()
+		if p.Since, err = parseSince(since, now); err != nil {
+			return p, exitf(ExitUsage, "--since: %v", err)
+		}
+		if p.Until, err = parseSince(until, now); err != nil {
+			return p, exitf(ExitUsage, "--until: %v", err)
+		}
+		if !p.Until.IsZero() && p.Until.Before(p.Since) {
+			return p, exitf(ExitUsage, "the period ends at %s, before it begins at %s: set --since too", stamp(p.Until), stamp(p.Since))
+		}
+		return p, nil
+	}
+}
+
+func newHistoryLogs(app *App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "logs [NODE…]",
+		Short: "Merge the logs of the daemons of all nodes",
+		Long: `Merge the logs of the daemons, of all nodes or of some, by the time on each node's clock.
+They come over the cluster's own connections. A node that does not answer is named.`,
+		Example:           "  crm history logs\n  crm history logs n1 n2 --since 22:00 --until 22:10",
+		ValidArgsFunction: app.completeNodes,
+	}
+	period := periodFlags(cmd, "1h")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		p, err := period()
+		if err != nil {
+			return err
+		}
+		return app.showLogs(cmd.Context(), api.ReportQuery{Period: p, Nodes: args})
+	}
+	return cmd
+}
+
+func (a *App) showLogs(ctx context.Context, q api.ReportQuery) error {
+	reports, err := a.API().Reports(ctx, q)
+	if err != nil {
+		return err
+	}
+	for _, gap := range gapsOf(reports) {
+		a.note("%s", gap)
+	}
+	lines := mergedLog(reports)
+	return a.showAsIs(lines, func() string { return logText(lines) })
+}
+
+// gapsOf names the nodes whose part is missing or incomplete.
+func gapsOf(reports []api.NodeReport) []string {
+	var out []string
+	for _, r := range reports {
+		if r.Missing != "" {
+			out = append(out, "nothing from "+r.Node+": "+r.Missing)
+		} else if r.Log.Note != "" {
+			out = append(out, "the log of "+r.Node+" is incomplete: "+r.Log.Note)
+		}
+	}
+	return out
+}
+
+func mergedLog(reports []api.NodeReport) []logLine {
+	lines := []logLine{}
+	for _, r := range reports {
+		for _, l := range r.Log.Lines {
+			lines = append(lines, logLine{r.Node, l})
+		}
+	}
+	slices.SortStableFunc(lines, func(a, b logLine) int { return a.At.Compare(b.At) })
+	return lines
+}
+
+func logText(lines []logLine) string {
+	if len(lines) == 0 {
+		return "Nothing was logged in that time.\n"
+	}
+	var b strings.Builder
+	for _, l := range lines {
+		b.WriteString(l.At.UTC().Format("2006-01-02 15:04:05.000 MST ") + plain.OneLine(l.Node+" "+l.Text) + "\n")
+	}
+	return b.String()
+}

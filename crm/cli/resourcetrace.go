@@ -1,0 +1,163 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/hclindex"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// traceFolder is where the shell library of the OCF agents writes traces, unless trace_dir says otherwise.
+const traceFolder = "/var/lib/heartbeat/trace_ra"
+
+var (
+	traceable = []string{"monitor", "probe", "start", "stop", "promote", "demote", "migrate_to", "migrate_from", "notify", "reload"}
+
+	// plainFolder needs no quoting in that library, which uses it unquoted.
+	plainFolder = regexp.MustCompile(`^/[\w./-]+$`)
+)
+
+// traceRequest selects operations of a resource. An empty field selects all.
+type traceRequest struct {
+	resource, op, interval string
+	folder                 string
+	off                    bool
+}
+
+func newResourceTrace(app *App) *cobra.Command {
+	return app.traceCommand(false, &cobra.Command{
+		Use:   "trace NAME [OPERATION [INTERVAL]] [FOLDER]",
+		Short: "Record each shell command of an OCF agent",
+		Long: `Have an OCF agent that is a shell script record each of its commands, one file a call,
+in ` + traceFolder + `/TYPE on the node where it runs. Without an operation, the
+monitors are traced, which restarts nothing. Tracing "start" restarts the resource, and so
+does ending it; the plan says so and asks. It includes stops and demotions, which always
+get the parameters of the start.
+
+It sets the parameter trace_ra of the operations. Traces may hold passwords, and nothing
+removes them: end it with 'crm resource untrace'.`,
+		Example: "  crm resource trace db\n  crm resource trace db monitor 10s /var/tmp/traces",
+	})
+}
+
+func newResourceUntrace(app *App) *cobra.Command {
+	return app.traceCommand(true, &cobra.Command{
+		Use:     "untrace NAME [OPERATION [INTERVAL]]",
+		Short:   "End the tracing of an agent; its files stay",
+		Example: "  crm resource untrace db",
+	})
+}
+
+func (a *App) traceCommand(off bool, cmd *cobra.Command) *cobra.Command {
+	cmd.Args = takes(1, 4, "a resource and, optionally, an operation")
+	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		if len(args) == 1 {
+			return matching(traceable, nil, prefix), wordsOnly
+		}
+		return completeOne(a.completeResources)(cmd, args, prefix)
+	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		r, words := traceRequest{off: off}, slices.Clone(args)
+		if last := len(words) - 1; last > 0 && strings.Contains(words[last], "/") {
+			r.folder, words = words[last], words[:last]
+		}
+		padded := append(words, "", "")
+		r.resource, r.op, r.interval = padded[0], padded[1], padded[2]
+		_, wrongInterval := parseDuration(cmp.Or(r.interval, "0"))
+		switch {
+		case len(words) > 3 || wrongInterval != nil:
+			return wrongWords(cmd)
+		case r.op != "" && !slices.Contains(traceable, r.op):
+			return exitf(ExitUsage, "%q is no operation; there are: %s", r.op, strings.Join(traceable, ", "))
+		case (r.op == "stop" || r.op == "demote") && !off:
+			return exitf(ExitNotApplicable, "a %s gets the parameters of the start; to trace both, which restarts the resource: crm resource trace %s start", r.op, r.resource)
+		case r.folder != "" && !plainFolder.MatchString(r.folder):
+			return exitf(ExitUsage, "the folder %q must be an absolute path of letters, digits, dots, dashes and underscores", r.folder)
+		}
+		return a.trace(cmd.Context(), cmd.Name()+" "+strings.Join(args, " "), r)
+	}
+	return cmd
+}
+
+func (a *App) trace(ctx context.Context, comment string, r traceRequest) error {
+	d, err := a.presentDecoded(ctx)
+	if err != nil {
+		return err
+	}
+	rsc := state.FindResource(d.Policy, r.resource)
+	switch {
+	case rsc == nil:
+		return exitf(ExitNoSuchObject, "there is no resource %s", r.resource)
+	case rsc.Kind != policy.Primitive:
+		return exitf(ExitNotApplicable, "%s has no agent of its own: name a resource inside of it", r.resource)
+	case rsc.Template != "" && !r.off:
+		return exitf(ExitNotApplicable, "%s takes its operations from a template; to trace all of them, which restarts it: crm resource param %[1]s set trace_ra 1", r.resource)
+	case rsc.Class != "ocf" && !r.off:
+		return exitf(ExitNotApplicable, "only OCF agents can be traced; for %s see 'crm history logs', or run its agent with 'crm resource debug'", r.resource)
+	}
+	err = a.editConfig(ctx, comment, func(set config.Set) (config.Set, []string, error) {
+		out, err := r.apply(set)
+		return out, nil, err
+	})
+	if err == nil && !r.off {
+		a.note("Traces go to %s on the node where %s runs, until 'crm resource untrace %[2]s'.", path.Join(cmp.Or(r.folder, traceFolder), rsc.Type), r.resource)
+	}
+	return err
+}
+
+func (r traceRequest) apply(set config.Set) (config.Set, error) {
+	_, source, err := config.Source(set, r.resource)
+	if err != nil {
+		return set, err
+	}
+	text, lines := []byte(source), "trace_ra = 1\n"
+	if r.folder != "" {
+		lines += `trace_dir = "` + r.folder + "\"\n"
+	}
+	ops := r.operations(hclindex.Ops(text))
+	if len(ops) == 0 && !r.off {
+		return set, exitf(ExitNotApplicable, "%s has no such monitor: see 'crm configure show %[1]s', or name another operation", r.resource)
+	}
+	for _, op := range ops {
+		if text = hclindex.DeleteOpParams(text, op, "trace_ra", "trace_dir"); !r.off {
+			text = hclindex.AddOpParams(text, op, lines)
+		}
+	}
+	if string(text) == source {
+		return set, nil
+	}
+	return config.ReplaceBlock(set, r.resource, string(config.Format(text)))
+}
+
+// operations are those of a resource that the request means, and the one that it would add.
+func (r traceRequest) operations(have []hclindex.Op) []hclindex.Op {
+	length := func(interval string) int64 { d, _ := parseDuration(interval); return int64(d) }
+	probe := r.op == "probe" || r.op == "monitor" && r.interval != "" && length(r.interval) == 0
+	out := slices.DeleteFunc(slices.Clone(have), func(op hclindex.Op) bool {
+		recurs := op.Interval == "?" || length(op.Interval) > 0
+		switch {
+		case probe:
+			return op.Name != "monitor" || recurs
+		case r.op == "":
+			return !r.off && !recurs
+		}
+		return op.Name != r.op || r.op == "monitor" && (!recurs || r.interval != "" && length(op.Interval) != length(r.interval))
+	})
+	missing := hclindex.Op{Name: cmp.Or(r.op, "monitor")}
+	if probe {
+		missing = hclindex.Probe
+	}
+	if missing != (hclindex.Op{Name: "monitor"}) && !slices.ContainsFunc(out, func(op hclindex.Op) bool { return op.Name == missing.Name }) {
+		out = append(out, missing)
+	}
+	return out
+}

@@ -1,0 +1,54 @@
+package transitions
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/history"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+const (
+	together = 2 * time.Second  // causes this close count as one
+	quiet    = 10 * time.Minute // an action after such a pause has a cause of its own, such as a rule with a time
+)
+
+// Transition is what the cluster did after a change, a failure, or a node's coming or going.
+type Transition struct {
+	Number  uint64          `json:"number"` // the log index of its first action, the same on every node
+	Causes  []history.Event `json:"causes"`
+	Actions []history.Event `json:"actions"`
+}
+
+// Events are the causes and then the actions.
+func (t Transition) Events() []history.Event { return slices.Concat(t.Causes, t.Actions) }
+
+// Began is the time of the first event.
+func (t Transition) Began() time.Time { return t.Events()[0].At }
+
+// Ended is the time of the last action.
+func (t Transition) Ended() time.Time { return t.Actions[len(t.Actions)-1].At }
+
+// Of divides events, oldest first. Causes that led to no action are left out.
+func Of(events []history.Event) []Transition {
+	out, causes := []Transition{}, []history.Event{}
+	for _, e := range events {
+		if n := len(causes); n > 0 && (e.At.Sub(causes[n-1].At) > quiet || !isAction(e) && e.At.Sub(causes[n-1].At) > together) {
+			causes = []history.Event{}
+		}
+		last := len(out) - 1
+		switch {
+		case !isAction(e):
+			causes = append(causes, e)
+		case last < 0 || len(causes) > 0 || e.At.Sub(out[last].Ended()) > quiet:
+			out, causes = append(out, Transition{Number: e.Index, Causes: causes, Actions: []history.Event{e}}), []history.Event{}
+		default:
+			out[last].Actions = append(out[last].Actions, e)
+		}
+	}
+	return out
+}
+
+func isAction(e history.Event) bool {
+	return e.Kind == history.Fencing || e.Kind == history.Resource && e.Task != policy.TaskMonitor
+}

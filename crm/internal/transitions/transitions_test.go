@@ -1,0 +1,32 @@
+package transitions
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/history"
+)
+
+func TestActionsStandUnderTheirCauses(t *testing.T) {
+	var events []history.Event
+	add := func(second int64, kind history.Kind, task string) {
+		events = append(events, history.Event{Place: history.Place{Index: uint64(len(events) + 1)}, At: time.Unix(second, 0), Kind: kind, Task: task})
+	}
+	add(0, history.Change, "") // leads to nothing
+	add(60, history.Resource, "monitor")
+	add(61, history.Resource, "stop")
+	add(200, history.Resource, "start") // a slow one
+	add(300, history.Node, "")
+	add(301, history.Node, "")
+	add(302, history.Fencing, "reboot")
+	add(5000, history.Resource, "stop") // a rule with a time
+	add(5001, history.Change, "")
+	got := ""
+	for _, tr := range Of(events) {
+		got += fmt.Sprintf("%d:%d+%d ", tr.Number, len(tr.Causes), len(tr.Actions))
+	}
+	if want := "3:1+2 7:2+1 8:0+1 "; got != want {
+		t.Errorf("number:causes+actions are %s, want %s", got, want)
+	}
+}
