@@ -356,7 +356,7 @@ func (c *Client) do(ctx context.Context, method, path string, body any) (*http.R
 
 // asksOnly says whether a posted question leaves everything as it is.
 func asksOnly(path string) bool {
-	return strings.Contains(path, "dry-run") || slices.Contains([]string{"plan", "validate", "check"}, strings.SplitN(path, "?", 2)[0])
+	return strings.Contains(path, "dry-run") || strings.HasPrefix(path, "checks/") || slices.Contains([]string{"plan", "validate", "check"}, strings.SplitN(path, "?", 2)[0])
 }
 
 // interrupted is what a person hears who does not wait for the answer. The daemon does not hear

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/internal/history"
 	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 )
@@ -26,6 +27,9 @@ type ExtendedBackend interface {
 	Describe(ctx context.Context, node, agent string) (*agents.Metadata, error)
 	// Ailments asks a member, which may be this node, what is wrong with it.
 	Ailments(ctx context.Context, node string) ([]string, error)
+	// Directed asks the director of a virtual server, which may be this node, for its servers.
+	// It answers once it has applied the log up to index.
+	Directed(ctx context.Context, node, resource string, index uint64) (*balance.Status, error)
 	// Past is the history that this node keeps.
 	Past() *history.Store
 }
@@ -57,6 +61,10 @@ func (basicBackend) Describe(context.Context, string, string) (*agents.Metadata,
 
 func (basicBackend) Ailments(context.Context, string) ([]string, error) {
 	return nil, errorf(NoSuch, "this daemon can not ask members for their problems")
+}
+
+func (basicBackend) Directed(context.Context, string, string, uint64) (*balance.Status, error) {
+	return nil, errorf(NoSuch, "this daemon has no virtual servers")
 }
 
 func (basicBackend) Past() *history.Store { return nil }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -26,6 +27,7 @@ func (st *Status) Metrics() []byte {
 	m.spared(st)
 	m.links(st)
 	m.resources(st)
+	m.servers(st)
 	return m.out.Bytes()
 }
 
@@ -181,6 +183,30 @@ func (m *metrics) resources(st *Status) {
 			failed(float64(f.Count), "resource", f.Resource, "operation", f.Operation, "node", n.Name)
 		}
 	}
+}
+
+// servers are those of virtual servers.
+func (m *metrics) servers(st *Status) {
+	per := func(name, help string, value func(VirtualServer, balance.ServerStatus) (float64, bool)) {
+		add := m.family(name, help)
+		for _, vs := range st.VirtualServers {
+			for _, s := range vs.Servers {
+				if v, ok := value(vs, s); ok {
+					add(v, "resource", vs.Resource, "server", s.Name)
+				}
+			}
+		}
+	}
+	per("server_failed", "Whether a server of a virtual server fails its checks.", func(_ VirtualServer, s balance.ServerStatus) (float64, bool) {
+		return truth(s.State == balance.Failed), true
+	})
+	per("server_in_rotation", "Whether it gets new connections.", func(vs VirtualServer, s balance.ServerStatus) (float64, bool) {
+		return truth(s.InRotation && vs.Director != ""), true
+	})
+	per("server_weight", "Its weight in effect.", func(_ VirtualServer, s balance.ServerStatus) (float64, bool) { return float64(s.Weight), true })
+	per("server_connections", "Its open TCP connections and UDP flows.", func(vs VirtualServer, s balance.ServerStatus) (float64, bool) {
+		return float64(s.Connections), vs.Counted
+	})
 }
 
 // leaves are the resources that agents run.

@@ -51,6 +51,8 @@ type Status struct {
 
 	FenceDoubts []FenceDoubt `json:"fence-doubts,omitempty"`
 
+	VirtualServers []VirtualServer `json:"virtual-servers,omitempty"` // without connections
+
 	Unprotected []string `json:"unprotected,omitempty"` // which members nobody could fence, and why
 
 	// For displays: the configuration's shape without parameters, and where every
@@ -184,7 +186,7 @@ type FenceDoubt struct {
 // ManualRule is what an operator asked for beside the configuration, until it
 // is taken back or expires.
 type ManualRule struct {
-	Kind    string    `json:"kind"` // "ban", "prefer", "move", "node", "resource", "cluster"
+	Kind    string    `json:"kind"` // "ban", "prefer", "move", "node", "resource", "cluster", "server"
 	ID      string    `json:"id"`
 	Object  string    `json:"object"`
 	Node    string    `json:"node,omitempty"`

@@ -28,7 +28,7 @@ is a process of its own, so that nothing that scrapes can touch the daemon.`,
 			if address != "" {
 				return app.serveMetrics(cmd.Context(), address)
 			}
-			st, err := app.API().Status(cmd.Context())
+			st, err := measured(cmd.Context(), app.API())
 			if err != nil {
 				return err
 			}
@@ -63,7 +63,7 @@ func (a *App) serveMetrics(ctx context.Context, address string) error {
 func metricsHandler(daemon *api.Client) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
-		st, err := daemon.Status(r.Context())
+		st, err := measured(r.Context(), daemon)
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return
@@ -72,4 +72,13 @@ func metricsHandler(daemon *api.Client) http.Handler {
 		_, _ = w.Write(st.Metrics()) // the reader went away
 	})
 	return mux
+}
+
+// measured is the status with the connections of virtual servers, which only their directors know.
+func measured(ctx context.Context, daemon *api.Client) (*api.Status, error) {
+	st, err := daemon.Status(ctx)
+	if err == nil && len(st.VirtualServers) > 0 {
+		st.VirtualServers, err = daemon.VirtualServers(ctx, "")
+	}
+	return st, err
 }

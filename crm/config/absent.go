@@ -11,7 +11,6 @@ var absentBlocks = map[string]string{
 	"witness":     "a witness joins as a node does: 'crm witness join' on its machine",
 	"site":        "each site is a cluster of its own",
 	"job":         "run it from a systemd timer on a node, or as a resource",
-	"check":       "let the agent's own monitor check the service",
 	"fence_level": "write a fence_topology with level blocks",
 }
 
@@ -26,10 +25,9 @@ var absentQuorum = []struct{ name, instead string }{
 // absentAgents are the built-in agents to come, and which agent does the work
 // until then.
 var absentAgents = map[string]string{
-	"lvm":            "use ocf:heartbeat:LVM-activate",
-	"exportfs":       "use ocf:heartbeat:exportfs",
-	"ping":           "use ocf:pacemaker:ping",
-	"virtual_server": "use systemd with keepalived or haproxy",
+	"lvm":      "use ocf:heartbeat:LVM-activate",
+	"exportfs": "use ocf:heartbeat:exportfs",
+	"ping":     "use ocf:pacemaker:ping",
 }
 
 // absent reports one of them.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/internal/golden"
 )
 
@@ -48,7 +49,7 @@ func referenceParagraphs(t *testing.T) []string {
 	var b strings.Builder
 	err := template.Must(source.ParseFiles(source.Name())).Execute(&b, map[string]any{
 		"IdleOptions": idle, "AbsentQuorum": quorum, "AbsentBlocks": absentBlocks, "AbsentAgents": absentAgents,
-		"Agents": builtin, "Reserved": reservedInResource, "Operations": opNames, "Events": eventKinds,
+		"Agents": builtin, "Reserved": reservedInResource, "Operations": opNames, "Events": eventKinds, "Checks": check.Kinds(),
 		"Functions": sortedKeys(functions()), "Subjects": sortedKeys(subjects), "Comparisons": sortedKeys(typed),
 		"Dates": dateForms, "Lengths": lengthNames, "DateFields": specNames, "InsteadOfBundles": InsteadOfBundles,
 		"MaxNetworks": maxNetworks, "FenceTimeout": fencing.DefaultTimeout.Seconds(), "Control": control.DefaultConfig(""),
@@ -157,6 +158,12 @@ func TestReferencePage(t *testing.T) {
 // TestReferenceAgreesWithEachBlock: a table has the names that the decoder takes there, and no others.
 func TestReferenceAgreesWithEachBlock(t *testing.T) {
 	sets := map[string]map[string]valueKind{"options": optionKinds, `defaults "resource"`: metaKinds, `alert "script" "a" > meta`: setAlertMeta.known}
+	// A later table for a kind of check or resource has only what that kind adds.
+	adds := map[string]string{`resource "virtual_server" "r"`: `resource "systemd" "r" > unit = "u"`}
+	for _, kind := range check.Kinds() {
+		adds[`resource "vip" "r" > check "`+kind+`"`] = `resource "vip" "r" > check "tcp"`
+	}
+	describedAt := map[string][]string{}
 	for _, p := range referenceParagraphs(t) {
 		table := parseTable(t, p)
 		var described, known []string
@@ -169,6 +176,8 @@ func TestReferenceAgreesWithEachBlock(t *testing.T) {
 			}
 		}
 		for _, place := range table.places {
+			described = append(described, describedAt[adds[place]]...)
+			describedAt[place] = described
 			known = slices.Concat(known, namesAt(place), sortedKeys(sets[place]))
 			if sets[place] != nil {
 				described = append(described, "rule {}", "nvpair {}") // described once, under "Sets of values"

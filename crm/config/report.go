@@ -122,7 +122,7 @@ func lineAt(text []byte, at int) string {
 
 // details are blocks too small to name in a diagnostic: the block around them
 // says more.
-var details = map[string]bool{"op": true, "level": true, "recipient": true, "permission": true, "network": true, "check": true}
+var details = map[string]bool{"op": true, "level": true, "recipient": true, "permission": true, "network": true, "check": true, "server": true}
 
 // contextAt names the innermost block with a label around a place, or the
 // outermost block when none has.

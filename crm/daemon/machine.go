@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"context"
 	"sync"
 	"sync/atomic"
 
@@ -81,5 +82,20 @@ func (b *changeNotifier) notify() {
 	if b.ch != nil {
 		close(b.ch)
 		b.ch = nil
+	}
+}
+
+// await returns when the state fulfils a condition, or with the error of ctx.
+func (m *machine) await(ctx context.Context, holds func(*state.State) bool) error {
+	for {
+		changed := m.changes.wait()
+		if holds(m.State()) {
+			return nil
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
 	}
 }

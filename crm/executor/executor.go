@@ -289,6 +289,7 @@ func (e *Executor) request(op *state.Operation, spec agents.Spec, needsSecrets b
 	if err != nil {
 		return agents.Request{}, nil, err
 	}
+	delete(params, policy.CheckParameter)
 	meta := map[string]string{"on_node": e.cfg.Node, "on_node_uuid": e.cfg.Node}
 	for k, v := range a.Meta {
 		meta[k] = v

@@ -62,6 +62,10 @@ func (e *Executor) beat(name string, c *monitorSet, r *Recurring) {
 	ctx, cancel := context.WithCancel(c.ctx)
 	b := &recurringMonitor{cancel: cancel, now: make(chan string, 1)}
 	c.recurring[r] = b
+	if r.isCheck() {
+		e.wg.Go(func() { e.repeatCheck(ctx, name, r) })
+		return
+	}
 	e.wg.Go(func() {
 		tick := time.NewTicker(time.Duration(r.Op.Action.IntervalMS) * time.Millisecond)
 		defer tick.Stop()
@@ -73,7 +77,7 @@ func (e *Executor) beat(name string, c *monitorSet, r *Recurring) {
 			case <-tick.C:
 			case why = <-b.now:
 			}
-			e.checkInLane(ctx, name, func(ctx context.Context) { e.repeat(ctx, name, r, why) })
+			e.checkInLane(ctx, name, func(ctx context.Context) { e.reportChange(ctx, name, r, e.run(ctx, r.Op), why) })
 		}
 	})
 }
@@ -113,9 +117,8 @@ func (e *Executor) interrupt(op *state.Operation) {
 	}
 }
 
-// repeat runs a recurring monitor once more and reports a change.
-func (e *Executor) repeat(ctx context.Context, name string, r *Recurring, why string) {
-	res := e.run(ctx, r.Op)
+// reportChange reports the result of a recurring monitor if it differs from the last one.
+func (e *Executor) reportChange(ctx context.Context, name string, r *Recurring, res agents.Result, why string) {
 	if ctx.Err() != nil {
 		return
 	}

@@ -48,6 +48,8 @@ type Command struct {
 	Restart      *Restart      `json:"restart,omitempty"`
 	Cleanup      *Cleanup      `json:"cleanup,omitempty"`
 	Alerted      *Alerted      `json:"alerted,omitempty"`
+	SetVerdicts  *SetVerdicts  `json:"set-verdicts,omitempty"`
+	SetServer    *SetServer    `json:"set-server,omitempty"`
 
 	SetDraft *SetDraft `json:"set-draft,omitempty"`
 

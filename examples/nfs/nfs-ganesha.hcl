@@ -56,6 +56,8 @@ group "files" {
     op "start" { timeout = "100s" }
     op "stop" { timeout = "100s" }
     op "monitor" { interval = "10s" }
+    # A server that hangs still runs. This calls its null procedure on port 2049 (8.1).
+    check "exec" { command = "rpcinfo -T tcp -a 127.0.0.1.8.1 100003 4" }
   }
 
   # Last, so that no client is refused by a server that is not there yet.

@@ -14,7 +14,7 @@ import (
 
 // referring lists, by block type, the arguments that name objects other than nodes.
 var referring = map[string][]string{
-	"resource": {"with", "after"}, "group": {"with", "after"}, "clone": {"with", "after"}, "master": {"with", "after"},
+	"resource": {"with", "after", "servers"}, "group": {"with", "after"}, "clone": {"with", "after"}, "master": {"with", "after"},
 	"location": {"resource"}, "colocation": {"resource", "with"}, "order": {"first", "then"}, "ticket": {"resource"},
 	"set": {"resources"}, "spread": {"resources"}, "tag": {"members"}, "level": {"devices"},
 	"acl_user": {"roles"}, "acl_group": {"roles"}, "permission": {"reference"},

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Case is a resource and what the nodes that may run it say of it.
@@ -45,9 +46,10 @@ type Finding struct {
 	Nodes     []string
 	Text      string
 
-	everywhere bool   // a node that says so speaks for all
-	runs       bool   // it is a remark on a resource that the node could run
-	twice      string // the heading, where another resource has the same disk or unit
+	everywhere bool       // a node that says so speaks for all
+	runs       bool       // it is a remark on a resource that the node could run
+	twice      string     // the heading, where another resource has the same disk or unit
+	check      policy.Pos // of the health check that it is about
 }
 
 // String is "n1, n3: no secret …".

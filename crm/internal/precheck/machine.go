@@ -50,6 +50,9 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 	if q.Agent == whichDevices {
 		return m.devices(ctx, q.Params)
 	}
+	if q.Agent == runsChecks {
+		return tryChecks(ctx, q)
+	}
 	params, hidden, missing := m.reveal(q.Params)
 	if len(missing) > 0 {
 		return Answer{Missing: missing}

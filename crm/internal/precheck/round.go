@@ -22,6 +22,7 @@ type Round struct {
 	places map[string][]string // the nodes that may run a resource, by its configured name
 	state  *state.State
 	disks  disks
+	trials []trial
 }
 
 // Changes asks about all that is new between two configurations of a cluster: a resource,
@@ -66,20 +67,15 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 		c.More, c.InForce = unchanged[name], inForce[name]
 		c.Active, c.Settled = activeOn(st, name), len(r.cases) == 1
 	}
+	r.tryNewChecks(before, after)
 	return r
 }
 
 // activeOn are the nodes on which a primitive runs, by the last that was seen of it.
 func activeOn(st *state.State, primitive string) map[string]bool {
-	out := map[string]bool{}
-	for node, n := range st.Nodes {
-		for instance, h := range n.History {
-			last, _ := h.LastRecord(instance)
-			well := last.Status == policy.OpDone && slices.Contains([]agents.Code{agents.OK, agents.RunningMaster}, agents.Code(last.RC))
-			if state.BaseName(instance) == primitive && n.Phase == state.PhaseMember && n.MayRun(instance) && well {
-				out[node] = true
-			}
-		}
+	out := st.Instances(primitive)
+	for node := range out {
+		out[node] = true
 	}
 	return out
 }
@@ -130,6 +126,8 @@ func (r *Round) Take(node string, answers []Answer) {
 		case i >= len(answers):
 		case q.Agent == whichDevices:
 			r.disks.numbers[node] = answers[i].Devices
+		case q.Agent == runsChecks:
+			r.takeTrial(node, q, answers[i])
 		default:
 			r.cases[state.BaseName(q.Resource)].Answers[node] = answers[i]
 		}
@@ -150,7 +148,7 @@ func (r *Round) Findings(silent map[string]string) []Finding {
 			}
 		}
 	}
-	out := append(Judge(cases), r.disks.findings()...)
+	out := slices.Concat(Judge(cases), r.disks.findings(), r.failedTrials())
 	for _, node := range slices.Sorted(maps.Keys(silent)) {
 		if about := r.about(node); len(about) > 0 {
 			out = append(out, Finding{Nodes: []string{node}, Text: "not asked whether it could run " + some(about) + ": " + silent[node]})

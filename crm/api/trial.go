@@ -1,0 +1,124 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// CheckResult is what came back when a health check was run once.
+type CheckResult struct {
+	Resource string `json:"resource"`
+	Server   string `json:"server,omitempty"` // of a virtual server
+	Node     string `json:"node"`             // which asked
+	Result   string `json:"result"`           // CheckPassed, CheckFailed or CheckNotMade
+	Asked    string `json:"asked"`
+	Answer   string `json:"answer"`
+	TookMS   int64  `json:"took-ms"`
+}
+
+// The results of a health check.
+const (
+	CheckPassed  = "passed"
+	CheckFailed  = "failed"
+	CheckNotMade = "not made" // the question could not be put
+)
+
+// trial is a question to a node, and the results that it fills in.
+type trial struct {
+	resource, node, checks string
+	servers                []string // one for each target
+	targets                []check.Target
+}
+
+// postTrial runs the health checks of a resource and its parts once, where each runs. The
+// answers count for nothing.
+func (s *Server) postTrial(r *http.Request) (any, error) {
+	st, name := s.backend.State(), r.PathValue("rsc")
+	rsc := state.FindResource(st.Config.Policy, name)
+	if rsc == nil {
+		return nil, s.noResource(name)
+	}
+	var trials []trial
+	state.EachResource(&policy.Config{Resources: []policy.Resource{*rsc}}, func(part *policy.Resource) {
+		trials = append(trials, s.resourceTrials(st, part)...)
+		trials = append(trials, s.serverTrials(st, part)...)
+	})
+	if len(trials) == 0 {
+		return nil, errorf(NotApplicable, `%s has no check; add a block such as check "http" { port = 80 } to the resource`, name)
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), checkLimit)
+	defer cancel()
+	results := make([][]CheckResult, len(trials))
+	var asked sync.WaitGroup
+	for i, t := range trials {
+		asked.Go(func() { results[i] = s.try(ctx, t) })
+	}
+	asked.Wait()
+	all := []CheckResult{}
+	for _, list := range results {
+		all = append(all, list...)
+	}
+	return all, nil
+}
+
+// resourceTrials are the checks of a primitive on each node that runs it, or here if none does.
+func (s *Server) resourceTrials(st *state.State, r *policy.Resource) []trial {
+	on := precheck.ChecksOn(st, r)
+	if len(st.Instances(r.ID)) == 0 {
+		for _, op := range r.Operations.List {
+			if op.Check() != "" && op.Role() == "" {
+				on[s.backend.Self()] = append(on[s.backend.Self()], op)
+			}
+		}
+	}
+	var trials []trial
+	for _, node := range sortedKeys(on) {
+		for _, op := range on[node] {
+			trials = append(trials, trial{resource: r.ID, node: node, checks: op.Check(), servers: []string{""}, targets: []check.Target{{}}})
+		}
+	}
+	return trials
+}
+
+func (s *Server) try(ctx context.Context, t trial) []CheckResult {
+	question := precheck.Trial(t.resource, t.checks, t.targets...)
+	answers, err := s.backend.Check(ctx, t.node, []precheck.Question{question}, checkLimit-checkSpare)
+	if err != nil || len(answers) != 1 || len(answers[0].Checks) < len(t.servers) {
+		why := "it does not know such a check"
+		if err != nil {
+			why = whySilent(err)
+		}
+		return []CheckResult{{Resource: t.resource, Node: t.node, Result: CheckNotMade, Asked: "node " + t.node, Answer: why}}
+	}
+	var out []CheckResult
+	for i, a := range answers[0].Checks {
+		result := CheckFailed
+		if a.OK {
+			result = CheckPassed
+		} else if a.Unable {
+			result = CheckNotMade
+		}
+		out = append(out, CheckResult{
+			Resource: t.resource, Server: t.servers[i*len(t.servers)/len(answers[0].Checks)], Node: t.node,
+			Result: result, Asked: a.Asked, Answer: a.Text, TookMS: a.Took.Round(time.Millisecond).Milliseconds(),
+		})
+	}
+	return out
+}
+
+// RunChecks runs the health checks of a resource once.
+func (c *Client) RunChecks(ctx context.Context, resource string) ([]CheckResult, error) {
+	list, err := call[[]CheckResult](ctx, c, http.MethodPost, "checks/"+url.PathEscape(resource), nil)
+	if err != nil {
+		return nil, err
+	}
+	return *list, nil
+}

@@ -1,0 +1,107 @@
+// Package lb reads the virtual servers out of the cluster's state, in the terms of their agent.
+//
+// The director and the API use the same functions, so what 'crm lb' shows on any node is what the
+// director goes by.
+package lb
+
+import (
+	"net/netip"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// View is the cluster at one moment.
+type View struct {
+	State     *state.State
+	Addresses map[string][]string // of the members, as HOST:PORT
+	Now       time.Time
+}
+
+// Params returns the parameters of a virtual server, or nil for another resource.
+func Params(r *policy.Resource) map[string]string {
+	if r == nil || r.Class != agents.BuiltIn || r.Type != state.VirtualServerType {
+		return nil
+	}
+	params := map[string]string{}
+	for _, set := range r.Params {
+		for _, p := range set.Pairs {
+			if len(set.Rules) == 0 {
+				params[p.Name] = p.Value
+			}
+		}
+	}
+	return params
+}
+
+// Service returns what a resource balances. ok is false if it is no valid virtual server.
+func Service(r *policy.Resource) (s balance.Service, ok bool) {
+	params := Params(r)
+	if params == nil {
+		return s, false
+	}
+	s, problems := balance.Parse(params)
+	return s, len(problems) == 0
+}
+
+// Instances are the nodes on which a clone runs, each at its address on the first network.
+func (v View) Instances(clone string) []balance.Server {
+	r := state.FindResource(v.State.Config.Policy, clone)
+	if r == nil {
+		return nil
+	}
+	var servers []balance.Server
+	for _, node := range v.State.ServingNodes(r) {
+		for _, text := range v.Addresses[node] {
+			if at, err := netip.ParseAddrPort(text); err == nil {
+				servers = append(servers, balance.Server{Name: node, Address: at.Addr(), Weight: 1})
+				break
+			}
+		}
+	}
+	return servers
+}
+
+// Settings are the drains and weights of a virtual server. A node on which its clone is being
+// stopped counts as drained: it gets no new connections, and may finish those that it has.
+func (v View) Settings(resource string) map[string]balance.Setting {
+	out := map[string]balance.Setting{}
+	for name, set := range v.State.Settings.Servers[resource] {
+		s := balance.Setting{Drained: set.Drain.Holds(v.Now)}
+		if set.Weight.On {
+			s.Weight = &set.Weight.Value
+		}
+		out[name] = s
+	}
+	c := v.State.Config.Policy
+	parts := state.Descendants(state.FindResource(c, Params(state.FindResource(c, resource))["servers"]))
+	for _, op := range v.State.Pending {
+		if op.Action.Task == policy.TaskStop && parts[state.BaseName(op.Action.HistoryID)] {
+			out[op.Node] = balance.Setting{Drained: true, Weight: out[op.Node].Weight}
+		}
+	}
+	return out
+}
+
+// Verdicts are those of the log on the servers of a virtual server.
+func (v View) Verdicts(resource string) map[string]balance.Verdict {
+	out := map[string]balance.Verdict{}
+	for name, verdict := range v.State.Verdicts[resource] {
+		out[name] = balance.Verdict(verdict)
+	}
+	return out
+}
+
+// Members are the servers of a service now.
+func (v View) Members(s balance.Service) []balance.Server { return s.Members(v.Instances(s.Clone)) }
+
+// Director is the node that runs a virtual server, or "".
+func (v View) Director(resource string) (director string) {
+	for node := range v.State.Instances(resource) {
+		director = max(director, node)
+	}
+	return director
+}
