@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -65,7 +66,7 @@ func (a *App) usePreferences() {
 		text, _ := readFile(preferencesFile()) // most users have none
 		for i, line := range strings.Split(string(asWritten(text)), "\n") {
 			name, value, _ := strings.Cut(line, "=")
-			if name, value = strings.ToLower(strings.TrimSpace(name)), strings.TrimSpace(value); name == "" || name[0] == '#' {
+			if name, value = strings.ToLower(strings.TrimSpace(name)), preferenceValue(value); name == "" || name[0] == '#' {
 				continue
 			}
 			if name, err := checkPreference(name, value); err != nil {
@@ -78,6 +79,17 @@ func (a *App) usePreferences() {
 	if output := a.preferred["output"]; output == "plain" || output == "color-always" {
 		a.Color, a.ErrColor = output != "plain", output != "plain"
 	}
+}
+
+// preferenceValue is a value of the file without its quotes, or without a comment behind it.
+func preferenceValue(text string) string {
+	text = strings.TrimSpace(text)
+	if quoted, err := strconv.QuotedPrefix(text); err == nil {
+		text, _ = strconv.Unquote(quoted) // QuotedPrefix has checked it
+		return text
+	}
+	text, _, _ = strings.Cut(text, " #")
+	return strings.TrimSpace(text)
 }
 
 // useWaitPreference applies to a command that has neither -w nor --no-wait.
@@ -96,7 +108,7 @@ func (a *App) useWaitPreference(root *cobra.Command) {
 func (a *App) savePreferences() error {
 	file, text := preferencesFile(), ""
 	for _, name := range slices.Sorted(maps.Keys(a.preferred)) {
-		text += name + " = " + a.preferred[name] + "\n"
+		text += name + " = " + strconv.Quote(a.preferred[name]) + "\n"
 	}
 	var err error
 	switch {

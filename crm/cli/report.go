@@ -114,7 +114,7 @@ func tarball(folder string, files map[string][]byte) ([]byte, error) {
 	}
 	var out bytes.Buffer
 	packer := gzip.NewWriter(&out)
-	w, now := tar.NewWriter(packer), time.Now()
+	w, now := tar.NewWriter(packer), time.Now().Truncate(time.Second) // tar rounds, and would warn of the future
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		// Parts of a name come from other nodes, and must not lead out of the folder.
 		head := &tar.Header{Name: folder + path.Clean("/"+name), Mode: 0o600, Size: int64(len(files[name])), ModTime: now}
