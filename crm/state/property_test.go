@@ -24,7 +24,9 @@ func anyCommand(t *rapid.T, s *State) Command {
 		boot, incarnation = n.Boot, n.Incarnation
 	}
 	c := Command{At: s.Clock + int64(rapid.IntRange(0, 500).Draw(t, "later"))}
-	switch rapid.IntRange(0, 28).Draw(t, "what") {
+	switch rapid.IntRange(0, 29).Draw(t, "what") {
+	case 28:
+		c.Survived = &Survived{Node: node, Boot: boot}
 	case 26:
 		c.SetVerdicts = &SetVerdicts{Resource: rsc, Node: node, Verdicts: map[string]Verdict{"s": {Good: rapid.Bool().Draw(t, "good"), Since: c.At}}}
 	case 27:
@@ -110,7 +112,7 @@ func anyCommand(t *rapid.T, s *State) Command {
 			c.SetAttribute.Node, c.SetAttribute.Resource = "", rsc
 		}
 		c.SetAttribute.Delete = rapid.Bool().Draw(t, "removed")
-	case 28:
+	case 29:
 		text := DraftText{Documents: []Document{{Name: "a.hcl", Text: "# " + node}}}
 		c.SetDraft = &SetDraft{Name: rsc, Seen: s.Drafts[rsc].Revision, Delete: rapid.Bool().Draw(t, "deleted"), DraftText: text}
 	case 23:
