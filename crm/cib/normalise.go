@@ -1,8 +1,10 @@
 package cib
 
 import (
+	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -114,7 +116,14 @@ func olderThan3(schema string) bool {
 
 // fromSchema2 translates spellings that schema 3.0 removed.
 func fromSchema2(c *policy.Config) {
-	renameOptions(c.Options, func(name string) string { return strings.ReplaceAll(name, "_", "-") })
+	renameOptions(c.Options, func(name string) string {
+		// Agents keep attributes of their own among the options, and read them by their exact names.
+		moved := []string{"default-resource-stickiness", "is-managed-default", "default-action-timeout"}
+		if dashed := strings.ReplaceAll(name, "_", "-"); config.IsOption(dashed) || slices.Contains(moved, dashed) {
+			return dashed
+		}
+		return name
+	})
 	for i := range c.Nodes {
 		if strings.EqualFold(c.Nodes[i].Type, "normal") {
 			c.Nodes[i].Type = "member"

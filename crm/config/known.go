@@ -142,3 +142,9 @@ func (d *decoder) notOneOf(s scalar, name string, words []string) {
 	}
 	d.unfit(s, s.rng, "Wrong value", "%s = %q: it must be one of %s.%s", name, s.text, listed(words), didYouMean(s.text, words))
 }
+
+// IsOption reports whether a name is that of a cluster option.
+func IsOption(name string) bool {
+	_, known := optionKinds[name]
+	return known
+}

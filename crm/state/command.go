@@ -52,6 +52,8 @@ type Command struct {
 	SetServer    *SetServer    `json:"set-server,omitempty"`
 	Survived     *Survived     `json:"survived,omitempty"`
 
+	SetDraft *SetDraft `json:"set-draft,omitempty"`
+
 	ForgetFencings *ForgetFencings `json:"forget-fencings,omitempty"`
 
 	Recovered     *Recovered     `json:"recovered,omitempty"`
