@@ -121,9 +121,15 @@ func TestNewFieldsAreOmittedWhenEmpty(t *testing.T) {
 func TestNewAgentsNeedANewFormat(t *testing.T) {
 	for agent, refused := range map[string]bool{
 		"lsb:nginx": true, "service:nginx": true, "holdfast:postgres": true, "holdfast:mariadb": true, "holdfast:vip": false, "ocf:pgsql": false,
+		"holdfast:virtual_server": true, "holdfast:vip ip": false, "holdfast:vip routes": true, "ocf:IPaddr2 mac": false, "systemd:nginx check": true,
 	} {
 		class, name, _ := strings.Cut(agent, ":")
-		config := SetConfig{Policy: &policy.Config{Resources: []policy.Resource{{Class: class, Type: name}}}}
+		name, with, _ := strings.Cut(name, " ")
+		r := policy.Resource{Class: class, Type: name, Params: []policy.NVSet{{Pairs: []policy.Pair{{Name: with, Value: "x"}}}}}
+		if with == "check" {
+			r.Operations.List = []policy.Op{{Name: policy.TaskMonitor, Params: []policy.NVSet{{Pairs: []policy.Pair{{Name: policy.CheckParameter, Value: "http"}}}}}}
+		}
+		config := SetConfig{Policy: &policy.Config{Resources: []policy.Resource{r}}}
 		for _, c := range []Command{{SetConfig: &config}, {RestoreBackup: &RestoreBackup{Config: config}}} {
 			if _, err := c.EncodeFor(releasedFormat); (err != nil) != refused {
 				t.Errorf("%s: error %v, want a refusal: %v", agent, err, refused)
