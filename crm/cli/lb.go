@@ -78,6 +78,9 @@ func virtualServerText(vs api.VirtualServer, now time.Time) string {
 			balance.Keep: "go to those that failed last", balance.Sorry: "go to the sorry server", balance.Refuse: "are refused",
 		}[vs.Fallback] + "\n"
 	}
+	if vs.Damage != "" {
+		text += "  " + vs.Damage + ", and is left alone\n"
+	}
 	if vs.Silent != "" {
 		text += "  " + vs.Director + " did not count the connections: " + vs.Silent + "\n"
 	}
