@@ -31,7 +31,13 @@
 // A primary that died may have transactions in its binary log that no replica confirmed. It waits
 // until another one has taken over, and then starts with --init-rpl-role=SLAVE, by which the server
 // removes them. Data that went another way all the same is copied anew, if the parameter return
-// says so. An empty data folder is filled by a copy. Another database is never touched.
+// says so. An empty data folder is filled by a copy. Another database is never touched, and neither is a
+// folder that the agent has never seen with the identifier of this one.
+//
+// # The first primary
+//
+// Without a record, a node gets a promotion score only if all others are known to have no data, or the
+// parameter first names it.
 //
 // What is assumed of MariaDB is in its documentation, versions 10.6 to 11.8: "Semisynchronous
 // Replication" with "Relay Log Durability", "Global Transaction ID", mariadbd options, mariadb-dump.

@@ -136,6 +136,8 @@ func TestAPairInTrouble(t *testing.T) {
 
 	first.does(t, one, agents.Start, agents.OK, "")
 	watch(first, one)
+	first.does(t, one, agents.Promote, agents.ErrGeneric, "not known whether there is a database on n2")
+	second.does(t, two, agents.Monitor, agents.NotRunning, "")
 	first.does(t, one, agents.Promote, agents.OK, "")
 	tell(first, one, "CREATE USER replicator@'%' IDENTIFIED BY 'old'", "GRANT ALL ON *.* TO replicator@'%'", "CREATE DATABASE shop")
 	second.does(t, two, agents.Start, agents.OK, "copied from n1")
@@ -241,4 +243,41 @@ func TestAnOldCopyIsNoPrimary(t *testing.T) {
 		t.Fatal(err)
 	}
 	a.does(t, req, agents.Promote, agents.OK, "")
+}
+
+// Another node became the first primary while this one's data was in use by a server outside the
+// cluster. That data was never replicated, so return = "copy" does not replace it.
+func TestUnreplicatedDataIsKept(t *testing.T) {
+	p := newPlace(t)
+	all := cluster(2)
+	a := New(Config{RunDir: filepath.Join(p.dir, "run"), Cluster: all})
+	req := p.request(t)
+	req.Params["return"] = Copy
+	t.Cleanup(func() {
+		req.Action = agents.Stop
+		a.Run(context.Background(), req)
+	})
+	if err := a.write(t.Context(), settings{name: req.Resource}, Record{Primary: "n2", System: "other"}); err != nil {
+		t.Fatal(err)
+	}
+	a.holds.Of(req.Resource).view.stray("another server had the data", false)
+	req.Action = agents.Start
+	if r := a.Run(t.Context(), req); r.Code != agents.OK || r.Reason != "" {
+		t.Fatalf("the server did not start on its own data: %s", r)
+	}
+
+	// A promotion does not wait for a server that refuses the account. This node's own one stands in for it.
+	all.nodes[1].Address = all.nodes[0].Address
+	all.nodes = append(all.nodes, Node{Name: "n3"})
+	if err := all.SetAttribute(t.Context(), "n2", req.Resource+"-server", "run"); err != nil {
+		t.Fatal(err)
+	}
+	with := []string{run("n1", all.Attribute("n1", req.Resource+"-server")), run("n2", "run")}
+	if err := a.write(t.Context(), settings{name: req.Resource}, Record{Primary: "n3", System: "other", With: with, Whole: true}); err != nil {
+		t.Fatal(err)
+	}
+	req.Action = agents.Promote
+	if r := a.Run(t.Context(), req); r.Status != agents.Done || !strings.Contains(r.Reason, "the server on n2 does not say what it has") {
+		t.Errorf("promote: %s", r)
+	}
 }

@@ -20,6 +20,7 @@ func (a *Agent) start(ctx context.Context, op operation) error {
 	if a.cfg.Cluster == nil {
 		return errors.New("there is no cluster to ask")
 	}
+	a.tellData(ctx, op)
 	if pid, err := a.look(op.s); err != nil || pid == 0 {
 		if err := a.validate(ctx, op); replicated.Refused(err) {
 			return err
@@ -83,6 +84,7 @@ func (a *Agent) ended(ctx context.Context, op operation) error {
 
 // monitor tells the role.
 func (a *Agent) monitor(ctx context.Context, op operation) error {
+	a.tellData(ctx, op) // a probe also reaches the nodes that start no instance
 	if j := op.hold.jobs.Current(); j != nil {
 		if !j.Ended() {
 			return replicated.Says(agents.Degraded, "%s", j.Doing())
@@ -215,7 +217,7 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 		}
 	}
 	if out, err := o.Tell(ctx, s.program("mariadbd"), "--defaults-file="+s.configFile(), "--print-defaults"); err == nil && onlyLocal(out) {
-		return replicated.Says(agents.OK, "replicas on other nodes can not reach this server: write bind-address = 0.0.0.0 into %s", s.configFile())
+		return replicated.Says(agents.OK, "replicas on other nodes can not reach this server: set bind-address = 0.0.0.0 in the section [mysqld] where it is set now, in %s or a file that it includes (on Debian mariadb.conf.d/50-server.cnf)", s.configFile())
 	}
 	return nil
 }

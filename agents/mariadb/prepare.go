@@ -42,7 +42,7 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 	if err := a.awaitData(ctx, op, j); err != nil {
 		return err
 	}
-	if !hasData(op.s.data) || op.hold.view.needsCopy() && op.s.returns == Copy {
+	if !hasData(op.s.data) || op.hold.view.needsCopy() && op.s.returns == Copy && a.irreplaceable(op) == "" {
 		if err := a.fill(ctx, op, j); err != nil {
 			return err
 		}
@@ -142,7 +142,7 @@ func (a *Agent) awaitReady(ctx context.Context, op operation, ended <-chan error
 		}
 		select {
 		case err := <-ended:
-			return fmt.Errorf("the server ended at once (%v): %s", err, a.lastWords(op.s))
+			return replicated.EndedAtOnce(err, a.lastWords(op.s))
 		case <-time.After(wait):
 		case <-ctx.Done():
 			return ctx.Err()
@@ -192,7 +192,11 @@ func (a *Agent) primary(ctx context.Context, op operation) (Node, error) {
 // fill copies the primary's data into an empty folder, when there is a primary.
 func (a *Agent) fill(ctx context.Context, op operation, j *job) error {
 	for {
+		a.tellData(ctx, op)
 		n, err := a.primary(ctx, op)
+		if why := a.irreplaceable(op); err == nil && why != "" && hasData(op.s.data) { // somebody has put a database there meanwhile
+			err = errors.New(why)
+		}
 		if err == nil {
 			return a.copyFrom(ctx, op, j, n)
 		}

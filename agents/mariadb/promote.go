@@ -66,6 +66,7 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 		return err
 	}
 	op.hold.view.behind.is("")
+	a.markMember(ctx, op, c)
 	return errors.Join(a.score(ctx, op, "1000"), a.serves(ctx, op, true))
 }
 
@@ -120,7 +121,7 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, rec Record
 		if all, err = a.askAll(ctx, op, c, rec, asked); err == nil || !must {
 			break
 		}
-		if replicated.Pause(ctx, 50*time.Millisecond) != nil {
+		if refused(err) || replicated.Pause(ctx, 50*time.Millisecond) != nil { // a refused account does not pass by itself
 			return false, err
 		}
 	}
@@ -169,8 +170,8 @@ func (a *Agent) witnesses(op operation, rec Record) (runs []string, must bool, e
 		return nil, false, errors.New(why)
 	}
 	switch {
-	case rec.Primary == "" && op.s.first != "" && op.s.first != op.Node:
-		return nil, false, fmt.Errorf("the first primary is to be %s", op.s.first)
+	case rec.Primary == "" && a.notFirst(op) != "":
+		return nil, false, errors.New(a.notFirst(op))
 	case rec.Primary == "" || rec.Primary == op.Node:
 		return a.runs(op), false, nil
 	case !rec.Whole:
@@ -182,6 +183,18 @@ func (a *Agent) witnesses(op operation, rec Record) (runs []string, must bool, e
 	}
 	return slices.DeleteFunc(slices.Clone(rec.With), func(r string) bool { return r == own }), true, nil
 }
+
+// silentError says that a node's server did not answer, and why.
+type silentError struct {
+	node  string
+	cause error
+}
+
+func (e silentError) Error() string {
+	return fmt.Sprintf("the server on %s does not say what it has: %s", e.node, inWords(e.cause))
+}
+
+func (e silentError) Unwrap() error { return e.cause }
 
 // askAll asks servers at the same time. The error is about one that did not answer, or has
 // another database.
@@ -207,7 +220,7 @@ func (a *Agent) askAll(ctx context.Context, op operation, c session, rec Record,
 			p, err := op.s.ask(short, n)
 			switch {
 			case err != nil:
-				err = fmt.Errorf("the server on %s does not say what it has: %s", n.Name, inWords(err))
+				err = silentError{n.Name, err}
 			case p.system != system || system == "":
 				err = fmt.Errorf("%s and %s have different databases: say which one counts, as in first = %q, and empty the folder of the other", op.Node, n.Name, op.Node)
 			case !p.replica && rec.Primary != op.Node:

@@ -48,6 +48,9 @@ func (a *Agent) record(s settings) (Record, error) {
 }
 
 func (a *Agent) write(ctx context.Context, s settings, r Record) error {
+	if err := replicated.Mention(ctx, a.cfg.Cluster, "", knownDatabase(r.System), s.name); err != nil {
+		return err
+	}
 	return replicated.Write(ctx, a.cfg.Cluster, "mariadb-"+s.name, r)
 }
 

@@ -90,6 +90,7 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 		return err
 	}
 	v.agent.survey(v.op)
+	v.agent.markMember(ctx, v.op, *v.conn)
 	if replica {
 		err := v.agent.follow(ctx, v.op, *v.conn, tell)
 		if err != nil {
@@ -256,7 +257,11 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(s
 	}
 	rec, err := a.record(op.s)
 	if err != nil || rec.Primary == "" || rec.Primary == op.Node {
-		op.hold.view.behind.is(a.void(rec, op))
+		why := a.void(rec, op)
+		if rec.Primary == "" && op.s.first == "" {
+			why = a.notFirst(op)
+		}
+		op.hold.view.behind.is(why)
 		return err
 	}
 	n, known := replicated.Find(a.cfg.Cluster, rec.Primary)
@@ -369,7 +374,7 @@ func (a *Agent) merit(rec Record, op operation) string {
 		return "900"
 	case slices.Contains(rec.With, a.own(op)) && a.replaceable(rec, op):
 		return "800"
-	case rec.Primary == "" && (op.s.first == "" || op.s.first == op.Node):
+	case rec.Primary == "" && a.notFirst(op) == "":
 		return "10"
 	}
 	return ""

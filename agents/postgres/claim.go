@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
@@ -83,4 +84,37 @@ func (c session) enforceSettings(ctx context.Context, op operation, name string)
 	}
 	_, err = c.rows(ctx, "SELECT pg_reload_conf()")
 	return err
+}
+
+// tellData lets the others know whether this node has data, for as long as there is no record.
+func (a *Agent) tellData(ctx context.Context, op operation) {
+	if a.cfg.Cluster == nil {
+		return
+	}
+	if rec, err := a.record(op.s); err != nil || rec.Primary != "" {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	if err := replicated.TellData(ctx, a.cfg.Cluster, op.Node, op.s.name, hasData(op.s.data)); err != nil {
+		op.log.Debug("the others do not know whether this node has data", "error", err) // so they wait
+	}
+}
+
+// notFirst is why this node may not be promoted while there is no record, or "". If the cluster has
+// replicated this folder before, an operator has deleted the record to let the remaining replicas go on.
+func (a *Agent) notFirst(op operation) string {
+	system := replicated.MemberOf(op.s.data)
+	if op.s.first == "" && system != "" && a.cfg.Cluster.Attribute("", lastName(system)) != "" {
+		return ""
+	}
+	return replicated.NotFirst(a.cfg.Cluster, op.Node, op.s.name, op.s.first)
+}
+
+// markMember notes in the data folder that the cluster replicates it. A failure, as on a full disk, only
+// keeps the folder from being replaced.
+func markMember(op operation, system string) {
+	if err := replicated.MarkMember(op.s.data, system, op.s.user); err != nil {
+		op.log.Debug("the data is not marked as replicated", "error", err)
+	}
 }

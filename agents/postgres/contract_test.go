@@ -25,7 +25,7 @@ func TestContract(t *testing.T) {
 			if out, err := exec.Command("cp", "-a", req.Params["data"], data).CombinedOutput(); err != nil {
 				t.Fatalf("%v: %s", err, out)
 			}
-			req.Params["data"], req.Params["port"] = data, freePort(t)
+			req.Params["data"], req.Params["port"], req.Params["first"] = data, freePort(t), "n1"
 			return req
 		},
 		Break: func(t *testing.T, req agents.Request) {

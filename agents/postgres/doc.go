@@ -32,7 +32,13 @@
 // (pg_rewind), or copied anew (pg_basebackup), as the parameter return says. An empty data
 // folder is filled by a copy. Both go on in the background while the cluster takes the
 // instance for a started replica: a copy of hours must not hold up a failover between the others.
-// Another database, one with another system identifier, is never touched.
+// Another database, one with another system identifier, is never touched. Neither is a folder
+// that has never been the cluster's primary or followed it: cloned machines share the identifier.
+//
+// # The first primary
+//
+// Without a record, a node gets a promotion score only if all others are known to have no data, or the
+// parameter first names it.
 //
 // What is assumed of PostgreSQL is in its documentation, versions 13 to 18: "High
 // Availability, Load Balancing, and Replication", "Streaming Replication Protocol",

@@ -31,6 +31,7 @@ type replica struct {
 	name    string
 	flushed position
 	healthy bool // it streams, and has answered a moment ago
+	paused  bool // it receives, and does not replay
 }
 
 // step is one thing to do; the rest is seen when it is done. Without any field all is well.

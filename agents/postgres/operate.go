@@ -19,6 +19,7 @@ func (a *Agent) start(ctx context.Context, op operation) error {
 	if a.cfg.Cluster == nil {
 		return errors.New("there is no cluster to ask")
 	}
+	a.tellData(ctx, op)
 	if r, err := look(op.s.data); err != nil || r == nil {
 		if err := a.validate(ctx, op); replicated.Refused(err) {
 			return err
@@ -74,7 +75,7 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 		return err
 	}
 	if a.cfg.Cluster != nil {
-		if err := errors.Join(a.score(ctx, op, ""), a.serves(ctx, op, false)); err != nil {
+		if err := errors.Join(a.score(ctx, op, ""), a.serves(ctx, op, false), a.tellPaused(ctx, op, false)); err != nil {
 			op.log.Debug("the promotion score stays", "error", err) // a node that is stopped is not promoted either way
 		}
 	}
@@ -83,6 +84,7 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 
 // monitor tells the role.
 func (a *Agent) monitor(ctx context.Context, op operation) error {
+	a.tellData(ctx, op) // a probe also reaches the nodes that start no instance
 	if j := op.hold.jobs.Current(); j != nil {
 		select {
 		case <-j.Done():
@@ -135,6 +137,9 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	}
 	if why := c.configError(ctx); why != "" {
 		return replicated.Says(agents.Degraded, "%s", why)
+	}
+	if c.paused(ctx) {
+		return replicated.Says(agents.Degraded, "%s", pausedReplay)
 	}
 	if void != "" {
 		return replicated.Says(agents.Degraded, "this replica may not become primary: %s", void)

@@ -94,7 +94,7 @@ func (a *Agent) awaitReady(ctx context.Context, op operation, ended <-chan error
 			if strings.HasPrefix(words, "requested timeline") { // it followed somebody who went another way
 				op.hold.view.stray(words, true)
 			}
-			return fmt.Errorf("the server ended at once (%v): %s", err, words)
+			return replicated.EndedAtOnce(err, words)
 		case <-time.After(wait):
 		case <-ctx.Done():
 			return ctx.Err()
@@ -181,6 +181,7 @@ func settingIn(path, name string, depth int) string {
 // prepare makes the data such that the server can follow the primary.
 func (a *Agent) prepare(ctx context.Context, op operation, j *job) error {
 	for tries := 0; ; tries++ {
+		a.tellData(ctx, op)
 		empty := !hasData(op.s.data)
 		if !empty && isFile(rewindMark(op.s.data)) {
 			if op.s.returns != Copy {
@@ -274,6 +275,9 @@ func (a *Agent) rejoin(ctx context.Context, op operation, j *job, rec Record, c 
 	fits, err := a.fits(ctx, op, n, p, c)
 	if err != nil || fits {
 		return true, err
+	}
+	if why := replicated.Irreplaceable(op.s.data, p.system, n.Name); why != "" {
+		return true, errors.New(why)
 	}
 	if op.hold.view.needsCopy() {
 		if op.s.returns != Copy {

@@ -94,9 +94,9 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, r *running
 		_ = a.score(ctx, op, "")
 		return fmt.Errorf("this replica may lack what was committed on %s; %s", rec.Primary, others(rec))
 	}
-	if rec.Primary == "" && op.s.first != "" && op.s.first != op.Node {
+	if why := a.notFirst(op); rec.Primary == "" && why != "" {
 		_ = a.score(ctx, op, "")
-		return fmt.Errorf("the first primary is to be %s", op.s.first)
+		return errors.New(why)
 	}
 	mine, err := c.position(ctx)
 	if err != nil {

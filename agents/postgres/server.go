@@ -137,17 +137,21 @@ func forgetOld(data string) error {
 func end(ctx context.Context, data string, grace time.Duration) error {
 	hurry := time.Now().Add(grace)
 	var asked, pressed bool
+	unit, pid := "", 0
 	for pause := 2 * time.Millisecond; ; pause = min(pause*3/2, 50*time.Millisecond) {
 		r, err := look(data)
 		if err == nil && r == nil {
 			r, err = young(data)
+		}
+		if err == nil && r == nil && unit != "" {
+			awaitUnit(ctx, unit, pid, min(unitPatience, grace/6))
 		}
 		if err != nil || r == nil {
 			return err
 		}
 		switch {
 		case !asked:
-			asked = true
+			asked, unit, pid = true, foreignUnit(r.pid), r.pid
 			err = syscall.Kill(r.pid, syscall.SIGINT) // "fast": clients are sent away, replicas get the rest
 		case !pressed && time.Now().After(hurry):
 			pressed = true

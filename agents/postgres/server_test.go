@@ -145,6 +145,9 @@ func newTown(t *testing.T) *town {
 		t.Cleanup(func() { w.run(n, agents.Stop) })
 	}
 	w.initialise("n1")
+	for _, n := range names { // the cluster probes before it starts anything
+		w.code(n, agents.NotRunning)
+	}
 	return w
 }
 

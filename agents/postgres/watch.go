@@ -112,6 +112,7 @@ func (a *Agent) lead(ctx context.Context, op operation, c session, r *running) (
 	if err != nil {
 		return false, err
 	}
+	markMember(op, v.system)
 	do := next(v)
 	switch {
 	case do.write != nil:
@@ -196,8 +197,12 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 			return v, err
 		}
 		silence := op.hold.view.heard(row[0], row[3], now)
-		v.replicas = append(v.replicas, replica{name: row[0], flushed: flushed, healthy: row[1] == "streaming" && silence < op.s.syncTimeout && row[4] == "f"}) // one that is ahead has other data
+		v.replicas = append(v.replicas, replica{
+			name: row[0], flushed: flushed, paused: a.cfg.Cluster.Attribute(row[0], pausedAttribute(op.s)) != "",
+			healthy: row[1] == "streaming" && silence < op.s.syncTimeout && row[4] == "f", // one that is ahead has other data
+		})
 	}
+	passOverPaused(v.replicas)
 	return v, nil
 }
 
@@ -211,10 +216,11 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 		return err
 	}
 	score, err := a.merit(ctx, op, c, rec)
-	if err := errors.Join(err, a.score(ctx, op, score), a.serves(ctx, op, true)); err != nil {
+	paused := c.paused(ctx)
+	if err := errors.Join(err, a.score(ctx, op, score), a.serves(ctx, op, !paused), a.tellPaused(ctx, op, paused)); err != nil {
 		return err
 	}
-	rows, err := c.rows(ctx, "SELECT greatest(pg_wal_lsn_diff(latest_end_lsn, pg_last_wal_replay_lsn()), 0)::bigint, pid FROM pg_stat_wal_receiver WHERE status = 'streaming'")
+	rows, err := c.rows(ctx, "SELECT greatest(pg_wal_lsn_diff(latest_end_lsn, pg_last_wal_replay_lsn()), 0)::bigint, pid, received_tli FROM pg_stat_wal_receiver WHERE status = 'streaming'")
 	if err != nil {
 		return err
 	}
@@ -223,6 +229,9 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 		receiver = rows[0][1]
 		if lag, err := strconv.ParseUint(rows[0][0], 10, 64); err == nil {
 			op.hold.view.behind(lag, time.Now())
+		}
+		if rows[0][2] == strconv.FormatUint(rec.Timeline, 10) { // data that went another way never reaches the primary's timeline
+			markMember(op, rec.System)
 		}
 	}
 	if op.hold.view.silent(receiver, time.Now()) < 3*time.Second || op.hold.view.lost() {
@@ -247,6 +256,9 @@ func (a *Agent) merit(ctx context.Context, op operation, c session, rec Record) 
 			return "", err
 		}
 		void = a.void(op, rec, mine)
+	}
+	if rec.Primary == "" && op.s.first == "" {
+		void = a.notFirst(op)
 	}
 	op.hold.view.forfeit(void)
 	switch {

@@ -103,3 +103,12 @@ func (o Owner) Launch(log, server string, args ...string) (ended <-chan error, e
 	go func() { done <- c.Wait() }()
 	return done, nil
 }
+
+// EndedAtOnce is the failure of a start whose server did not stay. how is what [Owner.Launch] told of
+// its end; a server that ends without an error was asked to.
+func EndedAtOnce(how error, lastWords string) error {
+	if how == nil {
+		return errors.New("another program shut the server down as it started: is a systemd unit or a script still in charge of it?")
+	}
+	return fmt.Errorf("the server ended at once (%w): %s", how, lastWords)
+}

@@ -1,0 +1,42 @@
+package replicated
+
+import (
+	"context"
+	"strings"
+	"testing"
+)
+
+// threeNodes is a cluster that keeps attributes by node and name.
+type threeNodes map[string]string
+
+func (threeNodes) Nodes() []Node { return []Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}} }
+
+func (c threeNodes) Attribute(node, name string) string { return c[node+"/"+name] }
+
+func (c threeNodes) SetAttribute(_ context.Context, node, name, value string) error {
+	c[node+"/"+name] = value
+	return nil
+}
+
+func TestWhoMayBeFirst(t *testing.T) {
+	for _, x := range []struct {
+		data        map[string]bool
+		first, want string
+	}{
+		{map[string]bool{"n1": true, "n2": false, "n3": false}, "", ""},
+		{map[string]bool{"n1": true, "n2": false}, "", "not known whether there is a database on n3"},
+		{map[string]bool{"n1": true, "n2": true}, "", "also a database on n2"},
+		{map[string]bool{"n1": true, "n2": true}, "n1", ""},
+		{map[string]bool{"n1": true, "n2": false, "n3": false}, "n2", "is to be n2"},
+	} {
+		c := threeNodes{}
+		for node, has := range x.data {
+			if err := TellData(t.Context(), c, node, "db", has); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := NotFirst(c, "n1", "db", x.first); !strings.Contains(got, x.want) || (got == "") != (x.want == "") {
+			t.Errorf("data %v, first %q: %q, want %q", x.data, x.first, got, x.want)
+		}
+	}
+}

@@ -1,0 +1,54 @@
+package replicated
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// A data folder that has never been the cluster's primary or followed it may hold the only copy of
+// something. A file in the folder, with the database's identifier, says that it has.
+//
+// Invariant: a database is rewound or replaced by a copy only if its folder has that file.
+const memberFile = "holdfast.replicated"
+
+// MemberOf is the identifier of the database as part of which a folder was replicated, or "".
+func MemberOf(data string) string {
+	text, _ := os.ReadFile(filepath.Join(data, memberFile)) // without the file the data is kept
+	return strings.TrimSpace(string(text))
+}
+
+// MarkMember notes that a folder is the primary's of a database, or follows that one. The note
+// survives a loss of power, after which it is needed.
+func MarkMember(data, system, user string) error {
+	if MemberOf(data) == system {
+		return nil
+	}
+	o, err := OwnerOf(user)
+	if err != nil {
+		return err
+	}
+	path := filepath.Join(data, memberFile)
+	if err := RemoveIfThere(path); err != nil {
+		return err
+	}
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600) // follows no link that the folder's owner has put there
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteString(system + "\n")
+	if os.Getuid() == 0 {
+		err = errors.Join(err, f.Chown(int(o.UID), int(o.GID)))
+	}
+	return errors.Join(err, f.Sync(), f.Close())
+}
+
+// Irreplaceable is why a folder's data must not give way to that of the primary's node, or "".
+func Irreplaceable(data, system, primary string) string {
+	if MemberOf(data) == system {
+		return ""
+	}
+	return fmt.Sprintf("%s differs from the data of %s and was never replicated in this cluster, so it is kept: to have a copy made, move the folder's content away", data, primary)
+}
