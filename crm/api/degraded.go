@@ -9,17 +9,26 @@ import (
 
 // degraded names what runs and is not as it should be, by its agent's last word.
 func (b *statusBuilder) degraded() {
-	for _, node := range sortedKeys(b.state.Nodes) {
-		n := b.state.Nodes[node]
+	for _, text := range degradedInstances(b.state) {
+		b.warn("%s", text)
+	}
+}
+
+// degradedInstances has a sentence for each degraded resource on a member.
+func degradedInstances(st *state.State) []string {
+	var out []string
+	for _, node := range sortedKeys(st.Nodes) {
+		n := st.Nodes[node]
 		if n.Phase != state.PhaseMember {
 			continue
 		}
 		for _, name := range sortedKeys(n.History) {
 			if why := whyDegraded(n.History[name]); why != "" {
-				b.warn("%s on %s is degraded: %s", name, node, why)
+				out = append(out, name+" on "+node+" is degraded: "+why)
 			}
 		}
 	}
+	return out
 }
 
 // whyDegraded is the agent's reason if its latest result was "degraded", or "".

@@ -58,7 +58,7 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 		return nil, errorf(NotApplicable, "%s can not go to %s: %s", name, req.Node, s.whyNot(st, name, req.Node, now))
 	}
 	if why := degradedOn(st, name, req.Node); why != "" && !req.Force {
-		return nil, errorf(Unsafe, "%s was degraded on %s at its last monitor, so its promotion may fail: %s (-F moves it all the same)", name, req.Node, why)
+		return nil, errorf(Unsafe, "%s (-F moves it all the same)", mayNotPromote(name, req.Node, why))
 	}
 	if why := s.obstacles(r.Context(), st, name, req.Node, now); why != "" && !req.Force {
 		return nil, errorf(Unsafe, "%s would not start on %s: %s (-F moves it all the same)", name, req.Node, why)
@@ -67,6 +67,12 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 		if back := s.returns(st, m, after, now); len(back) > 0 {
 			return nil, errorf(Unsafe, "%s would go back to %s as soon as it runs on %s: it is preferred there, and its stickiness does not outweigh that; say where it is to live with 'crm resource prefer %s %s', or set resource-stickiness (-F moves it all the same)",
 				name, strings.Join(back, ", "), req.Node, name, req.Node)
+		}
+	}
+	if promotable(st.Config.Policy, name) && keepsScores(state.FindResource(st.Config.Policy, name)) && !req.Force {
+		if back := s.returns(st, m, after, now); len(back) > 0 {
+			return nil, errorf(Unsafe, "the promoted role of %s would go back to %s as soon as it is on %s: its agent keeps the higher promotion score there; give the address that runs with that role 'meta { resource-stickiness = 10000 }' (-F moves it all the same)",
+				name, strings.Join(back, ", "), req.Node)
 		}
 	}
 	return s.change(r, cmd, name, name+" moves to "+req.Node)

@@ -16,6 +16,7 @@ import (
 // NodeRequest are the arguments of a verb on a node.
 type NodeRequest struct {
 	UntilReboot bool   `json:"until-reboot,omitempty"` // standby
+	Force       bool   `json:"force,omitempty"`        // standby: though a degraded instance would be promoted
 	Reason      string `json:"reason,omitempty"`       // fence
 	Off         bool   `json:"off,omitempty"`          // fence: leave it off
 	Typed       string `json:"typed,omitempty"`        // confirm-off: the node's name, as a person typed it
@@ -43,6 +44,9 @@ func (s *Server) changeNode(r *http.Request) (any, error) {
 	}
 	switch verb {
 	case "standby":
+		if err := s.refuseDoubtful(state.Command{SetNode: &state.SetNode{Node: node, Standby: &yes}}, req.Force); err != nil {
+			return nil, err
+		}
 		if req.UntilReboot {
 			return set("node "+node+" goes to standby until it boots", state.SetNode{StandbyReboot: &yes})
 		}

@@ -1,0 +1,93 @@
+package api
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// withRedis is a daemon whose nodes have the agent for Redis, too.
+type withRedis struct{ *fakeDaemon }
+
+func (f withRedis) Describe(ctx context.Context, node, agent string) (*agents.Metadata, error) {
+	if agent == "ocf:heartbeat:redis" {
+		return &agents.Metadata{Name: "redis"}, nil
+	}
+	return f.fakeDaemon.Describe(ctx, node, agent)
+}
+
+// withPrimary is a promotable db of some agent, with its address, that is promoted on n1.
+func withPrimary(t *testing.T, agent, addressMeta string) (*fakeDaemon, *Client) {
+	t.Helper()
+	f := newFakeDaemon(t, "n1", "n2")
+	c := serve(t, withRedis{f})
+	_, err := c.Commit(t.Context(), document(`
+options { fencing-enabled = false }
+resource "`+agent+`" "db" {
+  promotable {}
+}
+resource "process" "address" {
+  command = "/bin/address"
+  with    = [db.Promoted]
+  `+addressMeta+`
+}
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: "n1", Name: "master-db", Value: "1000"}})
+	f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: "n2", Name: "master-db", Value: "1"}})
+	return f, c
+}
+
+// degrade lets the last result of db on a node be "degraded".
+func (f *fakeDaemon) degrade(node, why string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.state.Nodes[node].History["db"].Records["db_monitor_10000"] = policy.OpRecord{
+		ID: "db_monitor_10000", Operation: policy.TaskMonitor, IntervalMS: 10000, CallID: int64(f.state.Index) + 1, RC: 190, ExitReason: why,
+	}
+}
+
+func TestStandbyBesideADegradedReplica(t *testing.T) {
+	f, c := withPrimary(t, "ocf:heartbeat:OnN2", "")
+	f.degrade("n2", "the password has expired")
+	_, err := c.Node(t.Context(), "n1", "standby", NodeRequest{}, false)
+	if kindOf(err) != Unsafe || !strings.Contains(err.Error(), "promotion may fail: the password has expired") {
+		t.Errorf("standby of the primary: %v", err)
+	}
+	if _, err := c.Node(t.Context(), "n2", "standby", NodeRequest{}, true); err != nil {
+		t.Errorf("standby of the replica: %v", err)
+	}
+	if _, err := c.Node(t.Context(), "n1", "standby", NodeRequest{Force: true}, true); err != nil {
+		t.Errorf("with force: %v", err)
+	}
+}
+
+// Redis's agent leaves the higher score on the first primary. The address's stickiness outweighs it.
+func TestAMoveAgainstFixedScores(t *testing.T) {
+	f, c := withPrimary(t, "ocf:heartbeat:redis", "")
+	_, err := c.Resource(t.Context(), "db", "move", ResourceRequest{}, false)
+	if kindOf(err) != Unsafe || !strings.Contains(err.Error(), "would go back to n1") {
+		t.Errorf("without stickiness: %v", err)
+	}
+	d, err := f.Decision(time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for node, reports := range map[string]int{"n1": 0, "n2": 1} {
+		if got := wentBack(f.State(), d, state.Move{Resource: "db-clone", Node: node}); len(got) != reports {
+			t.Errorf("after a move to %s: %v", node, got)
+		}
+	}
+
+	_, c = withPrimary(t, "ocf:heartbeat:redis", "meta { resource-stickiness = 10000 }")
+	if _, err := c.Resource(t.Context(), "db", "move", ResourceRequest{}, false); err != nil {
+		t.Errorf("with stickiness: %v", err)
+	}
+}
