@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/roles"
+	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -91,8 +92,19 @@ func isPromotable(r *policy.Resource) bool {
 	return false
 }
 
-// Role is what the agent said last.
-func (r roleSource) Role(resource string) agents.Code { return r.exec.Role(resource) }
+// Role is what the agent said last. No monitor runs in maintenance, but the agents of replicated
+// databases go on saying in an attribute whether clients can use their server.
+func (r roleSource) Role(resource string) agents.Code {
+	st := r.machine.State()
+	if n := st.Nodes[r.name]; n != nil && isDatabase(state.FindResource(st.Config.Policy, resource)) && n.Attributes[resource+"-serves"] != "yes" {
+		return agents.NotRunning
+	}
+	return r.exec.Role(resource)
+}
+
+func isDatabase(r *policy.Resource) bool {
+	return r != nil && r.Class == "holdfast" && (r.Type == "postgres" || r.Type == "mariadb")
+}
 
 // Behind asks the agent of replicated databases.
 func (r roleSource) Behind(resource string) (uint64, bool) {
