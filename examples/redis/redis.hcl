@@ -58,6 +58,8 @@ resource "ocf:heartbeat:redis" "redis" {
 resource "vip" "redis_ip" {
   ip   = var.address
   with = [redis.Promoted]
+  # The agent keeps a promotion score of 1000 on the first primary. This outweighs it, so that a move lasts.
+  meta { resource-stickiness = 10000 }
   op "monitor" { interval = "10s" }
 }
 # It goes first, so that replicas still get what clients have written.
