@@ -106,13 +106,13 @@ func (s *Server) getAllAilments(r *http.Request) (any, error) {
 	for _, list := range found {
 		out = append(out, list...)
 	}
-	return out, nil
+	return append(out, degradedInstances(s.backend.State())...), nil
 }
 
 // Ailments is what is wrong with the node that answers (see [Cluster.Ailments]).
 func (c *Client) Ailments(ctx context.Context) ([]string, error) { return c.texts(ctx, "ailments") }
 
-// AllAilments is Ailments of all members, each with the member's name.
+// AllAilments is Ailments of all members, each with the member's name, and the degraded resources.
 func (c *Client) AllAilments(ctx context.Context) ([]string, error) {
 	return c.texts(ctx, "cluster/ailments")
 }

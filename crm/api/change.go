@@ -44,6 +44,8 @@ type Plan struct {
 
 	// AfterPromotion are stopped in Placement, and start once a clone that the plan starts is promoted.
 	AfterPromotion []string `json:"after-promotion,omitempty"`
+	// Doubts name the promotions of degraded instances, which may fail.
+	Doubts []string `json:"doubts,omitempty"`
 }
 
 // Movement is the change of one resource's place or role.
@@ -181,6 +183,7 @@ func (s *Server) compare(from, to *state.State, now time.Time, quorum bool) (*Pl
 		Actions: newActions(before, steps, to.Removed),
 	}
 	p.Moves = movements(before.Plan.Placement, after.Plan.Placement)
+	p.Doubts = promotionDoubts(from, p.Moves)
 	p.Blocked = blocked(after)
 	p.AfterPromotion = s.afterPromotion(p, to, now, quorum)
 	nodes := sortedKeys(to.Nodes)

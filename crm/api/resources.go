@@ -20,7 +20,7 @@ type ResourceRequest struct {
 	Operation string `json:"operation,omitempty"` // cleanup: "monitor_10000"
 	Forget    bool   `json:"forget,omitempty"`    // cleanup: probe it again
 	Off       bool   `json:"off,omitempty"`       // maintenance
-	Force     bool   `json:"force,omitempty"`     // move: also where the node says that it could not run it
+	Force     bool   `json:"force,omitempty"`     // move, ban, prefer: though it may fail where it goes
 }
 
 // postResource changes what operators want of a resource. The name "-" with the
@@ -193,6 +193,9 @@ func (s *Server) rule(r *http.Request, name, verb string, req ResourceRequest) (
 	if req.For > 0 {
 		m.Expires = time.Now().Unix() + req.For
 		text += " until " + time.Unix(m.Expires, 0).Format("2006-01-02 15:04:05")
+	}
+	if err := s.refuseDoubtful(state.Command{AddRule: &m}, req.Force); err != nil {
+		return nil, err
 	}
 	return s.change(r, state.Command{AddRule: &m}, name, text)
 }

@@ -139,6 +139,7 @@ type follower struct {
 	looked *state.State    // what was looked at last, or nil
 	fences map[string]bool
 	failed []Ended
+	move   state.Move // of the object, if one was seen
 }
 
 func newFollower(index uint64, object string, before *baseline) *follower {
@@ -244,14 +245,18 @@ func (f *follower) settled(s *state.State, decide func() *control.Decision, quor
 	if f.again() {
 		return f.final(SomeFailed, s, nil)
 	}
-	if _, moving := s.Settings.Moves[f.object]; moving || !quorum || len(f.waiting(s)) > 0 {
+	m, moving := s.Settings.Moves[f.object]
+	if moving {
+		f.move = m
+	}
+	if moving || !quorum || len(f.waiting(s)) > 0 {
 		return nil
 	}
 	d := decide()
 	if d == nil || d.Index != s.Index || f.ready(s, d) {
 		return nil
 	}
-	held := append(f.held(d), f.uncertain(s, d)...)
+	held := slices.Concat(f.held(d), f.uncertain(s, d), wentBack(s, d, f.move))
 	switch {
 	case len(f.failed) > 0:
 		return f.final(SomeFailed, s, held)

@@ -151,6 +151,7 @@ name it is this node, as for online, maintenance and ready.`,
 			if !on {
 				return app.changeNodes(cmd.Context(), nodes, "online", api.NodeRequest{}, false)
 			}
+			req.Force = app.Force
 			return app.changeNodes(cmd.Context(), nodes, "standby", req, true)
 		},
 	}

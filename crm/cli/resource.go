@@ -98,6 +98,7 @@ func newResourceRule(app *App, verb string) *cobra.Command {
 		Args:              takes(1, 3, "a resource, a node and, optionally, a duration"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			req := req
+			req.Force = app.Force
 			if len(args) > 1 {
 				req.Node = args[1]
 			}

@@ -16,6 +16,9 @@ func (c databaseCluster) Nodes() []postgres.Node {
 	st := c.machine.State()
 	var nodes []postgres.Node
 	for _, m := range c.member.View().Members {
+		if m.Witness { // it has no data, and could not say so
+			continue
+		}
 		n := postgres.Node{Name: m.Name}
 		if len(m.Addresses) > 0 {
 			n.Address, _, _ = net.SplitHostPort(m.Addresses[0])

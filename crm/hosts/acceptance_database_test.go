@@ -89,7 +89,7 @@ func (c *cluster) befall(db *database, what, primary string) (undo func()) {
 	case standby:
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute) // it ends when the node is empty
 		defer cancel()
-		if _, err := c.lab.Exec(ctx, primary, "crm", "-y", "node", "standby", primary); err != nil {
+		if _, err := c.lab.Exec(ctx, primary, "crm", "-y", "-F", "node", "standby", primary); err != nil { // a node that has just returned is degraded until its next monitor
 			c.t.Fatal(err)
 		}
 		return func() { mustExec(c.t, c.lab, primary, "crm", "-y", "node", "online", primary) }

@@ -89,7 +89,7 @@ func failed(op policy.OpRecord) bool {
 	if op.Operation == "notify" || op.Status == policy.OpPending || op.Status == policy.OpCancelled || op.Status == policy.Unset {
 		return false
 	}
-	if op.Operation == "monitor" && op.IntervalMS == 0 && (op.RC == 0 || op.RC == 7 || op.RC == 8) {
+	if op.Operation == "monitor" && op.IntervalMS == 0 && (op.RC == 0 || op.RC == 7 || op.RC == 8 || op.Degraded()) {
 		return false
 	}
 	if op.ExpectedRC >= 0 {

@@ -330,7 +330,7 @@ func (t *transition) cleanOne(node, rsc string, c *Cleanup) bool {
 	for id, r := range n.History[rsc].Records {
 		if !failed(r) || c.Operation != "" && c.Operation != opKey(r) {
 			h.Records[id] = r
-		} else if r.Operation == Noticed {
+		} else if r.Operation == Noticed && !(c.Look && IsLastFailure(id)) { // a last failure alone was recovered from
 			noticed = true
 		}
 	}
