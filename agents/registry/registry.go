@@ -43,7 +43,11 @@ type named struct {
 // configuration language, the crmsh syntax and the reference pages take the names from here.
 func (s Set) shipped() []named {
 	return []named{
-		{"vip", s.VIP}, {"filesystem", s.Filesystem}, {"process", s.Process}, {"postgres", s.Postgres}, {"mariadb", s.MariaDB},
+		{"vip", s.VIP},
+		{"filesystem", s.Filesystem},
+		{"process", s.Process},
+		{"postgres", s.Postgres},
+		{"mariadb", s.MariaDB},
 		{"virtual_server", s.VirtualServer},
 	}
 }

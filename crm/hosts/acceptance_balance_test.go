@@ -146,7 +146,9 @@ func TestVirtualServer(t *testing.T) {
 				lost++
 			}
 		}
-		t.Logf("%s: %d of %d connections lost", what, lost, len(held))
+		if len(held) > 0 {
+			t.Logf("%s: %d of %d connections lost", what, lost, len(held))
+		}
 		if got := c.reached(); got != want || lost > 0 {
 			t.Fatalf("after %s new connections reach %q, want %q; %d were lost\n%s", what, got, want, lost, crm("lb"))
 		}
