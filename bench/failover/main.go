@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/bench/internal/diskcopy"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 )
 
@@ -23,6 +24,19 @@ var setups = []setup{
 	{"pacemaker-fast", "Pacemaker, PAF", "token 1 s", pacemaker{1000}},
 	{"patroni", "Patroni", "ttl 30, loop_wait 10 (its own)", patroni{30, 10, 10}},
 	{"patroni-fast", "Patroni", "ttl 20, loop_wait 1 (the least)", patroni{20, 1, 3}},
+}
+
+// packages are what the managers and the databases need, each with a program of it.
+var packages = []diskcopy.Package{
+	{Name: "postgresql", Program: "/usr/bin/pg_ctlcluster"},
+	{Name: "pacemaker", Program: "/usr/sbin/pacemakerd"},
+	{Name: "pacemaker-cli-utils", Program: "/usr/sbin/crm_resource"},
+	{Name: "corosync", Program: "/usr/sbin/corosync"},
+	{Name: "resource-agents", Program: "/usr/lib/ocf/resource.d/heartbeat/pgsql"},
+	{Name: "resource-agents-paf", Program: "/usr/lib/ocf/resource.d/heartbeat/pgsqlms"},
+	{Name: "etcd-server", Program: "/usr/bin/etcd"},
+	{Name: "etcd-client", Program: "/usr/bin/etcdctl"},
+	{Name: "patroni", Program: "/usr/bin/patroni"},
 }
 
 type options struct {
@@ -62,13 +76,13 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	if os.Getenv(inCopy) == "" {
+	if !diskcopy.Inside() {
 		if reasons := hosts.Missing(true); len(reasons) > 0 {
 			return errors.New(strings.Join(reasons, "; "))
 		}
-		return enterCopy(o.place, o.crm)
+		return diskcopy.Enter(o.place, o.crm)
 	}
-	if err := install(ctx); err != nil {
+	if err := diskcopy.Install(ctx, packages); err != nil {
 		return err
 	}
 	var all []measurement

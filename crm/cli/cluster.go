@@ -16,7 +16,7 @@ import (
 func newCluster(app *App) *cobra.Command {
 	cmd := app.noun("cluster", "Make, join, look at and leave a cluster",
 		newClusterInit(app), newClusterJoin(app), newClusterStatus(app), newClusterLinks(app), newClusterToken(app), newClusterLeave(app), newClusterRemove(app), newClusterRekey(app),
-		newClusterRecover(app), newClusterBackup(app), newClusterRestore(app))
+		newClusterRecover(app), newClusterBackup(app), newClusterRestore(app), newClusterAdopt(app))
 	cmd.Example = "  crm cluster init prod\n  echo 1-prod-8f3k… | crm cluster join -"
 	return cmd
 }

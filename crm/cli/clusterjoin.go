@@ -53,10 +53,8 @@ func (a *App) clusterJoin(ctx context.Context, token identity.Token, m *member) 
 	if err := m.writable(); err != nil {
 		return err
 	}
-	limited, cancel := context.WithTimeout(ctx, joinLimit)
-	defer cancel()
-	if _, err := daemon.JoinCluster(limited, m.place(), token); err != nil {
-		return &ExitError{Code: joinCode(err), Err: err}
+	if err := m.join(ctx, token); err != nil {
+		return err
 	}
 	out := &Joined{Cluster: token.Cluster, Node: m.name}
 	var err error
@@ -70,6 +68,16 @@ func (a *App) clusterJoin(ctx context.Context, token identity.Token, m *member) 
 		}
 		return s
 	})
+}
+
+// join gets this machine its identity from a member.
+func (m *member) join(ctx context.Context, token identity.Token) error {
+	limited, cancel := context.WithTimeout(ctx, joinLimit)
+	defer cancel()
+	if _, err := daemon.JoinCluster(limited, m.place(), token); err != nil {
+		return &ExitError{Code: joinCode(err), Err: err}
+	}
+	return nil
 }
 
 // joinCode is the exit code of a join that failed.

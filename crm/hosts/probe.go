@@ -40,6 +40,7 @@ type Probe struct {
 
 	mu         sync.Mutex
 	answers    []Answer
+	unanswered int
 	nextAnswer chan struct{} // closed at the next answer
 	fault      error
 }
@@ -107,6 +108,8 @@ type question struct {
 	asked time.Time
 	said  bool // the request was sent
 	text  []byte
+
+	answered bool
 }
 
 // run asks on time, whatever became of earlier questions.
@@ -128,6 +131,8 @@ func (p *Probe) run(ctx context.Context) {
 			}
 			if q != nil {
 				open = append(open, q)
+			} else {
+				p.miss()
 			}
 		}
 		polls := make([]unix.PollFd, len(open))
@@ -148,7 +153,7 @@ func (p *Probe) run(ctx context.Context) {
 			if p.goOn(q, polls[i].Revents, now) && now.Sub(q.asked) < AnswerLimit {
 				kept = append(kept, q)
 			} else {
-				_ = unix.Close(q.fd)
+				p.end(q)
 			}
 		}
 		open = kept
@@ -188,6 +193,7 @@ func (p *Probe) goOn(q *question, events int16, now time.Time) bool {
 			return false
 		}
 		if !p.http {
+			q.answered = true
 			p.keep(Answer{Asked: q.asked, At: now})
 			return false
 		}
@@ -206,10 +212,30 @@ func (p *Probe) goOn(q *question, events int16, now time.Time) bool {
 	}
 	head, body, ok := strings.Cut(string(q.text), "\r\n\r\n")
 	if status := strings.Fields(head); ok && len(status) > 1 && strings.HasPrefix(status[1], "2") {
-		body = strings.TrimSpace(body)
+		body, q.answered = strings.TrimSpace(body), true
 		p.keep(Answer{Asked: q.asked, At: now, Text: body[:min(64, len(body))]})
 	}
 	return false
+}
+
+func (p *Probe) end(q *question) {
+	_ = unix.Close(q.fd)
+	if !q.answered {
+		p.miss()
+	}
+}
+
+func (p *Probe) miss() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.unanswered++
+}
+
+// Unanswered counts the questions that were refused, failed or ran into [AnswerLimit].
+func (p *Probe) Unanswered() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.unanswered
 }
 
 func (p *Probe) keep(a Answer) {

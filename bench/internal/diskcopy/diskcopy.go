@@ -1,4 +1,6 @@
-package main
+// Package diskcopy runs a benchmark in a temporary copy of this machine's disk, so that it can
+// install other cluster managers for its test hosts without changing the machine.
+package diskcopy
 
 import (
 	"context"
@@ -11,18 +13,8 @@ import (
 	"syscall"
 )
 
-// packages are what the managers and the databases need, each with a program of it.
-var packages = []struct{ name, program string }{
-	{"postgresql", "/usr/bin/pg_ctlcluster"},
-	{"pacemaker", "/usr/sbin/pacemakerd"},
-	{"pacemaker-cli-utils", "/usr/sbin/crm_resource"},
-	{"corosync", "/usr/sbin/corosync"},
-	{"resource-agents", "/usr/lib/ocf/resource.d/heartbeat/pgsql"},
-	{"resource-agents-paf", "/usr/lib/ocf/resource.d/heartbeat/pgsqlms"},
-	{"etcd-server", "/usr/bin/etcd"},
-	{"etcd-client", "/usr/bin/etcdctl"},
-	{"patroni", "/usr/bin/patroni"},
-}
+// Package is a package of Debian, with a program that shows whether it is installed.
+type Package struct{ Name, Program string }
 
 // inCopy is set in the environment of this program when it runs in the copy of the disk.
 const inCopy = "HOLDFAST_BENCH_COPY"
@@ -40,18 +32,22 @@ cd "$place/root"
 for d in proc sys dev; do mount --rbind /$d $d; done
 mount -t tmpfs -o mode=0755 tmpfs run
 mount -t tmpfs -o mode=1777 tmpfs tmp
-mkdir run/old run/failover
-cp "$self" run/failover/failover
+mkdir run/old run/bench
+cp "$self" run/bench/bench
 cp "$crm" usr/local/bin/crm # the hosts have what is on the disk
 names=$(readlink -f /etc/resolv.conf)
 case $names in /run/*) mkdir -p ".${names%/*}"; cp "$names" ".$names" ;; esac
 pivot_root . run/old
 cd /
 umount -l /run/old
-exec /run/failover/failover "$@"`
+exec /run/bench/bench "$@"`
 
-// enterCopy does not return unless it fails.
-func enterCopy(place, crm string) error {
+// Inside reports whether this program runs in the copy.
+func Inside() bool { return os.Getenv(inCopy) != "" }
+
+// Enter starts this program again in the copy, which has crm as /usr/local/bin/crm. The folder place
+// keeps what is written; "" is memory. Enter does not return unless it fails.
+func Enter(place, crm string) error {
 	self, err := os.Executable()
 	if err != nil {
 		return err
@@ -72,12 +68,12 @@ func enterCopy(place, crm string) error {
 	return syscall.Exec(unshare, args, append(os.Environ(), inCopy+"=yes"))
 }
 
-// install puts the packages that are missing into the copy, and starts nothing of them.
-func install(ctx context.Context) error {
+// Install puts the packages that are missing into the copy, and starts nothing of them.
+func Install(ctx context.Context, packages []Package) error {
 	var missing []string
 	for _, p := range packages {
-		if _, err := os.Stat(p.program); err != nil {
-			missing = append(missing, p.name)
+		if _, err := os.Stat(p.Program); err != nil {
+			missing = append(missing, p.Name)
 		}
 	}
 	if len(missing) == 0 {

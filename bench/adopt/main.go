@@ -1,0 +1,75 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+
+	"github.com/holdfast-ha/holdfast/bench/internal/diskcopy"
+	"github.com/holdfast-ha/holdfast/crm/hosts"
+)
+
+var packages = []diskcopy.Package{
+	{Name: "pacemaker", Program: "/usr/sbin/pacemakerd"},
+	{Name: "pacemaker-cli-utils", Program: "/usr/sbin/crm_resource"},
+	{Name: "corosync", Program: "/usr/sbin/corosync"},
+	{Name: "resource-agents", Program: "/usr/lib/ocf/resource.d/heartbeat/IPaddr2"},
+	{Name: "kmod", Program: "/sbin/modprobe"}, // the Filesystem agent requires it
+	{Name: "nginx-light", Program: "/usr/sbin/nginx"},
+	{Name: "redis-server", Program: "/usr/bin/redis-server"},
+}
+
+var stories = map[string]func(context.Context, *bed) error{
+	"plain": plain, "interrupted": interrupted, "undone": undone,
+}
+
+func main() {
+	crm := flag.String("crm", "bin/crm", "the binary to test")
+	chosen := flag.String("stories", "plain,interrupted,undone", "what to play, one after the other on the same hosts")
+	place := flag.String("keep", "", "a folder that keeps the installed packages for the next time (default: memory)")
+	flag.Parse()
+
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	if err := run(ctx, *crm, *place, strings.Split(*chosen, ",")); err != nil {
+		fmt.Fprintln(os.Stderr, "adopt:", err)
+		os.Exit(1)
+	}
+}
+
+func run(ctx context.Context, crm, place string, chosen []string) error {
+	for _, name := range chosen {
+		if stories[name] == nil {
+			return fmt.Errorf("there is no story %q: there are plain, interrupted and undone", name)
+		}
+	}
+	if !diskcopy.Inside() {
+		if reasons := hosts.Missing(true); len(reasons) > 0 {
+			return errors.New(strings.Join(reasons, "; "))
+		}
+		return diskcopy.Enter(place, crm)
+	}
+	if err := diskcopy.Install(ctx, packages); err != nil {
+		return err
+	}
+	b, err := newBed(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.lab.Close()
+	if err := b.start(ctx); err != nil {
+		return errors.Join(err, b.diagnose(ctx))
+	}
+	for _, name := range chosen {
+		fmt.Println("===", name)
+		if err := b.watch(ctx, stories[name]); err != nil {
+			return errors.Join(fmt.Errorf("%s: %w", name, err), b.diagnose(ctx))
+		}
+	}
+	return nil
+}

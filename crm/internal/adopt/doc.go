@@ -1,0 +1,24 @@
+// Package adopt moves a running cluster from Pacemaker to Holdfast, and back, while its
+// services keep running. The operator runs one command on each node.
+//
+//	Forward  first node  survey; Pacemaker into maintenance; make the Holdfast cluster
+//	         each node   join; save the CIB; block and stop Pacemaker; copy the attributes
+//	         last node   commit the configuration; probe; end maintenance
+//	Back     first node  Holdfast into maintenance
+//	         each node   export the CIB; stop Holdfast for good; unblock and start Pacemaker
+//	         last node   wait for the probes; end maintenance
+//
+// Two managers never act at once, whatever is interrupted or rebooted:
+//
+//   - Holdfast gets its configuration only after every node has reported that Pacemaker is
+//     stopped there and cannot start at boot. Until then it has nothing to act on.
+//   - Pacemaker starts on a node only after Holdfast has lost its identity there, and only
+//     with a CIB that is in maintenance. That ends when all nodes are online in Pacemaker.
+//   - The new manager leaves maintenance only if it would start, stop, promote and demote
+//     nothing, or the operator accepts the plan.
+//
+// Every step can be repeated. What has been done is read from the CIB, from attributes of the
+// Holdfast cluster, and from one file on each node.
+//
+// Pacemaker is reached through its command-line tools alone.
+package adopt

@@ -1,0 +1,191 @@
+package adopt
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+// joinedState waits until this node follows the log, and returns the state with its marker, or nil.
+func (a *Adoption) joinedState(ctx context.Context, node string) (st *state.State, m *marker, err error) {
+	if _, err := a.API.Cluster(ctx); err != nil {
+		return nil, nil, err
+	}
+	err = await(ctx, func() error {
+		if st, err = a.API.State(ctx); err != nil {
+			return err
+		}
+		return notMembers(st, node)
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	m, err = parseMarker(st.Attributes[markerName])
+	return st, m, err
+}
+
+func notMembers(st *state.State, nodes ...string) error {
+	for _, name := range nodes {
+		if n := st.Nodes[name]; n == nil || n.Phase != state.PhaseMember {
+			return refusef("node %s is not online in Holdfast: see 'crm cluster status', and run this again when it is", name)
+		}
+	}
+	return nil
+}
+
+// finish gives Holdfast the services. No node runs Pacemaker any more.
+func (a *Adoption) finish(ctx context.Context, st *state.State, m *marker, old *snapshot, out *Result) error {
+	if err := notMembers(st, m.Nodes...); err != nil {
+		return err
+	}
+	if !m.Configured {
+		if err := a.configure(ctx, st, m, old); err != nil {
+			return err
+		}
+	}
+	if !m.Stay {
+		if err := a.manage(ctx, m); err != nil {
+			return err
+		}
+	}
+	if err := a.setAttribute(ctx, markerName, ""); err != nil {
+		return err
+	}
+	for _, node := range m.Nodes {
+		if err := a.setAttribute(ctx, markerName+"-"+node, ""); err != nil {
+			return err
+		}
+	}
+	return a.done(ctx, out)
+}
+
+// configure commits the configuration, in maintenance. The CIB may have been changed after this node
+// left Pacemaker, so only a node with the latest one may do that.
+func (a *Adoption) configure(ctx context.Context, st *state.State, m *marker, old *snapshot) error {
+	for _, node := range m.Nodes {
+		if st.Attributes[markerName+"-"+node] > old.version() {
+			return refusef("%s has a later CIB than this node: run '%s' there", node, a.Command)
+		}
+	}
+	t, err := a.translate(old)
+	if err != nil {
+		return err
+	}
+	if _, err := a.API.Maintenance(ctx, api.MaintenanceRequest{}, false); err != nil {
+		return err
+	}
+	if st.Config.Version == 0 {
+		a.step("committing the configuration as %s", documentName)
+		if err := a.commit(ctx, t); err != nil {
+			return err
+		}
+	}
+	a.step("copying standby, bans and promotion scores")
+	if err := a.copySettings(ctx, t); err != nil {
+		return err
+	}
+	m.Configured = true
+	return a.setAttribute(ctx, markerName, m.String())
+}
+
+// commit forces the checks of likely harm, because the configuration is already at work.
+func (a *Adoption) commit(ctx context.Context, t *translation) error {
+	path := filepath.Join(a.Dir, documentName)
+	if err := writeDurably(path, t.Text, 0o600); err != nil {
+		return err
+	}
+	_, err := a.API.Commit(ctx, api.Candidate{
+		Documents: []state.Document{{Name: documentName, Text: string(t.Text)}},
+		Comment:   "adopted from Pacemaker", CheckOptions: api.CheckOptions{Force: true},
+	})
+	if err != nil {
+		return fmt.Errorf("the configuration was refused; correct %s, 'crm apply' it, and run this again: %v", path, err)
+	}
+	return nil
+}
+
+func (a *Adoption) copySettings(ctx context.Context, t *translation) error {
+	for node, set := range t.settings.Nodes {
+		for verb, on := range map[string]bool{"standby": set.Standby, "maintenance": set.Maintenance} {
+			if !on {
+				continue
+			}
+			if _, err := a.API.Node(ctx, node, verb, api.NodeRequest{}, false); err != nil {
+				return err
+			}
+		}
+		for name, value := range t.scores[node] {
+			if _, err := a.API.SetAttribute(ctx, api.Attribute{Node: node, Name: name, Lasting: true, Value: &value}); err != nil {
+				return err
+			}
+		}
+	}
+	for _, r := range t.settings.Rules {
+		verb, req := "ban", api.ResourceRequest{Node: r.Node}
+		if r.Score != "-INFINITY" {
+			verb, req.Score = "prefer", r.Score
+		}
+		if _, err := a.API.Resource(ctx, r.Resource, verb, req, false); err != nil {
+			return fmt.Errorf("%s: %w", r.ID, err)
+		}
+	}
+	return nil
+}
+
+// manage ends maintenance, if all nodes have answered the probes and nothing would be disturbed.
+func (a *Adoption) manage(ctx context.Context, m *marker) error {
+	a.step("probing the services on all nodes")
+	var st *state.State
+	err := await(ctx, func() (err error) {
+		if st, err = a.API.State(ctx); err == nil && len(st.Pending) > 0 {
+			err = fmt.Errorf("%d probes have not ended: see 'crm status'", len(st.Pending))
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	dry, err := a.API.Maintenance(ctx, api.MaintenanceRequest{Off: true}, true)
+	if err != nil {
+		return err
+	}
+	if len(dry.Notes) > 0 {
+		return refusef("Holdfast stays in maintenance: %s; run this again", strings.Join(dry.Notes, "; "))
+	}
+	if err := a.undisturbed(ToHoldfast, planSteps(dry.Plan.Actions, st.Config.Policy, "")); err != nil {
+		return err
+	}
+	a.step("ending maintenance")
+	if st, err = a.API.State(ctx); err != nil {
+		return err
+	}
+	if st.Attributes[markerName] != m.String() { // '--back' has begun on another node
+		return a.goingBack()
+	}
+	if err := notMembers(st, m.Nodes...); err != nil {
+		return err
+	}
+	_, err = a.API.Maintenance(ctx, api.MaintenanceRequest{Off: true}, false)
+	return err
+}
+
+func (a *Adoption) undisturbed(manager string, steps []string) error {
+	if len(steps) == 0 || a.Force {
+		return nil
+	}
+	return refusef("%s stays in maintenance, because it would %s; run this again with -F to accept that", manager, strings.Join(steps, ", "))
+}
+
+// done reports what Holdfast has found.
+func (a *Adoption) done(ctx context.Context, out *Result) error {
+	st, err := a.API.Status(ctx)
+	if err != nil {
+		return err
+	}
+	out.Done, out.Maintenance, out.Running = true, st.Options.Maintenance, services(st.Placement, st.Shape)
+	return nil
+}
