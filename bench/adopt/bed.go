@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	_ "embed"
 	"errors"
@@ -15,49 +16,30 @@ import (
 //go:embed cib.xml
 var cib []byte
 
-// The token is long, because the hosts share a few processors.
-const corosyncConf = `totem {
-	version: 2
-	cluster_name: shop
-	crypto_cipher: none
-	crypto_hash: none
-	token: 10000
-}
-logging {
-	to_syslog: yes
-}
-quorum {
-	provider: corosync_votequorum
-}
-nodelist {
-	node {
-		name: n1
-		nodeid: 1
-		ring0_addr: 10.77.0.11
+// corosyncConf gives n2 by its host name. The token is long, because the hosts share a few processors.
+func corosyncConf(nodes int) []byte {
+	text := "totem {\nversion: 2\ncluster_name: shop\ncrypto_cipher: none\ncrypto_hash: none\ntoken: 10000\n}\n" +
+		"logging {\nto_syslog: yes\n}\nquorum {\nprovider: corosync_votequorum\n"
+	if nodes == 2 {
+		text += "two_node: 1\n"
 	}
-	node {
-		name: n2
-		nodeid: 2
-		ring0_addr: n2
+	text += "}\nnodelist {\n"
+	for i, address := range []string{"10.77.0.11", "n2", "10.77.0.13"}[:nodes] {
+		text += fmt.Sprintf("node {\nname: n%d\nnodeid: %[1]d\nring0_addr: %s\n}\n", i+1, address)
 	}
-	node {
-		name: n3
-		nodeid: 3
-		ring0_addr: 10.77.0.13
-	}
+	return []byte(text + "}\n")
 }
-`
 
 var service = netip.MustParseAddrPort("10.77.0.100:80")
 
-// bed is three hosts with Pacemaker.
+// bed is two or three hosts with Pacemaker.
 type bed struct{ lab *hosts.Lab }
 
-func newBed(ctx context.Context) (*bed, error) {
-	lab, err := hosts.New(ctx, hosts.Config{Count: 3, WithSystemd: true, Files: []hosts.File{
+func newBed(ctx context.Context, nodes int) (*bed, error) {
+	lab, err := hosts.New(ctx, hosts.Config{Count: nodes, WithSystemd: true, Files: []hosts.File{
 		{Path: "/usr/sbin/fence_hosts", Link: "/usr/local/bin/crm"},
-		{Path: "/etc/corosync/corosync.conf", Data: []byte(corosyncConf)},
-		{Path: "/root/cib.xml", Data: cib},
+		{Path: "/etc/corosync/corosync.conf", Data: corosyncConf(nodes)},
+		{Path: "/root/cib.xml", Data: bytes.Replace(cib, []byte("n1 n2 n3"), []byte("n1 n2 n3")[:3*nodes-1], 1)},
 	}})
 	if err != nil {
 		return nil, err
@@ -77,24 +59,25 @@ systemctl start corosync`
 // start brings Pacemaker up. The web group may run only where the until-reboot attribute uplink is set.
 func (b *bed) start(ctx context.Context) error {
 	fmt.Println("starting Pacemaker")
+	all := b.lab.Hosts()
 	for _, host := range b.lab.Hosts() {
 		if _, err := b.sh(ctx, host, boot); err != nil {
 			return err
 		}
 	}
 	for _, host := range b.lab.Hosts() { // Pacemaker fences the nodes that Corosync does not have yet
-		if err := b.await(ctx, host, "corosync-quorumtool -s | grep -q 'Total votes: *3' && systemctl start pacemaker"); err != nil {
+		if err := b.await(ctx, host, fmt.Sprintf("corosync-quorumtool -s | grep -q 'Total votes: *%d' && systemctl start pacemaker", len(all))); err != nil {
 			return err
 		}
 	}
-	if err := b.await(ctx, "n1", `crm_mon -1 | grep -q 'Online: \[ n1 n2 n3 \]'`); err != nil {
+	if err := b.await(ctx, "n1", "crm_mon -1 | grep -qF 'Online: [ "+strings.Join(all, " ")+" ]'"); err != nil {
 		return err
 	}
-	if _, err := b.sh(ctx, "n1", "for n in n2 n1 n3; do crm_attribute -N $n -l reboot -n uplink -v 1; done"); err != nil {
+	if _, err := b.sh(ctx, "n1", "for n in n2 "+strings.Join(all, " ")+"; do crm_attribute -N $n -l reboot -n uplink -v 1; done"); err != nil {
 		return err
 	}
 	return b.await(ctx, "n1", `crm_resource --wait && crm_mon -1 >/tmp/mon && grep -q 'nginx.*Started n2' /tmp/mon &&
-test $(grep -c '\* Promoted: ' /tmp/mon) = 2 && test $(grep -c 'Unpromoted: \[ n. n. \]' /tmp/mon) = 2`)
+test $(grep -c '\* Promoted: ' /tmp/mon) = 2 && test $(grep -c Unpromoted: /tmp/mon) = 2`)
 }
 
 func (b *bed) sh(ctx context.Context, host, script string) (string, error) {
@@ -141,16 +124,16 @@ func (b *bed) watch(ctx context.Context, story func(context.Context, *bed) error
 	}
 	observer := b.lab.Observe(hosts.Subject{Address: service.Addr()}, hosts.Subject{Mount: "/var/www/html"}, hosts.Subject{Unit: "nginx.service"})
 	defer observer.Stop()
-	began, asked, lost := time.Now(), 0, 0
+	began := time.Now()
 	client := b.lab.ProbeHTTP(service)
 	defer client.Stop()
 	if err := story(ctx, b); err != nil {
 		return err
 	}
 	client.Stop()
-	asked, lost = len(client.Answers()), client.Unanswered()
+	answered, lost := len(client.Answers()), client.Unanswered()
 	after, err := b.processes(ctx)
-	fmt.Printf("%d requests in %.0f s, %d unanswered\n%s", asked+lost, time.Since(began).Seconds(), lost, after)
+	fmt.Printf("%d requests in %.0f s, %d unanswered\n%s", answered+lost, time.Since(began).Seconds(), lost, after)
 	switch {
 	case err != nil:
 		return err
@@ -158,7 +141,7 @@ func (b *bed) watch(ctx context.Context, story func(context.Context, *bed) error
 		return fmt.Errorf("services were restarted, or changed their roles; before:\n%s", before)
 	case len(observer.Spans()) != 3:
 		return fmt.Errorf("address, mount and unit did not stay where they were:\n%s", observer)
-	case lost > 0 || asked == 0:
+	case lost > 0 || answered == 0:
 		return fmt.Errorf("%d requests were not answered", lost)
 	}
 	return client.Err()

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -25,12 +26,12 @@ var packages = []diskcopy.Package{
 }
 
 var stories = map[string]func(context.Context, *bed) error{
-	"plain": plain, "interrupted": interrupted, "undone": undone,
+	"plain": plain, "interrupted": interrupted, "undone": undone, "protected": protected, "pair": pair,
 }
 
 func main() {
 	crm := flag.String("crm", "bin/crm", "the binary to test")
-	chosen := flag.String("stories", "plain,interrupted,undone", "what to play, one after the other on the same hosts")
+	chosen := flag.String("stories", "plain,interrupted,undone,protected", "what to play, one after the other on the same hosts; or pair, for two nodes")
 	place := flag.String("keep", "", "a folder that keeps the installed packages for the next time (default: memory)")
 	flag.Parse()
 
@@ -45,7 +46,7 @@ func main() {
 func run(ctx context.Context, crm, place string, chosen []string) error {
 	for _, name := range chosen {
 		if stories[name] == nil {
-			return fmt.Errorf("there is no story %q: there are plain, interrupted and undone", name)
+			return fmt.Errorf("there is no story %q: there are plain, interrupted, undone, protected and pair", name)
 		}
 	}
 	if !diskcopy.Inside() {
@@ -57,7 +58,11 @@ func run(ctx context.Context, crm, place string, chosen []string) error {
 	if err := diskcopy.Install(ctx, packages); err != nil {
 		return err
 	}
-	b, err := newBed(ctx)
+	nodes := 3
+	if slices.Contains(chosen, "pair") {
+		nodes = 2
+	}
+	b, err := newBed(ctx, nodes)
 	if err != nil {
 		return err
 	}
@@ -67,7 +72,12 @@ func run(ctx context.Context, crm, place string, chosen []string) error {
 	}
 	for _, name := range chosen {
 		fmt.Println("===", name)
-		if err := b.watch(ctx, stories[name]); err != nil {
+		if name == "protected" {
+			err = protected(ctx, b)
+		} else {
+			err = b.watch(ctx, stories[name])
+		}
+		if err != nil {
 			return errors.Join(fmt.Errorf("%s: %w", name, err), b.diagnose(ctx))
 		}
 	}

@@ -61,7 +61,7 @@ func plain(ctx context.Context, b *bed) error {
 		line{"n2", "crm cluster adopt --back -y"},
 		line{"n1", "crm cluster adopt --back"},
 		line{"n3", "crm cluster adopt --back"},
-		line{"n1", pacemakerManages + "; grep 'later.*Started' /tmp/status"},
+		line{"n1", pacemakerManages + "; grep 'later.*Started' /tmp/status; test $(cibadmin -Q | grep -c 'name=.cache_REPL_INFO') = 1"},
 	)
 }
 
@@ -131,5 +131,41 @@ func undone(ctx context.Context, b *bed) error {
 		line{"n2", "crm cluster adopt && exit 1; test $? = 107"},
 		line{"n2", "crm cluster adopt --back"},
 		line{"n1", "crm_standby -N n3 -v off; " + pacemakerManages},
+	)
+}
+
+// protected shows that Holdfast can stop, move and recover what Pacemaker has started. It disturbs the
+// services, and so comes last.
+func protected(ctx context.Context, b *bed) error {
+	err := b.play(ctx,
+		line{"n1", "crm_standby -N n3 -v on; crm_resource --wait; crm cluster adopt -y"},
+		line{"n2", "echo TOKEN | crm cluster adopt -"},
+		line{"n3", "echo TOKEN | crm cluster adopt -"},
+		line{"n1", "crm status | grep 'n3.*standby'; crm -y node online n3; " + holdfastManages},
+		line{"n1", "crm -y node standby n1; test -z \"$(pidof redis-server)\"; crm -y node online n1"},
+	)
+	if err != nil {
+		return err
+	}
+	if err := b.reboot(ctx, "n2", "test $(systemctl is-active pacemaker) = inactive"); err != nil {
+		return err
+	}
+	return b.await(ctx, "n3", "crm status >/tmp/status; grep -q 'nginx.*Started n3' /tmp/status && test $(grep -c '[*] Promoted' /tmp/status) = 2")
+}
+
+// pair is for two nodes. It goes there and back, then undoes half an adoption, then keeps a maintenance.
+func pair(ctx context.Context, b *bed) error {
+	return b.play(ctx,
+		line{"n2", "crm cluster adopt -y"},
+		line{"n1", "echo TOKEN | crm cluster adopt -; " + holdfastManages},
+		line{"n1", "crm cluster adopt --back -y; sleep 25"},
+		line{"n2", "crm cluster adopt --back; " + pacemakerManages},
+
+		line{"n1", "crm cluster adopt -y; crm cluster adopt --back -y; " + pacemakerManages},
+
+		line{"n1", "crm_attribute -n maintenance-mode -v true; crm cluster adopt -y"},
+		line{"n2", "echo TOKEN | crm -o json cluster adopt - | tee /tmp/out; grep -q 'maintenance.: true' /tmp/out"},
+		line{"n2", "crm cluster adopt --back -y"},
+		line{"n1", "crm cluster adopt --back | grep 'in maintenance as it was'; crm_attribute -n maintenance-mode -v false; " + pacemakerManages},
 	)
 }

@@ -307,10 +307,9 @@ func (a *Adoption) manageBack(ctx context.Context, m *marker) (*snapshot, error)
 		if absent := now.absent(); len(absent) > 0 {
 			return nil, refusef("Pacemaker stays in maintenance, because %s has left it: run this there", absent[0])
 		}
-		if err := a.undisturbed(ToPacemaker, steps); err != nil {
+		if err := a.accept(ToPacemaker, steps); err != nil {
 			return nil, err
 		}
-		a.step("ending maintenance")
 		if err := a.Pacemaker.setProperty(ctx, maintenanceOption, "false"); err != nil {
 			return nil, err
 		}

@@ -2,6 +2,7 @@ package adopt
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -42,7 +43,7 @@ func (s *Survey) export(st *state.State, m *marker, old *snapshot, installed hea
 	c := d.Policy
 	exportNodes(c, st, old)
 	exportSettings(c, st, now)
-	exportOptions(c, st, m)
+	exportOptions(c, st, m, old)
 	var text bytes.Buffer
 	if err := cib.FromDecoded(d).Export(&text); err != nil {
 		return nil, err
@@ -163,23 +164,41 @@ func exportSettings(c *policy.Config, st *state.State, now time.Time) {
 	}
 }
 
-func exportOptions(c *policy.Config, st *state.State, m *marker) {
-	values := take(&c.Options, func(name string) bool { return olderOptions[name] != "" || name == maintenanceOption })
+// mainOptions is the set into which Pacemaker's tools write unless they are told otherwise.
+const mainOptions = "cib-bootstrap-options"
+
+// exportOptions puts each option into the set in which Pacemaker had it. Agents name their set when they
+// read and write, and would else make a second pair.
+func exportOptions(c *policy.Config, st *state.State, m *marker, old *snapshot) {
+	values := take(&c.Options, func(string) bool { return true })
 	for name, older := range olderOptions {
-		values[older], values[name] = values[name], ""
+		values[older], values[name] = cmp.Or(values[name], values[older]), ""
 	}
 	for name, value := range st.Attributes {
 		if !strings.HasPrefix(name, markerName) {
 			values[name] = value
 		}
 	}
-	values[maintenanceOption] = "true"
-	update(&c.Options, values)
-	// Pacemaker's tools write into the set of this name, and would else make a second one.
-	if !slices.ContainsFunc(c.Options, func(s policy.NVSet) bool { return s.ID == "cib-bootstrap-options" }) {
-		c.Options[slices.IndexFunc(c.Options, model.Plain)].ID = "cib-bootstrap-options"
+	values[maintenanceOption], values[markerName] = "true", m.String()
+	home := map[string]string{markerName: markerName}
+	for _, set := range old.Config.Options {
+		for _, p := range set.Pairs {
+			if len(set.Rules) == 0 {
+				home[p.Name] = set.ID
+			}
+		}
 	}
-	c.Options = append(c.Options, policy.NVSet{ID: markerName, Pairs: []policy.Pair{{Name: markerName, Value: m.String()}}})
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if values[name] == "" {
+			continue
+		}
+		id := cmp.Or(home[name], mainOptions)
+		i := slices.IndexFunc(c.Options, func(s policy.NVSet) bool { return s.ID == id })
+		if i < 0 {
+			i, c.Options = len(c.Options), append(c.Options, policy.NVSet{ID: id})
+		}
+		c.Options[i].Pairs = append(c.Options[i].Pairs, policy.Pair{Name: name, Value: values[name]})
+	}
 }
 
 // transientAttributes are those of a node that Pacemaker has to be told after it has started.

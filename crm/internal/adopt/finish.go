@@ -47,8 +47,12 @@ func (a *Adoption) finish(ctx context.Context, st *state.State, m *marker, old *
 			return err
 		}
 	}
+	steps, err := a.probe(ctx)
+	if err != nil {
+		return err
+	}
 	if !m.Stay {
-		if err := a.manage(ctx, m); err != nil {
+		if err := a.manage(ctx, m, steps); err != nil {
 			return err
 		}
 	}
@@ -136,8 +140,8 @@ func (a *Adoption) copySettings(ctx context.Context, t *translation) error {
 	return nil
 }
 
-// manage ends maintenance, if all nodes have answered the probes and nothing would be disturbed.
-func (a *Adoption) manage(ctx context.Context, m *marker) error {
+// probe has all nodes look at all resources, and returns what the end of maintenance would lead to.
+func (a *Adoption) probe(ctx context.Context) ([]string, error) {
 	a.step("probing the services on all nodes")
 	var st *state.State
 	err := await(ctx, func() (err error) {
@@ -147,20 +151,25 @@ func (a *Adoption) manage(ctx context.Context, m *marker) error {
 		return err
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	dry, err := a.API.Maintenance(ctx, api.MaintenanceRequest{Off: true}, true)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if len(dry.Notes) > 0 {
-		return refusef("Holdfast stays in maintenance: %s; run this again", strings.Join(dry.Notes, "; "))
+		return nil, refusef("Holdfast stays in maintenance: %s; run this again", strings.Join(dry.Notes, "; "))
 	}
-	if err := a.undisturbed(ToHoldfast, planSteps(dry.Plan.Actions, st.Config.Policy, "")); err != nil {
+	return planSteps(dry.Plan.Actions, st.Config.Policy, ""), nil
+}
+
+// manage ends maintenance.
+func (a *Adoption) manage(ctx context.Context, m *marker, steps []string) error {
+	if err := a.accept(ToHoldfast, steps); err != nil {
 		return err
 	}
-	a.step("ending maintenance")
-	if st, err = a.API.State(ctx); err != nil {
+	st, err := a.API.State(ctx)
+	if err != nil {
 		return err
 	}
 	if st.Attributes[markerName] != m.String() { // '--back' has begun on another node
@@ -173,11 +182,17 @@ func (a *Adoption) manage(ctx context.Context, m *marker) error {
 	return err
 }
 
-func (a *Adoption) undisturbed(manager string, steps []string) error {
-	if len(steps) == 0 || a.Force {
-		return nil
+// accept announces the end of maintenance, or refuses it because of what would follow.
+func (a *Adoption) accept(manager string, steps []string) error {
+	switch {
+	case len(steps) == 0:
+		a.step("ending maintenance")
+	case a.Force:
+		a.step("ending maintenance; %s will %s", manager, strings.Join(steps, ", "))
+	default:
+		return refusef("%s stays in maintenance, because it would %s; run this again with -F to accept that", manager, strings.Join(steps, ", "))
 	}
-	return refusef("%s stays in maintenance, because it would %s; run this again with -F to accept that", manager, strings.Join(steps, ", "))
+	return nil
 }
 
 // done reports what Holdfast has found.

@@ -25,15 +25,14 @@ func (s *Survey) surveyConfig(old *snapshot, t *translation, catalog config.Agen
 	for _, r := range slices.Concat(t.Remarks, t.Findings) {
 		if r.Pos.File != corosyncFile {
 			r.Pos = policy.Pos{} // a line of a CIB that exists only in memory
+		} else if strings.Contains(r.Write, "address = ") {
+			continue // each node asks Corosync for its addresses
 		}
 		s.Remarks = append(s.Remarks, r)
 	}
 	s.surveySelfFencing(old)
-	for _, r := range primitives(old.Config) {
-		fstype, _ := model.Value(r.Params, "fstype")
-		if slices.Contains(needCorosync, strings.TrimSuffix(r.Type, ".service")) || fstype == "gfs2" || fstype == "ocfs2" {
-			s.refuse("%s needs Corosync and its lock manager (DLM), which Holdfast does not provide", r.ID)
-		}
+	for _, r := range allResources(old.Config) {
+		s.surveyResource(r)
 	}
 	if t.Invalid || t.Altered {
 		s.refuse("the configuration does not translate: 'cibadmin --query | crm import -' shows why")
@@ -44,6 +43,23 @@ func (s *Survey) surveyConfig(old *snapshot, t *translation, catalog config.Agen
 	s.surveyText(t, catalog)
 	if catalog != nil {
 		s.surveyAgents(t.Decoded.Policy, catalog)
+	}
+}
+
+// hiddenValue stands in the CIB for a parameter whose value cibsecret keeps in a file.
+const hiddenValue = "lrm://"
+
+func (s *Survey) surveyResource(r *policy.Resource) {
+	fstype, _ := model.Value(r.Params, "fstype")
+	if slices.Contains(needCorosync, strings.TrimSuffix(r.Type, ".service")) || fstype == "gfs2" || fstype == "ocfs2" {
+		s.refuse("%s needs Corosync and its lock manager (DLM), which Holdfast does not provide", r.ID)
+	}
+	for _, set := range r.Params {
+		for _, p := range set.Pairs {
+			if p.Value == hiddenValue {
+				s.refuse("%s: Holdfast cannot read the value of %s: run 'cibsecret unstash %[1]s %[2]s' first", r.ID, p.Name)
+			}
+		}
 	}
 }
 
