@@ -4,10 +4,14 @@ GO      ?= go
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
 LDFLAGS  = -s -w -X github.com/holdfast-ha/holdfast/crm/cli.Version=$(VERSION)
 TOOL     = $(GO) tool -modfile=tools.mod
+# nfpm has a module file of its own, so that only 'make dist' downloads it. It runs here, whatever GOARCH is.
+NFPM     = GOARCH= $(GO) tool -modfile=packaging/nfpm.mod nfpm
+MAINTAINER ?= $(shell git log -1 --format='%cn <%ce>')
+SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct)
 # Two test binaries at a time: host-level tests boot machines of their own.
 TESTFLAGS ?= -shuffle=on -timeout 38m
 
-.PHONY: build static test packages layers unit lint docs race bench sizes failover demo clean
+.PHONY: build static dist test packages layers unit lint docs race bench sizes failover adopt demo clean
 
 build: ## the binary for this machine, in bin/
 	$(GO) build -o bin/crm ./crm
@@ -17,6 +21,14 @@ static: ## the binary that is shipped: static, stripped
 	@size=$$(stat -c %s bin/crm); echo "static binary: $$((size / 1024 / 1024)) MB"; \
 	if command -v ldd >/dev/null && ldd bin/crm >/dev/null 2>&1; then echo "bin/crm is not static" >&2; exit 1; fi; \
 	if [ $$size -gt $$((40 * 1024 * 1024)) ]; then echo "bin/crm is larger than 40 MB" >&2; exit 1; fi
+
+dist: static ## the deb and rpm packages, in dist/; GOARCH=arm64 for another machine
+	rm -rf dist
+	GOARCH= CGO_ENABLED=0 $(GO) run -trimpath ./packaging/dist -version '$(VERSION)' -time '$(SOURCE_DATE_EPOCH)' -maintainer '$(MAINTAINER)' -arch $$($(GO) env GOARCH) -to dist/stage
+	for name in holdfast holdfast-tools; do for format in deb rpm; do \
+		$(NFPM) package --config dist/stage/$$name.yaml --packager $$format --target dist || exit; \
+	done; done
+	rm -r dist/stage
 
 test: packages layers ## all tests that this machine can run
 	$(GO) test $(TESTFLAGS) ./...
@@ -49,8 +61,11 @@ sizes: build ## what a cluster costs by its number of resources, as the table in
 failover: static ## PostgreSQL's outage beside Pacemaker's and Patroni's, as the table in docs/limits.md; needs root on Debian
 	$(GO) run ./bench/failover -crm bin/crm $(FAILOVERFLAGS)
 
+adopt: static ## Debian's Pacemaker to Holdfast and back, under a client; needs root on Debian
+	$(GO) run ./bench/adopt -crm bin/crm $(ADOPTFLAGS)
+
 demo: ## three nodes, a failure, a failover
 	$(GO) run ./crm demo
 
 clean:
-	rm -rf bin
+	rm -rf bin dist

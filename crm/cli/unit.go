@@ -1,18 +1,22 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"os"
+	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-ha/holdfast/crm/daemon"
 	"github.com/holdfast-ha/holdfast/packaging"
 )
 
 // newUnit is "crm unit".
 func newUnit(app *App) *cobra.Command {
-	var install, witness bool
+	var install, witness, retire, idle bool
 	cmd := &cobra.Command{
 		Use:   "unit",
 		Short: "Print or install the systemd unit of a daemon",
@@ -22,7 +26,13 @@ first 'crm cluster init', 'crm cluster join' or 'crm witness join' does that by
 itself.`,
 		Example: "  crm unit\n  crm unit --witness\n  crm unit --install",
 		Args:    noArguments,
-		RunE: func(*cobra.Command, []string) error {
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			switch {
+			case retire:
+				return app.retireUnits()
+			case idle:
+				return app.requireIdle(cmd.Context())
+			}
 			unit := packaging.Node
 			if witness {
 				unit = packaging.Witness
@@ -48,5 +58,41 @@ itself.`,
 	}
 	cmd.Flags().BoolVar(&install, "install", false, "write it to /etc/systemd/system")
 	cmd.Flags().BoolVar(&witness, "witness", false, "the unit of a witness, not of a node")
+	cmd.Flags().BoolVar(&retire, "retire", false, "for packages: remove the units that this program wrote earlier")
+	cmd.Flags().BoolVar(&idle, "idle", false, "for packages: fail if resources run on this node")
+	cmd.Flags().Lookup("retire").Hidden, cmd.Flags().Lookup("idle").Hidden = true, true
 	return cmd
+}
+
+// retireUnits lets the units of the package take effect.
+func (a *App) retireUnits() error {
+	for _, unit := range []string{packaging.Node, packaging.Witness} {
+		if _, err := os.Stat(filepath.Join(packaging.UnitDir, unit)); err != nil {
+			return exitf(ExitNotApplicable, "no package has a unit to take its place: %w", err)
+		}
+		switch path, err := packaging.Retire("/", unit); {
+		case errors.Is(err, packaging.ErrChanged):
+			a.note("holdfast: %s was edited, and hides the unit of the package: move your changes into a drop-in, and remove it", path)
+		case err != nil:
+			return exitf(ExitCannotCreate, "%w", err)
+		case path != "":
+			a.note("holdfast: removed %s; the package has that unit", path)
+		}
+	}
+	return nil
+}
+
+// requireIdle fails if resources run on this node, with a daemon or after it has ended.
+func (a *App) requireIdle(ctx context.Context) error {
+	var running []string
+	st, err := a.API().Status(ctx)
+	if err == nil {
+		running = servicesOn(st, st.Node)
+	} else if codeOf(err) == ExitNotConnected {
+		running, err = daemon.LeftRunning(runDir())
+	}
+	if err == nil && len(running) > 0 {
+		return exitf(ExitUnsafe, "resources run on this node: %s", strings.Join(running, ", "))
+	}
+	return err
 }

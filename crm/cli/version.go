@@ -3,6 +3,8 @@ package cli
 import (
 	"fmt"
 	"runtime"
+	"runtime/debug"
+	"strings"
 
 	"github.com/spf13/cobra"
 )
@@ -19,8 +21,18 @@ func newVersion(app *App) *cobra.Command {
 				Version string `json:"version"`
 				Go      string `json:"go"`
 				System  string `json:"system"`
-			}{Version, runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH}
+			}{version(), runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH}
 			return app.show(v, func() string { return fmt.Sprintf("crm %s (%s, %s)\n", v.Version, v.Go, v.System) })
 		},
 	}
+}
+
+// version is the one that the linker has set. Without that it is the module's, which go install and a
+// build in a checkout record in the binary.
+func version() string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok || !strings.HasSuffix(Version, "-devel") || !strings.HasPrefix(info.Main.Version, "v") {
+		return Version
+	}
+	return info.Main.Version
 }
