@@ -142,6 +142,7 @@ func protected(ctx context.Context, b *bed) error {
 		line{"n2", "echo TOKEN | crm cluster adopt -"},
 		line{"n3", "echo TOKEN | crm cluster adopt -"},
 		line{"n1", "crm status | grep 'n3.*standby'; crm -y node online n3; " + holdfastManages},
+		line{"n1", "pid=$(pidof redis-server); apt-get purge -qy pacemaker pacemaker-cli-utils corosync | grep ^Purging; sleep 12; test $pid = $(pidof redis-server)"},
 		line{"n1", "crm -y node standby n1; test -z \"$(pidof redis-server)\"; crm -y node online n1"},
 	)
 	if err != nil {

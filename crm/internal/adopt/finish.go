@@ -2,6 +2,7 @@ package adopt
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -106,10 +107,16 @@ func (a *Adoption) commit(ctx context.Context, t *translation) error {
 		Documents: []state.Document{{Name: documentName, Text: string(t.Text)}},
 		Comment:   "adopted from Pacemaker", CheckOptions: api.CheckOptions{Force: true},
 	})
-	if err != nil {
-		return fmt.Errorf("the configuration was refused; correct %s, 'crm apply' it, and run this again: %v", path, err)
+	var refused *api.Error
+	switch {
+	case !errors.As(err, &refused):
+		return err
+	case refused.Kind == api.Stale: // the commit of an interrupted run has arrived meanwhile
+		return nil
+	case refused.Kind == api.Invalid:
+		return refusef("the configuration was refused; correct %s, 'crm apply' it, and run this again: %v", path, err)
 	}
-	return nil
+	return err
 }
 
 func (a *Adoption) copySettings(ctx context.Context, t *translation) error {
