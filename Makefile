@@ -6,6 +6,7 @@ LDFLAGS  = -s -w -X github.com/holdfast-ha/holdfast/crm/cli.Version=$(VERSION)
 TOOL     = $(GO) tool -modfile=tools.mod
 # nfpm has a module file of its own, so that only 'make dist' downloads it. It runs here, whatever GOARCH is.
 NFPM     = GOARCH= $(GO) tool -modfile=packaging/nfpm.mod nfpm
+DIST     = dist
 MAINTAINER ?= $(shell git log -1 --format='%cn <%ce>')
 SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct)
 # Two test binaries at a time: host-level tests boot machines of their own.
@@ -23,12 +24,12 @@ static: ## the binary that is shipped: static, stripped
 	if [ $$size -gt $$((40 * 1024 * 1024)) ]; then echo "bin/crm is larger than 40 MB" >&2; exit 1; fi
 
 dist: static ## the deb and rpm packages, in dist/; GOARCH=arm64 for another machine
-	rm -rf dist
-	GOARCH= CGO_ENABLED=0 $(GO) run -trimpath ./packaging/dist -version '$(VERSION)' -time '$(SOURCE_DATE_EPOCH)' -maintainer '$(MAINTAINER)' -arch $$($(GO) env GOARCH) -to dist/stage
+	rm -rf $(DIST)
+	GOARCH= CGO_ENABLED=0 $(GO) run -trimpath ./packaging/dist -version '$(VERSION)' -time '$(SOURCE_DATE_EPOCH)' -maintainer '$(MAINTAINER)' -arch $$($(GO) env GOARCH) -to $(DIST)/stage
 	for name in holdfast holdfast-tools; do for format in deb rpm; do \
-		$(NFPM) package --config dist/stage/$$name.yaml --packager $$format --target dist || exit; \
+		$(NFPM) package --config $(DIST)/stage/$$name.yaml --packager $$format --target $(DIST) || exit; \
 	done; done
-	rm -r dist/stage
+	rm -r $(DIST)/stage
 
 test: packages layers ## all tests that this machine can run
 	$(GO) test $(TESTFLAGS) ./...
@@ -68,4 +69,4 @@ demo: ## three nodes, a failure, a failover
 	$(GO) run ./crm demo
 
 clean:
-	rm -rf bin dist
+	rm -rf bin $(DIST)

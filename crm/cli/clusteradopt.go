@@ -73,20 +73,14 @@ func (a *App) clusterAdopt(ctx context.Context, node *adoptedNode, back, dry boo
 	defer local.Close()
 	client := api.NewClient(a.Socket) // one that leaves texts as they are
 	defer client.Close()
-	changing := false
+	declined := false
 	run := &adopt.Adoption{
 		Pacemaker: adopt.Installed(), Daemon: node, API: client, Agents: api.NewCatalog(local),
 		Dir: filepath.Join(node.stateDir, "adopt"), Command: ownName() + " cluster adopt", DryRun: dry, Force: a.Force,
 		Progress: func(text string) { a.note("%s", plain.OneLine(text)) },
 		Confirm: func(s *adopt.Survey, question string) error {
-			if s != nil && a.Output == Text {
-				a.note("%s", surveyText(s))
-			}
-			if node.token != nil {
-				return exitf(ExitUsage, "no adoption has begun in this cluster: the first node needs no token")
-			}
-			err := a.confirm(question)
-			changing = err == nil
+			err := a.confirmAdoption(s, question, node.token != nil)
+			declined = err != nil
 			return err
 		},
 	}
@@ -95,27 +89,40 @@ func (a *App) clusterAdopt(ctx context.Context, node *adoptedNode, back, dry boo
 		move, command = run.Back, command+" --back"
 	}
 	out, err := move(ctx)
-	if err != nil {
-		return a.adoptionFailed(ctx, out, err, command, changing)
+	switch {
+	case declined:
+		return err
+	case err != nil:
+		return a.adoptionFailed(ctx, out, err, command)
 	}
 	return a.show(out, func() string { return adoptionText(out, command) })
 }
 
+func (a *App) confirmAdoption(s *adopt.Survey, question string, hasToken bool) error {
+	if hasToken {
+		return exitf(ExitUsage, "no adoption has begun in this cluster: the first node needs no token")
+	}
+	if s != nil && a.Output == Text {
+		a.note("%s", surveyText(s))
+	}
+	return a.confirm(question)
+}
+
 // adoptionFailed shows the survey that led to a refusal, and says how to go on after other errors.
-func (a *App) adoptionFailed(ctx context.Context, out *adopt.Result, err error, command string, changing bool) error {
-	var refusal adopt.Refusal
+func (a *App) adoptionFailed(ctx context.Context, out *adopt.Result, err error, command string) error {
+	changes := out != nil && !out.DryRun
 	switch {
-	case ctx.Err() != nil:
+	case ctx.Err() != nil && changes:
 		return exitf(ExitFailure, "interrupted; the cluster may be in maintenance: run '%s' here again", command)
-	case errors.As(err, &refusal):
-		if !changing && out != nil && out.Survey != nil && len(out.Survey.Obstacles) > 0 {
+	case errors.As(err, new(adopt.Refusal)):
+		if out != nil && out.Survey != nil && len(out.Survey.Obstacles) > 0 {
 			if err := a.show(out, func() string { return surveyText(out.Survey) }); err != nil {
 				return err
 			}
 		}
 		return &ExitError{Code: ExitUnsafe, Err: err}
-	case changing:
-		a.note("The cluster may be in maintenance. Remove the cause and run '%s' here again.", command)
+	case changes:
+		a.note("Remove the cause of the error and run '%s' here again: it continues where it ended.", command)
 	}
 	return err
 }

@@ -1,7 +1,7 @@
 // Dist prepares what nfpm packs: units, manual page and completions, and a description of each
 // package. 'make dist' runs it from the root of the repository.
 //
-//	go run ./packaging/dist -version v1.2.0 -time 1767225600 -arch amd64 -to dist/stage
+//	go run ./packaging/dist -version v1.2.0 -time 1767225600 -arch amd64 -to /tmp/stage
 package main
 
 import (
@@ -36,7 +36,7 @@ func main() {
 	r := release{Tools: callback.Tools()}
 	flag.StringVar(&cli.Version, "version", cli.Version, "the version, as 'git describe' prints it")
 	flag.StringVar(&r.Arch, "arch", "amd64", "the binary's GOARCH")
-	flag.StringVar(&r.Stage, "to", "dist/stage", "the folder to write")
+	flag.StringVar(&r.Stage, "to", "stage", "the folder to write")
 	flag.StringVar(&r.Maintainer, "maintainer", "", "NAME <ADDRESS> of whoever builds the packages")
 	seconds := flag.Int64("time", time.Now().Unix(), "the time of the commit, in Unix seconds")
 	flag.Parse()
