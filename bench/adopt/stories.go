@@ -138,7 +138,7 @@ func undone(ctx context.Context, b *bed) error {
 // services, and so comes last.
 func protected(ctx context.Context, b *bed) error {
 	err := b.play(ctx,
-		line{"n1", "crm_standby -N n3 -v on; crm_resource --wait; crm cluster adopt -y"},
+		line{"n1", "crm_attribute -N n3 -l reboot -n uplink -v 1; crm_standby -N n3 -v on; crm_resource --wait; crm cluster adopt -y"},
 		line{"n2", "echo TOKEN | crm cluster adopt -"},
 		line{"n3", "echo TOKEN | crm cluster adopt -"},
 		line{"n1", "crm status | grep 'n3.*standby'; crm -y node online n3; " + holdfastManages},
@@ -148,7 +148,8 @@ func protected(ctx context.Context, b *bed) error {
 	if err != nil {
 		return err
 	}
-	if err := b.reboot(ctx, "n2", "test $(systemctl is-active pacemaker) = inactive"); err != nil {
+	fmt.Println("cutting the power of n2")
+	if err := b.lab.Kill("n2"); err != nil {
 		return err
 	}
 	return b.await(ctx, "n3", "crm status >/tmp/status; grep -q 'nginx.*Started n3' /tmp/status && test $(grep -c '[*] Promoted' /tmp/status) = 2")
