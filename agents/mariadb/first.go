@@ -2,7 +2,6 @@ package mariadb
 
 import (
 	"context"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
@@ -18,8 +17,6 @@ func (a *Agent) tellData(ctx context.Context, op operation) {
 	if rec, err := a.record(op.s); err != nil || rec.Primary != "" {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
 	if err := replicated.TellData(ctx, a.cfg.Cluster, op.Node, op.s.name, hasData(op.s.data)); err != nil {
 		op.log.Debug("the others do not know whether this node has data", "error", err) // so they wait
 	}

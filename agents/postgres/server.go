@@ -144,7 +144,7 @@ func end(ctx context.Context, data string, grace time.Duration) error {
 			r, err = young(data)
 		}
 		if err == nil && r == nil && unit != "" {
-			awaitUnit(ctx, unit, pid, min(unitPatience, grace/6))
+			awaitUnit(ctx, unit, pid, min(unitTimeout, grace/6))
 		}
 		if err != nil || r == nil {
 			return err

@@ -17,8 +17,8 @@ import (
 // systemd still runs the unit's ExecStop (systemd.service(5)), which shuts down whichever server
 // has the data folder by then. So a stop is complete only when that unit has come to rest.
 
-// unitPatience is how long a stop waits for such a unit.
-const unitPatience = 15 * time.Second
+// unitTimeout is how long a stop waits for such a unit.
+const unitTimeout = 15 * time.Second
 
 // foreignUnit is the unit of a server that the cluster did not start, or "".
 func foreignUnit(pid int) string {

@@ -95,7 +95,7 @@ func asError(err error) *Error {
 		return errorf(Unavailable, "%v", err)
 	case errors.Is(err, core.ErrNoMember):
 		return errorf(NoSuch, "%v", err)
-	case errors.Is(err, core.ErrLastVoter):
+	case errors.Is(err, core.ErrLastVoter), errors.Is(err, core.ErrVotersDown):
 		return errorf(Unsafe, "%v", err)
 	case errors.Is(err, core.ErrTooLarge):
 		return errorf(BadRequest, "%v: make it smaller, or split the configuration", err)

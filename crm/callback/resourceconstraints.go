@@ -12,15 +12,8 @@ import (
 // constraints lists the locations and colocations of a resource, or of the group or clone that
 // it is part of; with stack also those of all that are colocated with it.
 func (r *resourceCall) constraints(ctx context.Context, stack bool) error {
-	name, err := r.name()
+	name, v, err := r.existing(ctx)
 	if err != nil {
-		return err
-	}
-	v, err := r.snapshot(ctx)
-	if err != nil {
-		return err
-	}
-	if _, err := resourceOf(v.Status, name); err != nil {
 		return err
 	}
 	cfg := v.config()

@@ -147,15 +147,8 @@ func (r *resourceCall) names(ctx context.Context) error {
 }
 
 func (r *resourceCall) queryXML(ctx context.Context) error {
-	name, err := r.name()
+	name, v, err := r.existing(ctx)
 	if err != nil {
-		return err
-	}
-	v, err := r.snapshot(ctx)
-	if err != nil {
-		return err
-	}
-	if _, err := resourceOf(v.Status, name); err != nil {
 		return err
 	}
 	root, err := v.document(false)
@@ -196,4 +189,17 @@ func (c *call) listAgents(ctx context.Context, prefix string, part int) error {
 		c.line("%s", name)
 	}
 	return nil
+}
+
+// existing returns the resource that the call names, and the cluster in which it exists.
+func (r *resourceCall) existing(ctx context.Context) (string, snapshot, error) {
+	name, err := r.name()
+	if err != nil {
+		return "", snapshot{}, err
+	}
+	v, err := r.snapshot(ctx)
+	if err == nil {
+		_, err = resourceOf(v.Status, name)
+	}
+	return name, v, err
 }

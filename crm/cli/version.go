@@ -3,6 +3,8 @@ package cli
 import (
 	"fmt"
 	"runtime"
+	"runtime/debug"
+	"strings"
 
 	"github.com/spf13/cobra"
 )
@@ -22,5 +24,13 @@ func newVersion(app *App) *cobra.Command {
 			}{Version, runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH}
 			return app.show(v, func() string { return fmt.Sprintf("crm %s (%s, %s)\n", v.Version, v.Go, v.System) })
 		},
+	}
+}
+
+// learnVersion gives a binary whose version the linker has not set that of the module, which go
+// install and a build in a checkout record in it.
+func learnVersion() {
+	if info, ok := debug.ReadBuildInfo(); ok && strings.HasSuffix(Version, "-devel") && strings.HasPrefix(info.Main.Version, "v") {
+		Version = info.Main.Version
 	}
 }

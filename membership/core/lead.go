@@ -261,7 +261,7 @@ func (n *Node) CheckRemoval(name string) error {
 		}
 	}
 	if m.Role == Voter && 2*up <= rest {
-		return fmt.Errorf("remove %q: only %d of the %d voters that would remain are up; bring them back first", name, up, rest)
+		return fmt.Errorf("remove %q: only %d of the %d voters that would remain are up; %w", name, up, rest, ErrVotersDown)
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 )
 
 // Before a database has had a primary, nothing tells which node's data counts. A node's server may
@@ -24,6 +25,8 @@ func TellData(ctx context.Context, c Cluster, node, name string, has bool) error
 	if has {
 		value = withData
 	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
 	return Mention(ctx, c, node, name+"-data", value)
 }
 
