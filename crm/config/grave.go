@@ -78,6 +78,9 @@ func (d *decoder) lintHopeless(r policy.Resource) {
 			at = d.rangeOf(r.ID)
 		}
 		switch had := d.timeoutInForce(r.ID, name); {
+		case had == 0 && d.timeout(r, "stop") < shortestTimeout && d.timeout(r, "stop") > 0 && d.opt.ToRun && d.opt.InForce != nil && !d.opt.Force && !d.shortened: // taking it back would cost the node
+			d.shortened = true
+			d.errorf(at, hopelessTimeout, "%s (-F takes it all the same)", text)
 		case had < shortestTimeout || !d.opt.ToRun || d.opt.Force:
 			if key := fmt.Sprint(at, hopelessTimeout); common && !d.advised[key] {
 				d.advised[key] = true

@@ -56,12 +56,11 @@ func (f *fenceDriver) switchOn(ctx context.Context, spec fencing.Spec) (stillOff
 func (d *Daemon) learnDevices(ctx context.Context, s *state.State, target string) fenceloop.Devices {
 	out := fenceloop.Devices{LacksSecret: map[string]bool{}}
 	for _, dev := range fencejob.Devices(s.Config.Policy) {
-		for _, value := range dev.Params {
-			if _, err := d.reveal(value); err != nil {
-				out.LacksSecret[dev.Name] = true
-			}
+		dev, err := d.withSecrets(dev)
+		if err != nil {
+			out.LacksSecret[dev.Name] = true
 		}
-		learnt, problems := d.fenceExec.Learn(ctx, d.withSecrets(dev), target)
+		learnt, problems := d.fenceExec.Learn(ctx, dev, target)
 		out.List, out.Problems = append(out.List, learnt), append(out.Problems, problems...)
 	}
 	return out
@@ -69,9 +68,23 @@ func (d *Daemon) learnDevices(ctx context.Context, s *state.State, target string
 
 // device is one configured fence device as it is now.
 func (d *Daemon) device(name string) (fencing.Device, bool) {
+	dev, ok := d.configuredDevice(name)
+	dev, _ = d.withSecrets(dev) // lacksSecret tells
+	return dev, ok
+}
+
+// lacksSecret names a secret of a fence device that this node does not have. A login without it
+// would be answered with "wrong password", and might lock the account.
+func (d *Daemon) lacksSecret(name string) error {
+	dev, _ := d.configuredDevice(name)
+	_, err := d.withSecrets(dev)
+	return err
+}
+
+func (d *Daemon) configuredDevice(name string) (fencing.Device, bool) {
 	for _, dev := range fencejob.Devices(d.machine.State().Config.Policy) {
 		if dev.Name == name {
-			return d.withSecrets(dev), true
+			return dev, true
 		}
 	}
 	return fencing.Device{}, false

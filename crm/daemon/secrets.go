@@ -50,17 +50,18 @@ func (d *Daemon) reveal(value string) (string, error) {
 	return secret, nil
 }
 
-// withSecrets replaces references in a fence device's parameters. A missing one
-// stays a reference, so that the agent fails with its own words.
-func (d *Daemon) withSecrets(dev fencing.Device) fencing.Device {
+// withSecrets replaces references in a fence device's parameters. One whose secret is missing is
+// left out, and the error names it.
+func (d *Daemon) withSecrets(dev fencing.Device) (fencing.Device, error) {
 	params := make(map[string]string, len(dev.Params))
-	for k, v := range dev.Params {
-		value, err := d.reveal(v)
-		if err != nil {
-			d.log.Error("fence device", "device", dev.Name, "parameter", k, "error", err)
+	var missing error
+	for name, value := range dev.Params {
+		if text, err := d.reveal(value); err != nil {
+			missing = fmt.Errorf("parameter %s: %w", name, err)
+		} else {
+			params[name] = text
 		}
-		params[k] = value
 	}
 	dev.Params = params
-	return dev
+	return dev, missing
 }

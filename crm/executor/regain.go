@@ -12,7 +12,7 @@ import (
 )
 
 // lack records failures whose only cause is a prerequisite missing on this node: a link, an
-// interface, a disk or a name server. They are cleared when it is back, so that the node
+// interface, a disk, a secret or a name server. They are cleared when it is back, so that the node
 // can run the resource again without an operator and they do not add up to
 // migration-threshold.
 type lack struct {
@@ -76,7 +76,7 @@ func (e *Executor) regain(op *state.Operation, record string, res agents.Result,
 func (e *Executor) await(name string, l *lack) {
 	await := e.cfg.Names.Await
 	if !l.Nameless {
-		await = e.awaiting(l.Op)
+		await = func(ctx context.Context) bool { return e.awaitNeeds(ctx, l.Op) }
 	}
 	ctx, end := context.WithCancel(e.ctx)
 	l.end = end
@@ -84,7 +84,7 @@ func (e *Executor) await(name string, l *lack) {
 	e.keepLack(name)
 	e.wg.Go(func() {
 		defer end()
-		if await == nil || !await(ctx) {
+		if !await(ctx) {
 			return
 		}
 		e.mu.Lock()
@@ -96,15 +96,17 @@ func (e *Executor) await(name string, l *lack) {
 	})
 }
 
-// awaiting is how the agent waits for all that a start needs, nil if it does not.
-func (e *Executor) awaiting(op *state.Operation) func(context.Context) bool {
+// awaitNeeds waits for an operation's secrets, and then for all that its agent needs for a start.
+func (e *Executor) awaitNeeds(ctx context.Context, op *state.Operation) bool {
 	agent, err := e.cfg.Agents(specOf(op))
-	awaiter, ok := agent.(agents.Awaiter)
-	if err != nil || !ok {
-		return nil
+	if err != nil || !e.awaitSecrets(ctx, &op.Action) {
+		return false
 	}
+	e.mu.Lock()
 	req := e.runningRequest(op)
-	return func(ctx context.Context) bool { return awaiter.Await(ctx, req) }
+	e.mu.Unlock()
+	awaiter, waits := agent.(agents.Awaiter)
+	return !waits || awaiter.Await(ctx, req)
 }
 
 // clearLackFailures has the failures for a lack forgotten, after their reports. e.mu is held.

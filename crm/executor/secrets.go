@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/secretref"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	fenceagent "github.com/holdfast-ha/holdfast/fencing/agent"
+	"github.com/holdfast-ha/holdfast/internal/secretive"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -87,10 +88,12 @@ func (e *Executor) askWithSecrets(ctx context.Context, agent agents.Agent, op *s
 	e.mu.Unlock()
 	var res agents.Result
 	switch {
+	case missing != nil && op.Class == "stonith" && a.Task == policy.TaskMonitor: // fencing reads the file, so the device protects nothing
+		res = lacking(missing)
 	case mayRun && (len(now) > 0 || missing != nil) && (!needed || a.Task == policy.TaskPromote):
 		res = e.askRunning(ctx, agent, op, held, now, missing)
 	case needed && missing != nil:
-		res = agents.Result{Status: agents.Done, Code: agents.ErrInstalled, Reason: missing.Error()}
+		res = lacking(missing)
 	case a.Task == policy.TaskStart || a.Task == policy.TaskMigrateFrom: // also one that fails may leave something to stop
 		e.hold(a.HistoryID, now)
 		fallthrough
@@ -103,10 +106,33 @@ func (e *Executor) askWithSecrets(ctx context.Context, agent agents.Agent, op *s
 	for param, value := range a.Params {
 		if text, _, _ := secretref.Parse(value); fenceagent.Secret(param) {
 			hidden = append(hidden, text)
+		} else {
+			hidden = append(hidden, secretive.Inside(text)...)
 		}
 	}
 	res.Reason, res.Output = fenceagent.Hide(hidden, res.Reason), fenceagent.Hide(hidden, res.Output)
 	return res
+}
+
+// lacking is the result for a missing secret. The failure is cleared when the secret is there.
+func lacking(missing error) agents.Result {
+	return agents.Result{Status: agents.Done, Code: agents.ErrInstalled, Reason: missing.Error(), Lacks: true}
+}
+
+// awaitSecrets returns true when this node has all secrets of an action, or false when ctx ends.
+func (e *Executor) awaitSecrets(ctx context.Context, a *policy.Action) bool {
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	for {
+		if _, missing := e.present(a); missing == nil {
+			return true
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return false
+		}
+	}
 }
 
 // askRunning is askWithSecrets for a resource that may be running.

@@ -2,12 +2,16 @@ package executor
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -92,4 +96,45 @@ func TestAnAgentIsNotAskedWithoutItsSecret(t *testing.T) {
 			}
 		}
 	})
+}
+
+// Fencing reads the file, so a device without it protects nothing. The failure ends with its cause.
+func TestAFenceDeviceFailsWithoutItsSecret(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var there, cleared atomic.Bool
+		there.Store(true)
+		e := New(Config{
+			Logger: hclog.NewNullLogger(), Agents: func(agents.Spec) (agents.Agent, error) { return &guarded{password: "pw"}, nil },
+			Regained: func(context.Context, string, string) { cleared.Store(true) },
+			Secret: func(string) (string, error) {
+				return "pw", map[bool]error{false: errors.New("no secret pw")}[there.Load()]
+			},
+		})
+		defer e.Close()
+		op := &state.Operation{Class: "stonith", Action: policy.Action{Task: policy.TaskStart, HistoryID: "ipmi", Params: map[string]string{"login": "secret:pw"}}}
+		e.run(t.Context(), e.before(op))
+		there.Store(false)
+		op.Action.Task, op.Action.IntervalMS = policy.TaskMonitor, 5000
+		res := e.run(t.Context(), op)
+		e.regain(op, "monitor_5000", res, false)
+		time.Sleep(time.Minute) // virtual
+		if res.Code != agents.ErrInstalled || cleared.Load() {
+			t.Fatalf("without the secret: %v; cleared: %v", res, cleared.Load())
+		}
+		there.Store(true)
+		time.Sleep(2 * time.Second)
+		if !cleared.Load() {
+			t.Error("the failure stays although the secret is back")
+		}
+	})
+}
+
+func TestAPasswordInsideAParameterIsNotRepeated(t *testing.T) {
+	e := New(Config{Logger: hclog.NewNullLogger(), Agents: func(agents.Spec) (agents.Agent, error) { return &guarded{}, nil }})
+	defer e.Close()
+	params := map[string]string{"login": "tiger lion 8080", "environment": "PORT=8080 DB_PASSWORD=tiger", "command": "app --db=pg://app:lion@db/"}
+	res := e.run(t.Context(), &state.Operation{Action: policy.Action{Task: policy.TaskStop, Params: params}})
+	if want := "*** *** 8080 was refused"; res.Reason != want {
+		t.Errorf("got %q, want %q", res.Reason, want)
+	}
 }

@@ -218,6 +218,7 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 		}
 	}
 	if op.Remember && rec.IntervalMS == 0 {
+		t.keepRecovery(n, name, rec.Operation)
 		t.keepMigration(n, name, rec.Operation)
 	}
 	if op.Remember && migration(rec.Operation) {
@@ -287,6 +288,9 @@ func (t *transition) remember(n *Node, name string, op *Operation, rec policy.Op
 		}
 	}
 	n.History[name] = &h
+	if h.Last != nil {
+		t.tried(name)
+	}
 	if i := slices.Index(n.Unseen, BaseName(name)); i >= 0 {
 		n.Unseen = slices.Delete(slices.Clone(n.Unseen), i, i+1)
 	}

@@ -81,6 +81,9 @@ type SetConfig struct {
 	// Unproven are the nodes whose fence devices change, which voids their earlier fence
 	// tests. Part fills it in.
 	Unproven []string `json:"unproven,omitempty"`
+
+	// Untried are the new resources that follow existing ones. Part fills it in.
+	Untried []Untried `json:"untried,omitempty"`
 }
 
 // Join makes a node a member that follows orders. The node proposes it itself,

@@ -20,6 +20,7 @@ import (
 // be mounted anew while it is still mounted.
 func (c *SetConfig) Part(from *State) {
 	c.Ends, c.Remains, c.Again, c.Unproven = ended(from, c.Policy), nil, timeoutCorrected(from, c.Policy), unproven(from, c.Policy)
+	c.Untried = untried(from.Config.Policy, c.Policy)
 	for _, option := range []string{"stop-orphan-resources", "stop-removed-resources"} {
 		if isFalse(Option(c.Policy, option)) {
 			return // what is removed runs on

@@ -91,7 +91,7 @@ func (s *Settings) needsFormat8() bool {
 
 // needsFormat8 says whether a configuration has something that withoutFormat8 leaves out.
 func (c *SetConfig) needsFormat8() bool {
-	return c != nil && (len(c.Ends)+len(c.Remains)+len(c.Again)+len(c.Unproven) > 0 || c.Policy != nil && slices.ContainsFunc(c.Policy.Constraints, inSpread))
+	return c != nil && (len(c.Ends)+len(c.Remains)+len(c.Again)+len(c.Unproven)+len(c.Untried) > 0 || c.Policy != nil && slices.ContainsFunc(c.Policy.Constraints, inSpread))
 }
 
 func inSpread(c policy.Constraint) bool { return c.Colocation != nil && c.Colocation.Spread != "" }
@@ -99,7 +99,7 @@ func inSpread(c policy.Constraint) bool { return c.Colocation != nil && c.Coloca
 // withoutFormat8 is the same configuration for older programs: what is removed stops in no
 // order, and the resources of a spread keep away from each other pair by pair.
 func (c SetConfig) withoutFormat8() SetConfig {
-	c.Ends, c.Remains, c.Again, c.Unproven = nil, nil, nil, nil
+	c.Ends, c.Remains, c.Again, c.Unproven, c.Untried = nil, nil, nil, nil, nil
 	if c.Policy == nil {
 		return c
 	}

@@ -32,6 +32,9 @@ func (s *State) Effective(now time.Time) *policy.Config {
 	if len(s.Settings.Resources)+len(s.Needs) > 0 {
 		c.Resources = s.overlayResources(c.Resources)
 	}
+	if names := s.failedUntried(); len(names) > 0 {
+		c.Resources = notCritical(c.Resources, names)
+	}
 	rules := s.manualConstraints(now)
 	if len(s.Removed) > 0 { // what waits for something to stop is not there yet
 		rules = slices.DeleteFunc(rules, func(r policy.Constraint) bool { return FindResource(&c, r.Location.Resource) == nil })

@@ -16,6 +16,7 @@ type State struct {
 	Nodes    map[string]*Node `json:"nodes"`
 	Settings Settings         `json:"settings"`
 	Removed  []Remains        `json:"removed,omitempty"` // from the configuration, and not stopped yet
+	Untried  []Untried        `json:"untried,omitempty"` // added beside existing resources, and never run
 
 	// Pending are the operations that executors were ordered to carry out and
 	// have not answered. A decision keeps, awaits or reverses them.

@@ -47,6 +47,9 @@ func (e *Executor) Learn(ctx context.Context, d fencing.Device, nodes ...string)
 }
 
 func (e *Executor) list(ctx context.Context, d fencing.Device, s fencing.Settings, call fencing.Call) ([]fencing.Port, error) {
+	if err := e.unusable(d.Name); err != nil {
+		return nil, err
+	}
 	gate := e.gate(d.Name)
 	if err := e.enter(ctx, gate, s.ActionLimit, call.Timeout); err != nil {
 		return nil, fmt.Errorf("list: busy with other targets for %v", call.Timeout)
@@ -103,6 +106,10 @@ func (e *Executor) Test(ctx context.Context, d fencing.Device, targets ...string
 func (e *Executor) ask(ctx context.Context, d fencing.Device, s fencing.Settings, action fencing.Action, run fencing.RunDevice) Finding {
 	call := s.Calls[action]
 	f := Finding{Device: d.Name, Action: action, Target: run.Target}
+	if err := e.unusable(d.Name); err != nil {
+		f.Result = agent.Result{Outcome: fencing.Failure, Code: -1, Reason: err.Error()}
+		return f
+	}
 	gate := e.gate(d.Name)
 	if err := e.enter(ctx, gate, s.ActionLimit, call.Timeout); err != nil {
 		f.Result = agent.Result{

@@ -20,12 +20,15 @@ type Agents interface {
 	List(ctx context.Context, d fencing.Device, action fencing.Action, timeout time.Duration) ([]fencing.Port, error)
 }
 
-// Config is what an executor works with. Every field is needed.
+// Config is what an executor works with. Every field but Unusable is needed.
 type Config struct {
 	Agents  Agents
 	Devices func(name string) (fencing.Device, bool) // the configuration as it is now
 	Clock   Clock
 	Log     hclog.Logger
+
+	// Unusable says why this node can not call a device, such as a missing password, or nil.
+	Unusable func(name string) error
 }
 
 // Hooks are how an operation tells what happens.
@@ -163,4 +166,11 @@ func (e *Executor) gate(device string) *gate {
 		e.gates[device] = g
 	}
 	return g
+}
+
+func (e *Executor) unusable(device string) error {
+	if e.cfg.Unusable == nil {
+		return nil
+	}
+	return e.cfg.Unusable(device)
 }

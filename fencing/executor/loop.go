@@ -165,6 +165,9 @@ func (r *run) attempt(ctx context.Context, x fencing.RunDevice) fencing.DeviceRe
 	if !ok {
 		return result(fencing.Failure, "device %s is no longer in the configuration", x.Device)
 	}
+	if err := r.ex.unusable(x.Device); err != nil {
+		return result(fencing.Failure, "%v", err)
+	}
 	settings, _ := d.Settings()
 	gate := r.ex.gate(x.Device)
 	if err := r.ex.enter(ctx, gate, settings.ActionLimit, x.Timeout); err != nil {

@@ -32,14 +32,8 @@ func between(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`,
 // "https://user:password@host/", or behind its name, such as "--password=x" in a
 // command and "DB_PASSWORD=x" in an environment.
 func Value(text string) bool {
-	if strings.Contains(text, "=") {
-		for _, word := range strings.FieldsFunc(text, between) {
-			name, value, ok := strings.Cut(word, "=")
-			name = name[strings.LastIndexAny(name, ":/(")+1:]
-			if ok && value != "" && Name(name) {
-				return true
-			}
-		}
+	if len(named(text)) > 0 {
+		return true
 	}
 	if !strings.Contains(text, "://") || !strings.Contains(text, "@") {
 		return false
@@ -50,4 +44,35 @@ func Value(text string) bool {
 	}
 	_, has := u.User.Password()
 	return has
+}
+
+// named are the passwords that stand behind their names in a text.
+func named(text string) []string {
+	if !strings.Contains(text, "=") {
+		return nil
+	}
+	var values []string
+	for _, word := range strings.FieldsFunc(text, between) {
+		name, value, _ := strings.Cut(word, "=")
+		if value != "" && Name(name[strings.LastIndexAny(name, ":/(")+1:]) {
+			values = append(values, value)
+		}
+	}
+	return values
+}
+
+// Inside returns the passwords that [Value] finds in a text, to be taken out of a program's
+// output. Values below four characters, as in "--auth=no", would match everywhere and are left out.
+func Inside(text string) []string {
+	if !Value(text) {
+		return nil
+	}
+	values := named(text)
+	for _, word := range strings.FieldsFunc(text, between) {
+		if u, err := url.Parse(word[strings.LastIndex(strings.SplitN(word, "://", 2)[0], "=")+1:]); err == nil {
+			password, _ := u.User.Password()
+			values = append(values, password)
+		}
+	}
+	return slices.DeleteFunc(values, func(v string) bool { return len(v) < 4 })
 }

@@ -40,7 +40,7 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 		case alert.Node:
 			add(Event{Kind: Node, By: e.Node, Node: e.Node, What: e.Text, Failed: e.State == "lost" && strings.HasSuffix(e.Text, "lost")})
 		case alert.Resource:
-			add(operation(before, e))
+			add(endedAlone(after, operation(before, e), e.Reason))
 		case alert.Servers:
 			add(Event{Kind: Resource, By: e.Node, Node: e.Node, Resource: e.Resource, Task: e.Task, What: e.Text, Failed: e.Task != alert.ServerGood})
 		}
@@ -118,9 +118,6 @@ func operation(before *state.State, e alert.Event) Event {
 			out.Why = reasons(before, &op.Action)
 		}
 	}
-	if e.Reason == state.StoppedAlone || e.Reason == state.DemotedAlone {
-		out.Why = e.Node + " had no quorum (no-quorum-policy)"
-	}
 	result := agents.Code(e.RC).String()
 	if e.Status == policy.OpTimeout {
 		result = "timed out"
@@ -142,6 +139,18 @@ func operation(before *state.State, e alert.Event) Event {
 		out.What = fmt.Sprintf("%s %s on %s", done(e.Task), e.Resource, e.Node)
 	}
 	return out
+}
+
+// endedAlone explains a stop or demotion that a node made without quorum. It reaches the log only
+// when quorum is back, so the text says when it happened.
+func endedAlone(after *state.State, e Event, reason string) Event {
+	n := after.Nodes[e.Node]
+	if e.Failed || reason != state.StoppedAlone && reason != state.DemotedAlone || n == nil || n.History[e.Resource] == nil {
+		return e
+	}
+	last, _ := n.History[e.Resource].LastRecord(e.Resource)
+	e.Why = "that was at " + time.Unix(last.LastChange, 0).UTC().Format("2006-01-02 15:04:05 MST") + ", when " + e.Node + " had no quorum"
+	return e
 }
 
 // done is a task that has been carried out, in words.

@@ -1,0 +1,87 @@
+package control
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// A resource is added beside the running group g, and its start fails on g's node. If it has never
+// run, g stays. If it has, it takes g to a node where it can run.
+func TestAFailingNewcomerMovesNothing(t *testing.T) {
+	with := func(name string) []policy.Constraint {
+		return []policy.Constraint{{Colocation: &policy.Colocation{ID: "with", Resource: name, With: "g", Score: "INFINITY"}}}
+	}
+	for how, add := range map[string]func(*policy.Config){
+		"a member": func(c *policy.Config) { c.Resources[1].Children = append(c.Resources[1].Children, primitive("new")) },
+		"colocated": func(c *policy.Config) {
+			c.Resources, c.Constraints = append(c.Resources, primitive("new")), with("new")
+		},
+		"in a colocated group": func(c *policy.Config) {
+			c.Resources = append(c.Resources, policy.Resource{ID: "h", Kind: policy.Group, Children: []policy.Resource{primitive("first"), primitive("new")}})
+			c.Constraints = with("h")
+		},
+	} {
+		for _, hasRun := range []bool{false, true} {
+			w := three(t, 9, cluster())
+			home, next := w.on("a"), cluster()
+			add(next)
+			fails := func() {
+				w.hosts[home].agent.Script("new", agents.Start, slices.Repeat([]fake.Answer{{Code: agents.ErrGeneric}}, 5)...)
+			}
+			if !hasRun {
+				fails()
+			}
+			set := &state.SetConfig{Base: w.s.Config.Version, Policy: next}
+			set.Part(w.s)
+			w.apply(state.Command{SetConfig: set})
+			w.run(10 * time.Second)
+			if hasRun {
+				fails()
+				w.crash("new")
+				w.run(30 * time.Second)
+			}
+			if moved := w.on("a") != home; moved != hasRun || (w.on("new") != "") != hasRun {
+				w.fail("%s, has run: %v: the group went from %s to %q, and the newcomer is on %q", how, hasRun, home, w.on("a"), w.on("new"))
+			}
+		}
+	}
+}
+
+func TestAProbeDoesNotReviveAnOldFailure(t *testing.T) {
+	w := three(t, 9, cluster())
+	where := w.on("d")
+	w.crash("d")
+	w.run(30 * time.Second)
+	w.wantRunning("d")
+	if len(w.s.Nodes[where].Failures) == 0 || w.on("d") != where {
+		w.fail("the crash was not recovered in place")
+	}
+	for range 2 {
+		ops, err := Survey(w.s, w.now, where, func(resource, _ string) bool { return resource == "d" })
+		if err != nil || len(ops) == 0 {
+			w.fail("no probes: %v", err)
+		}
+		w.apply(state.Command{By: "test", Begin: &state.Begin{Seen: w.s.Index, Ops: ops}})
+		w.run(10 * time.Second)
+		if last, _ := w.s.Nodes[where].History["d"].LastRecord("d"); last.Operation != policy.TaskMonitor {
+			w.fail("after the probe came a %s", last.Operation)
+		}
+	}
+}
+
+// crash ends a resource where it runs, and its monitor there reports that.
+func (w *world) crash(name string) {
+	where := w.on(name)
+	n := w.s.Nodes[where]
+	w.hosts[where].agent.Set(name, fake.Stopped)
+	w.apply(state.Command{By: where, Result: &state.Result{
+		Node: where, Incarnation: n.Incarnation, Resource: name,
+		Record: policy.OpRecord{Operation: policy.TaskMonitor, IntervalMS: 10000, TransitionID: n.History[name].Records[name+"_monitor_10000"].TransitionID, RC: 7},
+	}})
+}
