@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"net/netip"
 	"strings"
-
-	"github.com/holdfast-ha/holdfast/agents/internal/params"
 )
 
 // place is where the address belongs.
@@ -119,12 +117,8 @@ func (c config) belongs(table []iface) string {
 }
 
 func (c config) nowhere(table []iface) error {
-	all := make([]string, len(table))
-	for n, i := range table {
-		all[n] = i.name
-	}
 	if c.iface != "" {
-		return fmt.Errorf("parameter interface: there is no %s on this node (it has %s)%s", c.iface, strings.Join(all, ", "), params.Meant(c.iface, all))
+		return fmt.Errorf("parameter interface: %w", noInterface(table, c.iface))
 	}
-	return fmt.Errorf("parameter ip: no interface of this node has an address in the network of %s; if it is not mistyped, set the parameter interface (it has %s)", c.ip, strings.Join(all, ", "))
+	return fmt.Errorf("parameter ip: no interface of this node has an address in the network of %s; if it is not mistyped, set the parameter interface (it has %s)", c.ip, strings.Join(names(table), ", "))
 }

@@ -39,9 +39,10 @@ func (a *Agent) validate(_ context.Context, c *claim, cfg config) agents.Result 
 			return r
 		}
 	}
-	if cfg.mac != nil && s.iface.name != "" && !s.iface.speaks() {
-		r := outcome.Of(agents.ErrInstalled, "parameter mac: %s is no Ethernet interface, and cannot have a virtual MAC", s.iface.name)
-		r.Lasting = true
+	if r := cfg.validateMAC(s); r.Code != agents.OK {
+		return r
+	}
+	if r := cfg.validateNeeds(s); r.Code != agents.OK {
 		return r
 	}
 	doubts := cfg.doubts(s)
