@@ -165,12 +165,24 @@ func (t *translator) trackInterfaces(b *block, g *group, in *instance) {
 		items = append(items, g.sync.items("track_interface")...)
 	}
 	for _, item := range items {
-		if t.countsAsFault(item, nil) && !slices.Contains(names, in.lowerDevice(item.keyword())) {
+		if t.countsAsFault(item) && !slices.Contains(names, in.lowerDevice(item.keyword())) {
 			names = append(names, in.lowerDevice(item.keyword()))
 		}
 	}
 	own := b.values()["interface"]
 	b.setText("track-interfaces", strings.Join(slices.DeleteFunc(names, func(name string) bool { return name == own }), " "), items...)
+}
+
+// countsAsFault says whether a tracked interface is translated as a failure.
+func (t *translator) countsAsFault(item *statement) bool {
+	if slices.Contains(item.words[1:], "reverse") {
+		t.remark(item, "", "%s is left out: reverse has no equivalent", item.keyword())
+		return false
+	}
+	if at := slices.Index(item.words, "weight"); at > 0 && item.word(at+1) != "0" {
+		t.remark(item, "", "%s: its weight %s only changed the priority. Now its failure always moves the addresses, and stops them if it fails on every node", item.keyword(), item.word(at+1))
+	}
+	return true
 }
 
 // routing translates virtual_routes or virtual_rules. The agent judges each entry.

@@ -2,7 +2,6 @@ package keepalived
 
 import (
 	"cmp"
-	"maps"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -21,6 +20,8 @@ var checkers = map[string]struct {
 	"DNS_CHECK": {check.DNS, 3}, "MISC_CHECK": {check.Exec, 0}, "PING_CHECK": {check.Exec, 1},
 }
 
+const pingCommand = `/bin/sh -c 'ping -c 1 "$CHECK_ADDRESS"'`
+
 // checker is one of a server's checkers.
 type checker struct {
 	*statement
@@ -32,40 +33,6 @@ type checker struct {
 func (c checker) inherited(keywords ...string) *statement {
 	return cmp.Or(c.last(keywords...), c.server.last(keywords...), c.service.last(keywords...))
 }
-
-// serverChecks returns the checks of a virtual server. keepalived has them for each server, and
-// Holdfast for all: so those of the first server count, unless they are about that server alone.
-func (t *translator) serverChecks(s service, servers []realServer) (checks []*block) {
-	var model *statement
-	for _, server := range servers {
-		var own []*block
-		for _, c := range server.all(slices.Collect(maps.Keys(checkers))...) {
-			own = append(own, t.checker(checker{c, server, s})...)
-		}
-		switch {
-		case model == nil:
-			checks, model = own, server.statement
-			continue
-		case !slices.EqualFunc(checks, own, sameCheck):
-			t.remark(server.statement, "", "%s has other checks than %s, but a virtual server has the same for all its servers; look at the check blocks", server, model)
-		}
-		if len(checks) == 0 {
-			checks = own
-		}
-		checks = slices.DeleteFunc(checks, func(b *block) bool {
-			values := b.values()
-			return values["command"]+values["address"] != "" && !slices.ContainsFunc(own, func(other *block) bool { return sameCheck(b, other) })
-		})
-		for _, b := range own {
-			if !slices.Contains(checks, b) {
-				server.comments = append(server.comments, b.comments...)
-			}
-		}
-	}
-	return checks
-}
-
-func sameCheck(a, b *block) bool { return a.head == b.head && maps.Equal(a.values(), b.values()) }
 
 // checker translates a checker. One for HTTP gives a check for each URL.
 func (t *translator) checker(c checker) (blocks []*block) {
@@ -122,29 +89,16 @@ func (t *translator) question(b *block, c checker, url *statement) {
 			t.remark(c.statement, `name = "example.org"`, "DNS_CHECK: the answer must hold a record now. Ask a server that does not recurse for a name of its own:")
 		}
 	case "PING_CHECK":
-		b.setText("command", `/bin/sh -c 'ping -c 1 "$CHECK_ADDRESS"'`)
+		b.setText("command", pingCommand)
 	case "MISC_CHECK":
 		path := c.last("misc_path")
 		if path == nil {
 			t.fail(c.statement, "MISC_CHECK has no misc_path")
 			return
 		}
-		b.setText("command", forAnyServer(t.checkCommand(path, "check_"+c.service.listen.String()), c.server.address.Addr()))
+		b.setText("command", t.checkCommand(path, "check_"+c.service.listen.String()))
 		b.setText("user", t.scriptUser(c.last("user").word(1)))
 	}
-}
-
-// forAnyServer replaces a server's address in a command by the variable that a check gets.
-func forAnyServer(command string, ip netip.Addr) string {
-	own := regexp.MustCompile(`(^|[^\w.])` + regexp.QuoteMeta(ip.String()) + `($|[^\w.])`)
-	general := own.ReplaceAllString(command, "${1}$$CHECK_ADDRESS${2}")
-	switch {
-	case general == command || strings.HasPrefix(command, "/bin/sh -c '") || strings.HasPrefix(command, "/bin/bash -c '"):
-		return general
-	case strings.ContainsAny(command, "'\"$*?"): // a shell would read it differently
-		return command
-	}
-	return "/bin/sh -c " + shellQuote(general)
 }
 
 func (t *translator) httpQuestion(b *block, c checker, url *statement) {
@@ -173,5 +127,19 @@ func (t *translator) httpQuestion(b *block, c checker, url *statement) {
 			s.used, plain = true, false
 			b.setText("body", t.value(s))
 		}
+	}
+}
+
+func (t *translator) timing(b *block, interval, timeout time.Duration, failAfter, passAfter int) {
+	b.setText("interval", duration(max(interval, check.MinInterval)))
+	b.setText("timeout", duration(timeout))
+	b.set("fail-after", failAfter)
+	b.set("pass-after", passAfter)
+}
+
+// validate reports the first problem of a check at the statement that it was made of.
+func (t *translator) validate(b *block, kind check.Kind, s *statement) {
+	if _, problems := check.New(kind, b.values()); len(problems) > 0 {
+		t.fail(s, "%s: %s", s.keyword(), problems[0].Text)
 	}
 }

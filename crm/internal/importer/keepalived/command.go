@@ -38,6 +38,15 @@ func shellQuote(text string) string {
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
+// shellLine is the line that a shell splits into these words, and does not expand.
+func shellLine(words []string) string {
+	quoted := make([]string, len(words))
+	for i, word := range words {
+		quoted[i] = shellQuote(word)
+	}
+	return strings.Join(quoted, " ")
+}
+
 // scriptDir is where a person is asked to put the commands that have a password.
 const scriptDir = "/usr/local/libexec/holdfast/"
 

@@ -13,6 +13,7 @@ type group struct {
 	sync      *statement // may be nil
 	instances []*statement
 	addresses int
+	locations []*block // for what it tracks
 }
 
 // sources are the statements that may track and notify.
@@ -50,7 +51,7 @@ func (t *translator) groups() {
 			continue
 		}
 		if t.group(g, tracks); len(g.blocks) > 0 {
-			t.output[s] = []*block{g.block}
+			t.output[s] = append([]*block{g.block}, g.locations...)
 		}
 	}
 }
@@ -91,14 +92,14 @@ func (t *translator) group(g *group, tracks trackable) {
 		t.remark(head, "", "%s is left out: it has no address and no notify script", head)
 		return
 	}
-	checks := t.trackers(g, tracks)
-	g.blocks[0].add(checks...)
-	t.placement(g, len(checks) > 0)
+	locations, weighted := t.trackers(g, tracks)
+	g.locations = locations
+	t.placement(g, weighted)
 	g.comments = takeComments(sources...)
 }
 
 // placement translates priorities and preemption.
-func (t *translator) placement(g *group, checked bool) {
+func (t *translator) placement(g *group, weighted bool) {
 	instance, meta := g.instances[0], newBlock("meta")
 	ranks := t.ranks[instance]
 	best := slices.MaxFunc(ranks, func(a, b rank) int { return a.priority - b.priority })
@@ -114,14 +115,15 @@ func (t *translator) placement(g *group, checked bool) {
 	case len(ranks) == 1 && best.preempts:
 		t.remark(instance, "prefers = { NODE = 100 }", "%s: one node's file does not tell which node is preferred. Import the files of all nodes together, or add to the group:", instance)
 	}
-	if !best.preempts || equal && len(ranks) > 1 {
+	switch {
+	case best.preempts && equal && weighted: // the stickiness of members adds up, and must stay below a weight
+		own := newBlock("meta")
+		own.set("resource-stickiness", 1)
+		g.blocks[0].add(own)
+	case !best.preempts || equal && len(ranks) > 1:
 		meta.set("resource-stickiness", 1000, instance.last("nopreempt"))
-	} else if equal { // nothing moves it back and forth, and a preference that is added wins
+	case equal: // nothing moves it back and forth, and a preference that is added wins
 		meta.set("resource-stickiness", 1)
-	}
-	if checked { // as in keepalived, a failed check moves the addresses, and the node may have them again later
-		meta.set("migration-threshold", 1)
-		meta.setText("failure-timeout", "60s")
 	}
 	if len(meta.arguments) > 0 {
 		g.blocks = slices.Insert(g.blocks, 0, meta)
@@ -135,6 +137,8 @@ func (t *translator) notifications(g *group) {
 		up, down, both := s.last("notify_master"), s.last("notify_backup"), s.last("notify")
 		if down == nil {
 			down = s.last("notify_stop")
+		} else if stop := s.last("notify_stop"); stop != nil {
+			t.remark(stop, "", "notify_stop is left out: notify_backup runs whenever the node gives up the addresses, also when Holdfast is stopped there")
 		}
 		scripts := slices.DeleteFunc([]*statement{up, down, both}, func(s *statement) bool { return s == nil })
 		if len(scripts) == 0 {

@@ -76,7 +76,9 @@ func (b *block) values() map[string]string {
 }
 
 func (b *block) fitsOneLine() bool {
-	return len(b.blocks) == 0 && len(b.arguments) <= 1 && !slices.ContainsFunc(b.arguments, func(a argument) bool { return len(a.comments) > 0 })
+	return len(b.blocks) == 0 && len(b.arguments) <= 1 && !slices.ContainsFunc(b.arguments, func(a argument) bool {
+		return len(a.comments) > 0 || strings.Contains(a.value, "\n")
+	})
 }
 
 func writeComments(out *strings.Builder, comments []string) {

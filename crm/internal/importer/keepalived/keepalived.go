@@ -52,22 +52,23 @@ func Mentioned(text []byte) bool { return mainPart().Match(text) }
 
 // translator holds one translation. It keeps the first error and goes on with harmless values.
 type translator struct {
-	top     []*statement // of all nodes, each object once
-	global  *statement   // all global_defs in one
-	ranks   map[*statement][]rank
-	nodes   []string
-	output  map[*statement][]*block // what stands in the place of a statement of top
-	holders map[string]holder       // by address
-	origins map[string]policy.Pos
-	remarks []model.Remark
-	err     error
+	top        []*statement // of all nodes, each object once
+	global     *statement   // all global_defs in one
+	ranks      map[*statement][]rank
+	nodes      []string
+	output     map[*statement][]*block // what stands in the place of a statement of top
+	holders    map[string]holder       // by address
+	attributes map[*statement]string   // of the scripts and processes that are tracked
+	origins    map[string]policy.Pos
+	remarks    []model.Remark
+	err        error
 }
 
 // Translate translates the files of one or several nodes. include may be nil.
 func Translate(files []File, include Include) (*Result, error) {
 	t := &translator{
 		global: &statement{}, ranks: map[*statement][]rank{}, output: map[*statement][]*block{},
-		holders: map[string]holder{}, origins: map[string]policy.Pos{},
+		holders: map[string]holder{}, attributes: map[*statement]string{}, origins: map[string]policy.Pos{},
 	}
 	nodes, err := t.read(files, include)
 	if err != nil {
@@ -75,6 +76,7 @@ func Translate(files []File, include Include) (*Result, error) {
 	}
 	t.merge(nodes)
 	t.groups()
+	t.defineTrackLoop()
 	t.virtualServers()
 	t.mail()
 	if t.err != nil {

@@ -19,7 +19,7 @@ var needless = model.Pattern(`^(virtual_router_id|advert_int|authentication|unic
 // advice is what to do about the keywords that are left out and matter.
 var advice = []struct{ keywords, text, write string }{
 	{"static_ipaddress static_routes static_rules", "what never moves belongs into the node's own network configuration", ""},
-	{"notify_fault notify_stop notify_deleted notify_master_rx_lower_pri", "there is no such state; a script can be told of failures", `alert "script" "NAME" { path = "/PATH" }`},
+	{"notify_fault notify_deleted notify_master_rx_lower_pri", "there is no such state; a script can be told of failures", `alert "script" "NAME" { path = "/PATH" }`},
 	{
 		"notify_up notify_down quorum_up quorum_down notify_fifo notify_fifo_script vrrp_notify_fifo vrrp_notify_fifo_script lvs_notify_fifo lvs_notify_fifo_script",
 		"an alert can call a script, with CRM_alert_* variables in place of arguments", `alert "script" "NAME" { path = "/PATH" }`,
@@ -28,7 +28,8 @@ var advice = []struct{ keywords, text, write string }{
 	{"vrrp_strict strict_mode no_accept", "packets to the addresses are always accepted; use the firewall if they must not be", ""},
 	{"digest", "a check compares no digest. Name a text that the page has", `body = "TEXT"`},
 	{"regex regex_no_match regex_options", "a check looks for a plain text", `body = "TEXT"`},
-	{"track_file vrrp_track_file track_bfd bfd_instance FILE_CHECK BFD_CHECK UDP_CHECK", "a program can ask instead", `check "exec" { command = "/PATH" }`},
+	{"track_file vrrp_track_file track_bfd bfd_instance", "write a vrrp_script that asks instead, and import again", ""},
+	{"FILE_CHECK BFD_CHECK UDP_CHECK", "a program can ask instead", `check "exec" { command = "/PATH" }`},
 	{"misc_dynamic", "any exit code but 0 is a failure now. A script can set weights", "crm lb weight RESOURCE SERVER WEIGHT"},
 	{"inhibit_on_failure sorry_server_inhibit", "the connections of a failed server are reset. For planned work, drain it", "crm lb drain RESOURCE SERVER"},
 	{"persistence_granularity persistence_engine", "sticky goes by the whole address of the client", ""},

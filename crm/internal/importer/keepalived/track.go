@@ -3,22 +3,30 @@ package keepalived
 import (
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/importer/model"
-	"github.com/holdfast-ha/holdfast/internal/check"
 )
 
 // trackable are the definitions that track_script and track_process refer to, by name.
 type trackable struct{ scripts, processes map[string]*statement }
 
-// trackers makes a check of each script and process that a group tracks.
-func (t *translator) trackers(g *group, tracks trackable) (checks []*block) {
-	var seen []*statement
+// tracking is how the result of a tracked script or process counts for a group.
+type tracking struct {
+	definition *statement
+	weight     int // 0: the group runs only where the result is good
+	reverse    bool
+}
+
+// trackers makes a location of each script and process that a group tracks, and says whether one has a weight.
+func (t *translator) trackers(g *group, tracks trackable) (locations []*block, weighted bool) {
+	var seen []tracking
 	for _, kind := range []struct {
 		list, definition string
 		defined          map[string]*statement
-		translate        func(*statement) *block
+		translate        func(*statement) probe
 	}{
 		{"track_script", "vrrp_script", tracks.scripts, t.trackedScript},
 		{"track_process", "vrrp_track_process", tracks.processes, t.trackedProcess},
@@ -30,95 +38,97 @@ func (t *translator) trackers(g *group, tracks trackable) (checks []*block) {
 					t.remark(item, "", "%s %s is left out: there is no such %s", kind.list, item.keyword(), kind.definition)
 					continue
 				}
-				if definition.used = true; !t.countsAsFault(item, definition.last("weight")) {
-					definition.dismiss()
-				} else if !slices.Contains(seen, definition) {
-					b := kind.translate(definition)
-					b.comments = takeComments(definition, item)
-					seen, checks = append(seen, definition), append(checks, b)
+				how := t.tracking(item, definition)
+				if t.attributes[definition] == "" {
+					t.tracker(definition, kind.translate(definition))
+				}
+				if !slices.Contains(seen, how) {
+					seen, locations = append(seen, how), append(locations, t.location(g, item, how))
+					weighted = weighted || how.weight != 0
 				}
 			}
 		}
 	}
-	return checks
+	return locations, weighted
 }
 
-// countsAsFault says whether something that is tracked is translated as a failure. weight is the
-// default of its definition, or nil.
-func (t *translator) countsAsFault(item, weight *statement) bool {
-	amount, reverse := weight.word(1), weight.word(2) == "reverse"
-	if at := slices.Index(item.words, "weight"); at > 0 {
-		amount = item.word(at + 1)
+// tracking reads the weight of a list's item, which overrides that of its definition.
+func (t *translator) tracking(item, definition *statement) tracking {
+	source := definition.last("weight")
+	amount, how := source.word(1), tracking{definition: definition, reverse: source.word(2) == "reverse"}
+	options := item.words[1:]
+	if at := slices.Index(options, "weight"); at >= 0 {
+		source, amount = item, item.word(at+2)
 	}
-	if slices.Contains(item.words[1:], "noreverse") || slices.Contains(item.words[1:], "no_reverse") {
-		reverse = false
+	if slices.Contains(options, "noreverse") || slices.Contains(options, "no_reverse") {
+		how.reverse = false
 	}
-	if reverse || slices.Contains(item.words[1:], "reverse") {
-		t.remark(item, "", "%s is left out: reverse has no equivalent", item.keyword())
-		return false
+	how.reverse = how.reverse || slices.Contains(options, "reverse")
+	if source != nil {
+		var err error
+		if how.weight, err = strconv.Atoi(amount); err != nil || how.weight < -254 || how.weight > 254 {
+			t.fail(source, "weight %q is not a number from -254 to 254", amount)
+		}
 	}
-	if amount != "" && amount != "0" {
-		t.remark(item, "", "%s: its weight %s only changed the priority. Now its failure always moves the addresses, and stops them if it fails on every node", item.keyword(), amount)
+	return how
+}
+
+// location ties a group to the attribute of a tracker. A node whose score is below zero cannot run
+// the group, so a negative weight is added to the good nodes instead of taken from the bad ones.
+func (t *translator) location(g *group, item *statement, how tracking) *block {
+	attribute, good := t.attributes[how.definition], "passes"
+	if how.reverse {
+		good = "fails"
 	}
-	return true
+	b, rule := newBlock("location", t.name(g.name+"_"+attribute, item)), newBlock("rule")
+	b.set("resource", g.name)
+	if how.weight == 0 {
+		rule.set("when", fmt.Sprintf("!defined(node.attr.%s) || node.attr.%[1]s != %q", attribute, good))
+		rule.set("score", "-INFINITY")
+	} else {
+		rule.set("when", fmt.Sprintf("node.attr.%s == %q", attribute, good))
+		rule.set("score", max(how.weight, -how.weight))
+	}
+	b.add(rule)
+	b.comments = takeComments(item)
+	return b
 }
 
 // serviceTest matches the commands that only ask whether a service has a process.
 var serviceTest = model.Pattern(`^(?:/[\w/]+/)?(?:killall -0|pkill -0|pidof|pgrep(?: -x)?|systemctl is-active(?: -q| --quiet)?) ([\w-]+)(?:\.service)?$`)
 
-func (t *translator) trackedScript(definition *statement) *block {
-	b := newBlock("check", string(check.Exec))
+func (t *translator) trackedScript(definition *statement) probe {
 	script := definition.last("script")
 	if script == nil {
 		t.fail(definition, "%s has no script", definition)
-		return b
+		return probe{}
 	}
-	command := t.checkCommand(script, definition.word(1))
-	b.setText("command", command, script)
-	b.setText("user", t.scriptUser(definition.last("user").word(1)))
-	interval := t.seconds(definition.last("interval"), time.Second)
-	fall := t.number(definition.last("fall"), 1, 1, 1000)
-	t.timing(b, interval, t.seconds(definition.last("timeout"), interval), fall, t.number(definition.last("rise"), 1, 1, 1000))
-	b.setText("grace", duration(min(interval*time.Duration(fall), time.Hour)))
-	t.validate(b, check.Exec, script)
-	if m := serviceTest().FindStringSubmatch(command); m != nil {
+	p := probe{
+		source: script, command: t.checkCommand(script, definition.word(1)), user: t.scriptUser(definition.last("user").word(1)),
+		interval: t.seconds(definition.last("interval"), time.Second),
+		fall:     t.number(definition.last("fall"), 1, 1, 1000), rise: t.number(definition.last("rise"), 1, 1, 1000),
+	}
+	p.timeout = t.seconds(definition.last("timeout"), p.interval)
+	if m := serviceTest().FindStringSubmatch(p.command); m != nil {
 		t.adviseService(definition, m[1])
 	}
-	return b
+	return p
 }
 
-func (t *translator) trackedProcess(definition *statement) *block {
-	b := newBlock("check", string(check.Exec))
+func (t *translator) trackedProcess(definition *statement) probe {
 	process := definition.last("process")
 	if process.word(1) == "" {
 		t.fail(definition, "%s has no process", definition)
-		return b
+		return probe{}
 	}
 	command := "pgrep -x " + shellQuote(process.word(1))
 	if definition.last("full_command") != nil || len(process.words) > 2 {
-		command = "pgrep -f " + shellQuote("^"+process.String()[len("process "):])
+		command = "pgrep -f " + shellQuote("^"+strings.Join(process.words[1:], " "))
 	}
-	b.setText("command", t.withoutPassword(process, command, definition.word(1)), process)
-	t.timing(b, time.Second, time.Second, 1, 1)
-	b.setText("grace", "1s")
-	return b
+	return probe{source: process, command: t.withoutPassword(process, command, definition.word(1)), interval: time.Second, timeout: time.Second, fall: 1, rise: 1}
 }
 
 func (t *translator) adviseService(definition *statement, service string) {
 	t.remark(definition, fmt.Sprintf(`resource "systemd" %q { unit = "%s.service" }`, identifier(service), service),
 		"%s only looks for a process. The cluster can run that service, and restart it, if you put it into the group instead:", definition.word(1))
-}
-
-func (t *translator) timing(b *block, interval, timeout time.Duration, failAfter, passAfter int) {
-	b.setText("interval", duration(max(interval, check.MinInterval)))
-	b.setText("timeout", duration(timeout))
-	b.set("fail-after", failAfter)
-	b.set("pass-after", passAfter)
-}
-
-// validate reports the first problem of a check at the statement that it was made of.
-func (t *translator) validate(b *block, kind check.Kind, s *statement) {
-	if _, problems := check.New(kind, b.values()); len(problems) > 0 {
-		t.fail(s, "%s: %s", s.keyword(), problems[0].Text)
-	}
 }

@@ -1,0 +1,210 @@
+package keepalived
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/internal/program"
+)
+
+// ownCheck is a check as one server has it.
+type ownCheck struct {
+	*block
+	checker checker
+}
+
+func (c ownCheck) kind() check.Kind { return checkers[c.checker.keyword()].kind }
+
+func (c ownCheck) server() netip.AddrPort {
+	return c.checker.service.destination(c.checker.server.address)
+}
+
+// serverChecks returns the checks of a virtual server. keepalived has them for each server, and
+// Holdfast for all. What all servers have is taken as it is, other commands and TCP checks become
+// one command that chooses by the server, and the rest is replaced by a simpler check.
+func (t *translator) serverChecks(s service, servers []realServer) (checks []*block) {
+	lists, unchecked := t.ownChecks(s, servers)
+	if len(lists) == 0 {
+		return nil
+	}
+	for _, withPort := range []bool{false, true} {
+		checks = append(checks, t.takeShared(lists, withPort)...)
+	}
+	shared := len(checks) > 0
+	var commands, lost []ownCheck
+	for _, c := range slices.Concat(lists...) {
+		if c.command() != "" && (len(commands) == 0 || c.values()["user"] == commands[0].values()["user"]) {
+			commands = append(commands, c)
+		} else {
+			lost = append(lost, c)
+		}
+	}
+	if len(lost) > 0 {
+		simpler := t.substitute(lost)
+		checks = append(checks, simpler)
+		commands = slices.DeleteFunc(commands, func(c ownCheck) bool { return c.head == simpler.head && len(c.question(false)) == 0 })
+	}
+	if len(commands) > 0 {
+		checks = append(checks, t.commandByServer(commands))
+	}
+	if !shared && len(lost) == 0 { // the command lets a server without checks pass
+		return checks
+	}
+	for _, server := range unchecked {
+		t.remark(server.statement, "", "%s had no check. Now it has those of the other servers, and must pass them", server)
+	}
+	return checks
+}
+
+// ownChecks translates the checkers of each server that has some.
+func (t *translator) ownChecks(s service, servers []realServer) (lists [][]ownCheck, unchecked []realServer) {
+	for _, server := range servers {
+		var own []ownCheck
+		for _, statement := range server.all(slices.Collect(maps.Keys(checkers))...) {
+			c := checker{statement, server, s}
+			for _, b := range t.checker(c) {
+				own = append(own, ownCheck{b, c})
+			}
+		}
+		if len(own) == 0 {
+			unchecked = append(unchecked, server)
+		} else {
+			lists = append(lists, own)
+		}
+	}
+	return lists, unchecked
+}
+
+// takeShared removes the checks that ask all servers the same from the lists, and returns those of the first.
+func (t *translator) takeShared(lists [][]ownCheck, withPort bool) (shared []*block) {
+	for _, first := range slices.Clone(lists[0]) {
+		question := first.question(withPort)
+		same := func(c ownCheck) bool { return c.head == first.head && maps.Equal(c.question(withPort), question) }
+		if slices.ContainsFunc(lists, func(own []ownCheck) bool { return !slices.ContainsFunc(own, same) }) {
+			continue
+		}
+		var twins []ownCheck
+		for i, own := range lists {
+			at := slices.IndexFunc(own, same)
+			twins = append(twins, own[at])
+			lists[i] = slices.Delete(own, at, at+1)
+		}
+		b := &block{head: first.head}
+		for _, a := range first.arguments {
+			if a.name == "command" {
+				b.setText(a.name, question[a.name])
+			} else if !slices.Contains(timings, a.name) {
+				b.arguments = append(b.arguments, a)
+			}
+		}
+		shared = append(shared, t.inPlaceOf(b, twins))
+	}
+	return shared
+}
+
+// timings are the arguments of a check that say when it asks, and not what.
+var timings = []string{"interval", "timeout", "fail-after", "pass-after"}
+
+// question is what a check asks, with variables for the server's address and perhaps its port.
+func (c ownCheck) question(withPort bool) map[string]string {
+	values := c.values()
+	maps.DeleteFunc(values, func(name, _ string) bool { return slices.Contains(timings, name) })
+	if command := values["command"]; command != "" {
+		values["command"] = withVariable(command, c.server().Addr().String(), "CHECK_ADDRESS")
+		if withPort {
+			values["command"] = withVariable(values["command"], fmt.Sprint(c.server().Port()), "CHECK_PORT")
+		}
+	}
+	return values
+}
+
+// withVariable replaces a word in a command by a variable that a check gets.
+func withVariable(command, word, variable string) string {
+	own := regexp.MustCompile(`(^|[^\w.])` + regexp.QuoteMeta(word) + `($|[^\w.])`)
+	general := own.ReplaceAllString(command, "${1}$$"+variable+"${2}")
+	switch {
+	case general == command || strings.HasPrefix(command, "/bin/sh -c '") || strings.HasPrefix(command, "/bin/bash -c '"):
+		return general
+	case strings.ContainsAny(command, "'\"$*?"): // a shell would read it differently
+		return command
+	}
+	return "/bin/sh -c " + shellQuote(general)
+}
+
+// inPlaceOf gives a check the comments of those that it stands for, and the times of the first.
+func (t *translator) inPlaceOf(b *block, originals []ownCheck) *block {
+	first := originals[0]
+	for _, a := range first.arguments {
+		if slices.Contains(timings, a.name) {
+			b.arguments = append(b.arguments, a)
+		}
+	}
+	for _, c := range originals {
+		b.comments = append(b.comments, c.comments...)
+		if slices.ContainsFunc(timings, func(name string) bool { return c.values()[name] != first.values()[name] }) {
+			t.remark(c.checker.statement, "", "%s of %s: its times and retries are not carried over; those of %s count for all servers", c.checker.keyword(), c.checker.server, first.checker.server)
+		}
+	}
+	return b
+}
+
+// command is a check as a line for bash. It is "" if no command can stand for the check.
+func (c ownCheck) command() string {
+	values := c.values()
+	switch c.kind() {
+	case check.Exec:
+		words, _ := program.Words(values["command"]) // an error was reported with the checker
+		return shellLine(words)
+	case check.TCP:
+		host, port := c.server().Addr().String(), cmp.Or(values["port"], fmt.Sprint(c.server().Port()))
+		if other, err := netip.ParseAddrPort(values["address"]); err == nil {
+			host, port = other.Addr().String(), fmt.Sprint(other.Port())
+		} else {
+			host = cmp.Or(values["address"], host)
+		}
+		return ": </dev/tcp/" + host + "/" + port
+	}
+	return ""
+}
+
+// commandByServer makes one check that runs each server's own commands. They are sorted by server.
+func (t *translator) commandByServer(commands []ownCheck) *block {
+	script := "case $CHECK_ADDRESS:$CHECK_PORT in"
+	for i, c := range commands {
+		if i > 0 && c.server() == commands[i-1].server() {
+			script = strings.TrimSuffix(script, ";;") + " && " + c.command() + ";;"
+		} else {
+			script += fmt.Sprintf(" %s:%d) %s;;", c.server().Addr(), c.server().Port(), c.command())
+		}
+	}
+	shell := "/bin/sh"
+	if strings.Contains(script, "</dev/tcp/") {
+		shell = "/bin/bash"
+	}
+	b := newBlock("check", string(check.Exec))
+	b.setText("command", shell+" -c "+shellQuote(script+" esac"))
+	b.setText("user", commands[0].values()["user"])
+	s := commands[0].checker.service
+	t.remark(s.statement, "", "%s: its servers have different checks, so one command chooses by the server. Add each new server to that command, or it goes unchecked", s)
+	return t.inPlaceOf(b, commands)
+}
+
+// substitute is the check in the place of those that cannot be given to one server alone.
+func (t *translator) substitute(lost []ownCheck) *block {
+	b, instead := newBlock("check", string(check.TCP)), "a tcp check only asks whether each server accepts connections"
+	if protocol := lost[0].checker.service.last("protocol"); strings.EqualFold(protocol.word(1), "udp") {
+		b, instead = newBlock("check", string(check.Exec)), "a ping only asks whether each server's machine is up"
+		b.setText("command", pingCommand)
+	}
+	for _, c := range lost {
+		t.remark(c.checker.statement, "", "%s of %s is not carried over: the other servers have no such check, and a virtual server has the same for all. Instead, %s",
+			c.checker.keyword(), c.checker.server, instead)
+	}
+	return t.inPlaceOf(b, lost)
+}

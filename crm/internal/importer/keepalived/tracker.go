@@ -1,0 +1,91 @@
+package keepalived
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/internal/program"
+)
+
+// trackLoop is the command of every tracker. The script comes in the environment: in the arguments
+// of the loop or of timeout, a script such as "pgrep -f nginx" would find itself.
+const trackLoop = `/bin/sh -c '
+  report() { /run/holdfast/bin/attrd_updater --name "$ATTRIBUTE" "$@"; }
+  trap "report --delete; exit" TERM
+  as=; [ -z "$RUN_AS" ] || as="setpriv --reuid $RUN_AS --regid $(id -g "$RUN_AS") --init-groups"
+  state= reported= count=0 round=0
+  while :; do
+    sleep "$INTERVAL" &
+    timeout -k 1 "$TIMEOUT" $as /bin/sh -c "eval \"exec \$SCRIPT\"" >/dev/null &
+    if wait $!; then result=passes needed=$RISE; else result=fails needed=$FALL; fi
+    if [ "$result" = "$state" ]; then count=0; else count=$((count + 1)); fi
+    if [ -z "$state" ] || [ $count -ge "$needed" ]; then state=$result count=0; fi
+    round=$((round + 1))
+    if [ "$state" != "$reported" ] || [ $((round % 10)) = 0 ]; then
+      report --update $state && reported=$state && touch "` + readyPrefix + `$ATTRIBUTE"
+    fi
+    wait
+  done'
+`
+
+// readyPrefix begins the name of the file that ends a tracker's start. Without it "crm apply" would
+// find the group forbidden on all nodes, for lack of a first result.
+const readyPrefix = "/run/holdfast-track-"
+
+// probe is a command that keepalived runs again and again on every node.
+type probe struct {
+	source            *statement
+	command, user     string
+	interval, timeout time.Duration
+	fall, rise        int
+}
+
+// tracker puts a clone in the place of a definition. It keeps the probe's result in a node attribute of its own name.
+func (t *translator) tracker(definition *statement, p probe) {
+	if t.err != nil {
+		return
+	}
+	words, err := program.Words(p.command)
+	if err != nil {
+		t.fail(p.source, "%s: %v", p.source.keyword(), err)
+	} else if len(words) == 0 {
+		t.fail(p.source, "%s needs a command", p.source.keyword())
+	}
+	name := t.name(definition.word(1), definition)
+	environment := fmt.Sprintf("SCRIPT=%s ATTRIBUTE=%s INTERVAL=%g TIMEOUT=%g FALL=%d RISE=%d",
+		shellQuote(shellLine(words)), name, max(p.interval, check.MinInterval).Seconds(), p.timeout.Seconds(), p.fall, p.rise)
+	if p.user != "" {
+		environment += " RUN_AS=" + shellQuote(p.user)
+	}
+	b := newBlock("resource", "process", name)
+	b.set("command", "local.track")
+	b.setText("environment", environment, p.source)
+	b.setText("ready", readyPrefix+name)
+	if p.timeout > 10*time.Second {
+		start := newBlock("op", "start")
+		start.setText("timeout", duration(p.timeout+20*time.Second))
+		b.add(start)
+	}
+	b.add(monitor(), newBlock("clone"))
+	b.comments = takeComments(definition)
+	definition.used, t.attributes[definition], t.output[definition] = true, name, []*block{b}
+}
+
+// defineTrackLoop puts the loop in front of the first tracker.
+func (t *translator) defineTrackLoop() {
+	for _, s := range t.top {
+		if t.attributes[s] == "" {
+			continue
+		}
+		b := newBlock("locals")
+		b.set("track", "<<-EOT\n    "+strings.ReplaceAll(strings.TrimSpace(trackLoop), "\n", "\n    ")+"\n  EOT")
+		b.comments = []string{
+			` Runs SCRIPT every INTERVAL seconds, and sets the node's ATTRIBUTE to "passes" or "fails".`,
+			" The first result counts at once; a change takes FALL or RISE results in a row. Every tenth round repeats the report.",
+		}
+		t.output[s] = append([]*block{b}, t.output[s]...)
+		return
+	}
+}
