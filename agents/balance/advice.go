@@ -57,9 +57,9 @@ func settingsAdvice(s Service, remote bool, sysctl fs.FS) []string {
 		}
 	}
 	nat := s.Method == table.NAT
-	const off = "forwarding is off, so servers on other machines get no connections"
-	needs(nat && remote && s.Address.Is4(), "net.ipv4.ip_forward", off)
-	needs(nat && remote && s.Address.Is6(), "net.ipv6.conf.all.forwarding", off)
+	if why := forwardingOff(s, sysctl); remote && why != "" {
+		advice = append(advice, why)
+	}
 	needs(nat, "net.netfilter.nf_conntrack_tcp_loose", "connections will not outlive a change of director, and clients of a failed server will hang")
 	needs(!nat, "net.ipv4.vs.expire_nodest_conn", "clients of a failed server will hang instead of getting a reset")
 	const limit = "net.netfilter.nf_conntrack_max"

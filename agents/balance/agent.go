@@ -57,6 +57,7 @@ type Agent struct {
 var (
 	_ agents.Agent   = (*Agent)(nil)
 	_ agents.Watcher = (*Agent)(nil)
+	_ agents.Awaiter = (*Agent)(nil)
 	_ agents.Checker = (*Agent)(nil)
 	_ agents.Owner   = (*Agent)(nil)
 )

@@ -127,8 +127,8 @@ func (s Service) failedLast(servers []ServerStatus, settings map[string]Setting)
 }
 
 // tableFor is what the kernel needs to act as the status says. Servers that are out of rotation but
-// may have connections are in it with weight 0.
-func (s Service) tableFor(st Status) table.Table {
+// may have connections are in it with weight 0. Of the failed ones, those are the spared.
+func (s Service) tableFor(st Status, spared ...Server) table.Table {
 	t := s.emptyTable()
 	servers := st.Servers
 	if st.Fallback == Sorry {
@@ -137,7 +137,7 @@ func (s Service) tableFor(st Status) table.Table {
 	for _, server := range servers {
 		if server.InRotation {
 			t.Targets = append(t.Targets, table.Target{Address: server.addrPort(), Weight: server.Weight})
-		} else if server.State != Failed {
+		} else if server.State != Failed || slices.Contains(spared, server.Server) {
 			t.Targets = append(t.Targets, table.Target{Address: server.addrPort()})
 		}
 	}

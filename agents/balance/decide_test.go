@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -60,6 +61,12 @@ func TestDecide(t *testing.T) {
 	}
 }
 
+func TestUncheckedServersCountAsServing(t *testing.T) {
+	if _, st := situation("new new 5"); st.rotation() != "new connections go to 2 of 3 servers" {
+		t.Error(st.rotation())
+	}
+}
+
 // Invariants 3 and 4. The second director lists the servers in another order.
 func TestDirectorsAgreeAndAvoidBadServers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -95,7 +102,7 @@ func TestVerdictsNeedAnswersInARow(t *testing.T) {
 		}
 		history := ""
 		for _, ok := range rapid.SliceOf(rapid.Bool()).Draw(t, "answers") {
-			p.take(check.Answer{OK: ok}, s.Checks[0])
+			p.take(check.Answer{OK: ok}, s.Checks[0], time.Time{})
 			j.weigh("a")
 			if history += fmt.Sprint(ok)[:1]; strings.HasSuffix(history, "tt") || strings.HasSuffix(history, "fff") {
 				want = fmt.Sprint(ok)

@@ -33,6 +33,10 @@ type director struct {
 	guarded   []Listen  // the ports for which a guard was last asked
 	written   string    // the memo on disk
 
+	// spared are the failed servers that keep their connections, each with the time since which
+	// another server passes. It is zero while none does.
+	spared map[string]time.Time
+
 	quorate bool   // the quorum has been reached since the start
 	told    string // the last health that the watch was told of
 }
@@ -42,6 +46,12 @@ func (r *resource) direct(s Service, m memo) *director {
 	d := &director{resource: r, unrecorded: make(chan struct{}, 1), service: s, instances: m.Instances, settings: m.Settings, applied: m.Table}
 	d.ctx, d.end = context.WithCancel(r.agent.life)
 	d.judge = newJudge(m.Verdicts, func() { signal(r.wake) })
+	d.spared = map[string]time.Time{}
+	for name, v := range m.Verdicts {
+		if !v.Good { // if it is still in the table, it was spared
+			d.spared[name] = time.Time{}
+		}
+	}
 	r.director = d
 	r.agent.background(d.run)
 	r.agent.background(func() { d.record(d.ctx) })
@@ -110,7 +120,7 @@ func (d *director) plan() (Status, memo) {
 	d.judge.follow(d.ctx, d.service, members)
 	verdicts := d.judge.all()
 	st := d.service.Decide(members, d.settings, verdicts)
-	return st, memo{Table: d.service.tableFor(st), Instances: d.instances, Settings: d.settings, Verdicts: verdicts}
+	return st, memo{Table: d.service.tableFor(st, d.spare(st, time.Now())...), Instances: d.instances, Settings: d.settings, Verdicts: verdicts}
 }
 
 // enforce gives the kernel the wanted table, whatever it has.
@@ -167,7 +177,7 @@ func (d *director) apply(st Status, want memo, write bool) error {
 	d.cutter.noteChange(d.applied, want.Table, st)
 	d.status, d.applied, d.condition = st, want.Table, table.Intact
 	d.raiseGuard()
-	if cuts := d.cutter.due(d.someoneServes()); len(cuts) > 0 {
+	if cuts := d.cutter.due(d.someoneServes(st)); len(cuts) > 0 {
 		if err := k.Cut(d.applied, cuts); err != nil {
 			d.agent.log.Warn("cannot end the connections of a failed server", "resource", d.name, "error", err)
 		}
@@ -213,18 +223,6 @@ func (d *director) dropGuard() {
 		_ = d.guard.Close() // if the deletion fails, the table goes with its socket
 	}
 	d.guard, d.guarded = nil, nil
-}
-
-// someoneServes reports whether clients are better off after a reset. It is false while the servers
-// in rotation fail their checks too: then the check may be wrong, and all-failed will keep them all.
-func (d *director) someoneServes() bool {
-	if d.service.AllFailed != Keep || d.status.Fallback != "" {
-		return d.status.Fallback != Keep
-	}
-	return slices.ContainsFunc(d.status.Servers, func(s ServerStatus) bool {
-		complaint, answered := d.judge.complaint(s.Name)
-		return s.InRotation && answered && complaint == nil
-	})
 }
 
 // damage says what somebody did to the table.

@@ -37,9 +37,12 @@ func (d *director) health() agents.Result {
 			notFailed++
 		}
 	}
+	unforwarded := d.cannotForward()
 	switch {
 	case notFailed < st.Quorum && d.quorate:
 		return outcome.Of(agents.ErrGeneric, "%s, and quorum is %d%s", count, st.Quorum, st.firstFailure())
+	case unforwarded != "":
+		return outcome.Of(agents.Degraded, "%s", unforwarded)
 	case notFailed < st.Quorum:
 		return outcome.Of(agents.Degraded, "%s, and quorum is %d%s", count, st.Quorum, st.firstFailure())
 	case st.Fallback != "":
@@ -66,16 +69,27 @@ func (st Status) firstFailure() string {
 	return ""
 }
 
+// rotation says how many servers serve. Those may be unchecked ones, which do not count as good.
+func (st Status) rotation() string {
+	serving := 0
+	for _, s := range st.Servers {
+		if s.InRotation {
+			serving++
+		}
+	}
+	return fmt.Sprintf("new connections go to %d of %d servers", serving, len(st.Servers))
+}
+
 // noteHealth has the monitor run when its result would change.
 func (d *director) noteHealth() {
 	d.quorate = d.quorate || d.status.Good >= d.status.Quorum
 	result := d.health()
 	before := d.told
-	d.told = result.Code.String() + string(d.status.Fallback)
+	d.told = result.Code.String() + string(d.status.Fallback) + d.cannotForward()
 	switch {
 	case before == "" || before == d.told:
 	case result.Code == agents.OK:
-		d.tell(false, "%d of %d servers are good", d.status.Good, len(d.status.Servers))
+		d.tell(false, "%s", d.status.rotation())
 	default:
 		d.tell(false, "%s", result.Reason)
 	}

@@ -34,10 +34,19 @@ type probe struct {
 	stop          context.CancelFunc
 	ifGood, ifNot check.Health
 	last          *check.Answer
+	bad           []time.Time // when the latest bad answers in a row were asked for, at most fail-after
+	failing       bool        // there are that many
 }
 
-func (p *probe) take(a check.Answer, c check.Check) {
+func (p *probe) take(a check.Answer, c check.Check, asked time.Time) {
 	p.ifGood, p.ifNot, p.last = p.ifGood.After(a, c), p.ifNot.After(a, c), &a
+	if a.OK {
+		p.bad = nil
+	} else if !a.Unable {
+		p.bad = append(p.bad, asked)
+		p.bad = p.bad[max(len(p.bad)-c.FailAfter, 0):]
+	}
+	p.failing = len(p.bad) > 0 && len(p.bad) >= c.FailAfter
 }
 
 func newJudge(verdicts map[string]Verdict, changed func()) *judge {
@@ -100,10 +109,11 @@ func (j *judge) start(ctx context.Context, name string, c check.Check, target ch
 		tick := time.NewTicker(c.Interval)
 		defer tick.Stop()
 		for ctx.Err() == nil {
+			asked := time.Now()
 			answer := c.Run(ctx, target)
 			j.mu.Lock()
 			if ctx.Err() == nil {
-				p.take(answer, c)
+				p.take(answer, c, asked)
 				j.weigh(name)
 			}
 			j.mu.Unlock()
@@ -132,6 +142,22 @@ func (j *judge) weigh(name string) {
 	verdict.Since = time.Now().UnixMilli()
 	j.verdicts[name] = verdict
 	j.changed()
+}
+
+// failedAfter reports whether a check of the server has failed by the questions after a time alone.
+func (j *judge) failedAfter(name string, since time.Time) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	server := j.servers[name]
+	if server == nil {
+		return true
+	}
+	for _, p := range server.probes {
+		if p.failing && p.bad[0].After(since) {
+			return true
+		}
+	}
+	return false
 }
 
 // inherit takes over the verdicts of servers that have none yet.

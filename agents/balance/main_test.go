@@ -35,4 +35,5 @@ func needsNamespace(t *testing.T) {
 	if err := New(Config{}).nft.Available(); err != nil {
 		t.Skip("left out:", err)
 	}
+	must(t, os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0))
 }

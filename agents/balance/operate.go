@@ -46,9 +46,27 @@ func failure(err error) agents.Result {
 }
 
 func (r *resource) validate(s Service) agents.Result {
-	if err := r.agent.kernel(s.Method).Available(); err != nil {
+	if result := r.agent.lacks(s); result.Code != agents.OK {
+		return result
+	}
+	return advised(s)
+}
+
+// lacks says what keeps this node from running a service. It changes nothing.
+func (a *Agent) lacks(s Service) agents.Result {
+	if err := a.kernel(s.Method).Available(); err != nil {
 		return failure(fmt.Errorf("method %s: %w", s.Method, err))
 	}
+	if why := cannotForward(s, a.members(s)); why != "" {
+		result := outcome.Of(agents.ErrInstalled, "%s", why)
+		result.Lacks = true
+		return result
+	}
+	return outcome.OK()
+}
+
+// advised is a success, with the advice for this node.
+func advised(s Service) agents.Result {
 	return outcome.Of(agents.OK, "%s", strings.Join(Advice(s), "; "))
 }
 
@@ -63,7 +81,7 @@ func (r *resource) start(s Service) agents.Result {
 	if r.director != nil {
 		return r.reload(s)
 	}
-	if result := r.validate(s); result.Code != agents.OK {
+	if result := r.agent.lacks(s); result.Code != agents.OK {
 		return result
 	}
 	if err := r.agent.admit(r.name, s); err != nil {
@@ -76,7 +94,7 @@ func (r *resource) start(s Service) agents.Result {
 		}
 		return failure(err)
 	}
-	return r.validate(s) // some settings exist only now that connection tracking is loaded
+	return advised(s) // some settings exist only now that connection tracking is loaded
 }
 
 func (r *resource) reload(s Service) agents.Result {
@@ -100,7 +118,7 @@ func (r *resource) reload(s Service) agents.Result {
 	if err := d.enforce(); err != nil {
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
-	return r.validate(s)
+	return advised(s)
 }
 
 // continues reports whether the service can take over a table without a stop.
@@ -200,10 +218,7 @@ func (r *resource) monitor(s Service) agents.Result {
 
 // admit counts a virtual server against the limits of the node.
 func (a *Agent) admit(name string, s Service) error {
-	own := len(s.Checks) * len(s.Servers)
-	if c := a.cluster(); c != nil && s.Clone != "" {
-		own = len(s.Checks) * len(c.Instances(s.Clone))
-	}
+	own := len(s.Checks) * len(a.members(s))
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	others, checks := 0, own

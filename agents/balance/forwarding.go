@@ -1,0 +1,94 @@
+package balance
+
+import (
+	"context"
+	"io/fs"
+	"net/netip"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
+)
+
+// awaitPoll is how often a node that could not start a virtual server looks at its settings.
+const awaitPoll = time.Second
+
+// forwardingOff says which setting keeps a node from passing the service's connections to other
+// machines, or "". Forwarding may be on for single interfaces only; then it counts as on, since
+// the interfaces on which clients arrive are not known.
+func forwardingOff(s Service, sysctl fs.FS) string {
+	if s.Method != table.NAT {
+		return ""
+	}
+	setting, single := "net.ipv4.ip_forward", "net/ipv4/conf/*/forwarding"
+	if s.Address.Is6() {
+		setting, single = "net.ipv6.conf.all.forwarding", "net/ipv6/conf/*/force_forwarding"
+	}
+	off := func(file string) bool {
+		text, _ := fs.ReadFile(sysctl, file)
+		return strings.TrimSpace(string(text)) == "0"
+	}
+	if !off(strings.ReplaceAll(setting, ".", "/")) {
+		return ""
+	}
+	files, _ := fs.Glob(sysctl, single) // the pattern is well formed
+	for _, file := range files {
+		if link := path.Base(path.Dir(file)); link != "default" && link != "lo" && !off(file) {
+			return ""
+		}
+	}
+	return "forwarding is off, so servers on other machines get no connections: set " + setting + " = 1"
+}
+
+// cannotForward says why this node cannot pass connections to all of these servers, or "". A server
+// at one of the node's own addresses needs no forwarding.
+func cannotForward(s Service, servers []Server) string {
+	why := forwardingOff(s, os.DirFS("/proc/sys"))
+	if why == "" || !slices.ContainsFunc(servers, func(m Server) bool { return s.reaches(m) && !isLocal(m.Address) }) {
+		return ""
+	}
+	return why
+}
+
+func isLocal(a netip.Addr) bool {
+	routes, _ := netlink.RouteGet(a.AsSlice())
+	return len(routes) > 0 && routes[0].Type == unix.RTN_LOCAL
+}
+
+// cannotForward is about the servers that the director has now, and a sorry server that is in use.
+func (d *director) cannotForward() string {
+	servers := d.service.Members(d.instances)
+	if d.status.Fallback == Sorry {
+		servers = append(slices.Clone(servers), d.status.Sorry.Server)
+	}
+	return cannotForward(d.service, servers)
+}
+
+// members are the servers that a service would have if it started now.
+func (a *Agent) members(s Service) []Server {
+	if c := a.cluster(); c != nil && s.Clone != "" {
+		return s.Members(c.Instances(s.Clone))
+	}
+	return s.Servers
+}
+
+// Await returns when this node could start the virtual server, as after forwarding was turned on.
+func (a *Agent) Await(ctx context.Context, req agents.Request) bool {
+	s, problems := Parse(req.Params)
+	if problems != nil {
+		return false
+	}
+	for ctx.Err() == nil {
+		if pause(ctx, awaitPoll); ctx.Err() == nil && a.lacks(s).Code == agents.OK {
+			return true
+		}
+	}
+	return false
+}

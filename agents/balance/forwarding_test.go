@@ -1,0 +1,55 @@
+package balance
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"github.com/holdfast-ha/holdfast/agents"
+)
+
+func TestANodeThatCannotForward(t *testing.T) {
+	n := newNetwork(t, false)
+	_, params := n.three()
+	lb := newNode(t, newCluster(), params)
+	names := func(text string) {
+		t.Helper()
+		if !strings.Contains(text, "set net.ipv4.ip_forward = 1") {
+			t.Errorf("%q does not name the setting", text)
+		}
+	}
+	n.directors[0].set("ipv4/ip_forward", "0")
+	r := lb.expect(agents.Start, agents.ErrInstalled)
+	if names(r.Reason); !r.Lacks {
+		t.Error("the start would not be tried again")
+	}
+	lb.expect(agents.Monitor, agents.NotRunning)
+	lb.expect(agents.Stop, agents.OK)
+
+	n.directors[0].set("ipv4/ip_forward", "1")
+	if !lb.agent.Await(context.Background(), request("lb", params)) {
+		t.Error("the setting was not noticed")
+	}
+	lb.start()
+	n.directors[0].set("ipv4/ip_forward", "0")
+	names(lb.expect(agents.Monitor, agents.Degraded).Reason)
+	names(lb.event(false).Reason)
+	lb.reload("sticky", "true")
+
+	lb.reload("server", list(n.serve(n.directors[0], "local", 1, 8080)))
+	lb.expect(agents.Stop, agents.OK)
+	lb.expect(agents.Start, agents.OK)
+	lb.expect(agents.Monitor, agents.OK)
+	n.reaches("tcp", 80, "local")
+}
+
+func TestForwardingOfSingleInterfaces(t *testing.T) {
+	s, _ := Parse(with())
+	for link, off := range map[string]bool{"eth0": false, "lo": true, "default": true} {
+		sysctl := fstest.MapFS{"net/ipv4/ip_forward": {Data: []byte("0\n")}, "net/ipv4/conf/" + link + "/forwarding": {Data: []byte("1\n")}}
+		if why := forwardingOff(s, sysctl); (why != "") != off {
+			t.Errorf("on for %s: %q", link, why)
+		}
+	}
+}

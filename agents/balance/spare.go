@@ -1,0 +1,48 @@
+package balance
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
+)
+
+// spare returns the failed servers whose connections go on, for all-failed = "keep".
+//
+// While no server passes its checks, the checks may be wrong, so no connection is ended. Servers then
+// return one after the other, and the first says nothing against the rest. So a server that was spared
+// loses its connections only when it has failed anew, by checks that began after another one passed.
+func (d *director) spare(st Status, now time.Time) []Server {
+	before, serves := d.spared, d.someoneServes(st)
+	d.spared = map[string]time.Time{}
+	var servers []Server
+	for _, s := range st.Servers {
+		inTable := slices.ContainsFunc(d.applied.Targets, func(t table.Target) bool { return t.Address == s.addrPort() })
+		if d.service.AllFailed != Keep || s.State != Failed || !inTable && !s.InRotation {
+			continue
+		}
+		since, spared := before[s.Name]
+		switch {
+		case !serves:
+			since = time.Time{}
+		case spared && since.IsZero():
+			since = now
+		case !spared || d.judge.failedAfter(s.Name, since):
+			continue
+		}
+		d.spared[s.Name], servers = since, append(servers, s.Server)
+	}
+	return servers
+}
+
+// someoneServes reports whether clients are better off after a reset. It is false while the servers
+// in rotation fail their checks too: then the check may be wrong, and all-failed will keep them all.
+func (d *director) someoneServes(st Status) bool {
+	if d.service.AllFailed != Keep || st.Fallback != "" {
+		return st.Fallback != Keep
+	}
+	return slices.ContainsFunc(st.Servers, func(s ServerStatus) bool {
+		complaint, answered := d.judge.complaint(s.Name)
+		return s.InRotation && answered && complaint == nil
+	})
+}
