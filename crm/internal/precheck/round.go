@@ -23,6 +23,9 @@ type Round struct {
 	state  *state.State
 	disks  disks
 	trials []trial
+
+	now          time.Time
+	serverTrials []*serverTrial
 }
 
 // Changes asks about all that is new between two configurations of a cluster: a resource,
@@ -43,7 +46,7 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 		known[place{a.Resource, a.Node}] = call{specOf(a), a.Params}
 		inForce[state.BaseName(a.Resource)] = true
 	}
-	r := &Round{Questions: map[string][]Question{}, cases: map[string]*Case{}, places: map[string][]string{}, state: st}
+	r := &Round{Questions: map[string][]Question{}, cases: map[string]*Case{}, places: map[string][]string{}, state: st, now: now}
 	var dependent map[string]bool
 	unchanged := map[string]bool{} // on some node, which has no reason to be asked
 	for a := range policy.Validations(input(after)) {
@@ -68,6 +71,7 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 		c.Active, c.Settled = activeOn(st, name), len(r.cases) == 1
 	}
 	r.tryNewChecks(before, after)
+	r.TryServers(before, after, nil)
 	return r
 }
 
@@ -148,7 +152,7 @@ func (r *Round) Findings(silent map[string]string) []Finding {
 			}
 		}
 	}
-	out := slices.Concat(Judge(cases), r.disks.findings(), r.failedTrials())
+	out := slices.Concat(Judge(cases), r.disks.findings(), r.failedTrials(), r.failedServers())
 	for _, node := range slices.Sorted(maps.Keys(silent)) {
 		if about := r.about(node); len(about) > 0 {
 			out = append(out, Finding{Nodes: []string{node}, Text: "not asked whether it could run " + some(about) + ": " + silent[node]})
@@ -164,7 +168,7 @@ func (r *Round) Findings(silent map[string]string) []Finding {
 func (r *Round) about(node string) []string {
 	names := make([]string, 0, len(r.Questions[node]))
 	for _, q := range r.Questions[node] {
-		if q.Agent != whichDevices {
+		if q.Agent != whichDevices && (q.Agent != runsChecks || r.cases[q.Resource] == nil) {
 			names = append(names, q.Resource)
 		}
 	}

@@ -1,0 +1,137 @@
+package precheck
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/lb"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// A mistyped check or port fails all servers of a virtual server at once. So when the checks or the
+// servers of a running one change, its director tries the checks first.
+//
+// Invariant: a change is refused, unless forced, if the virtual server has a server for new
+// connections now and would have none that passes. If other resources change too, it is a warning.
+
+// serverTrial is a changed virtual server whose checks are tried on its director.
+type serverTrial struct {
+	resource, node string
+	at             policy.Pos // of what has changed
+	service        balance.Service
+	members        []balance.Server
+	serves         bool           // it has a server for new connections now
+	answers        []check.Answer // by member and then by check
+}
+
+// TryServers asks the directors about virtual servers whose checks or servers differ between two
+// configurations. addresses are those of the nodes, for servers that are the nodes of a clone; without
+// them such virtual servers are left for a later call. Those that are being asked about already are passed over.
+func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]string) {
+	v := lb.View{State: r.state, Addresses: addresses, Now: r.now}
+	state.EachResource(after, func(res *policy.Resource) {
+		s, ok := lb.Service(res)
+		if !ok || len(s.Checks) == 0 || r.serverTrialOf(res.ID) != nil {
+			return
+		}
+		t := &serverTrial{resource: res.ID, node: v.Director(res.ID), service: s, members: v.Members(s)}
+		old, runs := lb.Service(state.FindResource(before, res.ID))
+		targets, checks := targetsOf(s, t.members), check.Text(s.Checks...)
+		switch {
+		case t.node == "" || len(targets) == 0:
+			return
+		case addresses == nil && (s.Clone != "" || old.Clone != ""):
+			return
+		case checks != check.Text(old.Checks...):
+			t.at = placeOf(res, "checks")
+		case !maps.Equal(setOf(targets), setOf(targetsOf(old, v.Members(old)))):
+			t.at = placeOf(res, "server", "port", "servers")
+		default:
+			return
+		}
+		t.serves = runs && old.Decide(v.Members(old), v.Settings(res.ID), v.Verdicts(res.ID)).Fallback == ""
+		r.serverTrials = append(r.serverTrials, t)
+		r.Questions[t.node] = append(r.Questions[t.node], Trial(res.ID, checks, targets...))
+	})
+}
+
+func targetsOf(s balance.Service, members []balance.Server) []check.Target {
+	var targets []check.Target
+	for _, m := range members {
+		targets = append(targets, s.Target(m))
+	}
+	return targets
+}
+
+func setOf(targets []check.Target) map[check.Target]bool {
+	set := map[check.Target]bool{}
+	for _, t := range targets {
+		set[t] = true
+	}
+	return set
+}
+
+// placeOf is where the first of these parameters that a resource has is written.
+func placeOf(res *policy.Resource, names ...string) policy.Pos {
+	for _, name := range names {
+		for _, set := range res.Params {
+			if i := slices.IndexFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == name }); i >= 0 {
+				return cmp.Or(set.Pairs[i].Pos, res.Pos)
+			}
+		}
+	}
+	return res.Pos
+}
+
+func (r *Round) serverTrialOf(resource string) *serverTrial {
+	if i := slices.IndexFunc(r.serverTrials, func(t *serverTrial) bool { return t.resource == resource }); i >= 0 {
+		return r.serverTrials[i]
+	}
+	return nil
+}
+
+// failedServers tells of the virtual servers that have servers which did not pass.
+func (r *Round) failedServers() []Finding {
+	othersChange := slices.ContainsFunc(r.order, func(name string) bool { return r.cases[name].Agent.Type != state.VirtualServerType })
+	var out []Finding
+	for _, t := range r.serverTrials {
+		verdicts, failed, first := t.verdicts()
+		if len(failed) == 0 {
+			continue
+		}
+		f := Finding{Resource: t.resource, Nodes: []string{t.node}, check: t.at}
+		f.Text = fmt.Sprintf("%s; %d of %d servers of %s would not pass: %s", first, len(failed), len(t.members), t.resource, some(failed))
+		settings := lb.View{State: r.state, Now: r.now}.Settings(t.resource)
+		if t.service.Decide(t.members, settings, verdicts).Fallback != "" {
+			f.Text += "; no good server would be left for new connections"
+			if t.serves && !othersChange {
+				f.Weight = Lack
+			}
+		}
+		out = append(out, f)
+	}
+	return out
+}
+
+// verdicts judges each server by its answers. It also returns the names of those that did not pass,
+// and the first bad answer. There are none if the director has not answered.
+func (t *serverTrial) verdicts() (verdicts map[string]balance.Verdict, failed []string, first string) {
+	n := len(t.service.Checks)
+	if len(t.answers) != n*len(t.members) {
+		return nil, nil, ""
+	}
+	verdicts = map[string]balance.Verdict{}
+	for i, m := range t.members {
+		own := t.answers[i*n : (i+1)*n]
+		bad := slices.IndexFunc(own, func(a check.Answer) bool { return !a.OK })
+		if verdicts[m.Name] = (balance.Verdict{Good: bad < 0}); bad >= 0 {
+			failed, first = append(failed, m.Name), cmp.Or(first, own[bad].String())
+		}
+	}
+	return verdicts, failed, first
+}

@@ -1,0 +1,74 @@
+package precheck
+
+import (
+	"maps"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+func TestChangedVirtualServersAreTried(t *testing.T) {
+	type params = map[string]string
+	config := func(changes params) *policy.Config {
+		all := params{"address": "10.0.0.100", "listen": "tcp:80", "server": "a=10.0.1.1:8080 b=10.0.1.2:8080", "checks": "http path=/health", "app": "x"}
+		maps.Copy(all, changes)
+		app := policy.NVSet{Pairs: []policy.Pair{{Name: "command", Value: all["app"]}}}
+		delete(all, "app")
+		var set policy.NVSet
+		for name, value := range all {
+			set.Pairs = append(set.Pairs, policy.Pair{Name: name, Value: value})
+		}
+		return &policy.Config{Resources: []policy.Resource{
+			{ID: "lb", Kind: policy.Primitive, Class: agents.BuiltIn, Type: state.VirtualServerType, Params: []policy.NVSet{set}},
+			{ID: "app", Kind: policy.Primitive, Class: agents.BuiltIn, Type: "process", Params: []policy.NVSet{app}},
+		}}
+	}
+	const typo = "http path=/helth"
+	for name, c := range map[string]struct {
+		changes      params
+		stopped, ill bool
+		want         string
+	}{
+		"a wrong path":                {changes: params{"checks": typo}, want: "refused"},
+		"a wrong port on all":         {changes: params{"server": "a=10.0.1.1:8081 b=10.0.1.2:8081"}, want: "refused"},
+		"a wrong port on one":         {changes: params{"server": "a=10.0.1.1:8080 b=10.0.1.2:8081"}, want: "warned"},
+		"the good one has no weight":  {changes: params{"server": "a=10.0.1.1:8080*0 b=10.0.1.2:8081"}, want: "refused"},
+		"a good check":                {changes: params{"checks": "http path=/health interval=1s"}, want: "tried"},
+		"only a weight":               {changes: params{"server": "b=10.0.1.2:8080*2 a=10.0.1.1:8080"}},
+		"it is stopped":               {changes: params{"checks": typo}, stopped: true},
+		"no server is good as it is":  {changes: params{"checks": typo}, ill: true, want: "warned"},
+		"another resource is changed": {changes: params{"checks": typo, "app": "y"}, want: "warned"},
+		"a wrong port of a clone":     {changes: params{"server": "", "servers": "app", "port": "8081"}, want: "refused"},
+	} {
+		st := state.New()
+		st.Config.Policy = config(nil)
+		started := &state.ResourceHistory{Records: map[string]policy.OpRecord{"last_0": {Operation: policy.TaskStart, Status: policy.OpDone}}}
+		st.Nodes["n1"] = &state.Node{Name: "n1", Phase: state.PhaseMember, History: map[string]*state.ResourceHistory{"lb": started, "app": started}}
+		if c.stopped {
+			delete(st.Nodes["n1"].History, "lb")
+		}
+		st.Verdicts = map[string]map[string]state.Verdict{"lb": {"a": {Good: !c.ill}, "b": {Good: !c.ill}}}
+		r := Changes(st, time.Now(), config(nil), config(c.changes))
+		r.TryServers(config(nil), config(c.changes), map[string][]string{"n1": {"10.0.1.9:7000"}})
+		got, answers := "", make([]Answer, len(r.Questions["n1"]))
+		for i, q := range r.Questions["n1"] {
+			for target := range strings.FieldsSeq(q.Params["targets"]) {
+				got = "tried"
+				answers[i].Checks = append(answers[i].Checks, check.Answer{OK: strings.HasSuffix(target, ":8080") && strings.Contains(q.Params["checks"], "/health")})
+			}
+		}
+		r.Take("n1", answers)
+		found := r.Findings(nil)
+		if len(found) > 0 {
+			got = map[Weight]string{Doubt: "warned", Lack: "refused"}[found[0].Weight]
+		}
+		if got != c.want || len(found) > 1 {
+			t.Errorf("%s: %q, want %q: %v", name, got, c.want, found)
+		}
+	}
+}
