@@ -294,6 +294,30 @@ func TestServersOfAClone(t *testing.T) {
 	n.reaches("tcp", 80, "b c")
 }
 
+func TestAFlushWhileTheDaemonIsDownIsRepaired(t *testing.T) {
+	n := newNetwork(t, false)
+	_, params := n.three()
+	lb := newNode(t, newCluster(), params).start()
+	for _, probeFirst := range []bool{true, false} {
+		lb.restartDaemon()
+		flushRuleset(t)
+		if probeFirst {
+			lb.expect(agents.Monitor, agents.Degraded)
+		}
+		lb.watch()
+		lb.expect(agents.Monitor, agents.OK)
+		n.reaches("tcp", 80, "a b c")
+	}
+
+	lb.restartDaemon()
+	flushRuleset(t)
+	path := lb.agent.resource("lb").memoPath()
+	text, err := os.ReadFile(path)
+	must(t, err)
+	must(t, os.WriteFile(path, []byte(strings.Replace(string(text), `"boot":"`, `"boot":"earlier-`, 1)), 0o600))
+	lb.expect(agents.Monitor, agents.NotRunning)
+}
+
 func TestNothingIsRepairedInMaintenance(t *testing.T) {
 	n := newNetwork(t, false)
 	_, params := n.three()

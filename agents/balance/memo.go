@@ -12,15 +12,24 @@ import (
 	"github.com/google/renameio/v2"
 
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
+	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 )
 
 // memo is what a director knew last. It is kept in the run directory from start to stop, so that a
 // restarted daemon computes the same table before it has heard from the cluster.
 type memo struct {
+	Boot      string             `json:"boot,omitempty"` // the kernel's boot ID
 	Table     table.Table        `json:"table"`
 	Instances []Server           `json:"instances,omitempty"`
 	Settings  map[string]Setting `json:"settings,omitempty"`
 	Verdicts  map[string]Verdict `json:"verdicts,omitempty"`
+}
+
+// ofThisBoot reports whether the table was made since the machine started. A run directory that is
+// on a disk outlives a reboot, and the table does not.
+func (m *memo) ofThisBoot() bool {
+	boot, err := proc.BootID()
+	return err == nil && m.Boot == boot
 }
 
 func (r *resource) memoPath() string {
@@ -39,6 +48,7 @@ func (r *resource) readMemo() *memo {
 
 // writeMemo only warns if it fails, since traffic does not depend on the memo.
 func (d *director) writeMemo(m memo) {
+	m.Boot, _ = proc.BootID() // without it, a table that is gone counts as stopped
 	text, err := json.Marshal(m)
 	if string(text) == d.written {
 		return

@@ -22,6 +22,7 @@ type resource struct {
 	lock     chan struct{} // held for all work in the kernel; guards the fields below
 	director *director     // nil unless it runs
 	watch    *watch        // nil unless it is watched
+	stopped  bool          // this daemon has stopped it, so a memo that is left means nothing
 }
 
 func (r *resource) acquire(ctx context.Context) error {
@@ -152,6 +153,7 @@ func (r *resource) stop(s Service) agents.Result {
 	case err != nil && !errors.Is(err, table.ErrTracking):
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
+	r.stopped = true
 	// The table is gone. What else is left is no reason to fail the stop and have the node fenced.
 	if err := errors.Join(err, r.removeMemo()); err != nil {
 		return outcome.Of(agents.OK, "%v", err)
@@ -174,6 +176,9 @@ func (r *resource) refuse(req agents.Request, problems []agents.Problem) agents.
 
 // adopt resumes the checks and repairs of a table that an earlier daemon left. It changes nothing in
 // the table. If the virtual server does not run, the result says so.
+//
+// A virtual server that was started in this boot and never stopped still runs if its table is gone:
+// somebody flushed the ruleset while no daemon watched, and the table is repaired as at any other time.
 func (r *resource) adopt(s Service) (result agents.Result, runs bool) {
 	if r.director != nil {
 		return outcome.OK(), true
@@ -184,7 +189,7 @@ func (r *resource) adopt(s Service) (result agents.Result, runs bool) {
 	}
 	condition, err := r.agent.kernel(m.Table.Method).Inspect(r.name, m.Table)
 	switch {
-	case errors.Is(err, table.ErrUnavailable), err == nil && condition == table.Absent:
+	case errors.Is(err, table.ErrUnavailable), err == nil && condition == table.Absent && (r.stopped || !m.ofThisBoot()):
 		return outcome.Of(agents.NotRunning, ""), false
 	case err != nil:
 		return failure(err), false
@@ -206,10 +211,10 @@ func (r *resource) monitor(s Service) agents.Result {
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	switch {
+	case d.condition != table.Intact && found: // the watch that follows a probe repairs it
+		return outcome.Of(agents.Degraded, "%s", d.damage(d.condition))
 	case d.condition == table.Absent:
 		return outcome.Of(agents.NotRunning, "%s", d.damage(d.condition))
-	case d.condition == table.Altered && found: // the watch that follows a probe repairs it
-		return outcome.Of(agents.Degraded, "%s", d.damage(d.condition))
 	case d.condition == table.Altered:
 		return outcome.Of(agents.ErrGeneric, "%s", d.damage(d.condition))
 	}
