@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -37,9 +38,9 @@ func (d *decoder) virtualServer(b *block, setID string) []policy.Pair {
 		add("listen", strings.Join(listen, " "), b.rangeOf("listen"))
 	}
 	if a := b.attr("servers"); a != nil {
-		if name, ok := d.plain(a.Expr, b.ctx, []string{"resource", "group", "clone"}, "clone"); ok {
-			add("servers", name, a.SrcRange)
-		}
+		// A wrong name has its error. Without the parameter, the agent would miss it and blame port too.
+		name, _ := d.plain(a.Expr, b.ctx, []string{"resource", "group", "clone"}, "clone")
+		add("servers", cmp.Or(name, "unknown"), a.SrcRange)
 	}
 	if blocks := b.blocks("server"); len(blocks) > 0 {
 		add("server", d.servers(blocks), blocks[0].head())
