@@ -54,10 +54,7 @@ func virtualServerText(vs api.VirtualServer, now time.Time) string {
 	if vs.Director == "" {
 		where = "stopped"
 	}
-	text := fmt.Sprintf("%s  %s %s  %s  %s  %d of %s good", vs.Resource, vs.Address, strings.Join(vs.Listen, " "), vs.Method, where, vs.Good, plural(len(vs.Servers), "server"))
-	if vs.Quorum > 0 {
-		text += fmt.Sprintf(" (needs %d)", vs.Quorum)
-	}
+	text := fmt.Sprintf("%s  %s %s  %s  %s  %s", vs.Resource, vs.Address, strings.Join(vs.Listen, " "), vs.Method, where, serversSummary(vs.Status))
 	rows := [][]string{{"", "SERVER", "ADDRESS", "WEIGHT", "STATE", "CONNECTIONS", ""}}
 	for _, s := range vs.Servers {
 		rows = append(rows, []string{"", s.Name, s.Endpoint(), strconv.Itoa(s.Weight), string(s.State), connectionsText(vs, s), serverRemark(s, now)})
@@ -83,6 +80,18 @@ func virtualServerText(vs api.VirtualServer, now time.Time) string {
 	}
 	if vs.Silent != "" {
 		text += "  " + vs.Director + " did not count the connections: " + vs.Silent + "\n"
+	}
+	return text
+}
+
+// serversSummary counts the good servers, unless the kernel's table may send them nothing.
+func serversSummary(st balance.Status) string {
+	if st.Damage != "" {
+		return "not balancing as configured"
+	}
+	text := fmt.Sprintf("%d of %s good", st.Good, plural(len(st.Servers), "server"))
+	if st.Quorum > 0 {
+		text += fmt.Sprintf(" (needs %d)", st.Quorum)
 	}
 	return text
 }

@@ -108,6 +108,14 @@ func (a *App) server(ctx context.Context, resource, name string) (vs api.Virtual
 	return all[0], s, nil
 }
 
+// drainEnd says how a drained server gets connections again.
+func drainEnd(drain api.ManualRule) string {
+	if drain.Expires.IsZero() {
+		return "returns with '" + drain.Undo + "'"
+	}
+	return "returns by itself at " + stamp(drain.Expires)
+}
+
 // awaitDrained counts a server's connections until there are none.
 func (a *App) awaitDrained(ctx context.Context, resource, server string) error {
 	began, told := time.Now(), -1
@@ -115,13 +123,14 @@ func (a *App) awaitDrained(ctx context.Context, resource, server string) error {
 	defer tick.Stop()
 	for {
 		vs, s, err := a.server(ctx, resource, server)
+		drain := slices.IndexFunc(vs.Settings, func(m api.ManualRule) bool { return m.ID == "drain-"+resource+"-"+server })
 		switch {
 		case err != nil:
 			return err
-		case !slices.ContainsFunc(vs.Settings, func(m api.ManualRule) bool { return m.ID == "drain-"+resource+"-"+server }):
+		case drain < 0:
 			return exitf(ExitFailure, "the drain of %s has ended before its connections did", server)
 		case vs.Director == "" || vs.Counted && !s.InRotation && s.Connections == 0:
-			a.note("no connection is left: %s can be worked on, and returns with 'crm lb ready %s %s'", server, resource, server)
+			a.note("no connection is left: %s can be worked on, and %s", server, drainEnd(vs.Settings[drain]))
 			return nil
 		case a.Wait > 0 && time.Since(began) > time.Duration(a.Wait):
 			return exitf(ExitTimeout, "%s still has %s after %s, and stays drained", server, plural(s.Connections, "connection"), time.Duration(a.Wait))
