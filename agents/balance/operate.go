@@ -22,6 +22,7 @@ type resource struct {
 	lock     chan struct{} // held for all work in the kernel; guards the fields below
 	director *director     // nil unless it runs
 	watch    *watch        // nil unless it is watched
+	stopped  bool          // this daemon has stopped it, so a memo that is left means nothing
 }
 
 func (r *resource) acquire(ctx context.Context) error {
@@ -46,9 +47,27 @@ func failure(err error) agents.Result {
 }
 
 func (r *resource) validate(s Service) agents.Result {
-	if err := r.agent.kernel(s.Method).Available(); err != nil {
+	if result := r.agent.lacks(s); result.Code != agents.OK {
+		return result
+	}
+	return advised(s)
+}
+
+// lacks says what keeps this node from running a service. It changes nothing.
+func (a *Agent) lacks(s Service) agents.Result {
+	if err := a.kernel(s.Method).Available(); err != nil {
 		return failure(fmt.Errorf("method %s: %w", s.Method, err))
 	}
+	if why := cannotForward(s, a.members(s)); why != "" {
+		result := outcome.Of(agents.ErrInstalled, "%s", why)
+		result.Lacks = true
+		return result
+	}
+	return outcome.OK()
+}
+
+// advised is a success, with the advice for this node.
+func advised(s Service) agents.Result {
 	return outcome.Of(agents.OK, "%s", strings.Join(Advice(s), "; "))
 }
 
@@ -63,7 +82,7 @@ func (r *resource) start(s Service) agents.Result {
 	if r.director != nil {
 		return r.reload(s)
 	}
-	if result := r.validate(s); result.Code != agents.OK {
+	if result := r.agent.lacks(s); result.Code != agents.OK {
 		return result
 	}
 	if err := r.agent.admit(r.name, s); err != nil {
@@ -76,7 +95,7 @@ func (r *resource) start(s Service) agents.Result {
 		}
 		return failure(err)
 	}
-	return r.validate(s) // some settings exist only now that connection tracking is loaded
+	return advised(s) // some settings exist only now that connection tracking is loaded
 }
 
 func (r *resource) reload(s Service) agents.Result {
@@ -100,7 +119,7 @@ func (r *resource) reload(s Service) agents.Result {
 	if err := d.enforce(); err != nil {
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
-	return r.validate(s)
+	return advised(s)
 }
 
 // continues reports whether the service can take over a table without a stop.
@@ -134,6 +153,7 @@ func (r *resource) stop(s Service) agents.Result {
 	case err != nil && !errors.Is(err, table.ErrTracking):
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
+	r.stopped = true
 	// The table is gone. What else is left is no reason to fail the stop and have the node fenced.
 	if err := errors.Join(err, r.removeMemo()); err != nil {
 		return outcome.Of(agents.OK, "%v", err)
@@ -156,6 +176,9 @@ func (r *resource) refuse(req agents.Request, problems []agents.Problem) agents.
 
 // adopt resumes the checks and repairs of a table that an earlier daemon left. It changes nothing in
 // the table. If the virtual server does not run, the result says so.
+//
+// A virtual server that was started in this boot and never stopped still runs if its table is gone:
+// somebody flushed the ruleset while no daemon watched, and the table is repaired as at any other time.
 func (r *resource) adopt(s Service) (result agents.Result, runs bool) {
 	if r.director != nil {
 		return outcome.OK(), true
@@ -166,7 +189,7 @@ func (r *resource) adopt(s Service) (result agents.Result, runs bool) {
 	}
 	condition, err := r.agent.kernel(m.Table.Method).Inspect(r.name, m.Table)
 	switch {
-	case errors.Is(err, table.ErrUnavailable), err == nil && condition == table.Absent:
+	case errors.Is(err, table.ErrUnavailable), err == nil && condition == table.Absent && (r.stopped || !m.ofThisBoot()):
 		return outcome.Of(agents.NotRunning, ""), false
 	case err != nil:
 		return failure(err), false
@@ -188,10 +211,10 @@ func (r *resource) monitor(s Service) agents.Result {
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	switch {
+	case d.condition != table.Intact && found: // the watch that follows a probe repairs it
+		return outcome.Of(agents.Degraded, "%s", d.damage(d.condition))
 	case d.condition == table.Absent:
 		return outcome.Of(agents.NotRunning, "%s", d.damage(d.condition))
-	case d.condition == table.Altered && found: // the watch that follows a probe repairs it
-		return outcome.Of(agents.Degraded, "%s", d.damage(d.condition))
 	case d.condition == table.Altered:
 		return outcome.Of(agents.ErrGeneric, "%s", d.damage(d.condition))
 	}
@@ -200,10 +223,7 @@ func (r *resource) monitor(s Service) agents.Result {
 
 // admit counts a virtual server against the limits of the node.
 func (a *Agent) admit(name string, s Service) error {
-	own := len(s.Checks) * len(s.Servers)
-	if c := a.cluster(); c != nil && s.Clone != "" {
-		own = len(s.Checks) * len(c.Instances(s.Clone))
-	}
+	own := len(s.Checks) * len(a.members(s))
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	others, checks := 0, own
