@@ -41,6 +41,9 @@ type hold struct {
 
 	attached atomic.Pointer[string] // the password with which this replica follows, as far as this program knows
 
+	watching  atomic.Pointer[session]   // the watch's connection
+	refusedAt atomic.Pointer[time.Time] // when root's login was refused; nil after one that worked
+
 	latest  atomic.Pointer[settings] // parameters of the last start or reload: a watch goes on over a reload
 	started atomic.Int64             // how many servers were launched
 }

@@ -37,24 +37,6 @@ func connect(ctx context.Context, user, password, network, address string) (sess
 	return session{db}, nil
 }
 
-// local connects to the server that this agent has started, as its administrator: packages since
-// 10.4 let the system's root be the database's root at the socket. Another server may answer there.
-func (a *Agent) local(ctx context.Context, s settings) (session, error) {
-	c, err := connect(ctx, "root", "", "unix", s.socket)
-	if err != nil {
-		return c, err
-	}
-	file, err := c.value(ctx, "SELECT @@GLOBAL.pid_file")
-	if err == nil && file != a.pidFile(s) {
-		err = fmt.Errorf("the server at %s was started by somebody else, with the pid file %s", s.socket, file)
-	}
-	if err != nil {
-		c.close()
-		return session{}, err
-	}
-	return c, nil
-}
-
 // remote connects to another node's server.
 func (s *settings) remote(ctx context.Context, n Node) (session, error) {
 	return connect(ctx, s.replUser, s.replPass, "tcp", net.JoinHostPort(n.Address, s.port))

@@ -34,11 +34,19 @@
 // says so. An empty data folder is filled by a copy. Another database is never touched, and neither is a
 // folder that the agent has never seen with the identifier of this one.
 //
+// # Root's login, and events
+//
+// A server that refuses root at the socket keeps running. A monitor reports the role that the server
+// itself tells on another connection, and fails if there is none. Such a replica has no promotion score.
+//
+// The event scheduler is off from the start of a server until its promotion, and from its demotion on.
+//
 // # The first primary
 //
 // Without a record, a node gets a promotion score only if all others are known to have no data, or the
 // parameter first names it.
 //
 // What is assumed of MariaDB is in its documentation, versions 10.6 to 11.8: "Semisynchronous
-// Replication" with "Relay Log Durability", "Global Transaction ID", mariadbd options, mariadb-dump.
+// Replication" with "Relay Log Durability", "Global Transaction ID", mariadbd options, mariadb-dump,
+// "Authentication Plugin - Unix Socket", ALTER EVENT.
 package mariadb

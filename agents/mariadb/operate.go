@@ -33,7 +33,7 @@ func (a *Agent) start(ctx context.Context, op operation) error {
 		if j.Err() != nil {
 			return j.Err()
 		}
-		return a.tell(ctx, op, true)
+		return a.tell(ctx, op, !op.hold.lockedOut())
 	case <-ctx.Done():
 		return fmt.Errorf("the server is not ready: %s; it goes on", j.Doing())
 	case <-j.Long():
@@ -85,6 +85,7 @@ func (a *Agent) ended(ctx context.Context, op operation) error {
 // monitor tells the role.
 func (a *Agent) monitor(ctx context.Context, op operation) error {
 	a.tellData(ctx, op) // a probe also reaches the nodes that start no instance
+	op.takeOverPassword()
 	if j := op.hold.jobs.Current(); j != nil {
 		if !j.Ended() {
 			return replicated.Says(agents.Degraded, "%s", j.Doing())
@@ -101,6 +102,9 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return replicated.Says(agents.NotRunning, "")
 	}
 	c, err := a.local(ctx, op.s)
+	if rootRefused(err) {
+		return a.withoutRoot(ctx, op, err)
+	}
 	if err != nil {
 		return fmt.Errorf("server %d takes no connection: %s", pid, inWords(err))
 	}
@@ -110,7 +114,6 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	case err != nil:
 		return fmt.Errorf("server %d does not answer: %w", pid, err)
 	}
-	op.takeOverPassword()
 	full, others, byHand := replicated.NoRoom(op.s.data), op.hold.view.others.lasts(), unlogged(op.s)
 	if !replica {
 		switch behind := op.hold.view.behind.lasts(); {
@@ -124,6 +127,9 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 			return replicated.Says(agents.DegradedMaster, "a failover may not be possible: %s", others)
 		case byHand != "":
 			return replicated.Says(agents.DegradedMaster, "%s", byHand)
+		}
+		if idle := c.idleEvents(ctx, op.s); idle != "" {
+			return replicated.Says(agents.DegradedMaster, "%s", idle)
 		}
 		return replicated.Says(agents.RunningMaster, "")
 	}
@@ -161,7 +167,7 @@ func (a *Agent) reload(_ context.Context, op operation) error {
 	return nil
 }
 
-// takeOverPassword lets the watch go by the present password. It is a secret of the node's mostly,
+// takeOverPassword lets the watch and a waiting copy go by the present password. It is a secret of the node's mostly,
 // and changes without an operation.
 func (op operation) takeOverPassword() {
 	last := op.hold.latest.Load()
@@ -259,6 +265,9 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 	if replica, err := c.replica(ctx); err != nil || replica {
 		return err
 	}
+	if err := c.stopEvents(ctx); err != nil { // those that have begun end with the clients
+		return err
+	}
 	if err := c.sendAway(ctx); err != nil { // a commit that waits for a replica would hold up the next step
 		return err
 	}
@@ -276,7 +285,7 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 
 // sendAway ends the connections of clients.
 func (c session) sendAway(ctx context.Context) error {
-	rows, err := c.db.QueryContext(ctx, "SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND NOT LIKE 'Binlog Dump%' AND COMMAND NOT LIKE 'Slave%' AND COMMAND <> 'Daemon' AND USER <> 'system user' AND USER <> 'event_scheduler' AND ID <> CONNECTION_ID()")
+	rows, err := c.db.QueryContext(ctx, "SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND NOT LIKE 'Binlog Dump%' AND COMMAND NOT LIKE 'Slave%' AND COMMAND <> 'Daemon' AND USER <> 'system user' AND ID <> CONNECTION_ID()")
 	if err != nil {
 		return err
 	}

@@ -137,8 +137,11 @@ func (a *Agent) awaitReady(ctx context.Context, op operation, ended <-chan error
 			c.close()
 			return nil
 		}
-		if refused(err) {
-			return fmt.Errorf("the server does not let root in at %s: %s", op.s.socket, inWords(err))
+		if rootRefused(err) {
+			if _, unknown := a.replicaWithoutRoot(ctx, op); unknown != nil {
+				return roleUnknown(op.s, err, unknown)
+			}
+			return nil // it has to run for an operator to mend the account
 		}
 		select {
 		case err := <-ended:
@@ -160,6 +163,18 @@ func hasData(data string) bool {
 // sign is a file that each database has.
 const sign = "ibdata1"
 
+// primaryError says why the primary's server did not answer.
+type primaryError struct {
+	node  string
+	cause error
+}
+
+func (e primaryError) Error() string {
+	return fmt.Sprintf("the primary on %s: %s", e.node, inWords(e.cause))
+}
+
+func (e primaryError) Unwrap() error { return e.cause }
+
 // primary finds the server of the record's primary. The error says why there is none.
 func (a *Agent) primary(ctx context.Context, op operation) (Node, error) {
 	rec, err := a.record(op.s)
@@ -180,7 +195,7 @@ func (a *Agent) primary(ctx context.Context, op operation) (Node, error) {
 	p, err := op.s.ask(short, n)
 	switch {
 	case err != nil:
-		return n, fmt.Errorf("the primary on %s: %s", n.Name, inWords(err))
+		return n, primaryError{n.Name, err}
 	case !p.managed: // a copy would empty this node's folder, and then fail
 		return n, fmt.Errorf("the server on %s was not started by the cluster", n.Name)
 	case p.replica:
@@ -193,6 +208,7 @@ func (a *Agent) primary(ctx context.Context, op operation) (Node, error) {
 func (a *Agent) fill(ctx context.Context, op operation, j *job) error {
 	for {
 		a.tellData(ctx, op)
+		op.s.replPass = op.password()
 		n, err := a.primary(ctx, op)
 		if why := a.irreplaceable(op); err == nil && why != "" && hasData(op.s.data) { // somebody has put a database there meanwhile
 			err = errors.New(why)
@@ -205,8 +221,29 @@ func (a *Agent) fill(ctx context.Context, op operation, j *job) error {
 			state = "is kept as it is"
 		}
 		j.Now(true, "%s %s, and waits for a primary to copy from: %v", op.s.data, state, err)
-		if err := replicated.Pause(ctx, 200*time.Millisecond); err != nil {
+		if err := op.awaitRetry(ctx, err); err != nil {
 			return err
 		}
 	}
+}
+
+// awaitRetry waits before the primary is asked again. A login that it has refused is repeated
+// seldom, unless the password changes.
+func (op operation) awaitRetry(ctx context.Context, failure error) error {
+	for until := time.Now().Add(loginEvery); ; {
+		if err := replicated.Pause(ctx, 200*time.Millisecond); err != nil {
+			return err
+		}
+		if !refused(failure) || op.password() != op.s.replPass || time.Now().After(until) {
+			return nil
+		}
+	}
+}
+
+// password is the replication's, as the last operation had it.
+func (op operation) password() string {
+	if s := op.hold.latest.Load(); s != nil {
+		return s.replPass
+	}
+	return op.s.replPass
 }

@@ -36,6 +36,9 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 	op.hold.mu.Lock()
 	defer op.hold.mu.Unlock()
 	c, err := a.local(ctx, op.s)
+	if rootRefused(err) {
+		return errors.New(rootRemedy(err, true))
+	}
 	if err != nil {
 		return err
 	}
@@ -64,6 +67,9 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 	}
 	if err := c.exec(ctx, "SET GLOBAL read_only=OFF"); err != nil {
 		return err
+	}
+	if err := c.startEvents(ctx, op.s); err != nil {
+		op.log.Warn("the event scheduler is not started", "error", err) // a monitor names the events
 	}
 	op.hold.view.behind.is("")
 	a.markMember(ctx, op, c)

@@ -84,7 +84,7 @@ func (a *Agent) options(s settings, node string, more ...string) []string {
 	return append([]string{
 		"--defaults-file=" + s.configFile(), "--datadir=" + s.data, "--socket=" + s.socket, "--port=" + s.port, "--pid-file=" + a.pidFile(s),
 		fmt.Sprintf("--server-id=%d", serverID(node)), "--log-bin=holdfast-bin", "--relay-log=holdfast-relay", "--log-slave-updates=ON", "--gtid-strict-mode=ON",
-		"--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1", "--read-only=ON", "--skip-slave-start",
+		"--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1", "--read-only=ON", "--skip-slave-start", "--event-scheduler=OFF",
 		"--rpl-semi-sync-master-enabled=OFF", "--rpl-semi-sync-master-timeout=" + never, "--rpl-semi-sync-master-wait-point=AFTER_SYNC", "--rpl-semi-sync-master-wait-no-slave=ON",
 		"--rpl-semi-sync-slave-kill-conn-timeout=1", // for as long ends no replication whose primary is off
 		// A primary says each second that it is there (MASTER_HEARTBEAT_PERIOD). Most failovers are over

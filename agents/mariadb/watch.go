@@ -26,6 +26,7 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 		return errors.New(agents.Sentence(problems))
 	}
 	op := a.operation(req, s)
+	op.hold.latest.CompareAndSwap(nil, &op.s) // a server that an earlier daemon started gets a new password, too
 	w := replicated.Watch{Resource: req.Resource, Server: &server{agent: a, op: op}, Jobs: &op.hold.jobs, Every: beatEvery, Emit: emit, Log: op.log}
 	w.Run(ctx)
 	return nil
@@ -54,6 +55,7 @@ func (v *server) LastWords() string { return v.agent.lastWords(v.op.s) }
 // HangUp ends the connection.
 func (v *server) HangUp() {
 	if v.conn != nil {
+		v.op.hold.watching.CompareAndSwap(v.conn, nil)
 		v.conn.close()
 		v.conn = nil
 	}
@@ -71,14 +73,32 @@ func (v *server) Closed(ctx context.Context, gone bool) {
 // Look finds the server.
 func (v *server) Look() (int, error) { return v.agent.look(v.op.s) }
 
+// connect opens the watch's connection. Without root's login nobody sees whether a replica follows,
+// so clients do not read there. A primary goes on as it is: its commits wait if they have to.
+func (v *server) connect(ctx context.Context) error {
+	if !v.op.hold.justRefused() {
+		c, err := v.agent.local(ctx, v.op.s)
+		if err == nil {
+			v.conn = &c
+			v.op.hold.watching.Store(v.conn)
+		}
+		if !rootRefused(err) {
+			return err
+		}
+	}
+	rec, err := v.agent.record(v.op.s)
+	if err == nil && rec.Primary != v.op.Node {
+		err = v.agent.tell(ctx, v.op, false)
+	}
+	return errors.Join(errors.New("root can not log in at the socket"), err)
+}
+
 // Maintain does the next thing for the server.
 func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error {
 	if v.conn == nil {
-		c, err := v.agent.local(ctx, v.op.s)
-		if err != nil {
+		if err := v.connect(ctx); err != nil {
 			return err
 		}
-		v.conn = &c
 	}
 	v.op.hold.mu.Lock()
 	defer v.op.hold.mu.Unlock()
@@ -92,7 +112,7 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 	v.agent.survey(v.op)
 	v.agent.markMember(ctx, v.op, *v.conn)
 	if replica {
-		err := v.agent.follow(ctx, v.op, *v.conn, tell)
+		err := errors.Join(v.conn.stopEvents(ctx), v.agent.follow(ctx, v.op, *v.conn, tell))
 		if err != nil {
 			v.op.hold.view.behind.is(inWords(err))
 		}
@@ -144,7 +164,7 @@ func (a *Agent) survey(op operation) {
 // forgetPrimary removes what a new primary still knows of the one before. If that is off, it takes
 // a second or two to end the connection, for which nobody waits.
 func (a *Agent) forgetPrimary(op operation) {
-	if !op.hold.forgetting.TryLock() {
+	if op.hold.justRefused() || !op.hold.forgetting.TryLock() {
 		return
 	}
 	go func() {
@@ -366,7 +386,7 @@ func (a *Agent) check(op operation, status map[string]string, tell func(string, 
 // merit is the promotion score of a replica.
 func (a *Agent) merit(rec Record, op operation) string {
 	switch {
-	case op.hold.view.astray() != "":
+	case op.hold.view.astray() != "" || op.hold.lockedOut():
 		return ""
 	case a.void(rec, op) != "":
 		return ""

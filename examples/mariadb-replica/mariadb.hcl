@@ -17,6 +17,9 @@
 #   4. on the other nodes, empty the data folder: they make a copy by themselves.
 #      Debian's package has put a new database there
 #   5. the password into /var/lib/holdfast/secrets/replicator on every node
+#
+# The cluster logs in as root@localhost through the socket. If root needs a password, keep that login:
+#   ALTER USER root@localhost IDENTIFIED VIA unix_socket OR mysql_native_password USING PASSWORD('…');
 
 variable "data" { default = "/var/lib/mysql" }         # the data folder
 variable "address" { default = "192.0.2.104/24" }      # where clients write
