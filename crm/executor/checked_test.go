@@ -63,3 +63,15 @@ func TestWatchesNeverLookThroughACheck(t *testing.T) {
 		t.Errorf("the nearest monitor is %+v", got)
 	}
 }
+
+func TestADegradedResourceIsReportedAgainForAnotherCause(t *testing.T) {
+	r := &Recurring{Op: &state.Operation{}}
+	for _, step := range []struct {
+		reason string
+		news   bool
+	}{{"connection refused", true}, {"access denied 3 times", true}, {"access denied 17 times", false}} {
+		if _, news := r.Look(agents.Result{Status: agents.Done, Code: agents.Degraded, Reason: step.reason}, ""); news != step.news {
+			t.Errorf("%s: reported: %v", step.reason, news)
+		}
+	}
+}

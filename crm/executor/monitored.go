@@ -3,7 +3,9 @@ package executor
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
+	"unicode"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -176,11 +178,18 @@ func (w MonitoredResources) probed(op *state.Operation, code agents.Code) {
 // reason for an early check, or "".
 func (r *Recurring) Look(res agents.Result, why string) (policy.OpRecord, bool) {
 	rec := Record(res)
-	if res.Status == agents.Cancelled || rec.RC == r.last.RC && rec.Status == r.last.Status {
+	reworded := res.Code != res.Code.Healthy() && rec.ExitReason != "" && withoutDigits(rec.ExitReason) != withoutDigits(r.last.ExitReason)
+	if res.Status == agents.Cancelled || rec.RC == r.last.RC && rec.Status == r.last.Status && !reworded {
 		return rec, false
 	}
 	r.last = rec
 	return r.told(rec, why), true
+}
+
+// withoutDigits is a reason without the counts and ports in it. A degraded resource is reported again
+// when its cause changes, but not at each monitor.
+func withoutDigits(reason string) string {
+	return strings.Join(strings.FieldsFunc(reason, unicode.IsDigit), "")
 }
 
 // told completes a monitor's record for the log.
