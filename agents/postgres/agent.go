@@ -117,8 +117,12 @@ type orders struct {
 	waits  string // the replica for which commits wait
 }
 
-// text is the file. What stands before the include is a default; what comes after it is needed.
-func (o orders) text(s settings) string {
+// firstOrder begins the part of the file that depends on the roles.
+const firstOrder = "primary_conninfo = "
+
+// preamble is the part of the file that is the same in every role. What stands before the include is
+// a default; what comes after it is needed.
+func (s *settings) preamble() string {
 	var b strings.Builder
 	b.WriteString("# Written by Holdfast at each change of roles.\n")
 	b.WriteString("wal_keep_size = '1GB'\n")
@@ -128,13 +132,19 @@ func (o orders) text(s settings) string {
 	}
 	b.WriteString("hot_standby = on\nwal_log_hints = on\nrecovery_target_timeline = 'latest'\n")
 	b.WriteString("wal_receiver_status_interval = 1s\nwal_retrieve_retry_interval = 200ms\n")
-	fmt.Fprintf(&b, "primary_conninfo = %s\n", literal(o.follow))
+	if level := s.commitLevel(); level != "" {
+		fmt.Fprintf(&b, "synchronous_commit = %s\n", level)
+	}
+	return b.String()
+}
+
+// text is the file.
+func (o orders) text(s settings) string {
 	waits := ""
 	if o.waits != "" {
 		waits = `"` + strings.ReplaceAll(o.waits, `"`, `""`) + `"`
 	}
-	fmt.Fprintf(&b, "synchronous_standby_names = %s\n", literal(waits))
-	return b.String()
+	return s.preamble() + firstOrder + literal(o.follow) + "\nsynchronous_standby_names = " + literal(waits) + "\n"
 }
 
 // literal is a value in postgresql.conf.
@@ -144,7 +154,11 @@ func literal(text string) string {
 
 // order writes the file, and says whether that changed it.
 func (a *Agent) order(s settings, o orders) (bool, error) {
-	path, text := a.ownConfig(s), o.text(s)
+	return a.writeRunFile(s, a.ownConfig(s), o.text(s))
+}
+
+// writeRunFile replaces a file that only the server's user may read, and says whether that changed it.
+func (a *Agent) writeRunFile(s settings, path, text string) (bool, error) {
 	if old, err := os.ReadFile(path); err == nil && string(old) == text {
 		return false, nil
 	}
@@ -156,7 +170,7 @@ func (a *Agent) order(s settings, o orders) (bool, error) {
 		return false, err
 	}
 	fresh := path + ".new"
-	if err := os.WriteFile(fresh, []byte(text), 0o600); err != nil { // it holds the password
+	if err := os.WriteFile(fresh, []byte(text), 0o600); err != nil {
 		return false, err
 	}
 	if err := who.Own(fresh); err != nil {

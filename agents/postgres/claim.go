@@ -77,11 +77,16 @@ func (c session) enforceSettings(ctx context.Context, op operation, name string)
 	if len(rows) == 0 {
 		return c.reloadIfStale(ctx, name)
 	}
+	return c.resetAltered(ctx, op, name)
+}
+
+// resetAltered undoes an ALTER SYSTEM.
+func (c session) resetAltered(ctx context.Context, op operation, name string) error {
 	op.log.Warn("a setting that the cluster needs was set with ALTER SYSTEM; it is reset", "setting", name)
 	if _, err := c.rows(ctx, "ALTER SYSTEM RESET "+name); err != nil {
 		return err
 	}
-	_, err = c.rows(ctx, "SELECT pg_reload_conf()")
+	_, err := c.rows(ctx, "SELECT pg_reload_conf()")
 	return err
 }
 

@@ -20,6 +20,7 @@
 // [next] holds both; promote refuses a node that is neither the last primary nor in
 // the record. Where the log has no majority the record can not be changed, and
 // commits wait: a primary that was cut off confirms nothing that the next one lacks.
+// The agent sets synchronous_commit for the server; a session that lowers it gives up the promise.
 //
 // With "async" a node stands in the record while it is at most max-lag behind.
 //

@@ -150,8 +150,7 @@ func (a *Agent) port(s settings) string {
 	return or(settingIn(s.configFile(), "port", 0), "5432")
 }
 
-// settingIn finds the last value of a setting in a configuration file and in what it includes
-// by name.
+// settingIn finds the last value of a setting in a configuration file and in what it includes.
 func settingIn(path, name string, depth int) string {
 	text, err := os.ReadFile(path)
 	if err != nil || depth > 5 {
@@ -167,12 +166,18 @@ func settingIn(path, name string, depth int) string {
 		switch word := strings.ToLower(words[0]); {
 		case word == name:
 			value = strings.Join(words[1:], " ")
-		case word == "include" || word == "include_if_exists":
+		case word == "include" || word == "include_if_exists" || word == "include_dir":
 			to := words[1]
 			if !filepath.IsAbs(to) {
 				to = filepath.Join(filepath.Dir(path), to)
 			}
-			value = or(settingIn(to, name, depth+1), value)
+			files := []string{to}
+			if word == "include_dir" {
+				files, _ = filepath.Glob(filepath.Join(to, "[^.]*.conf")) // sorted, as the server reads them
+			}
+			for _, file := range files {
+				value = or(settingIn(file, name, depth+1), value)
+			}
 		}
 	}
 	return value

@@ -113,6 +113,9 @@ func (a *Agent) lead(ctx context.Context, op operation, c session, r *running) (
 		return false, err
 	}
 	markMember(op, v.system)
+	if err := a.enforceCommitLevel(ctx, op, c, r); err != nil { // as on a full disk; the replicas still need looking after
+		op.log.Debug("synchronous_commit is not brought up to date", "error", err)
+	}
 	do := next(v)
 	switch {
 	case do.write != nil:
