@@ -54,6 +54,9 @@ func (a *Agent) apply(ctx context.Context, op operation) error {
 		return err
 	}
 	c, err := op.s.local(ctx, r)
+	if refusal := loginRefusal(err); refusal != nil {
+		return replicated.Says(agents.OK, "the server refuses the agent's login (%s): %s", refusal.Message, op.s.remedy(refusal))
+	}
 	if err != nil {
 		return err
 	}
@@ -103,6 +106,9 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return replicated.Says(agents.NotRunning, "")
 	}
 	c, err := op.s.local(ctx, r)
+	if refusal := loginRefusal(err); refusal != nil {
+		return a.monitorLockedOut(ctx, op, r, refusal)
+	}
 	if err != nil {
 		return fmt.Errorf("server %d takes no connection: %w", r.pid, err)
 	}

@@ -84,6 +84,9 @@ func (a *Agent) awaitReady(ctx context.Context, op operation, ended <-chan error
 				c.close()
 				return nil
 			}
+			if loginRefusal(err) != nil { // it is up, and the monitor names the cause
+				return nil
+			}
 			if ctx.Err() == nil && !passing(err) {
 				return fmt.Errorf("server %d takes no connection of %s at %s: %w", r.pid, op.s.user, r.socket, err)
 			}

@@ -37,6 +37,9 @@ type server struct {
 	op    operation
 	found *running
 	conn  *session
+
+	refusal   error     // of the last login that was refused
+	nextLogin time.Time // not before then
 }
 
 // Renew takes over the parameters of the last start or reload.
@@ -76,7 +79,15 @@ func (v *server) Look() (int, error) {
 // Maintain does the next thing for the server.
 func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error {
 	if v.conn == nil {
+		if time.Now().Before(v.nextLogin) {
+			return v.refusal
+		}
 		c, err := v.op.s.local(ctx, v.found)
+		if refusal := loginRefusal(err); refusal != nil {
+			v.refusal = errors.Join(refusal, v.agent.maintainLockedOut(ctx, v.op, v.found, refusal, tell))
+			v.nextLogin = time.Now().Add(loginPause)
+			return v.refusal
+		}
 		if err != nil {
 			return err
 		}
@@ -94,16 +105,25 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 	if row[0] == "t" {
 		return v.agent.follow(ctx, v.op, *v.conn, v.found, tell)
 	}
-	why, err := v.agent.usurps(ctx, v.op)
-	v.op.hold.view.usurp(why)
-	if err != nil || why != "" {
-		if why != "" {
-			tell("%s", why)
-		}
-		return errors.Join(err, v.agent.score(ctx, v.op, ""), v.agent.serves(ctx, v.op, false))
+	if ok, err := v.agent.legitimate(ctx, v.op, tell); !ok {
+		return err
 	}
 	_, err = v.agent.lead(ctx, v.op, *v.conn, v.found)
 	return err
+}
+
+// legitimate says whether a server that takes writes is the cluster's primary. If not, it loses its
+// promotion score and its readers.
+func (a *Agent) legitimate(ctx context.Context, op operation, tell func(string, ...any)) (bool, error) {
+	why, err := a.usurps(ctx, op)
+	op.hold.view.usurp(why)
+	if err == nil && why == "" {
+		return true, nil
+	}
+	if why != "" {
+		tell("%s", why)
+	}
+	return false, errors.Join(err, a.score(ctx, op, ""), a.serves(ctx, op, false))
 }
 
 // lead does the next thing that a primary has to do, and says whether there was any.
