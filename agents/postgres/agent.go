@@ -37,6 +37,8 @@ type hold struct {
 	jobs replicated.Jobs // what goes on in the background
 	view view
 
+	password sync.Mutex // held while the password file is written
+
 	latest  atomic.Pointer[settings] // parameters of the last start or reload: a watch goes on over a reload
 	marking sync.Mutex               // held while a checkpoint is written
 	started atomic.Int64             // how many servers were launched
@@ -79,6 +81,7 @@ type operation struct {
 
 func (a *Agent) operation(req agents.Request, s settings) operation {
 	s.name = replicated.BaseName(req.Resource)
+	s.passFile = filepath.Join(a.cfg.RunDir, s.name+".pgpass")
 	return operation{Request: req, s: s, hold: a.holds.Of(s.name), log: a.cfg.Logger.With("resource", req.Resource)}
 }
 
@@ -99,7 +102,11 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 	if problems != nil && (s.data == "" || req.Action != agents.Stop && req.Action != agents.Monitor) {
 		return agents.Refuse(req, problems)
 	}
-	res := replicated.Result(ctx, run(ctx, a.operation(req, s)))
+	op := a.operation(req, s)
+	if req.Action != agents.ValidateAll { // that one asks about parameters which are not in force
+		op.takeOverPassword()
+	}
+	res := replicated.Result(ctx, run(ctx, op))
 	if res.Code == agents.ErrGeneric { // a server without room ends in the middle of anything
 		if full := noRoom(s.data); full != "" {
 			res.Reason += "; " + full
@@ -154,6 +161,9 @@ func literal(text string) string {
 
 // order writes the file, and says whether that changed it.
 func (a *Agent) order(s settings, o orders) (bool, error) {
+	if err := a.writePassword(s); err != nil {
+		return false, err
+	}
 	return a.writeRunFile(s, a.ownConfig(s), o.text(s))
 }
 
@@ -185,7 +195,7 @@ func (a *Agent) writeRunFile(s settings, path, text string) (bool, error) {
 func (s *settings) following(me, address, port string) string {
 	text := "host=" + quoted(address) + " port=" + port + " user=" + quoted(s.replUser) + " application_name=" + quoted(me) + " connect_timeout=3 keepalives_idle=5 keepalives_interval=2 keepalives_count=3 tcp_user_timeout=10000"
 	if s.replPass != "" {
-		text += " password=" + quoted(s.replPass)
+		text += " passfile=" + quoted(s.passFile)
 	}
 	return text
 }

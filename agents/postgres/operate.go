@@ -105,6 +105,9 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	if r == nil {
 		return replicated.Says(agents.NotRunning, "")
 	}
+	if err := a.writePassword(op.s); err != nil {
+		op.log.Warn("the password file is not up to date", "error", err)
+	}
 	c, err := op.s.local(ctx, r)
 	if refusal := loginRefusal(err); refusal != nil {
 		return a.monitorLockedOut(ctx, op, r, refusal)
@@ -113,7 +116,6 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return fmt.Errorf("server %d takes no connection: %w", r.pid, err)
 	}
 	defer c.close()
-	op.takeOverPassword()
 	row, err := c.row(ctx, 2, "SELECT pg_is_in_recovery(), current_setting('config_file')")
 	void, usurper := op.hold.view.claims()
 	switch {
@@ -197,18 +199,6 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 	}
 	a.begin(op)
 	return nil
-}
-
-// takeOverPassword lets the watch go by the present password, which it writes into what the replica is
-// told. It is a secret of the node's mostly, and changes without an operation.
-func (op operation) takeOverPassword() {
-	last := op.hold.latest.Load()
-	if last == nil || op.s.replPass == "" || op.s.replPass == last.replPass {
-		return
-	}
-	s := *last
-	s.replPass = op.s.replPass
-	op.hold.latest.CompareAndSwap(last, &s)
 }
 
 // reload takes over changed parameters. The watch goes by them from now on, and tells the server.

@@ -38,6 +38,7 @@ type settings struct {
 	user        string // of the system, and of the database: the server's owner
 	replUser    string
 	replPass    string
+	passFile    string // holds replPass for the server and its programs
 	replication string
 	returns     string
 	first       string

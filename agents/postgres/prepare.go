@@ -189,6 +189,9 @@ func settingIn(path, name string, depth int) string {
 // prepare makes the data such that the server can follow the primary.
 func (a *Agent) prepare(ctx context.Context, op operation, j *job) error {
 	for tries := 0; ; tries++ {
+		if latest := op.hold.latest.Load(); latest != nil { // this may wait for hours, and parameters get corrected
+			op.s = *latest
+		}
 		a.tellData(ctx, op)
 		empty := !hasData(op.s.data)
 		if !empty && isFile(rewindMark(op.s.data)) {
@@ -421,6 +424,9 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 	}
 	source := op.s.following(copier, n.Address, a.port(op.s))
 	for tries := 1; ; tries++ {
+		if err := a.writePassword(op.s); err != nil {
+			return err
+		}
 		if err := replicated.Empty(op.s.data, sign, o); err != nil {
 			return err
 		}

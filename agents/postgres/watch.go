@@ -26,6 +26,8 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 		return errors.New(agents.Sentence(problems))
 	}
 	op := a.operation(req, s)
+	first := op.s
+	op.hold.latest.CompareAndSwap(nil, &first) // the server was started by an earlier daemon
 	w := replicated.Watch{Resource: req.Resource, Server: &server{agent: a, op: op}, Jobs: &op.hold.jobs, Every: beatEvery, Emit: emit, Log: op.log}
 	w.Run(ctx)
 	return nil
@@ -316,6 +318,7 @@ func (a *Agent) whyNot(ctx context.Context, op operation, c session, rec Record)
 		op.hold.view.wait(err.Error())
 		return "", false
 	}
+	op.hold.view.wait("")
 	row, err := c.row(ctx, 2, "SELECT (SELECT system_identifier FROM pg_control_system()), "+ownEnd)
 	if err != nil {
 		return "", false
