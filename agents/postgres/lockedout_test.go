@@ -32,6 +32,7 @@ func (w *town) reports(node string, code agents.Code, reason string) {
 // A server that is full, or no longer lets the agent in, is degraded in its true role. It can be
 // restarted so, and is promoted again once the login works.
 func TestARefusedLoginIsNoFailure(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	w.configure("n1", "max_connections = 5")
 	w.do("n1", agents.Start)

@@ -135,6 +135,9 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		if op.s.replication == Strict && !c.hasSyncReplica(ctx) {
 			return replicated.Says(agents.DegradedMaster, "commits wait: replication is strict, and no replica follows")
 		}
+		if pending, _ := a.pendingLimit(ctx, op.s, r); pending != "" {
+			return replicated.Says(agents.DegradedMaster, "%s: run crm resource restart %s", pending, op.s.name)
+		}
 		return replicated.Says(agents.RunningMaster, "")
 	}
 	if why := op.hold.view.astray(); why != "" {
@@ -154,6 +157,11 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	}
 	if why := op.hold.view.waitsFor(); why != "" {
 		return replicated.Says(agents.Degraded, "this replica follows nobody: %s", why)
+	}
+	if pending, needed := a.pendingLimit(ctx, op.s, r); needed {
+		return replicated.Says(agents.OK, "%s, as a replica may not have less than its primary", pending)
+	} else if pending != "" {
+		return replicated.Says(agents.Degraded, "%s: restart this instance", pending)
 	}
 	return nil
 }

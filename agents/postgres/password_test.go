@@ -13,6 +13,7 @@ import (
 // shows neither in the server's settings nor in its log.
 func TestThePasswordOfAFirstCopy(t *testing.T) {
 	const password = `hidden:a\b 'c`
+	t.Parallel()
 	w := newTown(t)
 	w.do("n1", agents.Start)
 	w.do("n1", agents.Promote)

@@ -48,12 +48,14 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 		if err := a.markReplica(op.s); err != nil {
 			return err
 		}
-		op.hold.started.Add(1)
-		ended, err := a.launch(op.s)
+		raised, err := a.raisedLimits(ctx, op.s)
 		if err != nil {
 			return err
 		}
-		return a.awaitReady(ctx, op, ended)
+		if raised != nil {
+			op.log.Info("the server starts with higher limits than configured, which its data needs", "arguments", strings.Join(raised, " "))
+		}
+		return a.launchAndAwait(ctx, op, raised)
 	}
 	return a.awaitReady(ctx, op, nil)
 }
@@ -424,7 +426,7 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 	}
 	source := op.s.following(copier, n.Address, a.port(op.s))
 	for tries := 1; ; tries++ {
-		if err := a.writePassword(op.s); err != nil {
+		if err := errors.Join(a.checkTablespaces(ctx, op, n), a.writePassword(op.s)); err != nil {
 			return err
 		}
 		if err := replicated.Empty(op.s.data, sign, o); err != nil {

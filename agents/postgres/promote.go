@@ -56,7 +56,19 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 		if err := turn(ctx, c); err != nil {
 			return err
 		}
+		if rec, err := a.record(op.s); err == nil && rec.Primary == op.Node {
+			if pending, _ := a.pendingLimit(ctx, op.s, r); pending != "" {
+				op.log.Info("the primary is restarted to lower a limit", "limit", pending)
+				c.close()
+				return a.restartAsPrimary(ctx, op)
+			}
+		}
 	}
+	return a.settle(ctx, op, c, r)
+}
+
+// settle leads until a new primary has nothing left to do.
+func (a *Agent) settle(ctx context.Context, op operation, c session, r *running) error {
 	for {
 		more, err := a.lead(ctx, op, c, r)
 		if err != nil || !more {

@@ -108,7 +108,7 @@ func young(data string) (*running, error) {
 
 // launch starts the server and returns at once. It outlives this program. ended tells
 // how it ended, if it does while this program lives.
-func (a *Agent) launch(s settings) (ended <-chan error, err error) {
+func (a *Agent) launch(s settings, args ...string) (ended <-chan error, err error) {
 	o, err := ownerOf(s.user)
 	if err != nil {
 		return nil, err
@@ -116,7 +116,8 @@ func (a *Agent) launch(s settings) (ended <-chan error, err error) {
 	if err := forgetOld(s.data); err != nil {
 		return nil, err
 	}
-	return o.Launch(s.logFile(a.cfg.RunDir), s.program("postgres"), "-D", s.data, "-c", "config_file="+a.ownConfig(s))
+	args = append([]string{"-D", s.data, "-c", "config_file=" + a.ownConfig(s)}, args...)
+	return o.Launch(s.logFile(a.cfg.RunDir), s.program("postgres"), args...)
 }
 
 // forgetOld removes the file of a server that died, for the kernel may have given its number
@@ -174,6 +175,7 @@ type control struct {
 	state    string // "shut down", "in production", "shut down in recovery", "in archive recovery" …
 	timeline uint64
 	end      position // of the last checkpoint record
+	limits   [len(limits)]int
 }
 
 // wasPrimary says whether the data was last written by a primary.
@@ -209,6 +211,9 @@ func parseControl(text string) (control, error) {
 		}
 	}
 	c := control{system: values["Database system identifier"], state: values["Database cluster state"]}
+	for i, l := range limits {
+		c.limits[i], _ = strconv.Atoi(values[l.label]) // one that is missing asks for nothing
+	}
 	var err1, err2 error
 	c.timeline, err1 = strconv.ParseUint(values["Latest checkpoint's TimeLineID"], 10, 32)
 	c.end, err2 = parsePosition(values["Latest checkpoint location"])

@@ -32,6 +32,7 @@ func (w *town) until(what string, ok func() bool) {
 
 // Neither postgresql.conf nor ALTER SYSTEM lets commits pass the replica. A stricter level is kept.
 func TestSynchronousCommitIsEnforced(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	is := func(level string) func() bool {
 		return func() bool { // the agent's own sessions have a level of their own

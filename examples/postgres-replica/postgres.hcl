@@ -11,6 +11,7 @@
 #   2. in postgresql.conf      listen_addresses = '*'
 #      in pg_hba.conf          host all         replicator samenet scram-sha-256
 #                              host replication replicator samenet scram-sha-256
+#      and keep, as first rule local all postgres peer
 #   3. where the data is that counts, while PostgreSQL runs there for a moment
 #                              CREATE ROLE replicator SUPERUSER LOGIN REPLICATION PASSWORD '…'
 #   4. on the other nodes, empty the data folder: they make a copy by themselves.

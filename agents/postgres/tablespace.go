@@ -1,0 +1,50 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+// pg_basebackup puts each tablespace at the path that it has on the primary, and fails unless that folder
+// is empty. The agent empties no folder but the data's, so it refuses a copy before it has removed anything.
+
+// checkTablespaces says why the tablespaces keep a copy from being made, if they do.
+func (a *Agent) checkTablespaces(ctx context.Context, op operation, primary Node) error {
+	for _, dir := range a.tablespaces(ctx, op, primary) {
+		if !filepath.IsAbs(dir) || strings.HasPrefix(dir, op.s.data+"/") { // it is emptied with the data
+			continue
+		}
+		if entries, _ := os.ReadDir(dir); len(entries) > 0 {
+			return fmt.Errorf("a new copy from %s is needed, but the tablespace folder %s is not empty: move away the content of %s and of every tablespace folder, then clean up the resource",
+				primary.Name, dir, op.s.data)
+		}
+	}
+	return nil
+}
+
+// tablespaces are the folders of the primary's tablespaces or, if it does not tell, those of this node's data.
+func (a *Agent) tablespaces(ctx context.Context, op operation, primary Node) (dirs []string) {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	if c, err := a.visit(ctx, op, primary); err == nil {
+		defer c.close()
+		if rows, err := c.rows(ctx, "SELECT pg_tablespace_location(oid) FROM pg_tablespace"); err == nil {
+			for _, row := range rows {
+				dirs = append(dirs, row[0])
+			}
+			return dirs
+		}
+	}
+	links := filepath.Join(op.s.data, "pg_tblspc")
+	entries, _ := os.ReadDir(links) // an empty data folder has none
+	for _, e := range entries {
+		if dir, err := os.Readlink(filepath.Join(links, e.Name())); err == nil {
+			dirs = append(dirs, dir)
+		}
+	}
+	return dirs
+}
