@@ -1,8 +1,10 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"path/filepath"
 	"strconv"
 	"strings"
 )
@@ -11,16 +13,17 @@ import (
 // (PostgreSQL's manual, "Hot Standby", "Administrator's Overview"). pg_control has those values, and only
 // a server that starts as a primary lowers them.
 //
-// Every instance starts as a standby, so it gets the higher value on its command line. When the last
-// primary is promoted again, it is restarted as a primary without them. A failover never waits for that.
+// Every instance starts as a standby, so it gets the higher value on its command line. The first
+// primary, and the last one when it is promoted again, is restarted as a primary without them. A failover
+// never waits for that.
 
-// limits are those settings, each with its name in the output of pg_controldata.
-var limits = [...]struct{ name, label string }{
-	{"max_connections", "max_connections setting"},
-	{"max_worker_processes", "max_worker_processes setting"},
-	{"max_wal_senders", "max_wal_senders setting"},
-	{"max_prepared_transactions", "max_prepared_xacts setting"},
-	{"max_locks_per_transaction", "max_locks_per_xact setting"},
+// limits are those settings, each with its name in the output of pg_controldata and its default.
+var limits = [...]struct{ name, label, preset string }{
+	{"max_connections", "max_connections setting", "100"},
+	{"max_worker_processes", "max_worker_processes setting", "8"},
+	{"max_wal_senders", "max_wal_senders setting", "10"},
+	{"max_prepared_transactions", "max_prepared_xacts setting", "0"},
+	{"max_locks_per_transaction", "max_locks_per_xact setting", "64"},
 }
 
 // configured is the value that the server's files give a setting. If they have an error, ok is false and
@@ -46,6 +49,10 @@ func (a *Agent) raisedLimits(ctx context.Context, s settings) ([]string, error) 
 	}
 	var args []string
 	for i, l := range limits {
+		written := cmp.Or(settingIn(filepath.Join(s.data, "postgresql.auto.conf"), l.name, 0), settingIn(s.configFile(), l.name, 0), l.preset)
+		if written == strconv.Itoa(c.limits[i]) { // the usual case needs no process
+			continue
+		}
 		if value, ok := a.configured(ctx, s, l.name); ok && value < c.limits[i] {
 			args = append(args, "-c", fmt.Sprintf("%s=%d", l.name, c.limits[i]))
 		}

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -66,6 +67,20 @@ func TestARefusedLoginIsNoFailure(t *testing.T) {
 	reload("local all all scram-sha-256\n")
 	w.until("the login is refused", func() bool { return strings.Contains(w.run("n1", agents.Monitor).Reason, "password") })
 	w.reports("n1", agents.DegradedMaster, "local all postgres peer")
+	for mode, may := range map[string]int{Sync: 1, Async: 0} { // only with async does the record depend on the watch
+		a := w.agents["n1"]
+		op := a.operation(w.request("n1", agents.Monitor), s)
+		op.s.replication = mode
+		rec, _ := a.record(op.s)
+		rec.May = []string{"n2"}
+		_, refused := s.local(t.Context(), r)
+		if err := errors.Join(a.write(t.Context(), op.s, rec), a.maintainLockedOut(t.Context(), op, r, loginRefusal(refused), t.Errorf)); err != nil {
+			t.Fatal(err)
+		}
+		if rec, _ = a.record(op.s); len(rec.May) != may {
+			t.Errorf("%s: the record is %+v", mode, rec)
+		}
+	}
 	w.do("n1", agents.Stop)
 	w.do("n1", agents.Start)
 	w.reports("n1", agents.Degraded, "local all postgres peer")

@@ -56,7 +56,7 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 		if err := turn(ctx, c); err != nil {
 			return err
 		}
-		if rec, err := a.record(op.s); err == nil && rec.Primary == op.Node {
+		if rec, err := a.record(op.s); err == nil && (rec.Primary == op.Node || rec.Primary == "") { // no failover
 			if pending, _ := a.pendingLimit(ctx, op.s, r); pending != "" {
 				op.log.Info("the primary is restarted to lower a limit", "limit", pending)
 				c.close()
