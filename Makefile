@@ -31,8 +31,9 @@ dist: static ## the deb and rpm packages, in dist/; GOARCH=arm64 for another mac
 	done; done
 	rm -r $(DIST)/stage
 
+# The tests on hosts take longest and mostly wait, so they begin first and the others run beside them.
 test: packages layers ## all tests that this machine can run
-	$(GO) test $(TESTFLAGS) ./...
+	$(GO) test $(TESTFLAGS) ./crm/hosts ./...
 
 packages: ## what the host-level tests need, on Debian, as root
 	@./packaging/install-test-packages

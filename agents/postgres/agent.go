@@ -37,6 +37,8 @@ type hold struct {
 	jobs replicated.Jobs // what goes on in the background
 	view view
 
+	password sync.Mutex // held while the password file is written
+
 	latest  atomic.Pointer[settings] // parameters of the last start or reload: a watch goes on over a reload
 	marking sync.Mutex               // held while a checkpoint is written
 	started atomic.Int64             // how many servers were launched
@@ -79,6 +81,7 @@ type operation struct {
 
 func (a *Agent) operation(req agents.Request, s settings) operation {
 	s.name = replicated.BaseName(req.Resource)
+	s.passFile = filepath.Join(a.cfg.RunDir, s.name+".pgpass")
 	return operation{Request: req, s: s, hold: a.holds.Of(s.name), log: a.cfg.Logger.With("resource", req.Resource)}
 }
 
@@ -99,7 +102,11 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 	if problems != nil && (s.data == "" || req.Action != agents.Stop && req.Action != agents.Monitor) {
 		return agents.Refuse(req, problems)
 	}
-	res := replicated.Result(ctx, run(ctx, a.operation(req, s)))
+	op := a.operation(req, s)
+	if req.Action != agents.ValidateAll { // that one asks about parameters which are not in force
+		op.takeOverPassword()
+	}
+	res := replicated.Result(ctx, run(ctx, op))
 	if res.Code == agents.ErrGeneric { // a server without room ends in the middle of anything
 		if full := noRoom(s.data); full != "" {
 			res.Reason += "; " + full
@@ -117,8 +124,12 @@ type orders struct {
 	waits  string // the replica for which commits wait
 }
 
-// text is the file. What stands before the include is a default; what comes after it is needed.
-func (o orders) text(s settings) string {
+// firstOrder begins the part of the file that depends on the roles.
+const firstOrder = "primary_conninfo = "
+
+// preamble is the part of the file that is the same in every role. What stands before the include is
+// a default; what comes after it is needed.
+func (s *settings) preamble() string {
 	var b strings.Builder
 	b.WriteString("# Written by Holdfast at each change of roles.\n")
 	b.WriteString("wal_keep_size = '1GB'\n")
@@ -128,13 +139,19 @@ func (o orders) text(s settings) string {
 	}
 	b.WriteString("hot_standby = on\nwal_log_hints = on\nrecovery_target_timeline = 'latest'\n")
 	b.WriteString("wal_receiver_status_interval = 1s\nwal_retrieve_retry_interval = 200ms\n")
-	fmt.Fprintf(&b, "primary_conninfo = %s\n", literal(o.follow))
+	if level := s.commitLevel(); level != "" {
+		fmt.Fprintf(&b, "synchronous_commit = %s\n", level)
+	}
+	return b.String()
+}
+
+// text is the file.
+func (o orders) text(s settings) string {
 	waits := ""
 	if o.waits != "" {
 		waits = `"` + strings.ReplaceAll(o.waits, `"`, `""`) + `"`
 	}
-	fmt.Fprintf(&b, "synchronous_standby_names = %s\n", literal(waits))
-	return b.String()
+	return s.preamble() + firstOrder + literal(o.follow) + "\nsynchronous_standby_names = " + literal(waits) + "\n"
 }
 
 // literal is a value in postgresql.conf.
@@ -144,7 +161,14 @@ func literal(text string) string {
 
 // order writes the file, and says whether that changed it.
 func (a *Agent) order(s settings, o orders) (bool, error) {
-	path, text := a.ownConfig(s), o.text(s)
+	if err := a.writePassword(s); err != nil {
+		return false, err
+	}
+	return a.writeRunFile(s, a.ownConfig(s), o.text(s))
+}
+
+// writeRunFile replaces a file that only the server's user may read, and says whether that changed it.
+func (a *Agent) writeRunFile(s settings, path, text string) (bool, error) {
 	if old, err := os.ReadFile(path); err == nil && string(old) == text {
 		return false, nil
 	}
@@ -156,7 +180,7 @@ func (a *Agent) order(s settings, o orders) (bool, error) {
 		return false, err
 	}
 	fresh := path + ".new"
-	if err := os.WriteFile(fresh, []byte(text), 0o600); err != nil { // it holds the password
+	if err := os.WriteFile(fresh, []byte(text), 0o600); err != nil {
 		return false, err
 	}
 	if err := who.Own(fresh); err != nil {
@@ -171,7 +195,7 @@ func (a *Agent) order(s settings, o orders) (bool, error) {
 func (s *settings) following(me, address, port string) string {
 	text := "host=" + quoted(address) + " port=" + port + " user=" + quoted(s.replUser) + " application_name=" + quoted(me) + " connect_timeout=3 keepalives_idle=5 keepalives_interval=2 keepalives_count=3 tcp_user_timeout=10000"
 	if s.replPass != "" {
-		text += " password=" + quoted(s.replPass)
+		text += " passfile=" + quoted(s.passFile)
 	}
 	return text
 }

@@ -54,6 +54,9 @@ func (a *Agent) apply(ctx context.Context, op operation) error {
 		return err
 	}
 	c, err := op.s.local(ctx, r)
+	if refusal := loginRefusal(err); refusal != nil {
+		return replicated.Says(agents.OK, "the server refuses the agent's login (%s): %s", refusal.Message, op.s.remedy(refusal))
+	}
 	if err != nil {
 		return err
 	}
@@ -102,12 +105,17 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	if r == nil {
 		return replicated.Says(agents.NotRunning, "")
 	}
+	if err := a.writePassword(op.s); err != nil {
+		op.log.Warn("the password file is not up to date", "error", err)
+	}
 	c, err := op.s.local(ctx, r)
+	if refusal := loginRefusal(err); refusal != nil {
+		return a.monitorLockedOut(ctx, op, r, refusal)
+	}
 	if err != nil {
 		return fmt.Errorf("server %d takes no connection: %w", r.pid, err)
 	}
 	defer c.close()
-	op.takeOverPassword()
 	row, err := c.row(ctx, 2, "SELECT pg_is_in_recovery(), current_setting('config_file')")
 	void, usurper := op.hold.view.claims()
 	switch {
@@ -126,6 +134,9 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		}
 		if op.s.replication == Strict && !c.hasSyncReplica(ctx) {
 			return replicated.Says(agents.DegradedMaster, "commits wait: replication is strict, and no replica follows")
+		}
+		if pending, _ := a.pendingLimit(ctx, op.s, r); pending != "" {
+			return replicated.Says(agents.DegradedMaster, "%s: run crm resource restart %s", pending, op.s.name)
 		}
 		return replicated.Says(agents.RunningMaster, "")
 	}
@@ -146,6 +157,11 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	}
 	if why := op.hold.view.waitsFor(); why != "" {
 		return replicated.Says(agents.Degraded, "this replica follows nobody: %s", why)
+	}
+	if pending, needed := a.pendingLimit(ctx, op.s, r); needed {
+		return replicated.Says(agents.OK, "%s, as a replica may not have less than its primary", pending)
+	} else if pending != "" {
+		return replicated.Says(agents.Degraded, "%s: restart this instance", pending)
 	}
 	return nil
 }
@@ -191,18 +207,6 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 	}
 	a.begin(op)
 	return nil
-}
-
-// takeOverPassword lets the watch go by the present password, which it writes into what the replica is
-// told. It is a secret of the node's mostly, and changes without an operation.
-func (op operation) takeOverPassword() {
-	last := op.hold.latest.Load()
-	if last == nil || op.s.replPass == "" || op.s.replPass == last.replPass {
-		return
-	}
-	s := *last
-	s.replPass = op.s.replPass
-	op.hold.latest.CompareAndSwap(last, &s)
 }
 
 // reload takes over changed parameters. The watch goes by them from now on, and tells the server.

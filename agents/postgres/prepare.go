@@ -48,12 +48,14 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 		if err := a.markReplica(op.s); err != nil {
 			return err
 		}
-		op.hold.started.Add(1)
-		ended, err := a.launch(op.s)
+		raised, err := a.raisedLimits(ctx, op.s)
 		if err != nil {
 			return err
 		}
-		return a.awaitReady(ctx, op, ended)
+		if raised != nil {
+			op.log.Info("the server starts with higher limits than configured, which its data needs", "arguments", strings.Join(raised, " "))
+		}
+		return a.launchAndAwait(ctx, op, raised)
 	}
 	return a.awaitReady(ctx, op, nil)
 }
@@ -82,6 +84,9 @@ func (a *Agent) awaitReady(ctx context.Context, op operation, ended <-chan error
 			c, err := op.s.local(ctx, r)
 			if err == nil {
 				c.close()
+				return nil
+			}
+			if loginRefusal(err) != nil { // it is up, and the monitor names the cause
 				return nil
 			}
 			if ctx.Err() == nil && !passing(err) {
@@ -150,8 +155,7 @@ func (a *Agent) port(s settings) string {
 	return or(settingIn(s.configFile(), "port", 0), "5432")
 }
 
-// settingIn finds the last value of a setting in a configuration file and in what it includes
-// by name.
+// settingIn finds the last value of a setting in a configuration file and in what it includes.
 func settingIn(path, name string, depth int) string {
 	text, err := os.ReadFile(path)
 	if err != nil || depth > 5 {
@@ -167,12 +171,18 @@ func settingIn(path, name string, depth int) string {
 		switch word := strings.ToLower(words[0]); {
 		case word == name:
 			value = strings.Join(words[1:], " ")
-		case word == "include" || word == "include_if_exists":
+		case word == "include" || word == "include_if_exists" || word == "include_dir":
 			to := words[1]
 			if !filepath.IsAbs(to) {
 				to = filepath.Join(filepath.Dir(path), to)
 			}
-			value = or(settingIn(to, name, depth+1), value)
+			files := []string{to}
+			if word == "include_dir" {
+				files, _ = filepath.Glob(filepath.Join(to, "[^.]*.conf")) // sorted, as the server reads them
+			}
+			for _, file := range files {
+				value = or(settingIn(file, name, depth+1), value)
+			}
 		}
 	}
 	return value
@@ -181,6 +191,9 @@ func settingIn(path, name string, depth int) string {
 // prepare makes the data such that the server can follow the primary.
 func (a *Agent) prepare(ctx context.Context, op operation, j *job) error {
 	for tries := 0; ; tries++ {
+		if latest := op.hold.latest.Load(); latest != nil { // this may wait for hours, and parameters get corrected
+			op.s = *latest
+		}
 		a.tellData(ctx, op)
 		empty := !hasData(op.s.data)
 		if !empty && isFile(rewindMark(op.s.data)) {
@@ -413,6 +426,9 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 	}
 	source := op.s.following(copier, n.Address, a.port(op.s))
 	for tries := 1; ; tries++ {
+		if err := errors.Join(a.checkTablespaces(ctx, op, n), a.writePassword(op.s)); err != nil {
+			return err
+		}
 		if err := replicated.Empty(op.s.data, sign, o); err != nil {
 			return err
 		}
