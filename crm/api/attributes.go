@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 
@@ -20,6 +21,12 @@ type Attribute struct {
 	// Utilization: how much the node has of something, or how much Resource needs of it.
 	Utilization bool   `json:"utilization,omitempty"`
 	Resource    string `json:"resource,omitempty"`
+
+	// DelayMS: a change takes effect after so many milliseconds, unless the value has changed back
+	// by then. Only for what a node keeps until it boots.
+	DelayMS int64 `json:"delay-ms,omitempty"`
+	// Add, instead of Value, is added to the number that an attribute of a node holds.
+	Add *int64 `json:"add,omitempty"`
 }
 
 func (s *Server) getAttribute(r *http.Request) (any, error) {
@@ -35,7 +42,11 @@ func (s *Server) getAttribute(r *http.Request) (any, error) {
 	if a.Resource != "" && state.FindResource(s.backend.State().Config.Policy, a.Resource) == nil {
 		return nil, s.noResource(a.Resource)
 	}
-	a.Value = attribute(s.backend.State(), a)
+	if q.Get("latest") != "" {
+		a.Value = s.latestAttribute(a)
+	} else {
+		a.Value = attribute(s.backend.State(), a)
+	}
 	return a, nil
 }
 
@@ -46,11 +57,41 @@ func (s *Server) postAttribute(r *http.Request) (any, error) {
 	if err := decode(r, &a); err != nil {
 		return nil, err
 	}
+	if err := cmp.Or(checkDelay(a), checkAdd(a)); err != nil {
+		return nil, err
+	}
+	delayed := a.DelayMS > 0 && !dryRun(r)
+	if a.Node != "" && (!delayed || a.Add != nil) {
+		unlock, err := s.delayed.lock(r.Context(), a.key())
+		if err != nil {
+			return nil, err
+		}
+		defer unlock()
+	}
+	if a.Add != nil {
+		sum, err := s.sum(r.Context(), a)
+		if err != nil {
+			return nil, err
+		}
+		a.Value = &sum
+	}
+	if delayed {
+		return s.postpone(a, author(r.Context()))
+	}
+	if !dryRun(r) {
+		s.delayed.drop(a.key())
+	}
 	if same, err := s.isSo(r.Context(), a); err != nil {
 		return nil, err
 	} else if same {
 		return &Change{Index: s.backend.State().Index, Text: "nothing changes"}, nil
 	}
+	cmd, text := attributeCommand(a)
+	return s.change(r, cmd, a.Node, text)
+}
+
+// attributeCommand returns the command that sets or removes an attribute, and a sentence about it.
+func attributeCommand(a Attribute) (state.Command, string) {
 	c := &state.SetAttribute{
 		Node: a.Node, Name: a.Name, Lasting: a.Lasting, Delete: a.Value == nil, Utilization: a.Utilization, Resource: a.Resource,
 	}
@@ -58,17 +99,16 @@ func (s *Server) postAttribute(r *http.Request) (any, error) {
 	if a.Value != nil {
 		c.Value, text = *a.Value, "attribute "+plain.OneLine(a.Name)+" is "+plain.OneLine(*a.Value)
 	}
-	return s.change(r, state.Command{SetAttribute: c}, a.Node, text)
+	return state.Command{SetAttribute: c}, text
 }
+
+func sameValue(a, b *string) bool { return a == nil && b == nil || a != nil && b != nil && *a == *b }
 
 // isSo says whether an attribute is as wanted already. This node may lag behind, and an
 // earlier value may look like the wanted one; so it asks, except where only an agent
 // tells its node's state once more: that must not fail for want of a majority.
 func (s *Server) isSo(ctx context.Context, a Attribute) (bool, error) {
-	same := func() bool {
-		now := attribute(s.backend.State(), a)
-		return now == nil && a.Value == nil || now != nil && a.Value != nil && *now == *a.Value
-	}
+	same := func() bool { return sameValue(attribute(s.backend.State(), a), a.Value) }
 	if !same() {
 		return false, nil
 	}

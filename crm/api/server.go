@@ -30,6 +30,7 @@ type Server struct {
 	catalog *Catalog
 	before  baselines
 	checked checked
+	delayed dampener
 
 	changing chan struct{} // one value for each change on its way
 }

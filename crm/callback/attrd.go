@@ -1,14 +1,17 @@
 package callback
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"strconv"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/fencing"
 )
 
-// attrdUpdater is attrd_updater(8). There is no dampening: a decision is cheap,
-// and an unchanged value costs nothing.
+// attrdUpdater is attrd_updater(8). A delay belongs to one change, and is not kept for the next.
 func attrdUpdater(ctx context.Context, c *call) error {
 	f := c.flags
 	name := f.StringP("name", "n", "", "the attribute")
@@ -19,7 +22,9 @@ func attrdUpdater(ctx context.Context, c *call) error {
 	query := f.BoolP("query", "Q", false, "print its value")
 	all := f.BoolP("all", "A", false, "on all nodes")
 	remove := f.BoolP("delete", "D", false, "remove it")
-	c.needless("a value counts at once, and every node has it", "delay d=", "refresh R", "update-delay Y")
+	delay := f.StringP("delay", "d", "", "the change takes effect after this time, unless it is undone by then")
+	c.needless("every node has each value", "refresh R")
+	c.needless("each change brings its own --delay", "update-delay Y")
 	c.needless("there is one kind of attribute until the next boot", "set s=", "section S=", "lifetime l=", "private p", "quiet q")
 	if err := c.parse(); err != nil {
 		return err
@@ -38,11 +43,41 @@ func attrdUpdater(ctx context.Context, c *call) error {
 	case *name == "":
 		return usage("which attribute? --name")
 	case idle && !c.byAgent():
-		return usage("what about the attribute? --update, --query or --delete; there is no delay to change")
+		return usage("what about the attribute? --update, --query or --delete; no delay is kept: give --delay with each change")
 	case idle:
 		return nil
 	}
-	return c.transient(ctx, api.Attribute{Name: *name, Node: *node, Value: value}, value != nil || *remove, *all)
+	wait, err := fencing.ParseDuration(cmp.Or(*delay, "0"))
+	if err != nil {
+		return usage("--delay: " + err.Error())
+	}
+	a := api.Attribute{Name: *name, Node: *node, Value: value, DelayMS: wait.Milliseconds()}
+	return c.transient(ctx, a, value != nil || *remove, *all)
+}
+
+// setOfNode stores an attribute as Pacemaker's commands mean it: "value++" and "value+=N" add to it.
+func (c *call) setOfNode(ctx context.Context, a api.Attribute) error {
+	if a.Node != "" && a.Value != nil {
+		if add, ok := increment(*a.Value); ok {
+			a.Value, a.Add = nil, &add
+		}
+	}
+	err := c.set(ctx, a)
+	// During an upgrade the daemon may be older than this program. An agent must not fail for that.
+	if a.DelayMS != 0 && err != nil && strings.Contains(err.Error(), `unknown field "delay-ms"`) {
+		a.DelayMS = 0
+		return c.set(ctx, a)
+	}
+	return err
+}
+
+func increment(value string) (int64, bool) {
+	if value == "value++" {
+		return 1, true
+	}
+	amount, found := strings.CutPrefix(value, "value+=")
+	n, err := strconv.ParseInt(amount, 10, 64)
+	return n, found && err == nil
 }
 
 // transient stores or prints an attribute until the next boot; without a node, of this one.
@@ -55,7 +90,7 @@ func (c *call) transient(ctx context.Context, a api.Attribute, store, all bool) 
 		}
 	}
 	if store {
-		return c.set(ctx, a)
+		return c.setOfNode(ctx, a)
 	}
 	return c.printAttribute(ctx, a, all)
 }
@@ -74,8 +109,7 @@ func (c *call) printAttribute(ctx context.Context, a api.Attribute, all bool) er
 	}
 	found := false
 	for _, node := range nodes {
-		a.Node = node
-		got, err := c.daemon.Attribute(ctx, a)
+		got, err := c.daemon.LatestAttribute(ctx, node, a.Name)
 		if err != nil {
 			return err
 		}

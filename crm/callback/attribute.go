@@ -122,7 +122,7 @@ func (a *attributeCall) store(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
-	return a.set(ctx, a.Attribute)
+	return a.setOfNode(ctx, a.Attribute)
 }
 
 func (a *attributeCall) query(ctx context.Context) error {
