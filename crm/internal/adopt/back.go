@@ -182,6 +182,7 @@ func (a *Adoption) export(ctx context.Context, s *Survey, st *state.State, m *ma
 	if text, err = s.export(st, m, old, empty.header, time.Now()); err != nil {
 		return nil, err
 	}
+	a.Pacemaker.surveyCorosync(s, old.nodes())
 	if _, err := a.Pacemaker.simulate(ctx, text, ""); err != nil {
 		s.refuse("Pacemaker does not accept the configuration: %v", err)
 	}
@@ -280,6 +281,9 @@ func (a *Adoption) rejoin(ctx context.Context, rec *record) (now *snapshot, err 
 		}
 		return nil
 	})
+	if err == nil {
+		a.restoreDelays(ctx, rec, now.Config)
+	}
 	return now, err
 }
 
