@@ -63,6 +63,30 @@ func TestTranslations(t *testing.T) {
 
 const create = "pcs resource create a Dummy\n"
 
+func TestLaterPcsCommands(t *testing.T) {
+	const group = "pcs resource create a Dummy --group g\n"
+	for _, c := range []struct {
+		script, text string
+		count        int
+	}{
+		{group + "pcs resource disable g\npcs resource enable a", "Stopped", 1},
+		{group + "pcs resource disable a\npcs resource enable g", "Stopped", 1},
+		{group + "pcs resource disable a g\npcs resource enable a g", "Stopped", 0},
+		{create + "pcs resource clone a\npcs resource disable a-clone\npcs resource enable a", "Stopped", 0},
+		{create + "pcs constraint location a avoids n1 n2\npcs constraint location a prefers n1", "= n1", 1},
+		{create + "pcs constraint location a avoids n1 n2\npcs constraint location a prefers n1", "= n2", 1},
+		{create + "pcs constraint location a avoids n1=7\npcs constraint location a prefers n1", "-7", 0},
+	} {
+		r, err := Import([]File{{"f", []byte(c.script + "\n")}}, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if n := bytes.Count(r.Text, []byte(c.text)); n != c.count {
+			t.Errorf("%s\ngives %s %d times, not %d:\n%s", c.script, c.text, n, c.count, r.Text)
+		}
+	}
+}
+
 // mistakes are inputs and the beginnings of their errors.
 var mistakes = [][2]string{
 	{"", "f: empty"},

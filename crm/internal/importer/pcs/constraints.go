@@ -58,6 +58,11 @@ func (c *call) location() error {
 		if avoids {
 			l.Score = strings.TrimPrefix("-"+strings.TrimPrefix(l.Score, "+"), "--")
 		}
+		// It replaces what was said of this resource and node before.
+		c.Cluster.DeleteConstraints(func(k policy.Constraint) bool {
+			o := k.Location
+			return o != nil && o.Resource == l.Resource && o.Pattern == l.Pattern && o.Node == l.Node
+		})
 		l.ID = c.Cluster.FreeID("location", l.Resource+l.Pattern, l.Node, l.Score)
 		if err := c.Cluster.AddConstraint(policy.Constraint{Location: &l}); err != nil {
 			return err

@@ -42,7 +42,7 @@ var commands = map[string]func(*call) error{
 	"resource meta":         (*call).meta,
 	"resource utilization":  (*call).utilization,
 	"resource delete":       (*call).deleteResources,
-	"resource enable":       func(c *call) error { return c.Cluster.Enable(c.Rest()) },
+	"resource enable":       (*call).enable,
 	"resource disable":      setMeta("target-role", "Stopped"),
 	"resource manage":       setMeta("is-managed", ""),
 	"resource unmanage":     setMeta("is-managed", "false"),

@@ -180,6 +180,24 @@ func setMeta(name, value string) func(*call) error {
 	return func(c *call) error { return c.Cluster.SetMeta(c.Rest(), name, value) }
 }
 
+// enable removes the target role of resources. A clone and what it clones are enabled together;
+// a group and its members each keep their own.
+func (c *call) enable() error {
+	named := c.Rest()
+	for _, t := range c.Cluster.Config.Tags {
+		if slices.Contains(named, t.ID) {
+			named = append(named, t.Members...)
+		}
+	}
+	ids := slices.Clone(named)
+	for _, r := range c.Cluster.Resources() {
+		if p := r.Parent; p != nil && p.Kind == policy.Clone && (slices.Contains(named, r.ID) || slices.Contains(named, p.ID)) {
+			ids = append(ids, r.ID, p.ID)
+		}
+	}
+	return c.Cluster.SetMeta(ids, "target-role", "")
+}
+
 // deleteResources deletes resources with their members.
 func (c *call) deleteResources() error {
 	var remove func(id string)
