@@ -144,8 +144,11 @@ func code(err error) int {
 
 // byAgent says whether a resource agent calls. It has to be answered within seconds, and never
 // changes the configuration's text.
-func (c *call) byAgent() bool {
-	return c.env("OCF_RESOURCE_INSTANCE") != "" || c.env("OCF_RESKEY_CRM_meta_on_node") != ""
+func (c *call) byAgent() bool { return ByAgent(c.env) }
+
+// ByAgent says whether an environment is that of a resource agent.
+func ByAgent(env func(string) string) bool {
+	return env("OCF_RESOURCE_INSTANCE") != "" || env("OCF_RESKEY_CRM_meta_on_node") != ""
 }
 
 // line prints one line. Control characters in the values are made harmless; tabs in the format stay.

@@ -202,7 +202,7 @@ func updates(r *policy.Resource, words []string) (commands, orders [][]string, e
 			return nil, nil, err
 		}
 		for _, s := range settings {
-			verb, off, err := operatorVerb(s.name, s.value)
+			verb, off, err := OperatorVerb(s.name, s.value)
 			switch {
 			case path != ".meta." || verb == "" && err == nil:
 				commands = append(commands, edits(r.ID+path, []setting{s}, present)...)

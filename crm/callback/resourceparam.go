@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // get prints an amount, a meta-attribute or a parameter. One that is not set is no error:
@@ -45,13 +47,14 @@ func (r *resourceCall) valueOf(ctx context.Context, what string) (string, error)
 	if err != nil {
 		return "", err
 	}
-	rsc := state.FindResource(all.Effective(time.Now()), name)
+	effective := all.Effective(time.Now())
+	rsc := state.FindResource(effective, name)
 	if rsc == nil {
 		return "", &api.Error{Kind: api.NoSuch, Message: "there is no resource " + name}
 	}
 	sets := rsc.Params
 	if r.meta {
-		sets = rsc.Meta
+		sets = append(slices.Clone(rsc.Meta), inheritedMeta(effective, name)...)
 	}
 	for _, set := range sets {
 		for _, p := range set.Pairs {
@@ -61,6 +64,19 @@ func (r *resourceCall) valueOf(ctx context.Context, what string) (string, error)
 		}
 	}
 	return "", missing{}
+}
+
+// inheritedMeta are the meta-attributes that a resource gets from its group, its clone and the
+// defaults, the nearest first. Those behind a rule are left out.
+func inheritedMeta(c *policy.Config, name string) []policy.NVSet {
+	sets := slices.Clone(c.ResourceDefaults)
+	for list := c.Resources; ; {
+		i := slices.IndexFunc(list, func(r policy.Resource) bool { return r.ID != name && state.Descendants(&r)[name] })
+		if i < 0 {
+			return slices.DeleteFunc(sets, func(s policy.NVSet) bool { return len(s.Rules) > 0 })
+		}
+		sets, list = slices.Concat(list[i].Meta, sets), list[i].Children
+	}
 }
 
 func (r *resourceCall) set(ctx context.Context, what string) error {
@@ -89,19 +105,33 @@ func (r *resourceCall) store(ctx context.Context, what string, value *string) er
 	if !r.meta {
 		return r.configure(ctx, "resource", "param", edit...)
 	}
-	verb, off, err := operatorVerb(what, text)
+	verb, off, err := OperatorVerb(what, text)
 	switch {
 	case err != nil:
 		return err
 	case verb == "":
 		return r.configure(ctx, "resource", "meta", edit...)
+	case off:
+		return r.endMaintenance(ctx, name)
 	}
-	return r.change(ctx, verb, api.ResourceRequest{Off: off})
+	return r.change(ctx, verb, api.ResourceRequest{})
 }
 
-// operatorVerb is the verb of 'crm resource' that does what a meta-attribute asks for; "" if the
+// endMaintenance ends the setting. A maintenance that the text has begun is left to crm.
+func (r *resourceCall) endMaintenance(ctx context.Context, name string) error {
+	all, err := r.daemon.State(ctx)
+	if err != nil {
+		return err
+	}
+	if rsc := state.FindResource(all.Config.Policy, name); rsc != nil && isTrue(pairsOf(rsc.Meta)["maintenance"]) {
+		return r.configure(ctx, "resource", "maintenance", "off")
+	}
+	return r.change(ctx, "maintenance", api.ResourceRequest{Off: true})
+}
+
+// OperatorVerb is the verb of 'crm resource' that does what a meta-attribute asks for; "" if the
 // attribute belongs in the configuration. An empty value removes it.
-func operatorVerb(name, value string) (verb string, off bool, err error) {
+func OperatorVerb(name, value string) (verb string, off bool, err error) {
 	switch name {
 	case "target-role":
 		verb = map[string]string{

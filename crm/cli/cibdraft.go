@@ -64,6 +64,9 @@ func (a *App) execute(ctx context.Context, root *cobra.Command, args []string) e
 	root.SetArgs(append([]string{}, joinWait(root, args)...))
 	root.PersistentPreRunE = func(cmd *cobra.Command, args []string) error {
 		root.PersistentPreRun(cmd, args)
+		if err := refuseOtherCIB(cmd); err != nil {
+			return err
+		}
 		return a.enterDraft(cmd)
 	}
 	hadCopy := a.Draft != nil
@@ -166,8 +169,8 @@ func (a *App) saveDraft(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	merged, conflicts := config.Rebase(a.Draft.stored.set, a.Draft.Set, now.Set)
-	if err := a.refuseConflicts(conflicts, "'refresh'"); err != nil {
+	merged, err := a.merge(ctx, a.Draft.stored.set, a.Draft.Set, now.Set, "'refresh'")
+	if err != nil {
 		return err
 	}
 	now.Set = merged

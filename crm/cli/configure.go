@@ -91,6 +91,7 @@ The files of a Pacemaker cluster are translated as by 'crm import'. With these,
 			if args[0] == "xml" && len(args) > 2 { // crmsh has to be told the format
 				args = args[1:]
 			}
+			app.loads = true
 			foreign, docs, err := app.readLoad(args[1:])
 			if err != nil {
 				return err

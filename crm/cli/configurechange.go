@@ -30,7 +30,7 @@ leads into a block: "meta.priority", "op.monitor.timeout", "op.monitor.10s.timeo
 			return app.editConfig(cmd.Context(), secretive.Command(append([]string{"set"}, args...)), func(set config.Set) (config.Set, []string, error) {
 				out, err := setValue(set, args[0], args[1])
 				return out, nil, err
-			})
+			}, attributesAt(args[0])...)
 		},
 	}
 }
@@ -47,7 +47,7 @@ func newConfigureUnset(app *App) *cobra.Command {
 			return app.editConfig(cmd.Context(), "unset "+args[0], func(set config.Set) (config.Set, []string, error) {
 				out, err := unsetValue(set, args[0])
 				return out, nil, err
-			})
+			}, attributesAt(args[0])...)
 		},
 	}
 }

@@ -162,39 +162,28 @@ func (a *App) commitDraft(ctx context.Context, comment string) error {
 		return err
 	}
 	if now.Version != a.Draft.Base.Version {
-		if err := a.rebase(now); err != nil {
+		if err := a.rebase(ctx, now); err != nil {
 			return err
 		}
 	}
-	return a.commit(ctx, api.Candidate{Base: a.Draft.Base.Version, Documents: api.Documents(a.Draft.Set), Comment: comment})
+	return a.commit(ctx, api.Candidate{Base: a.Draft.Base.Version, Documents: api.Documents(a.Draft.Set), Comment: comment}, a.Draft.named...)
 }
 
 // rebase puts the working copy on top of a newer version. Objects that both
 // changed stay as they are there, after a question for each.
-func (a *App) rebase(now *api.Configuration) error {
-	merged, conflicts := config.Rebase(a.Draft.Base.Set(), a.Draft.Set, now.Set())
+func (a *App) rebase(ctx context.Context, now *api.Configuration) error {
 	a.note("Version %d by %s came in between (%s).", now.Version, now.Author, now.Comment)
 	drop := "'refresh'"
 	if a.Draft.stored != nil {
 		drop = "'crm cib reset " + a.Draft.stored.name + "'"
 	}
-	if err := a.refuseConflicts(conflicts, drop); err != nil {
+	merged, err := a.merge(ctx, a.Draft.Base.Set(), a.Draft.Set, now.Set(), drop)
+	if err != nil {
 		return err
 	}
 	a.Draft.Base, a.Draft.Set = now, merged
 	a.note("Your changes were put on top of it.")
 	return nil
-}
-
-// refuseConflicts shows what two people have both changed, and fails without -F.
-func (a *App) refuseConflicts(conflicts []config.Conflict, drop string) error {
-	for _, c := range conflicts {
-		a.note("%s", c)
-	}
-	if len(conflicts) == 0 || a.Force {
-		return nil
-	}
-	return exitf(ExitStale, "%s changed here and there: %s takes theirs and drops all of yours; 'commit -F' keeps theirs for these and yours for the rest", plural(len(conflicts), "object"), drop)
 }
 
 func newConfigureRefresh(app *App) *cobra.Command {

@@ -55,7 +55,7 @@ func (a *App) applyLine(ctx context.Context, words []string) error {
 			err = exitf(ExitExists, "%w", err)
 		}
 		return out, notes, err
-	})
+	}, attributesOfLine(words)...)
 }
 
 // lineCompleter offers what can follow in a configuration line.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -17,6 +18,7 @@ type Draft struct {
 	Dirty bool
 
 	stored *storedDraft // nil: it is a copy of the configuration in force
+	named  []attribute  // what commands have set or removed by name
 }
 
 // edit is a change of documents. It also says in words what was touched beside
@@ -25,9 +27,13 @@ type edit func(config.Set) (config.Set, []string, error)
 
 // editConfig changes the working copy, or, where there is none, the
 // configuration in force: then the plan is shown, asked about, and carried out.
-func (a *App) editConfig(ctx context.Context, comment string, fn edit) error {
+// Settings that override the attributes which the command has named give way.
+func (a *App) editConfig(ctx context.Context, comment string, fn edit, named ...attribute) error {
 	if a.Draft != nil {
-		return a.editDraft(ctx, fn)
+		if err := a.editDraft(ctx, fn); err != nil {
+			return err
+		}
+		return a.nameInDraft(ctx, named)
 	}
 	base, err := a.API().Config(ctx)
 	if err != nil {
@@ -40,7 +46,7 @@ func (a *App) editConfig(ctx context.Context, comment string, fn edit) error {
 	for _, n := range notes {
 		a.note("%s", n)
 	}
-	return a.commit(ctx, api.Candidate{Base: base.Version, Documents: api.Documents(set), Comment: comment})
+	return a.commit(ctx, api.Candidate{Base: base.Version, Documents: api.Documents(set), Comment: comment}, named...)
 }
 
 // editDraft keeps a change only if the result has no new kind of error at its
@@ -85,15 +91,30 @@ func editError(err error) error {
 
 // commit plans a candidate, shows the plan, asks when it does something, puts
 // it into force and follows it.
-func (a *App) commit(ctx context.Context, c api.Candidate) error {
+func (a *App) commit(ctx context.Context, c api.Candidate, named ...attribute) error {
 	c.Force = a.Force
 	plan, err := a.API().Plan(ctx, c)
 	if err != nil {
 		return err
 	}
-	if len(plan.Changes) == 0 && len(plan.Actions) == 0 && plan.Base == c.Base && !a.differs(ctx, c) {
-		return a.show(&api.Change{Version: plan.Base, Text: "nothing changes"}, func() string { return "Nothing changes.\n" })
+	settings, err := a.weighSettings(ctx, c, plan.Changes, named)
+	if err != nil {
+		return err
 	}
+	if len(plan.Changes) > 0 || len(plan.Actions) > 0 || plan.Base != c.Base || a.differs(ctx, c) {
+		return a.commitPlanned(ctx, c, plan, settings)
+	}
+	if a.Draft != nil && len(named) > 0 {
+		a.Draft.named, a.Draft.Dirty = nil, false
+	}
+	if len(settings) > 0 {
+		return a.giveWay(ctx, settings, false)
+	}
+	return a.show(&api.Change{Version: plan.Base, Text: "nothing changes"}, func() string { return "Nothing changes.\n" })
+}
+
+// commitPlanned is commit for a candidate that differs. The settings give way afterwards.
+func (a *App) commitPlanned(ctx context.Context, c api.Candidate, plan *api.Plan, settings []override) error {
 	a.printNews(plan)
 	if a.Yes {
 		if text := gravely(plan); text != "" {
@@ -115,7 +136,8 @@ func (a *App) commit(ctx context.Context, c api.Candidate) error {
 			return err
 		}
 	}
-	if err := a.changed(ctx, change); err != nil || a.NoWait {
+	followed := a.changed(ctx, change) // the text is in force, whatever became of its plan
+	if err := cmp.Or(a.giveWay(ctx, settings, true), followed); err != nil || a.NoWait {
 		return err
 	}
 	a.tellStillFailed(ctx, plan.Changes)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -18,8 +19,8 @@ func newMaintenance(app *App) *cobra.Command {
 		Use:   "maintenance on|off [RESOURCE]",
 		Short: "Leave the whole cluster alone, or take it back",
 		Long: `Leave the whole cluster alone: resources keep running, and nothing is started, stopped,
-watched, recovered or fenced. Only 'crm maintenance off' ends that, and no change of the
-configuration. Before it is taken back, all nodes are asked what runs there, so that what
+watched, recovered or fenced. Only 'crm maintenance off' ends that, or a command that names
+the option maintenance-mode. Before it is taken back, all nodes are asked what runs there, so that what
 was moved by hand stays where it is, and what would happen then is shown.
 With a resource it is 'crm resource maintenance'.`,
 		Example:   "  crm maintenance on\n  crm maintenance off",
@@ -31,7 +32,7 @@ With a resource it is 'crm resource maintenance'.`,
 				return err
 			}
 			if len(args) > 1 {
-				return app.changeResources(cmd.Context(), args[1:], "maintenance", api.ResourceRequest{Off: !on}, !on)
+				return app.resourceMaintenance(cmd.Context(), args[1], on)
 			}
 			if on {
 				return app.maintenanceOn(cmd.Context())
@@ -75,6 +76,11 @@ func (a *App) maintenanceOff(ctx context.Context) error {
 			return err
 		}
 	}
+	return a.endMaintenance(ctx, isSet)
+}
+
+// endMaintenance ends the setting of the cluster. If there is one, what follows is asked about.
+func (a *App) endMaintenance(ctx context.Context, isSet bool) error {
 	req := api.MaintenanceRequest{Off: true}
 	if isSet && !a.Yes {
 		dry, err := a.looked(func() (*api.Change, error) { return a.API().Maintenance(ctx, req, true) })
@@ -113,4 +119,28 @@ func (a *App) forgetMaintenanceOption(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	return true, a.editConfig(ctx, "maintenance off", forget)
+}
+
+// resourceMaintenance begins or ends the maintenance of a resource. Where the text has begun it,
+// the meta-attribute is taken out, and a setting ends with it.
+func (a *App) resourceMaintenance(ctx context.Context, name string, on bool) error {
+	st, err := a.API().State(ctx)
+	if err != nil {
+		return err
+	}
+	text := ""
+	if r := state.FindResource(st.Config.Policy, name); r != nil {
+		text, _ = model.Value(r.Meta, "maintenance")
+	}
+	if on || !model.IsTrue(text) {
+		return a.changeResources(ctx, []string{name}, "maintenance", api.ResourceRequest{Off: !on}, !on)
+	}
+	where := name + ".meta.maintenance"
+	return a.editConfig(ctx, "unset "+where, func(set config.Set) (config.Set, []string, error) {
+		out, err := unsetValue(set, where)
+		if err == nil && documentsText(out) == documentsText(set) {
+			err = exitf(ExitFailure, "the configuration keeps %s in maintenance: change that with 'crm configure edit'", name)
+		}
+		return out, []string{"The meta-attribute maintenance of " + name + " is taken out of the configuration."}, err
+	}, attributesAt(where)...)
 }

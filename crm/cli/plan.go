@@ -93,6 +93,7 @@ stopped, moved and restarted is said.`,
 			if prune {
 				how = "replace"
 			}
+			app.loads = true
 			return app.beside(cmd.Context(), docs, app.editConfig(cmd.Context(), comment, func(set config.Set) (config.Set, []string, error) {
 				return app.load(set, how, docs, vars)
 			}))

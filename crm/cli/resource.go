@@ -180,7 +180,7 @@ func newResourceMaintenance(app *App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return app.changeResources(cmd.Context(), args[:1], "maintenance", api.ResourceRequest{Off: !on}, !on)
+			return app.resourceMaintenance(cmd.Context(), args[0], on)
 		},
 	}
 }

@@ -39,7 +39,6 @@ func newResourceValue(app *App, word string) *cobra.Command {
 		if _, err := app.resourceSets(ctx, v.Object, about.kind); err != nil {
 			return err
 		}
-		app.noteManualRules(ctx, v)
 		if err := app.editValue(ctx, about.kind, v, ""); err != nil || word != "utilization" {
 			return err
 		}

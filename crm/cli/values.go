@@ -110,7 +110,7 @@ func (a *App) editValue(ctx context.Context, kind string, v namedValue, blank st
 			set, err = config.SetArgument(set, v.Object, where, *v.Value)
 		}
 		return set, nil, err
-	})
+	}, attributesAt(v.Object+"."+where)...)
 }
 
 // dropOverride removes a value that an agent or crm_attribute has set, if it hides

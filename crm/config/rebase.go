@@ -16,7 +16,8 @@ type Conflict struct {
 	Theirs   string `json:"theirs"`
 }
 
-// String shows the conflict: what each side made of the lines of the base.
+// String shows the conflict: what each side made of the lines of the base. Passwords
+// in them are not hidden: Diff does that.
 func (c Conflict) String() string {
 	return fmt.Sprintf("%s in %s was changed on both sides\nmine:\n%stheirs:\n%s",
 		c.Object, c.Document, indented(lineDiff(c.Base, c.Mine)), indented(lineDiff(c.Base, c.Theirs)))
