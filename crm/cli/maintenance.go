@@ -20,8 +20,8 @@ func newMaintenance(app *App) *cobra.Command {
 		Short: "Leave the whole cluster alone, or take it back",
 		Long: `Leave the whole cluster alone: resources keep running, and nothing is started, stopped,
 watched, recovered or fenced. Only 'crm maintenance off' ends that, or a command that names
-the option maintenance-mode. Before it is taken back, all nodes are asked what runs there, so that what
-was moved by hand stays where it is, and what would happen then is shown.
+the option maintenance-mode. Before it is taken back, all nodes are asked what runs there,
+so that what was moved by hand stays where it is, and what would happen then is shown.
 With a resource it is 'crm resource maintenance'.`,
 		Example:   "  crm maintenance on\n  crm maintenance off",
 		Args:      takes(1, 2, "on or off"),
