@@ -153,7 +153,8 @@ func (d *Daemon) open(ctx context.Context, member membership.Config) error {
 		return errors.Join(err, d.agents.Close())
 	}
 	d.fenceExec = fenceexec.New(fenceexec.Config{
-		Agents: d.agents.stonith.run, Devices: d.device, Unusable: d.lacksSecret, Clock: fenceexec.SystemClock{}, Log: d.log.Named("fencing"),
+		Agents: discreetAgents{d.agents.stonith.run, d.fenceSecrets}, Devices: d.device, Unusable: d.lacksSecret,
+		Clock: fenceexec.SystemClock{}, Log: d.log.Named("fencing"),
 	})
 	d.agents.databases.Join(databaseCluster{d})
 	d.agents.vip.Join(d.others)

@@ -102,6 +102,9 @@ func (e *Executor) askWithSecrets(ctx context.Context, agent agents.Agent, op *s
 			e.hold(a.HistoryID, now)
 		}
 	}
+	if res.Code == agents.ErrConfigured && len(now) > 0 {
+		res.Code = agents.ErrInstalled // a secret is a file of this node, and the other nodes' may be right
+	}
 	hidden := slices.Concat(slices.Collect(maps.Values(now)), slices.Collect(maps.Values(held)))
 	for param, value := range a.Params {
 		if text, _, _ := secretref.Parse(value); fenceagent.Secret(param) {

@@ -138,3 +138,17 @@ func TestAPasswordInsideAParameterIsNotRepeated(t *testing.T) {
 		t.Errorf("got %q, want %q", res.Reason, want)
 	}
 }
+
+// "Not configured" stops a resource on all nodes, and the secret that it may be about is this node's.
+func TestAMalformedSecretIsItsNodesFault(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for value, want := range map[string]agents.Code{"secret:pw": agents.ErrInstalled, "as text": agents.ErrConfigured} {
+			agent := fake.New()
+			agent.Script("a", agents.Start, fake.Answer{Code: agents.ErrConfigured})
+			start := policy.Action{Task: policy.TaskStart, HistoryID: "a", Params: map[string]string{"environment": value}}
+			if res := newNode(t, 1, agent, state.New()).exec.run(t.Context(), &state.Operation{Action: start}); res.Code != want {
+				t.Errorf("environment = %q: %v", value, res)
+			}
+		}
+	})
+}

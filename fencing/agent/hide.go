@@ -59,8 +59,8 @@ func (s secrets) forms() []string {
 	return slices.Compact(all)
 }
 
-// innerValues are the passwords inside a secret that is a list of settings or an address, such as
-// "PW=abc" or "postgres://app:abc@db/". A program prints those without what surrounds them. Very
+// innerValues are the words of a secret, and the passwords in one that is a list of settings or an
+// address, such as "PW=abc" or "postgres://app:abc@db/". A program prints those on their own. Very
 // short values are passed over: hiding each "1" or "on" would hide the whole text.
 func innerValues(secret string) []string {
 	var values []string
@@ -75,7 +75,7 @@ func innerValues(secret string) []string {
 		}
 		for _, setting := range append(strings.FieldsFunc(word, func(r rune) bool { return strings.ContainsRune(",;&", r) }), word) {
 			_, value, _ := strings.Cut(setting, "=")
-			values = append(values, value)
+			values = append(values, setting, value)
 		}
 	}
 	return slices.DeleteFunc(values, func(v string) bool { return len(v) < 4 })

@@ -12,6 +12,7 @@ func TestHide(t *testing.T) {
 		"pw refused":                     "(not shown: it holds a secret)",
 		"password=s3cr…":                 "password=***…",
 		"try 1: open sesame refused":     "try 1: *** refused",
+		`"longer" is not NAME=value`:     `"***" is not NAME=value`,
 		"neither tiger nor lion":         "neither *** nor ***",
 		"a long text…":                   "a long text…",
 	} {
