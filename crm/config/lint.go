@@ -118,6 +118,9 @@ func (d *decoder) lintResource(r policy.Resource) {
 }
 
 func (d *decoder) lintStickiness(r policy.Resource) {
+	if v, _ := value(r.Meta, "resource-stickiness"); v == "0" {
+		return // going back is what the group asks for
+	}
 	for _, sets := range [][]policy.NVSet{r.Meta, d.out.Policy.ResourceDefaults} {
 		if v, ok := value(sets, "resource-stickiness"); ok && v != "0" {
 			if strings.HasPrefix(v, "-") {

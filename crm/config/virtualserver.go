@@ -78,7 +78,11 @@ func (d *decoder) addressVirtualServers(members []policy.Resource) {
 		default:
 			d.errorf(d.rangeOf(r.ID), "Missing argument", `the group has the addresses %s; say with address = "…" which one is balanced`, listed(addresses))
 		}
-		if at, ok := place[address]; ok && at < i && !d.opt.NoLints {
+		switch at, held := place[address]; {
+		case d.opt.NoLints:
+		case own && !held:
+			d.warnf(d.rangeOf(r.ID), "Address not in the group", "no vip in a group with %q has the address %s, so no client may reach it", r.ID, address)
+		case held && at < i:
 			d.warnf(d.rangeOf(r.ID), "Address first", "write %q before %q: while a node has the address and does not balance yet, it resets the clients' connections", r.ID, members[at].ID)
 		}
 	}

@@ -124,11 +124,17 @@ func (t *translator) placement(g *group, weighted bool) {
 		meta.set("resource-stickiness", 1000, instance.last("nopreempt"))
 	case equal: // nothing moves it back and forth, and a preference that is added wins
 		meta.set("resource-stickiness", 1)
+	default: // a default of the cluster would outweigh the priorities, and the weights of scripts
+		meta.set("resource-stickiness", 0)
 	}
 	if len(meta.arguments) > 0 {
 		g.blocks = slices.Insert(g.blocks, 0, meta)
 	}
 }
+
+// notifyLoop takes the scripts from its environment. In its arguments, a tracked script such as
+// "pgrep -f nginx" would find their words, and pass for ever.
+const notifyLoop = `/bin/sh -c 'leave() { eval "$BACKUP"; exit; }; trap leave TERM; eval "$MASTER"; sleep infinity & wait'`
 
 // notifications makes a process of the notify scripts. It runs those for the master when it
 // starts, after the addresses, and those for the backup when it is stopped.
@@ -147,7 +153,8 @@ func (t *translator) notifications(g *group) {
 		name := t.name(s.word(1)+"_notify", s)
 		b := newBlock("resource", "process", name)
 		onStart, onStop := t.notifyCommands(s, up, both, "MASTER"), t.notifyCommands(s, down, both, "BACKUP")
-		b.setText("command", "/bin/sh -c "+shellQuote(fmt.Sprintf("leave() { %sexit; }; trap leave TERM; %ssleep infinity & wait", onStop, onStart)), scripts...)
+		b.setText("command", notifyLoop)
+		b.setText("environment", "MASTER="+shellQuote(strings.TrimSuffix(onStart, "; "))+" BACKUP="+shellQuote(strings.TrimSuffix(onStop, "; ")), scripts...)
 		b.setText("user", t.notifyUser(scripts))
 		b.add(monitor())
 		g.add(b)
