@@ -70,12 +70,23 @@ func (a *Agent) awaitReady(ctx context.Context, s settings, id identity, before 
 		if !lives(id) {
 			return outcome.Of(agents.ErrGeneric, "%s before it was ready%s%s", a.obituary(ctx, s.pidfile, id), a.daemonized(s, id), a.lastWords(s, id))
 		}
-		if why = t.ask(ctx); why == nil && lives(id) {
+		err := t.ask(ctx)
+		if err == nil && lives(id) {
 			return agents.Result{Status: agents.Done}
+		}
+		// The deadline may cut the last question short. That says less than who has the port.
+		if _, taken := why.(*foreignListener); !taken || !expired(ctx) {
+			why = err
 		}
 		pause = min(pause*3/2+time.Millisecond, 100*time.Millisecond)
 		timer.Reset(pause)
 	}
+}
+
+// expired goes by the clock too: a connection notices the deadline before the context does.
+func expired(ctx context.Context) bool {
+	deadline, ok := ctx.Deadline()
+	return ctx.Err() != nil || ok && !time.Now().Before(deadline)
 }
 
 // obituary is epitaph for a process just found dead: a child is reaped first,
