@@ -2,6 +2,7 @@ package mariadb
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -81,7 +82,11 @@ func newPlace(t *testing.T) *place {
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	p := &place{dir: dir, config: filepath.Join(dir, "my.cnf"), first: filepath.Join(dir, "first"), owner: o}
-	if err := os.WriteFile(p.config, []byte("[mariadbd]\nbind-address = 127.0.0.1\ninnodb_buffer_pool_size = 8M\ninnodb_log_file_size = 4M\n"), 0o644); err != nil {
+	tmp := filepath.Join(dir, "tmp") // servers that share /tmp disturb each other's temporary tables
+	if err := errors.Join(os.Mkdir(tmp, 0o700), o.Own(tmp)); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(p.config, []byte("[mariadbd]\ntmpdir = "+tmp+"\nbind-address = 127.0.0.1\ninnodb_buffer_pool_size = 8M\ninnodb_log_file_size = 4M\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	if err := replicated.Empty(p.first, sign, o); err != nil {

@@ -35,10 +35,11 @@ type Watch struct {
 	Emit     func(agents.Event)
 	Log      hclog.Logger
 
-	pid   int
-	told  string // the last event, so that it is told once
-	since int64  // which launch it was about
-	said  string // the last trouble in the log
+	pid    int
+	launch int64  // how many servers were launched when this round began
+	told   string // the last event, so that it is told once
+	since  int64  // which launch it was about
+	said   string // the last trouble in the log
 }
 
 // Run watches until ctx ends.
@@ -50,15 +51,18 @@ func (w *Watch) Run(ctx context.Context) {
 }
 
 func (w *Watch) tell(format string, args ...any) {
-	ev, launch := agents.NewEvent(w.Resource, format, args...), w.Server.Launches()
-	if ev.Reason != w.told || launch != w.since {
-		w.told, w.since = ev.Reason, launch
+	ev := agents.NewEvent(w.Resource, format, args...)
+	if ev.Reason != w.told || w.launch != w.since {
+		w.told, w.since = ev.Reason, w.launch
 		w.Emit(ev)
 	}
 }
 
 // round looks after the server once, and then sleeps until the next one is due or the server ends.
 func (w *Watch) round(ctx context.Context) {
+	// A start may begin during the round. The launches are counted first: otherwise the end of the
+	// old server would be told as that of the new one, whose own end then passes for a repetition.
+	w.launch = w.Server.Launches()
 	w.Server.Renew()
 	j := w.Jobs.Current()
 	if j != nil && !j.Ended() {
