@@ -411,6 +411,9 @@ func overwrite(t *testing.T, file string, part float64) {
 
 // TestAFullDiskAcknowledgesNothing fills the disk under a daemon.
 func TestAFullDiskAcknowledgesNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("left out with -short: writes megabytes of configuration, which takes minutes under the race detector")
+	}
 	if os.Getuid() != 0 {
 		t.Skip("left out: needs root (a small file system of its own)")
 	}
@@ -435,7 +438,7 @@ func TestAFullDiskAcknowledgesNothing(t *testing.T) {
 	fill(t, filler)
 	acknowledged := int64(1)
 	for i := 2; i < 200; i++ {
-		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // a slow commit is no full disk
 		change, err := n.client.Commit(ctx, api.Candidate{
 			Base:      acknowledged,
 			Documents: []state.Document{{Name: "test.hcl", Text: "# " + strings.Repeat("x", 200_000) + "\noptions {\n  fencing-enabled = false\n}\n"}},
