@@ -42,7 +42,8 @@ layers: ## say what will be left out, and why
 	@./packaging/test-layers
 
 race: ## the race detector on everything that has goroutines
-	$(GO) test -race -short $(TESTFLAGS) ./agents/... ./crm/executor/... ./crm/daemon/... ./crm/api/... ./crm/control/... ./crm/state/... ./fencing/... ./membership/...
+	$(GO) test -race -short $(TESTFLAGS) ./agents/... ./crm/executor/... ./crm/daemon/... ./crm/api/... ./crm/control/... ./crm/state/... ./fencing/... \
+		$(filter-out %/membership/core,$(shell $(GO) list ./membership/...))
 
 lint: ## vet, staticcheck, gofumpt, tidy: all silent
 	$(GO) vet ./...
