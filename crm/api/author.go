@@ -19,6 +19,8 @@ type peerKey struct{}
 type peer struct {
 	name string // the user of the control socket, "root@n1", or the member that a certificate names
 	kind Caller // "" for a member, see service.caller
+
+	person *Person // nil for a member
 }
 
 // withAuthor notes the caller at the other end of a connection.
@@ -37,9 +39,14 @@ func (s *service) peer(conn net.Conn) peer {
 		uid, err := peerUID(c)
 		if err != nil {
 			s.log.Warn("who calls at the control socket is not known", "error", err)
-			return peer{"somebody@" + s.self, UnknownCaller}
+			return peer{name: "somebody@" + s.self, kind: UnknownCaller}
 		}
-		return peer{userName(uid) + "@" + s.self, localCaller(uid, os.Geteuid())}
+		p := Person{Name: userName(uid) + "@" + s.self, User: userName(uid)}
+		kind := localCaller(uid, os.Geteuid())
+		if kind == RootCaller {
+			p.Roles = []string{string(RoleAll)}
+		}
+		return peer{name: p.Name, kind: kind, person: &p}
 	case *tls.Conn:
 		if certs := c.ConnectionState().PeerCertificates; len(certs) > 0 {
 			return peer{name: certs[0].Subject.CommonName}
