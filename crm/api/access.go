@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"net/http"
-	"slices"
 )
 
 // Caller is a kind of somebody who asks. What each of them may do stands beside each
@@ -34,52 +33,93 @@ func Callers() []Caller {
 	return []Caller{RootCaller, UserCaller, NodeCaller, ObserverCaller, WitnessCaller}
 }
 
-// route is an API pattern with its allowed callers and its handler.
+// route is an API pattern with who may use it and its handler.
 type route struct {
 	pattern string
-	callers []Caller
-	answer  http.HandlerFunc
+	access
+	answer http.HandlerFunc
 }
 
-// Route is a pattern of a node's API and its allowed callers.
+// access says who may use a route. The zero value is open to nobody.
+type access struct {
+	role    Role                     // what a person needs
+	need    func(*http.Request) need // replaces role where it depends on the request
+	anybody bool                     // a person needs no role
+	members bool                     // members that run resources may ask each other
+	dryRun  bool                     // with ?dry-run=1 it changes nothing
+}
+
+func (a access) orMember() access { a.members = true; return a }
+
+func (a access) withDryRun() access { a.dryRun = true; return a }
+
+func (a access) by(f func(*http.Request) need) access { a.need = f; return a }
+
+// Route is a pattern of a node's API and who may use it.
 type Route struct {
 	Pattern string
-	Callers []Caller
+	Callers []Caller // who may use it without an acl block or a credential
+	Role    Role     // what a person needs for its usual request; "": nothing
+	DryRun  bool     // it takes ?dry-run=1
 }
 
 // Routes lists the API of a node.
 func Routes() []Route {
 	var out []Route
 	for _, r := range new(Server).table() {
-		out = append(out, Route{Pattern: r.pattern, Callers: slices.Clone(r.callers)})
+		callers := []Caller{RootCaller}
+		if r.anybody {
+			callers = append(callers, UserCaller)
+		}
+		if r.members {
+			callers = append(callers, NodeCaller, ObserverCaller)
+		}
+		out = append(out, Route{Pattern: r.pattern, Callers: callers, Role: r.role, DryRun: r.dryRun})
 	}
 	return out
 }
 
-// mux answers on a table's routes, each for its allowed callers.
+// mux answers on a table's routes, each for those who may use it.
 func (s *service) mux(table []route) http.Handler {
 	mux := http.NewServeMux()
 	for _, r := range table {
 		mux.HandleFunc(r.pattern, s.guard(s.allow(r)))
 	}
-	mux.HandleFunc("/", s.guard(s.answer(nowhere)))
+	mux.HandleFunc("/", s.guard(s.elsewhere))
 	return mux
 }
 
-// allow refuses callers who may not use a route, before anything of the request is read.
+// allow refuses callers who may not use a route.
 func (s *service) allow(r route) http.HandlerFunc {
 	return func(w http.ResponseWriter, req *http.Request) {
-		if who := s.caller(req.Context()); !slices.Contains(r.callers, who) {
-			s.log.Warn("refused a request", "author", author(req.Context()), "caller", who, "request", r.pattern)
-			s.fail(w, req, errorf(Privilege, "%s is not open to this %s", r.pattern, who))
-			return
+		err := s.permit(r, req)
+		if err == nil {
+			err = checkQuery(req, r.dryRun)
 		}
-		if err := checkQuery(req); err != nil {
+		if err != nil {
 			s.fail(w, req, err)
 			return
 		}
 		r.answer(w, req)
 	}
+}
+
+func (s *service) permit(r route, req *http.Request) error {
+	p, ok := PersonOf(req.Context())
+	if !ok {
+		if who := s.caller(req.Context()); !r.members || who != NodeCaller && who != ObserverCaller {
+			return errorf(Privilege, "%s is not open to this %s", r.pattern, who)
+		}
+		return nil
+	}
+	n := need{role: r.role}
+	if r.need != nil {
+		n = r.need(req)
+	}
+	if !r.anybody && !s.rights(p).Has(n.role) {
+		return errorf(Privilege, "%s needs the role %s", r.pattern, n.role)
+	}
+	return nil
 }
 
 // caller returns the kind of a request's caller. A member's kind may have been learned

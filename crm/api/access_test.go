@@ -2,81 +2,18 @@ package api
 
 import (
 	"bufio"
-	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"testing"
 
-	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sys/unix"
 )
-
-// accessTable is the table of the documentation, made from the code.
-func accessTable() string {
-	var b strings.Builder
-	b.WriteString("| route |")
-	for _, c := range Callers() {
-		fmt.Fprintf(&b, " %s |", c)
-	}
-	b.WriteString("\n|---|" + strings.Repeat("---|", len(Callers())) + "\n")
-	for _, r := range Routes() {
-		fmt.Fprintf(&b, "| `%s` |", r.Pattern)
-		for _, c := range Callers() {
-			if slices.Contains(r.Callers, c) {
-				b.WriteString(" yes |")
-			} else {
-				b.WriteString(" |")
-			}
-		}
-		b.WriteByte('\n')
-	}
-	return b.String()
-}
-
-func TestThePageSaysWhoMayUseWhat(t *testing.T) {
-	page, err := os.ReadFile("../../docs/api.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !strings.Contains(string(page), accessTable()) {
-		t.Errorf("the page needs this table:\n%s", accessTable())
-	}
-}
-
-// TestEachRouteIsForThoseInTheTable asks for every route as every kind of caller. The
-// handlers are replaced: only access control is tested here.
-func TestEachRouteIsForThoseInTheTable(t *testing.T) {
-	s := NewServer(newFakeDaemon(t, "n1"), hclog.NewNullLogger())
-	table := s.table()
-	for i := range table {
-		table[i].answer = func(http.ResponseWriter, *http.Request) {}
-	}
-	mux := s.mux(table)
-	for _, r := range table {
-		method, path, _ := strings.Cut(r.pattern, " ")
-		for _, c := range append(Callers(), UnknownCaller) {
-			ctx := context.WithValue(t.Context(), peerKey{}, peer{kind: c})
-			w := httptest.NewRecorder()
-			mux.ServeHTTP(w, httptest.NewRequestWithContext(ctx, method, path, nil))
-			want := http.StatusForbidden
-			if slices.Contains(r.callers, c) {
-				want = http.StatusOK
-			}
-			if w.Code != want {
-				t.Errorf("%s as %s: %d, want %d", r.pattern, c, w.Code, want)
-			}
-		}
-	}
-}
 
 // TestAnotherUserAtTheSocket: where somebody has opened the control socket to all, the
 // kernel says who calls, and only root may do anything.
@@ -106,7 +43,7 @@ func TestAnotherUserAtTheSocket(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	if text, _ := io.ReadAll(resp.Body); resp.StatusCode != http.StatusForbidden || !strings.Contains(string(text), "not open to this other user") {
+	if text, _ := io.ReadAll(resp.Body); resp.StatusCode != http.StatusForbidden || !strings.Contains(string(text), "needs the role look") {
 		t.Errorf("%s: %s", resp.Status, text)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"runtime/debug"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -38,7 +39,7 @@ type Server struct {
 // NewServer makes a server that listens nowhere yet.
 func NewServer(b Backend, log hclog.Logger) *Server {
 	s := &Server{backend: extend(b), catalog: NewCatalog(b.Agents()), changing: make(chan struct{}, maxChanges)}
-	s.member = s.kindOfMember
+	s.member, s.rights = s.kindOfMember, s.RightsOf
 	s.open(b.Self(), s.table(), log)
 	return s
 }
@@ -51,6 +52,8 @@ type service struct {
 	ended chan struct{} // closed by Shutdown: streams end
 
 	member func(name string) Caller // the kind of caller for a certificate name; nil: no caller has a certificate
+	rights func(Person) Rights      // what a person may do now
+	pages  http.Handler             // for paths outside /v1; nil: there are none
 }
 
 func (s *service) open(self string, table []route, log hclog.Logger) {
@@ -83,55 +86,68 @@ func (s *service) Shutdown(ctx context.Context) error {
 	return nil
 }
 
-// table is the API of a node, with each route's allowed callers.
+// table is the API of a node, with who may use each route.
 func (s *Server) table() []route {
-	root := []Caller{RootCaller}
-	nodes := []Caller{RootCaller, NodeCaller, ObserverCaller} // what runs resources asks its like
+	look, operate, configure, all := access{role: RoleLook}, access{role: RoleOperate}, access{role: RoleConfigure}, access{role: RoleAll}
 	return []route{
-		{"GET /v1/status", root, s.answer(s.getStatus)},
-		{"GET /v1/state", root, s.answer(s.getState)},
-		{"GET /v1/config", root, s.answer(s.getConfig)},
-		{"GET /v1/config/versions", root, s.answer(s.getVersions)},
-		{"GET /v1/config/versions/{n}", root, s.answer(s.getVersion)},
-		{"GET /v1/history", nodes, s.answer(s.getHistory)},
-		{"GET /v1/drafts", root, s.answer(s.getDrafts)},
-		{"POST /v1/drafts", root, s.answer(s.postDraft)},
-		{"GET /v1/report", nodes, s.answer(s.getReport)},
-		{"GET /v1/cluster/report", root, s.answer(s.getReports)},
-		{"POST /v1/validate", root, s.answer(s.postValidate)},
-		{"POST /v1/check", nodes, s.answer(s.postCheck)},
-		{"POST /v1/plan", root, s.answer(s.postPlan)},
-		{"POST /v1/config", root, s.answer(s.postConfig)},
-		{"POST /v1/nodes/{node}/{verb}", root, s.answer(s.postNode)},
-		{"POST /v1/resources/{rsc}/{verb}", root, s.answer(s.postResource)},
-		{"POST /v1/checks/{rsc}", root, s.answer(s.postTrial)},
-		{"GET /v1/virtual-servers", root, s.answer(s.getVirtualServers)},
-		{"GET /v1/virtual-servers/{rsc}/local", nodes, s.answer(s.getDirected)},
-		{"POST /v1/virtual-servers/{rsc}/{server}/{verb}", root, s.answer(s.postServer)},
-		{"GET /v1/ailments", nodes, s.answer(s.getAilments)},
-		{"GET /v1/cluster", root, s.answer(s.getCluster)},
-		{"GET /v1/cluster/ailments", root, s.answer(s.getAllAilments)},
-		{"POST /v1/cluster/token", root, s.answer(s.postToken)},
-		{"POST /v1/cluster/leave", root, s.answer(s.postLeave)},
-		{"POST /v1/cluster/rekey", root, s.answer(s.postRekey)},
-		{"POST /v1/cluster/maintenance", root, s.answer(s.postMaintenance)},
-		{"POST /v1/cluster/remove", root, s.answer(s.postRemove)},
-		{"POST /v1/cluster/recover", root, s.answer(s.postRecover)},
-		{"GET /v1/cluster/backup", root, s.answer(s.getBackup)},
-		{"POST /v1/cluster/restore", root, s.answer(s.postRestore)},
-		{"GET /v1/fencing/{node}/levels", root, s.answer(s.getFenceLevels)},
-		{"POST /v1/fencing/{node}/test", root, s.answer(s.postFenceTest)},
-		{"POST /v1/fencing/{node}/cleanup", root, s.answer(s.postFenceCleanup)},
-		{"GET /v1/attribute", root, s.answer(s.getAttribute)},
-		{"POST /v1/attribute", root, s.answer(s.postAttribute)},
-		{"POST /v1/alerts/test", root, s.answer(s.postAlertTest)},
-		{"GET /v1/explain", root, s.answer(s.getExplain)},
-		{"GET /v1/agents", root, s.answer(s.getAgents)},
-		{"GET /v1/agents/{agent}", nodes, s.answer(s.getAgent)},
-		{"GET /v1/names", root, s.answer(s.getNames)},
-		{"GET /v1/watch", root, s.getWatch},
-		{"GET /v1/wait", root, s.getWait},
+		{"GET /v1/whoami", access{anybody: true}, s.answer(s.getWhoami)},
+		{"GET /v1/status", look, s.answer(s.getStatus)},
+		{"GET /v1/state", configure, s.answer(s.getState)},
+		{"GET /v1/config", configure, s.answer(s.getConfig)},
+		{"GET /v1/config/versions", look, s.answer(s.getVersions)},
+		{"GET /v1/config/versions/{n}", configure, s.answer(s.getVersion)},
+		{"GET /v1/history", look.orMember(), s.answer(s.getHistory)},
+		{"GET /v1/drafts", configure, s.answer(s.getDrafts)},
+		{"POST /v1/drafts", configure, s.answer(s.postDraft)},
+		{"GET /v1/report", all.orMember(), s.answer(s.getReport)},
+		{"GET /v1/cluster/report", all, s.answer(s.getReports)},
+		{"POST /v1/validate", configure.withDryRun(), s.answer(s.postValidate)},
+		{"POST /v1/check", configure.orMember(), s.answer(s.postCheck)},
+		{"POST /v1/plan", configure.withDryRun().by(planNeed), s.answer(s.postPlan)},
+		{"POST /v1/config", configure, s.answer(s.postConfig)},
+		{"POST /v1/nodes/{node}/{verb}", operate.withDryRun().by(nodeNeed), s.answer(s.postNode)},
+		{"POST /v1/resources/{rsc}/{verb}", operate.withDryRun().by(resourceNeed), s.answer(s.postResource)},
+		{"POST /v1/checks/{rsc}", operate, s.answer(s.postTrial)},
+		{"GET /v1/virtual-servers", look, s.answer(s.getVirtualServers)},
+		{"GET /v1/virtual-servers/{rsc}/local", look.orMember(), s.answer(s.getDirected)},
+		{"POST /v1/virtual-servers/{rsc}/{server}/{verb}", operate.withDryRun(), s.answer(s.postServer)},
+		{"GET /v1/ailments", look.orMember(), s.answer(s.getAilments)},
+		{"GET /v1/cluster", look, s.answer(s.getCluster)},
+		{"GET /v1/cluster/ailments", look, s.answer(s.getAllAilments)},
+		{"POST /v1/cluster/token", all, s.answer(s.postToken)},
+		{"POST /v1/cluster/leave", all, s.answer(s.postLeave)},
+		{"POST /v1/cluster/rekey", all, s.answer(s.postRekey)},
+		{"POST /v1/cluster/maintenance", operate.withDryRun(), s.answer(s.postMaintenance)},
+		{"POST /v1/cluster/remove", all, s.answer(s.postRemove)},
+		{"POST /v1/cluster/recover", all.withDryRun(), s.answer(s.postRecover)},
+		{"GET /v1/cluster/backup", all, s.answer(s.getBackup)},
+		{"POST /v1/cluster/restore", all.withDryRun(), s.answer(s.postRestore)},
+		{"GET /v1/fencing/{node}/levels", operate, s.answer(s.getFenceLevels)},
+		{"POST /v1/fencing/{node}/test", operate, s.answer(s.postFenceTest)},
+		{"POST /v1/fencing/{node}/cleanup", operate.withDryRun(), s.answer(s.postFenceCleanup)},
+		{"GET /v1/attribute", look, s.answer(s.getAttribute)},
+		{"POST /v1/attribute", configure.withDryRun(), s.answer(s.postAttribute)},
+		{"POST /v1/alerts/test", operate, s.answer(s.postAlertTest)},
+		{"GET /v1/explain", look, s.answer(s.getExplain)},
+		{"GET /v1/agents", look, s.answer(s.getAgents)},
+		{"GET /v1/agents/{agent}", look.orMember(), s.answer(s.getAgent)},
+		{"GET /v1/names", look, s.answer(s.getNames)},
+		{"GET /v1/watch", look, s.getWatch},
+		{"GET /v1/wait", look, s.getWait},
 	}
+}
+
+// Pages has h answer the paths outside /v1, with the caller's [Person] in the context. Call
+// it before Serve.
+func (s *Server) Pages(h http.Handler) { s.pages = h }
+
+// elsewhere answers what no route matches.
+func (s *service) elsewhere(w http.ResponseWriter, r *http.Request) {
+	if s.pages != nil && !strings.HasPrefix(r.URL.Path+"/", "/v1/") {
+		s.pages.ServeHTTP(w, r)
+		return
+	}
+	s.answer(nowhere)(w, r)
 }
 
 func nowhere(r *http.Request) (any, error) {

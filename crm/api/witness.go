@@ -50,7 +50,8 @@ type WitnessServer struct {
 // NewWitnessServer makes a server that listens nowhere yet. self names the machine.
 func NewWitnessServer(self string, b WitnessBackend, log hclog.Logger) *WitnessServer {
 	s := &WitnessServer{backend: b}
-	root := []Caller{RootCaller}
+	s.rights = builtInRights
+	root := access{role: RoleAll}
 	s.open(self, []route{
 		{"GET /v1/witness", root, s.answer(s.getVotes)},
 		{"POST /v1/witness", root, s.answer(s.postVote)},
