@@ -46,6 +46,8 @@ type Plan struct {
 	AfterPromotion []string `json:"after-promotion,omitempty"`
 	// Doubts name the promotions of degraded instances, which may fail.
 	Doubts []string `json:"doubts,omitempty"`
+	// Imagined is what imagined events lead to before any action: which nodes are lost, and whether quorum is.
+	Imagined []string `json:"imagined,omitempty"`
 }
 
 // Movement is the change of one resource's place or role.

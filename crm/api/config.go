@@ -53,7 +53,8 @@ type Candidate struct {
 
 	// If imagines something beside the change, for a plan: "node-fail=n2",
 	// "node-standby=n2", "node-online=n2", "node-maintenance=n2",
-	// "resource-stop=web", "resource-start=web", "quorum-lost".
+	// "link-fail=1", "link-fail=n2:1", "resource-fail=web", "resource-stop=web",
+	// "resource-start=web", "quorum-lost".
 	If []string `json:"if,omitempty"`
 
 	// Unchanged says that there is no candidate: the plan is about If alone.
@@ -237,7 +238,7 @@ func (s *Server) postPlan(r *http.Request) (any, error) {
 	}
 	now := time.Now()
 	from := s.backend.State()
-	to, quorum := from, s.backend.Cluster().Quorum
+	to := from
 	var changes []config.Change
 	var diags config.Diagnostics
 	var ends []ManualRule
@@ -261,17 +262,15 @@ func (s *Server) postPlan(r *http.Request) (any, error) {
 		changes = config.Diff(old, dec)
 		ends = endedSettings(from, cmd.SetConfig, now)
 	}
-	for _, text := range c.If {
-		var err error
-		if to, quorum, err = suppose(to, quorum, text, now); err != nil {
-			return nil, err
-		}
-	}
-	plan, err := s.compare(from, to, now, quorum)
+	imagined, err := suppose(to, s.backend.Cluster(), c.If, now)
 	if err != nil {
 		return nil, err
 	}
-	plan.Changes, plan.Ends = changes, ends
+	plan, err := s.compare(from, imagined.state, now, imagined.quorum)
+	if err != nil {
+		return nil, err
+	}
+	plan.Changes, plan.Ends, plan.Imagined = changes, ends, imagined.notes
 	plan.Diagnostics, plan.Older = s.olderLast(r.Context(), diags, changes)
 	return plan, nil
 }

@@ -27,11 +27,3 @@ func (b *statusBuilder) doubts() {
 func (d FenceDoubt) String() string {
 	return fmt.Sprintf("%s. It does not protect %s until it is mended and tested: 'crm fence test %s --shoot'", d.Text, d.Target, d.Target)
 }
-
-func doubtTexts(list []FenceDoubt) []string {
-	var out []string
-	for _, d := range list {
-		out = append(out, d.String())
-	}
-	return out
-}

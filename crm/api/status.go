@@ -30,6 +30,8 @@ type Status struct {
 	Health  Health   `json:"health"`
 	Reasons []string `json:"reasons,omitempty"` // why it is not OK, most urgent first
 
+	Findings []Finding `json:"findings,omitempty"` // the same reasons, with what they are about
+
 	Cluster   Cluster          `json:"cluster"`
 	Config    ConfigInfo       `json:"config"`
 	Options   Switches         `json:"options"`

@@ -69,6 +69,8 @@ type statusBuilder struct {
 	config   *policy.Config
 	out      *Status
 	warnings []string
+
+	placed map[string][]policy.Placement // by the name of the primitive; see resources
 }
 
 func (b *statusBuilder) warn(format string, args ...any) {
@@ -272,82 +274,6 @@ func (b *statusBuilder) fencing() {
 			Doubts: f.Doubts,
 		})
 	}
-}
-
-// judge finds the one word for it all.
-func (b *statusBuilder) judge() {
-	if a := b.cluster.Alone; a.Refused() { // the rest is about a cluster that goes on without this node
-		b.warnings = []string{a.String()}
-		b.out.Health, b.out.Reasons = Failed, b.warnings
-		return
-	}
-	var odd []string
-	bad := doubtTexts(b.out.FenceDoubts)
-	if !b.cluster.Quorum {
-		bad = append(bad, "no quorum: nothing is started, moved or recovered here")
-	}
-	switch a := b.cluster.Alone; a {
-	case AloneFencing, AloneWaiting:
-		bad = append(bad, a.String())
-	case AloneNotYet:
-		odd = append(odd, a.String())
-	}
-	for _, n := range b.out.Nodes {
-		switch {
-		case n.Unclean:
-			bad = append(bad, strings.TrimSuffix("node "+n.Name+" is unclean: "+n.Reason, ": "))
-		case n.Remote, n.Online && !n.KeptEmpty() && !n.Maintenance && !n.Pending:
-		case n.Online && n.Standby:
-			odd = append(odd, b.standby(n.Name))
-		case n.Online && n.StandbyOnFail:
-			odd = append(odd, "node "+n.Name+" runs nothing, for a resource failed there (on-fail = standby); when it is mended: crm resource cleanup")
-		case n.Online && n.Maintenance:
-			odd = append(odd, "node "+n.Name+" is in maintenance")
-		case n.Phase == "" && n.Membership == "":
-			odd = append(odd, notJoined(n.Name))
-		default:
-			odd = append(odd, "node "+n.Name+" is offline")
-		}
-	}
-	for _, f := range b.out.Fencing {
-		if f.LastError != "" {
-			bad = append(bad, fmt.Sprintf("fencing of %s failed: %s", f.Target, f.LastError))
-		} else {
-			odd = append(odd, "node "+f.Target+" is being fenced")
-		}
-	}
-	for _, x := range b.out.Blocked {
-		text := strings.TrimSpace(x.Task+" "+x.Resource) + " " + onNode(x.Node) + "is blocked"
-		for i, why := range x.Reasons {
-			if i == 0 || why.Rule == control.RuleSpared {
-				text += map[bool]string{true: ": ", false: "; "}[i == 0] + why.Text
-			}
-		}
-		bad = append(bad, text)
-	}
-	for _, f := range b.out.Failures {
-		odd = append(odd, fmt.Sprintf("%s of %s failed on %s", f.Operation, f.Resource, f.Node))
-	}
-	if b.out.Options.Maintenance {
-		odd = append(odd, "the cluster is in maintenance")
-	}
-	b.out.Reasons = slices.Concat(bad, odd, b.warnings)
-	switch {
-	case len(bad) > 0:
-		b.out.Health = Failed
-	case len(b.out.Reasons) > 0:
-		b.out.Health = Warning
-	default:
-		b.out.Health = OK
-	}
-}
-
-func (b *statusBuilder) standby(node string) string {
-	text := "node " + node + " is in standby"
-	if why := b.state.Settings.Nodes[node].Quarantine; why != "" {
-		text += ": it was " + why + "; when it is mended: crm node online " + node
-	}
-	return text
 }
 
 func onNode(node string) string {

@@ -15,6 +15,11 @@ import (
 // resources is the tree of what is configured, and what still runs though it is
 // configured no more.
 func (b *statusBuilder) resources() {
+	b.placed = map[string][]policy.Placement{}
+	for _, p := range b.out.Placement {
+		name := state.BaseName(p.Resource)
+		b.placed[name] = append(b.placed[name], p)
+	}
 	configured := map[string]bool{}
 	for i := range b.config.Resources {
 		r := b.resource(&b.config.Resources[i], configured)
@@ -45,10 +50,8 @@ func (b *statusBuilder) resource(c *policy.Resource, configured map[string]bool)
 			class, provider, typ = t.Class, t.Provider, t.Type
 		}
 		r.Agent = render.Agent(class, provider, typ)
-		for _, p := range b.out.Placement {
-			if state.BaseName(p.Resource) == c.ID {
-				r.add(p)
-			}
+		for _, p := range b.placed[c.ID] {
+			r.add(p)
 		}
 	}
 	for i := range c.Children {

@@ -1,43 +1,231 @@
 package api
 
 import (
+	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// suppose imagines one event on a state: "node-fail=n2".
-func suppose(s *state.State, quorum bool, text string, now time.Time) (*state.State, bool, error) {
+const imaginable = "node-fail=NODE, node-standby=NODE, node-online=NODE, node-maintenance=NODE, link-fail=LINK, link-fail=NODE:LINK, " +
+	"resource-fail=NAME, resource-stop=NAME, resource-start=NAME or quorum-lost"
+
+// supposition is a cluster in which imagined events have happened, all at the same moment.
+type supposition struct {
+	state   *state.State
+	cluster Cluster
+	now     time.Time
+
+	quorum bool
+	lost   []string         // nodes
+	cut    map[string][]int // links that are down, by member
+	notes  []string         // what the events lead to before the policy is asked
+}
+
+// suppose imagines events such as "node-fail=n2" on a state.
+func suppose(s *state.State, c Cluster, events []string, now time.Time) (*supposition, error) {
+	p := &supposition{state: s, cluster: c, now: now, quorum: c.Quorum, cut: map[string][]int{}}
+	for _, text := range events {
+		if err := p.event(text); err != nil {
+			return nil, err
+		}
+	}
+	if err := p.isolate(); err != nil {
+		return nil, err
+	}
+	p.countVotes()
+	return p, nil
+}
+
+func (p *supposition) event(text string) error {
 	what, object, _ := strings.Cut(text, "=")
-	cmd := state.Command{}
 	yes, no := true, false
-	role := ""
+	started, stopped := string(policy.RoleStarted), string(policy.RoleStopped)
 	switch what {
 	case "quorum-lost":
-		return s, false, nil
+		p.quorum = false
+		return nil
 	case "node-fail":
-		n := s.Nodes[object]
-		if n == nil {
-			return nil, false, errorf(NoSuch, "there is no node %s that could fail", object)
-		}
-		cmd.Lost = &state.Lost{Node: object, Boot: n.Boot}
+		return p.nodeFails(object)
+	case "link-fail":
+		return p.linkFails(object)
+	case "resource-fail":
+		return p.resourceFails(object)
 	case "node-standby":
-		cmd.SetNode = &state.SetNode{Node: object, Standby: &yes}
+		return p.apply(state.Command{SetNode: &state.SetNode{Node: object, Standby: &yes}})
 	case "node-online":
-		cmd.SetNode = &state.SetNode{Node: object, Standby: &no, StandbyReboot: &no, Maintenance: &no}
+		return p.apply(state.Command{SetNode: &state.SetNode{Node: object, Standby: &no, StandbyReboot: &no, Maintenance: &no}})
 	case "node-maintenance":
-		cmd.SetNode = &state.SetNode{Node: object, Maintenance: &yes}
+		return p.apply(state.Command{SetNode: &state.SetNode{Node: object, Maintenance: &yes}})
 	case "resource-stop":
-		role = string(policy.RoleStopped)
-		cmd.SetResource = &state.SetResource{Resource: object, TargetRole: &role}
+		return p.apply(state.Command{SetResource: &state.SetResource{Resource: object, TargetRole: &stopped}})
 	case "resource-start":
-		role = string(policy.RoleStarted)
-		cmd.SetResource = &state.SetResource{Resource: object, TargetRole: &role}
-	default:
-		return nil, false, errorf(BadRequest, "nobody knows how to imagine %q: use node-fail=NODE, node-standby=NODE, node-online=NODE, node-maintenance=NODE, resource-stop=NAME, resource-start=NAME or quorum-lost", text)
+		return p.apply(state.Command{SetResource: &state.SetResource{Resource: object, TargetRole: &started}})
 	}
-	next, err := imagine(s, cmd, now)
-	return next, quorum, err
+	return errorf(BadRequest, "nobody knows how to imagine %q: use %s", text, imaginable)
+}
+
+func (p *supposition) apply(cmd state.Command) error {
+	next, err := imagine(p.state, cmd, p.now)
+	if err == nil {
+		p.state = next
+	}
+	return err
+}
+
+func (p *supposition) note(format string, args ...any) {
+	p.notes = append(p.notes, fmt.Sprintf(format, args...))
+}
+
+func (p *supposition) nodeFails(name string) error {
+	n := p.state.Nodes[name]
+	isWitness := func(m Member) bool { return m.Name == name && m.Witness }
+	switch {
+	case slices.Contains(p.lost, name):
+		return nil
+	case n == nil && !slices.ContainsFunc(p.cluster.Members, isWitness):
+		return errorf(NoSuch, "there is no node %s that could fail", name)
+	}
+	p.lost = append(p.lost, name)
+	if n == nil {
+		return nil
+	}
+	if n.Phase != state.PhaseMember {
+		p.note("%s is down already", name)
+		return nil
+	}
+	return p.apply(state.Command{Lost: &state.Lost{Node: name, Boot: n.Boot}})
+}
+
+// linkFails takes "n2:1", a member's link, or "1", that link of all members.
+func (p *supposition) linkFails(object string) error {
+	name, number, ofOne := strings.Cut(object, ":")
+	if !ofOne {
+		number = name
+	}
+	link, err := strconv.Atoi(number)
+	found := false
+	for _, m := range p.cluster.Members {
+		if err == nil && link >= 0 && link < len(m.Addresses) && (!ofOne || m.Name == name) {
+			p.cut[m.Name], found = append(p.cut[m.Name], link), true
+		}
+	}
+	if !found {
+		return errorf(NoSuch, "there is no link %s that could fail: write LINK or NODE:LINK, with a number from 'crm cluster links'", object)
+	}
+	return nil
+}
+
+// isolate loses the members that have no link left. Where that is all of them, nobody is left to
+// find the others lost.
+func (p *supposition) isolate() error {
+	var alone, reached []string
+	for _, m := range p.cluster.Members {
+		switch {
+		case m.State != "up" || slices.Contains(p.lost, m.Name):
+		case len(p.cut[m.Name]) > 0 && !p.hasLink(m):
+			alone = append(alone, m.Name)
+		default:
+			reached = append(reached, m.Name)
+		}
+	}
+	switch {
+	case len(p.cut) == 0 || len(alone)+len(reached) < 2:
+		return nil
+	case len(alone) == 0:
+		p.note("another link carries the cluster's messages, so no node is lost; resources whose own address uses the failed network are not considered")
+		return nil
+	case len(alone) == 2 && len(reached) < 1 && p.cluster.Voters == 2, len(alone) == 1 && len(reached) == 1 && p.cluster.Voters == 2:
+		p.note("the two nodes do not hear each other, and the more important one fences the other if it still reaches a fence device; shown here is the loss of %s", alone[len(alone)-1])
+		return p.nodeFails(alone[len(alone)-1])
+	case len(reached) == 0:
+		p.quorum = false
+		p.note("no node hears another one, so none has a majority")
+		return nil
+	}
+	for _, name := range alone {
+		p.note("%s has no link left, and is lost to the others", name)
+		if err := p.nodeFails(name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// hasLink says whether a member has a link that is neither cut nor down already.
+func (p *supposition) hasLink(m Member) bool {
+	for i := range m.Addresses {
+		down := m.Name != p.cluster.Self && i < len(m.Links) && !m.Links[i].Up
+		if !down && !slices.Contains(p.cut[m.Name], i) {
+			return true
+		}
+	}
+	return false
+}
+
+// countVotes finds whether the members that are left can decide. Exactly half of the voters can,
+// once they have fenced the other half, provided that all were there before.
+func (p *supposition) countVotes() {
+	voters, up, left := 0, 0, 0
+	for _, m := range p.cluster.Members {
+		if !m.Voter {
+			continue
+		}
+		voters++
+		if m.State == "up" {
+			up++
+			if !slices.Contains(p.lost, m.Name) {
+				left++
+			}
+		}
+	}
+	switch {
+	case !p.quorum || left == up || 2*left > voters:
+	case 2*left == voters && up == voters:
+		p.note("half of the voters are left: they go on only after a fence device has switched the others off")
+	default:
+		p.quorum = false
+		p.note("%d of %d voters are left, which is no majority: nobody is fenced, and nothing is recovered", left, voters)
+	}
+}
+
+// resourceFails lets the monitor of a resource find it stopped. Of a group the first member
+// fails, of a clone the promoted instance, or else one instance.
+func (p *supposition) resourceFails(name string) error {
+	r := state.FindResource(p.state.Config.Policy, name)
+	if r == nil {
+		return errorf(NoSuch, "there is no resource %s that could fail", name)
+	}
+	for len(r.Children) > 0 {
+		r = &r.Children[0]
+	}
+	var victim *state.Result
+	for _, node := range sortedKeys(p.state.Nodes) {
+		n := p.state.Nodes[node]
+		for instance, h := range n.History {
+			if state.BaseName(instance) != r.ID || n.Phase != state.PhaseMember || !n.MayRun(instance) {
+				continue
+			}
+			last, _ := h.LastRecord(instance)
+			rec := policy.OpRecord{RC: int64(agents.NotRunning), TransitionID: last.TransitionID, Digest: last.Digest, ExitReason: "imagined"}
+			promoted := last.Operation == policy.TaskPromote || last.RC == int64(agents.RunningMaster)
+			if promoted {
+				rec.ExpectedRC = int64(agents.RunningMaster)
+			}
+			if victim == nil || promoted {
+				victim = &state.Result{Node: node, Incarnation: n.Incarnation, Resource: instance, Record: rec}
+			}
+		}
+	}
+	if victim == nil {
+		p.note("%s runs nowhere, so it can not fail", name)
+		return nil
+	}
+	p.note("%s is found stopped on %s", r.ID, victim.Node)
+	return p.apply(state.Command{Result: victim})
 }

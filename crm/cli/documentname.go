@@ -2,13 +2,13 @@ package cli
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
 // inputName is the document that standard input stands for unless --as names another one.
@@ -53,15 +53,8 @@ func objectsIn(d config.Document) (names []string, readable bool) {
 	return names, len(names) > 0 || !found.HasErrors()
 }
 
-var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
-
 // shellWord is a word as a person can paste it into a shell.
-func shellWord(word string) string {
-	if plainWord.MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-}
+func shellWord(word string) string { return program.Line([]string{word}) }
 
 // pathWord is the path of a file as an argument, which may look like a flag.
 func pathWord(path string) string {

@@ -189,6 +189,9 @@ func (a *App) printNews(p *api.Plan) {
 // run, and what ends up elsewhere.
 func planText(p *api.Plan) string {
 	var b strings.Builder
+	for _, text := range p.Imagined {
+		b.WriteString("Then " + text + ".\n")
+	}
 	if len(p.Changes) > 0 {
 		b.WriteString(strings.TrimRight(config.DiffText(p.Changes), "\n") + "\n\n")
 	}

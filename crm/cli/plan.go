@@ -20,7 +20,8 @@ func newPlan(app *App) *cobra.Command {
 		Long: `Show what configuration files would change, and every action that would follow,
 in order and with its reason; or, with --if, what the cluster would do when
 something happened: node-fail=NODE, node-standby=NODE, node-online=NODE,
-node-maintenance=NODE, resource-stop=NAME, resource-start=NAME, quorum-lost.
+node-maintenance=NODE, link-fail=LINK, link-fail=NODE:LINK, resource-fail=NAME,
+resource-stop=NAME, resource-start=NAME, quorum-lost. Several happen at once.
 Nothing is carried out.
 
 Exit codes with --detailed-exitcode: 0 nothing to do, 1 error, 2 something to do.`,

@@ -11,10 +11,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 )
 
-// rollbackRemark begins the comment of a version that a rollback made. The number behind it is
-// how the next rollback knows how far back the configuration is already.
-const rollbackRemark = "rollback to version "
-
 // newRollback is "crm rollback".
 func newRollback(app *App) *cobra.Command {
 	return &cobra.Command{
@@ -62,7 +58,7 @@ func (a *App) rollback(ctx context.Context, n int64) error {
 		text += " (" + old.Comment + ")"
 	}
 	a.note("Back to %s", text)
-	err = a.commit(ctx, api.Candidate{Base: now.Version, Documents: old.Documents, Comment: rollbackRemark + strconv.FormatInt(n, 10)})
+	err = a.commit(ctx, api.Candidate{Base: now.Version, Documents: old.Documents, Comment: api.RollbackComment + strconv.FormatInt(n, 10)})
 	if err == nil && a.Output == Text {
 		return a.print("In force again: %s\n", text)
 	}
@@ -72,9 +68,9 @@ func (a *App) rollback(ctx context.Context, n int64) error {
 // noEarlier says that nothing is older, and what was in force until a rollback to the oldest one.
 func noEarlier(versions []api.ConfigInfo, now int64) error {
 	for i, v := range versions {
-		if v.Version == now && strings.HasPrefix(v.Comment, rollbackRemark) && i+1 < len(versions) {
+		if v.Version == now && strings.HasPrefix(v.Comment, api.RollbackComment) && i+1 < len(versions) {
 			return exitf(ExitNoSuchObject, "version %s is in force again, and there is none before it: 'crm rollback %d' takes that back",
-				strings.TrimPrefix(v.Comment, rollbackRemark), versions[i+1].Version)
+				strings.TrimPrefix(v.Comment, api.RollbackComment), versions[i+1].Version)
 		}
 	}
 	return exitf(ExitNoSuchObject, "there is no earlier configuration: see 'crm history versions'")
@@ -88,7 +84,7 @@ func versionBefore(versions []api.ConfigInfo, now int64) int64 {
 		if v.Version != now {
 			continue
 		}
-		if n, err := strconv.ParseInt(strings.TrimPrefix(v.Comment, rollbackRemark), 10, 64); err == nil && strings.HasPrefix(v.Comment, rollbackRemark) && n < now {
+		if n, err := strconv.ParseInt(strings.TrimPrefix(v.Comment, api.RollbackComment), 10, 64); err == nil && strings.HasPrefix(v.Comment, api.RollbackComment) && n < now {
 			now = n // it is older, so it comes later in the list
 		}
 	}

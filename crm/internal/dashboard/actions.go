@@ -1,0 +1,181 @@
+package dashboard
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/internal/program"
+)
+
+// action is a change that a viewer has in mind. Its fields are those of the form.
+type action struct {
+	Do       string
+	Node     string
+	Resource string
+
+	Document string // apply: its name
+	Text     string // apply
+	Comment  string // apply
+	Base     string // apply: the version that was edited
+	Version  string // rollback
+}
+
+// verb is one kind of action. In title and words, NODE and RESOURCE stand for the names.
+type verb struct {
+	label string // of the button
+	title string
+	words string // of the command that does the same
+	route string // the verb in the API
+}
+
+var verbs = map[string]verb{
+	"node-standby":        {"Standby", "Put NODE into standby", "node standby NODE", "standby"},
+	"node-online":         {"End standby", "End the standby of NODE", "node online NODE", "online"},
+	"node-maintenance":    {"Maintenance", "Put NODE into maintenance", "node maintenance NODE", "maintenance"},
+	"node-ready":          {"End maintenance", "End the maintenance of NODE", "node ready NODE", "ready"},
+	"cluster-maintenance": {"Cluster maintenance", "Put the cluster into maintenance", "maintenance on", ""},
+	"cluster-ready":       {"End maintenance", "End the maintenance of the cluster", "maintenance off", ""},
+	"start":               {"Start", "Start RESOURCE", "resource start RESOURCE", "start"},
+	"stop":                {"Stop", "Stop RESOURCE", "resource stop RESOURCE", "stop"},
+	"restart":             {"Restart", "Restart RESOURCE", "resource restart RESOURCE", "restart"},
+	"move":                {"Move", "Move RESOURCE to NODE", "resource move RESOURCE NODE", "move"},
+	"maintenance":         {"Maintenance", "Put RESOURCE into maintenance", "resource maintenance RESOURCE", "maintenance"},
+	"ready":               {"End maintenance", "End the maintenance of RESOURCE", "resource maintenance RESOURCE off", "maintenance"},
+	"manage":              {"Manage", "Manage RESOURCE again", "resource manage RESOURCE", "manage"},
+	"clear":               {"Remove", "Remove the manual rules of RESOURCE", "resource clear RESOURCE", "clear"},
+	"cleanup":             {"Clean up", "Forget the failures of RESOURCE", "resource cleanup RESOURCE", "cleanup"},
+	"apply":               {label: "Apply"},
+	"rollback":            {label: "Roll back"},
+}
+
+func readAction(r *http.Request) (action, error) {
+	a := action{
+		Do: r.FormValue("do"), Node: r.FormValue("node"), Resource: r.FormValue("resource"), Version: r.FormValue("version"),
+		Document: strings.TrimSpace(r.PostFormValue("document")), Text: r.PostFormValue("text"), Comment: r.PostFormValue("comment"), Base: r.PostFormValue("base"),
+	}
+	v, known := verbs[a.Do]
+	switch {
+	case !known:
+		return a, badRequest("there is no action %q", a.Do)
+	case strings.Contains(v.words, "NODE") && a.Node == "":
+		return a, badRequest("the action %s needs a node", a.Do)
+	case strings.Contains(v.words, "RESOURCE") && a.Resource == "" && a.Do != "cleanup":
+		return a, badRequest("the action %s needs a resource", a.Do)
+	case a.Do == "apply" && a.Document == "":
+		return a, badRequest("the document needs a name, such as web.hcl")
+	}
+	return a, nil
+}
+
+func badRequest(format string, args ...any) error {
+	return &api.Error{Kind: api.BadRequest, Message: fmt.Sprintf(format, args...)}
+}
+
+// button is a link that looks like one. That of an action leads to its plan.
+type button struct {
+	Label string
+	Title string
+	Link  string
+}
+
+func (a action) button() button {
+	return button{Label: verbs[a.Do].label + "…", Title: a.title(), Link: link("plan", "do", a.Do, "resource", a.Resource, "node", a.Node, "version", a.Version)}
+}
+
+// nodeIsOptional says whether a node narrows the action down.
+func (a action) nodeIsOptional() bool { return a.Do == "cleanup" || a.Do == "clear" }
+
+func (a action) title() string {
+	switch a.Do {
+	case "apply":
+		return "Apply " + a.Document
+	case "rollback":
+		return "Roll back to version " + a.Version
+	}
+	resource := a.Resource
+	if resource == "" {
+		resource = "all resources"
+	}
+	text := strings.NewReplacer("NODE", a.Node, "RESOURCE", resource).Replace(verbs[a.Do].title)
+	if a.nodeIsOptional() && a.Node != "" {
+		text += " on " + a.Node
+	}
+	return text
+}
+
+// command is the line that does the same in a shell.
+func (a action) command() string {
+	words := []string{"crm"}
+	for word := range strings.FieldsSeq(verbs[a.Do].words) {
+		if name, is := map[string]string{"NODE": a.Node, "RESOURCE": a.Resource}[word]; is {
+			word = name
+		}
+		words = append(words, word)
+	}
+	switch {
+	case a.Do == "apply" && a.Comment != "":
+		words = append(words, "apply", a.Document, "--comment", a.Comment)
+	case a.Do == "apply":
+		words = append(words, "apply", a.Document)
+	case a.Do == "rollback":
+		words = append(words, "rollback", a.Version)
+	case a.nodeIsOptional() && a.Node != "":
+		words = append(words, "--node", a.Node)
+	}
+	return program.Line(slices.DeleteFunc(words, func(w string) bool { return w == "" }))
+}
+
+func (a action) changesText() bool { return a.Do == "apply" || a.Do == "rollback" }
+
+// needs is the role that the API will ask for, unless the viewer has it. The page uses it only to
+// say so before the viewer tries.
+func (a action) needs(rights api.Rights) api.Role {
+	switch {
+	case a.changesText() && !rights.Has(api.RoleConfigure):
+		return api.RoleConfigure
+	case !a.changesText() && !rights.MayOperate(a.Resource):
+		return api.RoleOperate
+	}
+	return ""
+}
+
+// run carries an action out, or with dry makes its plan.
+func (a action) run(ctx context.Context, c *api.Client, dry bool) (*api.Change, error) {
+	route := verbs[a.Do].route
+	switch {
+	case a.changesText():
+		return a.commit(ctx, c, dry)
+	case strings.HasPrefix(a.Do, "cluster-"):
+		return c.Maintenance(ctx, api.MaintenanceRequest{Off: a.Do == "cluster-ready"}, dry)
+	case strings.HasPrefix(a.Do, "node-"):
+		return c.Node(ctx, a.Node, route, api.NodeRequest{}, dry)
+	case a.Resource == "":
+		return c.Resource(ctx, "-", route, api.ResourceRequest{Node: a.Node}, dry)
+	}
+	return c.Resource(ctx, a.Resource, route, api.ResourceRequest{Node: a.Node, Off: a.Do == "ready"}, dry)
+}
+
+func (a action) commit(ctx context.Context, c *api.Client, dry bool) (*api.Change, error) {
+	candidate, err := a.candidate(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	if !dry {
+		return c.Commit(ctx, candidate)
+	}
+	plan, err := c.Plan(ctx, candidate)
+	return &api.Change{Plan: plan, DryRun: true}, err
+}
+
+func version(text string) (int64, error) {
+	n, err := strconv.ParseInt(text, 10, 64)
+	if err != nil {
+		return 0, badRequest("%q is no version number", text)
+	}
+	return n, nil
+}

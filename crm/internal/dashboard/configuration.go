@@ -1,0 +1,146 @@
+package dashboard
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/config"
+)
+
+// maxVersions are listed.
+const maxVersions = 50
+
+type versionRow struct {
+	api.ConfigInfo
+	Link     string // to the moment at which it came into force
+	Rollback *button
+}
+
+func (d *Dashboard) configurationPage(r *http.Request, _ *frame) (*page, error) {
+	now, err := d.client.Config(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	versions, err := d.client.Versions(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	data := struct {
+		*api.Configuration
+		Versions []versionRow
+	}{Configuration: now}
+	for _, v := range versions[:min(len(versions), maxVersions)] {
+		number := strconv.FormatInt(v.Version, 10)
+		row := versionRow{ConfigInfo: v, Link: link("moment", "version", number)}
+		if v.Version != now.Version {
+			b := action{Do: "rollback", Version: number}.button()
+			row.Rollback = &b
+		}
+		data.Versions = append(data.Versions, row)
+	}
+	return &page{Title: "Configuration", Section: "configuration", Template: "configuration", Data: data, Live: true}, nil
+}
+
+// editor is the form for one document.
+type editor struct {
+	action
+	Problem     string
+	Diagnostics config.Diagnostics
+}
+
+func (d *Dashboard) editPage(r *http.Request, _ *frame) (*page, error) {
+	now, err := d.client.Config(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	a := action{Do: "apply", Document: r.FormValue("name"), Base: strconv.FormatInt(now.Version, 10)}
+	doc, found := now.Set().Document(a.Document)
+	if !found && a.Document != "" {
+		return nil, &api.Error{Kind: api.NoSuch, Message: "there is no document " + a.Document}
+	}
+	a.Text = string(doc.Text)
+	return editor{action: a}.page(0), nil
+}
+
+func (e editor) page(status int) *page {
+	title := "New document"
+	if e.Document != "" {
+		title = "Edit " + e.Document
+	}
+	return &page{Title: title, Section: "configuration", Template: "edit", Data: e, Status: status}
+}
+
+// candidate is the whole configuration after an apply or a rollback.
+func (a action) candidate(ctx context.Context, c *api.Client) (api.Candidate, error) {
+	now, err := c.Config(ctx)
+	if err != nil {
+		return api.Candidate{}, err
+	}
+	if a.Do == "rollback" {
+		old, err := configurationAt(ctx, c, a.Version)
+		if err != nil {
+			return api.Candidate{}, err
+		}
+		return api.Candidate{Base: now.Version, Documents: old.Documents, Comment: api.RollbackComment + a.Version}, nil
+	}
+	present, _ := now.Set().Document(a.Document)
+	if err := a.untouched(ctx, c, now, present); err != nil {
+		return api.Candidate{}, err
+	}
+	set := now.Set()
+	if text := strings.ReplaceAll(a.Text, "\r\n", "\n"); strings.TrimSpace(text) == "" {
+		set = set.Without(a.Document)
+	} else if text != strings.ReplaceAll(string(present.Text), "\r\n", "\n") { // browsers send every line end as CRLF
+		set = set.With(config.Document{Name: a.Document, Text: []byte(text)})
+	}
+	return api.Candidate{Base: now.Version, Documents: api.Documents(set), Comment: a.Comment}, nil
+}
+
+// untouched refuses a text that would overwrite what somebody else has committed to the same
+// document while it was being edited.
+func (a action) untouched(ctx context.Context, c *api.Client, now *api.Configuration, present config.Document) error {
+	if a.Base == strconv.FormatInt(now.Version, 10) {
+		return nil
+	}
+	var was config.Document
+	if a.Base != "0" {
+		base, err := configurationAt(ctx, c, a.Base)
+		if err != nil {
+			return err
+		}
+		was, _ = base.Set().Document(a.Document)
+	}
+	if string(was.Text) == string(present.Text) {
+		return nil
+	}
+	return &api.Error{Kind: api.Stale, Message: fmt.Sprintf(
+		"%s was changed while you edited it (version %d is by %s): copy your changes, and open the document again", a.Document, now.Version, now.Author)}
+}
+
+func configurationAt(ctx context.Context, c *api.Client, number string) (*api.Configuration, error) {
+	n, err := version(number)
+	if err != nil {
+		return nil, err
+	}
+	return c.Version(ctx, n)
+}
+
+// changesOf is what a version changed, with passwords hidden.
+func changesOf(ctx context.Context, c *api.Client, n int64) ([]config.Change, error) {
+	var decoded [2]*config.Decoded
+	for i, v := range []int64{n - 1, n} {
+		if v == 0 {
+			continue
+		}
+		text, err := c.Version(ctx, v)
+		if err != nil {
+			return nil, err
+		}
+		decoded[i], _ = config.Decode(text.Set(), config.Options{NoLints: true}) // it was in force, so it is valid
+	}
+	return config.Diff(decoded[0], decoded[1]), nil
+}

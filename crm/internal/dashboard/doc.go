@@ -1,0 +1,17 @@
+// Package dashboard serves the web pages of a cluster.
+//
+// The server renders every page, so all of them work without a script. The script in assets
+// only keeps them current, and goes on with another node when this one is lost.
+//
+//	browser ──▶ sign-in ──▶ Dashboard ──▶ api.Client, as the viewer ──▶ api.Server
+//	                            │
+//	                            └─ overview: one frame for all viewers, sent as differences
+//
+// Promises:
+//
+//   - Whatever a page reads or changes beyond the overview goes through the API with the
+//     viewer's rights. The overview needs the role "look".
+//   - A GET changes nothing. An action is carried out only if its plan is still the one that
+//     was shown.
+//   - All markup comes from html/template, and the pages allow no inline script.
+package dashboard

@@ -1,0 +1,77 @@
+package dashboard
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+)
+
+// summary is a cluster in a few words: the head of the overview, and the card on the page of
+// several clusters.
+type summary struct {
+	Cluster  string   `json:"cluster"`
+	ID       string   `json:"id"`
+	Node     string   `json:"node"` // that answers
+	Quorum   bool     `json:"quorum"`
+	Tone     tone     `json:"tone"`
+	Word     string   `json:"word"`
+	Headline string   `json:"headline"`
+	Counts   string   `json:"counts"`
+	Notices  []string `json:"notices,omitempty"` // the first ones
+	Unlisted int      `json:"-"`                 // notices beyond maxNotices
+}
+
+func summarize(st *api.Status, nodes []nodeCard, rows []resourceRow, notices []notice) summary {
+	s := summary{Cluster: st.Cluster.Name, ID: st.Cluster.ID, Node: st.Node, Quorum: st.Cluster.Quorum, Unlisted: max(0, len(notices)-maxNotices)}
+	var down, changing []string
+	primitives, running := 0, 0
+	for _, r := range rows {
+		if r.primitive == "" {
+			continue
+		}
+		primitives++
+		switch {
+		case r.down:
+			down = append(down, r.top)
+		case r.Tone == busy:
+			changing = append(changing, r.top)
+		case r.Tone != idle:
+			running++
+		}
+	}
+	online := 0
+	for i, n := range st.Nodes {
+		if n.Online && !nodes[i].Unknown {
+			online++
+		}
+	}
+	s.Counts = fmt.Sprintf("%d of %s online · %d of %s running", online, plural(len(st.Nodes), "node"), running, plural(primitives, "resource"))
+	for _, n := range notices[:min(3, len(notices))] {
+		s.Notices = append(s.Notices, sentence(n.Text))
+	}
+	s.judge(slices.Compact(down), slices.Compact(changing), notices)
+	return s
+}
+
+func (s *summary) judge(down, changing []string, notices []notice) {
+	s.Tone, s.Word = bad, "Critical"
+	switch {
+	case !s.Quorum:
+		s.Headline = "No quorum on " + s.Node + ": nothing is started or recovered"
+	case len(down) == 1:
+		s.Headline = down[0] + " is down"
+	case len(down) > 1:
+		s.Headline = few(down, 3) + " are down"
+	case len(notices) > 0 && notices[0].Tone == bad:
+		clause, _, _ := strings.Cut(notices[0].Text, ": ")
+		s.Headline = sentence(clause)
+	case len(changing) > 0:
+		s.Tone, s.Word, s.Headline = busy, "Working", "Working on "+few(changing, 3)
+	case len(notices) > 0:
+		s.Tone, s.Word, s.Headline = warning, "Warning", "No service is down · "+plural(len(notices), "warning")
+	default:
+		s.Tone, s.Word, s.Headline = good, "OK", "All is well"
+	}
+}
