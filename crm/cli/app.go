@@ -74,6 +74,7 @@ type App struct {
 
 	// Socket is the daemon's control socket.
 	Socket string
+	remote remote // if set, it replaces Socket
 
 	// Draft is the working copy that configure commands edit inside of the shell;
 	// nil: they commit.
@@ -90,11 +91,12 @@ type App struct {
 	preferred map[string]string // see "crm options"; shared in the same way
 	waitGiven bool              // -w or --no-wait was typed, for this command or its shell
 
-	inShell bool // commands are lines of the shell or of a batch
-	inBatch bool // they are lines of a file: the user is not asked about the file itself
-	client  *api.Client
-	reader  *bufio.Reader
-	ballast []byte // see largeHeap
+	inShell  bool // commands are lines of the shell or of a batch
+	inBatch  bool // they are lines of a file: the user is not asked about the file itself
+	client   *api.Client
+	clientOf remote // what client was made for: a line of the shell may name another cluster
+	reader   *bufio.Reader
+	ballast  []byte // see largeHeap
 }
 
 // waitTime is a duration that also takes a plain number of seconds.
@@ -136,6 +138,7 @@ func NewApp(in io.Reader, out, errs io.Writer) *App {
 		ErrColor:    colors && isTerminal(errs),
 		Output:      Text,
 		Socket:      defaultSocket(),
+		remote:      remoteFromEnvironment(),
 	}
 	a.Ask, a.inUse = a.askLine, new(os.Getenv("CIB_shadow"))
 	return a
@@ -161,8 +164,8 @@ func isTerminal(stream any) bool {
 
 // API is the client for the daemon.
 func (a *App) API() *api.Client {
-	if a.client == nil {
-		a.client = api.NewClient(a.Socket)
+	if a.client == nil || a.clientOf != a.remote {
+		a.client, a.clientOf = a.newClient(), a.remote
 	}
 	a.client.OnAnswer(a.readable)
 	a.client.Hurry(a.NoWait)

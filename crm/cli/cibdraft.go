@@ -67,6 +67,9 @@ func (a *App) execute(ctx context.Context, root *cobra.Command, args []string) e
 		if err := refuseOtherCIB(cmd); err != nil {
 			return err
 		}
+		if err := a.refuseLocalCommand(cmd); err != nil {
+			return err
+		}
 		return a.enterDraft(cmd)
 	}
 	hadCopy := a.Draft != nil

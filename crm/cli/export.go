@@ -53,7 +53,7 @@ there.`,
 
 // addPresent adds the nodes that need no description, their states, and what runs where.
 func (a *App) addPresent(ctx context.Context, doc *cib.Document) error {
-	client := api.NewClient(a.Socket) // one that leaves texts as they are
+	client := a.newClient()
 	defer client.Close()
 	st, err := client.State(ctx)
 	if err != nil {

@@ -18,7 +18,7 @@ func (a *App) tellFencing(ctx context.Context, node string) (end func()) {
 	if a.NoWait || a.Output != Text {
 		return func() {}
 	}
-	client := api.NewClient(a.Socket) // of its own: the one of the command is busy
+	client := a.newClient() // of its own: the one of the command is busy
 	ctx, cancel := context.WithCancel(ctx)
 	over := make(chan struct{})
 	go func() {

@@ -70,6 +70,7 @@ func commands() []command {
 		{"cluster", newCluster},
 		{"completion", newCompletion},
 		{"configure", newConfigure},
+		{"dashboard", newDashboard},
 		{"demo", newDemo},
 		{"demo-web", func(*App) *cobra.Command { return newDemoWeb() }},
 		{"doctor", newDoctor},
@@ -158,9 +159,12 @@ func (a *App) globalFlags(root *cobra.Command) {
 	f.Lookup("wait").NoOptDefVal = "forever"
 	f.BoolVar(&a.NoWait, "no-wait", a.NoWait, "return as soon as a change is accepted")
 	f.StringVar(&a.Socket, "socket", a.Socket, "the daemon's control socket (HOLDFAST_SOCKET)")
+	f.StringVar(&a.remote.servers, "server", a.remote.servers, "nodes to ask over the network: ADDRESS[,ADDRESS…] (HOLDFAST_SERVER)")
+	f.StringVar(&a.remote.certificate, "certificate", a.remote.certificate, "ask over the network, with this file of 'crm access issue' (HOLDFAST_CERTIFICATE)")
 	noColor := f.Bool("no-color", false, "no colours")
 	root.PersistentPreRun = func(*cobra.Command, []string) {
 		a.useWaitPreference(root)
+		a.preferSocket(root)
 		if *noColor {
 			a.Color, a.ErrColor = false, false
 		}

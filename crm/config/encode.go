@@ -166,6 +166,12 @@ func (w *writer) cluster(c Cluster) {
 	if c.HealthPort != 0 {
 		w.raw("health-port", strconv.Itoa(c.HealthPort))
 	}
+	if c.NoRemoteAccess {
+		w.raw("remote-access", "false")
+	}
+	if len(c.RemoteNames) > 0 {
+		w.raw("remote-names", textList(c.RemoteNames))
+	}
 	for _, n := range c.Networks {
 		w.open("network", n.Name)
 		w.raw("port", strconv.Itoa(n.Port))

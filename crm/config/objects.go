@@ -142,6 +142,12 @@ func (l *listing) cluster() {
 	if c.HealthPort != 0 {
 		o.arg("health-port", strconv.Itoa(c.HealthPort))
 	}
+	if c.NoRemoteAccess {
+		o.arg("remote-access", "false")
+	}
+	if len(c.RemoteNames) > 0 {
+		o.arg("remote-names", strings.Join(c.RemoteNames, ", "))
+	}
 	if c.Watchdog != nil {
 		o.arg("watchdog", c.Watchdog.Device+", "+c.Watchdog.Timeout.String())
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/internal/history"
+	"github.com/holdfast-ha/holdfast/crm/internal/signin"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/reservation"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
 	fenceexec "github.com/holdfast-ha/holdfast/fencing/executor"
@@ -35,6 +36,7 @@ type Daemon struct {
 	net     *wire.Net
 	remote  net.Listener // for the API's callers on other nodes
 	member  *membership.Member
+	door    *signin.Door // nil on a node without the authority's key
 
 	agents         *agentSet
 	exec           *executor.Executor
@@ -283,13 +285,14 @@ func (d *Daemon) runExecutor(ctx context.Context) {
 	}
 }
 
-// serve opens the control socket and the API for other nodes.
+// serve opens the control socket, the API for other nodes, and HTTPS for people.
 func (d *Daemon) serve(ctx context.Context) (stop func(), err error) {
 	local, err := api.ListenLocal(d.cfg.SocketPath())
 	if err != nil {
 		return nil, err
 	}
 	server := api.NewServer(d, d.log.Named("api"))
+	closePages := d.servePeople(ctx, server)
 	for _, l := range []net.Listener{local, d.remote} {
 		d.work.Go(func() {
 			if err := server.Serve(l); err != nil && ctx.Err() == nil {
@@ -300,6 +303,7 @@ func (d *Daemon) serve(ctx context.Context) (stop func(), err error) {
 	return func() {
 		wait, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
+		closePages()
 		_ = server.Shutdown(wait) // requests that are still running are dropped
 	}, nil
 }

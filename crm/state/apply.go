@@ -143,6 +143,12 @@ func (t *transition) run() *Refusal {
 		return t.setCluster(c.SetCluster)
 	case c.SetDraft != nil:
 		return t.setDraft(c.SetDraft)
+	case c.AddCertificate != nil:
+		return t.addCertificate(*c.AddCertificate)
+	case c.RevokeCertificates != nil:
+		return t.revokeCertificates(c.RevokeCertificates)
+	case c.EndSessions != nil:
+		return t.endSessions(c.EndSessions)
 	case c.SetAttribute != nil:
 		return t.setAttribute(c.SetAttribute)
 	case c.SetResource != nil:

@@ -14,6 +14,7 @@ func (s *State) Saved() *State {
 	out := New()
 	out.Index, out.Term, out.Clock = s.Index, s.Term, s.Clock
 	out.Config, out.Attributes, out.Audit = s.Config, s.Attributes, s.Audit
+	out.Certificates = s.Certificates
 	out.Config.Policy, out.Config.Cluster = &policy.Config{}, Cluster{}
 	out.Settings = Settings{Cluster: s.Settings.Cluster, Nodes: s.Settings.Nodes, Resources: s.Settings.Resources, Rules: s.Settings.Rules, Servers: s.Settings.Servers}
 	for name, n := range s.Nodes {
@@ -29,12 +30,14 @@ type RestoreBackup struct {
 	Attributes map[string]string            `json:"attributes,omitempty"` // of the whole cluster
 	Lasting    map[string]map[string]string `json:"lasting,omitempty"`    // of nodes
 	Source     string                       `json:"source"`               // which backup, in words
+
+	Certificates map[string]Certificate `json:"certificates,omitempty"`
 }
 
 // NewRestoreBackup is the command that restores s, with its configuration as it was decoded
 // now.
 func NewRestoreBackup(s *State, config SetConfig, source string) *RestoreBackup {
-	r := &RestoreBackup{Config: config, Settings: s.Settings, Attributes: s.Attributes, Lasting: map[string]map[string]string{}, Source: source}
+	r := &RestoreBackup{Config: config, Settings: s.Settings, Attributes: s.Attributes, Lasting: map[string]map[string]string{}, Source: source, Certificates: s.Certificates}
 	for name, n := range s.Nodes {
 		if len(n.Lasting) > 0 {
 			r.Lasting[name] = n.Lasting
@@ -67,6 +70,7 @@ func (t *transition) restore(r *RestoreBackup) *Refusal {
 			t.node(name).Lasting = maps.Clone(r.Lasting[name])
 		}
 	}
+	t.restoreCertificates(r.Certificates)
 	t.touch("nodes")
 	t.audit("restored %s", r.Source)
 	return nil

@@ -54,6 +54,10 @@ type Command struct {
 
 	SetDraft *SetDraft `json:"set-draft,omitempty"`
 
+	AddCertificate     *Certificate        `json:"add-certificate,omitempty"`
+	RevokeCertificates *RevokeCertificates `json:"revoke-certificates,omitempty"`
+	EndSessions        *EndSessions        `json:"end-sessions,omitempty"`
+
 	ForgetFencings *ForgetFencings `json:"forget-fencings,omitempty"`
 
 	Recovered     *Recovered     `json:"recovered,omitempty"`

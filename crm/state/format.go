@@ -40,6 +40,8 @@ func (c *Command) formatWithoutConfig() uint64 {
 		c.Left != nil && c.Left.Recalls,
 		c.Forget != nil && c.Forget.Idle,
 		c.SetDraft != nil,
+		c.AddCertificate != nil, c.RevokeCertificates != nil, c.EndSessions != nil,
+		c.RestoreBackup != nil && len(c.RestoreBackup.Certificates) > 0,
 		c.Begin != nil && slices.ContainsFunc(c.Begin.Ops, func(op Operation) bool { return op.Remember }),
 		c.Result != nil && (c.Result.Void || c.Result.Alone || c.Result.Record.NeverRan || c.Result.Record.DigestsOf != ""),
 		c.FenceBegin != nil && (len(c.FenceBegin.Causes) > 0 || c.FenceBegin.Left || c.FenceBegin.Fell),
@@ -68,7 +70,7 @@ func (c *SetConfig) format() uint64 {
 	switch {
 	case c == nil:
 		return 1
-	case c.needsFormat8(), c.Cluster.HealthPort != 0, c.usesFormat8Agent():
+	case c.needsFormat8(), c.Cluster.HealthPort != 0, c.Cluster.NoRemoteAccess, len(c.Cluster.RemoteNames) > 0, c.usesFormat8Agent():
 		return 8
 	case len(c.Cluster.Priorities) > 0:
 		return 7

@@ -39,6 +39,11 @@ type State struct {
 	// Drafts are configurations in preparation, by name.
 	Drafts map[string]Draft `json:"drafts,omitempty"`
 
+	// Certificates are the client certificates of people, by the hash of their key.
+	Certificates map[string]Certificate `json:"certificates,omitempty"`
+	// SignOuts are the sessions that were ended before their time, oldest first.
+	SignOuts []SignOut `json:"sign-outs,omitempty"`
+
 	// Needs is the utilization of resources as agents have measured it, by resource.
 	Needs map[string]map[string]string `json:"needs,omitempty"`
 
@@ -105,6 +110,11 @@ type Cluster struct {
 	KeepVotes bool `json:"keep-votes,omitempty"`
 	// HealthPort is where each node answers load balancers; 0 is nowhere.
 	HealthPort int `json:"health-port,omitempty"`
+	// NoRemoteAccess says that nodes serve no HTTPS for people.
+	NoRemoteAccess bool `json:"no-remote-access,omitempty"`
+	// RemoteNames are host names and addresses under which people reach the nodes, beside
+	// those of the links.
+	RemoteNames []string `json:"remote-names,omitempty"`
 	// Priorities are those of the networks, in their order; nil if no network is
 	// preferred.
 	Priorities []int `json:"network-priorities,omitempty"`

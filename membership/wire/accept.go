@@ -24,7 +24,7 @@ func (n *Net) acceptOn(link int, l net.Listener) {
 			return
 		}
 		if err != nil {
-			n.complaints.about(n.links[link].local.Addr(), "accept", "can not accept connections", "link", link, "why", err)
+			n.complaints.about(l.Addr().(*net.TCPAddr).AddrPort().Addr(), "accept", "can not accept connections", "link", link, "why", err)
 			if !rest(n.ctx, 100*time.Millisecond) { // out of file descriptors, most likely
 				return
 			}
@@ -37,39 +37,58 @@ func (n *Net) acceptOn(link int, l net.Listener) {
 // welcome accepts a connection that is not authenticated yet.
 func (n *Net) welcome(link int, conn net.Conn) {
 	source := sourceOf(conn)
-	if !n.gate.enter(source) {
+	leave := n.enterGate(source)
+	if leave == nil {
 		conn.Close()
 		n.complaints.about(source, "crowd", "refused a connection: too many handshakes at a time", "source", source)
 		return
 	}
 	c := n.track(conn)
-	if c == nil || !n.spawn(func(ctx context.Context) { n.greet(ctx, link, c) }) {
-		n.gate.leave(source)
+	if c == nil || !n.spawn(func(ctx context.Context) { n.greet(ctx, link, c, leave) }) {
+		leave()
 	}
 }
 
-// greet holds the handshake and passes the connection to the handler of its protocol.
-func (n *Net) greet(ctx context.Context, link int, c *trackedConn) {
-	source := sourceOf(c)
+// greet holds the handshake and passes the connection to the handler of its protocol. leave
+// gives the handshake's place back.
+func (n *Net) greet(ctx context.Context, link int, c *trackedConn, leave func()) {
 	var wanted string // server name that the caller asked for
+	visitors, visits := n.visitors.Load(), false
 	conn := tls.Server(c, &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 			wanted = hello.ServerName
+			if visits = visitors != nil && !isNode(hello); visits {
+				leave()
+				return n.admitVisitor(visitors, c, hello)
+			}
+			if link == noLink {
+				return nil, errors.New("this address is not one of the cluster's links")
+			}
 			return n.serverConfig(hello.SupportedProtos), nil
 		},
 	})
 	c.SetDeadline(time.Now().Add(greetingTimeout))
 	err := conn.HandshakeContext(ctx)
-	n.gate.leave(source)
+	answered := visitors != nil && answerPlainHTTP(err)
+	leave()
 	if err == nil {
 		c.SetDeadline(time.Time{})
-		err = n.dispatch(ctx, link, conn, c)
+		if visits {
+			err = visitors.Serve(conn)
+		} else {
+			err = n.dispatch(ctx, link, conn, c)
+		}
 	}
-	if err != nil {
-		c.Close()
-		n.logRefused(c, wanted, err)
+	if err == nil {
+		return
 	}
+	c.Close()
+	if answered || visits && !errors.Is(err, errTooManyVisitors) { // such as a browser that does not trust the authority yet
+		n.log.Debug("a visitor's handshake failed", "source", sourceOf(c), "why", err)
+		return
+	}
+	n.logRefused(c, wanted, err)
 }
 
 // serverConfig answers a caller that offers protocols.

@@ -11,7 +11,8 @@
 // [Listen] binds a TCP listener and a UDP socket to this node's own address on each link
 // and sends from them, so a packet of link 1 never travels on link 0. [Net.SetPeers] says
 // which peers may talk; it takes effect at once, also on open connections. Nothing is sent
-// to and accepted from anyone else.
+// to and accepted from anyone else, except that [Net.HandleVisitors] passes on callers that
+// are not nodes, within limits of their own.
 //
 // Messages are delivered at most once, in order while a stream lives, and
 // dropped when the peer is away or the queue overflows: raft sends again. The

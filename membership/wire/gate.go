@@ -23,9 +23,13 @@ type gate struct {
 
 // enter takes a place for a handshake; leave gives it back.
 func (g *gate) enter(source netip.Addr) bool {
+	return g.enterWithin(source, maxGreetings, maxGreetingsFrom)
+}
+
+func (g *gate) enterWithin(source netip.Addr, total, fromOne int) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.total >= maxGreetings || g.from[source] >= maxGreetingsFrom {
+	if g.total >= total || g.from[source] >= fromOne {
 		return false
 	}
 	if g.from == nil {

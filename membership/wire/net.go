@@ -48,6 +48,8 @@ type Net struct {
 
 	complaints complaints
 	gate       gate
+	lobby      gate        // handshakes that may be visitors', see enterGate
+	visiting   gate        // open connections of visitors
 	crowded    atomic.Bool // this is a large cluster: idle streams rest, datagrams leave together
 	strays     meter       // datagrams without a known sender, sends without a known peer
 
@@ -58,6 +60,7 @@ type Net struct {
 	identity atomic.Pointer[identity.Identity]
 	table    atomic.Pointer[table]
 	admit    atomic.Pointer[identity.AdmitFunc]
+	visitors atomic.Pointer[Visitors]
 
 	mu        sync.Mutex
 	closed    bool
@@ -249,6 +252,8 @@ type trackedConn struct {
 	net.Conn
 	n *Net
 
+	release func() // gives a visitor's place back; set during the handshake
+
 	// Guarded by n.mu.
 	known bool // whether peer is set: the handshake is over
 	peer  hash
@@ -273,6 +278,9 @@ func (t *trackedConn) Close() error {
 	t.n.mu.Lock()
 	delete(t.n.conns, t)
 	t.n.mu.Unlock()
+	if t.release != nil {
+		t.release()
+	}
 	return t.Conn.Close()
 }
 

@@ -1,0 +1,216 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"crypto/ecdsa"
+	"crypto/ed25519"
+	"crypto/elliptic"
+	"crypto/rsa"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/hex"
+	"encoding/pem"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership/identity"
+)
+
+// Lifetimes of client certificates.
+const (
+	DefaultCertificate = 90 * 24 * time.Hour
+	maxCertificate     = 3650 * 24 * time.Hour
+)
+
+// CertificateRequest asks for a client certificate.
+type CertificateRequest struct {
+	Name    string   `json:"name"`
+	Roles   []string `json:"roles"`         // built-in roles and acl_role blocks
+	For     int64    `json:"for,omitempty"` // seconds; 0: 90 days
+	Request string   `json:"request"`       // a PEM certificate request; only its key is used
+}
+
+// CertificateInfo is a client certificate as the cluster knows it.
+type CertificateInfo struct {
+	ID      string    `json:"id"`
+	Name    string    `json:"name"`
+	Roles   []string  `json:"roles"`
+	State   string    `json:"state"` // valid, expired or revoked
+	Expires time.Time `json:"expires"`
+	Author  string    `json:"author"`
+}
+
+// IssuedCertificate is a new client certificate.
+type IssuedCertificate struct {
+	CertificateInfo
+	Certificate string    `json:"certificate"` // PEM
+	Authority   Authority `json:"authority"`
+}
+
+// RevokeRequest names certificates.
+type RevokeRequest struct {
+	Certificate string `json:"certificate"` // an id, or a name for all of its certificates
+}
+
+// KeyHash is what the state knows a certificate by, for its SubjectPublicKeyInfo.
+func KeyHash(publicKeyInfo []byte) string {
+	sum := sha256.Sum256(publicKeyInfo)
+	return hex.EncodeToString(sum[:])
+}
+
+// IssueCertificate has a key signed and registered.
+func (c *Client) IssueCertificate(ctx context.Context, req CertificateRequest) (*IssuedCertificate, error) {
+	return call[IssuedCertificate](ctx, c, http.MethodPost, "access/certificates", req)
+}
+
+// Certificates lists the client certificates, by name and expiry.
+func (c *Client) Certificates(ctx context.Context) ([]CertificateInfo, error) {
+	list, err := call[[]CertificateInfo](ctx, c, http.MethodGet, "access/certificates", nil)
+	if err != nil {
+		return nil, err
+	}
+	return *list, nil
+}
+
+// Revoke revokes the certificate with an id, or all of a name.
+func (c *Client) Revoke(ctx context.Context, which string) (*Change, error) {
+	return call[Change](ctx, c, http.MethodPost, "access/revoke", RevokeRequest{Certificate: which})
+}
+
+func certificateInfo(c state.Certificate) CertificateInfo {
+	info := CertificateInfo{ID: c.ID(), Name: c.Name, Roles: c.Roles, State: "valid", Expires: time.UnixMilli(c.Expires).UTC(), Author: c.Author}
+	if c.Revoked != 0 {
+		info.State = "revoked"
+	} else if !time.Now().Before(info.Expires) {
+		info.State = "expired"
+	}
+	return info
+}
+
+// certificates includes what was just issued through another node, if there is a majority.
+func (s *Server) certificates(ctx context.Context) map[string]state.Certificate {
+	ctx, cancel := context.WithTimeout(ctx, draftSyncLimit)
+	defer cancel()
+	_ = s.backend.Sync(ctx)
+	return s.backend.State().Certificates
+}
+
+func (s *Server) getCertificates(r *http.Request) (any, error) {
+	out := []CertificateInfo{}
+	for _, c := range s.certificates(r.Context()) {
+		out = append(out, certificateInfo(c))
+	}
+	slices.SortFunc(out, func(a, b CertificateInfo) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), a.Expires.Compare(b.Expires), cmp.Compare(a.ID, b.ID))
+	})
+	return out, nil
+}
+
+func (s *Server) postCertificate(r *http.Request) (any, error) {
+	if credentialOf(r.Context()).Session != "" {
+		return nil, errNoMinting
+	}
+	var req CertificateRequest
+	if err := decode(r, &req); err != nil {
+		return nil, err
+	}
+	record, key, err := s.checkCertificateRequest(req)
+	if err != nil {
+		return nil, err
+	}
+	issuer, err := s.issuer()
+	if err != nil {
+		return nil, err
+	}
+	authority, err := issuer.Authority()
+	if err != nil {
+		return nil, err
+	}
+	signed, err := issuer.SignCertificate(record.Name, key, time.UnixMilli(record.Expires))
+	if err != nil {
+		return nil, err
+	}
+	record.Author = author(r.Context())
+	if _, err := s.propose(r.Context(), state.Command{By: record.Author, AddCertificate: &record}, "", "issued a certificate to "+record.Name); err != nil {
+		return nil, err
+	}
+	return &IssuedCertificate{
+		CertificateInfo: certificateInfo(record), Certificate: string(signed),
+		Authority: Authority{Certificate: string(authority), Origins: issuer.Origins()},
+	}, nil
+}
+
+func (s *Server) checkCertificateRequest(req CertificateRequest) (record state.Certificate, key any, err error) {
+	if err := identity.CheckName("name", req.Name); err != nil {
+		return record, nil, errorf(BadRequest, "%v", err)
+	}
+	if req.For < 0 || req.For > int64(maxCertificate/time.Second) {
+		return record, nil, errorf(BadRequest, "a certificate lasts at most ten years")
+	}
+	roles := slices.Compact(slices.Sorted(slices.Values(req.Roles)))
+	if len(roles) == 0 || len(roles) > 16 {
+		return record, nil, errorf(BadRequest, "a certificate needs 1 to 16 roles: look, operate, configure, all, or names of acl_role blocks")
+	}
+	for _, role := range roles {
+		if !s.RightsOf(Person{Roles: []string{role}}).Has(RoleLook) {
+			return record, nil, errorf(NoSuch, "there is no role %.80q that grants anything: use look, operate, configure, all, or the name of an acl_role block", role)
+		}
+	}
+	if key, err = requestedKey(req.Request); err != nil {
+		return record, nil, err
+	}
+	info, err := x509.MarshalPKIXPublicKey(key)
+	expires := time.Now().Add(cmp.Or(time.Duration(req.For)*time.Second, DefaultCertificate)).Truncate(time.Second)
+	return state.Certificate{Key: KeyHash(info), Name: req.Name, Roles: roles, Expires: expires.UnixMilli()}, key, err
+}
+
+// requestedKey returns the key of a certificate request, if TLS 1.3 can use it safely.
+func requestedKey(text string) (any, error) {
+	block, _ := pem.Decode([]byte(text))
+	if block == nil || !strings.HasSuffix(block.Type, "CERTIFICATE REQUEST") {
+		return nil, errorf(BadRequest, "expected a PEM block CERTIFICATE REQUEST, as 'openssl req -new' writes it")
+	}
+	request, err := x509.ParseCertificateRequest(block.Bytes)
+	if err == nil {
+		err = request.CheckSignature()
+	}
+	if err != nil {
+		return nil, errorf(BadRequest, "the certificate request is damaged: %v", err)
+	}
+	usable := false
+	switch key := request.PublicKey.(type) {
+	case *rsa.PublicKey:
+		usable = key.N.BitLen() >= 2048 && key.N.BitLen() <= 8192
+	case *ecdsa.PublicKey:
+		usable = key.Curve != elliptic.P224()
+	case ed25519.PublicKey:
+		usable = true
+	}
+	if !usable {
+		return nil, errorf(BadRequest, "the request's key can not be used: take ECDSA P-256, P-384 or P-521, Ed25519, or RSA of 2048 to 8192 bits")
+	}
+	return request.PublicKey, nil
+}
+
+func (s *Server) postRevoke(r *http.Request) (any, error) {
+	var req RevokeRequest
+	if err := decode(r, &req); err != nil {
+		return nil, err
+	}
+	all := s.certificates(r.Context())
+	var keys, named []string
+	for _, key := range sortedKeys(all) {
+		if c := all[key]; c.Name == req.Certificate || c.ID() == req.Certificate {
+			keys, named = append(keys, key), append(named, c.ID()+" of "+c.Name)
+		}
+	}
+	if len(keys) == 0 {
+		return nil, errorf(NoSuch, "no certificate has the name or id %.80q: see 'crm access certificates'", req.Certificate)
+	}
+	cmd := state.Command{By: author(r.Context()), RevokeCertificates: &state.RevokeCertificates{Keys: keys}}
+	return s.propose(r.Context(), cmd, "", "revoked "+strings.Join(named, ", "))
+}

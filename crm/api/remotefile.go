@@ -1,0 +1,117 @@
+package api
+
+import (
+	"bytes"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"strconv"
+	"strings"
+)
+
+// serversLine begins the line of a certificate file that lists the nodes. PEM readers skip it.
+const serversLine = "holdfast-servers:"
+
+// defaultPort is the cluster's, where an address names none.
+const defaultPort = "7413"
+
+// Remote is what a client needs to reach a cluster over the network.
+type Remote struct {
+	Servers     []string // HOST:PORT, in the order in which they are tried
+	Certificate tls.Certificate
+	Authority   *x509.Certificate
+}
+
+// File is the text of a certificate file: the nodes, the certificate, the authority, and key,
+// which is PEM and may be empty. curl takes it for both --cert and --cacert.
+func (c *IssuedCertificate) File(key []byte) []byte {
+	var servers []string
+	for _, origin := range c.Authority.Origins {
+		servers = append(servers, strings.TrimPrefix(origin, "https://"))
+	}
+	return fmt.Appendf(nil, "%s %s\n%s%s%s", serversLine, strings.Join(servers, ","), c.Certificate, c.Authority.Certificate, key)
+}
+
+// CleanPEM undoes what editors and mail do to PEM text: a byte-order mark, other line ends,
+// indentation, empty lines, and files joined without a line end.
+func CleanPEM(text []byte) []byte {
+	text = bytes.ReplaceAll(text, []byte("\ufeff"), nil)
+	text = bytes.ReplaceAll(text, []byte("-----BEGIN "), []byte("\n-----BEGIN "))
+	var out []byte
+	for line := range bytes.FieldsFuncSeq(text, func(r rune) bool { return r == '\n' || r == '\r' }) {
+		if line = bytes.TrimSpace(line); len(line) > 0 {
+			out = append(append(out, line...), '\n')
+		}
+	}
+	return out
+}
+
+// ParseRemote reads a certificate file, whose parts may come in any order.
+func ParseRemote(text []byte) (*Remote, error) {
+	text = CleanPEM(text)
+	r := &Remote{}
+	var own, key []byte
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		switch {
+		case block.Type == "ENCRYPTED PRIVATE KEY" || block.Headers["DEK-Info"] != "":
+			return nil, errors.New("its key is encrypted: decrypt it with 'openssl pkey'")
+		case strings.HasSuffix(block.Type, "PRIVATE KEY"):
+			key = pem.EncodeToMemory(block)
+		case block.Type == "CERTIFICATE":
+			cert, err := x509.ParseCertificate(block.Bytes)
+			if err != nil {
+				return nil, fmt.Errorf("a certificate in it is damaged: %w", err)
+			}
+			if cert.IsCA {
+				r.Authority = cert
+			} else {
+				own = pem.EncodeToMemory(block)
+			}
+		}
+	}
+	var err error
+	switch {
+	case own == nil:
+		return nil, errors.New("it holds no client certificate in PEM; 'crm access issue' makes such a file")
+	case key == nil:
+		return nil, errors.New("it holds no private key: append the key that the certificate was requested with")
+	case r.Authority == nil:
+		return nil, errors.New("it lacks the cluster's authority: append what 'crm access ca' prints")
+	}
+	if r.Certificate, err = tls.X509KeyPair(own, key); err != nil {
+		return nil, err
+	}
+	r.Servers, err = serversIn(string(text))
+	return r, err
+}
+
+func serversIn(text string) ([]string, error) {
+	for line := range strings.Lines(text) {
+		if list, ok := strings.CutPrefix(strings.ToLower(line), serversLine); ok {
+			return ParseServers(list)
+		}
+	}
+	return nil, nil
+}
+
+// ParseServers reads a list such as "n1,10.0.0.12:7413,https://[fd00::3]/".
+func ParseServers(list string) ([]string, error) {
+	var out []string
+	for _, word := range strings.Fields(strings.ReplaceAll(list, ",", " ")) {
+		address := strings.TrimSuffix(strings.TrimPrefix(word, "https://"), "/")
+		host, port, err := net.SplitHostPort(address)
+		if err != nil {
+			host, port = strings.Trim(address, "[]"), defaultPort
+		}
+		_, notIP := netip.ParseAddr(host)
+		if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 || host == "" || notIP != nil && strings.ContainsAny(host, ":/@?#") {
+			return nil, fmt.Errorf("%.80q is no address of a node: write HOST or HOST:PORT", word)
+		}
+		out = append(out, net.JoinHostPort(host, port))
+	}
+	return out, nil
+}

@@ -1,0 +1,195 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/signin"
+)
+
+// sessionFlags say what a new session is worth.
+type sessionFlags struct {
+	lasts    time.Duration
+	role, as string
+}
+
+func (s *sessionFlags) add(cmd *cobra.Command) {
+	s.lasts = api.DefaultSession
+	cmd.Flags().Var(lasting{&s.lasts}, "for", "how long the session lasts, at most 30d")
+	cmd.Flags().StringVar(&s.role, "role", "", "grant at most this role: look, operate or configure")
+	cmd.Flags().StringVar(&s.as, "as", "", "the name of the person it is for, in the audit (needs the role all)")
+	_ = cmd.RegisterFlagCompletionFunc("role", completeRoles) // the flag exists
+}
+
+func completeRoles(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
+	return []string{"look", "operate", "configure", "all"}, cobra.ShellCompDirectiveNoFileComp
+}
+
+// wholeSeconds refuses a --for that the API would take for its default.
+func wholeSeconds(d time.Duration) (int64, error) {
+	if d < time.Second {
+		return 0, exitf(ExitUsage, "--for must be at least a second")
+	}
+	return int64(d / time.Second), nil
+}
+
+func (a *App) signIn(ctx context.Context, s *sessionFlags, bearer bool) (*api.SignIn, error) {
+	seconds, err := wholeSeconds(s.lasts)
+	if err != nil {
+		return nil, err
+	}
+	return a.API().SignIn(ctx, api.LinkRequest{For: seconds, Role: api.Role(s.role), As: s.as, Bearer: bearer})
+}
+
+// newDashboard is "crm dashboard".
+func newDashboard(app *App) *cobra.Command {
+	var session sessionFlags
+	var listen string
+	cmd := &cobra.Command{
+		Use:   "dashboard",
+		Short: "Print a link that signs a browser in to the dashboard",
+		Long: `Print a link to the dashboard, which every node serves at the cluster's port. Whoever
+opens it within ten minutes has your rights until the session ends, or less with --role.
+It works without quorum. The browser warns until it trusts what 'crm access ca' prints.
+
+With --listen this program serves the pages on a loopback address until it is ended. It
+uses the control socket or --certificate, and the browser needs to trust nothing.`,
+		Example: "  crm dashboard\n  crm dashboard --role look --as night-shift --for 7d\n  crm --certificate alice.pem dashboard --listen 127.0.0.1:8413",
+		Args:    noArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if listen != "" {
+				return app.serveDashboard(cmd.Context(), listen, &session)
+			}
+			in, err := app.signIn(cmd.Context(), &session, false)
+			if err != nil {
+				return err
+			}
+			return app.printLink(in)
+		},
+	}
+	session.add(cmd)
+	cmd.Flags().StringVar(&listen, "listen", "", "serve the pages at this loopback ADDRESS:PORT")
+	return cmd
+}
+
+// printLink puts the link alone on the output, unbroken, so that it can be copied or piped.
+func (a *App) printLink(in *api.SignIn) error {
+	if a.Output == JSON {
+		return a.printJSON(in)
+	}
+	if len(in.Links) == 0 {
+		return exitf(ExitUnavailable, "no node has an address that a browser can use: set remote-names in the cluster block, or use --listen")
+	}
+	if err := a.printAsIs("%s\n", in.Links[0]); err != nil {
+		return err
+	}
+	a.note("\nOpen it by %s. It signs in %s with the role %s, until %s.", in.OpenUntil.Local().Format("15:04"), in.Name, in.Role, in.Expires.Local().Format("2006-01-02 15:04 MST"))
+	const shown = 6
+	var others []string
+	for _, link := range in.Links[1:min(len(in.Links), 1+shown)] {
+		host, _, _ := strings.Cut(strings.TrimPrefix(link, "https://"), "/")
+		others = append(others, host)
+	}
+	if more := len(in.Links) - 1 - shown; more > 0 {
+		others = append(others, fmt.Sprintf("and %d more (-o json)", more))
+	}
+	if len(others) > 0 {
+		a.note("It also works with these addresses: %s", strings.Join(others, ", "))
+	}
+	return nil
+}
+
+func (a *App) serveDashboard(ctx context.Context, address string, s *sessionFlags) error {
+	at, err := netip.ParseAddrPort(strings.Replace(address, "localhost:", "127.0.0.1:", 1))
+	switch {
+	case err != nil || !at.Addr().IsLoopback():
+		return exitf(ExitUsage, "--listen takes a loopback address such as 127.0.0.1:8413, since it serves without TLS; for other machines, use the link of 'crm dashboard'")
+	case s.role != "" || s.as != "":
+		return exitf(ExitUsage, "--listen serves the pages with your own name and rights: leave out --role and --as")
+	}
+	if _, err := wholeSeconds(s.lasts); err != nil {
+		return err
+	}
+	who, err := a.API().Whoami(ctx)
+	if err != nil {
+		return err
+	}
+	if !who.Has(api.RoleLook) {
+		return exitf(ExitNoPermission, "%s has no role in this cluster, so the pages would show nothing", who.Name)
+	}
+	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", at.String())
+	if err != nil {
+		return exitf(ExitUnavailable, "%w", err)
+	}
+	defer l.Close()
+	client := a.clientWith(pagePatience)
+	defer client.Close()
+	server := signin.NewLoopback(l, client.Transport(), s.lasts, func(w http.ResponseWriter, _ *http.Request, status int, text string) { http.Error(w, text, status) })
+	link, openUntil, expires := server.SignIn()
+	if err := a.printLink(&api.SignIn{Name: who.Name, Role: who.Role, Links: []string{link}, OpenUntil: openUntil, Expires: expires}); err != nil {
+		return err
+	}
+	a.note("The pages are served until then, or until you sign out or press Ctrl-C.")
+	return server.Run(ctx)
+}
+
+// newAccessToken is "crm access token".
+func newAccessToken(app *App) *cobra.Command {
+	var session sessionFlags
+	cmd := &cobra.Command{
+		Use:   "token",
+		Short: "Print a bearer token for the API",
+		Long: `Print a session's token, for tools that can not show a client certificate. They send it
+as "Authorization: Bearer TOKEN" to any node. It has your rights, or less with --role, and
+ends when this node is removed or gets new keys. 'crm access sign-out' ends it early.`,
+		Example: "  crm access token --role look --as grafana --for 30d",
+		Args:    noArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			in, err := app.signIn(cmd.Context(), &session, true)
+			switch {
+			case err != nil:
+				return err
+			case app.Output == JSON:
+				return app.printJSON(in)
+			}
+			return app.printAsIs("%s\n", in.Token)
+		},
+	}
+	session.add(cmd)
+	return cmd
+}
+
+// newAccessSignOut is "crm access sign-out".
+func newAccessSignOut(app *App) *cobra.Command {
+	var req api.SignOutRequest
+	cmd := &cobra.Command{
+		Use:   "sign-out [NAME]",
+		Short: "End sessions, links and tokens",
+		Long: `End your sessions, links and bearer tokens, or those of NAME: a local user, the name of a
+certificate, or what was given with --as. Open pages stop at once. Certificates stay
+valid; 'crm access revoke' ends them.`,
+		Example:           "  crm access sign-out\n  crm access sign-out night-shift\n  crm access sign-out --all",
+		Args:              takes(0, 1, "at most one name"),
+		ValidArgsFunction: app.completeCertificates,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				req.Name = args[0]
+			}
+			change, err := app.API().SignOut(cmd.Context(), req)
+			if err != nil {
+				return err
+			}
+			return app.show(change, func() string { return change.Text + "\n" })
+		},
+	}
+	cmd.Flags().BoolVar(&req.Everybody, "all", false, "those of everybody")
+	return cmd
+}

@@ -1,0 +1,141 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/netip"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/signin"
+	"github.com/holdfast-ha/holdfast/membership/wire"
+)
+
+// servePeople serves the pages on the control socket, and pages and API by HTTPS.
+func (d *Daemon) servePeople(ctx context.Context, server *api.Server) (closePages func()) {
+	pages := http.NotFoundHandler()
+	server.Pages(pages)
+	var err error
+	d.door, err = signin.New(signin.Config{
+		Identity: d.id, Cluster: doorCluster{d}, SiteDir: filepath.Join(d.cfg.StateDir, "https"), Log: d.log.Named("https"),
+		API: server.Handler(), Pages: pages, Problem: func(w http.ResponseWriter, _ *http.Request, status int, text string) { http.Error(w, text, status) },
+		Refused: func(who, request, why string) { d.log.Warn("refused", "who", who, "request", request, "why", why) },
+	})
+	if err != nil {
+		d.log.Warn("this node serves no HTTPS for people", "reason", err)
+		return func() {}
+	}
+	d.work.Go(func() { d.door.Run(ctx) })
+	d.work.Go(func() { d.runRemoteAccess(ctx) })
+	return func() {}
+}
+
+// Issuer makes links, tokens and client certificates for the API.
+func (d *Daemon) Issuer() (api.Issuer, error) {
+	if d.door == nil {
+		return nil, errors.New("this node serves no HTTPS for people; its log says why")
+	}
+	return d.door, nil
+}
+
+// doorCluster tells the door whose signatures count.
+type doorCluster struct{ *Daemon }
+
+// IsNode excludes witnesses, which may use no route themselves.
+func (c doorCluster) IsNode(certHash []byte) bool {
+	peer, ok := c.net.PeerByCert(certHash)
+	m := c.member.View().Named(peer.Name)
+	return ok && m.ID == peer.ID && !m.Witness
+}
+
+// runRemoteAccess follows remote-access and remote-names.
+func (d *Daemon) runRemoteAccess(ctx context.Context) {
+	visitors := &wire.Visitors{TLS: d.door.TLS, Serve: d.door.Serve}
+	further := furtherListeners{d: d, open: map[netip.AddrPort]io.Closer{}, failed: map[netip.AddrPort]time.Time{}}
+	defer further.set(nil)
+	defer d.net.HandleVisitors(nil)
+	// The member answers only after it has applied the log on its disk, with the revocations in it.
+	if _, err := d.member.Roster(ctx); err != nil {
+		return
+	}
+	for {
+		changed := d.machine.changes.wait()
+		if cluster := d.machine.State().Config.Cluster; cluster.NoRemoteAccess {
+			d.net.HandleVisitors(nil)
+			further.set(nil)
+		} else {
+			d.net.HandleVisitors(visitors)
+			further.set(d.furtherAddresses(cluster.RemoteNames))
+		}
+		var again <-chan time.Time
+		if len(further.failed) > 0 {
+			again = time.After(listenAgain)
+		}
+		select {
+		case <-changed:
+		case <-again:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// furtherAddresses are the addresses among remote-names that are no member's link, with this node's port.
+func (d *Daemon) furtherAddresses(names []string) (out []netip.AddrPort) {
+	for _, name := range names {
+		if a, err := netip.ParseAddr(name); err == nil {
+			out = append(out, netip.AddrPortFrom(a, netip.MustParseAddrPort(d.net.Addresses()[0]).Port()))
+		}
+	}
+	return slices.DeleteFunc(out, func(a netip.AddrPort) bool {
+		for _, m := range d.member.View().Members {
+			if slices.Contains(m.Addresses, a.String()) {
+				return true
+			}
+		}
+		return false
+	})
+}
+
+// listenAgain is the pause after a port was in use.
+const listenAgain = 5 * time.Second
+
+// furtherListeners are those at the addresses of remote-names.
+type furtherListeners struct {
+	d      *Daemon
+	open   map[netip.AddrPort]io.Closer
+	failed map[netip.AddrPort]time.Time
+}
+
+func (f furtherListeners) set(want []netip.AddrPort) {
+	for a, l := range f.open {
+		if !slices.Contains(want, a) {
+			_ = l.Close() // the Net may have closed it
+			delete(f.open, a)
+		}
+	}
+	for a := range f.failed {
+		if !slices.Contains(want, a) {
+			delete(f.failed, a)
+		}
+	}
+	for _, a := range want {
+		at, failed := f.failed[a]
+		if f.open[a] != nil || failed && time.Since(at) < listenAgain {
+			continue
+		}
+		l, err := f.d.net.ListenForVisitors(a)
+		if err == nil {
+			f.open[a] = l
+			delete(f.failed, a)
+			continue
+		}
+		if f.failed[a] = time.Now(); !failed {
+			f.d.log.Error("an address of remote-names is not served", "error", err)
+		}
+	}
+}

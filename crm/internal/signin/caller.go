@@ -1,0 +1,160 @@
+package signin
+
+import (
+	"bytes"
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+)
+
+// catchUpLimit is how long a node tries to learn of a certificate that another one has just issued.
+const catchUpLimit = time.Second
+
+// caller is an authenticated person.
+type caller struct {
+	person     api.Person
+	credential api.Credential
+	token      *token // nil for a certificate
+}
+
+// refusal says why a credential does not count.
+type refusal struct {
+	who  string // whom the cluster gave it to; "" if the cluster did not
+	text string
+}
+
+func (r *refusal) Error() string { return r.text }
+
+func refusef(who, format string, args ...any) error {
+	return &refusal{who: who, text: fmt.Sprintf(format, args...)}
+}
+
+var errNoCredential = errors.New("sign in first: show a client certificate ('crm access issue') or a bearer token ('crm access token')")
+
+// authenticate looks at the bearer token alone if there is one: such a request may come from
+// any site, so what the browser adds by itself must not count. A cookie precedes a certificate,
+// because its owner has signed in on purpose.
+func (d *Door) authenticate(r *http.Request) (*caller, error) {
+	if text, ok := bearer(r); ok {
+		return d.bySession(text)
+	}
+	err := errNoCredential
+	if cookie, missing := r.Cookie(d.cookieName()); missing == nil {
+		var c *caller
+		if c, err = d.bySession(cookie.Value); err == nil {
+			return c, nil
+		}
+	}
+	if r.TLS != nil && len(r.TLS.PeerCertificates) > 0 {
+		return d.byCertificate(r.Context(), r.TLS.PeerCertificates[0])
+	}
+	return nil, err
+}
+
+func bearer(r *http.Request) (string, bool) {
+	scheme, text, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	return strings.TrimSpace(text), strings.EqualFold(scheme, "Bearer")
+}
+
+func (d *Door) bySession(text string) (*caller, error) {
+	t, err := parseToken(text, sessionToken)
+	if err != nil {
+		return nil, refusef("", "this session's token %v", err)
+	}
+	return &caller{person: t.person(), credential: t.credential(), token: t}, d.checkToken(t, "session")
+}
+
+// openLink exchanges a link for its session.
+func (d *Door) openLink(text string) (*token, error) {
+	t, err := parseToken(text, linkToken)
+	if err != nil {
+		return nil, refusef("", "this link %v: copy all of it, or get a new one with 'crm dashboard'", err)
+	}
+	if err := d.checkToken(t, "link"); err != nil {
+		return nil, err
+	}
+	if until := time.Unix(t.OpenUntil, 0); !time.Now().Before(until) {
+		return nil, refusef(t.Name, "this link expired at %s: get a new one with 'crm dashboard'", when(until))
+	}
+	return d.countersign(t)
+}
+
+// checkToken says why a token does not count now. what is "link" or "session".
+func (d *Door) checkToken(t *token, what string) error {
+	const again = "get a new link with 'crm dashboard'"
+	if t.Cluster != d.cluster {
+		return refusef("", "this %s is for another cluster", what)
+	}
+	for _, signer := range t.signers {
+		if !bytes.Equal(signer, d.self) && !d.cfg.Cluster.IsNode(signer) {
+			return refusef("", "this %s was signed by no present node; that node may have been removed or have new keys: %s", what, again)
+		}
+	}
+	if expires := time.Unix(t.Expires, 0); !time.Now().Before(expires) {
+		return refusef(t.Name, "this %s expired at %s: %s", what, when(expires), again)
+	}
+	if d.cfg.Cluster.State().SignedOut(t.Who, t.Session, t.Term, t.Index) || d.signOuts.has(t.Session) {
+		return refusef(t.Name, "this %s was ended by a sign-out: %s", what, again)
+	}
+	if t.Certificate != "" {
+		return d.checkCertificate(t.Certificate)
+	}
+	return nil
+}
+
+// byCertificate goes by the key, whose possession the handshake has proved.
+func (d *Door) byCertificate(ctx context.Context, cert *x509.Certificate) (*caller, error) {
+	key := api.KeyHash(cert.RawSubjectPublicKeyInfo)
+	if _, known := d.cfg.Cluster.State().Certificates[key]; !known {
+		name := cert.Subject.CommonName
+		if !d.authority.signed(cert) {
+			return nil, refusef("", "the certificate of %.64q was not issued by cluster %s", name, d.cfg.Identity.ClusterName())
+		}
+		if !time.Now().Before(cert.NotAfter) { // its record may be gone by now
+			return nil, refusef("", "the certificate of %.64q expired at %s", name, when(cert.NotAfter))
+		}
+		ctx, cancel := context.WithTimeout(ctx, catchUpLimit)
+		defer cancel()
+		_ = d.cfg.Cluster.Sync(ctx) // without a quorum it stays unknown
+	}
+	if err := d.checkCertificate(key); err != nil {
+		return nil, err
+	}
+	c := d.cfg.Cluster.State().Certificates[key]
+	return &caller{
+		person:     api.Person{Name: c.Name + " (certificate)", Roles: c.Roles},
+		credential: api.Credential{Who: c.Name, Certificate: key, Expires: time.UnixMilli(c.Expires)},
+	}, nil
+}
+
+func (d *Door) checkCertificate(key string) error {
+	c, known := d.cfg.Cluster.State().Certificates[key]
+	switch who, expires := c.Name+" (certificate)", time.UnixMilli(c.Expires); {
+	case !known:
+		return refusef("", "the certificate %.12s is not among those that this node knows: see 'crm access certificates'", key)
+	case c.Revoked != 0:
+		return refusef(who, "the certificate %s of %s was revoked at %s", c.ID(), c.Name, when(time.UnixMilli(c.Revoked)))
+	case !time.Now().Before(expires):
+		return refusef(who, "the certificate %s of %s expired at %s: get a new one with 'crm access issue'", c.ID(), c.Name, when(expires))
+	}
+	return nil
+}
+
+// stillCounts checks a caller's credential again.
+func (d *Door) stillCounts(c *caller) bool {
+	if d.cfg.Cluster.State().Config.Cluster.NoRemoteAccess {
+		return false
+	}
+	if c.token != nil {
+		return d.checkToken(c.token, "session") == nil
+	}
+	return d.checkCertificate(c.credential.Certificate) == nil
+}
+
+func when(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }

@@ -1,0 +1,143 @@
+package signin
+
+import (
+	"cmp"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+)
+
+// A node's certificates are made on demand, and kept in memory alone.
+const (
+	serverLifetime = 90 * 24 * time.Hour
+	serverRenewal  = 60 * 24 * time.Hour // rarely: a browser's exception ends with its certificate
+)
+
+// serverCertificates are those that this node has made, by host.
+type serverCertificates struct {
+	mu     sync.Mutex
+	byHost map[string]madeCertificate
+}
+
+type madeCertificate struct {
+	tls.Certificate
+	at time.Time
+}
+
+// TLS configures the handshake of a person's connection.
+//
+// A client certificate is requested, and judged with each request: a refusal in the handshake
+// could not say why. Naming the authority keeps browsers from offering other certificates.
+func (d *Door) TLS(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+	if d.cfg.Cluster.State().Config.Cluster.NoRemoteAccess {
+		return nil, errors.New("remote-access is off")
+	}
+	cert, err := d.serverCertificate(hello)
+	if err != nil {
+		return nil, err
+	}
+	issuers := x509.NewCertPool()
+	issuers.AddCert(d.authority.cert)
+	return &tls.Config{
+		MinVersion: tls.VersionTLS13, NextProtos: []string{"h2", "http/1.1"}, Certificates: []tls.Certificate{cert},
+		ClientAuth: tls.RequestClientCert, ClientCAs: issuers, SessionTicketsDisabled: true,
+	}, nil
+}
+
+// serverCertificate prefers the site's certificate where that covers what was dialled.
+// A name that is not the cluster's gets the certificate of the address.
+func (d *Door) serverCertificate(hello *tls.ClientHelloInfo) (tls.Certificate, error) {
+	name, address := strings.ToLower(hello.ServerName), hostOf(hello.Conn.LocalAddr().String())
+	if name == api.ServerName {
+		return d.ownCertificate(name)
+	}
+	host := cmp.Or(name, address)
+	if site := d.site.current(); site != nil && site.Leaf.VerifyHostname(host) == nil {
+		return *site, nil
+	}
+	if !slices.Contains(d.hosts(), host) {
+		host = address
+	}
+	return d.ownCertificate(host)
+}
+
+func (d *Door) ownCertificate(host string) (tls.Certificate, error) {
+	made, now := &d.made, time.Now().Round(0) // the wall clock, since it may be corrected
+	made.mu.Lock()
+	defer made.mu.Unlock()
+	if c, ok := made.byHost[host]; ok && now.After(c.at.Add(-backdate)) && now.Sub(c.at) < serverRenewal {
+		return c.Certificate, nil
+	}
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	der, err := d.authority.signServer(host, key.Public(), now.Add(serverLifetime))
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	made.byHost[host] = madeCertificate{tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, now}
+	return made.byHost[host].Certificate, nil
+}
+
+// hosts are the names and addresses that the authority vouches for: the members' addresses
+// and remote-names. A node's name is not among them, because a constraint covers all names
+// below it, and "dev" or "app" may be a node.
+func (d *Door) hosts() []string {
+	var out []string
+	for _, origin := range d.Origins() {
+		out = append(out, hostOf(strings.TrimPrefix(origin, "https://")))
+	}
+	return out
+}
+
+// Origins lists remote-names, then this node, then the others with those that are up first.
+func (d *Door) Origins() []string {
+	cluster := d.cfg.Cluster.Cluster()
+	var own, up, down []string
+	for _, m := range cluster.Members {
+		switch {
+		case m.Witness:
+		case m.Name == cluster.Self:
+			own = m.Addresses
+		case m.State == "up":
+			up = append(up, m.Addresses...)
+		default:
+			down = append(down, m.Addresses...)
+		}
+	}
+	var named, out []string
+	if len(own) > 0 {
+		_, port, _ := net.SplitHostPort(own[0])
+		for _, name := range d.cfg.Cluster.State().Config.Cluster.RemoteNames {
+			named = append(named, net.JoinHostPort(name, port))
+		}
+	}
+	for _, address := range slices.Concat(named, own, up, down) {
+		if origin := "https://" + address; !strings.Contains(address, "%") && !slices.Contains(out, origin) { // browsers take no zones
+			out = append(out, origin)
+		}
+	}
+	return out
+}
+
+func hostOf(address string) string {
+	if a, err := netip.ParseAddrPort(address); err == nil {
+		return a.Addr().Unmap().WithZone("").String()
+	}
+	if host, _, err := net.SplitHostPort(address); err == nil {
+		return host
+	}
+	return strings.Trim(address, "[]")
+}
