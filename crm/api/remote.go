@@ -70,8 +70,7 @@ type remoteTransport struct {
 //
 // Invariant: a change that may have reached a node is not sent again.
 func (t *remoteTransport) RoundTrip(req *http.Request) (*http.Response, error) {
-	path, isAPI := strings.CutPrefix(req.URL.RequestURI(), "/v1/")
-	changes := req.Method != http.MethodGet && req.Method != http.MethodHead && (!isAPI || !asksOnly(path))
+	changes := mayChange(req)
 	for try := 1; ; try++ {
 		var connected atomic.Bool
 		out := req.Clone(httptrace.WithClientTrace(req.Context(), &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }}))
@@ -81,8 +80,11 @@ func (t *remoteTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 		}
 		resp, err := t.Transport.RoundTrip(out)
 		switch {
-		case err == nil || req.Context().Err() != nil:
-			return resp, err
+		case err == nil:
+			resp.Body = remoteBody{resp.Body}
+			return resp, nil
+		case req.Context().Err() != nil:
+			return nil, err
 		case !connected.Load():
 			return errorResponse(req, errorf(NotConnected, "no node answers: %v", err)), nil
 		case changes:
@@ -92,6 +94,25 @@ func (t *remoteTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 		}
 		t.first.Add(1)
 	}
+}
+
+// mayChange errs on the safe side: only reads, dry runs, plans and validations change nothing.
+func mayChange(req *http.Request) bool {
+	path, isAPI := strings.CutPrefix(req.URL.Path, "/v1/")
+	return req.Method != http.MethodGet && req.Method != http.MethodHead && (!isAPI || !dryRun(req) && path != "plan" && path != "validate")
+}
+
+// remoteBody reports a lost node as the control socket reports a daemon that ended, so that
+// a watch begins again.
+type remoteBody struct{ io.ReadCloser }
+
+// Read implements io.Reader.
+func (b remoteBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if err != nil && err != io.EOF {
+		err = io.ErrUnexpectedEOF
+	}
+	return n, err
 }
 
 // errorResponse is an error as a daemon would send it, so that its kind reaches the caller.

@@ -46,6 +46,9 @@ func (a *App) nodeVerb(verb, short, long string, shows bool) *cobra.Command {
 // changeNodes carries a verb out on one node after the other: what the second leads to depends
 // on the first. All of them are tried before anything is done. As in crmsh, no node means this one.
 func (a *App) changeNodes(ctx context.Context, nodes []string, verb string, req api.NodeRequest, shows bool) error {
+	if len(nodes) == 0 && a.isRemote() {
+		return exitf(ExitUsage, "name the node: over the network there is no local one")
+	}
 	if len(nodes) == 0 {
 		c, err := a.API().Cluster(ctx)
 		if err != nil {

@@ -33,7 +33,7 @@ type collector struct {
 func (c *collector) collect(ctx context.Context, hidden []string) error {
 	reports, err := c.app.API().Reports(ctx, c.query)
 	switch {
-	case codeOf(err) == ExitNotConnected && len(c.query.Nodes) == 0:
+	case codeOf(err) == ExitNotConnected && len(c.query.Nodes) == 0 && !c.app.isRemote():
 		c.mask, c.missing = mask.New(hidden...), []string{"no daemon answers here, so the report has this machine's part only, masked by names alone"}
 		reports = []api.NodeReport{localReport(ctx, c.query)}
 	case err != nil:

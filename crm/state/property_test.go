@@ -24,7 +24,7 @@ func anyCommand(t *rapid.T, s *State) Command {
 		boot, incarnation = n.Boot, n.Incarnation
 	}
 	c := Command{At: s.Clock + int64(rapid.IntRange(0, 500).Draw(t, "later"))}
-	switch rapid.IntRange(0, 29).Draw(t, "what") {
+	switch rapid.IntRange(0, 30).Draw(t, "what") {
 	case 28:
 		c.Survived = &Survived{Node: node, Boot: boot}
 	case 26:
@@ -115,6 +115,15 @@ func anyCommand(t *rapid.T, s *State) Command {
 	case 29:
 		text := DraftText{Documents: []Document{{Name: "a.hcl", Text: "# " + node}}}
 		c.SetDraft = &SetDraft{Name: rsc, Seen: s.Drafts[rsc].Revision, Delete: rapid.Bool().Draw(t, "deleted"), DraftText: text}
+	case 30:
+		switch rapid.IntRange(0, 2).Draw(t, "credential") {
+		case 0:
+			c.AddCertificate = &Certificate{Key: rsc, Name: node, Roles: []string{"look"}, Expires: c.At + 1000}
+		case 1:
+			c.RevokeCertificates = &RevokeCertificates{Keys: []string{rsc}}
+		case 2:
+			c.EndSessions = &EndSessions{Who: node, Session: rapid.SampledFrom([]string{"", rsc}).Draw(t, "session")}
+		}
 	case 23:
 		c.Restart = &Restart{Resource: rsc}
 	case 20:
