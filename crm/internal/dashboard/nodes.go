@@ -115,7 +115,7 @@ func linkBadges(m api.Member, self string) []linkBadge {
 		b := linkBadge{badge: badge{good, "up"}, Number: strconv.Itoa(i), Address: address}
 		switch {
 		case m.Name == self:
-			b.badge = badge{idle, "own"}
+			b.badge = badge{idle, "local"}
 		case i >= len(m.Links) || m.State == "unknown" && m.LastHeard.IsZero():
 			b.badge = badge{idle, "not heard"}
 		case !m.Links[i].Up:

@@ -1,9 +1,8 @@
 package dashboard
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
@@ -21,65 +20,89 @@ type notice struct {
 	Tone     tone
 	Text     string
 	Detail   string
+	Advice   string
 	Since    time.Time
+	Past     bool // it happened at Since, and does not last
 	Node     string
 	Resource string
 	Remedies []button
 }
 
 // noticesOf lists first what users feel, services that are down, then the findings of the status.
+// A resource has one notice, however many findings are about it.
 func noticesOf(st *api.Status, nodes []nodeCard, rows []resourceRow, events []history.Event) []notice {
-	out := downNotices(st, rows, events)
+	failures := map[string][]api.Finding{}
+	for _, f := range st.Findings {
+		if name := state.BaseName(f.Resource); f.Kind == api.FindingFailure && name != "" {
+			failures[name] = append(failures[name], f)
+		}
+	}
+	var out []notice
+	down := map[string]bool{}
+	for _, row := range rows {
+		if row.down && (len(out) == 0 || out[len(out)-1].Resource != row.top) { // its first part that is down tells why
+			out = append(out, downNotice(st, row, failures[row.primitive], events))
+			delete(failures, row.primitive)
+		}
+		down[row.primitive] = row.down
+	}
 	for _, n := range nodes {
 		if n.Silent {
 			out = append(out, notice{Tone: bad, Text: "node " + n.Name + " is silent", Node: n.Name, Detail: st.Node + " does not hear its heartbeats. If no node does, it is fenced."})
 		}
 	}
 	for _, f := range st.Findings {
-		out = append(out, noticeOf(st, f))
+		switch name := state.BaseName(f.Resource); {
+		case f.Kind == api.FindingBlocked && down[name]:
+		case f.Kind != api.FindingFailure || name == "":
+			out = append(out, noticeOf(st, f))
+		case failures[name] != nil:
+			out = append(out, failureNotice(name, failures[name]))
+			delete(failures, name)
+		}
 	}
 	return out
 }
 
-// downNotices has one notice for each service that is down, about its first part that is.
-func downNotices(st *api.Status, rows []resourceRow, events []history.Event) []notice {
-	var out []notice
-	for _, row := range rows {
-		if !row.down || len(out) > 0 && out[len(out)-1].Resource == row.top {
-			continue
-		}
-		n := notice{Tone: bad, Text: row.top + " is down", Resource: row.top, Since: stoppedAt(row.primitive, events), Detail: whyDown(st, row)}
-		if row.Word == "Node lost" {
-			n.Since = lostAt(st, row)
-		}
-		n.Remedies = []button{{Label: "Why, and what to do", Link: link("resource", "name", row.ID)}}
-		out = append(out, n)
-	}
-	return out
-}
-
-func whyDown(st *api.Status, row resourceRow) string {
+func downNotice(st *api.Status, row resourceRow, failures []api.Finding, events []history.Event) notice {
+	n := notice{Tone: bad, Text: row.top + " is down", Resource: row.top, Since: stoppedAt(row.primitive, events)}
+	n.Remedies = []button{{Label: "Details", Title: "Why " + row.ID + " is down", Link: link("resource", "name", row.ID)}}
 	switch {
-	case row.Word == "Node lost":
-		return row.ID + " was on " + row.Places[0].Node + ", which does not answer. It starts elsewhere only once that node is certainly off."
+	case row.Word == nodeLost.Word:
+		n.Since, n.Detail = lostAt(st, row), row.ID+" was on "+row.Places[0].Node+", which does not answer. It starts elsewhere only once that node is certainly off."
+	case !st.Cluster.Quorum:
+		n.Detail = "Nothing starts without quorum."
+	case len(failures) > 0:
+		f := failureNotice(row.primitive, failures)
+		n.Detail, n.Advice, n.Remedies = f.Text+": "+f.Detail, "Mend the cause, then clean up to let it try again.", append(f.Remedies[:1], n.Remedies...)
+		if row.Note != "" && !strings.Contains(row.Note, "cleanup") { // something else keeps it from starting
+			n.Advice = row.Note
+		}
 	case row.Note != "":
-		return row.ID + ": " + row.Note
-	case row.Word == "Not promoted":
-		return "No instance of " + row.primitive + " is promoted."
+		n.Detail = row.Note
+	case row.Word == notPromoted.Word:
+		n.Detail = "No instance of " + row.primitive + " is promoted."
+	default:
+		n.Detail = row.ID + " can run on no node."
 	}
-	var last *api.Failure
-	for i, f := range st.Failures {
-		if state.BaseName(f.Resource) == row.primitive && (last == nil || f.At.After(last.At)) {
-			last = &st.Failures[i]
+	return n
+}
+
+// failureNotice tells all failures of a resource, in the words of the latest.
+func failureNotice(name string, failures []api.Finding) notice {
+	last := slices.MaxFunc(failures, func(a, b api.Finding) int { return a.Since.Compare(b.Since) })
+	n := notice{Tone: warning, Text: last.Text, Detail: last.Detail, Since: last.Since, Node: last.Node, Resource: name, Past: true}
+	var others []string
+	for _, f := range failures {
+		if f.Node != last.Node && !slices.Contains(others, f.Node) {
+			others = append(others, f.Node)
 		}
 	}
-	if last != nil {
-		return fmt.Sprintf("The %s of %s failed on %s: %s", last.Operation, row.primitive, last.Node, cmp.Or(last.Reason, last.Result))
+	if len(others) > 0 {
+		n.Text += " (also on " + few(others, 3) + ")"
 	}
-	if !st.Cluster.Quorum {
-		return "Nothing starts without quorum."
-	}
-	return row.ID + " can run on no node."
+	n.Remedies = []button{action{Do: "cleanup", Resource: name}.button(), {Label: "Details", Title: "About " + name, Link: link("resource", "name", name)}}
+	return n
 }
 
 // stoppedAt is the first failure or stop of a primitive after it last came up, zero if the
@@ -117,7 +140,7 @@ func noticeOf(st *api.Status, f api.Finding) notice {
 	}
 	switch {
 	case f.Kind == api.FindingFailure:
-		n.Remedies = []button{action{Do: "cleanup", Resource: n.Resource, Node: f.Node}.button()}
+		n.Remedies = []button{action{Do: "cleanup", Node: f.Node}.button()}
 	case f.Kind == api.FindingStandby:
 		n.Remedies = []button{action{Do: "node-online", Node: f.Node}.button()}
 	case f.Kind == api.FindingMaintenance && f.Node != "":
@@ -128,9 +151,9 @@ func noticeOf(st *api.Status, f api.Finding) notice {
 		n.Detail = whyOffline(st, f)
 	}
 	if n.Resource != "" {
-		n.Remedies = append(n.Remedies, button{Label: "Open " + n.Resource, Link: link("resource", "name", n.Resource)})
+		n.Remedies = append(n.Remedies, button{Label: "Details", Title: "About " + n.Resource, Link: link("resource", "name", n.Resource)})
 	} else if n.Node != "" {
-		n.Remedies = append(n.Remedies, button{Label: "Open " + n.Node, Link: link("node", "name", n.Node)})
+		n.Remedies = append(n.Remedies, button{Label: "Details", Title: "About " + n.Node, Link: link("node", "name", n.Node)})
 	}
 	return n
 }

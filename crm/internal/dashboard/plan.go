@@ -43,8 +43,8 @@ type step struct {
 	Why  string
 }
 
-func viewPlan(p *api.Plan) *planView {
-	v := &planView{Imagined: p.Imagined, Outcomes: outcomesOf(p), Warnings: slices.Clone(p.Doubts), Changes: p.Changes, Diagnostics: p.Diagnostics[:len(p.Diagnostics)-p.Older]}
+func viewPlan(p *api.Plan, now *api.Status) *planView {
+	v := &planView{Imagined: p.Imagined, Outcomes: outcomesOf(p, now.Blocked), Warnings: slices.Clone(p.Doubts), Changes: p.Changes, Diagnostics: p.Diagnostics[:len(p.Diagnostics)-p.Older]}
 	if len(p.Exposed) > 0 && !p.Diagnostics.FencingOff() {
 		v.Warnings = append(v.Warnings, "nobody could fence "+few(p.Exposed, 10)+" any more: what runs there would not start elsewhere after the loss of its node")
 	}
@@ -78,8 +78,9 @@ func reasonsText(reasons []policy.Reason) string {
 	return strings.Join(slices.Compact(texts), "; ")
 }
 
-// outcomesOf lists each resource once, with the worst that happens to it.
-func outcomesOf(p *api.Plan) []outcome {
+// outcomesOf lists each resource once, with the worst that happens to it. What is blocked already
+// is no consequence of the plan, and comes last.
+func outcomesOf(p *api.Plan, already []policy.Blocked) []outcome {
 	var out []outcome
 	told := map[string]bool{}
 	add := func(resource string, b badge, text string) {
@@ -88,8 +89,11 @@ func outcomesOf(p *api.Plan) []outcome {
 			out = append(out, outcome{b, name, text})
 		}
 	}
+	var still []string
 	for _, b := range p.Blocked {
-		if b.Resource == "" {
+		if slices.ContainsFunc(already, func(a policy.Blocked) bool { return a.Resource == b.Resource && a.Task == b.Task && b.Resource != "" }) {
+			still = append(still, b.Resource)
+		} else if b.Resource == "" {
 			add(b.Node, badge{bad, "Blocked"}, "can not be fenced: "+reasonsText(b.Reasons))
 		} else {
 			add(b.Resource, badge{bad, "Blocked"}, "can not "+b.Task+": "+reasonsText(b.Reasons))
@@ -109,16 +113,24 @@ func outcomesOf(p *api.Plan) []outcome {
 		add(name, badge{warning, "Waits"}, "starts once an instance is promoted")
 	}
 	for _, m := range p.Moves {
-		if len(m.From) == 0 {
+		switch change := placesText(m.From) + " → " + placesText(m.To); {
+		case len(m.From) == 0:
 			add(m.Resource, badge{good, "Starts"}, "on "+placesText(m.To))
-		} else {
-			add(m.Resource, badge{busy, "Moves"}, placesText(m.From)+" → "+placesText(m.To))
+		case len(m.To) < len(m.From):
+			add(m.Resource, badge{warning, "Shrinks"}, change)
+		case len(m.To) > len(m.From):
+			add(m.Resource, badge{good, "Grows"}, change)
+		default:
+			add(m.Resource, badge{busy, "Moves"}, change)
 		}
 	}
 	for _, a := range p.Actions {
 		if a.Kind == policy.ResourceAction && a.Task == policy.TaskStop {
 			add(a.Resource, badge{warning, "Restarts"}, "on "+a.Node)
 		}
+	}
+	for _, name := range still {
+		add(name, badge{idle, "As before"}, "is blocked already, and stays so")
 	}
 	return out
 }
@@ -149,7 +161,7 @@ type proposal struct {
 	Back     string
 }
 
-func (d *Dashboard) propose(r *http.Request, a action) (*proposal, error) {
+func (d *Dashboard) propose(r *http.Request, a action, now *frame) (*proposal, error) {
 	p := &proposal{action: a, Title: a.title(), Command: a.command(), Needs: a.needs(d.rights(r)), Back: a.back()}
 	change, err := a.run(r.Context(), d.client, true)
 	if err != nil {
@@ -159,7 +171,7 @@ func (d *Dashboard) propose(r *http.Request, a action) (*proposal, error) {
 	if change.Plan == nil { // the API has found that nothing changes
 		change.Plan = &api.Plan{}
 	}
-	p.Plan = viewPlan(change.Plan)
+	p.Plan = viewPlan(change.Plan, now.Status)
 	return p, nil
 }
 
@@ -190,7 +202,7 @@ func (p *proposal) page(err error) *page {
 	return out
 }
 
-func (d *Dashboard) planPage(r *http.Request, _ *frame) (*page, error) {
+func (d *Dashboard) planPage(r *http.Request, now *frame) (*page, error) {
 	a, err := readAction(r)
 	if err != nil {
 		return nil, err
@@ -198,17 +210,17 @@ func (d *Dashboard) planPage(r *http.Request, _ *frame) (*page, error) {
 	if r.PostFormValue("edit") != "" {
 		return editor{action: a}.page(0), nil
 	}
-	p, err := d.propose(r, a)
+	p, err := d.propose(r, a, now)
 	return p.page(err), nil
 }
 
 // doPage carries an action out. Invariant: the viewer has seen the plan that it has now.
-func (d *Dashboard) doPage(r *http.Request, _ *frame) (*page, error) {
+func (d *Dashboard) doPage(r *http.Request, now *frame) (*page, error) {
 	a, err := readAction(r)
 	if err != nil {
 		return nil, err
 	}
-	p, err := d.propose(r, a)
+	p, err := d.propose(r, a, now)
 	if err != nil {
 		return p.page(err), nil
 	}
@@ -270,7 +282,7 @@ func (d *Dashboard) progress(r *http.Request, c *api.Change) *progress {
 	for _, text := range final.Waiting {
 		p.Lines = append(p.Lines, outcome{badge: badge{busy, "Under way"}, Text: text})
 	}
-	p.Lines = append(p.Lines, outcomesOf(&api.Plan{Blocked: final.Blocked})...)
+	p.Lines = append(p.Lines, outcomesOf(&api.Plan{Blocked: final.Blocked}, nil)...)
 	p.Lines = p.Lines[max(0, len(p.Lines)-maxLines):]
 	if b, over := map[api.Result]badge{api.Done: {good, "Done"}, api.SomeFailed: {bad, "Failed"}, api.HeldBack: {bad, "Blocked"}}[final.Result]; over {
 		p.badge, p.Over = b, true

@@ -27,7 +27,7 @@ var files embed.FS
 // templates are parsed for the first page, not at the start of every command.
 var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
-		"link": link, "sentence": sentence, "plural": plural, "join": strings.Join,
+		"link": link, "line": plain.OneLine, "plural": plural, "join": strings.Join,
 		"iso":   func(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") },
 		"clock": func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") },
 	}).ParseFS(files, "templates/*.html"))
@@ -126,17 +126,6 @@ func link(name string, pairs ...string) string {
 		}
 	}
 	return strings.TrimSuffix("/ui/"+name+"?"+q.Encode(), "?")
-}
-
-// sentence is a message of the API for a page. Its first word may be a name, so only words that
-// are known to be none get a capital.
-func sentence(text string) string {
-	text = plain.OneLine(text)
-	first, _, _ := strings.Cut(text, " ")
-	if strings.Contains(" the there this that no node fencing nothing nobody what without another half all it start stop monitor promote demote reboot configuration ", " "+first+" ") && first != "" {
-		return strings.ToUpper(text[:1]) + text[1:]
-	}
-	return text
 }
 
 func plural(n int, noun string) string {

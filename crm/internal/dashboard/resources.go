@@ -31,6 +31,11 @@ type resourceRow struct {
 	down      bool   // it should serve, and does not
 }
 
+var (
+	nodeLost    = badge{bad, "Node lost"}
+	notPromoted = badge{bad, "Not promoted"}
+)
+
 // place is where an instance is active.
 type place struct {
 	Node string
@@ -130,7 +135,7 @@ func (m *rowMaker) state(r *api.Resource, serves bool, serving, lost int, pendin
 	case serves && (r.Failed || lost > 0 || len(r.Blocked) > 0):
 		return badge{warning, "Degraded"}
 	case lost > 0:
-		return badge{bad, "Node lost"}
+		return nodeLost
 	case pending != "":
 		return badge{busy, pending}
 	case r.Failed:
@@ -144,7 +149,7 @@ func (m *rowMaker) state(r *api.Resource, serves bool, serving, lost int, pendin
 	case m.starting[r.ID]:
 		return badge{busy, "Waiting"}
 	case serving > 0:
-		return badge{bad, "Not promoted"}
+		return notPromoted
 	case r.Disabled || m.status.Options.StopAll:
 		return badge{idle, "Disabled"}
 	}
@@ -197,17 +202,18 @@ func collect(r *api.Resource, names map[string]bool) map[string]bool {
 }
 
 type resourceData struct {
-	Name     string
-	Within   string
-	Rows     []resourceRow
-	Notices  []notice
-	Settings []setting
-	Actions  []button
-	Targets  []string // nodes to which it could be moved
-	Explain  *api.Explanation
-	Problem  string // why there is no explanation
-	Servers  []api.VirtualServer
-	Events   []eventRow
+	Name      string
+	Within    string
+	Rows      []resourceRow
+	Notices   []notice
+	Settings  []setting
+	Actions   []button
+	Targets   []string // nodes to which it could be moved
+	Explain   *api.Explanation
+	Obstacles []policy.Reason
+	Problem   string // why there is no explanation
+	Servers   []api.VirtualServer
+	Events    []eventRow
 }
 
 func (d *Dashboard) resourcePage(r *http.Request, now *frame) (*page, error) {
@@ -220,6 +226,9 @@ func (d *Dashboard) resourcePage(r *http.Request, now *frame) (*page, error) {
 		return nil, err
 	}
 	data.Problem = messageOf(err)
+	if data.Explain != nil {
+		data.Obstacles = obstacles(data.Explain.Explanation)
+	}
 	if path != nil {
 		data.describe(now, path)
 	}
@@ -259,6 +268,19 @@ func (data *resourceData) describe(now *frame, path []*api.Resource) {
 			data.Targets = append(data.Targets, n.Name)
 		}
 	}
+}
+
+// obstacles are the reasons against a resource that no node's verdict repeats.
+func obstacles(x *policy.Explanation) []policy.Reason {
+	all := slices.Clone(x.Stopped)
+	for _, b := range x.Blocked {
+		all = append(all, b.Reasons...)
+	}
+	return slices.DeleteFunc(all, func(r policy.Reason) bool {
+		return slices.ContainsFunc(x.Nodes, func(n policy.NodeVerdict) bool {
+			return slices.ContainsFunc(n.Why, func(w policy.Reason) bool { return w.Rule == r.Rule })
+		})
+	})
 }
 
 func promotedOn(list []policy.Placement, node string) bool {

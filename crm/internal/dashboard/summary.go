@@ -49,7 +49,7 @@ func summarize(st *api.Status, nodes []nodeCard, rows []resourceRow, notices []n
 	}
 	s.Counts = fmt.Sprintf("%d of %s online · %d of %s running", online, plural(len(st.Nodes), "node"), running, plural(primitives, "resource"))
 	for _, n := range notices[:min(3, len(notices))] {
-		s.Notices = append(s.Notices, sentence(n.Text))
+		s.Notices = append(s.Notices, n.Text)
 	}
 	s.judge(slices.Compact(down), slices.Compact(changing), notices)
 	return s
@@ -65,8 +65,7 @@ func (s *summary) judge(down, changing []string, notices []notice) {
 	case len(down) > 1:
 		s.Headline = few(down, 3) + " are down"
 	case len(notices) > 0 && notices[0].Tone == bad:
-		clause, _, _ := strings.Cut(notices[0].Text, ": ")
-		s.Headline = sentence(clause)
+		s.Headline, _, _ = strings.Cut(notices[0].Text, ": ")
 	case len(changing) > 0:
 		s.Tone, s.Word, s.Headline = busy, "Working", "Working on "+few(changing, 3)
 	case len(notices) > 0:

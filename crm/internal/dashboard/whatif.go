@@ -37,7 +37,7 @@ func (d *Dashboard) whatIfPage(r *http.Request, now *frame) (*page, error) {
 		data.Command = program.Line(words)
 		plan, err := d.client.Plan(r.Context(), api.Candidate{Unchanged: true, If: events})
 		if data.Refused = messageOf(err); err == nil {
-			data.Plan = viewPlan(plan)
+			data.Plan = viewPlan(plan, now.Status)
 		}
 	}
 	return &page{Title: "What if", Section: "what-if", Template: "what-if", Data: data, Live: true}, nil

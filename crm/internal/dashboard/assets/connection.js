@@ -2,7 +2,7 @@
 
 const silence = 1800; // ms without a byte of the stream, which has one every 900 ms
 const patience = 4000; // ms for a question whose answer is ready
-const tried = 3; // other nodes at a time
+const tried = 5; // addresses at a time
 const pause = ms => new Promise(done => setTimeout(done, ms));
 
 export class Connection {
@@ -36,11 +36,13 @@ export class Connection {
     return { ...(await answer.json()), origin };
   }
 
-  // others are a few nodes besides the present one, and different ones at each call.
+  // others are a few addresses besides the present one, and different ones at each call. They are
+  // spread over the list, because those of one node stand together.
   others() {
     const all = [...new Set([...(this.own ? [location.origin] : []), ...(this.session.origins ?? [])])].filter(o => o !== this.origin);
-    const first = all.length > tried ? (this.turn += tried) % all.length : 0;
-    return [...all, ...all].slice(first, first + Math.min(tried, all.length));
+    const stride = Math.ceil(all.length / tried);
+    const first = this.turn++ % stride;
+    return all.filter((_, i) => i % stride === first);
   }
 
   // move goes on with the first of some nodes whose summary is wanted. It returns that summary.
