@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"net/http"
 	"net/netip"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/dashboard"
 	"github.com/holdfast-ha/holdfast/crm/internal/signin"
 )
 
@@ -132,7 +132,7 @@ func (a *App) serveDashboard(ctx context.Context, address string, s *sessionFlag
 	defer l.Close()
 	client := a.clientWith(pagePatience)
 	defer client.Close()
-	server := signin.NewLoopback(l, client.Transport(), s.lasts, func(w http.ResponseWriter, _ *http.Request, status int, text string) { http.Error(w, text, status) })
+	server := signin.NewLoopback(l, client.Transport(), s.lasts, dashboard.SignInProblem)
 	link, openUntil, expires := server.SignIn()
 	if err := a.printLink(&api.SignIn{Name: who.Name, Role: who.Role, Links: []string{link}, OpenUntil: openUntil, Expires: expires}); err != nil {
 		return err

@@ -4,34 +4,34 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net/http"
 	"net/netip"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/dashboard"
 	"github.com/holdfast-ha/holdfast/crm/internal/signin"
 	"github.com/holdfast-ha/holdfast/membership/wire"
 )
 
 // servePeople serves the pages on the control socket, and pages and API by HTTPS.
 func (d *Daemon) servePeople(ctx context.Context, server *api.Server) (closePages func()) {
-	pages := http.NotFoundHandler()
+	pages := dashboard.New(dashboard.Config{API: server, Log: d.log.Named("dashboard")})
 	server.Pages(pages)
 	var err error
 	d.door, err = signin.New(signin.Config{
 		Identity: d.id, Cluster: doorCluster{d}, SiteDir: filepath.Join(d.cfg.StateDir, "https"), Log: d.log.Named("https"),
-		API: server.Handler(), Pages: pages, Problem: func(w http.ResponseWriter, _ *http.Request, status int, text string) { http.Error(w, text, status) },
+		API: server.Handler(), Pages: pages, Problem: dashboard.SignInProblem,
 		Refused: func(who, request, why string) { d.log.Warn("refused", "who", who, "request", request, "why", why) },
 	})
 	if err != nil {
 		d.log.Warn("this node serves no HTTPS for people", "reason", err)
-		return func() {}
+		return pages.Close
 	}
 	d.work.Go(func() { d.door.Run(ctx) })
 	d.work.Go(func() { d.runRemoteAccess(ctx) })
-	return func() {}
+	return pages.Close
 }
 
 // Issuer makes links, tokens and client certificates for the API.

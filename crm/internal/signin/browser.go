@@ -13,8 +13,8 @@ import (
 
 // The paths that are not simply passed on.
 const (
-	signInPath  = "/ui/signin"
-	signOutPath = "/ui/signout"
+	signInPath  = "/ui/sign-in"
+	signOutPath = "/ui/sign-out"
 	sessionPath = "/ui/session"
 	assetsPath  = "/ui/assets/"
 )

@@ -202,7 +202,7 @@ func TestLinksAndSessionsExpire(t *testing.T) {
 		time.Sleep(time.Second)
 		expect(t, ask(c.n1, "GET /", cookie), 401, "page: This session expired at")
 		expect(t, ask(c.n1, "GET /v1/status", "Authorization: Bearer "+last.Token), 401, "this session expired at")
-		if len(c.refused) != 3 || !strings.HasPrefix(c.refused[0], "alice at 192.0.2.1: GET /ui/signin: this link expired") {
+		if len(c.refused) != 3 || !strings.HasPrefix(c.refused[0], "alice at 192.0.2.1: GET /ui/sign-in: this link expired") {
 			t.Errorf("audited: %q", c.refused)
 		}
 	})
@@ -269,7 +269,7 @@ func TestOtherSitesCanNotUseCookieOrCertificate(t *testing.T) {
 		for _, w := range []*httptest.ResponseRecorder{
 			ask(c.n1, "POST /v1/nodes/n1/standby", ambient, "Sec-Fetch-Site: cross-site"),
 			ask(c.n1, "POST /ui/do", ambient, "Sec-Fetch-Site: same-site", "Sec-Fetch-Dest: document"),
-			ask(c.n1, "POST /ui/signout", ambient, "Origin: https://other.example"),
+			ask(c.n1, "POST /ui/sign-out", ambient, "Origin: https://other.example"),
 			ask(c.n1, "GET /", ambient, "Sec-Fetch-Site: cross-site", "Sec-Fetch-Dest: iframe"),
 			ask(c.n1, "GET /ui/session", ambient, "Sec-Fetch-Site: cross-site", "Sec-Fetch-Dest: empty"),
 		} {
@@ -310,7 +310,7 @@ func TestASignOutWithoutQuorumReachesTheOthersLater(t *testing.T) {
 		run(t, c.n1)
 		link, other := c.link(), c.signIn()
 		cookie := ask(c.n1, "GET "+link).Result().Cookies()[0]
-		expect(t, ask(c.n1, "POST /ui/signout", cookie), 200, "signed out of this node")
+		expect(t, ask(c.n1, "POST /ui/sign-out", cookie), 200, "signed out of this node")
 		expect(t, ask(c.n1, "GET /", cookie), 401, "ended by a sign-out")
 		c.locked(func() { c.quorum = true })
 		time.Sleep(2 * recheckEvery)

@@ -34,7 +34,7 @@ func TestLoopbackIsForTheHolderOfItsLink(t *testing.T) {
 	expect(t, ask(b, "GET http://rebound.example:8413/", cookie), 403, "only as localhost")
 	expect(t, ask(b, "POST "+origin+"/ui/do", cookie, "Sec-Fetch-Site: same-site"), 403, "another site")
 	expect(t, ask(b, "POST "+origin+"/v1/access/link", cookie), 403, "can not manage")
-	expect(t, ask(b, "POST "+origin+"/ui/signout", cookie), 200, "signed out")
+	expect(t, ask(b, "POST "+origin+"/ui/sign-out", cookie), 200, "signed out")
 	if err := <-ended; err != nil {
 		t.Error(err)
 	}
