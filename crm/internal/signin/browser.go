@@ -23,14 +23,21 @@ const (
 const bodyTimeout = time.Minute
 
 // protect sets the headers that every answer has, unless its handler knows better.
-func protect(w http.ResponseWriter) {
-	h := w.Header()
-	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
-	h.Set("X-Frame-Options", "DENY")
-	h.Set("X-Content-Type-Options", "nosniff")
-	h.Set("Cross-Origin-Resource-Policy", "same-origin")
-	h.Set("Referrer-Policy", "same-origin")
-	h.Set("Cache-Control", "no-store")
+func protect(h http.Header) {
+	for name, value := range protection {
+		if h.Get(name) == "" {
+			h.Set(name, value)
+		}
+	}
+}
+
+var protection = map[string]string{
+	"Content-Security-Policy":      "default-src 'none'; frame-ancestors 'none'",
+	"X-Frame-Options":              "DENY",
+	"X-Content-Type-Options":       "nosniff",
+	"Cross-Origin-Resource-Policy": "same-origin",
+	"Referrer-Policy":              "same-origin",
+	"Cache-Control":                "no-store",
 }
 
 // limitBody keeps a caller from holding a request back until its credential is void. The
@@ -91,7 +98,7 @@ func tellProblem(w http.ResponseWriter, r *http.Request, page problemPage, statu
 		w.Header().Set("WWW-Authenticate", `Bearer realm="holdfast"`)
 	}
 	if !wantsJSON(r) {
-		page(w, r, status, strings.ToUpper(text[:1])+text[1:]+".")
+		page(w, r, status, text)
 		return
 	}
 	kind := api.Privilege

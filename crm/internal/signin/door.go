@@ -100,7 +100,7 @@ func (d *Door) SignSession(p api.Person, c api.Credential) (string, error) {
 
 // ServeHTTP answers one request of a person.
 func (d *Door) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	protect(w)
+	protect(w.Header())
 	limitBody(w, r)
 	_, hasBearer := bearer(r)
 	exchange := r.Method == http.MethodPost && r.URL.Path == sessionPath

@@ -196,11 +196,11 @@ func TestLinksAndSessionsExpire(t *testing.T) {
 		c := newCluster(t)
 		link, cookie := c.link(), c.signIn()
 		time.Sleep(api.LinkLifetime)
-		expect(t, ask(c.n1, "GET "+link), 401, "page: This link expired at")
+		expect(t, ask(c.n1, "GET "+link), 401, "page: this link expired at")
 		time.Sleep(time.Hour - api.LinkLifetime - time.Second)
 		last := sessionOf(t, ask(c.n1, "GET /ui/session", cookie))
 		time.Sleep(time.Second)
-		expect(t, ask(c.n1, "GET /", cookie), 401, "page: This session expired at")
+		expect(t, ask(c.n1, "GET /", cookie), 401, "page: this session expired at")
 		expect(t, ask(c.n1, "GET /v1/status", "Authorization: Bearer "+last.Token), 401, "this session expired at")
 		if len(c.refused) != 3 || !strings.HasPrefix(c.refused[0], "alice at 192.0.2.1: GET /ui/sign-in: this link expired") {
 			t.Errorf("audited: %q", c.refused)
@@ -237,7 +237,7 @@ func TestOnlyRegisteredCertificatesCount(t *testing.T) {
 		cert, record := c.certificate()
 		expect(t, ask(c.n2, "GET /v1/status", cert), 401, "not among those that this node knows") // as a removed node could sign it
 		foreign, _ := newCluster(t).certificate()
-		expect(t, ask(c.n2, "GET /", foreign), 401, `page: The certificate of "bob" was not issued by cluster prod`)
+		expect(t, ask(c.n2, "GET /", foreign), 401, `page: the certificate of "bob" was not issued by cluster prod`)
 
 		c.do(state.Command{AddCertificate: record})
 		expect(t, ask(c.n2, "GET /v1/status", cert), 200, "hello bob (certificate) [operate]")

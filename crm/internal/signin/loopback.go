@@ -43,8 +43,9 @@ func NewLoopback(l net.Listener, daemon http.RoundTripper, lasts time.Duration, 
 	}
 	b.proxy = &httputil.ReverseProxy{
 		Transport: daemon, FlushInterval: -1, ErrorLog: log.New(io.Discard, "", 0), Rewrite: toDaemon,
+		ModifyResponse: func(r *http.Response) error { protect(r.Header); return nil },
 		ErrorHandler: func(w http.ResponseWriter, r *http.Request, err error) {
-			protect(w)
+			protect(w.Header())
 			tellProblem(w, r, problem, http.StatusBadGateway, "the daemon does not answer: "+err.Error())
 		},
 	}
@@ -87,7 +88,7 @@ func (b *Loopback) Run(ctx context.Context) error {
 
 // ServeHTTP answers the browser.
 func (b *Loopback) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	protect(w)
+	protect(w.Header())
 	refuse := func(status int, text string) { tellProblem(w, r, b.problem, status, text) }
 	switch {
 	case !isLoopbackName(hostOf(r.Host)):
@@ -110,10 +111,7 @@ func (b *Loopback) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case strings.HasPrefix(r.URL.Path, "/v1/access/"):
 		refuse(http.StatusForbidden, "a session can not manage links, tokens or certificates")
 	default:
-		if !isAPI(r) { // the daemon's policy for a page applies; two would both apply
-			w.Header().Del("Content-Security-Policy")
-			w.Header().Del("Cache-Control")
-		}
+		clear(w.Header()) // the proxy adds the daemon's headers, and each must appear once
 		b.proxy.ServeHTTP(w, r)
 	}
 }

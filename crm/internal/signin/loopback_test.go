@@ -26,7 +26,7 @@ func TestLoopbackIsForTheHolderOfItsLink(t *testing.T) {
 	origin := "http://" + l.Addr().String()
 
 	expect(t, ask(b, "GET "+origin+"/v1/status"), 401, "open the link")
-	expect(t, ask(b, "GET "+origin+"/ui/assets/../../v1/status"), 401, "pen the link")
+	expect(t, ask(b, "GET "+origin+"/ui/assets/../../v1/status"), 401, "open the link")
 	expect(t, ask(b, "GET "+link+"x"), 401, "link is wrong")
 	cookie := ask(b, "GET "+link).Result().Cookies()[0]
 	expect(t, ask(b, "GET "+origin+"/ui/nodes?x=1", cookie), 200, "http://crm/ui/nodes?x=1 []")
