@@ -49,7 +49,7 @@ var mayNotImport = []struct{ who, what, why string }{
 }
 
 // pure are the packages whose code takes events and time and returns effects.
-var pure = []string{"policy", "crm/state", "crm/control", "crm/fencejob", "crm/internal/fenceloop", "membership/core", "fencing", "fencing/selffence", "agents/balance/internal/table"}
+var pure = []string{"policy", "crm/state", "crm/control", "crm/fencejob", "crm/internal/fenceloop", "crm/internal/rights", "membership/core", "fencing", "fencing/selffence", "agents/balance/internal/table"}
 
 // impure are imports by which time, chance, the machine or other goroutines
 // would enter.

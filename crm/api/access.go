@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/rights"
 )
 
 // Caller is a kind of somebody who asks. What each of them may do stands beside each
@@ -14,8 +16,7 @@ type Caller string
 const (
 	// RootCaller is at the control socket: root, or the user that the daemon runs as.
 	RootCaller Caller = "root"
-	// UserCaller is anybody else at the control socket. Its mode lets nobody but its owner
-	// open it, so this is for the case that somebody changed that.
+	// UserCaller is any other [Person]. Their roles say what they may do.
 	UserCaller Caller = "other user"
 	// NodeCaller is a member of the cluster that votes, or will. It calls over the network
 	// and shows its certificate, as do the two below.
@@ -89,10 +90,11 @@ func (s *service) mux(table []route) http.Handler {
 	return mux
 }
 
-// allow refuses callers who may not use a route.
+// allow refuses callers who may not use a route, and ends a stream when its caller may not
+// any more.
 func (s *service) allow(r route) http.HandlerFunc {
 	return func(w http.ResponseWriter, req *http.Request) {
-		err := s.permit(r, req)
+		n, err := s.permit(r, req)
 		if err == nil {
 			err = checkQuery(req, r.dryRun)
 		}
@@ -100,26 +102,59 @@ func (s *service) allow(r route) http.HandlerFunc {
 			s.fail(w, req, err)
 			return
 		}
+		if p, ok := PersonOf(req.Context()); ok && n.role != "" && req.Method == http.MethodGet {
+			ctx, cancel := s.whileAllowed(req.Context(), p, n)
+			defer cancel()
+			req = req.WithContext(ctx)
+		}
 		r.answer(w, req)
 	}
 }
 
-func (s *service) permit(r route, req *http.Request) error {
+// permit says what a request needs of a person, and refuses it if the caller lacks that.
+func (s *service) permit(r route, req *http.Request) (need, error) {
 	p, ok := PersonOf(req.Context())
 	if !ok {
 		if who := s.caller(req.Context()); !r.members || who != NodeCaller && who != ObserverCaller {
-			return errorf(Privilege, "%s is not open to this %s", r.pattern, who)
+			return need{}, errorf(Privilege, "%s is not open to this %s", r.pattern, who)
 		}
-		return nil
+		return need{}, nil
 	}
-	n := need{role: r.role}
-	if r.need != nil {
+	has, n := s.rights(p), need{role: r.role}
+	if r.anybody {
+		return n, nil
+	}
+	// No body is read from a stranger, and none twice from who may do everything.
+	if r.need != nil && has.Role != "" && (req.Method == http.MethodGet || !has.Has(RoleAll)) {
 		n = r.need(req)
 	}
-	if !r.anybody && !s.rights(p).Has(n.role) {
-		return errorf(Privilege, "%s needs the role %s", r.pattern, n.role)
+	switch {
+	case n.metBy(has):
+	case n.role == RoleOperate && r.dryRun && dryRun(req) && has.Has(RoleLook):
+		req.Header.Set("Prefer", RespondAsync) // or lookFirst would order probes
+	default:
+		return n, n.refusal(p, has)
 	}
-	return nil
+	return n, nil
+}
+
+// whileAllowed is a context that ends when a change of the configuration takes a right away.
+func (s *service) whileAllowed(ctx context.Context, p Person, n need) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	if s.changed == nil || n.metBy(rightsIn(rights.Table{}, p)) {
+		return ctx, cancel
+	}
+	go func() {
+		defer cancel()
+		for changed := s.changed(); n.metBy(s.rights(p)); changed = s.changed() {
+			select {
+			case <-changed:
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return ctx, cancel
 }
 
 // caller returns the kind of a request's caller. A member's kind may have been learned

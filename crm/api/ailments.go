@@ -59,8 +59,11 @@ func (c Cluster) ForOthers() string {
 	return strings.Join(list, "\n")
 }
 
-// ailing tells what other nodes have said of themselves.
+// ailing tells what other nodes have said of themselves, and that acl blocks wait for a review.
 func (b *statusBuilder) ailing() {
+	if aclsWait(&b.state.Config) {
+		b.warn("%s", aclsWaitText)
+	}
 	for _, name := range sortedKeys(b.state.Nodes) {
 		n := b.state.Nodes[name]
 		if name == b.out.Node || n.Phase != state.PhaseMember || n.Attributes[AilmentsAttribute] == "" {

@@ -4,23 +4,23 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"fmt"
 	"net"
 	"os"
-	"os/user"
-	"strconv"
+	"sync"
 
-	"golang.org/x/sys/unix"
+	"github.com/holdfast-ha/holdfast/crm/internal/accounts"
 )
 
 type peerKey struct{}
 
 // peer is the caller at the other end of a connection.
 type peer struct {
-	name string // the user of the control socket, "root@n1", or the member that a certificate names
+	name string // the member that a certificate names
 	kind Caller // "" for a member, see service.caller
 
-	person *Person // nil for a member
+	// person is nil for a member. It is a function because a directory service may be slow to
+	// give names, and connections are accepted one after the other.
+	person func() Person
 }
 
 // withAuthor notes the caller at the other end of a connection.
@@ -29,30 +29,42 @@ func (s *service) withAuthor(ctx context.Context, conn net.Conn) context.Context
 }
 
 func author(ctx context.Context) string {
+	if p, ok := PersonOf(ctx); ok {
+		return cmp.Or(p.Name, "somebody")
+	}
 	p, _ := ctx.Value(peerKey{}).(peer)
 	return cmp.Or(p.name, "somebody")
 }
 
 func (s *service) peer(conn net.Conn) peer {
 	switch c := conn.(type) {
+	case *countedConn:
+		return s.peer(c.UnixConn)
 	case *net.UnixConn:
-		uid, err := peerUID(c)
+		ids, err := accounts.OfPeer(c)
 		if err != nil {
-			s.log.Warn("who calls at the control socket is not known", "error", err)
 			return peer{name: "somebody@" + s.self, kind: UnknownCaller}
 		}
-		p := Person{Name: userName(uid) + "@" + s.self, User: userName(uid)}
-		kind := localCaller(uid, os.Geteuid())
-		if kind == RootCaller {
-			p.Roles = []string{string(RoleAll)}
-		}
-		return peer{name: p.Name, kind: kind, person: &p}
+		return peer{kind: localCaller(ids.UID, os.Geteuid()), person: sync.OnceValue(func() Person { return s.localPerson(ids) })}
 	case *tls.Conn:
 		if certs := c.ConnectionState().PeerCertificates; len(certs) > 0 {
 			return peer{name: certs[0].Subject.CommonName}
 		}
 	}
 	return peer{kind: UnknownCaller}
+}
+
+// localPerson names a user at the control socket. Root is how agents call, so its rights
+// wait for no lookup of groups.
+func (s *service) localPerson(ids accounts.IDs) Person {
+	user := s.accounts.User(ids.UID)
+	p := Person{Name: user + "@" + s.self, User: user}
+	if localCaller(ids.UID, os.Geteuid()) == RootCaller {
+		p.Roles = []string{string(RoleAll)}
+	} else {
+		p.Groups = s.accounts.Groups(ids.Groups)
+	}
+	return p
 }
 
 // localCaller is what a user at the control socket may be. The daemon's own user can do all
@@ -62,30 +74,4 @@ func localCaller(uid uint32, daemon int) Caller {
 		return RootCaller
 	}
 	return UserCaller
-}
-
-func peerUID(c *net.UnixConn) (uint32, error) {
-	raw, err := c.SyscallConn()
-	if err != nil {
-		return 0, fmt.Errorf("peer of the control socket: %w", err)
-	}
-	var cred *unix.Ucred
-	var credErr error
-	if err := raw.Control(func(fd uintptr) {
-		cred, credErr = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
-	}); err != nil {
-		return 0, fmt.Errorf("peer of the control socket: %w", err)
-	}
-	if credErr != nil {
-		return 0, fmt.Errorf("peer of the control socket: %w", credErr)
-	}
-	return cred.Uid, nil
-}
-
-func userName(uid uint32) string {
-	id := strconv.FormatUint(uint64(uid), 10)
-	if u, err := user.LookupId(id); err == nil {
-		return u.Username
-	}
-	return "uid" + id
 }

@@ -30,6 +30,8 @@ type Backup struct {
 	Index   uint64          `json:"index"`
 	Sum     string          `json:"sha256"` // of the content without white space
 	Content json.RawMessage `json:"content"`
+
+	ACLs bool `json:"acls,omitempty"` // its acl blocks were enforced
 }
 
 // String says which backup it is.
@@ -74,7 +76,7 @@ func (s *Server) getBackup(*http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Backup{Format: BackupFormat, Cluster: c.Name, ID: c.ID, Taken: time.Now().UTC().Truncate(time.Second), Index: st.Index, Sum: sum, Content: content}, nil
+	return &Backup{Format: BackupFormat, Cluster: c.Name, ID: c.ID, Taken: time.Now().UTC().Truncate(time.Second), Index: st.Index, Sum: sum, Content: content, ACLs: st.Config.Cluster.ACLs}, nil
 }
 
 // postRestore puts a backup into force, in this cluster or in a new one. A dry run says
@@ -94,6 +96,7 @@ func (s *Server) postRestore(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	cmd.SetConfig.Cluster.ACLs = b.ACLs && config.ACLsEnabled(dec.Policy)
 	change, err := s.change(r, state.Command{RestoreBackup: state.NewRestoreBackup(saved, *cmd.SetConfig, b.String())}, "", "restored "+b.String())
 	if out, ok := change.(*Change); ok {
 		out.Notes = append(out.Notes, notRestored(saved, now, dec.Policy)...)

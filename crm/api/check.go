@@ -67,6 +67,7 @@ func (c *Candidate) read(r *http.Request) error {
 func (s *Server) reading(c *Candidate) config.Options {
 	return config.Options{
 		Agents: clusterAgents{s.catalog, s}, KnownNodes: s.knownNodes(), NodeAddresses: s.backend.Cluster().addresses(), ClusterNames: s.clusterNames(), ToRun: !c.restored, InForce: s.backend.State().Config.Policy, Force: c.Force,
+		RolesInForce: func() []config.ACLRole { return s.decodeInForce().Roles },
 	}
 }
 

@@ -182,7 +182,7 @@ func (s *Server) command(ctx context.Context, c *Candidate) (state.Command, *con
 	}
 	cluster := state.Cluster{
 		FailureTimeoutMS: dec.Cluster.FailureTimeout.Milliseconds(), FenceTestMS: dec.Cluster.FenceTest.Milliseconds(),
-		KeepVotes: dec.Cluster.KeepVotes, HealthPort: dec.Cluster.HealthPort,
+		KeepVotes: dec.Cluster.KeepVotes, HealthPort: dec.Cluster.HealthPort, ACLs: enforcesACLs(&now, dec.Policy),
 	}
 	for _, n := range dec.Cluster.Networks {
 		cluster.Priorities = append(cluster.Priorities, n.Priority)

@@ -3,7 +3,7 @@
 //
 // It is HTTP with JSON. It is served on the control socket, where the kernel says
 // who asks, and on the nodes' own port, where a certificate does. Each route says
-// who may use it ([Routes]): almost all are for root at the control socket.
+// which [Role] a [Person] needs for it, and whether members may ask ([Routes]).
 //
 //	crm ──▶ Client ──▶ unix socket ──▶ Server ──▶ Backend (the daemon) ──▶ log
 //	                                     │

@@ -4,28 +4,86 @@ import (
 	"bytes"
 	"io"
 	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/rights"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
-// need is what one request asks of a person's rights.
+// need is what one request asks of a person's rights: a role, or a right on one object.
 type need struct {
-	role Role
+	role     Role
+	resource string // the right to operate it is enough
+	verb     string // and so is this command, such as "resource stop",
+	object   string // on this object
+	because  string // why the role is higher than the route's usual one
 }
+
+func (n need) metBy(r Rights) bool {
+	objects := r.Verbs[n.verb]
+	return r.Has(n.role) || n.resource != "" && r.MayOperate(n.resource) || slices.Contains(objects, rights.Every) || slices.Contains(objects, n.object)
+}
+
+// refusal says what is lacking, and who can grant it.
+func (n need) refusal(p Person, has Rights) *Error {
+	text := "this needs the role " + string(n.role)
+	if n.resource != "" {
+		text += " (or the right to operate " + plain.Line(n.resource, 80) + ")"
+	}
+	if n.because != "" {
+		text += ", because " + n.because
+	}
+	holds := "no role"
+	if has.Role != "" {
+		holds = "the role " + string(has.Role)
+	}
+	grant := "in an acl_user or acl_group block"
+	switch {
+	case p.AtMost != "" && !(Rights{Role: p.AtMost}).Has(n.role):
+		grant = "with a new link: this one is limited to " + string(p.AtMost)
+	case p.User == "":
+		grant = "with a new certificate or link"
+	}
+	return errorf(Privilege, "%s; %s has %s. Root, or anybody with the role all, can grant it %s", text, plain.OneLine(p.Name), holds, grant)
+}
+
+// A dry run of what needs the role operate is open to all who may look: see service.permit.
 
 func nodeNeed(r *http.Request) need {
-	switch verb := r.PathValue("verb"); {
-	case verb == "fence" || verb == "confirm-off":
-		return need{role: RoleAll}
-	case dryRun(r):
-		return need{role: RoleLook}
+	verb := r.PathValue("verb")
+	if verb != "fence" && verb != "confirm-off" {
+		return need{role: RoleOperate, verb: "node " + verb, object: r.PathValue("node")}
 	}
-	return need{role: RoleOperate}
-}
-
-func resourceNeed(r *http.Request) need {
 	if dryRun(r) {
 		return need{role: RoleLook}
 	}
-	return need{role: RoleOperate}
+	return need{role: RoleAll}
+}
+
+func maintenanceNeed(*http.Request) need {
+	return need{role: RoleOperate, verb: "cluster maintenance"}
+}
+
+// namedNeed is for routes that act on nothing but the resource in their path.
+func namedNeed(r *http.Request) need { return need{role: RoleOperate, resource: r.PathValue("rsc")} }
+
+func (s *Server) resourceNeed(r *http.Request) need {
+	name, verb := r.PathValue("rsc"), r.PathValue("verb")
+	if name == "-" {
+		return need{role: RoleOperate, because: "it is about all resources"}
+	}
+	n := need{role: RoleOperate, resource: name, verb: "resource " + verb, object: name}
+	if slices.Contains(rights.PlacingVerbs, verb) {
+		for _, top := range s.backend.State().Config.Policy.Resources {
+			if top.ID != name && state.Descendants(&top)[name] {
+				n.resource, n.object, n.because = top.ID, top.ID, name+" is a part of "+top.ID+", which is placed as a whole"
+			}
+		}
+	}
+	return n
 }
 
 func planNeed(r *http.Request) need {
@@ -33,6 +91,82 @@ func planNeed(r *http.Request) need {
 		return need{role: RoleLook}
 	}
 	return need{role: RoleConfigure}
+}
+
+func historyNeed(r *http.Request) need {
+	if r.URL.Query().Has("versions") {
+		return need{role: RoleConfigure, because: "the text of a configuration may hold passwords"}
+	}
+	return need{role: RoleLook}
+}
+
+func stateNeed(r *http.Request) need {
+	if r.URL.Query().Has(asAllowed) {
+		return need{role: RoleLook}
+	}
+	return need{role: RoleConfigure, because: "parameters may hold passwords"}
+}
+
+// agentNeed keeps the daemon from reading a file of the caller's choice as an init script.
+func agentNeed(r *http.Request) need {
+	if strings.Contains(r.PathValue("agent"), "/") {
+		return need{role: RoleConfigure, because: "the agent's name is a path"}
+	}
+	return need{role: RoleLook}
+}
+
+// configNeed keeps who may only configure from granting rights. The log takes a commit only if
+// its base is in force, so the comparison holds if it is with that very version.
+func (s *Server) configNeed(r *http.Request) need {
+	p, _ := PersonOf(r.Context())
+	if !s.RightsOf(p).Has(RoleConfigure) {
+		return need{role: RoleConfigure}
+	}
+	c, ok := peek[Candidate](r)
+	if !ok {
+		return need{role: RoleConfigure} // the handler refuses it
+	}
+	now := s.backend.State().Config
+	if c.Base > now.Version {
+		_ = s.backend.Sync(r.Context()) // without a leader the commit fails anyway
+		now = s.backend.State().Config
+	}
+	if c.Base > now.Version {
+		return need{role: RoleAll, because: "this node does not have the version that the change is based on, and cannot tell whether it grants rights"}
+	}
+	set, err := config.FixVariables(setOf(c.Documents), c.Variables)
+	if err != nil {
+		set = setOf(c.Documents) // the handler refuses it if it has variables
+	}
+	next, found := config.Decode(set, config.Options{NoLints: true, Former: anyNode, KnownNodes: s.knownNodes()})
+	if c.Base == now.Version && grants(decodeStored(now.Documents), next) {
+		n := need{role: RoleAll, because: "it changes enable-acl or an acl block"}
+		if found.HasErrors() {
+			n.because += ", or has errors that hide them ('crm validate' shows errors)"
+		}
+		return n
+	}
+	return need{role: RoleConfigure}
+}
+
+// grants says whether enable-acl or the acl blocks differ, other than by resources that a role
+// no longer names: deleting a resource takes it out of roles.
+func grants(old, next *config.Decoded) bool {
+	sameRole := func(a, b config.ACLRole) bool {
+		return a.Name == b.Name && slices.Equal(a.Permissions, b.Permissions) &&
+			!slices.ContainsFunc(b.Operate, func(name string) bool { return !slices.Contains(a.Operate, name) })
+	}
+	sameSubject := func(a, b config.ACLSubject) bool {
+		return a.Name == b.Name && a.Account == b.Account && a.Group == b.Group && slices.Equal(a.Roles, b.Roles)
+	}
+	return config.ACLsEnabled(old.Policy) != config.ACLsEnabled(next.Policy) || !paired(old.Roles, next.Roles, sameRole) || !paired(old.Users, next.Users, sameSubject)
+}
+
+// paired says whether two lists of uniquely named blocks match, in any order.
+func paired[T any](old, next []T, same func(a, b T) bool) bool {
+	return len(old) == len(next) && !slices.ContainsFunc(next, func(b T) bool {
+		return !slices.ContainsFunc(old, func(a T) bool { return same(a, b) })
+	})
 }
 
 // peek reads a request's body as its handler will, and leaves it to be read again.

@@ -28,13 +28,13 @@ type Person struct {
 
 // WithPerson says who makes the requests of a context. The caller has authenticated them.
 func WithPerson(ctx context.Context, p Person) context.Context {
-	return context.WithValue(ctx, peerKey{}, peer{name: p.Name, kind: UserCaller, person: &p})
+	return context.WithValue(ctx, peerKey{}, peer{kind: UserCaller, person: func() Person { return p }})
 }
 
 // PersonOf returns who makes a request, unless that is a member or nobody known.
 func PersonOf(ctx context.Context) (Person, bool) {
 	if p, _ := ctx.Value(peerKey{}).(peer); p.person != nil {
-		return *p.person, true
+		return p.person(), true
 	}
 	return Person{}, false
 }

@@ -13,6 +13,9 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/accounts"
+	"github.com/holdfast-ha/holdfast/crm/internal/refusals"
 )
 
 // Limits of what a client may ask.
@@ -33,13 +36,16 @@ type Server struct {
 	checked checked
 	delayed dampener
 
+	acls compiledACLs
+
 	changing chan struct{} // one value for each change on its way
 }
 
 // NewServer makes a server that listens nowhere yet.
 func NewServer(b Backend, log hclog.Logger) *Server {
 	s := &Server{backend: extend(b), catalog: NewCatalog(b.Agents()), changing: make(chan struct{}, maxChanges)}
-	s.member, s.rights = s.kindOfMember, s.RightsOf
+	s.member, s.rights, s.changed = s.kindOfMember, s.RightsOf, b.Changed
+	s.refusals = openRefusals(b, log)
 	s.open(b.Self(), s.table(), log)
 	return s
 }
@@ -51,9 +57,12 @@ type service struct {
 	http  *http.Server
 	ended chan struct{} // closed by Shutdown: streams end
 
-	member func(name string) Caller // the kind of caller for a certificate name; nil: no caller has a certificate
-	rights func(Person) Rights      // what a person may do now
-	pages  http.Handler             // for paths outside /v1; nil: there are none
+	member   func(name string) Caller // the kind of caller for a certificate name; nil: no caller has a certificate
+	rights   func(Person) Rights      // what a person may do now
+	changed  func() <-chan struct{}   // closed when rights may have changed; nil: they never do
+	refusals *refusals.Book
+	accounts accounts.Names
+	pages    http.Handler // for paths outside /v1; nil: there are none
 }
 
 func (s *service) open(self string, table []route, log hclog.Logger) {
@@ -80,6 +89,7 @@ func (s *service) Serve(l net.Listener) error {
 // Shutdown ends all listeners and streams and waits for requests under way
 // until ctx ends; then it cuts them off.
 func (s *service) Shutdown(ctx context.Context) error {
+	defer s.refusals.Close()
 	if err := s.http.Shutdown(ctx); err != nil {
 		return errors.Join(err, s.http.Close())
 	}
@@ -91,33 +101,36 @@ func (s *Server) table() []route {
 	look, operate, configure, all := access{role: RoleLook}, access{role: RoleOperate}, access{role: RoleConfigure}, access{role: RoleAll}
 	return []route{
 		{"GET /v1/whoami", access{anybody: true}, s.answer(s.getWhoami)},
+		{"GET /v1/access", look, s.answer(s.getAccess)},
+		{"GET /v1/refusals", look.orMember(), s.answer(s.getRefusals)},
+		{"GET /v1/cluster/refusals", look, s.answer(s.getAllRefusals)},
 		{"GET /v1/status", look, s.answer(s.getStatus)},
-		{"GET /v1/state", configure, s.answer(s.getState)},
+		{"GET /v1/state", configure.by(stateNeed), s.answer(s.getStateAsAllowed)},
 		{"GET /v1/config", configure, s.answer(s.getConfig)},
 		{"GET /v1/config/versions", look, s.answer(s.getVersions)},
 		{"GET /v1/config/versions/{n}", configure, s.answer(s.getVersion)},
-		{"GET /v1/history", look.orMember(), s.answer(s.getHistory)},
+		{"GET /v1/history", look.orMember().by(historyNeed), s.answer(s.getHistory)},
 		{"GET /v1/drafts", configure, s.answer(s.getDrafts)},
 		{"POST /v1/drafts", configure, s.answer(s.postDraft)},
-		{"GET /v1/report", all.orMember(), s.answer(s.getReport)},
-		{"GET /v1/cluster/report", all, s.answer(s.getReports)},
+		{"GET /v1/report", configure.orMember(), s.answer(s.getReport)},
+		{"GET /v1/cluster/report", configure, s.answer(s.getReports)},
 		{"POST /v1/validate", configure.withDryRun(), s.answer(s.postValidate)},
 		{"POST /v1/check", configure.orMember(), s.answer(s.postCheck)},
 		{"POST /v1/plan", configure.withDryRun().by(planNeed), s.answer(s.postPlan)},
-		{"POST /v1/config", configure, s.answer(s.postConfig)},
+		{"POST /v1/config", configure.by(s.configNeed), s.answer(s.postConfig)},
 		{"POST /v1/nodes/{node}/{verb}", operate.withDryRun().by(nodeNeed), s.answer(s.postNode)},
-		{"POST /v1/resources/{rsc}/{verb}", operate.withDryRun().by(resourceNeed), s.answer(s.postResource)},
-		{"POST /v1/checks/{rsc}", operate, s.answer(s.postTrial)},
+		{"POST /v1/resources/{rsc}/{verb}", operate.withDryRun().by(s.resourceNeed), s.answer(s.postResource)},
+		{"POST /v1/checks/{rsc}", operate.by(namedNeed), s.answer(s.postTrial)},
 		{"GET /v1/virtual-servers", look, s.answer(s.getVirtualServers)},
 		{"GET /v1/virtual-servers/{rsc}/local", look.orMember(), s.answer(s.getDirected)},
-		{"POST /v1/virtual-servers/{rsc}/{server}/{verb}", operate.withDryRun(), s.answer(s.postServer)},
+		{"POST /v1/virtual-servers/{rsc}/{server}/{verb}", operate.withDryRun().by(namedNeed), s.answer(s.postServer)},
 		{"GET /v1/ailments", look.orMember(), s.answer(s.getAilments)},
 		{"GET /v1/cluster", look, s.answer(s.getCluster)},
 		{"GET /v1/cluster/ailments", look, s.answer(s.getAllAilments)},
 		{"POST /v1/cluster/token", all, s.answer(s.postToken)},
 		{"POST /v1/cluster/leave", all, s.answer(s.postLeave)},
 		{"POST /v1/cluster/rekey", all, s.answer(s.postRekey)},
-		{"POST /v1/cluster/maintenance", operate.withDryRun(), s.answer(s.postMaintenance)},
+		{"POST /v1/cluster/maintenance", operate.withDryRun().by(maintenanceNeed), s.answer(s.postMaintenance)},
 		{"POST /v1/cluster/remove", all, s.answer(s.postRemove)},
 		{"POST /v1/cluster/recover", all.withDryRun(), s.answer(s.postRecover)},
 		{"GET /v1/cluster/backup", all, s.answer(s.getBackup)},
@@ -130,7 +143,7 @@ func (s *Server) table() []route {
 		{"POST /v1/alerts/test", operate, s.answer(s.postAlertTest)},
 		{"GET /v1/explain", look, s.answer(s.getExplain)},
 		{"GET /v1/agents", look, s.answer(s.getAgents)},
-		{"GET /v1/agents/{agent}", look.orMember(), s.answer(s.getAgent)},
+		{"GET /v1/agents/{agent}", look.orMember().by(agentNeed), s.answer(s.getAgent)},
 		{"GET /v1/names", look, s.answer(s.getNames)},
 		{"GET /v1/watch", look, s.getWatch},
 		{"GET /v1/wait", look, s.getWait},
@@ -185,6 +198,7 @@ func (s *service) guard(h http.HandlerFunc) http.HandlerFunc {
 
 func (s *service) fail(w http.ResponseWriter, r *http.Request, err error) {
 	e := asError(err)
+	s.noteFailure(r, e)
 	if e.Kind == Internal {
 		s.log.Warn("a request of the API failed", "request", r.Method+" "+r.URL.Path, "author", author(r.Context()), "error", err)
 	}

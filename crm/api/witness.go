@@ -7,6 +7,9 @@ import (
 	"strings"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/refusals"
+	"github.com/holdfast-ha/holdfast/crm/internal/rights"
 )
 
 // WitnessBackend is what the API asks of the daemon of a witness.
@@ -50,7 +53,8 @@ type WitnessServer struct {
 // NewWitnessServer makes a server that listens nowhere yet. self names the machine.
 func NewWitnessServer(self string, b WitnessBackend, log hclog.Logger) *WitnessServer {
 	s := &WitnessServer{backend: b}
-	s.rights = builtInRights
+	s.rights = func(p Person) Rights { return rightsIn(rights.Table{}, p) }
+	s.refusals = refusals.Open("", log)
 	root := access{role: RoleAll}
 	s.open(self, []route{
 		{"GET /v1/witness", root, s.answer(s.getVotes)},

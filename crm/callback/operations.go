@@ -18,7 +18,7 @@ func (r *resourceCall) operations(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	all, err := r.daemon.State(ctx)
+	all, err := r.daemon.StateAsAllowed(ctx)
 	if err != nil {
 		return err
 	}

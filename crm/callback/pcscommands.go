@@ -102,7 +102,7 @@ func shows(crm ...string) func(*pcsCall, context.Context) error {
 
 // pcsReplaced says what takes the place of the commands that are not answered.
 var pcsReplaced = map[string]string{
-	"acl":                  "this version enforces no permissions",
+	"acl":                  "write acl blocks into the configuration: see 'crm access --help'",
 	"alert":                "'crm configure alert' adds one, and 'crm alert test' tries it",
 	"booth":                "this version has no tickets",
 	"client":               "commands need no login: they use the socket of this node",

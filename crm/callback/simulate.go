@@ -110,7 +110,7 @@ func (s *simulation) load(ctx context.Context, source string) ([]byte, *cib.Docu
 	}
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
-	v, err := s.snapshot(ctx)
+	v, err := s.snapshotOf(ctx, s.daemon.State) // with hidden parameters, everything would restart
 	if err != nil {
 		return nil, nil, err
 	}

@@ -24,12 +24,17 @@ type snapshot struct {
 	state *state.State
 }
 
+// snapshot has the values of parameters only if the caller may see them.
 func (c *call) snapshot(ctx context.Context) (snapshot, error) {
+	return c.snapshotOf(ctx, c.daemon.StateAsAllowed)
+}
+
+func (c *call) snapshotOf(ctx context.Context, ask func(context.Context) (*state.State, error)) (snapshot, error) {
 	st, err := c.daemon.Status(ctx)
 	if err != nil {
 		return snapshot{}, err
 	}
-	all, err := c.daemon.State(ctx)
+	all, err := ask(ctx)
 	return snapshot{st, all}, err
 }
 

@@ -1,10 +1,13 @@
 package cib
 
 import (
+	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/rights"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -92,7 +95,9 @@ func (in *importer) acls(parent *element) (roles []config.ACLRole, users []confi
 			roles = append(roles, in.aclRole(e))
 		case "acl_target", "acl_group":
 			u := config.ACLSubject{Name: e.attr("id"), Group: e.name == "acl_group", Pos: in.pos(e)}
-			if name := e.attr("name"); name != "" {
+			if name := e.attr("name"); strings.ContainsAny(name, "@\\ $") { // no label can have these
+				u.Account = name
+			} else if name != "" {
 				u.Name = name
 			}
 			for _, r := range e.children {
@@ -184,26 +189,47 @@ func (x *exporter) flat(e *element, meta, params map[string]string, owner string
 	}
 }
 
+// builtInPrefix begins the names of the roles that stand for the built-in ones.
+const builtInPrefix = "holdfast-"
+
 func (x *exporter) acls(d *Document) []*element {
-	var out []*element
+	var out, subjects []*element
+	cfg := cmp.Or(d.Config, &policy.Config{})
+	defined := map[string]bool{}
 	for _, r := range d.Roles {
-		e := newElement("acl_role", "id", r.Name, "description", r.Description)
-		for _, p := range r.Permissions {
-			e.add(newElement("acl_permission", "id", x.ids.of("", r.Name+"-"+p.Kind), "kind", p.Kind, "xpath", p.XPath, "reference", p.Reference,
-				"object-type", p.ObjectType, "attribute", p.Attribute, "description", p.Description))
-		}
-		out = append(out, e)
+		defined[r.Name] = true
+		out = append(out, x.aclRole(r, rights.Permissions(rights.Operating(r.Operate, cfg), cfg)))
 	}
 	for _, u := range d.Users {
 		name := "acl_target"
 		if u.Group {
 			name = "acl_group"
 		}
-		e := newElement(name, "id", u.Name)
+		e := newElement(name, "id", u.Name, "name", u.Account)
 		for _, r := range u.Roles {
+			if builtIn := r; slices.Contains(rights.BuiltIn, r) && !defined[r] {
+				if r = builtInPrefix + r; !defined[r] {
+					defined[r] = true
+					out = append(out, x.aclRole(config.ACLRole{Name: r}, rights.Permissions(rights.Grant{Role: builtIn}, cfg)))
+				}
+			}
 			e.add(newElement("role", "id", r))
 		}
-		out = append(out, e)
+		subjects = append(subjects, e)
 	}
-	return out
+	return append(out, subjects...)
+}
+
+// aclRole writes a role with its own permissions and more.
+func (x *exporter) aclRole(r config.ACLRole, more []rights.Permission) *element {
+	all := slices.Clone(r.Permissions)
+	for _, p := range more {
+		all = append(all, config.Permission(p))
+	}
+	e := newElement("acl_role", "id", r.Name, "description", r.Description)
+	for _, p := range all {
+		e.add(newElement("acl_permission", "id", x.ids.of("", r.Name+"-"+p.Kind), "kind", p.Kind, "xpath", p.XPath, "reference", p.Reference,
+			"object-type", p.ObjectType, "attribute", p.Attribute, "description", p.Description))
+	}
+	return e
 }

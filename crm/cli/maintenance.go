@@ -124,7 +124,7 @@ func (a *App) forgetMaintenanceOption(ctx context.Context) (bool, error) {
 // resourceMaintenance begins or ends the maintenance of a resource. Where the text has begun it,
 // the meta-attribute is taken out, and a setting ends with it.
 func (a *App) resourceMaintenance(ctx context.Context, name string, on bool) error {
-	st, err := a.API().State(ctx)
+	st, err := a.API().StateAsAllowed(ctx)
 	if err != nil {
 		return err
 	}

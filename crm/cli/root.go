@@ -62,6 +62,7 @@ type command struct {
 // commands are all of them. A new one is one more line here.
 func commands() []command {
 	return []command{
+		{"access", newAccess},
 		{"agent", newAgent},
 		{"alert", newAlert},
 		{"apply", newApply},

@@ -1,10 +1,65 @@
 package config
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/rights"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+const enableACL = "enable-acl"
+
+// operable is what a role may name in "operate".
+var operable = append(slices.Clone(resourceKinds), "tag")
+
+// ACLsEnabled says whether enable-acl is true. Rights must not depend on a rule or on the
+// order of two settings, so it is false then.
+func ACLsEnabled(c *policy.Config) bool {
+	on, off := aclSwitches(c)
+	return len(on) > 0 && len(off) == 0
+}
+
+// aclSwitches finds where enable-acl is plainly true, and where it is anything else.
+func aclSwitches(c *policy.Config) (on, other []policy.Pair) {
+	for _, set := range c.Options {
+		for _, p := range set.Pairs {
+			if p.Name != enableACL {
+				continue
+			}
+			if yes, _ := parseBool(p.Value); yes && len(set.Rules) == 0 {
+				on = append(on, p)
+			} else {
+				other = append(other, p)
+			}
+		}
+	}
+	return on, other
+}
+
+// unclearACLSwitch finds an enable-acl that is true and does not count.
+func unclearACLSwitch(c *policy.Config) []objection {
+	on, other := aclSwitches(c)
+	for _, p := range slices.Concat(on, other) {
+		if yes, _ := parseBool(p.Value); yes && len(other) > 0 {
+			return []objection{{
+				key: "unclear " + enableACL, pos: p.Pos, title: "Option without effect",
+				text: "enable-acl counts as false, because it has a rule or two values; write it once: options { enable-acl = true }",
+			}}
+		}
+	}
+	return nil
+}
 
 // aclRole reads a role: what its holders may see and change.
 func (d *decoder) aclRole(b instance) {
 	role := ACLRole{Name: b.name, Description: b.text("description"), Pos: posOf(b.head())}
+	if b.attr("operate") != nil {
+		role.Operate = b.members("operate", operable, "resource")
+	}
 	for _, p := range b.blocks("permission") {
 		if !p.labels("read|write|deny") {
 			continue
@@ -19,23 +74,132 @@ func (d *decoder) aclRole(b instance) {
 		perm.Description = p.text("description")
 		p.done()
 		role.Permissions = append(role.Permissions, perm)
+		d.permissions[role.Name] = append(d.permissions[role.Name], p.head())
 	}
 	b.done()
-	d.aclWarning(b)
 	d.out.Roles = append(d.out.Roles, role)
 }
 
 // aclSubject reads a user or a group of users.
 func (d *decoder) aclSubject(b instance) {
-	s := ACLSubject{Name: b.name, Group: b.Type == "acl_group", Pos: posOf(b.head())}
-	s.Roles = b.members("roles", []string{"acl role"}, "role")
+	s := ACLSubject{Name: b.name, Account: b.text("name"), Group: b.Type == "acl_group", Pos: posOf(b.head())}
+	if a := b.attr("roles"); a == nil {
+		d.errorf(b.head(), "Missing argument", "%s needs roles = [name, …]", article(b.Type))
+	} else {
+		for _, e := range d.elements(a.Expr, b.ctx) {
+			if role, ok := d.roleName(e, b.ctx); ok {
+				s.Roles = append(s.Roles, role)
+			}
+		}
+	}
 	b.done()
-	d.aclWarning(b)
 	d.out.Users = append(d.out.Users, s)
 }
 
-func (d *decoder) aclWarning(b instance) {
-	if !d.opt.ACLsWork {
-		d.warnf(b.head(), "Permission without effect", "this version keeps %q and enforces nothing: whoever reaches the socket may do all", b.name)
+// roleName reads the name of a built-in role or of an acl_role.
+func (d *decoder) roleName(e hcl.Expression, ctx *hcl.EvalContext) (string, bool) {
+	ref, ok := d.reference(e, ctx)
+	if !ok || slices.Contains(rights.BuiltIn, ref.text) {
+		return ref.text, ok
+	}
+	if _, known := d.names.entries[ref.text]; known || ref.literal || d.partial {
+		return d.plain(e, ctx, []string{"acl role"}, "role")
+	}
+	known := slices.Clone(rights.BuiltIn)
+	for _, name := range d.names.order {
+		if d.names.entries[name].kind == "acl role" {
+			known = append(known, name)
+		}
+	}
+	d.errorf(ref.rng, "Unknown role", "there is no role named %q.%s", ref.text, orKnown(ref.text, known))
+	return "", false
+}
+
+// grant is what a role allows, with why each of its permissions cannot be carried out, or "".
+func (r ACLRole) grant(c *policy.Config) (rights.Grant, []string) {
+	list := make([]rights.Permission, len(r.Permissions))
+	for i, p := range r.Permissions {
+		list[i] = rights.Permission(p)
+	}
+	g, problems := rights.Translate(list, c)
+	if !slices.ContainsFunc(r.Permissions, func(p Permission) bool { return p.Kind == "deny" }) {
+		g.Add(rights.Operating(r.Operate, c))
+	}
+	return g, problems
+}
+
+// Rights is what the acl blocks say, whether or not they are enabled.
+func (d *Decoded) Rights() rights.Table {
+	t := rights.Table{Roles: map[string]rights.Grant{}, Users: map[string][]string{}, Groups: map[string][]string{}}
+	for _, r := range d.Roles {
+		t.Roles[r.Name], _ = r.grant(d.Policy)
+	}
+	// A block with the name of a built-in role is from before there were any, and must not
+	// come to mean that role.
+	shadowed := func(name string) bool {
+		_, defined := t.Roles[name]
+		return defined && slices.Contains(rights.BuiltIn, name)
+	}
+	for _, s := range d.Users {
+		of, account := t.Users, orElse(s.Account, s.Name)
+		if s.Group {
+			of = t.Groups
+		}
+		of[account] = append(of[account], slices.DeleteFunc(slices.Clone(s.Roles), shadowed)...)
+	}
+	return t
+}
+
+// checkACLs says which blocks are idle, and refuses what cannot be carried out as written.
+func (d *decoder) checkACLs() {
+	if d.opt.ACLsWork || len(d.out.Roles)+len(d.out.Users) == 0 {
+		return
+	}
+	if !ACLsEnabled(d.out.Policy) {
+		first := d.firstACL()
+		d.warnf(d.lineRange(first), "Permission without effect", "acl blocks grant nothing until you write options { enable-acl = true }")
+		return
+	}
+	var inForce []ACLRole
+	if d.opt.RolesInForce != nil && d.opt.InForce != nil && ACLsEnabled(d.opt.InForce) {
+		inForce = d.opt.RolesInForce()
+	}
+	for _, r := range d.out.Roles {
+		d.checkRole(r, inForce)
+	}
+	table := d.out.Rights()
+	for _, s := range d.out.Users {
+		if len(s.Roles) > 0 && table.Of(rights.Holder{Roles: s.Roles}).Role == "" {
+			d.warnf(d.lineRange(s.Pos), "Permission without effect", "the roles of %s grant nothing to somebody who may not look: write roles = [look, %s]",
+				s.Name, strings.Join(s.Roles, ", "))
+		}
+	}
+}
+
+func (d *decoder) firstACL() policy.Pos {
+	if len(d.out.Users) > 0 {
+		return d.out.Users[0].Pos
+	}
+	return d.out.Roles[0].Pos
+}
+
+// checkRole only warns of what the cluster has in force already, as objectTo does.
+func (d *decoder) checkRole(r ACLRole, inForce []ACLRole) {
+	at := slices.IndexFunc(inForce, func(old ACLRole) bool { return old.Name == r.Name })
+	object := func(rng hcl.Range, known bool, text string) {
+		if known || !d.opt.ToRun {
+			d.warnf(rng, "Permission without effect", "this grants nothing: %s", text)
+		} else {
+			d.errorf(rng, "Permission that cannot be enforced", "%s", text)
+		}
+	}
+	if slices.Contains(rights.BuiltIn, r.Name) {
+		object(d.lineRange(r.Pos), at >= 0, fmt.Sprintf("%s is a built-in role; write acl_role \"my-%s\"", r.Name, r.Name))
+	}
+	_, problems := r.grant(d.out.Policy)
+	for i, text := range problems {
+		if text != "" {
+			object(d.permissions[r.Name][i], at >= 0 && slices.Contains(inForce[at].Permissions, r.Permissions[i]), text)
+		}
 	}
 }

@@ -43,6 +43,8 @@ type decoder struct {
 	topology  map[string]hcl.Range
 	clusterAt hcl.Range
 
+	permissions map[string][]hcl.Range // the heads of each role's permissions
+
 	literalAgents      []string // resources whose agents are taken as they stand
 	inBundle           bool     // the resource that is being read runs in a container
 	cloned, promotable bool     // the resource that is being read is in a clone, and in one with roles
@@ -63,6 +65,8 @@ func Decode(set Set, opt Options) (*Decoded, Diagnostics) {
 		masked:   map[string]bool{},
 		advised:  map[string]bool{},
 		topology: map[string]hcl.Range{},
+
+		permissions: map[string][]hcl.Range{},
 	}
 	blocks := d.parse(NewSet(set.Documents...))
 	d.readValues(blocks)
@@ -80,6 +84,7 @@ func Decode(set Set, opt Options) (*Decoded, Diagnostics) {
 	d.finishNames()
 	d.twoWatchdogs()
 	d.reportUnheeded()
+	d.checkACLs()
 	d.lintParams()
 	d.lintOwners()
 	d.lintServes()

@@ -126,6 +126,7 @@ type Recipient struct {
 type ACLRole struct {
 	Name        string       `json:"name"`
 	Description string       `json:"description,omitempty"`
+	Operate     []string     `json:"operate,omitempty"` // resources and tags
 	Permissions []Permission `json:"permissions,omitempty"`
 	Pos         policy.Pos   `json:"pos,omitzero"`
 }
@@ -143,10 +144,11 @@ type Permission struct {
 
 // ACLSubject is a user or a group of users with its roles.
 type ACLSubject struct {
-	Name  string     `json:"name"`
-	Group bool       `json:"group,omitempty"`
-	Roles []string   `json:"roles,omitempty"`
-	Pos   policy.Pos `json:"pos,omitzero"`
+	Name    string     `json:"name"`
+	Account string     `json:"account,omitempty"` // its name on the nodes, if that is not Name
+	Group   bool       `json:"group,omitempty"`
+	Roles   []string   `json:"roles,omitempty"`
+	Pos     policy.Pos `json:"pos,omitzero"`
 }
 
 // Names are the words that completion offers. Each list is in document order.
@@ -180,6 +182,9 @@ type Options struct {
 	ToRun   bool
 	InForce *policy.Config
 	Force   bool // two resources may claim one thing, such as an address: that draws a warning
+
+	// RolesInForce gives the acl_role blocks that belong to InForce; nil: none.
+	RolesInForce func() []ACLRole
 }
 
 // AgentCatalog knows the agents that can be used. Implementations answer from

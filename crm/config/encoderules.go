@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/rights"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -167,6 +168,9 @@ func (w *writer) alerts(d *Decoded) {
 	for _, r := range d.Roles {
 		w.open("acl_role", r.Name)
 		w.arg("description", r.Description)
+		if len(r.Operate) > 0 {
+			w.raw("operate", w.targets(r.Operate, operable))
+		}
 		for _, p := range r.Permissions {
 			w.open("permission", p.Kind)
 			w.fields("xpath", p.XPath, "reference", p.Reference, "object-type", p.ObjectType, "attribute", p.Attribute,
@@ -181,7 +185,16 @@ func (w *writer) alerts(d *Decoded) {
 			typ = "acl_group"
 		}
 		w.open(typ, u.Name)
-		w.raw("roles", w.targets(u.Roles, []string{"acl role"}))
+		w.arg("name", u.Account)
+		var names []string
+		for _, role := range u.Roles {
+			if slices.Contains(rights.BuiltIn, role) {
+				names = append(names, role)
+			} else {
+				names = append(names, w.target(role, []string{"acl role"}))
+			}
+		}
+		w.raw("roles", listOf(names))
 		w.close()
 	}
 }

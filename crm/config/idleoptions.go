@@ -47,17 +47,13 @@ var notes = []string{"cluster-infrastructure", "cluster-name", "dc-version", "ha
 
 // unheededOptions finds options that do nothing, or not what they say.
 func unheededOptions(c *policy.Config) []objection {
-	var out []objection
+	out := unclearACLSwitch(c)
 	for _, set := range c.Options {
 		for _, p := range set.Pairs {
 			u := objection{key: "option " + p.Name, pos: p.Pos, title: "Option without effect", mild: true}
-			on, _ := parseBool(p.Value)
 			switch {
 			case insteadOf(p.Name) != "":
 				u.text = fmt.Sprintf("%s changes nothing: %s", p.Name, insteadOf(p.Name))
-			case p.Name == "enable-acl" && on:
-				u.mild = false // somebody relies on it
-				u.text = "this version enforces no permissions: enable-acl protects nothing; only root can open the control socket, and may do everything"
 			case p.Name == "no-quorum-policy" && (strings.EqualFold(p.Value, "fence") || strings.EqualFold(p.Value, "suicide")):
 				u.text = fmt.Sprintf("no-quorum-policy = %q does what \"stop\" does: a node without a majority stops its resources, and the majority fences it", p.Value)
 			default:

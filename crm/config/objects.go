@@ -297,6 +297,7 @@ func (l *listing) alerts() {
 	for _, r := range l.d.Roles {
 		o := l.add("acl_role", r.Name, r.Pos)
 		o.arg("description", r.Description)
+		o.arg("operate", strings.Join(r.Operate, ", "))
 		for _, p := range r.Permissions {
 			o.arg("permission."+p.Kind, strings.TrimSpace(p.XPath+p.Reference+p.ObjectType+" "+p.Attribute))
 		}
@@ -306,7 +307,9 @@ func (l *listing) alerts() {
 		if u.Group {
 			kind = "acl_group"
 		}
-		l.add(kind, u.Name, u.Pos).arg("roles", strings.Join(u.Roles, ", "))
+		o := l.add(kind, u.Name, u.Pos)
+		o.arg("name", u.Account)
+		o.arg("roles", strings.Join(u.Roles, ", "))
 	}
 }
 

@@ -105,7 +105,7 @@ func (s *source) dropItem(at place, a *hclsyntax.Attribute, it *item) Set {
 // cannot be without, and lists that shrink.
 var (
 	vital  = []string{"resource", "with", "first", "then", "target", "node"}
-	shrink = []string{"with", "after", "prefers", "avoids", "members", "resources", "devices", "targets", "roles"}
+	shrink = []string{"with", "after", "prefers", "avoids", "members", "resources", "devices", "targets", "roles", "operate"}
 	// least is how many elements a list must keep for its block to make sense.
 	least = map[string]int{"members": 1, "resources": 1, "devices": 1, "targets": 1}
 	rules = []string{"location", "colocation", "order", "ticket", "fence_topology"}
@@ -177,7 +177,7 @@ func (s *source) dropIn(p place, gone map[string]bool) (Set, string, bool) {
 // holdsReferences tells our lists from parameters of the same name.
 func holdsReferences(p place) bool {
 	switch p.block.Type {
-	case "resource", "group", "clone", "bundle", "fence", "tag", "spread", "set", "level", "acl_user", "acl_group":
+	case "resource", "group", "clone", "bundle", "fence", "tag", "spread", "set", "level", "acl_role", "acl_user", "acl_group":
 		return true
 	}
 	return false

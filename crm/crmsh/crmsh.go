@@ -45,8 +45,8 @@ func Commands() []Command {
 		statement("monitor", "Add a monitor operation", "monitor web 10s:20s", (*line).monitor),
 		statement("alert", "Call a script when the cluster acts", "alert log /usr/local/bin/note select fencing to /var/log/fenced", (*line).alert),
 		statement("role", "Add a set of permissions (kept, but not enforced in this version)", "role watcher read xpath:/cib", (*line).role),
-		statement("acl_target", "Give roles to a user (kept, but not enforced in this version)", "acl_target nagios watcher", (*line).subject),
-		statement("acl_group", "Give roles to a group (kept, but not enforced in this version)", "acl_group staff watcher", (*line).subject),
+		statement("acl_target", "Give roles to a user: look, operate, configure, all, or your own", "acl_target nagios look", (*line).subject),
+		statement("acl_group", "Give roles to a group: look, operate, configure, all, or your own", "acl_group oncall operate", (*line).subject),
 	}
 }
 

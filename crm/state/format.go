@@ -68,7 +68,7 @@ func (c *SetConfig) format() uint64 {
 	switch {
 	case c == nil:
 		return 1
-	case c.needsFormat8(), c.Cluster.HealthPort != 0, c.usesFormat8Agent():
+	case c.needsFormat8(), c.Cluster.HealthPort != 0, c.Cluster.ACLs, c.usesFormat8Agent():
 		return 8
 	case len(c.Cluster.Priorities) > 0:
 		return 7

@@ -105,6 +105,9 @@ type Cluster struct {
 	KeepVotes bool `json:"keep-votes,omitempty"`
 	// HealthPort is where each node answers load balancers; 0 is nowhere.
 	HealthPort int `json:"health-port,omitempty"`
+	// ACLs says that the acl blocks count. The first release stored enable-acl without acting on
+	// it, so the option alone does not say that anybody meant to let other users in.
+	ACLs bool `json:"acls,omitempty"`
 	// Priorities are those of the networks, in their order; nil if no network is
 	// preferred.
 	Priorities []int `json:"network-priorities,omitempty"`

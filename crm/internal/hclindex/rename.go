@@ -17,7 +17,7 @@ var referring = map[string][]string{
 	"resource": {"with", "after", "servers"}, "group": {"with", "after"}, "clone": {"with", "after"}, "master": {"with", "after"},
 	"location": {"resource"}, "colocation": {"resource", "with"}, "order": {"first", "then"}, "ticket": {"resource"},
 	"set": {"resources"}, "spread": {"resources"}, "tag": {"members"}, "level": {"devices"},
-	"acl_user": {"roles"}, "acl_group": {"roles"}, "permission": {"reference"},
+	"acl_role": {"operate"}, "acl_user": {"roles"}, "acl_group": {"roles"}, "permission": {"reference"},
 }
 
 // suffixes are the roles and actions that may follow a name.

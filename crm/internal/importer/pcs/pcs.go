@@ -106,7 +106,7 @@ var commands = map[string]func(*call) error{
 	"alert create":        (*call).alert,
 	"alert delete":        (*call).deleteObjects,
 	"alert recipient add": (*call).recipient,
-	"acl":                 leftOut("this version enforces no permissions"),
+	"acl":                 leftOut("write acl blocks instead: see 'crm access --help'"),
 	"booth":               leftOut("this version has no tickets"),
 }
 

@@ -1,0 +1,99 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/refusals"
+)
+
+// Refusal is a request that a node has refused, perhaps several times.
+type Refusal = refusals.Record
+
+// Refusals are those of all members, the oldest first.
+type Refusals struct {
+	Refusals []Refusal         `json:"refusals"`
+	Missing  map[string]string `json:"missing,omitempty"` // why a node gave none
+}
+
+// auditor is a backend that keeps refusals on its disk, and can ask another member for its own.
+type auditor interface {
+	RefusalsFile() string
+	Refusals(ctx context.Context, node string) ([]Refusal, error)
+}
+
+func openRefusals(b Backend, log hclog.Logger) *refusals.Book {
+	if a, ok := b.(auditor); ok {
+		return refusals.Open(a.RefusalsFile(), log)
+	}
+	return refusals.Open("", log)
+}
+
+// Refused puts a try into this node's audit, and into its log. It may be called at any rate.
+func (s *service) Refused(who, what, why string) {
+	s.refusals.Note(Refusal{At: time.Now(), Node: s.self, Who: who, What: what, Why: why})
+}
+
+// noteFailure records a request that lacked a right, and a change that was not accepted.
+func (s *service) noteFailure(r *http.Request, e *Error) {
+	path := strings.TrimPrefix(r.URL.Path, "/v1/")
+	why, _, _ := strings.Cut(e.Message, ". Root, or anybody")
+	switch {
+	case e.Kind == Privilege:
+	case r.Method == http.MethodGet, r.Pattern == "/", dryRun(r), asksOnly(path), path == "attribute": // agents set attributes all day
+		return
+	case e.Kind == Unknown, e.Kind == Timeout: // it may have been carried out
+		return
+	case !strings.HasPrefix(path, "nodes/") && !strings.HasPrefix(path, "resources/"):
+		why = "failed: " + string(e.Kind) // the message may quote a password, and all who may look read the audit
+	}
+	s.Refused(author(r.Context()), r.Method+" "+r.URL.Path, why)
+}
+
+func (s *Server) getRefusals(*http.Request) (any, error) { return s.refusals.All(), nil }
+
+// getAllRefusals asks every member but the witnesses, and names those that do not answer.
+func (s *Server) getAllRefusals(r *http.Request) (any, error) {
+	ctx, cancel := context.WithTimeout(r.Context(), ailmentsLimit)
+	defer cancel()
+	out := &Refusals{Refusals: s.refusals.All(), Missing: map[string]string{}}
+	others, ok := s.backend.(auditor)
+	var mu sync.Mutex
+	var asked sync.WaitGroup
+	for _, m := range s.backend.Cluster().Members {
+		if !ok || m.Witness || m.Name == s.self {
+			continue
+		}
+		asked.Go(func() {
+			list, err := others.Refusals(ctx, m.Name)
+			mu.Lock()
+			defer mu.Unlock()
+			if out.Refusals = append(out.Refusals, list...); err != nil {
+				out.Missing[m.Name] = whySilent(err)
+			}
+		})
+	}
+	asked.Wait()
+	slices.SortStableFunc(out.Refusals, func(a, b Refusal) int { return a.At.Compare(b.At) })
+	return out, nil
+}
+
+// Refusals are those of the node behind the client.
+func (c *Client) Refusals(ctx context.Context) ([]Refusal, error) {
+	list, err := call[[]Refusal](ctx, c, http.MethodGet, "refusals", nil)
+	if err != nil {
+		return nil, err
+	}
+	return *list, nil
+}
+
+// AllRefusals are those of all members.
+func (c *Client) AllRefusals(ctx context.Context) (*Refusals, error) {
+	return call[Refusals](ctx, c, http.MethodGet, "cluster/refusals", nil)
+}
