@@ -102,7 +102,11 @@ func (s *service) allow(r route) http.HandlerFunc {
 			s.fail(w, req, err)
 			return
 		}
-		if p, ok := PersonOf(req.Context()); ok && n.role != "" && req.Method == http.MethodGet {
+		p, isPerson := PersonOf(req.Context())
+		if isPerson && !s.rights(p).Has(RoleConfigure) {
+			w = withoutDigests{w}
+		}
+		if isPerson && n.role != "" && req.Method == http.MethodGet {
 			ctx, cancel := s.whileAllowed(req.Context(), p, n)
 			defer cancel()
 			req = req.WithContext(ctx)

@@ -1,11 +1,9 @@
 package api
 
 import (
-	"bufio"
 	"errors"
 	"io"
 	"net"
-	"net/http"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -15,9 +13,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestAnotherUserAtTheSocket: where somebody has opened the control socket to all, the
-// kernel says who calls, and only root may do anything.
-func TestAnotherUserAtTheSocket(t *testing.T) {
+// openToAll serves a socket that any user can reach.
+func openToAll(t *testing.T) *Client {
+	t.Helper()
 	if os.Geteuid() != 0 {
 		t.Skip("left out: needs root, to be somebody else")
 	}
@@ -26,25 +24,50 @@ func TestAnotherUserAtTheSocket(t *testing.T) {
 	if err := errors.Join(os.Chmod(c.socket, 0o666), os.Chmod(folder, 0o755)); err != nil {
 		t.Fatal(err)
 	}
+	return c
+}
+
+// asNobody opens a connection of the user nobody, which lasts until the test ends.
+func asNobody(t *testing.T, c *Client) net.Conn {
+	t.Helper()
 	conn, err := dialAs(c.socket, 65534)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer conn.Close()
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://crm/v1/status", nil)
-	if err != nil {
+	t.Cleanup(func() { conn.Close() })
+	return conn
+}
+
+// statusOn asks for the status on a connection, and gives the whole answer.
+func statusOn(conn net.Conn) string {
+	_, _ = io.WriteString(conn, "GET /v1/status HTTP/1.0\r\n\r\n") // it may be turned away already
+	text, _ := io.ReadAll(conn)
+	return string(text)
+}
+
+func TestTheKernelSaysWhoCalls(t *testing.T) {
+	c := openToAll(t)
+	if text := statusOn(asNobody(t, c)); !strings.Contains(text, "403") || !strings.Contains(text, "needs the role look; nobody@n1 has no role") {
+		t.Error(text)
+	}
+	if _, err := c.Commit(t.Context(), document(withRoles+`acl_user "nobody" { roles = [look] }`)); err != nil {
 		t.Fatal(err)
 	}
-	if err := req.Write(conn); err != nil {
-		t.Fatal(err)
+	if text := statusOn(asNobody(t, c)); !strings.Contains(text, "200 OK") {
+		t.Error(text)
 	}
-	resp, err := http.ReadResponse(bufio.NewReader(conn), req)
-	if err != nil {
-		t.Fatal(err)
+}
+
+func TestAUserCannotTakeAllConnections(t *testing.T) {
+	c := openToAll(t)
+	for range connectionsPerUser {
+		asNobody(t, c)
 	}
-	defer resp.Body.Close()
-	if text, _ := io.ReadAll(resp.Body); resp.StatusCode != http.StatusForbidden || !strings.Contains(string(text), "needs the role look") {
-		t.Errorf("%s: %s", resp.Status, text)
+	if text := statusOn(asNobody(t, c)); !strings.Contains(text, "too many connections") {
+		t.Error(text)
+	}
+	if list, err := c.Refusals(t.Context()); err != nil || len(list) != 1 {
+		t.Errorf("root got %v, %v", list, err)
 	}
 }
 

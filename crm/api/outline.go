@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"net/http"
+	"regexp"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -96,3 +97,22 @@ func hiddenSets(sets []policy.NVSet) []policy.NVSet {
 	}
 	return sets
 }
+
+// digestField matches an action's digest in JSON. Inside a string its quotes would be escaped.
+var digestField = regexp.MustCompile(`,"digest":"[0-9a-f]*"`)
+
+// withoutDigests answers who may not see parameters. Statuses, plans and explanations hold
+// actions, each with a hash of its resource's parameters that a guessed password could be tried
+// against. An encoder writes a value in one piece, so no field is cut in two.
+type withoutDigests struct{ http.ResponseWriter }
+
+// Write passes on all but the digests.
+func (w withoutDigests) Write(text []byte) (int, error) {
+	if _, err := w.ResponseWriter.Write(digestField.ReplaceAll(text, nil)); err != nil {
+		return 0, err
+	}
+	return len(text), nil
+}
+
+// Unwrap lets streams flush and set deadlines.
+func (w withoutDigests) Unwrap() http.ResponseWriter { return w.ResponseWriter }

@@ -107,6 +107,13 @@ func (a *App) forgetMaintenanceOption(ctx context.Context) (bool, error) {
 		out, err := config.DeleteOption(set, maintenanceOption)
 		return out, nil, err
 	}
+	st, err := a.API().StateAsAllowed(ctx) // who may only operate cannot read the text
+	if err != nil {
+		return false, err
+	}
+	if _, written := model.Value(st.Config.Policy.Options, maintenanceOption); !written && a.Draft == nil {
+		return false, nil
+	}
 	docs, err := a.present(ctx)
 	if err != nil {
 		return false, err

@@ -44,7 +44,7 @@ func Commands() []Command {
 		statement("bundle", "Say what to use instead of a bundle", "bundle b podman image=app", nil),
 		statement("monitor", "Add a monitor operation", "monitor web 10s:20s", (*line).monitor),
 		statement("alert", "Call a script when the cluster acts", "alert log /usr/local/bin/note select fencing to /var/log/fenced", (*line).alert),
-		statement("role", "Add a set of permissions (kept, but not enforced in this version)", "role watcher read xpath:/cib", (*line).role),
+		statement("role", "Add a role with permissions as Pacemaker has them", "role watcher read xpath:/cib", (*line).role),
 		statement("acl_target", "Give roles to a user: look, operate, configure, all, or your own", "acl_target nagios look", (*line).subject),
 		statement("acl_group", "Give roles to a group: look, operate, configure, all, or your own", "acl_group oncall operate", (*line).subject),
 	}

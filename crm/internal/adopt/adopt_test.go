@@ -102,7 +102,7 @@ func TestObstaclesStopItBeforeAnythingIsChanged(t *testing.T) {
 		"remote":                            resource(`<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>`),
 		"ticket":                            {"</constraints>", `<rsc_ticket id="t" rsc="web" ticket="site"/></constraints>`},
 		"no-quorum-policy=suicide":          option("no-quorum-policy", "suicide"),
-		"enable-acl":                        option("enable-acl", "true"),
+		"nothing can be denied":             append(option("enable-acl", "true"), "</constraints>", `</constraints><acls><acl_role id="r"><acl_permission id="p" kind="deny" xpath="//op"/></acl_role></acls>`),
 		"Pacemaker does not run on n4":      {"</nodes>", `<node id="4" uname="n4"/></nodes>`},
 		"Holdfast would start new on":       resource(`<primitive id="new" class="ocf" provider="heartbeat" type="Dummy"/>`),
 		"stop nginx on n2 (-F accepts that": {`name="resource-stickiness" value="10"`, `name="resource-stickiness" value="0"`, `node="n2" score="50"`, `node="n3" score="50"`},

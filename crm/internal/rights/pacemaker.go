@@ -31,15 +31,17 @@ var (
 func section(name string) string { return `^(?://` + name + `|/cib/configuration/` + name + `)?` }
 
 // pair matches the end of an XPath that selects an attribute, in sets of a kind or in any.
-func pair(set string) string { return `(?://?` + set + `/|/)/?nvpair\[@name='([^']+)'\]$` }
+func pair(set string) string { return `(?://?` + set + `//?|//)nvpair\[@name='([^']+)'\]$` }
 
 // The XPaths that are understood. Each gives the object, if it names one, and the attribute.
 var (
 	ofResources = regexp.MustCompile(section("resources") + `(?://(primitive|group|clone|master)\[@id='([^']+)'\])?` + pair("meta_attributes"))
-	ofNodes     = regexp.MustCompile(section("nodes") + `(?://?node(?:\[@uname='([^']+)'\])?)?` + pair("instance_attributes"))
+	ofNodes     = regexp.MustCompile(section("nodes") + `(?://?node(?:\[@uname='([^'*]+)'\])?)?` + pair("instance_attributes"))
 	ofCluster   = regexp.MustCompile(section("crm_config") + pair("cluster_property_set"))
 	ofLocations = regexp.MustCompile(section("constraints") + `//?rsc_location(?:\[@rsc='([^']+)'\])?$`)
-	namesObject = regexp.MustCompile(`@(?:id|rsc)='([^']+)'`)
+
+	misplacedSet = regexp.MustCompile(`/(?:resources|nodes)/\w+_attributes`) // no such set is a child of its section
+	namesObject  = regexp.MustCompile(`@(?:id|rsc)='([^']+)'`)
 )
 
 // path is the XPath of a permission in one spelling; "" if it has none that is understood.
@@ -100,7 +102,7 @@ func written(path string, c *policy.Config) (g Grant) {
 			g.Add(Grant{Verbs: map[string][]string{noun + " " + verb: {object}}})
 		}
 	}
-	if !strings.HasPrefix(path, "//") && !strings.HasPrefix(path, "/cib/") {
+	if !strings.HasPrefix(path, "//") && !strings.HasPrefix(path, "/cib/") || misplacedSet.MatchString(path) {
 		return g
 	}
 	if m := ofResources.FindStringSubmatch(path); m != nil && (m[2] == "" || kindOf(m[2], c.Resources) == strings.Replace(m[1], "master", "clone", 1)) {
