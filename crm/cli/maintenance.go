@@ -107,6 +107,13 @@ func (a *App) forgetMaintenanceOption(ctx context.Context) (bool, error) {
 		out, err := config.DeleteOption(set, maintenanceOption)
 		return out, nil, err
 	}
+	st, err := a.API().StateAsAllowed(ctx) // who may only operate cannot read the text
+	if err != nil {
+		return false, err
+	}
+	if _, written := model.Value(st.Config.Policy.Options, maintenanceOption); !written && a.Draft == nil {
+		return false, nil
+	}
 	docs, err := a.present(ctx)
 	if err != nil {
 		return false, err
@@ -124,7 +131,7 @@ func (a *App) forgetMaintenanceOption(ctx context.Context) (bool, error) {
 // resourceMaintenance begins or ends the maintenance of a resource. Where the text has begun it,
 // the meta-attribute is taken out, and a setting ends with it.
 func (a *App) resourceMaintenance(ctx context.Context, name string, on bool) error {
-	st, err := a.API().State(ctx)
+	st, err := a.API().StateAsAllowed(ctx)
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ func (d *Daemon) servePeople(ctx context.Context, server *api.Server) (closePage
 	d.door, err = signin.New(signin.Config{
 		Identity: d.id, Cluster: doorCluster{d}, SiteDir: filepath.Join(d.cfg.StateDir, "https"), Log: d.log.Named("https"),
 		API: server.Handler(), Pages: pages, Problem: dashboard.SignInProblem,
-		Refused: func(who, request, why string) { d.log.Warn("refused", "who", who, "request", request, "why", why) },
+		Refused: server.Refused,
 	})
 	if err != nil {
 		d.log.Warn("this node serves no HTTPS for people", "reason", err)

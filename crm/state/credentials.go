@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -136,11 +137,10 @@ func (t *transition) endSessions(e *EndSessions) *Refusal {
 		covered := next.Who == "" || next.Who == o.Who && (next.Session == "" || next.Session == o.Session)
 		return covered || o.At < t.c.At-(MaxSession+margin).Milliseconds()
 	}), next)
-	switch {
-	case next.Who == "":
-		t.audit("ended all sessions")
-	case next.Session == "":
-		t.audit("ended the sessions of %s", next.Who)
+	// Anybody who may look can sign out, and must not push the changes of others out of the audit.
+	text, n := "ended the sessions of "+cmp.Or(next.Who, "everybody"), len(t.s.Audit)
+	if e.Session == "" && (n == 0 || t.s.Audit[n-1].What != text) {
+		t.audit("%s", text)
 	}
 	return nil
 }
