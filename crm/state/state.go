@@ -110,6 +110,9 @@ type Cluster struct {
 	KeepVotes bool `json:"keep-votes,omitempty"`
 	// HealthPort is where each node answers load balancers; 0 is nowhere.
 	HealthPort int `json:"health-port,omitempty"`
+	// ACLs says that the acl blocks count. The first release stored enable-acl without acting on
+	// it, so the option alone does not say that anybody meant to let other users in.
+	ACLs bool `json:"acls,omitempty"`
 	// NoRemoteAccess says that nodes serve no HTTPS for people.
 	NoRemoteAccess bool `json:"no-remote-access,omitempty"`
 	// RemoteNames are host names and addresses under which people reach the nodes, beside
