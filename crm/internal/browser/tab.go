@@ -143,3 +143,15 @@ func quote(value any) string {
 	text, _ := json.Marshal(value) // strings can be encoded
 	return string(text)
 }
+
+// Titles are those of all pages and frames.
+func (b *Browser) Titles() []string {
+	b.t.Helper()
+	var found struct{ TargetInfos []struct{ Title string } }
+	(&Tab{b: b}).call("Target.getTargets", nil, &found)
+	var titles []string
+	for _, info := range found.TargetInfos {
+		titles = append(titles, info.Title)
+	}
+	return titles
+}
