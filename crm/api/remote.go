@@ -28,8 +28,8 @@ const (
 )
 
 // NewRemoteClient makes a client for a cluster on the network. It stays with one node, and
-// goes on with the next when that one has been silent for patience. It does not connect yet.
-func NewRemoteClient(r *Remote, patience time.Duration) *Client {
+// goes on with the next when that one has been silent for timeout. It does not connect yet.
+func NewRemoteClient(r *Remote, timeout time.Duration) *Client {
 	roots := x509.NewCertPool()
 	roots.AddCert(r.Authority)
 	t := &remoteTransport{servers: r.Servers, tls: &tls.Config{
@@ -38,7 +38,7 @@ func NewRemoteClient(r *Remote, patience time.Duration) *Client {
 	}}
 	t.Transport = &http.Transport{
 		DialTLSContext: t.dial, ForceAttemptHTTP2: true, DisableCompression: true,
-		HTTP2: &http.HTTP2Config{SendPingTimeout: patience / 3, PingTimeout: patience - patience/3},
+		HTTP2: &http.HTTP2Config{SendPingTimeout: timeout / 3, PingTimeout: timeout - timeout/3},
 	}
 	return &Client{socket: strings.Join(r.Servers, ", "), advice: "nobody answers at %s", http: &http.Client{Transport: t}}
 }

@@ -17,6 +17,7 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
 
@@ -37,14 +38,16 @@ vouch for other sites. Import it again when a node or a name was added.`,
 		Example: "  crm access ca > holdfast-ca.pem",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			a, err := app.API().Authority(cmd.Context())
+			client := app.newClient()
+			defer client.Close()
+			a, err := client.Authority(cmd.Context())
 			switch {
 			case err != nil:
 				return err
 			case app.Output == JSON:
 				return app.printJSON(a)
 			}
-			return app.printAsIs("%s", a.Certificate)
+			return app.printAsIs("%s", plain.Text(a.Certificate))
 		},
 	}
 }
@@ -136,7 +139,9 @@ func (a *App) issue(ctx context.Context, name string, f issueFlags) (*issued, er
 	if err != nil {
 		return nil, err
 	}
-	cert, err := a.API().IssueCertificate(ctx, api.CertificateRequest{Name: name, Roles: f.roles, For: seconds, Request: string(api.CleanPEM(asWritten(request)))})
+	client := a.newClient()
+	defer client.Close()
+	cert, err := client.IssueCertificate(ctx, api.CertificateRequest{Name: name, Roles: f.roles, For: seconds, Request: string(api.CleanPEM(asWritten(request)))})
 	if err != nil {
 		return nil, err
 	}
@@ -156,7 +161,7 @@ func (i *issued) text() string {
 	if i.PKCS12 != "" {
 		text += fmt.Sprintf("wrote %s, with the password %s\n", i.PKCS12, i.Password)
 	}
-	return text
+	return plain.Text(text)
 }
 
 // newKeyAndRequest returns both as PEM. The key is P-256, which every browser can use.

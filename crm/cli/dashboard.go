@@ -130,7 +130,7 @@ func (a *App) serveDashboard(ctx context.Context, address string, s *sessionFlag
 		return exitf(ExitUnavailable, "%w", err)
 	}
 	defer l.Close()
-	client := a.clientWith(pagePatience)
+	client := a.clientWith(pageSilence)
 	defer client.Close()
 	server := signin.NewLoopback(l, client.Transport(), s.lasts, dashboard.SignInProblem)
 	link, openUntil, expires := server.SignIn()

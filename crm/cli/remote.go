@@ -14,8 +14,8 @@ import (
 // How long a remote client waits for a silent node. A command allows for a slow line; a page
 // just asks again.
 const (
-	commandPatience = 6 * time.Second
-	pagePatience    = 2 * time.Second
+	commandSilence = 6 * time.Second
+	pageSilence    = 2 * time.Second
 )
 
 // remote are the flags that name a cluster on the network.
@@ -38,10 +38,10 @@ func (a *App) preferSocket(root *cobra.Command) {
 }
 
 // newClient makes a client that leaves texts as they are.
-func (a *App) newClient() *api.Client { return a.clientWith(commandPatience) }
+func (a *App) newClient() *api.Client { return a.clientWith(commandSilence) }
 
 // clientWith never falls back to the control socket: that may be another cluster's.
-func (a *App) clientWith(patience time.Duration) *api.Client {
+func (a *App) clientWith(timeout time.Duration) *api.Client {
 	if !a.isRemote() {
 		return api.NewClient(a.Socket)
 	}
@@ -49,7 +49,7 @@ func (a *App) clientWith(patience time.Duration) *api.Client {
 	if problem != "" {
 		return api.NewFailingClient(&api.Error{Kind: api.BadRequest, Message: problem})
 	}
-	return api.NewRemoteClient(r, patience)
+	return api.NewRemoteClient(r, timeout)
 }
 
 func (f remote) read() (r *api.Remote, problem string) {

@@ -36,7 +36,7 @@ type Daemon struct {
 	net     *wire.Net
 	remote  net.Listener // for the API's callers on other nodes
 	member  *membership.Member
-	door    *signin.Door // nil on a node without the authority's key
+	https   *signin.Server // nil on a node without the authority's key
 
 	agents         *agentSet
 	exec           *executor.Executor

@@ -20,8 +20,8 @@ func (d *Daemon) servePeople(ctx context.Context, server *api.Server) (closePage
 	pages := dashboard.New(dashboard.Config{API: server, Log: d.log.Named("dashboard")})
 	server.Pages(pages)
 	var err error
-	d.door, err = signin.New(signin.Config{
-		Identity: d.id, Cluster: doorCluster{d}, SiteDir: filepath.Join(d.cfg.StateDir, "https"), Log: d.log.Named("https"),
+	d.https, err = signin.New(signin.Config{
+		Identity: d.id, Cluster: httpsCluster{d}, SiteDir: filepath.Join(d.cfg.StateDir, "https"), Log: d.log.Named("https"),
 		API: server.Handler(), Pages: pages, Problem: dashboard.SignInProblem,
 		Refused: server.Refused,
 	})
@@ -29,24 +29,24 @@ func (d *Daemon) servePeople(ctx context.Context, server *api.Server) (closePage
 		d.log.Warn("this node serves no HTTPS for people", "reason", err)
 		return pages.Close
 	}
-	d.work.Go(func() { d.door.Run(ctx) })
+	d.work.Go(func() { d.https.Run(ctx) })
 	d.work.Go(func() { d.runRemoteAccess(ctx) })
 	return pages.Close
 }
 
 // Issuer makes links, tokens and client certificates for the API.
 func (d *Daemon) Issuer() (api.Issuer, error) {
-	if d.door == nil {
+	if d.https == nil {
 		return nil, errors.New("this node serves no HTTPS for people; its log says why")
 	}
-	return d.door, nil
+	return d.https, nil
 }
 
-// doorCluster tells the door whose signatures count.
-type doorCluster struct{ *Daemon }
+// httpsCluster tells the HTTPS server whose signatures count.
+type httpsCluster struct{ *Daemon }
 
 // IsNode excludes witnesses, which may use no route themselves.
-func (c doorCluster) IsNode(certHash []byte) bool {
+func (c httpsCluster) IsNode(certHash []byte) bool {
 	peer, ok := c.net.PeerByCert(certHash)
 	m := c.member.View().Named(peer.Name)
 	return ok && m.ID == peer.ID && !m.Witness
@@ -54,7 +54,7 @@ func (c doorCluster) IsNode(certHash []byte) bool {
 
 // runRemoteAccess follows remote-access and remote-names.
 func (d *Daemon) runRemoteAccess(ctx context.Context) {
-	visitors := &wire.Visitors{TLS: d.door.TLS, Serve: d.door.Serve}
+	visitors := &wire.Visitors{TLS: d.https.TLS, Serve: d.https.Serve}
 	further := furtherListeners{d: d, open: map[netip.AddrPort]io.Closer{}, failed: map[netip.AddrPort]time.Time{}}
 	defer further.set(nil)
 	defer d.net.HandleVisitors(nil)

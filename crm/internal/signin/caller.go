@@ -40,19 +40,19 @@ var errNoCredential = errors.New("sign in first: show a client certificate ('crm
 // authenticate looks at the bearer token alone if there is one: such a request may come from
 // any site, so what the browser adds by itself must not count. A cookie precedes a certificate,
 // because its owner has signed in on purpose.
-func (d *Door) authenticate(r *http.Request) (*caller, error) {
+func (s *Server) authenticate(r *http.Request) (*caller, error) {
 	if text, ok := bearer(r); ok {
-		return d.bySession(text)
+		return s.bySession(text)
 	}
 	err := errNoCredential
-	if cookie, missing := r.Cookie(d.cookieName()); missing == nil {
+	if cookie, missing := r.Cookie(s.cookieName()); missing == nil {
 		var c *caller
-		if c, err = d.bySession(cookie.Value); err == nil {
+		if c, err = s.bySession(cookie.Value); err == nil {
 			return c, nil
 		}
 	}
 	if r.TLS != nil && len(r.TLS.PeerCertificates) > 0 {
-		return d.byCertificate(r.Context(), r.TLS.PeerCertificates[0])
+		return s.byCertificate(r.Context(), r.TLS.PeerCertificates[0])
 	}
 	return nil, err
 }
@@ -62,79 +62,79 @@ func bearer(r *http.Request) (string, bool) {
 	return strings.TrimSpace(text), strings.EqualFold(scheme, "Bearer")
 }
 
-func (d *Door) bySession(text string) (*caller, error) {
+func (s *Server) bySession(text string) (*caller, error) {
 	t, err := parseToken(text, sessionToken)
 	if err != nil {
 		return nil, refusef("", "this session's token %v", err)
 	}
-	return &caller{person: t.person(), credential: t.credential(), token: t}, d.checkToken(t, "session")
+	return &caller{person: t.person(), credential: t.credential(), token: t}, s.checkToken(t, "session")
 }
 
 // openLink exchanges a link for its session.
-func (d *Door) openLink(text string) (*token, error) {
+func (s *Server) openLink(text string) (*token, error) {
 	t, err := parseToken(text, linkToken)
 	if err != nil {
 		return nil, refusef("", "this link %v: copy all of it, or get a new one with 'crm dashboard'", err)
 	}
-	if err := d.checkToken(t, "link"); err != nil {
+	if err := s.checkToken(t, "link"); err != nil {
 		return nil, err
 	}
 	if until := time.Unix(t.OpenUntil, 0); !time.Now().Before(until) {
 		return nil, refusef(t.Name, "this link expired at %s: get a new one with 'crm dashboard'", when(until))
 	}
-	return d.countersign(t)
+	return s.countersign(t)
 }
 
 // checkToken says why a token does not count now. what is "link" or "session".
-func (d *Door) checkToken(t *token, what string) error {
+func (s *Server) checkToken(t *token, what string) error {
 	const again = "get a new link with 'crm dashboard'"
-	if t.Cluster != d.cluster {
+	if t.Cluster != s.cluster {
 		return refusef("", "this %s is for another cluster", what)
 	}
 	for _, signer := range t.signers {
-		if !bytes.Equal(signer, d.self) && !d.cfg.Cluster.IsNode(signer) {
+		if !bytes.Equal(signer, s.self) && !s.cfg.Cluster.IsNode(signer) {
 			return refusef("", "this %s was signed by no present node; that node may have been removed or have new keys: %s", what, again)
 		}
 	}
 	if expires := time.Unix(t.Expires, 0); !time.Now().Before(expires) {
 		return refusef(t.Name, "this %s expired at %s: %s", what, when(expires), again)
 	}
-	if d.cfg.Cluster.State().SignedOut(t.Who, t.Session, t.Term, t.Index) || d.signOuts.has(t.Session) {
+	if s.cfg.Cluster.State().SignedOut(t.Who, t.Session, t.Term, t.Index) || s.signOuts.has(t.Session) {
 		return refusef(t.Name, "this %s was ended by a sign-out: %s", what, again)
 	}
 	if t.Certificate != "" {
-		return d.checkCertificate(t.Certificate)
+		return s.checkCertificate(t.Certificate)
 	}
 	return nil
 }
 
 // byCertificate goes by the key, whose possession the handshake has proved.
-func (d *Door) byCertificate(ctx context.Context, cert *x509.Certificate) (*caller, error) {
+func (s *Server) byCertificate(ctx context.Context, cert *x509.Certificate) (*caller, error) {
 	key := api.KeyHash(cert.RawSubjectPublicKeyInfo)
-	if _, known := d.cfg.Cluster.State().Certificates[key]; !known {
+	if _, known := s.cfg.Cluster.State().Certificates[key]; !known {
 		name := cert.Subject.CommonName
-		if !d.authority.signed(cert) {
-			return nil, refusef("", "the certificate of %.64q was not issued by cluster %s", name, d.cfg.Identity.ClusterName())
+		if !s.authority.signed(cert) {
+			return nil, refusef("", "the certificate of %.64q was not issued by cluster %s", name, s.cfg.Identity.ClusterName())
 		}
 		if !time.Now().Before(cert.NotAfter) { // its record may be gone by now
 			return nil, refusef("", "the certificate of %.64q expired at %s", name, when(cert.NotAfter))
 		}
 		ctx, cancel := context.WithTimeout(ctx, catchUpLimit)
 		defer cancel()
-		_ = d.cfg.Cluster.Sync(ctx) // without a quorum it stays unknown
+		_ = s.cfg.Cluster.Sync(ctx) // without a quorum it stays unknown
 	}
-	if err := d.checkCertificate(key); err != nil {
+	if err := s.checkCertificate(key); err != nil {
 		return nil, err
 	}
-	c := d.cfg.Cluster.State().Certificates[key]
+	c := s.cfg.Cluster.State().Certificates[key]
 	return &caller{
 		person:     api.Person{Name: c.Name + " (certificate)", Roles: c.Roles},
 		credential: api.Credential{Who: c.Name, Certificate: key, Expires: time.UnixMilli(c.Expires)},
 	}, nil
 }
 
-func (d *Door) checkCertificate(key string) error {
-	c, known := d.cfg.Cluster.State().Certificates[key]
+func (s *Server) checkCertificate(key string) error {
+	c, known := s.cfg.Cluster.State().Certificates[key]
 	switch who, expires := c.Name+" (certificate)", time.UnixMilli(c.Expires); {
 	case !known:
 		return refusef("", "the certificate %.12s is not among those that this node knows: see 'crm access certificates'", key)
@@ -147,14 +147,14 @@ func (d *Door) checkCertificate(key string) error {
 }
 
 // stillCounts checks a caller's credential again.
-func (d *Door) stillCounts(c *caller) bool {
-	if d.cfg.Cluster.State().Config.Cluster.NoRemoteAccess {
+func (s *Server) stillCounts(c *caller) bool {
+	if s.cfg.Cluster.State().Config.Cluster.NoRemoteAccess {
 		return false
 	}
 	if c.token != nil {
-		return d.checkToken(c.token, "session") == nil
+		return s.checkToken(c.token, "session") == nil
 	}
-	return d.checkCertificate(c.credential.Certificate) == nil
+	return s.checkCertificate(c.credential.Certificate) == nil
 }
 
 func when(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }

@@ -1,8 +1,8 @@
 // Package signin decides who a remote caller is. It is the HTTPS server for people, in front of
 // the API and the dashboard.
 //
-//	browser, curl, crm ─ TLS ─▶ Door ─ api.Person ─┬─▶ /v1/…  the API
-//	                                               └─▶ /…     the pages
+//	browser, curl, crm ─ TLS ─▶ Server ─ api.Person ─┬─▶ /v1/…  the API
+//	                                                 └─▶ /…     the pages
 //
 // A caller shows a client certificate, a session's cookie, or a session's token as bearer.
 // A certificate counts only while the replicated state lists its key. A token counts only

@@ -39,16 +39,16 @@ type madeCertificate struct {
 //
 // A client certificate is requested, and judged with each request: a refusal in the handshake
 // could not say why. Naming the authority keeps browsers from offering other certificates.
-func (d *Door) TLS(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-	if d.cfg.Cluster.State().Config.Cluster.NoRemoteAccess {
+func (s *Server) TLS(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+	if s.cfg.Cluster.State().Config.Cluster.NoRemoteAccess {
 		return nil, errors.New("remote-access is off")
 	}
-	cert, err := d.serverCertificate(hello)
+	cert, err := s.serverCertificate(hello)
 	if err != nil {
 		return nil, err
 	}
 	issuers := x509.NewCertPool()
-	issuers.AddCert(d.authority.cert)
+	issuers.AddCert(s.authority.cert)
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{"h2", "http/1.1"}, Certificates: []tls.Certificate{cert},
 		ClientAuth: tls.RequestClientCert, ClientCAs: issuers, SessionTicketsDisabled: true,
@@ -57,23 +57,23 @@ func (d *Door) TLS(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 
 // serverCertificate prefers the site's certificate where that covers what was dialled.
 // A name that is not the cluster's gets the certificate of the address.
-func (d *Door) serverCertificate(hello *tls.ClientHelloInfo) (tls.Certificate, error) {
+func (s *Server) serverCertificate(hello *tls.ClientHelloInfo) (tls.Certificate, error) {
 	name, address := strings.ToLower(hello.ServerName), hostOf(hello.Conn.LocalAddr().String())
 	if name == api.ServerName {
-		return d.ownCertificate(name)
+		return s.ownCertificate(name)
 	}
 	host := cmp.Or(name, address)
-	if site := d.site.current(); site != nil && site.Leaf.VerifyHostname(host) == nil {
+	if site := s.site.current(); site != nil && site.Leaf.VerifyHostname(host) == nil {
 		return *site, nil
 	}
-	if !slices.Contains(d.hosts(), host) {
+	if !slices.Contains(s.hosts(), host) {
 		host = address
 	}
-	return d.ownCertificate(host)
+	return s.ownCertificate(host)
 }
 
-func (d *Door) ownCertificate(host string) (tls.Certificate, error) {
-	made, now := &d.made, time.Now().Round(0) // the wall clock, since it may be corrected
+func (s *Server) ownCertificate(host string) (tls.Certificate, error) {
+	made, now := &s.made, time.Now().Round(0) // the wall clock, since it may be corrected
 	made.mu.Lock()
 	defer made.mu.Unlock()
 	if c, ok := made.byHost[host]; ok && now.After(c.at.Add(-backdate)) && now.Sub(c.at) < serverRenewal {
@@ -83,7 +83,7 @@ func (d *Door) ownCertificate(host string) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	der, err := d.authority.signServer(host, key.Public(), now.Add(serverLifetime))
+	der, err := s.authority.signServer(host, key.Public(), now.Add(serverLifetime))
 	if err != nil {
 		return tls.Certificate{}, err
 	}
@@ -94,17 +94,17 @@ func (d *Door) ownCertificate(host string) (tls.Certificate, error) {
 // hosts are the names and addresses that the authority vouches for: the members' addresses
 // and remote-names. A node's name is not among them, because a constraint covers all names
 // below it, and "dev" or "app" may be a node.
-func (d *Door) hosts() []string {
+func (s *Server) hosts() []string {
 	var out []string
-	for _, origin := range d.Origins() {
+	for _, origin := range s.Origins() {
 		out = append(out, hostOf(strings.TrimPrefix(origin, "https://")))
 	}
 	return out
 }
 
 // Origins lists remote-names, then this node, then the others with those that are up first.
-func (d *Door) Origins() []string {
-	cluster := d.cfg.Cluster.Cluster()
+func (s *Server) Origins() []string {
+	cluster := s.cfg.Cluster.Cluster()
 	var own, up, down []string
 	for _, m := range cluster.Members {
 		switch {
@@ -120,7 +120,7 @@ func (d *Door) Origins() []string {
 	var named, out []string
 	if len(own) > 0 {
 		_, port, _ := net.SplitHostPort(own[0])
-		for _, name := range d.cfg.Cluster.State().Config.Cluster.RemoteNames {
+		for _, name := range s.cfg.Cluster.State().Config.Cluster.RemoteNames {
 			named = append(named, net.JoinHostPort(name, port))
 		}
 	}

@@ -17,7 +17,7 @@ type dialledConn struct{ net.Conn }
 
 func (dialledConn) LocalAddr() net.Addr { return &net.TCPAddr{IP: net.IPv4(192, 0, 2, 1), Port: 7413} }
 
-func shown(d *Door, serverName string) *x509.Certificate {
+func shown(d *Server, serverName string) *x509.Certificate {
 	config := must(d.TLS(&tls.ClientHelloInfo{ServerName: serverName, Conn: dialledConn{}}))
 	return must(x509.ParseCertificate(config.Certificates[0].Certificate[0]))
 }

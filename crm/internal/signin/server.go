@@ -2,101 +2,173 @@ package signin
 
 import (
 	"context"
-	"crypto/tls"
-	"net"
+	"crypto"
+	"errors"
 	"net/http"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership/identity"
 )
 
-const (
-	recheckEvery = time.Second            // credentials of open streams, for expiry
-	recheckPause = 100 * time.Millisecond // at least between two checks, while the state changes fast
-)
-
-// Serve takes over a connection whose handshake [Door.TLS] has configured.
-func (d *Door) Serve(conn *tls.Conn) error {
-	select {
-	case d.conns.next <- conn:
-		return nil
-	case <-d.conns.closed:
-		return net.ErrClosed
-	}
+// Cluster is what the server asks of its daemon. The methods are those of [api.Backend], and IsNode.
+type Cluster interface {
+	State() *state.State
+	Changed() <-chan struct{}
+	Cluster() api.Cluster
+	Sync(context.Context) error
+	Propose(context.Context, state.Command) (state.Outcome, error)
+	// IsNode says whether a certificate hash is that of another member, and not of a witness.
+	IsNode(certHash []byte) bool
 }
 
-// Run answers on the connections of Serve until ctx ends. Requests then have a second to finish.
-func (d *Door) Run(ctx context.Context) {
-	server := &http.Server{
-		Handler: d, BaseContext: func(net.Listener) context.Context { return ctx },
-		ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 32 << 10,
-		HTTP2: &http.HTTP2Config{
-			MaxConcurrentStreams: 100, MaxReadFrameSize: 16 << 10, MaxReceiveBufferPerConnection: 256 << 10,
-			SendPingTimeout: time.Minute, WriteByteTimeout: time.Minute,
-		},
-		ErrorLog: d.cfg.Log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
+// Config is what a Server needs.
+type Config struct {
+	Identity *identity.Identity
+	Cluster  Cluster
+	SiteDir  string // where a site may put its own certificate and key
+
+	API   http.Handler // answers below /v1/
+	Pages http.Handler // answers the rest, also without a person
+	// Problem writes a page that says why somebody is not signed in.
+	Problem func(w http.ResponseWriter, r *http.Request, status int, text string)
+	// Refused audits a refused request.
+	Refused func(who, request, why string)
+	Log     hclog.Logger
+}
+
+// Server authenticates people, and makes their credentials.
+type Server struct {
+	cfg       Config
+	cluster   string // the start of its id
+	self      []byte // this node's certificate hash
+	authority *authority
+	made      serverCertificates
+	site      site
+	open      openRequests
+	signOuts  signOuts
+	conns     *handover
+}
+
+var _ api.Issuer = (*Server)(nil)
+
+// New fails on a node without the key of the cluster's authority.
+func New(cfg Config) (*Server, error) {
+	a, err := newAuthority(cfg.Identity)
+	if err != nil {
+		return nil, err
 	}
-	var work sync.WaitGroup
-	defer work.Wait()
-	work.Go(func() { _ = server.Serve(d.conns) }) // it ends only by Shutdown
-	work.Go(func() {
-		for pause(ctx, recheckEvery, nil) {
-			d.retrySignOuts(ctx)
+	return &Server{
+		cfg: cfg, cluster: cfg.Identity.ClusterID()[:8], self: cfg.Identity.CertHash(), authority: a,
+		made: serverCertificates{byHost: map[string]madeCertificate{}}, site: site{dir: cfg.SiteDir, log: cfg.Log},
+		conns: newHandover(),
+	}, nil
+}
+
+// Authority implements [api.Issuer].
+func (s *Server) Authority() ([]byte, error) { return s.authority.certificateFor(s.hosts()) }
+
+// SignCertificate implements [api.Issuer].
+func (s *Server) SignCertificate(name string, key crypto.PublicKey, expires time.Time) ([]byte, error) {
+	der, err := s.authority.signClient(name, key, expires)
+	return certificatePEM(der), err
+}
+
+// SignLink implements [api.Issuer].
+func (s *Server) SignLink(p api.Person, c api.Credential) (string, error) {
+	t, err := s.newLink(p, c, time.Now().Add(api.LinkLifetime))
+	if err != nil {
+		return "", err
+	}
+	return signInPath + "?link=" + t.String(), nil
+}
+
+// SignSession implements [api.Issuer].
+func (s *Server) SignSession(p api.Person, c api.Credential) (string, error) {
+	t, err := s.newLink(p, c, time.Time{})
+	if err == nil {
+		t, err = s.countersign(t)
+	}
+	if err != nil {
+		return "", err
+	}
+	return t.String(), nil
+}
+
+// ServeHTTP answers one request of a person.
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	protect(w.Header())
+	limitBody(w, r)
+	_, hasBearer := bearer(r)
+	exchange := r.Method == http.MethodPost && r.URL.Path == sessionPath
+	switch {
+	case s.cfg.Cluster.State().Config.Cluster.NoRemoteAccess: // the connection is older than that
+		w.Header().Set("Connection", "close")
+		s.problem(w, r, http.StatusForbidden, "the cluster block has remote-access = false")
+		return
+	case isPreflight(r):
+		answerPreflight(w)
+		return
+	case hasBearer || exchange:
+		allowAnyOrigin(w)
+	default:
+		if err := checkSite(r); err != nil {
+			s.refuse(w, r, http.StatusForbidden, err)
+			return
 		}
-	})
-	for {
-		changed := d.cfg.Cluster.Changed()
-		d.open.endVoid(d.stillCounts)
-		if !pause(ctx, recheckPause, nil) || !pause(ctx, recheckEvery, changed) {
-			break
+	}
+	switch {
+	case exchange:
+		s.exchangeLink(w, r)
+	case r.URL.Path == signInPath:
+		s.signIn(w, r)
+	case isAsset(r):
+		s.cfg.Pages.ServeHTTP(w, r)
+	default:
+		s.admit(w, r)
+	}
+}
+
+// admit passes a request on in the name of its caller.
+func (s *Server) admit(w http.ResponseWriter, r *http.Request) {
+	c, err := s.authenticate(r)
+	switch {
+	case errors.Is(err, errNoCredential) && !wantsJSON(r):
+		s.cfg.Pages.ServeHTTP(w, r)
+	case err != nil:
+		s.refuse(w, r, http.StatusUnauthorized, err)
+	case r.URL.Path == sessionPath:
+		s.tellSession(w, r, c)
+	case r.URL.Path == signOutPath && r.Method == http.MethodPost:
+		s.signOut(w, r, c)
+	default:
+		ctx, done := s.open.add(w, r, c)
+		defer done()
+		r = r.WithContext(api.WithCredential(api.WithPerson(ctx, c.person), c.credential))
+		if isAPI(r) {
+			s.cfg.API.ServeHTTP(w, r)
+		} else {
+			s.cfg.Pages.ServeHTTP(w, r)
 		}
 	}
-	shutDown(server)
 }
 
-// pause waits for a duration or for early. It reports false when ctx has ended.
-func pause(ctx context.Context, d time.Duration, early <-chan struct{}) bool {
-	select {
-	case <-time.After(d):
-	case <-early:
-	case <-ctx.Done():
+// refuse answers and audits a request. One without any credential is not audited: it has
+// tried nothing.
+func (s *Server) refuse(w http.ResponseWriter, r *http.Request, status int, err error) {
+	if !errors.Is(err, errNoCredential) {
+		who := "somebody"
+		if known, ok := errors.AsType[*refusal](err); ok && known.who != "" {
+			who = known.who
+		}
+		s.cfg.Refused(who+" at "+hostOf(r.RemoteAddr), r.Method+" "+r.URL.EscapedPath(), err.Error())
 	}
-	return ctx.Err() == nil
+	s.problem(w, r, status, err.Error())
 }
 
-func shutDown(server *http.Server) {
-	wait, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
-	if server.Shutdown(wait) != nil {
-		_ = server.Close() // requests that are still running are dropped
-	}
+func (s *Server) problem(w http.ResponseWriter, r *http.Request, status int, text string) {
+	tellProblem(w, r, s.cfg.Problem, status, text)
 }
-
-// handover is a listener for connections that were accepted elsewhere.
-type handover struct {
-	next   chan net.Conn
-	closed chan struct{}
-	close  func()
-}
-
-func newHandover() *handover {
-	closed := make(chan struct{})
-	return &handover{next: make(chan net.Conn), closed: closed, close: sync.OnceFunc(func() { close(closed) })}
-}
-
-// Accept implements net.Listener.
-func (h *handover) Accept() (net.Conn, error) {
-	select {
-	case c := <-h.next:
-		return c, nil
-	case <-h.closed:
-		return nil, net.ErrClosed
-	}
-}
-
-// Close implements net.Listener.
-func (h *handover) Close() error { h.close(); return nil }
-
-// Addr implements net.Listener.
-func (h *handover) Addr() net.Addr { return &net.TCPAddr{} }

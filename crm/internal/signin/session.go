@@ -23,90 +23,90 @@ type sessionInfo struct {
 }
 
 // cookieName has the cluster in it, because cookies do not tell the ports of a host apart.
-func (d *Door) cookieName() string { return "__Host-holdfast-" + d.cluster }
+func (s *Server) cookieName() string { return "__Host-holdfast-" + s.cluster }
 
 // signIn redirects at once, which takes the secret out of the address bar.
-func (d *Door) signIn(w http.ResponseWriter, r *http.Request) {
-	t, err := d.openLink(r.URL.Query().Get("link"))
+func (s *Server) signIn(w http.ResponseWriter, r *http.Request) {
+	t, err := s.openLink(r.URL.Query().Get("link"))
 	if err != nil {
-		d.refuse(w, r, http.StatusUnauthorized, err)
+		s.refuse(w, r, http.StatusUnauthorized, err)
 		return
 	}
-	d.cfg.Log.Info("signed in", "who", t.Name, "from", hostOf(r.RemoteAddr))
-	setCookie(w, r, d.cookieName(), t.String(), time.Unix(t.Expires, 0))
+	s.cfg.Log.Info("signed in", "who", t.Name, "from", hostOf(r.RemoteAddr))
+	setCookie(w, r, s.cookieName(), t.String(), time.Unix(t.Expires, 0))
 	http.Redirect(w, r, "/", http.StatusSeeOther)
 }
 
 // exchangeLink is signIn for the script of another cluster's page. It takes a whole link or
 // only its secret, and sets no cookie.
-func (d *Door) exchangeLink(w http.ResponseWriter, r *http.Request) {
+func (s *Server) exchangeLink(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, 4*maxToken)
 	link := strings.TrimSpace(r.PostFormValue("link"))
 	if _, secret, whole := strings.Cut(link, "?link="); whole {
 		link = secret
 	}
-	t, err := d.openLink(link)
+	t, err := s.openLink(link)
 	if err != nil {
-		d.refuse(w, r, http.StatusUnauthorized, err)
+		s.refuse(w, r, http.StatusUnauthorized, err)
 		return
 	}
-	d.cfg.Log.Info("signed in", "who", t.Name, "from", hostOf(r.RemoteAddr))
-	sendJSON(w, http.StatusOK, sessionInfo{Token: t.String(), Expires: time.Unix(t.Expires, 0).UTC(), Origins: d.Origins()})
+	s.cfg.Log.Info("signed in", "who", t.Name, "from", hostOf(r.RemoteAddr))
+	sendJSON(w, http.StatusOK, sessionInfo{Token: t.String(), Expires: time.Unix(t.Expires, 0).UTC(), Origins: s.Origins()})
 }
 
 // tellSession returns the token that the caller has already. Only a certificate gets a new one.
-func (d *Door) tellSession(w http.ResponseWriter, r *http.Request, c *caller) {
+func (s *Server) tellSession(w http.ResponseWriter, r *http.Request, c *caller) {
 	cred := c.credential
 	if c.token != nil {
-		sendJSON(w, http.StatusOK, sessionInfo{Token: c.token.String(), Expires: cred.Expires.UTC(), Origins: d.Origins()})
+		sendJSON(w, http.StatusOK, sessionInfo{Token: c.token.String(), Expires: cred.Expires.UTC(), Origins: s.Origins()})
 		return
 	}
 	if limit := time.Now().Add(api.DefaultSession).Truncate(time.Second); limit.Before(cred.Expires) {
 		cred.Expires = limit
 	}
-	text, err := d.SignSession(c.person, cred)
+	text, err := s.SignSession(c.person, cred)
 	if err != nil {
-		d.problem(w, r, http.StatusInternalServerError, err.Error())
+		s.problem(w, r, http.StatusInternalServerError, err.Error())
 		return
 	}
-	sendJSON(w, http.StatusOK, sessionInfo{Token: text, Expires: cred.Expires.UTC(), Origins: d.Origins()})
+	sendJSON(w, http.StatusOK, sessionInfo{Token: text, Expires: cred.Expires.UTC(), Origins: s.Origins()})
 }
 
 // signOut ends the session on this node at once, and on the others when the log takes it.
-func (d *Door) signOut(w http.ResponseWriter, r *http.Request, c *caller) {
+func (s *Server) signOut(w http.ResponseWriter, r *http.Request, c *caller) {
 	if c.token == nil {
-		d.problem(w, r, http.StatusOK, "your browser shows a client certificate, so there is no session to end: close the browser, or remove the certificate from it")
+		s.problem(w, r, http.StatusOK, "your browser shows a client certificate, so there is no session to end: close the browser, or remove the certificate from it")
 		return
 	}
-	setCookie(w, r, d.cookieName(), "", time.Time{})
-	d.signOuts.add(c.token)
-	d.open.endVoid(d.stillCounts)
-	if !d.publishSignOut(r.Context(), c.token) {
-		d.problem(w, r, http.StatusOK, "you have signed out of this node. The other nodes follow when the cluster accepts changes again")
+	setCookie(w, r, s.cookieName(), "", time.Time{})
+	s.signOuts.add(c.token)
+	s.open.endVoid(s.stillCounts)
+	if !s.publishSignOut(r.Context(), c.token) {
+		s.problem(w, r, http.StatusOK, "you have signed out of this node. The other nodes follow when the cluster accepts changes again")
 		return
 	}
-	d.problem(w, r, http.StatusOK, "you have signed out")
+	s.problem(w, r, http.StatusOK, "you have signed out")
 }
 
 // publishSignOut reports whether a sign-out is in the log.
-func (d *Door) publishSignOut(ctx context.Context, t *token) bool {
-	if !d.cfg.Cluster.Cluster().Quorum {
+func (s *Server) publishSignOut(ctx context.Context, t *token) bool {
+	if !s.cfg.Cluster.Cluster().Quorum {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, signOutLimit)
 	defer cancel()
-	out, err := d.cfg.Cluster.Propose(ctx, state.Command{By: t.Name, EndSessions: &state.EndSessions{Who: t.Who, Session: t.Session}})
+	out, err := s.cfg.Cluster.Propose(ctx, state.Command{By: t.Name, EndSessions: &state.EndSessions{Who: t.Who, Session: t.Session}})
 	if err != nil || out.Refused != nil {
 		return false
 	}
-	d.signOuts.remove(t.Session)
+	s.signOuts.remove(t.Session)
 	return true
 }
 
 // retrySignOuts publishes the sign-outs that found no quorum.
-func (d *Door) retrySignOuts(ctx context.Context) {
-	for _, t := range d.signOuts.pending() {
-		if !d.publishSignOut(ctx, t) {
+func (s *Server) retrySignOuts(ctx context.Context) {
+	for _, t := range s.signOuts.pending() {
+		if !s.publishSignOut(ctx, t) {
 			return
 		}
 	}

@@ -67,10 +67,10 @@ func (t *token) credential() api.Credential {
 }
 
 // newLink makes a link's token. With the zero time it can not be opened.
-func (d *Door) newLink(p api.Person, c api.Credential, openUntil time.Time) (*token, error) {
-	st := d.cfg.Cluster.State()
+func (s *Server) newLink(p api.Person, c api.Credential, openUntil time.Time) (*token, error) {
+	st := s.cfg.Cluster.State()
 	t := &token{claims: claims{
-		Cluster: d.cluster, Session: rand.Text()[:16], Who: c.Who, Certificate: c.Certificate, Expires: c.Expires.Unix(),
+		Cluster: s.cluster, Session: rand.Text()[:16], Who: c.Who, Certificate: c.Certificate, Expires: c.Expires.Unix(),
 		Name: p.Name, User: p.User, Groups: p.Groups, Roles: p.Roles, AtMost: p.AtMost,
 		OpenUntil: max(openUntil.Unix(), 0), Term: st.Term, Index: st.Index,
 	}}
@@ -82,16 +82,16 @@ func (d *Door) newLink(p api.Person, c api.Credential, openUntil time.Time) (*to
 		return nil, &api.Error{Kind: api.BadRequest, Message: p.Name + " has too many groups or roles for a session: use a client certificate"}
 	}
 	t.raw = append(text, '\n')
-	return d.countersign(t)
+	return s.countersign(t)
 }
 
 // countersign returns a token with this node's signature added.
-func (d *Door) countersign(t *token) (*token, error) {
-	signature, err := d.cfg.Identity.Sign(purposes[len(t.signers)], t.raw)
+func (s *Server) countersign(t *token) (*token, error) {
+	signature, err := s.cfg.Identity.Sign(purposes[len(t.signers)], t.raw)
 	if err != nil {
 		return nil, err
 	}
-	return &token{claims: t.claims, raw: append(bytes.Clone(t.raw), signature...), signers: append(t.signers, d.self)}, nil
+	return &token{claims: t.claims, raw: append(bytes.Clone(t.raw), signature...), signers: append(t.signers, s.self)}, nil
 }
 
 var errDamaged = errors.New("is incomplete or was altered")

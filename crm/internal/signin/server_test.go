@@ -28,10 +28,10 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
 
-// testCluster is two doors on one state.
+// testCluster is two servers on one state.
 type testCluster struct {
 	t      *testing.T
-	n1, n2 *Door
+	n1, n2 *Server
 
 	mu      sync.Mutex
 	state   *state.State
@@ -50,11 +50,11 @@ func must[T any](v T, err error) T {
 func newCluster(t *testing.T) *testCluster {
 	c := &testCluster{t: t, state: state.New(), quorum: true}
 	id := must(identity.Create("prod", "n1", time.Now()))
-	c.n1, c.n2 = c.door(id), c.door(must(id.Rekey(time.Now())))
+	c.n1, c.n2 = c.server(id), c.server(must(id.Rekey(time.Now())))
 	return c
 }
 
-func (c *testCluster) door(id *identity.Identity) *Door {
+func (c *testCluster) server(id *identity.Identity) *Server {
 	c.nodes = append(c.nodes, id.CertHash())
 	behind := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		p, known := api.PersonOf(r.Context())
@@ -296,8 +296,8 @@ func TestAPageOfAnotherOriginUsesABearerToken(t *testing.T) {
 	}
 }
 
-// run runs a door until the test ends.
-func run(t *testing.T, d *Door) {
+// run runs a server until the test ends.
+func run(t *testing.T, d *Server) {
 	done := make(chan struct{})
 	go func() { defer close(done); d.Run(t.Context()) }()
 	t.Cleanup(func() { <-done })

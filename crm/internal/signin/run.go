@@ -1,0 +1,102 @@
+package signin
+
+import (
+	"context"
+	"crypto/tls"
+	"net"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+const (
+	recheckEvery = time.Second            // credentials of open streams, for expiry
+	recheckPause = 100 * time.Millisecond // at least between two checks, while the state changes fast
+)
+
+// Serve takes over a connection whose handshake [Server.TLS] has configured.
+func (s *Server) Serve(conn *tls.Conn) error {
+	select {
+	case s.conns.next <- conn:
+		return nil
+	case <-s.conns.closed:
+		return net.ErrClosed
+	}
+}
+
+// Run answers on the connections of Serve until ctx ends. Requests then have a second to finish.
+func (s *Server) Run(ctx context.Context) {
+	server := &http.Server{
+		Handler: s, BaseContext: func(net.Listener) context.Context { return ctx },
+		ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 32 << 10,
+		HTTP2: &http.HTTP2Config{
+			MaxConcurrentStreams: 100, MaxReadFrameSize: 16 << 10, MaxReceiveBufferPerConnection: 256 << 10,
+			SendPingTimeout: time.Minute, WriteByteTimeout: time.Minute,
+		},
+		ErrorLog: s.cfg.Log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
+	}
+	var work sync.WaitGroup
+	defer work.Wait()
+	work.Go(func() { _ = server.Serve(s.conns) }) // it ends only by Shutdown
+	work.Go(func() {
+		for pause(ctx, recheckEvery, nil) {
+			s.retrySignOuts(ctx)
+		}
+	})
+	for {
+		changed := s.cfg.Cluster.Changed()
+		s.open.endVoid(s.stillCounts)
+		if !pause(ctx, recheckPause, nil) || !pause(ctx, recheckEvery, changed) {
+			break
+		}
+	}
+	shutDown(server)
+}
+
+// pause waits for a duration or for early. It reports false when ctx has ended.
+func pause(ctx context.Context, d time.Duration, early <-chan struct{}) bool {
+	select {
+	case <-time.After(d):
+	case <-early:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
+
+func shutDown(server *http.Server) {
+	wait, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	if server.Shutdown(wait) != nil {
+		_ = server.Close() // requests that are still running are dropped
+	}
+}
+
+// handover is a listener for connections that were accepted elsewhere.
+type handover struct {
+	next   chan net.Conn
+	closed chan struct{}
+	close  func()
+}
+
+func newHandover() *handover {
+	closed := make(chan struct{})
+	return &handover{next: make(chan net.Conn), closed: closed, close: sync.OnceFunc(func() { close(closed) })}
+}
+
+// Accept implements net.Listener.
+func (h *handover) Accept() (net.Conn, error) {
+	select {
+	case c := <-h.next:
+		return c, nil
+	case <-h.closed:
+		return nil, net.ErrClosed
+	}
+}
+
+// Close implements net.Listener.
+func (h *handover) Close() error { h.close(); return nil }
+
+// Addr implements net.Listener.
+func (h *handover) Addr() net.Addr { return &net.TCPAddr{} }
