@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // newMaintenance is "crm maintenance".
@@ -111,7 +112,10 @@ func (a *App) forgetMaintenanceOption(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if _, written := model.Value(st.Config.Policy.Options, maintenanceOption); !written && a.Draft == nil {
+	written := slices.ContainsFunc(st.Config.Policy.Options, func(set policy.NVSet) bool {
+		return slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == maintenanceOption })
+	})
+	if !written && a.Draft == nil {
 		return false, nil
 	}
 	docs, err := a.present(ctx)
