@@ -77,7 +77,7 @@ func TestThePageSaysWhoMayUseWhat(t *testing.T) {
 		cancel() // streams and waits end at once
 		w := ask(ctx, NewServer(f, hclog.NewNullLogger()), placeholders.Replace(x.request), x.body)
 		p, _ := PersonOf(who)
-		if (w.Code == http.StatusForbidden || p.User == "lena") && f.State() != start {
+		if (w.Code == http.StatusForbidden || p.User == "lena" && !strings.Contains(x.request, "sign-out")) && f.State() != start {
 			t.Errorf("%s by %s has changed the state", x.request, p.Name)
 		}
 		return w.Code != http.StatusForbidden

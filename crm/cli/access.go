@@ -20,11 +20,7 @@ import (
 
 // newAccess is "crm access".
 func newAccess(app *App) *cobra.Command {
-	cmd := app.noun("access", "See who may do what, and who has tried",
-		newAccessWhoami(app),
-		newAccessList(app),
-		newAccessAudit(app),
-	)
+	cmd := app.noun("access", "See who may do what, and who has tried; give out credentials", newAccessWhoami(app), newAccessList(app), newAccessAudit(app))
 	cmd.AddCommand(credentialCommands(app)...)
 	cmd.Long = `See who may do what, and who has tried. The roles are look, operate, configure
 and all; each includes those before it. The configuration gives them to local
