@@ -32,22 +32,29 @@ type authority struct {
 }
 
 func newAuthority(id *identity.Identity) (*authority, error) {
-	a := &authority{}
-	for try := 0; a.key == nil; try++ {
-		secret, err := id.DeriveSecret(fmt.Sprintf("holdfast https authority %d", try))
-		if err != nil {
-			return nil, err
-		}
-		if a.key, err = ecdsa.ParseRawPrivateKey(elliptic.P256(), secret); err != nil && try == 3 { // one in 2^32 is no key
-			return nil, err
-		}
+	key, err := deriveKey(id, "authority")
+	if err != nil {
+		return nil, err
 	}
+	a := &authority{key: key}
 	der, err := a.selfSigned(pkix.Name{CommonName: fmt.Sprintf("Holdfast %.40s %.8s", id.ClusterName(), id.ClusterID())}, nil)
 	if err != nil {
 		return nil, err
 	}
 	a.cert, err = x509.ParseCertificate(der)
 	return a, err
+}
+
+func deriveKey(id *identity.Identity, purpose string) (*ecdsa.PrivateKey, error) {
+	for try := 0; ; try++ {
+		secret, err := id.DeriveSecret(fmt.Sprintf("holdfast https %s %d", purpose, try))
+		if err != nil {
+			return nil, err
+		}
+		if key, err := ecdsa.ParseRawPrivateKey(elliptic.P256(), secret); err == nil || try == 3 { // one in 2^32 is no key
+			return key, err
+		}
+	}
 }
 
 // certificateFor returns the authority's certificate as PEM, valid for these hosts and no others.
@@ -61,9 +68,8 @@ func (a *authority) certificateFor(hosts []string) ([]byte, error) {
 // selfSigned gives the same bytes on every node, so that people can compare fingerprints.
 func (a *authority) selfSigned(subject pkix.Name, hosts []string) ([]byte, error) {
 	hosts = slices.Compact(slices.Sorted(slices.Values(append([]string{api.ServerName}, hosts...))))
-	serial := sha256.Sum256([]byte(strings.Join(hosts, " "))) // Firefox refuses two certificates with one issuer and serial number
 	template := &x509.Certificate{
-		SerialNumber: new(big.Int).SetBytes(serial[:16]), Subject: subject,
+		SerialNumber: serialOf(strings.Join(hosts, " ")), Subject: subject,
 		NotBefore: time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC), NotAfter: time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC),
 		KeyUsage: x509.KeyUsageCertSign, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 		BasicConstraintsValid: true, IsCA: true, MaxPathLenZero: true,
@@ -81,23 +87,30 @@ func (a *authority) selfSigned(subject pkix.Name, hosts []string) ([]byte, error
 
 // signServer returns a certificate for one host. A second name could lie outside of the
 // constraints that a client has, and would void the first.
-func (a *authority) signServer(host string, key crypto.PublicKey, expires time.Time) ([]byte, error) {
-	template := leaf("Holdfast node", x509.ExtKeyUsageServerAuth, expires)
+func (a *authority) signServer(host string, key crypto.PublicKey, from, expires time.Time) ([]byte, error) {
+	template := leaf("Holdfast node", x509.ExtKeyUsageServerAuth, from, expires)
+	template.SerialNumber = serialOf(fmt.Sprint(host, "@", from.Unix()))
 	if ip, err := netip.ParseAddr(host); err == nil {
 		template.IPAddresses = []net.IP{ip.AsSlice()}
 	} else {
 		template.DNSNames = []string{host}
 	}
-	return x509.CreateCertificate(rand.Reader, template, a.cert, key, a.key)
+	return x509.CreateCertificate(nil, template, a.cert, key, a.key)
 }
 
 func (a *authority) signClient(name string, key crypto.PublicKey, expires time.Time) ([]byte, error) {
-	return x509.CreateCertificate(rand.Reader, leaf(name, x509.ExtKeyUsageClientAuth, expires), a.cert, key, a.key)
+	return x509.CreateCertificate(rand.Reader, leaf(name, x509.ExtKeyUsageClientAuth, time.Now(), expires), a.cert, key, a.key)
 }
 
-func leaf(name string, use x509.ExtKeyUsage, expires time.Time) *x509.Certificate {
+// serialOf differs for different contents, since no two certificates of an issuer may share one.
+func serialOf(content string) *big.Int {
+	sum := sha256.Sum256([]byte(content))
+	return new(big.Int).SetBytes(sum[:16])
+}
+
+func leaf(name string, use x509.ExtKeyUsage, from, expires time.Time) *x509.Certificate {
 	return &x509.Certificate{
-		Subject: pkix.Name{CommonName: name}, NotBefore: time.Now().Add(-backdate), NotAfter: expires,
+		Subject: pkix.Name{CommonName: name}, NotBefore: from.Add(-backdate), NotAfter: expires,
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{use}, BasicConstraintsValid: true,
 	}
 }

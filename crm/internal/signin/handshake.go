@@ -2,9 +2,6 @@ package signin
 
 import (
 	"cmp"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -18,10 +15,11 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 )
 
-// A node's certificates are made on demand, and kept in memory alone.
+// A host's certificate is the same on every node and after every restart, for one period. A
+// browser's exception ends with its certificate, and an open page could not reconnect then.
 const (
-	serverLifetime = 90 * 24 * time.Hour
-	serverRenewal  = 60 * 24 * time.Hour // rarely: a browser's exception ends with its certificate
+	serverPeriod   = 90 * 24 * time.Hour
+	serverLifetime = 2 * serverPeriod
 )
 
 // serverCertificates are those that this node has made, by host.
@@ -32,7 +30,7 @@ type serverCertificates struct {
 
 type madeCertificate struct {
 	tls.Certificate
-	at time.Time
+	period time.Time
 }
 
 // TLS configures the handshake of a person's connection.
@@ -73,21 +71,21 @@ func (s *Server) serverCertificate(hello *tls.ClientHelloInfo) (tls.Certificate,
 }
 
 func (s *Server) ownCertificate(host string) (tls.Certificate, error) {
-	made, now := &s.made, time.Now().Round(0) // the wall clock, since it may be corrected
+	made, period := &s.made, time.Now().Truncate(serverPeriod)
 	made.mu.Lock()
 	defer made.mu.Unlock()
-	if c, ok := made.byHost[host]; ok && now.After(c.at.Add(-backdate)) && now.Sub(c.at) < serverRenewal {
+	if c, ok := made.byHost[host]; ok && c.period.Equal(period) {
 		return c.Certificate, nil
 	}
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	key, err := deriveKey(s.cfg.Identity, "server")
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	der, err := s.authority.signServer(host, key.Public(), now.Add(serverLifetime))
+	der, err := s.authority.signServer(host, key.Public(), period, period.Add(serverLifetime))
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	made.byHost[host] = madeCertificate{tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, now}
+	made.byHost[host] = madeCertificate{tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, period}
 	return made.byHost[host].Certificate, nil
 }
 

@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 )
@@ -29,6 +31,15 @@ func TestTheAuthorityVouchesForTheClusterAlone(t *testing.T) {
 	if !bytes.Equal(text, must(c.n2.Authority())) {
 		t.Error("two nodes print different authorities")
 	}
+	synctest.Test(t, func(t *testing.T) {
+		first := shown(c.n1, "ha.example.com")
+		if time.Sleep(time.Hour); !first.Equal(shown(c.n2, "ha.example.com")) {
+			t.Error("a service address has another certificate on another node")
+		}
+		if time.Sleep(serverLifetime); !shown(c.n1, "ha.example.com").NotAfter.After(time.Now()) {
+			t.Error("the certificate was not renewed")
+		}
+	})
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(text)
 	for host, want := range map[string]bool{
