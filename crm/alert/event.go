@@ -15,6 +15,7 @@ const (
 	Resource  Kind = "resources"
 	Attribute Kind = "attributes"
 	Servers   Kind = "servers" // of a virtual server
+	History   Kind = "history" // every event of the history, with its reason; for webhooks
 )
 
 // Event is something that happened.
@@ -44,6 +45,10 @@ type Event struct {
 
 	Attribute string `json:"attribute,omitempty"`
 	Value     string `json:"value,omitempty"`
+
+	// Of the kind History: the event as the API tells it, and the cursor after it.
+	History any    `json:"event,omitempty"`
+	Cursor  string `json:"cursor,omitempty"`
 }
 
 // String is the event as one line of a log.

@@ -28,12 +28,12 @@ func (s Sender) reveal(c Call) (Call, []string, error) {
 		return text
 	}
 	c.Alert.Secret = open(c.Alert.Secret, true)
-	if c.Alert.Kind == "webhook" {
+	if c.Alert.Posts() {
 		c.Recipient = open(c.Recipient, true)
 	}
 	params := make(map[string]string, len(c.Params))
 	for name, value := range c.Params {
-		params[name] = open(value, secretive.Name(name))
+		params[name] = open(value, secretive.Name(name) || c.Alert.Kind == "otlp")
 	}
 	c.Params = params
 	return c, hidden, missing
@@ -49,7 +49,7 @@ func (s Sender) secret(name string) (string, error) {
 // Whom names the recipient of a call, for logs and for people. Of a webhook that is the
 // host alone: with most chat services, anyone with the full URL may post there.
 func (s Sender) Whom(c Call) string {
-	if c.Alert.Kind != "webhook" {
+	if !c.Alert.Posts() {
 		return plain.OneLine(c.Recipient)
 	}
 	text, name, isRef := secretref.Parse(c.Recipient)

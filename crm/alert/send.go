@@ -45,20 +45,28 @@ func (s Sender) Send(ctx context.Context, c Call, e Event) error {
 
 // Try tells one recipient once.
 func (s Sender) Try(ctx context.Context, c Call, e Event) error {
+	return s.attempt(ctx, c, func(ctx context.Context, c Call) error {
+		switch c.Alert.Kind {
+		case "script":
+			return s.script(ctx, c, e)
+		case "mail":
+			return s.mail(ctx, c, e)
+		case "webhook":
+			return s.webhook(ctx, c, e)
+		}
+		return nil
+	})
+}
+
+// attempt gives send a call with its secrets and its time limit, and keeps the secrets out of the error.
+func (s Sender) attempt(ctx context.Context, c Call, send func(context.Context, Call) error) error {
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
 	c, hidden, err := s.reveal(c)
 	if err != nil {
 		return err
 	}
-	switch c.Alert.Kind {
-	case "script":
-		err = s.script(ctx, c, e)
-	case "mail":
-		err = s.mail(ctx, c, e)
-	case "webhook":
-		err = s.webhook(ctx, c, e)
-	}
+	err = send(ctx, c)
 	if err != nil && ctx.Err() != nil {
 		return fmt.Errorf("no answer within %v", c.Timeout)
 	}

@@ -39,14 +39,14 @@ func Calls(a config.Alert) []Call {
 		return nil
 	}
 	var calls []Call
-	if own := map[string]string{"mail": a.To, "webhook": a.URL}[a.Kind]; own != "" {
+	if own := map[string]string{"mail": a.To, "webhook": a.URL, "otlp": a.URL}[a.Kind]; own != "" {
 		whole.Recipient = own
 		calls = append(calls, whole)
 	}
 	for _, r := range a.Recipients {
 		c := whole
 		c.Recipient, c.Params = r.Value, merged(a.Params, r.Params)
-		if a.Kind == "webhook" {
+		if a.Posts() {
 			c.Recipient = secretref.Text(r.Value)
 		}
 		if c.set(r.Meta) {

@@ -52,7 +52,9 @@ func (s *Server) getAttribute(r *http.Request) (any, error) {
 
 // postAttribute sets an attribute, or removes it when the value is nil. Agents say
 // the same at every monitor: what is so already costs no entry in the log.
-func (s *Server) postAttribute(r *http.Request) (any, error) {
+func (s *Server) postAttribute(r *http.Request) (any, error) { return s.once(r, s.changeAttribute) }
+
+func (s *Server) changeAttribute(r *http.Request) (any, error) {
 	var a Attribute
 	if err := decode(r, &a); err != nil {
 		return nil, err
@@ -61,6 +63,9 @@ func (s *Server) postAttribute(r *http.Request) (any, error) {
 		return nil, err
 	}
 	delayed := a.DelayMS > 0 && !dryRun(r)
+	if delayed && r.Header.Get(keyHeader) != "" {
+		return nil, errorf(BadRequest, "a delayed change is held by this node alone, so it can not have an %s", keyHeader)
+	}
 	if a.Node != "" && (!delayed || a.Add != nil) {
 		unlock, err := s.delayed.lock(r.Context(), a.key())
 		if err != nil {
@@ -76,7 +81,7 @@ func (s *Server) postAttribute(r *http.Request) (any, error) {
 		a.Value = &sum
 	}
 	if delayed {
-		return s.postpone(a, author(r.Context()))
+		return s.postpone(a, s.attributeAuthor(r))
 	}
 	if !dryRun(r) {
 		s.delayed.drop(a.key())
@@ -87,7 +92,23 @@ func (s *Server) postAttribute(r *http.Request) (any, error) {
 		return &Change{Index: s.backend.State().Index, Text: "nothing changes"}, nil
 	}
 	cmd, text := attributeCommand(a)
+	cmd.By = s.attributeAuthor(r)
 	return s.change(r, cmd, a.Node, text)
+}
+
+// agentHeader says that a resource agent asks, and not a person.
+const agentHeader = "Holdfast-Agent"
+
+// ForAgent says whether the caller is a resource agent.
+func (c *Client) ForAgent(is bool) { c.agent = is }
+
+// attributeAuthor is this node for its resource agents, which run as root. What they measure at
+// each monitor would crowd everything else out of the history.
+func (s *Server) attributeAuthor(r *http.Request) string {
+	if r.Header.Get(agentHeader) != "" && s.caller(r.Context()) == RootCaller {
+		return s.backend.Self()
+	}
+	return author(r.Context())
 }
 
 // attributeCommand returns the command that sets or removes an attribute, and a sentence about it.

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -32,6 +33,34 @@ type baselines struct {
 	mu    sync.Mutex
 	known map[uint64]*baseline
 	order []uint64
+
+	unchanged map[unchangedAt]*baseline
+}
+
+// unchangedAt names a request that changed nothing. Its index is that of somebody else's entry.
+type unchangedAt struct {
+	index  uint64
+	object string
+}
+
+func (b *baselines) putUnchanged(index uint64, object string, base *baseline) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.unchanged == nil {
+		b.unchanged = map[unchangedAt]*baseline{}
+	}
+	if len(b.unchanged) >= keepBaselines {
+		delete(b.unchanged, slices.MinFunc(slices.Collect(maps.Keys(b.unchanged)), func(x, y unchangedAt) int { return cmp.Compare(x.index, y.index) }))
+	}
+	b.unchanged[unchangedAt{index, object}] = base
+}
+
+// about is get for a wait that names its object.
+func (b *baselines) about(index uint64, object string) *baseline {
+	b.mu.Lock()
+	base := b.unchanged[unchangedAt{index, object}]
+	b.mu.Unlock()
+	return cmp.Or(base, b.get(index))
 }
 
 func (b *baselines) put(index uint64, base *baseline) {

@@ -16,6 +16,7 @@ import (
 
 // Change is the answer to an accepted change.
 type Change struct {
+	Changed bool   `json:"changed"`           // false: all was as asked, and nothing was written; of a dry run: whether it would be
 	Index   uint64 `json:"index"`             // of the change in the log; wait from here
 	Version int64  `json:"version"`           // of the configuration in force
 	Text    string `json:"text"`              // what was done, a sentence
@@ -94,7 +95,14 @@ func (p *Plan) Text() string {
 // change brings an operator's command to the log, or only shows what it would
 // do when the request asks for a dry run.
 func (s *Server) change(r *http.Request, cmd state.Command, object, text string) (any, error) {
-	cmd.By = author(r.Context())
+	if cmd.By == "" {
+		cmd.By = author(r.Context())
+	}
+	if !dryRun(r) {
+		if same, err := s.ifUnchanged(r.Context(), cmd, object, text); err != nil || same != nil {
+			return same, err
+		}
+	}
 	notes, err := s.lookFirst(r, cmd)
 	if err != nil && dryRun(r) {
 		notes = []string{"the nodes can not be asked what runs there: " + err.Error()}
@@ -106,7 +114,12 @@ func (s *Server) change(r *http.Request, cmd state.Command, object, text string)
 		if err != nil {
 			return nil, err
 		}
-		return &Change{DryRun: true, Plan: plan, Object: object, Text: text, Notes: notes}, nil
+		st := s.backend.State()
+		same := changesNothing(st, cmd, time.Now())
+		if same {
+			text = unchangedText(st, cmd, text)
+		}
+		return &Change{DryRun: true, Changed: !same, Plan: plan, Object: object, Text: text, Notes: notes}, nil
 	}
 	c, err := s.propose(r.Context(), cmd, object, text)
 	if err != nil {
@@ -118,6 +131,14 @@ func (s *Server) change(r *http.Request, cmd state.Command, object, text string)
 
 func dryRun(r *http.Request) bool { return r.URL.Query().Get("dry-run") != "" }
 
+// proposeIfNew is propose, unless the command would change nothing.
+func (s *Server) proposeIfNew(ctx context.Context, cmd state.Command, object, text string) (*Change, error) {
+	if same, err := s.ifUnchanged(ctx, cmd, object, text); err != nil || same != nil {
+		return same, err
+	}
+	return s.propose(ctx, cmd, object, text)
+}
+
 func (s *Server) propose(ctx context.Context, cmd state.Command, object, text string) (*Change, error) {
 	select {
 	case s.changing <- struct{}{}:
@@ -128,6 +149,7 @@ func (s *Server) propose(ctx context.Context, cmd state.Command, object, text st
 	wait, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
 	before := s.present(cmd, time.Now())
+	markOnce(ctx, &cmd, object, text)
 	out, err := s.backend.Propose(wait, cmd)
 	if err != nil {
 		return nil, err
@@ -137,7 +159,7 @@ func (s *Server) propose(ctx context.Context, cmd state.Command, object, text st
 	}
 	s.before.put(out.Index, before)
 	s.log.Info("changed", "author", cmd.By, "what", text)
-	return &Change{Index: out.Index, Version: out.Version, Text: text, Object: object}, nil
+	return &Change{Changed: true, Index: out.Index, Version: out.Version, Text: text, Object: object}, nil
 }
 
 // preview is the plan after a command, by the very functions that will apply it

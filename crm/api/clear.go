@@ -10,6 +10,11 @@ import (
 // clear removes the bans, preferences and moves of a resource, or of those the ones that
 // are about a node.
 func (s *Server) clear(r *http.Request, name, node string) (any, error) {
+	if !dryRun(r) {
+		if err := s.catchUp(r.Context()); err != nil {
+			return nil, err
+		}
+	}
 	set := s.backend.State().Settings
 	var cmds []state.Command
 	for _, rule := range set.Rules {

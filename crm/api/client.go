@@ -30,6 +30,7 @@ type Client struct {
 	seen   func(answer any) // see OnAnswer
 
 	hurried bool // see Hurry
+	agent   bool // see ForAgent
 }
 
 // NewClient makes a client for a socket. It does not connect yet.
@@ -333,6 +334,9 @@ func (c *Client) do(ctx context.Context, method, path string, body any) (*http.R
 	req, err := http.NewRequestWithContext(ctx, method, "http://crm/v1/"+path, in)
 	if err != nil {
 		return nil, errorf(BadRequest, "%v", err)
+	}
+	if c.agent {
+		req.Header.Set(agentHeader, "1")
 	}
 	if c.hurried {
 		req.Header.Set("Prefer", RespondAsync)

@@ -72,7 +72,7 @@ func (s *Server) postLeave(r *http.Request) (any, error) {
 		return nil, err
 	}
 	s.log.Info("this node left the cluster", "author", author(r.Context()))
-	return &Change{Text: "node " + self + " left the cluster", Object: self, Notes: notes}, nil
+	return &Change{Changed: true, Text: "node " + self + " left the cluster", Object: self, Notes: notes}, nil
 }
 
 // postRekey gives this node new keys.
@@ -81,7 +81,7 @@ func (s *Server) postRekey(r *http.Request) (any, error) {
 		return nil, err
 	}
 	s.log.Info("this node has new keys", "author", author(r.Context()))
-	return &Change{Text: "node " + s.backend.Self() + " has new keys", Object: s.backend.Self()}, nil
+	return &Change{Changed: true, Text: "node " + s.backend.Self() + " has new keys", Object: s.backend.Self()}, nil
 }
 
 func (s *Server) postRemove(r *http.Request) (any, error) {
@@ -113,7 +113,7 @@ func (s *Server) postRemove(r *http.Request) (any, error) {
 	if err := s.backend.RemoveMember(ctx, req.Node); err != nil {
 		return nil, err
 	}
-	return &Change{Text: "node " + req.Node + " is no member any more", Object: req.Node, Notes: s.stillNamed(req.Node)}, nil
+	return &Change{Changed: true, Text: "node " + req.Node + " is no member any more", Object: req.Node, Notes: s.stillNamed(req.Node)}, nil
 }
 
 // addresses are those of the members, by name.

@@ -85,7 +85,7 @@ func (s *Server) getVersions(*http.Request) (any, error) {
 	if c := st.Config; c.Version > 0 {
 		out = append(out, ConfigInfo{Version: c.Version, Author: c.Author, Comment: secretive.Remark(c.Comment), At: milli(c.At)})
 	}
-	older, err := s.olderVersions()
+	older, err := olderVersions(s.backend)
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +104,7 @@ func (s *Server) getVersion(r *http.Request) (any, error) {
 	if n == st.Config.Version {
 		return s.getConfig(r)
 	}
-	older, err := s.olderVersions()
+	older, err := olderVersions(s.backend)
 	if err != nil {
 		return nil, err
 	}
@@ -216,11 +216,19 @@ func (s *Server) postConfig(r *http.Request) (any, error) {
 		return nil, err
 	}
 	cmd.By = author(r.Context())
+	if same, err := s.ifUnchanged(r.Context(), cmd, "", ""); err != nil || same != nil {
+		return same, err
+	}
 	notes, err := s.lookFirst(r, cmd)
 	if err != nil {
 		return nil, err
 	}
 	out, err := s.propose(r.Context(), cmd, "", "the configuration")
+	if err != nil && asError(err).Kind == Stale { // the first try of this request may have been under way
+		if same, _ := s.ifUnchanged(r.Context(), cmd, "", ""); same != nil {
+			return same, nil
+		}
+	}
 	if err != nil {
 		return nil, err
 	}

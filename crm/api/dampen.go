@@ -174,7 +174,7 @@ func (s *Server) postpone(a Attribute, by string) (*Change, error) {
 		d.work.Go(func() { s.awaitDelay(ctx, key, w, a.delay()) })
 	}
 	_, text := attributeCommand(a)
-	return &Change{Index: st.Index, Object: a.Node, Text: text + " after its delay"}, nil
+	return &Change{Changed: true, Index: st.Index, Object: a.Node, Text: text + " after its delay"}, nil
 }
 
 func (s *Server) awaitDelay(ctx context.Context, key Attribute, w *delayedWrite, wait time.Duration) {

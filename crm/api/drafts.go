@@ -54,5 +54,5 @@ func (s *Server) postDraft(r *http.Request) (any, error) {
 	if set.Delete {
 		text = "deleted the draft " + set.Name
 	}
-	return s.propose(r.Context(), cmd, set.Name, text)
+	return s.proposeIfNew(r.Context(), cmd, set.Name, text)
 }

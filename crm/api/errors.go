@@ -22,6 +22,7 @@ const (
 	NoSuch        Kind = "no-such"        // the object does not exist
 	Exists        Kind = "exists"         // the object exists already
 	Stale         Kind = "stale"          // someone else changed it first: read again
+	Gone          Kind = "gone"           // this node does not have that part of the history
 	Unsafe        Kind = "unsafe"         // it could harm, and was not forced
 	NotApplicable Kind = "not-applicable" // it can not be done to this object now
 	Invalid       Kind = "configuration"  // the configuration is invalid: see Diagnostics
@@ -44,6 +45,8 @@ func (k Kind) status() int {
 		return http.StatusNotFound
 	case Exists, Stale, NotApplicable:
 		return http.StatusConflict
+	case Gone:
+		return http.StatusGone
 	case Unsafe:
 		return http.StatusPreconditionFailed
 	case Invalid:

@@ -43,6 +43,8 @@ type fakeDaemon struct {
 	behind  func(*fakeDaemon) // what this node has not applied yet
 	byHand  map[string]bool   // "n2 web": whether it runs there, whatever the cluster knows
 
+	applied func(before *state.State, out state.Outcome) // after each entry
+
 	addresses map[string][]string // of the nodes
 
 	asked []string                                                        // "n1 web", since the start
@@ -121,7 +123,10 @@ func (f *fakeDaemon) apply(cmd state.Command) state.Outcome {
 		panic(err)
 	}
 	next, out := state.Apply(f.state, state.Entry{Index: f.state.Index + 1, Term: 1, Data: data})
-	f.state = next
+	before := f.state
+	if f.state = next; f.applied != nil {
+		f.applied(before, out)
+	}
 	close(f.changed)
 	f.changed = make(chan struct{})
 	return out

@@ -44,7 +44,7 @@ type reference struct{ object, node string }
 func (s *Server) former() func(object, node string) bool {
 	known := map[reference]bool{}
 	texts := [][]state.Document{s.backend.State().Config.Documents}
-	if older, err := s.olderVersions(); err == nil { // without them, what is in force still counts
+	if older, err := olderVersions(s.backend); err == nil { // without them, what is in force still counts
 		for _, v := range slices.Backward(older) {
 			texts = append(texts, v.Documents)
 		}

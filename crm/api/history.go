@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
@@ -22,6 +23,7 @@ type HistoryQuery struct {
 	Resource     string        // and what is in it
 	After, Until history.Place // of the log
 	Versions     bool          // with the texts of configurations
+	Whole        bool          // refused if this node may lack events between After and Until
 }
 
 func (q HistoryQuery) encode() string {
@@ -39,11 +41,12 @@ func (q HistoryQuery) encode() string {
 	set("after", place(q.After), q.After != history.Place{})
 	set("until", place(q.Until), q.Until != history.Place{})
 	set("versions", "true", q.Versions)
+	set("whole", "true", q.Whole)
 	return v.Encode()
 }
 
 func parseHistoryQuery(v url.Values) (HistoryQuery, error) {
-	q := HistoryQuery{Node: v.Get("node"), Resource: v.Get("resource"), Versions: v.Get("versions") == "true"}
+	q := HistoryQuery{Node: v.Get("node"), Resource: v.Get("resource"), Versions: v.Get("versions") == "true", Whole: v.Get("whole") == "true"}
 	var err error
 	if text := v.Get("since"); text != "" {
 		if q.Since, err = time.Parse(time.RFC3339Nano, text); err != nil {
@@ -78,6 +81,9 @@ func (s *Server) getHistory(r *http.Request) (any, error) {
 		return nil, err
 	}
 	st, past := s.backend.State(), s.backend.Past()
+	if q.Whole && q.lackedBy(st, past) {
+		return nil, errorf(Gone, "node %s may lack events of that part of the log", s.backend.Self())
+	}
 	which := q.selects(st)
 	events, err := past.Select(history.Query{After: q.After, Until: q.Until, Since: q.Since, Limit: q.Limit, Which: which})
 	if err != nil {
@@ -96,7 +102,7 @@ func (s *Server) getHistory(r *http.Request) (any, error) {
 		}
 	}
 	if !q.Versions {
-		if err := s.tellVersions(events); err != nil {
+		if err := tellVersions(s.backend, events); err != nil {
 			return nil, err
 		}
 		for i := range events {
@@ -104,6 +110,13 @@ func (s *Server) getHistory(r *http.Request) (any, error) {
 		}
 	}
 	return slices.Clip(append([]history.Event{}, events...)), nil
+}
+
+// lackedBy says whether a node has a gap in the part of the log that is asked for, or has not come so
+// far yet.
+func (q *HistoryQuery) lackedBy(st *state.State, past *history.Store) bool {
+	applied := history.Place{Term: st.Term, Index: st.Index}
+	return applied.Compare(q.Until) < 0 || past.Lacks(history.Gap{After: q.After, Until: cmp.Or(q.Until, applied)})
 }
 
 // knownInHistory refuses names that neither the configuration nor the history knows, where
@@ -138,9 +151,9 @@ func (q *HistoryQuery) selects(st *state.State) func(e *history.Event) bool {
 
 // olderVersions are the configurations before the present one, the oldest first: the
 // state keeps the last ones, this node's history those of a month.
-func (s *Server) olderVersions() ([]state.Version, error) {
-	st := s.backend.State()
-	events, err := s.backend.Past().Select(history.Query{Which: func(e *history.Event) bool { return e.Version != nil }})
+func olderVersions(b ExtendedBackend) ([]state.Version, error) {
+	st := b.State()
+	events, err := b.Past().Select(history.Query{Which: func(e *history.Event) bool { return e.Version != nil }})
 	if err != nil {
 		return nil, errorf(Unavailable, "the history of this node: %v", err)
 	}

@@ -27,7 +27,7 @@ type NodeRequest struct {
 
 // postNode changes what operators want of a node.
 func (s *Server) postNode(r *http.Request) (any, error) {
-	answer, err := s.changeNode(r)
+	answer, err := s.once(r, s.changeNode)
 	return s.tellHeld(r, answer, err)
 }
 
@@ -41,6 +41,11 @@ func (s *Server) changeNode(r *http.Request) (any, error) {
 	set := func(text string, c state.SetNode) (any, error) {
 		c.Node = node
 		return s.change(r, state.Command{SetNode: &c}, node, text)
+	}
+	if (verb == "online" || verb == "ready") && !dryRun(r) { // their sentences depend on the state
+		if err := s.catchUp(r.Context()); err != nil {
+			return nil, err
+		}
 	}
 	switch verb {
 	case "standby":
@@ -151,7 +156,7 @@ func (s *Server) takeOver(r *http.Request, name string, req NodeRequest, c Clust
 	if err := s.silent(r.Context(), name, word); err != nil {
 		return nil, err
 	}
-	done := &Change{Text: "node " + name + " is off, on the word of " + who + ", and node " + c.Self + " goes on alone", Object: name, DryRun: dryRun(r)}
+	done := &Change{Changed: true, Text: "node " + name + " is off, on the word of " + who + ", and node " + c.Self + " goes on alone", Object: name, DryRun: dryRun(r)}
 	if done.DryRun {
 		return done, nil
 	}

@@ -26,7 +26,7 @@ type ResourceRequest struct {
 // postResource changes what operators want of a resource. The name "-" with the
 // verb cleanup stands for all resources.
 func (s *Server) postResource(r *http.Request) (any, error) {
-	answer, err := s.changeResource(r)
+	answer, err := s.once(r, s.changeResource)
 	return s.tellHeld(r, answer, err)
 }
 

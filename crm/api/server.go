@@ -32,13 +32,14 @@ type Server struct {
 	before  baselines
 	checked checked
 	delayed dampener
+	teller  *Teller
 
 	changing chan struct{} // one value for each change on its way
 }
 
 // NewServer makes a server that listens nowhere yet.
 func NewServer(b Backend, log hclog.Logger) *Server {
-	s := &Server{backend: extend(b), catalog: NewCatalog(b.Agents()), changing: make(chan struct{}, maxChanges)}
+	s := &Server{backend: extend(b), catalog: NewCatalog(b.Agents()), teller: NewTeller(b), changing: make(chan struct{}, maxChanges)}
 	s.member, s.rights = s.kindOfMember, s.RightsOf
 	s.open(b.Self(), s.table(), log)
 	return s
@@ -133,6 +134,8 @@ func (s *Server) table() []route {
 		{"GET /v1/agents/{agent}", look.orMember(), s.answer(s.getAgent)},
 		{"GET /v1/names", look, s.answer(s.getNames)},
 		{"GET /v1/watch", look, s.getWatch},
+		{"GET /v1/openapi.json", access{anybody: true}, getOpenAPI},
+		{"GET /v1/events", look, s.getEvents},
 		{"GET /v1/wait", look, s.getWait},
 	}
 }
@@ -148,10 +151,6 @@ func (s *service) elsewhere(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s.answer(nowhere)(w, r)
-}
-
-func nowhere(r *http.Request) (any, error) {
-	return nil, errorf(NoSuch, "there is no %s %s in this API", r.Method, r.URL.Path)
 }
 
 // handler answers one request with a value to send as JSON.

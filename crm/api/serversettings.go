@@ -50,9 +50,9 @@ func (s *Server) postServer(r *http.Request) (any, error) {
 	}
 	text := fmt.Sprintf("server %s of %s %s", set.Server, set.Resource, effect)
 	if dryRun(r) {
-		return &Change{DryRun: true, Object: set.Resource, Text: text}, nil
+		return &Change{DryRun: true, Changed: !changesNothing(v.State, cmd, v.Now), Object: set.Resource, Text: text}, nil
 	}
-	return s.propose(r.Context(), cmd, set.Resource, text)
+	return s.proposeIfNew(r.Context(), cmd, set.Resource, text)
 }
 
 // fill completes the command for a verb, and says what it does.

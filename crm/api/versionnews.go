@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/history"
@@ -18,8 +19,8 @@ const (
 )
 
 // tellVersions adds to the changes of the configuration what was changed, and how to see and undo it.
-func (s *Server) tellVersions(events []history.Event) error {
-	texts := &texts{server: s, of: map[int64][]state.Document{}}
+func tellVersions(b ExtendedBackend, events []history.Event) error {
+	texts := &texts{backend: b, of: map[int64][]state.Document{}}
 	for _, e := range events {
 		if e.Version != nil {
 			texts.of[e.Version.Version] = e.Version.Documents
@@ -46,23 +47,57 @@ func (s *Server) tellVersions(events []history.Event) error {
 	return nil
 }
 
+// Teller words events for watchers and webhooks. It remembers what the latest versions changed, so
+// that all of them share that work.
+type Teller struct {
+	backend ExtendedBackend
+
+	mu  sync.Mutex
+	why map[history.Place]string
+}
+
+// NewTeller makes a Teller for the events of a daemon.
+func NewTeller(b Backend) *Teller { return &Teller{backend: extend(b)} }
+
+// Told is an event as people and webhooks get it: with what a configuration changed instead of its
+// text, which may hold passwords.
+func (t *Teller) Told(e history.Event) history.Event {
+	if e.Version == nil {
+		return e
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	why, known := t.why[e.Place]
+	if !known {
+		one := []history.Event{e}
+		_ = tellVersions(t.backend, one) // without the earlier text the event says less
+		if t.why == nil || len(t.why) >= versionsTold {
+			t.why = map[history.Place]string{}
+		}
+		why = one[0].Why
+		t.why[e.Place] = why
+	}
+	e.Why, e.Version = why, nil
+	return e
+}
+
 // texts are those of earlier configurations. The disk is read only for what is nowhere else.
 type texts struct {
-	server *Server
-	of     map[int64][]state.Document
-	read   bool
+	backend ExtendedBackend
+	of      map[int64][]state.Document
+	read    bool
 }
 
 // find gives the documents of a version, nil if nobody has them any more.
 func (t *texts) find(version int64) ([]state.Document, error) {
 	if t.of[version] == nil {
-		for _, v := range t.server.backend.State().Versions {
+		for _, v := range t.backend.State().Versions {
 			t.of[v.Version] = v.Documents
 		}
 	}
 	if t.of[version] == nil && !t.read {
 		t.read = true
-		older, err := t.server.olderVersions()
+		older, err := olderVersions(t.backend)
 		if err != nil {
 			return nil, err
 		}

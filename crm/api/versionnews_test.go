@@ -26,7 +26,7 @@ func TestAChangeOfTheConfigurationIsTold(t *testing.T) {
 		in := f.State().Config
 		events = append(events, history.Event{Kind: history.Change, Version: &state.Version{Version: in.Version, Documents: in.Documents}})
 	}
-	if err := (&Server{backend: f}).tellVersions(events[1:]); err != nil { // the first text is the state's
+	if err := tellVersions(f, events[1:]); err != nil { // the first text is the state's
 		t.Fatal(err)
 	}
 	for i, want := range []string{

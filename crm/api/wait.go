@@ -85,7 +85,7 @@ func (s *Server) getWait(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), limit)
 	defer cancel()
 	out := newStream(w)
-	s.follow(ctx, newFollower(index, q.Get("object"), s.before.get(index)), func(e Event) error { return out.write(e) })
+	s.follow(ctx, newFollower(index, q.Get("object"), s.before.about(index, q.Get("object"))), func(e Event) error { return out.write(e) })
 }
 
 // follow tells what happens until the follower is satisfied or ctx ends.

@@ -66,7 +66,7 @@ func newStream(w http.ResponseWriter) *stream {
 
 // write gives up on a client that does not read for a while.
 func (s *stream) write(v any) error {
-	_ = s.control.SetWriteDeadline(time.Now().Add(30 * time.Second)) // a writer without deadlines waits
+	_ = s.control.SetWriteDeadline(time.Now().Add(writeLimit)) // a writer without deadlines waits
 	if err := s.enc.Encode(v); err != nil {
 		return err
 	}

@@ -80,7 +80,7 @@ func (s *WitnessServer) deleteVote(r *http.Request) (any, error) {
 		return nil, err
 	}
 	s.log.Info("this witness left a cluster", "author", author(r.Context()), "cluster", v.Cluster, "id", v.ID)
-	return &Change{Text: "witness " + v.Name + " left cluster " + v.Cluster, Object: v.ID}, nil
+	return &Change{Changed: true, Text: "witness " + v.Name + " left cluster " + v.Cluster, Object: v.ID}, nil
 }
 
 // findVote takes a cluster's name, its id, or the beginning of that.

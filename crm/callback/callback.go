@@ -56,6 +56,7 @@ func Main(ctx context.Context, args []string, socket string, out, errs io.Writer
 	command := commands[name]
 	c := &call{name: name, about: command.about, args: args[1:], env: os.Getenv, out: out, errs: errs, socket: socket, wait: "--no-wait"}
 	c.daemon = api.NewClient(socket)
+	c.daemon.ForAgent(c.byAgent())
 	defer c.daemon.Close()
 	c.flags = pflag.NewFlagSet(c.name, pflag.ContinueOnError)
 	c.flags.SetOutput(out)

@@ -124,6 +124,6 @@ func (a *App) abandon(stateDir, runDir string, silence error) error {
 		}
 		return &ExitError{Code: placeCode(err), Err: err}
 	}
-	out := &api.Change{Text: fmt.Sprintf("node %s gave up cluster %s", id.Node(), id.ClusterName()), Object: id.Node()}
+	out := &api.Change{Changed: true, Text: fmt.Sprintf("node %s gave up cluster %s", id.Node(), id.ClusterName()), Object: id.Node()}
 	return a.show(out, func() string { return sentence(out.Text) })
 }

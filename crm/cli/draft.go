@@ -110,7 +110,20 @@ func (a *App) commit(ctx context.Context, c api.Candidate, named ...attribute) e
 	if len(settings) > 0 {
 		return a.giveWay(ctx, settings, false)
 	}
-	return a.show(&api.Change{Version: plan.Base, Text: "nothing changes"}, func() string { return "Nothing changes.\n" })
+	return a.commitSame(ctx, c)
+}
+
+// commitSame leaves it to the daemon to say that a candidate is in force: the copy that it was compared
+// with may be out of date, or that of a node without quorum.
+func (a *App) commitSame(ctx context.Context, c api.Candidate) error {
+	change, err := a.API().Commit(ctx, c)
+	if err != nil {
+		return err
+	}
+	if change.Changed {
+		return a.changed(ctx, change)
+	}
+	return a.show(&api.Change{Version: change.Version, Text: "nothing changes"}, func() string { return "Nothing changes.\n" })
 }
 
 // commitPlanned is commit for a candidate that differs. The settings give way afterwards.

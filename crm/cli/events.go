@@ -21,7 +21,10 @@ func newHistoryEvents(app *App) *cobra.Command {
 		Aliases: []string{"log"},
 		Short:   "List what happened and why, oldest first",
 		Long: `List failures, starts, stops, fencings and changes with their reasons, oldest first.
-Every node keeps them for a month. What happened again and again is told once.`,
+Every node keeps them for a month. What happened again and again is told once.
+
+With -f, each new event follows on a line of its own, also across a restart of the daemon.
+With --limit 0 it shows new events only. With -o json, each line is one object.`,
 		Example: "  crm history events --since 3h\n  crm history events --since \"2026-03-01 22:00\" --node n1\n  crm history events --resource web --limit 200",
 		Args:    noArguments,
 	}
@@ -31,7 +34,8 @@ Every node keeps them for a month. What happened again and again is told once.`,
 
 // tellEvents gives a command the flags that select events, and what answers it.
 func (a *App) tellEvents(cmd *cobra.Command) func(*cobra.Command, []string) error {
-	q, since := api.HistoryQuery{}, ""
+	q, since, follow := api.HistoryQuery{}, "", false
+	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "go on to print each event as it happens, until interrupted")
 	cmd.Flags().IntVar(&q.Limit, "limit", 50, "how many at most; the newest ones")
 	cmd.Flags().StringVar(&since, "since", "", "how long ago, or since when, in UTC: 3h, 2d, 22:00, \"2026-03-01 22:00\"")
 	cmd.Flags().StringVar(&q.Node, "node", "", "what happened on a node")
@@ -49,6 +53,9 @@ func (a *App) tellEvents(cmd *cobra.Command) func(*cobra.Command, []string) erro
 		}
 		if q.Limit < 0 {
 			return exitf(ExitUsage, "--limit: %d is less than nothing", q.Limit)
+		}
+		if follow {
+			return a.followEvents(cmd.Context(), q, q.Limit == 0 && since == "")
 		}
 		limit := q.Limit
 		if limit > 0 {

@@ -17,7 +17,7 @@ func newHistory(app *App) *cobra.Command {
 		newHistoryTransitions(app), newHistoryTransition(app), newHistoryLogs(app),
 		newHistoryOf(app, "resource", app.completeResources), newHistoryOf(app, "node", app.completeNodes))
 	cmd.RunE = app.tellEvents(cmd)
-	cmd.Example = "  crm history --since 3h --resource web\n  crm history versions\n  crm history diff 41 42"
+	cmd.Example = "  crm history --since 3h --resource web\n  crm history -f\n  crm history versions\n  crm history diff 41 42"
 	return cmd
 }
 

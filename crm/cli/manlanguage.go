@@ -18,7 +18,7 @@ var blocks = [][2]string{
 	{`location, colocation, order, spread "NAME" { }`, "constraints"},
 	{`bundle, ticket "NAME" { }`, "what Pacemaker's clusters have, and this version refuses: containers as one resource, and permissions between sites"},
 	{`tag "NAME" { }`, "a name for several objects"},
-	{`alert "script|mail|webhook" "NAME" { }`, "who is told of what happens"},
+	{`alert "script|mail|webhook|otlp" "NAME" { }`, "who is told of what happens"},
 	{`acl_role, acl_user, acl_group "NAME" { }`, "permissions; kept, and not enforced"},
 	{`variable "NAME" { }, locals { }`, "values that have a name: var.NAME, local.NAME"},
 }

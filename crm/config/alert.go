@@ -14,6 +14,20 @@ var setAlertMeta = setKind{what: "meta-attribute", scope: inOptions, known: map[
 
 var eventKinds = []string{"nodes", "fencing", "resources", "servers", "attributes"}
 
+// selectable is what an alert of a kind can select.
+func selectable(kind string) []string {
+	switch kind {
+	case "webhook":
+		return append(slices.Clone(eventKinds), "history")
+	case "otlp":
+		return []string{"traces", "logs"}
+	}
+	return eventKinds
+}
+
+// Posts says whether an alert's recipients are web addresses. These are never shown.
+func (a Alert) Posts() bool { return a.Kind == "webhook" || a.Kind == "otlp" }
+
 // alert reads an alert.
 func (d *decoder) alert(b instance) {
 	a := Alert{Name: b.name, Kind: b.label(0), Pos: posOf(b.head())}
@@ -32,14 +46,22 @@ func (d *decoder) alert(b instance) {
 		}
 		a.URL = d.alertSecret(b, "url")
 		a.Secret = d.alertSecret(b, "secret")
+	case "otlp":
+		if b.attr("url") == nil {
+			b.required("url", `"http://collector.example.com:4318"`)
+		}
+		a.URL = d.alertSecret(b, "url")
+		if strings.HasSuffix(a.URL, "/v1/traces") || strings.HasSuffix(a.URL, "/v1/logs") {
+			d.errorf(b.Body.Attributes["url"].Expr.Range(), "Wrong address", "url is the collector's address without /v1/traces or /v1/logs, which are appended")
+		}
 	default:
-		d.errorf(b.LabelRanges[0], "Unknown alert", "there is no alert %q.%s", a.Kind, orKnown(a.Kind, []string{"script", "mail", "webhook"}))
+		d.errorf(b.LabelRanges[0], "Unknown alert", "there is no alert %q.%s", a.Kind, orKnown(a.Kind, []string{"script", "mail", "webhook", "otlp"}))
 		return
 	}
 	a.Select = b.texts("select")
 	for _, s := range a.Select {
-		if !slices.Contains(eventKinds, s) {
-			d.errorf(b.Body.Attributes["select"].Expr.Range(), "Wrong value", "there are no %q to select.%s", s, orKnown(s, eventKinds))
+		if known := selectable(a.Kind); !slices.Contains(known, s) {
+			d.errorf(b.Body.Attributes["select"].Expr.Range(), "Wrong value", "there are no %q to select.%s", s, orKnown(s, known))
 		}
 	}
 	a.SelectAttributes = b.texts("select-attributes")

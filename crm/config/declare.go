@@ -44,7 +44,7 @@ var shapes = map[string][]string{
 	"fence": {"AGENT", "NAME"}, "fence_topology": {"NAME"}, "resource": {"AGENT", "NAME"}, "group": {"NAME"},
 	"clone": {"NAME"}, "master": {"NAME"}, "bundle": {"NAME"}, "template": {"AGENT", "NAME"},
 	"location": {"NAME"}, "colocation": {"NAME"}, "order": {"NAME"}, "spread": {"NAME"}, "ticket": {"NAME"},
-	"tag": {"NAME"}, "alert": {"script|mail|webhook", "NAME"},
+	"tag": {"NAME"}, "alert": {"script|mail|webhook|otlp", "NAME"},
 	"acl_role": {"NAME"}, "acl_user": {"NAME"}, "acl_group": {"NAME"},
 }
 

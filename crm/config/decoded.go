@@ -98,7 +98,7 @@ type Fence struct {
 // Alert is something to tell when the cluster acts.
 type Alert struct {
 	Name             string            `json:"name"`
-	Kind             string            `json:"kind"` // script, mail, webhook
+	Kind             string            `json:"kind"` // script, mail, webhook, otlp
 	Description      string            `json:"description,omitempty"`
 	Path             string            `json:"path,omitempty"` // script
 	To               string            `json:"to,omitempty"`   // mail

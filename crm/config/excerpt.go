@@ -18,7 +18,7 @@ var assignment = sync.OnceValue(func() *regexp.Regexp {
 // may show it: what a diff hides is covered, letter by letter, so that columns
 // and offsets stay true.
 func withoutSecrets(line, context string) string {
-	address := strings.HasPrefix(context, `alert "webhook"`)
+	address := strings.HasPrefix(context, `alert "webhook"`) || strings.HasPrefix(context, `alert "otlp"`)
 	return assignment().ReplaceAllStringFunc(line, func(found string) string {
 		part := assignment().FindStringSubmatch(found)
 		name, text := part[1], part[3]

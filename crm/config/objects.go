@@ -289,7 +289,7 @@ func (l *listing) alerts() {
 		l.flat(o, "params", a.Params)
 		l.flat(o, "meta", a.Meta)
 		for _, r := range a.Recipients {
-			o.args = append(o.args, argument{name: "recipient", value: r.Value, masked: a.Kind == "webhook" || secretive.Value(r.Value)})
+			o.args = append(o.args, argument{name: "recipient", value: r.Value, masked: a.Posts() || secretive.Value(r.Value)})
 			l.flat(o, "recipient.params", r.Params)
 			l.flat(o, "recipient.meta", r.Meta)
 		}

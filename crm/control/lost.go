@@ -22,7 +22,7 @@ func (t *turn) markLost() {
 		if why == "" {
 			continue
 		}
-		lost := &state.Lost{Node: name, Boot: n.Boot, Seen: c.state.Index}
+		lost := &state.Lost{Node: name, Boot: n.Boot, Seen: c.state.Index, Why: why}
 		if t.propose(fmt.Sprintf("lost %s %d", name, n.Boot), state.Command{Lost: lost}) {
 			t.note("node %s (boot %d) is lost: %s", name, n.Boot, why)
 		}

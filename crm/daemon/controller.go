@@ -137,6 +137,11 @@ func (d *Daemon) carryOut(ctx context.Context, effects []control.Effect, answers
 
 func (d *Daemon) proposeFor(ctx context.Context, p control.Propose, answers chan<- control.Answered) {
 	a := control.Answered{Tag: p.Tag}
+	if l := p.Command.Lost; l != nil {
+		own := *l
+		own.Heard = d.lastHeard(l.Node)
+		p.Command.Lost = &own
+	}
 	data, err := p.Command.EncodeFor(d.member.View().Format)
 	if err == nil {
 		wait, cancel := context.WithTimeout(ctx, proposalLimit)

@@ -2,10 +2,13 @@ package daemon
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/history"
+	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
 // Past is the history that this node keeps.
@@ -13,42 +16,64 @@ func (d *Daemon) Past() *history.Store { return d.machine.past }
 
 // runHistory asks the other members for what happened while this one was off.
 func (d *Daemon) runHistory(ctx context.Context) {
-	const pause = 10 * time.Second
-	for {
-		for _, gap := range d.machine.past.Gaps() {
+	const shortest, longest = 500 * time.Millisecond, 10 * time.Second
+	for pause := shortest; ctx.Err() == nil; {
+		changed := d.machine.past.Changed()
+		gaps := d.machine.past.Gaps()
+		for _, gap := range gaps {
 			d.fillGap(ctx, gap)
 		}
+		var again <-chan time.Time
+		if len(gaps) > 0 {
+			changed, again, pause = nil, time.After(pause), min(2*pause, longest)
+		} else {
+			pause = shortest
+		}
 		select {
-		case <-time.After(pause):
+		case <-changed:
+		case <-again:
 		case <-ctx.Done():
-			return
 		}
 	}
 }
 
-// fillGap fetches missing history from the first member that has any. An empty answer is not
-// final, because that member may have been away at the same time.
+// fillGap fetches missing history from the first member that has all of it. Others may have been
+// away at the same time. If every member that is up has gaps there, what they have is put together.
 func (d *Daemon) fillGap(ctx context.Context, gap history.Gap) {
-	answered := false
-	for _, m := range d.member.View().Members {
-		if m.Name == d.name || ctx.Err() != nil {
+	view := d.member.View()
+	var partly []string
+	certain := view.Quorum
+	for _, m := range view.Members {
+		if m.Name == d.name || m.Witness || ctx.Err() != nil {
 			continue
 		}
-		events, err := d.pastOf(ctx, m.Name, gap)
-		if err != nil {
-			continue
-		}
-		if answered = true; len(events) > 0 {
-			d.filled(gap, events)
+		events, err := d.pastOf(ctx, m.Name, gap, true)
+		if err == nil {
+			d.filled(d.machine.past.Fill(gap, events))
 			return
 		}
+		if e, ok := errors.AsType[*api.Error](err); ok && (e.Kind == api.Gone || e.Kind == api.NoSuch) {
+			partly = append(partly, m.Name)
+		} else if m.State == core.Up {
+			certain = false
+		}
 	}
-	if answered {
-		d.filled(gap, nil)
+	if !certain || len(partly) == 0 || ctx.Err() != nil {
+		return
 	}
+	var all []history.Event
+	for _, name := range partly[:min(len(partly), mostAsked)] {
+		events, _ := d.pastOf(ctx, name, gap, false) // the gap stays marked, whatever comes
+		all = append(all, events...)
+	}
+	slices.SortStableFunc(all, history.Event.Compare)
+	d.filled(d.machine.past.Patch(gap, slices.CompactFunc(all, func(a, b history.Event) bool { return a.Compare(b) == 0 })))
 }
 
-func (d *Daemon) pastOf(ctx context.Context, node string, gap history.Gap) ([]history.Event, error) {
+// mostAsked is from how many members the pieces of a gap are put together.
+const mostAsked = 4
+
+func (d *Daemon) pastOf(ctx context.Context, node string, gap history.Gap, whole bool) ([]history.Event, error) {
 	client, err := d.peer(node)
 	if err != nil {
 		return nil, err
@@ -56,11 +81,11 @@ func (d *Daemon) pastOf(ctx context.Context, node string, gap history.Gap) ([]hi
 	defer client.Close()
 	wait, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	return client.History(wait, api.HistoryQuery{After: gap.After, Until: gap.Until, Versions: true})
+	return client.History(wait, api.HistoryQuery{After: gap.After, Until: gap.Until, Versions: true, Whole: whole})
 }
 
-func (d *Daemon) filled(gap history.Gap, events []history.Event) {
-	if err := d.machine.past.Fill(gap, events); err != nil {
+func (d *Daemon) filled(err error) {
+	if err != nil {
 		d.log.Warn("what happened while this node was off could not be kept", "error", err)
 	}
 }

@@ -34,9 +34,9 @@ func (m *machine) Apply(e core.Entry) any {
 	before := m.current.Load()
 	next, out := state.Apply(before, state.Entry{Index: e.Index, Term: e.Term, Data: e.Data})
 	news := alert.Between(before, next)
-	m.past.Note(history.Between(before, next, news))
+	m.past.Note(history.Entry(before, next, out.Command, news))
+	m.news.Add(news) // whoever sees a state finds its events
 	m.current.Store(next)
-	m.news.Add(news)
 	m.changes.notify()
 	return out
 }

@@ -21,6 +21,10 @@ func (d *Daemon) takeOver(ctx context.Context, r fencing.Receipt, cmd state.Comm
 	ctx, cancel := context.WithTimeout(ctx, proposalLimit)
 	defer cancel()
 	cmd.At = time.Now().UnixMilli()
+	if cmd.TakeOver != nil {
+		own := *cmd.TakeOver
+		own.Heard, cmd.TakeOver = d.lastHeard(r.Target), &own
+	}
 	data, err := cmd.EncodeFor(d.member.View().Format)
 	if err != nil {
 		return err

@@ -66,7 +66,7 @@ func Apply(s *State, e Entry) (*State, Outcome) {
 	}
 	trial := next
 	t := &transition{s: &trial, c: c, out: Outcome{Index: e.Index, Command: c}}
-	if r := t.run(); r != nil {
+	if r := t.runOnce(); r != nil {
 		return &next, Outcome{Refused: r, Index: e.Index, Version: s.Config.Version}
 	}
 	t.endRemoved()
@@ -172,7 +172,8 @@ func (t *transition) run() *Refusal {
 	case c.SetServer != nil:
 		return t.setServer(c.SetServer)
 	case c.Alerted != nil:
-		t.s.Alerted = max(t.s.Alerted, min(c.Alerted.Index, t.s.Index))
+		return t.alerted(c.Alerted)
+	case c.Regained != nil:
 		return nil
 	}
 	return refuse(Invalid, "the command is empty")

@@ -16,6 +16,8 @@ type Command struct {
 	By   string `json:"by,omitempty"`   // the author: "root@n1", or a node's name
 	Term uint64 `json:"term,omitempty"` // set on a controller's commands: refused in any other term
 
+	Once *Once `json:"once,omitempty"` // set beside another pointer, for a request with an idempotency key
+
 	SetConfig    *SetConfig    `json:"set-config,omitempty"`
 	Join         *Join         `json:"join,omitempty"`
 	Lost         *Lost         `json:"lost,omitempty"`
@@ -48,6 +50,7 @@ type Command struct {
 	Restart      *Restart      `json:"restart,omitempty"`
 	Cleanup      *Cleanup      `json:"cleanup,omitempty"`
 	Alerted      *Alerted      `json:"alerted,omitempty"`
+	Regained     *Regained     `json:"regained,omitempty"`
 	SetVerdicts  *SetVerdicts  `json:"set-verdicts,omitempty"`
 	SetServer    *SetServer    `json:"set-server,omitempty"`
 	Survived     *Survived     `json:"survived,omitempty"`
@@ -106,6 +109,9 @@ type Lost struct {
 	Node string `json:"node"`
 	Boot uint64 `json:"boot"`
 	Seen uint64 `json:"seen,omitempty"`
+
+	Why   string `json:"why,omitempty"`   // for the history
+	Heard int64  `json:"heard,omitempty"` // its last heartbeat, Unix milliseconds; for the history
 }
 
 // Leave asks that a node be drained so that it can go; Cancel takes it back.
@@ -239,6 +245,7 @@ type FenceEnd struct {
 type TakeOver struct {
 	Reason  string          `json:"reason"`
 	Begun   int64           `json:"begun,omitempty"` // Unix milliseconds
+	Heard   int64           `json:"heard,omitempty"` // the node's last heartbeat, Unix milliseconds; for the history
 	Receipt fencing.Receipt `json:"receipt"`
 	Wakes   bool            `json:"wakes,omitempty"` // the one that takes over goes on to switch the node on
 }
@@ -336,7 +343,8 @@ type ForgetFencings struct {
 // Alerted says that the events of all entries up to Index were sent to the alert
 // recipients.
 type Alerted struct {
-	Index uint64 `json:"index"`
+	Index  uint64            `json:"index"`
+	Behind map[string]uint64 `json:"behind,omitempty"` // the recipients that have not come so far, and how far they have
 }
 
 // Encode renders a command for the log.

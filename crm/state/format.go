@@ -37,6 +37,7 @@ func (c *Command) formatWithoutConfig() uint64 {
 	switch {
 	case c.Results != nil, c.Restart != nil, c.SetCluster != nil, c.SetVerdicts != nil, c.SetServer != nil, c.Survived != nil,
 		c.Join != nil && c.Join.Remember,
+		c.Once != nil, c.Regained != nil, c.tellsMore(),
 		c.Left != nil && c.Left.Recalls,
 		c.Forget != nil && c.Forget.Idle,
 		c.SetDraft != nil,
@@ -157,6 +158,7 @@ func (c *Command) Fit(inForce uint64) {
 	if inForce >= 8 {
 		return
 	}
+	c.tellLess()
 	if c.SetConfig.needsFormat8() {
 		own := c.SetConfig.withoutFormat8()
 		c.SetConfig = &own

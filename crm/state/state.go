@@ -48,6 +48,11 @@ type State struct {
 
 	Alerted uint64 `json:"alerted,omitempty"` // events up to this index were sent
 
+	// AlertsBehind are the recipients that have not come as far as Alerted, and how far they have.
+	AlertsBehind map[string]uint64 `json:"alerts-behind,omitempty"`
+
+	Done []Once `json:"done,omitempty"` // changes with an idempotency key, newest last, bounded
+
 	// Changed holds, per topic, the index of the last change that can make an
 	// earlier decision wrong: "config", "nodes", "rsc:NAME".
 	Changed map[string]uint64 `json:"changed,omitempty"`

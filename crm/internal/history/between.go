@@ -50,7 +50,11 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 	}
 	for _, f := range after.FenceLog {
 		if f.Index > before.Index {
-			add(fenced(f))
+			e := fenced(f)
+			if attempt := before.Fencing[f.Target]; attempt != nil && attempt.Since != 0 {
+				e.Ordered, e.TookMS = milli(attempt.Since), max(f.Ended-attempt.Since, 0)
+			}
+			add(e)
 		}
 	}
 	return out
@@ -113,9 +117,10 @@ func said(before, after []state.AuditRecord) []state.AuditRecord {
 // operation is what became of an order to a node, or what a monitor found.
 func operation(before *state.State, e alert.Event) Event {
 	out := Event{Kind: Resource, By: e.Node, Node: e.Node, Resource: e.Resource, Task: e.Task, Failed: e.Status != policy.OpDone || e.RC != e.Expected}
+	out.TookMS = e.Took.Milliseconds()
 	for _, op := range before.Pending {
 		if op.Node == e.Node && op.Action.HistoryID == e.Resource && op.Action.Task == e.Task && op.Action.IntervalMS == e.Interval.Milliseconds() {
-			out.Why = reasons(before, &op.Action)
+			out.Why, out.Ordered = reasons(before, &op.Action), milli(op.At)
 		}
 	}
 	result := agents.Code(e.RC).String()
@@ -172,6 +177,7 @@ func done(task string) string {
 
 func fenced(f state.FenceRecord) Event {
 	e := Event{Kind: Fencing, By: f.Executor, Node: f.Target, Task: f.Action, Why: f.Reason, What: fmt.Sprintf("%s of node %s confirmed", f.Action, f.Target)}
+	e.Ordered, e.TookMS = milli(f.Begun), max(f.Ended-f.Begun, 0)
 	if !f.OK {
 		e.What, e.Failed = fmt.Sprintf("%s of node %s failed: %s", f.Action, f.Target, f.Error), true
 	}

@@ -5,4 +5,7 @@
 // them for a month in files of its own (see [Store]), so every node can tell all of it,
 // also what happened before the last election. What a member missed, because it was off
 // and got a snapshot instead of the entries, it asks the others for.
+//
+// A [Cursor] names a position in the history, the same on every member. [Store.Next] returns what
+// follows it, from memory for those who keep up.
 package history

@@ -16,6 +16,7 @@ const (
 	Fencing  Kind = "fencing"  // begun, confirmed or failed
 	Resource Kind = "resource" // an operation that changed something, or a failure
 	Change   Kind = "change"   // a person or an agent asked for something
+	Quorum   Kind = "quorum"   // a node has lost it, or has it again
 )
 
 // Place is where an event stands in the log. Every member finds the same events at the
@@ -44,6 +45,10 @@ type Event struct {
 	Resource string    `json:"resource,omitempty"` // the instance
 	Task     string    `json:"task,omitempty"`
 	Failed   bool      `json:"failed,omitempty"`
+
+	Ordered   time.Time `json:"ordered,omitzero"`    // when the operation or the fencing was ordered
+	TookMS    int64     `json:"took-ms,omitempty"`   // how long it ran until At, or how long there was no quorum
+	LastHeard time.Time `json:"last-heard,omitzero"` // the last heartbeat of a node that is lost
 
 	// Version is the configuration that came into force, for a change of it.
 	Version *state.Version `json:"version,omitempty"`

@@ -20,6 +20,7 @@ type Gap struct {
 type known struct {
 	Until Place `json:"until"` // everything up to here was seen, but for the gaps
 	Gaps  []Gap `json:"gaps,omitempty"`
+	Holes []Gap `json:"holes,omitempty"`
 }
 
 func knownFile(dir string) string { return filepath.Join(dir, "known.json") }
@@ -41,7 +42,7 @@ func readKnown(dir string) (known, error) {
 
 func (s *Store) saveKnown() error {
 	s.mu.Lock()
-	data, err := json.Marshal(known{Until: s.written, Gaps: s.gaps})
+	data, err := json.Marshal(known{Until: s.written, Gaps: s.gaps, Holes: s.holes})
 	s.stale = false
 	s.mu.Unlock()
 	next := knownFile(s.dir) + ".new"
@@ -72,6 +73,8 @@ func (s *Store) Jumped(to Place) {
 	s.gaps = slices.DeleteFunc(s.gaps, func(g Gap) bool { return g.After.Compare(s.newest) >= 0 }) // they are parts of this one
 	s.gaps = append(s.gaps, Gap{After: s.newest, Until: to})
 	s.newest, s.stale = to, true
+	s.endAt(pastEntry(to))
+	s.wakeFollowers()
 	s.ring()
 }
 
@@ -82,8 +85,38 @@ func (s *Store) Gaps() []Gap {
 	return slices.Clone(s.gaps)
 }
 
-// Fill takes in what another member knows of a gap.
-func (s *Store) Fill(g Gap, events []Event) error {
+// Lacks says whether this member may miss events of a part of the log.
+func (s *Store) Lacks(part Gap) bool {
+	if s == nil {
+		return true
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.ContainsFunc(slices.Concat(s.gaps, s.holes), func(g Gap) bool {
+		return g.After.Compare(part.Until) < 0 && part.After.Compare(g.Until) < 0
+	})
+}
+
+// addHole needs mu. A hole that begins within the last one, or right after it, extends that.
+func (s *Store) addHole(g Gap) {
+	s.stale = true
+	if n := len(s.holes); n > 0 && s.holes[n-1].After.Compare(g.After) <= 0 && g.After.Compare(s.holes[n-1].Until) <= 0 {
+		if g.Until.Compare(s.holes[n-1].Until) > 0 {
+			s.holes[n-1].Until = g.Until
+		}
+		return
+	}
+	s.holes = append(s.holes, g)
+}
+
+// Fill takes in the events of a gap from a member that has all of them.
+func (s *Store) Fill(g Gap, events []Event) error { return s.fill(g, events, true) }
+
+// Patch takes in what is known of a gap when no member has all of it. Followers are told of the gap
+// from then on.
+func (s *Store) Patch(g Gap, events []Event) error { return s.fill(g, events, false) }
+
+func (s *Store) fill(g Gap, events []Event, whole bool) error {
 	s.disk.Lock()
 	defer s.disk.Unlock()
 	if len(events) > 0 {
@@ -101,6 +134,10 @@ func (s *Store) Fill(g Gap, events []Event) error {
 	}
 	s.mu.Lock()
 	s.gaps = slices.DeleteFunc(s.gaps, func(open Gap) bool { return open == g })
+	if !whole {
+		s.addHole(g)
+	}
+	s.wakeFollowers()
 	s.mu.Unlock()
 	return s.saveKnown()
 }

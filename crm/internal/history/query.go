@@ -25,6 +25,11 @@ func (s *Store) Select(q Query) ([]Event, error) {
 	}
 	s.disk.Lock()
 	defer s.disk.Unlock() // a segment that is read is not forgotten meanwhile
+	return s.find(q)
+}
+
+// find needs disk.
+func (s *Store) find(q Query) ([]Event, error) {
 	var out []Event
 	take := func(e Event) {
 		if e = e.named(); q.wants(&e) {
@@ -44,6 +49,9 @@ func (s *Store) Select(q Query) ([]Event, error) {
 		}
 		if out = inOrder(out); q.Limit > 0 && len(out) >= q.Limit && one.last.Compare(out[len(out)-q.Limit]) < 0 {
 			break
+		}
+		if q.Until != (Place{}) && one.first.Compare(q.Until) > 0 {
+			continue
 		}
 		if err := one.read(take); err != nil {
 			return nil, err

@@ -20,6 +20,7 @@ import (
 type segment struct {
 	path  string
 	begun time.Time
+	first Place
 	last  Event // without its text
 	size  int64
 }
@@ -62,6 +63,11 @@ func openSegment(path string) (segment, error) {
 		whole = whole[:len(whole)-len(line)] // a disk that was full, or lost power, may leave more than half a line
 	}
 	s.size, s.begun, s.last = int64(len(whole)), beginOf(path), Event{Place: s.last.Place, Part: s.last.Part, At: s.last.At}
+	for line := range bytes.Lines(whole) {
+		if json.Unmarshal(line, &s.first) == nil && s.first.Index > 0 {
+			break
+		}
+	}
 	if len(whole) == len(data) {
 		return s, nil
 	}
@@ -117,6 +123,9 @@ func (s *segment) write(events []Event, sync bool) error {
 	}
 	if err = cmp.Or(err, f.Close()); err != nil {
 		return err
+	}
+	if s.size == 0 {
+		s.first = events[0].Place
 	}
 	last := events[len(events)-1]
 	s.size, s.last = s.size+int64(b.Len()), Event{Place: last.Place, Part: last.Part, At: last.At}

@@ -42,6 +42,16 @@ type Store struct {
 	newest  Place // of what is kept or waits
 	gaps    []Gap
 	stale   bool // what is known of gaps is not on the disk
+
+	holes    []Gap // gaps that nobody could fill completely
+	dropping Place // see dropsAfter
+
+	// For followers.
+	recent      []Event // all events after recentAfter
+	recentAfter Cursor
+	end         Cursor
+	cutOff      time.Time
+	changed     chan struct{}
 }
 
 // Open reads a folder, and makes it if there is none.
@@ -55,15 +65,26 @@ func Open(dir string, log hclog.Logger) (*Store, error) {
 		return nil, err
 	}
 	k, err := readKnown(dir)
-	s.newest, s.gaps = k.Until, k.Gaps
+	s.newest, s.gaps, s.holes = k.Until, k.Gaps, k.Holes
+	for _, g := range slices.Concat(s.gaps, s.holes) {
+		s.endAt(pastEntry(g.Until))
+	}
 	if n := len(s.all); n > 0 {
 		s.current = n - 1
+		s.endAt(s.all[n-1].last.Cursor())
 		if last := s.all[n-1].last.Place; last.Compare(s.newest) > 0 {
 			s.newest = last
 		}
 	}
 	s.written = s.newest
 	return s, err
+}
+
+// endAt moves the end past events that are not in memory.
+func (s *Store) endAt(c Cursor) {
+	if c.Compare(s.end) > 0 {
+		s.end, s.recentAfter, s.recent = c, c, nil
+	}
 }
 
 // Note takes in the events of the next entry. An entry that is replayed brings nothing new.
@@ -78,8 +99,11 @@ func (s *Store) Note(events []Event) {
 	}
 	s.newest = events[0].Place
 	if s.waiting = append(s.waiting, events...); len(s.waiting) > mostWaiting {
-		s.waiting = slices.Delete(s.waiting, 0, len(s.waiting)-mostWaiting)
+		extra := len(s.waiting) - mostWaiting
+		s.addHole(Gap{After: s.dropsAfter(), Until: s.waiting[extra-1].Place})
+		s.waiting = slices.Delete(s.waiting, 0, extra)
 	}
+	s.remember(events)
 	s.ring()
 }
 
@@ -145,6 +169,7 @@ func (s *Store) write(sync bool) error {
 		last := batch[len(batch)-1].Place
 		s.mu.Lock()
 		s.waiting = slices.DeleteFunc(s.waiting, func(e Event) bool { return e.Place.Compare(last) <= 0 })
+		s.dropping = Place{}
 		s.mu.Unlock()
 	}
 	s.written = newest
@@ -179,8 +204,20 @@ func (s *Store) forget() error {
 	var err error
 	for len(s.all) > 1 && s.current > 0 && (total > KeepBytes || now.Sub(s.all[0].last.At) > Keep) {
 		total -= s.all[0].size
+		s.mu.Lock()
+		s.holes = slices.DeleteFunc(s.holes, func(g Gap) bool { return g.Until.Compare(s.all[0].last.Place) <= 0 })
+		s.mu.Unlock()
 		err = errors.Join(err, os.Remove(s.all[0].path))
 		s.all, s.current = s.all[1:], s.current-1
 	}
 	return err
+}
+
+// dropsAfter is where a hole begins if the oldest waiting events are dropped. While the disk fails, one
+// hole grows. It needs mu.
+func (s *Store) dropsAfter() Place {
+	if s.dropping == (Place{}) {
+		s.dropping = Place{s.waiting[0].Term, s.waiting[0].Index - 1}
+	}
+	return s.dropping
 }

@@ -54,7 +54,7 @@ func (m *Masker) Configuration(set config.Set) config.Set {
 // arguments appends those of a block and of the blocks inside it.
 func (m *Masker) arguments(all []argument, document int, b *hclsyntax.Block, inWebhook bool) []argument {
 	label := append(slices.Clone(b.Labels), "")[0]
-	inWebhook = inWebhook || b.Type == "alert" && label == "webhook"
+	inWebhook = inWebhook || b.Type == "alert" && (label == "webhook" || label == "otlp")
 	about := label // what a "value" or "default" is the value of
 	if name := b.Body.Attributes["name"]; name != nil {
 		about = literal(name.Expr)

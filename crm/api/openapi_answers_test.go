@@ -1,0 +1,241 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+// ask sends a request as any HTTP client would. Headers are names and values in turn.
+func ask(t *testing.T, c *Client, method, path, body string, headers ...string) *http.Response {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), method, "http://crm"+path, strings.NewReader(body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := 0; i < len(headers); i += 2 {
+		req.Header.Set(headers[i], headers[i+1])
+	}
+	res, err := c.http.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { res.Body.Close() })
+	return res
+}
+
+// answering has something to say on the routes where the fake has not.
+type answering struct{ *recording }
+
+func (answering) TestAlerts(context.Context, string) []AlertTest {
+	return []AlertTest{{Alert: "ops", Kind: "mail", Error: "refused"}}
+}
+
+func (answering) Directed(context.Context, string, string, uint64) (*balance.Status, error) {
+	return &balance.Status{}, nil
+}
+
+const richLab = lab + `
+resource "process" "site" {
+  command = "/bin/true"
+  check "tcp" { port = 80 }
+}
+resource "virtual_server" "front" {
+  address = "192.0.2.10"
+  listen  = "tcp:80"
+  server "a" { address = "192.0.2.21" }
+  server "b" { address = "192.0.2.22" }
+}
+`
+
+// TestAnswersFitTheirDescription uses every route of a running server with success, and some with each kind
+// of error. Requests and answers must fit the file that the same server gives out.
+func TestAnswersFitTheirDescription(t *testing.T) {
+	f := newRecording(t, "n1", "n2", "n3", "n4")
+	f.broken["site"] = true
+	c := serve(t, answering{f})
+	o := newOracle(t, c)
+	candidate := func(base int64, text string) string {
+		data, _ := json.Marshal(Candidate{Base: base, Documents: document(text).Documents})
+		return string(data)
+	}
+	o.try(200, "POST /v1/config", candidate(0, lab))
+	for _, route := range []string{"validate?all=1", "plan?unasked=1", "config?force=1"} {
+		o.try(200, "POST /v1/"+route, candidate(1, richLab))
+	}
+	o.try(409, "POST /v1/config", candidate(1, lab))
+	o.try(422, "POST /v1/config", candidate(2, "resource {"))
+	o.try(200, "POST /v1/cluster/restore", o.try(200, "GET /v1/cluster/backup", ""))
+	o.script(changeRequests)
+	f.must(t, state.Command{Lost: &state.Lost{Node: "n4", Boot: 4, Why: "silent on all links", Heard: 1}})
+	o.script(readRequests)
+	f.quorum = false
+	o.try(503, "POST /v1/nodes/n1/standby", "")
+	o.try(200, "POST /v1/cluster/recover?dry-run=1", `{"off":["n2","n3","n4"]}`)
+	for _, r := range Routes() {
+		if !o.succeeded[r.Pattern] {
+			t.Errorf("no request to %s has succeeded", r.Pattern)
+		}
+	}
+}
+
+// Each line is the expected status, the method, the path and the body.
+const changeRequests = `
+200 POST /v1/plan {"unchanged":true,"if":["node-fail=n1"]}
+200 POST /v1/check {"questions":[],"limit-ms":100}
+200 POST /v1/drafts {"name":"next","documents":[{"name":"c.hcl","text":""}]}
+200 POST /v1/nodes/n1/standby?dry-run=1
+200 POST /v1/nodes/n2/standby {"until-reboot":true}
+404 POST /v1/nodes/n9/standby
+400 POST /v1/nodes/n2/standby?dry_run=1
+200 POST /v1/resources/web/ban {"node":"n3","for":60}
+409 POST /v1/resources/web/promote
+200 POST /v1/checks/site
+200 POST /v1/attribute {"node":"n1","name":"rack","value":"7","lasting":true}
+200 POST /v1/attribute {"name":"site","value":null}
+200 POST /v1/virtual-servers/front/a/drain {"for":60}
+412 POST /v1/virtual-servers/front/b/drain
+200 POST /v1/cluster/maintenance {"off":true}
+200 POST /v1/cluster/token {"ttl":60}
+200 POST /v1/cluster/rekey
+200 POST /v1/cluster/leave
+200 POST /v1/fencing/n2/test
+200 POST /v1/fencing/-/cleanup
+200 POST /v1/alerts/test {"alert":"ops"}
+`
+
+const readRequests = `
+200 GET /v1/whoami
+200 GET /v1/status
+200 GET /v1/state
+200 GET /v1/watch
+200 GET /v1/events
+410 GET /v1/history?whole=true&until={"term":9,"index":9}
+200 GET /v1/wait?index=1&timeout=1ms
+200 GET /v1/history?versions=true&limit=100
+200 GET /v1/explain?resource=web&node=n3
+200 GET /v1/names
+200 GET /v1/config
+200 GET /v1/config/versions
+200 GET /v1/config/versions/1
+200 GET /v1/drafts
+200 GET /v1/attribute?node=n1&name=rack&lasting=1
+200 GET /v1/virtual-servers
+200 GET /v1/virtual-servers/front/local
+200 GET /v1/cluster
+200 GET /v1/ailments
+200 GET /v1/cluster/ailments
+200 GET /v1/report
+200 GET /v1/cluster/report?node=n1
+200 GET /v1/fencing/n2/levels
+200 GET /v1/agents
+200 GET /v1/agents/vip
+200 POST /v1/nodes/n4/confirm-off {"typed":"n4"}
+200 POST /v1/cluster/remove {"node":"n4"}
+200 GET /v1/status
+`
+
+// oracle holds requests and answers against the OpenAPI file.
+type oracle struct {
+	t         *testing.T
+	client    *Client
+	doc       object
+	routes    *http.ServeMux
+	succeeded map[string]bool
+}
+
+func newOracle(t *testing.T, c *Client) *oracle {
+	o := &oracle{t: t, client: c, routes: http.NewServeMux(), succeeded: map[string]bool{"GET /v1/openapi.json": true}}
+	if err := json.NewDecoder(ask(t, c, "GET", "/v1/openapi.json", "").Body).Decode(&o.doc); err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range Routes() {
+		o.routes.Handle(r.Pattern, http.NotFoundHandler())
+	}
+	return o
+}
+
+func (o *oracle) script(lines string) {
+	o.t.Helper()
+	for line := range strings.Lines(strings.TrimSpace(lines)) {
+		words := append(strings.SplitN(strings.TrimSpace(line), " ", 4), "")
+		status, _ := strconv.Atoi(words[0])
+		o.try(status, words[1]+" "+words[2], words[3])
+	}
+}
+
+// try returns the answer, or the first line of a stream.
+func (o *oracle) try(status int, request, body string) string {
+	o.t.Helper()
+	method, path, _ := strings.Cut(request, " ")
+	res := ask(o.t, o.client, method, path, body)
+	defer res.Body.Close()
+	var answer json.RawMessage
+	if err := json.NewDecoder(res.Body).Decode(&answer); err != nil && err != io.EOF || res.StatusCode != status {
+		o.t.Errorf("%s: %s instead of %d: %.300s %v", request, res.Status, status, answer, err)
+		return ""
+	}
+	_, pattern := o.routes.Handler(res.Request)
+	o.succeeded[pattern] = o.succeeded[pattern] || status == http.StatusOK
+	op := dig(o.doc, "paths", strings.TrimPrefix(pattern, method+" "), strings.ToLower(method))
+	if body != "" {
+		o.fits(request, dig(op, "requestBody", "content", "application/json", "schema"), []byte(body))
+	}
+	response := dig(op, "responses", strconv.Itoa(status))
+	o.fits("the answer to "+request, dig(response, "content", res.Header.Get("Content-Type"), "schema"), answer)
+	var failure Error
+	if text, _ := response["description"].(string); status != http.StatusOK && (json.Unmarshal(answer, &failure) != nil || !strings.Contains(text, "`"+string(failure.Kind)+"`")) {
+		o.t.Errorf("%s: the error %s is not described", request, answer)
+	}
+	return string(answer)
+}
+
+func (o *oracle) fits(what string, schema object, data []byte) {
+	o.t.Helper()
+	var value any
+	if err := json.Unmarshal(data, &value); err != nil || schema == nil {
+		o.t.Errorf("%s is not described, or is no JSON: %v", what, err)
+		return
+	}
+	for _, wrong := range mismatches(o.doc, schema, value, "$") {
+		o.t.Errorf("%s: %s", what, wrong)
+	}
+}
+
+func TestMismatchesAreFound(t *testing.T) {
+	var doc, value object
+	if err := json.Unmarshal(openAPI, &doc); err != nil {
+		t.Fatal(err)
+	}
+	if err := json.Unmarshal([]byte(`{"index":"7","version":1,"text":"","held":[1],"new":true}`), &value); err != nil {
+		t.Fatal(err)
+	}
+	got := strings.Join(mismatches(doc, object{"$ref": schemaPath + "Change"}, value, "$"), "; ")
+	if want := "$ lacks changed; $.held[0] is integer, not [string]; $.index is string, not [integer]; $.new is not described"; got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
+func TestEveryErrorIsJSON(t *testing.T) {
+	_, c := withLab(t, "n1")
+	for request, want := range map[string]string{
+		"GET /v1/nowhere":          "there is no GET /v1/nowhere in this API",
+		"GET /v2/status":           "there is no GET /v2/status in this API",
+		"DELETE /v1/config":        "there is no DELETE /v1/config in this API: use GET or POST",
+		"GET /v1/nodes/n1/standby": "there is no GET /v1/nodes/n1/standby in this API: use POST",
+	} {
+		method, path, _ := strings.Cut(request, " ")
+		res := ask(t, c, method, path, "")
+		var e Error
+		if err := json.NewDecoder(res.Body).Decode(&e); err != nil || res.StatusCode != http.StatusNotFound || e.Kind != NoSuch || e.Message != want {
+			t.Errorf("%s: %s, %+v, %v", request, res.Status, e, err)
+		}
+	}
+}

@@ -1,0 +1,237 @@
+package api
+
+import (
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/history"
+	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+// routeText is what the OpenAPI file says of a route beyond the table of routes and the Go types.
+type routeText struct {
+	id, summary, more string
+	params            []param // of the query, and of the path where pathParams has none
+	body, answer      any     // values of the Go types
+	lines             bool    // the answer is a stream of them
+	keyed             bool    // it takes an idempotency key
+	errors            []Kind  // beyond those that any route can give
+}
+
+type param struct {
+	name, kind, text string // a kind with "!" is required
+	values           []string
+}
+
+var pathParams = map[string]param{
+	"n":      {kind: "integer", text: "The number of a version."},
+	"node":   {kind: "string", text: "The name of a node."},
+	"rsc":    {kind: "string", text: "The name of a resource, group or clone."},
+	"server": {kind: "string", text: "The name of a server of that virtual server."},
+	"agent":  {kind: "string", text: "An agent, such as `vip` or `ocf:heartbeat:IPaddr2`."},
+}
+
+var (
+	nodeFilter     = param{name: "node", kind: "string", text: "Only what concerns this node."}
+	resourceFilter = param{name: "resource", kind: "string", text: "Only what concerns this resource or its members."}
+	period         = []param{{name: "since", kind: "time", text: "The begin of the log's excerpt."}, {name: "until", kind: "time", text: "Its end."}}
+	forced         = param{name: "force", kind: "flag", text: "Accept what is refused only for its likely harm, as `-F` does."}
+	strictness     = []param{
+		forced,
+		{name: "unasked", kind: "flag", text: "Do not ask the nodes whether they could run what is new."},
+		{name: "all", kind: "flag", text: "Ask the nodes about every resource, not only about what is new."},
+	}
+
+	changing = []Kind{NoQuorum, Unknown, NotApplicable} // what any change through the log can give
+)
+
+func changingAnd(more ...Kind) []Kind { return append(more, changing...) }
+
+var routeTexts = map[string]routeText{
+	"GET /v1/openapi.json": {id: "getOpenAPI", summary: "Get this description", answer: map[string]any{}},
+	"GET /v1/whoami":       {id: "getWhoami", summary: "Get the caller's name and rights", answer: Rights{}},
+	"GET /v1/status": {
+		id: "getStatus", summary: "Get the status", answer: Status{},
+		more: "Nodes, resources, failures, fencings and what is blocked, as this node sees them. It answers without quorum too.",
+	},
+	"GET /v1/state": {
+		id: "getState", summary: "Get the replicated state", answer: state.State{},
+		more: "For debugging. Unlike all other answers, its fields may change in any version.",
+	},
+	"GET /v1/watch": {
+		id: "watchStatus", summary: "Follow the status", answer: Status{}, lines: true,
+		more:   "A whole status on each change, at most five times a second and at least every 15 s. It skips states in between: `/v1/events` has every change.",
+		params: []param{{name: "index", kind: "integer", text: "The index of the status that the client has. The first line is left out if there is no newer one."}},
+	},
+	"GET /v1/events": {
+		id: "followEvents", summary: "Follow every event in order", answer: News{}, lines: true, errors: []Kind{Gone, NoSuch},
+		more: "Each event of the history once and in order, with its reason. After a break, pass the cursor of the last line to any node. " +
+			"With `Accept: text/event-stream` the lines are the data of server-sent events whose id is the cursor; notices have the type `notice`.",
+		params: []param{
+			{name: "after", kind: "string", text: "A cursor, or `0` for the oldest event that is kept. Without it the stream begins now."},
+			{name: "Last-Event-ID", kind: "header", text: "A cursor. It overrides `after`."},
+			nodeFilter, resourceFilter,
+		},
+	},
+	"GET /v1/wait": {
+		id: "waitForChange", summary: "Follow a change until it has had its effect", answer: Event{}, lines: true,
+		more: "The operations that follow from a change. The last line has `final`. Ask the node that took the change.",
+		params: []param{
+			{name: "index", kind: "integer!", text: "The `index` of the change."},
+			{name: "object", kind: "string", text: "Its `object`, whose operations count even if they began earlier."},
+			{name: "timeout", kind: "string", text: "How long to wait, such as `90s`. The default and the most is 24 hours."},
+		},
+	},
+	"GET /v1/history": {
+		id: "getHistory", summary: "List past events", more: "The oldest first. Each node keeps a month.", answer: []history.Event{}, errors: []Kind{NoSuch, Gone},
+		params: []param{
+			{name: "since", kind: "time", text: "Nothing earlier."},
+			{name: "limit", kind: "integer", text: "Only so many, the newest ones."},
+			nodeFilter, resourceFilter,
+			{name: "after", kind: "string", text: "Only after this place in the log, such as `{\"term\":2,\"index\":41}`."},
+			{name: "until", kind: "string", text: "Only up to this place in the log."},
+			{name: "versions", kind: "boolean", text: "Include the text of each configuration."},
+			{name: "whole", kind: "boolean", text: "Answer `gone` if this node may lack events between `after` and `until`."},
+		},
+	},
+	"GET /v1/explain": {
+		id: "explain", summary: "Explain where a resource runs", answer: Explanation{}, errors: []Kind{NoSuch, NotApplicable},
+		params: []param{{name: "resource", kind: "string!", text: "The resource."}, {name: "node", kind: "string", text: "Explain why it does or does not run on this node."}},
+	},
+	"GET /v1/names": {id: "getNames", summary: "List names for completion", answer: Names{}},
+
+	"GET /v1/config":              {id: "getConfig", summary: "Get the configuration in force", answer: Configuration{}},
+	"GET /v1/config/versions":     {id: "listVersions", summary: "List the versions that are kept", more: "The newest first.", answer: []ConfigInfo{}},
+	"GET /v1/config/versions/{n}": {id: "getVersion", summary: "Get an earlier configuration", answer: Configuration{}, errors: []Kind{NoSuch}},
+	"POST /v1/config": {
+		id: "commitConfig", summary: "Put a configuration into force", body: Candidate{}, answer: Change{}, params: []param{forced}, errors: changingAnd(Invalid, Stale),
+		more: "Send all documents, and as `base` the version that they were made from. If exactly these documents are in force, " +
+			"the answer is `\"changed\": false` whatever `base` is, so a request whose answer was lost can be repeated.",
+	},
+	"POST /v1/validate": {
+		id: "validateConfig", summary: "Check a configuration", body: Candidate{}, answer: Verdict{}, params: strictness, errors: []Kind{Invalid},
+		more: "An invalid configuration gives `\"ok\": false` and diagnostics, not an error.",
+	},
+	"POST /v1/plan": {
+		id: "plan", summary: "Plan a configuration or an imagined event", body: Candidate{}, answer: Plan{}, params: strictness, errors: []Kind{Invalid, NoSuch},
+		more: "With `unchanged`, the plan is about `if` alone, and the role `look` is enough.",
+	},
+	"POST /v1/check": {
+		id: "checkResources", summary: "Ask whether this node could run resources", body: CheckRequest{}, answer: []precheck.Answer{},
+		more: "Members ask each other this before a commit. The answers have the order of the questions.",
+	},
+	"GET /v1/drafts": {id: "listDrafts", summary: "List the configurations in preparation", answer: []state.Draft{}},
+	"POST /v1/drafts": {
+		id: "setDraft", summary: "Save or delete a draft", body: state.SetDraft{}, answer: Change{}, errors: changingAnd(NoSuch, Stale),
+		more: "The text is not checked. `index` of the answer is the draft's revision.",
+	},
+
+	"POST /v1/nodes/{node}/{verb}": {
+		id: "changeNode", summary: "Act on a node", body: NodeRequest{}, answer: Change{}, keyed: true, errors: changingAnd(NoSuch, Unsafe, Exists),
+		more: "`fence` and `confirm-off` need the role `all`. Each `fence` is another fencing: give it an idempotency key.",
+		params: []param{{
+			name: "verb", kind: "string", values: []string{"standby", "online", "maintenance", "ready", "fence", "confirm-off"},
+			text: "`standby` moves its resources away until `online`. `maintenance` leaves it alone until `ready`. " +
+				"`fence` reboots it. `confirm-off` declares that a lost node has no power.",
+		}},
+	},
+	"POST /v1/resources/{rsc}/{verb}": {
+		id: "changeResource", summary: "Act on a resource", body: ResourceRequest{}, answer: Change{}, keyed: true, errors: changingAnd(NoSuch, Unsafe),
+		more: "Each `restart`, and each `move` without a node, acts again: give it an idempotency key. With `cleanup`, the name `-` means all resources.",
+		params: []param{{
+			name: "verb", kind: "string",
+			values: []string{"start", "stop", "restart", "promote", "demote", "manage", "unmanage", "maintenance", "move", "ban", "prefer", "clear", "cleanup"},
+			text: "`start`, `stop`, `promote` and `demote` set its target role. `unmanage` and `maintenance` leave it alone. `move` takes it to another node once. " +
+				"`ban` and `prefer` add a rule, which `clear` removes. `cleanup` forgets failures.",
+		}},
+	},
+	"POST /v1/checks/{rsc}": {id: "runChecks", summary: "Run a resource's health checks once", answer: []CheckResult{}, errors: []Kind{NoSuch, NotApplicable}},
+	"GET /v1/attribute": {
+		id: "getAttribute", summary: "Read an attribute", more: "`value` is null if it is not set.", answer: Attribute{}, errors: []Kind{NoSuch},
+		params: []param{
+			{name: "name", kind: "string!", text: "The attribute."},
+			{name: "node", kind: "string", text: "Its node. Without one it is an attribute of the cluster."},
+			{name: "lasting", kind: "flag", text: "One that outlives the node's boot."},
+			{name: "utilization", kind: "flag", text: "An amount that the node has, or that the resource needs."},
+			{name: "resource", kind: "string", text: "The resource, for a utilization."},
+			{name: "latest", kind: "flag", text: "Include a delayed change that this node holds."},
+		},
+	},
+	"POST /v1/attribute": {
+		id: "setAttribute", summary: "Set or remove an attribute", body: Attribute{}, answer: Change{}, keyed: true, errors: changingAnd(NoSuch),
+		more:   "A null `value` removes it. Each `add` adds again: give it an idempotency key.",
+		params: []param{{name: agentHeader, kind: "header", text: "Sent by resource agents, whose changes are not events of the history. It counts only for root."}},
+	},
+
+	"GET /v1/virtual-servers": {
+		id: "listVirtualServers", summary: "List virtual servers with their servers and connections", answer: []VirtualServer{}, errors: []Kind{NoSuch, NotApplicable},
+		params: []param{{name: "resource", kind: "string", text: "Only this one."}},
+	},
+	"GET /v1/virtual-servers/{rsc}/local": {
+		id: "getDirected", summary: "Get the servers of a virtual server that runs on this node", answer: balance.Status{},
+		params: []param{{name: "index", kind: "integer", text: "Answer only when this entry of the log has taken effect."}},
+	},
+	"POST /v1/virtual-servers/{rsc}/{server}/{verb}": {
+		id: "changeServer", summary: "Drain a server or set its weight", body: ServerRequest{}, answer: Change{}, errors: changingAnd(NoSuch, Unsafe),
+		params: []param{{name: "verb", kind: "string", values: []string{"drain", "ready", "weight"}, text: "`drain` gives it no new connections until `ready`. `weight` overrides the configured weight."}},
+	},
+
+	"GET /v1/cluster":          {id: "getCluster", summary: "Get members, links and quorum", answer: Cluster{}},
+	"GET /v1/ailments":         {id: "getAilments", summary: "List this node's problems, such as bad links or a full disk", answer: []string{}},
+	"GET /v1/cluster/ailments": {id: "getAllAilments", summary: "List the problems of all nodes", answer: []string{}},
+	"GET /v1/report":           {id: "getReport", summary: "Get this node's log, machine and view of the cluster", answer: NodeReport{}, params: period},
+	"GET /v1/cluster/report": {
+		id: "getReports", summary: "Get the reports of all members", answer: []NodeReport{}, errors: []Kind{NoSuch},
+		params: append([]param{{name: "node", kind: "list", text: "Only these members."}}, period...),
+	},
+	"POST /v1/cluster/maintenance": {id: "setMaintenance", summary: "Begin or end the maintenance of the whole cluster", body: MaintenanceRequest{}, answer: Change{}, errors: changing},
+	"POST /v1/cluster/token": {
+		id: "createToken", summary: "Create a token with which one machine can join", body: TokenRequest{}, answer: Token{}, errors: changing,
+		more: "Each request makes another token. One that is not used expires.",
+	},
+	"POST /v1/cluster/leave": {
+		id: "leaveCluster", summary: "Take this node out of the cluster for good", answer: Change{}, errors: changingAnd(Unsafe),
+		more:   "Its resources move away first. The daemon ends after the answer.",
+		params: []param{{name: "force", kind: "flag", text: "Leave without a majority. The others are not told."}},
+	},
+	"POST /v1/cluster/rekey":  {id: "rekey", summary: "Replace this node's keys", answer: Change{}, errors: changing},
+	"POST /v1/cluster/remove": {id: "removeNode", summary: "Remove a node that is down", body: RemoveRequest{}, answer: Change{}, errors: changingAnd(NoSuch, Unsafe)},
+	"POST /v1/cluster/recover": {
+		id: "recoverCluster", summary: "Go on without a majority that is lost for good", body: RecoverRequest{}, answer: Recovery{}, errors: []Kind{Unsafe, NotApplicable, NoSuch, Unknown},
+		more: "A dry run says which changes may be lost.",
+	},
+	"GET /v1/cluster/backup":   {id: "getBackup", summary: "Get a backup of the configuration and the settings", answer: Backup{}},
+	"POST /v1/cluster/restore": {id: "restoreBackup", summary: "Put a backup into force", body: Backup{}, answer: Change{}, errors: changingAnd(Invalid, Stale)},
+
+	"GET /v1/fencing/{node}/levels": {id: "getFenceLevels", summary: "List the devices with which this node would fence another", answer: FenceLevels{}, errors: []Kind{NoSuch}},
+	"POST /v1/fencing/{node}/test": {
+		id: "testFencing", summary: "Test whether a node can be fenced", more: "All other nodes query their devices. Nothing is switched off.",
+		answer: FenceTest{}, errors: changingAnd(NoSuch, Stale),
+	},
+	"POST /v1/fencing/{node}/cleanup": {
+		id: "forgetFencings", summary: "Forget a node's failed fencings", more: "The name `-` means all nodes.", answer: Change{}, errors: changingAnd(NoSuch),
+	},
+	"POST /v1/alerts/test": {
+		id: "testAlerts", summary: "Send a test message from this node to the recipients of alerts", body: AlertTestRequest{}, answer: []AlertTest{}, errors: []Kind{NoSuch},
+	},
+	"GET /v1/agents":         {id: "listAgents", summary: "List the agents of this node", answer: []string{}},
+	"GET /v1/agents/{agent}": {id: "getAgent", summary: "Get an agent's parameters and actions", answer: agents.Metadata{}, errors: []Kind{NoSuch}},
+}
+
+// errorTexts say what each kind of error means.
+var errorTexts = map[Kind]string{
+	BadRequest:    "the request is malformed or too large",
+	Privilege:     "the caller lacks the right",
+	NoSuch:        "there is no such object",
+	Exists:        "it exists, or is under way, already",
+	Stale:         "somebody else changed it first; read it again",
+	NotApplicable: "it is not possible in the present state",
+	Gone:          "this node does not have that part of the history",
+	Unsafe:        "a safety check refused it",
+	Invalid:       "the configuration is invalid; see `diagnostics`",
+	Internal:      "an unexpected error",
+	NoQuorum:      "there is no leader, and nothing was changed",
+	Unavailable:   "this node cannot answer now",
+	Unknown:       "the change may or may not have been made",
+	Timeout:       "there was no answer in time, and the change may still take effect",
+}

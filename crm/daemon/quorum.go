@@ -1,0 +1,82 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/history"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership/core"
+)
+
+// quorumGrace is how long a node may be without a leader before that is told. An election is
+// shorter.
+const quorumGrace = 3 * time.Second
+
+// runQuorumNews tells of the loss and the return of quorum. The log can not be written without it, so
+// the loss is told to this node's watchers and webhooks only. The history gets both on the return.
+func (d *Daemon) runQuorumNews(ctx context.Context) {
+	views, cancel := d.member.Watch()
+	defer cancel()
+	since, had, told, why := time.Now(), false, false, ""
+	due := time.After(quorumGrace)
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-due:
+			told, why = true, unheard(d.member.View())
+			d.machine.past.SetCutOff(since)
+			if had { // a node that has just started has lost nothing
+				lost := history.Event{At: since.UTC(), Kind: history.Quorum, By: d.name, Node: d.name, Failed: true, What: "node " + d.name + " has lost quorum", Why: why}
+				d.work.Go(func() { d.dispatcher().Announce(ctx, lost) })
+			}
+		case v, ok := <-views:
+			switch {
+			case !ok:
+				return
+			case !v.Quorum && since.IsZero():
+				since, due = time.Now(), time.After(quorumGrace)
+			case v.Quorum:
+				if told {
+					d.machine.past.SetCutOff(time.Time{})
+				}
+				if told && had {
+					back := &state.Regained{Node: d.name, Since: since.UnixMilli(), WithoutMS: time.Since(since).Milliseconds(), Why: why}
+					d.work.Go(func() { d.noteRegained(ctx, back) })
+				}
+				since, due, had, told = time.Time{}, nil, true, false
+			}
+		}
+	}
+}
+
+func (d *Daemon) noteRegained(ctx context.Context, r *state.Regained) {
+	if err := d.proposeOnce(ctx, state.Command{Regained: r}); err != nil && ctx.Err() == nil {
+		d.log.Info("the history will not tell that this node was without quorum", "error", err)
+	}
+}
+
+// unheard says which voters a node misses.
+func unheard(v core.View) string {
+	var names []string
+	for _, m := range v.Members {
+		if m.Voter && m.Name != v.SelfName && m.State != core.Up {
+			names = append(names, m.Name)
+		}
+	}
+	if len(names) == 0 {
+		return "the voters had no leader"
+	}
+	return fmt.Sprintf("it did not hear %s of %d voters", strings.Join(names, ", "), v.Voters())
+}
+
+// lastHeard is when a node's last heartbeat came, in Unix milliseconds, or 0.
+func (d *Daemon) lastHeard(node string) int64 {
+	if at := d.Heartbeat(node); !at.IsZero() {
+		return at.UnixMilli()
+	}
+	return 0
+}

@@ -1,0 +1,123 @@
+package history
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/alert"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/secretive"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// longestValue is how much of an attribute's value an event quotes.
+const longestValue = 200
+
+// Entry lists all events of one entry of the log: those of [Between], and what only its command
+// tells. cmd is nil if it was refused.
+func Entry(before, after *state.State, cmd *state.Command, news []alert.Event) []Event {
+	events := Between(before, after, news)
+	if cmd == nil {
+		return events
+	}
+	for i := range events {
+		explain(&events[i], before, cmd)
+	}
+	if e, ok := unaudited(before, after, cmd); ok {
+		e.Place, e.Part, e.At = Place{after.Term, after.Index}, len(events), milli(after.Clock)
+		e.What, e.Why = plain.OneLine(e.What), plain.OneLine(e.Why)
+		events = append(events, e)
+	}
+	return events
+}
+
+// milli is the time for Unix milliseconds, and the zero time for 0.
+func milli(ms int64) time.Time {
+	if ms == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(ms).UTC()
+}
+
+// explain adds why a node went, and since when it was silent.
+func explain(e *Event, before *state.State, cmd *state.Command) {
+	switch {
+	case e.Kind == Fencing && cmd.TakeOver != nil:
+		e.LastHeard = milli(cmd.TakeOver.Heard)
+	case e.Kind != Node:
+	case cmd.Lost != nil:
+		e.Why, e.LastHeard = cmd.Lost.Why, milli(cmd.Lost.Heard)
+	case cmd.FenceBegin != nil:
+		e.Why = "it is being fenced"
+	case cmd.TakeOver != nil, cmd.FenceEnd != nil, cmd.Recovered != nil:
+		e.Why = "it is known to be off"
+	case cmd.Left != nil && before.Nodes[e.Node] != nil:
+		e.Why = plain.OneLine(before.Nodes[e.Node].LeaveReason)
+	}
+}
+
+// unaudited is the event of a command that leaves no line in the audit.
+func unaudited(before, after *state.State, cmd *state.Command) (Event, bool) {
+	byPerson := cmd.By != "" && after.Nodes[cmd.By] == nil // agents and daemons write in their node's name
+	switch {
+	case cmd.Regained != nil:
+		return regained(cmd.Regained), true
+	case cmd.SetAttribute != nil:
+		return attribute(cmd), byPerson
+	case cmd.SetDraft != nil:
+		_, existed := before.Drafts[cmd.SetDraft.Name]
+		return Event{Kind: Change, By: cmd.By, What: "changed the draft " + cmd.SetDraft.Name}, existed && !cmd.SetDraft.Delete
+	case cmd.EndMove != nil:
+		m := before.Settings.Moves[cmd.EndMove.Resource]
+		e := Event{Kind: Change, By: cmd.By, Node: m.Node, Resource: m.Resource, What: "the move of " + m.Resource + " to " + m.Node + " is taken back"}
+		return e, byPerson && len(after.Settings.Moves) < len(before.Settings.Moves)
+	case cmd.Unfenced != nil:
+		u := cmd.Unfenced
+		return switchedOn(u.Node, u.Node, "unfencing of node "+u.Node, "it needs its storage before it runs resources", u.Error), true
+	case cmd.Woken != nil && cmd.Woken.Error != "": // a success shows when the node joins
+		w := cmd.Woken
+		return switchedOn(cmd.By, w.Target, "power-on of node "+w.Target, "it was fenced by a reboot", w.Error), true
+	}
+	return Event{}, false
+}
+
+func regained(r *state.Regained) Event {
+	without := time.Duration(r.WithoutMS) * time.Millisecond
+	why := fmt.Sprintf("it had none for %v from %s", without.Round(100*time.Millisecond), milli(r.Since).Format("2006-01-02 15:04:05 MST"))
+	if r.Why != "" {
+		why += ", when " + r.Why
+	}
+	return Event{Kind: Quorum, By: r.Node, Node: r.Node, What: "node " + r.Node + " has quorum again", Why: why, TookMS: r.WithoutMS}
+}
+
+func attribute(cmd *state.Command) Event {
+	a := cmd.SetAttribute
+	what, of := "attribute", "the cluster"
+	switch {
+	case a.Node != "":
+		of = "node " + a.Node
+	case a.Resource != "":
+		of = a.Resource
+	}
+	if a.Utilization {
+		what = "utilization"
+	}
+	is := fmt.Sprintf("is %q", plain.Line(a.Value, longestValue))
+	switch {
+	case a.Delete:
+		is = "is removed"
+	case secretive.Name(a.Name) || secretive.Value(a.Value):
+		is = "is set"
+	}
+	return Event{Kind: Change, By: cmd.By, Node: a.Node, Resource: a.Resource, What: fmt.Sprintf("%s %s of %s %s", what, plain.Line(a.Name, longestValue), of, is)}
+}
+
+func switchedOn(by, node, what, why, failure string) Event {
+	e := Event{Kind: Fencing, By: cmp.Or(by, node), Node: node, Task: policy.TaskOn, What: what + " confirmed", Why: why}
+	if failure != "" {
+		e.What, e.Failed = what+" failed: "+failure, true
+	}
+	return e
+}
