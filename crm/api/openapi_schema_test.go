@@ -1,6 +1,7 @@
 package api
 
 import (
+	"encoding"
 	"encoding/json"
 	"fmt"
 	"go/ast"
@@ -49,6 +50,8 @@ func (s *schemas) of(t reflect.Type, inbound bool) object {
 	switch kind := t.Kind(); {
 	case kind == reflect.Pointer:
 		return s.of(t.Elem(), inbound)
+	case t.Implements(reflect.TypeFor[encoding.TextMarshaler]()):
+		return object{"type": "string"}
 	case kind == reflect.Interface:
 		return object{}
 	case kind == reflect.Struct:

@@ -102,7 +102,8 @@ func paramsOf(t *testing.T, r Route, text routeText) (out []object) {
 	for _, found := range inPath.FindAllStringSubmatch(r.Pattern, -1) {
 		p, known := pathParams[found[1]]
 		if i := slices.IndexFunc(own, func(p param) bool { return p.name == found[1] }); i >= 0 {
-			p, own = own[i], slices.Delete(own, i, i+1)
+			p = own[i]
+			own = slices.Delete(own, i, i+1)
 		} else if !known {
 			t.Errorf("%s: %s is not described", r.Pattern, found[0])
 		}

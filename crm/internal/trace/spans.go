@@ -1,7 +1,6 @@
 package trace
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -21,25 +20,25 @@ type Span struct {
 // Spans are the whole episode, and then its parts in the order in which they ended.
 func (ep Episode) Spans() []Span {
 	spans := []Span{{}}
-	var decides time.Time // since when the controller knows something on which it has not acted
+	var news []time.Time // when the controller learned what it has not acted on yet
 	for _, e := range ep {
 		if !e.LastHeard.IsZero() {
 			spans = append(spans, span("silence "+e.Node, e.LastHeard, ordered(e), e, false))
 		}
 		if !isAction(e) {
-			decides = cmp.Or(decides, e.At)
+			news = append(news, e.At)
 			continue
 		}
-		if !decides.IsZero() && !ordered(e).Before(decides) && e.LastHeard.IsZero() {
-			spans = append(spans, span("decision", decides, ordered(e), e, false))
+		known := slices.DeleteFunc(slices.Clone(news), ordered(e).Before)
+		if len(known) > 0 && (isFenceOrder(e) || !isFailover(e)) { // a fencing that ends was decided when it was ordered
+			spans, news = append(spans, span("decision", known[len(known)-1], ordered(e), e, false)), nil
 		}
-		decides = time.Time{}
 		if isFenceOrder(e) {
 			continue
 		}
 		spans = append(spans, span(actionName(e), e.At.Add(-time.Duration(e.TookMS)*time.Millisecond), e.At, e, e.Failed))
 		if isFailover(e) && !e.Failed {
-			decides = e.At // the recovery is decided now
+			news = append(news, e.At) // the recovery is decided now
 		}
 	}
 	whole := Span{Name: ep.name(), Start: ep[0].At, End: ep[len(ep)-1].At, Event: ep[0]}

@@ -62,7 +62,7 @@ func TestEpisodes(t *testing.T) {
 	for name, c := range map[string]struct{ story, want string }{
 		"a failover is one trace, whatever comes between": {
 			failover + "\n39000 change stop\n39200 stop db 39010 150",
-			"failover 0-38000 failed: silence n2 0-1500, decision 1500-1510, fence n2 1510-2000 failed, decision 20000-31000, fence n2 31000-32000, " +
+			"failover 0-38000 failed: silence n2 0-1500, decision 1500-1510, fence n2 1510-2000 failed, fence n2 31000-32000, " +
 				"decision 32000-32020, start ip 32050-32300, promote db 37100-38000\n" +
 				"change 39000-39200: decision 39000-39010, stop db 39050-39200\n",
 		},
