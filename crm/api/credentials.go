@@ -213,9 +213,10 @@ func (s *Server) postSignOut(r *http.Request) (any, error) {
 		return nil, err
 	}
 	p, _ := PersonOf(r.Context())
-	own := sessionOwner(p, credentialOf(r.Context()))
+	cred := credentialOf(r.Context())
+	own := sessionOwner(p, cred)
 	who, rights := cmp.Or(req.Name, own), s.RightsOf(p)
-	text := "ended the sessions of " + who
+	end, text := &state.EndSessions{Who: who}, "ended the sessions of "+who
 	switch {
 	case req.Everybody && req.Name != "":
 		return nil, errorf(BadRequest, "name one person or everybody, not both")
@@ -226,7 +227,9 @@ func (s *Server) postSignOut(r *http.Request) (any, error) {
 	case (req.Everybody || who != own) && !rights.Has(RoleAll):
 		return nil, errorf(Privilege, "ending the sessions of others needs the role all")
 	case req.Everybody:
-		who, text = "", "ended all sessions"
+		end.Who, text = "", "ended all sessions"
+	case cred.Session != "" && !rights.Has(RoleAll): // it may have been handed to somebody else
+		end.Session, text = cred.Session, "ended this session"
 	}
-	return s.propose(r.Context(), state.Command{By: author(r.Context()), EndSessions: &state.EndSessions{Who: who}}, "", text)
+	return s.propose(r.Context(), state.Command{By: author(r.Context()), EndSessions: end}, "", text)
 }

@@ -26,7 +26,7 @@ func TestLoopbackIsForTheHolderOfItsLink(t *testing.T) {
 	origin := "http://" + l.Addr().String()
 
 	expect(t, ask(b, "GET "+origin+"/v1/status"), 401, "open the link")
-	expect(t, ask(b, "GET "+origin+"/ui/assets/../../v1/status"), 401, "pen the link")
+	expect(t, ask(b, "GET "+origin+"/ui/assets/../../v1/status"), 401, "open the link")
 	expect(t, ask(b, "GET "+link+"x"), 401, "link is wrong")
 	cookie := ask(b, "GET "+link).Result().Cookies()[0]
 	expect(t, ask(b, "GET "+origin+"/ui/nodes?x=1", cookie), 200, "http://crm/ui/nodes?x=1 []")
@@ -34,7 +34,7 @@ func TestLoopbackIsForTheHolderOfItsLink(t *testing.T) {
 	expect(t, ask(b, "GET http://rebound.example:8413/", cookie), 403, "only as localhost")
 	expect(t, ask(b, "POST "+origin+"/ui/do", cookie, "Sec-Fetch-Site: same-site"), 403, "another site")
 	expect(t, ask(b, "POST "+origin+"/v1/access/link", cookie), 403, "can not manage")
-	expect(t, ask(b, "POST "+origin+"/ui/signout", cookie), 200, "signed out")
+	expect(t, ask(b, "POST "+origin+"/ui/sign-out", cookie), 200, "signed out")
 	if err := <-ended; err != nil {
 		t.Error(err)
 	}
