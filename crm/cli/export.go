@@ -6,7 +6,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/cib"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -53,7 +52,7 @@ there.`,
 
 // addPresent adds the nodes that need no description, their states, and what runs where.
 func (a *App) addPresent(ctx context.Context, doc *cib.Document) error {
-	client := api.NewClient(a.Socket) // one that leaves texts as they are
+	client := a.newClient()
 	defer client.Close()
 	st, err := client.State(ctx)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // newMaintenance is "crm maintenance".
@@ -107,6 +108,16 @@ func (a *App) forgetMaintenanceOption(ctx context.Context) (bool, error) {
 		out, err := config.DeleteOption(set, maintenanceOption)
 		return out, nil, err
 	}
+	st, err := a.API().StateAsAllowed(ctx) // who may only operate cannot read the text
+	if err != nil {
+		return false, err
+	}
+	written := slices.ContainsFunc(st.Config.Policy.Options, func(set policy.NVSet) bool {
+		return slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == maintenanceOption })
+	})
+	if !written && a.Draft == nil {
+		return false, nil
+	}
 	docs, err := a.present(ctx)
 	if err != nil {
 		return false, err
@@ -124,7 +135,7 @@ func (a *App) forgetMaintenanceOption(ctx context.Context) (bool, error) {
 // resourceMaintenance begins or ends the maintenance of a resource. Where the text has begun it,
 // the meta-attribute is taken out, and a setting ends with it.
 func (a *App) resourceMaintenance(ctx context.Context, name string, on bool) error {
-	st, err := a.API().State(ctx)
+	st, err := a.API().StateAsAllowed(ctx)
 	if err != nil {
 		return err
 	}

@@ -29,14 +29,16 @@ type Decoded struct {
 // below policy.
 type Cluster struct {
 	Name           string        `json:"name,omitempty"`
-	Networks       []Network     `json:"networks,omitempty"`    // at least one: "main" when none is written
-	Quorum         string        `json:"quorum"`                // "majority"
-	KeepVotes      bool          `json:"keep-votes,omitempty"`  // last-man-standing = false: a fenced node counts for the majority
-	Watchdog       *Watchdog     `json:"watchdog,omitempty"`    // nil: none configured
-	FailureTimeout time.Duration `json:"failure-timeout"`       // silence after which a node counts as lost; default 3s, at least 1s
-	FenceTest      time.Duration `json:"fence-test,omitempty"`  // how often each node's fencing is tested; 0: only by hand
-	HealthPort     int           `json:"health-port,omitempty"` // where each node answers load balancers; 0: nowhere
-	Members        []Member      `json:"members,omitempty"`     // the node blocks, in document order
+	Networks       []Network     `json:"networks,omitempty"`         // at least one: "main" when none is written
+	Quorum         string        `json:"quorum"`                     // "majority"
+	KeepVotes      bool          `json:"keep-votes,omitempty"`       // last-man-standing = false: a fenced node counts for the majority
+	Watchdog       *Watchdog     `json:"watchdog,omitempty"`         // nil: none configured
+	FailureTimeout time.Duration `json:"failure-timeout"`            // silence after which a node counts as lost; default 3s, at least 1s
+	FenceTest      time.Duration `json:"fence-test,omitempty"`       // how often each node's fencing is tested; 0: only by hand
+	HealthPort     int           `json:"health-port,omitempty"`      // where each node answers load balancers; 0: nowhere
+	NoRemoteAccess bool          `json:"no-remote-access,omitempty"` // remote-access = false: no HTTPS for people
+	RemoteNames    []string      `json:"remote-names,omitempty"`     // further host names and addresses for that HTTPS
+	Members        []Member      `json:"members,omitempty"`          // the node blocks, in document order
 	Pos            policy.Pos    `json:"pos,omitzero"`
 }
 
@@ -126,6 +128,7 @@ type Recipient struct {
 type ACLRole struct {
 	Name        string       `json:"name"`
 	Description string       `json:"description,omitempty"`
+	Operate     []string     `json:"operate,omitempty"` // resources and tags
 	Permissions []Permission `json:"permissions,omitempty"`
 	Pos         policy.Pos   `json:"pos,omitzero"`
 }
@@ -143,10 +146,11 @@ type Permission struct {
 
 // ACLSubject is a user or a group of users with its roles.
 type ACLSubject struct {
-	Name  string     `json:"name"`
-	Group bool       `json:"group,omitempty"`
-	Roles []string   `json:"roles,omitempty"`
-	Pos   policy.Pos `json:"pos,omitzero"`
+	Name    string     `json:"name"`
+	Account string     `json:"account,omitempty"` // its name on the nodes, if that is not Name
+	Group   bool       `json:"group,omitempty"`
+	Roles   []string   `json:"roles,omitempty"`
+	Pos     policy.Pos `json:"pos,omitzero"`
 }
 
 // Names are the words that completion offers. Each list is in document order.
@@ -180,6 +184,9 @@ type Options struct {
 	ToRun   bool
 	InForce *policy.Config
 	Force   bool // two resources may claim one thing, such as an address: that draws a warning
+
+	// RolesInForce gives the acl_role blocks that belong to InForce; nil: none.
+	RolesInForce func() []ACLRole
 }
 
 // AgentCatalog knows the agents that can be used. Implementations answer from

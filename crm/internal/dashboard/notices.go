@@ -1,0 +1,203 @@
+package dashboard
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/history"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// maxNotices are listed on the overview. The others are counted, and stand on the pages of their
+// nodes and resources.
+const maxNotices = 12
+
+// notice is something that needs attention: what, since when, why, and what can be done.
+type notice struct {
+	Tone     tone
+	Text     string
+	Detail   string
+	Advice   string
+	Since    time.Time
+	Past     bool // it happened at Since, and does not last
+	Node     string
+	Resource string
+	Remedies []button
+}
+
+// noticesOf lists first what users feel, services that are down, then the findings of the status.
+// A resource has one notice, however many findings are about it.
+func noticesOf(st *api.Status, nodes []nodeCard, rows []resourceRow, events []history.Event) []notice {
+	failures := map[string][]api.Finding{}
+	for _, f := range st.Findings {
+		if name := state.BaseName(f.Resource); f.Kind == api.FindingFailure && name != "" {
+			failures[name] = append(failures[name], f)
+		}
+	}
+	var out []notice
+	down := map[string]bool{}
+	for _, row := range rows {
+		if row.down && (len(out) == 0 || out[len(out)-1].Resource != row.top) { // its first part that is down tells why
+			out = append(out, downNotice(st, row, failures[row.primitive], events))
+			delete(failures, row.primitive)
+		}
+		down[row.primitive] = row.down
+	}
+	for _, n := range nodes {
+		if n.Silent {
+			out = append(out, notice{Tone: bad, Text: "node " + n.Name + " is silent", Node: n.Name, Detail: st.Node + " does not hear its heartbeats. If no node does, it is fenced."})
+		}
+	}
+	for _, f := range st.Findings {
+		switch name := state.BaseName(f.Resource); {
+		case f.Kind == api.FindingBlocked && down[name]:
+		case f.Kind != api.FindingFailure || name == "":
+			out = append(out, noticeOf(st, f))
+		case failures[name] != nil:
+			out = append(out, failureNotice(name, failures[name]))
+			delete(failures, name)
+		}
+	}
+	return out
+}
+
+func downNotice(st *api.Status, row resourceRow, failures []api.Finding, events []history.Event) notice {
+	n := notice{Tone: bad, Text: row.top + " is down", Resource: row.top, Since: stoppedAt(row.primitive, events)}
+	n.Remedies = []button{{Label: "Details", Title: "Why " + row.ID + " is down", Link: link("resource", "name", row.ID)}}
+	switch {
+	case row.Word == nodeLost.Word:
+		n.Since, n.Detail = lostAt(st, row), row.ID+" was on "+row.Places[0].Node+", which does not answer. It starts elsewhere only once that node is certainly off."
+	case !st.Cluster.Quorum:
+		n.Detail = "Nothing starts without quorum."
+	case len(failures) > 0:
+		f := failureNotice(row.primitive, failures)
+		n.Detail, n.Advice, n.Remedies = f.Text+": "+f.Detail, "Mend the cause, then clean up to let it try again.", append(f.Remedies[:1], n.Remedies...)
+		if row.Note != "" && !strings.Contains(row.Note, "cleanup") { // something else keeps it from starting
+			n.Advice = row.Note
+		}
+	case row.Note != "":
+		n.Detail = row.Note
+	case row.Word == notPromoted.Word:
+		n.Detail = "No instance of " + row.primitive + " is promoted."
+	default:
+		n.Detail = row.ID + " can run on no node."
+	}
+	return n
+}
+
+// failureNotice tells all failures of a resource, in the words of the latest.
+func failureNotice(name string, failures []api.Finding) notice {
+	last := slices.MaxFunc(failures, func(a, b api.Finding) int { return a.Since.Compare(b.Since) })
+	n := notice{Tone: warning, Text: last.Text, Detail: last.Detail, Since: last.Since, Node: last.Node, Resource: name, Past: true}
+	var others []string
+	for _, f := range failures {
+		if f.Node != last.Node && !slices.Contains(others, f.Node) {
+			others = append(others, f.Node)
+		}
+	}
+	if len(others) > 0 {
+		n.Text += " (also on " + few(others, 3) + ")"
+	}
+	n.Remedies = []button{action{Do: "cleanup", Resource: name}.button(), {Label: "Details", Title: "About " + name, Link: link("resource", "name", name)}}
+	return n
+}
+
+// stoppedAt is the first failure or stop of a primitive after it last came up, zero if the
+// events do not reach back that far.
+func stoppedAt(primitive string, events []history.Event) time.Time {
+	var at time.Time
+	for _, e := range slices.Backward(events) {
+		switch {
+		case e.Kind != history.Resource || state.BaseName(e.Resource) != primitive:
+		case e.Failed || e.Task == policy.TaskStop || e.Task == policy.TaskDemote:
+			at = e.At
+		case e.Task == policy.TaskStart || e.Task == policy.TaskPromote:
+			return at
+		}
+	}
+	if len(events) == eventsRead {
+		return time.Time{}
+	}
+	return at
+}
+
+func lostAt(st *api.Status, row resourceRow) time.Time {
+	for _, n := range st.Nodes {
+		if n.Name == row.Places[0].Node && n.Phase == string(state.PhaseLost) {
+			return n.Since
+		}
+	}
+	return time.Time{}
+}
+
+func noticeOf(st *api.Status, f api.Finding) notice {
+	n := notice{Tone: warning, Text: f.Text, Detail: f.Detail, Since: f.Since, Node: f.Node, Resource: state.BaseName(f.Resource)}
+	if f.Critical {
+		n.Tone = bad
+	}
+	switch {
+	case f.Kind == api.FindingFailure:
+		n.Remedies = []button{action{Do: "cleanup", Node: f.Node}.button()}
+	case f.Kind == api.FindingStandby:
+		n.Remedies = []button{action{Do: "node-online", Node: f.Node}.button()}
+	case f.Kind == api.FindingMaintenance && f.Node != "":
+		n.Remedies = []button{action{Do: "node-ready", Node: f.Node}.button()}
+	case f.Kind == api.FindingMaintenance:
+		n.Remedies = []button{action{Do: "cluster-ready"}.button()}
+	case f.Kind == api.FindingOffline && !f.Since.IsZero():
+		n.Detail = whyOffline(st, f)
+	}
+	if n.Resource != "" {
+		n.Remedies = append(n.Remedies, button{Label: "Details", Title: "About " + n.Resource, Link: link("resource", "name", n.Resource)})
+	} else if n.Node != "" {
+		n.Remedies = append(n.Remedies, button{Label: "Details", Title: "About " + n.Node, Link: link("node", "name", n.Node)})
+	}
+	return n
+}
+
+func whyOffline(st *api.Status, f api.Finding) string {
+	const back = " It joins again by itself once the machine is up and runs holdfast.service."
+	for _, x := range st.FenceLog {
+		if x.Target == f.Node && x.OK && f.Since.Sub(x.Ended).Abs() < time.Second {
+			return "It was fenced (" + x.Action + "): " + x.Reason + "." + back
+		}
+	}
+	return "It left the cluster in order." + back
+}
+
+// setting is what an operator has asked for, with the button that takes it back.
+type setting struct {
+	api.ManualRule
+	Button *button // nil if only the command in Undo does it
+}
+
+func settingsOf(rules []api.ManualRule) []setting {
+	var out []setting
+	for _, m := range rules {
+		s := setting{ManualRule: m}
+		for _, a := range undoing(m) {
+			if a.command() == m.Undo {
+				b := a.button()
+				s.Button = &b
+			}
+		}
+		out = append(out, s)
+	}
+	return out
+}
+
+func undoing(m api.ManualRule) []action {
+	return []action{
+		{Do: "cluster-ready"},
+		{Do: "node-online", Node: m.Object},
+		{Do: "node-ready", Node: m.Object},
+		{Do: "start", Resource: m.Object},
+		{Do: "ready", Resource: m.Object},
+		{Do: "manage", Resource: m.Object},
+		{Do: "clear", Resource: m.Object},
+		{Do: "clear", Resource: m.Object, Node: m.Node},
+	}
+}
