@@ -36,7 +36,7 @@ type Daemon struct {
 	net     *wire.Net
 	remote  net.Listener // for the API's callers on other nodes
 	member  *membership.Member
-	door    *signin.Door // nil on a node without the authority's key
+	https   *signin.Server // nil on a node without the authority's key
 
 	agents         *agentSet
 	exec           *executor.Executor
@@ -234,7 +234,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 	for _, loop := range []func(context.Context){
 		d.runController, d.runJoin, d.runExecutor, d.runReports, d.runFenceLoop, d.runFenceTests,
 		d.runSettings, d.runRoles, d.runAlerts, d.runNotify, d.runSelfFencing, d.runKeys,
-		d.machine.past.Run, d.runHistory, d.runStrays, d.joinBalancing, d.announceAfterSplits,
+		d.machine.past.Run, d.runHistory, d.runQuorumNews, d.runStrays, d.joinBalancing, d.announceAfterSplits,
 	} {
 		d.work.Go(func() { loop(life) })
 	}
