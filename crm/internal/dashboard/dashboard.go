@@ -87,11 +87,11 @@ func (d *Dashboard) signedIn(next http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-// SignInProblem answers with the page that says how to sign in. text is why a try has failed, or
-// empty.
+// SignInProblem answers with the page that says how to sign in. text is why a try has failed,
+// or that a session has ended, or empty.
 func SignInProblem(w http.ResponseWriter, r *http.Request, status int, text string) {
 	protect(w.Header())
-	send(w, r, status, "signin", text)
+	send(w, r, status, "signin", badge{verdictBadge(status == http.StatusOK).Tone, text})
 }
 
 // page is the part of a page that differs from the others.
