@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -83,7 +84,10 @@ func (c *cluster) obey() bool {
 	}
 	begin := &state.Begin{Seen: d.Index}
 	for _, a := range d.Ready {
-		if a.Kind == policy.ResourceAction {
+		if a.Task == policy.TaskClearFailCount {
+			return c.apply(state.Command{Cleanup: &state.Cleanup{Resource: a.Resource, Node: a.Node}}).Refused == nil
+		}
+		if a.HistoryID = cmp.Or(a.HistoryID, a.Resource); a.Kind == policy.ResourceAction {
 			begin.Ops = append(begin.Ops, state.Operation{Key: a.ID, Node: a.Node, Action: a, Class: a.Class, Provider: a.Provider, Type: a.Type, Deadline: time.Now().Add(time.Hour).UnixMilli()})
 		}
 	}
@@ -112,7 +116,11 @@ func (c *cluster) answer() {
 
 func (c *cluster) Propose(_ context.Context, cmd state.Command) (state.Outcome, error) {
 	out := c.apply(cmd)
-	for c.answer(); c.obey(); {
+	c.answer()
+	for round := 0; c.obey(); round++ {
+		if round == 100 {
+			return out, fmt.Errorf("the cluster does not settle: %v", c.State().Pending)
+		}
 		c.answer()
 	}
 	for name, m := range c.State().Settings.Moves {
