@@ -29,6 +29,7 @@ type Member struct {
 	disk      disk
 	transport Transport
 	node      *core.Node // belongs to the loop
+	stored    uint64     // the commit index that was on disk at Open
 
 	arrivals chan core.Input // datagrams and messages
 	requests chan request
@@ -110,7 +111,7 @@ func open(ctx context.Context, cfg Config, id identity, d disk, stored core.Stor
 		return nil, fmt.Errorf("membership in %s: %w", cfg.Dir, err)
 	}
 	m := &Member{
-		cfg: cfg, logger: cfg.Logger, disk: d, transport: cfg.Transport, node: node, id: id,
+		cfg: cfg, logger: cfg.Logger, disk: d, transport: cfg.Transport, node: node, id: id, stored: stored.HardState.GetCommit(),
 		arrivals: make(chan core.Input, 4096), requests: make(chan request), gone: newQueue[uint64](),
 		writes: newQueue[func()](), written: newQueue[core.Persisted](), events: newQueue[core.Event](),
 		eventsCh: make(chan core.Event), waiters: map[uint64]chan<- reply{}, watchers: map[chan core.View]struct{}{},
@@ -144,6 +145,10 @@ func (m *Member) restoreFirst(effects []core.Effect) (others []core.Effect) {
 	}
 	return others
 }
+
+// Replayed says whether the application has all entries that were committed on this node's disk
+// at Open. Until then it holds an earlier state. It needs no quorum.
+func (m *Member) Replayed() bool { return m.View().Applied >= m.stored }
 
 // Done is closed when the member has stopped, by Close or by an error.
 func (m *Member) Done() <-chan struct{} { return m.done }

@@ -391,10 +391,16 @@ func replay(t *testing.T, net *memnet.Network, who, entries int, takes time.Dura
 		if s := other.member.View().Named(name).State; s != core.Up {
 			t.Fatalf("after %d entries it is %v", len(again.app.all()), s)
 		}
+		if again.member.Replayed() && len(again.app.all()) < entries-1 { // the last one may not have been committed here
+			t.Fatalf("it counts as replayed after %d entries", len(again.app.all()))
+		}
 		time.Sleep(50 * time.Millisecond)
 	}
 	if err := again.member.Barrier(within(t, time.Second)); err != nil {
 		t.Fatal(err)
+	}
+	if time.Sleep(time.Second); !again.member.Replayed() {
+		t.Error("it never counts as replayed")
 	}
 	closeAll(t, hosts)
 }

@@ -58,9 +58,12 @@ func (d *Daemon) runRemoteAccess(ctx context.Context) {
 	further := furtherListeners{d: d, open: map[netip.AddrPort]io.Closer{}, failed: map[netip.AddrPort]time.Time{}}
 	defer further.set(nil)
 	defer d.net.HandleVisitors(nil)
-	// The member answers only after it has applied the log on its disk, with the revocations in it.
-	if _, err := d.member.Roster(ctx); err != nil {
-		return
+	for !d.member.Replayed() { // an earlier state may lack a revocation
+		select {
+		case <-time.After(10 * time.Millisecond):
+		case <-ctx.Done():
+			return
+		}
 	}
 	for {
 		changed := d.machine.changes.wait()
