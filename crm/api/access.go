@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/rights"
 )
@@ -43,16 +44,19 @@ type route struct {
 
 // access says who may use a route. The zero value is open to nobody.
 type access struct {
-	role    Role                     // what a person needs
-	need    func(*http.Request) need // replaces role where it depends on the request
-	anybody bool                     // a person needs no role
-	members bool                     // members that run resources may ask each other
-	dryRun  bool                     // with ?dry-run=1 it changes nothing
+	role     Role                     // what a person needs
+	need     func(*http.Request) need // replaces role where it depends on the request
+	anybody  bool                     // a person needs no role
+	members  bool                     // members that run resources may ask each other
+	rationed bool                     // it writes to a log, and is open to who may only look
+	dryRun   bool                     // with ?dry-run=1 it changes nothing
 }
 
 func (a access) orMember() access { a.members = true; return a }
 
 func (a access) withDryRun() access { a.dryRun = true; return a }
+
+func (a access) rarely() access { a.rationed = true; return a }
 
 func (a access) by(f func(*http.Request) need) access { a.need = f; return a }
 
@@ -133,6 +137,8 @@ func (s *service) permit(r route, req *http.Request) (need, error) {
 		n = r.need(req)
 	}
 	switch {
+	case n.metBy(has) && r.rationed && !has.Has(RoleOperate):
+		return n, s.rations.take(cmp.Or(p.User, p.Name), time.Now())
 	case n.metBy(has):
 	case n.role == RoleOperate && r.dryRun && dryRun(req) && has.Has(RoleLook):
 		req.Header.Set("Prefer", RespondAsync) // or lookFirst would order probes

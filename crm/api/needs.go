@@ -138,7 +138,7 @@ func (s *Server) configNeed(r *http.Request) need {
 	if err != nil {
 		set = setOf(c.Documents) // the handler refuses it if it has variables
 	}
-	next, found := config.Decode(set, config.Options{NoLints: true, Former: anyNode, KnownNodes: s.knownNodes()})
+	next, found := config.Decode(set, config.Options{NoLints: true, Former: anyNode}) // as decodeStored will
 	if c.Base == now.Version && grants(decodeStored(now.Documents), next) {
 		n := need{role: RoleAll, because: "it changes enable-acl or an acl block"}
 		if found.HasErrors() {

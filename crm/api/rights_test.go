@@ -253,3 +253,14 @@ func TestRefusalsAreInTheAuditAndNotInTheLog(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+func TestWhoMayLookCannotFillTheLogBySigningOut(t *testing.T) {
+	f, s := withACLs(t, withRoles)
+	before := f.State().Index
+	for range 3 * rationPerMinute {
+		ask(as(t, "lena"), s, "POST /v1/access/sign-out", "")
+	}
+	if entries := f.State().Index - before; entries == 0 || entries > 2*rationPerMinute { // a minute may end meanwhile
+		t.Errorf("%d entries", entries)
+	}
+}

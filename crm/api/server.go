@@ -61,6 +61,7 @@ type service struct {
 	rights   func(Person) Rights      // what a person may do now
 	changed  func() <-chan struct{}   // closed when rights may have changed; nil: they never do
 	refusals *refusals.Book
+	rations  rations
 	accounts accounts.Names
 	pages    http.Handler // for paths outside /v1; nil: there are none
 }
@@ -145,8 +146,8 @@ func (s *Server) table() []route {
 		{"GET /v1/agents", look, s.answer(s.getAgents)},
 		{"GET /v1/agents/{agent}", look.orMember().by(agentNeed), s.answer(s.getAgent)},
 		{"GET /v1/access/authority", access{anybody: true}, s.answer(s.getAuthority)},
-		{"POST /v1/access/link", look, s.answer(s.postLink)},
-		{"POST /v1/access/sign-out", look, s.answer(s.postSignOut)},
+		{"POST /v1/access/link", look.rarely(), s.answer(s.postLink)},
+		{"POST /v1/access/sign-out", look.rarely(), s.answer(s.postSignOut)},
 		{"GET /v1/access/certificates", all, s.answer(s.getCertificates)},
 		{"POST /v1/access/certificates", all, s.answer(s.postCertificate)},
 		{"POST /v1/access/revoke", all, s.answer(s.postRevoke)},
