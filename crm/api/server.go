@@ -35,6 +35,7 @@ type Server struct {
 	before  baselines
 	checked checked
 	delayed dampener
+	teller  *Teller
 
 	acls compiledACLs
 
@@ -43,7 +44,7 @@ type Server struct {
 
 // NewServer makes a server that listens nowhere yet.
 func NewServer(b Backend, log hclog.Logger) *Server {
-	s := &Server{backend: extend(b), catalog: NewCatalog(b.Agents()), changing: make(chan struct{}, maxChanges)}
+	s := &Server{backend: extend(b), catalog: NewCatalog(b.Agents()), teller: NewTeller(b), changing: make(chan struct{}, maxChanges)}
 	s.member, s.rights, s.changed = s.kindOfMember, s.RightsOf, b.Changed
 	s.refusals = openRefusals(b, log)
 	s.open(b.Self(), s.table(), log)
@@ -153,6 +154,8 @@ func (s *Server) table() []route {
 		{"POST /v1/access/revoke", all, s.answer(s.postRevoke)},
 		{"GET /v1/names", look, s.answer(s.getNames)},
 		{"GET /v1/watch", look, s.getWatch},
+		{"GET /v1/openapi.json", access{anybody: true}, getOpenAPI},
+		{"GET /v1/events", look, s.getEvents},
 		{"GET /v1/wait", look, s.getWait},
 	}
 }
@@ -168,10 +171,6 @@ func (s *service) elsewhere(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s.answer(nowhere)(w, r)
-}
-
-func nowhere(r *http.Request) (any, error) {
-	return nil, errorf(NoSuch, "there is no %s %s in this API", r.Method, r.URL.Path)
 }
 
 // handler answers one request with a value to send as JSON.
