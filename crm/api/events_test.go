@@ -75,7 +75,7 @@ type listener struct {
 
 func listen(t *testing.T, c *Client, query string) *listener {
 	t.Helper()
-	l := &listener{t: t, lines: json.NewDecoder(ask(t, c, "GET", "/v1/events?"+query, "").Body)}
+	l := &listener{t: t, lines: json.NewDecoder(fetch(t, c, "GET", "/v1/events?"+query, "").Body)}
 	if l.start = l.next(); l.start.Notice != NoticeStart {
 		t.Fatalf("the stream begins with %+v", l.start)
 	}
@@ -103,7 +103,7 @@ func (l *listener) expect(texts ...string) (last News) {
 
 func post(t *testing.T, c *Client, path, body string, headers ...string) (change Change) {
 	t.Helper()
-	res := ask(t, c, "POST", "/v1/"+path, body, headers...)
+	res := fetch(t, c, "POST", "/v1/"+path, body, headers...)
 	var raw json.RawMessage
 	if err := json.NewDecoder(res.Body).Decode(&raw); err != nil || res.StatusCode != http.StatusOK || json.Unmarshal(raw, &change) != nil {
 		t.Fatalf("%s: %s: %s %v", path, res.Status, raw, err)
@@ -171,7 +171,7 @@ func TestEveryChangeIsAnEvent(t *testing.T) {
 
 func TestServerSentEventsResumeByTheirID(t *testing.T) {
 	_, c := recordedLab(t)
-	lines := bufio.NewScanner(ask(t, c, "GET", "/v1/events?after=0", "", "Accept", "text/event-stream", "Last-Event-ID", "1.1.0").Body)
+	lines := bufio.NewScanner(fetch(t, c, "GET", "/v1/events?after=0", "", "Accept", "text/event-stream", "Last-Event-ID", "1.1.0").Body)
 	for _, want := range []string{"event: notice", "id: 1.1.0", `data: {"cursor":"1.1.0","notice":"start"}`, "", "id: 1.2.0", `data: {"cursor":"1.2.0","event":{`} {
 		if !lines.Scan() || !strings.HasPrefix(lines.Text(), want) {
 			t.Fatalf("got %q, want %q", lines.Text(), want)
@@ -200,7 +200,7 @@ func TestAGapIsWaitedForOrTold(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.expect("node n1 may lack events of the log entries", "missed", "attribute after")
-	if res := ask(t, c, "GET", "/v1/events?after=0.1.0", ""); res.StatusCode != http.StatusGone {
+	if res := fetch(t, c, "GET", "/v1/events?after=0.1.0", ""); res.StatusCode != http.StatusGone {
 		t.Errorf("a cursor from before the first event: %s", res.Status)
 	}
 	if _, err := c.History(t.Context(), HistoryQuery{Whole: true}); asError(err).Kind != Gone {

@@ -2,19 +2,26 @@ package api
 
 import (
 	"context"
+	"crypto"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
 	"encoding/json"
+	"encoding/pem"
 	"io"
 	"net/http"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
-// ask sends a request as any HTTP client would. Headers are names and values in turn.
-func ask(t *testing.T, c *Client, method, path, body string, headers ...string) *http.Response {
+// fetch sends a request as any HTTP client would. Headers are names and values in turn.
+func fetch(t *testing.T, c *Client, method, path, body string, headers ...string) *http.Response {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), method, "http://crm"+path, strings.NewReader(body))
 	if err != nil {
@@ -42,6 +49,29 @@ func (answering) Directed(context.Context, string, string, uint64) (*balance.Sta
 	return &balance.Status{}, nil
 }
 
+func (a answering) Issuer() (Issuer, error)                      { return a, nil }
+func (answering) Authority() ([]byte, error)                     { return []byte("authority"), nil }
+func (answering) Origins() []string                              { return []string{"https://192.0.2.11:7413"} }
+func (answering) SignLink(Person, Credential) (string, error)    { return "/link", nil }
+func (answering) SignSession(Person, Credential) (string, error) { return "token", nil }
+
+func (answering) SignCertificate(string, crypto.PublicKey, time.Time) ([]byte, error) {
+	return []byte("certificate"), nil
+}
+
+func certificateRequest(t *testing.T) string {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	der, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	body, _ := json.Marshal(CertificateRequest{Name: "alice", Roles: []string{"look"}, Request: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der}))})
+	return string(body)
+}
+
 const richLab = lab + `
 resource "process" "site" {
   command = "/bin/true"
@@ -62,10 +92,6 @@ func TestAnswersFitTheirDescription(t *testing.T) {
 	f.broken["site"] = true
 	c := serve(t, answering{f})
 	o := newOracle(t, c)
-	candidate := func(base int64, text string) string {
-		data, _ := json.Marshal(Candidate{Base: base, Documents: document(text).Documents})
-		return string(data)
-	}
 	o.try(200, "POST /v1/config", candidate(0, lab))
 	for _, route := range []string{"validate?all=1", "plan?unasked=1", "config?force=1"} {
 		o.try(200, "POST /v1/"+route, candidate(1, richLab))
@@ -73,6 +99,7 @@ func TestAnswersFitTheirDescription(t *testing.T) {
 	o.try(409, "POST /v1/config", candidate(1, lab))
 	o.try(422, "POST /v1/config", candidate(2, "resource {"))
 	o.try(200, "POST /v1/cluster/restore", o.try(200, "GET /v1/cluster/backup", ""))
+	o.try(200, "POST /v1/access/certificates", certificateRequest(t))
 	o.script(changeRequests)
 	f.must(t, state.Command{Lost: &state.Lost{Node: "n4", Boot: 4, Why: "silent on all links", Heard: 1}})
 	o.script(readRequests)
@@ -108,11 +135,19 @@ const changeRequests = `
 200 POST /v1/cluster/leave
 200 POST /v1/fencing/n2/test
 200 POST /v1/fencing/-/cleanup
+200 POST /v1/access/link {"for":60,"role":"look"}
+200 POST /v1/access/sign-out {"everybody":true}
 200 POST /v1/alerts/test {"alert":"ops"}
 `
 
 const readRequests = `
 200 GET /v1/whoami
+200 GET /v1/access
+200 GET /v1/access/authority
+200 GET /v1/access/certificates
+200 POST /v1/access/revoke {"certificate":"alice"}
+200 GET /v1/refusals
+200 GET /v1/cluster/refusals
 200 GET /v1/status
 200 GET /v1/state
 200 GET /v1/watch
@@ -153,7 +188,7 @@ type oracle struct {
 
 func newOracle(t *testing.T, c *Client) *oracle {
 	o := &oracle{t: t, client: c, routes: http.NewServeMux(), succeeded: map[string]bool{"GET /v1/openapi.json": true}}
-	if err := json.NewDecoder(ask(t, c, "GET", "/v1/openapi.json", "").Body).Decode(&o.doc); err != nil {
+	if err := json.NewDecoder(fetch(t, c, "GET", "/v1/openapi.json", "").Body).Decode(&o.doc); err != nil {
 		t.Fatal(err)
 	}
 	for _, r := range Routes() {
@@ -175,7 +210,7 @@ func (o *oracle) script(lines string) {
 func (o *oracle) try(status int, request, body string) string {
 	o.t.Helper()
 	method, path, _ := strings.Cut(request, " ")
-	res := ask(o.t, o.client, method, path, body)
+	res := fetch(o.t, o.client, method, path, body)
 	defer res.Body.Close()
 	var answer json.RawMessage
 	if err := json.NewDecoder(res.Body).Decode(&answer); err != nil && err != io.EOF || res.StatusCode != status {
@@ -232,7 +267,7 @@ func TestEveryErrorIsJSON(t *testing.T) {
 		"GET /v1/nodes/n1/standby": "there is no GET /v1/nodes/n1/standby in this API: use POST",
 	} {
 		method, path, _ := strings.Cut(request, " ")
-		res := ask(t, c, method, path, "")
+		res := fetch(t, c, method, path, "")
 		var e Error
 		if err := json.NewDecoder(res.Body).Decode(&e); err != nil || res.StatusCode != http.StatusNotFound || e.Kind != NoSuch || e.Message != want {
 			t.Errorf("%s: %s, %+v, %v", request, res.Status, e, err)

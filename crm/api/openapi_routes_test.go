@@ -5,6 +5,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/internal/history"
 	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/refusals"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -56,7 +57,8 @@ var routeTexts = map[string]routeText{
 	},
 	"GET /v1/state": {
 		id: "getState", summary: "Get the replicated state", answer: state.State{},
-		more: "For debugging. Unlike all other answers, its fields may change in any version.",
+		more:   "For debugging. Unlike all other answers, its fields may change in any version.",
+		params: []param{{name: asAllowed, kind: "flag", text: "Take it without what the caller may not see. The role `look` is enough then."}},
 	},
 	"GET /v1/watch": {
 		id: "watchStatus", summary: "Follow the status", answer: Status{}, lines: true,
@@ -90,7 +92,7 @@ var routeTexts = map[string]routeText{
 			nodeFilter, resourceFilter,
 			{name: "after", kind: "string", text: "Only after this place in the log, such as `{\"term\":2,\"index\":41}`."},
 			{name: "until", kind: "string", text: "Only up to this place in the log."},
-			{name: "versions", kind: "boolean", text: "Include the text of each configuration."},
+			{name: "versions", kind: "boolean", text: "Include the text of each configuration. That needs the role `configure`."},
 			{name: "whole", kind: "boolean", text: "Answer `gone` if this node may lack events between `after` and `until`."},
 		},
 	},
@@ -106,7 +108,7 @@ var routeTexts = map[string]routeText{
 	"POST /v1/config": {
 		id: "commitConfig", summary: "Put a configuration into force", body: Candidate{}, answer: Change{}, params: []param{forced}, errors: changingAnd(Invalid, Stale),
 		more: "Send all documents, and as `base` the version that they were made from. If exactly these documents are in force, " +
-			"the answer is `\"changed\": false` whatever `base` is, so a request whose answer was lost can be repeated.",
+			"the answer is `\"changed\": false` whatever `base` is, so a request whose answer was lost can be repeated. A change of rights needs the role `all`.",
 	},
 	"POST /v1/validate": {
 		id: "validateConfig", summary: "Check a configuration", body: Candidate{}, answer: Verdict{}, params: strictness, errors: []Kind{Invalid},
@@ -137,7 +139,7 @@ var routeTexts = map[string]routeText{
 	},
 	"POST /v1/resources/{rsc}/{verb}": {
 		id: "changeResource", summary: "Act on a resource", body: ResourceRequest{}, answer: Change{}, keyed: true, errors: changingAnd(NoSuch, Unsafe),
-		more: "Each `restart`, and each `move` without a node, acts again: give it an idempotency key. With `cleanup`, the name `-` means all resources.",
+		more: "Each `restart`, and each `move` without a node, acts again: give it an idempotency key. With `cleanup`, the name `-` means all resources. The right to operate this resource is enough.",
 		params: []param{{
 			name: "verb", kind: "string",
 			values: []string{"start", "stop", "restart", "promote", "demote", "manage", "unmanage", "maintenance", "move", "ban", "prefer", "clear", "cleanup"},
@@ -214,6 +216,25 @@ var routeTexts = map[string]routeText{
 	"POST /v1/alerts/test": {
 		id: "testAlerts", summary: "Send a test message from this node to the recipients of alerts", body: AlertTestRequest{}, answer: []AlertTest{}, errors: []Kind{NoSuch},
 	},
+
+	"GET /v1/access":           {id: "getAccess", summary: "List who has which rights", answer: AccessList{}},
+	"GET /v1/refusals":         {id: "getRefusals", summary: "List the requests that this node has refused", answer: []refusals.Record{}},
+	"GET /v1/cluster/refusals": {id: "getAllRefusals", summary: "List the requests that any node has refused", answer: Refusals{}},
+	"GET /v1/access/authority": {id: "getAuthority", summary: "Get the certificate by which clients verify the nodes, and the nodes' URLs", answer: Authority{}, errors: []Kind{NotApplicable}},
+	"POST /v1/access/link": {
+		id: "signIn", summary: "Begin a session with the caller's rights", body: LinkRequest{}, answer: SignIn{}, errors: []Kind{NotApplicable},
+		more: "The answer has links for a browser, or a bearer token. Each request makes another session. It needs no quorum.",
+	},
+	"POST /v1/access/sign-out": {
+		id: "signOut", summary: "End sessions", more: "Ending those of others needs the role `all`.", body: SignOutRequest{}, answer: Change{}, errors: changing,
+	},
+	"GET /v1/access/certificates": {id: "listCertificates", summary: "List the client certificates that are valid", answer: []CertificateInfo{}},
+	"POST /v1/access/certificates": {
+		id: "issueCertificate", summary: "Issue a client certificate", more: "The private key stays with the caller.",
+		body: CertificateRequest{}, answer: IssuedCertificate{}, errors: changingAnd(NoSuch),
+	},
+	"POST /v1/access/revoke": {id: "revokeCertificates", summary: "Revoke client certificates", body: RevokeRequest{}, answer: Change{}, errors: changingAnd(NoSuch)},
+
 	"GET /v1/agents":         {id: "listAgents", summary: "List the agents of this node", answer: []string{}},
 	"GET /v1/agents/{agent}": {id: "getAgent", summary: "Get an agent's parameters and actions", answer: agents.Metadata{}, errors: []Kind{NoSuch}},
 }

@@ -111,7 +111,7 @@ func paramsOf(t *testing.T, r Route, text routeText) (out []object) {
 		out = append(out, p.in("path"))
 	}
 	if r.DryRun {
-		own = append(own, param{name: "dry-run", kind: "flag", text: "Change nothing, and say what would happen."})
+		own = append(own, param{name: "dry-run", kind: "flag", text: "Change nothing, and say what would happen. Where the change needs the role `operate`, `look` is enough for that."})
 	}
 	if _, changes := text.answer.(Change); changes && (r.DryRun && !strings.Contains(r.Pattern, "fencing") && !strings.Contains(r.Pattern, "{server}") || text.id == "commitConfig") {
 		own = append(own, param{name: "Prefer", kind: "header", text: "With `" + RespondAsync + "`, resources that leave maintenance are not probed first."})
@@ -157,13 +157,14 @@ func responsesOf(s *schemas, text routeText) object {
 	if slices.Contains(kinds, Unknown) {
 		kinds = append(kinds, Timeout)
 	}
-	out := object{"200": ok}
+	failure := object{"application/json": object{"schema": s.of(reflect.TypeFor[Error](), false)}}
+	out := object{"200": ok, "401": object{"description": "`privilege`: at the cluster's port, the credential is missing, expired or revoked.", "content": failure}}
 	for _, kind := range kinds {
 		status := strconv.Itoa(kind.status())
 		before, _ := dig(out, status)["description"].(string)
 		out[status] = object{
 			"description": strings.TrimSpace(fmt.Sprintf("%s `%s`: %s.", before, kind, errorTexts[kind])),
-			"content":     object{"application/json": object{"schema": s.of(reflect.TypeFor[Error](), false)}},
+			"content":     failure,
 		}
 	}
 	return out

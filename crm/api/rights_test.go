@@ -143,7 +143,9 @@ func TestWhoMayLookSeesNoParameter(t *testing.T) {
 		{request: "POST /v1/plan", body: `{"unchanged": true, "if": ["node-fail=n1"]}`},
 	}
 	for _, r := range Routes() {
-		requests = append(requests, sample{request: placeholders.Replace(r.Pattern)})
+		if r.Pattern != "GET /v1/openapi.json" { // it names the field
+			requests = append(requests, sample{request: placeholders.Replace(r.Pattern)})
+		}
 	}
 	ctx, cancel := context.WithCancel(as(t, "otto"))
 	cancel()

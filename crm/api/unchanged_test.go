@@ -70,7 +70,7 @@ func TestNothingToDoIsNotSaidOfAStaleCopy(t *testing.T) {
 		"resources/web/clear": {AddRule: &state.ManualRule{ID: "ban", Resource: "web", Node: "n2", Score: "-INFINITY"}},
 	} {
 		f.quorum = false
-		if res := ask(t, c, "POST", "/v1/"+path, ""); res.StatusCode != http.StatusServiceUnavailable {
+		if res := fetch(t, c, "POST", "/v1/"+path, ""); res.StatusCode != http.StatusServiceUnavailable {
 			t.Errorf("%s without quorum: %s", path, res.Status)
 		}
 		f.quorum, f.behind = true, func(f *fakeDaemon) { f.apply(missed) }
@@ -113,7 +113,7 @@ func TestAKeyLetsAChangeHappenOnceOnAnyNode(t *testing.T) {
 	if again := post(t, nodes[1], "resources/web/restart", "", keyHeader, "two"); again.Changed || again.Index != first.Index || f.State() != before {
 		t.Errorf("the restart was %+v, and its repetition %+v", first, again)
 	}
-	if res := ask(t, c, "POST", "/v1/resources/db/restart", "", keyHeader, "two"); res.StatusCode != http.StatusBadRequest {
+	if res := fetch(t, c, "POST", "/v1/resources/db/restart", "", keyHeader, "two"); res.StatusCode != http.StatusBadRequest {
 		t.Errorf("a key for another request: %s", res.Status)
 	}
 }
