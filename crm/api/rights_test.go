@@ -143,7 +143,9 @@ func TestWhoMayLookSeesNoParameter(t *testing.T) {
 		{request: "POST /v1/plan", body: `{"unchanged": true, "if": ["node-fail=n1"]}`},
 	}
 	for _, r := range Routes() {
-		requests = append(requests, sample{request: placeholders.Replace(r.Pattern)})
+		if r.Pattern != "GET /v1/openapi.json" { // it names the field
+			requests = append(requests, sample{request: placeholders.Replace(r.Pattern)})
+		}
 	}
 	ctx, cancel := context.WithCancel(as(t, "otto"))
 	cancel()
@@ -251,5 +253,16 @@ func TestRefusalsAreInTheAuditAndNotInTheLog(t *testing.T) {
 		{Who: "root@n1", What: "POST /v1/config", Count: 1, Why: "failed: configuration"},
 	}, same) || f.State() != before {
 		t.Errorf("%+v", got)
+	}
+}
+
+func TestWhoMayLookCannotFillTheLogBySigningOut(t *testing.T) {
+	f, s := withACLs(t, withRoles)
+	before := f.State().Index
+	for range 3 * rationPerMinute {
+		ask(as(t, "lena"), s, "POST /v1/access/sign-out", "")
+	}
+	if entries := f.State().Index - before; entries == 0 || entries > 2*rationPerMinute { // a minute may end meanwhile
+		t.Errorf("%d entries", entries)
 	}
 }
