@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -134,9 +135,9 @@ func unchangedText(st *state.State, c state.Command, text string) string {
 	case c.SetDraft != nil:
 		return "the draft " + c.SetDraft.Name + " has this text already" + nothing
 	case c.Cleanup != nil:
-		return "there are no such failures to forget" + nothing
+		return "no failures of " + cmp.Or(c.Cleanup.Resource, "any resource") + " on " + cmp.Or(c.Cleanup.Node, "any node") + " are left to be forgotten" + nothing
 	case c.ForgetFencings != nil:
-		return "there are no such failed fencings to forget" + nothing
+		return "no failed fencings of " + cmp.Or(c.ForgetFencings.Target, "any node") + " are left to be forgotten" + nothing
 	case c.SetNode != nil && !strings.Contains(text, " goes to "):
 		return text // see leaves
 	case c.SetCluster != nil && isTrue(state.Option(st.Config.Policy, "maintenance-mode")) && !*c.SetCluster.Maintenance:

@@ -38,7 +38,7 @@ func TestASecondRequestChangesNothing(t *testing.T) {
 		{"resources/web/prefer", `{"node":"n1","score":"5"}`, "web prefers n1, as before"},
 		{"resources/web/prefer", `{"node":"n1","score":"6"}`, "web prefers n1, as before"},
 		{"resources/web/clear", "", "there is no ban, preference or move of web"},
-		{"resources/site/cleanup", "", "there are no such failures to forget"},
+		{"resources/site/cleanup", "", "no failures of site on any node are left"},
 		{"attribute", `{"node":"n1","name":"rack","value":"7","lasting":true}`, "nothing changes"},
 		{"attribute", `{"node":"n1","name":"rack","value":null,"lasting":true}`, "nothing changes"},
 		{"virtual-servers/front/a/drain", "", "server a of front gets no new connections, as before"},
