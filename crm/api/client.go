@@ -376,7 +376,7 @@ func interrupted(changes bool) *Error {
 func (c *Client) unreachable(ctx context.Context, err error, changes bool) *Error {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		return errorf(Privilege, "the control socket %s is for its owner: run this as root", c.socket)
+		return errorf(Privilege, "the control socket %s is for root until enable-acl is true: run this as root, or ask root for a role (see 'crm access --help')", c.socket)
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ECONNREFUSED):
 		return errorf(NotConnected, c.advice, c.socket)
 	case errors.Is(ctx.Err(), context.Canceled):

@@ -133,6 +133,9 @@ func (a *App) changesIn(ctx context.Context, t transitions.Transition) ([]config
 	if len(t.Causes) == 0 || t.Causes[0].Index == 0 {
 		return nil, nil
 	}
+	if me, err := a.API().Whoami(ctx); err == nil && !me.Has(api.RoleConfigure) {
+		return nil, nil // the text of a configuration may hold passwords
+	}
 	after := t.Causes[0].Place
 	after.Index--
 	events, err := a.API().History(ctx, api.HistoryQuery{After: after, Until: t.Causes[len(t.Causes)-1].Place, Versions: true})

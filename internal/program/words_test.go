@@ -65,3 +65,10 @@ func FuzzWords(f *testing.F) {
 	f.Add(`nginx -g 'daemon off;' "a\"b" c\ d`)
 	f.Fuzz(func(t *testing.T, line string) { _, _ = Words(line) })
 }
+
+func TestLineIsSplitIntoItsWords(t *testing.T) {
+	words := []string{"crm", "", "a b", "it's", `"$HOME" \ ; *`, "node-fail=n2", "é", "~", "#x"}
+	if got, err := Words(Line(words)); err != nil || !cmp.Equal(got, words) {
+		t.Errorf("%s is split into %q: %v", Line(words), got, err)
+	}
+}

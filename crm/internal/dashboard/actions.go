@@ -133,12 +133,12 @@ func (a action) command() string {
 func (a action) changesText() bool { return a.Do == "apply" || a.Do == "rollback" }
 
 // needs is the role that the API will ask for, unless the viewer has it. The page uses it only to
-// say so before the viewer tries.
+// say so before the viewer tries. Whoever has single commands of Pacemaker's ACLs may try.
 func (a action) needs(rights api.Rights) api.Role {
 	switch {
 	case a.changesText() && !rights.Has(api.RoleConfigure):
 		return api.RoleConfigure
-	case !a.changesText() && !rights.MayOperate(a.Resource):
+	case !a.changesText() && !rights.MayOperate(a.Resource) && len(rights.Verbs) == 0:
 		return api.RoleOperate
 	}
 	return ""

@@ -236,8 +236,9 @@ func (d *Dashboard) doPage(r *http.Request, now *frame) (*page, error) {
 	}
 	data := struct {
 		*proposal
+		Changed  bool
 		Progress *progress
-	}{p, d.progress(r, change)}
+	}{p, change.Changed, d.progress(r, change)}
 	p.Says, p.Notes = change.Text, slices.Concat(change.Held, change.Notes)
 	return &page{Title: p.Title, Template: "done", Data: data}, nil
 }
