@@ -31,6 +31,7 @@ func (t *turn) order(d *Decision) {
 	s := t.c.state
 	flight := t.inFlight()
 	unsettled := t.unsettled(d)
+	behind := behindCloneStarts(s)
 	room := t.room()
 	var batch []state.Operation
 	sets := map[string]bool{}
@@ -50,6 +51,9 @@ func (t *turn) order(d *Decision) {
 		}
 		if begins(a.Task) && unsettled[set] {
 			continue // something that it may depend on is in the middle of a change that is no longer wanted
+		}
+		if a.Task == policy.TaskStart && behind[a.Resource] {
+			continue
 		}
 		room.take(a.Node, a.Class, a.Type)
 		flight.add(a)

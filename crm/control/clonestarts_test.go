@@ -1,0 +1,37 @@
+package control
+
+import (
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// The instances of a clone say by an attribute where g may run. The slowest is on the preferred node.
+func TestAStartWaitsForTheCloneAcrossDecisions(t *testing.T) {
+	for _, kind := range []string{"Mandatory", "Optional"} {
+		c := cluster()
+		c.Resources = append(c.Resources, policy.Resource{ID: "trackers", Kind: policy.Clone, Children: []policy.Resource{primitive("tracker")}})
+		unknown := policy.Condition{Attribute: &policy.AttributeTest{ID: "unknown", Attribute: "good", Operation: "not_defined"}}
+		c.Constraints = []policy.Constraint{
+			{Order: &policy.Order{ID: "after", First: "trackers", Then: "g", Kind: kind}},
+			{Location: &policy.Location{ID: "prefers", Resource: "g", Node: "n1", Score: "50"}},
+			{Location: &policy.Location{ID: "needs", Resource: "g", Rules: []policy.Rule{{ID: "rule", Score: "-INFINITY", Conditions: []policy.Condition{unknown}}}}},
+		}
+		w := newWorld(t, 5, c, "n1", "n2", "n3")
+		w.hosts["n1"].agent.Always("tracker", agents.Start, fake.Answer{Delay: 15 * time.Second})
+		w.run(8 * time.Second)
+		for _, node := range []string{"n2", "n1"} {
+			w.apply(state.Command{By: node, SetAttribute: &state.SetAttribute{Node: node, Name: "good", Value: "yes"}})
+			if w.run(time.Second); w.on("a") != "" {
+				w.fail("%s: a runs on %s while the clone is starting", kind, w.on("a"))
+			}
+		}
+		if w.run(20 * time.Second); w.on("a") != "n1" {
+			w.fail("%s: a runs on %q", kind, w.on("a"))
+		}
+	}
+}
