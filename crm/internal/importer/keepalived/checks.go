@@ -2,6 +2,7 @@ package keepalived
 
 import (
 	"cmp"
+	"fmt"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -51,12 +52,33 @@ func (t *translator) checker(c checker) (blocks []*block) {
 		timeout := cmp.Or(c.last("misc_timeout"), c.inherited("connect_timeout"))
 		retry := t.number(c.inherited("retry", "nb_get_retry"), checkers[c.keyword()].retry, 0, 999)
 		t.timing(b, t.seconds(c.inherited("delay_loop"), time.Minute), t.seconds(timeout, 5*time.Second), retry+1, 1)
+		t.slowerRetries(c, retry)
 		t.validate(b, kind, part)
 		b.comments = takeComments(part)
 		blocks = append(blocks, b)
 	}
 	blocks[0].comments = append(takeComments(c.statement), blocks[0].comments...)
 	return blocks
+}
+
+// slowerRetries reports that a failure is noticed later: keepalived retries after delay_before_retry,
+// and a check at its interval.
+func (t *translator) slowerRetries(c checker, retry int) {
+	interval, pause := t.seconds(c.inherited("delay_loop"), time.Minute), time.Second
+	switch checkers[c.keyword()].kind {
+	case check.DNS:
+		pause = interval
+	case check.HTTP:
+		pause = 3 * time.Second
+	}
+	pause = t.seconds(c.inherited("delay_before_retry"), pause)
+	before, now := interval+time.Duration(retry)*pause, time.Duration(retry+1)*interval
+	if now > before && !t.slower[c.service.statement] {
+		t.slower[c.service.statement] = true
+		t.remark(c.service.statement, fmt.Sprintf("interval = %q", duration(max((before/time.Duration(retry+1)).Truncate(time.Second), check.MinInterval))),
+			"%s: a failed check is repeated at its interval, so a dead server gets connections for up to %s instead of %s. To keep that time, write in the check:",
+			c.service, duration(now), duration(before))
+	}
 }
 
 // target names the address and port where they are not the server's.
@@ -97,7 +119,7 @@ func (t *translator) question(b *block, c checker, url *statement) {
 			return
 		}
 		b.setText("command", t.checkCommand(path, "check_"+c.service.listen.String()))
-		b.setText("user", t.scriptUser(c.last("user").word(1)))
+		b.setText("user", t.scriptUser(c.last("user"), 1))
 	}
 }
 

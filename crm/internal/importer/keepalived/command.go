@@ -77,13 +77,20 @@ func (t *translator) checkCommand(s *statement, name string) string {
 	return "/bin/sh -c " + shellQuote(command)
 }
 
-// scriptUser is the user of a script: the one given, else that of global_defs. It is "" for root.
-func (t *translator) scriptUser(given string) string {
-	if given == "" {
-		given = t.global.last("script_user").word(1)
+// scriptUser is the user of a script: the word of s at that index, else that of global_defs. It is "" for root.
+func (t *translator) scriptUser(s *statement, at int) string {
+	if s.word(at) == "" {
+		s, at = t.global.last("script_user"), 1
 	}
-	if given == "root" {
+	user, group := s.word(at), s.word(at+1)
+	if user == "" {
+		t.remark(&statement{}, "", "scripts that name no user run as root. keepalived took the user keepalived_script where it exists: "+
+			"if your nodes have it, add script_user to global_defs and import again")
+	} else if group != "" && group != user {
+		t.remark(s, "", "%s: the group %s is left out; the script runs with the groups of %s", s.keyword(), group, user)
+	}
+	if user == "root" {
 		return ""
 	}
-	return given
+	return user
 }

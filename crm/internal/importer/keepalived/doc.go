@@ -4,6 +4,7 @@
 //
 // Each file is the configuration of one node, or of several if it has lines with @ID. An object
 // that several nodes define is taken from the first; their priorities become preferences.
+// What is imported from several nodes runs only on those that had it.
 //
 // Every statement is either translated or named in a remark: translating marks a statement as
 // used, and the rest is reported at the end. Malformed input gives one error with its line.

@@ -9,11 +9,12 @@ import (
 // group is a sync group with its instances, or an instance alone.
 type group struct {
 	*block
-	name      string
-	sync      *statement // may be nil
-	instances []*statement
-	addresses int
-	locations []*block // for what it tracks
+	name        string
+	sync        *statement // may be nil
+	instances   []*statement
+	addresses   int
+	ranks       []rank   // of the nodes that may run it
+	constraints []*block // for its nodes and for what it tracks
 }
 
 // sources are the statements that may track and notify.
@@ -51,9 +52,10 @@ func (t *translator) groups() {
 			continue
 		}
 		if t.group(g, tracks); len(g.blocks) > 0 {
-			t.output[s] = append([]*block{g.block}, g.locations...)
+			t.output[s] = append([]*block{g.block}, g.constraints...)
 		}
 	}
+	t.confineTrackers()
 }
 
 // syncGroups finds the group of each sync group and of its members.
@@ -92,44 +94,11 @@ func (t *translator) group(g *group, tracks trackable) {
 		t.remark(head, "", "%s is left out: it has no address and no notify script", head)
 		return
 	}
-	locations, weighted := t.trackers(g, tracks)
-	g.locations = locations
+	g.ranks = t.groupRanks(g)
+	g.constraints = t.confine(g.name, nodesOf(g.ranks), head)
+	weighted := t.trackers(g, tracks)
 	t.placement(g, weighted)
 	g.comments = takeComments(sources...)
-}
-
-// placement translates priorities and preemption.
-func (t *translator) placement(g *group, weighted bool) {
-	instance, meta := g.instances[0], newBlock("meta")
-	ranks := t.ranks[instance]
-	best := slices.MaxFunc(ranks, func(a, b rank) int { return a.priority - b.priority })
-	equal := !slices.ContainsFunc(ranks, func(r rank) bool { return r.priority != best.priority })
-	var scores, names []string
-	for _, r := range ranks {
-		scores, names = append(scores, fmt.Sprintf("%s = %d", r.node, r.priority)), append(names, r.node)
-	}
-	switch {
-	case !equal:
-		g.set("prefers", "{ "+strings.Join(scores, ", ")+" }", instance.last("priority"))
-		t.remark(&statement{}, "", "nodes: the names %s are guessed from the input; correct them where the cluster's nodes have others", strings.Join(names, ", "))
-	case len(ranks) == 1 && best.preempts:
-		t.remark(instance, "prefers = { NODE = 100 }", "%s: one node's file does not tell which node is preferred. Import the files of all nodes together, or add to the group:", instance)
-	}
-	switch {
-	case best.preempts && equal && weighted: // the stickiness of members adds up, and must stay below a weight
-		own := newBlock("meta")
-		own.set("resource-stickiness", 1)
-		g.blocks[0].add(own)
-	case !best.preempts || equal && len(ranks) > 1:
-		meta.set("resource-stickiness", 1000, instance.last("nopreempt"))
-	case equal: // nothing moves it back and forth, and a preference that is added wins
-		meta.set("resource-stickiness", 1)
-	default: // a default of the cluster would outweigh the priorities, and the weights of scripts
-		meta.set("resource-stickiness", 0)
-	}
-	if len(meta.arguments) > 0 {
-		g.blocks = slices.Insert(g.blocks, 0, meta)
-	}
 }
 
 // notifyLoop takes the scripts from its environment. In its arguments, a tracked script such as
@@ -174,11 +143,11 @@ func (t *translator) notifyCommands(owner, own, both *statement, state string) (
 		}
 		command := strings.TrimRight(t.withoutPassword(s, s.word(1), owner.word(1)+"_"+s.keyword()), "; ")
 		if s == both {
-			kind, priority := "GROUP", 0
+			kind, priority := "GROUP", "0"
 			if ranks := t.ranks[owner]; len(ranks) > 0 {
-				kind, priority = "INSTANCE", ranks[0].priority
+				kind, priority = "INSTANCE", ownPriority(ranks)
 			}
-			command += fmt.Sprintf(" %s %s %s %d", kind, shellQuote(owner.word(1)), state, priority)
+			command += fmt.Sprintf(" %s %s %s %s", kind, shellQuote(owner.word(1)), state, priority)
 		}
 		if strings.ContainsAny(command, "&#") { // it must not swallow what follows
 			command = "/bin/sh -c " + shellQuote(command)
@@ -188,10 +157,24 @@ func (t *translator) notifyCommands(owner, own, both *statement, state string) (
 	return commands
 }
 
+// ownPriority is a word that a shell expands to the priority of the node on which it runs.
+func ownPriority(ranks []rank) string {
+	cases := ""
+	for _, r := range ranks {
+		if r.priority != ranks[0].priority {
+			cases += fmt.Sprintf("(%s) echo %d;; ", r.node, r.priority)
+		}
+	}
+	if cases == "" {
+		return fmt.Sprint(ranks[0].priority)
+	}
+	return fmt.Sprintf("$(case $HOLDFAST_NODE in %s(*) echo %d;; esac)", cases, ranks[0].priority)
+}
+
 func (t *translator) notifyUser(scripts []*statement) string {
-	user := t.scriptUser(scripts[0].word(2))
+	user := t.scriptUser(scripts[0], 2)
 	for _, s := range scripts {
-		if other := t.scriptUser(s.word(2)); other != user {
+		if other := t.scriptUser(s, 2); other != user {
 			t.remark(s, "", "%s runs as the user of %s, although it names another", s.keyword(), scripts[0].keyword())
 		} else if s.word(2) != "" && user != "" {
 			t.remark(s, "", "%s: as in keepalived, %q is taken as the user; an argument belongs inside the command's quotes", s.keyword(), user)

@@ -55,10 +55,13 @@ type translator struct {
 	top        []*statement // of all nodes, each object once
 	global     *statement   // all global_defs in one
 	ranks      map[*statement][]rank
-	nodes      []string
+	nodes      []string                // one for each file, or for each @ID in it
+	owners     map[*statement][]string // the nodes that have a statement of top
+	trackedOn  map[*statement][]string // the nodes on which a group needs a script or process
 	output     map[*statement][]*block // what stands in the place of a statement of top
 	holders    map[string]holder       // by address
 	attributes map[*statement]string   // of the scripts and processes that are tracked
+	slower     map[*statement]bool     // the virtual servers that have a remark on their retries
 	origins    map[string]policy.Pos
 	remarks    []model.Remark
 	err        error
@@ -68,6 +71,7 @@ type translator struct {
 func Translate(files []File, include Include) (*Result, error) {
 	t := &translator{
 		global: &statement{}, ranks: map[*statement][]rank{}, output: map[*statement][]*block{},
+		owners: map[*statement][]string{}, trackedOn: map[*statement][]string{}, slower: map[*statement]bool{},
 		holders: map[string]holder{}, attributes: map[*statement]string{}, origins: map[string]policy.Pos{},
 	}
 	nodes, err := t.read(files, include)

@@ -20,13 +20,6 @@ type node struct {
 	root *statement
 }
 
-// rank is what one node says about its claim to an instance.
-type rank struct {
-	node     string
-	priority int
-	preempts bool
-}
-
 // read reads each file, once for each @ID in it.
 func (t *translator) read(files []File, include Include) (nodes []node, err error) {
 	spent := &budget{}
@@ -106,7 +99,8 @@ func identity(s *statement) string {
 // merge makes one list of the statements of all nodes.
 func (t *translator) merge(nodes []node) {
 	first := map[string]*statement{}
-	for i, name := range nodeNames(nodes) {
+	t.nodes = nodeNames(nodes)
+	for i, name := range t.nodes {
 		own := map[string]*statement{}
 		for _, s := range nodes[i].root.children {
 			key := identity(s)
@@ -115,7 +109,7 @@ func (t *translator) merge(nodes []node) {
 			}
 			keys, taken := []string{key, addressKey(s)}, first[key]
 			if i > 0 && own[keys[1]] == nil {
-				taken = cmp.Or(taken, first[keys[1]]) // nodes may call one instance by different names
+				taken = cmp.Or(first[keys[1]], taken) // nodes may call one instance by different names
 			}
 			if taken == nil || own[key] != nil {
 				taken, t.top = s, append(t.top, s)
@@ -125,7 +119,7 @@ func (t *translator) merge(nodes []node) {
 			for _, k := range slices.DeleteFunc(keys, func(k string) bool { return k == "" }) {
 				own[k], first[k] = s, cmp.Or(first[k], taken)
 			}
-			if s.is("vrrp_instance") {
+			if t.owners[taken] = append(t.owners[taken], name); s.is("vrrp_instance") {
 				t.rank(taken, s, name)
 			}
 		}
@@ -147,15 +141,21 @@ func (t *translator) gatherGlobals() {
 	}
 }
 
-// addressKey is the first address of an instance, else "".
-func addressKey(s *statement) string {
+// addressesOf are the addresses of an instance, without their prefix lengths.
+func addressesOf(s *statement) (addresses []string) {
 	for _, list := range s.children {
-		if s.is("vrrp_instance") && list.is("virtual_ipaddress") && len(list.children) > 0 {
-			return list.children[0].keyword()
+		if s.is("vrrp_instance") && list.is("virtual_ipaddress") {
+			for _, line := range list.children {
+				address, _, _ := strings.Cut(line.keyword(), "/")
+				addresses = append(addresses, address)
+			}
 		}
 	}
-	return ""
+	return addresses
 }
+
+// addressKey is the first address of an instance, else "".
+func addressKey(s *statement) string { return cmp.Or(addressesOf(s)...) }
 
 // rank notes the claim of a node to an instance.
 func (t *translator) rank(instance, s *statement, name string) {
@@ -164,12 +164,9 @@ func (t *translator) rank(instance, s *statement, name string) {
 		t.remark(state, "", "state %s is neither MASTER nor BACKUP, and is taken as BACKUP", state.word(1))
 	}
 	// nopreempt has no effect on an instance that begins as master.
-	choice := s.last("nopreempt", "preempt")
-	preempts := !choice.is("nopreempt") || strings.EqualFold(state.word(1), "MASTER")
-	t.ranks[instance] = append(t.ranks[instance], rank{name, t.number(s.last("priority"), 100, 1, 255), preempts})
-	if !slices.Contains(t.nodes, name) {
-		t.nodes = append(t.nodes, name)
-	}
+	master := strings.EqualFold(state.word(1), "MASTER")
+	preempts := !s.last("nopreempt", "preempt").is("nopreempt") || master
+	t.ranks[instance] = append(t.ranks[instance], rank{name, t.number(s.last("priority"), 100, 1, 255), preempts, master})
 }
 
 // ofOneNode are the keywords in which nodes are meant to differ.
@@ -177,6 +174,9 @@ var ofOneNode = []string{"state", "priority", "nopreempt", "preempt", "preempt_d
 
 // compare reports where another node's definition differs from the one that is taken.
 func (t *translator) compare(taken, other *statement) {
+	if a, b := addressesOf(taken), addressesOf(other); len(a) > 0 && len(b) > 0 && !slices.ContainsFunc(a, func(address string) bool { return slices.Contains(b, address) }) {
+		t.fail(other, "%s has no address in common with the one at %s; if they are two instances, rename one", other, taken.pos)
+	}
 	var differing []string
 	ours, theirs := contents(taken), contents(other)
 	for _, s := range slices.Concat(other.children, taken.children) {

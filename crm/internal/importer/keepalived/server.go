@@ -126,7 +126,8 @@ func (t *translator) virtualServer(s service, protocol string) {
 	if g != nil {
 		prefix = g.name
 	}
-	b := newBlock("resource", "virtual_server", t.name(prefix+"_"+protocol+ports, s.statement))
+	name := t.name(prefix+"_"+protocol+ports, s.statement)
+	b := newBlock("resource", "virtual_server", name)
 	if g == nil || g.addresses > 1 {
 		b.setText("address", s.listen.Addr().String())
 	}
@@ -143,12 +144,15 @@ func (t *translator) virtualServer(s service, protocol string) {
 		t.remark(s.statement, "", "%s: a virtual server works in the node's own network namespace, and not in that of net_namespace", s)
 	}
 	if g != nil {
+		if lacking := slices.DeleteFunc(nodesOf(g.ranks), func(node string) bool { return slices.Contains(t.owners[s.statement], node) }); len(lacking) > 0 {
+			t.remark(s.statement, "", "%s was missing on %s. Now it balances on whichever node has the address", s, strings.Join(lacking, ", "))
+		}
 		// It starts before the addresses: a node that has one and does not balance yet resets connections.
 		first := slices.IndexFunc(g.blocks, func(b *block) bool { return strings.HasPrefix(b.head, `resource "vip"`) })
 		g.blocks = slices.Insert(g.blocks, first, b)
 		return
 	}
-	t.output[s.statement] = append(t.output[s.statement], b)
+	t.output[s.statement] = slices.Concat(t.output[s.statement], []*block{b}, t.confine(name, t.owners[s.statement], s.statement))
 	t.remark(s.statement, `resource "vip" "NAME" { ip = "ADDRESS" }`, "%s: no vrrp_instance has its address, and a virtual server "+
 		"runs on one node only. Put it into a group, before:", s)
 }
@@ -245,7 +249,8 @@ func (t *translator) whenServersFail(b *block, s service, servers []realServer) 
 		if count > 1 {
 			b.set("quorum", count, quorum)
 		}
-		t.remark(quorum, "", "%s was a sum of weights, which %d of the servers can reach. With fewer good ones the virtual server fails, and its group may move", quorum, count)
+		t.remark(quorum, "", "%s was a sum of weights, which %d of the servers can reach. With fewer good ones the virtual server fails, and its group restarts or moves; "+
+			"then the servers that are left get the connections, and a sorry server only when none is left", quorum, count)
 	}
 	if sorry := s.last("sorry_server"); sorry != nil {
 		b.setText("sorry", hostPort(s.destination(t.endpoint(sorry))), sorry)

@@ -20,8 +20,8 @@ type tracking struct {
 	reverse    bool
 }
 
-// trackers makes a location of each script and process that a group tracks, and says whether one has a weight.
-func (t *translator) trackers(g *group, tracks trackable) (locations []*block, weighted bool) {
+// trackers ties a group to each script and process that it tracks, and says whether one has a weight.
+func (t *translator) trackers(g *group, tracks trackable) (weighted bool) {
 	var seen []tracking
 	for _, kind := range []struct {
 		list, definition string
@@ -39,17 +39,54 @@ func (t *translator) trackers(g *group, tracks trackable) (locations []*block, w
 					continue
 				}
 				how := t.tracking(item, definition)
+				if slices.Contains(seen, how) || how.weight != 0 && t.ignoresWeight(g, s, item) {
+					definition.dismiss()
+					continue
+				}
 				if t.attributes[definition] == "" {
 					t.tracker(definition, kind.translate(definition))
 				}
-				if !slices.Contains(seen, how) {
-					seen, locations = append(seen, how), append(locations, t.location(g, item, how))
-					weighted = weighted || how.weight != 0
+				g.constraints = append(g.constraints, t.location(g, item, how))
+				if !slices.ContainsFunc(seen, func(other tracking) bool { return other.definition == definition }) {
+					g.constraints = append(g.constraints, t.afterFirstResults(g, item, definition))
 				}
+				t.trackedOn[definition] = append(t.trackedOn[definition], nodesOf(g.ranks)...)
+				seen, weighted = append(seen, how), weighted || how.weight != 0
 			}
 		}
 	}
-	return locations, weighted
+	return weighted
+}
+
+// ignoresWeight reports whether keepalived ignores an item with a weight in the list of a source, and says so in a remark.
+func (t *translator) ignoresWeight(g *group, source, item *statement) bool {
+	if g.sync != nil && source != g.sync && g.sync.last("sync_group_tracking_weight", "global_tracking") == nil {
+		t.remark(item, "", "%s is left out: keepalived ignores what an instance in a sync group tracks with a weight. To make it count, track it in %s and import again", item.keyword(), g.sync)
+		return true
+	}
+	return false
+}
+
+// afterFirstResults makes a group's start wait for the first result of a tracker on every node where
+// that is starting. Otherwise the node that reports first would get the group, and keep it with nopreempt.
+// The order is optional, so that a tracker's start or stop on another node does not restart the group.
+func (t *translator) afterFirstResults(g *group, item, definition *statement) *block {
+	tracker := t.attributes[definition]
+	b := newBlock("order", t.name(g.name+"_after_"+tracker, item))
+	b.set("first", tracker)
+	b.set("then", g.name)
+	b.setText("kind", "Optional")
+	return b
+}
+
+// confineTrackers keeps each tracker on the nodes of the groups that need it.
+func (t *translator) confineTrackers() {
+	for _, s := range t.top {
+		if name := t.attributes[s]; name != "" && len(t.nodes) > 1 {
+			nodes := slices.DeleteFunc(slices.Clone(t.nodes), func(node string) bool { return !slices.Contains(t.trackedOn[s], node) })
+			t.output[s] = append(t.output[s], t.confine(name, nodes, s)...)
+		}
+	}
 }
 
 // tracking reads the weight of a list's item, which overrides that of its definition.
@@ -86,7 +123,13 @@ func (t *translator) location(g *group, item *statement, how tracking) *block {
 		rule.set("when", fmt.Sprintf("!defined(node.attr.%s) || node.attr.%[1]s != %q", attribute, good))
 		rule.set("score", "-INFINITY")
 	} else {
-		rule.set("when", fmt.Sprintf("node.attr.%s == %q", attribute, good))
+		when := fmt.Sprintf("node.attr.%s == %q", attribute, good)
+		if best := highest(g.ranks); best.priority == ownerPriority && len(t.nodes) > 1 {
+			when += fmt.Sprintf(" || node.name == %q", best.node) // no weight lowers the owner, or lifts another node above it
+		} else if best.priority == ownerPriority {
+			t.remark(item, "", "%s: keepalived ignored its weight on the node with priority 255; now it counts on every node", item.keyword())
+		}
+		rule.set("when", when)
 		rule.set("score", max(how.weight, -how.weight))
 	}
 	b.add(rule)
@@ -104,10 +147,11 @@ func (t *translator) trackedScript(definition *statement) probe {
 		return probe{}
 	}
 	p := probe{
-		source: script, command: t.checkCommand(script, definition.word(1)), user: t.scriptUser(definition.last("user").word(1)),
+		source: script, command: t.checkCommand(script, definition.word(1)), user: t.scriptUser(definition.last("user"), 1),
 		interval: t.seconds(definition.last("interval"), time.Second),
 		fall:     t.number(definition.last("fall"), 1, 1, 1000), rise: t.number(definition.last("rise"), 1, 1, 1000),
 	}
+	p.beginsFailed = definition.last("init_fail") != nil
 	p.timeout = t.seconds(definition.last("timeout"), p.interval)
 	if m := serviceTest().FindStringSubmatch(p.command); m != nil {
 		t.adviseService(definition, m[1])

@@ -15,7 +15,7 @@ const trackLoop = `/bin/sh -c '
   report() { /run/holdfast/bin/attrd_updater --name "$ATTRIBUTE" "$@"; }
   trap "report --delete; exit" TERM
   as=; [ -z "$RUN_AS" ] || as="setpriv --reuid $RUN_AS --regid $(id -g "$RUN_AS") --init-groups"
-  state= reported= count=0 round=0
+  state=$FIRST reported= count=0 round=0
   while :; do
     sleep "$INTERVAL" &
     timeout -k 1 "$TIMEOUT" $as /bin/sh -c "eval \"exec \$SCRIPT\"" >/dev/null &
@@ -40,6 +40,7 @@ type probe struct {
 	command, user     string
 	interval, timeout time.Duration
 	fall, rise        int
+	beginsFailed      bool // init_fail
 }
 
 // tracker puts a clone in the place of a definition. It keeps the probe's result in a node attribute of its own name.
@@ -56,6 +57,9 @@ func (t *translator) tracker(definition *statement, p probe) {
 	name := t.name(definition.word(1), definition)
 	environment := fmt.Sprintf("SCRIPT=%s ATTRIBUTE=%s INTERVAL=%g TIMEOUT=%g FALL=%d RISE=%d",
 		shellQuote(shellLine(words)), name, max(p.interval, check.MinInterval).Seconds(), p.timeout.Seconds(), p.fall, p.rise)
+	if p.beginsFailed {
+		environment += " FIRST=fails"
+	}
 	if p.user != "" {
 		environment += " RUN_AS=" + shellQuote(p.user)
 	}
@@ -83,7 +87,7 @@ func (t *translator) defineTrackLoop() {
 		b.set("track", "<<-EOT\n    "+strings.ReplaceAll(strings.TrimSpace(trackLoop), "\n", "\n    ")+"\n  EOT")
 		b.comments = []string{
 			` Runs SCRIPT every INTERVAL seconds, and sets the node's ATTRIBUTE to "passes" or "fails".`,
-			" The first result counts at once; a change takes FALL or RISE results in a row. Every tenth round repeats the report.",
+			" Unless FIRST is set, the first result counts at once; a change takes FALL or RISE results in a row. Every tenth round repeats the report.",
 		}
 		t.output[s] = append([]*block{b}, t.output[s]...)
 		return
