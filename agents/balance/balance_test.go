@@ -162,6 +162,19 @@ func report(t *testing.T, what string, lost, want int) {
 	}
 }
 
+func TestMoreSlotsKeepConnections(t *testing.T) {
+	n := newNetwork(t, false)
+	_, params := n.three()
+	lb := newNode(t, newCluster(), params).start()
+	busy := keepBusy(t, n.connect("tcp", 80, 30))
+	lb.reload("slots", "6000")
+	lb.expect(agents.Monitor, agents.OK)
+	n.reaches("tcp", 80, "a b c")
+	if lost := busy.losses(); lost > 0 {
+		t.Errorf("lost %d of 30", lost)
+	}
+}
+
 // The director moves and comes back, in the order of a group that has the virtual server first.
 func TestConnectionsOutliveTheirDirector(t *testing.T) {
 	bothFamilies(t, func(t *testing.T, n *network) {

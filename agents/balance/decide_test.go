@@ -79,7 +79,7 @@ func TestDirectorsAgreeAndAvoidBadServers(t *testing.T) {
 			}
 		}
 		slots := s.tableFor(st).Slots()
-		if other := s.Decide(rapid.Permutation(s.Servers).Draw(t, "order"), settings, verdicts); *s.tableFor(other).Slots() != *slots {
+		if other := s.Decide(rapid.Permutation(s.Servers).Draw(t, "order"), settings, verdicts); !slices.Equal(s.tableFor(other).Slots(), slots) {
 			t.Fatal("the directors disagree")
 		}
 		for i, server := range s.Servers {

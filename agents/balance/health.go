@@ -46,7 +46,7 @@ func (d *director) health() agents.Result {
 	case notFailed < st.Quorum:
 		return outcome.Of(agents.Degraded, "%s, and quorum is %d%s", count, st.Quorum, st.firstFailure())
 	case st.Fallback != "":
-		return outcome.Of(agents.Degraded, "no server is available; new connections %s%s", fallbackEffects[st.Fallback], st.firstFailure())
+		return outcome.Of(agents.Degraded, "no server is available; new connections %s%s", st.Fallback.Effect(), st.firstFailure())
 	}
 	for _, s := range st.Servers {
 		if answer, _ := d.judge.complaint(s.Name); answer != nil && answer.Unable {
@@ -56,8 +56,9 @@ func (d *director) health() agents.Result {
 	return outcome.OK()
 }
 
-var fallbackEffects = map[Fallback]string{
-	Keep: "go to those that failed last", Sorry: "go to the sorry server", Refuse: "are refused",
+// Effect ends a sentence that begins with "new connections".
+func (f Fallback) Effect() string {
+	return map[Fallback]string{Keep: "go to those that failed last", Sorry: "go to the sorry server", Refuse: "are refused"}[f]
 }
 
 func (st Status) firstFailure() string {

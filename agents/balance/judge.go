@@ -106,22 +106,14 @@ func (j *judge) start(ctx context.Context, name string, c check.Check, target ch
 	ctx, stop := context.WithCancel(ctx)
 	p := &probe{stop: stop, ifGood: check.Health{Good: true}}
 	j.running.Go(func() {
-		tick := time.NewTicker(c.Interval)
-		defer tick.Stop()
-		for ctx.Err() == nil {
-			asked := time.Now()
-			answer := c.Run(ctx, target)
+		askRepeatedly(ctx, c, func() check.Answer { return c.Run(ctx, target) }, func(answer check.Answer, asked time.Time) {
 			j.mu.Lock()
+			defer j.mu.Unlock()
 			if ctx.Err() == nil {
 				p.take(answer, c, asked)
 				j.weigh(name)
 			}
-			j.mu.Unlock()
-			select {
-			case <-ctx.Done():
-			case <-tick.C:
-			}
-		}
+		})
 	})
 	return p
 }

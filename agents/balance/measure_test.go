@@ -114,7 +114,7 @@ func TestMeasureRotation(t *testing.T) {
 		change()
 		lb.await(state, Good, Good) // the status changes after the kernel's table
 		t.Logf("%s after %s; the limit is %s", what, time.Since(began).Round(time.Millisecond), limit)
-		if time.Since(began) > limit+100*time.Millisecond {
+		if time.Since(began) > limit {
 			t.Error("that is too late")
 		}
 	}
@@ -133,14 +133,15 @@ func processorTime(t *testing.T) time.Duration {
 }
 
 func TestMeasureOperations(t *testing.T) {
-	for _, count := range []int{3, MaxServers} {
-		t.Run(fmt.Sprint(count, " servers"), func(t *testing.T) {
+	for _, c := range [][2]int{{3, 4093}, {MaxServers, 4093}, {MaxServers, 16384}} {
+		count, slots := c[0], fmt.Sprint(c[1])
+		t.Run(fmt.Sprint(count, " servers, ", slots, " slots"), func(t *testing.T) {
 			n := measuring(t)
 			var servers []string
 			for i := range count {
 				servers = append(servers, fmt.Sprintf("s%d=%s", i, n.ip("in", 110+i)))
 			}
-			lb := newNode(t, newCluster(), map[string]string{"address": n.virtual.String(), "listen": "tcp:80", "server": strings.Join(servers, " ")})
+			lb := newNode(t, newCluster(), map[string]string{"address": n.virtual.String(), "listen": "tcp:80", "slots": slots, "server": strings.Join(servers, " ")})
 			cost := func(what string, f func()) {
 				began, used := time.Now(), processorTime(t)
 				f()

@@ -23,6 +23,7 @@ func (a *Agent) Metadata(context.Context, agents.Spec) (*agents.Metadata, error)
 			{Name: "method", Type: "select", Options: []string{"nat", "direct", "tunnel"}, Default: "nat", Short: "how packets reach a server; direct and tunnel need IPVS"},
 			{Name: "return", Type: "select", Options: []string{"masquerade", "route"}, Default: "masquerade", Reloadable: true, Short: "with nat: servers see the director's address, or see the client's and route their answers through the director"},
 			{Name: "sticky", Type: "boolean", Default: "false", Reloadable: true, Short: "all connections from one client address go to one server"},
+			{Name: "slots", Type: "integer", Default: "4093", Reloadable: true, Short: "with nat: the size of the hash table, up to 16384; more slots give many servers more even shares"},
 			{Name: "quorum", Type: "integer", Default: "0", Reloadable: true, Short: "the resource fails when the number of good servers falls below this"},
 			{Name: "sorry", Type: "string", Reloadable: true, Short: "IP[:PORT] of a server that takes over when no other is left"},
 			{Name: "all-failed", Type: "select", Options: []string{string(Keep), string(Sorry), string(Refuse)}, Reloadable: true, Short: "when no server is good: keep those that failed last, use the sorry server (the default if there is one), or refuse"},

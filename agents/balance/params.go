@@ -32,6 +32,7 @@ func Parse(values map[string]string) (Service, []agents.Problem) {
 	r.Method = Method(r.Word("method", string(table.NAT), string(table.Direct), string(table.Tunnel)))
 	r.Return = Return(r.Word("return", string(table.Masquerade), string(table.Route)))
 	r.Sticky = r.Bool("sticky", false)
+	r.slots()
 	r.listen()
 	r.servers()
 	r.clone()
@@ -50,6 +51,19 @@ func (r *reader) address() {
 	var err error
 	if r.Address, err = parseAddress(text); err != nil {
 		r.Wrong("address", "%v", err)
+	}
+}
+
+func (r *reader) slots() {
+	text := r.Values["slots"]
+	if text == "" {
+		return
+	}
+	var err error
+	if r.Slots, err = parseNumber(text, "number of slots", table.DefaultSize, table.MaxSize); err != nil {
+		r.Wrong("slots", "%v", err)
+	} else if r.Method != table.NAT {
+		r.Wrong("slots", "the method %s uses the table of IPVS, whose size the kernel sets; leave slots out", r.Method)
 	}
 }
 

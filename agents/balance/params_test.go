@@ -39,6 +39,8 @@ func TestEachMistakeHasOneMessage(t *testing.T) {
 		`server: "10.0.1.11" is not NAME=IP[:PORT][*WEIGHT]`:          with("server", "10.0.1.11"),
 		`server: 129 servers are more than the limit of 128`:          with("server", repeated("s%d=10.0.1.%[1]d ", 129)),
 		`server: a: the method direct cannot change the port to 8443`: with("method", "direct"),
+		`slots: the number of slots "9" is not a number from 4093`:    with("slots", "9"),
+		`slots: the method tunnel uses the table of IPVS`:             with("slots", "8000", "method", "tunnel", "server", "a=10.0.1.11"),
 		`server is missing`: with("server", ""),
 		`servers: servers come either from a clone or from a list`: with("servers", "web"),
 		`port: it is the port of a clone`:                          with("port", "80"),

@@ -63,6 +63,7 @@ type Service struct {
 	Method    Method
 	Return    Return
 	Sticky    bool
+	Slots     int     // 0: the default
 	Quorum    int     // fewer good servers fail the resource; 0: never
 	Sorry     *Server // nil: none
 	AllFailed Fallback
@@ -104,5 +105,5 @@ func (s Service) reaches(server Server) bool {
 
 // emptyTable is the service's table without servers.
 func (s Service) emptyTable() table.Table {
-	return table.Table{Address: s.Address, Listen: s.Listen, Method: s.Method, Return: s.Return, Sticky: s.Sticky}
+	return table.Table{Address: s.Address, Listen: s.Listen, Method: s.Method, Return: s.Return, Sticky: s.Sticky, Size: s.Slots}
 }

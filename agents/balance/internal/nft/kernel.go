@@ -30,6 +30,7 @@ type Kernel struct {
 type verified struct {
 	generation uint32
 	table      table.Table
+	slots      table.Slots
 }
 
 func tableOf(name string) *nftables.Table {
@@ -59,17 +60,17 @@ func (k *Kernel) Inspect(name string, want table.Table) (table.Condition, error)
 	switch {
 	case !have.exists:
 		return table.Absent, nil
-	case have.slots == nil || *have.slots != *want.Slots() || !slices.EqualFunc(have.servers, want.Targets, same):
+	case have.slots == nil || !slices.Equal(have.slots, want.Slots()) || !slices.EqualFunc(have.servers, want.Targets, same):
 		return table.Altered, nil
 	}
-	k.verified.Store(name, verified{generation, want})
+	k.verified.Store(name, verified{generation, want, have.slots})
 	return table.Intact, nil
 }
 
 // Apply makes the kernel's table the wanted one, in one transaction. If the rules are right, only
 // the slots that differ are written.
 func (k *Kernel) Apply(name string, want table.Table) error {
-	have, err := k.read(name, want)
+	have, err := k.known(name, want)
 	if err == nil {
 		err = k.transact(func(c *nftables.Conn) error { return write(c, name, have.slots, want) })
 	}
@@ -85,6 +86,15 @@ func (k *Kernel) Apply(name string, want table.Table) error {
 		return k.forgetUntranslated(want)
 	}
 	return nil
+}
+
+// known is read without the reading, if the table was found intact and no transaction has followed.
+func (k *Kernel) known(name string, want table.Table) (present, error) {
+	generation, err := k.generation()
+	if v, ok := k.verified.Load(name); ok && err == nil && v.(verified).generation == generation && v.(verified).table.SameRules(want) {
+		return present{exists: true, slots: v.(verified).slots}, nil
+	}
+	return k.read(name, want)
 }
 
 // Remove deletes the table and forgets its connections. If the virtual server came back later,
@@ -106,11 +116,11 @@ func (k *Kernel) Remove(name string, last table.Table) error {
 
 // write adds to the transaction what turns the present slots into the wanted table. Without
 // present slots it replaces the whole table.
-func write(c *nftables.Conn, name string, have *table.Slots, want table.Table) error {
+func write(c *nftables.Conn, name string, have table.Slots, want table.Table) error {
 	t := tableOf(name)
-	s := newSets(t, want.Address)
+	s := newSets(t, want)
 	if have == nil {
-		have = &table.Slots{}
+		have = make(table.Slots, want.SlotCount())
 		c.DelTable(c.AddTable(t))
 		c.AddTable(t)
 		for _, set := range s.all() {

@@ -16,7 +16,7 @@ import (
 // present is what the kernel has of a virtual server.
 type present struct {
 	exists  bool
-	slots   *table.Slots // nil if the table or its rules are not as wanted
+	slots   table.Slots // nil if the table or its rules are not as wanted
 	servers []netip.AddrPort
 }
 
@@ -59,7 +59,7 @@ func (k *Kernel) readOnce(c *nftables.Conn, name string, want table.Table) (pres
 	if len(comments) > 0 {
 		return have, nil
 	}
-	s := newSets(t, want.Address)
+	s := newSets(t, want)
 	if have.servers, err = s.readServers(c); err != nil {
 		return have, err
 	}

@@ -91,8 +91,8 @@ func (b builder) choice(set string) rule {
 	if set == slotsMap {
 		nat.RegProtoMin = b.afterAddress()
 	}
-	return rule{fmt.Sprintf("hash of the client's %s into %d %s", key, table.Size, set), append(exprs,
-		&expr.Hash{SourceRegister: unix.NFT_REG_2, DestRegister: unix.NFT_REG_1, Length: length, Modulus: table.Size, Seed: seed},
+	return rule{fmt.Sprintf("hash of the client's %s into %d %s", key, b.SlotCount(), set), append(exprs,
+		&expr.Hash{SourceRegister: unix.NFT_REG_2, DestRegister: unix.NFT_REG_1, Length: length, Modulus: uint32(b.SlotCount()), Seed: seed},
 		&expr.Lookup{SourceRegister: unix.NFT_REG_1, DestRegister: unix.NFT_REG_1, IsDestRegSet: true, SetName: set},
 		nat)}
 }

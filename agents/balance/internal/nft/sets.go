@@ -22,19 +22,23 @@ const (
 const perMessage = 512
 
 // sets are the maps and sets of one table. Index 0 is for servers with a port, 1 for those without.
-type sets struct{ slots, servers [2]*nftables.Set }
+type sets struct {
+	slots, servers [2]*nftables.Set
+	size           int // the number of slots
+}
 
-func newSets(t *nftables.Table, address netip.Addr) sets {
+func newSets(t *nftables.Table, of table.Table) sets {
 	host := nftables.TypeIP6Addr
-	if address.Is4() {
+	if of.Address.Is4() {
 		host = nftables.TypeIPAddr
 	}
 	pair := nftables.MustConcatSetType(host, nftables.TypeInetService)
 	// A mark is nft's only named 32-bit type in host order. The size selects the kernel's fastest hash table.
 	return sets{
+		size: of.SlotCount(),
 		slots: [2]*nftables.Set{
-			{Table: t, ID: 1, Name: slotsMap, IsMap: true, KeyType: nftables.TypeMark, DataType: pair, Size: 2 * table.Size},
-			{Table: t, ID: 2, Name: hostsMap, IsMap: true, KeyType: nftables.TypeMark, DataType: host, Size: 2 * table.Size},
+			{Table: t, ID: 1, Name: slotsMap, IsMap: true, KeyType: nftables.TypeMark, DataType: pair, Size: uint32(2 * of.SlotCount())},
+			{Table: t, ID: 2, Name: hostsMap, IsMap: true, KeyType: nftables.TypeMark, DataType: host, Size: uint32(2 * of.SlotCount())},
 		},
 		servers: [2]*nftables.Set{{Table: t, ID: 3, Name: serversSet, KeyType: pair}, {Table: t, ID: 4, Name: serverHostsSet, KeyType: host}},
 	}
@@ -105,8 +109,8 @@ func inChunks(send func(*nftables.Set, []nftables.SetElement) error, to [2]*nfta
 }
 
 // readSlots reads both maps. It returns nil if they hold something that we never write.
-func (s sets) readSlots(c *nftables.Conn) (*table.Slots, error) {
-	var slots table.Slots
+func (s sets) readSlots(c *nftables.Conn) (table.Slots, error) {
+	slots := make(table.Slots, s.size)
 	for _, set := range s.slots {
 		elements, err := c.GetSetElements(set)
 		if err != nil {
@@ -117,13 +121,13 @@ func (s sets) readSlots(c *nftables.Conn) (*table.Slots, error) {
 				return nil, nil
 			}
 			slot := binary.NativeEndian.Uint32(e.Key)
-			if slot >= table.Size || slots[slot].IsValid() {
+			if slot >= uint32(s.size) || slots[slot].IsValid() {
 				return nil, nil
 			}
 			slots[slot] = decode(e.Val)
 		}
 	}
-	return &slots, nil
+	return slots, nil
 }
 
 // readServers reads both sets of servers, sorted.

@@ -15,7 +15,7 @@ import (
 
 const (
 	// bufferSize holds a transaction that rewrites every slot, and the events that it causes.
-	bufferSize = 4 << 20
+	bufferSize = 16 << 20
 
 	// headerSize is that of struct nfgenmsg, which precedes the attributes of every message.
 	headerSize = 4

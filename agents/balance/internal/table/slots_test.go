@@ -22,7 +22,7 @@ func someTargets(most int) *rapid.Generator[[]Target] {
 	return rapid.SliceOfNDistinct(one, 1, most, func(t Target) netip.AddrPort { return t.Address })
 }
 
-func slotsOf(targets []Target) *Slots { return Table{Targets: targets}.Slots() }
+func slotsOf(targets []Target) Slots { return Table{Targets: targets}.Slots() }
 
 func TestAChangeMovesOnlyTheSlotsOfItsServer(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -40,7 +40,7 @@ func TestAChangeMovesOnlyTheSlotsOfItsServer(t *testing.T) {
 			}
 			slots[c.Slot] = c.To
 		}
-		if *slots != *want {
+		if !slices.Equal(slots, want) {
 			t.Fatal("the changes do not lead to the wanted slots")
 		}
 	})
@@ -49,7 +49,7 @@ func TestAChangeMovesOnlyTheSlotsOfItsServer(t *testing.T) {
 func TestTheOrderOfServersDoesNotMatter(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		targets := someTargets(10).Draw(t, "servers")
-		if *slotsOf(targets) != *slotsOf(rapid.Permutation(targets).Draw(t, "order")) {
+		if !slices.Equal(slotsOf(targets), slotsOf(rapid.Permutation(targets).Draw(t, "order"))) {
 			t.Fatal("two directors have different slots")
 		}
 	})
@@ -58,28 +58,32 @@ func TestTheOrderOfServersDoesNotMatter(t *testing.T) {
 func TestSlotsFollowWeights(t *testing.T) {
 	for _, c := range []struct {
 		weights []int
+		size    int
 		within  float64
 	}{
-		{[]int{1, 1}, 0.1},
-		{[]int{2, 1, 1}, 0.1},
-		{[]int{5, 3, 2, 0}, 0.1},
-		{slices.Repeat([]int{1}, 8), 0.1},
-		{slices.Repeat([]int{1}, 16), 0.2},
-		{slices.Repeat([]int{1}, 128), 0.7},
+		{[]int{1, 1}, DefaultSize, 0.05},
+		{[]int{2, 1, 1}, DefaultSize, 0.05},
+		{[]int{5, 3, 2, 0}, DefaultSize, 0.05},
+		{slices.Repeat([]int{1}, 8), DefaultSize, 0.1},
+		{slices.Repeat([]int{1}, 16), DefaultSize, 0.15},
+		{slices.Repeat([]int{1}, 32), DefaultSize, 0.2},
+		{slices.Repeat([]int{1}, 32), MaxSize, 0.1},
+		{slices.Repeat([]int{1}, 128), DefaultSize, 0.45},
+		{slices.Repeat([]int{1}, 128), MaxSize, 0.2},
 	} {
 		var targets []Target
 		sum, counts, worst := 0, map[netip.AddrPort]float64{}, 0.0
 		for i, w := range c.weights {
 			targets, sum = append(targets, target(i+1, w)), sum+w
 		}
-		for _, server := range slotsOf(targets) {
+		for _, server := range (Table{Targets: targets, Size: c.size}).Slots() {
 			counts[server]++
 		}
 		for _, v := range targets {
-			share := float64(Size*v.Weight) / float64(sum)
+			share := float64(c.size*v.Weight) / float64(sum)
 			worst = max(worst, math.Abs(counts[v.Address]-share)/max(share, 1))
 		}
-		t.Logf("%d servers: at most %.0f %% off", len(targets), worst*100)
+		t.Logf("%d servers, %d slots: at most %.0f %% off", len(targets), c.size, worst*100)
 		if worst > c.within {
 			t.Errorf("weights %v are not followed", c.weights)
 		}
@@ -89,7 +93,7 @@ func TestSlotsFollowWeights(t *testing.T) {
 // Connections outlive a rolling upgrade only if both versions compute the same slots.
 func TestSlotsNeverChange(t *testing.T) {
 	slots := slotsOf([]Target{target(1, 1), target(2, 2), {netip.MustParseAddrPort("[fd00::1]:0"), 3}})
-	if sum := crc32.ChecksumIEEE(fmt.Append(nil, *slots)); sum != 0x1aa68cf4 {
+	if sum := crc32.ChecksumIEEE(fmt.Append(nil, slots)); sum != 0x99dff267 {
 		t.Errorf("the checksum of the slots is %#x", sum)
 	}
 }

@@ -80,13 +80,17 @@ type Table struct {
 	Method  Method     `json:"method"`
 	Return  Return     `json:"return"`
 	Sticky  bool       `json:"sticky"`
-	Targets []Target   `json:"targets"` // sorted by address, each address once
+	Size    int        `json:"size,omitempty"` // the number of slots; 0: DefaultSize
+	Targets []Target   `json:"targets"`        // sorted by address, each address once
 }
 
 // Equal reports whether both tables ask for the same.
-func (t Table) Equal(u Table) bool {
+func (t Table) Equal(u Table) bool { return t.SameRules(u) && slices.Equal(t.Targets, u.Targets) }
+
+// SameRules reports whether both tables differ at most in their targets.
+func (t Table) SameRules(u Table) bool {
 	return t.Address == u.Address && t.Method == u.Method && t.Return == u.Return && t.Sticky == u.Sticky &&
-		slices.Equal(t.Listen, u.Listen) && slices.Equal(t.Targets, u.Targets)
+		t.SlotCount() == u.SlotCount() && slices.Equal(t.Listen, u.Listen)
 }
 
 // Listens reports whether a port of the virtual address belongs to the table.
