@@ -43,12 +43,21 @@ func (d *decoder) virtualServer(b *block, setID string) []policy.Pair {
 		add("servers", cmp.Or(name, "unknown"), a.SrcRange)
 	}
 	if blocks := b.blocks("server"); len(blocks) > 0 {
-		add("server", d.servers(blocks), blocks[0].head())
+		add("server", d.servers(blocks), headOfAll(b, blocks))
 	}
 	if blocks := d.checkBlocks(b); len(blocks) > 0 {
-		add("checks", d.serverChecks(blocks), blocks[0].head())
+		add("checks", d.serverChecks(blocks), headOfAll(b, blocks))
 	}
 	return pairs
+}
+
+// headOfAll is the place for what is said about a parameter that is made of blocks. With several it is
+// the resource, since the first block may be a healthy one.
+func headOfAll(resource *block, blocks []*block) hcl.Range {
+	if len(blocks) == 1 {
+		return blocks[0].head()
+	}
+	return resource.head()
 }
 
 // addressVirtualServers gives each virtual server among the members of a group, unless it has
@@ -105,8 +114,10 @@ func (d *decoder) servers(blocks []*block) string {
 		case twice:
 			d.errorf(s.head(), "Duplicate server", "the server %q is already there in line %d", name, line)
 		case address == "":
-		case !isServerAddress(address):
+		case !serverIP(address).IsValid():
 			d.errorf(s.rangeOf("address"), "Wrong address", "address = %q: write IP or IP:PORT with a port from 1 to 65535, and IPv6 in brackets", address)
+		case !serverIP(address).IsGlobalUnicast():
+			d.errorf(s.rangeOf("address"), "Wrong address", "address = %q cannot be routed; give an address that is not loopback, link-local or multicast", address)
 		case addresses[address] != "":
 			d.errorf(s.rangeOf("address"), "Duplicate server", "%s is the address of %q already; a larger share is a weight", address, addresses[address])
 		default:
@@ -127,12 +138,13 @@ func serverWord(name, address string, weight int) string {
 	return name + "=" + address + "*" + strconv.Itoa(weight)
 }
 
-func isServerAddress(text string) bool {
-	if at, err := netip.ParseAddrPort(text); err == nil {
-		return at.Port() != 0
+// serverIP is the IP of IP or IP:PORT, or the zero value for another text.
+func serverIP(text string) netip.Addr {
+	if at, err := netip.ParseAddrPort(text); err == nil && at.Port() != 0 {
+		return at.Addr()
 	}
-	_, err := netip.ParseAddr(strings.Trim(text, "[]"))
-	return err == nil
+	ip, _ := netip.ParseAddr(strings.Trim(text, "[]"))
+	return ip
 }
 
 // serverChecks reads the checks by which each server is judged.
@@ -146,6 +158,10 @@ func (d *decoder) serverChecks(blocks []*block) string {
 		}
 		if c, ok := d.healthCheck(inner); ok {
 			checks = append(checks, c)
+			if c.Host != "" && c.Kind != check.Exec && !d.opt.NoLints {
+				d.warnf(inner.rangeOf("address"), "One address for all servers",
+					"this check asks %s in place of each server, so its answers say nothing about that server; leave address out, and write port if the check needs another", c.Host)
+			}
 		}
 		inner.done()
 	}

@@ -205,6 +205,10 @@ func (w *whenReader) reference(e hcl.Expression, test *policy.AttributeTest) boo
 		return false
 	}
 	test.Value = s.text
+	if test.Attribute == "#uname" && test.Operation == "ne" && w.scope.location && !w.d.opt.NoLints {
+		// A rule that keeps a resource on some nodes keeps it off a node whose name is mistyped.
+		w.d.checkNode(scalar{text: s.text, rng: e.Range(), literal: true})
+	}
 	if s.number {
 		test.Type = "number"
 	}

@@ -167,7 +167,22 @@ func (r *reader) exec(c *Check) {
 		r.wrong("command", "the program %q must be a name or an absolute path", c.argv[0])
 	case slices.ContainsFunc(c.argv, func(w string) bool { return w == "|" || w == "&&" || w == "||" || w == ">" }):
 		r.wrong("command", `no shell runs the command; for pipes and redirections write command = "sh -c '…'"`)
+	case unexpanded(c.argv):
+		r.wrong("command", `no shell runs the command, so nothing replaces $CHECK_ADDRESS or $CHECK_PORT; write command = "sh -c '…'"`)
 	}
+}
+
+// unexpanded reports whether a command names a variable of the check before any word that calls a shell.
+func unexpanded(argv []string) bool {
+	for _, word := range argv {
+		if word == "-c" || slices.Contains([]string{"sh", "bash", "dash", "ksh", "zsh"}, path.Base(word)) {
+			return false
+		}
+		if word = strings.ReplaceAll(word, "${", "$"); strings.Contains(word, "$CHECK_ADDRESS") || strings.Contains(word, "$CHECK_PORT") {
+			return true
+		}
+	}
+	return false
 }
 
 func (r *reader) hostName(name, fallback string) string {
