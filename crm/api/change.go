@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/lb"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -46,6 +47,10 @@ type Plan struct {
 	AfterPromotion []string `json:"after-promotion,omitempty"`
 	// Doubts name the promotions of degraded instances, which may fail.
 	Doubts []string `json:"doubts,omitempty"`
+	// Unserved name the virtual servers that go on running and lose their last server.
+	Unserved []string `json:"unserved,omitempty"`
+	// Undrained name the drained servers that get connections again under another name.
+	Undrained []string `json:"undrained,omitempty"`
 }
 
 // Movement is the change of one resource's place or role.
@@ -184,6 +189,8 @@ func (s *Server) compare(from, to *state.State, now time.Time, quorum bool) (*Pl
 	}
 	p.Moves = movements(before.Plan.Placement, after.Plan.Placement)
 	p.Doubts = promotionDoubts(from, p.Moves)
+	effects := lb.Compare(outlook(from, before.Plan.Placement, c, now), outlook(to, p.Placement, c, now))
+	p.Unserved, p.Undrained = effects.Unserved, effects.Undrained
 	p.Blocked = blocked(after)
 	p.AfterPromotion = s.afterPromotion(p, to, now, quorum)
 	nodes := sortedKeys(to.Nodes)

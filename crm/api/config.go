@@ -215,6 +215,9 @@ func (s *Server) postConfig(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := s.refuseUnserved(cmd, c.Force); err != nil {
+		return nil, err
+	}
 	cmd.By = author(r.Context())
 	notes, err := s.lookFirst(r, cmd)
 	if err != nil {

@@ -75,6 +75,9 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 				name, strings.Join(back, ", "), req.Node)
 		}
 	}
+	if err := s.refuseUnserved(cmd, req.Force); err != nil {
+		return nil, err
+	}
 	return s.change(r, cmd, name, name+" moves to "+req.Node)
 }
 

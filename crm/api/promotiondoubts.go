@@ -39,9 +39,12 @@ func promotedNodes(list []policy.Placement) []string {
 	return out
 }
 
-// refuseDoubtful refuses a command that would give up a promoted instance for a degraded one.
-// What else is wrong with the command shows when it is proposed.
+// refuseDoubtful refuses a command that would give up a promoted instance for a degraded one, or the
+// last server of a virtual server. What else is wrong with the command shows when it is proposed.
 func (s *Server) refuseDoubtful(cmd state.Command, force bool) error {
+	if err := s.refuseUnserved(cmd, force); err != nil {
+		return err
+	}
 	st, now := s.backend.State(), time.Now()
 	if force || len(degradedInstances(st)) == 0 {
 		return nil

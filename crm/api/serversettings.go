@@ -45,7 +45,7 @@ func (s *Server) postServer(r *http.Request) (any, error) {
 	if after.State, err = imagine(v.State, cmd, v.Now); err != nil {
 		return nil, err
 	}
-	if serves(v, service, set.Resource) && !serves(after, service, set.Resource) && !req.Force {
+	if lb.LosesLastServer(v.Status(set.Resource, service), after.Status(set.Resource, service)) && !req.Force {
 		return nil, errorf(Unsafe, "%s is the last server that takes connections for %s; -F takes it out all the same", set.Server, set.Resource)
 	}
 	text := fmt.Sprintf("server %s of %s %s", set.Server, set.Resource, effect)
@@ -100,11 +100,6 @@ func (s *Server) knownServer(v lb.View, service balance.Service, set *state.SetS
 		return errorf(NoSuch, "%s has no server %s: did you mean %s?", set.Resource, set.Server, near)
 	}
 	return errorf(NoSuch, "%s has no server %s; it has %s", set.Resource, set.Server, strings.Join(names, ", "))
-}
-
-// serves reports whether some server that has not failed takes new connections.
-func serves(v lb.View, s balance.Service, resource string) bool {
-	return s.Decide(v.Members(s), v.Settings(resource), v.Verdicts(resource)).Fallback == ""
 }
 
 // SetServer carries out the verb drain, ready or weight on a server of a virtual server.

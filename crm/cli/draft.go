@@ -116,6 +116,9 @@ func (a *App) commit(ctx context.Context, c api.Candidate, named ...attribute) e
 // commitPlanned is commit for a candidate that differs. The settings give way afterwards.
 func (a *App) commitPlanned(ctx context.Context, c api.Candidate, plan *api.Plan, settings []override) error {
 	a.printNews(plan)
+	if err := plan.UnservedError(); err != nil && !a.Force { // before a question whose answer would not count
+		return err
+	}
 	if a.Yes {
 		if text := gravely(plan); text != "" {
 			a.note("%s", text)

@@ -64,22 +64,32 @@ func virtualServerText(vs api.VirtualServer, now time.Time) string {
 	}
 	text += "\n" + table(rows)
 	for _, set := range vs.Settings {
-		text += fmt.Sprintf("  %s, by %s %s ago", set.Text, set.Author, ago(now.Sub(set.At)))
-		if !set.Expires.IsZero() {
-			text += ", until " + stamp(set.Expires)
-		}
-		text += "\n"
+		text += "  " + serverSettingText(vs, set, now) + "\n"
 	}
 	if vs.Fallback != "" && vs.Director != "" {
-		text += "  no server is available: new connections " + map[balance.Fallback]string{
-			balance.Keep: "go to those that failed last", balance.Sorry: "go to the sorry server", balance.Refuse: "are refused",
-		}[vs.Fallback] + "\n"
+		text += "  no server is available: new connections " + vs.Fallback.Effect() + "\n"
+	}
+	if vs.Checks == 0 {
+		text += "  there is no check: a server counts as good whether it answers or not\n"
 	}
 	if vs.Damage != "" {
 		text += "  " + vs.Damage + ", and is left alone\n"
 	}
 	if vs.Silent != "" {
 		text += "  " + vs.Director + " did not count the connections: " + vs.Silent + "\n"
+	}
+	return text
+}
+
+// serverSettingText describes a drain or weight, which outlives the name that it was set for.
+func serverSettingText(vs api.VirtualServer, set api.ManualRule, now time.Time) string {
+	text := fmt.Sprintf("%s, by %s %s ago", set.Text, set.Author, ago(now.Sub(set.At)))
+	if !set.Expires.IsZero() {
+		text += ", until " + stamp(set.Expires)
+	}
+	_, name, _ := strings.Cut(set.ID, "-"+vs.Resource+"-")
+	if vs.Clone == "" && !slices.ContainsFunc(vs.Servers, func(s balance.ServerStatus) bool { return s.Name == name }) {
+		text += "; no server has that name now, and '" + set.Undo + "' ends it"
 	}
 	return text
 }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"regexp"
 	"slices"
 	"strconv"
 	"time"
@@ -51,8 +52,11 @@ func newLBReady(app *App) *cobra.Command {
 	}
 }
 
+// negativeNumber ends the error about an argument such as -1, which is taken for a flag.
+var negativeNumber = regexp.MustCompile(` in -\d+$`)
+
 func newLBWeight(app *App) *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use:               "weight VIRTUAL-SERVER SERVER WEIGHT|default",
 		Short:             "Change a server's share of new connections",
 		Long:              "Override the configured weight of a server, until it is set to 'default'. Open connections go on.",
@@ -71,6 +75,13 @@ func newLBWeight(app *App) *cobra.Command {
 			return app.setServer(cmd.Context(), args[0], args[1], "weight", req)
 		},
 	}
+	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		if negativeNumber.MatchString(err.Error()) {
+			return exitf(ExitUsage, "a weight is a number from 0 to %d, or 'default'", balance.MaxWeight)
+		}
+		return cmd.Root().FlagErrorFunc()(cmd, err)
+	})
+	return cmd
 }
 
 // setServer changes a setting, and returns when the director goes by it: whoever drains a server

@@ -26,3 +26,13 @@ func TestHowADrainEnds(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestASettingThatOutlivedItsServer(t *testing.T) {
+	vs := api.VirtualServer{Resource: "lb", Status: balance.Status{Servers: []balance.ServerStatus{{Server: balance.Server{Name: "new"}}}}}
+	for name, gone := range map[string]bool{"old": true, "new": false} {
+		text := serverSettingText(vs, api.ManualRule{ID: "drain-lb-" + name}, time.Now())
+		if strings.Contains(text, "no server has that name") != gone {
+			t.Errorf("%s: %s", name, text)
+		}
+	}
+}

@@ -102,6 +102,9 @@ func consequences(p *api.Plan) string {
 	if text := blockedText(p.Blocked); text != "" {
 		fmt.Fprintf(&b, "  can not happen: %s\n", text)
 	}
+	for _, text := range p.Unserved {
+		b.WriteString(text + "\n")
+	}
 	if text := exposedText("Then", p); text != "" {
 		b.WriteString(text + "\n")
 	}

@@ -158,6 +158,10 @@ func (a *App) others(ctx context.Context, names []string, plans []*api.Plan) ([]
 			name, _, _ := strings.Cut(what, " ")
 			add(name, what+": stops and starts again")
 		}
+		for _, text := range p.Unserved {
+			name, _, _ := strings.Cut(text, " ")
+			add(name, text)
+		}
 	}
 	return out, nil
 }

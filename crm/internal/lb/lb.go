@@ -53,8 +53,11 @@ func (v View) Instances(clone string) []balance.Server {
 	if r == nil {
 		return nil
 	}
-	var servers []balance.Server
-	for _, node := range v.State.ServingNodes(r) {
+	return v.serversAt(v.State.ServingNodes(r))
+}
+
+func (v View) serversAt(nodes []string) (servers []balance.Server) {
+	for _, node := range nodes {
 		for _, text := range v.Addresses[node] {
 			if at, err := netip.ParseAddrPort(text); err == nil {
 				servers = append(servers, balance.Server{Name: node, Address: at.Addr(), Weight: 1})
@@ -97,6 +100,11 @@ func (v View) Verdicts(resource string) map[string]balance.Verdict {
 
 // Members are the servers of a service now.
 func (v View) Members(s balance.Service) []balance.Server { return s.Members(v.Instances(s.Clone)) }
+
+// Status is the condition of a virtual server as the log knows it.
+func (v View) Status(resource string, s balance.Service) balance.Status {
+	return s.Decide(v.Members(s), v.Settings(resource), v.Verdicts(resource))
+}
 
 // Director is the node that runs a virtual server, or "".
 func (v View) Director(resource string) (director string) {

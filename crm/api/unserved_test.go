@@ -1,0 +1,136 @@
+package api
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+const (
+	twoServers = `server "a" { address = "10.0.1.1:80" }
+server "b" { address = "10.0.1.2:80" }`
+	balanced = `
+options { fencing-enabled = false }
+resource "process" "app" {
+  command = "/bin/app"
+  clone {}
+}
+resource "virtual_server" "lb" {
+  address = "10.0.0.100"
+  listen  = "tcp:80"
+  check "tcp" {}
+SERVERS
+}
+`
+)
+
+// balancing is a daemon whose nodes have the agent virtual_server.
+type balancing struct{ *fakeDaemon }
+
+func (f balancing) Agents() AgentSource { return f }
+
+func (f balancing) AgentNames(ctx context.Context) []string {
+	return append(f.fakeDaemon.AgentNames(ctx), "holdfast:virtual_server")
+}
+
+func (f balancing) AgentMetadata(ctx context.Context, spec agents.Spec) (*agents.Metadata, error) {
+	if spec.Type == state.VirtualServerType {
+		return balance.New(balance.Config{}).Metadata(ctx, spec)
+	}
+	return f.fakeDaemon.AgentMetadata(ctx, spec)
+}
+
+// withBalancer is a cluster with a virtual server on which some servers are drained, and its text.
+func withBalancer(t *testing.T, servers string, drained ...string) (*fakeDaemon, *Client, string) {
+	t.Helper()
+	f := newFakeDaemon(t, "n1", "n2")
+	f.addresses = map[string][]string{"n1": {"10.0.1.11:7413"}, "n2": {"10.0.1.12:7413"}}
+	c, text := serve(t, balancing{f}), strings.Replace(balanced, "SERVERS", servers, 1)
+	if _, err := c.Commit(t.Context(), document(text)); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range drained {
+		if _, err := c.SetServer(t.Context(), "lb", name, "drain", ServerRequest{Force: true}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return f, c, text
+}
+
+func TestAConfigurationThatLeavesNoServer(t *testing.T) {
+	const b, noWeight = `server "b" { address = "10.0.1.2:80" }`, "server \"b\" {\naddress = \"10.0.1.2:80\"\nweight = 0\n}"
+	for name, story := range map[string]struct {
+		servers, drained, failed string
+		edits                    []string
+		unserved, undrained      string
+	}{
+		"the other is removed":        {servers: twoServers, drained: "a", edits: []string{b, ""}, unserved: "(a is drained): new connections are refused"},
+		"the other has no weight":     {servers: twoServers, drained: "a", edits: []string{b, noWeight}, unserved: "(a is drained, b has weight 0)"},
+		"a failed one is left":        {servers: twoServers, failed: "a", edits: []string{b, ""}, unserved: "(a has failed): new connections go to those that failed last"},
+		"a failed one is renamed":     {servers: twoServers, failed: "a", edits: []string{b, noWeight, `"a"`, `"c"`}, unserved: "(c has failed, b has weight 0)"},
+		"all is renamed":              {servers: b, edits: []string{b, noWeight, `"lb"`, `"front"`}, unserved: "front is left without"},
+		"the sorry server is left":    {servers: b, edits: []string{b, noWeight + "\nsorry = \"10.0.1.9\""}, unserved: "go to the sorry server"},
+		"the clone is stopped":        {servers: "servers = app", edits: []string{"clone {}", "clone {}\nmeta { target-role = \"Stopped\" }"}, unserved: "runs nowhere"},
+		"the clone avoids the last":   {servers: "servers = app", drained: "n1", edits: []string{"clone {}", "clone {}\navoids = [n2]"}, unserved: "(n1 is drained)"},
+		"one of two is removed":       {servers: twoServers, edits: []string{b, ""}},
+		"a failed one is replaced":    {servers: twoServers, failed: "a", edits: []string{b, "", "10.0.1.1:", "10.0.1.3:"}},
+		"none serves as it is":        {servers: twoServers, drained: "a b", edits: []string{b, ""}},
+		"it is stopped along with it": {servers: b, edits: []string{b, noWeight + "\nmeta { target-role = \"Stopped\" }"}},
+		"a drained one is renamed":    {servers: twoServers, drained: "a", edits: []string{`"a"`, `"c"`}, undrained: "10.0.1.1:80 is drained as a of lb, but gets connections as c"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f, c, text := withBalancer(t, story.servers, strings.Fields(story.drained)...)
+			if story.failed != "" {
+				verdicts := map[string]state.Verdict{story.failed: {Why: "refused"}, "b": {Good: true}}
+				f.must(t, state.Command{SetVerdicts: &state.SetVerdicts{Resource: "lb", Node: f.mustPlace(t, "lb"), Verdicts: verdicts}})
+			}
+			next := document(strings.NewReplacer(story.edits...).Replace(text))
+			next.Base = f.State().Config.Version
+			plan, err := c.Plan(t.Context(), next)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, told := range [][2]string{{strings.Join(plan.Unserved, ""), story.unserved}, {strings.Join(plan.Undrained, ""), story.undrained}} {
+				if !strings.Contains(told[0], told[1]) || told[1] == "" && told[0] != "" {
+					t.Errorf("the plan says %q, want %q", told[0], told[1])
+				}
+			}
+			if story.unserved != "" {
+				if _, err := c.Commit(t.Context(), next); kindOf(err) != Unsafe {
+					t.Fatalf("without force: %v", err)
+				}
+				next.Force = true
+			}
+			if _, err := c.Commit(t.Context(), next); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}
+
+func TestACommandThatLeavesNoServer(t *testing.T) {
+	_, c, _ := withBalancer(t, "servers = app", "n1")
+	ctx := t.Context()
+	if _, err := c.Node(ctx, "n2", "standby", NodeRequest{}, false); kindOf(err) != Unsafe || !strings.Contains(err.Error(), "(n1 is drained)") {
+		t.Errorf("standby: %v", err)
+	}
+	if _, err := c.Resource(ctx, "app", "ban", ResourceRequest{Node: "n2"}, false); kindOf(err) != Unsafe {
+		t.Errorf("ban: %v", err)
+	}
+	if dry, err := c.Resource(ctx, "app", "stop", ResourceRequest{}, true); err != nil || len(dry.Plan.Unserved) != 1 {
+		t.Errorf("stop: %+v, %v", dry, err)
+	}
+	if plan, err := c.Plan(ctx, Candidate{Unchanged: true, If: []string{"node-standby=n2"}}); err != nil || len(plan.Unserved) != 1 {
+		t.Errorf("an imagined standby: %+v, %v", plan, err)
+	}
+	if _, err := c.Node(ctx, "n1", "standby", NodeRequest{}, true); err != nil {
+		t.Errorf("standby of the drained node: %v", err)
+	}
+	if _, err := c.Node(ctx, "n2", "standby", NodeRequest{Force: true}, false); err != nil {
+		t.Errorf("with force: %v", err)
+	}
+}
