@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/lb"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -49,6 +50,10 @@ type Plan struct {
 	Doubts []string `json:"doubts,omitempty"`
 	// Imagined is what imagined events lead to before any action: which nodes are lost, and whether quorum is.
 	Imagined []string `json:"imagined,omitempty"`
+	// Unserved name the virtual servers that go on running and lose their last server.
+	Unserved []string `json:"unserved,omitempty"`
+	// Undrained name the drained servers that get connections again under another name.
+	Undrained []string `json:"undrained,omitempty"`
 }
 
 // Movement is the change of one resource's place or role.
@@ -208,6 +213,8 @@ func (s *Server) compare(from, to *state.State, now time.Time, quorum bool) (*Pl
 	}
 	p.Moves = movements(before.Plan.Placement, after.Plan.Placement)
 	p.Doubts = promotionDoubts(from, p.Moves)
+	effects := lb.Compare(outlook(from, before.Plan.Placement, c, now), outlook(to, p.Placement, c, now))
+	p.Unserved, p.Undrained = effects.Unserved, effects.Undrained
 	p.Blocked = blocked(after)
 	p.AfterPromotion = s.afterPromotion(p, to, now, quorum)
 	nodes := sortedKeys(to.Nodes)

@@ -217,6 +217,9 @@ func (s *Server) postConfig(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := s.refuseUnserved(cmd, c.Force); err != nil {
+		return nil, err
+	}
 	cmd.By = author(r.Context())
 	if same, err := s.ifUnchanged(r.Context(), cmd, "", ""); err != nil || same != nil {
 		return same, err
