@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	// keepAlive is the longest pause of a stream. The script takes twice that for the loss of
+	// keepAlive is the longest pause of a stream. The script takes 1.4 s of silence for the loss of
 	// this node.
-	keepAlive = 900 * time.Millisecond
+	keepAlive = 600 * time.Millisecond
 	// writeLimit ends the stream of a browser that does not read.
 	writeLimit = 30 * time.Second
 )

@@ -44,7 +44,7 @@ type step struct {
 }
 
 func viewPlan(p *api.Plan, now *api.Status) *planView {
-	v := &planView{Imagined: p.Imagined, Outcomes: outcomesOf(p, now.Blocked), Warnings: slices.Clone(p.Doubts), Changes: p.Changes, Diagnostics: p.Diagnostics[:len(p.Diagnostics)-p.Older]}
+	v := &planView{Imagined: p.Imagined, Outcomes: outcomesOf(p, now.Blocked), Warnings: slices.Concat(p.Unserved, p.Undrained, p.Doubts), Changes: p.Changes, Diagnostics: p.Diagnostics[:len(p.Diagnostics)-p.Older]}
 	if len(p.Exposed) > 0 && !p.Diagnostics.FencingOff() {
 		v.Warnings = append(v.Warnings, "nobody could fence "+few(p.Exposed, 10)+" any more: what runs there would not start elsewhere after the loss of its node")
 	}
@@ -64,7 +64,7 @@ func viewPlan(p *api.Plan, now *api.Status) *planView {
 	for _, o := range v.Outcomes {
 		fmt.Fprintln(&all, o.Resource, o.Word, o.Text)
 	}
-	v.Digest = digest(all.String() + config.DiffText(p.Changes) + strings.Join(p.Exposed, " "))
+	v.Digest = digest(all.String() + config.DiffText(p.Changes) + strings.Join(slices.Concat(p.Exposed, p.Unserved), " "))
 	v.Unlisted = max(0, len(v.Outcomes)-maxLines) + max(0, len(v.Steps)-maxLines)
 	v.Outcomes, v.Steps = v.Outcomes[:min(len(v.Outcomes), maxLines)], v.Steps[:min(len(v.Steps), maxLines)]
 	return v

@@ -1,6 +1,6 @@
 // Talks to whichever node of a cluster answers.
 
-const silence = 1800; // ms without a byte of the stream, which has one every 900 ms
+const silence = 1400; // ms without a byte of the stream, which has one every 600 ms
 const patience = 4000; // ms for a question whose answer is ready
 const tried = 5; // addresses at a time
 const pause = ms => new Promise(done => setTimeout(done, ms));
