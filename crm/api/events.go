@@ -15,7 +15,7 @@ import (
 const (
 	eventsAlive = 15 * time.Second      // the longest silence of a stream of events
 	eventsPause = 25 * time.Millisecond // after each write, so that a burst costs a watcher few system calls
-	gapPatience = 10 * time.Second      // for the other members to supply what this one has missed
+	gapTimeout = 10 * time.Second      // for the other members to supply what this one has missed
 )
 
 // Notice is what a stream of events says about itself.
@@ -184,7 +184,7 @@ func (f *feed) cross(page history.Page) (more bool, err error) {
 	if f.gapSince.IsZero() {
 		f.gapSince = time.Now()
 	}
-	if left := gapPatience - time.Since(f.gapSince); page.Asking && left > 0 {
+	if left := gapTimeout - time.Since(f.gapSince); page.Asking && left > 0 {
 		f.again = time.After(left)
 		return false, nil
 	}

@@ -347,8 +347,8 @@ type ForgetFencings struct {
 // Alerted says that the events of all entries up to Index were sent to the alert
 // recipients.
 type Alerted struct {
-	Index  uint64            `json:"index"`
-	Behind map[string]uint64 `json:"behind,omitempty"` // the recipients that have not come so far, and how far they have
+	Index  uint64     `json:"index"`
+	Behind *Positions `json:"behind,omitempty"` // the recipients that have not come so far; a pointer, so that Alerted stays comparable
 }
 
 // Encode renders a command for the log.

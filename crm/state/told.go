@@ -11,6 +11,16 @@ type Regained struct {
 	Why       string `json:"why,omitempty"`
 }
 
+// Positions say for recipients of alerts up to which index events were sent.
+type Positions map[string]uint64
+
+func (a *Alerted) behind() Positions {
+	if a.Behind == nil {
+		return nil
+	}
+	return *a.Behind
+}
+
 // AlertedFor is the index up to which events were sent to a recipient of alerts.
 func (s *State) AlertedFor(recipient string) uint64 {
 	if index, behind := s.AlertsBehind[recipient]; behind {
@@ -22,7 +32,7 @@ func (s *State) AlertedFor(recipient string) uint64 {
 // alerted ignores a late note of an earlier leader.
 func (t *transition) alerted(a *Alerted) *Refusal {
 	if index := min(a.Index, t.s.Index); index >= t.s.Alerted {
-		t.s.Alerted, t.s.AlertsBehind = index, maps.Clone(a.Behind)
+		t.s.Alerted, t.s.AlertsBehind = index, maps.Clone(a.behind())
 	}
 	return nil
 }
@@ -31,7 +41,7 @@ func (t *transition) alerted(a *Alerted) *Refusal {
 // needs format 8.
 func (c *Command) tellsMore() bool {
 	return c.Lost != nil && (c.Lost.Why != "" || c.Lost.Heard != 0) || c.TakeOver != nil && c.TakeOver.Heard != 0 ||
-		c.Alerted != nil && len(c.Alerted.Behind) > 0
+		c.Alerted != nil && c.Alerted.Behind != nil
 }
 
 // tellLess leaves that out. The slowest recipient's progress then counts for all, so that no
@@ -49,7 +59,7 @@ func (c *Command) tellLess() {
 	}
 	if c.Alerted != nil {
 		own := Alerted{Index: c.Alerted.Index}
-		for _, index := range c.Alerted.Behind {
+		for _, index := range c.Alerted.behind() {
 			own.Index = min(own.Index, index)
 		}
 		c.Alerted = &own

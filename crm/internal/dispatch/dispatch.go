@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"context"
+	"maps"
 	"sync"
 
 	"github.com/hashicorp/go-hclog"
@@ -110,15 +111,14 @@ func (r *run) positions() *state.Alerted {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.State()
-	note := &state.Alerted{Index: s.Alerted, Behind: map[string]uint64{}}
+	note, behind := &state.Alerted{Index: s.Alerted}, state.Positions{}
 	for key, w := range r.workers {
-		note.Behind[key] = w.position(s)
-		note.Index = max(note.Index, note.Behind[key])
+		behind[key] = w.position(s)
+		note.Index = max(note.Index, behind[key])
 	}
-	for key, index := range note.Behind {
-		if index == note.Index {
-			delete(note.Behind, key)
-		}
+	maps.DeleteFunc(behind, func(_ string, index uint64) bool { return index == note.Index })
+	if len(behind) > 0 {
+		note.Behind = &behind
 	}
 	return note
 }

@@ -9,11 +9,11 @@ import (
 )
 
 const (
-	// Linger is how long after its last action an episode takes further ones, and how long a cause
+	// shortRest is how long after its last action an episode takes further ones, and how long a cause
 	// waits for its first.
-	Linger = 2 * time.Second
-	// failoverLinger is longer, because replicas may compare their positions before one is promoted.
-	failoverLinger = 10 * time.Second
+	shortRest = 2 * time.Second
+	// failoverRest is longer, because replicas may compare their positions before one is promoted.
+	failoverRest = 10 * time.Second
 	// Longest bounds an episode in a cluster that never comes to rest.
 	Longest = time.Hour
 )
@@ -32,7 +32,7 @@ func Divide(events []history.Event) (episodes []Episode, rest []history.Event) {
 		}
 		if cur == nil || !cur.takes(e, rest) {
 			cur, episodes = &open{began: e.At, fencing: map[string]bool{}}, append(episodes, nil)
-			rest = slices.DeleteFunc(rest, func(c history.Event) bool { return ordered(e).Sub(c.At) > patience(c) })
+			rest = slices.DeleteFunc(rest, func(c history.Event) bool { return ordered(e).Sub(c.At) > waitsForAction(c) })
 		}
 		for _, each := range append(rest, e) {
 			cur.add(each)
@@ -70,21 +70,21 @@ func (o *open) takes(action history.Event, causes []history.Event) bool {
 		return true
 	case o.failover:
 		asked := func(c history.Event) bool { return c.Kind == history.Change && c.At.After(o.ended) && !at.Before(c.At) }
-		return at.Sub(o.ended) <= failoverLinger && !slices.ContainsFunc(causes, asked)
+		return at.Sub(o.ended) <= failoverRest && !slices.ContainsFunc(causes, asked)
 	}
-	return len(causes) == 0 && at.Sub(o.ended) <= Linger
+	return len(causes) == 0 && at.Sub(o.ended) <= shortRest
 }
 
 // Settles is how long after the last of some events nothing more can belong to them, if nothing is in
 // progress.
 func Settles(events []history.Event) time.Duration {
 	if slices.ContainsFunc(events, isFailover) {
-		return failoverLinger
+		return failoverRest
 	}
-	return Linger
+	return shortRest
 }
 
-func patience(cause history.Event) time.Duration { return Settles([]history.Event{cause}) }
+func waitsForAction(cause history.Event) time.Duration { return Settles([]history.Event{cause}) }
 
 // isAction is false for what monitors and checks find.
 func isAction(e history.Event) bool {

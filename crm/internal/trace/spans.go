@@ -41,7 +41,7 @@ func (ep Episode) Spans() []Span {
 			news = append(news, e.At) // the recovery is decided now
 		}
 	}
-	whole := Span{Name: ep.name(), Start: ep[0].At, End: ep[len(ep)-1].At, Event: ep[0]}
+	whole := Span{Name: ep.name(), Start: ep[0].At, End: ep[len(ep)-1].At, Event: ep[max(slices.IndexFunc(ep, isFailover), 0)]}
 	for _, s := range spans[1:] {
 		if whole.Failed = whole.Failed || s.Failed; s.Start.Before(whole.Start) {
 			whole.Start = s.Start
