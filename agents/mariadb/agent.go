@@ -41,6 +41,8 @@ type hold struct {
 
 	attached atomic.Pointer[string] // the password with which this replica follows, as far as this program knows
 
+	log atomic.Pointer[replicated.ServerLog] // of the last launch
+
 	watching  atomic.Pointer[session]   // the watch's connection
 	refusedAt atomic.Pointer[time.Time] // when root's login was refused; nil after one that worked
 

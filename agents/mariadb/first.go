@@ -9,27 +9,15 @@ import (
 // knownDatabase is the cluster's attribute which says that a database has had a primary here.
 func knownDatabase(system string) string { return "mariadb-system-" + system }
 
-// tellData lets the others know whether this node has data, for as long as there is no record.
-func (a *Agent) tellData(ctx context.Context, op operation) {
-	if a.cfg.Cluster == nil {
-		return
+// instance is this node's part of the database.
+func (a *Agent) instance(op operation) replicated.Instance {
+	return replicated.Instance{
+		Cluster: a.cfg.Cluster, Node: op.Node, Name: op.s.name, Data: op.s.data, First: op.s.first, Log: op.log, HasData: hasData, Known: knownDatabase,
+		Primary: func() (string, error) {
+			rec, err := a.record(op.s)
+			return rec.Primary, err
+		},
 	}
-	if rec, err := a.record(op.s); err != nil || rec.Primary != "" {
-		return
-	}
-	if err := replicated.TellData(ctx, a.cfg.Cluster, op.Node, op.s.name, hasData(op.s.data)); err != nil {
-		op.log.Debug("the others do not know whether this node has data", "error", err) // so they wait
-	}
-}
-
-// notFirst is why this node may not be promoted while there is no record, or "". If the cluster has
-// replicated this folder before, the record was deleted or the resource renamed, and the replicas go on.
-func (a *Agent) notFirst(op operation) string {
-	system := replicated.MemberOf(op.s.data)
-	if op.s.first == "" && system != "" && a.cfg.Cluster.Attribute("", knownDatabase(system)) != "" {
-		return ""
-	}
-	return replicated.NotFirst(a.cfg.Cluster, op.Node, op.s.name, op.s.first)
 }
 
 // markMember notes in the data folder that it holds the record's database, if it does. A failure,
@@ -56,5 +44,5 @@ func (a *Agent) irreplaceable(op operation) string {
 	case rec.Primary == "":
 		return "there is no primary yet"
 	}
-	return replicated.Irreplaceable(op.s.data, rec.System, rec.Primary)
+	return a.instance(op).Irreplaceable(rec.System, rec.Primary)
 }

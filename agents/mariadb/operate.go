@@ -20,7 +20,7 @@ func (a *Agent) start(ctx context.Context, op operation) error {
 	if a.cfg.Cluster == nil {
 		return errors.New("there is no cluster to ask")
 	}
-	a.tellData(ctx, op)
+	a.instance(op).TellData(ctx)
 	if pid, err := a.look(op.s); err != nil || pid == 0 {
 		if err := a.validate(ctx, op); replicated.Refused(err) {
 			return err
@@ -61,7 +61,9 @@ func (a *Agent) tell(ctx context.Context, op operation, serves bool) error {
 func (a *Agent) stop(ctx context.Context, op operation) error {
 	op.hold.jobs.Drop()
 	pid, _ := a.look(op.s) // end reports the same error
-	if err := a.end(ctx, op.s, op.Timeout*3/4); err != nil {
+	grace := op.Timeout * 3 / 4
+	killed, err := a.shutDown(ctx, op.s, grace)
+	if err != nil {
 		return err
 	}
 	if pid != 0 {
@@ -74,7 +76,16 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 			op.log.Info("the others do not know yet that the server has ended", "error", err) // that makes them careful, and no more
 		}
 	}
-	return nil
+	return a.tellKilled(op, killed, grace)
+}
+
+// tellKilled is the remark of an operation that had to kill the server, or nil.
+func (a *Agent) tellKilled(op operation, killed bool, grace time.Duration) error {
+	if !killed {
+		return nil
+	}
+	op.log.Warn("the server did not shut down in time and was killed", "after", grace)
+	return replicated.Killed(grace, a.serverLog(op).Path, op.s.data)
 }
 
 // ended tells the others that this node's server can not confirm commits any more.
@@ -84,7 +95,7 @@ func (a *Agent) ended(ctx context.Context, op operation) error {
 
 // monitor tells the role.
 func (a *Agent) monitor(ctx context.Context, op operation) error {
-	a.tellData(ctx, op) // a probe also reaches the nodes that start no instance
+	a.instance(op).TellData(ctx) // a probe also reaches the nodes that start no instance
 	op.takeOverPassword()
 	if j := op.hold.jobs.Current(); j != nil {
 		if !j.Ended() {
@@ -258,8 +269,12 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 	op.hold.mu.Lock()
 	defer op.hold.mu.Unlock()
 	c, err := a.local(ctx, op.s)
-	if err != nil {
-		return a.end(ctx, op.s, op.Timeout/2) // what does not answer is no replica either
+	if err != nil { // what does not answer is no replica either
+		killed, err := a.shutDown(ctx, op.s, op.Timeout/2)
+		if err != nil {
+			return err
+		}
+		return a.tellKilled(op, killed, op.Timeout/2)
 	}
 	defer c.close()
 	if replica, err := c.replica(ctx); err != nil || replica {

@@ -145,7 +145,7 @@ func (a *Agent) awaitReady(ctx context.Context, op operation, ended <-chan error
 		}
 		select {
 		case err := <-ended:
-			return replicated.EndedAtOnce(err, a.lastWords(op.s))
+			return a.startFailure(ctx, op, err)
 		case <-time.After(wait):
 		case <-ctx.Done():
 			return ctx.Err()
@@ -207,20 +207,22 @@ func (a *Agent) primary(ctx context.Context, op operation) (Node, error) {
 // fill copies the primary's data into an empty folder, when there is a primary.
 func (a *Agent) fill(ctx context.Context, op operation, j *job) error {
 	for {
-		a.tellData(ctx, op)
+		a.instance(op).TellData(ctx)
 		op.s.replPass = op.password()
 		n, err := a.primary(ctx, op)
 		if why := a.irreplaceable(op); err == nil && why != "" && hasData(op.s.data) { // somebody has put a database there meanwhile
 			err = errors.New(why)
 		}
-		if err == nil {
+		switch occupied := replicated.Occupied(op.s.data, sign); {
+		case occupied != "":
+			j.Now(true, "%v", a.wayOut(ctx, op, errors.New(occupied)))
+		case err == nil:
 			return a.copyFrom(ctx, op, j, n)
+		case hasData(op.s.data):
+			j.Now(true, "%s is kept as it is, and waits for a primary to copy from: %v", op.s.data, err)
+		default:
+			j.Now(true, "%s has no database, and waits for a primary to copy from: %v", op.s.data, err)
 		}
-		state := "has no database"
-		if hasData(op.s.data) {
-			state = "is kept as it is"
-		}
-		j.Now(true, "%s %s, and waits for a primary to copy from: %v", op.s.data, state, err)
 		if err := op.awaitRetry(ctx, err); err != nil {
 			return err
 		}

@@ -132,7 +132,7 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, rec Record
 		}
 	}
 	if rec.Primary == "" && err != nil && op.s.first == "" {
-		return false, fmt.Errorf("there has been no primary yet, and only one node may have data: %w; %s", err, howToCopy(op.s, "NODE"))
+		return false, fmt.Errorf("there has been no primary yet, and only one node may have data: %w; if the data of %s does not count, %s", err, op.Node, a.instance(op).HowToCopy())
 	}
 	best := other{peer: peer{at: target}}
 	for _, o := range all {
@@ -163,11 +163,6 @@ func (a *Agent) stillPrimary(ctx context.Context, op operation, node string) boo
 	return err == nil && !p.replica
 }
 
-// howToCopy tells an operator how to replace a node's data. Its server has to stop first.
-func howToCopy(s settings, node string) string {
-	return fmt.Sprintf("to replace a node's data by a copy: 'crm resource ban %s %s', empty %s there, then 'crm resource clear %s'", s.name, node, s.data, s.name)
-}
-
 // witnesses are the servers that know what was confirmed. must says whether each of them has to
 // answer: the last primary has all by itself.
 func (a *Agent) witnesses(op operation, rec Record) (runs []string, must bool, err error) {
@@ -176,8 +171,8 @@ func (a *Agent) witnesses(op operation, rec Record) (runs []string, must bool, e
 		return nil, false, errors.New(why)
 	}
 	switch {
-	case rec.Primary == "" && a.notFirst(op) != "":
-		return nil, false, errors.New(a.notFirst(op))
+	case rec.Primary == "" && a.instance(op).NotFirst() != "":
+		return nil, false, errors.New(a.instance(op).NotFirst())
 	case rec.Primary == "" || rec.Primary == op.Node:
 		return a.runs(op), false, nil
 	case !rec.Whole:
@@ -228,7 +223,7 @@ func (a *Agent) askAll(ctx context.Context, op operation, c session, rec Record,
 			case err != nil:
 				err = silentError{n.Name, err}
 			case p.system != system || system == "":
-				err = fmt.Errorf("%s and %s have different databases: say which one counts, as in first = %q, and empty the folder of the other", op.Node, n.Name, op.Node)
+				err = fmt.Errorf("%s and %s have different databases: say which one counts, as in first = %q", op.Node, n.Name, op.Node)
 			case !p.replica && rec.Primary != op.Node:
 				err = fmt.Errorf("the server on %s still is a primary", n.Name)
 			}

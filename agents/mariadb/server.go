@@ -107,50 +107,40 @@ func (a *Agent) launch(s settings, options []string) (ended <-chan error, err er
 			return nil, err
 		}
 	}
+	log := replicated.LogFromNow(a.errorLog(s, o))
+	a.holds.Of(s.name).log.Store(&log)
 	return o.Launch(s.logFile(a.cfg.RunDir), s.program("mariadbd"), options...)
 }
 
-// end stops the server: in order while there is time, and then as in a crash, from which it
-// recovers at its next start.
+// end is shutDown for callers to whom it does not matter how the server ended.
 func (a *Agent) end(ctx context.Context, s settings, grace time.Duration) error {
+	_, err := a.shutDown(ctx, s, grace)
+	return err
+}
+
+// shutDown stops the server: in order while there is time, and then as in a crash, from which it
+// recovers at its next start.
+func (a *Agent) shutDown(ctx context.Context, s settings, grace time.Duration) (killed bool, err error) {
 	hurry := time.Now().Add(grace)
-	var asked, pressed bool
+	asked := false
 	for pause := 2 * time.Millisecond; ; pause = min(pause*3/2, 50*time.Millisecond) {
 		pid, err := a.look(s)
 		if err != nil || pid == 0 {
-			return err
+			return killed, err
 		}
 		switch {
 		case !asked:
 			asked = true
 			err = syscall.Kill(pid, syscall.SIGTERM)
-		case !pressed && time.Now().After(hurry):
-			pressed = true
+		case !killed && time.Now().After(hurry):
+			killed = true
 			err = syscall.Kill(pid, syscall.SIGKILL)
 		}
 		if err != nil && !errors.Is(err, syscall.ESRCH) {
-			return fmt.Errorf("server %d can not be signalled: %w", pid, err)
+			return killed, fmt.Errorf("server %d can not be signalled: %w", pid, err)
 		}
 		if err := replicated.Pause(ctx, pause); err != nil {
-			return fmt.Errorf("server %d still runs: %w", pid, err)
+			return killed, fmt.Errorf("server %d still runs: %w", pid, err)
 		}
 	}
-}
-
-// lastWords is what the server wrote last about an error.
-func (a *Agent) lastWords(s settings) string {
-	text, err := os.ReadFile(s.logFile(a.cfg.RunDir))
-	if err != nil {
-		return "its log can not be read"
-	}
-	lines := strings.Split(string(text[max(0, len(text)-8000):]), "\n")
-	for i := len(lines) - 1; i >= 0; i-- {
-		if _, said, ok := strings.Cut(lines[i], "[ERROR] "); ok && !strings.HasPrefix(said, "Aborting") {
-			return strings.TrimSpace(said)
-		}
-		if strings.Contains(lines[i], "[Note] Starting MariaDB") {
-			break
-		}
-	}
-	return "its log says nothing of it"
 }

@@ -50,7 +50,7 @@ func (v *server) Renew() {
 func (v *server) Launches() int64 { return v.op.hold.started.Load() }
 
 // LastWords is why the server ended.
-func (v *server) LastWords() string { return v.agent.lastWords(v.op.s) }
+func (v *server) LastWords() string { return whyEnded(v.agent.serverLog(v.op)) }
 
 // HangUp ends the connection.
 func (v *server) HangUp() {
@@ -279,7 +279,7 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(s
 	if err != nil || rec.Primary == "" || rec.Primary == op.Node {
 		why := a.void(rec, op)
 		if rec.Primary == "" && op.s.first == "" {
-			why = a.notFirst(op)
+			why = a.instance(op).NotFirst()
 		}
 		op.hold.view.behind.is(why)
 		return err
@@ -313,8 +313,12 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(s
 		return err
 	}
 	if id != rec.System {
-		op.hold.view.stray(fmt.Sprintf("%s holds another database than %s; %s", op.s.data, n.Name, howToCopy(op.s, op.Node)), true)
+		op.hold.view.stray(fmt.Sprintf("%s holds another database than %s: to set it aside for a copy, %s", op.s.data, n.Name, a.instance(op).HowToCopy()), true)
 		tell("%s", op.hold.view.astray())
+		return nil
+	}
+	if full := replicated.NoRoom(op.s.data); full != "" { // attach writes to InnoDB, which may not recover from failing at that
+		op.hold.view.behind.is(full)
 		return nil
 	}
 	// What was confirmed by this server must not go with its relay log.
@@ -394,7 +398,7 @@ func (a *Agent) merit(rec Record, op operation) string {
 		return "900"
 	case slices.Contains(rec.With, a.own(op)) && a.replaceable(rec, op):
 		return "800"
-	case rec.Primary == "" && a.notFirst(op) == "":
+	case rec.Primary == "" && a.instance(op).NotFirst() == "":
 		return "10"
 	}
 	return ""

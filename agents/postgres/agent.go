@@ -42,6 +42,7 @@ type hold struct {
 	latest  atomic.Pointer[settings] // parameters of the last start or reload: a watch goes on over a reload
 	marking sync.Mutex               // held while a checkpoint is written
 	started atomic.Int64             // how many servers were launched
+	logged  atomic.Int64             // the length of the log at the last launch
 	system  atomic.Pointer[string]   // the database's identifier, once it is known
 }
 
@@ -109,7 +110,7 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 	res := replicated.Result(ctx, run(ctx, op))
 	if res.Code == agents.ErrGeneric { // a server without room ends in the middle of anything
 		if full := noRoom(s.data); full != "" {
-			res.Reason += "; " + full
+			res.Reason += "; " + full + a.roomRemedy(op)
 		}
 	}
 	return res

@@ -90,27 +90,15 @@ func (c session) resetAltered(ctx context.Context, op operation, name string) er
 	return err
 }
 
-// tellData lets the others know whether this node has data, for as long as there is no record.
-func (a *Agent) tellData(ctx context.Context, op operation) {
-	if a.cfg.Cluster == nil {
-		return
+// instance is this node's part of the database.
+func (a *Agent) instance(op operation) replicated.Instance {
+	return replicated.Instance{
+		Cluster: a.cfg.Cluster, Node: op.Node, Name: op.s.name, Data: op.s.data, First: op.s.first, Log: op.log, HasData: hasData, Known: lastName,
+		Primary: func() (string, error) {
+			rec, err := a.record(op.s)
+			return rec.Primary, err
+		},
 	}
-	if rec, err := a.record(op.s); err != nil || rec.Primary != "" {
-		return
-	}
-	if err := replicated.TellData(ctx, a.cfg.Cluster, op.Node, op.s.name, hasData(op.s.data)); err != nil {
-		op.log.Debug("the others do not know whether this node has data", "error", err) // so they wait
-	}
-}
-
-// notFirst is why this node may not be promoted while there is no record, or "". If the cluster has
-// replicated this folder before, an operator has deleted the record to let the remaining replicas go on.
-func (a *Agent) notFirst(op operation) string {
-	system := replicated.MemberOf(op.s.data)
-	if op.s.first == "" && system != "" && a.cfg.Cluster.Attribute("", lastName(system)) != "" {
-		return ""
-	}
-	return replicated.NotFirst(a.cfg.Cluster, op.Node, op.s.name, op.s.first)
 }
 
 // markMember notes in the data folder that the cluster replicates it. A failure, as on a full disk, only

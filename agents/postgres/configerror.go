@@ -17,7 +17,7 @@ func (c session) configError(ctx context.Context) string {
 	if err != nil || len(rows) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s: until that is corrected the server takes no new settings, so commits may hang and a failover may fail", rows[0][0])
+	return fmt.Sprintf("%s: until that is corrected the server takes no new settings, so commits hang after a failover or the loss of a replica", rows[0][0])
 }
 
 // reloadIfStale repeats a reload that the server has ignored, once its files are valid again.

@@ -83,7 +83,7 @@ func (a *Agent) pendingLimit(ctx context.Context, s settings, r *running) (text 
 // restartAsPrimary gives a server that was just promoted its configured limits. It keeps the orders
 // of a replica, so no commit is confirmed before the record is written.
 func (a *Agent) restartAsPrimary(ctx context.Context, op operation) error {
-	if err := end(ctx, op.s.data, op.Timeout/4); err != nil {
+	if _, err := end(ctx, op.s.data, op.Timeout/4); err != nil {
 		return err
 	}
 	if err := a.launchAndAwait(ctx, op, nil); err != nil {
@@ -94,7 +94,7 @@ func (a *Agent) restartAsPrimary(ctx context.Context, op operation) error {
 		return err
 	}
 	if r == nil {
-		return fmt.Errorf("the server has ended: %s", a.lastWords(op.s))
+		return fmt.Errorf("the server has ended: %s", whyEnded(a.serverLog(op)))
 	}
 	c, err := op.s.local(ctx, r)
 	if err != nil {

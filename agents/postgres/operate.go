@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"syscall"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
@@ -19,7 +20,7 @@ func (a *Agent) start(ctx context.Context, op operation) error {
 	if a.cfg.Cluster == nil {
 		return errors.New("there is no cluster to ask")
 	}
-	a.tellData(ctx, op)
+	a.instance(op).TellData(ctx)
 	if r, err := look(op.s.data); err != nil || r == nil {
 		if err := a.validate(ctx, op); replicated.Refused(err) {
 			return err
@@ -35,7 +36,7 @@ func (a *Agent) start(ctx context.Context, op operation) error {
 			}
 			return a.apply(ctx, op)
 		case <-ctx.Done():
-			return fmt.Errorf("the server is not ready: %s; it goes on", j.Doing())
+			return a.notReady(ctx, op, j)
 		case <-j.Long():
 			return replicated.Says(agents.OK, "%s", j.Doing())
 		}
@@ -74,7 +75,9 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 	if err := endStrays(ctx, op.s.data); err != nil {
 		return err
 	}
-	if err := end(ctx, op.s.data, op.Timeout*3/4); err != nil {
+	grace := op.Timeout * 3 / 4
+	killed, err := end(ctx, op.s.data, grace)
+	if err != nil {
 		return err
 	}
 	if a.cfg.Cluster != nil {
@@ -82,12 +85,21 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 			op.log.Debug("the promotion score stays", "error", err) // a node that is stopped is not promoted either way
 		}
 	}
-	return nil
+	return a.tellKilled(op, killed, grace)
+}
+
+// tellKilled is the remark of an operation that had to end the server as in a crash, or nil.
+func (a *Agent) tellKilled(op operation, killed bool, grace time.Duration) error {
+	if !killed {
+		return nil
+	}
+	op.log.Warn("the server did not shut down in time and was killed", "after", grace)
+	return replicated.Killed(grace, a.serverLog(op).Path, op.s.data)
 }
 
 // monitor tells the role.
 func (a *Agent) monitor(ctx context.Context, op operation) error {
-	a.tellData(ctx, op) // a probe also reaches the nodes that start no instance
+	a.instance(op).TellData(ctx) // a probe also reaches the nodes that start no instance
 	if j := op.hold.jobs.Current(); j != nil {
 		select {
 		case <-j.Done():
@@ -127,9 +139,12 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return errors.New(usurper)
 	case row[0] == "f":
 		if full := noRoom(op.s.data); full != "" {
-			return replicated.Says(agents.DegradedMaster, "%s: clients can not write", full)
+			return replicated.Says(agents.DegradedMaster, "%s: clients can not write, and the server may crash%s", full, a.roomRemedy(op))
 		}
 		if why := c.configError(ctx); why != "" {
+			return replicated.Says(agents.DegradedMaster, "%s", why)
+		}
+		if why := c.expiry(ctx, op.s); why != "" {
 			return replicated.Says(agents.DegradedMaster, "%s", why)
 		}
 		if op.s.replication == Strict && !c.hasSyncReplica(ctx) {
@@ -194,7 +209,8 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 		cancel()
 		c.close()
 	}
-	if err := end(ctx, op.s.data, op.Timeout/2); err != nil {
+	killed, err := end(ctx, op.s.data, op.Timeout/2)
+	if err != nil {
 		return err
 	}
 	if at, err := op.s.control(ctx); err == nil && at.state == "shut down" {
@@ -206,7 +222,7 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 		}
 	}
 	a.begin(op)
-	return nil
+	return a.tellKilled(op, killed, op.Timeout/2)
 }
 
 // reload takes over changed parameters. The watch goes by them from now on, and tells the server.
@@ -224,7 +240,7 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 	}
 	for _, program := range []string{"postgres", "pg_controldata", "pg_rewind", "pg_basebackup"} {
 		if path := s.program(program); !isFile(path) {
-			return replicated.Says(agents.ErrInstalled, "there is no %s on this node: install PostgreSQL, or name its folder in bin", path)
+			return replicated.Says(agents.ErrInstalled, "%s", s.whyNoProgram(path))
 		}
 	}
 	if !isFile(s.configFile()) && hasData(s.data) {
@@ -250,6 +266,21 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 		return replicated.Says(agents.OK, "replicas on other nodes can not reach this server: write listen_addresses = '*' into %s", s.configFile())
 	}
 	return nil
+}
+
+// whyNoProgram explains a program that is not found. Programs are found by the version of the data,
+// so a wrong data folder hides them, too.
+func (s *settings) whyNoProgram(path string) string {
+	if s.bin != "" || s.version() != "" {
+		return fmt.Sprintf("there is no %s on this node: install PostgreSQL, or name its folder in bin", path)
+	}
+	entries, _ := os.ReadDir(s.data) // a folder that is missing has no database below it
+	for _, e := range entries {
+		if below := filepath.Join(s.data, e.Name()); hasData(below) || debian.MatchString(below) && e.IsDir() {
+			return fmt.Sprintf("parameter data: %s holds no database: did you mean %s?", s.data, below)
+		}
+	}
+	return fmt.Sprintf("parameter data: %s holds no database, so it is not known which version of %s to run: is it the right folder? If it is to be filled with a copy, name the folder of PostgreSQL's programs in bin", s.data, path)
 }
 
 // unfit says what is wrong with the parameters as far as that shows in the cluster.

@@ -50,7 +50,7 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 		}
 		raised, err := a.raisedLimits(ctx, op.s)
 		if err != nil {
-			return err
+			return a.wayOut(ctx, op, err)
 		}
 		if raised != nil {
 			op.log.Info("the server starts with higher limits than configured, which its data needs", "arguments", strings.Join(raised, " "))
@@ -90,45 +90,17 @@ func (a *Agent) awaitReady(ctx context.Context, op operation, ended <-chan error
 				return nil
 			}
 			if ctx.Err() == nil && !passing(err) {
-				return fmt.Errorf("server %d takes no connection of %s at %s: %w", r.pid, op.s.user, r.socket, err)
+				return a.wayOut(ctx, op, fmt.Errorf("server %d takes no connection of %s: %s", r.pid, op.s.user, a.serverLog(op).Quote(inWords(err))))
 			}
 		}
 		select {
 		case err := <-ended:
-			words := a.lastWords(op.s)
-			if strings.HasPrefix(words, "requested timeline") { // it followed somebody who went another way
-				op.hold.view.stray(words, true)
-			}
-			return replicated.EndedAtOnce(err, words)
+			return a.startFailure(ctx, op, err)
 		case <-time.After(wait):
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
-}
-
-// lastWords is what the server wrote last.
-func (a *Agent) lastWords(s settings) string {
-	f, err := os.Open(s.logFile(a.cfg.RunDir))
-	if err != nil {
-		return "its log can not be read"
-	}
-	defer f.Close()
-	tail := make([]byte, 2000)
-	info, err := f.Stat()
-	if err != nil {
-		return "its log can not be read"
-	}
-	n, _ := f.ReadAt(tail, max(0, info.Size()-int64(len(tail))))
-	lines := strings.Split(strings.TrimSpace(string(tail[:n])), "\n")
-	for i := len(lines) - 1; i >= 0; i-- {
-		for _, word := range []string{"PANIC: ", "FATAL: "} {
-			if _, text, ok := strings.Cut(lines[i], word); ok {
-				return strings.TrimSpace(text)
-			}
-		}
-	}
-	return "its log says nothing of it"
 }
 
 // leader is the connection string of the primary that this node should follow, or "".
@@ -194,7 +166,7 @@ func (a *Agent) prepare(ctx context.Context, op operation, j *job) error {
 		if latest := op.hold.latest.Load(); latest != nil { // this may wait for hours, and parameters get corrected
 			op.s = *latest
 		}
-		a.tellData(ctx, op)
+		a.instance(op).TellData(ctx)
 		empty := !hasData(op.s.data)
 		if !empty && isFile(rewindMark(op.s.data)) {
 			if op.s.returns != Copy {
@@ -205,7 +177,7 @@ func (a *Agent) prepare(ctx context.Context, op operation, j *job) error {
 		if !empty && op.hold.system.Load() == nil {
 			c, err := op.s.control(ctx)
 			if err != nil {
-				return err
+				return a.wayOut(ctx, op, err)
 			}
 			op.hold.system.Store(&c.system)
 		}
@@ -219,7 +191,7 @@ func (a *Agent) prepare(ctx context.Context, op operation, j *job) error {
 		if !empty {
 			c, err := op.s.control(ctx)
 			if err != nil {
-				return err
+				return a.wayOut(ctx, op, err)
 			}
 			if !c.wasPrimary() && !op.hold.view.lost() {
 				return nil // a replica: whether it can follow shows when it tries
@@ -252,7 +224,7 @@ func (a *Agent) primary(ctx context.Context, op operation, rec Record) (n Node, 
 	short, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
 	if p, err = op.s.ask(short, n.Address, a.port(op.s)); err != nil {
-		return n, p, fmt.Errorf("the primary on %s: %s", n.Name, inWords(err))
+		return n, p, fmt.Errorf("the primary on %s: %s%s", n.Name, inWords(err), passwordHint(err))
 	}
 	if p.replica {
 		return n, p, fmt.Errorf("%s was the primary, and is none now", n.Name)
@@ -262,6 +234,10 @@ func (a *Agent) primary(ctx context.Context, op operation, rec Record) (n Node, 
 
 // fill copies the primary's data into an empty folder. done is false while there is no primary.
 func (a *Agent) fill(ctx context.Context, op operation, j *job, rec Record) (done bool, err error) {
+	if why := replicated.Occupied(op.s.data, sign); why != "" { // another start would change nothing
+		j.Now(true, "%v", a.wayOut(ctx, op, errors.New(why)))
+		return false, nil
+	}
 	n, _, err := a.primary(ctx, op, rec)
 	if err == nil {
 		return true, a.copyFrom(ctx, op, j, n)
@@ -283,13 +259,16 @@ func (a *Agent) rejoin(ctx context.Context, op operation, j *job, rec Record, c 
 		return false, nil
 	}
 	if p.system != c.system {
-		return true, fmt.Errorf("%s holds another database than %s (system %s, not %s): to have a copy made, move the folder's content away", op.s.data, n.Name, c.system, p.system)
+		return true, fmt.Errorf("%s holds another database than %s (system %s, not %s): to set it aside for a copy, %s", op.s.data, n.Name, c.system, p.system, a.instance(op).HowToCopy())
 	}
 	fits, err := a.fits(ctx, op, n, p, c)
-	if err != nil || fits {
-		return true, err
+	if err != nil {
+		return true, a.wayOut(ctx, op, err)
 	}
-	if why := replicated.Irreplaceable(op.s.data, p.system, n.Name); why != "" {
+	if fits {
+		return true, nil
+	}
+	if why := a.instance(op).Irreplaceable(p.system, n.Name); why != "" {
 		return true, errors.New(why)
 	}
 	if op.hold.view.needsCopy() {
@@ -311,7 +290,7 @@ func (a *Agent) rejoin(ctx context.Context, op operation, j *job, rec Record, c 
 		return true, err
 	}
 	if op.s.returns != Copy {
-		return true, fmt.Errorf("%w; with return = %q a new copy would be made", err, Copy)
+		return true, a.wayOut(ctx, op, fmt.Errorf("%w; with return = %q a new copy would be made", err, Copy))
 	}
 	op.log.Warn("the data can not be rewound, so it is copied anew", "error", err)
 	return true, a.copyFrom(ctx, op, j, n)

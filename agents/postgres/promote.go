@@ -67,12 +67,19 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 	return a.settle(ctx, op, c, r)
 }
 
-// settle leads until a new primary has nothing left to do.
+// settle leads until a new primary has nothing left to do. A server with an error in its
+// configuration takes no new settings and never gets there. It is the recorded primary all the same, and its commits
+// wait, so the promotion ends: a monitor names the error, and the watch goes on when it is corrected.
 func (a *Agent) settle(ctx context.Context, op operation, c session, r *running) error {
-	for {
+	for began := time.Now(); ; {
 		more, err := a.lead(ctx, op, c, r)
 		if err != nil || !more {
 			return err
+		}
+		if time.Since(began) > settled {
+			if why := c.configError(ctx); why != "" {
+				return replicated.Says(agents.OK, "%s", why)
+			}
 		}
 		if err := replicated.Pause(ctx, 2*time.Millisecond); err != nil { // the server takes a signal
 			return err
@@ -106,7 +113,7 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, r *running
 		_ = a.score(ctx, op, "")
 		return fmt.Errorf("this replica may lack what was committed on %s; %s", rec.Primary, others(rec))
 	}
-	if why := a.notFirst(op); rec.Primary == "" && why != "" {
+	if why := a.instance(op).NotFirst(); rec.Primary == "" && why != "" {
 		_ = a.score(ctx, op, "")
 		return errors.New(why)
 	}
@@ -207,12 +214,12 @@ func (a *Agent) ahead(ctx context.Context, op operation, rec Record, system stri
 		t := <-answers
 		switch {
 		case t.err != nil && rec.Primary == "" && op.s.first == "" && answered(t.err):
-			no = fmt.Errorf("%s has a server that may hold another database (%s): if %s is the node whose data counts, say first = %q, and empty the data folder on the others",
+			no = fmt.Errorf("%s has a server that may hold another database (%s): if %s is the node whose data counts, say first = %q",
 				t.node.Name, inWords(t.err), op.Node, op.Node)
 		case t.err != nil:
 		case t.peer.system != system:
 			if rec.Primary == "" && op.s.first == "" {
-				no = fmt.Errorf("%s and %s have different databases: say which one counts, as in first = %q, or empty the folder of the other", op.Node, t.node.Name, op.Node)
+				no = fmt.Errorf("%s and %s have different databases: say which one counts, as in first = %q", op.Node, t.node.Name, op.Node)
 			}
 		case !t.peer.replica:
 			no = fmt.Errorf("the server on %s still is a primary", t.node.Name)

@@ -8,3 +8,18 @@ import (
 
 // noRoom says which disk under the data is full, or "". The log may lie on another one than the rest.
 func noRoom(data string) string { return replicated.NoRoom(data, filepath.Join(data, "pg_wal")) }
+
+// roomRemedy says what helps if this node has the primary and its disk is full. It is "" on other nodes.
+func (a *Agent) roomRemedy(op operation) string {
+	if a.cfg.Cluster == nil {
+		return ""
+	}
+	switch rec, err := a.record(op.s); {
+	case err != nil || rec.Primary != op.Node:
+		return ""
+	case len(rec.May) == 0:
+		return "; free space, but delete nothing in pg_wal: no replica is known to have all commits, so none can take over"
+	default:
+		return "; free space, but delete nothing in pg_wal, or let " + rec.May[0] + " take over: crm resource move " + op.s.name + "-clone"
+	}
+}

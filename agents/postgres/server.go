@@ -117,7 +117,9 @@ func (a *Agent) launch(s settings, args ...string) (ended <-chan error, err erro
 		return nil, err
 	}
 	args = append([]string{"-D", s.data, "-c", "config_file=" + a.ownConfig(s)}, args...)
-	return o.Launch(s.logFile(a.cfg.RunDir), s.program("postgres"), args...)
+	log := replicated.LogFromNow(s.logFile(a.cfg.RunDir))
+	a.holds.Of(s.name).logged.Store(log.From)
+	return o.Launch(log.Path, s.program("postgres"), args...)
 }
 
 // forgetOld removes the file of a server that died, for the kernel may have given its number
@@ -135,9 +137,9 @@ func forgetOld(data string) error {
 
 // end stops the server: in order while there is time, and then as in a crash, from which
 // it recovers at its next start.
-func end(ctx context.Context, data string, grace time.Duration) error {
+func end(ctx context.Context, data string, grace time.Duration) (killed bool, err error) {
 	hurry := time.Now().Add(grace)
-	var asked, pressed bool
+	asked := false
 	unit, pid := "", 0
 	for pause := 2 * time.Millisecond; ; pause = min(pause*3/2, 50*time.Millisecond) {
 		r, err := look(data)
@@ -148,23 +150,23 @@ func end(ctx context.Context, data string, grace time.Duration) error {
 			awaitUnit(ctx, unit, pid, min(unitTimeout, grace/6))
 		}
 		if err != nil || r == nil {
-			return err
+			return killed, err
 		}
 		switch {
 		case !asked:
 			asked, unit, pid = true, foreignUnit(r.pid), r.pid
 			err = syscall.Kill(r.pid, syscall.SIGINT) // "fast": clients are sent away, replicas get the rest
-		case !pressed && time.Now().After(hurry):
-			pressed = true
+		case !killed && time.Now().After(hurry):
+			killed = true
 			err = syscall.Kill(r.pid, syscall.SIGQUIT) // "immediate"
 		}
 		if err != nil && !errors.Is(err, syscall.ESRCH) {
-			return fmt.Errorf("server %d can not be signalled: %w", r.pid, err)
+			return killed, fmt.Errorf("server %d can not be signalled: %w", r.pid, err)
 		}
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():
-			return fmt.Errorf("server %d still runs: %w", r.pid, ctx.Err())
+			return killed, fmt.Errorf("server %d still runs: %w", r.pid, ctx.Err())
 		}
 	}
 }
@@ -199,6 +201,9 @@ func (s *settings) control(ctx context.Context) (control, error) {
 	out, err := c.CombinedOutput()
 	if err != nil {
 		return control{}, fmt.Errorf("pg_controldata: %w: %s", err, plain.LastLines(string(out), 2))
+	}
+	if strings.Contains(string(out), "CRC checksum does not match") { // it prints the garbage all the same
+		return control{}, fmt.Errorf("pg_controldata: %s has a wrong checksum", filepath.Join(s.data, sign))
 	}
 	return parseControl(string(out))
 }

@@ -55,7 +55,7 @@ func (v *server) Renew() {
 func (v *server) Launches() int64 { return v.op.hold.started.Load() }
 
 // LastWords is why the server ended.
-func (v *server) LastWords() string { return v.agent.lastWords(v.op.s) }
+func (v *server) LastWords() string { return whyEnded(v.agent.serverLog(v.op)) }
 
 // HangUp ends the connection.
 func (v *server) HangUp() {
@@ -283,7 +283,7 @@ func (a *Agent) merit(ctx context.Context, op operation, c session, rec Record) 
 		void = a.void(op, rec, mine)
 	}
 	if rec.Primary == "" && op.s.first == "" {
-		void = a.notFirst(op)
+		void = a.instance(op).NotFirst()
 	}
 	op.hold.view.forfeit(void)
 	switch {
@@ -328,7 +328,7 @@ func (a *Agent) whyNot(ctx context.Context, op operation, c session, rec Record)
 		return "", false
 	}
 	if row[0] != p.system {
-		return fmt.Sprintf("%s holds another database than %s", op.s.data, n.Name), false
+		return fmt.Sprintf("%s holds another database than %s: to set it aside for a copy, %s", op.s.data, n.Name, a.instance(op).HowToCopy()), false
 	}
 	conn, err := op.s.remote(ctx, n.Address, a.port(op.s))
 	if err != nil {

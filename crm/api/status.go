@@ -55,6 +55,8 @@ type Status struct {
 
 	VirtualServers []VirtualServer `json:"virtual-servers,omitempty"` // without connections
 
+	Replication []Replication `json:"replication,omitempty"` // of the built-in database agents
+
 	Unprotected []string `json:"unprotected,omitempty"` // which members nobody could fence, and why
 
 	// For displays: the configuration's shape without parameters, and where every

@@ -47,6 +47,7 @@ func (s *Server) status(now time.Time) *Status {
 	b.proofs()
 	b.failures()
 	b.resources()
+	b.replication(b.config.Resources)
 	b.fencing()
 	b.warnStillOff()
 	b.shutOut()

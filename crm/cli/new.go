@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"cmp"
+	"fmt"
 	"path"
 	"regexp"
 	"slices"
@@ -30,13 +32,16 @@ type variable struct {
 
 // newNew is "crm new".
 func newNew(app *App) *cobra.Command {
-	vars := map[string]string{}
+	vars, name := map[string]string{}, ""
 	cmd := &cobra.Command{
 		Use:   "new [TEMPLATE [FILE]]",
 		Short: "Write a configuration to start from",
 		Long: `Write a configuration to start from, to a file or to standard output. What has to be
 prepared on the nodes stands at its top; 'crm validate' then asks the nodes whether
-that was done. Without a name, list the templates and the values that they take.`,
+that was done. Without a name, list the templates and the values that they take.
+
+All documents of a cluster share one set of names. So the variables in the file begin
+with its name (db_address in db.hcl), and a second database needs --name.`,
 		Example: "  crm new\n  crm new postgres-replica db.hcl --var address=192.0.2.7/24",
 		Args:    takes(0, 2, "a template and a file"),
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
@@ -58,18 +63,68 @@ that was done. Without a name, list the templates and the values that they take.
 			if i < 0 {
 				return exitf(ExitNoSuchObject, "there is no template %q: 'crm new' lists them", args[0])
 			}
-			text, err := all[i].with(vars)
-			if err != nil {
-				return exitf(ExitUsage, "%w", err)
-			}
-			if len(args) == 1 {
-				return app.printAsIs("%s", text)
-			}
-			return app.writeFile(args[1], []byte(text), 0o644)
+			return app.writeTemplate(all[i], strings.Join(args[1:], ""), name, vars)
 		},
 	}
 	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of the template: NAME=VALUE")
+	cmd.Flags().StringVar(&name, "name", "", "for a database: the name of its resource, in place of db")
+	_ = cmd.RegisterFlagCompletionFunc("name", cobra.NoFileCompletions) // the flag exists
 	return cmd
+}
+
+// writeTemplate writes a template to a file, or without one to standard output.
+func (a *App) writeTemplate(t template, file, name string, vars map[string]string) error {
+	text, err := t.with(vars)
+	if err == nil && name != "" {
+		text, err = t.renamed(text, name)
+	}
+	if err != nil {
+		return exitf(ExitUsage, "%w", err)
+	}
+	stem := strings.TrimSuffix(path.Base(cmp.Or(file, name, t.Name)), ".hcl")
+	text = string(config.Format([]byte(t.prefixed(text, stem))))
+	if file == "" {
+		return a.printAsIs("%s", text)
+	}
+	return a.writeFile(file, []byte(text), 0o644)
+}
+
+var (
+	resourceName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]*$`)
+	notInAName   = regexp.MustCompile(`^[^A-Za-z]|[^A-Za-z0-9_-]`)
+	databaseName = regexp.MustCompile(`\bdb(\b|_)`) // db, db_ip, db-serves
+)
+
+// renamed gives the resource db, and what is named after it, another name. The values of variables stay.
+func (t template) renamed(text, name string) (string, error) {
+	if !resourceName.MatchString(name) {
+		return "", fmt.Errorf("--name %q: use letters, digits and _, and begin with a letter", name)
+	}
+	if !strings.Contains(string(t.text), `" "db" {`) {
+		return "", fmt.Errorf("--name replaces the name db, which the template %s does not have: edit the names in its file", t.Name)
+	}
+	var b strings.Builder
+	for line := range strings.Lines(text) {
+		if !strings.HasPrefix(line, "variable ") {
+			line = databaseName.ReplaceAllString(line, name+"${1}")
+		}
+		b.WriteString(line)
+	}
+	return b.String(), nil
+}
+
+// prefixed puts a document's name before each variable, so that two templates fit into one cluster.
+func (t template) prefixed(text, document string) string {
+	prefix := notInAName.ReplaceAllString(document, "_") + "_"
+	var names []string
+	for _, v := range t.Variables {
+		names = append(names, regexp.QuoteMeta(v.Name))
+	}
+	if names == nil {
+		return text
+	}
+	uses := regexp.MustCompile(`(?m)(^variable "|\bvar\.)(` + strings.Join(names, "|") + `)\b`)
+	return uses.ReplaceAllString(text, "${1}"+prefix+"${2}")
 }
 
 // leftOpen finds a template's variables, which stand in one line each.
@@ -125,7 +180,7 @@ func (t template) with(vars map[string]string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return string(config.Format(set.Documents[0].Text)), nil
+	return string(set.Documents[0].Text), nil
 }
 
 func listTemplates(all []template) string {

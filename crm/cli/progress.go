@@ -85,10 +85,14 @@ func eventLine(e *api.Event) string {
 			}
 			return line + "\n"
 		}
-		if x.ExecMS == 0 { // nobody has noted it
-			return line + "  ok\n"
+		line += "  ok"
+		if x.ExecMS != 0 { // else nobody has noted it
+			line += "  " + seconds(x.ExecMS)
 		}
-		return line + "  ok  " + seconds(x.ExecMS) + "\n"
+		if x.Reason != "" && (x.Task == policy.TaskStop || x.Task == policy.TaskDemote) { // as that a server had to be killed
+			line += "  (" + x.Reason + ")"
+		}
+		return line + "\n"
 	}
 	return ""
 }

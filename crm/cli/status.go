@@ -181,6 +181,7 @@ func statusText(st *api.Status, v *statusView, color bool) (string, error) {
 		return "", err
 	}
 	s := &sections{out: &b, headers: !v.words["noheaders"]}
+	s.list("Replication", replicationLines(st))
 	s.list("Wrong Fence Devices", doubtLines(st))
 	s.list("Fencing in Progress", fencingLines(st))
 	s.list("Last Proof of Fencing", proofLine(st))
@@ -310,6 +311,14 @@ func attributeLines(st *api.Status) []string {
 		for _, name := range names {
 			out = append(out, n.Name+": "+name+" = "+n.Attributes[name])
 		}
+	}
+	return out
+}
+
+func replicationLines(st *api.Status) []string {
+	var out []string
+	for _, r := range st.Replication {
+		out = append(out, r.String())
 	}
 	return out
 }

@@ -5,6 +5,7 @@
 # the one that is left stops, unless an arbitrator (garbd) runs on a third machine.
 #
 # Stands beside the description of the nodes and their fencing.
+# A second database in one cluster needs names of its own: 'crm new … --name NAME'.
 #
 # To be prepared, with the same version of MariaDB and Galera on every node:
 #

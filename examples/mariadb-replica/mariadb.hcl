@@ -4,6 +4,7 @@
 # and the address with it. The former primary comes back as a replica.
 #
 # Stands beside the description of the nodes and their fencing.
+# A second database in one cluster needs names of its own: 'crm new … --name NAME'.
 #
 # To be prepared, with the same version of MariaDB (10.6 or later) on every node:
 #
@@ -14,8 +15,8 @@
 #                              CREATE USER replicator@'%' IDENTIFIED BY '…';
 #                              GRANT SELECT, RELOAD, PROCESS, LOCK TABLES, SHOW VIEW, EVENT, TRIGGER,
 #                                REPLICATION SLAVE, BINLOG MONITOR, SLAVE MONITOR ON *.* TO replicator@'%';
-#   4. on the other nodes, empty the data folder: they make a copy by themselves.
-#      Debian's package has put a new database there
+#   4. on the other nodes, empty the data folder while no server runs: they make a copy
+#      by themselves. Debian's package has put a new database there
 #   5. the password into /var/lib/holdfast/secrets/replicator on every node
 #
 # The cluster logs in as root@localhost through the socket. If root needs a password, keep that login:

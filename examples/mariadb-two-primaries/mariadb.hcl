@@ -4,6 +4,7 @@
 # One primary with replicas (mariadb-replica) keeps its promises better, and needs less care.
 #
 # Stands beside the description of the nodes and their fencing.
+# A second database in one cluster needs names of its own: 'crm new … --name NAME'.
 #
 # To be prepared on both nodes, with the same data at first:
 #

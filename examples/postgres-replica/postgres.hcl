@@ -4,6 +4,7 @@
 # takes over, and the address with it. The former primary comes back as a replica.
 #
 # Stands beside the description of the nodes and their fencing.
+# A second database in one cluster needs names of its own: 'crm new … --name NAME'.
 #
 # To be prepared, with the same version of PostgreSQL on every node:
 #
@@ -14,8 +15,8 @@
 #      and keep, as first rule local all postgres peer
 #   3. where the data is that counts, while PostgreSQL runs there for a moment
 #                              CREATE ROLE replicator SUPERUSER LOGIN REPLICATION PASSWORD '…'
-#   4. on the other nodes, empty the data folder: they make a copy by themselves.
-#      Debian's package has put a new database there
+#   4. on the other nodes, empty the data folder while no server runs: they make a copy
+#      by themselves. Debian's package has put a new database there
 #   5. the password into /var/lib/holdfast/secrets/replicator on every node
 
 variable "data" { default = "/var/lib/postgresql/15/main" } # the data folder

@@ -21,10 +21,8 @@ func Empty(data, sign string, o Owner) error {
 	if err != nil || len(entries) == 0 {
 		return errors.Join(err, os.WriteFile(note, nil, 0o600))
 	}
-	if _, err := os.Stat(note); err != nil {
-		if _, err := os.Stat(filepath.Join(data, sign)); err != nil {
-			return fmt.Errorf("%s is neither a database nor empty: it has %s; nothing is copied there", data, entries[0].Name())
-		}
+	if why := Occupied(data, sign); why != "" {
+		return errors.New(why)
 	}
 	if err := os.WriteFile(note, nil, 0o600); err != nil {
 		return err
@@ -38,6 +36,20 @@ func Empty(data, sign string, o Owner) error {
 		}
 	}
 	return nil
+}
+
+// Occupied is why [Empty] would refuse a folder, or "".
+func Occupied(data, sign string) string {
+	for _, path := range []string{data + ".holdfast-copy", filepath.Join(data, sign)} {
+		if _, err := os.Stat(path); err == nil {
+			return ""
+		}
+	}
+	entries, _ := os.ReadDir(data) // a folder that is missing will be made
+	if len(entries) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s is neither a database nor empty: it lacks %s and has %s; nothing is copied there", data, sign, entries[0].Name())
 }
 
 // RemoveIfThere removes a file. One that does not exist is no error.

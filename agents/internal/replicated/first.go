@@ -19,41 +19,53 @@ const (
 	withoutData = "no"
 )
 
-// TellData lets the other nodes know whether this node's data folder holds a database.
-func TellData(ctx context.Context, c Cluster, node, name string, has bool) error {
+// TellData lets the other nodes know whether the data folder holds a database, for as long as there is no record.
+func (i Instance) TellData(ctx context.Context) {
+	if i.Cluster == nil {
+		return
+	}
+	if primary, err := i.Primary(); err != nil || primary != "" {
+		return
+	}
 	value := withoutData
-	if has {
+	if i.HasData(i.Data) {
 		value = withData
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	return Mention(ctx, c, node, name+"-data", value)
+	if err := Mention(ctx, i.Cluster, i.Node, i.Name+"-data", value); err != nil {
+		i.Log.Debug("the others do not know whether this node has data", "error", err) // so they wait
+	}
 }
 
-// NotFirst is why a node may not be a database's first primary, or "". first is that parameter.
-func NotFirst(c Cluster, node, name, first string) string {
-	if first == node {
+// NotFirst is why this node may not be promoted while there is no record, or "". If the cluster has
+// replicated this folder before, the record was deleted or the resource renamed, and the replicas go on.
+func (i Instance) NotFirst() string {
+	if i.First == i.Node {
 		return ""
 	}
-	if first != "" {
-		return "the first primary is to be " + first
+	if i.First != "" {
+		return "the first primary is to be " + i.First
+	}
+	if system := MemberOf(i.Data); system != "" && i.Cluster.Attribute("", i.Known(system)) != "" {
+		return ""
 	}
 	var filled, unknown []string
-	for _, n := range c.Nodes() {
-		switch said := c.Attribute(n.Name, name+"-data"); {
-		case n.Name == node || said == withoutData:
+	for _, n := range i.Cluster.Nodes() {
+		switch said := i.Cluster.Attribute(n.Name, i.Name+"-data"); {
+		case n.Name == i.Node || said == withoutData:
 		case said == withData:
 			filled = append(filled, n.Name)
 		default:
 			unknown = append(unknown, n.Name)
 		}
 	}
-	const remedy = `name the node whose data counts with first = "NODE"`
 	switch {
 	case len(filled) > 0:
-		return fmt.Sprintf("there has been no primary yet, and there is also a database on %s: %s, and empty the data folder on the others", strings.Join(filled, ", "), remedy)
+		return fmt.Sprintf("there has been no primary yet, and there is also a database on %s: only one node may have data. "+
+			"Do not empty a folder while its server runs. If the data of %s does not count, %s", strings.Join(filled, ", "), i.Node, i.HowToCopy())
 	case len(unknown) > 0:
-		return fmt.Sprintf("there has been no primary yet, and it is not known whether there is a database on %s: wait for that, or %s", strings.Join(unknown, ", "), remedy)
+		return fmt.Sprintf(`there has been no primary yet, and it is not known whether there is a database on %s: wait for that, or name the node whose data counts with first = "NODE"`, strings.Join(unknown, ", "))
 	}
 	return ""
 }

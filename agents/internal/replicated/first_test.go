@@ -30,12 +30,16 @@ func TestWhoMayBeFirst(t *testing.T) {
 		{map[string]bool{"n1": true, "n2": false, "n3": false}, "n2", "is to be n2"},
 	} {
 		c := threeNodes{}
-		for node, has := range x.data {
-			if err := TellData(t.Context(), c, node, "db", has); err != nil {
-				t.Fatal(err)
+		instance := func(node string) Instance {
+			return Instance{
+				Cluster: c, Node: node, Name: "db", Data: t.TempDir(), First: x.first,
+				HasData: func(string) bool { return x.data[node] }, Primary: func() (string, error) { return "", nil },
 			}
 		}
-		if got := NotFirst(c, "n1", "db", x.first); !strings.Contains(got, x.want) || (got == "") != (x.want == "") {
+		for node := range x.data {
+			instance(node).TellData(t.Context())
+		}
+		if got := instance("n1").NotFirst(); !strings.Contains(got, x.want) || (got == "") != (x.want == "") {
 			t.Errorf("data %v, first %q: %q, want %q", x.data, x.first, got, x.want)
 		}
 	}

@@ -2,7 +2,6 @@ package replicated
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -43,12 +42,4 @@ func MarkMember(data, system, user string) error {
 		err = errors.Join(err, f.Chown(int(o.UID), int(o.GID)))
 	}
 	return errors.Join(err, f.Sync(), f.Close())
-}
-
-// Irreplaceable is why a folder's data must not give way to that of the primary's node, or "".
-func Irreplaceable(data, system, primary string) string {
-	if MemberOf(data) == system {
-		return ""
-	}
-	return fmt.Sprintf("%s differs from the data of %s and was never replicated in this cluster, so it is kept: to have a copy made, move the folder's content away", data, primary)
 }

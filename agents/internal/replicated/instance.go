@@ -1,0 +1,62 @@
+package replicated
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+// Instance is one node's part of a replicated database.
+type Instance struct {
+	Cluster Cluster // nil where no daemon runs
+	Node    string
+	Name    string // of the resource, without the number of an instance
+	Data    string // the data folder
+	First   string // the parameter first
+	Log     hclog.Logger
+
+	HasData func(data string) bool     // whether a folder holds a database
+	Primary func() (string, error)     // the node that the record names, "" without a record
+	Known   func(system string) string // names the cluster's attribute which says that a database has had a primary
+}
+
+// HowToCopy tells an operator how to replace this node's data by a copy. The ban stops the server
+// first. The old data is moved and not deleted, so the advice destroys nothing even when it is
+// followed too late. The folder itself stays, as it may be a mount point.
+func (i Instance) HowToCopy() string {
+	return fmt.Sprintf(`run on %[2]s: crm resource ban %[1]s %[2]s && find %[3]s/ -mindepth 1 -maxdepth 1 -exec mv -t "$(mktemp -d %[3]s.old.XXXX)" {} + && crm resource cleanup %[1]s && crm resource clear %[1]s --node %[2]s`,
+		i.Name, i.Node, shellWord(i.Data))
+}
+
+// WayOut adds to a failure what to do if the data is damaged. live is the other node whose primary
+// answers at the moment, or "". Without one, this folder may hold the only copy of confirmed commits.
+func (i Instance) WayOut(failure error, live string) error {
+	if NoRoom(i.Data) != "" { // a copy would not fit either
+		return failure
+	}
+	if live == "" {
+		return fmt.Errorf("%w. Keep %s as it is: no primary answers, so it may hold the only copy of confirmed commits. "+
+			"Once another node is promoted, run crm resource cleanup %s for the next step; if none is, see \"Damaged data\" in the manual", failure, i.Data, i.Name)
+	}
+	return fmt.Errorf("%w. If the data is damaged, set it aside for a new copy from the primary on %s; %s", failure, live, i.HowToCopy())
+}
+
+// Irreplaceable is why the data must not give way to that of the primary's node, or "".
+func (i Instance) Irreplaceable(system, primary string) string {
+	if MemberOf(i.Data) == system {
+		return ""
+	}
+	return fmt.Sprintf("%s differs from the data of %s and was never replicated in this cluster, so it is kept: to set it aside for a copy, %s", i.Data, primary, i.HowToCopy())
+}
+
+var plainWord = regexp.MustCompile(`^[\w./-]+$`)
+
+// shellWord quotes a path for a shell where that is needed.
+func shellWord(path string) string {
+	if plainWord.MatchString(path) {
+		return path
+	}
+	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
+}
