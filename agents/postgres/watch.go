@@ -55,7 +55,13 @@ func (v *server) Renew() {
 func (v *server) Launches() int64 { return v.op.hold.started.Load() }
 
 // LastWords is why the server ended.
-func (v *server) LastWords() string { return whyEnded(v.agent.serverLog(v.op)) }
+func (v *server) LastWords() string {
+	why := whyEnded(v.agent.serverLog(v.op))
+	if full := noRoom(v.op.s.data); full != "" {
+		why += "; " + full + v.agent.roomRemedy(v.op)
+	}
+	return why
+}
 
 // HangUp ends the connection.
 func (v *server) HangUp() {
