@@ -77,9 +77,9 @@ func newAccessIssue(app *App) *cobra.Command {
 nodes' addresses. That file serves 'crm --certificate' and curl. A role is look, operate,
 configure, all, or the name of an acl_role block.
 
---pkcs12 also writes a file for browsers and prints its password. With --csr the key stays
+--browser also writes a PKCS #12 file and prints its password. With --csr the key stays
 with its owner, who appends it to the file; name and roles are not taken from the request.`,
-		Example:           "  crm access issue alice --role operate\n  crm access issue bob --role look --pkcs12 bob.p12\n  crm access issue deploy --role configure --for 365d --csr deploy.csr",
+		Example:           "  crm access issue alice --role operate\n  crm access issue bob --role look --browser bob.p12\n  crm access issue deploy --role configure --for 365d --csr deploy.csr",
 		Args:              takes(1, 1, "a name"),
 		ValidArgsFunction: app.completeCertificates,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -100,7 +100,7 @@ with its owner, who appends it to the file; name and roles are not taken from th
 	cmd.Flags().Var(lasting{&f.lasts}, "for", "how long it is valid")
 	cmd.Flags().StringVar(&f.file, "file", "", "write it here instead of to NAME.pem")
 	cmd.Flags().StringVar(&f.request, "csr", "", "sign the key of this certificate request")
-	cmd.Flags().StringVar(&f.browser, "pkcs12", "", "also write this file, which browsers import")
+	cmd.Flags().StringVar(&f.browser, "browser", "", "also write this PKCS #12 file, which browsers import")
 	_ = cmd.RegisterFlagCompletionFunc("role", completeRoles) // the flag exists
 	return cmd
 }
@@ -113,9 +113,9 @@ func (f issueFlags) check(name string, replace bool) error {
 	case len(f.roles) == 0:
 		return exitf(ExitUsage, "say what the certificate grants: --role look, operate, configure, all, or the name of an acl_role block")
 	case f.request != "" && f.browser != "":
-		return exitf(ExitUsage, "--pkcs12 needs the key, and with --csr only its owner has that")
+		return exitf(ExitUsage, "--browser needs the key, and with --csr only its owner has that")
 	case f.file == f.browser:
-		return exitf(ExitUsage, "--pkcs12 needs a file of its own")
+		return exitf(ExitUsage, "--browser needs a file of its own")
 	}
 	for _, path := range []string{f.file, f.browser} {
 		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && !replace {
