@@ -117,3 +117,13 @@ func TestAKeyLetsAChangeHappenOnceOnAnyNode(t *testing.T) {
 		t.Errorf("a key for another request: %s", res.Status)
 	}
 }
+
+func TestFailedFencingsAreForgottenOnce(t *testing.T) {
+	f, c := withLab(t, "n1", "n2")
+	failed := *f.State()
+	failed.FenceLog = []state.FenceRecord{{Target: "n2", Error: "refused"}}
+	f.state = &failed
+	if first, second := post(t, c, "fencing/n2/cleanup", ""), post(t, c, "fencing/n2/cleanup", ""); !first.Changed || second.Changed {
+		t.Errorf("first %+v, then %+v", first, second)
+	}
+}
