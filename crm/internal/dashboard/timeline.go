@@ -60,6 +60,8 @@ func eventBadge(e history.Event) badge {
 		return badge{bad, "Failure"}
 	case e.Kind == history.Change:
 		return badge{busy, "Change"}
+	case e.Kind == history.Quorum:
+		return badge{warning, "Quorum"}
 	case e.Kind == history.Node:
 		return badge{idle, "Node"}
 	case e.Task == policy.TaskStart || e.Task == policy.TaskPromote:
@@ -77,7 +79,7 @@ var filters = []struct {
 }{
 	{"", "Everything", func(history.Event) bool { return true }},
 	{"failures", "Failures", func(e history.Event) bool { return e.Failed }},
-	{"fencing", "Nodes and fencing", func(e history.Event) bool { return e.Kind == history.Fencing || e.Kind == history.Node }},
+	{"fencing", "Nodes and fencing", func(e history.Event) bool { return e.Kind != history.Resource && e.Kind != history.Change }},
 	{"moves", "Starts and stops", func(e history.Event) bool { return e.Kind == history.Resource && !e.Failed }},
 	{"changes", "Changes by people", func(e history.Event) bool { return e.Kind == history.Change }},
 }

@@ -192,7 +192,7 @@ document.addEventListener("click", event => {
 document.addEventListener("submit", event => {
   const form = event.target;
   const url = event.submitter?.getAttribute("formaction") ?? form.getAttribute("action");
-  if (!url || form.hasAttribute("data-plain")) return;
+  if (!url || (form.hasAttribute("data-plain") && cluster.origin === location.origin)) return;
   event.preventDefault();
   const fields = new URLSearchParams(new FormData(form, event.submitter));
   if (fields.get("time")) fields.set("time", new Date(fields.get("time")).toISOString());
