@@ -9,7 +9,7 @@ import (
 
 // degraded names what runs and is not as it should be, by its agent's last word.
 func (b *statusBuilder) degraded() {
-	for _, text := range degradedInstances(b.state) {
+	for _, text := range degradedInstances(b.unusual) {
 		b.warn("%s", text)
 	}
 }

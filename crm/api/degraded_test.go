@@ -21,7 +21,7 @@ func TestDegradedIsNamed(t *testing.T) {
 		}
 		return map[string]*state.ResourceHistory{"db": h}
 	}
-	b := &statusBuilder{state: &state.State{Nodes: map[string]*state.Node{
+	b := &statusBuilder{unusual: new(unusual).of( &state.State{Nodes: map[string]*state.Node{
 		"n1": {Phase: state.PhaseMember, History: history(monitor(1, 0, ""), monitor(2, 190, "it is copied"))},
 		"n2": {Phase: state.PhaseMember, History: history(monitor(1, 190, "it was copied"), monitor(2, 0, ""))},
 		"n3": {Phase: state.PhaseLost, History: history(monitor(1, 190, "it is copied"))},

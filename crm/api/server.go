@@ -34,6 +34,7 @@ type Server struct {
 	catalog *Catalog
 	before  baselines
 	checked checked
+	unusual unusual
 	delayed dampener
 	teller  *Teller
 

@@ -17,6 +17,7 @@ import (
 // status puts the document together from one state, one view and one decision.
 func (s *Server) status(now time.Time) *Status {
 	b := &statusBuilder{state: s.backend.State(), cluster: s.backend.Cluster(), now: now}
+	b.unusual = s.unusual.of(b.state)
 	decision, err := s.backend.Decision(now)
 	if err != nil {
 		decision = &control.Decision{Plan: &policy.Plan{}}
@@ -64,6 +65,7 @@ func (s *Server) status(now time.Time) *Status {
 
 type statusBuilder struct {
 	state    *state.State
+	unusual  *state.State // with only the histories that may have a failure
 	cluster  Cluster
 	now      time.Time
 	decision *control.Decision
@@ -252,7 +254,7 @@ func (b *statusBuilder) fromState(n *Node, st *state.Node) {
 }
 
 func (b *statusBuilder) failures() {
-	for _, f := range render.Failures(b.state.Status(b.cluster.Leader, b.cluster.Quorum)) {
+	for _, f := range render.Failures(b.unusual.Status(b.cluster.Leader, b.cluster.Quorum)) {
 		b.out.Failures = append(b.out.Failures, Failure{
 			Resource: f.Resource, Operation: f.Operation, Interval: f.IntervalMS, Node: f.Node, RC: f.RC, Result: render.ResultText(f.RC),
 			Status: f.Status, CallID: f.CallID, Reason: f.Reason, At: f.LastChange, ExecMS: f.ExecMS, QueueMS: f.QueueMS,

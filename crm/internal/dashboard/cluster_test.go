@@ -82,20 +82,21 @@ func (c *cluster) obey() bool {
 		c.t.Error(err)
 		return false
 	}
-	begin := &state.Begin{Seen: d.Index}
+	var ops []state.Operation
 	for _, a := range d.Ready {
 		if a.Task == policy.TaskClearFailCount {
 			return c.apply(state.Command{Cleanup: &state.Cleanup{Resource: a.Resource, Node: a.Node}}).Refused == nil
 		}
 		if a.HistoryID = cmp.Or(a.HistoryID, a.Resource); a.Kind == policy.ResourceAction {
-			begin.Ops = append(begin.Ops, state.Operation{Key: a.ID, Node: a.Node, Action: a, Class: a.Class, Provider: a.Provider, Type: a.Type, Deadline: time.Now().Add(time.Hour).UnixMilli()})
+			ops = append(ops, state.Operation{Key: a.ID, Node: a.Node, Action: a, Class: a.Class, Provider: a.Provider, Type: a.Type, Deadline: time.Now().Add(time.Hour).UnixMilli()})
 		}
 	}
-	if len(begin.Ops) == 0 {
-		return false
+	slices.SortStableFunc(ops, func(a, b state.Operation) int { return strings.Compare(a.Node, b.Node) })
+	for some := range slices.Chunk(ops, 200) {
+		c.apply(state.Command{Begin: &state.Begin{Seen: c.State().Index, Ops: some}})
+		c.answer()
 	}
-	c.apply(state.Command{Begin: begin})
-	return true
+	return len(ops) > 0
 }
 
 // answer reports the results of all that is in flight.
@@ -121,7 +122,6 @@ func (c *cluster) Propose(_ context.Context, cmd state.Command) (state.Outcome, 
 		if round == 100 {
 			return out, fmt.Errorf("the cluster does not settle: %v", c.State().Pending)
 		}
-		c.answer()
 	}
 	for name, m := range c.State().Settings.Moves {
 		c.apply(state.Command{EndMove: &state.EndMove{Resource: name, At: m.At}})

@@ -60,9 +60,11 @@ func BenchmarkLargeCluster(b *testing.B) {
 			change()
 			view(&cold)
 			view(&warm)
+			tab.Eval(`window.worst = 0; new PerformanceObserver(l => l.getEntries().forEach(e => worst = Math.max(worst, e.duration))).observe({type: "measure"})`, nil)
 			change()
 			tab.See("#nodes li", "n7", map[bool]string{true: "Maintenance", false: "Online"}[on])
-			tab.Eval(`performance.getEntriesByName("update")[0].duration`, &ms)
+			tab.Await("worst > 0")
+			tab.Eval("worst", &ms)
 			script = max(script, ms)
 		}
 		b.ReportMetric(cold, "ms/first-view-after-change")
