@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -52,19 +51,21 @@ const AilmentsAttribute = "holdfast-ailments"
 // ForOthers is that attribute's value: a line for each ailment that the others do not see by
 // themselves. It is in the log, so it has no figures that change all the time.
 func (c Cluster) ForOthers() string {
-	list := slices.Clone(c.Strays)
-	if c.Disk.fault() != "" {
-		list = append(list, fmt.Sprintf("the disk under %s is nearly full: make room before this node can not follow the cluster any more", c.Disk.Path))
+	if c.Disk.fault() == "" {
+		return ""
 	}
-	return strings.Join(list, "\n")
+	return fmt.Sprintf("the disk under %s is nearly full: make room before this node can not follow the cluster any more", c.Disk.Path)
 }
 
 // ailing tells what other nodes have said of themselves.
 func (b *statusBuilder) ailing() {
 	for _, name := range sortedKeys(b.state.Nodes) {
 		n := b.state.Nodes[name]
-		if name == b.out.Node || n.Phase != state.PhaseMember || n.Attributes[AilmentsAttribute] == "" {
+		if name == b.out.Node || n.Phase != state.PhaseMember {
 			continue
+		}
+		for _, text := range DescribeStrays(b.state, name, n.Strays()) {
+			b.warn("%s: %s", name, text)
 		}
 		for line := range strings.Lines(n.Attributes[AilmentsAttribute]) {
 			b.warn("%s: %s", name, strings.TrimSpace(line))

@@ -49,7 +49,7 @@ func TestAFullDiskIsTold(t *testing.T) {
 func TestAilmentsOfOthers(t *testing.T) {
 	f, c := withLab(t, "n1", "n2")
 	c2 := f.Cluster()
-	c2.Strays, c2.Disk = []string{"web runs on n1, and here too"}, Disk{Path: "/var", Free: 1 << 20, Size: 1 << 30}
+	c2.Disk = Disk{Path: "/var", Free: 1 << 20, Size: 1 << 30}
 	said := c2.ForOthers()
 	if _, err := c.SetAttribute(t.Context(), Attribute{Node: "n2", Name: AilmentsAttribute, Value: &said}); err != nil {
 		t.Fatal(err)
@@ -58,7 +58,7 @@ func TestAilmentsOfOthers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"n2: web runs on n1, and here too", "n2: the disk under /var is nearly full: make room before this node can not follow the cluster any more"} {
+	for _, want := range []string{"n2: the disk under /var is nearly full: make room before this node can not follow the cluster any more"} {
 		if !slices.Contains(st.Warnings, want) {
 			t.Errorf("%q lacks %q", st.Warnings, want)
 		}

@@ -55,6 +55,11 @@ func downSince(s *state.State, resource string) int64 {
 	if ended > 0 && slices.ContainsFunc(s.FenceLog, func(f state.FenceRecord) bool { return f.OK && f.Ended/1000 > ended }) {
 		return 0
 	}
+	for _, n := range s.Nodes { // so is that of a node that has left or booted since
+		if ended > 0 && n.Since/1000 > ended {
+			return 0
+		}
+	}
 	if ended > 0 {
 		return ended
 	}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -18,11 +20,15 @@ type Explanation struct {
 	*policy.Explanation
 	Fixes    map[string][]string `json:"fixes"` // by node: what would let it run there; "": at all
 	Settings []ManualRule        `json:"manual-rules,omitempty"`
+	Caveats  []string            `json:"caveats,omitempty"` // why what is decided may not be so, or not happen yet
 }
 
 // Text is the explanation for people.
 func (x *Explanation) Text() string {
 	var b strings.Builder
+	for _, text := range x.Caveats {
+		b.WriteString(plain.OneLine(text) + "\n\n")
+	}
 	if err := render.Explanation(&b, x.Explanation, x.Fixes); err != nil {
 		return err.Error() // writing to memory does not fail
 	}
@@ -72,7 +78,7 @@ func (s *Server) explain(st *state.State, rsc *policy.Resource, name, node strin
 	}
 	d.TellExposed(x.Stopped)
 	unprotected(x, d)
-	out := &Explanation{Explanation: x}
+	out := &Explanation{Explanation: x, Caveats: caveats(st, s.backend.Cluster(), x, parts)}
 	for _, m := range s.status(now).Manual {
 		if parts[m.Object] || m.Kind == "node" && slices.ContainsFunc(x.Nodes, func(n policy.NodeVerdict) bool { return n.Node == m.Object }) {
 			out.Settings = append(out.Settings, m)
@@ -82,6 +88,28 @@ func (s *Server) explain(st *state.State, rsc *policy.Resource, name, node strin
 	byWhom(x, out.Settings)
 	out.Fixes = advice.Fixes(in, x)
 	return out, nil
+}
+
+// caveats says what the engine does not know: that this node's state is out of date, or that a
+// fencing on which the actions wait keeps failing.
+func caveats(st *state.State, c Cluster, x *policy.Explanation, parts map[string]bool) []string {
+	if !c.Quorum {
+		here := "Nothing of it runs on " + c.Self + " now."
+		for name := range c.MayRun {
+			if parts[state.BaseName(name)] {
+				here = "It may still run on " + c.Self + "."
+			}
+		}
+		return []string{c.Self + " has no quorum. What follows is the last state that it heard of, and the others may have moved on. " + here}
+	}
+	var out []string
+	for _, target := range sortedKeys(st.Fencing) {
+		if f := st.Fencing[target]; f.LastError != "" && len(x.Actions) > 0 {
+			out = append(out, fmt.Sprintf("Fencing of %s keeps failing (%s). Nothing that may run there starts elsewhere until it succeeds, "+
+				"or until you switch %s off and run 'crm node confirm-off %s'.", target, f.LastError, target, target))
+		}
+	}
+	return out
 }
 
 // whyNot says in a line what keeps a resource from a node, and the way out.

@@ -17,7 +17,7 @@ func (b *statusBuilder) doubts() {
 	}
 	for _, m := range b.cluster.Members {
 		n := b.state.Nodes[m.Name]
-		if n != nil && n.Phase == state.PhaseDown && n.Fenced && m.State == "up" && m.Boot == n.Boot && m.LastHeard.Sub(milli(n.Since)) > lateHeartbeat {
+		if n != nil && n.Phase == state.PhaseDown && n.Fenced && m.State == "up" && m.Boot == n.Boot && (m.Name == b.cluster.Self || m.LastHeard.Sub(milli(n.Since)) > lateHeartbeat) {
 			b.warn("node %s was fenced and still runs: it can join again only after a reboot", m.Name)
 		}
 	}
@@ -25,5 +25,5 @@ func (b *statusBuilder) doubts() {
 
 // String is the alarm, with what to do.
 func (d FenceDoubt) String() string {
-	return fmt.Sprintf("%s. It does not protect %s until it is mended and tested: 'crm fence test %s --shoot'", d.Text, d.Target, d.Target)
+	return fmt.Sprintf("%s. It does not protect %s until it is mended and tested: 'crm fence test %s --shoot', once %s has rebooted and is online", d.Text, d.Target, d.Target, d.Target)
 }

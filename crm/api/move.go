@@ -57,6 +57,9 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 		}
 		return nil, errorf(NotApplicable, "%s can not go to %s: %s", name, req.Node, s.whyNot(st, name, req.Node, now))
 	}
+	if why := secondCopies(st, name); why != "" && !req.Force {
+		return nil, errorf(Unsafe, "%s does not move while a copy runs that the cluster did not start: %s (with -F the cluster stops that copy too, or takes it over)", name, why)
+	}
 	if why := degradedOn(st, name, req.Node); why != "" && !req.Force {
 		return nil, errorf(Unsafe, "%s (-F moves it all the same)", mayNotPromote(name, req.Node, why))
 	}

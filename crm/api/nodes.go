@@ -97,6 +97,9 @@ func (s *Server) fence(r *http.Request, name string, req NodeRequest) (any, erro
 		return nil, errorf(Exists, "node %s is being fenced already (%s)", name, f.Reason)
 	}
 	left := n.Phase == state.PhaseDown
+	if left && n.Fenced && slices.ContainsFunc(s.backend.Cluster().Members, func(m Member) bool { return m.Name == name && m.State == "up" && m.Boot == n.Boot }) {
+		return nil, errorf(NotApplicable, "node %s counts as fenced, but still runs: reboot it by hand, and try again when it is online", name)
+	}
 	if left && len(n.Kept) == 0 {
 		return nil, errorf(NotApplicable, "node %s is down: there is nothing to fence; if its machine runs, 'journalctl -u holdfast' there says what it waits for, and a reboot brings it back", name)
 	}

@@ -26,9 +26,9 @@ func (b *statusBuilder) stranded() {
 				task = policy.TaskPromote
 			}
 			switch {
-			case p.Unmanaged:
+			case p.Unmanaged && !n.Maintenance:
 				text += "; not managed (maintenance), so the fencing alone starts nothing"
-			case !b.wantedBeside(p):
+			case !p.Unmanaged && !b.wantedBeside(p):
 				continue
 			}
 			b.out.Stranded = append(b.out.Stranded, policy.Blocked{

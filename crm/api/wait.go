@@ -288,7 +288,7 @@ func (f *follower) again() bool {
 func (f *follower) final(r Result, s *state.State, held []policy.Blocked) *Final {
 	out := &Final{Result: r, Index: s.Index, Failed: f.failed, Blocked: held}
 	if r == StillWorking {
-		out.Waiting = f.waiting(s)
+		out.Waiting = append(f.waiting(s), f.older(s)...)
 	}
 	return out
 }
@@ -334,8 +334,27 @@ func (f *follower) ready(s *state.State, d *control.Decision) bool {
 func (f *follower) held(d *control.Decision) []policy.Blocked {
 	var out []policy.Blocked
 	for _, b := range blocked(d) {
-		if f.object == "" && f.concerns(b.Resource) && !f.before.blocked[blockedKey(b)] || f.parts[state.BaseName(b.Resource)] {
+		if f.object == "" && f.concerns(b.Resource) && !f.before.blocked[blockedKey(b)] || f.parts[state.BaseName(b.Resource)] || f.keepsFromEmptying(d, b) {
 			out = append(out, b)
+		}
+	}
+	return out
+}
+
+// keepsFromEmptying says whether something cannot stop on the node that the change has put into standby.
+func (f *follower) keepsFromEmptying(d *control.Decision, b policy.Blocked) bool {
+	return b.Node == f.object && (b.Task == policy.TaskStop || b.Task == policy.TaskDemote) &&
+		slices.ContainsFunc(d.Plan.Nodes, func(n policy.NodeView) bool { return n.Name == f.object && n.Standby })
+}
+
+// older are the operations from before the change that it has to wait for. The cluster never
+// interrupts an agent, which may be in the middle of a recovery.
+func (f *follower) older(s *state.State) []string {
+	var out []string
+	for _, id := range sortedKeys(s.Pending) {
+		if op := s.Pending[id]; !f.mine(op) && f.concerns(op.Action.Resource) && state.Changes(op.Action.Task) {
+			out = append(out, fmt.Sprintf("%s on %s, which was ordered before this change and times out at %s",
+				render.ActionText(op.Action), op.Node, milli(op.At+op.Action.StartDelayMS+op.Action.TimeoutMS).Format(clock)))
 		}
 	}
 	return out

@@ -169,6 +169,7 @@ type Controller struct {
 	triedIn map[string]int64
 	// releases are the resources that were stopped cleanly a moment ago.
 	releases releases
+	distrust distrust
 }
 
 // New makes a controller that follows.
@@ -222,7 +223,7 @@ func (c *Controller) take(now time.Time, ev Event) bool {
 
 func (c *Controller) forgetProposals() {
 	c.proposed, c.refused, c.ordering = map[string]bool{}, map[string]refusal{}, ordering{}
-	c.progress, c.decided, c.causes = nil, nil, nil
+	c.progress, c.decided, c.causes, c.distrust = nil, nil, nil, distrust{}
 }
 
 // act looks at everything anew. Each part proposes what is missing and is
@@ -243,13 +244,14 @@ func (c *Controller) act(now time.Time) []Effect {
 	t.assignPowerOn(d)
 	t.unfence(d)
 	t.suspendVotes()
-	t.order(d)
+	moved := t.searchMoved(d)
+	t.order(d, moved)
 	t.reprobe()
 	t.keepStopped(d)
 	t.endQuarantines(d)
 	t.tryAgain(d)
 	t.forgetEndedAlone()
-	t.finishLeaving(d)
+	t.finishLeaving(d, moved)
 	t.endMoves(d)
 	t.testFencing()
 	t.wake(d.Plan.RecheckAt)

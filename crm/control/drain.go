@@ -43,7 +43,7 @@ func depends(a policy.Action) bool {
 // hold removes actions from d.Ready that must wait. In a draining set that is everything
 // except owed notifications. A stop also waits while its resource is being probed: finding
 // it on another node too would change the decision, and it could not start before the
-// probes end anyway.
+// probes end anyway. So does a start, for a probe that the plan did not order.
 func (c *Controller) hold(d *Decision, draining map[string]bool) {
 	sought := map[string]bool{}
 	for _, op := range c.state.Pending {
@@ -53,6 +53,6 @@ func (c *Controller) hold(d *Decision, draining map[string]bool) {
 	}
 	d.Ready = slices.DeleteFunc(d.Ready, func(a policy.Action) bool {
 		return draining[c.setOf(a)] && !strings.HasPrefix(a.ID, owedPrefix) ||
-			a.Task == policy.TaskStop && sought[a.Resource] && !strings.Contains(a.Resource, ":")
+			(a.Task == policy.TaskStop || a.Task == policy.TaskStart) && sought[a.Resource] && !strings.Contains(a.Resource, ":")
 	})
 }

@@ -10,7 +10,8 @@ import (
 
 // Foresee returns the successive decisions for a state, at least one. Actions that wait for
 // a removed resource to stop appear only in a later decision, so it assumes that all
-// actions succeed and decides again while removed resources keep stopping.
+// actions succeed and decides again while removed resources keep stopping. The same goes for the
+// resources of a node in maintenance, which are left alone only until that node is fenced.
 func Foresee(s *state.State, now time.Time, dc string, quorum bool, needed ...string) ([]*Decision, error) {
 	var out []*Decision
 	for {
@@ -19,6 +20,10 @@ func Foresee(s *state.State, now time.Time, dc string, quorum bool, needed ...st
 			return nil, err
 		}
 		out = append(out, d)
+		if after := d.afterFencingInMaintenance(s); after != s {
+			s = after
+			continue
+		}
 		if len(s.Removed) == 0 {
 			return out, nil
 		}
@@ -39,4 +44,21 @@ func (d *Decision) possible() []policy.Action {
 		stuck[a.ID] = held[a.Task+" "+a.Resource+" "+a.Node] || slices.ContainsFunc(a.After, func(id string) bool { return stuck[id] })
 		return stuck[a.ID]
 	})
+}
+
+// afterFencingInMaintenance returns the state that follows a decision which fences a node in
+// maintenance, or else s.
+func (d *Decision) afterFencingInMaintenance(s *state.State) *state.State {
+	possible, next, frees := d.possible(), s, false
+	for _, a := range possible {
+		if n := next.Nodes[a.Node]; a.Kind != policy.FenceAction || a.Task == policy.TaskOn || n == nil || n.Phase == state.PhaseDown {
+			continue
+		}
+		next = state.Fenced(next, a.Node)
+		frees = frees || slices.ContainsFunc(d.Plan.Nodes, func(n policy.NodeView) bool { return n.Name == a.Node && n.Maintenance })
+	}
+	if !frees {
+		return s
+	}
+	return state.Accomplished(next, possible)
 }

@@ -13,10 +13,10 @@ import (
 //
 // Invariant: what a node leaves running counts as running there (see [holdKept]), so
 // nothing is active twice because somebody did not want to wait.
-func (t *turn) finishLeaving(d *Decision) {
+func (t *turn) finishLeaving(d *Decision, moved *search) {
 	for _, name := range sortedKeys(t.c.state.Nodes) {
 		n := t.c.state.Nodes[name]
-		if n.Phase != state.PhaseMember || !n.Leaving || t.inFlightOn(name) > 0 || d.hasProbes(name) || !d.drained(name) && !t.stuck(d, name) {
+		if n.Phase != state.PhaseMember || !n.Leaving || t.inFlightOn(name) > 0 || d.hasProbes(name) || moved.nodes[name] || !d.drained(name) && !t.stuck(d, name) {
 			continue
 		}
 		left := &state.Left{Node: name, Boot: n.Boot, Seen: t.c.state.Index, Kept: kept(d.Plan, t.c.state.InForce(), name)}

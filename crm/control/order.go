@@ -27,16 +27,16 @@ func (o ordering) has(set string) bool {
 }
 
 // order begins every ready operation that is not in flight.
-func (t *turn) order(d *Decision) {
+func (t *turn) order(d *Decision, moved *search) {
 	s := t.c.state
 	flight := t.inFlight()
 	unsettled := t.unsettled(d)
 	room := t.room()
 	var batch []state.Operation
 	sets := map[string]bool{}
-	for _, a := range d.Ready {
+	for _, a := range slices.Concat(moved.probes, d.Ready) {
 		set := t.c.related.of(s, a.Resource)
-		if a.Kind != policy.ResourceAction || t.c.ordering.has(set) {
+		if a.Kind != policy.ResourceAction || t.c.ordering.has(set) || moved.holds(a, set) {
 			continue
 		}
 		switch a.Task {

@@ -17,38 +17,48 @@ import (
 // answered, what was known of it stands, with its failures.
 func Survey(s *state.State, now time.Time, dc string, wanted func(resource, node string) bool) ([]state.Operation, error) {
 	t := &turn{c: &Controller{cfg: DefaultConfig(dc), state: s}, now: now}
+	probes, err := probesFor(s, now, dc, wanted)
+	if err != nil {
+		return nil, err
+	}
 	flight, room := t.inFlight(), t.room()
 	var batch []state.Operation
-	ask := func(a policy.Action) {
+	for _, a := range probes {
 		if !flight.conflicts(a) && room.has(a) {
 			room.take(a.Node, a.Class, a.Type)
 			flight.add(a)
 			batch = append(batch, t.operation(a))
 		}
 	}
-	idle := func(resource, node string) bool {
-		h := s.Nodes[node].History[resource]
-		return h.Last == nil && h.Class != "stonith" && wanted(resource, node)
-	}
+	return batch, nil
+}
+
+// probesFor returns a probe for each wanted resource and member, whatever is known of it there.
+func probesFor(s *state.State, now time.Time, dc string, wanted func(resource, node string) bool) ([]policy.Action, error) {
+	var out []policy.Action
 	for _, node := range sortedKeys(s.Nodes) {
 		n := s.Nodes[node]
 		for _, name := range sortedKeys(n.History) {
 			if h := n.History[name]; n.Phase == state.PhaseMember && h.Last != nil && h.Class != "stonith" && wanted(name, node) {
-				ask(probeOf(h, name, node))
+				out = append(out, probeOf(h, name, node))
 			}
 		}
 	}
 	// Hide the history of resources that are believed stopped, so that the engine probes them.
+	idle := func(resource, node string) bool {
+		h := s.Nodes[node].History[resource]
+		return h.Last == nil && h.Class != "stonith" && wanted(resource, node)
+	}
 	plan, err := policy.Decide(state.Unasked(s, idle).Input(now.Truncate(time.Second), dc, true))
 	if err != nil {
 		return nil, err
 	}
 	for _, a := range plan.Actions {
-		if a.Kind == policy.ResourceAction && a.Task == policy.TaskMonitor && a.IntervalMS == 0 && a.Class != "stonith" && wanted(historyName(a), a.Node) {
-			ask(a)
+		if isProbe(a) && a.Class != "stonith" && wanted(historyName(a), a.Node) {
+			out = append(out, a)
 		}
 	}
-	return batch, nil
+	return out, nil
 }
 
 // LeavesAlone says whether the cluster takes no action on a resource on a node: the node,

@@ -67,7 +67,7 @@ func (d *Daemon) Cluster() api.Cluster {
 	v := d.member.View()
 	c := api.Cluster{
 		Name: v.ClusterName, ID: v.ClusterID, Self: v.SelfName, Leader: v.LeaderName, Term: v.Term, Quorum: v.Quorum,
-		DiskAge: v.DiskAge.Milliseconds(), Disk: d.disk(), Voters: v.Voters(), Format: v.Format, Strays: d.strays.list(),
+		DiskAge: v.DiskAge.Milliseconds(), Disk: d.disk(), Voters: v.Voters(), Format: v.Format, Strays: d.strays.list(d.machine.State(), d.name),
 	}
 	if !v.Quorum {
 		c.MayRun = d.exec.MayRun()

@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -12,47 +11,64 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// A resource that the cluster runs on another node can be started here by hand, or as a
-// dependency of a unit. No monitor covers that copy. Two copies can destroy data, and only an
-// operator knows which one is wanted, so the status reports it and nothing is stopped.
+// A resource can be started here by hand, or as a dependency of a unit, while the cluster runs it
+// on another node or nowhere. No monitor covers that copy. Two copies can destroy data, and only an
+// operator knows which one is wanted, so nothing is stopped. This node reports the copy: the status
+// shows it, and the controller probes here before it starts the resource anywhere.
 
 const (
 	strayEvery = 5 * time.Second
 	strayBatch = 25 // how many resources are asked for at a time
 )
 
-// strays are such second copies on this node.
+// strays are such copies on this node.
 type strays struct {
 	mu    sync.Mutex
-	found map[string]string // by resource, what to say
+	found map[string]string // by resource, how to stop the copy
 }
 
-func (s *strays) list() []string {
+// list describes the copies as they relate to a state.
+func (s *strays) list(st *state.State, node string) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var out []string
+	return api.DescribeStrays(st, node, s.found)
+}
+
+// attribute is the value of [state.StraysAttribute].
+func (s *strays) attribute() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var lines []string
 	for _, name := range slices.Sorted(maps.Keys(s.found)) {
-		out = append(out, s.found[name])
+		lines = append(lines, name+" "+plain.OneLine(s.found[name]))
 	}
-	return out
+	return strings.Join(lines, "\n")
 }
 
-// note stores a finding about a resource, or "" for none, and reports whether it is new.
-func (s *strays) note(resource, text string) bool {
+func (s *strays) has(resource string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if text == "" {
+	return s.found[resource] != ""
+}
+
+// note stores how to stop a copy of a resource, or "" if there is none, and reports whether the
+// copy is new.
+func (s *strays) note(resource, remedy string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if remedy == "" {
 		delete(s.found, resource)
 		return false
 	}
 	if s.found == nil {
 		s.found = map[string]string{}
 	}
-	news := s.found[resource] != text
-	s.found[resource] = text
+	news := s.found[resource] == ""
+	s.found[resource] = remedy
 	return news
 }
 
@@ -85,6 +101,11 @@ func (d *Daemon) runStrays(ctx context.Context) {
 			}
 			d.strays.keep(names)
 		}
+		for i := range all { // a report ends soon after its copy, however many resources there are
+			if len(all) > strayBatch && d.strays.has(all[i].Resource) {
+				d.lookForStray(ctx, &all[i])
+			}
+		}
 		for range min(strayBatch, len(all)) {
 			if next >= len(all) {
 				next = 0
@@ -104,17 +125,23 @@ func (d *Daemon) publishProblems(ctx context.Context) {
 	if !view.Quorum || me == nil || me.Phase != state.PhaseMember {
 		return
 	}
-	if text := c.ForOthers(); me.Attributes[api.AilmentsAttribute] != text {
-		if err := (databaseCluster{d}).SetAttribute(ctx, d.name, api.AilmentsAttribute, text); err != nil {
+	for name, text := range map[string]string{api.AilmentsAttribute: c.ForOthers(), state.StraysAttribute: d.strays.attribute()} {
+		if me.Attributes[name] == text {
+			continue
+		}
+		if err := (databaseCluster{d}).SetAttribute(ctx, d.name, name, text); err != nil {
 			d.log.Debug("the others do not hear what is wrong here", "error", err)
 		}
 	}
 }
 
-// cheap returns the single-instance resources that are cheap to probe.
+// cheap returns the single-instance resources that are cheap to probe. A node in standby is asked
+// too: that is where people work by hand.
 func cheap(st *state.State, node string) []policy.Action {
 	var out []policy.Action
-	for a := range policy.Validations(st.Input(time.Now(), "", true)) {
+	online := *st
+	online.Settings.Nodes, online.Settings.Rules = nil, nil
+	for a := range policy.Validations(online.Input(time.Now(), "", true)) {
 		ours := a.Class == "systemd" || a.Class == agents.BuiltIn && (a.Type == "filesystem" || a.Type == "vip")
 		if a.Node == node && ours && !strings.Contains(a.Resource, ":") && !clonedIn(st.Config.Policy, a.Resource) {
 			out = append(out, a)
@@ -128,10 +155,9 @@ func clonedIn(c *policy.Config, name string) bool {
 	return slices.ContainsFunc(c.Resources, func(r policy.Resource) bool { return r.Kind == policy.Clone && state.Descendants(&r)[name] })
 }
 
-// lookForStray asks whether a resource runs here that the cluster runs elsewhere.
+// lookForStray asks whether a resource runs here that the cluster takes to be stopped here.
 func (d *Daemon) lookForStray(ctx context.Context, a *policy.Action) {
-	there := ranOnlyElsewhere(d.machine.State(), a.Resource, d.name)
-	if there == "" || d.leftAlone(a.Resource) {
+	if !countsAsStopped(d.machine.State(), a.Resource, d.name) {
 		d.strays.note(a.Resource, "")
 		return
 	}
@@ -139,13 +165,12 @@ func (d *Daemon) lookForStray(ctx context.Context, a *policy.Action) {
 		Resource: a.Resource, Agent: agents.Spec{Class: a.Class, Provider: a.Provider, Type: a.Type},
 		Action: agents.Monitor, Timeout: strayEvery, Params: a.Params, Meta: a.Meta, Node: d.name,
 	})
-	if err != nil || r.Status != agents.Done || r.Code != agents.OK || ranOnlyElsewhere(d.machine.State(), a.Resource, d.name) != there {
+	switch {
+	case err != nil || r.Status != agents.Done: // no answer: what was found before stands
+	case r.Code != agents.OK || !countsAsStopped(d.machine.State(), a.Resource, d.name):
 		d.strays.note(a.Resource, "")
-		return
-	}
-	text := fmt.Sprintf("%s runs on %s, and here too, where the cluster did not start it: %s", a.Resource, there, remedyFor(a))
-	if d.strays.note(a.Resource, text) {
-		d.log.Warn("a second copy", "text", text)
+	case d.strays.note(a.Resource, remedyFor(a)):
+		d.log.Warn("a resource runs here that the cluster did not start here", "resource", a.Resource)
 	}
 }
 
@@ -160,21 +185,14 @@ func remedyFor(a *policy.Action) string {
 	return "remove " + a.Params["ip"] + " from its interface"
 }
 
-// ranOnlyElsewhere names the node on which a resource runs, if it does, and is not here, nor on its
-// way.
-func ranOnlyElsewhere(st *state.State, name, here string) string {
+// countsAsStopped reports whether the cluster takes a resource to be stopped on a member, with no
+// operation under way there.
+func countsAsStopped(st *state.State, name, node string) bool {
 	for _, op := range st.Pending {
-		if state.BaseName(op.Action.Resource) == name {
-			return ""
+		if op.Node == node && state.BaseName(op.Action.Resource) == name && state.Changes(op.Action.Task) {
+			return false
 		}
 	}
-	if me := st.Nodes[here]; me == nil || me.MayRun(name) {
-		return ""
-	}
-	for _, node := range slices.Sorted(maps.Keys(st.Nodes)) {
-		if n := st.Nodes[node]; node != here && n.Phase == state.PhaseMember && n.MayRun(name) {
-			return node
-		}
-	}
-	return ""
+	n := st.Nodes[node]
+	return n != nil && n.Phase == state.PhaseMember && n.History[name] != nil && !n.MayRun(name)
 }

@@ -7,33 +7,34 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Only what runs on another node, and neither here nor on its way, can have a second copy here.
+// A copy is looked for wherever the cluster takes a resource to be stopped, whatever happens to it
+// on other nodes: the report is needed most while the resource is recovered.
 func TestWhatCanHaveASecondCopy(t *testing.T) {
-	started := map[string]*state.ResourceHistory{"web": {Records: map[string]policy.OpRecord{"web_last_0": {Operation: policy.TaskStart, Status: policy.OpDone}}}}
-	stopped := map[string]*state.ResourceHistory{"web": {Records: map[string]policy.OpRecord{"web_last_0": {Operation: policy.TaskStop, Status: policy.OpDone}}}}
+	after := func(task string) *state.Node {
+		records := map[string]policy.OpRecord{"web_last_0": {Operation: task, Status: policy.OpDone}}
+		return &state.Node{Phase: state.PhaseMember, History: map[string]*state.ResourceHistory{"web": {Records: records}}}
+	}
 	for name, x := range map[string]struct {
-		here, there *state.Node
-		pending     bool
-		want        string
+		here     *state.Node
+		startsOn string
+		want     bool
 	}{
-		"it runs there":              {&state.Node{Phase: state.PhaseMember, History: stopped}, &state.Node{Phase: state.PhaseMember, History: started}, false, "n2"},
-		"it never was here":          {&state.Node{Phase: state.PhaseMember}, &state.Node{Phase: state.PhaseMember, History: started}, false, "n2"},
-		"it runs here":               {&state.Node{Phase: state.PhaseMember, History: started}, &state.Node{Phase: state.PhaseMember, History: stopped}, false, ""},
-		"it runs nowhere":            {&state.Node{Phase: state.PhaseMember, History: stopped}, &state.Node{Phase: state.PhaseMember, History: stopped}, false, ""},
-		"the other node was lost":    {&state.Node{Phase: state.PhaseMember}, &state.Node{Phase: state.PhaseDown, History: started}, false, ""},
-		"it is on its way":           {&state.Node{Phase: state.PhaseMember}, &state.Node{Phase: state.PhaseMember, History: started}, true, ""},
-		"this node is no member yet": {nil, &state.Node{Phase: state.PhaseMember, History: started}, false, ""},
+		"it is stopped here":         {after(policy.TaskStop), "", true},
+		"it starts on another node":  {after(policy.TaskStop), "n2", true},
+		"it starts here":             {after(policy.TaskStop), "n1", false},
+		"it runs here":               {after(policy.TaskStart), "", false},
+		"it is still to be probed":   {&state.Node{Phase: state.PhaseMember}, "", false},
+		"this node is no member yet": {nil, "", false},
 	} {
 		st := state.New()
-		st.Nodes["n2"] = x.there
 		if x.here != nil {
 			st.Nodes["n1"] = x.here
 		}
-		if x.pending {
-			st.Pending = map[string]*state.Operation{"1.0": {Action: policy.Action{Resource: "web"}}}
+		if x.startsOn != "" {
+			st.Pending["1.0"] = &state.Operation{Node: x.startsOn, Action: policy.Action{Resource: "web", Task: policy.TaskStart}}
 		}
-		if got := ranOnlyElsewhere(st, "web", "n1"); got != x.want {
-			t.Errorf("%s: %q, want %q", name, got, x.want)
+		if got := countsAsStopped(st, "web", "n1"); got != x.want {
+			t.Errorf("%s: %v, want %v", name, got, x.want)
 		}
 	}
 }

@@ -31,3 +31,12 @@ func Accomplished(s *State, actions []policy.Action) *State {
 	t.endRemoved()
 	return &next
 }
+
+// Fenced returns the state as if the fencing of a node had just been confirmed. It is used for
+// previews only.
+func Fenced(s *State, node string) *State {
+	next := *s
+	t := &transition{s: &next, c: &Command{At: s.Clock}}
+	t.fenced(FenceRecord{Target: node, Boot: s.Nodes[node].Boot, OK: true, Ended: s.Clock})
+	return &next
+}

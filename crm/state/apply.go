@@ -175,6 +175,8 @@ func (t *transition) run() *Refusal {
 		return t.setVerdicts(c.SetVerdicts)
 	case c.Survived != nil:
 		return t.survived(c.Survived)
+	case c.SetUnwatched != nil:
+		return t.setUnwatched(c.SetUnwatched)
 	case c.SetServer != nil:
 		return t.setServer(c.SetServer)
 	case c.Alerted != nil:

@@ -51,6 +51,7 @@ type Command struct {
 	SetVerdicts  *SetVerdicts  `json:"set-verdicts,omitempty"`
 	SetServer    *SetServer    `json:"set-server,omitempty"`
 	Survived     *Survived     `json:"survived,omitempty"`
+	SetUnwatched *SetUnwatched `json:"set-unwatched,omitempty"`
 
 	SetDraft *SetDraft `json:"set-draft,omitempty"`
 

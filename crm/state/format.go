@@ -37,6 +37,7 @@ func (c *Command) formatWithoutConfig() uint64 {
 	switch {
 	case c.Results != nil, c.Restart != nil, c.SetCluster != nil, c.SetVerdicts != nil, c.SetServer != nil, c.Survived != nil,
 		c.Join != nil && c.Join.Remember,
+		c.SetUnwatched != nil,
 		c.Left != nil && c.Left.Recalls,
 		c.Forget != nil && c.Forget.Idle,
 		c.SetDraft != nil,

@@ -26,6 +26,10 @@ func anyCommand(t *rapid.T, s *State) Command {
 	c := Command{At: s.Clock + int64(rapid.IntRange(0, 500).Draw(t, "later"))}
 	switch rapid.IntRange(0, 30).Draw(t, "what") {
 	case 28:
+		if rapid.Bool().Draw(t, "unwatched") {
+			c.SetUnwatched = &SetUnwatched{Add: []string{rsc}, Remove: rapid.SliceOfN(rapid.Just(rsc), 0, 1).Draw(t, "probed")}
+			break
+		}
 		c.Survived = &Survived{Node: node, Boot: boot}
 	case 26:
 		c.SetVerdicts = &SetVerdicts{Resource: rsc, Node: node, Verdicts: map[string]Verdict{"s": {Good: rapid.Bool().Draw(t, "good"), Since: c.At}}}

@@ -18,6 +18,9 @@ type State struct {
 	Removed  []Remains        `json:"removed,omitempty"` // from the configuration, and not stopped yet
 	Untried  []Untried        `json:"untried,omitempty"` // added beside existing resources, and never run
 
+	// Unwatched are the primitives that the cluster has left alone, and not probed since.
+	Unwatched map[string]bool `json:"unwatched,omitempty"`
+
 	// Pending are the operations that executors were ordered to carry out and
 	// have not answered. A decision keeps, awaits or reverses them.
 	Pending map[string]*Operation `json:"pending,omitempty"`

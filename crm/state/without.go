@@ -11,15 +11,22 @@ import (
 //
 // Invariant: only what the log knows to be stopped there, or never found, is among them, and
 // only while no order about it is without an answer. A lost node gets no new orders, and
-// executors act on nothing else. Copies of a clone wait as ever.
+// executors act on nothing else. Copies of a clone wait as ever, and so does what a person may
+// have started there.
 func (s *State) without(n *Node) []string {
+	if s.Settings.Nodes[n.Name].Maintenance {
+		return nil
+	}
 	var out []string
+	strays := n.Strays()
 	for _, name := range sortedKeys(n.History) {
 		h := n.History[name]
 		if BaseName(name) != name || h.Last != nil || len(h.Records) == 0 || h.mayRun(name) || h.watched() {
 			continue
 		}
-		out = append(out, name)
+		if _, reported := strays[name]; !reported && !s.Unwatched[name] {
+			out = append(out, name)
+		}
 	}
 	for _, op := range s.Pending {
 		if op.Node == n.Name {
