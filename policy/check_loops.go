@@ -41,6 +41,14 @@ func (k *checker) loops() {
 	k.loop(together, "%s lead in a circle: which of them decides on the node depends on their order; remove one of them")
 }
 
+// OrderLoops returns the problems of [Check] that are loops of mandatory orders. It is cheap, and
+// does not depend on what runs: such a loop shows in a plan only once something in it has to start or stop.
+func OrderLoops(c *Config) []Problem {
+	k := &checker{cfg: c}
+	k.loops()
+	return slices.DeleteFunc(k.problems, func(p Problem) bool { return !p.Grave })
+}
+
 // addGroupOrder adds the order in which the members of a group, or of a cloned one, start.
 func addGroupOrder(r *Resource, orders map[string][]bond, firstMember map[string]string) {
 	if r.Kind == Clone && len(r.Children) == 1 {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Disk is the file system on which a node keeps its copy of the cluster's state.
@@ -107,13 +108,16 @@ func (s *Server) getAllAilments(r *http.Request) (any, error) {
 	for _, list := range found {
 		out = append(out, list...)
 	}
+	for _, p := range policy.OrderLoops(s.backend.State().Config.Policy) {
+		out = append(out, p.Text)
+	}
 	return append(out, degradedInstances(s.backend.State())...), nil
 }
 
 // Ailments is what is wrong with the node that answers (see [Cluster.Ailments]).
 func (c *Client) Ailments(ctx context.Context) ([]string, error) { return c.texts(ctx, "ailments") }
 
-// AllAilments is Ailments of all members, each with the member's name, and the degraded resources.
+// AllAilments is Ailments of all members, each with the member's name, the loops of orders, and the degraded resources.
 func (c *Client) AllAilments(ctx context.Context) ([]string, error) {
 	return c.texts(ctx, "cluster/ailments")
 }

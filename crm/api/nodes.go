@@ -112,7 +112,7 @@ func (s *Server) fence(r *http.Request, name string, req NodeRequest) (any, erro
 	who := author(r.Context())
 	begin := &state.FenceBegin{
 		Target: name, Boot: n.Boot, Action: policy.TaskReboot, Requested: who,
-		Reason: "asked for by " + who, Left: left,
+		Reason: "asked for by " + who, Left: left, Manual: true,
 	}
 	if req.Off {
 		begin.Action = policy.TaskOff
@@ -210,6 +210,6 @@ func (s *Server) confirmOff(r *http.Request, name string, req NodeRequest) (any,
 	if err := s.silent(r.Context(), name, word); err != nil {
 		return nil, err
 	}
-	cmd := state.Command{FenceConfirm: &state.FenceConfirm{Target: name, Boot: n.Boot, Receipt: receipt}}
+	cmd := state.Command{FenceConfirm: &state.FenceConfirm{Target: name, Boot: n.Boot, Receipt: receipt, Manual: true}}
 	return s.change(r, cmd, name, "node "+name+" is off, on the word of "+who)
 }

@@ -44,5 +44,11 @@ func (s *Server) olderLast(ctx context.Context, found config.Diagnostics, change
 func endedSettings(from *state.State, change *state.SetConfig, now time.Time) []ManualRule {
 	b := &statusBuilder{state: from, now: now, out: &Status{}}
 	b.manual()
-	return slices.DeleteFunc(b.out.Manual, func(m ManualRule) bool { return m.Kind == "node" || !slices.Contains(change.Ends, m.Object) })
+	carried := map[string]bool{}
+	for _, old := range change.Renamed {
+		carried["target-role-"+old] = true
+	}
+	return slices.DeleteFunc(b.out.Manual, func(m ManualRule) bool {
+		return m.Kind == "node" || !slices.Contains(change.Ends, m.Object) || carried[m.ID]
+	})
 }

@@ -26,7 +26,7 @@ func (s *Server) status(now time.Time) *Status {
 	b.out = &Status{
 		Index: b.state.Index, Time: now.UTC(), Node: s.backend.Self(), Version: s.backend.Version(), Cluster: b.cluster,
 		Config:    ConfigInfo{Version: b.state.Config.Version, Author: b.state.Config.Author, Comment: secretive.Remark(b.state.Config.Comment), At: milli(b.state.Config.At)},
-		Placement: decision.Plan.Current, Problems: decision.Plan.Problems, Shape: shape(b.config), Blocked: blocked(decision),
+		Placement: decision.Plan.Current, Problems: slices.Concat(decision.Plan.Problems, policy.OrderLoops(b.state.Config.Policy)), Shape: shape(b.config), Blocked: blocked(decision),
 		Spared: decision.Spared,
 	}
 	b.leftRunning()

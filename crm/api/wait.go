@@ -135,11 +135,12 @@ type follower struct {
 	before *baseline
 	scope  map[string]bool // resources that the change is about; nil: all
 
-	seen   map[string]bool // operations and records that were told
-	looked *state.State    // what was looked at last, or nil
-	fences map[string]bool
-	failed []Ended
-	move   state.Move // of the object, if one was seen
+	seen    map[string]bool // operations and records that were told
+	looked  *state.State    // what was looked at last, or nil
+	fences  map[string]bool
+	failed  []Ended
+	widened int        // how many of failed the scope accounts for
+	move    state.Move // of the object, if one was seen
 }
 
 func newFollower(index uint64, object string, before *baseline) *follower {
@@ -174,11 +175,32 @@ func (f *follower) look(s *state.State, decide func() *control.Decision, quorum 
 		e.At = now.UTC()
 		events = append(events, e)
 	}
+	if f.looked = s; f.widen(s) {
+		f.looked = nil
+		return append(events, f.look(s, decide, quorum, now)...)
+	}
 	if final := f.settled(s, decide, quorum); final != nil {
 		events = append(events, Event{At: now.UTC(), Final: final})
 	}
-	f.looked = s
 	return events
+}
+
+// widen adds to the scope all that is tied to a resource that has failed, and reports whether that
+// is anything new. The plan did not foresee the failure, nor what is moved because of it.
+func (f *follower) widen(s *state.State) bool {
+	if f.scope == nil || f.widened == len(f.failed) {
+		return false
+	}
+	f.scope = maps.Clone(f.scope) // other waits for this change share it
+	before, tied := len(f.scope), map[string]bool{}
+	for _, e := range f.failed[f.widened:] {
+		if !tied[state.BaseName(e.Resource)] {
+			maps.Copy(tied, control.Related(s, e.Resource))
+		}
+	}
+	maps.Copy(f.scope, tied)
+	f.widened = len(f.failed)
+	return len(f.scope) > before
 }
 
 func (f *follower) began(s *state.State) []Event {
@@ -347,8 +369,7 @@ func (f *follower) keepsFromEmptying(d *control.Decision, b policy.Blocked) bool
 		slices.ContainsFunc(d.Plan.Nodes, func(n policy.NodeView) bool { return n.Name == f.object && n.Standby })
 }
 
-// older are the operations from before the change that it has to wait for. The cluster never
-// interrupts an agent, which may be in the middle of a recovery.
+// older are the operations from before the change that it has to wait for.
 func (f *follower) older(s *state.State) []string {
 	var out []string
 	for _, id := range sortedKeys(s.Pending) {

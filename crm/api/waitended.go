@@ -30,9 +30,9 @@ func (f *follower) ended(s *state.State) []Event {
 					Task: h.Task(rec), Resource: name, Node: node, Interval: rec.IntervalMS, OK: !failedRecord(rec),
 					Result: render.ResultText(rec.RC), Reason: rec.ExitReason, ExecMS: rec.ExecMS,
 				}
-				if !e.OK {
+				if !e.OK && !f.undoes(name, rec) {
 					f.failed = append(f.failed, e)
-				} else if e.Task == policy.TaskStop {
+				} else if e.OK && e.Task == policy.TaskStop {
 					f.seen[leftKey(node, name)] = true
 				}
 				out = append(out, Event{Ended: &e})
@@ -109,4 +109,10 @@ func (f *follower) stillThere(s *state.State) map[string]bool {
 		}
 	}
 	return there
+}
+
+// undoes says whether a record is that of a start that was ordered under an earlier configuration.
+// Its failure is no failure of the change, which may be its very correction.
+func (f *follower) undoes(resource string, rec policy.OpRecord) bool {
+	return f.object == "" && !f.parts[state.BaseName(resource)] && rec.Operation == policy.TaskStart && rec.TransitionID < int64(f.index)
 }

@@ -112,3 +112,18 @@ func measured(list []policy.Resource) []string {
 	}
 	return names
 }
+
+// Related returns the primitives and collectives that a group, clone or constraint ties to a
+// resource, directly or not, and the resource itself.
+func Related(s *state.State, resource string) map[string]bool {
+	var r relations
+	set := r.of(s, resource)
+	out := map[string]bool{state.BaseName(resource): true}
+	for name := range r.parent {
+		if r.find(name) == set {
+			out[name] = true
+		}
+	}
+	out[set] = true
+	return out
+}

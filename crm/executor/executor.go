@@ -58,6 +58,7 @@ type Executor struct {
 	kept   map[string]keptState          // what the files of runs say
 	lacks  map[string]*lack              // what has failed for lack of something, by resource
 	checks map[string]context.CancelFunc // recurring monitors that run at this moment, by resource
+	starts map[string]startInProgress    // by operation
 	held   map[string]secretValues       // the secrets that each resource runs with
 
 	adopted  bool              // the resources of an earlier incarnation have been adopted
@@ -71,7 +72,7 @@ func New(cfg Config) *Executor {
 		cfg: cfg, ctx: ctx, cancel: cancel,
 		ledger: Ledger{Node: cfg.Node, Incarnation: cfg.Incarnation}, lanes: map[string]*lane{}, out: map[string]*lane{},
 		monitored: MonitoredResources{}, monitors: map[string]*monitorSet{}, reported: map[string]uint64{},
-		kept: map[string]keptState{}, checks: map[string]context.CancelFunc{}, lacks: map[string]*lack{},
+		kept: map[string]keptState{}, checks: map[string]context.CancelFunc{}, lacks: map[string]*lack{}, starts: map[string]startInProgress{},
 	}
 	var err error
 	if e.runs, err = readRuns(cfg.RunDir); err != nil {
@@ -106,8 +107,10 @@ func (e *Executor) Sync(s *state.State) {
 	adopted := e.adopt(s)
 	for _, op := range e.ledger.Take(s) {
 		e.interrupt(op)
+		e.noteStart(s, op)
 		e.enqueue(e.lanes, op.Action.HistoryID, func() { e.carryOut(op) })
 	}
+	e.endSuperseded(s)
 	for _, name := range adopted {
 		c := e.monitors[name]
 		e.enqueue(e.lanes, name, func() { e.lookOnce(c, name, "found when the daemon started") })
@@ -199,7 +202,7 @@ func (e *Executor) carryOut(op *state.Operation) {
 	if !e.awaitStartDelay(a) {
 		return
 	}
-	res, nameless := e.runNamed(e.ctx, op)
+	res, nameless := e.runOrder(op)
 	if e.ctx.Err() != nil {
 		return // the daemon ends: the next one finds out what is true
 	}

@@ -37,6 +37,6 @@ func Accomplished(s *State, actions []policy.Action) *State {
 func Fenced(s *State, node string) *State {
 	next := *s
 	t := &transition{s: &next, c: &Command{At: s.Clock}}
-	t.fenced(FenceRecord{Target: node, Boot: s.Nodes[node].Boot, OK: true, Ended: s.Clock})
+	t.fenced(FenceRecord{Target: node, Boot: s.Nodes[node].Boot, OK: true, Ended: s.Clock}, false)
 	return &next
 }

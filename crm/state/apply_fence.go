@@ -39,7 +39,7 @@ func (t *transition) fenceBegin(f *FenceBegin) *Refusal {
 		return r
 	}
 	running := t.s.Fencing[f.Target]
-	op := Fencing{ID: fmt.Sprintf("f%d", t.s.Index), Begun: t.c.At, Requested: f.Requested}
+	op := Fencing{ID: fmt.Sprintf("f%d", t.s.Index), Begun: t.c.At, Requested: f.Requested, Manual: f.Manual}
 	if running != nil {
 		if f.Attempt != running.Attempt+1 {
 			return refuse(Stale, "attempt %d on node %s is not the next one", f.Attempt, f.Target)
@@ -101,7 +101,7 @@ func (t *transition) fenceEnd(e *FenceEnd) *Refusal {
 		return refuse(Invalid, "the receipt is for boot %d of %s, not for boot %d of %s", e.Receipt.Boot, e.Receipt.Target, f.Boot, f.Target)
 	}
 	rec.OK, rec.Receipt = true, e.Receipt
-	t.fenced(rec)
+	t.fenced(rec, f.Manual)
 	if e.Wakes {
 		t.expectPowerOn(f, e)
 	}
@@ -128,19 +128,21 @@ func (t *transition) fenceConfirm(c *FenceConfirm) *Refusal {
 	t.fenced(FenceRecord{
 		ID: fmt.Sprintf("f%d", t.s.Index), Target: c.Target, Boot: c.Boot, Action: policy.TaskOff, Executor: t.c.By,
 		Requested: t.c.By, Reason: "confirmed by hand", OK: true, Receipt: &receipt, Begun: t.c.At, Ended: t.c.At, Index: t.s.Index,
-	})
+	}, c.Manual)
 	t.audit("%s confirmed that node %s is off", t.c.By, c.Target)
 	return nil
 }
 
-func (t *transition) fenced(rec FenceRecord) {
+func (t *transition) fenced(rec FenceRecord, manual bool) {
 	n := t.node(rec.Target)
 	t.forgetBoot(n)
 	n.Phase, n.Since, n.Leaving, n.Fenced = PhaseDown, t.c.At, false, true
 	t.cutOff(rec.Target)
 	delete(t.fencings(), rec.Target)
 	t.s.FenceLog = bounded(t.s.FenceLog, keepFencings, rec)
-	t.quarantine(rec.Target)
+	if !manual {
+		t.quarantine(rec.Target)
+	}
 	t.touch("nodes")
 }
 

@@ -31,7 +31,9 @@ func (t *transition) setConfig(c *SetConfig) *Refusal {
 		Author: t.c.By, Comment: c.Comment, At: t.c.At,
 	}
 	t.keepRemains(c.Remains)
+	settings := t.s.Settings.Resources
 	t.endSettings(c.Ends)
+	t.keepStopped(c.Renamed, settings)
 	t.noteUntried(c.Untried)
 	// From here on every decision made before is out of date for the configuration's
 	// sake, so the older reasons can go: names of long gone resources do not pile up.

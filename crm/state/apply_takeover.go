@@ -32,7 +32,7 @@ func (t *transition) takeOver(o *TakeOver) *Refusal {
 	if f := t.s.Fencing[r.Target]; f != nil {
 		rec.ID, rec.Requested = f.ID, f.Requested
 	}
-	t.fenced(rec)
+	t.fenced(rec, false)
 	t.node(r.Target).Boot = r.Boot // it may have booted once more, and not joined
 	if o.Wakes {
 		w := &Waking{Target: r.Target, Boot: r.Boot, Executor: t.c.By, Running: true, Since: t.c.At, Receipt: r}

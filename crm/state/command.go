@@ -89,6 +89,9 @@ type SetConfig struct {
 
 	// Untried are the new resources that follow existing ones. Part fills it in.
 	Untried []Untried `json:"untried,omitempty"`
+
+	// Renamed are the old names, by the new ones, of resources that an operator has stopped. Part fills it in.
+	Renamed map[string]string `json:"renamed,omitempty"`
 }
 
 // Join makes a node a member that follows orders. The node proposes it itself,
@@ -210,6 +213,7 @@ type FenceBegin struct {
 	// Requested names the operator who asked for it. Only such a request may
 	// fence a node that is not lost.
 	Requested string `json:"requested,omitempty"`
+	Manual    bool   `json:"manual,omitempty"` // with Requested: it leads to no automatic standby
 
 	// Causes are set where a living member is fenced only because resources failed there:
 	// those resources, see [CauseOf].
@@ -253,6 +257,7 @@ type FenceConfirm struct {
 	Target  string          `json:"target"`
 	Boot    uint64          `json:"boot"`
 	Receipt fencing.Receipt `json:"receipt"`
+	Manual  bool            `json:"manual,omitempty"` // it leads to no automatic standby
 }
 
 // TestFencing asks every other member whether it could fence a node.

@@ -85,3 +85,25 @@ func TestFailedFencingsAreForgottenAndProofsAreNot(t *testing.T) {
 		t.Fatalf("the proof alone is to be kept: %+v", h.s.FenceLog)
 	}
 }
+
+// An operator ends the automatic standby, and tests the fence device on that node.
+func TestAManualFencingCausesNoQuarantine(t *testing.T) {
+	h := begin(t)
+	h.join("n1", 1, 1)
+	h.join("n2", 1, 1)
+	for boot := range uint64(3) {
+		h.fenceAndRejoin("n2", boot+1, "")
+	}
+	h.must(Command{SetNode: &SetNode{Node: "n2", Standby: new(false)}})
+	h.must(Command{FenceBegin: &FenceBegin{Target: "n2", Boot: 4, Reason: "a test", Requested: "root@n1", Manual: true}})
+	h.must(Command{FenceBegin: &FenceBegin{Target: "n2", Boot: 4, Reason: "a test", Executor: "n1", Attempt: 1}})
+	receipt := fencing.Receipt{Target: "n2", Boot: 4}
+	h.must(Command{FenceEnd: &FenceEnd{ID: h.s.Fencing["n2"].ID, Attempt: 1, Target: "n2", Boot: 4, Receipt: &receipt}})
+	h.join("n2", 5, 1)
+	h.must(Command{Lost: &Lost{Node: "n2", Boot: 5}})
+	receipt.Boot = 5
+	h.must(Command{By: "root@n1", FenceConfirm: &FenceConfirm{Target: "n2", Boot: 5, Receipt: receipt, Manual: true}})
+	if set := h.s.Settings.Nodes["n2"]; set.Standby {
+		t.Errorf("n2 is in standby again: %+v", set)
+	}
+}

@@ -38,6 +38,7 @@ func (c *Command) formatWithoutConfig() uint64 {
 	case c.Results != nil, c.Restart != nil, c.SetCluster != nil, c.SetVerdicts != nil, c.SetServer != nil, c.Survived != nil,
 		c.Join != nil && c.Join.Remember,
 		c.SetUnwatched != nil,
+		c.FenceBegin != nil && c.FenceBegin.Manual, c.FenceConfirm != nil && c.FenceConfirm.Manual,
 		c.Left != nil && c.Left.Recalls,
 		c.Forget != nil && c.Forget.Idle,
 		c.SetDraft != nil,
@@ -94,7 +95,7 @@ func (s *Settings) needsFormat8() bool {
 
 // needsFormat8 says whether a configuration has something that withoutFormat8 leaves out.
 func (c *SetConfig) needsFormat8() bool {
-	return c != nil && (len(c.Ends)+len(c.Remains)+len(c.Again)+len(c.Unproven)+len(c.Untried) > 0 || c.Policy != nil && slices.ContainsFunc(c.Policy.Constraints, inSpread))
+	return c != nil && (len(c.Ends)+len(c.Remains)+len(c.Again)+len(c.Unproven)+len(c.Untried)+len(c.Renamed) > 0 || c.Policy != nil && slices.ContainsFunc(c.Policy.Constraints, inSpread))
 }
 
 func inSpread(c policy.Constraint) bool { return c.Colocation != nil && c.Colocation.Spread != "" }
@@ -103,6 +104,7 @@ func inSpread(c policy.Constraint) bool { return c.Colocation != nil && c.Coloca
 // order, and the resources of a spread keep away from each other pair by pair.
 func (c SetConfig) withoutFormat8() SetConfig {
 	c.Ends, c.Remains, c.Again, c.Unproven, c.Untried = nil, nil, nil, nil, nil
+	c.Renamed = nil
 	if c.Policy == nil {
 		return c
 	}
@@ -193,7 +195,13 @@ func (c *Command) Fit(inForce uint64) {
 	if c.FenceBegin != nil {
 		own := *c.FenceBegin
 		own.Causes, own.Fell = nil, false // the fencing goes ahead without a record of them
+		own.Manual = false
 		c.FenceBegin = &own
+	}
+	if c.FenceConfirm != nil {
+		own := *c.FenceConfirm
+		own.Manual = false // it may renew an automatic standby then
+		c.FenceConfirm = &own
 	}
 	if c.FenceEnd != nil && len(c.FenceEnd.Doubts) > 0 {
 		own := *c.FenceEnd

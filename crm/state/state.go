@@ -312,6 +312,7 @@ type Fencing struct {
 	Action      string `json:"action"` // off or reboot
 	Reason      string `json:"reason"`
 	Requested   string `json:"requested,omitempty"` // the requesting operator; empty if the policy decided
+	Manual      bool   `json:"manual,omitempty"`    // see [FenceBegin]
 	Executor    string `json:"executor,omitempty"`
 	Incarnation uint64 `json:"incarnation,omitempty"` // of the executor
 	Attempt     int    `json:"attempt"`

@@ -1,0 +1,54 @@
+package api
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+// withStray has db running on n1, and n2 reporting a copy of it.
+func withStray(t *testing.T) (*fakeDaemon, *Client) {
+	t.Helper()
+	f, c := withLab(t, "n1", "n2", "n3")
+	if !f.State().Nodes["n1"].MayRun("db") {
+		t.Fatal("db is not on n1")
+	}
+	f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: "n2", Name: state.StraysAttribute, Value: "db umount /srv"}})
+	return f, c
+}
+
+func TestNobodyIsToldToStopWhatMayBeTheOnlyCopy(t *testing.T) {
+	for want, cmd := range map[string]state.Command{
+		"db runs on n1, and here too, where the cluster did not start it: umount /srv": {Alerted: &state.Alerted{}},
+
+		"'crm node ready n1'":   {SetNode: &state.SetNode{Node: "n1", Maintenance: new(true)}},
+		"'crm maintenance off'": {SetCluster: &state.SetCluster{Maintenance: new(true)}},
+		"'crm resource manage'": {SetUnwatched: &state.SetUnwatched{Add: []string{"db"}}},
+		"is back or fenced":     {Lost: &state.Lost{Node: "n1", Boot: 1}},
+		"runs it nowhere":       {SetResource: &state.SetResource{Resource: "db", TargetRole: new("Stopped")}},
+	} {
+		f, c := withStray(t)
+		if f.must(t, cmd); cmd.SetResource != nil {
+			f.executePlan()
+		}
+		st, err := c.Status(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := strings.Join(st.Warnings, "\n")
+		if !strings.Contains(got, want) || strings.Contains(got, "umount") != strings.Contains(want, "umount") {
+			t.Errorf("want %q:\n%s", want, got)
+		}
+	}
+}
+
+func TestAMoveIsRefusedWhileThereIsASecondCopy(t *testing.T) {
+	_, c := withStray(t)
+	if _, err := c.Resource(t.Context(), "db", "move", ResourceRequest{Node: "n3"}, false); err == nil || !strings.Contains(err.Error(), "n2: db runs on n1, and here too") {
+		t.Errorf("without -F: %v", err)
+	}
+	if _, err := c.Resource(t.Context(), "db", "move", ResourceRequest{Node: "n3", Force: true}, false); err != nil {
+		t.Errorf("with -F: %v", err)
+	}
+}
