@@ -80,3 +80,13 @@ func secondCopies(st *state.State, resource string) string {
 	}
 	return strings.Join(out, "; ")
 }
+
+// noteStrays says which starts of a plan may not happen, because the probe before them finds a copy.
+func (p *supposition) noteStrays() {
+	for _, node := range sortedKeys(p.state.Nodes) {
+		if n := p.state.Nodes[node]; n.Phase == state.PhaseMember && len(n.Strays()) > 0 {
+			p.note("%s runs %s, started by hand: instead of starting a second copy, the cluster takes that one over, or stops it first",
+				node, strings.Join(sortedKeys(n.Strays()), ", "))
+		}
+	}
+}

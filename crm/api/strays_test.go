@@ -3,6 +3,7 @@ package api
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
@@ -50,5 +51,13 @@ func TestAMoveIsRefusedWhileThereIsASecondCopy(t *testing.T) {
 	}
 	if _, err := c.Resource(t.Context(), "db", "move", ResourceRequest{Node: "n3", Force: true}, false); err != nil {
 		t.Errorf("with -F: %v", err)
+	}
+}
+
+func TestAWhatIfPlanNamesReportedCopies(t *testing.T) {
+	f, _ := withStray(t)
+	p, err := suppose(f.State(), f.Cluster(), []string{"node-fail=n1"}, time.Now())
+	if err != nil || !strings.Contains(strings.Join(p.notes, "\n"), "n2 runs db, started by hand") {
+		t.Errorf("%+v, %v", p, err)
 	}
 }

@@ -39,6 +39,9 @@ func suppose(s *state.State, c Cluster, events []string, now time.Time) (*suppos
 		return nil, err
 	}
 	p.countVotes()
+	if len(events) > 0 {
+		p.noteStrays()
+	}
 	return p, nil
 }
 

@@ -30,9 +30,12 @@ func (f *follower) ended(s *state.State) []Event {
 					Task: h.Task(rec), Resource: name, Node: node, Interval: rec.IntervalMS, OK: !failedRecord(rec),
 					Result: render.ResultText(rec.RC), Reason: rec.ExitReason, ExecMS: rec.ExecMS,
 				}
-				if !e.OK && !f.undoes(name, rec) {
+				switch {
+				case !e.OK && f.undoes(name, rec):
+					f.parts[state.BaseName(name)] = true // its next start is the change's
+				case !e.OK:
 					f.failed = append(f.failed, e)
-				} else if e.OK && e.Task == policy.TaskStop {
+				case e.Task == policy.TaskStop:
 					f.seen[leftKey(node, name)] = true
 				}
 				out = append(out, Event{Ended: &e})
