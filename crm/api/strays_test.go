@@ -30,7 +30,7 @@ func TestNobodyIsToldToStopWhatMayBeTheOnlyCopy(t *testing.T) {
 		"runs it nowhere":       {SetResource: &state.SetResource{Resource: "db", TargetRole: new("Stopped")}},
 	} {
 		f, c := withStray(t)
-		if f.must(t, cmd); cmd.SetResource != nil {
+		if f.apply(cmd); cmd.SetResource != nil {
 			f.executePlan()
 		}
 		st, err := c.Status(t.Context())
