@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Disk is the file system on which a node keeps its copy of the cluster's state.
@@ -52,11 +52,10 @@ const AilmentsAttribute = "holdfast-ailments"
 // ForOthers is that attribute's value: a line for each ailment that the others do not see by
 // themselves. It is in the log, so it has no figures that change all the time.
 func (c Cluster) ForOthers() string {
-	list := slices.Clone(c.Strays)
-	if c.Disk.fault() != "" {
-		list = append(list, fmt.Sprintf("the disk under %s is nearly full: make room before this node can not follow the cluster any more", c.Disk.Path))
+	if c.Disk.fault() == "" {
+		return ""
 	}
-	return strings.Join(list, "\n")
+	return fmt.Sprintf("the disk under %s is nearly full: make room before this node can not follow the cluster any more", c.Disk.Path)
 }
 
 // ailing tells what other nodes have said of themselves, and that acl blocks wait for a review.
@@ -66,8 +65,11 @@ func (b *statusBuilder) ailing() {
 	}
 	for _, name := range sortedKeys(b.state.Nodes) {
 		n := b.state.Nodes[name]
-		if name == b.out.Node || n.Phase != state.PhaseMember || n.Attributes[AilmentsAttribute] == "" {
+		if name == b.out.Node || n.Phase != state.PhaseMember {
 			continue
+		}
+		for _, text := range DescribeStrays(b.state, name, n.Strays()) {
+			b.warn("%s: %s", name, text)
 		}
 		for line := range strings.Lines(n.Attributes[AilmentsAttribute]) {
 			b.warn("%s: %s", name, strings.TrimSpace(line))
@@ -109,13 +111,16 @@ func (s *Server) getAllAilments(r *http.Request) (any, error) {
 	for _, list := range found {
 		out = append(out, list...)
 	}
+	for _, p := range policy.OrderLoops(s.backend.State().Config.Policy) {
+		out = append(out, p.Text)
+	}
 	return append(out, degradedInstances(s.backend.State())...), nil
 }
 
 // Ailments is what is wrong with the node that answers (see [Cluster.Ailments]).
 func (c *Client) Ailments(ctx context.Context) ([]string, error) { return c.texts(ctx, "ailments") }
 
-// AllAilments is Ailments of all members, each with the member's name, and the degraded resources.
+// AllAilments is Ailments of all members, each with the member's name, the loops of orders, and the degraded resources.
 func (c *Client) AllAilments(ctx context.Context) ([]string, error) {
 	return c.texts(ctx, "cluster/ailments")
 }

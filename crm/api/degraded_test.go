@@ -21,7 +21,7 @@ func TestDegradedIsNamed(t *testing.T) {
 		}
 		return map[string]*state.ResourceHistory{"db": h}
 	}
-	b := &statusBuilder{unusual: new(unusual).of( &state.State{Nodes: map[string]*state.Node{
+	b := &statusBuilder{state: &state.State{Nodes: map[string]*state.Node{
 		"n1": {Phase: state.PhaseMember, History: history(monitor(1, 0, ""), monitor(2, 190, "it is copied"))},
 		"n2": {Phase: state.PhaseMember, History: history(monitor(1, 190, "it was copied"), monitor(2, 0, ""))},
 		"n3": {Phase: state.PhaseLost, History: history(monitor(1, 190, "it is copied"))},
@@ -30,6 +30,7 @@ func TestDegradedIsNamed(t *testing.T) {
 	if on1, on2 := degradedOn(b.state, "dbs", "n1"), degradedOn(b.state, "dbs", "n2"); on1 != "it is copied" || on2 != "" {
 		t.Errorf("against a move to n1: %q; to n2: %q", on1, on2)
 	}
+	b.unusual = new(unusual).of(b.state)
 	b.degraded()
 	if want := []string{"db on n1 is degraded: it is copied"}; !slices.Equal(b.warnings, want) {
 		t.Errorf("%q, not %q", b.warnings, want)

@@ -102,6 +102,9 @@ func (s *Server) fence(r *http.Request, name string, req NodeRequest) (any, erro
 		return nil, errorf(Exists, "node %s is being fenced already (%s)", name, f.Reason)
 	}
 	left := n.Phase == state.PhaseDown
+	if left && n.Fenced && slices.ContainsFunc(s.backend.Cluster().Members, func(m Member) bool { return m.Name == name && m.State == "up" && m.Boot == n.Boot }) {
+		return nil, errorf(NotApplicable, "node %s counts as fenced, but still runs: reboot it by hand, and try again when it is online", name)
+	}
 	if left && len(n.Kept) == 0 {
 		return nil, errorf(NotApplicable, "node %s is down: there is nothing to fence; if its machine runs, 'journalctl -u holdfast' there says what it waits for, and a reboot brings it back", name)
 	}
@@ -114,7 +117,7 @@ func (s *Server) fence(r *http.Request, name string, req NodeRequest) (any, erro
 	who := author(r.Context())
 	begin := &state.FenceBegin{
 		Target: name, Boot: n.Boot, Action: policy.TaskReboot, Requested: who,
-		Reason: "asked for by " + who, Left: left,
+		Reason: "asked for by " + who, Left: left, Manual: true,
 	}
 	if req.Off {
 		begin.Action = policy.TaskOff
@@ -212,6 +215,6 @@ func (s *Server) confirmOff(r *http.Request, name string, req NodeRequest) (any,
 	if err := s.silent(r.Context(), name, word); err != nil {
 		return nil, err
 	}
-	cmd := state.Command{FenceConfirm: &state.FenceConfirm{Target: name, Boot: n.Boot, Receipt: receipt}}
+	cmd := state.Command{FenceConfirm: &state.FenceConfirm{Target: name, Boot: n.Boot, Receipt: receipt, Manual: true}}
 	return s.change(r, cmd, name, "node "+name+" is off, on the word of "+who)
 }
