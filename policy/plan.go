@@ -25,6 +25,10 @@ type Plan struct {
 	// KeepStopped are resources that are active on several nodes and are to stay stopped once
 	// they have stopped there (multiple-active = stop_only).
 	KeepStopped []string `json:"-"`
+
+	// KeepsWithoutQuorum says that a loss of quorum stops nothing: no-quorum-policy is freeze or
+	// ignore, and stop-all-resources is off.
+	KeepsWithoutQuorum bool `json:"-"`
 }
 
 // ActionKind tells who carries an action out.

@@ -17,22 +17,24 @@ func Idle(s *state.State, now time.Time, node string, nothing bool) bool {
 	})
 }
 
-// Isolated returns the actions that a node without quorum may take by itself: the stops and
-// demotions that no-quorum-policy requires, in order. It starts nothing, promotes nothing
-// and fences nobody: the others decide about this node, and nothing that it ran starts
-// there before it is fenced.
+// Isolated returns the first stops and demotions that no-quorum-policy requires of a node
+// without quorum. It leaves out notifications; [LocalStops] has them.
 func Isolated(s *state.State, now time.Time, self string) ([]policy.Action, error) {
-	d, err := Decide(s, now, self, false)
-	if err != nil {
-		return nil, err
-	}
+	stops := NewLocalStops(s, self, false)
 	var out []policy.Action
-	for _, a := range d.Ready {
-		if a.Kind == policy.ResourceAction && a.Node == self && (a.Task == policy.TaskStop || a.Task == policy.TaskDemote) {
-			out = append(out, a)
+	for {
+		next, err := stops.Next(now)
+		if err != nil || len(next) == 0 {
+			return out, err
+		}
+		for _, a := range next {
+			if a.Task == policy.TaskNotify {
+				stops.Ended(a, true, now)
+			} else {
+				out = append(out, a)
+			}
 		}
 	}
-	return out, nil
 }
 
 // IsolationTimer is how long a node has been without a majority.

@@ -133,7 +133,7 @@ func (f *fenceDriver) perform(ctx context.Context, running fenceRequest, request
 
 func (f *fenceDriver) stopResource(ctx context.Context, r fenceloop.StopResource) error {
 	result := f.exec.EndWhile(ctx, r.Action, func() bool { return fenceloop.StillIsolated(f.machine.State(), f.member.View(), r.Index) })
-	f.log.Info("ended without a majority", "resource", r.Action.Resource, "action", r.Action.Task, "result", result.String())
+	f.logEnded(r.Action, result)
 	if result.Status != agents.Done || result.Code != agents.OK {
 		return errors.New(result.String())
 	}

@@ -168,15 +168,17 @@ func (d *Daemon) left() bool {
 // reports whether the watchdog may be stopped. With watchdog-only fencing the others will
 // consider this node off, so not even unmanaged resources may still run.
 func (d *Daemon) stopAll(ctx context.Context) bool {
-	s := state.AllStopped(d.machine.State())
-	for ctx.Err() == nil {
-		actions, err := control.Isolated(s, time.Now(), d.name)
-		if err != nil || len(actions) == 0 {
-			return err == nil && control.Idle(s, time.Now(), d.name, selfFencingOf(s, d.name).promised)
-		}
-		s = d.endAll(ctx, s, actions)
+	stops := control.NewLocalStops(d.machine.State(), d.name, true)
+	if err := d.endAll(ctx, stops); err != nil {
+		d.log.Error("resources may still run here", "error", err)
+		return false
 	}
-	return false
+	s := stops.State()
+	idle := control.Idle(s, time.Now(), d.name, selfFencingOf(s, d.name).promised)
+	if names, _ := LeftRunning(d.cfg.RunDir); !idle && len(names) > 0 {
+		d.log.Error("could not stop, or was not allowed to: " + strings.Join(names, ", "))
+	}
+	return idle
 }
 
 // forgetCluster sets this node's files aside after it was removed from the cluster. They are
@@ -186,20 +188,36 @@ func (d *Daemon) forgetCluster() error {
 	return errors.Join(rememberFormer(d.cfg.StateDir, d.member.View()), setAside(d.cfg.StateDir), identity.Remove(d.cfg.StateDir))
 }
 
-// endAll runs stops and demotes of independent resources concurrently.
-func (d *Daemon) endAll(ctx context.Context, s *state.State, actions []policy.Action) *state.State {
+// endAll runs the actions of stops until none is left, independent ones concurrently.
+func (d *Daemon) endAll(ctx context.Context, stops *control.LocalStops) error {
 	type ended struct {
 		action policy.Action
 		result agents.Result
 	}
-	results := make(chan ended, len(actions))
-	for _, a := range actions {
-		go func() { results <- ended{a, d.exec.End(ctx, a)} }()
-	}
-	for range actions {
+	results := make(chan ended)
+	for {
+		var actions []policy.Action
+		err := ctx.Err()
+		if err == nil {
+			actions, err = stops.Next(time.Now())
+		}
+		if !stops.Busy() {
+			return err
+		}
+		for _, a := range actions {
+			go func() { results <- ended{a, d.exec.End(ctx, a)} }()
+		}
 		e := <-results
-		d.log.Info("ended without a majority", "resource", e.action.Resource, "action", e.action.Task, "result", e.result.String())
-		s = state.Ended(s, d.name, e.action, e.result.Status == agents.Done && e.result.Code == agents.OK, time.Now().UnixMilli())
+		d.logEnded(e.action, e.result)
+		stops.Ended(e.action, e.result.Status == agents.Done && e.result.Code == agents.OK, time.Now())
 	}
-	return s
+}
+
+// logEnded logs an action that this node took without a majority.
+func (d *Daemon) logEnded(a policy.Action, result agents.Result) {
+	log := d.log.Info
+	if result.Status != agents.Done || result.Code != agents.OK {
+		log = d.log.Warn
+	}
+	log("ended without a majority", "resource", a.Resource, "action", strings.TrimSpace(a.Task+" "+a.Detail), "result", result.String())
 }

@@ -38,7 +38,7 @@ func (e *Executor) owes(name string) bool {
 	return l != nil && (l.running || len(l.queue) > 0)
 }
 
-// End carries out a stop or a demote without an order, because it has lost the majority and
+// End carries out a stop, demote or notify without an order, because it has lost the majority and
 // its policy says so. The result goes to the log once there is a majority again.
 func (e *Executor) End(ctx context.Context, a policy.Action) agents.Result {
 	return e.EndWhile(ctx, a, func() bool { return true })
@@ -97,11 +97,32 @@ func (e *Executor) EndAll(ctx context.Context) map[string]agents.Result {
 	return results
 }
 
+// DemotedAlone lists the resources that were demoted without an order, and have had none since.
+func (e *Executor) DemotedAlone() map[string]bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	out := map[string]bool{}
+	for name, task := range e.endedAlone {
+		out[name] = task == policy.TaskDemote
+	}
+	return out
+}
+
 // endAlone runs in the resource's lane. What it finds is told as a notice.
 func (e *Executor) endAlone(op *state.Operation) agents.Result {
 	name := op.Action.HistoryID
 	e.mu.Lock()
 	was := e.monitored[name]
+	if e.endedAlone[name] == policy.TaskStop && op.Action.Task != policy.TaskStop {
+		// A daemon that is stopped after it has lost quorum plans from a state that lacks these
+		// stops. Some agents start a stopped service when they are asked to demote it.
+		e.mu.Unlock()
+		return agents.Result{Status: agents.Done, Code: agents.OK, Reason: "it is stopped already"}
+	}
+	if op.Action.Task == policy.TaskNotify { // it changes nothing, so the log is not told
+		e.mu.Unlock()
+		return e.run(e.ctx, op)
+	}
 	e.alone.Begins()
 	e.mu.Unlock()
 	op = e.before(op)
@@ -109,6 +130,9 @@ func (e *Executor) endAlone(op *state.Operation) agents.Result {
 	e.mu.Lock()
 	e.runs.After(op, res)
 	e.keepRun(name)
+	if res.Status == agents.Done && res.Code == agents.OK {
+		e.endedAlone[name] = op.Action.Task
+	}
 	if was == nil {
 		e.alone.Heard(0)
 		e.mu.Unlock()

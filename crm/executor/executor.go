@@ -60,6 +60,8 @@ type Executor struct {
 	checks map[string]context.CancelFunc // recurring monitors that run at this moment, by resource
 	held   map[string]secretValues       // the secrets that each resource runs with
 
+	endedAlone map[string]string // by resource, its last operation if that was a stop or demote without an order
+
 	adopted  bool              // the resources of an earlier incarnation have been adopted
 	reported map[string]uint64 // per resource, the index of its last report
 }
@@ -71,7 +73,7 @@ func New(cfg Config) *Executor {
 		cfg: cfg, ctx: ctx, cancel: cancel,
 		ledger: Ledger{Node: cfg.Node, Incarnation: cfg.Incarnation}, lanes: map[string]*lane{}, out: map[string]*lane{},
 		monitored: MonitoredResources{}, monitors: map[string]*monitorSet{}, reported: map[string]uint64{},
-		kept: map[string]keptState{}, checks: map[string]context.CancelFunc{}, lacks: map[string]*lack{},
+		kept: map[string]keptState{}, checks: map[string]context.CancelFunc{}, lacks: map[string]*lack{}, endedAlone: map[string]string{},
 	}
 	var err error
 	if e.runs, err = readRuns(cfg.RunDir); err != nil {
@@ -232,6 +234,7 @@ func (e *Executor) before(op *state.Operation) *state.Operation {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.endAwait(&op.Action)
+	delete(e.endedAlone, op.Action.HistoryID)
 	op = e.runs.Before(e.monitored.Before(op))
 	e.keepRun(op.Action.HistoryID)
 	e.syncMonitors(op.Action.HistoryID)

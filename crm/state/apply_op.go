@@ -488,7 +488,7 @@ func Ended(s *State, node string, a policy.Action, ok bool, at int64) *State {
 	if name == "" {
 		name = a.Resource
 	}
-	if n == nil || n.History[name] == nil {
+	if n == nil || n.History[name] == nil && a.Type == "" {
 		return s
 	}
 	rec := policy.OpRecord{CallID: int64(s.Index) + at, TransitionID: int64(s.Index) + at, LastChange: at / 1000, Decider: "holdfast", MagicOK: true}
@@ -496,6 +496,9 @@ func Ended(s *State, node string, a policy.Action, ok bool, at int64) *State {
 		rec.RC, rec.Status = 1, policy.OpError
 	}
 	h := n.History[name]
+	if h == nil {
+		h = &ResourceHistory{Class: a.Class, Provider: a.Provider, Type: a.Type}
+	}
 	t.record(n, &Operation{Node: node, Action: a, Class: h.Class, Provider: h.Provider, Type: h.Type}, rec)
 	return &next
 }

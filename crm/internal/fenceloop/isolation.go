@@ -15,6 +15,7 @@ const isolationPeriod = 500 * time.Millisecond
 type isolation struct {
 	timer    control.IsolationTimer
 	stopping bool // the check is suspended meanwhile
+	over     bool // there was a majority again: stops under way may have been cancelled, so none follows them
 }
 
 // checkIsolation stops resources without an order in two situations.
@@ -37,32 +38,32 @@ func (l *Loop) checkIsolation() {
 	case l.isolation.timer.Lasts(l.in.Now, !hasMajority(v) && Joined(n, v), s.Index, l.in.FailureTimeout):
 		l.isolation.stopping = true
 		l.log(Warn, "no majority: ending what the no-quorum-policy wants ended", "for", l.in.FailureTimeout)
-		l.stopIsolated(s)
+		l.stopIsolated(control.NewLocalStops(s, l.self, false))
 	}
 }
 
-// stopIsolated runs stops and demotes in rounds; the actions of a round are independent
-// of each other. Results go into a private copy of the state. The resource executor
-// reports them to the log when there is a majority again.
-func (l *Loop) stopIsolated(private *state.State) {
-	if !StillIsolated(l.in.State, l.in.View, private.Index) {
-		l.isolation = isolation{}
+// stopIsolated begins the stops, demotions and notifications that are due, and is called
+// again when one has ended. The resource executor reports the results to the log when there
+// is a majority again.
+func (l *Loop) stopIsolated(stops *control.LocalStops) {
+	index := stops.State().Index
+	if l.isolation.over = l.isolation.over || !StillIsolated(l.in.State, l.in.View, index); l.isolation.over {
+		if !stops.Busy() {
+			l.isolation = isolation{}
+		}
 		return
 	}
-	actions, err := control.Isolated(private, l.in.Now, l.self)
+	actions, err := stops.Next(l.in.Now)
 	if err != nil {
 		l.log(Error, "no decision without a majority", "error", err)
 	}
-	running := len(actions)
-	if running == 0 {
-		l.sleep(isolationPeriod, func() { l.stopIsolated(private) })
+	if !stops.Busy() {
+		l.sleep(isolationPeriod, func() { l.stopIsolated(stops) })
 	}
 	for _, a := range actions {
-		l.request(StopResource{a, private.Index}, func(d Done) {
-			private = state.Ended(private, l.self, a, d.Err == nil, l.in.Now.UnixMilli())
-			if running--; running == 0 {
-				l.stopIsolated(private)
-			}
+		l.request(StopResource{a, index}, func(d Done) {
+			stops.Ended(a, d.Err == nil, l.in.Now)
+			l.stopIsolated(stops)
 		})
 	}
 }
