@@ -40,6 +40,9 @@ func (b *statusBuilder) sinceBoot() {
 		if p.Node == b.cluster.Self && active(*p) && ended {
 			*p = policy.Placement{Resource: p.Resource, Role: policy.RoleStopped, Disabled: p.Disabled, Unmanaged: p.Unmanaged, Orphaned: p.Orphaned}
 		}
+		if p.Node == b.cluster.Self && p.Role == policy.RolePromoted && (b.cluster.Demoted[p.Resource] || b.cluster.Demoted[state.BaseName(p.Resource)]) {
+			p.Role = policy.RoleUnpromoted
+		}
 	}
 }
 

@@ -35,7 +35,52 @@ func (c *call) snapshotOf(ctx context.Context, ask func(context.Context) (*state
 		return snapshot{}, err
 	}
 	all, err := ask(ctx)
+	if err == nil && !st.Cluster.Quorum {
+		all = asSeenAlone(all, st)
+	}
 	return snapshot{st, all}, err
+}
+
+// asSeenAlone is the state of a node without quorum, with what the log could not be told: which
+// nodes are lost, and what this one has stopped or demoted.
+func asSeenAlone(s *state.State, st *api.Status) *state.State {
+	seen := *s
+	seen.Nodes = maps.Clone(s.Nodes)
+	for _, n := range st.Nodes {
+		if old := s.Nodes[n.Name]; old != nil && old.Phase == state.PhaseMember && !n.Online && n.Unclean {
+			lost := *old
+			lost.Phase = state.PhaseLost
+			seen.Nodes[n.Name] = &lost
+		}
+	}
+	s = &seen
+	self := s.Nodes[st.Cluster.Self]
+	if self == nil {
+		return s
+	}
+	roles := map[string]policy.Role{}
+	for _, p := range st.Placement {
+		if p.Node == self.Name {
+			roles[p.Resource], roles[state.BaseName(p.Resource)] = p.Role, p.Role
+		}
+	}
+	for name, h := range self.History {
+		if h.Last == nil {
+			continue
+		}
+		a := *h.Last
+		a.HistoryID, a.ExpectedRC = name, 0
+		switch last, _ := h.LastRecord(name); {
+		case roles[name] == "" || roles[name] == policy.RoleStopped:
+			a.Task = policy.TaskStop
+		case roles[name] == policy.RoleUnpromoted && last.Operation == policy.TaskPromote:
+			a.Task = policy.TaskDemote
+		default:
+			continue
+		}
+		s = state.Ended(s, self.Name, a, true, st.Time.UnixMilli())
+	}
+	return s
 }
 
 // input is what the cluster decides on.

@@ -62,6 +62,18 @@ func (d *Daemon) decisionAt(now time.Time) (*control.Decision, error) {
 	return control.DecideNeeding(s, now, v.LeaderName, v.Quorum, d.Cluster().NeededNodes()...)
 }
 
+// stateOf is a member's state for people and scripts. Only a leader declares a member lost, so
+// without quorum it would stay suspect for ever. It is shown as lost once it has been silent for
+// the failure timeout, or if it is heard and does not hear this node.
+func (d *Daemon) stateOf(v core.View, m core.MemberView) core.State {
+	silent := time.Since(m.LastHeard)
+	oneWay := silent < core.DefaultConfig().Heartbeat*2
+	if !v.Quorum && m.State == core.StateSuspect && (oneWay || silent >= time.Duration(d.failureTimeout.Load())) {
+		return core.StateLost
+	}
+	return m.State
+}
+
 // Cluster is the membership as seen here.
 func (d *Daemon) Cluster() api.Cluster {
 	v := d.member.View()
@@ -70,11 +82,11 @@ func (d *Daemon) Cluster() api.Cluster {
 		DiskAge: v.DiskAge.Milliseconds(), Disk: d.disk(), Voters: v.Voters(), Format: v.Format, Strays: d.strays.list(),
 	}
 	if !v.Quorum {
-		c.MayRun = d.exec.MayRun()
+		c.MayRun, c.Demoted = d.exec.MayRun(), d.exec.DemotedAlone()
 	}
 	for _, m := range v.Members {
 		am := api.Member{
-			Name: m.Name, Number: uint64(m.ID), Addresses: m.Addresses, Voter: m.Voter, Witness: m.Witness, Observer: m.Observer, State: m.State.String(), Boot: m.Boot, Needed: m.State == core.Up && v.Needs(m.Name),
+			Name: m.Name, Number: uint64(m.ID), Addresses: m.Addresses, Voter: m.Voter, Witness: m.Witness, Observer: m.Observer, State: d.stateOf(v, m).String(), Boot: m.Boot, Needed: m.State == core.Up && v.Needs(m.Name),
 			Incarnation: m.Incarnation, LastHeard: m.LastHeard, Rests: m.Voted && !m.Voter && !m.Witness && c.Voters < core.MaxVoters,
 		}
 		for i, l := range m.Links {

@@ -1,8 +1,11 @@
 package executor
 
 import (
+	"strings"
 	"testing"
+	"testing/synctest"
 
+	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -36,4 +39,24 @@ func TestOrdersThatAreOutdated(t *testing.T) {
 	if a.Busy() || !a.Voids(order("start", 8)) || a.Voids(order("start", 9)) {
 		t.Error("what was ordered before the log heard of the last end is void, and nothing else")
 	}
+}
+
+func TestNotificationsWithoutAMajorityAreNotToldToTheLog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t, 1, fake.New(), state.New())
+		end := func(task string) {
+			n.exec.End(t.Context(), policy.Action{Task: task, Resource: "a", TimeoutMS: 1000, Class: "holdfast", Type: "fake"})
+		}
+		n.order("a", policy.TaskStart, 0, 0)
+		synctest.Wait()
+		end(policy.TaskNotify)
+		n.want("a rc 0")
+		end(policy.TaskStop)
+		end(policy.TaskNotify) // from a plan that does not know of the stop
+		end(policy.TaskDemote)
+		n.want("a rc 0", "noticed a rc 7")
+		if got := n.agent.History(); strings.Count(got, "notify a") != 1 || strings.Contains(got, "demote a") {
+			t.Fatalf("agent ran:\n%s", got)
+		}
+	})
 }
