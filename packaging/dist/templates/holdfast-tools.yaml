@@ -17,5 +17,7 @@ contents:
 overrides:
   deb:
     conflicts: [pacemaker, pacemaker-cli-utils, pacemaker-remote, corosync, pcs]
+    scripts:
+      preremove: packaging/deb/tools-prerm
   rpm:
     conflicts: [pacemaker, pacemaker-cli, pacemaker-remote, corosync, pcs]
