@@ -14,6 +14,10 @@ import (
 // is the password of SNMP, kg the key of IPMI.
 var words = []string{"passw", "passphrase", "pwd", "secret", "token", "key", "credential", "auth", "community", "_kg"}
 
+// slips are in the usual misspellings of "password" and "secret". A diagnostic shows the line of
+// an unknown parameter, and the value is as secret as under the right name.
+var slips = []string{"pasw", "pssw", "psw", "passow", "passord", "pasow", "pasord", "pasphrase", "assword", "assowrd", "sswd", "secert", "scret", "sercet"}
+
 // harmless endings turn such a name into one that says where the secret is, or
 // how it is used, not what it is.
 var harmless = []string{"file", "path", "script", "url", "_use_empty"}
@@ -21,8 +25,9 @@ var harmless = []string{"file", "path", "script", "url", "_use_empty"}
 // Name reports whether the value of a parameter of that name must not be shown.
 func Name(name string) bool {
 	name = strings.ToLower(name)
+	within := func(word string) bool { return strings.Contains(name, word) }
 	return !slices.ContainsFunc(harmless, func(end string) bool { return strings.HasSuffix(name, end) }) &&
-		slices.ContainsFunc(words, func(word string) bool { return strings.Contains(name, word) })
+		(slices.ContainsFunc(words, within) || slices.ContainsFunc(slips, within))
 }
 
 // between says what stands between assignments, in commands and in addresses.

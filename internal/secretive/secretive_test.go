@@ -23,6 +23,14 @@ func TestName(t *testing.T) {
 	}
 }
 
+func TestMisspeltNames(t *testing.T) {
+	for _, name := range []string{"pasword", "passowrd", "pssword", "ipmi_paswd", "secert"} {
+		if !Name(name) {
+			t.Errorf("the value of %s is shown", name)
+		}
+	}
+}
+
 func TestValue(t *testing.T) {
 	for text, want := range map[string]bool{
 		"http://me:pw@host/": true, "mysql://me:pw@host:3306/db": true, "http://me:p%zz@host/": true, "http://me:@host/": true,
