@@ -62,7 +62,7 @@ func (s *Server) held(resource, node string) []string {
 	if !st.Settings.Cluster.Maintenance && isTrue(state.Option(st.Config.Policy, "maintenance-mode")) {
 		out = append(out, "the configuration keeps the cluster in maintenance (maintenance-mode): 'crm maintenance off' ends it")
 	}
-	return append(out, heldByText(st, st.Config.Policy.Resources, parts)...)
+	return append(out, heldByText(st, st.ResourceSettings(), st.Config.Policy.Resources, parts)...)
 }
 
 func bySince(m ManualRule) string {
@@ -90,11 +90,11 @@ func touches(c *policy.Config, name string, parts map[string]bool) bool {
 }
 
 // heldByText finds meta-attributes that do the same, where no setting says otherwise.
-func heldByText(st *state.State, list []policy.Resource, parts map[string]bool) []string {
+func heldByText(st *state.State, settings map[string]state.ResourceSetting, list []policy.Resource, parts map[string]bool) []string {
 	var out []string
 	for i := range list {
 		r := &list[i]
-		set := st.Settings.Resources[r.ID]
+		set := settings[r.ID]
 		if touches(st.Config.Policy, r.ID, parts) {
 			if isTrue(textOf(r, "maintenance")) && set.Maintenance == "" {
 				out = append(out, fmt.Sprintf("the configuration keeps %s in maintenance: 'crm configure unset %s.meta.maintenance' ends it", r.ID, r.ID))
@@ -103,7 +103,7 @@ func heldByText(st *state.State, list []policy.Resource, parts map[string]bool) 
 				out = append(out, fmt.Sprintf("by the configuration %s is not managed: 'crm resource manage %s' ends it", r.ID, r.ID))
 			}
 		}
-		out = append(out, heldByText(st, r.Children, parts)...)
+		out = append(out, heldByText(st, settings, r.Children, parts)...)
 	}
 	return out
 }

@@ -109,11 +109,11 @@ func textOf(r *policy.Resource, name string) string {
 // startRole is the setting that makes a resource run: none if the configuration
 // does not keep it stopped.
 func startRole(c *policy.Config, r *policy.Resource, started, none *string) *string {
-	return unless(slices.Concat(r.Meta, c.ResourceDefaults), "target-role", func(v string) bool { return !strings.EqualFold(v, "Started") }, started, none)
+	return unless(metaAround(c, r), "target-role", func(v string) bool { return !strings.EqualFold(v, "Started") }, started, none)
 }
 
 func managed(c *policy.Config, r *policy.Resource, yes, none *string) *string {
-	return unless(slices.Concat(r.Meta, c.ResourceDefaults), "is-managed", func(v string) bool { return !isTrue(v) }, yes, none)
+	return unless(metaAround(c, r), "is-managed", func(v string) bool { return !isTrue(v) }, yes, none)
 }
 
 func unless(sets []policy.NVSet, name string, differs func(string) bool, loud, quiet *string) *string {

@@ -217,8 +217,12 @@ func (b *statusBuilder) resourceSetting(name string, set state.ResourceSetting) 
 // against the word of the configuration, to take it back would end that: there it is the
 // configuration that wants to be changed.
 func (b *statusBuilder) undo(name, meta string, against bool, command string) string {
-	if r := state.FindResource(b.state.Config.Policy, name); against && r != nil && textOf(r, meta) != "" {
-		return "crm configure unset " + name + ".meta." + meta
+	if r := state.FindResource(b.state.Config.Policy, name); against && r != nil {
+		for _, other := range slices.Concat([]*policy.Resource{r}, relatives(b.state.Config.Policy, r)) {
+			if text := textOf(other, meta); text != "" && (other == r || !isTrue(text) && text != "Started") {
+				return "crm configure unset " + other.ID + ".meta." + meta
+			}
+		}
 	}
 	return command
 }

@@ -30,7 +30,7 @@ func (s *State) Effective(now time.Time) *policy.Config {
 	c.Nodes = s.effectiveNodes()
 	c.Resources = provideUnfencing(c.Resources)
 	if len(s.Settings.Resources)+len(s.Needs) > 0 {
-		c.Resources = s.overlayResources(c.Resources)
+		c.Resources = s.overlayResources(c.Resources, s.ResourceSettings())
 	}
 	if names := s.failedUntried(); len(names) > 0 {
 		c.Resources = notCritical(c.Resources, names)
@@ -93,15 +93,15 @@ func (s *State) effectiveNodes() []policy.Node {
 	return nodes
 }
 
-func (s *State) overlayResources(list []policy.Resource) []policy.Resource {
+func (s *State) overlayResources(list []policy.Resource, settings map[string]ResourceSetting) []policy.Resource {
 	list = slices.Clone(list)
 	for i := range list {
 		r := &list[i]
-		if set, ok := s.Settings.Resources[r.ID]; ok && !Removing(r) {
+		if set, ok := settings[r.ID]; ok && !Removing(r) {
 			r.Meta = append([]policy.NVSet{{ID: r.ID + "-settings", Score: overlay, Pairs: settingPairs(set)}}, r.Meta...)
 		}
 		r.Utilization = measured(r.ID, s.Needs[r.ID], r.Utilization)
-		r.Children = s.overlayResources(r.Children)
+		r.Children = s.overlayResources(r.Children, settings)
 	}
 	return list
 }

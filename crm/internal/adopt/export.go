@@ -138,8 +138,9 @@ func exportNodes(c *policy.Config, st *state.State, old *snapshot) {
 // exportSettings writes the operators' settings as Pacemaker's tools would have, so that these can take
 // them back.
 func exportSettings(c *policy.Config, st *state.State, now time.Time) {
+	settings := st.ResourceSettings()
 	for _, r := range allResources(c) {
-		set := st.Settings.Resources[r.ID]
+		set := settings[r.ID]
 		update(&r.Meta, map[string]string{"target-role": set.TargetRole, "maintenance": set.Maintenance, "is-managed": set.Managed})
 		update(&r.Utilization, st.Needs[r.ID])
 	}

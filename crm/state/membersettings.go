@@ -1,0 +1,72 @@
+package state
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// ResourceSettings are the settings by resource, with those that members get from their group
+// or clone. In the engine a member's own meta-attribute wins over its group's, so without these
+// a stop of the group would leave a member with target-role = "Started" running.
+//
+// Between two settings the one that holds the resource back wins, and otherwise the member's.
+func (s *State) ResourceSettings() map[string]ResourceSetting {
+	if len(s.Settings.Resources) == 0 {
+		return nil
+	}
+	all := maps.Clone(s.Settings.Resources)
+	var walk func(list []policy.Resource, outer ResourceSetting)
+	walk = func(list []policy.Resource, outer ResourceSetting) {
+		for i := range list {
+			r := &list[i]
+			own := all[r.ID]
+			inner := own.within(outer)
+			if outer != (ResourceSetting{}) {
+				// The engine passes on by itself what the member says nothing about.
+				take := func(name string, to *string, value string) {
+					if *to != "" || maySet(r, name) {
+						*to = value
+					}
+				}
+				take("target-role", &own.TargetRole, inner.TargetRole)
+				take("is-managed", &own.Managed, inner.Managed)
+				take("maintenance", &own.Maintenance, inner.Maintenance)
+				if own != (ResourceSetting{}) {
+					all[r.ID] = own
+				}
+			}
+			walk(r.Children, inner)
+		}
+	}
+	walk(s.Config.Policy.Resources, ResourceSetting{})
+	return all
+}
+
+// within is a member's setting under that of its group or clone.
+func (own ResourceSetting) within(outer ResourceSetting) ResourceSetting {
+	pick := func(own, outer string, holdBack ...string) string {
+		for _, word := range holdBack {
+			if strings.EqualFold(own, word) || strings.EqualFold(outer, word) {
+				return word
+			}
+		}
+		return cmp.Or(own, outer)
+	}
+	return ResourceSetting{
+		TargetRole:  pick(own.TargetRole, outer.TargetRole, "Stopped", "Unpromoted"),
+		Managed:     pick(own.Managed, outer.Managed, "false"),
+		Maintenance: pick(own.Maintenance, outer.Maintenance, "true"),
+	}
+}
+
+// maySet reports whether a resource's text may give it a meta-attribute: by itself, by a
+// reference or by its template.
+func maySet(r *policy.Resource, name string) bool {
+	return r.Template != "" || slices.ContainsFunc(r.Meta, func(set policy.NVSet) bool {
+		return set.IDRef != "" || slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == name })
+	})
+}
