@@ -68,6 +68,9 @@ func (p *pcsCall) answer(ctx context.Context) error {
 	if err := p.check(command); err != nil {
 		return err
 	}
+	if p.options["output-format"] == "json" {
+		return p.printJSON(ctx)
+	}
 	return command.do(p, ctx)
 }
 
@@ -132,7 +135,7 @@ func (p *pcsCall) check(command pcsCommand) error {
 	if len(p.words) < command.least || command.most >= 0 && len(p.words) > command.most {
 		return usage("it is written: " + written)
 	}
-	if format, ok := p.options["output-format"]; ok && format != "text" {
+	if format, ok := p.options["output-format"]; ok && format != "text" && (format != "json" || pcsJSON[p.command] == nil) {
 		return usage("only text is printed: 'crm -o json status' and 'crm export -o json' print JSON")
 	}
 	taken := append(strings.FieldsFunc(command.syntax, func(r rune) bool { return strings.ContainsRune(" []|=", r) }), "--force", "--yes", "--output-format")

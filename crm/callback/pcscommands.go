@@ -41,7 +41,10 @@ func addClusterCommands(add addCommand) {
 	add("status cluster, cluster status", "", 0, 0, (*pcsCall).statusCluster)
 	add("status quorum, quorum status", "", 0, 0, (*pcsCall).statusQuorum)
 	add("status corosync", "", 0, 0, (*pcsCall).statusQuorum)
-	add("cluster start", "[NODE…] [--all]"+waits, 0, -1, (*pcsCall).ensureStarted)
+	add("cluster start", "[NODE…] [--all]"+waits, 0, -1, (*pcsCall).startCluster)
+	add("cluster stop", "[NODE…] [--all]"+waits, 0, -1, (*pcsCall).stopCluster)
+	add("cluster config, cluster config show", "--output-format=json", 0, 0, (*pcsCall).onlyJSON)
+	add("constraint config", "--output-format=json [--all] [--full]", 0, 0, (*pcsCall).onlyJSON)
 	add("cluster cib", "[scope=SECTION] [--config]", 0, 1, (*pcsCall).cib)
 	for verb, to := range map[string]setting{
 		"standby": {"standby", "on"}, "unstandby": {"standby", "off"}, "maintenance": {"maintenance", "on"}, "unmaintenance": {"maintenance", "off"},
@@ -115,7 +118,6 @@ var pcsReplaced = map[string]string{
 	"cluster enable":       "'systemctl enable holdfast' on each node",
 	"cluster node":         "'crm cluster join' on the new node, or 'crm cluster remove NODE'",
 	"cluster setup":        "'crm cluster init', and 'crm cluster join' on the other nodes",
-	"cluster stop":         "'systemctl stop holdfast' on each node",
 	"cluster verify":       "'crm configure verify'",
 	"config":               "'crm configure show', 'crm cluster backup' and 'crm rollback'",
 	"constraint":           "'crm configure location', 'colocation' and 'order' add constraints, and 'crm resource constraints NAME' shows them",

@@ -32,23 +32,6 @@ func (p *pcsCall) nodes(st *api.Status) (nodes []api.Node, err error) {
 	return nodes, nil
 }
 
-// ensureStarted succeeds if the nodes run already, which is what playbooks make sure of. No node
-// can start the daemon of another.
-func (p *pcsCall) ensureStarted(ctx context.Context) error {
-	v, err := p.look(ctx, display{})
-	if err != nil {
-		return err
-	}
-	nodes, err := p.nodes(v.Status)
-	for _, n := range nodes {
-		if !n.Online {
-			return usage(n.Name + " is not online, and is not started from here: 'systemctl start holdfast' on that node")
-		}
-		p.line("%s: Cluster is running already", n.Name)
-	}
-	return err
-}
-
 // switchNodes begins or ends standby or maintenance. All names are checked before the first change.
 func (p *pcsCall) switchNodes(ctx context.Context, to setting) error {
 	v, err := p.look(ctx, display{})

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -24,7 +25,7 @@ func (p *pcsCall) keepFencing(ctx context.Context) error {
 		return err
 	}
 	going := map[string]bool{}
-	for _, name := range p.words {
+	for _, name := range p.tagged(ctx, v.Status) {
 		r, err := resourceOf(v.Status, name)
 		if err != nil {
 			return err
@@ -41,6 +42,18 @@ func (p *pcsCall) keepFencing(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// tagged are the words, with each tag replaced by its resources.
+func (p *pcsCall) tagged(ctx context.Context, st *api.Status) []string {
+	if !slices.ContainsFunc(p.words, func(name string) bool { return state.FindResource(st.Shape, name) == nil }) {
+		return p.words
+	}
+	all, err := p.daemon.StateAsAllowed(ctx)
+	if err != nil {
+		return p.words // the unknown name is reported
+	}
+	return state.ExpandTags(all.Config.Policy, p.words)
 }
 
 func (p *pcsCall) disable(ctx context.Context) error {

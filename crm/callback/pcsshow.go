@@ -150,6 +150,11 @@ func (p *pcsCall) oneResource(ctx context.Context) (display, *api.Status, error)
 
 func (p *pcsCall) resourceStatus(ctx context.Context) error {
 	d, st, err := p.oneResource(ctx)
+	if err != nil && st != nil {
+		if members := p.tagged(ctx, st); !slices.Equal(members, p.words) {
+			return p.statusOfEach(ctx, members, d.node)
+		}
+	}
 	if err != nil {
 		return err
 	}
@@ -158,6 +163,17 @@ func (p *pcsCall) resourceStatus(ctx context.Context) error {
 		lines = []string{"No active resources"}
 	}
 	fmt.Fprintln(p.out, cmp.Or(strings.Join(lines, "\n"), p.none()))
+	return nil
+}
+
+// statusOfEach is resourceStatus for the members of a tag.
+func (p *pcsCall) statusOfEach(ctx context.Context, names []string, node string) error {
+	for _, name := range names {
+		p.words = []string{name, "node=" + node}
+		if err := p.resourceStatus(ctx); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 

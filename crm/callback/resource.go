@@ -44,7 +44,7 @@ func crmResource(ctx context.Context, c *call) error {
 		verb = "list"
 	}
 	limit := answerLimit
-	if !c.byAgent() && slices.Contains([]string{"wait", "restart", "set-parameter", "delete-parameter", "delete"}, verb) || strings.HasPrefix(verb, "force-") {
+	if !c.byAgent() && slices.Contains([]string{"wait", "restart", "set-parameter", "delete-parameter", "delete", "clear"}, verb) || strings.HasPrefix(verb, "force-") {
 		if limit, err = fencing.ParseDuration(r.timeout); err != nil || limit <= 0 {
 			return usage("the timeout " + r.timeout + " is no duration such as 90s")
 		}
@@ -126,7 +126,10 @@ func (r *resourceCall) clear(ctx context.Context) error {
 		_, err := r.members(ctx)
 		return err
 	}
-	return r.change(ctx, "clear", api.ResourceRequest{Node: r.node})
+	if r.byAgent() {
+		return r.change(ctx, "clear", api.ResourceRequest{Node: r.node})
+	}
+	return r.configure(ctx, "resource", "clear", "--node="+r.node) // it also deletes imported bans
 }
 
 func (r *resourceCall) cleanup(ctx context.Context, forget bool) error {

@@ -123,8 +123,10 @@ func (r *resourceCall) endMaintenance(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	if rsc := state.FindResource(all.Config.Policy, name); rsc != nil && isTrue(pairsOf(rsc.Meta)["maintenance"]) {
-		return r.configure(ctx, "resource", "maintenance", "off")
+	for part := range state.Descendants(state.FindResource(all.Config.Policy, name)) {
+		if isTrue(meta(state.FindResource(all.Config.Policy, part), "maintenance")) {
+			return r.configure(ctx, "resource", "maintenance", "off")
+		}
 	}
 	return r.change(ctx, "maintenance", api.ResourceRequest{Off: true})
 }

@@ -211,6 +211,13 @@ func (c *call) history(st *api.Status, node string, quiet, all bool) {
 	} else if events == 0 {
 		c.line("0")
 	}
+	failed := len(kept(st.FenceLog, func(f api.FenceRecord) bool { return meant(f.Target) && !f.OK }))
+	for _, f := range st.Fencing {
+		failed += digit(meant(f.Target))
+	}
+	if !all && !quiet && failed > 0 { // scripts take a line on standard output for a success
+		fmt.Fprintf(c.errs, "%s failed or pending: --verbose lists them\n", plural(failed, "fencing"))
+	}
 }
 
 // fencedSince reports whether a node was certainly off at some time after since. It returns

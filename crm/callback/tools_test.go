@@ -60,7 +60,7 @@ func TestCodesWithoutADaemon(t *testing.T) {
 		{"pcs -f cib.xml resource disable a", 1, "-f is not supported"},
 		{"pcs resource disable a --simulate", 1, "--simulate is not supported"},
 		{"pcs resource enabel a", 1, "did you mean 'pcs resource enable'"},
-		{"pcs cluster stop --all", 1, "systemctl stop holdfast"},
+		{"pcs cluster enable --all", 1, "systemctl enable holdfast"},
 		{"pcs resource group remove g a", 1, "modgroup"},
 		{"pcs stonith confirm n1", 1, "--force"},
 	} {

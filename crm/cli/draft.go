@@ -115,7 +115,11 @@ func (a *App) commit(ctx context.Context, c api.Candidate, named ...attribute) e
 
 // commitPlanned is commit for a candidate that differs. The settings give way afterwards.
 func (a *App) commitPlanned(ctx context.Context, c api.Candidate, plan *api.Plan, settings []override) error {
-	a.printNews(plan)
+	if a.Interactive {
+		a.printNews(plan)
+	} else { // cron would mail the count of older warnings after every change
+		a.printFindings(plan.Diagnostics[:len(plan.Diagnostics)-plan.Older])
+	}
 	if a.Yes {
 		if text := gravely(plan); text != "" {
 			a.note("%s", text)

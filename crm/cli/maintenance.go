@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -135,19 +136,30 @@ func (a *App) resourceMaintenance(ctx context.Context, name string, on bool) err
 	if err != nil {
 		return err
 	}
-	text := ""
-	if r := state.FindResource(st.Config.Policy, name); r != nil {
-		text, _ = model.Value(r.Meta, "maintenance")
-	}
-	if on || !model.IsTrue(text) {
-		return a.changeResources(ctx, []string{name}, "maintenance", api.ResourceRequest{Off: !on}, !on)
-	}
-	where := name + ".meta.maintenance"
-	return a.editConfig(ctx, "unset "+where, func(set config.Set) (config.Set, []string, error) {
-		out, err := unsetValue(set, where)
-		if err == nil && documentsText(out) == documentsText(set) {
-			err = exitf(ExitFailure, "the configuration keeps %s in maintenance: change that with 'crm configure edit'", name)
+	names := state.ExpandTags(st.Config.Policy, []string{name})
+	var written []string // those of them and of their members that the text keeps in maintenance
+	var named []attribute
+	for _, name := range names {
+		named = append(named, attributesAt(name+".meta.maintenance")...)
+		for _, part := range slices.Sorted(maps.Keys(state.Descendants(state.FindResource(st.Config.Policy, name)))) {
+			if text, _ := model.Value(state.FindResource(st.Config.Policy, part).Meta, "maintenance"); model.IsTrue(text) {
+				written, named = append(written, part), append(named, attributesAt(part+".meta.maintenance")...)
+			}
 		}
-		return out, []string{"The meta-attribute maintenance of " + name + " is taken out of the configuration."}, err
-	}, attributesAt(where)...)
+	}
+	if on || len(written) == 0 {
+		return a.changeResources(ctx, names, "maintenance", api.ResourceRequest{Off: !on}, !on)
+	}
+	return a.editConfig(ctx, "unset "+strings.Join(written, ".meta.maintenance ")+".meta.maintenance", func(set config.Set) (config.Set, []string, error) {
+		for _, name := range written {
+			out, err := unsetValue(set, name+".meta.maintenance")
+			if err == nil && documentsText(out) == documentsText(set) {
+				err = exitf(ExitFailure, "the configuration keeps %s in maintenance: change that with 'crm configure edit'", name)
+			}
+			if set = out; err != nil {
+				return set, nil, err
+			}
+		}
+		return set, []string{"The meta-attribute maintenance of " + strings.Join(written, ", ") + " is taken out of the configuration."}, nil
+	}, named...)
 }

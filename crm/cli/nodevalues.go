@@ -25,7 +25,12 @@ func newNodeValue(app *App, word string) *cobra.Command {
 	which := func(v namedValue) api.Attribute {
 		return api.Attribute{Node: v.Object, Name: v.Name, Lasting: word == "attribute", Utilization: word == "utilization"}
 	}
-	get := func(ctx context.Context, v namedValue) (*string, error) { return app.attributeValue(ctx, which(v)) }
+	get := func(ctx context.Context, v namedValue) (*string, error) {
+		if on := "on"; app.switchedOn(ctx, word, v) {
+			return &on, nil
+		}
+		return app.attributeValue(ctx, which(v))
+	}
 	change := func(ctx context.Context, v namedValue) error {
 		if err := app.knownNode(ctx, v.Object); err != nil {
 			return err
@@ -50,6 +55,23 @@ func newNodeValue(app *App, word string) *cobra.Command {
 			return pairNames(app.nodeSets(cmd.Context(), node, about.kind))
 		}),
 	}, get, change)
+}
+
+// switchedOn reports whether "node standby" or "node maintenance" has set what the attribute of
+// that name stands for. A standby until the next boot is also a transient attribute.
+func (a *App) switchedOn(ctx context.Context, word string, v namedValue) bool {
+	if word == "utilization" || v.Name != "standby" && v.Name != "maintenance" {
+		return false
+	}
+	st, err := a.API().StateAsAllowed(ctx)
+	if err != nil {
+		return false // the command's own request reports it
+	}
+	set := st.Settings.Nodes[v.Object]
+	if v.Name == "maintenance" {
+		return set.Maintenance && word == "attribute"
+	}
+	return set.StandbyReboot || set.Standby && word == "attribute"
 }
 
 func (a *App) setTransient(ctx context.Context, v namedValue) error {

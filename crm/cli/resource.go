@@ -56,7 +56,8 @@ refuses instead.`,
 		ValidArgsFunction: app.completeResources,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if safe {
-				if err := app.refuseOthers(cmd.Context(), args); err != nil {
+				refuse := func(names []string) error { return app.refuseOthers(cmd.Context(), names) }
+				if err := app.withTags(cmd.Context(), args, refuse); err != nil {
 					return err
 				}
 			}
@@ -129,18 +130,6 @@ func newResourceRule(app *App, verb string) *cobra.Command {
 	return cmd
 }
 
-func newResourceClear(app *App) *cobra.Command {
-	req := api.ResourceRequest{}
-	cmd := app.resourceVerb("clear", "Remove the bans, preferences and moves of a resource",
-		"Remove what 'move', 'ban' and 'prefer' left for a resource; with --node, what is about that node.", false)
-	cmd.Aliases = []string{"unmove", "unmigrate", "unban"} // as crmsh calls it
-	cmd.Flags().StringVar(&req.Node, "node", "", "only what is about this node")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return app.changeOnNode(cmd.Context(), args, "clear", req)
-	}
-	return cmd
-}
-
 func newResourceCleanup(app *App) *cobra.Command {
 	req := api.ResourceRequest{}
 	cmd := &cobra.Command{
@@ -200,9 +189,12 @@ func onOff(args []string) (bool, error) {
 
 func newResourceStatus(app *App) *cobra.Command {
 	return &cobra.Command{
-		Use:               "status [NAME…]",
-		Aliases:           []string{"show", "list", "locate"},
-		Short:             "Show where resources are",
+		Use:     "status [NAME…]",
+		Aliases: []string{"show", "list", "locate"},
+		Short:   "Show where resources are",
+		Long: `Show where resources are. For resources that are named, crmsh's lines follow the
+table: "resource web is running on: n1" or "resource web is NOT running".
+'crm resource list NAME' prints the table alone.`,
 		Example:           "  crm resource status\n  crm resource status web -o json",
 		Args:              takes(0, -1, "resources"),
 		ValidArgsFunction: app.completeResources,
@@ -211,20 +203,57 @@ func newResourceStatus(app *App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			list := st.Resources
-			if len(args) > 0 {
-				list = nil
-				for _, name := range args {
-					r := findResource(st.Resources, name)
-					if r == nil {
-						return exitf(ExitNoSuchObject, "there is no resource %s", name)
-					}
-					list = append(list, *r)
-				}
+			if len(args) == 0 {
+				return app.show(st.Resources, func() string { return resourcesText(st.Resources) })
 			}
-			return app.show(list, func() string { return resourcesText(list) })
+			return app.withTags(cmd.Context(), args, func(names []string) error {
+				return app.showResources(st, names, cmd.CalledAs() != "list")
+			})
 		},
 	}
+}
+
+// showResources prints the table of named resources, and with sentences the lines of crmsh below it.
+func (a *App) showResources(st *api.Status, names []string, sentences bool) error {
+	var list []api.Resource
+	for _, name := range names {
+		r := findResource(st.Resources, name)
+		if r == nil {
+			return exitf(ExitNoSuchObject, "there is no resource %s", name)
+		}
+		list = append(list, *r)
+	}
+	return a.show(list, func() string {
+		text := resourcesText(list)
+		for _, r := range list {
+			if sentences {
+				text += runningText(r)
+			}
+		}
+		return text
+	})
+}
+
+// runningText says where any part of a resource runs, in the words that scripts written for crmsh look for.
+func runningText(r api.Resource) string {
+	roles := map[string]string{} // by node
+	var walk func(api.Resource)
+	walk = func(r api.Resource) {
+		for _, p := range r.Instances {
+			if p.Node != "" && p.Role != policy.RoleStopped {
+				roles[p.Node] = cmp.Or(roles[p.Node], map[policy.Role]string{policy.RolePromoted: " Promoted"}[p.Role])
+			}
+		}
+		for _, child := range r.Children {
+			walk(child)
+		}
+	}
+	walk(r)
+	text := ""
+	for _, node := range slices.Sorted(maps.Keys(roles)) {
+		text += fmt.Sprintf("resource %s is running on: %s%s\n", r.ID, node, roles[node])
+	}
+	return cmp.Or(text, "resource "+r.ID+" is NOT running\n")
 }
 
 func findResource(list []api.Resource, name string) *api.Resource {
@@ -297,7 +326,9 @@ func resourceNote(r api.Resource) string {
 		notes = append(notes, r.Pending)
 	}
 	for _, why := range r.Blocked {
-		notes = append(notes, fmt.Sprintf("blocked: %s", why))
+		if note := fmt.Sprintf("blocked: %s", why); !slices.Contains(notes, note) { // each instance has its own
+			notes = append(notes, note)
+		}
 	}
 	return strings.Join(notes, ", ")
 }

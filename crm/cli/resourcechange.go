@@ -16,6 +16,10 @@ import (
 // first, so that a name that does not exist leaves nothing half done. With shows, what else
 // they end is shown and asked about.
 func (a *App) changeResources(ctx context.Context, names []string, verb string, req api.ResourceRequest, shows bool) error {
+	return a.withTags(ctx, names, func(names []string) error { return a.changeEach(ctx, names, verb, req, shows) })
+}
+
+func (a *App) changeEach(ctx context.Context, names []string, verb string, req api.ResourceRequest, shows bool) error {
 	asks := shows && !a.Yes
 	if asks || len(names) > 1 {
 		plans, err := a.tryResources(ctx, names, verb, req)
@@ -197,19 +201,28 @@ func (a *App) tellStopped(ctx context.Context, name string, named []string) {
 	}
 }
 
-// changeOnNode is changeResources for "RESOURCE… [NODE]", as crmsh has it. A last
+// takeNode reads "RESOURCE… [NODE]", as crmsh has it, and returns the resources. A last
 // word that names both a resource and a node means the resource.
-func (a *App) changeOnNode(ctx context.Context, args []string, verb string, req api.ResourceRequest) error {
+func (a *App) takeNode(ctx context.Context, args []string, req *api.ResourceRequest) ([]string, error) {
 	if last := len(args) - 1; last > 0 && req.Node == "" {
 		st, err := a.API().Status(ctx)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if _, unknown := pickNodes(st, args[last:]); unknown == nil && findResource(st.Resources, args[last]) == nil {
 			args, req.Node = args[:last], args[last]
 		}
 	}
-	return a.changeResources(ctx, args, verb, req, false)
+	return args, nil
+}
+
+// changeOnNode is changeResources for "RESOURCE… [NODE]".
+func (a *App) changeOnNode(ctx context.Context, args []string, verb string, req api.ResourceRequest) error {
+	names, err := a.takeNode(ctx, args, &req)
+	if err != nil {
+		return err
+	}
+	return a.changeResources(ctx, names, verb, req, false)
 }
 
 // deviceMoves reports whether a move only gives a fence device another node to

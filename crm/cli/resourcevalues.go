@@ -28,7 +28,11 @@ func newResourceValue(app *App, word string) *cobra.Command {
 		if word == "utilization" {
 			return app.attributeValue(ctx, measured(v))
 		}
-		app.noteManualRules(ctx, v)
+		if word == "meta" {
+			if value := app.settingOf(ctx, v); value != "" {
+				return &value, nil
+			}
+		}
 		sets, err := app.resourceSets(ctx, v.Object, about.kind)
 		if value, ok := model.Value(sets, v.Name); ok {
 			return &value, nil
@@ -48,7 +52,8 @@ func newResourceValue(app *App, word string) *cobra.Command {
 		Use:   word + " RESOURCE",
 		Short: "Show, set or delete " + about.what + " of a resource",
 		Long: "Show, set or delete " + about.what + ` of a resource. A change edits the configuration,
-as 'crm configure set' does. "show" exits with 105 if the resource itself has no such value.`,
+as 'crm configure set' does. "show" exits with 105 if the resource itself has no such value.
+It also finds what 'stop', 'unmanage' and 'maintenance' have set.`,
 		Example: fmt.Sprintf("  crm resource %s web set %s\n  crm resource %[1]s web show %[3]s", word, about.example, strings.Fields(about.example)[0]),
 		ValidArgsFunction: completeVerb(app.completeResources, func(cmd *cobra.Command, name string) []string {
 			sets, _ := app.resourceSets(cmd.Context(), name, about.kind)
@@ -69,19 +74,19 @@ func (a *App) resourceSets(ctx context.Context, name, kind string) ([]policy.NVS
 	return map[string][]policy.NVSet{"params": r.Params, "meta": r.Meta, "utilization": r.Utilization}[kind], nil
 }
 
-// noteManualRules warns that commands such as "resource stop" override the
-// meta-attributes that they correspond to.
-func (a *App) noteManualRules(ctx context.Context, v namedValue) {
-	if !slices.Contains([]string{"target-role", "is-managed", "maintenance"}, v.Name) {
-		return
+// settingOf is the value that a command such as "resource stop" has given a meta-attribute, or "".
+func (a *App) settingOf(ctx context.Context, v namedValue) string {
+	if a.Draft != nil || !slices.Contains([]string{"target-role", "is-managed", "maintenance"}, v.Name) {
+		return ""
 	}
-	st, err := a.API().Status(ctx)
+	st, err := a.API().StateAsAllowed(ctx)
 	if err != nil {
-		return // the command's own request reports it
+		return "" // the command's own request reports it
 	}
-	for _, m := range st.Manual {
-		if m.Object == v.Object {
-			a.note("%s, which takes precedence over the configuration (undo: %s)", m.Text, m.Undo)
-		}
+	set := st.ResourceSettings()[v.Object]
+	value := map[string]string{"target-role": set.TargetRole, "is-managed": set.Managed, "maintenance": set.Maintenance}[v.Name]
+	if value != "" && a.Interactive {
+		a.note("This is a setting, which takes precedence over the configuration: see 'crm status'.")
 	}
+	return value
 }

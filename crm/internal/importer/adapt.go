@@ -153,7 +153,7 @@ func remarkLeftovers(c *model.Cluster) {
 	for _, k := range c.Config.Constraints {
 		if k.Location != nil && strings.HasPrefix(k.ID(), "cli-") {
 			c.At = originOf(c, k.ID()).Pos
-			c.Remark(k.ID(), "a move or ban has left this constraint, and 'crm resource clear' does not remove it; unless it is wanted:", "crm configure delete "+k.ID())
+			c.Remark(k.ID(), "a move or ban has left this constraint, and each apply of this file brings it back; unless it is wanted:", "crm configure delete "+k.ID())
 		}
 	}
 }

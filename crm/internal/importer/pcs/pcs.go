@@ -45,7 +45,7 @@ var commands = map[string]func(*call) error{
 	"resource enable":       (*call).enable,
 	"resource disable":      setMeta("target-role", "Stopped"),
 	"resource manage":       setMeta("is-managed", ""),
-	"resource unmanage":     setMeta("is-managed", "false"),
+	"resource unmanage":     (*call).unmanage,
 	"resource op add":       (*call).addOp,
 	"resource op delete":    (*call).deleteOp,
 	"resource op defaults":  defaults(hclindex.OpDefaults),
@@ -174,6 +174,7 @@ var (
 	switches = []string{
 		"force", "yes", "wait", "debug", "disabled", "no-default-ops", "agent-validation", "future", "all", "promoted", "safe", "brief",
 		"strict", "no-strict", "autocorrect", "start", "enable", "skip-offline", "no-watchdog-validation",
+		"monitor", "full", "autodelete", "local", "overwrite", "no-expire-check", "no-keys-sync", "no-cluster-uuid", "no-stop",
 	}
 )
 
@@ -209,6 +210,17 @@ func (c *call) has(flag string) bool {
 }
 
 func usage(form string) error { return errors.New("expected " + form) }
+
+// unmanage leaves resources alone. With --monitor pcs also disables their monitors.
+func (c *call) unmanage() error {
+	names := c.Rest()
+	if c.has("monitor") {
+		for _, name := range names {
+			c.Cluster.Remark(name, "it is unmanaged, and its monitors go on in spite of --monitor; to end them too:", "crm resource maintenance "+name+" on")
+		}
+	}
+	return c.Cluster.SetMeta(names, "is-managed", "false")
+}
 
 // operates is a command for a running cluster, which has no place in a configuration.
 func operates(instead string) func(*call) error {
