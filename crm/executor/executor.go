@@ -61,6 +61,8 @@ type Executor struct {
 	starts map[string]startInProgress    // by operation
 	held   map[string]secretValues       // the secrets that each resource runs with
 
+	endedAlone map[string]string // by resource, its last operation if that was a stop or demote without an order
+
 	adopted  bool              // the resources of an earlier incarnation have been adopted
 	reported map[string]uint64 // per resource, the index of its last report
 }
@@ -72,7 +74,8 @@ func New(cfg Config) *Executor {
 		cfg: cfg, ctx: ctx, cancel: cancel,
 		ledger: Ledger{Node: cfg.Node, Incarnation: cfg.Incarnation}, lanes: map[string]*lane{}, out: map[string]*lane{},
 		monitored: MonitoredResources{}, monitors: map[string]*monitorSet{}, reported: map[string]uint64{},
-		kept: map[string]keptState{}, checks: map[string]context.CancelFunc{}, lacks: map[string]*lack{}, starts: map[string]startInProgress{},
+		kept: map[string]keptState{}, checks: map[string]context.CancelFunc{}, lacks: map[string]*lack{},
+		starts: map[string]startInProgress{}, endedAlone: map[string]string{},
 	}
 	var err error
 	if e.runs, err = readRuns(cfg.RunDir); err != nil {
@@ -235,6 +238,7 @@ func (e *Executor) before(op *state.Operation) *state.Operation {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.endAwait(&op.Action)
+	delete(e.endedAlone, op.Action.HistoryID)
 	op = e.runs.Before(e.monitored.Before(op))
 	e.keepRun(op.Action.HistoryID)
 	e.syncMonitors(op.Action.HistoryID)
