@@ -30,6 +30,7 @@ func TestDegradedIsNamed(t *testing.T) {
 	if on1, on2 := degradedOn(b.state, "dbs", "n1"), degradedOn(b.state, "dbs", "n2"); on1 != "it is copied" || on2 != "" {
 		t.Errorf("against a move to n1: %q; to n2: %q", on1, on2)
 	}
+	b.unusual = new(unusual).of(b.state)
 	b.degraded()
 	if want := []string{"db on n1 is degraded: it is copied"}; !slices.Equal(b.warnings, want) {
 		t.Errorf("%q, not %q", b.warnings, want)

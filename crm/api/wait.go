@@ -135,11 +135,12 @@ type follower struct {
 	before *baseline
 	scope  map[string]bool // resources that the change is about; nil: all
 
-	seen   map[string]bool // operations and records that were told
-	looked *state.State    // what was looked at last, or nil
-	fences map[string]bool
-	failed []Ended
-	move   state.Move // of the object, if one was seen
+	seen    map[string]bool // operations and records that were told
+	looked  *state.State    // what was looked at last, or nil
+	fences  map[string]bool
+	failed  []Ended
+	widened int        // how many of failed the scope accounts for
+	move    state.Move // of the object, if one was seen
 }
 
 func newFollower(index uint64, object string, before *baseline) *follower {
@@ -174,11 +175,32 @@ func (f *follower) look(s *state.State, decide func() *control.Decision, quorum 
 		e.At = now.UTC()
 		events = append(events, e)
 	}
+	if f.looked = s; f.widen(s) {
+		f.looked = nil
+		return append(events, f.look(s, decide, quorum, now)...)
+	}
 	if final := f.settled(s, decide, quorum); final != nil {
 		events = append(events, Event{At: now.UTC(), Final: final})
 	}
-	f.looked = s
 	return events
+}
+
+// widen adds to the scope all that is tied to a resource that has failed, and reports whether that
+// is anything new. The plan did not foresee the failure, nor what is moved because of it.
+func (f *follower) widen(s *state.State) bool {
+	if f.scope == nil || f.widened == len(f.failed) {
+		return false
+	}
+	f.scope = maps.Clone(f.scope) // other waits for this change share it
+	before, tied := len(f.scope), map[string]bool{}
+	for _, e := range f.failed[f.widened:] {
+		if !tied[state.BaseName(e.Resource)] {
+			maps.Copy(tied, control.Related(s, e.Resource))
+		}
+	}
+	maps.Copy(f.scope, tied)
+	f.widened = len(f.failed)
+	return len(f.scope) > before
 }
 
 func (f *follower) began(s *state.State) []Event {
@@ -288,7 +310,7 @@ func (f *follower) again() bool {
 func (f *follower) final(r Result, s *state.State, held []policy.Blocked) *Final {
 	out := &Final{Result: r, Index: s.Index, Failed: f.failed, Blocked: held}
 	if r == StillWorking {
-		out.Waiting = f.waiting(s)
+		out.Waiting = append(f.waiting(s), f.older(s)...)
 	}
 	return out
 }
@@ -334,8 +356,26 @@ func (f *follower) ready(s *state.State, d *control.Decision) bool {
 func (f *follower) held(d *control.Decision) []policy.Blocked {
 	var out []policy.Blocked
 	for _, b := range blocked(d) {
-		if f.object == "" && f.concerns(b.Resource) && !f.before.blocked[blockedKey(b)] || f.parts[state.BaseName(b.Resource)] {
+		if f.object == "" && f.concerns(b.Resource) && !f.before.blocked[blockedKey(b)] || f.parts[state.BaseName(b.Resource)] || f.keepsFromEmptying(d, b) {
 			out = append(out, b)
+		}
+	}
+	return out
+}
+
+// keepsFromEmptying says whether something cannot stop on the node that the change has put into standby.
+func (f *follower) keepsFromEmptying(d *control.Decision, b policy.Blocked) bool {
+	return b.Node == f.object && (b.Task == policy.TaskStop || b.Task == policy.TaskDemote) &&
+		slices.ContainsFunc(d.Plan.Nodes, func(n policy.NodeView) bool { return n.Name == f.object && n.Standby })
+}
+
+// older are the operations from before the change that it has to wait for.
+func (f *follower) older(s *state.State) []string {
+	var out []string
+	for _, id := range sortedKeys(s.Pending) {
+		if op := s.Pending[id]; !f.mine(op) && f.concerns(op.Action.Resource) && state.Changes(op.Action.Task) {
+			out = append(out, fmt.Sprintf("%s on %s, which was ordered before this change and times out at %s",
+				render.ActionText(op.Action), op.Node, milli(op.At+op.Action.StartDelayMS+op.Action.TimeoutMS).Format(clock)))
 		}
 	}
 	return out

@@ -128,7 +128,11 @@ func (a *App) commitSame(ctx context.Context, c api.Candidate) error {
 
 // commitPlanned is commit for a candidate that differs. The settings give way afterwards.
 func (a *App) commitPlanned(ctx context.Context, c api.Candidate, plan *api.Plan, settings []override) error {
-	a.printNews(plan)
+	if a.Interactive {
+		a.printNews(plan)
+	} else { // cron would mail the count of older warnings after every change
+		a.printFindings(plan.Diagnostics[:len(plan.Diagnostics)-plan.Older])
+	}
 	if err := plan.UnservedError(); err != nil && !a.Force { // before a question whose answer would not count
 		return err
 	}

@@ -58,7 +58,10 @@ type Executor struct {
 	kept   map[string]keptState          // what the files of runs say
 	lacks  map[string]*lack              // what has failed for lack of something, by resource
 	checks map[string]context.CancelFunc // recurring monitors that run at this moment, by resource
+	starts map[string]startInProgress    // by operation
 	held   map[string]secretValues       // the secrets that each resource runs with
+
+	endedAlone map[string]string // by resource, its last operation if that was a stop or demote without an order
 
 	adopted  bool              // the resources of an earlier incarnation have been adopted
 	reported map[string]uint64 // per resource, the index of its last report
@@ -72,6 +75,7 @@ func New(cfg Config) *Executor {
 		ledger: Ledger{Node: cfg.Node, Incarnation: cfg.Incarnation}, lanes: map[string]*lane{}, out: map[string]*lane{},
 		monitored: MonitoredResources{}, monitors: map[string]*monitorSet{}, reported: map[string]uint64{},
 		kept: map[string]keptState{}, checks: map[string]context.CancelFunc{}, lacks: map[string]*lack{},
+		starts: map[string]startInProgress{}, endedAlone: map[string]string{},
 	}
 	var err error
 	if e.runs, err = readRuns(cfg.RunDir); err != nil {
@@ -106,8 +110,10 @@ func (e *Executor) Sync(s *state.State) {
 	adopted := e.adopt(s)
 	for _, op := range e.ledger.Take(s) {
 		e.interrupt(op)
+		e.noteStart(s, op)
 		e.enqueue(e.lanes, op.Action.HistoryID, func() { e.carryOut(op) })
 	}
+	e.endSuperseded(s)
 	for _, name := range adopted {
 		c := e.monitors[name]
 		e.enqueue(e.lanes, name, func() { e.lookOnce(c, name, "found when the daemon started") })
@@ -199,7 +205,7 @@ func (e *Executor) carryOut(op *state.Operation) {
 	if !e.awaitStartDelay(a) {
 		return
 	}
-	res, nameless := e.runNamed(e.ctx, op)
+	res, nameless := e.runOrder(op)
 	if e.ctx.Err() != nil {
 		return // the daemon ends: the next one finds out what is true
 	}
@@ -232,6 +238,7 @@ func (e *Executor) before(op *state.Operation) *state.Operation {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.endAwait(&op.Action)
+	delete(e.endedAlone, op.Action.HistoryID)
 	op = e.runs.Before(e.monitored.Before(op))
 	e.keepRun(op.Action.HistoryID)
 	e.syncMonitors(op.Action.HistoryID)

@@ -18,6 +18,9 @@ type State struct {
 	Removed  []Remains        `json:"removed,omitempty"` // from the configuration, and not stopped yet
 	Untried  []Untried        `json:"untried,omitempty"` // added beside existing resources, and never run
 
+	// Unwatched are the primitives that the cluster has left alone, and not probed since.
+	Unwatched map[string]bool `json:"unwatched,omitempty"`
+
 	// Pending are the operations that executors were ordered to carry out and
 	// have not answered. A decision keeps, awaits or reverses them.
 	Pending map[string]*Operation `json:"pending,omitempty"`
@@ -317,6 +320,7 @@ type Fencing struct {
 	Action      string `json:"action"` // off or reboot
 	Reason      string `json:"reason"`
 	Requested   string `json:"requested,omitempty"` // the requesting operator; empty if the policy decided
+	Manual      bool   `json:"manual,omitempty"`    // see [FenceBegin]
 	Executor    string `json:"executor,omitempty"`
 	Incarnation uint64 `json:"incarnation,omitempty"` // of the executor
 	Attempt     int    `json:"attempt"`
