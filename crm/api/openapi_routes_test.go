@@ -43,10 +43,10 @@ var (
 		{name: "all", kind: "flag", text: "Ask the nodes about every resource, not only about what is new."},
 	}
 
-	changing = []Kind{NoQuorum, Unknown, NotApplicable} // what any change through the log can give
+	changeErrors = []Kind{NoQuorum, Unknown, NotApplicable} // what any change through the log can give
 )
 
-func changingAnd(more ...Kind) []Kind { return append(more, changing...) }
+func changeErrorsAnd(more ...Kind) []Kind { return append(more, changeErrors...) }
 
 var routeTexts = map[string]routeText{
 	"GET /v1/openapi.json": {id: "getOpenAPI", summary: "Get this description", answer: map[string]any{}},
@@ -106,7 +106,7 @@ var routeTexts = map[string]routeText{
 	"GET /v1/config/versions":     {id: "listVersions", summary: "List the versions that are kept", more: "The newest first.", answer: []ConfigInfo{}},
 	"GET /v1/config/versions/{n}": {id: "getVersion", summary: "Get an earlier configuration", answer: Configuration{}, errors: []Kind{NoSuch}},
 	"POST /v1/config": {
-		id: "commitConfig", summary: "Put a configuration into force", body: Candidate{}, answer: Change{}, params: []param{forced}, errors: changingAnd(Invalid, Stale),
+		id: "commitConfig", summary: "Put a configuration into force", body: Candidate{}, answer: Change{}, params: []param{forced}, errors: changeErrorsAnd(Invalid, Stale),
 		more: "Send all documents, and as `base` the version that they were made from. If exactly these documents are in force, " +
 			"the answer is `\"changed\": false` whatever `base` is, so a request whose answer was lost can be repeated. A change of rights needs the role `all`.",
 	},
@@ -124,12 +124,12 @@ var routeTexts = map[string]routeText{
 	},
 	"GET /v1/drafts": {id: "listDrafts", summary: "List the configurations in preparation", answer: []state.Draft{}},
 	"POST /v1/drafts": {
-		id: "setDraft", summary: "Save or delete a draft", body: state.SetDraft{}, answer: Change{}, errors: changingAnd(NoSuch, Stale),
+		id: "setDraft", summary: "Save or delete a draft", body: state.SetDraft{}, answer: Change{}, errors: changeErrorsAnd(NoSuch, Stale),
 		more: "The text is not checked. `index` of the answer is the draft's revision.",
 	},
 
 	"POST /v1/nodes/{node}/{verb}": {
-		id: "changeNode", summary: "Act on a node", body: NodeRequest{}, answer: Change{}, keyed: true, errors: changingAnd(NoSuch, Unsafe, Exists),
+		id: "changeNode", summary: "Act on a node", body: NodeRequest{}, answer: Change{}, keyed: true, errors: changeErrorsAnd(NoSuch, Unsafe, Exists),
 		more: "`fence` and `confirm-off` need the role `all`. Each `fence` is another fencing: give it an idempotency key.",
 		params: []param{{
 			name: "verb", kind: "string", values: []string{"standby", "online", "maintenance", "ready", "fence", "confirm-off"},
@@ -138,7 +138,7 @@ var routeTexts = map[string]routeText{
 		}},
 	},
 	"POST /v1/resources/{rsc}/{verb}": {
-		id: "changeResource", summary: "Act on a resource", body: ResourceRequest{}, answer: Change{}, keyed: true, errors: changingAnd(NoSuch, Unsafe),
+		id: "changeResource", summary: "Act on a resource", body: ResourceRequest{}, answer: Change{}, keyed: true, errors: changeErrorsAnd(NoSuch, Unsafe),
 		more: "Each `restart`, and each `move` without a node, acts again: give it an idempotency key. With `cleanup`, the name `-` means all resources. The right to operate this resource is enough.",
 		params: []param{{
 			name: "verb", kind: "string",
@@ -160,7 +160,7 @@ var routeTexts = map[string]routeText{
 		},
 	},
 	"POST /v1/attribute": {
-		id: "setAttribute", summary: "Set or remove an attribute", body: Attribute{}, answer: Change{}, keyed: true, errors: changingAnd(NoSuch),
+		id: "setAttribute", summary: "Set or remove an attribute", body: Attribute{}, answer: Change{}, keyed: true, errors: changeErrorsAnd(NoSuch),
 		more:   "A null `value` removes it. Each `add` adds again: give it an idempotency key.",
 		params: []param{{name: agentHeader, kind: "header", text: "Sent by resource agents, whose changes are not events of the history. It counts only for root."}},
 	},
@@ -174,7 +174,7 @@ var routeTexts = map[string]routeText{
 		params: []param{{name: "index", kind: "integer", text: "Answer only when this entry of the log has taken effect."}},
 	},
 	"POST /v1/virtual-servers/{rsc}/{server}/{verb}": {
-		id: "changeServer", summary: "Drain a server or set its weight", body: ServerRequest{}, answer: Change{}, errors: changingAnd(NoSuch, Unsafe),
+		id: "changeServer", summary: "Drain a server or set its weight", body: ServerRequest{}, answer: Change{}, errors: changeErrorsAnd(NoSuch, Unsafe),
 		params: []param{{name: "verb", kind: "string", values: []string{"drain", "ready", "weight"}, text: "`drain` gives it no new connections until `ready`. `weight` overrides the configured weight."}},
 	},
 
@@ -186,32 +186,32 @@ var routeTexts = map[string]routeText{
 		id: "getReports", summary: "Get the reports of all members", answer: []NodeReport{}, errors: []Kind{NoSuch},
 		params: append([]param{{name: "node", kind: "list", text: "Only these members."}}, period...),
 	},
-	"POST /v1/cluster/maintenance": {id: "setMaintenance", summary: "Begin or end the maintenance of the whole cluster", body: MaintenanceRequest{}, answer: Change{}, errors: changing},
+	"POST /v1/cluster/maintenance": {id: "setMaintenance", summary: "Begin or end the maintenance of the whole cluster", body: MaintenanceRequest{}, answer: Change{}, errors: changeErrors},
 	"POST /v1/cluster/token": {
-		id: "createToken", summary: "Create a token with which one machine can join", body: TokenRequest{}, answer: Token{}, errors: changing,
+		id: "createToken", summary: "Create a token with which one machine can join", body: TokenRequest{}, answer: Token{}, errors: changeErrors,
 		more: "Each request makes another token. One that is not used expires.",
 	},
 	"POST /v1/cluster/leave": {
-		id: "leaveCluster", summary: "Take this node out of the cluster for good", answer: Change{}, errors: changingAnd(Unsafe),
+		id: "leaveCluster", summary: "Take this node out of the cluster for good", answer: Change{}, errors: changeErrorsAnd(Unsafe),
 		more:   "Its resources move away first. The daemon ends after the answer.",
 		params: []param{{name: "force", kind: "flag", text: "Leave without a majority. The others are not told."}},
 	},
-	"POST /v1/cluster/rekey":  {id: "rekey", summary: "Replace this node's keys", answer: Change{}, errors: changing},
-	"POST /v1/cluster/remove": {id: "removeNode", summary: "Remove a node that is down", body: RemoveRequest{}, answer: Change{}, errors: changingAnd(NoSuch, Unsafe)},
+	"POST /v1/cluster/rekey":  {id: "rekey", summary: "Replace this node's keys", answer: Change{}, errors: changeErrors},
+	"POST /v1/cluster/remove": {id: "removeNode", summary: "Remove a node that is down", body: RemoveRequest{}, answer: Change{}, errors: changeErrorsAnd(NoSuch, Unsafe)},
 	"POST /v1/cluster/recover": {
 		id: "recoverCluster", summary: "Go on without a majority that is lost for good", body: RecoverRequest{}, answer: Recovery{}, errors: []Kind{Unsafe, NotApplicable, NoSuch, Unknown},
 		more: "A dry run says which changes may be lost.",
 	},
 	"GET /v1/cluster/backup":   {id: "getBackup", summary: "Get a backup of the configuration and the settings", answer: Backup{}},
-	"POST /v1/cluster/restore": {id: "restoreBackup", summary: "Put a backup into force", body: Backup{}, answer: Change{}, errors: changingAnd(Invalid, Stale)},
+	"POST /v1/cluster/restore": {id: "restoreBackup", summary: "Put a backup into force", body: Backup{}, answer: Change{}, errors: changeErrorsAnd(Invalid, Stale)},
 
 	"GET /v1/fencing/{node}/levels": {id: "getFenceLevels", summary: "List the devices with which this node would fence another", answer: FenceLevels{}, errors: []Kind{NoSuch}},
 	"POST /v1/fencing/{node}/test": {
 		id: "testFencing", summary: "Test whether a node can be fenced", more: "All other nodes query their devices. Nothing is switched off.",
-		answer: FenceTest{}, errors: changingAnd(NoSuch, Stale),
+		answer: FenceTest{}, errors: changeErrorsAnd(NoSuch, Stale),
 	},
 	"POST /v1/fencing/{node}/cleanup": {
-		id: "forgetFencings", summary: "Forget a node's failed fencings", more: "The name `-` means all nodes.", answer: Change{}, errors: changingAnd(NoSuch),
+		id: "forgetFencings", summary: "Forget a node's failed fencings", more: "The name `-` means all nodes.", answer: Change{}, errors: changeErrorsAnd(NoSuch),
 	},
 	"POST /v1/alerts/test": {
 		id: "testAlerts", summary: "Send a test message from this node to the recipients of alerts", body: AlertTestRequest{}, answer: []AlertTest{}, errors: []Kind{NoSuch},
@@ -226,14 +226,14 @@ var routeTexts = map[string]routeText{
 		more: "The answer has links for a browser, or a bearer token. Each request makes another session. It needs no quorum.",
 	},
 	"POST /v1/access/sign-out": {
-		id: "signOut", summary: "End sessions", more: "Ending those of others needs the role `all`.", body: SignOutRequest{}, answer: Change{}, errors: changing,
+		id: "signOut", summary: "End sessions", more: "Ending those of others needs the role `all`.", body: SignOutRequest{}, answer: Change{}, errors: changeErrors,
 	},
 	"GET /v1/access/certificates": {id: "listCertificates", summary: "List the client certificates that are valid", answer: []CertificateInfo{}},
 	"POST /v1/access/certificates": {
 		id: "issueCertificate", summary: "Issue a client certificate", more: "The private key stays with the caller.",
-		body: CertificateRequest{}, answer: IssuedCertificate{}, errors: changingAnd(NoSuch),
+		body: CertificateRequest{}, answer: IssuedCertificate{}, errors: changeErrorsAnd(NoSuch),
 	},
-	"POST /v1/access/revoke": {id: "revokeCertificates", summary: "Revoke client certificates", body: RevokeRequest{}, answer: Change{}, errors: changingAnd(NoSuch)},
+	"POST /v1/access/revoke": {id: "revokeCertificates", summary: "Revoke client certificates", body: RevokeRequest{}, answer: Change{}, errors: changeErrorsAnd(NoSuch)},
 
 	"GET /v1/agents":         {id: "listAgents", summary: "List the agents of this node", answer: []string{}},
 	"GET /v1/agents/{agent}": {id: "getAgent", summary: "Get an agent's parameters and actions", answer: agents.Metadata{}, errors: []Kind{NoSuch}},
