@@ -216,6 +216,7 @@ func (s *Server) compare(from, to *state.State, now time.Time, quorum bool) (*Pl
 	effects := lb.Compare(outlook(from, before.Plan.Placement, c, now), outlook(to, p.Placement, c, now))
 	p.Unserved, p.Undrained = effects.Unserved, effects.Undrained
 	p.Blocked = blocked(after)
+	p.awaitFencing(behindFailedFencing(to, after))
 	p.AfterPromotion = s.afterPromotion(p, to, now, quorum)
 	nodes := sortedKeys(to.Nodes)
 	already := before.ExposedAfter(nodes)

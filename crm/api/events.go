@@ -15,7 +15,7 @@ import (
 const (
 	eventsAlive = 15 * time.Second      // the longest silence of a stream of events
 	eventsPause = 25 * time.Millisecond // after each write, so that a burst costs a watcher few system calls
-	gapTimeout = 10 * time.Second      // for the other members to supply what this one has missed
+	gapTimeout  = 10 * time.Second      // for the other members to supply what this one has missed
 )
 
 // Notice is what a stream of events says about itself.

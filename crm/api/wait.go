@@ -278,7 +278,7 @@ func (f *follower) settled(s *state.State, decide func() *control.Decision, quor
 	if d == nil || d.Index != s.Index || f.ready(s, d) {
 		return nil
 	}
-	held := slices.Concat(f.held(d), f.uncertain(s, d), wentBack(s, d, f.move))
+	held := slices.Concat(f.held(d), f.unfenced(s, d), f.uncertain(s, d), wentBack(s, d, f.move))
 	switch {
 	case len(f.failed) > 0:
 		return f.final(SomeFailed, s, held)

@@ -127,6 +127,10 @@ func (d *dashboard) configures() {
 	d.Click("button", "Show the plan")
 	d.See("[role=alert]", "ipp", "line 1")
 	d.Type("#text", `resource "vip" "extra" { ip = "10.77.0.101/24" }`)
+	d.Click("nav a", "Overview") // what was typed outlives a look elsewhere
+	d.See("#verdict")
+	d.Eval("history.back()", nil)
+	d.Await(`document.querySelector("#text")?.value.includes('{ ip = "10.77.0.101')`)
 	d.Click("button", "Show the plan")
 	d.confirm("crm apply extra.hcl --comment 'a second address'", "+ resource extra", "Starts")
 
@@ -240,4 +244,9 @@ func (d *dashboard) outlivesItsNode() {
 	d.Click("#nodes a", "n3")
 	d.Click("main a", "Maintenance")
 	d.confirm("crm node maintenance n3")
+	for _, host := range []string{"n2", "n3"} {
+		mustExec(d.t, d.lab, host, "systemctl", "kill", "--kill-whom=main", "--signal=STOP", "holdfast")
+	}
+	d.See("#alarm", "No node answers")
+	d.Await(`document.title.startsWith("Unknown")`)
 }

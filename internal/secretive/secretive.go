@@ -5,8 +5,10 @@ package secretive
 
 import (
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 )
 
@@ -40,15 +42,7 @@ func Value(text string) bool {
 	if len(named(text)) > 0 {
 		return true
 	}
-	if !strings.Contains(text, "://") || !strings.Contains(text, "@") {
-		return false
-	}
-	u, err := url.Parse(strings.TrimSpace(text))
-	if err != nil {
-		return true // what cannot be read is not shown to be harmless
-	}
-	_, has := u.User.Password()
-	return has
+	return strings.Contains(text, "://") && userinfo().MatchString(text)
 }
 
 // named are the passwords that stand behind their names in a text.
@@ -73,11 +67,17 @@ func Inside(text string) []string {
 		return nil
 	}
 	values := named(text)
-	for _, word := range strings.FieldsFunc(text, between) {
-		if u, err := url.Parse(word[strings.LastIndex(strings.SplitN(word, "://", 2)[0], "=")+1:]); err == nil {
-			password, _ := u.User.Password()
-			values = append(values, password)
+	for _, found := range userinfo().FindAllStringSubmatch(text, -1) {
+		values = append(values, found[1])
+		if plain, err := url.PathUnescape(found[1]); err == nil && plain != found[1] {
+			values = append(values, plain)
 		}
 	}
 	return slices.DeleteFunc(values, func(v string) bool { return len(v) < 4 })
 }
+
+// userinfo finds the password of a URL anywhere in a text. People do not always encode it, so it
+// ends at the last "@" of the word, unless the text before the first "/" is a host and a port.
+var userinfo = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`://[^\s/:\[]*:((?:\d*[^\s/\d]\S*|\d*))@`)
+})

@@ -22,6 +22,7 @@ type action struct {
 	Text     string // apply
 	Comment  string // apply
 	Base     string // apply: the version that was edited
+	Opened   string // apply: the document that the editor began with; "" for a new one
 	Version  string // rollback
 }
 
@@ -56,7 +57,8 @@ var verbs = map[string]verb{
 func readAction(r *http.Request) (action, error) {
 	a := action{
 		Do: r.FormValue("do"), Node: r.FormValue("node"), Resource: r.FormValue("resource"), Version: r.FormValue("version"),
-		Document: strings.TrimSpace(r.PostFormValue("document")), Text: r.PostFormValue("text"), Comment: r.PostFormValue("comment"), Base: r.PostFormValue("base"),
+		Document: strings.TrimSpace(r.PostFormValue("document")), Text: r.PostFormValue("text"), Comment: r.PostFormValue("comment"),
+		Base: r.PostFormValue("base"), Opened: r.PostFormValue("opened"),
 	}
 	v, known := verbs[a.Do]
 	switch {

@@ -172,12 +172,14 @@ func (c *cluster) FenceMetadata(ctx context.Context, name string) (*agents.Metad
 	return c.AgentMetadata(ctx, agents.Spec{Type: name})
 }
 
-func (c *cluster) AgentNames(context.Context) []string { return []string{"holdfast:process"} }
-func (c *cluster) Agents() api.AgentSource             { return c }
-func (c *cluster) Self() string                        { return "n1" }
-func (c *cluster) Version() string                     { return "test" }
-func (c *cluster) Sync(context.Context) error          { return nil }
-func (c *cluster) Past() *history.Store                { return c.past }
+func (c *cluster) AgentNames(context.Context) []string {
+	return []string{"holdfast:process", "stonith:fence_test"}
+}
+func (c *cluster) Agents() api.AgentSource    { return c }
+func (c *cluster) Self() string               { return "n1" }
+func (c *cluster) Version() string            { return "test" }
+func (c *cluster) Sync(context.Context) error { return nil }
+func (c *cluster) Past() *history.Store       { return c.past }
 
 // configure commits one document.
 func (c *cluster) configure(name, text, comment string) {

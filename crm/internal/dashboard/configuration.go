@@ -57,7 +57,7 @@ func (d *Dashboard) editPage(r *http.Request, _ *frame) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := action{Do: "apply", Document: r.FormValue("name"), Base: strconv.FormatInt(now.Version, 10)}
+	a := action{Do: "apply", Document: r.FormValue("name"), Opened: r.FormValue("name"), Base: strconv.FormatInt(now.Version, 10)}
 	doc, found := now.Set().Document(a.Document)
 	if !found && a.Document != "" {
 		return nil, &api.Error{Kind: api.NoSuch, Message: "there is no document " + a.Document}
@@ -68,8 +68,8 @@ func (d *Dashboard) editPage(r *http.Request, _ *frame) (*page, error) {
 
 func (e editor) page(status int) *page {
 	title := "New document"
-	if e.Document != "" {
-		title = "Edit " + e.Document
+	if e.Opened != "" {
+		title = "Edit " + e.Opened
 	}
 	return &page{Title: title, Section: "configuration", Template: "edit", Data: e, Status: status}
 }
@@ -87,7 +87,10 @@ func (a action) candidate(ctx context.Context, c *api.Client) (api.Candidate, er
 		}
 		return api.Candidate{Base: now.Version, Documents: old.Documents, Comment: api.RollbackComment + a.Version}, nil
 	}
-	present, _ := now.Set().Document(a.Document)
+	present, exists := now.Set().Document(a.Document)
+	if exists && a.Document != a.Opened {
+		return api.Candidate{}, &api.Error{Kind: api.Exists, Message: "there is a document " + a.Document + " already: choose another name, or edit that one"}
+	}
 	if err := a.untouched(ctx, c, now, present); err != nil {
 		return api.Candidate{}, err
 	}
@@ -118,7 +121,7 @@ func (a action) untouched(ctx context.Context, c *api.Client, now *api.Configura
 		return nil
 	}
 	return &api.Error{Kind: api.Stale, Message: fmt.Sprintf(
-		"%s was changed while you edited it (version %d is by %s): copy your changes, and open the document again", a.Document, now.Version, now.Author)}
+		"%s was changed while you edited it (version %d is by %s): copy your changes, cancel, and open the document again", a.Document, now.Version, now.Author)}
 }
 
 func configurationAt(ctx context.Context, c *api.Client, number string) (*api.Configuration, error) {

@@ -11,7 +11,7 @@
 //
 //   - Whatever a page reads or changes beyond the overview goes through the API with the
 //     viewer's rights. The overview needs the role "look".
-//   - A GET changes nothing. An action is carried out only if its plan is still the one that
+//   - A GET changes no setting. An action is carried out only if its plan is still the one that
 //     was shown.
 //   - All markup comes from html/template, and the pages allow no inline script.
 package dashboard

@@ -153,7 +153,7 @@ func (d *Dashboard) nodePage(r *http.Request, now *frame) (*page, error) {
 		data.Events = eventRows(events)
 	}
 	rows := resourceRows(st, cards)
-	data.Notices = slices.DeleteFunc(noticesOf(st, cards, rows, now.events), func(n notice) bool { return n.Node != name })
+	data.Notices = about(noticesOf(st, cards, rows, now.events), link("node", "name", name), func(n notice) bool { return n.Node == name })
 	here := map[string]bool{}
 	for _, instance := range data.Node.Resources {
 		here[state.BaseName(instance)] = true

@@ -47,7 +47,7 @@ func noticesOf(st *api.Status, nodes []nodeCard, rows []resourceRow, events []hi
 		down[row.primitive] = row.down
 	}
 	for _, n := range nodes {
-		if n.Silent {
+		if n.Silent && st.Cluster.Quorum {
 			out = append(out, notice{Tone: bad, Text: "node " + n.Name + " is silent", Node: n.Name, Detail: st.Node + " does not hear its heartbeats. If no node does, it is fenced."})
 		}
 	}
@@ -68,10 +68,14 @@ func downNotice(st *api.Status, row resourceRow, failures []api.Finding, events 
 	n := notice{Tone: bad, Text: row.top + " is down", Resource: row.top, Since: stoppedAt(row.primitive, events)}
 	n.Remedies = []button{{Label: "Details", Title: "Why " + row.ID + " is down", Link: link("resource", "name", row.ID)}}
 	switch {
-	case row.Word == nodeLost.Word:
-		n.Since, n.Detail = lostAt(st, row), row.ID+" was on "+row.Places[0].Node+", which does not answer. It starts elsewhere only once that node is certainly off."
+	case !st.Cluster.Quorum && row.Word == nodeLost.Word:
+		n.Text, n.Since, n.Detail = row.top+" may be down", time.Time{}, st.Node+" has no quorum, and does not know what runs on the nodes that it does not hear."
 	case !st.Cluster.Quorum:
 		n.Detail = "Nothing starts without quorum."
+	case row.Word == nodeLost.Word:
+		n.Since, n.Detail = lostAt(st, row), row.ID+" was on "+row.Places[0].Node+", which does not answer. It starts elsewhere only once that node is certainly off."
+	case row.Word == notPromoted.Word && len(st.Fencing) > 0:
+		n.Detail = "No instance of " + row.primitive + " is promoted before " + st.Fencing[0].Target + " is fenced."
 	case len(failures) > 0:
 		f := failureNotice(row.primitive, failures)
 		n.Detail, n.Advice, n.Remedies = f.Text+": "+f.Detail, "Mend the cause, then clean up to let it try again.", append(f.Remedies[:1], n.Remedies...)
@@ -82,6 +86,8 @@ func downNotice(st *api.Status, row resourceRow, failures []api.Finding, events 
 		n.Detail = row.Note
 	case row.Word == notPromoted.Word:
 		n.Detail = "No instance of " + row.primitive + " is promoted."
+	case len(st.Fencing) > 0 && slices.ContainsFunc(st.Next, func(a policy.Action) bool { return state.BaseName(a.Resource) == row.primitive }):
+		n.Detail = row.ID + " starts once " + st.Fencing[0].Target + " is fenced."
 	default:
 		n.Detail = row.ID + " can run on no node."
 	}
@@ -166,6 +172,15 @@ func whyOffline(st *api.Status, f api.Finding) string {
 		}
 	}
 	return "It left the cluster in order." + back
+}
+
+// about keeps the notices for the page of one node or resource, without the link to that page.
+func about(notices []notice, page string, keeps func(notice) bool) []notice {
+	notices = slices.DeleteFunc(notices, func(n notice) bool { return !keeps(n) })
+	for i := range notices {
+		notices[i].Remedies = slices.DeleteFunc(notices[i].Remedies, func(b button) bool { return b.Link == page })
+	}
+	return notices
 }
 
 // setting is what an operator has asked for, with the button that takes it back.

@@ -173,14 +173,34 @@ func TestAnActionWhosePlanHasChangedAsksAgain(t *testing.T) {
 	}
 }
 
+func TestAPlanDoesNotCountOnAFencingThatFails(t *testing.T) {
+	c := newCluster(t, 3)
+	c.configure("shop.hcl", strings.Replace(shop, "options { fencing-enabled = false }", `fence "fence_test" "power" { targets = [n1, n2, n3] }`, 1), "")
+	c.apply(state.Command{Lost: &state.Lost{Node: "n2", Boot: 1, Seen: c.State().Index}})
+	s := *c.State()
+	s.Fencing = map[string]*state.Fencing{"n2": {Target: "n2", Boot: 1, Action: "reboot", LastError: "no answer"}}
+	c.state = &s
+	for _, node := range []string{"n1", "n3"} {
+		_, page := c.request(admin, "/ui/plan?do=node-standby&node="+node, nil)
+		if says(t, page, "the fencing of n2 has failed so far"); strings.Contains(words(page), "Moves front") || strings.Contains(words(page), "start front") {
+			t.Errorf("the plan promises a start of what ran on n2: %s", words(page))
+		}
+	}
+}
+
 func TestEditing(t *testing.T) {
 	c := newCluster(t, 2)
 	c.configure("shop.hcl", shop, "")
 	edit := func(base, text string) (int, string) {
-		return c.request(admin, "/ui/plan", url.Values{"do": {"apply"}, "base": {base}, "document": {"shop.hcl"}, "text": {strings.ReplaceAll(text, "\n", "\r\n")}})
+		return c.request(admin, "/ui/plan", url.Values{"do": {"apply"}, "base": {base}, "document": {"shop.hcl"}, "opened": {"shop.hcl"}, "text": {strings.ReplaceAll(text, "\n", "\r\n")}})
 	}
 	_, page := edit("1", strings.Replace(shop, `command = "/bin/back"`, `comand = "/bin/back"`, 1))
 	says(t, page, "shop.hcl, line 7", `comand = "/bin/back"`, "Show the plan")
+
+	_, page = c.request(admin, "/ui/plan", url.Values{"do": {"apply"}, "base": {"1"}, "document": {"shop.hcl"}, "text": {"# new"}})
+	says(t, page, "there is a document shop.hcl already")
+	_, page = edit("1", strings.Replace(shop, "/bin/cache", "/bin/other", 1))
+	says(t, page, "Restarts cache on n1, n2")
 
 	changed := strings.Replace(shop, "/bin/back", "/bin/new", 1)
 	_, page = edit("1", changed)

@@ -1,13 +1,10 @@
 package dashboard
 
 import (
-	"errors"
 	"fmt"
-	"net/http"
+	"maps"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
@@ -48,6 +45,11 @@ func viewPlan(p *api.Plan, now *api.Status) *planView {
 	if len(p.Exposed) > 0 && !p.Diagnostics.FencingOff() {
 		v.Warnings = append(v.Warnings, "nobody could fence "+few(p.Exposed, 10)+" any more: what runs there would not start elsewhere after the loss of its node")
 	}
+	for _, f := range now.Fencing {
+		if f.LastError != "" {
+			v.Warnings = append(v.Warnings, "the fencing of "+f.Target+" has failed so far: what ran there starts nowhere, and no instance takes over from it, until it succeeds")
+		}
+	}
 	for _, m := range p.Ends {
 		v.Warnings = append(v.Warnings, "this ends with "+m.Object+": "+m.Text)
 	}
@@ -57,7 +59,7 @@ func viewPlan(p *api.Plan, now *api.Status) *planView {
 			if a.Kind == policy.FenceAction {
 				where = " "
 			}
-			v.Steps = append(v.Steps, step{render.ActionText(a) + where + a.Node, reasonsText(a.Reasons)})
+			v.Steps = append(v.Steps, step{render.ActionText(a) + where + a.Node, strings.ReplaceAll(reasonsText(a.Reasons), state.Noticed, policy.TaskMonitor)})
 		}
 	}
 	var all strings.Builder
@@ -96,7 +98,7 @@ func outcomesOf(p *api.Plan, already []policy.Blocked) []outcome {
 		} else if b.Resource == "" {
 			add(b.Node, badge{bad, "Blocked"}, "can not be fenced: "+reasonsText(b.Reasons))
 		} else {
-			add(b.Resource, badge{bad, "Blocked"}, "can not "+b.Task+": "+reasonsText(b.Reasons))
+			add(b.Resource, badge{bad, "Blocked"}, endsOf(p.Actions, b.Resource)+"can not "+strings.TrimSpace(b.Task+" "+onNode(b.Node))+": "+reasonsText(b.Reasons))
 		}
 	}
 	for _, at := range p.Placement {
@@ -112,10 +114,22 @@ func outcomesOf(p *api.Plan, already []policy.Blocked) []outcome {
 	for _, name := range p.AfterPromotion {
 		add(name, badge{warning, "Waits"}, "starts once an instance is promoted")
 	}
+	stopped := stopsOf(p.Actions)
 	for _, m := range p.Moves {
-		switch change := placesText(m.From) + " → " + placesText(m.To); {
+		change := placesText(m.From) + " → " + placesText(m.To)
+		again := slices.DeleteFunc(stopped[m.Resource], func(s policy.Placement) bool {
+			return !slices.ContainsFunc(m.To, func(to policy.Placement) bool { return to.Node == s.Node })
+		})
+		if len(again) > 0 {
+			change += "; restarts on " + placesText(again)
+		}
+		switch from, to := primaries(m.From), primaries(m.To); {
 		case len(m.From) == 0:
 			add(m.Resource, badge{good, "Starts"}, "on "+placesText(m.To))
+		case from != "" && to == "":
+			add(m.Resource, badge{bad, "Not promoted"}, change)
+		case from != to:
+			add(m.Resource, badge{warning, "New primary"}, change)
 		case len(m.To) < len(m.From):
 			add(m.Resource, badge{warning, "Shrinks"}, change)
 		case len(m.To) > len(m.From):
@@ -124,15 +138,59 @@ func outcomesOf(p *api.Plan, already []policy.Blocked) []outcome {
 			add(m.Resource, badge{busy, "Moves"}, change)
 		}
 	}
-	for _, a := range p.Actions {
-		if a.Kind == policy.ResourceAction && a.Task == policy.TaskStop {
-			add(a.Resource, badge{warning, "Restarts"}, "on "+a.Node)
-		}
+	for _, name := range slices.Sorted(maps.Keys(stopped)) {
+		add(name, badge{warning, "Restarts"}, "on "+placesText(stopped[name]))
 	}
 	for _, name := range still {
 		add(name, badge{idle, "As before"}, "is blocked already, and stays so")
 	}
 	return out
+}
+
+// endsOf says what is taken from a resource before it is blocked.
+func endsOf(actions []policy.Action, resource string) string {
+	text := ""
+	for _, a := range actions {
+		if word := map[string]string{policy.TaskDemote: "demoted", policy.TaskStop: "stopped"}[a.Task]; word != "" && state.BaseName(a.Resource) == state.BaseName(resource) {
+			text += "is " + word + " on " + a.Node + ", "
+		}
+	}
+	if text != "" {
+		text += "and then "
+	}
+	return text
+}
+
+func onNode(node string) string {
+	if node == "" {
+		return ""
+	}
+	return "on " + node
+}
+
+// stopsOf are the places at which each resource is stopped, with the role that it has there.
+func stopsOf(actions []policy.Action) map[string][]policy.Placement {
+	out, demoted := map[string][]policy.Placement{}, map[instance]bool{}
+	for _, a := range actions { // a demotion comes before its stop
+		switch at := (instance{state.BaseName(a.Resource), a.Node}); {
+		case a.Kind != policy.ResourceAction:
+		case a.Task == policy.TaskDemote:
+			demoted[at] = true
+		case a.Task == policy.TaskStop && demoted[at]:
+			out[at.resource] = append(out[at.resource], policy.Placement{Node: a.Node, Role: policy.RolePromoted})
+		case a.Task == policy.TaskStop:
+			out[at.resource] = append(out[at.resource], policy.Placement{Node: a.Node})
+		}
+	}
+	for _, places := range out {
+		slices.SortFunc(places, func(a, b policy.Placement) int { return strings.Compare(a.Node, b.Node) })
+	}
+	return out
+}
+
+// primaries names the nodes with a promoted instance.
+func primaries(list []policy.Placement) string {
+	return placesText(slices.DeleteFunc(slices.Clone(list), func(p policy.Placement) bool { return p.Role != policy.RolePromoted }))
 }
 
 func placesText(list []policy.Placement) string {
@@ -145,155 +203,4 @@ func placesText(list []policy.Placement) string {
 		}
 	}
 	return few(names, maxPlaces)
-}
-
-// proposal is the page that shows an action's plan, and asks.
-type proposal struct {
-	action
-	Title    string
-	Command  string
-	Plan     *planView // nil if the action is refused
-	Says     string    // what the API says that it would do
-	Notes    []string
-	Refused  string
-	Needs    api.Role // that the viewer lacks
-	Outdated bool     // the viewer has confirmed another plan
-	Back     string
-}
-
-func (d *Dashboard) propose(r *http.Request, a action, now *frame) (*proposal, error) {
-	p := &proposal{action: a, Title: a.title(), Command: a.command(), Needs: a.needs(d.rights(r)), Back: a.back()}
-	change, err := a.run(r.Context(), d.client, true)
-	if err != nil {
-		return p, err
-	}
-	p.Says, p.Notes = change.Text, slices.Concat(change.Held, change.Notes)
-	if change.Plan == nil { // the API has found that nothing changes
-		change.Plan = &api.Plan{}
-	}
-	p.Plan = viewPlan(change.Plan, now.Status)
-	return p, nil
-}
-
-func (a action) back() string {
-	switch {
-	case a.changesText():
-		return link("configuration")
-	case a.Resource != "":
-		return link("resource", "name", a.Resource)
-	case a.Node != "":
-		return link("node", "name", a.Node)
-	}
-	return "/"
-}
-
-// page shows a proposal, or why it is refused. A refused text goes back into its editor.
-func (p *proposal) page(err error) *page {
-	out := &page{Title: p.Title, Template: "proposal", Data: p}
-	if err == nil {
-		return out
-	}
-	e := &api.Error{Kind: api.Internal, Message: err.Error()}
-	errors.As(err, &e)
-	if p.Do == "apply" && e.Kind != api.Privilege && e.Kind != api.Unknown && e.Kind != api.Timeout {
-		return editor{action: p.action, Problem: e.Message, Diagnostics: e.Diagnostics}.page(e.HTTPStatus())
-	}
-	p.Plan, p.Refused, out.Status = nil, e.Message, e.HTTPStatus()
-	return out
-}
-
-func (d *Dashboard) planPage(r *http.Request, now *frame) (*page, error) {
-	a, err := readAction(r)
-	if err != nil {
-		return nil, err
-	}
-	if r.PostFormValue("edit") != "" {
-		return editor{action: a}.page(0), nil
-	}
-	p, err := d.propose(r, a, now)
-	return p.page(err), nil
-}
-
-// doPage carries an action out. Invariant: the viewer has seen the plan that it has now.
-func (d *Dashboard) doPage(r *http.Request, now *frame) (*page, error) {
-	a, err := readAction(r)
-	if err != nil {
-		return nil, err
-	}
-	p, err := d.propose(r, a, now)
-	if err != nil {
-		return p.page(err), nil
-	}
-	if p.Plan.Digest != r.PostFormValue("plan") {
-		p.Outdated = true
-		out := p.page(nil)
-		out.Status = http.StatusConflict
-		return out, nil
-	}
-	change, err := a.run(r.Context(), d.client, false)
-	if err != nil {
-		return p.page(err), nil
-	}
-	data := struct {
-		*proposal
-		Changed  bool
-		Progress *progress
-	}{p, change.Changed, d.progress(r, change)}
-	p.Says, p.Notes = change.Text, slices.Concat(change.Held, change.Notes)
-	return &page{Title: p.Title, Template: "done", Data: data}, nil
-}
-
-// progress is what has become of a change so far.
-type progress struct {
-	badge
-	Link  string // that tells it again
-	Over  bool
-	Lines []outcome
-}
-
-// progressLimit is how long a page waits for the end of a change. Most are over by then.
-const progressLimit = 700 * time.Millisecond
-
-func (d *Dashboard) progressPage(r *http.Request, _ *frame) (*page, error) {
-	index, err := strconv.ParseUint(r.FormValue("index"), 10, 64)
-	if err != nil {
-		return nil, badRequest("%q is no index of a change", r.FormValue("index"))
-	}
-	return &page{Title: "Progress", Template: "progress-page", Data: d.progress(r, &api.Change{Index: index, Object: r.FormValue("object")})}, nil
-}
-
-func (d *Dashboard) progress(r *http.Request, c *api.Change) *progress {
-	p := &progress{badge: badge{busy, "Under way"}, Link: link("progress", "index", strconv.FormatUint(c.Index, 10), "object", c.Object)}
-	final, err := d.client.Wait(r.Context(), c, progressLimit, func(e *api.Event) {
-		switch x := e.Ended; {
-		case e.Fence != nil && e.Fence.Over:
-			p.Lines = append(p.Lines, outcome{badge: verdictBadge(e.Fence.OK), Text: e.Fence.Text})
-		case x != nil && (x.Task != policy.TaskMonitor || !x.OK):
-			text := x.Task + " " + x.Resource + " on " + x.Node
-			if !x.OK {
-				text += ": " + strings.TrimSuffix(x.Result+": "+x.Reason, ": ")
-			}
-			p.Lines = append(p.Lines, outcome{badge: verdictBadge(x.OK), Text: text})
-		}
-	})
-	if err != nil {
-		p.Lines = append(p.Lines, outcome{badge: badge{warning, "Unknown"}, Text: err.Error()})
-		return p
-	}
-	for _, text := range final.Waiting {
-		p.Lines = append(p.Lines, outcome{badge: badge{busy, "Under way"}, Text: text})
-	}
-	p.Lines = append(p.Lines, outcomesOf(&api.Plan{Blocked: final.Blocked}, nil)...)
-	p.Lines = p.Lines[max(0, len(p.Lines)-maxLines):]
-	if b, over := map[api.Result]badge{api.Done: {good, "Done"}, api.SomeFailed: {bad, "Failed"}, api.HeldBack: {bad, "Blocked"}}[final.Result]; over {
-		p.badge, p.Over = b, true
-	}
-	return p
-}
-
-func verdictBadge(ok bool) badge {
-	if ok {
-		return badge{good, "Done"}
-	}
-	return badge{bad, "Failed"}
 }

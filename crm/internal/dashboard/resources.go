@@ -134,7 +134,7 @@ func (m *rowMaker) state(r *api.Resource, serves bool, serving, lost int, pendin
 	switch {
 	case serves && (r.Failed || lost > 0 || len(r.Blocked) > 0):
 		return badge{warning, "Degraded"}
-	case lost > 0:
+	case lost > 0 && (serving == 0 || r.Role == policy.RolePromoted):
 		return nodeLost
 	case pending != "":
 		return badge{busy, pending}
@@ -146,7 +146,7 @@ func (m *rowMaker) state(r *api.Resource, serves bool, serving, lost int, pendin
 		return badge{good, "Running"}
 	case len(r.Blocked) > 0:
 		return badge{bad, "Blocked"}
-	case m.starting[r.ID]:
+	case m.starting[r.ID] && lost == 0 && !slices.ContainsFunc(m.status.Fencing, func(f api.Fencing) bool { return f.LastError != "" }):
 		return badge{busy, "Waiting"}
 	case serving > 0:
 		return notPromoted
@@ -158,6 +158,8 @@ func (m *rowMaker) state(r *api.Resource, serves bool, serving, lost int, pendin
 
 func placeWord(p policy.Placement, unknown bool) string {
 	switch word := render.RoleText(p); {
+	case unknown && p.Role == policy.RolePromoted:
+		return "promoted, not answering"
 	case unknown:
 		return "not answering"
 	case p.Failed:
@@ -248,7 +250,7 @@ func (data *resourceData) describe(now *frame, path []*api.Resource) {
 	}
 	nodes := nodeCards(st, now.silent)
 	rows := resourceRows(st, nodes)
-	data.Notices = slices.DeleteFunc(noticesOf(st, nodes, rows, now.events), func(n notice) bool { return !related(n.Resource) })
+	data.Notices = about(noticesOf(st, nodes, rows, now.events), link("resource", "name", data.Name), func(n notice) bool { return related(n.Resource) })
 	data.Rows = slices.DeleteFunc(rows, func(row resourceRow) bool { return !parts[row.ID] && !parts[row.primitive] })
 	data.Settings = slices.DeleteFunc(settingsOf(st.Manual), func(s setting) bool { return s.Kind == "node" || !related(s.Object) })
 	data.Servers = slices.DeleteFunc(slices.Clone(st.VirtualServers), func(v api.VirtualServer) bool { return !parts[v.Resource] })

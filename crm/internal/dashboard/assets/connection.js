@@ -71,7 +71,8 @@ export class Connection {
   async unreachable() {
     await this.ready;
     if (this.origin === location.origin) await this.learn();
-    const here = await this.summary().catch(() => ({}));
+    const here = await this.summary().catch(() => undefined);
+    if (!here) return []; // the head of the page says what is wrong
     const origins = this.others();
     const nodes = await Promise.all(origins.map(o => this.summary(o).then(s => s.node, () => undefined)));
     return nodes.some(node => node && node !== here.node) ? [] : origins.filter((_, i) => !nodes[i]);

@@ -1,6 +1,7 @@
 // Keeps the pages current. Everything but the page of several clusters also works without it.
 import { Connection } from "./connection.js";
 import { showClusters } from "./clusters.js";
+import { dropDraft, restoreDraft, saveDraft } from "./drafts.js";
 import { localTimes, moment } from "./times.js";
 
 const $ = id => document.getElementById(id);
@@ -68,13 +69,23 @@ function update(line) {
 }
 
 function entitle() {
-  if (summary) document.title = `${summary.word} · ${summary.cluster} · ${$("main").dataset.title}`;
+  if (summary) document.title = `${$("alarm").hidden ? summary.word : "Unknown"} · ${summary.cluster} · ${$("main").dataset.title}`;
 }
 
 function alarm(text) {
   if ($("alarm").textContent !== text) $("alarm").textContent = text;
   $("alarm").hidden = !text;
   document.body.classList.toggle("stale", Boolean(text));
+  entitle();
+}
+
+// A hidden tab shows only its title, and asks for that from time to time.
+async function glance() {
+  if (!document.hidden) return;
+  const found = await cluster.summary().catch(() => cluster.move([cluster.origin, ...cluster.others()]));
+  if (!document.hidden || !(found ?? summary)) return;
+  summary = found ?? { ...summary, word: "Unknown" };
+  entitle();
 }
 
 // follow keeps the stream open for the present page. A hidden tab gives its connection back.
@@ -178,6 +189,9 @@ function enter() {
   owed = false;
   if ($("filter")) $("filter").hidden = false;
   if ($("clusters")) showClusters($("clusters"), cluster);
+  const applied = document.querySelector("[data-applied]");
+  if (applied) dropDraft(applied.dataset.applied);
+  restoreDraft();
   entitle();
   follow();
 }
@@ -186,12 +200,14 @@ document.addEventListener("click", event => {
   const url = event.target.closest("a")?.getAttribute("href");
   if (!url?.startsWith("/") || event.button || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
   event.preventDefault();
+  if ("discards" in event.target.dataset) dropDraft(event.target.dataset.discards);
   go(url, "push");
 });
 
 document.addEventListener("submit", event => {
   const form = event.target;
   const url = event.submitter?.getAttribute("formaction") ?? form.getAttribute("action");
+  if (url === "/ui/sign-out") sessionStorage.clear();
   if (!url || (form.hasAttribute("data-plain") && cluster.origin === location.origin)) return;
   event.preventDefault();
   const fields = new URLSearchParams(new FormData(form, event.submitter));
@@ -201,10 +217,11 @@ document.addEventListener("submit", event => {
 });
 
 document.addEventListener("change", event => event.target.closest("[data-at-once]")?.requestSubmit());
-document.addEventListener("input", event => event.target.id === "filter" && filter());
+document.addEventListener("input", event => (event.target.id === "filter" ? filter() : saveDraft(event.target.form)));
 document.addEventListener("visibilitychange", follow);
 addEventListener("popstate", () => location.hash || go(location.pathname + location.search, ""));
 setInterval(refresh, 1000);
+setInterval(glance, 5000);
 setInterval(() => localTimes(document), 10000);
 
 // The page outlives its node only if the browser accepts the certificate of another one.
