@@ -441,7 +441,7 @@ func TestAFullDiskAcknowledgesNothing(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // a slow commit is no full disk
 		change, err := n.client.Commit(ctx, api.Candidate{
 			Base:      acknowledged,
-			Documents: []state.Document{{Name: "test.hcl", Text: "# " + strings.Repeat("x", 200_000) + "\noptions {\n  fencing-enabled = false\n}\n"}},
+			Documents: []state.Document{{Name: "test.hcl", Text: "# " + strings.Repeat("x", 200_000+i) + "\noptions {\n  fencing-enabled = false\n}\n"}},
 		})
 		cancel()
 		if err != nil {
