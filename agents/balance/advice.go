@@ -34,7 +34,7 @@ func Advice(s Service) []string {
 		unreachable = append(unreachable[:3], fmt.Sprintf("and %d more", n-3))
 	}
 	if len(unreachable) > 0 {
-		advice = append(advice, "this node has no route to the server "+strings.Join(unreachable, ", ")+": correct the address, or add a route")
+		advice = append(advice, "this node has no route to the server "+strings.Join(unreachable, ", ")+": correct the address, or add a route, unless a vip of the group brings one")
 	}
 	return append(advice, settingsAdvice(s, remote, os.DirFS("/proc/sys"))...)
 }

@@ -61,12 +61,6 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-func TestUncheckedServersCountAsServing(t *testing.T) {
-	if _, st := situation("new new 5"); st.rotation() != "new connections go to 2 of 3 servers" {
-		t.Error(st.rotation())
-	}
-}
-
 // Invariants 3 and 4. The second director lists the servers in another order.
 func TestDirectorsAgreeAndAvoidBadServers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

@@ -70,17 +70,6 @@ func (st Status) firstFailure() string {
 	return ""
 }
 
-// rotation says how many servers serve. Those may be unchecked ones, which do not count as good.
-func (st Status) rotation() string {
-	serving := 0
-	for _, s := range st.Servers {
-		if s.InRotation {
-			serving++
-		}
-	}
-	return fmt.Sprintf("new connections go to %d of %d servers", serving, len(st.Servers))
-}
-
 // noteHealth has the monitor run when its result would change.
 func (d *director) noteHealth() {
 	d.quorate = d.quorate || d.status.Good >= d.status.Quorum
@@ -90,7 +79,7 @@ func (d *director) noteHealth() {
 	switch {
 	case before == "" || before == d.told:
 	case result.Code == agents.OK:
-		d.tell(false, "%s", d.status.rotation())
+		d.tell(false, "it has servers for new connections") // no count: the others may be about to return too
 	default:
 		d.tell(false, "%s", result.Reason)
 	}

@@ -3,6 +3,7 @@ package balance
 import (
 	"context"
 	"maps"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -18,6 +19,7 @@ type judge struct {
 	mu       sync.Mutex
 	servers  map[string]*subject
 	verdicts map[string]Verdict
+	proven   map[route]time.Time // when a check first passed over each route
 }
 
 // subject is one server under its checks.
@@ -34,6 +36,7 @@ type probe struct {
 	stop          context.CancelFunc
 	ifGood, ifNot check.Health
 	last          *check.Answer
+	reach         reach
 	bad           []time.Time // when the latest bad answers in a row were asked for, at most fail-after
 	failing       bool        // there are that many
 }
@@ -50,7 +53,7 @@ func (p *probe) take(a check.Answer, c check.Check, asked time.Time) {
 }
 
 func newJudge(verdicts map[string]Verdict, changed func()) *judge {
-	j := &judge{changed: changed, servers: map[string]*subject{}, verdicts: map[string]Verdict{}}
+	j := &judge{changed: changed, servers: map[string]*subject{}, verdicts: map[string]Verdict{}, proven: map[route]time.Time{}}
 	maps.Copy(j.verdicts, verdicts)
 	return j
 }
@@ -104,18 +107,42 @@ func (s *subject) keepOnly(checks map[string]check.Check) {
 
 func (j *judge) start(ctx context.Context, name string, c check.Check, target check.Target) *probe {
 	ctx, stop := context.WithCancel(ctx)
-	p := &probe{stop: stop, ifGood: check.Health{Good: true}}
+	server, _ := netip.ParseAddr(target.Host) // it was made of an address
+	p := &probe{stop: stop, ifGood: check.Health{Good: true}, reach: newReach(routeTo(server), time.Now())}
 	j.running.Go(func() {
 		askRepeatedly(ctx, c, func() check.Answer { return c.Run(ctx, target) }, func(answer check.Answer, asked time.Time) {
 			j.mu.Lock()
 			defer j.mu.Unlock()
-			if ctx.Err() == nil {
+			switch {
+			case ctx.Err() != nil:
+			case j.counts(p, server, answer, asked):
 				p.take(answer, c, asked)
 				j.weigh(name)
+			default:
+				p.last = &answer
 			}
 		})
 	})
 	return p
+}
+
+// counts is false for a failure that may be due to this node's routes. The kernel is not asked for
+// the route while a check keeps passing. j.mu is held.
+func (j *judge) counts(p *probe, server netip.Addr, a check.Answer, asked time.Time) bool {
+	if a.Unable || a.OK && p.last != nil && p.last.OK {
+		return true
+	}
+	before, now := p.reach.route, time.Now()
+	p.reach.see(routeTo(server), now)
+	if !a.OK {
+		return p.reach.blames(asked, j.proven)
+	}
+	// An answer may arrive just after its route has gone, and then proves nothing of the next one.
+	present := p.reach.route
+	if _, known := j.proven[present]; !known && present != (route{}) && (present == before || !before.direct()) {
+		j.proven[present] = now
+	}
+	return true
 }
 
 // weigh changes a server's verdict if one check has failed or all have passed. j.mu is held.

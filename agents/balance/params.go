@@ -211,7 +211,9 @@ func (r *reader) fallback() {
 		r.AllFailed = Sorry
 	}
 	s, err := r.server("sorry", text)
-	if err != nil {
+	if err != nil && (s.Address.IsValid() && s.Address == r.Address || strings.HasPrefix(text, "127.") || strings.HasPrefix(text, "[::1]")) {
+		r.Wrong("sorry", "%v; for a server on the director, add a vip to the group and give that", err)
+	} else if err != nil {
 		r.Wrong("sorry", "%v", err)
 	} else if twin := r.twin(s); twin != "" {
 		r.Wrong("sorry", "%s is the server %s already; give another address or port", s.Endpoint(), twin)
