@@ -118,8 +118,9 @@ func (t *translator) question(b *block, c checker, url *statement) {
 			t.fail(c.statement, "MISC_CHECK has no misc_path")
 			return
 		}
-		b.setText("command", t.checkCommand(path, "check_"+c.service.listen.String()))
-		b.setText("user", t.scriptUser(c.last("user"), 1))
+		user := t.scriptUser(c.last("user"), 1)
+		b.setText("command", t.checkCommand(path, "check_"+c.service.listen.String(), user))
+		b.setText("user", user)
 	}
 }
 
@@ -142,8 +143,21 @@ func (t *translator) httpQuestion(b *block, c checker, url *statement) {
 		codes = append(codes, s.words[1:]...)
 	}
 	b.setList("status", codes)
-	// A pattern with options, or one that must not match, is reported with the leftovers.
-	plain := !slices.ContainsFunc(url.children, func(s *statement) bool { return s.is("regex_no_match", "regex_options") })
+	t.pattern(b, url)
+}
+
+// absentText is a check that passes if a page lacks a pattern.
+const absentText = `check "exec" { command = "/bin/sh -c 'page=$(curl -sf http://$CHECK_ADDRESS:$CHECK_PORT/PATH) && ! echo $page | grep -q PATTERN'" }`
+
+// pattern translates a regex that is plain text. Others are reported with the leftovers.
+func (t *translator) pattern(b *block, url *statement) {
+	if s := url.last("regex_no_match"); s != nil {
+		url.all("regex", "regex_options")
+		t.remark(s, absentText, "regex with regex_no_match is left out: an http check cannot name a text that the page must not have, "+
+			"so a server that shows it stays in rotation. A program can ask instead:")
+		return
+	}
+	plain := !slices.ContainsFunc(url.children, func(s *statement) bool { return s.is("regex_options") })
 	for _, s := range url.children {
 		if plain && s.is("regex") && s.word(1) == regexp.QuoteMeta(s.word(1)) {
 			s.used, plain = true, false

@@ -1,6 +1,7 @@
 package keepalived
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/importer/model"
@@ -50,24 +51,43 @@ func shellLine(words []string) string {
 // scriptDir is where a person is asked to put the commands that have a password.
 const scriptDir = "/usr/local/libexec/holdfast/"
 
+// hiddenCommand is a command with a password. Statements share a script only if they agree in all of this.
+type hiddenCommand struct{ keyword, command, user string }
+
 // withoutPassword returns a command, or the path of a script in its place if it seems to have a
-// password: every node stores the configuration, and every operator can read it.
-func (t *translator) withoutPassword(s *statement, command, name string) string {
+// password: every node stores the configuration, and every operator can read it. user runs it.
+func (t *translator) withoutPassword(s *statement, command, name, user string) string {
 	if !credentials().MatchString(command) {
 		return command
 	}
+	key := hiddenCommand{s.keyword(), command, user}
+	if path, known := t.scripts[key]; known {
+		return path
+	}
 	path := scriptDir + identifier(name)
-	t.remark(s, "install -D -m 700 SCRIPT "+path, "%s: this command seems to have a password, and is not copied. Put it into a script, and on each node run:", s.keyword())
+	for n := 2; t.scriptPaths[path]; n++ {
+		path = fmt.Sprintf("%s%s_%d", scriptDir, identifier(name), n)
+	}
+	t.scripts[key], t.scriptPaths[path] = path, true
+	owner, arguments := "", ""
+	if user != "" {
+		owner = "-o " + shellQuote(user) + " "
+	}
+	if s.is("notify") {
+		arguments = ` and followed by "$@"`
+	}
+	t.remark(s, "install -D -m 700 "+owner+"SCRIPT "+path, "%s: this command seems to have a password, and is not copied. "+
+		"Put it into a script of its own, below the line #!/bin/sh%s, and on each node run:", s.keyword(), arguments)
 	return path
 }
 
 // checkCommand is the command of a check that runs the script of a statement. No shell runs a
 // check, so one is named where the script needs it.
-func (t *translator) checkCommand(s *statement, name string) string {
+func (t *translator) checkCommand(s *statement, name, user string) string {
 	if len(s.words) < 2 {
 		t.fail(s, "%s needs a command", s.keyword())
 	}
-	command := t.withoutPassword(s, strings.Join(s.words[1:], " "), name)
+	command := t.withoutPassword(s, strings.Join(s.words[1:], " "), name, user)
 	switch {
 	case !shellSyntax().MatchString(quotedPart().ReplaceAllString(command, "")):
 		return command

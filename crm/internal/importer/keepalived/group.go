@@ -121,10 +121,11 @@ func (t *translator) notifications(g *group) {
 		}
 		name := t.name(s.word(1)+"_notify", s)
 		b := newBlock("resource", "process", name)
-		onStart, onStop := t.notifyCommands(s, up, both, "MASTER"), t.notifyCommands(s, down, both, "BACKUP")
+		user := t.notifyUser(scripts)
+		onStart, onStop := t.notifyCommands(s, up, both, "MASTER", user), t.notifyCommands(s, down, both, "BACKUP", user)
 		b.setText("command", notifyLoop)
 		b.setText("environment", "MASTER="+shellQuote(strings.TrimSuffix(onStart, "; "))+" BACKUP="+shellQuote(strings.TrimSuffix(onStop, "; ")), scripts...)
-		b.setText("user", t.notifyUser(scripts))
+		b.setText("user", user)
 		b.add(monitor())
 		g.add(b)
 		t.remark(scripts[0], `resource "systemd" "NAME" { unit = "NAME.service" }`, "%s runs the notify scripts, but only on the node that takes or gives up the "+
@@ -133,7 +134,7 @@ func (t *translator) notifications(g *group) {
 }
 
 // notifyCommands are the commands for one state, each followed by a semicolon.
-func (t *translator) notifyCommands(owner, own, both *statement, state string) (commands string) {
+func (t *translator) notifyCommands(owner, own, both *statement, state, user string) (commands string) {
 	for _, s := range []*statement{own, both} {
 		if s == nil {
 			continue
@@ -141,7 +142,8 @@ func (t *translator) notifyCommands(owner, own, both *statement, state string) (
 		if s.word(1) == "" {
 			t.fail(s, "%s needs a command", s.keyword())
 		}
-		command := strings.TrimRight(t.withoutPassword(s, s.word(1), owner.word(1)+"_"+s.keyword()), "; ")
+		t.handOver(s, s.word(1))
+		command := strings.TrimRight(t.withoutPassword(s, s.word(1), owner.word(1)+"_"+s.keyword(), user), "; ")
 		if s == both {
 			kind, priority := "GROUP", "0"
 			if ranks := t.ranks[owner]; len(ranks) > 0 {

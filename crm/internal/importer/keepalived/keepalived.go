@@ -52,19 +52,21 @@ func Mentioned(text []byte) bool { return mainPart().Match(text) }
 
 // translator holds one translation. It keeps the first error and goes on with harmless values.
 type translator struct {
-	top        []*statement // of all nodes, each object once
-	global     *statement   // all global_defs in one
-	ranks      map[*statement][]rank
-	nodes      []string                // one for each file, or for each @ID in it
-	owners     map[*statement][]string // the nodes that have a statement of top
-	trackedOn  map[*statement][]string // the nodes on which a group needs a script or process
-	output     map[*statement][]*block // what stands in the place of a statement of top
-	holders    map[string]holder       // by address
-	attributes map[*statement]string   // of the scripts and processes that are tracked
-	slower     map[*statement]bool     // the virtual servers that have a remark on their retries
-	origins    map[string]policy.Pos
-	remarks    []model.Remark
-	err        error
+	top         []*statement // of all nodes, each object once
+	global      *statement   // all global_defs in one
+	ranks       map[*statement][]rank
+	nodes       []string                 // one for each file, or for each @ID in it
+	owners      map[*statement][]string  // the nodes that have a statement of top
+	trackedOn   map[*statement][]string  // the nodes on which a group needs a script or process
+	output      map[*statement][]*block  // what stands in the place of a statement of top
+	holders     map[string]holder        // by address
+	attributes  map[*statement]string    // of the scripts and processes that are tracked
+	slower      map[*statement]bool      // the virtual servers that have a remark on their retries
+	scripts     map[hiddenCommand]string // the paths that stand for commands with a password
+	scriptPaths map[string]bool
+	origins     map[string]policy.Pos
+	remarks     []model.Remark
+	err         error
 }
 
 // Translate translates the files of one or several nodes. include may be nil.
@@ -73,6 +75,7 @@ func Translate(files []File, include Include) (*Result, error) {
 		global: &statement{}, ranks: map[*statement][]rank{}, output: map[*statement][]*block{},
 		owners: map[*statement][]string{}, trackedOn: map[*statement][]string{}, slower: map[*statement]bool{},
 		holders: map[string]holder{}, attributes: map[*statement]string{}, origins: map[string]policy.Pos{},
+		scripts: map[hiddenCommand]string{}, scriptPaths: map[string]bool{},
 	}
 	nodes, err := t.read(files, include)
 	if err != nil {

@@ -27,7 +27,7 @@ var advice = []struct{ keywords, text, write string }{
 	{"preempt_delay", "the addresses return to the preferred node as soon as it is ready. To keep them where they are, add to the group", "meta { resource-stickiness = 1000 }"},
 	{"vrrp_strict strict_mode no_accept", "packets to the addresses are always accepted; use the firewall if they must not be", ""},
 	{"digest", "a check compares no digest. Name a text that the page has", `body = "TEXT"`},
-	{"regex regex_no_match regex_options", "a check looks for a plain text", `body = "TEXT"`},
+	{"regex regex_options", "a check looks for a plain text", `body = "TEXT"`},
 	{"track_file vrrp_track_file track_bfd bfd_instance", "write a vrrp_script that asks instead, and import again", ""},
 	{"FILE_CHECK BFD_CHECK UDP_CHECK", "a program can ask instead", `check "exec" { command = "/PATH" }`},
 	{"misc_dynamic", "any exit code but 0 is a failure now. A script can set weights", "crm lb weight RESOURCE SERVER WEIGHT"},

@@ -182,7 +182,12 @@ func (t *translator) scheduling(b *block, s service) (weighted bool) {
 	if bySource || persistence != nil && persistence.word(1) != "0" {
 		b.set("sticky", true, persistence)
 	}
-	if !slices.Contains([]string{"", "rr", "wrr", "sh", "mh"}, name) {
+	switch name {
+	case "", "rr", "wrr", "sh", "mh":
+	case "fo", "ovf":
+		t.remark(algorithm, `sorry = "ADDRESS:PORT"`, "%s preferred the server with the highest weight. Now the standby servers get connections too, by their weights. "+
+			`To keep one in reserve, unchecked, replace its server block and all-failed by:`, algorithm)
+	default:
 		t.remark(algorithm, "", "%s has no equivalent: a hash spreads new connections by the servers' weights, whatever their load", algorithm)
 	}
 	return name != "rr" && name != "lc"
@@ -252,9 +257,20 @@ func (t *translator) whenServersFail(b *block, s service, servers []realServer) 
 		t.remark(quorum, "", "%s was a sum of weights, which %d of the servers can reach. With fewer good ones the virtual server fails, and its group restarts or moves; "+
 			"then the servers that are left get the connections, and a sorry server only when none is left", quorum, count)
 	}
-	if sorry := s.last("sorry_server"); sorry != nil {
-		b.setText("sorry", hostPort(s.destination(t.endpoint(sorry))), sorry)
-	} else {
-		b.setText("all-failed", "refuse")
+	t.sorryServer(b, s)
+}
+
+// sorryServer translates sorry_server, unless it is at an address to which no connection can be passed.
+func (t *translator) sorryServer(b *block, s service) {
+	sorry := s.last("sorry_server")
+	if sorry != nil {
+		at := s.destination(t.endpoint(sorry))
+		if !at.Addr().IsLoopback() && at.Addr() != s.listen.Addr() {
+			b.setText("sorry", hostPort(at), sorry)
+			return
+		}
+		t.remark(sorry, fmt.Sprintf(`sorry = "ADDRESS:%d"`, at.Port()), "sorry_server is left out: connections cannot be passed to a loopback address or to the virtual one. "+
+			"For a sorry server on the director, give the group one more vip, let the server listen on that too, and replace all-failed by:")
 	}
+	b.setText("all-failed", "refuse", sorry)
 }

@@ -44,7 +44,7 @@ func (t *translator) trackers(g *group, tracks trackable) (weighted bool) {
 					continue
 				}
 				if t.attributes[definition] == "" {
-					t.tracker(definition, kind.translate(definition))
+					t.tracker(definition, kind.translate(definition), how.reverse)
 				}
 				g.constraints = append(g.constraints, t.location(g, item, how))
 				if !slices.ContainsFunc(seen, func(other tracking) bool { return other.definition == definition }) {
@@ -146,8 +146,10 @@ func (t *translator) trackedScript(definition *statement) probe {
 		t.fail(definition, "%s has no script", definition)
 		return probe{}
 	}
+	user := t.scriptUser(definition.last("user"), 1)
+	t.handOver(script, strings.Join(script.words[1:], " "))
 	p := probe{
-		source: script, command: t.checkCommand(script, definition.word(1)), user: t.scriptUser(definition.last("user"), 1),
+		source: script, command: t.checkCommand(script, definition.word(1), user), user: user,
 		interval: t.seconds(definition.last("interval"), time.Second),
 		fall:     t.number(definition.last("fall"), 1, 1, 1000), rise: t.number(definition.last("rise"), 1, 1, 1000),
 	}
@@ -169,7 +171,7 @@ func (t *translator) trackedProcess(definition *statement) probe {
 	if definition.last("full_command") != nil || len(process.words) > 2 {
 		command = "pgrep -f " + shellQuote("^"+strings.Join(process.words[1:], " "))
 	}
-	return probe{source: process, command: t.withoutPassword(process, command, definition.word(1)), interval: time.Second, timeout: time.Second, fall: 1, rise: 1}
+	return probe{source: process, command: t.withoutPassword(process, command, definition.word(1), ""), interval: time.Second, timeout: time.Second, fall: 1, rise: 1}
 }
 
 func (t *translator) adviseService(definition *statement, service string) {

@@ -15,23 +15,31 @@ const trackLoop = `/bin/sh -c '
   report() { /run/holdfast/bin/attrd_updater --name "$ATTRIBUTE" "$@"; }
   trap "report --delete; exit" TERM
   as=; [ -z "$RUN_AS" ] || as="setpriv --reuid $RUN_AS --regid $(id -g "$RUN_AS") --init-groups"
-  state=$FIRST reported= count=0 round=0
+  state=$FIRST reported= count=0 round=0 why= file="` + readyPrefix + `$ATTRIBUTE"
+  (umask 077; : >"$file.out")
   while :; do
     sleep "$INTERVAL" &
-    timeout -k 1 "$TIMEOUT" $as /bin/sh -c "eval \"exec \$SCRIPT\"" >/dev/null &
-    if wait $!; then result=passes needed=$RISE; else result=fails needed=$FALL; fi
+    timeout -k 1 "$TIMEOUT" $as /bin/sh -c "eval \"exec \$SCRIPT\"" >"$file.out" 2>&1 &
+    if wait $!; then result=passes needed=$RISE; else
+      code=$? result=fails needed=$FALL
+      if [ $code = 124 ]; then why="no result within $TIMEOUT s"; else why="exit code $code"; fi
+      words=$(tail -c 2000 "$file.out" | grep -a . | tail -n 1)
+      why="the tracked script fails: $why$(test -z "$words" || printf ": %s" "$words")"
+      printf "%s\n" "$why" >&2
+    fi
     if [ "$result" = "$state" ]; then count=0; else count=$((count + 1)); fi
     if [ -z "$state" ] || [ $count -ge "$needed" ]; then state=$result count=0; fi
     round=$((round + 1))
     if [ "$state" != "$reported" ] || [ $((round % 10)) = 0 ]; then
-      report --update $state && reported=$state && touch "` + readyPrefix + `$ATTRIBUTE"
+      [ $state = fails ] || why=
+      report --update $state && reported=$state && (umask 077; printf %s "$why" >"$file")
     fi
     wait
   done'
 `
 
 // readyPrefix begins the name of the file that ends a tracker's start. Without it "crm apply" would
-// find the group forbidden on all nodes, for lack of a first result.
+// find the group forbidden on all nodes, for lack of a first result. While the script fails, the file says why.
 const readyPrefix = "/run/holdfast-track-"
 
 // probe is a command that keepalived runs again and again on every node.
@@ -44,7 +52,8 @@ type probe struct {
 }
 
 // tracker puts a clone in the place of a definition. It keeps the probe's result in a node attribute of its own name.
-func (t *translator) tracker(definition *statement, p probe) {
+// With reverse, a failure is the wanted result and is not reported.
+func (t *translator) tracker(definition *statement, p probe, reverse bool) {
 	if t.err != nil {
 		return
 	}
@@ -72,9 +81,24 @@ func (t *translator) tracker(definition *statement, p probe) {
 		start.setText("timeout", duration(p.timeout+20*time.Second))
 		b.add(start)
 	}
+	if !reverse {
+		b.add(failureReport(name))
+	}
 	b.add(monitor(), newBlock("clone"))
 	b.comments = takeComments(definition)
 	definition.used, t.attributes[definition], t.output[definition] = true, name, []*block{b}
+}
+
+// failureReport is the check that brings the last words of a failing script into the status and the history.
+func failureReport(tracker string) *block {
+	b := newBlock("check", string(check.Exec))
+	b.comments = []string{" Only reports why the script fails. Remove it if failing is normal on some nodes."}
+	b.setText("command", "/bin/sh -c '! grep -s . "+readyPrefix+tracker+"'")
+	b.setText("interval", "2s")
+	b.setText("grace", "0s")
+	b.set("fail-after", 1)
+	b.setText("on-fail", "ignore")
+	return b
 }
 
 // defineTrackLoop puts the loop in front of the first tracker.

@@ -47,7 +47,7 @@ func TestTrackerReportsAfterFallAndRise(t *testing.T) {
 		"script": `[ "$1|$2" = 'two words|*' ] || echo "wrong arguments: $*" >>log
 			read -r result rest <results; echo "$rest" >results
 			[ -n "$result" ] || { kill "$(cat pid)"; exit 0; }
-			printf '%s ' "$result" >>log; exit "$result"`,
+			printf '%s ' "$result" >>log; echo "said $result"; echo; exit "$result"`,
 		"report":  `printf '[%s] ' "$*" >>log`,
 		"results": "1 0 0 1 0 0 0 1 0 0 1 1",
 	} {
@@ -65,8 +65,9 @@ func TestTrackerReportsAfterFallAndRise(t *testing.T) {
 	out, _ := cmd.CombinedOutput() // the exit code is that of an interrupted wait
 	got, _ := os.ReadFile(filepath.Join(dir, "log"))
 	want := "1 [--name s --update fails] 0 0 1 0 0 0 [--name s --update passes] 1 0 0 [--name s --update passes] 1 1 [--name s --update fails] [--name s --delete] "
-	if _, err := os.Stat(filepath.Join(dir, "ready-s")); err != nil {
-		t.Error(err)
+	const why = "the tracked script fails: exit code 1: said 1"
+	if told, err := os.ReadFile(filepath.Join(dir, "ready-s")); string(told) != why || !strings.Contains(string(out), why+"\n") {
+		t.Errorf("the file says %q, %v, and the log %q", told, err, out)
 	}
 	if string(got) != want {
 		t.Errorf("got  %s\nwant %s\n%s", got, want, out)
