@@ -13,13 +13,30 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/replaced"
+	"github.com/holdfast-ha/holdfast/crm/shell"
 )
 
 // newLB is "crm lb". Without a verb it shows the status.
 func newLB(app *App) *cobra.Command {
 	cmd := app.noun("lb", "Show and steer the servers of virtual servers", newLBStatus(app), newLBDrain(app), newLBReady(app), newLBWeight(app))
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return app.showVirtualServers(cmd.Context(), "") }
+	cmd.Args, cmd.ValidArgsFunction = verbOrVirtualServer, completeOne(app.completeServers)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		err := app.showVirtualServers(cmd.Context(), cmp.Or(args...))
+		if err != nil && len(args) == 1 && (shell.Nearest(cmd, args[0]) != "" || replaced.By(cmd.CommandPath(), args[0]) != "") {
+			return noArguments(cmd, args)
+		}
+		return err
+	}
 	return cmd
+}
+
+// verbOrVirtualServer lets one word through as the name of a virtual server. Of several, the first is a wrong verb.
+func verbOrVirtualServer(cmd *cobra.Command, args []string) error {
+	if len(args) > 1 {
+		return noArguments(cmd, args)
+	}
+	return nil
 }
 
 func newLBStatus(app *App) *cobra.Command {

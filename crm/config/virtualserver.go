@@ -94,6 +94,18 @@ func (d *decoder) addressVirtualServers(members []policy.Resource) {
 		case held && at < i:
 			d.warnf(d.rangeOf(r.ID), "Address first", "write %q before %q: while a node has the address and does not balance yet, it resets the clients' connections", r.ID, members[at].ID)
 		}
+		if len(addresses) == 1 && !d.opt.NoLints {
+			d.lintWayBack(r, addresses[0])
+		}
+	}
+}
+
+// lintWayBack warns of return = "route" in a group whose only address is the one for clients.
+func (d *decoder) lintWayBack(r *policy.Resource, only string) {
+	way, _ := value(r.Params, "return")
+	if method, _ := value(r.Params, "method"); way == "route" && cmp.Or(method, "nat") == "nat" {
+		d.warnf(d.rangeOf(r.ID), "No way back", `with return = "route" clients hang unless the servers' route to them leads through the director, `+
+			`and the group has no address for that but %s: add a vip as the servers' gateway, or write return = "masquerade"`, only)
 	}
 }
 
