@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/proc"
@@ -18,7 +19,7 @@ import (
 
 // answerer is the process at the other end of a connection, as far as the kernel tells.
 type answerer struct {
-	at  netip.AddrPort // over TCP, on this machine: then both ends have one address
+	at  netip.AddrPort // over TCP, on this machine
 	pid int            // over a unix socket: the process that called listen (SO_PEERCRED, unix(7))
 }
 
@@ -26,7 +27,7 @@ func answererOf(c net.Conn) (from answerer) {
 	switch c := c.(type) {
 	case *net.TCPConn:
 		to, here := addressOf(c.RemoteAddr()), addressOf(c.LocalAddr())
-		if to.Addr().IsLoopback() || to.Addr() == here.Addr() {
+		if to.Addr().IsLoopback() || to.Addr() == here.Addr() || isOwn(to.Addr()) {
 			from.at = to
 		}
 	case *net.UnixConn:
@@ -41,6 +42,13 @@ func answererOf(c net.Conn) (from answerer) {
 		})
 	}
 	return from
+}
+
+// isOwn says whether this machine has an address. A connection to a secondary one, such as a
+// service address, comes from the primary one, so its ends do not tell.
+func isOwn(a netip.Addr) bool {
+	routes, err := netlink.RouteGet(a.AsSlice())
+	return err == nil && len(routes) > 0 && routes[0].Type == unix.RTN_LOCAL
 }
 
 func addressOf(a net.Addr) netip.AddrPort {
