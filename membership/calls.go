@@ -110,6 +110,16 @@ func (m *Member) Barrier(ctx context.Context) error {
 	return err
 }
 
+// Supersede is Barrier, and also ends the proposals of this node's earlier daemons: when it
+// returns, each of them has been applied here or never will be.
+func (m *Member) Supersede(ctx context.Context) error {
+	// Any entry of this incarnation does that. No token has an empty id, so this one changes nothing else.
+	if err := m.RevokeToken(ctx, ""); !errors.Is(err, core.ErrTokenUnknown) {
+		return err
+	}
+	return nil
+}
+
 // TransferLeadership has the best other voter lead, and returns when another one does. It
 // works only on the leader.
 func (m *Member) TransferLeadership(ctx context.Context) error {

@@ -51,6 +51,8 @@ type Daemon struct {
 	leaving          atomic.Bool
 	newKeys          bool          // this daemon uses new keys that may not be in force yet, see rekey.go
 	otherKeys        chan struct{} // one value: restart with the other key pair
+	keysSettled      chan struct{} // one value: there is one key pair, and Rekey may begin
+	keySwitches      int           // restarts with the other pair since then; used only by runKeys while it runs
 	dissolved        chan struct{} // one value: the cluster's last member left
 	work             sync.WaitGroup
 	defaults         core.Config
@@ -65,14 +67,15 @@ type Daemon struct {
 // has a view of the cluster. When ctx ends, the node drains first if it can.
 func Run(ctx context.Context, cfg Config, ready func()) error {
 	ready = sync.OnceFunc(ready)
-	for newKeys := true; ; {
+	for newKeys, switches := true, 0; ; {
 		d, err := start(ctx, cfg, newKeys)
 		if err != nil {
 			return err
 		}
+		d.keySwitches = switches
 		err = d.run(ctx, ready)
 		if ctx.Err() == nil && errors.Is(err, errOtherKeys) {
-			newKeys = !d.newKeys
+			newKeys, switches = !d.newKeys, d.keySwitches+1
 			continue
 		}
 		// This node's log has diverged from the cluster's and was set aside. The next daemon adopts
@@ -103,7 +106,7 @@ func start(ctx context.Context, cfg Config, newKeys bool) (*Daemon, error) {
 	if err := os.MkdirAll(cfg.secretsDir(), 0o700); err != nil { // where people are told to put secrets
 		return nil, fmt.Errorf("folder for secrets: %w", err)
 	}
-	d := &Daemon{cfg: cfg, newKeys: newKeys, otherKeys: make(chan struct{}, 1), log: cfg.Logger, id: id, name: id.Node(), machine: newMachine(), reports: make(chan reported), defaults: core.DefaultConfig(), dissolved: make(chan struct{}, 1), retire: make(chan bool, 1), selfFencingEnded: make(chan struct{})}
+	d := &Daemon{cfg: cfg, newKeys: newKeys, otherKeys: make(chan struct{}, 1), keysSettled: make(chan struct{}, 1), log: cfg.Logger, id: id, name: id.Node(), machine: newMachine(), reports: make(chan reported), defaults: core.DefaultConfig(), dissolved: make(chan struct{}, 1), retire: make(chan bool, 1), selfFencingEnded: make(chan struct{})}
 	d.failureTimeout.Store(int64(d.defaults.FailureTimeout))
 	member, err := d.startHeartbeats()
 	if err != nil {

@@ -17,13 +17,20 @@ import (
 // To replace its keys, a node stores new ones beside the old ones, updates the roster, and
 // restarts its daemon. The others refuse the old keys as soon as they know the new ones, so the
 // node may never hear that the update succeeded. It therefore tries the new keys and then the
-// old ones, until the roster says which are in force.
+// old ones, until the roster says which are in force. With refused keys it is silent to the others
+// and would be fenced, so it acts on a refusal and does not wait for a time limit.
 
 var errOtherKeys = errors.New("this daemon begins again with other keys")
 
-// keysTrial is how long a daemon with two key pairs waits for an answer before it tries the
-// other pair.
-const keysTrial = 10 * time.Second
+const (
+	// rekeyLimit is how long Rekey waits for an answer or a refusal.
+	rekeyLimit = 5 * time.Second
+	// keysTrial is how long a daemon with two key pairs waits for either before it tries the other pair.
+	keysTrial = 10 * time.Second
+	// quickKeySwitches is how often in a row a refusal ends that wait. A removed node is refused
+	// with both pairs, and should not restart twice a second for ever.
+	quickKeySwitches = 8
+)
 
 func newKeysDir(stateDir string) string { return filepath.Join(stateDir, "new-keys") }
 
@@ -42,29 +49,57 @@ func loadKeys(stateDir string, newKeys bool) (*identity.Identity, bool, error) {
 
 // Rekey gives this node new keys.
 func (d *Daemon) Rekey(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, rekeyLimit)
+	defer cancel()
+	select {
+	case <-d.keysSettled:
+	case <-ctx.Done():
+		return &api.Error{Kind: api.NotApplicable, Message: "the last change of this node's keys is not finished: wait until `crm cluster status` shows all members up"}
+	}
+	self, err := d.storeNewKeys(ctx)
+	if err == nil {
+		err = d.publishKeys(ctx, self)
+	}
+	if err == nil || errors.Is(err, core.ErrOutcomeUnknown) {
+		d.useOtherKeys()
+		return err
+	}
+	err = errors.Join(err, identity.Remove(newKeysDir(d.cfg.StateDir)))
+	d.keysSettled <- struct{}{}
+	return err
+}
+
+// storeNewKeys makes new keys, stores them beside the old ones, and returns this node's record with them.
+func (d *Daemon) storeNewKeys(ctx context.Context) (core.Peer, error) {
 	next, err := d.id.Rekey(time.Now())
 	if err != nil {
-		return err
+		return core.Peer{}, err
+	}
+	if err := d.member.Barrier(ctx); err != nil { // so that a later refusal is one of this change
+		return core.Peer{}, err
 	}
 	roster, err := d.member.Roster(ctx)
 	if err != nil {
-		return err
+		return core.Peer{}, err
 	}
 	if err := d.lockedOutMember(roster); err != nil {
-		return err
+		return core.Peer{}, err
 	}
 	self := roster.Named(d.name).Peer.Clone()
 	self.Key, self.Cert = next.LinkKey(), next.CertHash()
-	if err := next.Save(newKeysDir(d.cfg.StateDir)); err != nil {
-		return err
+	return self, next.Save(newKeysDir(d.cfg.StateDir))
+}
+
+// publishKeys puts new keys into the roster. The leader cuts this node off when it applies the
+// change, often before its answer has left, so a refusal of the old keys counts as the answer.
+func (d *Daemon) publishKeys(ctx context.Context, self core.Peer) error {
+	ctx, stop := d.untilKeysRefused(ctx)
+	defer stop()
+	err := d.member.UpdateMember(ctx, self)
+	if errors.Is(err, core.ErrOutcomeUnknown) && errors.Is(context.Cause(ctx), errKeysRefused) {
+		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-	defer cancel()
-	if err := d.member.UpdateMember(ctx, self); err != nil && !errors.Is(err, core.ErrOutcomeUnknown) {
-		return errors.Join(err, identity.Remove(newKeysDir(d.cfg.StateDir)))
-	}
-	d.useOtherKeys()
-	return nil
+	return err
 }
 
 // lockedOutMember finds an absent member that could not reconnect after this change. Such a member
@@ -96,43 +131,51 @@ func (d *Daemon) useOtherKeys() {
 // runKeys finds out which keys are in force, if there are two pairs.
 func (d *Daemon) runKeys(ctx context.Context) {
 	beside := newKeysDir(d.cfg.StateDir)
-	if _, err := identity.Load(beside); err != nil {
-		return
-	}
-	limit := time.After(keysTrial)
-	tick := time.NewTicker(100 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-limit:
-			d.useOtherKeys()
-			return
-		case <-ctx.Done():
-			return
-		}
-		if !d.member.View().Quorum {
-			continue
-		}
-		wait, cancel := context.WithTimeout(ctx, time.Second)
-		err := d.member.Barrier(wait)
-		roster, rosterErr := d.member.Roster(wait)
-		cancel()
-		if err != nil || rosterErr != nil || roster.Named(d.name) == nil {
-			continue
-		}
-		if !bytes.Equal(roster.Named(d.name).Cert, d.id.CertHash()) {
+	if _, err := identity.Load(beside); err == nil {
+		if !d.keysInForce(ctx) {
 			d.useOtherKeys()
 			return
 		}
 		if d.newKeys {
 			err = d.id.Save(d.cfg.StateDir)
 		}
-		if err = errors.Join(err, identity.Remove(beside)); err != nil {
+		if err == nil {
+			err = identity.Remove(beside)
+		}
+		if err != nil {
 			d.log.Error("this node's new keys are in force, and can not be stored in their place", "error", err)
 			return
 		}
 		d.log.Info("this node's keys are in force", "new", d.newKeys)
-		return
+	}
+	d.keySwitches = 0
+	d.keysSettled <- struct{}{}
+}
+
+// keysInForce reports whether the roster has this daemon's keys. It is false if the others
+// refuse them, or give no answer within keysTrial.
+func (d *Daemon) keysInForce(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, keysTrial)
+	defer cancel()
+	if d.keySwitches <= quickKeySwitches {
+		var stop func()
+		ctx, stop = d.untilKeysRefused(ctx)
+		defer stop()
+	}
+	tick := time.NewTicker(keysPoll)
+	defer tick.Stop()
+	for {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return false
+		}
+		// An earlier daemon's update may still be on its way, and the other keys are needed if it arrives.
+		if !d.member.View().Quorum || d.member.Supersede(ctx) != nil {
+			continue
+		}
+		if roster, err := d.member.Roster(ctx); err == nil && roster.Named(d.name) != nil {
+			return bytes.Equal(roster.Named(d.name).Cert, d.id.CertHash())
+		}
 	}
 }

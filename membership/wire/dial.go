@@ -125,10 +125,13 @@ func (n *Net) dialLink(ctx context.Context, p *peer, link int, protocol string) 
 		return nil, net.ErrClosed
 	}
 	conn := tls.Client(c, n.identity.Load().ClientTLS(protocol, func(node string, certHash []byte) error {
-		if !bytes.Equal(certHash, p.info.Cert) {
-			return fmt.Errorf("node %s answers there, not %s", node, p.info.Name)
+		switch {
+		case bytes.Equal(certHash, p.info.Cert):
+			return nil
+		case node == p.info.Name:
+			return fmt.Errorf("node %s answers with other keys than this node knows for it", node)
 		}
-		return nil
+		return fmt.Errorf("node %s answers there, not %s", node, p.info.Name)
 	}))
 	if err := n.finishDial(ctx, conn, c, p, protocol); err != nil {
 		c.Close()
