@@ -148,7 +148,7 @@ func (d *Daemon) runKeys(ctx context.Context) {
 		}
 		d.log.Info("this node's keys are in force", "new", d.newKeys)
 	}
-	d.keySwitches = 0
+	d.newKeys, d.keySwitches = false, 0 // these are the old keys of the next change
 	d.keysSettled <- struct{}{}
 }
 
