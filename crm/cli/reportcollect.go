@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/daemon"
 	"github.com/holdfast-ha/holdfast/crm/internal/history"
 	"github.com/holdfast-ha/holdfast/crm/internal/mask"
@@ -105,6 +106,9 @@ func (c *collector) configurations(ctx context.Context, hidden []string) error {
 	c.mask = mask.New(append(c.secretParameters(ctx, versions), hidden...)...)
 	for _, v := range versions {
 		c.mask.Configuration(v.Set()) // one version's secret may stand unmarked in another
+		for _, value := range config.SensitiveIn(v.Set()).All() {
+			c.mask.Learn(value)
+		}
 	}
 	for _, v := range versions {
 		c.files[fmt.Sprintf("configuration/%d.hcl", v.Version)] = []byte(joinDocuments(c.mask.Configuration(v.Set()).Documents))

@@ -187,6 +187,8 @@ type Options struct {
 
 	// RolesInForce gives the acl_role blocks that belong to InForce; nil: none.
 	RolesInForce func() []ACLRole
+
+	sensitive *Sensitive // collects for SensitiveIn
 }
 
 // AgentCatalog knows the agents that can be used. Implementations answer from

@@ -154,6 +154,7 @@ func (d *decoder) checkPair(s scalar, name string, kind setKind) {
 		return
 	case s.masked:
 		d.masked[maskKey(kind.owner, "params."+name)] = true
+		d.opt.sensitive.addParameter(s)
 		return
 	case kind.integer:
 		d.checkKind(s, name, isInteger)

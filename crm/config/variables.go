@@ -165,6 +165,7 @@ func (d *decoder) variable(b *block, name string) cty.Value {
 	}
 	b.done()
 	if sensitive && ok {
+		d.opt.sensitive.addVariable(value)
 		value = value.Mark(sensitiveMark)
 	}
 	return value

@@ -65,7 +65,7 @@ func (m *Masker) arguments(all []argument, document int, b *hclsyntax.Block, inW
 		case b.Type == "locals":
 			a.defines = "local." + name
 		case b.Type == "variable" && name == "default":
-			a.defines, a.secret = "var."+label, m.hides(label)
+			a.defines, a.secret = "var."+label, m.hides(label) || sensitive(b)
 		case name == "value":
 			a.secret = m.hides(about) || inWebhook
 		}
@@ -75,6 +75,16 @@ func (m *Masker) arguments(all []argument, document int, b *hclsyntax.Block, inW
 		all = m.arguments(all, document, inner, inWebhook)
 	}
 	return all
+}
+
+// sensitive reports whether a variable is marked so. A mark that can not be read counts.
+func sensitive(variable *hclsyntax.Block) bool {
+	mark := variable.Body.Attributes["sensitive"]
+	if mark == nil {
+		return false
+	}
+	v, problems := mark.Expr.Value(nil)
+	return problems.HasErrors() || !v.RawEquals(cty.False)
 }
 
 // spread marks the locals and variables that secret arguments refer to, however indirectly.

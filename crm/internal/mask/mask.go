@@ -20,6 +20,8 @@ var (
 	// named matches what can stand before a value: NAME=, "NAME":, and the flag --NAME.
 	named = regexp.MustCompile(`([\w.-]+)\\?"?[ \t]*=[ \t]*|([\w.-]+)":[ \t]*|--([\w-]+)[ \t]+`)
 	value = regexp.MustCompile(`^(?:secret\(|"((?:[^"\\\n]|\\.)*)"|\\"(.*?)\\"|'([^'\n]*)'|([^\s"]+))`)
+	// told matches an event that tells the value of an attribute, in the history and in alerts.
+	told  = regexp.MustCompile(`(?:attribute|utilization) (\S+) of (?:node |the )?\S+ is (?:"((?:[^"\\\n]|\\.)*)|\\"(.*?)\\")`)
 	inURL = regexp.MustCompile(`://[^\s/:@"]*:([^\s"]+)@`)
 )
 
@@ -76,6 +78,11 @@ func (m *Masker) marked(text string) []span {
 	var out []span
 	for _, found := range inURL.FindAllStringSubmatchIndex(text, -1) {
 		out = append(out, span{found[2], found[3]})
+	}
+	for _, found := range told.FindAllStringSubmatchIndex(text, -1) {
+		if v := group(found[2:]); m.hides(text[found[2]:found[3]]) && v.to > v.from {
+			out = append(out, v)
+		}
 	}
 	for _, found := range named.FindAllStringSubmatchIndex(text, -1) {
 		name, end := group(found), found[1]
