@@ -201,12 +201,23 @@ func (s *Server) postRevoke(r *http.Request) (any, error) {
 	if err := decode(r, &req); err != nil {
 		return nil, err
 	}
-	all := s.certificates(r.Context())
-	var keys, named []string
+	if err := s.catchUp(r.Context()); err != nil { // the name may have got another certificate
+		return nil, err
+	}
+	all := s.backend.State().Certificates
+	var keys, named, already []string
 	for _, key := range sortedKeys(all) {
-		if c := all[key]; c.Name == req.Certificate || c.ID() == req.Certificate {
+		switch c := all[key]; {
+		case c.Name != req.Certificate && c.ID() != req.Certificate:
+		case c.Revoked != 0:
+			already = append(already, c.ID()+" of "+c.Name)
+		default:
 			keys, named = append(keys, key), append(named, c.ID()+" of "+c.Name)
 		}
+	}
+	if len(keys) == 0 && len(already) > 0 {
+		st := s.backend.State()
+		return &Change{Index: st.Index, Version: st.Config.Version, Text: "revoked already: " + strings.Join(already, ", ")}, nil
 	}
 	if len(keys) == 0 {
 		return nil, errorf(NoSuch, "no certificate has the name or id %.80q: see 'crm access certificates'", req.Certificate)

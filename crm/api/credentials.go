@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"crypto"
+	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -215,13 +217,18 @@ func (s *Server) postSignOut(r *http.Request) (any, error) {
 	p, _ := PersonOf(r.Context())
 	cred := credentialOf(r.Context())
 	own := sessionOwner(p, cred)
-	who, rights := cmp.Or(req.Name, own), s.RightsOf(p)
+	who, rights := own, s.RightsOf(p)
+	if req.Name != "" && req.Name != own {
+		who = s.ownerIn(req.Name)
+	}
 	end, text := &state.EndSessions{Who: who}, "ended the sessions of "+who
 	switch {
 	case req.Everybody && req.Name != "":
 		return nil, errorf(BadRequest, "name one person or everybody, not both")
 	case len(who) > 256:
 		return nil, errorf(BadRequest, "the name is too long")
+	case who == "": // to the log that means everybody
+		return nil, errorf(BadRequest, "%.80q names nobody: give a local user, the name of a certificate, or what was given with --as", req.Name)
 	case !rights.Has(RoleLook):
 		return nil, errorf(Privilege, "%s has no role in this cluster", p.Name)
 	case (req.Everybody || who != own) && !rights.Has(RoleAll):
@@ -230,6 +237,32 @@ func (s *Server) postSignOut(r *http.Request) (any, error) {
 		end.Who, text = "", "ended all sessions"
 	case cred.Session != "" && !rights.Has(RoleAll): // it may have been handed to somebody else
 		end.Session, text = cred.Session, "ended this session"
+	case who != own:
+		text = s.signedOutText(who)
 	}
 	return s.propose(r.Context(), state.Command{By: author(r.Context()), EndSessions: end}, "", text)
+}
+
+// ownerIn is the owner of sessions in a name as the audit shows it: "alice@n1 (link)",
+// "deploy (certificate)" or "carol (link from root@n1)". An account's own name may have an "@" too,
+// so only the name of a node is cut off.
+func (s *Server) ownerIn(name string) string {
+	name, _, _ = strings.Cut(name, " (")
+	name = strings.TrimSpace(name)
+	if at := strings.LastIndexByte(name, '@'); at >= 0 && slices.Contains(s.knownNodes(), name[at+1:]) {
+		return name[:at]
+	}
+	return name
+}
+
+// signedOutText says what a sign-out of somebody else did. Sessions begin without an entry in the
+// log, so no node knows whether a name has any.
+func (s *Server) signedOutText(who string) string {
+	text := fmt.Sprintf("any session, link or token made so far for %q is refused from now on", who)
+	for _, c := range s.backend.State().Certificates {
+		if c.Name == who && certificateInfo(c).State == "valid" {
+			return text + "; the certificate stays valid until 'crm access revoke " + who + "'"
+		}
+	}
+	return text + "; the cluster keeps no list of them and can not tell whether there were any, so check the spelling"
 }

@@ -13,7 +13,9 @@ type MaintenanceRequest struct {
 
 // postMaintenance is a setting over the configuration's text: applying a file does not end
 // the maintenance in which that is done.
-func (s *Server) postMaintenance(r *http.Request) (any, error) {
+func (s *Server) postMaintenance(r *http.Request) (any, error) { return s.once(r, s.changeMaintenance) }
+
+func (s *Server) changeMaintenance(r *http.Request) (any, error) {
 	var req MaintenanceRequest
 	if err := decode(r, &req); err != nil {
 		return nil, err

@@ -7,9 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	fenceagent "github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -110,7 +112,11 @@ func (s *Server) obstacles(ctx context.Context, st *state.State, name, node stri
 	defer cancel()
 	round := precheck.Place(st, now, state.Descendants(state.FindResource(st.Config.Policy, name)), node)
 	s.askAll(ctx, round)
-	return strings.Join(round.Obstacles(), "; ")
+	text := strings.Join(round.Obstacles(), "; ")
+	if text == "" {
+		return ""
+	}
+	return fenceagent.Hide(config.SensitiveIn(setOf(st.Config.Documents)).All(), text) // who may only look can ask
 }
 
 // cloneOf is the clone that a resource is, or is part of, or "".

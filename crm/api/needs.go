@@ -40,6 +40,10 @@ func (n need) refusal(p Person, has Rights) *Error {
 	if has.Role != "" {
 		holds = "the role " + string(has.Role)
 	}
+	if has.Role == "" && p.User == "" && len(p.Roles) > 0 {
+		return errorf(Privilege, "%s; %s was given %s, which grants nothing now: the configuration needs enable-acl = true and an acl_role block of that name",
+			text, plain.OneLine(p.Name), plain.OneLine(strings.Join(p.Roles, ", ")))
+	}
 	grant := "in an acl_user or acl_group block"
 	switch {
 	case p.AtMost != "" && !(Rights{Role: p.AtMost}).Has(n.role):
@@ -139,6 +143,9 @@ func (s *Server) configNeed(r *http.Request) need {
 		set = setOf(c.Documents) // the handler refuses it if it has variables
 	}
 	next, found := config.Decode(set, config.Options{NoLints: true, Former: anyNode}) // as decodeStored will
+	if c.Base == now.Version && next.Cluster.NoRemoteAccess != now.Cluster.NoRemoteAccess {
+		return need{role: RoleAll, because: "it changes remote-access, on which all certificates, links and tokens depend"}
+	}
 	if c.Base == now.Version && grants(decodeStored(now.Documents), next) {
 		n := need{role: RoleAll, because: "it changes enable-acl or an acl block"}
 		if found.HasErrors() {

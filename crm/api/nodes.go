@@ -37,6 +37,9 @@ func (s *Server) changeNode(r *http.Request) (any, error) {
 		return nil, err
 	}
 	node, verb := r.PathValue("node"), r.PathValue("verb")
+	if err := nodeFields.check(verb, req); err != nil {
+		return nil, err
+	}
 	yes, no := true, false
 	set := func(text string, c state.SetNode) (any, error) {
 		c.Node = node

@@ -54,9 +54,13 @@ func (s *Server) once(r *http.Request, h handler) (any, error) {
 	return &Change{Index: first.Index, Version: st.Config.Version, Object: first.Object, Text: first.Text + ", by the first request with this key: nothing changes"}, nil
 }
 
-// keyOwner is whose keys a request uses. It is the same on all nodes, unlike the author.
+// keyOwner is whose keys a request uses. It is the same on all nodes, unlike the author, and
+// for a certificate and the tokens made with it.
 func keyOwner(ctx context.Context) string {
 	p, _ := PersonOf(ctx)
+	if c := credentialOf(ctx); c.Certificate != "" {
+		return c.Who + " (certificate)"
+	}
 	return cmp.Or(p.User, p.Name)
 }
 

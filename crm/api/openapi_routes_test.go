@@ -186,7 +186,7 @@ var routeTexts = map[string]routeText{
 		id: "getReports", summary: "Get the reports of all members", answer: []NodeReport{}, errors: []Kind{NoSuch},
 		params: append([]param{{name: "node", kind: "list", text: "Only these members."}}, period...),
 	},
-	"POST /v1/cluster/maintenance": {id: "setMaintenance", summary: "Begin or end the maintenance of the whole cluster", body: MaintenanceRequest{}, answer: Change{}, errors: changeErrors},
+	"POST /v1/cluster/maintenance": {id: "setMaintenance", summary: "Begin or end the maintenance of the whole cluster", body: MaintenanceRequest{}, answer: Change{}, keyed: true, errors: changeErrors},
 	"POST /v1/cluster/token": {
 		id: "createToken", summary: "Create a token with which one machine can join", body: TokenRequest{}, answer: Token{}, errors: changeErrors,
 		more: "Each request makes another token. One that is not used expires.",

@@ -36,6 +36,9 @@ func (s *Server) changeResource(r *http.Request) (any, error) {
 		return nil, err
 	}
 	name, verb := r.PathValue("rsc"), r.PathValue("verb")
+	if err := resourceFields.check(verb, req); err != nil {
+		return nil, err
+	}
 	if verb == "cleanup" {
 		return s.cleanup(r, name, req)
 	}
@@ -197,7 +200,23 @@ func (s *Server) rule(r *http.Request, name, verb string, req ResourceRequest) (
 	if err := s.refuseDoubtful(state.Command{AddRule: &m}, req.Force); err != nil {
 		return nil, err
 	}
-	return s.change(r, state.Command{AddRule: &m}, name, text)
+	last := s.takesLastNode(&m)
+	answer, err := s.change(r, state.Command{AddRule: &m}, name, text)
+	if c, ok := answer.(*Change); ok && err == nil && last && !c.DryRun { // the plan of a dry run shows it
+		c.Notes = append(c.Notes, fmt.Sprintf("this leaves %s no node to run on, so it stops: 'crm resource clear %s %s' takes it back", name, name, req.Node))
+	}
+	return answer, err
+}
+
+// takesLastNode reports whether a resource has a place without a rule, and none with it.
+func (s *Server) takesLastNode(m *state.ManualRule) bool {
+	st, now := s.backend.State(), time.Now()
+	before, err := s.backend.Decision(now)
+	if err != nil || !slices.Contains(activeNodes(st, before.Plan.Placement, m.Resource), m.Node) {
+		return false
+	}
+	after, err := s.decideWith(st, state.Command{AddRule: m}, now)
+	return err == nil && len(activeNodes(st, after.Plan.Placement, m.Resource)) == 0
 }
 
 func (s *Server) activeOn(name string) []string {

@@ -223,9 +223,12 @@ func send(w http.ResponseWriter, status int, value any) {
 func decode(r *http.Request, into any) error {
 	d := json.NewDecoder(r.Body)
 	d.DisallowUnknownFields()
+	var wrong *json.UnmarshalTypeError
 	switch err := d.Decode(into); {
 	case errors.Is(err, io.EOF):
 		return nil
+	case errors.As(err, &wrong):
+		return wrongType(wrong)
 	case err != nil:
 		if e := asError(err); e.Kind != Internal {
 			return e
