@@ -157,15 +157,16 @@ func (d *Daemon) open(ctx context.Context, member membership.Config) error {
 	if err := d.openMembership(ctx, member); err != nil {
 		return errors.Join(err, d.agents.Close())
 	}
+	sensitive := d.sensitiveValues()
 	d.fenceExec = fenceexec.New(fenceexec.Config{
-		Agents: discreetAgents{d.agents.stonith.run, d.fenceSecrets}, Devices: d.device, Unusable: d.lacksSecret,
+		Agents: discreetAgents{d.agents.stonith.run, func() []string { return d.fenceSecrets(sensitive) }}, Devices: d.device, Unusable: d.lacksSecret,
 		Clock: fenceexec.SystemClock{}, Log: d.log.Named("fencing"),
 	})
 	d.agents.databases.Join(databaseCluster{d})
 	d.agents.vip.Join(d.others)
 	d.agents.mariadb.Join(databaseCluster{d})
 	d.exec = executor.New(executor.Config{
-		Node: d.name, Incarnation: d.member.View().Incarnation, Agents: d.agents.Lookup, Report: d.report,
+		Node: d.name, Incarnation: d.member.View().Incarnation, Agents: d.agents.Lookup, Report: d.report, Sensitive: sensitive,
 		Regained: d.regained, Names: d.nameServers(), LeftAlone: d.leftAlone, Secret: d.secret, RunDir: startedDir(cfg.RunDir), Logger: d.log.Named("executor"),
 	})
 	return nil

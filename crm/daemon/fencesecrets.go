@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
+	"github.com/holdfast-ha/holdfast/crm/internal/mask"
 	"github.com/holdfast-ha/holdfast/crm/internal/secretref"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/agent"
@@ -37,10 +38,17 @@ func (a discreetAgents) List(ctx context.Context, d fencing.Device, action fenci
 	return ports, err
 }
 
-// fenceSecrets are the values of the secrets that fence devices refer to.
-func (d *Daemon) fenceSecrets() []string {
+// sensitiveValues returns a function that finds the values of sensitive variables in parameters.
+func (d *Daemon) sensitiveValues() func(params map[string]string) []string {
+	known := new(mask.Sensitive)
+	return func(params map[string]string) []string { return known.Within(d.machine.State(), params) }
+}
+
+// fenceSecrets are the values of the secrets and sensitive variables that fence devices use.
+func (d *Daemon) fenceSecrets(sensitive func(map[string]string) []string) []string {
 	var values []string
 	for _, dev := range fencejob.Devices(d.machine.State().Config.Policy) {
+		values = append(values, sensitive(dev.Params)...)
 		for _, param := range dev.Params {
 			if _, name, isRef := secretref.Parse(param); isRef {
 				value, _ := d.secret(name) // a missing one can not be shown

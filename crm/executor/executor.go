@@ -33,6 +33,9 @@ type Config struct {
 	LeftAlone func(resource string) bool
 	// Secret returns the value behind a secret reference.
 	Secret func(name string) (string, error)
+	// Sensitive lists the values in these parameters that the configuration marks as sensitive.
+	// May be nil.
+	Sensitive func(params map[string]string) []string
 	// RunDir keeps Runs for the next daemon. It must be empty after a boot of the
 	// machine. "" keeps them in memory only.
 	RunDir string

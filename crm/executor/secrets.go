@@ -113,6 +113,9 @@ func (e *Executor) askWithSecrets(ctx context.Context, agent agents.Agent, op *s
 			hidden = append(hidden, secretive.Inside(text)...)
 		}
 	}
+	if e.cfg.Sensitive != nil && (res.Reason != "" || res.Output != "") {
+		hidden = append(hidden, e.cfg.Sensitive(a.Params)...)
+	}
 	res.Reason, res.Output = fenceagent.Hide(hidden, res.Reason), fenceagent.Hide(hidden, res.Output)
 	return res
 }
