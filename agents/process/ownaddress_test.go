@@ -6,14 +6,26 @@ import (
 	"testing"
 
 	"github.com/vishvananda/netlink"
+	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
 )
 
 func TestASecondaryAddressIsOfThisMachine(t *testing.T) {
-	runtime.LockOSThread() // never unlocked: the thread ends with its namespace
+	runtime.LockOSThread()
+	home, err := netns.Get()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer home.Close()
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 		t.Skipf("left out: needs a network namespace: %v", err)
 	}
+	defer func() { // this may be the main thread, whose namespace /proc/self shows to the other tests
+		if err := netns.Set(home); err != nil {
+			t.Fatal(err)
+		}
+		runtime.UnlockOSThread()
+	}()
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
