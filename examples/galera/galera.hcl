@@ -68,6 +68,26 @@ resource "process" "db_watch" {
   op "monitor" { interval = "10s" }
 }
 
+# A server that awaits a full copy hangs if the last node with the data is lost, and that node
+# is not started again meanwhile. This ends it once no node has served for 30 s. Only a server
+# whose copy is incomplete (socat still receives) is ended, so no commit goes with it.
+resource "process" "db_joiner" {
+  command = <<-END
+    sh -c '
+      while sleep 5; do
+        copy=$(pgrep -o -u mysql -f "wsrep_sst_mariabackup.*--role.joiner") &&
+          session=$(ps -o sid= -p $copy) && pgrep -u mysql -s $session -x socat >/dev/null &&
+          all=$(/run/holdfast/bin/attrd_updater -Q -A -n db-serves) &&
+          ! echo "$all" | grep -q "value=.yes" || { waited=0; continue; }
+        [ $((waited += 5)) -gt 30 ] || continue
+        echo "no node can give this one a copy: its server is ended"
+        pkill -KILL -u mysql -s $session
+      done'
+  END
+  clone {}
+  op "monitor" { interval = "10s" }
+}
+
 resource "vip" "db_ip" {
   ip = var.address
   op "monitor" { interval = "10s" }
