@@ -1,8 +1,8 @@
 # Redis with a primary, and a replica on each other node.
 #
-# When the primary's node is lost, a replica takes over, and the address with it. Redis
-# answers a write before a replica has it: see the manual for what may be lost, and how a
-# client asks for more.
+# When the primary's node or process is lost, a replica takes over, and the address with it.
+# Redis answers a write before a replica has it: see the manual for what may be lost, and how
+# a client asks for more.
 #
 # Stands beside the description of the nodes and their fencing.
 #
