@@ -19,6 +19,9 @@ func NoRoom(folders ...string) string {
 		if left := st.Bavail * uint64(st.Bsize); left < leastRoom {
 			return fmt.Sprintf("the disk of %s is full (%d MB are left)", path, left>>20)
 		}
+		if st.Files > 0 && st.Ffree == 0 { // some file systems do not count inodes
+			return fmt.Sprintf("the disk of %s is full (no inodes are left)", path)
+		}
 	}
 	return ""
 }
