@@ -28,10 +28,10 @@ type scene struct {
 
 // replica is one that follows this primary.
 type replica struct {
-	name    string
-	flushed position
-	healthy bool // it streams, and has answered a moment ago
-	paused  bool // it receives, and does not replay
+	name     string
+	flushed  position
+	healthy  bool // it streams, and has answered a moment ago
+	hindered bool // it could not take writes after a promotion
 }
 
 // step is one thing to do; the rest is seen when it is done. Without any field all is well.

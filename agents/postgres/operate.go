@@ -81,7 +81,7 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 		return err
 	}
 	if a.cfg.Cluster != nil {
-		if err := errors.Join(a.score(ctx, op, ""), a.serves(ctx, op, false), a.tellPaused(ctx, op, false)); err != nil {
+		if err := errors.Join(a.score(ctx, op, ""), a.serves(ctx, op, false), a.tellHindered(ctx, op, false)); err != nil {
 			op.log.Debug("the promotion score stays", "error", err) // a node that is stopped is not promoted either way
 		}
 	}

@@ -408,6 +408,11 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 		if err := errors.Join(a.checkTablespaces(ctx, op, n), a.writePassword(op.s)); err != nil {
 			return err
 		}
+		if tries == 1 { // later all that is there came with the copy
+			if err := setAside(ctx, op, j, n); err != nil {
+				return err
+			}
+		}
 		if err := replicated.Empty(op.s.data, sign, o); err != nil {
 			return err
 		}

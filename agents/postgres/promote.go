@@ -53,6 +53,7 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 		if err := a.qualify(ctx, op, c, r, row[1]); err != nil {
 			return err
 		}
+		op.hold.view.usurp("") // that was said of an earlier server, which somebody promoted by hand
 		if err := turn(ctx, c); err != nil {
 			return err
 		}

@@ -465,6 +465,16 @@ func TestPromotedByHand(t *testing.T) {
 	for w.ask("n1", "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND application_name = 'n2'") != "[[1]]" {
 		time.Sleep(10 * time.Millisecond)
 	}
+
+	// Later the cluster promotes it. A monitor that comes before the watch finds nothing wrong.
+	w.do("n3", agents.Stop)
+	w.await("the former usurper may", func(r Record) bool { return slices.Equal(r.May, []string{"n2"}) })
+	w.do("n1", agents.Stop)
+	w.watches["n2"]()
+	if r := w.run("n2", agents.Promote); r.Code != agents.OK {
+		t.Fatalf("promote: %s", r)
+	}
+	w.code("n2", agents.RunningMaster)
 }
 
 // Somebody starts a replica's server by hand, as a primary, and writes. It is in the same timeline

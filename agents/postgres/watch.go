@@ -229,11 +229,11 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 		}
 		silence := op.hold.view.heard(row[0], row[3], now)
 		v.replicas = append(v.replicas, replica{
-			name: row[0], flushed: flushed, paused: a.cfg.Cluster.Attribute(row[0], pausedAttribute(op.s)) != "",
+			name: row[0], flushed: flushed, hindered: a.cfg.Cluster.Attribute(row[0], hinderedAttribute(op.s)) != "",
 			healthy: row[1] == "streaming" && silence < op.s.syncTimeout && row[4] == "f", // one that is ahead has other data
 		})
 	}
-	passOverPaused(v.replicas)
+	passOverHindered(v.replicas)
 	return v, nil
 }
 
@@ -248,7 +248,8 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 	}
 	score, err := a.merit(ctx, op, c, rec)
 	paused := c.paused(ctx)
-	if err := errors.Join(err, a.score(ctx, op, score), a.serves(ctx, op, !paused), a.tellPaused(ctx, op, paused)); err != nil {
+	hindered := paused || noRoom(op.s.data) != "" || c.configError(ctx) != ""
+	if err := errors.Join(err, a.score(ctx, op, score), a.serves(ctx, op, !paused), a.tellHindered(ctx, op, hindered)); err != nil {
 		return err
 	}
 	rows, err := c.rows(ctx, "SELECT greatest(pg_wal_lsn_diff(latest_end_lsn, pg_last_wal_replay_lsn()), 0)::bigint, pid, received_tli FROM pg_stat_wal_receiver WHERE status = 'streaming'")

@@ -1,0 +1,29 @@
+package postgres
+
+import (
+	"context"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+)
+
+// A replica is hindered if it could not take writes after a promotion: its replay is paused, its disk is
+// full, or its configuration has an error. It may still receive and confirm commits, so the primary learns
+// of it only by an attribute of the node.
+
+func hinderedAttribute(s settings) string { return s.name + "-hindered" }
+
+func (a *Agent) tellHindered(ctx context.Context, op operation, yes bool) error {
+	return replicated.Mention(ctx, a.cfg.Cluster, op.Node, hinderedAttribute(op.s), map[bool]string{true: "yes"}[yes])
+}
+
+// passOverHindered lets hindered replicas count as unhealthy if there is a better one. Otherwise they
+// stay in use: a commit on a hindered replica's disk is safer than one on the primary alone.
+func passOverHindered(replicas []replica) {
+	if !slices.ContainsFunc(replicas, func(r replica) bool { return r.healthy && !r.hindered }) {
+		return
+	}
+	for i, r := range replicas {
+		replicas[i].healthy = r.healthy && !r.hindered
+	}
+}
