@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,6 +23,14 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 	o, err := replicated.OwnerOf(op.s.user)
 	if err != nil {
 		return err
+	}
+	moved, err := replicated.SetAside(ctx, op.s.data, sign, ownFile)
+	if err != nil {
+		return err
+	}
+	if moved != "" {
+		op.log.Warn(moved)
+		j.Now(true, "the data is copied from %s; %s", n.Name, moved)
 	}
 	if err := replicated.Empty(op.s.data, sign, o); err != nil {
 		return err
@@ -50,6 +59,17 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 	op.hold.view.stray("", false)
 	op.log.Info("the data was copied", "from", n.Name)
 	return errors.Join(replicated.RemoveIfThere(unloggedFile(op.s)), os.Remove(op.s.data+".holdfast-copy"))
+}
+
+// ownFile says whether an entry of a data folder is the server's: one of its files, or a schema's folder.
+func ownFile(path string) bool {
+	if replicated.Named(path, "ibdata[0-9]*", "ib_logfile[0-9]*", "ibtmp[0-9]*", "ib_buffer_pool", "undo[0-9][0-9][0-9]", "aria_log[._]*", "tc.log", "ddl_recovery*.log",
+		"holdfast-*", "holdfast.replicated", "*-bin.[0-9][0-9][0-9][0-9][0-9][0-9]*", "*-bin.index", "*-bin.state", "master.info", "multi-master.info", "relay-log.info",
+		"*_upgrade_info", "debian-*.flag", "*.pid", "#rocksdb") {
+		return true
+	}
+	entries, _ := os.ReadDir(path) // a file has none
+	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return replicated.Named(e.Name(), "db.opt", "*.frm", "*.ibd") })
 }
 
 // load brings the primary's dump into a new server.

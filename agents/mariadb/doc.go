@@ -34,6 +34,10 @@
 // says so. An empty data folder is filled by a copy. Another database is never touched, and neither is a
 // folder that the agent has never seen with the identifier of this one.
 //
+// # A full disk
+//
+// A replica without room stops receiving and gives up its run, so that no promotion waits for it: see [Agent.withdraw].
+//
 // # Root's login, and events
 //
 // A server that refuses root at the socket keeps running. A monitor reports the role that the server

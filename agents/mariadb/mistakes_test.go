@@ -42,8 +42,14 @@ func until(t *testing.T, what string, is func() bool) {
 func (a *Agent) comesTo(t *testing.T, req agents.Request, want agents.Code, says string) {
 	t.Helper()
 	req.Action = agents.Monitor
+	var r agents.Result
+	defer func() {
+		if t.Failed() {
+			t.Logf("the last monitor: %v", r)
+		}
+	}()
 	until(t, "a monitor of "+req.Node+" says "+want.String()+": "+says, func() bool {
-		r := a.Run(t.Context(), req)
+		r = a.Run(t.Context(), req)
 		return r.Code == want && strings.Contains(r.Reason, says)
 	})
 }

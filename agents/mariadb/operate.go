@@ -268,13 +268,9 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 	}
 	op.hold.mu.Lock()
 	defer op.hold.mu.Unlock()
-	c, err := a.local(ctx, op.s)
-	if err != nil { // what does not answer is no replica either
-		killed, err := a.shutDown(ctx, op.s, op.Timeout/2)
-		if err != nil {
-			return err
-		}
-		return a.tellKilled(op, killed, op.Timeout/2)
+	c, err := a.localOrEnd(ctx, op)
+	if c == nil {
+		return err
 	}
 	defer c.close()
 	if replica, err := c.replica(ctx); err != nil || replica {
@@ -293,9 +289,30 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 		return err
 	}
 	if rec, err := a.record(op.s); err == nil && rec.Primary == op.Node { // what somebody else made a primary has nothing that counts
-		a.handOver(ctx, op, c)
+		a.handOver(ctx, op, *c)
 	}
 	return c.exec(ctx, "SET GLOBAL rpl_semi_sync_master_enabled=OFF")
+}
+
+// localOrEnd connects for a demotion. A server that takes no connection can not be made a replica, so
+// it is ended, and there is no session. One that is silent will hardly shut down, and is soon killed.
+func (a *Agent) localOrEnd(ctx context.Context, op operation) (*session, error) {
+	patience := min(op.Timeout/4, 10*time.Second)
+	short, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	c, err := a.local(short, op.s)
+	if err == nil {
+		return &c, nil
+	}
+	grace := op.Timeout / 2
+	if short.Err() != nil {
+		grace = patience
+	}
+	killed, err := a.shutDown(ctx, op.s, grace)
+	if err != nil {
+		return nil, err
+	}
+	return nil, a.tellKilled(op, killed, grace)
 }
 
 // sendAway ends the connections of clients.

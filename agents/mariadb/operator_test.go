@@ -2,6 +2,7 @@ package mariadb
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"os"
 	"path/filepath"
@@ -25,19 +26,30 @@ type instance struct {
 // newPair is n1 with data and n2 without, both configured with the event scheduler on.
 func newPair(t *testing.T) (one, two *instance, all *members) {
 	t.Helper()
-	p, all := newPlace(t), cluster(2)
+	both, all := newServers(t, 2)
+	return both[0], both[1], all
+}
+
+// newServers are n1 with data and others without.
+func newServers(t *testing.T, count int) ([]*instance, *members) {
+	t.Helper()
+	p, all := newPlace(t), cluster(count)
 	base := p.request(t)
 	text, err := os.ReadFile(p.config)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var both []*instance
+	var servers []*instance
 	for _, n := range all.nodes {
 		run := filepath.Join(p.dir, n.Name)
 		in := &instance{Agent: New(Config{RunDir: run, Cluster: all}), req: base, unwatch: func() {}}
 		in.req.Node, in.req.Params = n.Name, maps.Clone(base.Params)
 		maps.Copy(in.req.Params, map[string]string{"socket": filepath.Join(run, base.Resource, "s"), "config": run + ".cnf", "replication-password": "right"})
-		if err := os.WriteFile(run+".cnf", []byte(strings.Replace(string(text), "127.0.0.1", n.Address, 1)+"event_scheduler = ON\n"), 0o644); err != nil {
+		tmp := run + ".tmp" // copies that are made at the same time must not share one
+		if err := errors.Join(os.Mkdir(tmp, 0o700), p.owner.Own(tmp)); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(run+".cnf", []byte(strings.Replace(string(text), "127.0.0.1", n.Address, 1)+"event_scheduler = ON\ntmpdir = "+tmp+"\n"), 0o644); err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() {
@@ -45,10 +57,12 @@ func newPair(t *testing.T) (one, two *instance, all *members) {
 			in.req.Action = agents.Stop
 			in.Run(context.Background(), in.req)
 		})
-		both = append(both, in)
+		servers = append(servers, in)
 	}
-	both[1].req.Params["data"] += "-n2"
-	return both[0], both[1], all
+	for _, in := range servers[1:] {
+		in.req.Params["data"] += "-" + in.req.Node
+	}
+	return servers, all
 }
 
 func (in *instance) watch() {

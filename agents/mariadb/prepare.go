@@ -213,9 +213,11 @@ func (a *Agent) fill(ctx context.Context, op operation, j *job) error {
 		if why := a.irreplaceable(op); err == nil && why != "" && hasData(op.s.data) { // somebody has put a database there meanwhile
 			err = errors.New(why)
 		}
-		switch occupied := replicated.Occupied(op.s.data, sign); {
+		switch occupied, full := replicated.Occupied(op.s.data, sign), replicated.NoRoom(op.s.data); {
 		case occupied != "":
 			j.Now(true, "%v", a.wayOut(ctx, op, errors.New(occupied)))
+		case full != "" && hasData(op.s.data): // the copy might not fit either
+			j.Now(true, "%s: the data is kept as it is, and is copied anew when there is room", full)
 		case err == nil:
 			return a.copyFrom(ctx, op, j, n)
 		case hasData(op.s.data):

@@ -272,6 +272,9 @@ func (a *Agent) caught(ctx context.Context, op operation, c session, rec Record,
 
 // follow does the next thing that a replica has to do.
 func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(string, ...any)) error {
+	if out, err := a.withdraw(ctx, op, c); out {
+		return err
+	}
 	if err := a.tell(ctx, op, op.hold.view.astray() == ""); err != nil { // nobody is to read another database
 		return err
 	}
@@ -286,7 +289,7 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(s
 	}
 	n, known := replicated.Find(a.cfg.Cluster, rec.Primary)
 	if !known || !slices.Contains(rec.With, a.own(op)) {
-		op.hold.view.behind.is("the primary on " + rec.Primary + " does not know of it yet")
+		op.hold.view.behind.is(a.unrecorded(op, rec))
 		return nil
 	}
 	status, err := c.row(ctx, "SHOW SLAVE STATUS")
@@ -339,6 +342,14 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(s
 	}
 	op.hold.view.behind.is("")
 	return nil
+}
+
+// unrecorded explains a replica that the record does not name.
+func (a *Agent) unrecorded(op operation, rec Record) string {
+	if a.cfg.Cluster.Attribute(rec.Primary, op.s.name+"-server") != "" {
+		return "the primary on " + rec.Primary + " does not know of it yet"
+	}
+	return fmt.Sprintf("the last primary, on %[1]s, does not run, and this replica may lack its commits: bring %[1]s back (from standby: crm node online %[1]s)", rec.Primary)
 }
 
 // receive lets a replica connect again that has given up, for a reason that may have passed.
@@ -396,6 +407,8 @@ func (a *Agent) merit(rec Record, op operation) string {
 		return ""
 	case rec.Primary == op.Node:
 		return "900"
+	case rec.Primary != "" && replicated.NoRoom(op.s.data) != "": // its promotion would hang
+		return ""
 	case slices.Contains(rec.With, a.own(op)) && a.replaceable(rec, op):
 		return "800"
 	case rec.Primary == "" && a.instance(op).NotFirst() == "":

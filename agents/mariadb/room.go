@@ -1,0 +1,82 @@
+package mariadb
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+)
+
+// A replica that can not write its relay log waits for room, and meanwhile does not answer SHOW SLAVE
+// STATUS. No other replica can be promoted while the record names it, as it may have confirmed a commit.
+// So it stops receiving and gives up its run, as if it had ended; the primary drops it from the record
+// when another replica has caught up. With room it gets a new run.
+//
+// Invariant: a run is given up only when the server will receive nothing more.
+
+// withdraw does the next step of that. out says that the replica is not to follow at the moment.
+func (a *Agent) withdraw(ctx context.Context, op operation, c session) (out bool, err error) {
+	full, named := replicated.NoRoom(op.s.data) != "", a.own(op) != ""
+	if !full && named {
+		return false, nil
+	}
+	if named {
+		if _, err := a.primary(ctx, op); err != nil { // nobody would drop it, and it may yet answer for what it has
+			return false, nil
+		}
+	}
+	r, err := c.receiver(ctx)
+	if err = errors.Join(err, a.tell(ctx, op, false)); err != nil {
+		return true, err
+	}
+	switch {
+	case !full && !r.runs:
+		return true, a.register(ctx, op)
+	case r.runs && !r.asked:
+		select { // KILL would make a thread that waits for room spin, and flood the log
+		case <-a.stopReceiving(ctx, op):
+		case <-time.After(time.Second):
+		}
+	case !r.runs || r.ending:
+		return true, a.ended(ctx, op)
+	}
+	return true, nil
+}
+
+// receiver is the state of the thread that receives from the primary.
+type receiver struct {
+	runs   bool
+	asked  bool // a STOP SLAVE is under way
+	ending bool // that has waited for a second or more: the thread ends after the event that it is writing
+}
+
+// receiver needs neither the replication's locks nor, unlike the schema's PROCESSLIST, a temporary file.
+func (c session) receiver(ctx context.Context) (r receiver, err error) {
+	rows, err := c.db.QueryContext(ctx, "SHOW PROCESSLIST")
+	if err != nil {
+		return r, err
+	}
+	defer rows.Close()
+	names, err := rows.Columns()
+	if err != nil {
+		return r, err
+	}
+	values, into := make([]sql.NullString, len(names)), make([]any, len(names))
+	for i := range values {
+		into[i] = &values[i]
+	}
+	column := func(name string) string { return values[max(0, slices.Index(names, name))].String }
+	for rows.Next() {
+		if err := rows.Scan(into...); err != nil {
+			return r, err
+		}
+		r.runs = r.runs || column("Command") == "Slave_IO"
+		if column("State") == "Killing slave" && column("Info") == "STOP SLAVE IO_THREAD" {
+			r.asked, r.ending = true, r.ending || column("Time") != "0"
+		}
+	}
+	return r, rows.Err()
+}
