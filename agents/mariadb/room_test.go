@@ -84,9 +84,7 @@ func TestAFullReplicaIsPassedOver(t *testing.T) {
 	}
 	primary.unwatch()
 	primary.does(t, primary.req, agents.Stop, agents.OK, "")
-	if score(full) != "" || score(sound) != "800" {
-		t.Fatalf("the full replica has the score %q, and the other one %q", score(full), score(sound))
-	}
+	until(t, "only the sound replica has a score", func() bool { return score(full) == "" && score(sound) == "800" })
 	sound.does(t, sound.req, agents.Promote, agents.OK, "")
 	if rows := sound.answers(t, "SELECT count(*) FROM app.t"); rows != "40" {
 		t.Errorf("the next primary has %s of 40 rows", rows)
