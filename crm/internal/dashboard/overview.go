@@ -19,6 +19,8 @@ const (
 	// maxAge is how long a status is used although no change was signalled: rules expire, and
 	// disks fill, without one.
 	maxAge = 5 * time.Second
+	// slowReading is more than a viewer should wait for a status.
+	slowReading = 200 * time.Millisecond
 	// eventsRead are searched for the time at which a resource stopped.
 	eventsRead = 200
 )
@@ -45,7 +47,9 @@ type overview struct {
 	mu      sync.Mutex
 	frame   *frame
 	renewed chan struct{} // closed when frame is replaced
+	slow    bool          // the last reading was
 	viewers int
+	watched time.Time     // since when there have been viewers
 	stop    chan struct{} // closed when the last viewer goes
 }
 
@@ -62,9 +66,15 @@ func (o *overview) close() {
 	o.work.Wait()
 }
 
-// current is a frame that has all changes up to the call.
+// current is a frame that has all changes up to the call. If reading is slow and other pages keep
+// the frame current, it is the latest one: the stream brings the rest.
 func (o *overview) current() *frame {
-	o.read(false)
+	o.mu.Lock()
+	kept := o.viewers > 0 && o.slow && time.Since(o.watched) > maxAge
+	o.mu.Unlock()
+	if !kept {
+		o.read(false)
+	}
 	o.listen()
 	f, _ := o.latest()
 	return f
@@ -97,9 +107,10 @@ func (o *overview) read(spare bool) {
 	}
 	o.mu.Lock()
 	o.publish(newFrame(status, events, silentNodes(o.feed.Cluster(), time.Now()), o.frame))
-	o.mu.Unlock()
 	o.readAt = time.Now()
 	o.cost = o.readAt.Sub(begun)
+	o.slow = o.cost > slowReading
+	o.mu.Unlock()
 }
 
 // listen renews the frame if a node has fallen silent, or speaks again.
@@ -135,7 +146,7 @@ func (o *overview) watch() (leave func()) {
 	defer o.mu.Unlock()
 	if o.viewers++; o.viewers == 1 {
 		stop := make(chan struct{})
-		o.stop = stop
+		o.stop, o.watched = stop, time.Now()
 		if !isClosed(o.closed) {
 			o.work.Go(func() { o.repeat(stop, func() { o.read(true) }) })
 			o.work.Go(func() { o.repeat(stop, o.listen) })
