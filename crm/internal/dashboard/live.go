@@ -32,7 +32,7 @@ func (d *Dashboard) serveLive(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	headOnly := r.FormValue("head") != ""
-	beat := time.NewTicker(keepAlive)
+	beat := time.NewTimer(keepAlive)
 	defer beat.Stop()
 	var shown *frame
 	for d.rights(r).Has(api.RoleLook) {
@@ -46,6 +46,7 @@ func (d *Dashboard) serveLive(w http.ResponseWriter, r *http.Request) {
 		if shown = f; !write(line) {
 			return
 		}
+		beat.Reset(time.Until(time.Now().Truncate(keepAlive).Add(keepAlive))) // all streams wake the process together
 		select {
 		case <-renewed:
 		case <-beat.C:

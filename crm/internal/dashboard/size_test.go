@@ -1,9 +1,8 @@
 package dashboard
 
 import (
+	"crypto/tls"
 	"fmt"
-	"io"
-	"net/http"
 	"net/http/httptest"
 	"strings"
 	"syscall"
@@ -22,7 +21,7 @@ func largeCluster(b *testing.B) (*cluster, string) {
 		fmt.Fprintf(&text, "resource \"process\" \"service%d\" { command = \"/bin/service%[1]d\" }\n", i)
 	}
 	c.configure("large.hcl", unfenced+text.String(), "")
-	server := httptest.NewServer(c.as(admin))
+	server := httptest.NewTLSServer(c.as(admin))
 	b.Cleanup(func() { c.pages.Close(); server.Close() })
 	return c, server.URL
 }
@@ -72,13 +71,13 @@ func BenchmarkLargeCluster(b *testing.B) {
 		b.ReportMetric(script, "ms/script-worst")
 	})
 	b.Run("200 pages", func(b *testing.B) {
-		for range 200 {
-			answer, err := http.Get(address + "/ui/live?have=" + c.pages.overview.current().Tag)
+		for range 200 { // they do not read, so that only the server's work is counted
+			conn, err := tls.Dial("tcp", strings.TrimPrefix(address, "https://"), &tls.Config{InsecureSkipVerify: true})
 			if err != nil {
 				b.Fatal(err)
 			}
-			defer answer.Body.Close()
-			go func() { _, _ = io.Copy(io.Discard, answer.Body) }() // it ends with the body
+			defer conn.Close()
+			fmt.Fprintf(conn, "GET /ui/live?have=%s HTTP/1.1\r\nHost: test\r\n\r\n", c.pages.overview.current().Tag)
 		}
 		begun, used := time.Now(), processorTime()
 		for range b.N { // a change each 30 s
