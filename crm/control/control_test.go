@@ -569,7 +569,7 @@ func TestADeviceOnALostNodeProtectsNobody(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if e := exposed(d.Input.Config, nil, d.Plan, d.Plan.Current, []string{"n2"}); len(e) == 0 {
+	if e := exposed(d.Input.Config, evidence{}, d.Plan, d.Plan.Current, []string{"n2"}); len(e) == 0 {
 		t.Error("n2 counts as protected by a device that a lost node has started")
 	}
 	if e := d.Exposed([]string{"n2"}); len(e) > 0 {

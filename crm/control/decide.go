@@ -23,6 +23,8 @@ type Decision struct {
 
 	bans   map[string]policy.Reason // the temporary bans of avoid, by id, with their reasons
 	missed []policy.Blocked         // actions left out because their node cannot be fenced; see avoid
+
+	devices evidence
 }
 
 // Decide is [DecideNeeding] for a cluster that keeps its majority without any one node.
@@ -34,7 +36,7 @@ func Decide(s *state.State, now time.Time, dc string, quorum bool) (*Decision, e
 // result, and the same function shows an operator what a change would do. dc is the
 // leader, and needed are the nodes without which there would be no majority.
 func DecideNeeding(s *state.State, now time.Time, dc string, quorum bool, needed ...string) (*Decision, error) {
-	d := &Decision{Index: s.Index, At: now, Input: s.Input(now.Truncate(time.Second), dc, quorum), Doubts: s.FenceDoubts}
+	d := &Decision{Index: s.Index, At: now, Input: s.Input(now.Truncate(time.Second), dc, quorum), Doubts: s.FenceDoubts, devices: evidenceOf(s)}
 	in := d.Input
 	plan, err := policy.Decide(in)
 	if err != nil {

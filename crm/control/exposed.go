@@ -22,7 +22,7 @@ func (d *Decision) Exposed(nodes []string) []Exposure {
 	if !FencingEnabled(d.Input.Config) {
 		return nil
 	}
-	return slices.DeleteFunc(exposed(d.Input.Config, d.Doubts, d.Plan, d.Plan.Current, nodes), func(e Exposure) bool {
+	return slices.DeleteFunc(exposed(d.Input.Config, d.evidence(), d.Plan, d.Plan.Current, nodes), func(e Exposure) bool {
 		return slices.ContainsFunc(d.Plan.Actions, func(a policy.Action) bool {
 			return a.Kind == policy.ResourceAction && a.Task == policy.TaskStart && slices.Contains(e.Devices, a.Resource) && !doubted(d.Doubts, a.Resource, e.Nodes)
 		})
@@ -36,14 +36,14 @@ func (d *Decision) ExposedAfter(nodes []string) []string {
 		return nodes
 	}
 	var out []string
-	for _, e := range exposed(d.Input.Config, d.Doubts, d.Plan, d.Plan.Placement, nodes) {
+	for _, e := range exposed(d.Input.Config, d.evidence(), d.Plan, d.Plan.Placement, nodes) {
 		out = append(out, e.Nodes...)
 	}
 	slices.Sort(out)
 	return out
 }
 
-func exposed(c *policy.Config, doubts []state.FenceDoubt, plan *policy.Plan, places []policy.Placement, nodes []string) []Exposure {
+func exposed(c *policy.Config, known evidence, plan *policy.Plan, places []policy.Placement, nodes []string) []Exposure {
 	var out []Exposure
 	away := map[string]bool{} // a device that was started on a lost node does not count
 	for _, n := range plan.Nodes {
@@ -57,8 +57,8 @@ func exposed(c *policy.Config, doubts []state.FenceDoubt, plan *policy.Plan, pla
 			}
 		}
 		if slices.ContainsFunc(places, func(p policy.Placement) bool {
-			return works(p) && !away[p.Node] && slices.Contains(able, p.Resource) && !doubted(doubts, p.Resource, []string{node})
-		}) {
+			return works(p) && !away[p.Node] && slices.Contains(able, p.Resource) && !doubted(known.doubts, p.Resource, []string{node})
+		}) || slices.ContainsFunc(able, func(device string) bool { return known.standsBy(plan, device, node) }) {
 			continue
 		}
 		i := slices.IndexFunc(out, func(e Exposure) bool { return slices.Equal(e.Devices, able) })
@@ -69,17 +69,17 @@ func exposed(c *policy.Config, doubts []state.FenceDoubt, plan *policy.Plan, pla
 		out[i].Nodes = append(out[i].Nodes, node)
 	}
 	for i := range out {
-		out[i].Text = out[i].reason(c, plan, doubts, places)
+		out[i].Text = out[i].reason(c, plan, known, places)
 	}
 	return out
 }
 
-func (e *Exposure) reason(c *policy.Config, plan *policy.Plan, doubts []state.FenceDoubt, places []policy.Placement) string {
+func (e *Exposure) reason(c *policy.Config, plan *policy.Plan, known evidence, places []policy.Placement) string {
 	nodes := strings.Join(e.Nodes, ", ")
 	if len(e.Devices) == 0 {
 		return fmt.Sprintf("no fence device can fence %s: add a fence block with targets = [%s]", nodes, nodes)
 	}
-	for _, d := range doubts {
+	for _, d := range known.doubts {
 		if slices.Contains(e.Nodes, d.Target) && slices.Contains(e.Devices, d.Device) {
 			return fmt.Sprintf("no fence device protects %s, for %s was wrong: mend it, then 'crm fence test %s --shoot'", nodes, d.Device, d.Target)
 		}
@@ -94,6 +94,10 @@ func (e *Exposure) reason(c *policy.Config, plan *policy.Plan, doubts []state.Fe
 	}
 	if why := e.leftAlone(c, plan, places); why != "" {
 		return fmt.Sprintf("no fence device for %s runs, for %s", nodes, why)
+	}
+	if !slices.ContainsFunc(e.Devices, func(device string) bool { return known.hasFailed(device) || !hasNoNode(plan, device) }) {
+		return fmt.Sprintf("no fence device for %s is known to work, for %s may run on none of the available nodes: "+
+			"bring a node online where it may run, or lift its ban until it has started once ('crm explain %s')", nodes, e.Devices[0], e.Devices[0])
 	}
 	return fmt.Sprintf("no fence device for %s works yet (%s): see 'crm status' for its last failure, then 'crm resource cleanup %s'",
 		nodes, strings.Join(e.Devices, ", "), e.Devices[0])

@@ -16,6 +16,8 @@ import (
 // it ([state.FenceDoubt]). Otherwise, when the node is lost, its resources could never be
 // recovered safely. The option fencing-enabled=false switches this off, for laboratories.
 //
+// A device that has worked and now has no node to run on still counts; see standsBy.
+//
 // If the plan itself starts a suitable device, the action is ordered after that start
 // instead.
 func gate(c *policy.Config, s *state.State, plan *policy.Plan, blocked *[]policy.Blocked) map[string]bool {
@@ -36,7 +38,7 @@ func gate(c *policy.Config, s *state.State, plan *policy.Plan, blocked *[]policy
 		node := home(&a)
 		why, known := protected[node]
 		if !known {
-			for _, e := range exposed(c, s.FenceDoubts, plan, devices, []string{node}) {
+			for _, e := range exposed(c, evidenceOf(s), plan, devices, []string{node}) {
 				why = e.Text
 			}
 			protected[node] = why
@@ -111,7 +113,7 @@ func FencingEnabled(c *policy.Config) bool {
 //
 // Deprecated: use [Decision.Unprotected].
 func Unprotected(c *policy.Config, plan *policy.Plan, node string) string {
-	return unprotectedNode(c, nil, plan, node)
+	return unprotectedNode(c, evidence{}, plan, node)
 }
 
 // Unprotected says why no working fence device could fence a node, or "".
@@ -119,11 +121,11 @@ func (d *Decision) Unprotected(node string) string {
 	if d.Input.Config == nil {
 		return "nothing is decided, so nobody knows what could fence " + node
 	}
-	return unprotectedNode(d.Input.Config, d.Doubts, d.Plan, node)
+	return unprotectedNode(d.Input.Config, d.evidence(), d.Plan, node)
 }
 
-func unprotectedNode(c *policy.Config, doubts []state.FenceDoubt, plan *policy.Plan, node string) string {
-	for _, e := range exposed(c, doubts, plan, plan.Current, []string{node}) {
+func unprotectedNode(c *policy.Config, known evidence, plan *policy.Plan, node string) string {
+	for _, e := range exposed(c, known, plan, plan.Current, []string{node}) {
 		return e.Text
 	}
 	return ""

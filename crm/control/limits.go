@@ -85,7 +85,7 @@ func (p *sparing) first(plan *policy.Plan, nodes []string) string {
 	}
 	costs := map[string]int{}
 	for _, node := range nodes {
-		if unprotectedNode(p.c, p.s.FenceDoubts, plan, node) != "" {
+		if unprotectedNode(p.c, evidenceOf(p.s), plan, node) != "" {
 			costs[node] = 1 << 20
 		}
 		if node == p.dc {

@@ -1,0 +1,53 @@
+package control
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// evidence is what the state knows of fence devices beyond where they run.
+type evidence struct {
+	doubts   []state.FenceDoubt
+	answered map[string]bool
+	nodes    map[string]*state.Node
+}
+
+func evidenceOf(s *state.State) evidence {
+	return evidence{doubts: s.FenceDoubts, answered: s.Answered, nodes: s.Nodes}
+}
+
+func (d *Decision) evidence() evidence {
+	e := d.devices
+	e.doubts = d.Doubts
+	return e
+}
+
+// standsBy reports whether a device protects a node although it runs nowhere. A device is
+// usually banned from the node that it fences, so it has no place when that node is the last
+// one. It counts if it has answered and has not failed since: a fencing needs no started device.
+func (e evidence) standsBy(plan *policy.Plan, device, node string) bool {
+	return e.answered[device] && !doubted(e.doubts, device, []string{node}) && hasNoNode(plan, device)
+}
+
+// hasFailed reports whether a node remembers a failure of a device.
+func (e evidence) hasFailed(device string) bool {
+	for _, n := range e.nodes {
+		for name, h := range n.History {
+			if state.BaseName(name) == device && slices.ContainsFunc(sortedKeys(h.Records), state.IsLastFailure) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// hasNoNode reports whether a plan places a device nowhere, although it is neither stopped nor
+// unmanaged and some node is in service.
+func hasNoNode(plan *policy.Plan, device string) bool {
+	inService := func(n policy.NodeView) bool { return n.Online && !n.Remote && !n.Standby && !n.Maintenance }
+	return slices.ContainsFunc(plan.Nodes, inService) && !slices.ContainsFunc(plan.Placement, func(p policy.Placement) bool {
+		return state.BaseName(p.Resource) == device && (p.Role != policy.RoleStopped || p.Disabled || p.Unmanaged)
+	})
+}
