@@ -1,7 +1,6 @@
 package state
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -13,7 +12,8 @@ import (
 // or clone. In the engine a member's own meta-attribute wins over its group's, so without these
 // a stop of the group would leave a member with target-role = "Started" running.
 //
-// Between two settings the one that holds the resource back wins, and otherwise the member's.
+// Only what holds a resource back is passed on, so a start or manage of the group leaves a member
+// as its own text or setting has it. Between two settings the one that holds back more wins.
 func (s *State) ResourceSettings() map[string]ResourceSetting {
 	if len(s.Settings.Resources) == 0 {
 		return nil
@@ -28,11 +28,13 @@ func (s *State) ResourceSettings() map[string]ResourceSetting {
 			if outer != (ResourceSetting{}) {
 				// The engine passes on by itself what the member says nothing about.
 				take := func(name string, to *string, value string) {
-					if *to != "" || maySet(r, name) {
+					if value != "" && (*to != "" || maySet(r, name)) {
 						*to = value
 					}
 				}
-				take("target-role", &own.TargetRole, inner.TargetRole)
+				if own.TargetRole != "" || inner.TargetRole == "Stopped" || !StoppedByText(s.Config.Policy, r) {
+					take("target-role", &own.TargetRole, inner.TargetRole) // a demotion starts nothing
+				}
 				take("is-managed", &own.Managed, inner.Managed)
 				take("maintenance", &own.Maintenance, inner.Maintenance)
 				if own != (ResourceSetting{}) {
@@ -46,7 +48,7 @@ func (s *State) ResourceSettings() map[string]ResourceSetting {
 	return all
 }
 
-// within is a member's setting under that of its group or clone.
+// within is what holds a member back, of its own setting and that of its group or clone.
 func (own ResourceSetting) within(outer ResourceSetting) ResourceSetting {
 	pick := func(own, outer string, holdBack ...string) string {
 		for _, word := range holdBack {
@@ -54,13 +56,25 @@ func (own ResourceSetting) within(outer ResourceSetting) ResourceSetting {
 				return word
 			}
 		}
-		return cmp.Or(own, outer)
+		return ""
 	}
 	return ResourceSetting{
 		TargetRole:  pick(own.TargetRole, outer.TargetRole, "Stopped", "Unpromoted"),
 		Managed:     pick(own.Managed, outer.Managed, "false"),
 		Maintenance: pick(own.Maintenance, outer.Maintenance, "true"),
 	}
+}
+
+// StoppedByText reports whether a resource's own text or its template has target-role = "Stopped".
+func StoppedByText(c *policy.Config, r *policy.Resource) bool {
+	for _, set := range slices.Concat(r.Meta, expanded(r, c).Meta) { // its own word comes first
+		for _, p := range set.Pairs {
+			if p.Name == "target-role" {
+				return strings.EqualFold(p.Value, "Stopped")
+			}
+		}
+	}
+	return false
 }
 
 // maySet reports whether a resource's text may give it a meta-attribute: by itself, by a

@@ -15,12 +15,16 @@ func TestMembersFollowTheSettingsOfTheirCloneOrGroup(t *testing.T) {
 	}{
 		{"target-role", "Started", ResourceSetting{TargetRole: "Stopped"}, ResourceSetting{}, "Stopped"},
 		{"target-role", "Stopped", ResourceSetting{TargetRole: "Stopped"}, ResourceSetting{TargetRole: "Started"}, "Stopped"},
-		{"target-role", "Stopped", ResourceSetting{TargetRole: "Started"}, ResourceSetting{}, "Started"},
+		{"target-role", "Stopped", ResourceSetting{TargetRole: "Started"}, ResourceSetting{}, "Stopped"},
+		{"target-role", "Stopped", ResourceSetting{TargetRole: "Promoted"}, ResourceSetting{}, "Stopped"},
+		{"target-role", "Stopped", ResourceSetting{TargetRole: "Unpromoted"}, ResourceSetting{}, "Stopped"},
+		{"target-role", "Stopped", ResourceSetting{TargetRole: "Started"}, ResourceSetting{TargetRole: "Started"}, "Started"},
+		{"maintenance", "true", ResourceSetting{Maintenance: "false"}, ResourceSetting{}, "true"},
 		{"target-role", "Started", ResourceSetting{TargetRole: "Started"}, ResourceSetting{TargetRole: "Stopped"}, "Stopped"},
 		{"target-role", "Promoted", ResourceSetting{TargetRole: "Unpromoted"}, ResourceSetting{}, "Unpromoted"},
 		{"target-role", "Stopped", ResourceSetting{Managed: "false"}, ResourceSetting{}, "Stopped"},
 		{"is-managed", "true", ResourceSetting{Managed: "false"}, ResourceSetting{}, "false"},
-		{"is-managed", "false", ResourceSetting{Managed: "true"}, ResourceSetting{}, "true"},
+		{"is-managed", "false", ResourceSetting{Managed: "true"}, ResourceSetting{}, "false"},
 		{"is-managed", "true", ResourceSetting{Managed: "true"}, ResourceSetting{Managed: "false"}, "false"},
 		{"maintenance", "false", ResourceSetting{Maintenance: "true"}, ResourceSetting{}, "true"},
 	} {
