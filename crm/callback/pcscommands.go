@@ -66,7 +66,7 @@ func addResourceCommands(add addCommand) {
 	add("resource", "", 0, 0, (*pcsCall).resourceStatus)
 	add("resource status, status resources", "[RESOURCE] [node=NODE] [--hide-inactive]", 0, 2, (*pcsCall).resourceStatus)
 	add("resource config, resource show", "[RESOURCE…] [--full]", 0, -1, (*pcsCall).resourceConfig)
-	add("resource enable", "RESOURCE…"+waits, 1, -1, changes("resource", "start"))
+	add("resource enable", "RESOURCE…"+waits, 1, -1, (*pcsCall).enable)
 	add("resource disable", "RESOURCE… [--safe]"+waits, 1, -1, (*pcsCall).disable)
 	add("resource manage", "RESOURCE…", 1, -1, changes("resource", "manage"))
 	add("resource unmanage", "RESOURCE…", 1, -1, changes("resource", "unmanage"))

@@ -60,7 +60,10 @@ func (p *pcsCall) disable(ctx context.Context) error {
 	if err := p.keepFencing(ctx); err != nil {
 		return err
 	}
-	return p.changeBy(ctx, slices.Concat([]string{"resource", "stop", fmt.Sprint("--safe=", p.has("safe"))}, p.words)...)
+	if err := p.changeBy(ctx, slices.Concat([]string{"resource", "stop", fmt.Sprint("--safe=", p.has("safe"))}, p.words)...); err != nil {
+		return err
+	}
+	return p.checkReached(ctx, false)
 }
 
 // remove waits until the resources have stopped, as pcs does. A group or clone goes with its
