@@ -43,6 +43,7 @@ layers: ## say what will be left out, and why
 
 race: ## the race detector on everything that has goroutines
 	$(GO) test -race -short $(TESTFLAGS) ./agents/... ./crm/executor/... ./crm/daemon/... ./crm/api/... ./crm/control/... ./crm/state/... ./fencing/... \
+		./crm/internal/dashboard ./crm/internal/dispatch ./crm/internal/history ./crm/internal/signin \
 		$(filter-out %/membership/core,$(shell $(GO) list ./membership/...))
 
 lint: ## vet, staticcheck, gofumpt, tidy: all silent

@@ -19,7 +19,7 @@ func openToAll(t *testing.T) *Client {
 	if os.Geteuid() != 0 {
 		t.Skip("left out: needs root, to be somebody else")
 	}
-	c := serve(t, newFakeDaemon(t, "n1"))
+	c := serveBy(t, newFakeDaemon(t, "n1"), (*Server).Serve)
 	folder := filepath.Dir(filepath.Dir(c.socket)) // made for its owner alone
 	if err := errors.Join(os.Chmod(c.socket, 0o666), os.Chmod(folder, 0o755)); err != nil {
 		t.Fatal(err)

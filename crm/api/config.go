@@ -131,7 +131,7 @@ func (s *Server) read(ctx context.Context, c *Candidate) (*config.Decoded, confi
 	}
 	dec, diags := s.decode(set, c)
 	if !diags.HasErrors() {
-		diags = append(diags, config.Problems(set, policy.Check(dec.Policy))...)
+		diags = append(diags, config.Problems(set, policy.Check(withMembers(dec.Policy, s.knownNodes())))...)
 	}
 	if !diags.HasErrors() {
 		diags = append(diags, s.ask(ctx, c, set, dec)...)

@@ -306,6 +306,12 @@ func (f *fakeDaemon) AgentNames(context.Context) []string {
 // serve gives a client of a server for the fake.
 func serve(t *testing.T, f Backend) *Client {
 	t.Helper()
+	// Nothing reads the state between requests then, so tests may change it.
+	return serveBy(t, f, func(s *Server, l net.Listener) error { return s.service.Serve(l) })
+}
+
+func serveBy(t *testing.T, f Backend, run func(*Server, net.Listener) error) *Client {
+	t.Helper()
 	socket := filepath.Join(t.TempDir(), "s")
 	l, err := net.Listen("unix", socket)
 	if err != nil {
@@ -313,7 +319,7 @@ func serve(t *testing.T, f Backend) *Client {
 	}
 	s := NewServer(f, hclog.NewNullLogger())
 	ended := make(chan error, 1)
-	go func() { ended <- s.Serve(l) }()
+	go func() { ended <- run(s, l) }()
 	c := NewClient(socket)
 	t.Cleanup(func() {
 		c.Close()

@@ -26,6 +26,10 @@ func (s *Server) tellHeld(r *http.Request, answer any, err error) (any, error) {
 	case !ok || err != nil || c.DryRun:
 	case slices.Contains(actingVerbs, verb):
 		c.Held = s.held(name, node)
+		st := s.backend.State()
+		if rsc := state.FindResource(st.Config.Policy, name); rsc != nil && verb == "start" {
+			c.Notes = append(c.Notes, stoppedMembers(st, rsc)...)
+		}
 	case verb == "maintenance" && name != "" && !isTrue(s.backend.State().Settings.Resources[name].Maintenance):
 		// Its own maintenance has ended, but that of its clone, group or a member may go on.
 		for _, why := range s.held(name, node) {

@@ -1,14 +1,15 @@
 package api
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// metaAround are all meta-attributes of the text that can hold a resource or a part of it back:
-// its own, those of its members, of what it is a member of, of their templates, and the defaults.
+// metaAround are all meta-attributes of the text that can hold a resource back:
+// its own, those of what it is a member of, of their templates, and the defaults.
 func metaAround(c *policy.Config, r *policy.Resource) []policy.NVSet {
 	sets := slices.Clone(c.ResourceDefaults)
 	for _, related := range relatives(c, r) {
@@ -20,14 +21,13 @@ func metaAround(c *policy.Config, r *policy.Resource) []policy.NVSet {
 	return sets
 }
 
-// relatives are a resource, its members and what it is a member of, the outer ones first.
+// relatives are a resource and what it is a member of, the outer ones first.
 func relatives(c *policy.Config, r *policy.Resource) []*policy.Resource {
-	parts := state.Descendants(r)
 	var out []*policy.Resource
 	var walk func([]policy.Resource)
 	walk = func(list []policy.Resource) {
 		for i := range list {
-			if other := &list[i]; parts[other.ID] || state.Descendants(other)[r.ID] {
+			if other := &list[i]; state.Descendants(other)[r.ID] {
 				out = append(out, other)
 				walk(other.Children)
 			}
@@ -35,4 +35,17 @@ func relatives(c *policy.Config, r *policy.Resource) []*policy.Resource {
 	}
 	walk(c.Resources)
 	return out
+}
+
+// stoppedMembers has a note for each member that its text keeps stopped when its group or clone is started.
+func stoppedMembers(st *state.State, r *policy.Resource) []string {
+	var notes []string
+	for i := range r.Children {
+		member := &r.Children[i]
+		if st.Settings.Resources[member.ID].TargetRole == "" && state.StoppedByText(st.Config.Policy, member) {
+			notes = append(notes, fmt.Sprintf("%s stays stopped by its own target-role: 'crm resource start %s' starts it", member.ID, member.ID))
+		}
+		notes = append(notes, stoppedMembers(st, member)...)
+	}
+	return notes
 }

@@ -84,6 +84,9 @@ func (s *Server) leaves(node, what string, in func(policy.NodeView) bool) string
 	if err == nil && slices.ContainsFunc(d.Plan.Nodes, func(n policy.NodeView) bool { return n.Name == node && in(n) }) {
 		return "nobody has put node " + node + " into " + what + " by a command: the configuration keeps it there"
 	}
+	if err == nil && what == "standby" && slices.ContainsFunc(d.Plan.Nodes, func(n policy.NodeView) bool { return n.Name == node && n.StandbyOnFail }) {
+		return "node " + node + " is in standby because a resource failed there (on-fail = standby): 'crm resource cleanup --node " + node + "' ends it"
+	}
 	return "node " + node + " is not in " + what + ": nothing changes"
 }
 
@@ -199,6 +202,9 @@ func (s *Server) confirmOff(r *http.Request, name string, req NodeRequest) (any,
 		return s.takeOver(r, name, req, c)
 	}
 	if n.Phase != state.PhaseLost && len(n.Kept) == 0 {
+		if n.Phase == state.PhaseMember && name != s.backend.Self() && !s.backend.Cluster().Quorum {
+			return nil, errorf(NotApplicable, "this node has no quorum, so it cannot record that %s is off: 'crm cluster status' says how to regain it", name)
+		}
 		return nil, errorf(NotApplicable, "node %s is not lost (it is: %s), so nothing waits for a confirmation", name, n.Phase)
 	}
 	// Invariant: nobody's word makes a machine off that is answering this very request.

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 
@@ -141,13 +140,13 @@ func (a *App) resourceMaintenance(ctx context.Context, name string, on bool) err
 		return err
 	}
 	names := state.ExpandTags(st.Config.Policy, []string{name})
-	var written []string // those of them and of their members that the text keeps in maintenance
+	var written []string // those of them that the text keeps in maintenance
 	var named []attribute
 	for _, name := range names {
 		named = append(named, attributesAt(name+".meta.maintenance")...)
-		for _, part := range slices.Sorted(maps.Keys(state.Descendants(state.FindResource(st.Config.Policy, name)))) {
-			if text, _ := model.Value(state.FindResource(st.Config.Policy, part).Meta, "maintenance"); model.IsTrue(text) {
-				written, named = append(written, part), append(named, attributesAt(part+".meta.maintenance")...)
+		if r := state.FindResource(st.Config.Policy, name); r != nil {
+			if text, _ := model.Value(r.Meta, "maintenance"); model.IsTrue(text) {
+				written = append(written, name)
 			}
 		}
 	}

@@ -43,6 +43,7 @@ func (a *App) changeEach(ctx context.Context, names []string, verb string, req a
 			return err
 		}
 		if verb == "start" {
+			a.tellNotes(c)
 			a.tellStopped(ctx, name, names)
 		}
 		// That it may now run nowhere was shown, and is what a ban asks for.

@@ -227,6 +227,7 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 		t.write(n, name, op.Class, op.Provider, op.Type, rec)
 	}
 	t.remember(n, name, op, rec)
+	t.noteAnswer(op, rec)
 	if op.Action.Task == policy.TaskStop && failed(rec) && strings.EqualFold(op.Action.OnFail, "ignore") {
 		t.letGo(n, op)
 	}
@@ -304,6 +305,7 @@ func (t *transition) write(n *Node, name, class, provider, typ string, rec polic
 		bad.ID = lastFailureID(name)
 		n.History[name].Records[bad.ID] = bad
 		t.countFailure(n, name, rec)
+		t.forgetAnswer(BaseName(name))
 	}
 }
 

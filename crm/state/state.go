@@ -35,6 +35,10 @@ type State struct {
 
 	FenceDoubts []FenceDoubt `json:"fence-doubts,omitempty"` // one for each device and target
 
+	// Answered are the fence devices whose start or monitor has succeeded, and that have neither
+	// failed nor been changed since. Unlike a node's history it outlasts a stop and a boot.
+	Answered map[string]bool `json:"answered,omitempty"`
+
 	// Attributes are what agents keep for the whole cluster. No decision looks at
 	// them.
 	Attributes map[string]string `json:"attributes,omitempty"`
