@@ -297,8 +297,8 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 // localOrEnd connects for a demotion. A server that takes no connection can not be made a replica, so
 // it is ended, and there is no session. One that is silent will hardly shut down, and is soon killed.
 func (a *Agent) localOrEnd(ctx context.Context, op operation) (*session, error) {
-	patience := min(op.Timeout/4, 10*time.Second)
-	short, cancel := context.WithTimeout(ctx, patience)
+	brief := min(op.Timeout/4, 10*time.Second)
+	short, cancel := context.WithTimeout(ctx, brief)
 	defer cancel()
 	c, err := a.local(short, op.s)
 	if err == nil {
@@ -306,7 +306,7 @@ func (a *Agent) localOrEnd(ctx context.Context, op operation) (*session, error) 
 	}
 	grace := op.Timeout / 2
 	if short.Err() != nil {
-		grace = patience
+		grace = brief
 	}
 	killed, err := a.shutDown(ctx, op.s, grace)
 	if err != nil {
