@@ -43,11 +43,14 @@ func (e evidence) hasFailed(device string) bool {
 	return false
 }
 
-// hasNoNode reports whether a plan places a device nowhere, although it is neither stopped nor
-// unmanaged and some node is in service.
+// hasNoNode reports whether a location keeps a device from the nodes that are left. A device that is
+// stopped for any other reason, such as a node that cannot be unfenced, protects nobody.
 func hasNoNode(plan *policy.Plan, device string) bool {
 	inService := func(n policy.NodeView) bool { return n.Online && !n.Remote && !n.Standby && !n.Maintenance }
-	return slices.ContainsFunc(plan.Nodes, inService) && !slices.ContainsFunc(plan.Placement, func(p policy.Placement) bool {
+	banned := func(b policy.Blocked) bool {
+		return state.BaseName(b.Resource) == device && b.Node == "" && slices.ContainsFunc(b.Reasons, func(r policy.Reason) bool { return r.Rule == "location" })
+	}
+	return slices.ContainsFunc(plan.Nodes, inService) && slices.ContainsFunc(plan.Blocked, banned) && !slices.ContainsFunc(plan.Placement, func(p policy.Placement) bool {
 		return state.BaseName(p.Resource) == device && (p.Role != policy.RoleStopped || p.Disabled || p.Unmanaged)
 	})
 }
