@@ -42,7 +42,11 @@ func Value(text string) bool {
 	if len(named(text)) > 0 {
 		return true
 	}
-	return strings.Contains(text, "://") && userinfo().MatchString(text)
+	if !strings.Contains(text, "://") || !strings.Contains(text, "@") {
+		return false
+	}
+	_, err := url.Parse(strings.TrimSpace(text))
+	return err != nil || userinfo().MatchString(text) // what cannot be read is not shown to be harmless
 }
 
 // named are the passwords that stand behind their names in a text.

@@ -36,7 +36,7 @@ func TestValue(t *testing.T) {
 		"http://me:pw@host/": true, "mysql://me:pw@host:3306/db": true, "http://me:p%zz@host/": true, "http://me:@host/": true,
 		"mysqld --password=x": true, `sh -c "DB_PASSWORD=x run"`: true, "https://host/hook?room=1&token=x": true,
 		"mysqld --password-file=/etc/pw": false, "PASSWORD=": false, "secret:text=x": false, "jdbc:mysql:password=x": true, "a=1 b=2": false, "http://me@host/": false, "https://host/a@b:c": false, "http://host/": false, "me@host": false,
-		"sh -c 'run $0' https://bob:pw@db/": true, "/bin/run http://bob:a/b@db": true, "http://host:80/a@b": false, "/bin/run http://host:80 me@host": false, "": false,
+		"sh -c 'run $0' https://bob:pw@db/": true, "/bin/run http://bob:a/b@db": true, "http://me:p w@host/": true, "run --url https://token@host": true, "http://host:80/a@b": false, "/bin/run http://host:80 me@host": false, "": false,
 	} {
 		if got := Value(text); got != want {
 			t.Errorf("Value(%q) = %v", text, got)
