@@ -143,7 +143,7 @@ func (p *supposition) isolate() error {
 	case len(alone) == 0:
 		p.note("another link carries the cluster's messages, so no node is lost; resources whose own address uses the failed network are not considered")
 		return nil
-	case len(alone) == 2 && len(reached) < 1 && p.cluster.Voters == 2, len(alone) == 1 && len(reached) == 1 && p.cluster.Voters == 2:
+	case len(alone)+len(reached) == 2 && p.cluster.Voters == 2:
 		p.note("the two nodes do not hear each other, and the more important one fences the other if it still reaches a fence device; shown here is the loss of %s", alone[len(alone)-1])
 		return p.nodeFails(alone[len(alone)-1])
 	case len(reached) == 0:

@@ -2,10 +2,10 @@ package replicated
 
 import (
 	"fmt"
-	"regexp"
-	"strings"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
 // Instance is one node's part of a replicated database.
@@ -27,7 +27,7 @@ type Instance struct {
 // followed too late. The folder itself stays, as it may be a mount point.
 func (i Instance) HowToCopy() string {
 	return fmt.Sprintf(`run on %[2]s: crm resource ban %[1]s %[2]s && find %[3]s/ -mindepth 1 -maxdepth 1 -exec mv -t "$(mktemp -d %[3]s.old.XXXX)" {} + && crm resource cleanup %[1]s && crm resource clear %[1]s --node %[2]s`,
-		i.Name, i.Node, shellWord(i.Data))
+		i.Name, i.Node, program.Line([]string{i.Data}))
 }
 
 // WayOut adds to a failure what to do if the data is damaged. live is the other node whose primary
@@ -49,14 +49,4 @@ func (i Instance) Irreplaceable(system, primary string) string {
 		return ""
 	}
 	return fmt.Sprintf("%s differs from the data of %s and was never replicated in this cluster, so it is kept: to set it aside for a copy, %s", i.Data, primary, i.HowToCopy())
-}
-
-var plainWord = regexp.MustCompile(`^[\w./-]+$`)
-
-// shellWord quotes a path for a shell where that is needed.
-func shellWord(path string) string {
-	if plainWord.MatchString(path) {
-		return path
-	}
-	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
 }

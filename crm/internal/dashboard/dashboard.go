@@ -134,9 +134,15 @@ func clustersPage(*http.Request, *frame) (*page, error) {
 	return &page{Title: "Clusters", Section: "clusters", Template: "clusters"}, nil
 }
 
-func errorPage(err error) *page {
+// apiError is the API's error within err, or else an internal one.
+func apiError(err error) *api.Error {
 	e := &api.Error{Kind: api.Internal, Message: err.Error()}
 	errors.As(err, &e)
+	return e
+}
+
+func errorPage(err error) *page {
+	e := apiError(err)
 	title := map[api.Kind]string{api.NoSuch: "Not found", api.Privilege: "Not allowed", api.NoQuorum: "No quorum"}[e.Kind]
 	if title == "" {
 		title = "That did not work"

@@ -1,7 +1,6 @@
 package dashboard
 
 import (
-	"errors"
 	"net/http"
 	"regexp"
 	"slices"
@@ -57,7 +56,7 @@ func (d *Dashboard) momentPage(r *http.Request, now *frame) (*page, error) {
 	if m.Changed = versionOf(events[at]) > 0; m.Changed {
 		m.Changes, err = changesOf(r.Context(), d.client, m.Version)
 		m.Hidden = messageOf(err)
-		if refused := new(*api.Error); errors.As(err, refused) && (*refused).Kind == api.Privilege {
+		if err != nil && apiError(err).Kind == api.Privilege {
 			m.Hidden = "The role configure is needed to see the difference."
 		} else if m.Version > 1 {
 			b := action{Do: "rollback", Version: strconv.FormatInt(m.Version-1, 10)}.button()
@@ -71,7 +70,7 @@ func (d *Dashboard) momentPage(r *http.Request, now *frame) (*page, error) {
 // find is the position of the event that a request names by its id, its version, or a time.
 func (m *moment) find(r *http.Request, events []history.Event) (int, error) {
 	at := slices.IndexFunc(events, func(e history.Event) bool {
-		return eventID(e) == r.FormValue("event") || versionOf(e) > 0 && strconv.FormatInt(versionOf(e), 10) == r.FormValue("version")
+		return e.Cursor().String() == r.FormValue("event") || versionOf(e) > 0 && strconv.FormatInt(versionOf(e), 10) == r.FormValue("version")
 	})
 	if text := r.FormValue("time"); text != "" {
 		for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04:05", "2006-01-02T15:04"} {

@@ -25,17 +25,9 @@ const (
 	eventsRead = 200
 )
 
-// feed is what the overview reads. [api.Feed] implements it.
-type feed interface {
-	Changed() <-chan struct{}
-	Status() *api.Status
-	Cluster() api.Cluster
-	Events(limit int) ([]history.Event, error)
-}
-
 // overview keeps the current frame. A goroutine renews it while pages are open.
 type overview struct {
-	feed   feed
+	feed   api.Feed
 	closed chan struct{}
 	work   sync.WaitGroup
 
@@ -53,7 +45,7 @@ type overview struct {
 	stop    chan struct{} // closed when the last viewer goes
 }
 
-func newOverview(f feed) *overview {
+func newOverview(f api.Feed) *overview {
 	return &overview{feed: f, closed: make(chan struct{}), renewed: make(chan struct{})}
 }
 

@@ -1,7 +1,6 @@
 package dashboard
 
 import (
-	"errors"
 	"net/http"
 	"slices"
 
@@ -57,8 +56,7 @@ func (p *proposal) page(err error) *page {
 	if err == nil {
 		return out
 	}
-	e := &api.Error{Kind: api.Internal, Message: err.Error()}
-	errors.As(err, &e)
+	e := apiError(err)
 	if p.Do == "apply" && e.Kind != api.Privilege && e.Kind != api.Unknown && e.Kind != api.Timeout {
 		return editor{action: p.action, Problem: e.Message, Diagnostics: e.Diagnostics}.page(e.HTTPStatus())
 	}

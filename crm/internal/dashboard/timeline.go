@@ -1,7 +1,6 @@
 package dashboard
 
 import (
-	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
@@ -38,7 +37,7 @@ func eventRows(events []history.Event) []eventRow {
 }
 
 func rowOf(e history.Event) eventRow {
-	row := eventRow{badge: eventBadge(e), At: e.At, What: e.What, Why: e.Why, Link: link("moment", "event", eventID(e))}
+	row := eventRow{badge: eventBadge(e), At: e.At, What: e.What, Why: e.Why, Link: link("moment", "event", e.Cursor().String())}
 	if e.Index == 0 { // it is older than the files of the history
 		row.Link = link("moment", "time", e.At.UTC().Format(time.RFC3339Nano))
 	}
@@ -47,8 +46,6 @@ func rowOf(e history.Event) eventRow {
 	}
 	return row
 }
-
-func eventID(e history.Event) string { return fmt.Sprintf("%d.%d.%d", e.Term, e.Index, e.Part) }
 
 func eventBadge(e history.Event) badge {
 	switch {
@@ -122,7 +119,7 @@ func (d *Dashboard) timelinePage(r *http.Request, _ *frame) (*page, error) {
 		}
 	}
 	t.chart(events, step)
-	if until := slices.IndexFunc(events, func(e history.Event) bool { return eventID(e) == r.FormValue("until") }); until >= 0 {
+	if until := slices.IndexFunc(events, func(e history.Event) bool { return e.Cursor().String() == r.FormValue("until") }); until >= 0 {
 		events = events[:until+1]
 	}
 	if older := len(events) - eventsPerPage; older > 0 {
@@ -134,7 +131,7 @@ func (d *Dashboard) timelinePage(r *http.Request, _ *frame) (*page, error) {
 
 // until is the address of the page that begins with an event.
 func (t *timeline) until(e history.Event) string {
-	return link("timeline", "days", t.Days, "only", t.Only, "node", t.Node, "resource", t.Resource, "until", eventID(e))
+	return link("timeline", "days", t.Days, "only", t.Only, "node", t.Node, "resource", t.Resource, "until", e.Cursor().String())
 }
 
 func (t *timeline) chart(events []history.Event, step time.Duration) {
