@@ -5,12 +5,13 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"runtime"
 	"testing"
 
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
 // machine is a network namespace, with a thread that works in it.
@@ -23,12 +24,11 @@ type machine struct {
 // newMachine makes a namespace, or uses the process's own.
 func newMachine(t *testing.T, own bool) *machine {
 	m := &machine{t: t, work: make(chan func())}
-	go func() {
-		runtime.LockOSThread() // the thread ends with the goroutine
+	thread.Go(func() {
 		for f := range m.work {
 			f()
 		}
-	}()
+	})
 	t.Cleanup(func() { close(m.work); m.namespace.Close() })
 	m.must(func() (err error) {
 		if own {

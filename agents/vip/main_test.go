@@ -4,12 +4,13 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"runtime"
 	"syscall"
 	"testing"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
 // insideEnv marks the second run of the test binary, in namespaces of its own.
@@ -48,7 +49,7 @@ func newSegment(t *testing.T) *segment {
 		t.Skip("left out: needs root (a network namespace)")
 	}
 	s := &segment{t: t, far: make(chan func())}
-	go farMachine(s.far)
+	thread.Go(func() { farMachine(s.far) })
 	t.Cleanup(func() { close(s.far) })
 	var ns int
 	s.inFar(func() (err error) {
@@ -68,7 +69,6 @@ func newSegment(t *testing.T) *segment {
 
 // farMachine does what it is told on one thread, which ends with it.
 func farMachine(work <-chan func()) {
-	runtime.LockOSThread() // and never unlock: nobody else may get this thread
 	for f := range work {
 		f()
 	}

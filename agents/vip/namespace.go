@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
+	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
 // namespaceDir is where ip-netns(8) keeps the names of network namespaces.
@@ -176,7 +176,14 @@ func (a *Agent) inside(work func()) error {
 		return nil
 	}
 	done := make(chan error, 1)
-	go func() { done <- enter(a.home, work) }()
+	thread.Go(func() {
+		if err := unix.Setns(int(a.home.Fd()), unix.CLONE_NEWNET); err != nil {
+			done <- fmt.Errorf("cannot enter the network namespace: %w", err)
+			return
+		}
+		work()
+		done <- nil
+	})
 	return <-done
 }
 
@@ -186,32 +193,4 @@ func (a *Agent) tryInside(work func() error) (failed error) {
 		return err
 	}
 	return failed
-}
-
-// enter moves a thread into a namespace for the time of work. It needs a goroutine of its own: if
-// the thread cannot return, it stays locked and ends with that goroutine.
-func enter(home *os.File, work func()) error {
-	runtime.LockOSThread()
-	if unix.Gettid() == unix.Getpid() {
-		// /proc/self/net shows the namespace of the main thread to the whole daemon. While this
-		// goroutine occupies that thread, the next one gets another.
-		defer runtime.UnlockOSThread()
-		done := make(chan error, 1)
-		go func() { done <- enter(home, work) }()
-		return <-done
-	}
-	back, err := os.Open("/proc/thread-self/ns/net")
-	if err == nil {
-		defer back.Close()
-		err = unix.Setns(int(home.Fd()), unix.CLONE_NEWNET)
-	}
-	if err != nil {
-		runtime.UnlockOSThread()
-		return fmt.Errorf("cannot enter the network namespace: %w", err)
-	}
-	work()
-	if unix.Setns(int(back.Fd()), unix.CLONE_NEWNET) == nil {
-		runtime.UnlockOSThread()
-	}
-	return nil
 }

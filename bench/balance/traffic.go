@@ -4,21 +4,21 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"runtime"
 	"time"
 
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
 // turn measures one way. One thread is both client and server, with blocking calls, so that
 // neither adds a wait for the scheduler.
 func (w *way) turn() error {
 	done := make(chan error, 1)
-	go func() {
-		runtime.LockOSThread() // the thread ends with the goroutine
+	thread.Go(func() {
 		done <- w.measure()
-	}()
+	})
 	select {
 	case err := <-done:
 		if err != nil {

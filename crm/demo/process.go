@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +15,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
 // process is a node on the loopback stage: a daemon and all that it started.
@@ -165,13 +166,12 @@ type spawner struct {
 
 func newSpawner() *spawner {
 	s := &spawner{calls: make(chan func()), done: make(chan struct{})}
-	go func() {
+	thread.Go(func() {
 		defer close(s.done)
-		runtime.LockOSThread() // never unlocked: the thread ends with this goroutine
 		for call := range s.calls {
 			call()
 		}
-	}()
+	})
 	return s
 }
 

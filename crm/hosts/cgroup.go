@@ -54,6 +54,9 @@ func makeCgroups(name string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(all) == 0 {
+		return nil, errors.New("no cgroup file system is mounted with its root in view, so the hosts would share their units")
+	}
 	var made []string
 	for _, root := range all {
 		dir := filepath.Join(root, name)

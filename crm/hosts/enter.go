@@ -4,9 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"runtime"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
 // Init is the host's process 1 as this machine numbers it, 0 while it is off.
@@ -33,14 +34,13 @@ var ErrOff = errors.New("the host is off")
 // leave work to other goroutines that has to be done inside.
 func Inside(init int, f func() error) error {
 	answer := make(chan error, 1)
-	go func() {
-		runtime.LockOSThread() // never unlocked: the thread ends with this goroutine
+	thread.Go(func() {
 		if err := enter(init); err != nil {
 			answer <- err
 			return
 		}
 		answer <- f()
-	}()
+	})
 	return <-answer
 }
 

@@ -5,11 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"runtime"
 	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
 // keeper is a thread with a mount namespace of its own. All mounts are made
@@ -24,9 +25,8 @@ type keeper struct {
 func newKeeper() (*keeper, error) {
 	k := &keeper{calls: make(chan func()), done: make(chan struct{})}
 	ready := make(chan error, 1)
-	go func() {
+	thread.Go(func() {
 		defer close(k.done)
-		runtime.LockOSThread() // never unlocked: the thread ends with this goroutine
 		err := leaveMounts()
 		if err == nil {
 			err = giveUpMachineRights()
@@ -38,7 +38,7 @@ func newKeeper() (*keeper, error) {
 		for call := range k.calls {
 			call()
 		}
-	}()
+	})
 	return k, <-ready
 }
 

@@ -4,13 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"runtime"
 	"sync"
 
 	"github.com/google/nftables"
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
 // Client is the name of the machine that asks from outside.
@@ -50,14 +51,13 @@ func newSpace() (netns.NsHandle, error) {
 		err error
 	}
 	ch := make(chan answer)
-	go func() {
-		runtime.LockOSThread() // the thread ends with this goroutine
+	thread.Go(func() {
 		ns, err := netns.New()
 		if err == nil {
 			err = loopbackUp(ns)
 		}
 		ch <- answer{ns, err}
-	}()
+	})
 	a := <-ch
 	if a.err != nil {
 		return netns.None(), fmt.Errorf("a network namespace: %w", a.err)

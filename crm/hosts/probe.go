@@ -7,13 +7,14 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
 // ProbeEvery is how often a [Probe] asks.
@@ -76,17 +77,16 @@ func newProbe(ctx context.Context, target netip.AddrPort, http bool, space int) 
 func startProbe(ctx context.Context, p *Probe, space int) *Probe {
 	ctx, p.cancel = context.WithCancel(ctx)
 	p.done, p.nextAnswer = make(chan struct{}), make(chan struct{})
-	go func() {
+	thread.Go(func() {
 		defer close(p.done)
 		if space >= 0 {
-			runtime.LockOSThread() // the thread ends with this goroutine
 			if err := unix.Setns(space, unix.CLONE_NEWNET); err != nil {
 				p.fail(err)
 				return
 			}
 		}
 		p.run(ctx)
-	}()
+	})
 	return p
 }
 

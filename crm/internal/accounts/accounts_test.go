@@ -4,11 +4,12 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
 func TestTheKernelGivesManyGroups(t *testing.T) {
@@ -26,8 +27,7 @@ func TestTheKernelGivesManyGroups(t *testing.T) {
 		groups, want = append(groups, gid), append(want, uint32(gid))
 	}
 	dialed := make(chan error)
-	go func() {
-		runtime.LockOSThread() // the thread ends with the goroutine, and its groups with it
+	thread.Go(func() {
 		err := unix.Setgroups(groups)
 		if err == nil {
 			var c net.Conn
@@ -36,7 +36,7 @@ func TestTheKernelGivesManyGroups(t *testing.T) {
 			}
 		}
 		dialed <- err
-	}()
+	})
 	if err := <-dialed; err != nil {
 		t.Fatal(err)
 	}
