@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
@@ -78,6 +79,7 @@ type Cluster struct {
 	Needed  int      `json:"needed"` // votes for a majority
 	Members []Member `json:"members"`
 	Alone   Alone    `json:"alone,omitempty"`      // whether this node may go on without the other one of two
+	ByHand  string   `json:"by-hand,omitempty"`    // why it then needs a person to confirm that the other one is off
 	Format  uint64   `json:"log-format,omitempty"` // what all members understand
 	DiskAge int64    `json:"disk-age-ms"`          // of the oldest write that is still on its way to the disk
 	Disk    Disk     `json:"disk,omitzero"`        // of this node
@@ -96,6 +98,28 @@ func (c Cluster) NeededNodes() []string {
 		}
 	}
 	return out
+}
+
+// Takeover says in a sentence whether this node goes on without the other one of two.
+func (c Cluster) Takeover() string {
+	other := "NODE"
+	if c.Voters == 2 {
+		for _, m := range c.Members {
+			if m.Voter && m.Name != c.Self {
+				other = m.Name
+			}
+		}
+	}
+	confirm := fmt.Sprintf("switch it off by hand, then 'crm node confirm-off %s'", other)
+	switch {
+	case c.Alone == AloneReady && c.ByHand != "":
+		return fmt.Sprintf("this node does not take over by itself, for %s: if %s is lost, %s; with a witness the majority takes over", c.ByHand, other, confirm)
+	case c.Alone == AloneFencing && c.ByHand != "":
+		return fmt.Sprintf("who is silent, or whose disk hangs, is not fenced, for %s: this side waits until it is back; or %s", c.ByHand, confirm)
+	case c.Alone == AloneFencing:
+		return fmt.Sprintf("%s; if that fails, %s", c.Alone, confirm)
+	}
+	return c.Alone.String()
 }
 
 // Alone says whether one of two voters may go on without the other one, and why a node of

@@ -84,11 +84,7 @@ func (s *Server) postFenceTest(r *http.Request) (any, error) {
 			return nil, errorf(Stale, "the test of %s gave way to newer ones: test it again", node)
 		}
 		test := st.FenceTests[i]
-		waits := slices.ContainsFunc(test.Asked, func(name string) bool {
-			n := st.Nodes[name]
-			return n != nil && n.Phase == state.PhaseMember && test.Awaits(name, st.Clock)
-		})
-		if !waits || ctx.Err() != nil {
+		if !awaitsAnswers(st, test) || ctx.Err() != nil {
 			return fenceTest(test), nil
 		}
 		select {
@@ -98,6 +94,14 @@ func (s *Server) postFenceTest(r *http.Request) (any, error) {
 			return nil, errorf(Unavailable, "the daemon ends: test it again")
 		}
 	}
+}
+
+// awaitsAnswers reports whether a member that is still there has yet to answer a test.
+func awaitsAnswers(st *state.State, test state.FenceTest) bool {
+	return slices.ContainsFunc(test.Asked, func(name string) bool {
+		n := st.Nodes[name]
+		return n != nil && n.Phase == state.PhaseMember && test.Awaits(name, st.Clock)
+	})
 }
 
 // postFenceCleanup forgets failed fencings of a node, or of all: "-".
@@ -142,6 +146,11 @@ func (b *statusBuilder) proofs() {
 		if st == nil || len(b.state.Nodes) < 2 || n.Remote || !b.out.Options.Fencing || n.Unprotected != "" {
 			continue
 		}
+		if at, why := b.failedTest(n.Name); at > st.Proven.At {
+			b.warn("fencing of %s failed its last test at %s (%s): if it is lost, what it runs may not start elsewhere; mend that, then: crm fence test %s",
+				n.Name, milli(at).UTC().Format("2006-01-02 15:04:05 UTC"), why, n.Name)
+			continue
+		}
 		if st.Proven.At == 0 {
 			if what := b.untested(n.Name); what != "" {
 				late[what] = append(late[what], n.Name)
@@ -156,6 +165,26 @@ func (b *statusBuilder) proofs() {
 	for _, what := range slices.Sorted(maps.Keys(late)) {
 		b.warn("fencing of %s %s: crm fence test %s (that asks the devices, and switches nothing off)", strings.Join(late[what], ", "), what, late[what][0])
 	}
+}
+
+// failedTest returns when the newest answered test of a node began, and its first fault, if no
+// member could have fenced the node. Otherwise it returns 0.
+func (b *statusBuilder) failedTest(node string) (at int64, why string) {
+	for _, test := range slices.Backward(b.state.FenceTests) {
+		if test.Target != node || len(test.Answers) == 0 || awaitsAnswers(b.state, test) {
+			continue
+		}
+		if fenceTest(test).OK {
+			break
+		}
+		from := slices.Min(slices.Collect(maps.Keys(test.Answers)))
+		answer := test.Answers[from]
+		if i := slices.IndexFunc(answer.Devices, func(d state.DeviceAnswer) bool { return !d.OK }); i >= 0 {
+			return test.At, fmt.Sprintf("%s on %s: %s", answer.Devices[i].Device, from, answer.Devices[i].Text)
+		}
+		return test.At, from + ": " + strings.Join(answer.Problems, "; ")
+	}
+	return 0, ""
 }
 
 // untested is what to say of a node that was never seen to be one that can be fenced. While it

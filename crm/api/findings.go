@@ -77,7 +77,7 @@ func (b *statusBuilder) ofCluster() []Finding {
 		out = append(out, Finding{Kind: FindingQuorum, Critical: true, Text: "no quorum: nothing is started, moved or recovered here"})
 	}
 	if a := b.cluster.Alone; a == AloneFencing || a == AloneWaiting || a == AloneNotYet {
-		out = append(out, Finding{Kind: FindingQuorum, Critical: a != AloneNotYet, Text: a.String()})
+		out = append(out, Finding{Kind: FindingQuorum, Critical: a != AloneNotYet, Text: b.cluster.Takeover()})
 	}
 	return out
 }

@@ -89,6 +89,9 @@ func (b *statusBuilder) options() {
 	}
 	if !b.out.Options.Fencing {
 		b.warn("fencing is switched off (fencing-enabled=false): after the loss of a node its data may be written twice")
+		if b.cluster.Alone == AloneReady {
+			b.warn("%s", b.cluster.Takeover())
+		}
 	}
 	if b.out.Options.NoMajority {
 		b.warn("%s", majorityIgnored)

@@ -54,7 +54,7 @@ func clusterText(c *api.Cluster, now time.Time) string {
 	}
 	switch {
 	case c.Alone != "":
-		fmt.Fprintf(&b, "%s\n", c.Alone)
+		fmt.Fprintf(&b, "%s\n", c.Takeover())
 	case !c.Quorum:
 		b.WriteString("nothing is decided before a majority is back; if the others are lost for good: crm cluster recover --from-minority\n")
 	}

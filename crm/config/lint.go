@@ -59,7 +59,7 @@ func (d *decoder) lintFencing() {
 			for _, p := range s.Pairs {
 				if p.Name == "stonith-enabled" || p.Name == "fencing-enabled" {
 					d.warnf(d.lineRange(p.Pos), fencingDisabled, "%s",
-						"nobody switches a lost node off: what it ran starts elsewhere while it may still run there, and both write the same data; for a laboratory only")
+						"nobody switches a lost node off: what it ran starts elsewhere while it may still run there, and both write the same data; of two nodes without a witness, neither takes over by itself; for a laboratory only")
 				}
 			}
 		}

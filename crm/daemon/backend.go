@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/identity"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 var _ api.ExtendedBackend = (*Daemon)(nil)
@@ -104,7 +105,27 @@ func (d *Daemon) Cluster() api.Cluster {
 	if c.Alone = refused(v, d.net.Refused); c.Alone == "" {
 		c.Alone = alone(v, c.Voters)
 	}
+	if c.Alone == api.AloneReady || c.Alone == api.AloneFencing {
+		c.ByHand = takeoverByHand(d.machine.State().Config.Policy, v)
+	}
 	return c
+}
+
+// takeoverByHand says why this node would not fence the voter that it needs for a majority, or "".
+func takeoverByHand(c *policy.Config, v core.View) string {
+	if !control.FencingEnabled(c) {
+		return "fencing is switched off (fencing-enabled=false)"
+	}
+	other := v.Fence.Name
+	for _, m := range v.Members {
+		if other == "" && m.Voter && m.ID != v.Self {
+			other = m.Name
+		}
+	}
+	if !slices.ContainsFunc(c.Resources, func(r policy.Resource) bool { return r.Class == "stonith" && state.CanTarget(&r, other) }) {
+		return "no fence device can fence " + other
+	}
+	return ""
 }
 
 func alone(v core.View, voters int) api.Alone {

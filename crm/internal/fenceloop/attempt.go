@@ -44,9 +44,7 @@ func (a *attempt) start() {
 func (a *attempt) prepare(levels []fencing.Level, err error) {
 	l, f := a.loop, a.fencing
 	if a.takeover && err == nil {
-		if levels = fencing.PowerLevels(levels); len(levels) == 0 {
-			err = fmt.Errorf("no device switches the power of %s off, and one that only cuts it off its disks is not enough to take over", f.Target)
-		}
+		levels, err = takeoverLevels(a.state, f.Target, levels)
 	}
 	if err != nil && (a.job.cancelled || !a.targetRebooted()) {
 		a.fail(err)

@@ -156,6 +156,8 @@ func (s *story) change(command string, a args) {
 		v.Incarnation++
 	case "running-group":
 		runGroup(&next, strings.Split(a[""], ","))
+	case "fencing-off":
+		next.Config.Policy = &policy.Config{Options: []policy.NVSet{{Pairs: []policy.Pair{{Name: "fencing-enabled", Value: "false"}}}}}
 	case "quorum":
 		v.Quorum = a[""] == "yes"
 	case "takeover-right":

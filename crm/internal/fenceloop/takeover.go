@@ -1,12 +1,14 @@
 package fenceloop
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -85,6 +87,20 @@ func (t *takeover) attempt() {
 	}
 	a := &attempt{loop: t.loop, job: &t.job, state: t.state, fencing: f, takeover: true, record: t.record, failed: t.failed}
 	a.start()
+}
+
+// takeoverLevels returns those levels that a takeover may use.
+//
+// Invariant: with fencing switched off, no device is used unless a person orders it.
+func takeoverLevels(s *state.State, target string, all []fencing.Level) ([]fencing.Level, error) {
+	if !control.FencingEnabled(s.Config.Policy) {
+		return nil, errors.New("fencing is switched off (fencing-enabled=false)")
+	}
+	levels := fencing.PowerLevels(all)
+	if len(levels) == 0 {
+		return nil, fmt.Errorf("no device switches the power of %s off, and one that only cuts it off its disks is not enough to take over", target)
+	}
+	return levels, nil
 }
 
 // record takes over. The target is switched on even if that fails, because there is then
