@@ -31,7 +31,7 @@ func TestTakenUnderAnotherName(t *testing.T) {
 	refused := fmt.Sprintf("not configured: device %s is in use for %s already, as %s: two resources must not have one device", link, dir, device)
 	expectRun(t, a, second, agents.Start, refused)
 
-	cmd, ended := process(t, "exec 3>>"+dir+"/log; cd /; echo; exec sleep 1000 >&3")
+	cmd, ended := process(t, "exec 3>>"+dir+"/log; cd /; echo; exec sleep 3600 >&3")
 	lazily(t, first)
 	for _, a := range []*Agent{a, New(cfg)} {
 		expectRun(t, a, second, agents.Start, refused)

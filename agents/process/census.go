@@ -2,6 +2,7 @@ package process
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/proc"
@@ -17,6 +18,9 @@ type census struct {
 	marked map[string][]proc.Stat // by the pid file that their environment names
 	tagged map[uint64][]proc.Stat
 	all    []proc.Stat
+
+	readArguments sync.Once
+	lastArgument  map[string][]proc.Stat
 }
 
 // counter takes censuses. The zero value is ready.
@@ -87,6 +91,36 @@ func (c *census) withMark(pidfile string) []proc.Stat {
 func (c *census) withTag(pidfile string) []proc.Stat {
 	c.once.Do(c.index)
 	return c.tagged[tagFor(pidfile)]
+}
+
+// endingIn are the processes whose command line may end in these arguments.
+func (c *census) endingIn(args []string) []proc.Stat {
+	if len(args) == 0 {
+		return slices.Clone(c.all)
+	}
+	c.readArguments.Do(func() {
+		c.lastArgument = map[string][]proc.Stat{}
+		for _, s := range c.all {
+			if argv := proc.Arguments(s.PID); len(argv) > 1 {
+				c.lastArgument[argv[len(argv)-1]] = append(c.lastArgument[argv[len(argv)-1]], s)
+			}
+		}
+	})
+	return slices.Clone(c.lastArgument[args[len(args)-1]])
+}
+
+// withDescendants are some processes and all that descend from them.
+func (c *census) withDescendants(roots []proc.Stat) []proc.Stat {
+	children := map[int][]proc.Stat{}
+	for _, s := range c.all {
+		children[s.Parent] = append(children[s.Parent], s)
+	}
+	family := slices.Clone(roots)
+	for i := 0; i < len(family); i++ {
+		family = append(family, children[family[i].PID]...)
+		delete(children, family[i].PID)
+	}
+	return family
 }
 
 func (c *census) index() {

@@ -32,13 +32,20 @@ func (a *Agent) adopt(s settings, id identity, cmd *exec.Cmd, logFrom int64) *ch
 		close(c.ended)
 	}()
 	a.mu.Lock()
-	defer a.mu.Unlock()
 	a.children[s.pidfile] = c
-	if ch := a.started[s.pidfile]; ch != nil {
-		close(ch)
-		delete(a.started, s.pidfile)
-	}
+	a.mu.Unlock()
+	a.announceStart(s.pidfile)
 	return c
+}
+
+// announceStart tells a watch that the resource has a new main process.
+func (a *Agent) announceStart(pidfile string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if ch := a.started[pidfile]; ch != nil {
+		close(ch)
+		delete(a.started, pidfile)
+	}
 }
 
 // nextStart gives a channel that is closed when the next process is started.

@@ -28,9 +28,10 @@ const searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 
 // launcher is a command, ready to be launched.
 type launcher struct {
-	argv []string
-	env  []string
-	cred *syscall.Credential // nil: as ourselves
+	program string // the file that argv[0] names
+	argv    []string
+	env     []string
+	cred    *syscall.Credential // nil: as ourselves
 }
 
 // plan checks on this node what the settings name: user, directory, program.
@@ -58,12 +59,13 @@ func (s settings) plan(req agents.Request) (launcher, agents.Result) {
 		"PATH=" + searchPath, "LANG=C", "SHELL=/bin/sh", "HOME=" + who.HomeDir, "USER=" + who.Username, "LOGNAME=" + who.Username,
 	}, s.environment...)
 	env = append(env, "HOLDFAST_RESOURCE="+req.Resource, "HOLDFAST_NODE="+req.Node, markVariable+"="+s.pidfile)
-	if err := findProgram(s.command[0], s.directory, env); err != nil {
+	file, err := findProgram(s.command[0], s.directory, env)
+	if err != nil {
 		r := outcome.Of(agents.ErrInstalled, "parameter command: %v", err)
 		r.Lasting = s.fromSystem()
 		return launcher{}, r
 	}
-	return launcher{argv: s.command, env: env, cred: cred}, agents.Result{}
+	return launcher{program: file, argv: s.command, env: env, cred: cred}, agents.Result{}
 }
 
 // fromSystem says whether the program is looked for in the system's own folders only: no
@@ -73,7 +75,7 @@ func (s settings) fromSystem() bool {
 }
 
 // findProgram looks where the shell's exec will look.
-func findProgram(program, directory string, env []string) error {
+func findProgram(program, directory string, env []string) (string, error) {
 	var places []string
 	if strings.Contains(program, "/") {
 		if !filepath.IsAbs(program) {
@@ -93,10 +95,10 @@ func findProgram(program, directory string, env []string) error {
 	}
 	for _, place := range places {
 		if info, err := os.Stat(place); err == nil && info.Mode().IsRegular() && info.Mode()&0o111 != 0 {
-			return nil
+			return place, nil
 		}
 	}
-	return fmt.Errorf("there is no executable %s on this node", program)
+	return "", fmt.Errorf("there is no executable %s on this node", program)
 }
 
 // launch brings the process into the world: behind the gate, then on record,

@@ -17,6 +17,9 @@ type found struct {
 	alive   bool     // whether the main process lives
 	state   byte     // of the main process, if it lives
 	left    []int    // its living descendants, sorted
+
+	boot   string
+	census *census // nil if none was needed
 }
 
 func (f found) nothing() bool { return !f.alive && len(f.left) == 0 }
@@ -37,7 +40,7 @@ func (a *Agent) look(pidfile string, children bool) (found, error) {
 	if err != nil {
 		return found{}, fmt.Errorf("learn this boot's id: %w", err)
 	}
-	f := found{pidfile: pidfile}
+	f := found{pidfile: pidfile, boot: boot}
 	f.main, err = readRecord(pidfile)
 	if err != nil && !errors.Is(err, errNoRecord) {
 		return found{}, fmt.Errorf("read the pid file: %w", err)
@@ -59,7 +62,7 @@ func (a *Agent) look(pidfile string, children bool) (found, error) {
 	if err != nil {
 		return found{}, err
 	}
-	if f.main.pid == 0 {
+	if f.census = c; f.main.pid == 0 {
 		f.findMain(c.withMark(pidfile), boot)
 	}
 	candidates := slices.Concat(c.withMark(pidfile), c.withTag(pidfile))
@@ -94,6 +97,9 @@ func (f *found) findMain(marked []proc.Stat, boot string) {
 func (f *found) owns(s proc.Stat) bool {
 	if s.PID == os.Getpid() {
 		return false
+	}
+	if s.PID == f.main.pid && s.Born == f.main.born {
+		return true
 	}
 	if file, ok := markOf(s.PID); ok {
 		return file == f.pidfile

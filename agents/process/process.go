@@ -18,8 +18,9 @@ type Agent struct {
 	runDir string
 	log    hclog.Logger
 
-	counter counter
-	logs    logs
+	counter  counter
+	logs     logs
+	claiming sync.Mutex // held while a process that was started by hand becomes a resource's
 
 	mu       sync.Mutex
 	children map[string]*child        // by pid file: the last process that we started, for its exit status
@@ -94,7 +95,7 @@ func (a *Agent) validate(ctx context.Context, req agents.Request, s settings) ag
 // monitor looks whether the main process lives, and from depth 10 on whether
 // it serves.
 func (a *Agent) monitor(ctx context.Context, req agents.Request, s settings) agents.Result {
-	f, err := a.look(s.pidfile, false)
+	f, err := a.lookOrClaim(req, s)
 	switch {
 	case err != nil:
 		return outcome.Of(agents.ErrGeneric, "%v", err)

@@ -262,7 +262,7 @@ func TestRecycledPidIsNotOurs(t *testing.T) {
 	req := request("web", "", "sleep 1000")
 	r.started(req)
 	record := r.read("web.pid")
-	unrelated := exec.Command("sleep", "1000")
+	unrelated := exec.Command("sleep", "3600")
 	unrelated.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := unrelated.Start(); err != nil {
 		t.Fatal(err)

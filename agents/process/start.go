@@ -17,7 +17,7 @@ const Settle = 100 * time.Millisecond
 
 // start makes sure that the process runs, and is ready.
 func (a *Agent) start(ctx context.Context, req agents.Request, s settings) agents.Result {
-	f, err := a.look(s.pidfile, false)
+	f, err := a.lookOrClaim(req, s)
 	if err != nil {
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}

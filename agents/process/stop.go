@@ -88,6 +88,9 @@ func (a *Agent) awaitEnd(ctx context.Context, s settings, f found, signal syscal
 func (f found) signal(signal syscall.Signal) {
 	if f.alive {
 		_ = syscall.Kill(-f.main.pid, signal)
+		if s, err := proc.Read(f.main.pid); err == nil && s.Group != f.main.pid {
+			f.signalOne(f.main.pid, signal) // started by hand, in the group of a script
+		}
 	}
 	for _, pid := range f.left {
 		if f.alive {

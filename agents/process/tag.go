@@ -27,6 +27,9 @@ func tagFor(pidfile string) uint64 {
 	return h.Sum64()>>2 | 1<<62
 }
 
+// isTag tells a tag from a limit that somebody has set.
+func isTag(limit uint64) bool { return limit>>62 == 1 }
+
 // setTag tags a process that has not forked yet. For another user's process that needs CAP_SYS_RESOURCE.
 func setTag(pid int, pidfile string) error {
 	return unix.Prlimit(pid, unix.RLIMIT_LOCKS, &unix.Rlimit{Cur: tagFor(pidfile), Max: unix.RLIM_INFINITY}, nil)

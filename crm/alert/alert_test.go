@@ -169,7 +169,7 @@ level=high
 
 func TestAScriptThatHangsEndsWithItsTime(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "alert.sh")
-	if err := os.WriteFile(path, []byte("#!/bin/sh\nsleep 1000 & wait\n"), 0o755); err != nil {
+	if err := os.WriteFile(path, []byte("#!/bin/sh\nsleep 3600 & wait\n"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	c := call(t, config.Alert{Kind: "script", Path: path, Meta: map[string]string{"timeout": "100ms"}})

@@ -101,6 +101,25 @@ func Variable(pid int, variable string) (string, bool) {
 	return "", false
 }
 
+// Arguments is a process's command line, with the program's name. It is nil for a process that has
+// ended, and for a thread of the kernel.
+func Arguments(pid int) []string {
+	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
+	if err != nil || len(line) == 0 {
+		return nil
+	}
+	return strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
+}
+
+// User is the real user of a process; false if it has ended.
+func User(pid int) (int, bool) {
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	_, rest, _ := strings.Cut(string(status), "\nUid:\t")
+	real, _, _ := strings.Cut(rest, "\t")
+	uid, err := strconv.Atoi(real)
+	return uid, err == nil
+}
+
 // Unit is the systemd service that a process belongs to, or "".
 func Unit(pid int) string {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid))
