@@ -29,6 +29,10 @@ type NodeState struct {
 	// Without are primitives that do not run on a lost node, for certain: their starts need
 	// not wait for its fencing. A CIB does not tell that.
 	Without []string `json:"without,omitempty"`
+
+	// Interrupted are primitives that keep their stickiness for this node while they
+	// are stopped. A CIB does not tell that either.
+	Interrupted []string `json:"interrupted,omitempty"`
 }
 
 // ResourceHistory is what one node remembers of one resource.

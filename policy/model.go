@@ -30,7 +30,8 @@ type model struct {
 	tags       map[string]*Tag
 	haveFencer bool // a fencing device exists
 
-	tickets map[string]*ticket
+	tickets     map[string]*ticket
+	interrupted map[string]*node // by primitive; see NodeState.Interrupted
 
 	locations []*location // in order of creation
 	orderings []*ordering
@@ -79,7 +80,7 @@ func newModel(in Input) *model {
 		cfg: in.Config, st: in.Status, now: in.Now.Truncate(time.Second), quorum: in.Status.Quorum,
 		nodeByID: map[string]*node{}, nodeNamed: map[string]*node{},
 		byHistory:  map[string][]*resource{},
-		byTemplate: map[string][]string{}, tags: map[string]*Tag{},
+		byTemplate: map[string][]string{}, tags: map[string]*Tag{}, interrupted: map[string]*node{},
 		tickets: map[string]*ticket{}, clusterActs: map[string]*action{}, pairings: map[events]*pairing{},
 		seenProbs: map[Problem]bool{}, opsOf: map[*Resource]*knownOps{}, histories: map[string]*nodeHistory{},
 	}

@@ -69,6 +69,9 @@ func (m *model) readNodeState(s *NodeState) {
 	}
 	m.noteState(n, s)
 	n.without = s.Without
+	for _, id := range s.Interrupted {
+		m.interrupted[id] = n
+	}
 	if n.remote {
 		v, _ := parseInt(s.Fenced)
 		n.wasFenced = v != 0

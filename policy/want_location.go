@@ -290,11 +290,14 @@ func (m *model) applyThreshold(p *resource, n *node) {
 
 // applyStickiness makes a resource prefer to stay.
 func (m *model) applyStickiness(r *resource) {
-	if !r.managed || r.stickiness < 1 || len(r.active) != 1 {
+	if !r.managed || r.stickiness < 1 || len(r.active) > 1 {
 		return
 	}
-	n := r.active[0]
-	if m.opt.symmetric || r.allowed.at(n) != nil {
+	n := m.interrupted[r.id]
+	if len(r.active) == 1 {
+		n = r.active[0]
+	}
+	if n != nil && (m.opt.symmetric || r.allowed.at(n) != nil) {
 		m.apply(r, n, r.stickiness)
 	}
 }

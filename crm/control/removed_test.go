@@ -220,6 +220,40 @@ func TestRemoved(t *testing.T) {
 	}
 }
 
+// What stops for a removal starts again where its stickiness had kept it, in the plan too.
+func TestARemovalMovesNothing(t *testing.T) {
+	prefers := func(name, node string) policy.Constraint {
+		return policy.Constraint{Location: &policy.Location{ID: name + "-prefers", Resource: name, Node: node, Score: "50"}}
+	}
+	sticky := func(members ...policy.Resource) policy.Resource {
+		return collective(policy.Group, "g", "resource-stickiness=100", members...)
+	}
+	a, b := dummy("a"), dummy("b")
+	for what, c := range map[string]struct {
+		orders    []policy.Constraint
+		old, next []policy.Resource
+	}{
+		"the first member":       {nil, []policy.Resource{sticky(a, b)}, []policy.Resource{sticky(b)}},
+		"what a group stands on": {[]policy.Constraint{thenStart("a", "g"), prefers("a", "n2")}, []policy.Resource{a, sticky(b)}, []policy.Resource{sticky(b)}},
+	} {
+		g := newGround(t, "n1", "n2")
+		for _, node := range []string{"n2", "n1"} {
+			g.set(configOf(append(c.orders, prefers("g", node)), c.old...))
+			g.settle(first)
+		}
+		g.trace = nil
+		g.set(configOf([]policy.Constraint{prefers("g", "n1")}, c.next...))
+		plans, err := Foresee(g.s, g.now, "n1", true)
+		if err != nil || plans[len(plans)-1].Plan.Placement[0].Node != "n2" {
+			t.Errorf("%s: planned %+v, %v", what, plans[len(plans)-1].Plan.Placement, err)
+		}
+		g.settle(first)
+		if got := g.lines(); got != "stop b on n2, stop a on n2, start b on n2" || g.s.Interrupted != nil {
+			t.Errorf("%s: %s; still noted: %v", what, got, g.s.Interrupted)
+		}
+	}
+}
+
 // TestForgottenLeaderStops: a promotable clone of which the state knows nothing but its
 // history, because it was removed by an older version, is demoted where it leads.
 func TestForgottenLeaderStops(t *testing.T) {

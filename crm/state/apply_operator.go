@@ -31,7 +31,9 @@ func (t *transition) setConfig(c *SetConfig) *Refusal {
 		Version: cur.Version + 1, Documents: c.Documents, Policy: c.Policy, Cluster: c.Cluster,
 		Author: t.c.By, Comment: c.Comment, At: t.c.At,
 	}
+	removing := len(t.s.Removed) > 0
 	t.keepRemains(c.Remains)
+	t.noteInterrupted(removing)
 	settings := t.s.Settings.Resources
 	t.endSettings(c.Ends)
 	t.keepStopped(c.Renamed, settings)

@@ -18,6 +18,9 @@ type State struct {
 	Removed  []Remains        `json:"removed,omitempty"` // from the configuration, and not stopped yet
 	Untried  []Untried        `json:"untried,omitempty"` // added beside existing resources, and never run
 
+	// Interrupted are the primitives that may have stopped for a removal, with the nodes where they ran.
+	Interrupted map[string]string `json:"interrupted,omitempty"`
+
 	// Unwatched are the primitives that the cluster has left alone, and not probed since.
 	Unwatched map[string]bool `json:"unwatched,omitempty"`
 
