@@ -3,6 +3,7 @@ package executor
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -21,6 +22,7 @@ func (e *Executor) adopt(s *state.State) []string {
 	e.adopted = true
 	e.runs.Adopt(s.Nodes[e.cfg.Node])
 	names := e.monitored.Adopt(s.Nodes[e.cfg.Node], e.cfg.Incarnation)
+	e.resumeEndedAlone(slices.Collect(maps.Keys(s.Nodes[e.cfg.Node].History)))
 	for _, name := range names {
 		e.syncMonitors(name)
 	}
@@ -127,20 +129,27 @@ func (e *Executor) endAlone(op *state.Operation) agents.Result {
 	e.mu.Unlock()
 	op = e.before(op)
 	res := e.run(e.ctx, op)
+	e.reportEndedAlone(was, op, res)
+	return res
+}
+
+// reportEndedAlone takes the result of a stop or demotion without an order. was is the resource
+// as it was monitored before.
+func (e *Executor) reportEndedAlone(was *MonitoredResource, op *state.Operation, res agents.Result) {
+	name := op.Action.HistoryID
 	e.mu.Lock()
 	e.runs.After(op, res)
 	e.keepRun(name)
 	if res.Status == agents.Done && res.Code == agents.OK {
-		e.endedAlone[name] = op.Action.Task
+		e.keepEndedAlone(name, op.Action.Task)
 	}
 	if was == nil {
 		e.alone.Heard(0)
 		e.mu.Unlock()
-		return res
+		return
 	}
 	rec := e.monitored.EndedAlone(was, &op.Action, res, time.Now())
 	e.syncMonitors(name)
 	e.mu.Unlock()
 	e.send(name, state.Result{Node: e.cfg.Node, Incarnation: e.cfg.Incarnation, Resource: name, Record: rec, Alone: true}, e.alone.Heard)
-	return res
 }

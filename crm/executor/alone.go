@@ -42,10 +42,13 @@ func (a *Alone) Busy() bool { return a.underway > 0 }
 func (a *Alone) Voids(op *state.Operation) bool {
 	switch op.Action.Task {
 	case policy.TaskStart, policy.TaskPromote, policy.TaskMigrateTo, policy.TaskMigrateFrom:
-		return a.Busy() || op.Index <= a.heard
+		return a.precedes(op)
 	}
 	return false
 }
+
+// precedes reports whether an order was given before the log had all results.
+func (a *Alone) precedes(op *state.Operation) bool { return a.Busy() || op.Index <= a.heard }
 
 // HoldTime is the longest that a void order stays unanswered while the results reach the
 // log: half of its timeout. The controller then decides again.
@@ -58,6 +61,9 @@ func (a *Alone) HoldTime(op *state.Operation) time.Duration {
 func (e *Executor) outdated(op *state.Operation) bool {
 	e.mu.Lock()
 	void, quiet := e.alone.Voids(op), e.alone.quiet
+	if a := &op.Action; a.Task == policy.TaskMonitor && a.IntervalMS > 0 && e.endedAlone[a.HistoryID] != "" {
+		void = e.alone.precedes(op) // it would find what was done on purpose, and call it a failure
+	}
 	e.mu.Unlock()
 	if void && quiet != nil {
 		select {

@@ -1,10 +1,13 @@
 package executor
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
+	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -59,4 +62,44 @@ func TestNotificationsWithoutAMajorityAreNotToldToTheLog(t *testing.T) {
 			t.Fatalf("agent ran:\n%s", got)
 		}
 	})
+}
+
+// The last node of a cluster that is shut down stops its resources without a majority.
+func TestTheNextDaemonReportsWhatWasEndedAlone(t *testing.T) {
+	for _, c := range []struct {
+		what, ends string
+		byHand     bool
+		last       string
+	}{
+		{"stopped", policy.TaskStop, false, policy.TaskStop},
+		{"demoted", policy.TaskDemote, false, policy.TaskDemote},
+		{"stopped, and promoted again by hand", policy.TaskStop, true, policy.TaskPromote},
+	} {
+		dir := t.TempDir()
+		synctest.Test(t, func(t *testing.T) {
+			n := unsyncedNode(t, 1, fake.New(), state.New(), dir)
+			n.sync()
+			for _, task := range []string{policy.TaskStart, policy.TaskPromote} {
+				n.order("a", task, 0, 0)
+				synctest.Wait()
+			}
+			n.down = true
+			for _, task := range slices.Compact([]string{policy.TaskDemote, c.ends}) {
+				n.exec.End(t.Context(), policy.Action{Task: task, Resource: "a", TimeoutMS: 1000, Class: "holdfast", Type: "fake"})
+			}
+			n.exec.Close()
+			if c.byHand {
+				for _, action := range []agents.Action{agents.Start, agents.Promote} {
+					n.agent.Run(t.Context(), agents.Request{Resource: "a", Action: action, Timeout: time.Second})
+				}
+			}
+			next := unsyncedNode(t, 2, n.agent, n.s, dir)
+			next.order("a", policy.TaskMonitor, 1000, int(agents.RunningMaster))
+			synctest.Wait()
+			me := next.s.Nodes["n1"]
+			if last, _ := me.History["a"].LastRecord("a"); last.Operation != c.last || len(me.Failures) > 0 {
+				t.Errorf("%s: the last operation is %s, the failures are %v", c.what, last.Operation, me.Failures)
+			}
+		})
+	}
 }

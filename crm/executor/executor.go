@@ -241,7 +241,7 @@ func (e *Executor) before(op *state.Operation) *state.Operation {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.endAwait(&op.Action)
-	delete(e.endedAlone, op.Action.HistoryID)
+	e.keepEndedAlone(op.Action.HistoryID, "")
 	op = e.runs.Before(e.monitored.Before(op))
 	e.keepRun(op.Action.HistoryID)
 	e.syncMonitors(op.Action.HistoryID)

@@ -33,14 +33,20 @@ type node struct {
 }
 
 func newNode(t *testing.T, incarnation uint64, agent *fake.Agent, s *state.State) *node {
+	n := unsyncedNode(t, incarnation, agent, s, "")
+	n.sync()
+	return n
+}
+
+// unsyncedNode has joined, and its executor has not seen the state yet.
+func unsyncedNode(t *testing.T, incarnation uint64, agent *fake.Agent, s *state.State, runDir string) *node {
 	n := &node{t: t, agent: agent, s: s, index: s.Index}
 	n.exec = New(Config{
-		Node: "n1", Incarnation: incarnation, Report: n.report, Logger: hclog.NewNullLogger(),
+		Node: "n1", Incarnation: incarnation, Report: n.report, Logger: hclog.NewNullLogger(), RunDir: runDir,
 		Agents: func(agents.Spec) (agents.Agent, error) { return agent, nil },
 		Secret: func(name string) (string, error) { return "value of " + name, nil },
 	})
 	n.apply(state.Command{Join: &state.Join{Node: "n1", Boot: 1, Incarnation: incarnation}})
-	n.sync()
 	t.Cleanup(n.exec.Close)
 	return n
 }
