@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -99,12 +100,37 @@ func (s *Server) postRestore(r *http.Request) (any, error) {
 	cmd.SetConfig.Cluster.ACLs = b.ACLs && config.ACLsEnabled(dec.Policy)
 	change, err := s.change(r, state.Command{RestoreBackup: state.NewRestoreBackup(saved, *cmd.SetConfig, b.String())}, "", "restored "+b.String())
 	if out, ok := change.(*Change); ok {
-		out.Notes = append(out.Notes, notRestored(saved, now, dec.Policy)...)
+		out.Notes = slices.Concat(out.Notes, notRestored(saved, now, dec.Policy), endedByRestore(saved, now, time.Now()))
 		if out.Plan != nil {
 			out.Plan.Changes, out.Plan.Diagnostics = config.Diff(s.decodeInForce(), dec), diags
 		}
 	}
 	return change, err
+}
+
+// endedByRestore names the settings that the backup does not have. A rollback of the configuration
+// does not bring them back.
+func endedByRestore(saved, current *state.State, now time.Time) (notes []string) {
+	kept := map[string]bool{}
+	for _, m := range manualRules(saved, now) {
+		kept[m.Text] = true
+	}
+	for _, m := range manualRules(current, now) {
+		if !kept[m.Text] && m.Kind != "move" && m.Kind != "cluster" {
+			notes = append(notes, "the restore ends this setting, and no rollback brings it back: "+m.Text)
+		}
+	}
+	return notes
+}
+
+// manualRules are all settings of a state, as the status lists them.
+func manualRules(s *state.State, now time.Time) []ManualRule {
+	b := statusBuilder{state: s, now: now, out: &Status{}}
+	b.manual()
+	for _, resource := range sortedKeys(s.Settings.Servers) {
+		b.out.Manual = append(b.out.Manual, serverSettings(lb.View{State: s, Now: now}, resource)...)
+	}
+	return b.out.Manual
 }
 
 // notRestored names the nodes whose settings a restore leaves out, because they have not joined yet.
