@@ -129,13 +129,13 @@ func (e *Executor) endAlone(op *state.Operation) agents.Result {
 	e.mu.Unlock()
 	op = e.before(op)
 	res := e.run(e.ctx, op)
-	e.reportEndedAlone(was, op, res)
+	e.reportEndedAlone(was, op, res, time.Now())
 	return res
 }
 
 // reportEndedAlone takes the result of a stop or demotion without an order. was is the resource
 // as it was monitored before.
-func (e *Executor) reportEndedAlone(was *MonitoredResource, op *state.Operation, res agents.Result) {
+func (e *Executor) reportEndedAlone(was *MonitoredResource, op *state.Operation, res agents.Result, at time.Time) {
 	name := op.Action.HistoryID
 	e.mu.Lock()
 	e.runs.After(op, res)
@@ -148,7 +148,7 @@ func (e *Executor) reportEndedAlone(was *MonitoredResource, op *state.Operation,
 		e.mu.Unlock()
 		return
 	}
-	rec := e.monitored.EndedAlone(was, &op.Action, res, time.Now())
+	rec := e.monitored.EndedAlone(was, &op.Action, res, at)
 	e.syncMonitors(name)
 	e.mu.Unlock()
 	e.send(name, state.Result{Node: e.cfg.Node, Incarnation: e.cfg.Incarnation, Resource: name, Record: rec, Alone: true}, e.alone.Heard)

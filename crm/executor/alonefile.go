@@ -2,6 +2,7 @@ package executor
 
 import (
 	"os"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -41,15 +42,16 @@ func (e *Executor) resumeEndedAlone(names []string) {
 		return
 	}
 	for _, name := range names {
-		if os.Remove(keptPath(e.cfg.RunDir, name, aloneFile)) == nil && e.monitored[name] != nil {
+		path := keptPath(e.cfg.RunDir, name, aloneFile)
+		if file, err := os.Stat(path); err == nil && os.Remove(path) == nil && e.monitored[name] != nil {
 			e.alone.Begins()
-			e.enqueue(e.lanes, name, func() { e.confirmEndedAlone(name) })
+			e.enqueue(e.lanes, name, func() { e.confirmEndedAlone(name, file.ModTime()) })
 		}
 	}
 }
 
 // confirmEndedAlone runs in the resource's lane.
-func (e *Executor) confirmEndedAlone(name string) {
+func (e *Executor) confirmEndedAlone(name string, at time.Time) {
 	e.mu.Lock()
 	was := e.monitored[name]
 	if was == nil {
@@ -70,5 +72,5 @@ func (e *Executor) confirmEndedAlone(name string) {
 		e.mu.Unlock()
 		return
 	}
-	e.reportEndedAlone(was, e.before(op), agents.Result{Status: agents.Done, Code: agents.OK})
+	e.reportEndedAlone(was, e.before(op), agents.Result{Status: agents.Done, Code: agents.OK}, at)
 }
