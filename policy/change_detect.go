@@ -71,7 +71,9 @@ func (m *model) checkDefinition(r *resource, n *node, h *ResourceHistory) {
 		return
 	}
 	for _, o := range ops[max(start, 0):] {
-		m.checkOperation(r, n, o)
+		if !o.Ended {
+			m.checkOperation(r, n, o)
+		}
 	}
 }
 

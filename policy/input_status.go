@@ -94,6 +94,9 @@ type OpRecord struct {
 	NeverRan     bool   `json:"never-ran,omitempty"` // a failed stop of what was never started in this boot; no decision of the engine looks at it
 	QueueMS      int64  `json:"queue-ms,omitempty"`
 
+	// Ended is set for a recurring operation that is not repeated any more. Its result still counts.
+	Ended bool `json:"ended,omitempty"`
+
 	MigrateSource string `json:"migrate-source,omitempty"`
 	MigrateTarget string `json:"migrate-target,omitempty"`
 

@@ -347,7 +347,7 @@ func (m *model) registerRecurring(r *resource, n *node, ops []*OpRecord) {
 		from = stop + 1
 	}
 	for _, o := range ops[max(from, 0):] {
-		if o.IntervalMS > 0 && o.Status != OpPending && o.Operation != "" {
+		if o.IntervalMS > 0 && o.Status != OpPending && o.Operation != "" && !o.Ended {
 			m.create(r, o.Operation, o.IntervalMS, n, true)
 		}
 	}

@@ -75,13 +75,51 @@ func TestAProbeDoesNotReviveAnOldFailure(t *testing.T) {
 	}
 }
 
+// A monitor has failed, and the resource was not restarted for it. Then the monitor ends.
+func TestTheEndOfAMonitorDoesNotReviveAnOldFailure(t *testing.T) {
+	maintain := func(w *world, on bool) {
+		w.apply(state.Command{By: "test", SetCluster: &state.SetCluster{Maintenance: &on}})
+		w.run(10 * time.Second)
+	}
+	for how, end := range map[string]func(*world, string){
+		"in maintenance":  func(w *world, _ string) { maintain(w, true); maintain(w, false) },
+		"with its daemon": func(w *world, node string) { w.restartDaemon(node); w.run(20 * time.Second) },
+	} {
+		for onFail, results := range map[string][]int64{"restart": {1, 0}, "ignore": {1}} {
+			c := cluster()
+			state.FindResource(c, "d").Operations.List[0].Attributes = []policy.Pair{{Name: "on-fail", Value: onFail}}
+			w := three(t, 9, c)
+			where := w.on("d")
+			started, _ := w.s.Nodes[where].History["d"].LastRecord("d")
+			for _, rc := range results {
+				w.monitorSays("d", where, rc)
+			}
+			w.run(time.Second)
+			before := w.s.Index
+			end(w, where)
+			records := w.s.Nodes[where].History["d"].Records
+			monitor, restarted := records["d_monitor_10000"], false
+			for _, r := range records {
+				restarted = restarted || r.Operation == policy.TaskStart && r.CallID != started.CallID
+			}
+			if restarted || monitor.Ended || monitor.CallID <= int64(before) || w.s.Index > before+100 {
+				w.fail("%s, on-fail %s: after %d entries the history is %+v", how, onFail, w.s.Index-before, records)
+			}
+		}
+	}
+}
+
 // crash ends a resource where it runs, and its monitor there reports that.
 func (w *world) crash(name string) {
 	where := w.on(name)
-	n := w.s.Nodes[where]
 	w.hosts[where].agent.Set(name, fake.Stopped)
+	w.monitorSays(name, where, 7)
+}
+
+func (w *world) monitorSays(name, where string, rc int64) {
+	n := w.s.Nodes[where]
 	w.apply(state.Command{By: where, Result: &state.Result{
 		Node: where, Incarnation: n.Incarnation, Resource: name,
-		Record: policy.OpRecord{Operation: policy.TaskMonitor, IntervalMS: 10000, TransitionID: n.History[name].Records[name+"_monitor_10000"].TransitionID, RC: 7},
+		Record: policy.OpRecord{Operation: policy.TaskMonitor, IntervalMS: 10000, TransitionID: n.History[name].Records[name+"_monitor_10000"].TransitionID, RC: rc},
 	}})
 }

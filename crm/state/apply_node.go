@@ -3,8 +3,6 @@ package state
 import (
 	"slices"
 	"strings"
-
-	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // join makes a node a member.
@@ -247,17 +245,9 @@ func (t *transition) endUntilReboot(node string) {
 	t.setting(node, set)
 }
 
-// dropRecurring forgets the recurring monitors of a daemon that is gone, but not, if remember is
-// set, that one of them has failed last: on-fail=stop holds until somebody cleans up.
+// dropRecurring forgets the recurring monitors of a daemon that is gone.
 func dropRecurring(n *Node, remember bool) {
 	for name, h := range n.History {
-		own := *h
-		own.Records = map[string]policy.OpRecord{}
-		for id, r := range h.Records {
-			if r.IntervalMS == 0 || remember && IsLastFailure(id) {
-				own.Records[id] = r
-			}
-		}
-		n.History[name] = &own
+		n.History[name] = h.withoutRecurring(name, remember, func(int64) bool { return true })
 	}
 }

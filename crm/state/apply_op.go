@@ -159,7 +159,7 @@ func (t *transition) noticed(n *Node, r *Result, rec policy.OpRecord) *Refusal {
 	if rec.IntervalMS > 0 {
 		basis = h.Records[recordID(r.Resource, rec)]
 	}
-	if basis.TransitionID == 0 || basis.TransitionID != rec.TransitionID {
+	if basis.TransitionID == 0 || basis.TransitionID != rec.TransitionID || basis.Ended {
 		return refuse(Stale, "notice of %s on %s: an operation came between", r.Resource, r.Node)
 	}
 	if r.Alone && t.endedAlone(r.Node, r.Resource, rec) {
@@ -177,9 +177,10 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 	name := op.Action.HistoryID
 	switch op.Action.Task {
 	case policy.TaskCancel:
-		t.drop(n, name, func(r policy.OpRecord) bool {
-			return r.IntervalMS == op.Action.IntervalMS && r.IntervalMS > 0 && !(op.Remember && r.ID == lastFailureID(name))
-		})
+		if h := n.History[name]; h != nil {
+			n.History[name] = h.withoutRecurring(name, op.Remember, func(interval int64) bool { return interval == op.Action.IntervalMS })
+			t.touch("rsc:" + name)
+		}
 		return
 	case policy.TaskDelete:
 		t.dropHistory(n, name)

@@ -29,3 +29,25 @@ func (t *transition) keepRecovery(n *Node, name, next string) {
 	}
 	n.History[name] = &h
 }
+
+// withoutRecurring is a history in which the recurring operations of some intervals have ended.
+// With remember, their last failure stays, for on-fail = "stop" holds until a cleanup. So does a
+// success of the same operation after it.
+//
+// Invariant: the end of a monitor, as in maintenance or with its daemon, does not make an old
+// failure count again. What stays is marked, or the engine would take the monitor for running.
+func (h *ResourceHistory) withoutRecurring(name string, remember bool, ends func(interval int64) bool) *ResourceHistory {
+	own := *h
+	own.Records = map[string]policy.OpRecord{}
+	failure, hasFailed := h.Records[lastFailureID(name)]
+	for id, r := range h.Records {
+		if r.IntervalMS > 0 && ends(r.IntervalMS) {
+			if !remember || !hasFailed || id != failure.ID && (r.Key != failure.Key || failed(r)) {
+				continue
+			}
+			r.Ended = true
+		}
+		own.Records[id] = r
+	}
+	return &own
+}

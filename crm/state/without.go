@@ -39,7 +39,7 @@ func (s *State) without(n *Node) []string {
 // watched says whether something was found after the last operation.
 func (h *ResourceHistory) watched() bool {
 	for id, r := range h.Records {
-		if (r.IntervalMS > 0 || r.Operation == Noticed) && !IsLastFailure(id) && r.Status != policy.OpCancelled {
+		if (r.IntervalMS > 0 || r.Operation == Noticed) && !IsLastFailure(id) && r.Status != policy.OpCancelled && !r.Ended {
 			return true
 		}
 	}
