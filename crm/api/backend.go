@@ -113,7 +113,7 @@ func (c Cluster) Takeover() string {
 	confirm := fmt.Sprintf("switch it off by hand, then 'crm node confirm-off %s'", other)
 	switch {
 	case c.Alone == AloneReady && c.ByHand != "":
-		return fmt.Sprintf("this node does not take over by itself, for %s: if %s is lost, %s; with a witness the majority takes over", c.ByHand, other, confirm)
+		return fmt.Sprintf("this node does not take over by itself, for %s: if %s is lost, %s", c.ByHand, other, confirm)
 	case c.Alone == AloneFencing && c.ByHand != "":
 		return fmt.Sprintf("who is silent, or whose disk hangs, is not fenced, for %s: this side waits until it is back; or %s", c.ByHand, confirm)
 	case c.Alone == AloneFencing:

@@ -108,6 +108,17 @@ func FencingEnabled(c *policy.Config) bool {
 	return true
 }
 
+// FencingSuspended says why the cluster fences nobody by itself now, or "".
+func FencingSuspended(s *state.State) string {
+	switch c := s.Config.Policy; {
+	case !FencingEnabled(c):
+		return "fencing is switched off (fencing-enabled=false)"
+	case s.Settings.Cluster.Maintenance || slices.Contains([]string{"true", "on", "yes", "y", "1"}, strings.ToLower(state.Option(c, "maintenance-mode"))):
+		return "the cluster is in maintenance"
+	}
+	return ""
+}
+
 // Unprotected says why no working fence device could fence a node, or "". It does not know
 // what was found against devices.
 //

@@ -106,15 +106,15 @@ func (d *Daemon) Cluster() api.Cluster {
 		c.Alone = alone(v, c.Voters)
 	}
 	if c.Alone == api.AloneReady || c.Alone == api.AloneFencing {
-		c.ByHand = takeoverByHand(d.machine.State().Config.Policy, v)
+		c.ByHand = takeoverByHand(d.machine.State(), v)
 	}
 	return c
 }
 
 // takeoverByHand says why this node would not fence the voter that it needs for a majority, or "".
-func takeoverByHand(c *policy.Config, v core.View) string {
-	if !control.FencingEnabled(c) {
-		return "fencing is switched off (fencing-enabled=false)"
+func takeoverByHand(s *state.State, v core.View) string {
+	if why := control.FencingSuspended(s); why != "" {
+		return why
 	}
 	other := v.Fence.Name
 	for _, m := range v.Members {
@@ -122,7 +122,7 @@ func takeoverByHand(c *policy.Config, v core.View) string {
 			other = m.Name
 		}
 	}
-	if !slices.ContainsFunc(c.Resources, func(r policy.Resource) bool { return r.Class == "stonith" && state.CanTarget(&r, other) }) {
+	if !slices.ContainsFunc(s.Config.Policy.Resources, func(r policy.Resource) bool { return r.Class == "stonith" && state.CanTarget(&r, other) }) {
 		return "no fence device can fence " + other
 	}
 	return ""

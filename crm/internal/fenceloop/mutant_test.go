@@ -22,7 +22,7 @@ var mutants = []struct{ rule, file, old, new string }{
 
 	{"one attempt at a time for a target", "attempt.go", "l.lock(l.targets,", "if BROKEN { clear(l.targets) }; @"},
 	{"a takeover uses only power devices", "attempt.go", "a.takeover && err == nil", never},
-	{"no takeover by a device with fencing switched off", "takeover.go", "!control.FencingEnabled(s.Config.Policy)", never},
+	{"no takeover by a device while fencing is suspended", "takeover.go", `why != ""`, never},
 	{"a later boot needs no device", "attempt.go", "!a.targetRebooted()", always},
 	{"a note with two voters", "attempt.go", "v.Voters() <= 2", never},
 	{"a note without a majority", "attempt.go", "!v.Quorum", never},

@@ -158,6 +158,8 @@ func (s *story) change(command string, a args) {
 		runGroup(&next, strings.Split(a[""], ","))
 	case "fencing-off":
 		next.Config.Policy = &policy.Config{Options: []policy.NVSet{{Pairs: []policy.Pair{{Name: "fencing-enabled", Value: "false"}}}}}
+	case "maintenance":
+		next.Settings.Cluster.Maintenance = true
 	case "quorum":
 		v.Quorum = a[""] == "yes"
 	case "takeover-right":

@@ -91,10 +91,10 @@ func (t *takeover) attempt() {
 
 // takeoverLevels returns those levels that a takeover may use.
 //
-// Invariant: with fencing switched off, no device is used unless a person orders it.
+// Invariant: with fencing switched off, or in maintenance of the cluster, no device is used unless a person orders it.
 func takeoverLevels(s *state.State, target string, all []fencing.Level) ([]fencing.Level, error) {
-	if !control.FencingEnabled(s.Config.Policy) {
-		return nil, errors.New("fencing is switched off (fencing-enabled=false)")
+	if why := control.FencingSuspended(s); why != "" {
+		return nil, errors.New(why)
 	}
 	levels := fencing.PowerLevels(all)
 	if len(levels) == 0 {
