@@ -3,8 +3,10 @@ package balance
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/netip"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -175,14 +177,18 @@ func (a *Agent) Status(ctx context.Context, resource string) (Status, error) {
 }
 
 func (st *Status) count(connections map[netip.AddrPort]int) {
-	for actual, n := range connections {
+	for _, actual := range slices.SortedFunc(maps.Keys(connections), netip.AddrPort.Compare) {
+		n, known := connections[actual], false
 		for i, server := range st.Servers {
 			if table.Serves(server.addrPort(), actual) {
 				st.Servers[i].Connections += n
+				known = true
 			}
 		}
 		if st.Sorry != nil && table.Serves(st.Sorry.addrPort(), actual) {
 			st.Sorry.Connections += n
+		} else if !known && n > 0 {
+			st.Removed = append(st.Removed, Remnant{actual.String(), n})
 		}
 	}
 }

@@ -358,3 +358,37 @@ func TestNothingIsRepairedInMaintenance(t *testing.T) {
 		n.reaches("tcp", 80, "a b c")
 	}
 }
+
+func TestSilentConnectionsOutliveChangesAfterATakeover(t *testing.T) {
+	bothFamilies(t, func(t *testing.T, n *network) {
+		servers, params := n.three("return", "route")
+		cluster := newCluster()
+		from, to := newNode(t, cluster, params), newNode(t, cluster, params)
+		from.agent.nft.Namespace = int(n.directors[1].namespace)
+		n.sink(0)
+		n.float(1)
+		from.expect(agents.Start, agents.OK)
+		clients := n.connect("tcp", 80, 60)
+		n.sink(1)
+		from.expect(agents.Stop, agents.OK)
+		to.start()
+		n.float(0)
+
+		cluster.change(func() { cluster.settings = map[string]Setting{"a": {Drained: true}, "b": {Weight: new(9)}} })
+		before := to.status().Takeover
+		to.restartDaemon()
+		to.expect(agents.Monitor, agents.OK)
+		if after := to.status().Takeover; before == nil || after == nil || *after != *before {
+			t.Errorf("the takeover is %v, and %v after a restart of the daemon", before, after)
+		}
+		report(t, "a drain and a weight", keepBusy(t, clients).losses(), 0)
+		if got := spread(n.connect("tcp", 80, 60)); got["a"] > 0 {
+			t.Errorf("new connections reach the drained server: %v", got)
+		}
+
+		to.reload("server", list(servers[1:]...))
+		if got, want := to.status().Removed, (Remnant{servers[0].Endpoint(), spread(clients)["a"]}); len(got) != 1 || got[0] != want {
+			t.Errorf("of the removed server remain %v, want %v", got, want)
+		}
+	})
+}

@@ -30,6 +30,16 @@ type Status struct {
 	// Damage says that somebody changed the kernel's table and it is not repaired, as in maintenance.
 	// The status then tells what the table should do.
 	Damage string `json:"damage,omitempty"`
+
+	// Only the director knows these.
+	Takeover *Takeover `json:"takeover,omitempty"`
+	Removed  []Remnant `json:"removed,omitempty"` // sorted
+}
+
+// Remnant is an address that is no server any more, and still has connections.
+type Remnant struct {
+	Address     string `json:"address"` // with the port
+	Connections int    `json:"connections"`
 }
 
 // ServerStatus is the condition of one server. Its weight is the one in effect.

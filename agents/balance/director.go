@@ -25,6 +25,9 @@ type director struct {
 	instances []Server
 	settings  map[string]Setting
 
+	started int64          // Unix milliseconds
+	former  []table.Target // those of the start that are still in the table
+
 	status    Status          // the latest decision
 	applied   table.Table     // what we last gave the kernel
 	condition table.Condition // of the kernel's table, compared with applied
@@ -44,6 +47,7 @@ type director struct {
 // direct makes this node the director, beginning with what the memo says.
 func (r *resource) direct(s Service, m memo) *director {
 	d := &director{resource: r, unrecorded: make(chan struct{}, 1), service: s, instances: m.Instances, settings: m.Settings, applied: m.Table}
+	d.started, d.former = m.Started, m.Table.Former
 	d.ctx, d.end = context.WithCancel(r.agent.life)
 	d.judge = newJudge(m.Verdicts, func() { signal(r.wake) })
 	d.spared = map[string]time.Time{}
@@ -119,8 +123,9 @@ func (d *director) plan() (Status, memo) {
 	members := d.service.Members(d.instances)
 	d.judge.follow(d.ctx, d.service, members)
 	verdicts := d.judge.all()
-	st := d.service.Decide(members, d.settings, verdicts)
-	return st, memo{Table: d.service.tableFor(st, d.spare(st, time.Now())...), Instances: d.instances, Settings: d.settings, Verdicts: verdicts}
+	st, now := d.service.Decide(members, d.settings, verdicts), time.Now()
+	t := d.withFormer(d.service.tableFor(st, d.spare(st, now)...), now)
+	return st, memo{Started: d.started, Table: t, Instances: d.instances, Settings: d.settings, Verdicts: verdicts}
 }
 
 // enforce gives the kernel the wanted table, whatever it has.

@@ -3,6 +3,7 @@ package balance
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
@@ -11,7 +12,7 @@ import (
 // describe is the status with the latest answers of the checks.
 func (d *director) describe() Status {
 	st := d.status
-	st.Servers = slices.Clone(st.Servers)
+	st.Servers, st.Takeover = slices.Clone(st.Servers), d.takeover(time.Now())
 	for i, s := range st.Servers {
 		if answer, _ := d.judge.complaint(s.Name); answer != nil {
 			st.Servers[i].Answer = answer.String()

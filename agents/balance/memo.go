@@ -18,7 +18,8 @@ import (
 // memo is what a director knew last. It is kept in the run directory from start to stop, so that a
 // restarted daemon computes the same table before it has heard from the cluster.
 type memo struct {
-	Boot      string             `json:"boot,omitempty"` // the kernel's boot ID
+	Boot      string             `json:"boot,omitempty"`    // the kernel's boot ID
+	Started   int64              `json:"started,omitempty"` // Unix milliseconds
 	Table     table.Table        `json:"table"`
 	Instances []Server           `json:"instances,omitempty"`
 	Settings  map[string]Setting `json:"settings,omitempty"`

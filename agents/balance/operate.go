@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
@@ -88,7 +89,9 @@ func (r *resource) start(s Service) agents.Result {
 	if err := r.agent.admit(r.name, s); err != nil {
 		return outcome.Of(agents.ErrInstalled, "%v", err)
 	}
-	d := r.direct(s, memo{Table: s.emptyTable()})
+	d := r.direct(s, memo{Started: time.Now().UnixMilli(), Table: s.emptyTable()})
+	_, first := d.plan()
+	d.former = first.Table.Targets
 	if err := d.enforce(); err != nil {
 		if result := r.stop(s); result.Code != agents.OK {
 			return outcome.Of(agents.ErrGeneric, "%v; %s", err, result.Reason)
@@ -185,7 +188,7 @@ func (r *resource) adopt(s Service) (result agents.Result, runs bool) {
 	}
 	m := r.readMemo()
 	if m == nil {
-		m = &memo{Table: s.emptyTable()}
+		m = &memo{Started: time.Now().UnixMilli(), Table: s.emptyTable()}
 	}
 	condition, err := r.agent.kernel(m.Table.Method).Inspect(r.name, m.Table)
 	switch {

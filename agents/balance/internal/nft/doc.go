@@ -6,7 +6,8 @@
 //	choose               dnat to the server in the slot that the client's hash picks
 //	postrouting          masquerade, or the rule for servers that speak first to a new director
 //	input                refuse what found no server
-//	slots, hosts         maps from slot to address and port, or to an address alone
+//	slots, hosts         maps from slot to address and port, or to an address alone; higher keys
+//	                     name the former server of a slot, for connections of an earlier director
 //	servers, serverhosts sets of all servers, for postrouting
 //
 // NAT rules see only the first packet of a connection, and connection tracking translates the rest.

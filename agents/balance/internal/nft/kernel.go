@@ -60,7 +60,7 @@ func (k *Kernel) Inspect(name string, want table.Table) (table.Condition, error)
 	switch {
 	case !have.exists:
 		return table.Absent, nil
-	case have.slots == nil || !slices.Equal(have.slots, want.Slots()) || !slices.EqualFunc(have.servers, want.Targets, same):
+	case have.slots == nil || !slices.Equal(have.slots, contents(want)) || !slices.EqualFunc(have.servers, want.Targets, same):
 		return table.Altered, nil
 	}
 	k.verified.Store(name, verified{generation, want, have.slots})
@@ -120,7 +120,7 @@ func write(c *nftables.Conn, name string, have table.Slots, want table.Table) er
 	t := tableOf(name)
 	s := newSets(t, want)
 	if have == nil {
-		have = make(table.Slots, want.SlotCount())
+		have = make(table.Slots, keyCount(want))
 		c.DelTable(c.AddTable(t))
 		c.AddTable(t)
 		for _, set := range s.all() {
@@ -133,7 +133,7 @@ func write(c *nftables.Conn, name string, have table.Slots, want table.Table) er
 	if err := s.replaceServers(c, want.Targets); err != nil {
 		return err
 	}
-	return s.changeSlots(c, table.Diff(have, want.Slots()))
+	return s.changeSlots(c, table.Diff(have, contents(want)))
 }
 
 func addChains(c *nftables.Conn, t *nftables.Table, chains []chain) {

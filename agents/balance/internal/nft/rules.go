@@ -66,8 +66,12 @@ func (b builder) chains() []chain {
 		leave = append(leave, b.wayBack(l)...)
 		refuse = append(refuse, b.refusal(l)...)
 	}
+	choose := []rule{b.choice(slotsMap, 0), b.choice(hostsMap, 0)}
+	if b.Return == table.Route {
+		choose = append([]rule{b.formerChoice(slotsMap), b.formerChoice(hostsMap)}, choose...)
+	}
 	return []chain{
-		{nftables.Chain{Name: "choose"}, []rule{b.choice(slotsMap), b.choice(hostsMap)}},
+		{nftables.Chain{Name: "choose"}, choose},
 		hooked("prerouting", nftables.ChainTypeNAT, nftables.ChainHookPrerouting, *nftables.ChainPriorityNATDest-1, enter),
 		hooked("output", nftables.ChainTypeNAT, nftables.ChainHookOutput, *nftables.ChainPriorityNATDest-1, enter),
 		hooked("postrouting", nftables.ChainTypeNAT, nftables.ChainHookPostrouting, *nftables.ChainPriorityNATSource-1, leave),
@@ -80,7 +84,8 @@ func (b builder) rule(what string, l table.Listen, parts ...[]expr.Any) rule {
 }
 
 // choice translates the destination by one of the two maps. A slot is in at most one of them.
-func (b builder) choice(set string) rule {
+// Its key is its number plus the offset.
+func (b builder) choice(set string, offset int) rule {
 	exprs := append(b.isFamily(), header(expr.PayloadBaseNetworkHeader, b.source, b.width, unix.NFT_REG_2))
 	key, length := "address", b.width
 	if !b.Sticky {
@@ -92,9 +97,24 @@ func (b builder) choice(set string) rule {
 		nat.RegProtoMin = b.afterAddress()
 	}
 	return rule{fmt.Sprintf("hash of the client's %s into %d %s", key, b.SlotCount(), set), append(exprs,
-		&expr.Hash{SourceRegister: unix.NFT_REG_2, DestRegister: unix.NFT_REG_1, Length: length, Modulus: uint32(b.SlotCount()), Seed: seed},
+		&expr.Hash{SourceRegister: unix.NFT_REG_2, DestRegister: unix.NFT_REG_1, Length: length, Modulus: uint32(b.SlotCount()), Seed: seed, Offset: uint32(offset)},
 		&expr.Lookup{SourceRegister: unix.NFT_REG_1, DestRegister: unix.NFT_REG_1, IsDestRegSet: true, SetName: set},
 		nat)}
+}
+
+// formerChoice is the choice for a TCP connection that began with an earlier director.
+func (b builder) formerChoice(set string) rule {
+	r := b.choice(set, b.SlotCount())
+	return rule{"adopt by " + r.comment, slices.Concat(b.isProtocol(table.Listen{Protocol: table.TCP}), isMidstream(), r.exprs)}
+}
+
+// isMidstream matches a TCP segment with ACK and without SYN.
+func isMidstream() []expr.Any {
+	return []expr.Any{
+		header(expr.PayloadBaseTransportHeader, tcpFlagsOffset, 1, unix.NFT_REG_1),
+		&expr.Bitwise{SourceRegister: unix.NFT_REG_1, DestRegister: unix.NFT_REG_1, Len: 1, Mask: []byte{tcpSYN | tcpACK}, Xor: []byte{0}},
+		equals([]byte{tcpACK}),
+	}
 }
 
 // wayBack makes the answers of servers reach the client from the virtual address.
@@ -111,10 +131,7 @@ func (b builder) wayBack(l table.Listen) []rule {
 	}
 	// A new director may first see a connection in a packet of the server. Untranslated, that packet
 	// would make the client send a reset. So it gets the virtual address as its source.
-	midstream := slices.Concat(b.isProtocol(l), []expr.Any{
-		header(expr.PayloadBaseTransportHeader, tcpFlagsOffset, 1, unix.NFT_REG_1),
-		&expr.Bitwise{SourceRegister: unix.NFT_REG_1, DestRegister: unix.NFT_REG_1, Len: 1, Mask: []byte{tcpSYN | tcpACK}, Xor: []byte{0}},
-		equals([]byte{tcpACK}),
+	midstream := slices.Concat(b.isProtocol(l), isMidstream(), []expr.Any{
 		&expr.Fib{Register: unix.NFT_REG_1, FlagSADDR: true, ResultADDRTYPE: true},
 		&expr.Cmp{Op: expr.CmpOpNeq, Register: unix.NFT_REG_1, Data: binaryutil.NativeEndian.PutUint32(unix.RTN_LOCAL)},
 	})

@@ -24,7 +24,32 @@ const perMessage = 512
 // sets are the maps and sets of one table. Index 0 is for servers with a port, 1 for those without.
 type sets struct {
 	slots, servers [2]*nftables.Set
-	size           int // the number of slots
+	size           int // the number of keys
+}
+
+// keyCount is the number of the maps' keys. With the way back "route" each slot has a second key,
+// SlotCount higher, for connections that are taken over in their middle.
+func keyCount(t table.Table) int {
+	if t.Return == table.Route {
+		return 2 * t.SlotCount()
+	}
+	return t.SlotCount()
+}
+
+// contents are the wanted servers by key. A second key has one only where it differs from the first.
+func contents(t table.Table) table.Slots {
+	all := make(table.Slots, keyCount(t))
+	second := all[copy(all, t.Slots()):]
+	if len(second) == 0 || len(t.Former) == 0 || slices.Equal(t.Former, t.Targets) {
+		return all
+	}
+	t.Targets = t.Former
+	for i, server := range t.Slots() {
+		if server != all[i] {
+			second[i] = server
+		}
+	}
+	return all
 }
 
 func newSets(t *nftables.Table, of table.Table) sets {
@@ -35,10 +60,10 @@ func newSets(t *nftables.Table, of table.Table) sets {
 	pair := nftables.MustConcatSetType(host, nftables.TypeInetService)
 	// A mark is nft's only named 32-bit type in host order. The size selects the kernel's fastest hash table.
 	return sets{
-		size: of.SlotCount(),
+		size: keyCount(of),
 		slots: [2]*nftables.Set{
-			{Table: t, ID: 1, Name: slotsMap, IsMap: true, KeyType: nftables.TypeMark, DataType: pair, Size: uint32(2 * of.SlotCount())},
-			{Table: t, ID: 2, Name: hostsMap, IsMap: true, KeyType: nftables.TypeMark, DataType: host, Size: uint32(2 * of.SlotCount())},
+			{Table: t, ID: 1, Name: slotsMap, IsMap: true, KeyType: nftables.TypeMark, DataType: pair, Size: uint32(2 * keyCount(of))},
+			{Table: t, ID: 2, Name: hostsMap, IsMap: true, KeyType: nftables.TypeMark, DataType: host, Size: uint32(2 * keyCount(of))},
 		},
 		servers: [2]*nftables.Set{{Table: t, ID: 3, Name: serversSet, KeyType: pair}, {Table: t, ID: 4, Name: serverHostsSet, KeyType: host}},
 	}

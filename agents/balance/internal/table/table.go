@@ -82,10 +82,16 @@ type Table struct {
 	Sticky  bool       `json:"sticky"`
 	Size    int        `json:"size,omitempty"` // the number of slots; 0: DefaultSize
 	Targets []Target   `json:"targets"`        // sorted by address, each address once
+
+	// Former are the targets for TCP connections that the director first sees in their middle.
+	// Without any, those go by Targets.
+	Former []Target `json:"former,omitempty"`
 }
 
 // Equal reports whether both tables ask for the same.
-func (t Table) Equal(u Table) bool { return t.SameRules(u) && slices.Equal(t.Targets, u.Targets) }
+func (t Table) Equal(u Table) bool {
+	return t.SameRules(u) && slices.Equal(t.Targets, u.Targets) && slices.Equal(t.Former, u.Former)
+}
 
 // SameRules reports whether both tables differ at most in their targets.
 func (t Table) SameRules(u Table) bool {

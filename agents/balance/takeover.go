@@ -1,0 +1,48 @@
+package balance
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
+)
+
+// trackingTime is how long Linux tracks a silent TCP connection by default
+// (nf_conntrack_tcp_timeout_established). After that no director would know of it.
+const trackingTime = 5 * 24 * time.Hour
+
+// Takeover says that the director may lack connections that an earlier one had. It learns of each
+// only with its next packet.
+type Takeover struct {
+	At    int64 `json:"at"`    // connections that have been silent since then are not counted; Unix milliseconds
+	Until int64 `json:"until"` // when any director would have forgotten them
+}
+
+// Adopts reports whether connections outlive a change of director.
+func (s Service) Adopts() bool {
+	return s.Method == table.NAT && s.Return == table.Route && slices.ContainsFunc(s.Listen, func(l Listen) bool { return l.Protocol == table.TCP })
+}
+
+// takeover is nil if the director knows all connections. A start cannot tell whether it is the first.
+func (d *director) takeover(now time.Time) *Takeover {
+	until := d.started + trackingTime.Milliseconds()
+	if !d.service.Adopts() || now.UnixMilli() >= until {
+		return nil
+	}
+	return &Takeover{At: d.started, Until: until}
+}
+
+// withFormer adds the targets of the start to a table, so that later drains and weights do not send
+// a connection that the director has yet to see to another server.
+//
+// A server that has failed or is gone leaves them for good: it may never answer, and its clients
+// need the reset of a live one.
+func (d *director) withFormer(t table.Table, now time.Time) table.Table {
+	d.former = slices.DeleteFunc(slices.Clone(d.former), func(old table.Target) bool {
+		return !slices.ContainsFunc(t.Targets, func(present table.Target) bool { return present.Address == old.Address })
+	})
+	if d.takeover(now) != nil {
+		t.Former = d.former
+	}
+	return t
+}
