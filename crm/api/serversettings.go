@@ -96,7 +96,8 @@ func (s *Server) knownServer(v lb.View, service balance.Service, set *state.SetS
 	if _, left := v.State.Settings.Servers[set.Resource][set.Server]; left || slices.Contains(names, set.Server) {
 		return nil
 	}
-	if near := Nearest(set.Server, names); near != "" {
+	// A name with another number is another server, which may have been removed.
+	if near := Nearest(set.Server, names); near != "" && strings.Trim(near, "0123456789") != strings.Trim(set.Server, "0123456789") {
 		return errorf(NoSuch, "%s has no server %s: did you mean %s?", set.Resource, set.Server, near)
 	}
 	return errorf(NoSuch, "%s has no server %s; it has %s", set.Resource, set.Server, strings.Join(names, ", "))

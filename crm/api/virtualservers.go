@@ -30,6 +30,7 @@ type VirtualServer struct {
 	Clone    string   `json:"clone,omitempty"`    // whose nodes are the servers
 	Director string   `json:"director,omitempty"` // "" while it is stopped
 	Checks   int      `json:"checks"`             // that every server must pass
+	Adopts   bool     `json:"adopts,omitempty"`   // TCP connections outlive a change of director
 	balance.Status
 
 	// Counted says that the director has answered. Otherwise the servers are described as the log
@@ -54,7 +55,7 @@ func virtualServers(v lb.View) []VirtualServer {
 		}
 		one := VirtualServer{
 			Resource: r.ID, Address: s.Address.String(), Method: string(s.Method), Clone: s.Clone, Director: v.Director(r.ID),
-			Status: v.Status(r.ID, s), Checks: len(s.Checks), Settings: serverSettings(v, r.ID),
+			Status: v.Status(r.ID, s), Checks: len(s.Checks), Adopts: s.Adopts(), Settings: serverSettings(v, r.ID),
 		}
 		for _, l := range s.Listen {
 			one.Listen = append(one.Listen, l.String())

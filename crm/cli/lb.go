@@ -79,7 +79,13 @@ func virtualServerText(vs api.VirtualServer, now time.Time) string {
 	if s := vs.Sorry; s != nil {
 		rows = append(rows, []string{"", "(sorry)", s.Endpoint(), "", map[bool]string{true: "in use", false: "spare"}[s.InRotation], connectionsText(vs, *s)})
 	}
+	for _, r := range vs.Removed {
+		rows = append(rows, []string{"", "(removed)", r.Address, "", "", strconv.Itoa(r.Connections)})
+	}
 	text += "\n" + table(rows)
+	if vs.Takeover != nil {
+		text += "  " + uncounted(vs) + "; 'ss -tn' on a server shows all\n"
+	}
 	for _, set := range vs.Settings {
 		text += "  " + serverSettingText(vs, set, now) + "\n"
 	}
@@ -96,6 +102,12 @@ func virtualServerText(vs api.VirtualServer, now time.Time) string {
 		text += "  " + vs.Director + " did not count the connections: " + vs.Silent + "\n"
 	}
 	return text
+}
+
+// uncounted says which connections a director that has taken over cannot know.
+func uncounted(vs api.VirtualServer) string {
+	return fmt.Sprintf("until %s the count may lack connections that have been silent since the start on %s at %s",
+		stamp(time.UnixMilli(vs.Takeover.Until)), vs.Director, stamp(time.UnixMilli(vs.Takeover.At)))
 }
 
 // serverSettingText describes a drain or weight, which outlives the name that it was set for.

@@ -23,7 +23,9 @@ func newLBDrain(app *App) *cobra.Command {
 		Short: "Give a server no new connections, and let it finish the others",
 		Long: `Give a server no new connections. Those that it has go on. The drain lasts until
 'crm lb ready', or for the time of --for; no apply, restart or change of director ends it.
-With --wait the command returns when the last connection has ended.`,
+With --wait the command returns when the last connection has ended. If the director
+cannot know all connections, as with return = "route" in its first five days, the command
+says so and exits with 1; -y accepts its count.`,
 		Example:           "  crm lb drain web_lb app2\n  crm lb drain web_lb app2 --for 30min --wait\n  crm lb drain web_lb app2 --wait=10min",
 		Args:              takes(2, 2, "a virtual server and one of its servers"),
 		ValidArgsFunction: app.completeServers,
@@ -127,6 +129,34 @@ func drainEnd(drain api.ManualRule) string {
 	return "returns by itself at " + stamp(drain.Expires)
 }
 
+// drainDoubt says why a server may have connections although none is counted, or is "".
+func drainDoubt(vs api.VirtualServer, s balance.ServerStatus) string {
+	switch {
+	case vs.Director == "" && vs.Adopts:
+		return vs.Resource + " runs nowhere now, and its connections go on when it starts again"
+	case s.Name == "" && vs.Clone == "" && len(vs.Removed) > 0:
+		return "it is no server any more, and 'crm lb " + vs.Resource + "' shows connections to removed ones"
+	case vs.Takeover != nil:
+		return uncounted(vs)
+	}
+	return ""
+}
+
+// drained ends the wait for a server for which no connection is counted.
+func (a *App) drained(vs api.VirtualServer, s balance.ServerStatus, server string, drain api.ManualRule) error {
+	doubt := drainDoubt(vs, s)
+	if doubt == "" {
+		a.note("no connection is left: %s can be worked on, and %s", server, drainEnd(drain))
+		return nil
+	}
+	a.note("no connection to %s is counted, but %s", server, doubt)
+	a.note("To be sure, run 'ss -tn state established' on the server. It stays drained, and %s", drainEnd(drain))
+	if a.Yes {
+		return nil
+	}
+	return exitf(ExitFailure, "%s may still have connections; -y accepts the count", server)
+}
+
 // awaitDrained counts a server's connections until there are none.
 func (a *App) awaitDrained(ctx context.Context, resource, server string) error {
 	began, told := time.Now(), -1
@@ -135,15 +165,19 @@ func (a *App) awaitDrained(ctx context.Context, resource, server string) error {
 	for {
 		vs, s, err := a.server(ctx, resource, server)
 		drain := slices.IndexFunc(vs.Settings, func(m api.ManualRule) bool { return m.ID == "drain-"+resource+"-"+server })
+		late := a.Wait > 0 && time.Since(began) > time.Duration(a.Wait)
 		switch {
 		case err != nil:
 			return err
 		case drain < 0:
 			return exitf(ExitFailure, "the drain of %s has ended before its connections did", server)
+		case vs.Damage != "":
+			return exitf(ExitFailure, "%s may still get connections: %s", server, vs.Damage)
 		case vs.Director == "" || vs.Counted && !s.InRotation && s.Connections == 0:
-			a.note("no connection is left: %s can be worked on, and %s", server, drainEnd(vs.Settings[drain]))
-			return nil
-		case a.Wait > 0 && time.Since(began) > time.Duration(a.Wait):
+			return a.drained(vs, s, server, vs.Settings[drain])
+		case late && !vs.Counted:
+			return exitf(ExitTimeout, "%s did not count the connections, and %s stays drained: %s", vs.Director, server, vs.Silent)
+		case late:
 			return exitf(ExitTimeout, "%s still has %s after %s, and stays drained", server, plural(s.Connections, "connection"), time.Duration(a.Wait))
 		case vs.Counted && s.Connections != told:
 			told = s.Connections

@@ -36,3 +36,36 @@ func TestASettingThatOutlivedItsServer(t *testing.T) {
 		}
 	}
 }
+
+func TestNoAllClearForConnectionsThatCannotBeCounted(t *testing.T) {
+	app1, removed := balance.ServerStatus{Server: balance.Server{Name: "app1"}}, []balance.Remnant{{Address: "10.0.0.3:80", Connections: 6}}
+	for _, c := range []struct {
+		vs     api.VirtualServer
+		server balance.ServerStatus
+		doubt  string
+	}{
+		{api.VirtualServer{}, app1, ""},
+		{api.VirtualServer{Adopts: true}, app1, "runs nowhere"},
+		{api.VirtualServer{Adopts: true, Director: "n1", Status: balance.Status{Removed: removed}}, app1, ""},
+		{api.VirtualServer{Adopts: true, Director: "n1", Status: balance.Status{Takeover: &balance.Takeover{}}}, app1, "silent since the start on n1"},
+		{api.VirtualServer{Director: "n1", Status: balance.Status{Removed: removed}}, balance.ServerStatus{}, "no server any more"},
+	} {
+		for _, yes := range []bool{false, true} {
+			var said strings.Builder
+			a := &App{}
+			a.Err, a.Yes = &said, yes
+			err := a.drained(c.vs, c.server, "app1", api.ManualRule{})
+			if sure := c.doubt == ""; !strings.Contains(said.String(), c.doubt) || strings.Contains(said.String(), "can be worked on") != sure || (err == nil) != (sure || yes) {
+				t.Errorf("%+v, -y %v: %q, %v", c.vs, yes, said.String(), err)
+			}
+		}
+	}
+}
+
+func TestTheTableSaysWhatItLacksAndWhatRemains(t *testing.T) {
+	st := balance.Status{Takeover: &balance.Takeover{}, Removed: []balance.Remnant{{Address: "10.0.0.3:80", Connections: 6}}}
+	text := strings.Join(strings.Fields(virtualServerText(api.VirtualServer{Director: "n1", Counted: true, Status: st}, time.Now())), " ")
+	if !strings.Contains(text, "(removed) 10.0.0.3:80 6") || !strings.Contains(text, "may lack connections") {
+		t.Error(text)
+	}
+}

@@ -36,6 +36,7 @@ func (o Outlook) members(s balance.Service) []balance.Server {
 type Effects struct {
 	Unserved  []string // those that it leaves without a server
 	Undrained []string // drained servers that it gives connections under another name
+	Resets    []string // connections of an earlier director that it ends
 }
 
 // Compare tells the effects of a change from the outlooks without and with it.
@@ -65,6 +66,9 @@ func Compare(without, with Outlook) (e Effects) {
 		if LosesLastServer(before, after) {
 			e.Unserved = append(e.Unserved, unserved(r.ID, s, after))
 		}
+		if text := resets(r.ID, old, s); text != "" {
+			e.Resets = append(e.Resets, text)
+		}
 		for _, server := range after.Servers {
 			if was := formerly[server.Name]; settings[was].Drained && server.InRotation && (was != server.Name || id != r.ID) {
 				e.Undrained = append(e.Undrained, fmt.Sprintf("%s is drained as %s of %s, but gets connections as %s of %s: a drain goes by name", server.Endpoint(), was, id, server.Name, r.ID))
@@ -72,6 +76,25 @@ func Compare(without, with Outlook) (e Effects) {
 		}
 	})
 	return e
+}
+
+// resets says which connections a change ends because the director has not seen them yet, or is "".
+func resets(resource string, old, s balance.Service) string {
+	var gone []string
+	for _, server := range old.Servers {
+		if !slices.ContainsFunc(s.Servers, func(kept balance.Server) bool { return old.Target(server) == s.Target(kept) }) {
+			gone = append(gone, server.Endpoint())
+		}
+	}
+	const which = "that have been silent since its last change of director, if there are any; 'ss -tn' on a server shows its connections"
+	switch {
+	case !old.Adopts():
+	case old.Sticky != s.Sticky || old.Slots != s.Slots:
+		return fmt.Sprintf("%s resets connections %s", resource, which)
+	case len(gone) > 0:
+		return fmt.Sprintf("%s resets the connections to %s %s", resource, strings.Join(gone, ", "), which)
+	}
+	return ""
 }
 
 // predecessor is the running virtual server of that name, or else one that has the address and a port of s.

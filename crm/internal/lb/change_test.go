@@ -1,0 +1,32 @@
+package lb
+
+import (
+	"maps"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/agents/balance"
+)
+
+func TestWhichChangesResetSilentConnections(t *testing.T) {
+	service := func(way string, changed map[string]string) balance.Service {
+		params := map[string]string{"address": "192.0.2.1", "listen": "tcp:80", "return": way, "server": "a=10.0.0.1:80 b=10.0.0.2:80"}
+		maps.Copy(params, changed)
+		s, problems := balance.Parse(params)
+		if problems != nil {
+			t.Fatal(problems)
+		}
+		return s
+	}
+	for _, c := range []struct{ way, name, value, want string }{
+		{"route", "server", "a=10.0.0.1:80", "resets the connections to 10.0.0.2:80 that"},
+		{"route", "server", "a=10.0.0.1:80 renamed=10.0.0.2:80 c=10.0.0.3:80", ""},
+		{"route", "sticky", "true", "resets connections that"},
+		{"masquerade", "server", "a=10.0.0.1:80", ""},
+	} {
+		got := resets("lb", service(c.way, nil), service(c.way, map[string]string{c.name: c.value}))
+		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
