@@ -35,19 +35,19 @@ func (a *Agent) Metadata(ctx context.Context, spec agents.Spec) (*agents.Metadat
 	ctx, cancel := context.WithTimeout(ctx, absence)
 	defer cancel()
 	var description string
-	start, stop, reloads := uint64(math.MaxUint64), uint64(math.MaxUint64), false
+	var stop stopping
+	start, reloads := uint64(math.MaxUint64), false
 	err = a.do(ctx, func(l *link) error {
 		path, err := l.load(ctx, name)
 		if err != nil {
 			return err
 		}
 		iface := interfaces[suffixOf(name)]
-		return l.getAll(ctx, path, []property{
+		return l.getAll(ctx, path, append([]property{
 			{unitIface, "Description", &description},
 			{unitIface, "CanReload", &reloads},
 			{iface, "TimeoutStartUSec", &start},
-			{iface, "TimeoutStopUSec", &stop},
-		})
+		}, stop.properties(iface)...))
 	})
 	if err != nil {
 		a.log.Debug("metadata without systemd", "unit", name, "error", err)
@@ -56,7 +56,7 @@ func (a *Agent) Metadata(ctx context.Context, spec agents.Spec) (*agents.Metadat
 	if description != "" {
 		m.Short = description
 	}
-	m.Actions = actions(unitTimeout(start), unitTimeout(stop))
+	m.Actions = actions(unitTimeout(start), stop.longest())
 	if reloads {
 		m.Actions = append(m.Actions, agents.ActionDef{Name: takesOver, Timeout: unitTimeout(start)})
 	}

@@ -1,6 +1,7 @@
 package systemd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -41,13 +42,16 @@ func (a *Agent) validate(ctx context.Context, name string) agents.Result {
 		return r
 	}
 	var file string
-	err = a.do(ctx, func(l *link) error {
-		return l.getAll(ctx, u.path, []property{{unitIface, "UnitFileState", &file}})
-	})
+	var stop stopping
+	wanted := []property{{unitIface, "UnitFileState", &file}}
+	if suffixOf(u.id) == ".service" {
+		wanted = append(wanted, stop.properties(interfaces[".service"])...)
+	}
+	err = a.do(ctx, func(l *link) error { return l.getAll(ctx, u.path, wanted) })
 	if err != nil {
 		return lost(ctx, "check of "+name, err)
 	}
-	return outcome.Of(agents.OK, "%s", atBoot(name, file))
+	return outcome.Of(agents.OK, "%s", cmp.Or(atBoot(name, file), stop.endless(name)))
 }
 
 // program says whether what a service starts is there. systemd finds out at the start only, and

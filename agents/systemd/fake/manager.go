@@ -272,6 +272,9 @@ func (m *Manager) property(u *state, name string) (any, bool) {
 	if !u.isService() {
 		return nil, false
 	}
+	if value, given := u.Properties[name]; given {
+		return value, true
+	}
 	switch name {
 	case "Result":
 		return u.result, true

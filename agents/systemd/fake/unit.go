@@ -24,6 +24,8 @@ type Unit struct {
 	Ours        bool     // its main process is the one that asks
 	After       []string // units that start before it
 	Requires    []string // units with which it stops
+
+	Properties map[string]any // of a service, by their names on the bus; they override the usual ones
 }
 
 // state is a unit and what it is doing.
