@@ -64,6 +64,7 @@ type translator struct {
 	slower      map[*statement]bool      // the virtual servers that have a remark on their retries
 	scripts     map[hiddenCommand]string // the paths that stand for commands with a password
 	scriptPaths map[string]bool
+	loop        string // the name of the local value with the trackers' command
 	origins     map[string]policy.Pos
 	remarks     []model.Remark
 	err         error

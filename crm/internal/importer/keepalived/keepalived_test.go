@@ -64,6 +64,9 @@ func TestPasswordsAppearNowhere(t *testing.T) {
 		instanceWith(" # notify \"/usr/bin/curl https://admin:s3cret@example.org/\"\n"),
 		instanceWith(" track_script { s }\n") + "vrrp_script s {\n script \"env PGPASSWORD=s3cret psql\"\n}\n",
 		instanceWith(" track_script { s }\n") + "vrrp_script s {\n script \"redis-cli -a s3cret ping\"\n}\n",
+		tracked(`script "/opt/check_mysql -H db -u mon -p s3cret"`),
+		tracked(`script "/opt/check_http -H web -a mon:s3cret"`),
+		tracked(`script "/usr/bin/clustercheck mon s3cret"`),
 		"virtual_server 192.0.2.1 80 {\n real_server 10.0.0.1 80 {\n HTTP_GET { url { path /up?token=s3cret } }\n}}\n",
 	} {
 		r, err := translate(text)

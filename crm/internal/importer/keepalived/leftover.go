@@ -14,7 +14,7 @@ var needless = model.Pattern(`^(virtual_router_id|advert_int|authentication|unic
 	`vrrp_(version|mcast_group[46]|iptables|ipsets|startup_delay|min_garp|rx_bufs_\w+)|(vrrp|checker|bfd)_(priority|no_swap|rt_priority|rlimit_rt+ime|cpu_affinity)|` +
 	`(max|min)_auto_priority\w*|\w*process_names?|\w+_rcv_bufs(_force)?|nftables\w*|enable_script_security|script_user|dynamic_interfaces|linkbeat_\w+|use_pid_dir|` +
 	`instance|smtp_connect_timeout|smtp_helo_name|global_tracking|sync_group_tracking_weight|lvs_flush\w*|lvs_sync_daemon\w*|` +
-	`alpha|omega|warmup|ha_suspend|nat_mask|delay_loop|delay_before_retry|fast_recovery|http_protocol|\w*log_all_failures|[sm]h-fallback)$`)
+	`omega|warmup|ha_suspend|nat_mask|delay_loop|delay_before_retry|fast_recovery|http_protocol|\w*log_all_failures|[sm]h-fallback)$`)
 
 // advice is what to do about the keywords that are left out and matter.
 var advice = []struct{ keywords, text, write string }{
@@ -30,6 +30,7 @@ var advice = []struct{ keywords, text, write string }{
 	{"regex regex_options", "a check looks for a plain text", `body = "TEXT"`},
 	{"track_file vrrp_track_file track_bfd bfd_instance", "write a vrrp_script that asks instead, and import again", ""},
 	{"FILE_CHECK BFD_CHECK UDP_CHECK", "a program can ask instead", `check "exec" { command = "/PATH" }`},
+	{"alpha", "a server that has no verdict yet gets no connections while another one is good, but does get them while none is", ""},
 	{"misc_dynamic", "any exit code but 0 is a failure now. A script can set weights", "crm lb weight RESOURCE SERVER WEIGHT"},
 	{"inhibit_on_failure sorry_server_inhibit", "the connections of a failed server are reset. For planned work, drain it", "crm lb drain RESOURCE SERVER"},
 	{"persistence_granularity persistence_engine", "sticky goes by the whole address of the client", ""},

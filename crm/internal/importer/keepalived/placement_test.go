@@ -41,6 +41,8 @@ func TestAnImportKeepsWhereThingsRan(t *testing.T) {
 			[]string{script + instanceWith(tracks), script + instanceWith(tracks), second},
 			[]string{"resource = a" + onPair, "resource = s" + onPair, "prefers = { n1 = 100, n2 = 100 }", `first = s then = a kind = "Optional"`, "only n3 has it"},
 		},
+		"a script that must pass":     {[]string{script + instanceWith(tracks)}, []string{"resource = a with = s score = INFINITY", "command = local.track_s"}},
+		"a script with a weight":      {[]string{weighted + instanceWith(tracks)}, []string{"!colocation"}},
 		"one file":                    {[]string{a}, []string{"a may run on every node", "!location"}},
 		"half of a sync group":        {[]string{sync + a + second, a}, []string{"resource = g" + onFirst, "the group runs only on n1"}},
 		"priorities that contradict":  {[]string{sync + instanceWith("priority 9\n") + second, sync + a + second}, []string{"its priorities favour n1"}},

@@ -253,9 +253,12 @@ func (t *translator) whenServersFail(b *block, s service, servers []realServer) 
 		}
 		if count > 1 {
 			b.set("quorum", count, quorum)
+			t.remark(quorum, "", "%s was a sum of weights, which %d of the servers can reach. With fewer good ones the virtual server fails, and its group restarts or moves; "+
+				"then the servers that are left get the connections, and a sorry server only when none is left", quorum, count)
+		} else {
+			t.remark(quorum, "", "%s is left out: it was a sum of weights, and a quorum counts servers now, of which one was enough. "+
+				"Any good server gets the connections, whatever its weight, and a sorry server only when none is left", quorum)
 		}
-		t.remark(quorum, "", "%s was a sum of weights, which %d of the servers can reach. With fewer good ones the virtual server fails, and its group restarts or moves; "+
-			"then the servers that are left get the connections, and a sorry server only when none is left", quorum, count)
 	}
 	t.sorryServer(b, s)
 }

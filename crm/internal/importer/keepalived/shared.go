@@ -51,7 +51,7 @@ func (t *translator) serverChecks(s service, servers []realServer) (checks []*bl
 		commands = slices.DeleteFunc(commands, func(c ownCheck) bool { return c.head == simpler.head && len(c.question(false)) == 0 })
 	}
 	if len(commands) > 0 {
-		checks = append(checks, t.commandByServer(commands))
+		checks = append(checks, t.commandByServer(commands, servers))
 	}
 	if !shared && len(lost) == 0 { // the command lets a server without checks pass
 		return checks
@@ -103,6 +103,9 @@ func (t *translator) takeShared(lists [][]ownCheck, withPort bool) (shared []*bl
 				b.arguments = append(b.arguments, a)
 			}
 		}
+		if port := question["port"]; port != "" && b.values()["port"] == "" {
+			b.set("port", port)
+		}
 		shared = append(shared, t.inPlaceOf(b, twins))
 	}
 	return shared
@@ -111,7 +114,8 @@ func (t *translator) takeShared(lists [][]ownCheck, withPort bool) (shared []*bl
 // timings are the arguments of a check that say when it asks, and not what.
 var timings = []string{"interval", "timeout", "fail-after", "pass-after"}
 
-// question is what a check asks, with variables for the server's address and perhaps its port.
+// question is what a check asks, with a variable for the server's address. withPort treats the
+// server's port the other way than it was written: as a variable in a command, and else as a number.
 func (c ownCheck) question(withPort bool) map[string]string {
 	values := c.values()
 	maps.DeleteFunc(values, func(name, _ string) bool { return slices.Contains(timings, name) })
@@ -120,6 +124,8 @@ func (c ownCheck) question(withPort bool) map[string]string {
 		if withPort {
 			values["command"] = withVariable(values["command"], fmt.Sprint(c.server().Port()), "CHECK_PORT")
 		}
+	} else if withPort && values["address"] == "" {
+		values["port"] = cmp.Or(values["port"], fmt.Sprint(c.server().Port()))
 	}
 	return values
 }
@@ -127,14 +133,21 @@ func (c ownCheck) question(withPort bool) map[string]string {
 // withVariable replaces a word in a command by a variable that a check gets.
 func withVariable(command, word, variable string) string {
 	own := regexp.MustCompile(`(^|[^\w.])` + regexp.QuoteMeta(word) + `($|[^\w.])`)
-	general := own.ReplaceAllString(command, "${1}$$"+variable+"${2}")
+	replace := func(text string) string { return own.ReplaceAllString(text, "${1}$$"+variable+"${2}") }
+	words, err := program.Words(command)
 	switch {
-	case general == command || strings.HasPrefix(command, "/bin/sh -c '") || strings.HasPrefix(command, "/bin/bash -c '"):
-		return general
-	case strings.ContainsAny(command, "'\"$*?"): // a shell would read it differently
+	case err != nil || replace(command) == command:
 		return command
+	case len(words) == 3 && (words[0] == "/bin/sh" || words[0] == "/bin/bash") && words[1] == "-c" && !strings.Contains(words[2], "'"):
+		return words[0] + " -c " + shellQuote(replace(words[2]))
 	}
-	return "/bin/sh -c " + shellQuote(general)
+	for i, w := range words {
+		if !plainWord().MatchString(w) { // a shell expands no variable in single quotes
+			w = `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "$", `\$`, "`", "\\`").Replace(w) + `"`
+		}
+		words[i] = replace(w)
+	}
+	return "/bin/sh -c " + shellQuote(strings.Join(words, " "))
 }
 
 // inPlaceOf gives a check the comments of those that it stands for, and the times of the first.
@@ -174,7 +187,8 @@ func (c ownCheck) command() string {
 }
 
 // commandByServer makes one check that runs each server's own commands. They are sorted by server.
-func (t *translator) commandByServer(commands []ownCheck) *block {
+// The other servers pass it, and one that is added later fails until it has a command.
+func (t *translator) commandByServer(commands []ownCheck, servers []realServer) *block {
 	script := "case $CHECK_ADDRESS:$CHECK_PORT in"
 	for i, c := range commands {
 		if i > 0 && c.server() == commands[i-1].server() {
@@ -183,6 +197,13 @@ func (t *translator) commandByServer(commands []ownCheck) *block {
 			script += fmt.Sprintf(" %s:%d) %s;;", c.server().Addr(), c.server().Port(), c.command())
 		}
 	}
+	s := commands[0].checker.service
+	for _, server := range servers {
+		if at := s.destination(server.address); !slices.ContainsFunc(commands, func(c ownCheck) bool { return c.server() == at }) {
+			script += fmt.Sprintf(" %s:%d) true;;", at.Addr(), at.Port())
+		}
+	}
+	script += " *) echo add this server to the command of the check; false;;"
 	shell := "/bin/sh"
 	if strings.Contains(script, "</dev/tcp/") {
 		shell = "/bin/bash"
@@ -190,8 +211,8 @@ func (t *translator) commandByServer(commands []ownCheck) *block {
 	b := newBlock("check", string(check.Exec))
 	b.setText("command", shell+" -c "+shellQuote(script+" esac"))
 	b.setText("user", commands[0].values()["user"])
-	s := commands[0].checker.service
-	t.remark(s.statement, "", "%s: its servers have different checks, so one command chooses by the server. Add each new server to that command, or it goes unchecked", s)
+	b.comments = []string{" Each server has a command of its own here. One that is not listed fails."}
+	t.remark(s.statement, "", "%s: its servers have different checks, so one command chooses by the server. Add each new server to that command, or it fails the check", s)
 	return t.inPlaceOf(b, commands)
 }
 
@@ -203,7 +224,7 @@ func (t *translator) substitute(lost []ownCheck) *block {
 		b.setText("command", pingCommand)
 	}
 	for _, c := range lost {
-		t.remark(c.checker.statement, "", "%s of %s is not carried over: the other servers have no such check, and a virtual server has the same for all. Instead, %s",
+		t.remark(c.checker.statement, "", "%s of %s is not carried over: not all servers have this very check, and a virtual server has the same for all. Instead, %s",
 			c.checker.keyword(), c.checker.server, instead)
 	}
 	return t.inPlaceOf(b, lost)

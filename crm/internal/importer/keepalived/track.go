@@ -47,6 +47,9 @@ func (t *translator) trackers(g *group, tracks trackable) (weighted bool) {
 					t.tracker(definition, kind.translate(definition), how.reverse)
 				}
 				g.constraints = append(g.constraints, t.location(g, item, how))
+				if how.weight == 0 {
+					g.constraints = append(g.constraints, t.withTracker(g, item, definition))
+				}
 				if !slices.ContainsFunc(seen, func(other tracking) bool { return other.definition == definition }) {
 					g.constraints = append(g.constraints, t.afterFirstResults(g, item, definition))
 				}
@@ -76,6 +79,19 @@ func (t *translator) afterFirstResults(g *group, item, definition *statement) *b
 	b.set("first", tracker)
 	b.set("then", g.name)
 	b.setText("kind", "Optional")
+	return b
+}
+
+// withTracker lets plans know what they cannot foresee of an attribute: a node loses it, and with it
+// the group, when the tracker stops there.
+func (t *translator) withTracker(g *group, item, definition *statement) *block {
+	tracker := t.attributes[definition]
+	b := newBlock("colocation", t.name(g.name+"_with_"+tracker, item))
+	b.comments = []string{fmt.Sprintf(" A restart of %s interrupts %s too, although no plan shows that.", tracker, g.name)}
+	b.set("resource", g.name)
+	b.set("with", tracker)
+	b.set("score", "INFINITY")
+	b.set("influence", false)
 	return b
 }
 

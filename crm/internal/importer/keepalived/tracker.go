@@ -1,6 +1,7 @@
 package keepalived
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -73,7 +74,8 @@ func (t *translator) tracker(definition *statement, p probe, reverse bool) {
 		environment += " RUN_AS=" + shellQuote(p.user)
 	}
 	b := newBlock("resource", "process", name)
-	b.set("command", "local.track")
+	t.loop = cmp.Or(t.loop, "track_"+name) // a cluster may have several imports, and each name only once
+	b.set("command", "local."+t.loop)
 	b.setText("environment", environment, p.source)
 	b.setText("ready", readyPrefix+name)
 	if p.timeout > 10*time.Second {
@@ -82,7 +84,9 @@ func (t *translator) tracker(definition *statement, p probe, reverse bool) {
 		b.add(start)
 	}
 	if !reverse {
-		b.add(failureReport(name))
+		meta := newBlock("meta")
+		meta.setText("failure-timeout", "1h") // or the status would show a failure for ever
+		b.add(meta, failureReport(name))
 	}
 	b.add(monitor(), newBlock("clone"))
 	b.comments = takeComments(definition)
@@ -108,7 +112,7 @@ func (t *translator) defineTrackLoop() {
 			continue
 		}
 		b := newBlock("locals")
-		b.set("track", "<<-EOT\n    "+strings.ReplaceAll(strings.TrimSpace(trackLoop), "\n", "\n    ")+"\n  EOT")
+		b.set(t.loop, "<<-EOT\n    "+strings.ReplaceAll(strings.TrimSpace(trackLoop), "\n", "\n    ")+"\n  EOT")
 		b.comments = []string{
 			` Runs SCRIPT every INTERVAL seconds, and sets the node's ATTRIBUTE to "passes" or "fails".`,
 			" Unless FIRST is set, the first result counts at once; a change takes FALL or RISE results in a row. Every tenth round repeats the report.",
