@@ -54,6 +54,8 @@ type Plan struct {
 	Unserved []string `json:"unserved,omitempty"`
 	// Undrained name the drained servers that get connections again under another name.
 	Undrained []string `json:"undrained,omitempty"`
+	// Resets say which connections from before a change of director are ended.
+	Resets []string `json:"resets,omitempty"`
 }
 
 // Movement is the change of one resource's place or role.
@@ -214,7 +216,7 @@ func (s *Server) compare(from, to *state.State, now time.Time, quorum bool) (*Pl
 	p.Moves = movements(before.Plan.Placement, after.Plan.Placement)
 	p.Doubts = promotionDoubts(from, p.Moves)
 	effects := lb.Compare(outlook(from, before.Plan.Placement, c, now), outlook(to, p.Placement, c, now))
-	p.Unserved, p.Undrained = effects.Unserved, effects.Undrained
+	p.Unserved, p.Undrained, p.Resets = effects.Unserved, effects.Undrained, effects.Resets
 	p.Blocked = blocked(after)
 	p.awaitFencing(behindFailedFencing(to, after))
 	p.AfterPromotion = s.afterPromotion(p, to, now, quorum)

@@ -161,6 +161,7 @@ func (a *App) commitPlanned(ctx context.Context, c api.Candidate, plan *api.Plan
 		return err
 	}
 	a.tellStillFailed(ctx, plan.Changes)
+	a.tellFirstAnswers(ctx, plan)
 	return nil
 }
 

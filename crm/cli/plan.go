@@ -154,6 +154,7 @@ func (a *App) validate(ctx context.Context, docs []config.Document, vars map[str
 		if codeOf(err) != ExitNotConnected && codeOf(err) != ExitNoPermission {
 			return nil, err
 		}
+		a.note("no daemon answers here")
 	}
 	return a.validateAlone(ctx, config.NewSet(docs...), vars)
 }

@@ -41,7 +41,7 @@ func (a *App) validateAlone(ctx context.Context, set config.Set, vars map[string
 		}
 		found = append(found, precheck.Diagnostics(set, dec, said, precheck.Strictness{Force: a.Force})...)
 	}
-	a.note("no daemon answers here: only this machine was asked, and no node")
+	a.note("only this machine was asked, and no node")
 	if len(here.unasked) > 0 {
 		a.note("not checked are the parameters of %s", strings.Join(here.unasked, ", "))
 	}

@@ -54,7 +54,7 @@ group "files" {
   resource "systemd" "files_server" {
     unit = "nfs-ganesha.service"
     op "start" { timeout = "100s" }
-    op "stop" { timeout = "100s" }
+    op "stop" { timeout = "190s" } # 90 s each for ExecStop and SIGTERM
     op "monitor" { interval = "10s" }
     # A server that hangs still runs. This calls its null procedure on port 2049 (8.1).
     check "exec" { command = "rpcinfo -T tcp -a 127.0.0.1.8.1 100003 4" }

@@ -47,7 +47,7 @@ group "nfs" {
   resource "systemd" "nfs_server" {
     unit = "nfs-server.service"
     op "start" { timeout = "100s" }
-    op "stop" { timeout = "100s" }
+    op "stop" { timeout = "460s" } # 90 s for each of the unit's five steps
     op "monitor" { interval = "15s" }
     # The unit stays active when the server hangs. This calls its null procedure on port 2049 (8.1).
     check "exec" { command = "rpcinfo -T tcp -a 127.0.0.1.8.1 100003 4" }
