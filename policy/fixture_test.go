@@ -13,6 +13,7 @@ import (
 //	now 2026-01-01 12:00:00           the time of the decision
 //	option NAME=VALUE …               cluster properties
 //	no quorum
+//	careful                           decided as for a running cluster, not for a CIB
 //	nodes n1 n2                       members, online
 //	node n3 lost|offline|standby|pending|leaving|maintenance|unseen
 //	remote r1                         a remote node's entry among the nodes
@@ -93,6 +94,8 @@ func (f *fixture) line(w []string, line string) error {
 		f.cfg.Options = addPairs(f.cfg.Options, w[1:])
 	case "defaults":
 		f.cfg.ResourceDefaults = addPairs(f.cfg.ResourceDefaults, w[1:])
+	case "careful":
+		f.st.Careful = true
 	case "no":
 		f.st.Quorum = false
 	case "nodes":

@@ -9,6 +9,10 @@ type Status struct {
 	FeatureSet    string        `json:"feature-set,omitempty"`     // of an imported CIB
 	Nodes         []NodeState   `json:"nodes,omitempty"`
 	Tickets       []TicketState `json:"tickets,omitempty"`
+
+	// Careful keeps running what a group or clone depends on, while one of its members cannot stop.
+	// A CIB is decided without it, as Pacemaker does.
+	Careful bool `json:"careful,omitempty"`
 }
 
 // NodeState is the state of one node. The text fields keep the words of a CIB's

@@ -87,6 +87,7 @@ func (m *model) applyOrderings() {
 	for i := len(m.actions) - 1; i >= 0; i-- {
 		m.update(m.actions[i])
 	}
+	m.holdPrerequisites()
 	m.disableInvalid()
 }
 

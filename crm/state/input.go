@@ -159,7 +159,7 @@ func (s *State) NextExpiry(now time.Time) time.Time {
 
 // Status converts the state to the policy engine's status.
 func (s *State) Status(dc string, quorum bool) *policy.Status {
-	st := &policy.Status{Quorum: quorum, DC: s.nodeID(dc)}
+	st := &policy.Status{Quorum: quorum, DC: s.nodeID(dc), Careful: true}
 	names := sortedKeys(s.Nodes)
 	for _, n := range s.Config.Policy.Nodes {
 		if s.Nodes[n.Name] == nil {
