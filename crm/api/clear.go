@@ -37,14 +37,13 @@ func (s *Server) clear(r *http.Request, name, node string) (any, error) {
 	if len(cmds) == 0 {
 		return &Change{Text: "there is no ban, preference or move of " + name + aboutNode(node) + " to remove", Object: name}, nil
 	}
-	var last any
-	for _, cmd := range cmds {
-		var err error
-		if last, err = s.change(r, cmd, name, text); err != nil {
+	last := len(cmds) - 1
+	for _, cmd := range cmds[:last] {
+		if _, err := s.change(withoutKey(r), cmd, name, text); err != nil {
 			return nil, err
 		}
 	}
-	return last, nil
+	return s.change(r, cmds[last], name, text)
 }
 
 func aboutNode(node string) string {

@@ -23,6 +23,11 @@ func (s *State) DoneWith(key string) (Once, bool) {
 	return s.Done[i], true
 }
 
+// RemembersSince says whether the keys of all changes after an index are still known.
+func (s *State) RemembersSince(index uint64) bool {
+	return len(s.Done) < KeepOnce || s.Done[0].Index <= index
+}
+
 // runOnce runs the command, unless one with the same key took effect before.
 //
 // Invariant: of the commands with one key, at most one takes effect, whichever nodes propose them.
