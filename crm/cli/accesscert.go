@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -228,6 +229,9 @@ stay valid.`,
 		ValidArgsFunction: app.completeCertificates,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			change, err := app.API().Revoke(cmd.Context(), args[0])
+			if e, ok := errors.AsType[*api.Error](err); ok && e.Kind == api.NoSuch {
+				e.Message += "; 'crm access sign-out' ends the links and tokens of a name"
+			}
 			if err != nil {
 				return err
 			}

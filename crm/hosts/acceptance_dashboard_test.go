@@ -30,7 +30,7 @@ type dashboard struct {
 // TestDashboard uses each view and action in Chromium. Its steps build on each other.
 func TestDashboard(t *testing.T) {
 	c := newClusterOn(t, hosts.Config{Count: 3, Links: 2, WithClient: true})
-	c.configure("", strings.Replace(group(), "{\n", "{\nprefers = { n2 = 10 }\n", 1), mailer)
+	c.configure(`remote-names = ["10.77.0.100"]`, strings.Replace(group(), "{\n", "{\nprefers = { n2 = 10 }\n", 1), mailer)
 	c.awaitOn(time.Now(), 30*time.Second)
 	d := &dashboard{cluster: c, chromium: browser.Start(t, "nsenter", "--net", "--target", strconv.Itoa(c.lab.Init(hosts.Client)))}
 	d.Tab = d.chromium.NewTab()
@@ -38,15 +38,16 @@ func TestDashboard(t *testing.T) {
 	d.See("h1", "Sign in")
 	d.Open(d.link("n1"))
 	d.See("#source", "Live from n1")
-	for _, step := range []func(){d.repairs, d.imagines, d.operates, d.configures, d.usesKeys, d.withoutScript, d.otherSites, d.seesANodeDie, d.outlivesItsNode} {
+	for _, step := range []func(){d.repairs, d.imagines, d.operates, d.configures, d.usesKeys, d.withoutScript, d.otherSites, d.stopsItsAddress, d.seesANodeDie, d.outlivesItsNode} {
 		step()
 	}
 	c.neverTwo()
 }
 
+// link signs in at a node's own address.
 func (d *dashboard) link(host string, args ...string) string {
 	out := mustExec(d.t, d.lab, host, append([]string{"crm", "dashboard"}, args...)...)
-	return strings.Fields(out[strings.Index(out, "https://"):])[0]
+	return "https://10.77.0.1" + host[1:] + ":7413" + strings.Fields(out[strings.Index(out, "/ui/sign-in"):])[0]
 }
 
 // confirm reads the plan that is shown, carries it out, and returns to the overview.
@@ -191,6 +192,30 @@ func (d *dashboard) otherSites() {
 	}
 	if s := d.await("a status", 10*time.Second, d.settled); len(s.Manual) > 0 {
 		d.t.Errorf("another site has acted: %v", s.Manual)
+	}
+}
+
+// stopsItsAddress confirms at the service's address, so that the answer is lost with it. Later the
+// same form goes to another node, and must not stop the service again.
+func (d *dashboard) stopsItsAddress() {
+	tab := d.chromium.NewTab()
+	tab.Open(strings.Replace(d.link("n1"), "10.77.0.11", "10.77.0.100", 1))
+	tab.Click("#resources a", "service")
+	tab.Click("main a", "Stop")
+	tab.See("main", "This stops or moves 10.77.0.100")
+	var form, again string
+	tab.Eval(`String(new URLSearchParams(new FormData(document.querySelector("#confirm").form)))`, &form)
+	tab.Click("#confirm")
+	tab.See("main", "The cluster has accepted it", "Result Done")
+	tab.Click("main a", "To the overview")
+	tab.Click("#settings a", "Start")
+	tab.Click("#confirm")
+	tab.See("#progress h2", "Done")
+	tab.Open("about:blank#left")
+
+	d.Eval(`fetch("/ui/do", {method: "POST", body: new URLSearchParams(`+strconv.Quote(form)+`)}).then(a => a.text())`, &again)
+	if s := d.await("a status", 10*time.Second, d.settled); len(s.Manual) > 0 || !strings.Contains(again, "The cluster has accepted it") {
+		d.t.Errorf("the repeated confirmation has set %v, and got:\n%s", s.Manual, again)
 	}
 }
 

@@ -93,10 +93,12 @@ func (a action) button() button {
 func (a action) nodeIsOptional() bool { return a.Do == "cleanup" || a.Do == "clear" }
 
 func (a action) title() string {
-	switch a.Do {
-	case "apply":
+	switch {
+	case a.removes():
+		return "Remove the document " + a.Document
+	case a.Do == "apply":
 		return "Apply " + a.Document
-	case "rollback":
+	case a.Do == "rollback":
 		return "Roll back to version " + a.Version
 	}
 	resource := a.Resource
@@ -131,6 +133,9 @@ func (a action) command() string {
 	}
 	return program.Line(slices.DeleteFunc(words, func(w string) bool { return w == "" }))
 }
+
+// removes says whether an apply takes its document out of the configuration.
+func (a action) removes() bool { return a.Do == "apply" && strings.TrimSpace(a.Text) == "" }
 
 func (a action) changesText() bool { return a.Do == "apply" || a.Do == "rollback" }
 

@@ -40,6 +40,8 @@ type cluster struct {
 	changed chan struct{}
 	broken  map[string]string // what the start of a resource says when it fails
 	silent  string            // a node
+	format  uint64            // of the log
+	cutOff  error             // what Sync returns
 }
 
 var admin = api.Person{Name: "admin", Roles: []string{"all"}}
@@ -49,7 +51,7 @@ func newCluster(t testing.TB, nodes int) *cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &cluster{t: t, past: past, state: state.New(), changed: make(chan struct{}), broken: map[string]string{}}
+	c := &cluster{t: t, past: past, state: state.New(), changed: make(chan struct{}), broken: map[string]string{}, format: core.Format}
 	for i := 1; i <= nodes; i++ {
 		name := fmt.Sprintf("n%d", i)
 		c.apply(state.Command{By: name, Join: &state.Join{Node: name, Boot: 1, Incarnation: 1}})
@@ -144,7 +146,7 @@ func (c *cluster) Changed() <-chan struct{} {
 func (c *cluster) Cluster() api.Cluster {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	out := api.Cluster{Name: "test", ID: "id", Self: "n1", Leader: "n1", Term: 1, Quorum: true, Format: core.Format, Voters: len(c.state.Nodes)}
+	out := api.Cluster{Name: "test", ID: "id", Self: "n1", Leader: "n1", Term: 1, Quorum: true, Format: c.format, Voters: len(c.state.Nodes)}
 	for name := range c.state.Nodes {
 		m := api.Member{Name: name, Voter: true, State: "up", LastHeard: time.Now().Add(time.Hour), Addresses: []string{"192.0.2.1:7413"}, Links: []api.Link{{Up: true}}}
 		if name == c.silent {
@@ -165,7 +167,7 @@ func (c *cluster) Check(_ context.Context, _ string, questions []precheck.Questi
 }
 
 func (c *cluster) AgentMetadata(_ context.Context, spec agents.Spec) (*agents.Metadata, error) {
-	return &agents.Metadata{Name: spec.Type, Parameters: []agents.Parameter{{Name: "command"}, {Name: "password"}}}, nil
+	return &agents.Metadata{Name: spec.Type, Parameters: []agents.Parameter{{Name: "command"}, {Name: "ip"}, {Name: "password"}}}, nil
 }
 
 func (c *cluster) FenceMetadata(ctx context.Context, name string) (*agents.Metadata, error) {
@@ -173,12 +175,12 @@ func (c *cluster) FenceMetadata(ctx context.Context, name string) (*agents.Metad
 }
 
 func (c *cluster) AgentNames(context.Context) []string {
-	return []string{"holdfast:process", "stonith:fence_test"}
+	return []string{"holdfast:process", "holdfast:vip", "stonith:fence_test"}
 }
 func (c *cluster) Agents() api.AgentSource    { return c }
 func (c *cluster) Self() string               { return "n1" }
 func (c *cluster) Version() string            { return "test" }
-func (c *cluster) Sync(context.Context) error { return nil }
+func (c *cluster) Sync(context.Context) error { return c.cutOff }
 func (c *cluster) Past() *history.Store       { return c.past }
 
 // configure commits one document.

@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -50,6 +51,25 @@ type editor struct {
 	action
 	Problem     string
 	Diagnostics config.Diagnostics
+	Conflicts   []config.Conflict
+}
+
+// editorAfter gives a refused text back, with the reason first.
+func (a action) editorAfter(err error) editor {
+	if c, ok := errors.AsType[*conflict](err); ok {
+		a.Text, a.Base = c.merged, strconv.FormatInt(c.version, 10)
+		return editor{action: a, Problem: c.Error(), Conflicts: c.list}
+	}
+	e := apiError(err)
+	out := editor{action: a, Problem: e.Message}
+	for _, severity := range []config.Severity{config.Error, config.Warning} {
+		for _, d := range e.Diagnostics {
+			if d.Severity == severity {
+				out.Diagnostics = append(out.Diagnostics, d)
+			}
+		}
+	}
+	return out
 }
 
 func (d *Dashboard) editPage(r *http.Request, _ *frame) (*page, error) {
@@ -91,38 +111,61 @@ func (a action) candidate(ctx context.Context, c *api.Client) (api.Candidate, er
 	if exists && a.Document != a.Opened {
 		return api.Candidate{}, &api.Error{Kind: api.Exists, Message: "there is a document " + a.Document + " already: choose another name, or edit that one"}
 	}
-	if err := a.untouched(ctx, c, now, present); err != nil {
+	text, err := a.rebased(ctx, c, now, present)
+	if err != nil {
 		return api.Candidate{}, err
 	}
 	set := now.Set()
-	if text := strings.ReplaceAll(a.Text, "\r\n", "\n"); strings.TrimSpace(text) == "" {
+	if strings.TrimSpace(text) == "" {
 		set = set.Without(a.Document)
-	} else if text != strings.ReplaceAll(string(present.Text), "\r\n", "\n") { // browsers send every line end as CRLF
+	} else if text != withLF(string(present.Text)) {
 		set = set.With(config.Document{Name: a.Document, Text: []byte(text)})
 	}
 	return api.Candidate{Base: now.Version, Documents: api.Documents(set), Comment: a.Comment}, nil
 }
 
-// untouched refuses a text that would overwrite what somebody else has committed to the same
-// document while it was being edited.
-func (a action) untouched(ctx context.Context, c *api.Client, now *api.Configuration, present config.Document) error {
+// withLF makes texts comparable: browsers send every line end as CRLF.
+func withLF(text string) string { return strings.ReplaceAll(text, "\r\n", "\n") }
+
+// rebased is the typed text, merged with what somebody else has committed to the same document
+// while it was being edited.
+func (a action) rebased(ctx context.Context, c *api.Client, now *api.Configuration, present config.Document) (string, error) {
 	if a.Base == strconv.FormatInt(now.Version, 10) {
-		return nil
+		return withLF(a.Text), nil
 	}
 	var was config.Document
 	if a.Base != "0" {
 		base, err := configurationAt(ctx, c, a.Base)
 		if err != nil {
-			return err
+			return "", err
 		}
 		was, _ = base.Set().Document(a.Document)
 	}
 	if string(was.Text) == string(present.Text) {
-		return nil
+		return withLF(a.Text), nil
 	}
-	return &api.Error{Kind: api.Stale, Message: fmt.Sprintf(
-		"%s was changed while you edited it (version %d is by %s): copy your changes, cancel, and open the document again", a.Document, now.Version, now.Author)}
+	alone := func(text string) config.Set {
+		return config.NewSet(config.Document{Name: a.Document, Text: []byte(withLF(text))})
+	}
+	set, conflicts := config.Rebase(alone(string(was.Text)), alone(a.Text), alone(string(present.Text)))
+	merged, _ := set.Document(a.Document)
+	if len(conflicts) == 0 && !a.removes() {
+		return string(merged.Text), nil
+	}
+	return "", &conflict{merged: string(merged.Text), version: now.Version, list: conflicts, reason: &api.Error{Kind: api.Stale, Message: fmt.Sprintf(
+		"%s was changed while you edited it (version %d is by %s). The text below has those changes, and yours where the two do not collide.", a.Document, now.Version, now.Author)}}
 }
+
+// conflict is an edit that can not be merged without its author.
+type conflict struct {
+	reason  *api.Error
+	merged  string // with their text where both have changed an object
+	version int64  // that it is based on
+	list    []config.Conflict
+}
+
+func (c *conflict) Error() string { return c.reason.Message }
+func (c *conflict) Unwrap() error { return c.reason }
 
 func configurationAt(ctx context.Context, c *api.Client, number string) (*api.Configuration, error) {
 	n, err := version(number)

@@ -12,6 +12,6 @@
 //   - Whatever a page reads or changes beyond the overview goes through the API with the
 //     viewer's rights. The overview needs the role "look".
 //   - A GET changes no setting. An action is carried out only if its plan is still the one that
-//     was shown.
+//     was shown, and at most once however often its confirmation is sent.
 //   - All markup comes from html/template, and the pages allow no inline script.
 package dashboard

@@ -109,7 +109,7 @@ func nodeEvent(e history.Event) (to badge, empties, ok bool) {
 	case e.Kind != history.Node:
 	case says("joined"):
 		return wasOnline, false, true
-	case says("is back"):
+	case crashed(e):
 		return wasOnline, true, true
 	case says("is lost"):
 		return wasLost, false, true
@@ -117,6 +117,28 @@ func nodeEvent(e history.Event) (to badge, empties, ok bool) {
 		return wasOffline, false, true
 	}
 	return badge{}, false, false
+}
+
+// crashed says whether an event is the return of a node that went down unnoticed.
+func crashed(e history.Event) bool {
+	return e.Kind == history.Node && strings.HasPrefix(e.What, "node "+e.Node+" is back")
+}
+
+// doubt is for a time between two events. If the later ones begin with nodes that are back from a
+// crash, nobody has recorded when they went down, so every node may have been down by then.
+func doubt(nodes []knownNode, later []history.Event) (crash bool) {
+	for _, e := range later {
+		if e.Kind == history.Resource || e.Kind == history.Change {
+			break
+		}
+		crash = crash || crashed(e)
+	}
+	for i := range nodes {
+		if crash && nodes[i].badge != wasFenced && nodes[i].badge != wasOffline {
+			nodes[i].badge = badge{warning, "Unknown"}
+		}
+	}
+	return crash
 }
 
 // instanceEvent says what an event makes of its instance.

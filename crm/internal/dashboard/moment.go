@@ -21,6 +21,7 @@ type moment struct {
 	Asked          time.Time // if the viewer asked for a time, and not for this event
 	Earlier, Later string    // links
 	Known          []knownNode
+	Blackout       bool       // may have begun by the time that was asked for
 	Causes         []eventRow // oldest first, as are Actions
 	Actions        []eventRow
 	Command        string
@@ -43,6 +44,7 @@ func (d *Dashboard) momentPage(r *http.Request, now *frame) (*page, error) {
 		return nil, err
 	}
 	m.Event, m.Known = rowOf(events[at]), knownAfter(events, at, now.Status)
+	m.Blackout = m.Asked.After(events[at].At.Add(time.Second)) && doubt(m.Known, events[at+1:])
 	if at > 0 {
 		m.Earlier = rowOf(events[at-1]).Link
 	}

@@ -39,9 +39,13 @@ func noticesOf(st *api.Status, nodes []nodeCard, rows []resourceRow, events []hi
 	}
 	var out []notice
 	down := map[string]bool{}
+	stopped := map[string]string{} // by group, its first member that somebody has stopped
 	for _, row := range rows {
+		if row.badge == disabled && row.primitive != "" && stopped[row.top] == "" {
+			stopped[row.top] = row.primitive
+		}
 		if row.down && (len(out) == 0 || out[len(out)-1].Resource != row.top) { // its first part that is down tells why
-			out = append(out, downNotice(st, row, failures[row.primitive], events))
+			out = append(out, downNotice(st, row, failures[row.primitive], events).behind(stopped[row.top]))
 			delete(failures, row.primitive)
 		}
 		down[row.primitive] = row.down
@@ -90,6 +94,17 @@ func downNotice(st *api.Status, row resourceRow, failures []api.Finding, events 
 		n.Detail = row.ID + " starts once " + st.Fencing[0].Target + " is fenced."
 	default:
 		n.Detail = row.ID + " can run on no node."
+	}
+	return n
+}
+
+// behind adds that an earlier member of the group is stopped, if one is.
+func (n notice) behind(member string) notice {
+	if member != "" {
+		n.Advice = strings.TrimSpace(member + " was stopped on purpose, and the members after it wait for it. " + n.Advice)
+		start := action{Do: "start", Resource: member}.button()
+		start.Label = start.Title + "…"
+		n.Remedies = slices.Insert(n.Remedies, 0, start)
 	}
 	return n
 }

@@ -10,8 +10,10 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -21,7 +23,7 @@ var (
 
 	links  = regexp.MustCompile(`<a [^>]*href="(/[^"]*)"`)
 	tags   = regexp.MustCompile(`<[^>]*>`)
-	hidden = regexp.MustCompile(`<input type="hidden" name="([^"]*)" value="([^"]*)">`)
+	hidden = regexp.MustCompile(`<input type="hidden" name="([^"]*)" value="([^"]*)"`)
 )
 
 // words is the text of a page.
@@ -45,6 +47,13 @@ func formOf(page string) url.Values {
 		form.Set(field[1], html.UnescapeString(field[2]))
 	}
 	return form
+}
+
+// do opens the plan of an action, confirms it, and returns the result.
+func (c *cluster) do(query string) string {
+	_, page := c.request(admin, "/ui/plan?"+query, nil)
+	_, page = c.request(admin, "/ui/do", formOf(page))
+	return page
 }
 
 // crawl follows all links.
@@ -209,8 +218,74 @@ func TestEditing(t *testing.T) {
 		t.Errorf("in force: %q", c.State().Config.Documents[0].Text)
 	}
 
-	_, page = edit("1", shop+"# mine\n")
-	says(t, page, "shop.hcl was changed while you edited it (version 2 is by admin)", "# mine")
+	_, page = edit("1", "")
+	says(t, page, "shop.hcl was changed while you edited it (version 2 is by admin)")
+	_, page = edit("2", "")
+	says(t, page, "Remove the document shop.hcl?")
+}
+
+func TestEditsOfOneDocumentAreMerged(t *testing.T) {
+	c := newCluster(t, 2)
+	c.configure("shop.hcl", shop, "")
+	c.configure("shop.hcl", strings.Replace(shop, "/bin/back", "/bin/theirs", 1), "")
+	mine := strings.Replace(shop, "/bin/mailer", "/bin/mine", 1)
+	form := url.Values{"do": {"apply"}, "base": {"1"}, "document": {"shop.hcl"}, "opened": {"shop.hcl"}}
+
+	form.Set("text", strings.Replace(mine, "/bin/back", "/bin/collides", 1))
+	_, page := c.request(admin, "/ui/plan", form)
+	says(t, page, "changed while you edited it", "Yours was: resource \"process\" \"back\" { command = \"/bin/collides\" }", "/bin/theirs", "/bin/mine")
+	if base := formOf(page).Get("base"); base != "2" {
+		t.Errorf("the merged text is based on version %s", base)
+	}
+
+	form.Set("text", mine)
+	_, page = c.request(admin, "/ui/plan", form)
+	c.request(admin, "/ui/do", formOf(page))
+	if got := c.State().Config.Documents[0].Text; got != strings.Replace(mine, "/bin/back", "/bin/theirs", 1) {
+		t.Errorf("in force: %s", got)
+	}
+}
+
+func TestErrorsComeBeforeWarnings(t *testing.T) {
+	e := action{}.editorAfter(&api.Error{Diagnostics: config.Diagnostics{{Severity: config.Warning}, {Severity: config.Error}}})
+	if len(e.Diagnostics) != 2 || e.Diagnostics[0].Severity != config.Error {
+		t.Errorf("the editor shows %v", e.Diagnostics)
+	}
+}
+
+func TestMaintenanceIsNotTakenForHealthOrSuccess(t *testing.T) {
+	c := newCluster(t, 2)
+	c.configure("shop.hcl", shop, "")
+	c.do("do=maintenance&resource=shop")
+	_, page := c.request(admin, "/", nil)
+	says(t, page, "Not watched: shop", "2 of 4 resources running · 2 not watched")
+	for query, names := range map[string]string{"do=stop&resource=back": "back", "do=node-standby&node=n2": "front, back"} {
+		_, page = c.request(admin, "/ui/plan?"+query, nil)
+		says(t, page, "This has no effect for now on "+names+":")
+	}
+	says(t, c.do("do=stop&resource=back"), "Result Held back", "shop is in maintenance")
+}
+
+func TestAStoppedMemberIsNamedAsTheCause(t *testing.T) {
+	c := newCluster(t, 2)
+	c.configure("shop.hcl", shop, "")
+	c.do("do=stop&resource=front")
+	_, page := c.request(admin, "/", nil)
+	says(t, page, "shop is down", "front was stopped on purpose", "Start front…")
+}
+
+func TestABlackoutIsAFailure(t *testing.T) {
+	c := newCluster(t, 2)
+	c.configure("shop.hcl", shop, "")
+	s := *c.State()
+	during := time.UnixMilli(s.Clock).Add(time.Minute)
+	s.Clock = during.Add(time.Minute).UnixMilli()
+	c.state = &s
+	c.apply(state.Command{By: "n1", Join: &state.Join{Node: "n1", Boot: 2, Incarnation: 1}})
+	_, page := c.request(looker, "/ui/timeline?only=failures", nil)
+	says(t, page, "node n1 is back from a crash")
+	_, page = c.request(looker, "/ui/moment?time="+during.UTC().Format(time.RFC3339), nil)
+	says(t, page, "may have been down at this time", "n1 Unknown", "n2 Unknown")
 }
 
 func TestAssetsAreSmall(t *testing.T) {

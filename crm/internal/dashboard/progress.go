@@ -26,11 +26,16 @@ func (d *Dashboard) progressPage(r *http.Request, _ *frame) (*page, error) {
 	if err != nil {
 		return nil, badRequest("%q is no index of a change", r.FormValue("index"))
 	}
-	return &page{Title: "Progress", Template: "progress-page", Data: d.progress(r, &api.Change{Index: index, Object: r.FormValue("object")})}, nil
+	return &page{Title: "Progress", Template: "progress-page", Data: d.progress(r, &api.Change{Index: index, Object: r.FormValue("object")}, r.FormValue("held") != "")}, nil
 }
 
-func (d *Dashboard) progress(r *http.Request, c *api.Change) *progress {
+// progress follows a change for a moment. held says that maintenance keeps it from having its full effect.
+func (d *Dashboard) progress(r *http.Request, c *api.Change, held bool) *progress {
 	p := &progress{badge: badge{busy, "Under way"}, Link: link("progress", "index", strconv.FormatUint(c.Index, 10), "object", c.Object)}
+	done := badge{good, "Done"}
+	if held {
+		done, p.Link = badge{warning, "Held back"}, p.Link+"&held=1"
+	}
 	final, err := d.client.Wait(r.Context(), c, progressLimit, func(e *api.Event) {
 		switch x := e.Ended; {
 		case e.Fence != nil && e.Fence.Over:
@@ -52,7 +57,7 @@ func (d *Dashboard) progress(r *http.Request, c *api.Change) *progress {
 	}
 	p.Lines = append(p.Lines, outcomesOf(&api.Plan{Blocked: final.Blocked}, nil)...)
 	p.Lines = p.Lines[max(0, len(p.Lines)-maxLines):]
-	if b, over := map[api.Result]badge{api.Done: {good, "Done"}, api.SomeFailed: {bad, "Failed"}, api.HeldBack: {bad, "Blocked"}}[final.Result]; over {
+	if b, over := map[api.Result]badge{api.Done: done, api.SomeFailed: {bad, "Failed"}, api.HeldBack: {bad, "Blocked"}}[final.Result]; over {
 		p.badge, p.Over = b, true
 	}
 	return p

@@ -19,23 +19,29 @@ type proposal struct {
 	Needs    api.Role // that the viewer lacks
 	Outdated bool     // the viewer has confirmed another plan
 	Back     string
+	Nonce    string // names the confirmation; see newNonce
 }
 
-func (d *Dashboard) propose(r *http.Request, a action, now *frame) (*proposal, error) {
-	p := &proposal{action: a, Title: a.title(), Command: a.command(), Needs: a.needs(d.rights(r)), Back: a.back()}
+func (d *Dashboard) newProposal(r *http.Request, a action, nonce string) *proposal {
+	return &proposal{action: a, Title: a.title(), Command: a.command(), Needs: a.needs(d.rights(r)), Back: a.back(), Nonce: nonce}
+}
+
+// plan fills in what the action would do now.
+func (d *Dashboard) plan(r *http.Request, p *proposal, now *frame) error {
 	if !now.Status.Cluster.Quorum {
-		return p, &api.Error{Kind: api.NoQuorum, Message: now.Status.Node + " has no quorum, so nothing can be changed here"}
+		return &api.Error{Kind: api.NoQuorum, Message: now.Status.Node + " has no quorum, so nothing can be changed here"}
 	}
-	change, err := a.run(r.Context(), d.client, true)
+	change, err := p.run(r.Context(), d.client, true)
 	if err != nil {
-		return p, err
+		return err
 	}
-	p.Says, p.Notes = change.Text, slices.Concat(change.Held, change.Notes)
+	p.Says, p.Notes = change.Text, slices.Concat(p.heldBack(now.Status), change.Notes)
 	if change.Plan == nil { // the API has found that nothing changes
 		change.Plan = &api.Plan{}
 	}
 	p.Plan = viewPlan(change.Plan, now.Status)
-	return p, nil
+	p.Plan.Warnings = append(p.Plan.Warnings, d.cutsOff(r, change.Plan)...)
+	return nil
 }
 
 func (a action) back() string {
@@ -57,8 +63,8 @@ func (p *proposal) page(err error) *page {
 		return out
 	}
 	e := apiError(err)
-	if p.Do == "apply" && e.Kind != api.Privilege && e.Kind != api.Unknown && e.Kind != api.Timeout {
-		return editor{action: p.action, Problem: e.Message, Diagnostics: e.Diagnostics}.page(e.HTTPStatus())
+	if p.Do == "apply" && e.Kind != api.Privilege && e.Kind != api.Gone {
+		return p.editorAfter(err).page(e.HTTPStatus())
 	}
 	p.Plan, p.Refused, out.Status = nil, e.Message, e.HTTPStatus()
 	return out
@@ -72,35 +78,6 @@ func (d *Dashboard) planPage(r *http.Request, now *frame) (*page, error) {
 	if r.PostFormValue("edit") != "" {
 		return editor{action: a}.page(0), nil
 	}
-	p, err := d.propose(r, a, now)
-	return p.page(err), nil
-}
-
-// doPage carries an action out. Invariant: the viewer has seen the plan that it has now.
-func (d *Dashboard) doPage(r *http.Request, now *frame) (*page, error) {
-	a, err := readAction(r)
-	if err != nil {
-		return nil, err
-	}
-	p, err := d.propose(r, a, now)
-	if err != nil {
-		return p.page(err), nil
-	}
-	if p.Plan.Digest != r.PostFormValue("plan") {
-		p.Outdated = true
-		out := p.page(nil)
-		out.Status = http.StatusConflict
-		return out, nil
-	}
-	change, err := a.run(r.Context(), d.client, false)
-	if err != nil {
-		return p.page(err), nil
-	}
-	data := struct {
-		*proposal
-		Changed  bool
-		Progress *progress
-	}{p, change.Changed, d.progress(r, change)}
-	p.Says, p.Notes = change.Text, slices.Concat(change.Held, change.Notes)
-	return &page{Title: p.Title, Template: "done", Data: data}, nil
+	p := d.newProposal(r, a, newNonce(now.Status.Index))
+	return p.page(d.plan(r, p, now)), nil
 }

@@ -34,6 +34,8 @@ type resourceRow struct {
 var (
 	nodeLost    = badge{bad, "Node lost"}
 	notPromoted = badge{bad, "Not promoted"}
+	unmanaged   = badge{warning, "Unmanaged"}
+	disabled    = badge{idle, "Disabled"}
 )
 
 // place is where an instance is active.
@@ -141,7 +143,7 @@ func (m *rowMaker) state(r *api.Resource, serves bool, serving, lost int, pendin
 	case r.Failed:
 		return badge{bad, "Failed"}
 	case serves && r.Unmanaged:
-		return badge{warning, "Unmanaged"}
+		return unmanaged
 	case serves:
 		return badge{good, "Running"}
 	case len(r.Blocked) > 0:
@@ -151,7 +153,7 @@ func (m *rowMaker) state(r *api.Resource, serves bool, serving, lost int, pendin
 	case serving > 0:
 		return notPromoted
 	case r.Disabled || m.status.Options.StopAll:
-		return badge{idle, "Disabled"}
+		return disabled
 	}
 	return badge{bad, "Stopped"}
 }

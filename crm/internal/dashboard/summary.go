@@ -25,7 +25,7 @@ type summary struct {
 
 func summarize(st *api.Status, nodes []nodeCard, rows []resourceRow, notices []notice) summary {
 	s := summary{Cluster: st.Cluster.Name, ID: st.Cluster.ID, Node: st.Node, Quorum: st.Cluster.Quorum, Unlisted: max(0, len(notices)-maxNotices)}
-	var down, changing []string
+	var down, changing, unwatched []string
 	primitives, running := 0, 0
 	for _, r := range rows {
 		if r.primitive == "" {
@@ -37,6 +37,8 @@ func summarize(st *api.Status, nodes []nodeCard, rows []resourceRow, notices []n
 			down = append(down, r.top)
 		case r.Tone == busy:
 			changing = append(changing, r.top)
+		case r.badge == unmanaged:
+			unwatched = append(unwatched, r.top)
 		case r.Tone != idle:
 			running++
 		}
@@ -48,14 +50,17 @@ func summarize(st *api.Status, nodes []nodeCard, rows []resourceRow, notices []n
 		}
 	}
 	s.Counts = fmt.Sprintf("%d of %s online · %d of %s running", online, plural(len(st.Nodes), "node"), running, plural(primitives, "resource"))
+	if len(unwatched) > 0 {
+		s.Counts += fmt.Sprintf(" · %d not watched", len(unwatched))
+	}
 	for _, n := range notices[:min(3, len(notices))] {
 		s.Notices = append(s.Notices, n.Text)
 	}
-	s.judge(slices.Compact(down), slices.Compact(changing), notices)
+	s.judge(slices.Compact(down), slices.Compact(changing), slices.Compact(unwatched), notices)
 	return s
 }
 
-func (s *summary) judge(down, changing []string, notices []notice) {
+func (s *summary) judge(down, changing, unwatched []string, notices []notice) {
 	s.Tone, s.Word = bad, "Critical"
 	switch {
 	case !s.Quorum:
@@ -68,6 +73,8 @@ func (s *summary) judge(down, changing []string, notices []notice) {
 		s.Headline, _, _ = strings.Cut(notices[0].Text, ": ")
 	case len(changing) > 0:
 		s.Tone, s.Word, s.Headline = busy, "Working", "Working on "+few(changing, 3)
+	case len(unwatched) > 0: // whether they run is not known
+		s.Tone, s.Word, s.Headline = warning, "Warning", "Not watched: "+few(unwatched, 3)
 	case len(notices) > 0:
 		s.Tone, s.Word, s.Headline = warning, "Warning", "No service is down · "+plural(len(notices), "warning")
 	default:

@@ -47,13 +47,16 @@ func rowOf(e history.Event) eventRow {
 	return row
 }
 
+// failed includes a crash that nobody saw, as when all nodes lose power.
+func failed(e history.Event) bool { return e.Failed || crashed(e) }
+
 func eventBadge(e history.Event) badge {
 	switch {
 	case e.Kind == history.Fencing && e.Failed:
 		return badge{bad, "Fencing"}
 	case e.Kind == history.Fencing:
 		return badge{warning, "Fencing"}
-	case e.Failed:
+	case failed(e):
 		return badge{bad, "Failure"}
 	case e.Kind == history.Change:
 		return badge{busy, "Change"}
@@ -75,7 +78,7 @@ var filters = []struct {
 	keeps       func(history.Event) bool
 }{
 	{"", "Everything", func(history.Event) bool { return true }},
-	{"failures", "Failures", func(e history.Event) bool { return e.Failed }},
+	{"failures", "Failures", failed},
 	{"fencing", "Nodes and fencing", func(e history.Event) bool { return e.Kind != history.Resource && e.Kind != history.Change }},
 	{"moves", "Starts and stops", func(e history.Event) bool { return e.Kind == history.Resource && !e.Failed }},
 	{"changes", "Changes by people", func(e history.Event) bool { return e.Kind == history.Change }},
@@ -141,7 +144,7 @@ func (t *timeline) chart(events []history.Event, step time.Duration) {
 		i := min(max(int(e.At.Sub(t.From)/step), 0), bars-1) // the clocks of the nodes differ
 		counts[i]++
 		last[i] = e
-		if e.Failed {
+		if failed(e) {
 			failures[i]++
 		}
 	}

@@ -1,5 +1,5 @@
 // Several clusters on one page. What another cluster says is only ever put into the page as text.
-import { Connection } from "./connection.js";
+import { Connection, reasonIn } from "./connection.js";
 import { moment } from "./times.js";
 
 const stored = () => JSON.parse(localStorage.getItem("clusters") ?? "[]").filter(s => new Date(s.expires) > new Date());
@@ -32,7 +32,7 @@ async function show(list, cluster) {
     let s = await cluster.summary(undefined, 1500).catch(() => cluster.move([cluster.origin, ...cluster.others()]));
     if (s && !s.quorum) s = (await cluster.move(cluster.others(), other => other.quorum)) ?? s;
     if (!s) {
-      set("bad", "Unknown", cluster.signedOut ? "The session has ended: add the cluster again." : "No node answers.", heard ? `Last heard at ${moment(heard)}.` : "");
+      set("bad", "Unknown", cluster.refusal ? `Not signed in: ${cluster.refusal}` : "No node answers.", heard ? `Last heard at ${moment(heard)}.` : "");
       continue;
     }
     heard = new Date();
@@ -43,14 +43,15 @@ async function show(list, cluster) {
 }
 
 async function signIn(link) {
-  const origin = new URL(link).origin;
+  const { origin, searchParams } = new URL(link);
+  if (!searchParams.get("link")) throw new Error("This address is no sign-in link: paste all that 'crm dashboard --role look' prints.");
   let answer;
   try {
     answer = await fetch(`${origin}/ui/session`, { method: "POST", credentials: "omit", body: new URLSearchParams({ link }), signal: AbortSignal.timeout(5000) });
   } catch {
     throw new Error(`${origin} does not answer, or this browser does not trust its certificate: open that address in another tab first.`);
   }
-  if (!answer.ok) throw new Error("The cluster has refused this link. Links expire after a few minutes: make a new one.");
+  if (!answer.ok) throw new Error(`The cluster has refused this link: ${reasonIn(await answer.text()) || answer.status}`);
   const session = await answer.json();
   session.origins = [origin, ...(session.origins ?? []).filter(o => o.startsWith("https://"))];
   const { cluster, id } = await new Connection(session).summary();

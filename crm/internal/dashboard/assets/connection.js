@@ -2,8 +2,17 @@
 
 const silence = 1400; // ms without a byte of the stream, which has one every 600 ms
 const patience = 4000; // ms for a question whose answer is ready
-const tried = 5; // addresses at a time
+const tried = 8; // addresses at a time
 const pause = ms => new Promise(done => setTimeout(done, ms));
+
+// reasonIn finds the reason in a refusal, which is a page or an error of the API.
+export function reasonIn(text) {
+  try {
+    return String(JSON.parse(text).message ?? "");
+  } catch {
+    return new DOMParser().parseFromString(text, "text/html").querySelector("main [role=alert]")?.textContent ?? "";
+  }
+}
 
 export class Connection {
   // Without a session, it is the cluster of this page, and asks that node for one.
@@ -11,7 +20,8 @@ export class Connection {
     this.own = !session;
     this.session = session ?? { origins: [] };
     this.origin = session?.origins[0] ?? location.origin;
-    this.turn = 0;
+    this.here = new AbortController(); // ends the questions to an origin that is left
+    this.refusal = ""; // why the nodes do not take the session, if they do not
     this.ready = this.own ? this.learn() : Promise.resolve();
   }
 
@@ -32,29 +42,54 @@ export class Connection {
 
   async summary(origin = this.origin, limit = patience) {
     const answer = await this.fetch("/ui/summary", { signal: AbortSignal.timeout(limit) }, origin);
-    if (!answer.ok) throw Object.assign(new Error(answer.statusText), { signedOut: answer.status === 401 || answer.status === 403 });
+    if (answer.status === 401 || answer.status === 403) {
+      throw Object.assign(new Error("refused"), { refusal: reasonIn(await answer.text()) || "your session has ended; sign in again with a new link" });
+    }
+    if (!answer.ok) throw new Error(answer.statusText);
     return { ...(await answer.json()), origin };
   }
 
-  // others are a few addresses besides the present one, and different ones at each call. They are
-  // spread over the list, because those of one node stand together.
+  // others are a few addresses besides the present one. They are drawn at random, because the
+  // browser may reach only some nodes, or only one of their networks.
   others() {
     const all = [...new Set([...(this.own ? [location.origin] : []), ...(this.session.origins ?? [])])].filter(o => o !== this.origin);
-    const stride = Math.ceil(all.length / tried);
-    const first = this.turn++ % stride;
-    return all.filter((_, i) => i % stride === first);
+    while (all.length > tried) all.splice(Math.floor(Math.random() * all.length), 1);
+    return all;
   }
 
   // move goes on with the first of some nodes whose summary is wanted. It returns that summary.
   async move(origins, wanted = () => true) {
     try {
       const found = await Promise.any(origins.map(o => this.summary(o).then(s => (wanted(s) ? s : Promise.reject(new Error("not wanted"))))));
+      if (found.origin !== this.origin) {
+        this.here.abort();
+        this.here = new AbortController();
+      }
       this.origin = found.origin;
-      this.signedOut = false;
+      this.refusal = "";
       return found;
     } catch (error) {
-      this.signedOut = error.errors.some(e => e.signedOut);
+      this.refusal = error.errors.find(e => e.refusal)?.refusal ?? "";
     }
+  }
+
+  // ask repeats a request, on whichever node answers, until settled accepts the answer or stop ends
+  // it. That is safe for a confirmation too, which the cluster carries out at most once. It returns
+  // the last answer, if there was any.
+  async ask(url, options, stop, settled) {
+    let last;
+    for (let repeated = false; !stop.aborted; repeated = true) {
+      const origin = this.origin;
+      try {
+        const answer = await this.fetch(url, { ...options, signal: AbortSignal.any([stop, this.here.signal]) });
+        last = { status: answer.status, text: await answer.text(), repeated };
+        if (settled(last)) break;
+      } catch {
+        if (this.origin === origin && !stop.aborted) this.move([origin, ...this.others()]); // a hidden tab has no stream that would
+      }
+      if (this.origin === origin) await pause(500);
+    }
+    return last;
   }
 
   // findQuorum leaves a node that is cut off from the others: they know more.
@@ -62,7 +97,7 @@ export class Connection {
     if (this.searching) return;
     this.searching = true;
     for (const origin = this.origin; this.origin === origin && !(await this.summary().catch(() => ({ quorum: true }))).quorum; await pause(1000)) {
-      if (await this.move(this.others(), s => s.quorum)) this.line?.abort();
+      await this.move(this.others(), s => s.quorum);
     }
     this.searching = false;
   }
@@ -80,38 +115,45 @@ export class Connection {
 
   // follow reads a stream of lines until stop, and opens it again on another node when it ends.
   async follow(url, stop, on) {
-    while (!stop.aborted) {
+    // A node sends the first byte at once. Only a second try allows for a slow network.
+    for (let heard = true; !stop.aborted; ) {
       const origin = this.origin;
       const begun = Date.now();
-      await this.read(url(), stop, on).catch(() => {});
+      heard = await this.read(url(), stop, on, heard ? silence : patience);
       if (stop.aborted || this.origin !== origin) continue;
-      const late = setTimeout(() => stop.aborted || on.lost(false), 1000);
+      const late = setTimeout(() => stop.aborted || on.lost(""), 1000);
       await this.ready;
       const found = await this.move([this.origin, ...this.others()]);
       clearTimeout(late);
-      if (!found && !stop.aborted) on.lost(this.signedOut);
-      if (!found || Date.now() - begun < 500) await pause(this.signedOut ? 30000 : 500);
+      if (!found && !stop.aborted) on.lost(this.refusal);
+      if (!found || Date.now() - begun < 500) await pause(this.refusal ? 30000 : 500);
     }
   }
 
-  async read(url, stop, on) {
-    const line = (this.line = new AbortController());
-    let watchdog = setTimeout(() => line.abort(), patience);
+  // read says whether anything came.
+  async read(url, stop, on, limit) {
+    const line = new AbortController();
+    let heard = false;
+    let watchdog = setTimeout(() => line.abort(), limit);
     try {
-      const answer = await this.fetch(url, { signal: AbortSignal.any([stop, line.signal]) });
-      if (!answer.ok) return;
+      const answer = await this.fetch(url, { signal: AbortSignal.any([stop, line.signal, this.here.signal]) });
+      if (!answer.ok) return false;
       const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
       for (let rest = "", chunk; !(chunk = await reader.read()).done; ) {
         const lines = (rest + chunk.value).split("\n");
         rest = lines.pop();
+        heard = true;
         on.alive();
         for (const text of lines) if (text) on.line(JSON.parse(text));
         clearTimeout(watchdog);
         watchdog = setTimeout(() => line.abort(), silence);
       }
+    } catch {
+      // The stream has broken, or was ended.
     } finally {
       clearTimeout(watchdog);
       line.abort();
     }
+    return heard;
   }
 }

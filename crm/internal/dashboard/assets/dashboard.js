@@ -1,13 +1,14 @@
 // Keeps the pages current. Everything but the page of several clusters also works without it.
-import { Connection } from "./connection.js";
+import { Connection, reasonIn } from "./connection.js";
 import { showClusters } from "./clusters.js";
 import { dropDraft, restoreDraft, saveDraft } from "./drafts.js";
 import { localTimes, moment } from "./times.js";
 
 const $ = id => document.getElementById(id);
+const limit = 30000; // ms for a page; the cluster itself gives up on a change after 20 s
 const cluster = new Connection();
 let stream; // ends the stream of the present page
-let visit = 0; // counts navigations: a late answer must not replace a later page
+let visit = new AbortController(); // ends with the next navigation: a late answer must not replace a later page
 let tag; // of the frame that the overview shows
 let summary, heard, owed, refreshing;
 
@@ -99,19 +100,23 @@ function follow() {
       heard = new Date();
       alarm("");
     },
-    lost(signedOut) {
+    lost(refusal) {
       const since = heard ? ` This is how the cluster was at ${moment(heard)}.` : "";
       $("source").textContent = "Not live";
-      alarm(signedOut ? `Your session has ended: sign in again with a new link.${since}` : `No node answers. Trying again.${since}`);
+      alarm(refusal ? `Not signed in: ${refusal.replace(/\.$/, "")}.${since}` : `No node answers. Trying again.${since}`);
     },
   });
 }
 
-async function load(url, options) {
-  const answer = await cluster.fetch(url, options);
-  const text = await answer.text();
-  const page = new DOMParser().parseFromString(text, "text/html");
-  if (!page.getElementById("main")) throw new Error(text.slice(0, 300) || answer.statusText);
+// load gets a page, or throws what is known instead. A confirmation is repeated until a node knows its outcome.
+async function load(url, stop, body) {
+  const confirms = url === "/ui/do";
+  const settled = a => (confirms ? a.status < 500 : a.status !== 502); // 502 is from 'crm dashboard --listen'
+  const answer = await cluster.ask(url, body && { method: "POST", body }, AbortSignal.any([stop, AbortSignal.timeout(limit)]), settled);
+  if (!answer) throw new Error(`no node has answered for ${limit / 1000} s`);
+  const page = new DOMParser().parseFromString(answer.text, "text/html");
+  const shutOut = confirms && answer.repeated && !page.getElementById("navigation"); // perhaps by this very action
+  if (!settled(answer) || shutOut || !page.getElementById("main")) throw new Error(reasonIn(answer.text) || `the answer has status ${answer.status}`);
   localTimes(page);
   return page;
 }
@@ -125,7 +130,7 @@ async function refresh() {
   refreshing = true;
   owed = false;
   try {
-    const fresh = (await load(old.dataset.refresh || location.pathname + location.search)).getElementById(old.id);
+    const fresh = (await load(old.dataset.refresh || location.pathname + location.search, mine.signal)).getElementById(old.id);
     if (!fresh || mine !== visit || !old.isConnected) return;
     const target = $("target")?.value;
     keepScroll(() => replace(old, fresh));
@@ -144,35 +149,64 @@ function keepScroll(change) {
   boxes().forEach((e, i) => (e.scrollTop = tops[i] ?? 0));
 }
 
+// wait shows that the page waits for an answer, or with "" that it no longer does.
+function wait(text) {
+  $("waiting").textContent = text;
+  $("waiting").hidden = !text;
+  for (const button of document.querySelectorAll("main form[method=post] button")) button.disabled = Boolean(text);
+}
+
+// sent takes back what a plan says only before it is confirmed.
+function sent() {
+  $("unconfirmed")?.remove();
+  if ($("cancel")) $("cancel").textContent = "Leave this page";
+}
+
+function complain(url, error) {
+  const problem = Object.assign(document.createElement("p"), { id: "problem", className: "box bad", role: "alert" });
+  problem.textContent = url === "/ui/do"
+    ? `It is not known whether this was carried out (${error.message}). Look at the overview, or confirm again: it is carried out at most once.`
+    : `The page could not be loaded: ${error.message}`;
+  $("main").prepend(problem);
+  problem.scrollIntoView({ block: "center" });
+}
+
 // go shows another page. It comes from whichever node answers, so it also works when the node in
 // the address bar is gone. how is "push", "replace" (the view stays put) or "" (the history moved).
 async function go(url, how, body) {
-  const mine = ++visit;
+  visit.abort();
+  const mine = (visit = new AbortController());
   document.body.setAttribute("aria-busy", "true");
+  $("problem")?.remove();
+  if (url === "/ui/do") sent();
+  wait(url === "/ui/do" ? "Confirmed. Waiting for the cluster…" : body ? "Waiting for the cluster…" : "");
+  const slow = setTimeout(() => body || mine !== visit || wait("Waiting for the cluster…"), 300);
   try {
-    const page = await load(url, body && { method: "POST", body });
+    const page = await load(url, mine.signal, body);
     if (mine !== visit) return;
     if (how && !body) history[how + "State"](null, "", url);
     if (body && !history.state?.posted) history.pushState({ posted: true }, "");
-    const main = page.getElementById("main");
-    if (page.getElementById("navigation")) $("navigation").replaceWith(page.getElementById("navigation"));
-    keepScroll(() => replace($("main"), main));
-    if (how !== "replace") {
-      main.focus({ preventScroll: true });
-      scrollTo(0, 0);
-    }
-    enter();
+    show(page, how);
   } catch (error) {
-    if (mine !== visit) return;
-    const problem = $("problem") ?? Object.assign(document.createElement("p"), { id: "problem", className: "box bad", role: "alert" });
-    problem.textContent = url === "/ui/do"
-      ? `No answer (${error.message}). The action may have been carried out: look at the overview before you try again.`
-      : `The page could not be loaded: ${error.message}`;
-    $("main").prepend(problem);
-    problem.scrollIntoView();
+    if (mine === visit) complain(url, error);
   } finally {
-    if (mine === visit) document.body.removeAttribute("aria-busy");
+    clearTimeout(slow);
+    if (mine === visit) {
+      document.body.removeAttribute("aria-busy");
+      wait("");
+    }
   }
+}
+
+function show(page, how) {
+  const main = page.getElementById("main");
+  if (page.getElementById("navigation")) $("navigation").replaceWith(page.getElementById("navigation"));
+  keepScroll(() => replace($("main"), main));
+  if (how !== "replace") {
+    main.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }
+  enter();
 }
 
 function filter() {
@@ -200,7 +234,6 @@ document.addEventListener("click", event => {
   const url = event.target.closest("a")?.getAttribute("href");
   if (!url?.startsWith("/") || event.button || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
   event.preventDefault();
-  if ("discards" in event.target.dataset) dropDraft(event.target.dataset.discards);
   go(url, "push");
 });
 

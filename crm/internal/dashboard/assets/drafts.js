@@ -15,8 +15,10 @@ export function dropDraft(opened) {
 }
 
 // restoreDraft also restores the version that the text was made from, so a change in between is noticed.
+// A text that comes back refused may have been merged, and is newer than the draft.
 export function restoreDraft() {
   const form = editor();
+  if (form?.hasAttribute("data-returned")) return;
   const draft = form && JSON.parse(sessionStorage.getItem(key(form)));
   if (!draft || draft[1] === form.elements.text.value) return;
   fields.forEach((name, i) => (form.elements[name].value = draft[i]));
