@@ -122,14 +122,17 @@ func (a action) command() string {
 		words = append(words, word)
 	}
 	switch {
-	case a.Do == "apply" && a.Comment != "":
-		words = append(words, "apply", a.Document, "--comment", a.Comment)
+	case a.removes():
+		words = append(words, "apply", "--force", "--as", a.Document, "/dev/null")
 	case a.Do == "apply":
 		words = append(words, "apply", a.Document)
 	case a.Do == "rollback":
 		words = append(words, "rollback", a.Version)
 	case a.nodeIsOptional() && a.Node != "":
 		words = append(words, "--node", a.Node)
+	}
+	if a.Do == "apply" && a.Comment != "" {
+		words = append(words, "--comment", a.Comment)
 	}
 	return program.Line(slices.DeleteFunc(words, func(w string) bool { return w == "" }))
 }

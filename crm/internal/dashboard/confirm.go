@@ -54,7 +54,8 @@ func (d *Dashboard) doPage(r *http.Request, now *frame) (*page, error) {
 	})
 	switch {
 	case first != nil:
-		if first.Changed = true; a.changesText() { // the log keeps no sentence with the number
+		p.Repeated, first.Changed = true, true
+		if a.changesText() { // the log keeps no sentence with the number
 			first.Text = "the configuration has got a new version"
 		}
 		return d.donePage(r, p, first, now), nil

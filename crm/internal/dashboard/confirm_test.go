@@ -52,7 +52,7 @@ func TestARepeatedConfirmationShowsTheFirstResult(t *testing.T) {
 		c.pages = New(Config{API: api.NewServer(c, hclog.NewNullLogger()), Log: hclog.NewNullLogger()})
 		for _, who := range []api.Person{admin, colleague} {
 			_, page = c.request(who, "/ui/do", form)
-			if says(t, page, "The cluster has accepted it", "Result Done"); c.State() != before {
+			if says(t, page, "The cluster has accepted it", "was carried out once", "Result Done"); c.State() != before {
 				t.Errorf("%s: %s has carried it out again", query, who.Name)
 			}
 		}

@@ -221,7 +221,7 @@ func TestEditing(t *testing.T) {
 	_, page = edit("1", "")
 	says(t, page, "shop.hcl was changed while you edited it (version 2 is by admin)")
 	_, page = edit("2", "")
-	says(t, page, "Remove the document shop.hcl?")
+	says(t, page, "Remove the document shop.hcl?", "crm apply --force --as shop.hcl /dev/null")
 }
 
 func TestEditsOfOneDocumentAreMerged(t *testing.T) {

@@ -18,6 +18,7 @@ type proposal struct {
 	Refused  string
 	Needs    api.Role // that the viewer lacks
 	Outdated bool     // the viewer has confirmed another plan
+	Repeated bool     // the confirmation was carried out before
 	Back     string
 	Nonce    string // names the confirmation; see newNonce
 }
