@@ -87,8 +87,8 @@ func (r *replay) apply(e history.Event) {
 			maps.DeleteFunc(r.active, func(i instance, _ string) bool { return i.node == e.Node })
 		}
 	}
-	if said, ok := strings.CutPrefix(e.What, "node "+e.Node); ok && e.Kind == history.Change && strings.Contains(said, "standby") {
-		r.standby[e.Node] = !strings.Contains(said, "standby off") && !strings.Contains(said, "leaves standby")
+	if e.Turn == history.StandbyOn || e.Turn == history.StandbyOff {
+		r.standby[e.Node] = e.Turn == history.StandbyOn
 	}
 	if word, active, ok := instanceEvent(e); ok {
 		i := instance{state.BaseName(e.Resource), e.Node}
@@ -102,26 +102,19 @@ func (r *replay) apply(e history.Event) {
 
 // nodeEvent says what an event makes of its node, and whether nothing is active there afterwards.
 func nodeEvent(e history.Event) (to badge, empties, ok bool) {
-	says := func(end string) bool { return strings.HasPrefix(e.What, "node "+e.Node+" "+end) }
-	switch {
-	case e.Kind == history.Fencing && !e.Failed && e.Task != policy.TaskOn && strings.HasSuffix(e.What, " confirmed"):
+	switch e.Turn {
+	case history.Fenced:
 		return wasFenced, true, true
-	case e.Kind != history.Node:
-	case says("joined"):
+	case history.Joined:
 		return wasOnline, false, true
-	case crashed(e):
+	case history.Rebooted:
 		return wasOnline, true, true
-	case says("is lost"):
+	case history.Lost:
 		return wasLost, false, true
-	case says("left"):
+	case history.Left:
 		return wasOffline, false, true
 	}
 	return badge{}, false, false
-}
-
-// crashed says whether an event is the return of a node that went down unnoticed.
-func crashed(e history.Event) bool {
-	return e.Kind == history.Node && strings.HasPrefix(e.What, "node "+e.Node+" is back")
 }
 
 // doubt is for a time between two events. If the later ones begin with nodes that are back from a
@@ -131,7 +124,7 @@ func doubt(nodes []knownNode, later []history.Event) (crash bool) {
 		if e.Kind == history.Resource || e.Kind == history.Change {
 			break
 		}
-		crash = crash || crashed(e)
+		crash = crash || e.Turn == history.Rebooted
 	}
 	for i := range nodes {
 		if crash && nodes[i].badge != wasFenced && nodes[i].badge != wasOffline {

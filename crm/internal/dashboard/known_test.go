@@ -54,10 +54,10 @@ func TestReplayEqualsTheStatusOfThen(t *testing.T) {
 func TestALostNodeKeepsItsResourcesUntilItIsFenced(t *testing.T) {
 	events := []history.Event{
 		{Kind: history.Resource, Node: "n1", Resource: "db:0", Task: "promote"},
-		{Kind: history.Node, Node: "n1", What: "node n1 is lost"},
+		{Kind: history.Node, Node: "n1", What: "node n1 is lost", Turn: history.Lost},
 		{Kind: history.Fencing, Node: "n1", Task: "reboot", What: "reboot of node n1 ordered"},
-		{Kind: history.Fencing, Node: "n1", Task: "reboot", What: "reboot of node n1 confirmed"},
-		{Kind: history.Node, Node: "n1", What: "node n1 joined the cluster"},
+		{Kind: history.Fencing, Node: "n1", Task: "reboot", What: "reboot of node n1 confirmed", Turn: history.Fenced},
+		{Kind: history.Node, Node: "n1", What: "node n1 joined the cluster", Turn: history.Joined},
 	}
 	for at, want := range []string{"Online [{db promoted}]", "Lost [{db promoted}]", "Lost [{db promoted}]", "Fenced []", "Online []"} {
 		n := knownAfter(events, at, &api.Status{})[0]

@@ -2,11 +2,8 @@ package dashboard
 
 import (
 	"net/http"
-	"regexp"
 	"slices"
 	"strconv"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
@@ -53,9 +50,9 @@ func (d *Dashboard) momentPage(r *http.Request, now *frame) (*page, error) {
 	}
 	m.decided(events, events[at])
 	for _, e := range events[:at+1] {
-		m.Version = max(m.Version, versionOf(e))
+		m.Version = max(m.Version, e.ConfigVersion)
 	}
-	if m.Changed = versionOf(events[at]) > 0; m.Changed {
+	if m.Changed = events[at].ConfigVersion > 0; m.Changed {
 		m.Changes, err = changesOf(r.Context(), d.client, m.Version)
 		m.Hidden = messageOf(err)
 		if err != nil && apiError(err).Kind == api.Privilege {
@@ -72,7 +69,7 @@ func (d *Dashboard) momentPage(r *http.Request, now *frame) (*page, error) {
 // find is the position of the event that a request names by its id, its version, or a time.
 func (m *moment) find(r *http.Request, events []history.Event) (int, error) {
 	at := slices.IndexFunc(events, func(e history.Event) bool {
-		return e.Cursor().String() == r.FormValue("event") || versionOf(e) > 0 && strconv.FormatInt(versionOf(e), 10) == r.FormValue("version")
+		return e.Cursor().String() == r.FormValue("event") || e.ConfigVersion > 0 && strconv.FormatInt(e.ConfigVersion, 10) == r.FormValue("version")
 	})
 	if text := r.FormValue("time"); text != "" {
 		for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04:05", "2006-01-02T15:04"} {
@@ -106,18 +103,4 @@ func (m *moment) decided(events []history.Event, e history.Event) {
 		slices.Reverse(m.Actions)
 		m.Command = "crm history transition " + strconv.FormatUint(t.Number, 10)
 	}
-}
-
-var versionRemark = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^configuration version (\d+):`) })
-
-// versionOf is the configuration that an event put into force, or 0.
-func versionOf(e history.Event) int64 {
-	if e.Kind != history.Change || !strings.HasPrefix(e.What, "configuration") {
-		return 0
-	}
-	var n int64
-	if found := versionRemark().FindStringSubmatch(e.What); found != nil {
-		n, _ = strconv.ParseInt(found[1], 10, 64) // too many digits give no version
-	}
-	return n
 }

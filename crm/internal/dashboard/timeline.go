@@ -48,7 +48,7 @@ func rowOf(e history.Event) eventRow {
 }
 
 // failed includes a crash that nobody saw, as when all nodes lose power.
-func failed(e history.Event) bool { return e.Failed || crashed(e) }
+func failed(e history.Event) bool { return e.Failed || e.Turn == history.Rebooted }
 
 func eventBadge(e history.Event) badge {
 	switch {

@@ -25,7 +25,9 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 	}
 	for _, r := range said(before.Audit, after.Audit) {
 		e := asked(r)
+		e.Turn = standbyTurn(before.Settings.Nodes[e.Node], after.Settings.Nodes[e.Node])
 		if c := &after.Config; c.Version != before.Config.Version && c.Version > 0 && !hasVersion(out) {
+			e.ConfigVersion = c.Version
 			e.Version = &state.Version{Version: c.Version, Documents: c.Documents, Author: c.Author, Comment: c.Comment, At: c.At}
 		}
 		add(e)
@@ -38,7 +40,8 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 	for _, e := range news {
 		switch e.Kind {
 		case alert.Node:
-			add(Event{Kind: Node, By: e.Node, Node: e.Node, What: e.Text, Failed: e.State == "lost" && strings.HasSuffix(e.Text, "lost")})
+			turn := phaseTurn(before.Nodes[e.Node], after.Nodes[e.Node])
+			add(Event{Kind: Node, By: e.Node, Node: e.Node, What: e.Text, Turn: turn, Failed: turn == Lost})
 		case alert.Resource:
 			add(endedAlone(after, operation(before, e), e.Reason))
 		case alert.Servers:
@@ -58,6 +61,29 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 		}
 	}
 	return out
+}
+
+// phaseTurn is for a node whose membership has changed. One that was removed has left.
+func phaseTurn(old, now *state.Node) Turn {
+	switch {
+	case now == nil || now.Phase == state.PhaseDown:
+		return Left
+	case now.Phase == state.PhaseLost:
+		return Lost
+	case old != nil && old.Phase == state.PhaseMember:
+		return Rebooted
+	}
+	return Joined
+}
+
+func standbyTurn(old, now state.NodeSetting) Turn {
+	switch was, is := old.Standby || old.StandbyReboot, now.Standby || now.StandbyReboot; {
+	case was == is:
+		return ""
+	case is:
+		return StandbyOn
+	}
+	return StandbyOff
 }
 
 // restarted are the members whose daemon is another one in the same boot of the machine.
@@ -83,7 +109,9 @@ func Earlier(s *state.State, before time.Time) []Event {
 		}
 	}
 	for _, r := range s.Audit {
-		add(asked(r), r.At)
+		e := asked(r)
+		_, _ = fmt.Sscanf(r.What, "configuration version %d:", &e.ConfigVersion) // the audit has only the sentence; others leave it 0
+		add(e, r.At)
 	}
 	for _, f := range s.FenceLog {
 		add(fenced(f), f.Ended)
@@ -180,6 +208,8 @@ func fenced(f state.FenceRecord) Event {
 	e.Ordered, e.TookMS = milli(f.Begun), max(f.Ended-f.Begun, 0)
 	if !f.OK {
 		e.What, e.Failed = fmt.Sprintf("%s of node %s failed: %s", f.Action, f.Target, f.Error), true
+	} else if f.Action != policy.TaskOn {
+		e.Turn = Fenced
 	}
 	return e
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/alert"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -132,5 +133,27 @@ func TestAReloadIsNoStart(t *testing.T) {
 	l.run("n1", policy.Action{Resource: "db", Task: policy.TaskReload}, policy.OpRecord{})
 	if got := l.told(); got != "reloaded db on n1" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestEventsSayWhatBecameOfANode(t *testing.T) {
+	l := &story{t: t, s: state.New()}
+	yes, no := true, false
+	l.apply(state.Command{Join: &state.Join{Node: "n1", Boot: 1, Incarnation: 1}})
+	l.apply(state.Command{SetNode: &state.SetNode{Node: "n1", Standby: &yes}})
+	l.apply(state.Command{SetNode: &state.SetNode{Node: "n1", Maintenance: &yes}})
+	l.apply(state.Command{SetNode: &state.SetNode{Node: "n1", Standby: &no}})
+	l.apply(state.Command{Join: &state.Join{Node: "n1", Boot: 2, Incarnation: 1}})
+	l.apply(state.Command{Lost: &state.Lost{Node: "n1", Boot: 2, Seen: l.s.Index}})
+	l.apply(state.Command{SetConfig: &state.SetConfig{Policy: &policy.Config{}}})
+	var got []string
+	for _, e := range append(l.events, fenced(state.FenceRecord{Action: "off", OK: true}), fenced(state.FenceRecord{Action: "off"})) {
+		got = append(got, fmt.Sprint(e.Turn, "/", e.ConfigVersion))
+	}
+	if want := "joined/0 standby-on/0 /0 standby-off/0 rebooted/0 lost/0 /1 fenced/0 /0"; strings.Join(got, " ") != want {
+		t.Errorf("%v, want %s", got, want)
+	}
+	if old := Earlier(l.s, time.Time{}); old[len(old)-1].ConfigVersion != 1 {
+		t.Errorf("from the audit alone: %+v", old)
 	}
 }

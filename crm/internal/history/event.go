@@ -19,6 +19,20 @@ const (
 	Quorum   Kind = "quorum"   // a node has lost it, or has it again
 )
 
+// Turn is what an event has made of its node.
+type Turn string
+
+// The turns of a node.
+const (
+	Joined     Turn = "joined"
+	Rebooted   Turn = "rebooted" // it is back from a crash that nobody saw, as when all nodes lose power
+	Lost       Turn = "lost"
+	Left       Turn = "left"
+	Fenced     Turn = "fenced"
+	StandbyOn  Turn = "standby-on"
+	StandbyOff Turn = "standby-off"
+)
+
 // Place is where an event stands in the log. Every member finds the same events at the
 // same places, so they tell two copies of one event from two events.
 type Place struct {
@@ -45,6 +59,9 @@ type Event struct {
 	Resource string    `json:"resource,omitempty"` // the instance
 	Task     string    `json:"task,omitempty"`
 	Failed   bool      `json:"failed,omitempty"`
+
+	Turn          Turn  `json:"turn,omitempty"`
+	ConfigVersion int64 `json:"config-version,omitempty"` // that came into force
 
 	Ordered   time.Time `json:"ordered,omitzero"`    // when the operation or the fencing was ordered
 	TookMS    int64     `json:"took-ms,omitempty"`   // how long it ran until At, or how long there was no quorum
