@@ -61,7 +61,7 @@ type Event struct {
 	Failed   bool      `json:"failed,omitempty"`
 
 	Turn          Turn  `json:"turn,omitempty"`
-	ConfigVersion int64 `json:"config-version,omitempty"` // that came into force
+	ConfigVersion int64 `json:"config-version,omitempty"` // of the configuration that came into force
 
 	Ordered   time.Time `json:"ordered,omitzero"`    // when the operation or the fencing was ordered
 	TookMS    int64     `json:"took-ms,omitempty"`   // how long it ran until At, or how long there was no quorum
