@@ -93,10 +93,12 @@ func (a action) button() button {
 func (a action) nodeIsOptional() bool { return a.Do == "cleanup" || a.Do == "clear" }
 
 func (a action) title() string {
-	switch a.Do {
-	case "apply":
+	switch {
+	case a.removes():
+		return "Remove the document " + a.Document
+	case a.Do == "apply":
 		return "Apply " + a.Document
-	case "rollback":
+	case a.Do == "rollback":
 		return "Roll back to version " + a.Version
 	}
 	resource := a.Resource
@@ -120,8 +122,8 @@ func (a action) command() string {
 		words = append(words, word)
 	}
 	switch {
-	case a.Do == "apply" && a.Comment != "":
-		words = append(words, "apply", a.Document, "--comment", a.Comment)
+	case a.removes():
+		words = append(words, "apply", "--force", "--as", a.Document, "/dev/null")
 	case a.Do == "apply":
 		words = append(words, "apply", a.Document)
 	case a.Do == "rollback":
@@ -129,8 +131,14 @@ func (a action) command() string {
 	case a.nodeIsOptional() && a.Node != "":
 		words = append(words, "--node", a.Node)
 	}
+	if a.Do == "apply" && a.Comment != "" {
+		words = append(words, "--comment", a.Comment)
+	}
 	return program.Line(slices.DeleteFunc(words, func(w string) bool { return w == "" }))
 }
+
+// removes says whether an apply takes its document out of the configuration.
+func (a action) removes() bool { return a.Do == "apply" && strings.TrimSpace(a.Text) == "" }
 
 func (a action) changesText() bool { return a.Do == "apply" || a.Do == "rollback" }
 
