@@ -211,6 +211,9 @@ func (m *model) whyUnmanaged(r *resource) []Reason {
 	case slices.ContainsFunc(r.active, func(n *node) bool { return n.maintenance }):
 		return nil // its node says so
 	case r.maintenance:
+		for r.parent != nil && r.parent.maintenance { // it is inherited, and can be ended only there
+			r = r.parent
+		}
 		return []Reason{{Rule: "resource-maintenance", Object: r.name, Text: r.name + " is in maintenance", Pos: r.cfg.Pos}}
 	case m.opt.fencing && !m.haveFencer && !m.opt.haveWatchdog:
 		return []Reason{{Rule: "no-fencing", Object: "fencing-enabled", Text: "fencing is wanted and no fence device is configured: nothing is managed"}}

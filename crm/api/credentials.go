@@ -144,7 +144,7 @@ func (s *Server) postLink(r *http.Request) (any, error) {
 		return out, err
 	}
 	path, err := issuer.SignLink(p, cred)
-	for _, origin := range issuer.Origins() {
+	for _, origin := range s.stoppedLast(issuer.Origins()) {
 		out.Links = append(out.Links, origin+path)
 	}
 	out.OpenUntil = earlier(time.Now().Add(LinkLifetime).Truncate(time.Second), cred.Expires)

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 // A change that maintenance holds back says whose maintenance it is, and what ends it.
@@ -82,5 +84,33 @@ func TestTheEndOfAnotherMaintenance(t *testing.T) {
 	change := must(c.Resource(t.Context(), "service", "maintenance", ResourceRequest{Off: true}, false))
 	if !strings.Contains(strings.Join(change.Notes, " "), "crm resource maintenance db off") {
 		t.Errorf("notes: %q", change.Notes)
+	}
+}
+
+func TestHintsNameWhatHasToBeUndone(t *testing.T) {
+	c := serve(t, newFakeDaemon(t, "n1"))
+	must(c.Commit(t.Context(), document(stack)))
+	must(c.Resource(t.Context(), "db", "stop", ResourceRequest{}, false))
+	change := must(c.Resource(t.Context(), "service", "start", ResourceRequest{}, false))
+	if !strings.Contains(strings.Join(change.Notes, " "), "crm resource start db") {
+		t.Errorf("notes: %q", change.Notes)
+	}
+	must(c.Resource(t.Context(), "db", "start", ResourceRequest{}, false))
+	must(c.Resource(t.Context(), "service", "maintenance", ResourceRequest{}, false))
+	if text := must(c.Explain(t.Context(), "db", "")).Text(); !strings.Contains(text, "crm resource maintenance service off") || strings.Contains(text, "db off") {
+		t.Error(text)
+	}
+}
+
+func TestALinkDoesNotBeginWithAStoppedAddress(t *testing.T) {
+	f := newFakeDaemon(t, "n1")
+	c, s := serve(t, f), NewServer(f, hclog.NewNullLogger())
+	must(c.Commit(t.Context(), document(stack+`resource "vip" "front" { ip = "192.0.2.100/24" }`)))
+	origins := []string{"https://192.0.2.100:7413", "https://ha.example.com:7413", "https://192.0.2.1:7413"}
+	for verb, want := range map[string]string{"start": origins[0], "stop": origins[1]} {
+		must(c.Resource(t.Context(), "front", verb, ResourceRequest{}, false))
+		if got := s.stoppedLast(origins); got[0] != want || len(got) != 3 {
+			t.Errorf("after %s: %v", verb, got)
+		}
 	}
 }

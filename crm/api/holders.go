@@ -2,6 +2,7 @@ package api
 
 import (
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/policy"
@@ -10,6 +11,21 @@ import (
 // Holders are the primitives that put an address on a node.
 func (f Feed) Holders(address netip.Addr) []string {
 	return holders(f.server.backend.State().Config.Policy.Resources, address)
+}
+
+// stoppedLast puts the origins last whose service address is on no node.
+func (s *Server) stoppedLast(origins []string) []string {
+	var up, down []string
+	for _, origin := range origins {
+		at, _ := netip.ParseAddrPort(strings.TrimPrefix(origin, "https://")) // a host name has no holders
+		names := s.Feed().Holders(at.Addr())
+		if len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool { return len(s.activeOn(name)) > 0 }) {
+			down = append(down, origin)
+		} else {
+			up = append(up, origin)
+		}
+	}
+	return append(up, down...)
 }
 
 // addressParams name the parameter with the address, by the type of the agent.

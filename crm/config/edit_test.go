@@ -163,3 +163,11 @@ func TestEditLeavesTheOldSetAlone(t *testing.T) {
 		t.Errorf("the old text became:\n%s", got)
 	}
 }
+
+func TestRebaseKeepsMyLastComment(t *testing.T) {
+	set := func(text string) Set { return NewSet(Document{Name: "a.hcl", Text: []byte(text)}) }
+	merged, _ := Rebase(set("a = 1\n"), set("a = 1\n# mine\n"), set("a = 2\n"))
+	if got := string(merged.Documents[0].Text); got != "a = 2\n# mine\n" {
+		t.Errorf("%q", got)
+	}
+}

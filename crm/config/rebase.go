@@ -133,7 +133,7 @@ func segments(text string) (list []segment, tail string, ok bool) {
 
 // body merges three versions of one body.
 func (m *merger) body(base, mine, theirs, inside string) string {
-	b, _, okB := segments(base)
+	b, baseTail, okB := segments(base)
 	mi, myTail, okM := segments(mine)
 	th, tail, okT := segments(theirs)
 	if !okB || !okM || !okT {
@@ -156,7 +156,7 @@ func (m *merger) body(base, mine, theirs, inside string) string {
 			text.WriteByte('\n')
 		}
 	}
-	if len(th) == 0 && strings.TrimSpace(tail) == "" {
+	if same(tail, baseTail) || len(th) == 0 && strings.TrimSpace(tail) == "" {
 		tail = myTail
 	}
 	return text.String() + tail

@@ -2,7 +2,6 @@ package state
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -251,30 +250,31 @@ func (n *Node) transientAttributes(devices string) []policy.NVSet {
 // history is the node's operation history with what is in flight added, so that
 // a decision sees a start under way as already active.
 func (n *Node) history(inFlight []*Operation) []policy.ResourceHistory {
+	// A large cluster has 200,000 histories, and this runs before each decision: no map is read twice.
+	type entry struct {
+		name string
+		past *ResourceHistory // nil if there is only something in flight
+	}
 	records := len(inFlight)
-	names := make([]string, 0, len(n.History)+len(inFlight))
+	entries := make([]entry, 0, len(n.History)+len(inFlight))
 	for name, h := range n.History {
-		names = append(names, name)
+		entries = append(entries, entry{name, h})
 		records += len(h.Records)
 	}
 	for _, op := range inFlight {
-		names = append(names, op.Action.HistoryID)
+		entries = append(entries, entry{op.Action.HistoryID, n.History[op.Action.HistoryID]})
 	}
-	slices.Sort(names)
-	names = slices.Compact(names)
+	slices.SortFunc(entries, func(a, b entry) int { return strings.Compare(a.name, b.name) })
+	entries = slices.Compact(entries)
 
-	out := make([]policy.ResourceHistory, 0, len(names))
-	ops := make([]policy.OpRecord, 0, records) // of all: this runs before each decision
-	var ids []string
-	for _, name := range names {
+	out := make([]policy.ResourceHistory, 0, len(entries))
+	ops := make([]policy.OpRecord, 0, records) // of all
+	for _, e := range entries {
+		name := e.name
 		r, first := policy.ResourceHistory{ID: name}, len(ops)
-		if h := n.History[name]; h != nil {
+		if h := e.past; h != nil {
 			r.Class, r.Provider, r.Type = h.Class, h.Provider, h.Type
-			ids = slices.AppendSeq(ids[:0], maps.Keys(h.Records))
-			slices.Sort(ids)
-			for _, id := range ids {
-				ops = append(ops, h.Records[id])
-			}
+			ops = h.appendRecords(ops)
 		}
 		for ; len(inFlight) > 0 && inFlight[0].Action.HistoryID == name; inFlight = inFlight[1:] {
 			op := inFlight[0]
@@ -289,6 +289,19 @@ func (n *Node) history(inFlight []*Operation) []policy.ResourceHistory {
 		out = append(out, r)
 	}
 	return out
+}
+
+// appendRecords appends them in the order of their ids. Most histories have only a probe.
+func (h *ResourceHistory) appendRecords(ops []policy.OpRecord) []policy.OpRecord {
+	if len(h.Records) == 1 {
+		for _, rec := range h.Records {
+			return append(ops, rec)
+		}
+	}
+	for _, id := range sortedKeys(h.Records) {
+		ops = append(ops, h.Records[id])
+	}
+	return ops
 }
 
 // inFlight are the operations under way that change something, by node, those of one
