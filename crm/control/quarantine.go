@@ -2,14 +2,17 @@ package control
 
 import (
 	"maps"
+	"slices"
+	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // endQuarantines takes a node out of the standby that the cluster imposed for repeated
-// fencing, if a resource that runs nowhere could run there. An unreliable node is better
-// than none. (If no other node is left at all, package state ends the quarantine.)
+// fencing, if a resource that runs nowhere, or is promoted nowhere, could run there. An unreliable
+// node is better than none. (If no other node is left at all, package state ends the quarantine.)
 func (t *turn) endQuarantines(d *Decision) {
 	s := t.c.state
 	quarantined := map[string]bool{}
@@ -21,18 +24,8 @@ func (t *turn) endQuarantines(d *Decision) {
 	if len(quarantined) == 0 {
 		return
 	}
-	unplaced := map[string]bool{}
-	for _, p := range d.Plan.Placement {
-		if r := state.FindResource(s.Config.Policy, state.BaseName(p.Resource)); r == nil || r.Class != "stonith" { // a fence device needs no node to do its work
-			unplaced[state.BaseName(p.Resource)] = true
-		}
-	}
-	for _, p := range d.Plan.Placement {
-		if p.Role != policy.RoleStopped {
-			delete(unplaced, state.BaseName(p.Resource))
-		}
-	}
-	if len(unplaced) == 0 {
+	unplaced, unled := unplacedIn(d), withoutPrimary(d)
+	if len(unplaced)+len(unled) == 0 {
 		return
 	}
 	trial := *s
@@ -47,13 +40,70 @@ func (t *turn) endQuarantines(d *Decision) {
 		return
 	}
 	for _, p := range with.Plan.Placement {
-		if p.Role == policy.RoleStopped || !quarantined[p.Node] || !unplaced[state.BaseName(p.Resource)] {
+		name, why := state.BaseName(p.Resource), "no other node may run"
+		if p.Role == policy.RoleStopped || !quarantined[p.Node] || !unplaced[name] && !unled[name] {
 			continue
+		}
+		if unled[name] {
+			if due := time.UnixMilli(s.Nodes[p.Node].Since).Add(promotionTime); t.now.Before(due) {
+				t.wake(due)
+				continue
+			}
+			why = "no other node may promote"
 		}
 		delete(quarantined, p.Node) // said once
 		off := false
 		if t.propose("end quarantine "+p.Node, state.Command{SetNode: &state.SetNode{Node: p.Node, Standby: &off}}) {
-			t.note("node %s leaves standby, though it was %s: no other node may run %s", p.Node, s.Settings.Nodes[p.Node].Quarantine, p.Resource)
+			t.note("node %s leaves standby, though it was %s: %s %s", p.Node, s.Settings.Nodes[p.Node].Quarantine, why, p.Resource)
 		}
 	}
+}
+
+// promotionTime is how long after a fenced node's return the others may still take to offer a primary.
+const promotionTime = 30 * time.Second
+
+// unplacedIn returns the primitives that will run nowhere. A fence device needs no node to do its work.
+func unplacedIn(d *Decision) map[string]bool {
+	unplaced := map[string]bool{}
+	for _, p := range d.Plan.Placement {
+		if r := state.FindResource(d.Input.Config, state.BaseName(p.Resource)); r == nil || r.Class != "stonith" {
+			unplaced[state.BaseName(p.Resource)] = true
+		}
+	}
+	for _, p := range d.Plan.Placement {
+		if p.Role != policy.RoleStopped {
+			delete(unplaced, state.BaseName(p.Resource))
+		}
+	}
+	return unplaced
+}
+
+// withoutPrimary returns the primitives that will run, and should be promoted somewhere but are not.
+// Whether a node has the data for that, its agent says only when it runs there.
+func withoutPrimary(d *Decision) map[string]bool {
+	unled, tops := map[string]bool{}, topsOf(d.Input.Config)
+	for _, p := range d.Plan.Placement {
+		if name := state.BaseName(p.Resource); p.Role == policy.RoleUnpromoted && !p.Unmanaged && !keptUnpromoted(tops[name]) {
+			unled[name] = true
+		}
+	}
+	for _, p := range d.Plan.Placement {
+		if p.Role == policy.RolePromoted {
+			delete(unled, state.BaseName(p.Resource))
+		}
+	}
+	return unled
+}
+
+// keptUnpromoted says whether somebody has asked that a clone, or a part of it, be not promoted.
+func keptUnpromoted(r *policy.Resource) bool {
+	if r == nil {
+		return true // it was removed
+	}
+	for _, set := range r.Meta {
+		if i := slices.IndexFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == "target-role" }); i >= 0 {
+			return slices.Contains([]string{"unpromoted", "slave"}, strings.ToLower(set.Pairs[i].Value))
+		}
+	}
+	return slices.ContainsFunc(r.Children, func(child policy.Resource) bool { return keptUnpromoted(&child) })
 }

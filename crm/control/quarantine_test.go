@@ -52,3 +52,26 @@ func TestAQuarantineLeavesNothingUnplaced(t *testing.T) {
 		})
 	}
 }
+
+// The node may be the only one with all data.
+func TestAQuarantineEndsForWantOfAPrimary(t *testing.T) {
+	for story, c := range map[string]struct {
+		score, role string
+		empty       bool
+	}{
+		"another node is promoted": {"10", "Started", true},
+		"no other can be":          {"-INFINITY", "Started", false},
+		"nobody wants a primary":   {"-INFINITY", "Unpromoted", true},
+	} {
+		config := cluster()
+		config.Resources = append(config.Resources, collective(policy.Clone, "all", "promotable=true", dummy("p")))
+		w := three(t, 7, config)
+		w.apply(state.Command{By: "test", SetResource: &state.SetResource{Resource: "all", TargetRole: &c.role}})
+		w.apply(state.Command{SetAttribute: &state.SetAttribute{Node: "n2", Name: "master-p", Value: c.score}})
+		w.fencedOften("n3")
+		w.run(time.Minute)
+		if n3 := w.s.Settings.Nodes["n3"]; n3.Standby != c.empty {
+			w.fail("%s: n3: %+v", story, n3)
+		}
+	}
+}
