@@ -115,7 +115,7 @@ func (c Cluster) Takeover() string {
 	case c.Alone == AloneReady && c.ByHand != "":
 		return fmt.Sprintf("this node does not take over by itself, for %s: if %s is lost, %s", c.ByHand, other, confirm)
 	case c.Alone == AloneFencing && c.ByHand != "":
-		return fmt.Sprintf("who is silent, or whose disk hangs, is not fenced, for %s: this side waits until it is back; or %s", c.ByHand, confirm)
+		return fmt.Sprintf("a voter is silent or its disk hangs, and it is not fenced, for %s: wait until it is back, or %s", c.ByHand, confirm)
 	case c.Alone == AloneFencing:
 		return fmt.Sprintf("%s; if that fails, %s", c.Alone, confirm)
 	}
@@ -148,7 +148,7 @@ func (a Alone) String() string {
 	case AloneNotYet:
 		return "this node may not take over now: if the other one is lost, this one waits for it"
 	case AloneFencing:
-		return "who is silent, or whose disk hangs, is being fenced; then this side goes on without"
+		return "a voter is silent or its disk hangs: it is being fenced, and then this side goes on without it"
 	case AloneWaiting:
 		return "this node has started and waits for the other one, which may have gone on without it; if that one never comes back: 'crm node confirm-off' with --accept-loss"
 	case AloneRemoved:

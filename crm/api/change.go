@@ -257,9 +257,10 @@ func newActions(before *control.Decision, steps []*control.Decision, removed []s
 	return out
 }
 
-// blocked is everything that should happen and can not.
+// blocked is everything that should happen and can not. A fence device that is banned from the last
+// node in service is no fault: on two nodes every standby would be one.
 func blocked(d *control.Decision) []policy.Blocked {
-	return slices.Concat(d.Plan.Blocked, d.Gated)
+	return slices.DeleteFunc(slices.Concat(d.Plan.Blocked, d.Gated), func(b policy.Blocked) bool { return d.StandsBy(b.Resource) })
 }
 
 // realActions are the actions that somebody carries out, without what only an

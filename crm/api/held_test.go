@@ -90,12 +90,6 @@ func TestTheEndOfAnotherMaintenance(t *testing.T) {
 func TestHintsNameWhatHasToBeUndone(t *testing.T) {
 	c := serve(t, newFakeDaemon(t, "n1"))
 	must(c.Commit(t.Context(), document(stack)))
-	must(c.Resource(t.Context(), "db", "stop", ResourceRequest{}, false))
-	change := must(c.Resource(t.Context(), "service", "start", ResourceRequest{}, false))
-	if !strings.Contains(strings.Join(change.Notes, " "), "crm resource start db") {
-		t.Errorf("notes: %q", change.Notes)
-	}
-	must(c.Resource(t.Context(), "db", "start", ResourceRequest{}, false))
 	must(c.Resource(t.Context(), "service", "maintenance", ResourceRequest{}, false))
 	if text := must(c.Explain(t.Context(), "db", "")).Text(); !strings.Contains(text, "crm resource maintenance service off") || strings.Contains(text, "db off") {
 		t.Error(text)

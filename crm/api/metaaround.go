@@ -45,9 +45,6 @@ func stoppedMembers(st *state.State, r *policy.Resource) []string {
 		if st.Settings.Resources[member.ID].TargetRole == "" && state.StoppedByText(st.Config.Policy, member) {
 			notes = append(notes, fmt.Sprintf("%s stays stopped by its own target-role: 'crm resource start %s' starts it", member.ID, member.ID))
 		}
-		if st.Settings.Resources[member.ID].TargetRole == "Stopped" {
-			notes = append(notes, fmt.Sprintf("%s stays stopped by hand: 'crm resource start %s' starts it", member.ID, member.ID))
-		}
 		notes = append(notes, stoppedMembers(st, member)...)
 	}
 	return notes

@@ -153,7 +153,7 @@ func (s *Server) takeOver(r *http.Request, name string, req NodeRequest, c Clust
 		return nil, errorf(NotApplicable, "this is node %s itself", name)
 	}
 	if (c.Alone == AloneWaiting || c.Alone == AloneNotYet) && !req.AcceptLoss {
-		return nil, errorf(Unsafe, "node %s may have gone on alone and acknowledged what is missing here: switch it on; if it never comes back, accept the loss", name)
+		return nil, errorf(Unsafe, "node %s may have gone on alone and acknowledged what is missing here: switch it on; if it never comes back: crm node confirm-off %[1]s --accept-loss", name)
 	}
 	who := author(r.Context())
 	spec := fencing.Spec{ID: fencing.OpID("manual-" + name), Target: name, Boot: s.newestBoot(name), Action: fencing.Off}

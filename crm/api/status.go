@@ -123,7 +123,8 @@ type Resource struct {
 	Unmanaged   bool               `json:"unmanaged,omitempty"`
 	Disabled    bool               `json:"disabled,omitempty"`
 	Orphaned    bool               `json:"orphaned,omitempty"`
-	Pending     string             `json:"pending,omitempty"` // "start on n1"
+	StandsBy    bool               `json:"stands-by,omitempty"` // a fence device that works, although a location leaves it no node
+	Pending     string             `json:"pending,omitempty"`   // "start on n1"
 	Children    []Resource         `json:"children,omitempty"`
 }
 

@@ -50,6 +50,7 @@ func (b *statusBuilder) resource(c *policy.Resource, configured map[string]bool)
 			class, provider, typ = t.Class, t.Provider, t.Type
 		}
 		r.Agent = render.Agent(class, provider, typ)
+		r.StandsBy = b.decision.StandsBy(c.ID)
 		for _, p := range b.placed[c.ID] {
 			r.add(p)
 		}

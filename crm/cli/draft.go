@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
@@ -183,6 +184,9 @@ func (a *App) differs(ctx context.Context, c api.Candidate) bool {
 
 func (a *App) confirmPlan(p *api.Plan) error {
 	grave := len(p.Diagnostics[:len(p.Diagnostics)-p.Older].Grave()) > 0
+	if a.Interactive && slices.ContainsFunc(p.Changes, func(c config.Change) bool { return c.Sign == config.Removed && c.Kind == "cluster" }) {
+		return a.confirm("Without the cluster block its settings, such as failure-timeout, return to their defaults. Commit?") // a CIB has no such block
+	}
 	if len(p.Actions) == 0 && len(p.Exposed) == 0 && (!grave || !a.Interactive) {
 		return nil // a script that set this before goes on working
 	}

@@ -31,6 +31,13 @@ func (e evidence) standsBy(plan *policy.Plan, device, node string) bool {
 	return e.answered[device] && !doubted(e.doubts, device, []string{node}) && hasNoNode(plan, device)
 }
 
+// StandsBy reports whether a resource is a fence device that does its work although a location
+// leaves it no node.
+func (d *Decision) StandsBy(resource string) bool {
+	device := state.BaseName(resource)
+	return d.devices.answered[device] && hasNoNode(d.Plan, device)
+}
+
 // hasFailed reports whether a node remembers a failure of a device.
 func (e evidence) hasFailed(device string) bool {
 	for _, n := range e.nodes {

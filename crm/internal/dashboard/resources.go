@@ -146,6 +146,8 @@ func (m *rowMaker) state(r *api.Resource, serves bool, serving, lost int, pendin
 		return unmanaged
 	case serves:
 		return badge{good, "Running"}
+	case r.StandsBy:
+		return badge{idle, "Standing by"}
 	case len(r.Blocked) > 0:
 		return badge{bad, "Blocked"}
 	case m.starting[r.ID] && lost == 0 && !slices.ContainsFunc(m.status.Fencing, func(f api.Fencing) bool { return f.LastError != "" }):
