@@ -4,6 +4,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents"
 )
 
 // Warnings says, in sentences for people, what could start or stop the units
@@ -82,5 +85,12 @@ func atBoot(name, file string) string {
 	if file != "enabled" && file != "enabled-runtime" {
 		return ""
 	}
-	return fmt.Sprintf("%s is started at boot (%s), outside the cluster; run: systemctl disable %s", name, file, name)
+	return fmt.Sprintf("%s%s (%s), outside the cluster; run: systemctl disable %s", name, startedAtBoot, file, name)
+}
+
+const startedAtBoot = " is started at boot"
+
+// StartsAtBoot reports whether the result of a validate-all warns that the unit is enabled.
+func StartsAtBoot(r agents.Result) bool {
+	return r.Status == agents.Done && r.Code == agents.OK && strings.Contains(r.Reason, startedAtBoot)
 }

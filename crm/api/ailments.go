@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -52,16 +53,20 @@ const AilmentsAttribute = "holdfast-ailments"
 // ForOthers is that attribute's value: a line for each ailment that the others do not see by
 // themselves. It is in the log, so it has no figures that change all the time.
 func (c Cluster) ForOthers() string {
-	if c.Disk.fault() == "" {
-		return ""
+	lines := slices.Clone(c.AtBoot)
+	if c.Disk.fault() != "" {
+		lines = append(lines, fmt.Sprintf("the disk under %s is nearly full: make room before this node can not follow the cluster any more", c.Disk.Path))
 	}
-	return fmt.Sprintf("the disk under %s is nearly full: make room before this node can not follow the cluster any more", c.Disk.Path)
+	return strings.Join(lines, "\n")
 }
 
 // ailing tells what other nodes have said of themselves, and that acl blocks wait for a review.
 func (b *statusBuilder) ailing() {
 	if aclsWait(&b.state.Config) {
 		b.warn("%s", aclsWaitText)
+	}
+	for _, text := range b.cluster.AtBoot {
+		b.warn("%s: %s", b.out.Node, text)
 	}
 	for _, name := range sortedKeys(b.state.Nodes) {
 		n := b.state.Nodes[name]

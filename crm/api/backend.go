@@ -85,6 +85,8 @@ type Cluster struct {
 	Disk    Disk     `json:"disk,omitzero"`        // of this node
 	Strays  []string `json:"strays,omitempty"`     // what runs on this node, and on another one by the cluster's will
 
+	AtBoot []string `json:"at-boot,omitempty"` // warnings of resources that this node starts at boot, by itself
+
 	MayRun  map[string]bool `json:"-"` // the instances that this node may run, as it knows itself; nil: it does not
 	Demoted map[string]bool `json:"-"` // the instances that this node has demoted without quorum
 }

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/fencing"
 )
 
 // testLimit is how long a test of fencing waits for answers: a device that is
@@ -146,9 +148,9 @@ func (b *statusBuilder) proofs() {
 		if st == nil || len(b.state.Nodes) < 2 || n.Remote || !b.out.Options.Fencing || n.Unprotected != "" {
 			continue
 		}
-		if at, why := b.failedTest(n.Name); at > st.Proven.At {
-			b.warn("fencing of %s failed its last test at %s (%s): if it is lost, what it runs may not start elsewhere; mend that, then: crm fence test %s",
-				n.Name, milli(at).UTC().Format("2006-01-02 15:04:05 UTC"), why, n.Name)
+		if last := b.lastTrial(n.Name); last.fault != "" && last.at > st.Proven.At && b.state.Fencing[n.Name] == nil {
+			b.warn("fencing of %s failed its last %s at %s (%s): if it is lost, what it runs may not start elsewhere; mend that, then: crm fence test %s",
+				n.Name, last.kind, milli(last.at).UTC().Format("2006-01-02 15:04:05 UTC"), last.fault, n.Name)
 			continue
 		}
 		if st.Proven.At == 0 {
@@ -167,24 +169,44 @@ func (b *statusBuilder) proofs() {
 	}
 }
 
-// failedTest returns when the newest answered test of a node began, and its first fault, if no
-// member could have fenced the node. Otherwise it returns 0.
-func (b *statusBuilder) failedTest(node string) (at int64, why string) {
-	for _, test := range slices.Backward(b.state.FenceTests) {
-		if test.Target != node || len(test.Answers) == 0 || awaitsAnswers(b.state, test) {
-			continue
+// fenceTrial is a use of the devices for a node.
+type fenceTrial struct {
+	kind  string // "test" or "attempt"
+	at    int64
+	fault string // the first one; "" if the node was fenced, or could have been
+}
+
+// lastTrial is the newest answered test or real attempt. A person's word, or a reboot of the node,
+// says nothing of the devices.
+func (b *statusBuilder) lastTrial(node string) (last fenceTrial) {
+	for _, f := range b.state.FenceLog {
+		switch {
+		case f.Target != node:
+		case !f.OK:
+			last = fenceTrial{"attempt", f.Ended, cmp.Or(f.Error, "no device succeeded")}
+		case f.Receipt != nil && (f.Receipt.Class == fencing.Power || f.Receipt.Class == fencing.Fabric):
+			last = fenceTrial{"attempt", f.Ended, ""}
 		}
-		if fenceTest(test).OK {
-			break
-		}
-		from := slices.Min(slices.Collect(maps.Keys(test.Answers)))
-		answer := test.Answers[from]
-		if i := slices.IndexFunc(answer.Devices, func(d state.DeviceAnswer) bool { return !d.OK }); i >= 0 {
-			return test.At, fmt.Sprintf("%s on %s: %s", answer.Devices[i].Device, from, answer.Devices[i].Text)
-		}
-		return test.At, from + ": " + strings.Join(answer.Problems, "; ")
 	}
-	return 0, ""
+	for _, test := range b.state.FenceTests {
+		if test.Target == node && test.At > last.at && len(test.Answers) > 0 && !awaitsAnswers(b.state, test) {
+			last = fenceTrial{"test", test.At, firstFault(test)}
+		}
+	}
+	return last
+}
+
+// firstFault is "" if a member could have fenced the target of an answered test.
+func firstFault(test state.FenceTest) string {
+	if fenceTest(test).OK {
+		return ""
+	}
+	from := slices.Min(slices.Collect(maps.Keys(test.Answers)))
+	answer := test.Answers[from]
+	if i := slices.IndexFunc(answer.Devices, func(d state.DeviceAnswer) bool { return !d.OK }); i >= 0 {
+		return fmt.Sprintf("%s on %s: %s", answer.Devices[i].Device, from, answer.Devices[i].Text)
+	}
+	return from + ": " + strings.Join(answer.Problems, "; ")
 }
 
 // untested is what to say of a node that was never seen to be one that can be fenced. While it
@@ -195,8 +217,6 @@ func (b *statusBuilder) untested(node string) string {
 		return ""
 	case slices.ContainsFunc(b.state.FenceLog, func(f state.FenceRecord) bool { return f.Target == node && f.OK }):
 		return "was not tested since its devices were changed"
-	case slices.ContainsFunc(b.state.FenceLog, func(f state.FenceRecord) bool { return f.Target == node && !f.OK }):
-		return "has failed whenever it was tried"
 	}
 	return "was never tested"
 }

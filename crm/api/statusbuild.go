@@ -211,6 +211,9 @@ func (b *statusBuilder) nodes() {
 		if st := names[name]; st != nil {
 			b.fromState(&n, st)
 		}
+		if unheard && n.Phase == string(state.PhaseMember) && !m.LastHeard.IsZero() { // the state has the time of its join
+			n.Since = m.LastHeard.UTC()
+		}
 		for _, p := range b.out.Placement {
 			if p.Node == name && active(p) {
 				n.Resources = append(n.Resources, p.Resource)

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -37,7 +38,7 @@ func TestWhatWasEndedAloneIsNoFailure(t *testing.T) {
 
 // The cluster's own stop does not set off what a monitor's on-fail asks for.
 func TestAStopWithoutQuorumIsAStop(t *testing.T) {
-	for _, onFail := range []string{"fence", "block", "stop", "standby", "ignore"} {
+	for i, onFail := range slices.Repeat([]string{"fence", "block", "stop", "standby", "ignore"}, 2) {
 		c := cluster()
 		d := &c.Resources[len(c.Resources)-1]
 		d.Operations.List = []policy.Op{{ID: "m", Name: policy.TaskMonitor, Interval: "10s", Attributes: []policy.Pair{{Name: "on-fail", Value: onFail}}}}
@@ -45,6 +46,10 @@ func TestAStopWithoutQuorumIsAStop(t *testing.T) {
 		where := w.on("d")
 		monitor := w.s.Nodes[where].History["d"].Records["d_monitor_10000"]
 		w.hosts[where].agent.Set("d", fake.Stopped)
+		if n := w.s.Nodes[where]; i%2 == 1 { // it was lost, and its join reaches the log first
+			w.apply(state.Command{Lost: &state.Lost{Node: where, Boot: n.Boot}})
+			w.apply(state.Command{By: where, Join: &state.Join{Node: where, Boot: n.Boot, Incarnation: n.Incarnation, Remember: true}})
+		}
 		w.apply(state.Command{By: where, Result: &state.Result{
 			Node: where, Incarnation: w.s.Nodes[where].Incarnation, Resource: "d", Alone: true,
 			Record: policy.OpRecord{Operation: policy.TaskMonitor, IntervalMS: 10000, TransitionID: monitor.TransitionID, RC: 7, ExitReason: state.StoppedAlone},

@@ -44,6 +44,7 @@ type Daemon struct {
 	reports        chan reported
 	unmanagedCache unmanagedCache
 	strays         strays
+	enabled        enabledUnits
 	fenceLock      *os.File
 
 	decision         atomic.Pointer[control.Decision]

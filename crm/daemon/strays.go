@@ -100,6 +100,7 @@ func (d *Daemon) runStrays(ctx context.Context) {
 				names[a.Resource] = true
 			}
 			d.strays.keep(names)
+			d.enabled.askAgain(all)
 		}
 		for i := range all { // a report ends soon after its copy, however many resources there are
 			if len(all) > strayBatch && d.strays.has(all[i].Resource) {
@@ -113,6 +114,7 @@ func (d *Daemon) runStrays(ctx context.Context) {
 			d.lookForStray(ctx, &all[next])
 			next++
 		}
+		d.lookForEnabled(ctx)
 		d.publishProblems(ctx)
 	}
 }
@@ -161,10 +163,7 @@ func (d *Daemon) lookForStray(ctx context.Context, a *policy.Action) {
 		d.strays.note(a.Resource, "")
 		return
 	}
-	r, err := d.cfg.machine(d.name, d.agents.Lookup).Run(ctx, agents.Request{
-		Resource: a.Resource, Agent: agents.Spec{Class: a.Class, Provider: a.Provider, Type: a.Type},
-		Action: agents.Monitor, Timeout: strayEvery, Params: a.Params, Meta: a.Meta, Node: d.name,
-	})
+	r, err := d.askAside(ctx, a, agents.Monitor)
 	switch {
 	case err != nil || r.Status != agents.Done: // no answer: what was found before stands
 	case r.Code != agents.OK || !countsAsStopped(d.machine.State(), a.Resource, d.name):
@@ -172,6 +171,14 @@ func (d *Daemon) lookForStray(ctx context.Context, a *policy.Action) {
 	case d.strays.note(a.Resource, remedyFor(a)):
 		d.log.Warn("a resource runs here that the cluster did not start here", "resource", a.Resource)
 	}
+}
+
+// askAside asks an agent something that changes nothing, without an order.
+func (d *Daemon) askAside(ctx context.Context, a *policy.Action, action agents.Action) (agents.Result, error) {
+	return d.cfg.machine(d.name, d.agents.Lookup).Run(ctx, agents.Request{
+		Resource: a.Resource, Agent: agents.Spec{Class: a.Class, Provider: a.Provider, Type: a.Type},
+		Action: action, Timeout: strayEvery, Params: a.Params, Meta: a.Meta, Node: d.name,
+	})
 }
 
 // remedyFor tells an operator how to stop the local copy.

@@ -91,6 +91,7 @@ func TestMistakes(t *testing.T) {
 	}
 	c.neverTwo()
 	c.startsByHand()
+	c.enablesAtBoot()
 }
 
 // startsByHand starts the service's unit on a node where the cluster does not run it. Every node
@@ -109,6 +110,19 @@ func (c *cluster) startsByHand() {
 	if now := c.awaitOn(time.Now(), 5*time.Second); now != active {
 		c.t.Errorf("the service went from %s to %s", active, now)
 	}
+}
+
+// enablesAtBoot enables the service's unit on one node. The status warns of it until it is disabled.
+func (c *cluster) enablesAtBoot() {
+	c.t.Helper()
+	warns := func(s *api.Status) bool {
+		return slices.ContainsFunc(s.Warnings, func(w string) bool { return strings.HasPrefix(w, "n3: nginx.service is started at boot") })
+	}
+	mustExec(c.t, c.lab, "n3", "systemctl", "enable", "nginx.service")
+	c.configure("", group())
+	c.await("the status warns", 30*time.Second, warns)
+	mustExec(c.t, c.lab, "n3", "systemctl", "disable", "nginx.service")
+	c.await("the warning ends", 30*time.Second, func(s *api.Status) bool { return !warns(s) })
 }
 
 // make makes a mistake on n1 and returns all that was printed.

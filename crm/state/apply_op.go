@@ -156,14 +156,16 @@ func (t *transition) noticed(n *Node, r *Result, rec policy.OpRecord) *Refusal {
 		rec.Operation = Noticed
 	}
 	basis, _ := h.LastRecord(r.Resource)
+	// The report may name a monitor that ended when its node joined again. It holds all the same,
+	// unless an operation was ordered after that monitor.
+	if r.Alone && basis.TransitionID <= rec.TransitionID && t.endedAlone(r.Node, r.Resource, rec) {
+		return nil
+	}
 	if rec.IntervalMS > 0 {
 		basis = h.Records[recordID(r.Resource, rec)]
 	}
 	if basis.TransitionID == 0 || basis.TransitionID != rec.TransitionID || basis.Ended {
 		return refuse(Stale, "notice of %s on %s: an operation came between", r.Resource, r.Node)
-	}
-	if r.Alone && t.endedAlone(r.Node, r.Resource, rec) {
-		return nil
 	}
 	if rec.IntervalMS > 0 { // keep the digest: a different one would count as a redefinition and clear the failures
 		rec.Digest = basis.Digest
