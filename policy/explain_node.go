@@ -267,6 +267,7 @@ func (m *model) whyTooOften(r *resource, n *node) Reason {
 	switch {
 	case failed.failTimeout > 0 && f.last > 0:
 		text += ", forgotten at " + unixTime(f.last+roundedSeconds(failed.failTimeout)+1).Format("2006-01-02 15:04:05 UTC")
+	case m.fatal(failed, n) && m.st.Careful: // the controller tries again what runs nowhere
 	default:
 		text += ", not forgotten by itself (no failure-timeout)"
 	}

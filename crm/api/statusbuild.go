@@ -40,9 +40,7 @@ func (s *Server) status(now time.Time) *Status {
 	b.lastMajority()
 	b.stranded()
 	b.exposed()
-	for _, p := range decision.Pauses {
-		b.warn("%s has failed %d times in a row on %s, and is started again there in %v", p.Resource, p.Failures, p.Node, p.Until.Sub(now).Round(time.Second))
-	}
+	b.pauses()
 	b.degraded()
 	b.doubts()
 	b.proofs()

@@ -171,3 +171,17 @@ func TestRebaseKeepsMyLastComment(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+func TestRebaseKeepsMyCommentAboveAGroup(t *testing.T) {
+	text := func(comment, value string) string { return "# " + comment + "\ngroup \"g\" {\n  a = " + value + "\n}\n" }
+	set := func(comment, value string) Set {
+		return NewSet(Document{Name: "a.hcl", Text: []byte(text(comment, value))})
+	}
+	merged, conflicts := Rebase(set("old", "1"), set("mine", "1"), set("old", "2"))
+	if got := string(merged.Documents[0].Text); got != text("mine", "2") || conflicts != nil {
+		t.Errorf("%q, %v", got, conflicts)
+	}
+	if _, conflicts := Rebase(set("old", "1"), set("mine", "1"), set("theirs", "2")); len(conflicts) != 1 {
+		t.Errorf("both have changed the comment: %v", conflicts)
+	}
+}

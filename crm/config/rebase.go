@@ -202,12 +202,25 @@ func (m *merger) container(base, mine, theirs segment, inside string) (string, b
 	if base.body[1] == 0 || mine.body[1] == 0 || theirs.body[1] == 0 {
 		return "", false
 	}
+	head, okHead := chosen(base.text[:base.body[0]], mine.text[:mine.body[0]], theirs.text[:theirs.body[0]]) // with the comments above
+	foot, okFoot := chosen(base.text[base.body[1]:], mine.text[mine.body[1]:], theirs.text[theirs.body[1]:])
+	if !okHead || !okFoot {
+		return "", false
+	}
 	part := func(s segment) string { return strings.TrimPrefix(s.text[s.body[0]:s.body[1]], "\n") }
 	merged := m.body(part(base), part(mine), part(theirs), inside+mine.title+" / ")
 	if merged != "" && !strings.HasSuffix(strings.TrimRight(merged, " \t"), "\n") {
 		merged += "\n"
 	}
-	return theirs.text[:theirs.body[0]] + "\n" + merged + theirs.text[theirs.body[1]:], true
+	return head + "\n" + merged + foot, true
+}
+
+// chosen is the version of a text that was changed, or false if both were, in different ways.
+func chosen(base, mine, theirs string) (string, bool) {
+	if same(mine, base) || same(mine, theirs) {
+		return theirs, true
+	}
+	return mine, same(theirs, base)
 }
 
 // deleted brings a deletion of mine into the result.

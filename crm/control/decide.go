@@ -21,6 +21,8 @@ type Decision struct {
 	Doubts []state.FenceDoubt // fence devices that protect a node in the configuration only
 	Pauses []Pause            // of crash-looping resources; only a daemon's controller knows them
 
+	CrashLoops []CrashLoop // likewise
+
 	bans   map[string]policy.Reason // the temporary bans of avoid, by id, with their reasons
 	missed []policy.Blocked         // actions left out because their node cannot be fenced; see avoid
 

@@ -26,6 +26,7 @@ const (
 type crashes struct {
 	count int64 // of the state
 	row   int
+	since time.Time // of the first one
 	at    time.Time // of the last one
 }
 
@@ -46,6 +47,14 @@ type pauses map[string]crashes
 // observe takes note of new failures. It is done while following too: a new leader does not
 // begin to count anew.
 func (p pauses) observe(now time.Time, was, is *state.State) {
+	if was.Config.Version != is.Config.Version { // the change may have mended the cause
+		for key, c := range p {
+			if over := now.Add(-c.pause()); over.Before(c.at) {
+				c.at = over
+				p[key] = c
+			}
+		}
+	}
 	for name, n := range is.Nodes {
 		if was.Nodes[name] == n {
 			continue
@@ -67,7 +76,7 @@ func (p pauses) observe(now time.Time, was, is *state.State) {
 			case known && now.Sub(c.at)-c.pause() < crashLoopWindow:
 				c.row, c.at = c.row+1, now
 			default:
-				c.row, c.at = 1, now
+				c.row, c.since, c.at = 1, now, now
 			}
 			c.count = sum
 			p[key] = c
@@ -92,6 +101,27 @@ func (c *Controller) Pauses(now time.Time) []Pause {
 		if one := c.pauses[key]; now.Before(one.at.Add(one.pause())) {
 			node, name, _ := strings.Cut(key, " ")
 			list = append(list, Pause{Resource: name, Node: node, Failures: one.row, Until: one.at.Add(one.pause())})
+		}
+	}
+	return list
+}
+
+// CrashLoop says that something has failed soon after each of its last starts on a node.
+type CrashLoop struct {
+	Resource string // its name in the history
+	Node     string
+	Since    time.Time
+	Until    time.Time // it is over then, unless there is another failure
+}
+
+// CrashLoops are those that go on, as this node has seen the failures.
+func (c *Controller) CrashLoops(now time.Time) []CrashLoop {
+	var list []CrashLoop
+	for _, key := range sortedKeys(c.pauses) {
+		one := c.pauses[key]
+		if until := one.at.Add(one.pause() + crashLoopWindow); one.row > noPause && now.Before(until) {
+			node, name, _ := strings.Cut(key, " ")
+			list = append(list, CrashLoop{Resource: name, Node: node, Since: one.since, Until: until})
 		}
 	}
 	return list

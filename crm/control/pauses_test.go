@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
 // A service that dies as soon as it runs is tried again ever more rarely, and at once when it
@@ -34,6 +35,26 @@ func TestACrashLoopGetsPauses(t *testing.T) {
 	w.run(3 * time.Second)
 	if w.on("c") != where {
 		w.fail("c is not back at once after it had been well")
+	}
+}
+
+func TestACrashLoopLastsThroughItsStartsAndAChangeEndsItsPause(t *testing.T) {
+	now, s := time.Unix(1_800_000_000, 0), state.New()
+	c, began := &Controller{pauses: pauses{}}, now
+	for count := range int64(shortPauses + 6) {
+		next := *s
+		next.Nodes = map[string]*state.Node{"n1": {Failures: map[string]state.Failure{"web#monitor_10000": {Count: count + 1}}}}
+		c.pauses.observe(now, s, &next)
+		s, now = &next, now.Add(time.Second)
+		if loops := c.CrashLoops(now.Add(5 * time.Second)); (len(loops) == 1 && loops[0].Since == began) != (count >= noPause) {
+			t.Fatalf("after %d failures: %v", count+1, loops)
+		}
+	}
+	changed := *s
+	changed.Config.Version++
+	c.pauses.observe(now, s, &changed)
+	if pauses, loops := c.Pauses(now), c.CrashLoops(now.Add(crashLoopWindow)); len(pauses)+len(loops) > 0 {
+		t.Errorf("after a change and a good start: %v, %v", pauses, loops)
 	}
 }
 

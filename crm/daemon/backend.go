@@ -41,14 +41,20 @@ func (d *Daemon) Decision(now time.Time) (*control.Decision, error) {
 		return is, err
 	}
 	own := *is
-	own.Pauses = slices.DeleteFunc(slices.Clone(*known), func(p control.Pause) bool { return !now.Before(p.Until) })
+	own.Pauses = slices.DeleteFunc(slices.Clone(known.pauses), func(p control.Pause) bool { return !now.Before(p.Until) })
+	own.CrashLoops = slices.DeleteFunc(slices.Clone(known.loops), func(l control.CrashLoop) bool { return !now.Before(l.Until) })
 	return &own, nil
 }
 
-// notePauses stores the controller's current pauses for the API.
-func (d *Daemon) notePauses(list []control.Pause) {
-	if len(list) > 0 {
-		d.pauses.Store(&list)
+// crashLoops is what the controller knows of them, for the API. Each pause belongs to a loop.
+type crashLoops struct {
+	pauses []control.Pause
+	loops  []control.CrashLoop
+}
+
+func (d *Daemon) noteCrashLoops(now crashLoops) {
+	if len(now.loops) > 0 {
+		d.pauses.Store(&now)
 	} else if d.pauses.Load() != nil {
 		d.pauses.Store(nil)
 	}

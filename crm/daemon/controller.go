@@ -27,7 +27,7 @@ func (d *Daemon) runController(ctx context.Context) {
 	step := func(ev control.Event) {
 		now := time.Now()
 		d.carryOut(ctx, c.Step(now, ev), answers, timer)
-		d.notePauses(c.Pauses(now))
+		d.noteCrashLoops(crashLoops{c.Pauses(now), c.CrashLoops(now)})
 	}
 	leading := uint64(0)
 	for {

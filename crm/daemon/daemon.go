@@ -48,7 +48,7 @@ type Daemon struct {
 	fenceLock      *os.File
 
 	decision         atomic.Pointer[control.Decision]
-	pauses           atomic.Pointer[[]control.Pause] // of resources that keep failing; nil if there are none
+	pauses           atomic.Pointer[crashLoops] // of resources that keep failing; nil if there are none
 	leaving          atomic.Bool
 	newKeys          bool          // this daemon uses new keys that may not be in force yet, see rekey.go
 	otherKeys        chan struct{} // one value: restart with the other key pair

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -29,6 +30,8 @@ import (
 
 // cluster is the real state, policy, history and API behind the pages. Its nodes obey at once.
 type cluster struct {
+	loops atomic.Pointer[[]control.CrashLoop]
+
 	api.ExtendedBackend // the pages call none of the other methods
 
 	t     testing.TB
@@ -159,7 +162,11 @@ func (c *cluster) Cluster() api.Cluster {
 }
 
 func (c *cluster) Decision(now time.Time) (*control.Decision, error) {
-	return control.Decide(c.State(), now, "n1", true)
+	d, err := control.Decide(c.State(), now, "n1", true)
+	if loops := c.loops.Load(); err == nil && loops != nil {
+		d.CrashLoops = *loops
+	}
+	return d, err
 }
 
 func (c *cluster) Check(_ context.Context, _ string, questions []precheck.Question, _ time.Duration) ([]precheck.Answer, error) {

@@ -57,7 +57,7 @@ func noticesOf(st *api.Status, nodes []nodeCard, rows []resourceRow, events []hi
 	}
 	for _, f := range st.Findings {
 		switch name := state.BaseName(f.Resource); {
-		case f.Kind == api.FindingBlocked && down[name]:
+		case (f.Kind == api.FindingBlocked || f.Kind == api.FindingCrashLoop) && down[name]:
 		case f.Kind != api.FindingFailure || name == "":
 			out = append(out, noticeOf(st, f))
 		case failures[name] != nil:
@@ -80,9 +80,16 @@ func downNotice(st *api.Status, row resourceRow, failures []api.Finding, events 
 		n.Since, n.Detail = lostAt(st, row), row.ID+" was on "+row.Places[0].Node+", which does not answer. It starts elsewhere only once that node is certainly off."
 	case row.Word == notPromoted.Word && len(st.Fencing) > 0:
 		n.Detail = "No instance of " + row.primitive + " is promoted before " + st.Fencing[0].Target + " is fenced."
+	case row.badge == crashing:
+		loop := st.Findings[slices.IndexFunc(st.Findings, func(f api.Finding) bool { return f.Kind == api.FindingCrashLoop && f.Resource == row.primitive })]
+		n.Since, n.Detail = loop.Since, row.ID+" fails again after each start on "+loop.Node
+		n.Advice = "It is started there again and again, with growing pauses. Mend the cause, or move it if only that node has the fault."
+		if len(failures) > 0 {
+			n.Detail += ": " + failureNotice(row.primitive, failures).Detail
+		}
 	case len(failures) > 0:
 		f := failureNotice(row.primitive, failures)
-		n.Detail, n.Advice, n.Remedies = f.Text+": "+f.Detail, "Mend the cause, then clean up to let it try again.", append(f.Remedies[:1], n.Remedies...)
+		n.Detail, n.Advice, n.Remedies = f.Text+": "+f.Detail, "Mend the cause, then clean up to try it at once. A start that failed on every node is also tried again by itself.", append(f.Remedies[:1], n.Remedies...)
 		if row.Note != "" && !strings.Contains(row.Note, "cleanup") { // something else keeps it from starting
 			n.Advice = row.Note
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -82,6 +83,20 @@ func TestAFailedServiceIsToldOnce(t *testing.T) {
 	says(t, page, "mailer is down 3 of 3 nodes online · 3 of 4 resources running", "no licence", "Mend the cause, then clean up", "Running front holdfast:process on n2", "Running caches clone of holdfast:process on n1, n2, n3")
 	if n := strings.Count(page, `class="notice `); n != 2 {
 		t.Errorf("%d notices, want one for mailer and one that fencing is off:\n%s", n, words(page))
+	}
+}
+
+// It is running at this moment, as it is for a second after each start.
+func TestAServiceInACrashLoopIsDown(t *testing.T) {
+	for resource, want := range map[string][]string{
+		"front":   {"Critical", "is down", "front fails again after each start on n2", "2026-01-02", "Crashing front"},
+		"cache:1": {"No service is down", "cache fails again after each start on n2"},
+	} {
+		c := newCluster(t, 3)
+		c.loops.Store(&[]control.CrashLoop{{Resource: resource, Node: "n2", Since: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}})
+		c.configure("shop.hcl", shop, "")
+		_, page := c.request(looker, "/", nil)
+		says(t, page, want...)
 	}
 }
 

@@ -34,6 +34,7 @@ type resourceRow struct {
 var (
 	nodeLost    = badge{bad, "Node lost"}
 	notPromoted = badge{bad, "Not promoted"}
+	crashing    = badge{bad, "Crashing"}
 	unmanaged   = badge{warning, "Unmanaged"}
 	disabled    = badge{idle, "Disabled"}
 )
@@ -49,11 +50,17 @@ type rowMaker struct {
 	status   *api.Status
 	unknown  map[string]bool // nodes
 	starting map[string]bool // primitives whose start or promotion is decided
+	crashing map[string]bool // primitives that fail after each start, and run nowhere else
 	rows     []resourceRow
 }
 
 func resourceRows(st *api.Status, nodes []nodeCard) []resourceRow {
-	m := rowMaker{status: st, unknown: map[string]bool{}, starting: map[string]bool{}}
+	m := rowMaker{status: st, unknown: map[string]bool{}, starting: map[string]bool{}, crashing: map[string]bool{}}
+	for _, f := range st.Findings {
+		if f.Kind == api.FindingCrashLoop && f.Critical {
+			m.crashing[f.Resource] = true
+		}
+	}
 	for _, n := range nodes {
 		m.unknown[n.Name] = n.Unknown
 	}
@@ -126,7 +133,7 @@ func (m *rowMaker) primitive(row *resourceRow, r *api.Resource) {
 		row.Places, row.More = row.Places[:maxPlaces], len(row.Places)-maxPlaces
 	}
 	promotable := r.Role == policy.RolePromoted || r.Role == policy.RoleUnpromoted
-	serves := serving > 0 && (!promotable || promoted > 0)
+	serves := serving > 0 && (!promotable || promoted > 0) && !m.crashing[r.ID]
 	row.badge = m.state(r, serves, serving, lost, pending)
 	row.down = !serves && row.Tone == bad
 	row.Note = noteOf(r)
@@ -138,6 +145,8 @@ func (m *rowMaker) state(r *api.Resource, serves bool, serving, lost int, pendin
 		return badge{warning, "Degraded"}
 	case lost > 0 && (serving == 0 || r.Role == policy.RolePromoted):
 		return nodeLost
+	case m.crashing[r.ID]:
+		return crashing
 	case pending != "":
 		return badge{busy, pending}
 	case r.Failed:

@@ -1,0 +1,50 @@
+package api
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// keptOn says whether the cluster means to go on starting an instance on a node.
+func (b *statusBuilder) keptOn(resource, node string) bool {
+	return slices.ContainsFunc(b.decision.Plan.Placement, func(p policy.Placement) bool {
+		return p.Node == node && state.BaseName(p.Resource) == state.BaseName(resource) && active(p) && !p.Unmanaged
+	})
+}
+
+// pauses warns of starts that wait.
+func (b *statusBuilder) pauses() {
+	for _, p := range b.decision.Pauses {
+		if b.keptOn(p.Resource, p.Node) {
+			b.warn("%s has failed %d times in a row on %s, and is started again there in %v", p.Resource, p.Failures, p.Node, p.Until.Sub(b.now).Round(time.Second))
+		}
+	}
+}
+
+// ofCrashLoops lists what dies after each start. Such a resource is started or about to start at
+// every moment, and serves nobody. That is critical unless another instance of it runs.
+func (b *statusBuilder) ofCrashLoops() []Finding {
+	looping := map[[2]string]bool{}
+	for _, l := range b.decision.CrashLoops {
+		looping[[2]string{state.BaseName(l.Resource), l.Node}] = true
+	}
+	var out []Finding
+	for _, l := range b.decision.CrashLoops {
+		name := state.BaseName(l.Resource)
+		if !b.keptOn(name, l.Node) {
+			continue
+		}
+		served := slices.ContainsFunc(b.out.Placement, func(p policy.Placement) bool {
+			return state.BaseName(p.Resource) == name && active(p) && !p.Failed && !looping[[2]string{name, p.Node}]
+		})
+		out = append(out, Finding{
+			Kind: FindingCrashLoop, Critical: !served, Resource: name, Node: l.Node, Since: l.Since.UTC(),
+			Text: fmt.Sprintf("%s fails again after each start on %s, since %s", name, l.Node, l.Since.UTC().Format(clock)),
+		})
+	}
+	return out
+}
