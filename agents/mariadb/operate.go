@@ -268,6 +268,7 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 	}
 	op.hold.mu.Lock()
 	defer op.hold.mu.Unlock()
+	defer a.instance(op).Resign(ctx, op.Resource)
 	c, err := a.localOrEnd(ctx, op)
 	if c == nil {
 		return err
@@ -290,6 +291,9 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 	}
 	if rec, err := a.record(op.s); err == nil && rec.Primary == op.Node { // what somebody else made a primary has nothing that counts
 		a.handOver(ctx, op, *c)
+		if err := c.dropStalePosition(ctx); err != nil {
+			op.log.Info("this server may need a new copy to follow the next primary", "error", err)
+		}
 	}
 	return c.exec(ctx, "SET GLOBAL rpl_semi_sync_master_enabled=OFF")
 }

@@ -122,7 +122,12 @@ func TestWhatAnOperatorSetsUp(t *testing.T) {
 	for _, story := range []struct {
 		name string
 		run  func(*testing.T, *instance, *instance, *members)
-	}{{"a waiting copy takes a corrected password", correctedPassword}, {"events run on the primary only", eventsFollowThePrimary}, {"root gets a password", rootGetsAPassword}} {
+	}{
+		{"a waiting copy takes a corrected password", correctedPassword},
+		{"events run on the primary only", eventsFollowThePrimary},
+		{"the binary log is reset", resetMaster},
+		{"root gets a password", rootGetsAPassword},
+	} {
 		t.Log(story.name)
 		story.run(t, one, two, all)
 	}

@@ -73,7 +73,7 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 	}
 	op.hold.view.behind.is("")
 	a.markMember(ctx, op, c)
-	return errors.Join(a.score(ctx, op, "1000"), a.serves(ctx, op, true))
+	return errors.Join(a.score(ctx, op, replicated.PrimaryScore), a.serves(ctx, op, true))
 }
 
 // identify gives the database its identifier, if it has none.

@@ -127,7 +127,7 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 		if err != nil || !more {
 			v.op.hold.view.behind.is(inWords(err))
 			v.agent.forgetPrimary(v.op)
-			return errors.Join(err, v.agent.score(ctx, v.op, "1000"), v.agent.serves(ctx, v.op, true))
+			return errors.Join(err, v.agent.score(ctx, v.op, replicated.PrimaryScore), v.agent.serves(ctx, v.op, true))
 		}
 	}
 }
@@ -260,12 +260,15 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 // caught says whether a replica that is named in the record, or every one, has all that is in
 // the primary's log at this moment.
 func (a *Agent) caught(ctx context.Context, op operation, c session, rec Record, every bool) bool {
-	mine, err := c.position(ctx)
+	mine, err := c.primaryPosition(ctx)
 	if err != nil {
 		return false
 	}
 	named := slices.DeleteFunc(a.runs(op), func(r string) bool { return !slices.Contains(rec.With, r) })
 	all, err := a.askAll(ctx, op, c, rec, named)
+	if c.anyAhead(ctx, all) {
+		return false
+	}
 	all = slices.DeleteFunc(all, func(o other) bool { return !o.at.covers(mine) })
 	return len(all) > 0 && (!every || err == nil && len(all) == len(named))
 }

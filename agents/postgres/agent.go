@@ -44,6 +44,7 @@ type hold struct {
 	started atomic.Int64             // how many servers were launched
 	logged  atomic.Int64             // the length of the log at the last launch
 	system  atomic.Pointer[string]   // the database's identifier, once it is known
+	verdict atomic.Pointer[verdict]  // on the last errors in the configuration
 }
 
 // New makes the agent.

@@ -20,6 +20,14 @@ func (c session) configError(ctx context.Context) string {
 	return fmt.Sprintf("%s: until that is corrected the server takes no new settings, so commits hang after a failover or the loss of a replica", rows[0][0])
 }
 
+// misconfigured describes any error in the configuration of a running server, or is "".
+func (a *Agent) misconfigured(ctx context.Context, op operation, c session) string {
+	if why := c.configError(ctx); why != "" {
+		return why
+	}
+	return a.invalidValue(ctx, op, c)
+}
+
 // reloadIfStale repeats a reload that the server has ignored, once its files are valid again.
 func (c session) reloadIfStale(ctx context.Context, name string) error {
 	_, err := c.rows(ctx, "SELECT pg_reload_conf() FROM pg_file_settings WHERE name = '"+name+"' AND applied AND setting <> current_setting('"+name+"')")

@@ -24,6 +24,10 @@ func TestATypoInTheServersConfiguration(t *testing.T) {
 	}
 	w.file(path, string(good)+"shared_buffers = 2MB\n") // needs a restart, and is no error
 	w.code("n1", agents.RunningMaster)
+	invalid := []string{"postgresql.conf:7: ", `"shared_buffers": "256M"`}
+	w.file(path, string(good)+"shared_buffers = 256M\n")
+	w.says("n1", agents.Monitor, agents.DegradedMaster, invalid...)
+	w.says("n1", agents.ValidateAll, agents.OK, invalid...)
 	w.file(path, string(good)+"shared_bufers = 1\n")
 	w.do("n2", agents.Stop)
 	w.await("no replica may", func(r Record) bool { return len(r.May) == 0 })
@@ -36,4 +40,7 @@ func TestATypoInTheServersConfiguration(t *testing.T) {
 	w.file(path, string(good))
 	w.ask("n1", "INSERT INTO t VALUES (1)")
 	w.code("n1", agents.RunningMaster)
+	w.do("n1", agents.Stop)
+	w.file(path, string(good)+"shared_buffers = 256M\n")
+	w.says("n1", agents.Start, agents.ErrGeneric, invalid...)
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -84,7 +85,14 @@ func (s *settings) local(ctx context.Context, r *running) (session, error) {
 		return session{}, err
 	}
 	path := filepath.Join(r.socket, ".s.PGSQL."+r.port)
-	cfg.DialFunc = func(context.Context, string, string) (net.Conn, error) { return dialAs(o, path) }
+	cfg.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) {
+		for {
+			conn, err := dialAs(o, path)
+			if !errors.Is(err, syscall.EAGAIN) || replicated.Pause(ctx, 10*time.Millisecond) != nil {
+				return conn, err
+			}
+		}
+	}
 	cfg.RuntimeParams = map[string]string{"application_name": "holdfast", "synchronous_commit": "local"}
 	c, err := pgconn.ConnectConfig(ctx, cfg)
 	return session{c}, err
@@ -128,9 +136,10 @@ func dialAs(o owner, path string) (net.Conn, error) {
 	return d.conn, d.err
 }
 
-// dialHere connects in the calling thread.
+// dialHere connects in the calling thread. The queue of a hung server fills up, and a blocking connect
+// would then outlast every timeout: this one fails with EAGAIN.
 func dialHere(path string) (net.Conn, error) {
-	fd, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
+	fd, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC|syscall.SOCK_NONBLOCK, 0)
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"fmt"
+	"time"
 )
 
 // Replicas that are connected stay so when the replication's password expires. Without this check it
@@ -29,6 +30,36 @@ func (c session) expiry(ctx context.Context, s settings) string {
 func passwordHint(err error) string {
 	if refusal := loginRefusal(err); refusal != nil && refusal.Code == "28P01" {
 		return ": replication-password is wrong on this node, or the role's password has expired (VALID UNTIL)"
+	}
+	return ""
+}
+
+// primaryError says why the primary's server did not answer.
+type primaryError struct {
+	node  string
+	cause error
+}
+
+func (e primaryError) Error() string {
+	return fmt.Sprintf("the primary on %s: %s%s", e.node, inWords(e.cause), passwordHint(e.cause))
+}
+
+func (e primaryError) Unwrap() error { return e.cause }
+
+// shutOut is why the primary refuses this node's password, or "". A replica that is connected does not
+// notice that the role's password was changed.
+func (a *Agent) shutOut(ctx context.Context, op operation) string {
+	if a.cfg.Cluster == nil {
+		return ""
+	}
+	rec, err := a.record(op.s)
+	if err != nil {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, min(op.Timeout/4, time.Second))
+	defer cancel()
+	if _, _, err := a.primary(ctx, op, rec); passwordHint(err) != "" {
+		return err.Error()
 	}
 	return ""
 }

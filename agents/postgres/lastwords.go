@@ -52,9 +52,11 @@ func fatalError(lines []string) []string {
 		if !ok || replicated.HasAny(text, "the database system is", "primary server", "terminating", "authentication failed", "pg_hba.conf entry", "WAL stream") {
 			continue
 		}
-		if strings.HasPrefix(text, "configuration file") && i > 0 {
-			if detail, ok := message(lines[i-1], "LOG"); ok {
-				return []string{detail}
+		if strings.HasPrefix(text, "configuration file") {
+			for _, before := range slices.Backward(lines[:i]) { // a hint may stand between them
+				if detail, ok := message(before, "LOG"); ok {
+					return []string{detail}
+				}
 			}
 		}
 		return []string{text}
@@ -79,6 +81,9 @@ func startError(lines []string) []string {
 func (a *Agent) startFailure(ctx context.Context, op operation, how error) error {
 	log := a.serverLog(op)
 	said := startError(log.Lines())
+	for i := range said {
+		said[i] = op.s.placed(said[i])
+	}
 	words := strings.Join(said, "")
 	if strings.HasPrefix(words, "requested timeline") { // it followed somebody who went another way
 		op.hold.view.stray(words, true)

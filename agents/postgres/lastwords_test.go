@@ -72,6 +72,9 @@ func TestADamagedReplica(t *testing.T) {
 	w.kill("n1")
 	w.away("n1", true)
 	w.do("n2", agents.Promote)
+	if score := (member{w}).Attribute("n2", "master-db"); score != replicated.PrimaryScore {
+		t.Errorf("the new primary has the score %s", score)
+	}
 	w.says("n2", agents.Monitor, agents.DegradedMaster, "shared_bufers")
 	w.file(path, string(good))
 	w.ask("n2", "INSERT INTO t VALUES (1)")

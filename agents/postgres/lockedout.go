@@ -118,5 +118,5 @@ func (a *Agent) maintainLockedOut(ctx context.Context, op operation, r *running,
 		rec.May = nil
 		err = a.write(ctx, op.s, rec)
 	}
-	return errors.Join(err, a.score(ctx, op, "1000"), a.serves(ctx, op, true))
+	return errors.Join(err, a.score(ctx, op, replicated.PrimaryScore), a.serves(ctx, op, true))
 }

@@ -75,8 +75,7 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 	if err := endStrays(ctx, op.s.data); err != nil {
 		return err
 	}
-	grace := op.Timeout * 3 / 4
-	killed, err := end(ctx, op.s.data, grace)
+	killed, err := end(ctx, op.s.data, op.Timeout*3/4)
 	if err != nil {
 		return err
 	}
@@ -85,22 +84,26 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 			op.log.Debug("the promotion score stays", "error", err) // a node that is stopped is not promoted either way
 		}
 	}
-	return a.tellKilled(op, killed, grace)
+	return a.tellKilled(op, killed)
 }
 
 // tellKilled is the remark of an operation that had to end the server as in a crash, or nil.
-func (a *Agent) tellKilled(op operation, killed bool, grace time.Duration) error {
-	if !killed {
+func (a *Agent) tellKilled(op operation, after time.Duration) error {
+	if after == 0 {
 		return nil
 	}
-	op.log.Warn("the server did not shut down in time and was killed", "after", grace)
-	return replicated.Killed(grace, a.serverLog(op).Path, op.s.data)
+	after = after.Round(100 * time.Millisecond)
+	op.log.Warn("the server did not shut down in time and was killed", "after", after)
+	return replicated.Killed(after, a.serverLog(op).Path, op.s.data)
 }
 
 // monitor tells the role.
 func (a *Agent) monitor(ctx context.Context, op operation) error {
 	a.instance(op).TellData(ctx) // a probe also reaches the nodes that start no instance
 	if j := op.hold.jobs.Current(); j != nil {
+		brief, cancel := context.WithTimeout(ctx, min(op.Timeout/4, 2*time.Second))
+		_ = j.Await(brief) // the restart after a demotion is no fault; its result is read below
+		cancel()
 		select {
 		case <-j.Done():
 			if j.Err() != nil {
@@ -141,7 +144,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		if full := noRoom(op.s.data); full != "" {
 			return replicated.Says(agents.DegradedMaster, "%s: clients can not write, and the server may crash%s", full, a.roomRemedy(op))
 		}
-		if why := c.configError(ctx); why != "" {
+		if why := a.misconfigured(ctx, op, c); why != "" {
 			return replicated.Says(agents.DegradedMaster, "%s", why)
 		}
 		if why := c.expiry(ctx, op.s); why != "" {
@@ -161,7 +164,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	if full := noRoom(op.s.data); full != "" {
 		return replicated.Says(agents.Degraded, "%s: this replica does not keep up", full)
 	}
-	if why := c.configError(ctx); why != "" {
+	if why := a.misconfigured(ctx, op, c); why != "" {
 		return replicated.Says(agents.Degraded, "%s", why)
 	}
 	if c.paused(ctx) {
@@ -172,6 +175,9 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	}
 	if why := op.hold.view.waitsFor(); why != "" {
 		return replicated.Says(agents.Degraded, "this replica follows nobody: %s", why)
+	}
+	if why := a.shutOut(ctx, op); why != "" {
+		return replicated.Says(agents.Degraded, "this replica could not connect again, as after a failover: %s", why)
 	}
 	if pending, needed := a.pendingLimit(ctx, op.s, r); needed {
 		return replicated.Says(agents.OK, "%s, as a replica may not have less than its primary", pending)
@@ -197,17 +203,8 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 	if r == nil {
 		return nil // it is no primary any more, and the watch has told that it ended
 	}
-	c, err := op.s.local(ctx, r)
-	if err == nil {
-		row, err := c.row(ctx, 1, "SELECT pg_is_in_recovery()")
-		if err == nil && row[0] == "t" {
-			c.close()
-			return nil
-		}
-		short, cancel := context.WithTimeout(ctx, op.Timeout/4)
-		_, _ = c.rows(short, "CHECKPOINT") // while clients are still served: the one at the end is short then
-		cancel()
-		c.close()
+	if replica := checkpointPrimary(ctx, op, r); replica {
+		return nil
 	}
 	killed, err := end(ctx, op.s.data, op.Timeout/2)
 	if err != nil {
@@ -222,7 +219,28 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 		}
 	}
 	a.begin(op)
-	return a.tellKilled(op, killed, op.Timeout/2)
+	a.instance(op).Resign(ctx, op.Resource)
+	return a.tellKilled(op, killed)
+}
+
+// checkpointPrimary writes a checkpoint while clients are still served, so that the one at the end is
+// short. It says whether the server is a replica instead. A server that hangs gets no checkpoint.
+func checkpointPrimary(ctx context.Context, op operation, r *running) (replica bool) {
+	brief, cancel := context.WithTimeout(ctx, min(op.Timeout/8, hangLimit))
+	defer cancel()
+	c, err := op.s.local(brief, r)
+	if err != nil {
+		return false
+	}
+	defer c.close()
+	row, err := c.row(brief, 1, "SELECT pg_is_in_recovery()")
+	if err != nil || row[0] == "t" {
+		return err == nil
+	}
+	short, cancel := context.WithTimeout(ctx, op.Timeout/4)
+	defer cancel()
+	_, _ = c.rows(short, "CHECKPOINT") // the shutdown does what is left
+	return false
 }
 
 // reload takes over changed parameters. The watch goes by them from now on, and tells the server.
@@ -261,6 +279,11 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 	}
 	if st, ok := info.Sys().(*syscall.Stat_t); ok && st.Uid != o.UID {
 		return replicated.Says(agents.ErrInstalled, "%s does not belong to %s", s.data, s.user)
+	}
+	if op.Action == agents.ValidateAll && hasData(s.data) { // a start finds that out by itself
+		if why := s.unstartable(ctx, s.configFile()); why != "" {
+			return replicated.Says(agents.OK, "%s", why)
+		}
 	}
 	if at := settingIn(s.configFile(), "listen_addresses", 0); isFile(s.configFile()) && (at == "" || at == "localhost") {
 		return replicated.Says(agents.OK, "replicas on other nodes can not reach this server: write listen_addresses = '*' into %s", s.configFile())

@@ -129,12 +129,17 @@ func (a *Agent) port(s settings) string {
 
 // settingIn finds the last value of a setting in a configuration file and in what it includes.
 func settingIn(path, name string, depth int) string {
+	value, _ := findSetting(path, name, depth)
+	return value
+}
+
+// findSetting is [settingIn] with the place of the value, as FILE:LINE.
+func findSetting(path, name string, depth int) (value, place string) {
 	text, err := os.ReadFile(path)
 	if err != nil || depth > 5 {
-		return ""
+		return "", ""
 	}
-	value := ""
-	for line := range strings.Lines(string(text)) {
+	for i, line := range strings.Split(string(text), "\n") {
 		line, _, _ = strings.Cut(line, "#")
 		words := strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(" \t\r\n='", r) })
 		if len(words) < 2 {
@@ -142,7 +147,7 @@ func settingIn(path, name string, depth int) string {
 		}
 		switch word := strings.ToLower(words[0]); {
 		case word == name:
-			value = strings.Join(words[1:], " ")
+			value, place = strings.Join(words[1:], " "), fmt.Sprintf("%s:%d", path, i+1)
 		case word == "include" || word == "include_if_exists" || word == "include_dir":
 			to := words[1]
 			if !filepath.IsAbs(to) {
@@ -153,11 +158,13 @@ func settingIn(path, name string, depth int) string {
 				files, _ = filepath.Glob(filepath.Join(to, "[^.]*.conf")) // sorted, as the server reads them
 			}
 			for _, file := range files {
-				value = or(settingIn(file, name, depth+1), value)
+				if v, at := findSetting(file, name, depth+1); v != "" {
+					value, place = v, at
+				}
 			}
 		}
 	}
-	return value
+	return value, place
 }
 
 // prepare makes the data such that the server can follow the primary.
@@ -224,7 +231,7 @@ func (a *Agent) primary(ctx context.Context, op operation, rec Record) (n Node, 
 	short, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
 	if p, err = op.s.ask(short, n.Address, a.port(op.s)); err != nil {
-		return n, p, fmt.Errorf("the primary on %s: %s%s", n.Name, inWords(err), passwordHint(err))
+		return n, p, primaryError{n.Name, err}
 	}
 	if p.replica {
 		return n, p, fmt.Errorf("%s was the primary, and is none now", n.Name)

@@ -79,6 +79,9 @@ func (a *Agent) settle(ctx context.Context, op operation, c session, r *running)
 		}
 		if time.Since(began) > settled {
 			if why := c.configError(ctx); why != "" {
+				if err := a.score(ctx, op, replicated.PrimaryScore); err != nil { // lead has not got that far
+					return err
+				}
 				return replicated.Says(agents.OK, "%s", why)
 			}
 		}

@@ -135,42 +135,6 @@ func forgetOld(data string) error {
 	return nil
 }
 
-// end stops the server: in order while there is time, and then as in a crash, from which
-// it recovers at its next start.
-func end(ctx context.Context, data string, grace time.Duration) (killed bool, err error) {
-	hurry := time.Now().Add(grace)
-	asked := false
-	unit, pid := "", 0
-	for pause := 2 * time.Millisecond; ; pause = min(pause*3/2, 50*time.Millisecond) {
-		r, err := look(data)
-		if err == nil && r == nil {
-			r, err = young(data)
-		}
-		if err == nil && r == nil && unit != "" {
-			awaitUnit(ctx, unit, pid, min(unitTimeout, grace/6))
-		}
-		if err != nil || r == nil {
-			return killed, err
-		}
-		switch {
-		case !asked:
-			asked, unit, pid = true, foreignUnit(r.pid), r.pid
-			err = syscall.Kill(r.pid, syscall.SIGINT) // "fast": clients are sent away, replicas get the rest
-		case !killed && time.Now().After(hurry):
-			killed = true
-			err = syscall.Kill(r.pid, syscall.SIGQUIT) // "immediate"
-		}
-		if err != nil && !errors.Is(err, syscall.ESRCH) {
-			return killed, fmt.Errorf("server %d can not be signalled: %w", r.pid, err)
-		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return killed, fmt.Errorf("server %d still runs: %w", r.pid, ctx.Err())
-		}
-	}
-}
-
 // control is what pg_controldata says of data at rest.
 type control struct {
 	system   string // system identifier

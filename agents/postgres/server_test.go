@@ -308,7 +308,12 @@ func TestFailover(t *testing.T) {
 	w.ask(next, "SET synchronous_commit = local; INSERT INTO t VALUES (1001)")
 
 	// A planned move: nothing is lost, and nothing has to be rewound.
-	w.do(next, agents.Demote)
+	w.watches[next]()
+	w.says(next, agents.Demote, agents.OK, "")
+	if score := (member{w}).Attribute(next, "master-db"); score != "" {
+		t.Errorf("the demoted server keeps the score %s", score)
+	}
+	w.do(next, agents.Start)
 	rec, _ = w.agents["n1"].record(settings{name: "db"})
 	w.do(rec.May[0], agents.Promote)
 	if got := w.ask(rec.May[0], "SELECT count(*), min(i) FROM t"); got != "[[1001 1]]" {
@@ -439,7 +444,9 @@ func TestACorrectedPassword(t *testing.T) {
 	w.await("a replica that may", func(r Record) bool { return len(r.May) == 1 })
 	wrong := w.request("n2", agents.Monitor)
 	wrong.Params["replication-password"] = "wrong"
-	w.agents["n2"].Run(t.Context(), wrong)
+	for r := (agents.Result{}); !strings.Contains(r.Reason, "replication-password is wrong"); { // while it is still connected
+		r = w.agents["n2"].Run(t.Context(), wrong)
+	}
 	w.ask("n1", "SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
 	w.await("nobody may", func(r Record) bool { return len(r.May) == 0 })
 	w.run("n2", agents.Monitor)

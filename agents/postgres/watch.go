@@ -158,7 +158,7 @@ func (a *Agent) lead(ctx context.Context, op operation, c session, r *running) (
 		return true, err
 	}
 	a.mark(op, r, v)
-	return false, errors.Join(a.score(ctx, op, "1000"), a.serves(ctx, op, true))
+	return false, errors.Join(a.score(ctx, op, replicated.PrimaryScore), a.serves(ctx, op, true))
 }
 
 // mark writes a checkpoint in a new timeline. Before the first one there, the data does not say
@@ -248,7 +248,7 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 	}
 	score, err := a.merit(ctx, op, c, rec)
 	paused := c.paused(ctx)
-	hindered := paused || noRoom(op.s.data) != "" || c.configError(ctx) != ""
+	hindered := paused || noRoom(op.s.data) != "" || a.misconfigured(ctx, op, c) != ""
 	if err := errors.Join(err, a.score(ctx, op, score), a.serves(ctx, op, !paused), a.tellHindered(ctx, op, hindered)); err != nil {
 		return err
 	}

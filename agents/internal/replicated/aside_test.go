@@ -36,3 +36,20 @@ func TestForeignFilesAreSetAside(t *testing.T) {
 		t.Errorf("with nothing foreign: %q, %v", said, err)
 	}
 }
+
+func TestANewFileSystemIsEmpty(t *testing.T) {
+	data := t.TempDir()
+	lost := filepath.Join(data, "lost+found")
+	if err := os.Mkdir(lost, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if why := Occupied(data, "sign"); why != "" {
+		t.Error(why)
+	}
+	if err := os.WriteFile(filepath.Join(lost, "#12"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if Occupied(data, "sign") == "" {
+		t.Error("what fsck has saved would be removed")
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 )
 
 // Empty removes what is in a data folder, the sign of a database first: a file that each
@@ -45,7 +46,10 @@ func Occupied(data, sign string) string {
 			return ""
 		}
 	}
-	entries, _ := os.ReadDir(data) // a folder that is missing will be made
+	entries, _ := os.ReadDir(data)                                  // a folder that is missing will be made
+	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { // a new file system has it
+		return e.Name() == "lost+found" && emptyFolder(filepath.Join(data, e.Name()))
+	})
 	if len(entries) == 0 {
 		return ""
 	}

@@ -1,7 +1,9 @@
 package replicated
 
 import (
+	"context"
 	"fmt"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -49,4 +51,19 @@ func (i Instance) Irreplaceable(system, primary string) string {
 		return ""
 	}
 	return fmt.Sprintf("%s differs from the data of %s and was never replicated in this cluster, so it is kept: to set it aside for a copy, %s", i.Data, primary, i.HowToCopy())
+}
+
+// PrimaryScore is the promotion score of a primary. A replica has 900 at most, and may get 1000 more from the
+// templates' colocation of the address for readers: if only the primary serves them, it favours any other node.
+const PrimaryScore = "2000"
+
+// Resign removes the promotion score of an instance that was demoted; the watch gives it a replica's later.
+// With the score of a primary it would rival its successor when a move ends. Without a majority the score
+// stays, and nothing is promoted either.
+func (i Instance) Resign(ctx context.Context, resource string) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	if err := Mention(ctx, i.Cluster, i.Node, "master-"+resource, ""); err != nil {
+		i.Log.Debug("the promotion score stays", "error", err)
+	}
 }

@@ -1,0 +1,94 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/proc"
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+)
+
+// A shutdown may take minutes for its checkpoint, but the postmaster writes "stopping" into postmaster.pid
+// as soon as it has the signal. A server that does not, or that has a stopped process, would never end, and
+// would hold up the failover for the whole timeout.
+
+const (
+	hangLimit = 5 * time.Second // how long a server may look hung before it is killed
+	quitLimit = 2 * time.Second // how long an immediate shutdown may take before SIGKILL
+)
+
+// end stops the server: in order while there is time and it does not hang, and then as in a crash, from
+// which it recovers at its next start. killed is after how long that began, or 0.
+func end(ctx context.Context, data string, grace time.Duration) (killed time.Duration, err error) {
+	began := time.Now()
+	alive, unit, pid := began, "", 0
+	for pause := 2 * time.Millisecond; ; pause = min(pause*3/2, 50*time.Millisecond) {
+		r, err := look(data)
+		if err == nil && r == nil {
+			r, err = young(data)
+		}
+		if err == nil && r == nil && unit != "" {
+			awaitUnit(ctx, unit, pid, min(unitTimeout, grace/6))
+		}
+		if err != nil || r == nil {
+			return killed, err
+		}
+		if time.Since(alive) > hangLimit/10 && r.shutsDown() { // most shutdowns end before that, without a search of /proc
+			alive = time.Now()
+		}
+		switch waited := time.Since(began); {
+		case pid == 0:
+			unit, pid = foreignUnit(r.pid), r.pid
+			err = syscall.Kill(r.pid, syscall.SIGINT) // "fast": clients are sent away, replicas get the rest
+		case killed == 0 && (waited > grace || time.Since(alive) > hangLimit):
+			killed = waited
+			err = syscall.Kill(r.pid, syscall.SIGQUIT) // "immediate"
+		case killed != 0 && waited > killed+min(quitLimit, grace/6):
+			err = r.kill()
+		}
+		if err != nil && !errors.Is(err, syscall.ESRCH) {
+			return killed, fmt.Errorf("server %d can not be signalled: %w", r.pid, err)
+		}
+		if err := replicated.Pause(ctx, pause); err != nil {
+			return killed, fmt.Errorf("server %d still runs: %w", r.pid, err)
+		}
+	}
+}
+
+// processes are the postmaster and its children, as far as they live.
+func (r *running) processes() ([]proc.Stat, error) {
+	all, err := proc.All()
+	return slices.DeleteFunc(all, func(p proc.Stat) bool { return p.PID != r.pid && p.Parent != r.pid }), err
+}
+
+// shutsDown says whether the server has begun to shut down, and can go on with it.
+func (r *running) shutsDown() bool {
+	all, _ := r.processes() // without them the status decides
+	return r.status == "stopping" && !slices.ContainsFunc(all, func(p proc.Stat) bool { return p.State == 'T' })
+}
+
+// kill takes the next step of ending a server with SIGKILL. A child would go on serving its client without
+// the postmaster. So the postmaster is stopped, lest it make new children, and is killed when none is left.
+func (r *running) kill() error {
+	if err := syscall.Kill(r.pid, syscall.SIGSTOP); err != nil {
+		return err
+	}
+	all, err := r.processes()
+	if err != nil {
+		return err
+	}
+	if len(all) == 1 {
+		return syscall.Kill(r.pid, syscall.SIGKILL)
+	}
+	for _, p := range all {
+		if p.PID != r.pid { // it may have ended by itself
+			_ = syscall.Kill(-p.PID, syscall.SIGKILL) // a child leads a group, with programs such as archive_command
+			_ = syscall.Kill(p.PID, syscall.SIGKILL)
+		}
+	}
+	return nil
+}
