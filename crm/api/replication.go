@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -32,7 +33,7 @@ func (r Replication) String() string {
 	return fmt.Sprintf("%s, synchronous replicas on %s (a commit waits for one of them)", text, replicas)
 }
 
-// replication lists the databases that have a promoted instance.
+// replication lists the databases that have a promoted instance, and warns of those where no replica may take over.
 func (b *statusBuilder) replication(resources []policy.Resource) {
 	for i := range resources {
 		c := &resources[i]
@@ -44,7 +45,60 @@ func (b *statusBuilder) replication(resources []policy.Resource) {
 		if slices.ContainsFunc(b.placed[c.ID], func(p policy.Placement) bool { return p.Node == r.Primary && p.Role == policy.RolePromoted }) {
 			b.out.Replication = append(b.out.Replication, r)
 		}
+		if text := b.noTakeover(c, r); text != "" {
+			b.warn("%s", text)
+		}
 	}
+}
+
+// noTakeover says why no replica of a database may take over and what to do, or is "".
+func (b *statusBuilder) noTakeover(c *policy.Resource, r Replication) string {
+	roles, scored := map[string]policy.Role{}, false
+	for _, p := range b.placed[c.ID] {
+		if n := b.state.Nodes[p.Node]; n != nil && active(p) {
+			roles[p.Node] = p.Role
+			scored = scored || p.Role == policy.RolePromoted || n.Attributes["master-"+c.ID] != ""
+		}
+	}
+	switch {
+	case r.Primary == "" || len(roles) == 0 || len(b.state.Nodes) < 2:
+		return ""
+	case roles[r.Primary] == "" && !scored:
+		return fmt.Sprintf(`%s has no primary, as the replicas that run may lack what was committed on %s: %s; if that is impossible, see "The only promotable node is gone for good" in the manual`,
+			c.ID, r.Primary, b.bringBack(c.ID, r.Primary))
+	case roles[r.Primary] != policy.RolePromoted || len(r.Replicas) > 0:
+		return ""
+	}
+	var why []string
+	for _, node := range sortedKeys(b.state.Nodes) {
+		switch {
+		case node == r.Primary:
+		case roles[node] == "":
+			why = append(why, "none runs on "+node+" ("+b.bringBack(c.ID, node)+")")
+		case degradedOn(b.state, c.ID, node) != "":
+			why = append(why, "that on "+node+" is degraded (its warning has the cause)")
+		default:
+			why = append(why, "that on "+node+" has not caught up ("+catchUpAdvice[c.Type]+")")
+		}
+	}
+	return fmt.Sprintf("no replica of %s may take over from %s: %s", c.ID, r.Primary, strings.Join(why, "; "))
+}
+
+// catchUpAdvice is for a replica in which its agent finds no fault.
+var catchUpAdvice = map[string]string{
+	"postgres": "if that lasts, see pg_stat_replication on the primary",
+	"mariadb":  "if that lasts, see SHOW SLAVE STATUS there; an idle primary may need one write",
+}
+
+// bringBack says how a node gets its instance of a database again.
+func (b *statusBuilder) bringBack(resource, node string) string {
+	if n := b.state.Nodes[node]; n == nil || n.Phase != state.PhaseMember {
+		return "bring " + node + " back"
+	}
+	if slices.ContainsFunc(b.out.Nodes, func(n Node) bool { return n.Name == node && n.Standby }) {
+		return "crm node online " + node
+	}
+	return "see crm explain " + resource + " " + node
 }
 
 // readReplication reads the record that the agents postgres and mariadb keep in an attribute of the cluster.

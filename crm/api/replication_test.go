@@ -1,8 +1,10 @@
 package api
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -17,6 +19,36 @@ func TestStatusNamesTheSynchronousReplica(t *testing.T) {
 		c := &policy.Resource{ID: "db", Params: []policy.NVSet{{Pairs: []policy.Pair{{Name: "replication", Value: x.mode}}}}}
 		if got := readReplication(c, x.record).String(); got != "db: primary on n1, "+x.want {
 			t.Errorf("%s, %s: %s", x.mode, x.record, got)
+		}
+	}
+}
+
+func TestStatusSaysWhyNoReplicaMayTakeOver(t *testing.T) {
+	const primary, replica, none = policy.RolePromoted, policy.RoleUnpromoted, policy.RoleStopped
+	for _, x := range []struct {
+		n1, n2           policy.Role
+		may, score, want string
+	}{
+		{primary, replica, `"n2"`, "800", ""},
+		{primary, replica, "", "", "no replica of db may take over from n1: that on n2 has not caught up"},
+		{primary, none, "", "", "none runs on n2 (bring n2 back)"},
+		{none, replica, "", "", "may lack what was committed on n1: crm node online n1"},
+		{none, replica, `"n2"`, "800", ""}, // a failover is under way
+		{none, none, "", "", ""},
+	} {
+		c := policy.Resource{ID: "db", Class: "holdfast", Type: "postgres"}
+		b := &statusBuilder{
+			state: &state.State{
+				Attributes: map[string]string{"postgres-db": `{"primary":"n1","may":[` + x.may + `]}`},
+				Nodes:      map[string]*state.Node{"n1": {Phase: state.PhaseMember}, "n2": {Attributes: map[string]string{"master-db": x.score}}},
+			},
+			out:    &Status{Nodes: []Node{{Name: "n1", Standby: true}}},
+			placed: map[string][]policy.Placement{"db": {{Node: "n1", Role: x.n1}, {Node: "n2", Role: x.n2}}},
+		}
+		b.state.Config.Policy = &policy.Config{Resources: []policy.Resource{c}}
+		b.replication(b.state.Config.Policy.Resources)
+		if got := strings.Join(b.warnings, "\n"); !strings.Contains(got, x.want) || x.want == "" && got != "" {
+			t.Errorf("%+v: %q", x, got)
 		}
 	}
 }
