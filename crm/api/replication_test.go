@@ -42,7 +42,7 @@ func TestStatusSaysWhyNoReplicaMayTakeOver(t *testing.T) {
 				Attributes: map[string]string{"postgres-db": `{"primary":"n1","may":[` + x.may + `]}`},
 				Nodes:      map[string]*state.Node{"n1": {Phase: state.PhaseMember}, "n2": {Attributes: map[string]string{"master-db": x.score}}},
 			},
-			out:    &Status{Nodes: []Node{{Name: "n1", Standby: true}}},
+			out:    &Status{Nodes: []Node{{NodeView: policy.NodeView{Name: "n1", Standby: true}}}},
 			placed: map[string][]policy.Placement{"db": {{Node: "n1", Role: x.n1}, {Node: "n2", Role: x.n2}}},
 		}
 		b.state.Config.Policy = &policy.Config{Resources: []policy.Resource{c}}
