@@ -55,6 +55,9 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 	}
 	if !slices.Contains(homes(st, after.Plan.Placement, name), req.Node) {
 		if clone != "" && slices.Contains(activeNodes(st, after.Plan.Placement, name), req.Node) {
+			if why := whoMayTakeOver(st, name, req.Node); why != "" {
+				return nil, errorf(NotApplicable, "%s can not be promoted on %s: %s", name, req.Node, why)
+			}
 			return nil, errorf(NotApplicable, "%s can not be promoted on %s: see 'crm explain %s %s'; 'crm resource move %s' without a node chooses one that can", name, req.Node, name, req.Node, name)
 		}
 		return nil, errorf(NotApplicable, "%s can not go to %s: %s", name, req.Node, s.whyNot(st, name, req.Node, now))

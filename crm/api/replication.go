@@ -47,6 +47,7 @@ func (b *statusBuilder) replication(resources []policy.Resource) {
 		}
 		if text := b.noTakeover(c, r); text != "" {
 			b.warn("%s", text)
+			b.out.NoTakeover = append(b.out.NoTakeover, text)
 		}
 	}
 }
@@ -127,4 +128,21 @@ func readReplication(c *policy.Resource, text string) Replication {
 		}
 	}
 	return r
+}
+
+// whoMayTakeOver says why a move of a database's primary to a node is refused, or is "" if its record does not tell.
+func whoMayTakeOver(st *state.State, clone, node string) string {
+	top := state.FindResource(st.Config.Policy, clone)
+	if top == nil || len(top.Children) != 1 {
+		return ""
+	}
+	c := &top.Children[0]
+	switch r := readReplication(c, st.Attributes[c.Type+"-"+c.ID]); {
+	case r.Primary == "" || r.Primary == node || slices.Contains(r.Replicas, node):
+		return ""
+	case len(r.Replicas) == 0:
+		return "no replica may take over, and 'crm status' says why"
+	default:
+		return fmt.Sprintf("only %s may take over from %s; move there first, and again when 'crm status' names %s under Replication", strings.Join(r.Replicas, " or "), r.Primary, node)
+	}
 }

@@ -52,3 +52,11 @@ func TestStatusSaysWhyNoReplicaMayTakeOver(t *testing.T) {
 		}
 	}
 }
+
+func TestARefusedMoveNamesWhoMayTakeOver(t *testing.T) {
+	st := &state.State{Attributes: map[string]string{"postgres-db": `{"primary":"n1","may":["n2"]}`}}
+	st.Config.Policy = &policy.Config{Resources: []policy.Resource{{ID: "db-clone", Kind: policy.Clone, Children: []policy.Resource{{ID: "db", Type: "postgres"}}}}}
+	if to2, to3 := whoMayTakeOver(st, "db-clone", "n2"), whoMayTakeOver(st, "db-clone", "n3"); to2 != "" || !strings.HasPrefix(to3, "only n2 may") {
+		t.Errorf("to n2: %q; to n3: %q", to2, to3)
+	}
+}

@@ -56,6 +56,7 @@ type Status struct {
 	VirtualServers []VirtualServer `json:"virtual-servers,omitempty"` // without connections
 
 	Replication []Replication `json:"replication,omitempty"` // of the built-in database agents
+	NoTakeover  []string      `json:"no-takeover,omitempty"` // for which of them no replica may take over, and why
 
 	Unprotected []string `json:"unprotected,omitempty"` // which members nobody could fence, and why
 

@@ -22,9 +22,9 @@ func newDoctor(app *App) *cobra.Command {
 use, as 'crm fence test' does for one node, and whether the cluster has a device for it
 that works. Nothing is switched. Each node is also asked whether it could run what it may
 run, as 'crm configure verify' does: secrets and agents that are gone, units that systemd
-starts at boot as well. It tells of links that are down or degraded, and of a disk under
-/var/lib/holdfast that is nearly full. What is wrong is listed; the exit code is 1 if
-there is anything.`,
+starts at boot as well. It tells of links that are down or degraded, of a disk under
+/var/lib/holdfast that is nearly full, and of a database where no replica may take over.
+What is wrong is listed; the exit code is 1 if there is anything.`,
 		Example: "  crm doctor\n  crm doctor -o json",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -53,10 +53,11 @@ func (a *App) examine(ctx context.Context) ([]string, error) {
 	if c.Alone.Refused() {
 		return []string{c.Alone.String()}, nil
 	}
-	findings, err := a.examineFencing(ctx)
+	st, err := a.API().Status(ctx)
 	if err != nil {
 		return nil, err
 	}
+	findings := append(a.examineFencing(ctx, st), st.NoTakeover...)
 	ailments, err := a.API().AllAilments(ctx)
 	if err != nil {
 		return nil, err
@@ -87,13 +88,9 @@ func lacking(found config.Diagnostics) []string {
 
 // examineFencing lists what is wrong with the fencing of all nodes. A device that was stopped may
 // answer well; the cluster relies on it as little as on one that is silent.
-func (a *App) examineFencing(ctx context.Context) ([]string, error) {
-	st, err := a.API().Status(ctx)
-	if err != nil {
-		return nil, err
-	}
+func (a *App) examineFencing(ctx context.Context, st *api.Status) []string {
 	if !st.Options.Fencing {
-		return []string{"fencing is switched off: set the option fencing-enabled = true"}, nil
+		return []string{"fencing is switched off: set the option fencing-enabled = true"}
 	}
 	findings := slices.Concat([]string{}, st.Unprotected)
 	if st.Options.NoMajority {
@@ -113,7 +110,7 @@ func (a *App) examineFencing(ctx context.Context) ([]string, error) {
 		}
 		findings = append(findings, fenceFindings(test)...)
 	}
-	return findings, nil
+	return findings
 }
 
 func findingsText(findings []string) string {
