@@ -25,8 +25,9 @@ type Change struct {
 	Plan    *Plan  `json:"plan,omitempty"`    // set instead of all others for a dry run
 	DryRun  bool   `json:"dry-run,omitempty"` //
 
-	Held  []string `json:"held,omitempty"`  // why it has no effect now, and what ends that
-	Notes []string `json:"notes,omitempty"` // what is left to do for a person, or is not known
+	Held   []string `json:"held,omitempty"`   // why it has no effect now, and what ends that
+	Partly bool     `json:"partly,omitempty"` // Held concerns only a part of its object: the rest is acted on
+	Notes  []string `json:"notes,omitempty"`  // what is left to do for a person, or is not known
 }
 
 // Plan is what would happen.

@@ -26,6 +26,7 @@ func (s *Server) tellHeld(r *http.Request, answer any, err error) (any, error) {
 	case !ok || err != nil || c.DryRun:
 	case slices.Contains(actingVerbs, verb):
 		c.Held = s.held(name, node)
+		c.Partly = len(c.Held) > 0 && s.managesSome(name, node)
 		st := s.backend.State()
 		if rsc := state.FindResource(st.Config.Policy, name); rsc != nil && verb == "start" {
 			c.Notes = append(c.Notes, stoppedMembers(st, rsc)...)
@@ -37,6 +38,15 @@ func (s *Server) tellHeld(r *http.Request, answer any, err error) (any, error) {
 		}
 	}
 	return answer, err
+}
+
+// managesSome says whether the cluster acts on any part of a resource, or on anything that a node runs.
+func (s *Server) managesSome(resource, node string) bool {
+	d, err := s.backend.Decision(time.Now())
+	parts := state.Descendants(state.FindResource(s.backend.State().Config.Policy, resource))
+	return err == nil && slices.ContainsFunc(d.Plan.Current, func(p policy.Placement) bool {
+		return !p.Unmanaged && (parts[state.BaseName(p.Resource)] || node != "" && p.Node == node)
+	})
 }
 
 // held lists what keeps the cluster from acting on a resource, or on what a node runs: whose

@@ -17,11 +17,15 @@ func (a *App) changed(ctx context.Context, c *api.Change) error { return a.follo
 // follow is changed; with tolerant it is no failure that something can not
 // happen now.
 func (a *App) follow(ctx context.Context, c *api.Change, tolerant bool) error {
-	if a.NoWait || c.Index == 0 || len(c.Held) > 0 {
-		if err := a.show(c, func() string { return sentence(c.Text) }); err != nil || len(c.Held) == 0 {
+	held := len(c.Held) > 0 && !c.Partly
+	if tolerant = tolerant || c.Partly; c.Partly {
+		defer a.note("note: only A PART of this takes effect now: %s", strings.Join(c.Held, "; "))
+	}
+	if a.NoWait || c.Index == 0 || held {
+		if err := a.show(c, func() string { return sentence(c.Text) }); err != nil || !held {
 			return err
 		}
-		a.note("note: accepted, and WITHOUT EFFECT for now: %s. Resources that this does not hold may still stop or move: see 'crm status'", strings.Join(c.Held, "; "))
+		a.note("note: accepted, and WITHOUT EFFECT for now: %s. Other resources may still stop or move: see 'crm status'", strings.Join(c.Held, "; "))
 		return nil
 	}
 	if a.Output == Text {
