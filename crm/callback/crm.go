@@ -82,7 +82,7 @@ func (c *call) carryOut(ctx context.Context, l crmLine) error {
 		l.args = append([]string{"--yes"}, l.args...)
 	}
 	if c.wait != "" {
-		l.args = append([]string{c.wait}, l.args...)
+		l.args = append([]string{c.wait, "--probe-first"}, l.args...) // nobody has said that nothing was moved by hand
 	}
 	err := c.run(ctx, l)
 	if err != nil {

@@ -89,6 +89,7 @@ type App struct {
 
 	inUse     *string           // the draft on the cluster that is worked on; the lines of a shell share it
 	preferred map[string]string // see "crm options"; shared in the same way
+	probe     bool              // before a maintenance ends, although the change is not waited for
 	waitGiven bool              // -w or --no-wait was typed, for this command or its shell
 
 	inShell  bool // commands are lines of the shell or of a batch
@@ -168,7 +169,7 @@ func (a *App) API() *api.Client {
 		a.client, a.clientOf = a.newClient(), a.remote
 	}
 	a.client.OnAnswer(a.readable)
-	a.client.Hurry(a.NoWait)
+	a.client.Hurry(a.NoWait && a.waitGiven && !a.probe)
 	return a.client
 }
 

@@ -159,6 +159,8 @@ func (a *App) globalFlags(root *cobra.Command) {
 	f.VarP(&a.Wait, "wait", "w", "wait until a change has had its effect, at most this long: -w 90s")
 	f.Lookup("wait").NoOptDefVal = "forever"
 	f.BoolVar(&a.NoWait, "no-wait", a.NoWait, "return as soon as a change is accepted")
+	f.BoolVar(&a.probe, "probe-first", a.probe, "with --no-wait: still probe the nodes before a maintenance ends")
+	_ = f.MarkHidden("probe-first") // it exists; Pacemaker's commands pass it
 	f.StringVar(&a.Socket, "socket", a.Socket, "the daemon's control socket (HOLDFAST_SOCKET)")
 	f.StringVar(&a.remote.servers, "server", a.remote.servers, "nodes to ask over the network: ADDRESS[,ADDRESS…] (HOLDFAST_SERVER)")
 	f.StringVar(&a.remote.certificate, "certificate", a.remote.certificate, "ask over the network, with this file of 'crm access issue' (HOLDFAST_CERTIFICATE)")
