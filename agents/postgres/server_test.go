@@ -484,6 +484,28 @@ func TestPromotedByHand(t *testing.T) {
 	w.code("n2", agents.RunningMaster)
 }
 
+func TestNoReplicaTakesOverFromAPrimaryStartedByHand(t *testing.T) {
+	w := newTown(t)
+	for _, n := range names[:2] {
+		w.do(n, agents.Start)
+	}
+	w.do("n1", agents.Promote)
+	w.await("a replica that may", func(r Record) bool { return len(r.May) == 1 })
+	o, _ := ownerOf(w.user)
+	home := filepath.Join(w.dir, "n1")
+	control := []string{"-w", "-D", filepath.Join(home, "data"), "-l", filepath.Join(home, "by-hand.log"), "-o", "--config-file=" + filepath.Join(home, "postgresql.conf")}
+	if out, err := o.Tell(t.Context(), filepath.Join(w.bin, "pg_ctl"), append(control, "restart")...); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	w.await("none that may", func(r Record) bool { return r.Primary == "n1" && len(r.May) == 0 })
+
+	// The cluster's own restart brings the protection back.
+	for _, action := range []agents.Action{agents.Stop, agents.Start, agents.Promote} {
+		w.do("n1", action)
+	}
+	w.await("a replica that may again", func(r Record) bool { return len(r.May) == 1 })
+}
+
 // Somebody starts a replica's server by hand, as a primary, and writes. It is in the same timeline
 // as the cluster's primary, and may be ahead of it or not: what it has does not count.
 func TestWrittenByHand(t *testing.T) {

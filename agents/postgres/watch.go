@@ -108,7 +108,11 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 		return err
 	}
 	if row[1] != v.agent.ownConfig(v.op.s) {
-		return fmt.Errorf("it was started by somebody else, with %s", row[1])
+		err := fmt.Errorf("it was started by somebody else, with %s", row[1])
+		if row[0] == "f" {
+			err = errors.Join(err, v.agent.allowNoReplica(ctx, v.op))
+		}
+		return err
 	}
 	if row[0] == "t" {
 		return v.agent.follow(ctx, v.op, *v.conn, v.found, tell)
@@ -118,6 +122,19 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 	}
 	_, err = v.agent.lead(ctx, v.op, *v.conn, v.found)
 	return err
+}
+
+// allowNoReplica is for a primary that was started by hand, as in maintenance. It has none of the
+// cluster's settings, so its commits wait for nobody.
+//
+// Invariant: no replica may take over from a primary that confirms commits without it.
+func (a *Agent) allowNoReplica(ctx context.Context, op operation) error {
+	rec, err := a.record(op.s)
+	if err != nil || rec.Primary != op.Node || len(rec.May) == 0 && rec.End == "" {
+		return err
+	}
+	rec.May, rec.End = nil, ""
+	return a.write(ctx, op.s, rec)
 }
 
 // legitimate says whether a server that takes writes is the cluster's primary. If not, it loses its

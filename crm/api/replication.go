@@ -87,7 +87,7 @@ func (b *statusBuilder) noTakeover(c *policy.Resource, r Replication) string {
 
 // catchUpAdvice is for a replica in which its agent finds no fault.
 var catchUpAdvice = map[string]string{
-	"postgres": "if that lasts, see pg_stat_replication on the primary",
+	"postgres": "if that lasts, see pg_stat_replication on the primary; a primary that was started by hand waits for no replica",
 	"mariadb":  "if that lasts, see SHOW SLAVE STATUS there; an idle primary may need one write",
 }
 
