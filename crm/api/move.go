@@ -33,7 +33,11 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 	}
 	from := homes(st, d.Plan.Current, name)
 	if req.Node == "" {
-		to, err := s.elsewhere(st, name, from, now)
+		leaves := from
+		if len(from) == 0 && promotable(st.Config.Policy, name) { // a failed primary is about to be promoted again
+			leaves = homes(st, d.Plan.Placement, name)
+		}
+		to, err := s.elsewhere(st, name, leaves, now)
 		if err != nil {
 			return nil, err
 		}
