@@ -3,6 +3,8 @@ package filesystem
 import (
 	"fmt"
 	"os"
+	"slices"
+	"strings"
 
 	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
@@ -41,6 +43,34 @@ func (u *unmounting) copies() []copied {
 			if u.isCopy(m) && (u.src.kind == block || usedIn(ns, m)) {
 				all = append(all, copied{pid: pid, name: processName(pid), mountpoint: m.Mountpoint})
 				break
+			}
+		}
+	}
+	return all
+}
+
+// followers are the copies of some mounts that an umount here takes along, as in a unit with
+// PrivateTmp (mount_namespaces(7)). A process that uses one keeps our mount busy.
+func followers(mounts table) (all table) {
+	groups := map[string]bool{}
+	for _, m := range mounts {
+		for field := range strings.FieldsSeq(m.Optional) {
+			if group, ok := strings.CutPrefix(field, "shared:"); ok {
+				groups[field], groups["master:"+group] = true, true
+			}
+		}
+	}
+	seen := map[string]bool{target("/proc/self/ns/mnt"): true}
+	for _, pid := range processes() {
+		ns := target(procFile(pid, "ns/mnt"))
+		if seen[ns] || len(groups) == 0 {
+			continue
+		}
+		seen[ns] = true
+		for _, m := range mountsOf(pid, ns) {
+			same := slices.ContainsFunc(mounts, func(ours *mountinfo.Info) bool { return ours.Mountpoint == m.Mountpoint })
+			if same && slices.ContainsFunc(strings.Fields(m.Optional), func(field string) bool { return groups[field] }) {
+				all = append(all, m)
 			}
 		}
 	}

@@ -94,7 +94,10 @@ func (u *unmounting) unmount(ctx context.Context) error {
 		}
 		if over || now.After(u.began.Add(busyGrace)) {
 			s := newSearch(mounts, u.dir)
-			holders = s.holders()
+			if holders = s.holders(); len(holders) == 0 {
+				s = newSearch(append(followers(mounts), mounts...), u.dir)
+				holders = s.holders()
+			}
 			if over {
 				return u.busy(mounts, holders)
 			}

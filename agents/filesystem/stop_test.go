@@ -3,6 +3,7 @@ package filesystem
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -210,6 +211,20 @@ func TestOtherNamespaceIsFound(t *testing.T) {
 	syscall.Kill(cmd.Process.Pid, syscall.SIGKILL)
 	<-ended
 	expectRun(t, a, req, agents.Stop, "ok")
+}
+
+// systemd gives a unit with PrivateTmp copies of all mounts that follow ours.
+func TestAUserOfAFollowingCopyIsEnded(t *testing.T) {
+	a, parent := New(DefaultConfig()), t.TempDir()
+	if err := errors.Join(unix.Mount("parent", parent, "tmpfs", 0, ""), unix.Mount("", parent, "", unix.MS_SHARED, ""), os.Mkdir(parent+"/data", 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = unix.Unmount(parent, unix.MNT_DETACH) })
+	req := tmpfs(t, "directory", parent+"/data")
+	expectRun(t, a, req, agents.Start, "ok")
+	_, ended := process(t, "exec unshare --mount --propagation slave sh -c 'cd "+parent+"/data && echo && exec sleep 3600'")
+	expectRun(t, a, req, agents.Stop, "ok")
+	<-ended
 }
 
 // The device is mounted a second time in our own namespace.

@@ -165,8 +165,9 @@ type Controller struct {
 	paused        string
 	// tries counts the retries of resources that could start nowhere; triedIn is the
 	// configuration version of the last retry.
-	tries   map[string]int
-	triedIn map[string]int64
+	tries    map[string]int
+	triedIn  map[string]int64
+	triedFor map[string]int64 // for a fence device, the proof of fencing after which it was last tried
 	// releases are the resources that were stopped cleanly a moment ago.
 	releases releases
 	distrust distrust
@@ -174,7 +175,7 @@ type Controller struct {
 
 // New makes a controller that follows.
 func New(cfg Config) *Controller {
-	return &Controller{cfg: cfg, state: state.New(), proposed: map[string]bool{}, refused: map[string]refusal{}, ordering: ordering{}, since: waitTimers{}, pauses: pauses{}, tries: map[string]int{}, triedIn: map[string]int64{}, releases: releases{}, notifyRepeats: map[string]notifyRepeat{}, together: relations{capacity: true}}
+	return &Controller{cfg: cfg, state: state.New(), proposed: map[string]bool{}, refused: map[string]refusal{}, ordering: ordering{}, since: waitTimers{}, pauses: pauses{}, tries: map[string]int{}, triedIn: map[string]int64{}, triedFor: map[string]int64{}, releases: releases{}, notifyRepeats: map[string]notifyRepeat{}, together: relations{capacity: true}}
 }
 
 // Step takes one event and says what to do.

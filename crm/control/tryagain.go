@@ -77,6 +77,9 @@ func (t *turn) tryOne(d *Decision, name string) {
 	if now := t.c.state.Config; now.At/1000 > last.at && t.c.triedIn[name] != now.Version {
 		due = t.now // what has changed since may be the cause, also where it is another resource's
 	}
+	if t.provenSince(name, last.at) && t.c.triedFor[name] != t.lastProof() {
+		due = t.now
+	}
 	if t.now.Before(due) {
 		t.wake(due)
 		return
@@ -88,9 +91,24 @@ func (t *turn) tryOne(d *Decision, name string) {
 	again := &state.Cleanup{Resource: name, Node: where, Operation: startRecord}
 	if t.propose(fmt.Sprintf("try %s again after %d", name, last.at), state.Command{Cleanup: again}) {
 		t.c.tries[name]++
-		t.c.triedIn[name] = t.c.state.Config.Version
+		t.c.triedIn[name], t.c.triedFor[name] = t.c.state.Config.Version, t.lastProof()
 		t.note("%s is tried again: no node could start it", name)
 	}
+}
+
+// provenSince says whether a resource is a fence device, and a node was fenced or could have been
+// after a time in seconds. Its fault may be mended then, and services wait for it.
+func (t *turn) provenSince(name string, at int64) bool {
+	r := state.FindResource(t.c.state.Config.Policy, name)
+	return r != nil && r.Class == "stonith" && t.lastProof()/1000 >= at
+}
+
+// lastProof is when a fencing or a fence test has succeeded last, in milliseconds.
+func (t *turn) lastProof() (at int64) {
+	for _, n := range t.c.state.Nodes {
+		at = max(at, n.Proven.At)
+	}
+	return at
 }
 
 // tiedTo is the node where something runs that a resource is tied to, or "". What runs on several

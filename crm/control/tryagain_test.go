@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
 // A service that could start nowhere comes back by itself when its cause is gone, and is tried ever
@@ -42,5 +43,27 @@ func TestWhatStartsNowhereIsTriedAgain(t *testing.T) {
 		if w.on(rsc) == "" {
 			w.fail("%s does not come back", rsc)
 		}
+	}
+}
+
+func TestAFenceDeviceIsTriedAgainAfterAGoodTest(t *testing.T) {
+	c := cluster()
+	w, device := three(t, 5, c), c.Resources[0].ID
+	answer := func(code agents.Code) {
+		for _, h := range w.hosts {
+			h.agent.Always(device, agents.Start, fake.Answer{Delay: time.Millisecond, Code: code})
+		}
+	}
+	answer(agents.ErrGeneric)
+	w.breakResource(w.hosts[w.on(device)], device)
+	w.run(10 * time.Minute)
+	answer(agents.OK)
+	w.apply(state.Command{By: "test", TestFencing: &state.TestFencing{Target: "n1"}})
+	if w.run(time.Second); w.on(device) != "" {
+		w.fail("%s runs before any test has succeeded", device)
+	}
+	w.apply(state.Command{By: "n2", FenceTested: &state.FenceTested{ID: w.s.FenceTests[0].ID, Node: "n2", Answer: state.TestAnswer{OK: true}}})
+	if w.run(5 * time.Second); w.on(device) == "" {
+		w.fail("%s waits for the end of its pause", device)
 	}
 }
