@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -13,6 +15,15 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
+
+// The exit statuses by which a shell says that it could not run a command (POSIX, Shell Command
+// Language, 2.8.2). Other programs may mean anything by them.
+const (
+	notExecutable = 126
+	notFound      = 127
+)
+
+var shells = []string{"sh", "ash", "bash", "dash", "ksh", "zsh"}
 
 // askProgram runs the command in a process group of its own, and kills the group at the end.
 //
@@ -61,10 +72,13 @@ func (c Check) runProgram(ctx context.Context, t Target) (string, error) {
 	if words := plain.LastLines(string(output), 2); words != "" {
 		text += ": " + words
 	}
-	if !cmd.ProcessState.Success() {
-		return "", errors.New(text)
+	switch code := cmd.ProcessState.ExitCode(); {
+	case code == 0:
+		return text, nil
+	case (code == notExecutable || code == notFound) && slices.Contains(shells, filepath.Base(c.argv[0])):
+		return "", unable{fmt.Errorf("it can not be run: %s", text)}
 	}
-	return text, nil
+	return "", errors.New(text)
 }
 
 // beginning keeps the first MaxBody bytes that are written to it.

@@ -189,6 +189,9 @@ func TestExec(t *testing.T) {
 		`command="sh -c 'echo no route >&2; exit 2'"`:              "failed: exit status 2: no route",
 		`command="sh -c 'sleep 600 & echo left'"`:                  "ok: left",
 		`command="sleep 600" timeout=50ms`:                         "failed: no answer within 50ms",
+		`command="/bin/sh -c '/no/such/probe $CHECK_ADDRESS'"`:     "unable: exit status 127",
+		`command="sh -c /dev/null"`:                                "unable: exit status 126",
+		`command="env /no/such/probe"`:                             "failed: exit status 127",
 		`command=/no/such/probe`:                                   "unable: no such file",
 		`command=true user=no-such-user`:                           "unable: does not exist",
 	} {
