@@ -101,3 +101,14 @@ func TestRemarksOnVirtualServers(t *testing.T) {
 		}
 	}
 }
+
+func TestASimplerCheckHasTheTimesOfTheFirstServer(t *testing.T) {
+	r := translated(t, balanced("delay_loop 6", "TCP_CHECK {\n connect_timeout 3\n}", "HTTP_GET {\n nb_get_retry 3\n}"))
+	text := strings.Join(strings.Fields(string(r.Text)), " ")
+	if want := `interval = "6s" timeout = "3s" fail-after = 2`; !strings.Contains(text, want) {
+		t.Errorf("no %s in %s", want, text)
+	}
+	if remarks := fmt.Sprint(r.Remarks); !strings.Contains(remarks, "up to 12s instead of 7s") {
+		t.Error(remarks)
+	}
+}

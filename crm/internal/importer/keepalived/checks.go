@@ -50,9 +50,7 @@ func (t *translator) checker(c checker) (blocks []*block) {
 		t.target(b, c)
 		t.question(b, c, part)
 		timeout := cmp.Or(c.last("misc_timeout"), c.inherited("connect_timeout"))
-		retry := t.number(c.inherited("retry", "nb_get_retry"), checkers[c.keyword()].retry, 0, 999)
-		t.timing(b, t.seconds(c.inherited("delay_loop"), time.Minute), t.seconds(timeout, 5*time.Second), retry+1, 1)
-		t.slowerRetries(c, retry)
+		t.timing(b, t.seconds(c.inherited("delay_loop"), time.Minute), t.seconds(timeout, 5*time.Second), t.retries(c)+1, 1)
 		t.validate(b, kind, part)
 		b.comments = takeComments(part)
 		blocks = append(blocks, b)
@@ -61,9 +59,14 @@ func (t *translator) checker(c checker) (blocks []*block) {
 	return blocks
 }
 
+func (t *translator) retries(c checker) int {
+	return t.number(c.inherited("retry", "nb_get_retry"), checkers[c.keyword()].retry, 0, 999)
+}
+
 // slowerRetries reports that a failure is noticed later: keepalived retries after delay_before_retry,
 // and a check at its interval.
-func (t *translator) slowerRetries(c checker, retry int) {
+func (t *translator) slowerRetries(c checker) {
+	retry := t.retries(c)
 	interval, pause := t.seconds(c.inherited("delay_loop"), time.Minute), time.Second
 	switch checkers[c.keyword()].kind {
 	case check.DNS:

@@ -27,7 +27,8 @@ type realServer struct {
 	weight  int
 }
 
-// virtualServers adds each virtual server to the group that has its address.
+// virtualServers makes each virtual server a resource that runs with the group that has its address.
+// As a member it would restart all later ones when it is added or removed.
 func (t *translator) virtualServers() {
 	lists, defined := t.named("virtual_server_group"), map[string]*statement{}
 	for _, s := range (&statement{children: t.top}).all("virtual_server") {
@@ -128,14 +129,18 @@ func (t *translator) virtualServer(s service, protocol string) {
 	}
 	name := t.name(prefix+"_"+protocol+ports, s.statement)
 	b := newBlock("resource", "virtual_server", name)
-	if g == nil || g.addresses > 1 {
-		b.setText("address", s.listen.Addr().String())
-	}
+	b.setText("address", s.listen.Addr().String())
 	b.setText("listen", protocol+":"+ports)
 	s.method = t.forwarding(b, s)
 	servers := t.realServers(s, t.scheduling(b, s))
 	t.whenServersFail(b, s, servers)
 	checks := t.serverChecks(s, servers)
+	if g != nil {
+		b.set("with", "["+g.name+"]")
+		meta := newBlock("meta")
+		meta.set("resource-stickiness", 0) // a default of the cluster would add to the group's
+		b.add(meta)
+	}
 	b.add(serverBlocks(s, servers)...)
 	b.add(checks...)
 	b.add(monitor())
@@ -147,14 +152,25 @@ func (t *translator) virtualServer(s service, protocol string) {
 		if lacking := slices.DeleteFunc(nodesOf(g.ranks), func(node string) bool { return slices.Contains(t.owners[s.statement], node) }); len(lacking) > 0 {
 			t.remark(s.statement, "", "%s was missing on %s. Now it balances on whichever node has the address", s, strings.Join(lacking, ", "))
 		}
-		// It starts before the addresses: a node that has one and does not balance yet resets connections.
-		first := slices.IndexFunc(g.blocks, func(b *block) bool { return strings.HasPrefix(b.head, `resource "vip"`) })
-		g.blocks = slices.Insert(g.blocks, first, b)
+		t.output[s.statement] = append(t.output[s.statement], b, t.orderBefore(g, name, s.statement))
+		if len(t.nodes) > 1 { // so that the other nodes are not asked whether they could run it
+			t.output[s.statement] = append(t.output[s.statement], t.confine(name, nodesOf(g.ranks), s.statement)...)
+		}
 		return
 	}
 	t.output[s.statement] = slices.Concat(t.output[s.statement], []*block{b}, t.confine(name, t.owners[s.statement], s.statement))
 	t.remark(s.statement, `resource "vip" "NAME" { ip = "ADDRESS" }`, "%s: no vrrp_instance has its address, and a virtual server "+
 		"runs on one node only. Put it into a group, before:", s)
+}
+
+// orderBefore starts a virtual server before its addresses: a node that has one and does not balance
+// yet resets connections. The order is optional, so that the addresses stay when the virtual server stops.
+func (t *translator) orderBefore(g *group, name string, s *statement) *block {
+	b := newBlock("order", t.name(name+"_first", s))
+	b.set("first", name)
+	b.set("then", g.name)
+	b.setText("kind", "Optional")
+	return b
 }
 
 // forwarding translates lb_kind. With NAT, IPVS leaves the client's address, so the servers answer through the director.
@@ -253,7 +269,7 @@ func (t *translator) whenServersFail(b *block, s service, servers []realServer) 
 		}
 		if count > 1 {
 			b.set("quorum", count, quorum)
-			t.remark(quorum, "", "%s was a sum of weights, which %d of the servers can reach. With fewer good ones the virtual server fails, and its group restarts or moves; "+
+			t.remark(quorum, "", "%s was a sum of weights, which %d of the servers can reach. With fewer good ones the virtual server fails, and restarts or moves with its addresses; "+
 				"then the servers that are left get the connections, and a sorry server only when none is left", quorum, count)
 		} else {
 			t.remark(quorum, "", "%s is left out: it was a sum of weights, and a quorum counts servers now, of which one was enough. "+

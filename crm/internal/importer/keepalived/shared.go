@@ -47,8 +47,10 @@ func (t *translator) serverChecks(s service, servers []realServer) (checks []*bl
 	}
 	if len(lost) > 0 {
 		simpler := t.substitute(lost)
-		checks = append(checks, simpler)
-		commands = slices.DeleteFunc(commands, func(c ownCheck) bool { return c.head == simpler.head && len(c.question(false)) == 0 })
+		covered := func(c ownCheck) bool { return c.head == simpler.head && len(c.question(false)) == 0 }
+		replaced := slices.DeleteFunc(slices.Concat(lists...), func(c ownCheck) bool { return !covered(c) && !slices.Contains(lost, c) })
+		checks = append(checks, t.inPlaceOf(simpler, replaced))
+		commands = slices.DeleteFunc(commands, covered)
 	}
 	if len(commands) > 0 {
 		checks = append(checks, t.commandByServer(commands, servers))
@@ -153,6 +155,7 @@ func withVariable(command, word, variable string) string {
 // inPlaceOf gives a check the comments of those that it stands for, and the times of the first.
 func (t *translator) inPlaceOf(b *block, originals []ownCheck) *block {
 	first := originals[0]
+	t.slowerRetries(first.checker)
 	for _, a := range first.arguments {
 		if slices.Contains(timings, a.name) {
 			b.arguments = append(b.arguments, a)
@@ -227,5 +230,5 @@ func (t *translator) substitute(lost []ownCheck) *block {
 		t.remark(c.checker.statement, "", "%s of %s is not carried over: not all servers have this very check, and a virtual server has the same for all. Instead, %s",
 			c.checker.keyword(), c.checker.server, instead)
 	}
-	return t.inPlaceOf(b, lost)
+	return b
 }
