@@ -54,8 +54,10 @@ type Plan struct {
 	Unserved []string `json:"unserved,omitempty"`
 	// Undrained name the drained servers that get connections again under another name.
 	Undrained []string `json:"undrained,omitempty"`
-	// Resets say which connections from before a change of director are ended.
+	// Resets say which connections through virtual servers are ended.
 	Resets []string `json:"resets,omitempty"`
+	// Deferred name the virtual servers whose change waits for the end of a maintenance.
+	Deferred []string `json:"deferred,omitempty"`
 }
 
 // Movement is the change of one resource's place or role.
@@ -215,8 +217,8 @@ func (s *Server) compare(from, to *state.State, now time.Time, quorum bool) (*Pl
 	}
 	p.Moves = movements(before.Plan.Placement, after.Plan.Placement)
 	p.Doubts = promotionDoubts(from, p.Moves)
-	effects := lb.Compare(outlook(from, before.Plan.Placement, c, now), outlook(to, p.Placement, c, now))
-	p.Unserved, p.Undrained, p.Resets = effects.Unserved, effects.Undrained, effects.Resets
+	effects := lb.Compare(outlook(from, before.Plan.Placement, c, now), outlook(to, p.Placement, c, now), p.Actions)
+	p.Unserved, p.Undrained, p.Resets, p.Deferred = effects.Unserved, effects.Undrained, effects.Resets, effects.Deferred
 	p.Blocked = blocked(after)
 	p.awaitFencing(behindFailedFencing(to, after))
 	p.AfterPromotion = s.afterPromotion(p, to, now, quorum)

@@ -29,11 +29,13 @@ func (s *Server) postServer(r *http.Request) (any, error) {
 	}
 	v := viewOf(s.backend.State(), s.backend.Cluster(), time.Now())
 	set := &state.SetServer{Resource: r.PathValue("rsc"), Server: r.PathValue("server")}
-	service, ok := lb.Service(state.FindResource(v.State.Config.Policy, set.Resource))
+	resource := state.FindResource(v.State.Config.Policy, set.Resource)
+	configured, ok := lb.Service(resource)
 	if !ok {
 		return nil, s.noVirtualServer(v.State, set.Resource)
 	}
-	if err := s.knownServer(v, service, set); err != nil {
+	service, _ := v.InUse(resource)
+	if err := s.knownServer(v, set, service, configured); err != nil {
 		return nil, err
 	}
 	effect, err := req.fill(set, r.PathValue("verb"), v.Now)
@@ -45,14 +47,28 @@ func (s *Server) postServer(r *http.Request) (any, error) {
 	if after.State, err = imagine(v.State, cmd, v.Now); err != nil {
 		return nil, err
 	}
-	if lb.LosesLastServer(v.Status(set.Resource, service), after.Status(set.Resource, service)) && !req.Force {
-		return nil, errorf(Unsafe, "%s is the last server that takes connections for %s; -F takes it out all the same", set.Server, set.Resource)
+	if err := refuseLastServer(v, after, set, service, configured); err != nil && !req.Force {
+		return nil, err
 	}
 	text := fmt.Sprintf("server %s of %s %s", set.Server, set.Resource, effect)
 	if dryRun(r) {
 		return &Change{DryRun: true, Changed: !changesNothing(v.State, cmd, v.Now), Object: set.Resource, Text: text}, nil
 	}
 	return s.proposeIfNew(r.Context(), cmd, set.Resource, text)
+}
+
+// refuseLastServer refuses a setting that leaves no server, now or once a change that waits has been made.
+func refuseLastServer(before, after lb.View, set *state.SetServer, inUse, configured balance.Service) error {
+	loses := func(s balance.Service) bool {
+		return lb.LosesLastServer(before.Status(set.Resource, s), after.Status(set.Resource, s))
+	}
+	switch {
+	case loses(inUse):
+		return errorf(Unsafe, "%s is the last server that takes connections for %s; -F takes it out all the same", set.Server, set.Resource)
+	case loses(configured):
+		return errorf(Unsafe, "%s is the last server that takes connections for %s once the change that waits has been made; -F takes it out all the same", set.Server, set.Resource)
+	}
+	return nil
 }
 
 // fill completes the command for a verb, and says what it does.
@@ -85,13 +101,15 @@ func (req ServerRequest) fill(set *state.SetServer, verb string, now time.Time) 
 
 // knownServer refuses a name that is no server. With a clone any node is one, so that a node can
 // be drained before the clone starts there; and a setting that outlived its server can be ended.
-func (s *Server) knownServer(v lb.View, service balance.Service, set *state.SetServer) error {
+func (s *Server) knownServer(v lb.View, set *state.SetServer, inUse, configured balance.Service) error {
 	var names []string
-	for _, server := range service.Servers {
-		names = append(names, server.Name)
-	}
-	if service.Clone != "" {
+	if inUse.Clone != "" || configured.Clone != "" {
 		names = s.knownNodes()
+	}
+	for _, server := range slices.Concat(inUse.Servers, configured.Servers) {
+		if !slices.Contains(names, server.Name) {
+			names = append(names, server.Name)
+		}
 	}
 	if _, left := v.State.Settings.Servers[set.Resource][set.Server]; left || slices.Contains(names, set.Server) {
 		return nil

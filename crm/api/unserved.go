@@ -11,11 +11,14 @@ import (
 
 // outlook is a state for its virtual servers, with the placement that is planned for it.
 func outlook(st *state.State, placement []policy.Placement, c Cluster, now time.Time) lb.Outlook {
-	o := lb.Outlook{View: viewOf(st, c, now), Nodes: map[string][]string{}}
+	o := lb.Outlook{View: viewOf(st, c, now), Nodes: map[string][]string{}, Unmanaged: map[string]bool{}}
 	for name, places := range byResource(placement) {
 		for _, p := range places {
 			o.Nodes[name] = append(o.Nodes[name], p.Node)
 		}
+	}
+	for _, p := range placement {
+		o.Unmanaged[p.Resource] = p.Unmanaged
 	}
 	return o
 }

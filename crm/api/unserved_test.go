@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -133,4 +134,92 @@ func TestACommandThatLeavesNoServer(t *testing.T) {
 	if _, err := c.Node(ctx, "n2", "standby", NodeRequest{Force: true}, false); err != nil {
 		t.Errorf("with force: %v", err)
 	}
+}
+
+// A director in maintenance is given no change of the configuration.
+func TestMaintenanceGoesByTheServersInUse(t *testing.T) {
+	const b, added = `server "b" { address = "10.0.1.2:80" }`, `server "c" { address = "10.0.1.3:80" }`
+	for _, scope := range []string{"node", "resource"} {
+		t.Run(scope, func(t *testing.T) {
+			f, c, text := withBalancer(t, twoServers)
+			ctx := t.Context()
+			maintenance := func(on bool) {
+				var err error
+				if scope == "resource" {
+					_, err = c.Resource(ctx, "lb", "maintenance", ResourceRequest{Off: !on}, false)
+				} else {
+					_, err = c.Node(ctx, f.mustPlace(t, "lb"), map[bool]string{true: "maintenance", false: "ready"}[on], NodeRequest{}, false)
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+			expect := func(second string, waits bool) {
+				t.Helper()
+				st, err := c.Status(ctx)
+				if err != nil {
+					t.Fatal(err)
+				}
+				warned := strings.Contains(fmt.Sprint(st.Warnings), "a change of lb waits")
+				if vs := st.VirtualServers[0]; vs.Servers[1].Name != second || vs.Outdated != waits || warned != waits {
+					t.Errorf("%+v, %v", vs, st.Warnings)
+				}
+			}
+			maintenance(true)
+			expect("b", false)
+			next := document(strings.Replace(text, b, added, 1))
+			next.Base = f.State().Config.Version
+			if plan, err := c.Plan(ctx, next); err != nil || len(plan.Deferred) != 1 {
+				t.Fatalf("%+v, %v", plan, err)
+			}
+			if _, err := c.Commit(ctx, next); err != nil {
+				t.Fatal(err)
+			}
+			expect("b", true)
+			for _, step := range [][3]string{
+				{"drain", "b"}, {"drain", "a", "for lb; -F"}, {"ready", "b"}, {"drain", "c"}, {"drain", "a", "once the change that waits"},
+			} {
+				_, err := c.SetServer(ctx, "lb", step[1], step[0], ServerRequest{})
+				if (err != nil) != (step[2] != "") || !strings.Contains(fmt.Sprint(err), step[2]) {
+					t.Errorf("%q: %v", step, err)
+				}
+			}
+			maintenance(false)
+			expect("c", false)
+		})
+	}
+}
+
+func TestAPlanSaysWhatAStopOfTheDirectorResets(t *testing.T) {
+	f, c, _ := withBalancer(t, twoServers+"\nreturn = \"route\"")
+	ctx := t.Context()
+	expect := func(want string) {
+		t.Helper()
+		move, err := c.Resource(ctx, "lb", "move", ResourceRequest{Force: true}, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		standby, err := c.Node(ctx, f.mustPlace(t, "lb"), "standby", NodeRequest{}, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		restart, err := c.Resource(ctx, "lb", "restart", ResourceRequest{}, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for verb, dry := range map[string]*Change{"move": move, "standby": standby, "restart": restart} {
+			if got := strings.Join(dry.Plan.Resets, "\n"); !strings.Contains(got, want) || (got == "") != (want == "") {
+				t.Errorf("%s: got %q, want %q", verb, got, want)
+			}
+		}
+	}
+	expect("")
+	if _, err := c.SetServer(ctx, "lb", "b", "weight", ServerRequest{Weight: new(3)}); err != nil {
+		t.Fatal(err)
+	}
+	expect("older than the weight set for b")
+	if _, err := c.SetServer(ctx, "lb", "a", "drain", ServerRequest{}); err != nil {
+		t.Fatal(err)
+	}
+	expect("left on the drained a")
 }

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -33,6 +34,10 @@ type VirtualServer struct {
 	Adopts   bool     `json:"adopts,omitempty"`   // TCP connections outlive a change of director
 	balance.Status
 
+	// Outdated says that the configuration has a change that the director has not been given, as in
+	// maintenance. All other fields describe what the director goes by.
+	Outdated bool `json:"outdated,omitempty"`
+
 	// Counted says that the director has answered. Otherwise the servers are described as the log
 	// knows them, without connections, and Silent may say why.
 	Counted bool   `json:"counted"`
@@ -49,13 +54,13 @@ func viewOf(st *state.State, c Cluster, now time.Time) lb.View {
 func virtualServers(v lb.View) []VirtualServer {
 	var all []VirtualServer
 	state.EachResource(v.State.Config.Policy, func(r *policy.Resource) {
-		s, ok := lb.Service(r)
+		s, ok := v.InUse(r)
 		if !ok {
 			return
 		}
 		one := VirtualServer{
 			Resource: r.ID, Address: s.Address.String(), Method: string(s.Method), Clone: s.Clone, Director: v.Director(r.ID),
-			Status: v.Status(r.ID, s), Checks: len(s.Checks), Adopts: s.Adopts(), Settings: serverSettings(v, r.ID),
+			Status: v.Status(r.ID, s), Checks: len(s.Checks), Adopts: s.Adopts(), Settings: serverSettings(v, r.ID), Outdated: v.Outdated(r),
 		}
 		for _, l := range s.Listen {
 			one.Listen = append(one.Listen, l.String())
@@ -63,6 +68,17 @@ func virtualServers(v lb.View) []VirtualServer {
 		all = append(all, one)
 	})
 	return all
+}
+
+// withVirtualServers names a resource, its parts, and the virtual servers that are colocated with one of them.
+func withVirtualServers(c *policy.Config, name string) map[string]bool {
+	parts := state.Descendants(state.FindResource(c, name))
+	for _, k := range c.Constraints {
+		if with := k.Colocation; with != nil && parts[with.With] && !strings.HasPrefix(with.Score, "-") && lb.Params(state.FindResource(c, with.Resource)) != nil {
+			parts[with.Resource] = true
+		}
+	}
+	return parts
 }
 
 func serverSettings(v lb.View, resource string) []ManualRule {
@@ -90,6 +106,9 @@ func (b *statusBuilder) virtualServers() {
 	b.out.VirtualServers = virtualServers(viewOf(b.state, b.cluster, b.now))
 	for i, vs := range b.out.VirtualServers {
 		b.out.Manual, b.out.VirtualServers[i].Settings = append(b.out.Manual, vs.Settings...), nil
+		if vs.Outdated && slices.ContainsFunc(b.out.Resources, func(r Resource) bool { return unmanagedIn(r, vs.Resource) }) {
+			b.warn("a change of %s waits for the end of its maintenance; 'crm lb %s' shows the servers in use", vs.Resource, vs.Resource)
+		}
 		failed := slices.DeleteFunc(slices.Clone(vs.Servers), func(s balance.ServerStatus) bool { return s.State != balance.Failed })
 		switch {
 		case vs.Director == "" || len(failed) == 0:
@@ -99,6 +118,11 @@ func (b *statusBuilder) virtualServers() {
 			b.warn("%d of %d servers of %s have failed: see 'crm lb status %s'", len(failed), len(vs.Servers), vs.Resource, vs.Resource)
 		}
 	}
+}
+
+// unmanagedIn reports whether the named resource is r or in it, and is unmanaged or in maintenance.
+func unmanagedIn(r Resource, name string) bool {
+	return r.ID == name && r.Unmanaged || slices.ContainsFunc(r.Children, func(child Resource) bool { return unmanagedIn(child, name) })
 }
 
 // getVirtualServers describes all virtual servers, or those in the resource that the query
@@ -154,11 +178,11 @@ func (s *Server) getDirected(r *http.Request) (any, error) {
 
 // serverTrials are the checks of a virtual server's servers, from its director or else from here.
 func (s *Server) serverTrials(st *state.State, r *policy.Resource) []trial {
-	service, ok := lb.Service(r)
+	v := viewOf(st, s.backend.Cluster(), time.Now())
+	service, ok := v.InUse(r)
 	if !ok || len(service.Checks) == 0 {
 		return nil
 	}
-	v := viewOf(st, s.backend.Cluster(), time.Now())
 	t := trial{resource: r.ID, node: cmp.Or(v.Director(r.ID), s.backend.Self()), checks: check.Text(service.Checks...)}
 	for _, server := range v.Members(service) {
 		t.servers, t.targets = append(t.servers, server.Name), append(t.targets, service.Target(server))

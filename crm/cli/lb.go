@@ -92,6 +92,9 @@ func virtualServerText(vs api.VirtualServer, now time.Time) string {
 	if vs.Fallback != "" && vs.Director != "" {
 		text += "  no server is available: new connections " + vs.Fallback.Effect() + "\n"
 	}
+	if vs.Outdated {
+		text += "  the configuration has a change that is not in use yet; in maintenance it waits until that ends\n"
+	}
 	if vs.Checks == 0 {
 		text += "  there is no check: a server counts as good whether it answers or not\n"
 	}
@@ -117,7 +120,7 @@ func serverSettingText(vs api.VirtualServer, set api.ManualRule, now time.Time) 
 		text += ", until " + stamp(set.Expires)
 	}
 	_, name, _ := strings.Cut(set.ID, "-"+vs.Resource+"-")
-	if vs.Clone == "" && !slices.ContainsFunc(vs.Servers, func(s balance.ServerStatus) bool { return s.Name == name }) {
+	if vs.Clone == "" && !vs.Outdated && !slices.ContainsFunc(vs.Servers, func(s balance.ServerStatus) bool { return s.Name == name }) {
 		text += "; no server has that name now, and '" + set.Undo + "' ends it"
 	}
 	return text
@@ -143,6 +146,9 @@ func connectionsText(vs api.VirtualServer, s balance.ServerStatus) string {
 }
 
 func serverRemark(s balance.ServerStatus, now time.Time) string {
+	if s.State == balance.Failed && !strings.HasPrefix(s.Reason, s.Answer) {
+		s.Reason = s.Answer + "; at first " + s.Reason
+	}
 	switch {
 	case s.State == balance.Failed && s.Since != 0:
 		return "for " + ago(now.Sub(time.UnixMilli(s.Since))) + ": " + s.Reason

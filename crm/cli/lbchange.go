@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -31,10 +32,11 @@ says so and exits with 1; -y accepts its count.`,
 		ValidArgsFunction: app.completeServers,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			seconds := int64((length + time.Second - 1) / time.Second)
-			if err := app.setServer(cmd.Context(), args[0], args[1], "drain", api.ServerRequest{For: seconds}); err != nil || !cmd.Flags().Changed("wait") {
+			server := app.serverName(cmd.Context(), args[0], args[1])
+			if err := app.setServer(cmd.Context(), args[0], server, "drain", api.ServerRequest{For: seconds}); err != nil || !cmd.Flags().Changed("wait") {
 				return err
 			}
-			return app.awaitDrained(cmd.Context(), args[0], args[1])
+			return app.awaitDrained(cmd.Context(), args[0], server)
 		},
 	}
 	cmd.Flags().Var(lasting{&length}, "for", "end the drain after this time")
@@ -49,7 +51,7 @@ func newLBReady(app *App) *cobra.Command {
 		Args:              takes(2, 2, "a virtual server and one of its servers"),
 		ValidArgsFunction: app.completeServers,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return app.setServer(cmd.Context(), args[0], args[1], "ready", api.ServerRequest{})
+			return app.setServer(cmd.Context(), args[0], app.serverName(cmd.Context(), args[0], args[1]), "ready", api.ServerRequest{})
 		},
 	}
 }
@@ -74,7 +76,7 @@ func newLBWeight(app *App) *cobra.Command {
 				}
 				req.Weight = &weight
 			}
-			return app.setServer(cmd.Context(), args[0], args[1], "weight", req)
+			return app.setServer(cmd.Context(), args[0], app.serverName(cmd.Context(), args[0], args[1]), "weight", req)
 		},
 	}
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
@@ -84,6 +86,34 @@ func newLBWeight(app *App) *cobra.Command {
 		return cmd.Root().FlagErrorFunc()(cmd, err)
 	})
 	return cmd
+}
+
+// serverName lets an address stand for the name of a server. Any other word is left for the daemon to judge.
+func (a *App) serverName(ctx context.Context, resource, word string) string {
+	if !strings.ContainsAny(word, ".:") {
+		return word
+	}
+	all, err := a.API().VirtualServers(ctx, resource)
+	if err != nil || len(all) != 1 {
+		return word
+	}
+	return nameAt(all[0].Servers, word)
+}
+
+// nameAt is the name of the only server at IP or IP:PORT. A name goes before an address.
+func nameAt(servers []balance.ServerStatus, word string) string {
+	var names []string
+	for _, s := range servers {
+		if s.Name == word {
+			return word
+		} else if word == s.Address.String() || word == s.Endpoint() {
+			names = append(names, s.Name)
+		}
+	}
+	if len(names) != 1 {
+		return word
+	}
+	return names[0]
 }
 
 // setServer changes a setting, and returns when the director goes by it: whoever drains a server

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -67,5 +68,26 @@ func TestTheTableSaysWhatItLacksAndWhatRemains(t *testing.T) {
 	text := strings.Join(strings.Fields(virtualServerText(api.VirtualServer{Director: "n1", Counted: true, Status: st}, time.Now())), " ")
 	if !strings.Contains(text, "(removed) 10.0.0.3:80 6") || !strings.Contains(text, "may lack connections") {
 		t.Error(text)
+	}
+}
+
+func TestAServerByItsAddress(t *testing.T) {
+	at := func(name, ip string, port uint16) balance.ServerStatus {
+		return balance.ServerStatus{Server: balance.Server{Name: name, Address: netip.MustParseAddr(ip), Port: port}}
+	}
+	servers := []balance.ServerStatus{at("a", "10.0.0.1", 80), at("b", "10.0.0.2", 80), at("c", "10.0.0.2", 81), at("d", "10.0.0.4", 0), at("10.0.0.4", "10.0.0.5", 0)}
+	for word, want := range map[string]string{"10.0.0.1": "a", "10.0.0.2:81": "c", "10.0.0.2": "10.0.0.2", "10.0.0.4": "10.0.0.4", "10.0.0.9": "10.0.0.9"} {
+		if got := nameAt(servers, word); got != want {
+			t.Errorf("%s: got %s, want %s", word, got, want)
+		}
+	}
+}
+
+func TestAFailedServerShowsItsLatestAnswer(t *testing.T) {
+	const first = "/health: 503 (3 in a row)"
+	for answer, want := range map[string]string{"": first, "/health: 503": first, "/health: connection refused": "/health: connection refused; at first " + first} {
+		if got := serverRemark(balance.ServerStatus{State: balance.Failed, Reason: first, Answer: answer}, time.Now()); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }

@@ -15,6 +15,9 @@ import (
 type Outlook struct {
 	View
 	Nodes map[string][]string // on which each primitive runs then
+
+	// Unmanaged are the primitives that are left alone then, as in maintenance.
+	Unmanaged map[string]bool
 }
 
 // members are the servers of a service then.
@@ -32,17 +35,26 @@ func (o Outlook) members(s balance.Service) []balance.Server {
 	return s.Members(o.serversAt(nodes))
 }
 
+// service is what a virtual server balances then.
+func (o Outlook) service(r *policy.Resource) (balance.Service, bool) {
+	if o.Unmanaged[r.ID] {
+		return o.InUse(r)
+	}
+	return Service(r)
+}
+
 // Effects is what a change does to the virtual servers that run before and after it, in sentences.
 type Effects struct {
 	Unserved  []string // those that it leaves without a server
 	Undrained []string // drained servers that it gives connections under another name
-	Resets    []string // connections of an earlier director that it ends
+	Resets    []string // connections that it ends
+	Deferred  []string // those whose change waits for the end of a maintenance
 }
 
-// Compare tells the effects of a change from the outlooks without and with it.
-func Compare(without, with Outlook) (e Effects) {
+// Compare tells the effects of a change from the outlooks without and with it, and from the actions that it adds.
+func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 	state.EachResource(with.State.Config.Policy, func(r *policy.Resource) {
-		s, ok := Service(r)
+		s, ok := with.service(r)
 		if !ok || len(with.Nodes[r.ID]) == 0 {
 			return
 		}
@@ -50,32 +62,77 @@ func Compare(without, with Outlook) (e Effects) {
 		if id == "" {
 			return
 		}
-		settings, verdicts := without.Settings(id), without.Verdicts(id)
-		before := old.Decide(without.members(old), settings, verdicts)
-		members, carried := with.members(s), map[string]balance.Verdict{}
-		formerly := map[string]string{} // a verdict is about an address and a port, whatever the server is called
-		for _, m := range members {
-			if i := slices.IndexFunc(before.Servers, func(o balance.ServerStatus) bool { return old.Target(o.Server) == s.Target(m) }); i >= 0 {
-				formerly[m.Name] = before.Servers[i].Name
-			}
-			if verdict, judged := verdicts[formerly[m.Name]]; judged {
-				carried[m.Name] = verdict
-			}
+		c := change{without, with, id, r.ID, old}
+		e.add("", c, s)
+		stops := func(a policy.Action) bool { return a.Task == policy.TaskStop && a.Resource == id }
+		if slices.ContainsFunc(actions, stops) {
+			e.Resets = append(e.Resets, restartResets(id, old, without.members(old), without.Settings(id))...)
 		}
-		after := s.Decide(members, with.Settings(r.ID), carried)
-		if LosesLastServer(before, after) {
-			e.Unserved = append(e.Unserved, unserved(r.ID, s, after))
-		}
-		if text := resets(r.ID, old, s); text != "" {
-			e.Resets = append(e.Resets, text)
-		}
-		for _, server := range after.Servers {
-			if was := formerly[server.Name]; settings[was].Drained && server.InRotation && (was != server.Name || id != r.ID) {
-				e.Undrained = append(e.Undrained, fmt.Sprintf("%s is drained as %s of %s, but gets connections as %s of %s: a drain goes by name", server.Endpoint(), was, id, server.Name, r.ID))
-			}
+		edited := !maps.Equal(Params(r), Params(state.FindResource(without.State.Config.Policy, r.ID)))
+		if configured, ok := Service(r); ok && edited && with.Unmanaged[r.ID] && with.Outdated(r) {
+			e.Deferred = append(e.Deferred, r.ID+" is in maintenance or unmanaged: its change waits until that ends, and it goes on with the servers and checks that it has")
+			e.add("after the maintenance ", c, configured)
 		}
 	})
 	return e
+}
+
+// change is that of one virtual server, which is old under the name oldID before it.
+type change struct {
+	without, with Outlook
+	oldID, id     string
+	old           balance.Service
+}
+
+// add tells what follows when the virtual server becomes s. Each sentence begins with when.
+func (e *Effects) add(when string, c change, s balance.Service) {
+	settings, verdicts := c.without.Settings(c.oldID), c.without.Verdicts(c.oldID)
+	before := c.old.Decide(c.without.members(c.old), settings, verdicts)
+	members, carried := c.with.members(s), map[string]balance.Verdict{}
+	formerly := map[string]string{} // a verdict is about an address and a port, whatever the server is called
+	for _, m := range members {
+		if i := slices.IndexFunc(before.Servers, func(o balance.ServerStatus) bool { return c.old.Target(o.Server) == s.Target(m) }); i >= 0 {
+			formerly[m.Name] = before.Servers[i].Name
+		}
+		if verdict, judged := verdicts[formerly[m.Name]]; judged {
+			carried[m.Name] = verdict
+		}
+	}
+	after := s.Decide(members, c.with.Settings(c.id), carried)
+	if LosesLastServer(before, after) {
+		e.Unserved = append(e.Unserved, when+unserved(c.id, s, after))
+	}
+	if text := resets(c.id, c.old, s); text != "" {
+		e.Resets = append(e.Resets, when+text)
+	}
+	for _, server := range after.Servers {
+		if was := formerly[server.Name]; settings[was].Drained && server.InRotation && (was != server.Name || c.oldID != c.id) {
+			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s is drained as %s of %s, but gets connections as %s of %s: a drain goes by name", when, server.Endpoint(), was, c.oldID, server.Name, c.id))
+		}
+	}
+}
+
+// restartResets says which connections a stop and start ends because of drains and weights. The next
+// director finds a connection's server by the present slots, and those have moved.
+func restartResets(resource string, s balance.Service, members []balance.Server, settings map[string]balance.Setting) (texts []string) {
+	var drained, weighted []string
+	for _, m := range members {
+		if set := settings[m.Name]; set.Drained {
+			drained = append(drained, m.Name)
+		} else if set.Weight != nil && *set.Weight != m.Weight {
+			weighted = append(weighted, m.Name)
+		}
+	}
+	const resets = " stops and starts again, which resets "
+	if len(drained) > 0 && !s.Adopts() {
+		texts = append(texts, resource+resets+"all its connections, also those that are left on the drained "+strings.Join(drained, ", "))
+	} else if len(drained) > 0 {
+		texts = append(texts, resource+resets+"the connections that are left on the drained "+strings.Join(drained, ", ")+"; 'crm lb "+resource+"' counts them")
+	}
+	if len(weighted) > 0 && s.Adopts() {
+		texts = append(texts, resource+resets+"some of the connections, to any server, that are older than the weight set for "+strings.Join(weighted, ", "))
+	}
+	return texts
 }
 
 // resets says which connections a change ends because the director has not seen them yet, or is "".
@@ -100,7 +157,7 @@ func resets(resource string, old, s balance.Service) string {
 // predecessor is the running virtual server of that name, or else one that has the address and a port of s.
 func (o Outlook) predecessor(name string, s balance.Service) (id string, old balance.Service) {
 	state.EachResource(o.State.Config.Policy, func(r *policy.Resource) {
-		other, ok := Service(r)
+		other, ok := o.service(r)
 		if !ok || id == name || o.Director(r.ID) == "" {
 			return
 		}

@@ -6,6 +6,7 @@ package lb
 
 import (
 	"net/netip"
+	"reflect"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -47,6 +48,36 @@ func Service(r *policy.Resource) (s balance.Service, ok bool) {
 	return s, len(problems) == 0
 }
 
+// paramsInUse are the parameters of a virtual server's last start or reload, or the configured ones
+// while it is stopped. In maintenance the director is not given changes of the configuration.
+func (v View) paramsInUse(r *policy.Resource) map[string]string {
+	configured := Params(r)
+	if configured == nil {
+		return nil
+	}
+	if n := v.State.Nodes[v.Director(r.ID)]; n != nil {
+		if h := n.History[r.ID]; h != nil && h.Type == r.Type && h.Last != nil && len(h.Last.Params) > 0 {
+			return h.Last.Params
+		}
+	}
+	return configured
+}
+
+// InUse is like [Service], but returns what the director goes by.
+func (v View) InUse(r *policy.Resource) (s balance.Service, ok bool) {
+	if s, problems := balance.Parse(v.paramsInUse(r)); len(problems) == 0 {
+		return s, true
+	}
+	return Service(r)
+}
+
+// Outdated reports whether the director has yet to be given a change of the configuration.
+func (v View) Outdated(r *policy.Resource) bool {
+	used, _ := v.InUse(r)
+	configured, _ := Service(r)
+	return !reflect.DeepEqual(used, configured)
+}
+
 // Instances are the nodes on which a clone runs, each at its address on the first network.
 func (v View) Instances(clone string) []balance.Server {
 	r := state.FindResource(v.State.Config.Policy, clone)
@@ -80,7 +111,7 @@ func (v View) Settings(resource string) map[string]balance.Setting {
 		out[name] = s
 	}
 	c := v.State.Config.Policy
-	parts := state.Descendants(state.FindResource(c, Params(state.FindResource(c, resource))["servers"]))
+	parts := state.Descendants(state.FindResource(c, v.paramsInUse(state.FindResource(c, resource))["servers"]))
 	for _, op := range v.State.Pending {
 		if op.Action.Task == policy.TaskStop && parts[state.BaseName(op.Action.HistoryID)] {
 			out[op.Node] = balance.Setting{Drained: true, Weight: out[op.Node].Weight}
