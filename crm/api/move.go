@@ -117,7 +117,7 @@ func (s *Server) returns(st *state.State, m *state.Move, moving *control.Decisio
 func (s *Server) obstacles(ctx context.Context, st *state.State, name, node string, now time.Time) string {
 	ctx, cancel := context.WithTimeout(ctx, checkLimit)
 	defer cancel()
-	round := precheck.Place(st, now, state.Descendants(state.FindResource(st.Config.Policy, name)), node)
+	round := precheck.Place(st, now, withVirtualServers(st.Config.Policy, name), node)
 	s.askAll(ctx, round)
 	text := strings.Join(round.Obstacles(), "; ")
 	if text == "" {

@@ -47,7 +47,7 @@ func afterwards(p *api.Plan) []string {
 			out = append(out, "  only to balance the nodes; 'crm configure rsc_defaults resource-stickiness=100' keeps what runs where it is")
 		}
 	}
-	out = slices.Concat(out, p.Doubts, p.Unserved, p.Undrained, p.Resets)
+	out = slices.Concat(out, p.Doubts, p.Deferred, p.Unserved, p.Undrained, p.Resets)
 	if again := restarting(p); len(again) > 0 {
 		out = append(out, "Stops and starts again: "+strings.Join(again, ", "))
 	}

@@ -93,7 +93,7 @@ func (a *App) meant(ctx context.Context, args []string, message string) string {
 	for _, kind := range []struct {
 		word  string
 		names []string
-	}{{"no node", n.Nodes}, {"no alert", n.Alerts}, {"no resource ", slices.Concat(n.Resources, n.Fences)}} {
+	}{{"no node", n.Nodes}, {"no alert", n.Alerts}, {"has no server", nil}, {"no resource ", slices.Concat(n.Resources, n.Fences)}} {
 		if strings.Contains(message, kind.word) && !strings.Contains(message, "resource or node") {
 			known = kind.names
 		}

@@ -105,7 +105,7 @@ func consequences(p *api.Plan) string {
 	if text := blockedText(p.Blocked); text != "" {
 		fmt.Fprintf(&b, "  can not happen: %s\n", text)
 	}
-	for _, text := range p.Unserved {
+	for _, text := range slices.Concat(p.Unserved, p.Resets) {
 		b.WriteString(text + "\n")
 	}
 	if text := exposedText("Then", p); text != "" {

@@ -90,14 +90,18 @@ func (a *App) confirmOthers(ctx context.Context, names []string, plans []*api.Pl
 	if len(others) > 0 {
 		a.note("This also affects:\n  %s", strings.Join(others, "\n  "))
 	}
-	exposed := ""
+	warned := false
 	for i, name := range names {
+		for _, text := range plans[i].Resets {
+			a.note("%s", text)
+			warned = true
+		}
 		if text := exposedText("Without "+name, plans[i]); text != "" {
 			a.note("%s", text)
-			exposed = text
+			warned = true
 		}
 	}
-	if len(others) == 0 && exposed == "" {
+	if len(others) == 0 && !warned {
 		return nil
 	}
 	return a.confirm("Continue?")

@@ -23,6 +23,7 @@ func (d *decoder) lint() {
 	d.lintOpposed()
 	for _, r := range d.out.Policy.Resources {
 		d.lintResource(r)
+		d.lintLoneVirtualServer(r)
 	}
 }
 

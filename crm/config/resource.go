@@ -31,7 +31,9 @@ func (d *decoder) topResource(in instance) {
 	switch in.Type {
 	case "resource":
 		r, ok = d.resource(in.block, in.suffix)
-		d.addressVirtualServers([]policy.Resource{r})
+		if _, own := value(r.Params, "address"); !own { // else see lintLoneVirtualServer
+			d.addressVirtualServers([]policy.Resource{r})
+		}
 	case "group":
 		r, ok = d.group(in.block, in.suffix)
 	case "bundle":

@@ -100,6 +100,27 @@ func (d *decoder) addressVirtualServers(members []policy.Resource) {
 	}
 }
 
+// lintLoneVirtualServer judges a virtual server outside of groups by the addresses that it is colocated with.
+func (d *decoder) lintLoneVirtualServer(r policy.Resource) {
+	if !isVirtualServer(&r) {
+		return
+	}
+	members, constraints := []policy.Resource{r}, d.out.Policy.Constraints
+	for _, top := range d.out.Policy.Resources {
+		if slices.ContainsFunc(constraints, func(c policy.Constraint) bool {
+			return c.Colocation != nil && c.Colocation.Resource == r.ID && c.Colocation.With == top.ID
+		}) {
+			members = append(members, slices.DeleteFunc(append(slices.Clone(top.Children), top), func(m policy.Resource) bool { return isVirtualServer(&m) })...)
+		}
+	}
+	d.addressVirtualServers(members)
+	if len(members) > 1 && !slices.ContainsFunc(constraints, func(c policy.Constraint) bool {
+		return c.Order != nil && (c.Order.First == r.ID || len(c.Order.Sets) > 0)
+	}) {
+		d.warnf(d.rangeOf(r.ID), "Address first", `add an order with first = %s and kind = "Optional": while a node has the address and does not balance yet, it resets the clients' connections`, r.ID)
+	}
+}
+
 // lintWayBack warns of return = "route" in a group whose only address is the one for clients.
 func (d *decoder) lintWayBack(r *policy.Resource, only string) {
 	way, _ := value(r.Params, "return")

@@ -48,6 +48,9 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 			add(Event{Kind: Resource, By: e.Node, Node: e.Node, Resource: e.Resource, Task: e.Task, What: e.Text, Failed: e.Task != alert.ServerGood})
 		}
 	}
+	for _, e := range foundStopped(before, after) {
+		add(e)
+	}
 	for _, name := range restarted(before, after) {
 		add(Event{Kind: Node, By: name, Node: name, What: "the daemon of node " + name + " was restarted"})
 	}
@@ -60,6 +63,25 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 			add(e)
 		}
 	}
+	return out
+}
+
+// foundStopped tells of what ran before a maintenance, and what a probe does not find any more.
+func foundStopped(before, after *state.State) (out []Event) {
+	if len(before.Unwatched) == 0 {
+		return nil
+	}
+	for id, op := range before.Pending {
+		name, was, is := op.Action.HistoryID, before.Nodes[op.Node], after.Nodes[op.Node]
+		if after.Pending[id] == nil && op.Action.Task == policy.TaskMonitor && op.Action.IntervalMS == 0 &&
+			was != nil && is != nil && was.MayRun(name) && is.History[name] != nil && !is.MayRun(name) {
+			out = append(out, Event{
+				Kind: Resource, By: op.Node, Node: op.Node, Resource: name, Task: policy.TaskStop,
+				What: "found " + name + " stopped on " + op.Node, Why: "it ended while the cluster left it alone",
+			})
+		}
+	}
+	slices.SortFunc(out, func(a, b Event) int { return strings.Compare(a.What, b.What) }) // the same on all nodes
 	return out
 }
 

@@ -77,3 +77,15 @@ func TestWhoNeedsOthers(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
+
+func TestWhatStartsBeforeItsPartnerDoesNotNeedIt(t *testing.T) {
+	c := &policy.Config{
+		Resources: []policy.Resource{{ID: "lb", Kind: policy.Primitive}, {ID: "ip", Kind: policy.Primitive}},
+		Constraints: []policy.Constraint{
+			{Colocation: &policy.Colocation{Resource: "lb", With: "ip"}}, {Order: &policy.Order{First: "lb", Then: "ip"}},
+		},
+	}
+	if got := Dependent(c); got["lb"] || !got["ip"] {
+		t.Error(got)
+	}
+}

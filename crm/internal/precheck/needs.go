@@ -1,6 +1,8 @@
 package precheck
 
 import (
+	"cmp"
+
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -23,12 +25,20 @@ func Dependent(c *policy.Config) map[string]bool {
 			out[id] = true
 		}
 	}
+	before := map[[2]string]bool{} // what starts before its partner in a colocation does not need it
+	for _, con := range c.Constraints {
+		if o := con.Order; o != nil && cmp.Or(o.FirstAction, policy.TaskStart) == policy.TaskStart && cmp.Or(o.ThenAction, policy.TaskStart) == policy.TaskStart {
+			before[[2]string{o.First, o.Then}] = true
+		}
+	}
 	for _, con := range c.Constraints {
 		switch {
 		case con.Order != nil:
 			mark(con.Order.Then)
 		case con.Colocation != nil:
-			mark(con.Colocation.Resource)
+			if !before[[2]string{con.Colocation.Resource, con.Colocation.With}] {
+				mark(con.Colocation.Resource)
+			}
 		default:
 			continue
 		}
