@@ -17,6 +17,8 @@ import (
 type notifyRepeat struct {
 	row int
 	at  time.Time
+
+	resource string // the primitive that is notified
 }
 
 const (
@@ -48,12 +50,17 @@ func (t *turn) repeating(a policy.Action) bool {
 	return true
 }
 
-// told counts a notification that was ordered.
+// told counts a notification that was ordered. When a change of its resource is ordered, the plan is
+// not stuck, and the count begins anew: several switchovers in a row must not wait.
 func (t *turn) told(op state.Operation) {
+	name := state.BaseName(op.Action.Resource)
+	if begins(op.Action.Task) || ends(op.Action.Task) {
+		maps.DeleteFunc(t.c.notifyRepeats, func(_ string, e notifyRepeat) bool { return e.resource == name })
+	}
 	if op.Action.Task != policy.TaskNotify {
 		return
 	}
 	maps.DeleteFunc(t.c.notifyRepeats, func(_ string, e notifyRepeat) bool { return t.now.Sub(e.at) > e.pause()+repeatWindow })
 	key := repeatKey(op.Action)
-	t.c.notifyRepeats[key] = notifyRepeat{t.c.notifyRepeats[key].row + 1, t.now}
+	t.c.notifyRepeats[key] = notifyRepeat{t.c.notifyRepeats[key].row + 1, t.now, name}
 }
