@@ -51,6 +51,9 @@ func (s *Server) status(now time.Time) *Status {
 	b.warnStillOff()
 	b.shutOut()
 	for _, fault := range b.cluster.Ailments() {
+		if slices.Contains(b.cluster.Strays, fault) { // "here" says nothing in a browser
+			fault = b.cluster.Self + ": " + fault
+		}
 		b.warn("%s", fault)
 	}
 	b.ailing()

@@ -178,6 +178,11 @@ func (x distrust) doubts(s *state.State, n *state.Node, instance string, strays 
 func (t *turn) search(strays map[string]map[string]string) *search {
 	s, x := t.c.state, t.c.distrust
 	out := &search{sets: map[string]bool{}, open: map[string]bool{}, nodes: map[string]bool{}}
+	for _, op := range s.Pending { // the API probes before it ends a maintenance, and the answers come one by one
+		if n := s.Nodes[op.Node]; isProbe(op.Action) && s.Unwatched[state.BaseName(op.Action.HistoryID)] && n != nil && n.Phase == state.PhaseMember {
+			out.sets[t.c.related.of(s, op.Action.Resource)] = true
+		}
+	}
 	if len(x.released)+len(x.strays) == 0 && (len(x.leaving) == 0 || len(s.Unwatched)+len(strays) == 0) {
 		return out
 	}

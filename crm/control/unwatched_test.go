@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -162,5 +163,29 @@ func TestThePlanForLosingANodeInMaintenanceIsWhatHappens(t *testing.T) {
 		if p.Resource != "fence" && (p.Role != policy.RoleStarted || p.Node != w.on(p.Resource)) {
 			t.Errorf("planned: %s %s on %q; it is on %s", p.Resource, p.Role, p.Node, w.on(p.Resource))
 		}
+	}
+}
+
+// The old node answers first, and for a moment the resource seems to run nowhere.
+func TestWhatFollowsAMovedResourceWaitsForAllProbes(t *testing.T) {
+	c := cluster()
+	c.Constraints = append(c.Constraints, thenStart("d", "c"))
+	w := three(t, 3, c)
+	from, on := w.on("d"), "true"
+	to := othersThan(from)[0]
+	w.apply(state.Command{By: "test", SetResource: &state.SetResource{Resource: "d", Maintenance: &on}})
+	w.run(5 * time.Second)
+	w.hosts[from].agent.Set("d", fake.Stopped)
+	w.hosts[to].agent.Set("d", fake.Started)
+	w.hosts[to].agent.Script("d", agents.Monitor, fake.Answer{Delay: 2 * time.Second})
+	stops := len(w.calls("stop c"))
+	ops, err := Survey(w.s, w.now, w.leader, func(resource, _ string) bool { return resource == "d" })
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.apply(state.Command{By: "test", Begin: &state.Begin{Seen: w.s.Index, Ops: ops}})
+	w.run(10 * time.Second)
+	if len(w.calls("stop c")) > stops || !w.s.Nodes[to].MayRun("d") {
+		w.fail("c was stopped, or d was not found on %s", to)
 	}
 }

@@ -66,19 +66,27 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 	return out
 }
 
-// foundStopped tells of what ran before a maintenance, and what a probe does not find any more.
+// foundStopped tells of what ran before a maintenance, and has ended since: a probe does not find it,
+// or its node has booted.
 func foundStopped(before, after *state.State) (out []Event) {
 	if len(before.Unwatched) == 0 {
 		return nil
+	}
+	add := func(name, node, why string) {
+		out = append(out, Event{Kind: Resource, By: node, Node: node, Resource: name, Task: policy.TaskStop, What: "found " + name + " stopped on " + node, Why: why})
 	}
 	for id, op := range before.Pending {
 		name, was, is := op.Action.HistoryID, before.Nodes[op.Node], after.Nodes[op.Node]
 		if after.Pending[id] == nil && op.Action.Task == policy.TaskMonitor && op.Action.IntervalMS == 0 &&
 			was != nil && is != nil && was.MayRun(name) && is.History[name] != nil && !is.MayRun(name) {
-			out = append(out, Event{
-				Kind: Resource, By: op.Node, Node: op.Node, Resource: name, Task: policy.TaskStop,
-				What: "found " + name + " stopped on " + op.Node, Why: "it ended while the cluster left it alone",
-			})
+			add(name, op.Node, "it ended while the cluster left it alone")
+		}
+	}
+	for node, was := range before.Nodes {
+		if is := after.Nodes[node]; is != nil && is.Boot != was.Boot {
+			for _, k := range was.Kept {
+				add(k.Resource, node, "the node had left it running, and has booted since")
+			}
 		}
 	}
 	slices.SortFunc(out, func(a, b Event) int { return strings.Compare(a.What, b.What) }) // the same on all nodes

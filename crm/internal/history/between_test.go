@@ -157,3 +157,12 @@ func TestEventsSayWhatBecameOfANode(t *testing.T) {
 		t.Errorf("from the audit alone: %+v", old)
 	}
 }
+
+func TestWhatANodeLeftRunningEndsWithItsBoot(t *testing.T) {
+	left := &state.State{Unwatched: map[string]bool{"db": true}, Nodes: map[string]*state.Node{"n1": {Boot: 1, Kept: []state.Kept{{Resource: "db"}}}}}
+	for boot, want := range map[uint64]int{1: 0, 2: 1} {
+		if got := foundStopped(left, &state.State{Nodes: map[string]*state.Node{"n1": {Boot: boot}}}); len(got) != want {
+			t.Errorf("back in boot %d: %v", boot, got)
+		}
+	}
+}
