@@ -72,7 +72,13 @@ uses the control socket or --certificate, and the browser needs to trust nothing
 			if err != nil {
 				return err
 			}
-			return app.printLink(in)
+			if err := app.printLink(in); err != nil {
+				return err
+			}
+			if r, err := app.API().Whoami(cmd.Context()); err == nil && session.role == "" && app.Output == Text && len(beyondRole(r)) > 0 {
+				app.note("It also has your rights on single objects (see 'crm access whoami'); with --role look it can only look.")
+			}
+			return nil
 		},
 	}
 	session.add(cmd)
