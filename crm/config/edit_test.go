@@ -173,7 +173,9 @@ func TestRebaseKeepsMyLastComment(t *testing.T) {
 }
 
 func TestRebaseKeepsMyCommentAboveAGroup(t *testing.T) {
-	text := func(comment, value string) string { return "# " + comment + "\ngroup \"g\" {\n  a = " + value + "\n}\n" }
+	text := func(comment, value string) string {
+		return "# " + comment + "\ngroup \"g\" {\n  a = " + value + "\n}\n"
+	}
 	set := func(comment, value string) Set {
 		return NewSet(Document{Name: "a.hcl", Text: []byte(text(comment, value))})
 	}

@@ -166,3 +166,10 @@ func TestWhatANodeLeftRunningEndsWithItsBoot(t *testing.T) {
 		}
 	}
 }
+
+func TestEventsWithOtherReasonsAreNotAlike(t *testing.T) {
+	stopped := func(why string) Event { return Event{What: "stopped web on n1", Why: why} }
+	if !stopped("process 7 is gone").Alike(stopped("process 8 is gone")) || stopped("its monitor failed").Alike(stopped("a restart was asked for")) {
+		t.Error("events are alike if only their processes differ")
+	}
+}

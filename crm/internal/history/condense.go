@@ -32,10 +32,10 @@ func (e Event) Teller() string {
 
 var process = regexp.MustCompile(`process \d+`)
 
-// Alike says whether two events tell the same, but for the process that it happened to.
+// Alike says whether two events tell the same, for the same reason, but for the process that it happened to.
 func (e Event) Alike(other Event) bool {
 	return e.By == other.By && e.Node == other.Node && e.Version == nil && other.Version == nil &&
-		process.ReplaceAllString(e.What, "") == process.ReplaceAllString(other.What, "")
+		process.ReplaceAllString(e.Text(), "") == process.ReplaceAllString(other.Text(), "")
 }
 
 // repeat is a failure and all that came after it and says the same.
