@@ -65,9 +65,7 @@ func (s *Server) held(resource, node string) []string {
 		}
 	}
 	var out []string
-	b := &statusBuilder{state: st, now: now, out: &Status{}}
-	b.manual()
-	for _, m := range b.out.Manual {
+	for _, m := range manualRules(st, now) {
 		if m.Kind == "cluster" || m.Kind == "node" && st.Settings.Nodes[m.Object].Maintenance && m.ID == "maintenance-"+m.Object && slices.Contains(nodes, m.Object) ||
 			m.Kind == "resource" && handsOff(st.Settings.Resources[m.Object], m.ID) && touches(st.Config.Policy, m.Object, parts) {
 			out = append(out, fmt.Sprintf("%s%s: '%s' ends it", m.Text, bySince(m), m.Undo))

@@ -5,12 +5,24 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Holders are the primitives that put an address on a node.
 func (f Feed) Holders(address netip.Addr) []string {
-	return holders(f.server.backend.State().Config.Policy.Resources, address)
+	var names []string
+	state.EachResource(f.server.backend.State().Config.Policy, func(r *policy.Resource) {
+		for _, set := range r.Params {
+			for _, p := range set.Pairs {
+				text, _, _ := strings.Cut(p.Value, "/")
+				if a, err := netip.ParseAddr(text); err == nil && a == address && p.Name == addressParams[r.Type] {
+					names = append(names, r.ID)
+				}
+			}
+		}
+	})
+	return names
 }
 
 // stoppedLast puts the origins last whose service address is on no node.
@@ -30,19 +42,3 @@ func (s *Server) stoppedLast(origins []string) []string {
 
 // addressParams name the parameter with the address, by the type of the agent.
 var addressParams = map[string]string{"vip": "ip", "IPaddr2": "ip", "IPaddr": "ip", "IPv6addr": "ipv6addr"}
-
-func holders(list []policy.Resource, address netip.Addr) []string {
-	var names []string
-	for _, r := range list {
-		for _, set := range r.Params {
-			for _, p := range set.Pairs {
-				text, _, _ := strings.Cut(p.Value, "/")
-				if a, err := netip.ParseAddr(text); err == nil && a == address && p.Name == addressParams[r.Type] {
-					names = append(names, r.ID)
-				}
-			}
-		}
-		names = append(names, holders(r.Children, address)...)
-	}
-	return names
-}

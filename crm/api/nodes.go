@@ -139,8 +139,7 @@ func canFence(st *state.State, name string) error {
 	if len(st.OthersAtWork(name)) == 0 {
 		return errorf(NotApplicable, "no other node is here to fence %s, and none can confirm its own end", name)
 	}
-	list := st.Config.Policy.Resources
-	if !slices.ContainsFunc(list, func(r policy.Resource) bool { return r.Class == "stonith" && state.CanTarget(&r, name) }) {
+	if !st.HasDeviceFor(name) {
 		return errorf(NotApplicable, "no fence device can fence %s: add a fence block with targets = [%s]", name, name)
 	}
 	return nil

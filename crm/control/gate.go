@@ -110,10 +110,10 @@ func FencingEnabled(c *policy.Config) bool {
 
 // FencingSuspended says why the cluster fences nobody by itself now, or "".
 func FencingSuspended(s *state.State) string {
-	switch c := s.Config.Policy; {
-	case !FencingEnabled(c):
+	switch {
+	case !FencingEnabled(s.Config.Policy):
 		return "fencing is switched off (fencing-enabled=false)"
-	case s.Settings.Cluster.Maintenance || slices.Contains([]string{"true", "on", "yes", "y", "1"}, strings.ToLower(state.Option(c, "maintenance-mode"))):
+	case s.InMaintenance():
 		return "the cluster is in maintenance"
 	}
 	return ""

@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/identity"
-	"github.com/holdfast-ha/holdfast/policy"
 )
 
 var _ api.ExtendedBackend = (*Daemon)(nil)
@@ -129,7 +128,7 @@ func takeoverByHand(s *state.State, v core.View) string {
 			other = m.Name
 		}
 	}
-	if !slices.ContainsFunc(s.Config.Policy.Resources, func(r policy.Resource) bool { return r.Class == "stonith" && state.CanTarget(&r, other) }) {
+	if !s.HasDeviceFor(other) {
 		return "no fence device can fence " + other
 	}
 	return ""

@@ -48,6 +48,11 @@ func (s *State) Effective(now time.Time) *policy.Config {
 // without a device fails with one.
 var planToFence = policy.NVSet{ID: "plan-to-fence", Score: overlay, Pairs: []policy.Pair{{Name: "have-watchdog", Value: "true"}}}
 
+// InMaintenance says whether the whole cluster is, by its setting or by the configuration.
+func (s *State) InMaintenance() bool {
+	return s.Settings.Cluster.Maintenance || isTrue(Option(s.Config.Policy, "maintenance-mode"))
+}
+
 // options are what a setting of the whole cluster makes of its options. They come last:
 // among equals the engine takes the last.
 func (c ClusterSetting) options() []policy.NVSet {

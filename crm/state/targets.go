@@ -1,6 +1,7 @@
 package state
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/policy"
@@ -29,6 +30,11 @@ func CanTarget(r *policy.Resource, node string) bool {
 		}
 	}
 	return false
+}
+
+// HasDeviceFor says whether any fence device is configured for a node.
+func (s *State) HasDeviceFor(node string) bool {
+	return slices.ContainsFunc(s.Config.Policy.Resources, func(r policy.Resource) bool { return r.Class == "stonith" && CanTarget(&r, node) })
 }
 
 func param(r *policy.Resource, name string) (string, bool) {
