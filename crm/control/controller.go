@@ -168,6 +168,8 @@ type Controller struct {
 	tries    map[string]int
 	triedIn  map[string]int64
 	triedFor map[string]int64 // for a fence device, the proof of fencing after which it was last tried
+	// configuredAt is when this node saw the last change of the configuration.
+	configuredAt time.Time
 	// releases are the resources that were stopped cleanly a moment ago.
 	releases releases
 	distrust distrust
@@ -207,6 +209,9 @@ func (c *Controller) take(now time.Time, ev Event) bool {
 	case Changed:
 		c.pauses.observe(now, c.state, ev.State)
 		c.releases.observe(now, c.state, ev.State)
+		if c.state.Config.Version != ev.State.Config.Version {
+			c.configuredAt = now
+		}
 		c.state = ev.State
 		c.since.observe(now, ev.State)
 		c.since.noteUp(now, c.state, c.members)

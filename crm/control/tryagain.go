@@ -41,8 +41,8 @@ func (t *turn) tryAgain(d *Decision) {
 
 // failedStart is one that keeps a resource from a node.
 type failedStart struct {
-	node string
-	at   int64
+	node, instance string
+	at             int64 // by that node's clock
 }
 
 // failedStarts are those on members, by resource.
@@ -52,7 +52,7 @@ func failedStarts(s *state.State) map[string][]failedStart {
 		for key, f := range n.Failures {
 			if instance, op, _ := strings.Cut(key, "#"); n.Phase == state.PhaseMember && op == startRecord {
 				name := state.BaseName(instance)
-				out[name] = append(out[name], failedStart{node, f.Last})
+				out[name] = append(out[name], failedStart{node, instance, f.Last})
 			}
 		}
 	}
@@ -98,8 +98,15 @@ func awaitingRetry(plan *policy.Plan, s *state.State) map[string][]failedStart {
 
 func (t *turn) tryOne(d *Decision, name string, all []failedStart) {
 	last := slices.MaxFunc(all, func(a, b failedStart) int { return cmp.Compare(a.at, b.at) })
-	due := time.Unix(last.at, 0).Add(min(firstTry<<min(t.c.tries[name], 10), longestTry))
-	if now := t.c.state.Config; now.At/1000 > last.at && t.c.triedIn[name] != now.Version {
+	// The clock of the failed node may be wrong, so the pause counts from when this node saw the failure.
+	var seen time.Time
+	for _, f := range all {
+		if at := t.c.pauses[f.node+" "+f.instance].at; at.After(seen) {
+			seen = at
+		}
+	}
+	due := seen.Add(min(firstTry<<min(t.c.tries[name], 10), longestTry))
+	if t.c.configuredAt.After(seen) && t.c.triedIn[name] != t.c.state.Config.Version {
 		due = t.now // what has changed since may be the cause, also where it is another resource's
 	}
 	if t.provenSince(name, last.at) && t.c.triedFor[name] != t.lastProof() {

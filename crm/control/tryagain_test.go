@@ -10,10 +10,18 @@ import (
 )
 
 // A service that could start nowhere comes back by itself when its cause is gone, and is tried ever
-// more rarely until then. What it is tied to stays where it is.
+// more rarely until then, whatever the clocks of the other nodes say. What it is tied to stays where it is.
 func TestWhatStartsNowhereIsTriedAgain(t *testing.T) {
-	for _, rsc := range []string{"d", "b"} { // alone, and in a group after a
-		w := three(t, 5, cluster())
+	for _, story := range []struct {
+		rsc  string
+		skew time.Duration
+	}{{"d", 0}, {"b", 0}, {"d", 3 * time.Hour}, {"d", -3 * time.Hour}} { // d is alone, b in a group after a
+		w, rsc := three(t, 5, cluster()), story.rsc
+		for _, h := range w.hosts {
+			if !h.control.leading {
+				h.skew = story.skew
+			}
+		}
 		broken := func(yes bool) {
 			for _, h := range w.hosts {
 				answer := fake.Answer{Delay: time.Millisecond}
