@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -206,5 +207,25 @@ func TestWhatIsRemovedRunsNothing(t *testing.T) {
 	}}
 	if r := noticed(t, o); r.Violation.Promise != "I1" {
 		t.Errorf("that is not what the rule is for: %v", r.Violation)
+	}
+}
+
+// A second resource for what web is cannot be stopped when it is deleted, and one machine has been
+// fenced for it already. That copy stays, and the log says so; it is no second copy of web.
+func TestASecondResourceThatCannotBeStopped(t *testing.T) {
+	defer seeded(1)()
+	w := newWorld(Options{Seed: 1, Nodes: 3, Faults: []Fault{}})
+	w.form()
+	w.inject(Fault{Kind: "twin", Node: 1, With: 1, For: 20 * time.Second})
+	w.run(time.Second)
+	w.inject(Fault{Kind: "delete", What: "web", Node: 1, With: 1, For: 16 * time.Second})
+	w.run(500 * time.Millisecond)
+	w.stuck["web"] = true
+	for _, h := range w.hosts {
+		h.misbehave("web", agents.Stop, unstoppable)
+	}
+	w.run(20*time.Second + faultGrace)
+	if w.violation != nil || !slices.ContainsFunc(w.hosts, w.truth.stuckTwin) {
+		t.Errorf("%d machines were fenced, and no failed stop is known, or: %v", w.stats.Fencings, w.violation)
 	}
 }

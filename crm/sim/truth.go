@@ -48,7 +48,7 @@ func (t *truth) look(w *world) {
 		}
 		var on *host
 		for _, h := range w.hosts {
-			if !h.up || h.agent.State(rsc) == fake.Stopped || !w.writes(h) {
+			if !h.up || h.agent.State(rsc) == fake.Stopped || !w.writes(h) || rsc == thing(twin) && t.stuckTwin(h) {
 				continue
 			}
 			if on != nil {
@@ -57,6 +57,13 @@ func (t *truth) look(w *world) {
 			on = h
 		}
 	}
+}
+
+// stuckTwin says whether what runs on a host is the second resource for web, whose failed stop the log
+// reports. The operator asked for that copy, and nothing tells the cluster that it is the same as web.
+func (t *truth) stuckTwin(h *host) bool {
+	n := t.state.Nodes[h.name]
+	return n != nil && n.Failures[twin+"#stop_0"].Count > 0
 }
 
 // started counts recoveries: a start elsewhere than before.
