@@ -184,14 +184,14 @@ func (s *Server) grant(ctx context.Context, req LinkRequest) (Person, Credential
 	}
 	p.AtMost = cmp.Or(req.Role, p.AtMost)
 	if p.Groups = s.groupsThatCount(p.Groups); len(p.Groups) > 0 && lasts > maxGroupSession {
-		return p, cred, errorf(BadRequest, "a session with the rights of the group %s lasts at most 24h, because it would not notice that you left the group; "+
+		return p, cred, errorf(BadRequest, "a session with the rights of the group %s lasts at most 24h, because no other node would notice that you left the group while this one is down; "+
 			"for longer, ask an administrator for a certificate: crm access issue", p.Groups[0])
 	}
 	return p, cred, nil
 }
 
-// maxGroupSession bounds a session that carries local groups. Other nodes need not know the
-// account, so they can not look its groups up again.
+// maxGroupSession bounds a session that carries local groups. Only the node that made it
+// knows the account and looks it up again, and that node may be down.
 const maxGroupSession = 24 * time.Hour
 
 var (

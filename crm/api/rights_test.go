@@ -267,7 +267,7 @@ func TestWhoMayLookCannotFillTheLogBySigningOut(t *testing.T) {
 	}
 }
 
-// Nobody looks a session's groups up again, so it must not outlast a membership for long.
+// Nobody looks a session's groups up while its node is down, so it must not outlast a membership for long.
 func TestASessionWithTheRightsOfAGroupIsShort(t *testing.T) {
 	_, s := withACLs(t, withRoles+`acl_group "oncall" { roles = [operate] }`)
 	const day = 24 * 60 * 60

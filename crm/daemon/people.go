@@ -23,7 +23,7 @@ func (d *Daemon) servePeople(ctx context.Context, server *api.Server) (closePage
 	d.https, err = signin.New(signin.Config{
 		Identity: d.id, Cluster: httpsCluster{d}, SiteDir: filepath.Join(d.cfg.StateDir, "https"), Log: d.log.Named("https"),
 		API: server.Handler(), Pages: pages, Problem: dashboard.SignInProblem,
-		Refused: server.Refused,
+		Refused: server.Refused, MakersFile: filepath.Join(d.cfg.StateDir, "sessions.json"),
 	})
 	if err != nil {
 		d.log.Warn("this node serves no HTTPS for people", "reason", err)

@@ -69,3 +69,17 @@ func TestNamesOfADirectoryServiceAreAskedOnce(t *testing.T) {
 		t.Errorf("getent was called with:\n%s", calls)
 	}
 }
+
+func TestAMissingAccountIsNotAFailedLookup(t *testing.T) {
+	var n Names
+	if groups, err := n.GroupsOf(t.Context(), "root"); err != nil || !slices.Contains(groups, "root") {
+		t.Errorf("root: %q, %v", groups, err)
+	}
+	if _, err := n.GroupsOf(t.Context(), "-no such user"); err != ErrNoUser {
+		t.Errorf("no account: %v", err)
+	}
+	t.Setenv("PATH", t.TempDir())
+	if _, err := n.GroupsOf(t.Context(), "root"); err == nil || err == ErrNoUser {
+		t.Errorf("no program: %v", err)
+	}
+}

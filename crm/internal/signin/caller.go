@@ -99,7 +99,7 @@ func (s *Server) checkToken(t *token, what string) error {
 	if expires := time.Unix(t.Expires, 0); !time.Now().Before(expires) {
 		return refusef(t.Name, "this %s expired at %s: %s", what, when(expires), again)
 	}
-	if s.cfg.Cluster.State().SignedOut(t.Who, t.Session, t.Term, t.Index) || s.signOuts.has(t.Session) {
+	if s.cfg.Cluster.State().SignedOut(t.Who, t.Session, t.Term, t.Index) || s.signOuts.has(t.Session) || s.makers.lapsed(t.claims) {
 		return refusef(t.Name, "this %s was ended by a sign-out: %s", what, again)
 	}
 	if t.Certificate != "" {

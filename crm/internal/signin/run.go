@@ -45,6 +45,11 @@ func (s *Server) Run(ctx context.Context) {
 			s.retrySignOuts(ctx)
 		}
 	})
+	work.Go(func() {
+		for pause(ctx, accountsEvery, nil) {
+			s.checkAccounts(ctx)
+		}
+	})
 	for {
 		changed := s.cfg.Cluster.Changed()
 		s.open.endVoid(s.stillCounts)

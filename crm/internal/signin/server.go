@@ -27,9 +27,10 @@ type Cluster interface {
 
 // Config is what a Server needs.
 type Config struct {
-	Identity *identity.Identity
-	Cluster  Cluster
-	SiteDir  string // where a site may put its own certificate and key
+	Identity   *identity.Identity
+	Cluster    Cluster
+	SiteDir    string // where a site may put its own certificate and key
+	MakersFile string // where the local accounts that have sessions are kept
 
 	API   http.Handler // answers below /v1/
 	Pages http.Handler // answers the rest, also without a person
@@ -50,6 +51,7 @@ type Server struct {
 	site      site
 	open      openRequests
 	signOuts  signOuts
+	makers    *makers
 	conns     *handover
 }
 
@@ -64,7 +66,7 @@ func New(cfg Config) (*Server, error) {
 	return &Server{
 		cfg: cfg, cluster: cfg.Identity.ClusterID()[:8], self: cfg.Identity.CertHash(), authority: a,
 		made: serverCertificates{byHost: map[string]madeCertificate{}}, site: site{dir: cfg.SiteDir, log: cfg.Log},
-		conns: newHandover(),
+		makers: openMakers(cfg.MakersFile, cfg.Log), conns: newHandover(),
 	}, nil
 }
 

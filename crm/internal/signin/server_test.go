@@ -67,7 +67,8 @@ func (c *testCluster) server(id *identity.Identity) *Server {
 		fmt.Fprintf(w, "hello %s %v", p.Name, p.Roles)
 	})
 	return must(New(Config{
-		Identity: id, Cluster: c, SiteDir: c.t.TempDir(), API: behind, Pages: behind, Log: hclog.NewNullLogger(), Problem: testPage,
+		Identity: id, Cluster: c, SiteDir: c.t.TempDir(), MakersFile: c.t.TempDir() + "/sessions.json",
+		API: behind, Pages: behind, Log: hclog.NewNullLogger(), Problem: testPage,
 		Refused: func(who, request, why string) { c.refused = append(c.refused, who+": "+request+": "+why) },
 	}))
 }

@@ -90,17 +90,21 @@ func (s *Server) signOut(w http.ResponseWriter, r *http.Request, c *caller) {
 
 // publishSignOut reports whether a sign-out is in the log.
 func (s *Server) publishSignOut(ctx context.Context, t *token) bool {
+	if !s.publish(ctx, t.Name, state.EndSessions{Who: t.Who, Session: t.Session}) {
+		return false
+	}
+	s.signOuts.remove(t.Session)
+	return true
+}
+
+func (s *Server) publish(ctx context.Context, by string, end state.EndSessions) bool {
 	if !s.cfg.Cluster.Cluster().Quorum {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, signOutLimit)
 	defer cancel()
-	out, err := s.cfg.Cluster.Propose(ctx, state.Command{By: t.Name, EndSessions: &state.EndSessions{Who: t.Who, Session: t.Session}})
-	if err != nil || out.Refused != nil {
-		return false
-	}
-	s.signOuts.remove(t.Session)
-	return true
+	out, err := s.cfg.Cluster.Propose(ctx, state.Command{By: by, EndSessions: &end})
+	return err == nil && out.Refused == nil
 }
 
 // retrySignOuts publishes the sign-outs that found no quorum.

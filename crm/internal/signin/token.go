@@ -81,6 +81,11 @@ func (s *Server) newLink(p api.Person, c api.Credential, openUntil time.Time) (*
 	if tokenEncoding.EncodedLen(len(text)+1+sessionToken*identity.SignatureSize) > maxToken {
 		return nil, &api.Error{Kind: api.BadRequest, Message: p.Name + " has too many groups or roles for a session: use a client certificate"}
 	}
+	if m, local := makerOf(t.claims); local {
+		if err := s.makers.add(m); err != nil {
+			return nil, err
+		}
+	}
 	t.raw = append(text, '\n')
 	return s.countersign(t)
 }
