@@ -80,6 +80,11 @@ func (b *statusBuilder) ailing() {
 			b.warn("%s: %s", name, strings.TrimSpace(line))
 		}
 	}
+	for _, p := range brokenPaths(b.state) {
+		if p.node != b.out.Node {
+			b.warn("%s", p)
+		}
+	}
 }
 
 func (s *Server) getAilments(*http.Request) (any, error) {
@@ -117,7 +122,7 @@ func (s *Server) getAllAilments(r *http.Request) (any, error) {
 		out = append(out, list...)
 	}
 	for _, p := range brokenPaths(s.backend.State()) {
-		out = append(out, p.text)
+		out = append(out, p.String())
 	}
 	for _, p := range policy.OrderLoops(s.backend.State().Config.Policy) {
 		out = append(out, p.Text)

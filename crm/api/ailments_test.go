@@ -83,7 +83,7 @@ func TestABrokenPathBetweenOthers(t *testing.T) {
 		t.Errorf("after a second: %q", said)
 	}
 	said := strings.Join(atN2.BrokenPaths(f.State(), now.Add(time.Minute)), "\n")
-	f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: "n2", Name: AilmentsAttribute, Value: said}})
+	f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: "n2", Name: UnheardAttribute, Value: said}})
 	st, err := c.Status(t.Context())
 	if err != nil || !strings.Contains(strings.Join(st.Warnings, "\n"), "n2: it does not hear n3") {
 		t.Errorf("%q, %v", st.Warnings, err)

@@ -69,10 +69,10 @@ func (c Cluster) LongUnheard(m Member, now time.Time) bool {
 	return c.Quorum && c.FailureTimeout > 0 && m.State != "up" && now.Sub(m.LastHeard) > 2*c.FailureTimeout+2*time.Second
 }
 
-// deafTo begins the line of [AilmentsAttribute] that tells of a broken path.
-const deafTo = "it does not hear "
+// UnheardAttribute is the attribute of a node that has its [Cluster.BrokenPaths], separated by spaces.
+const UnheardAttribute = "holdfast-unheard"
 
-// BrokenPaths are lines for [AilmentsAttribute]: the voters that this voter does not hear although they
+// BrokenPaths names the voters that this voter does not hear although they
 // are members. A third node hears both, and would not know that its own loss leaves no majority.
 func (c Cluster) BrokenPaths(s *state.State, now time.Time) []string {
 	if !slices.ContainsFunc(c.Members, func(m Member) bool { return m.Name == c.Self && m.Voter }) {
@@ -85,23 +85,26 @@ func (c Cluster) BrokenPaths(s *state.State, now time.Time) []string {
 			continue
 		}
 		if now.Sub(m.LastHeard) > deafAfter && now.Sub(milli(n.Since)) > deafAfter {
-			out = append(out, deafTo+m.Name+", which is a member: repair the network between them, or the loss of another node may leave no majority")
+			out = append(out, m.Name)
 		}
 	}
 	return out
 }
 
 // brokenPath is that one member does not hear another.
-type brokenPath struct{ node, deafTo, text string }
+type brokenPath struct{ node, deafTo string }
+
+func (p brokenPath) String() string {
+	return p.node + ": it does not hear " + p.deafTo + ", which is a member: repair the network between them, or the loss of another node may leave no majority"
+}
 
 // brokenPaths are those of which members have told.
 func brokenPaths(s *state.State) []brokenPath {
 	var out []brokenPath
 	for _, name := range sortedKeys(s.Nodes) {
-		for line := range strings.Lines(s.Nodes[name].Attributes[AilmentsAttribute]) {
-			if rest, ok := strings.CutPrefix(line, deafTo); ok && s.Nodes[name].Phase == state.PhaseMember {
-				other, _, _ := strings.Cut(rest, ",")
-				out = append(out, brokenPath{name, other, name + ": " + strings.TrimSpace(line)})
+		if n := s.Nodes[name]; n.Phase == state.PhaseMember {
+			for other := range strings.FieldsSeq(n.Attributes[UnheardAttribute]) {
+				out = append(out, brokenPath{name, other})
 			}
 		}
 	}

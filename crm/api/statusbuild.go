@@ -252,7 +252,8 @@ func (b *statusBuilder) fromState(n *Node, st *state.Node) {
 	}
 	if len(st.Attributes) > 0 {
 		n.Attributes = maps.Clone(st.Attributes)
-		delete(n.Attributes, AilmentsAttribute) // it is told in words
+		delete(n.Attributes, AilmentsAttribute) // these are told in words
+		delete(n.Attributes, UnheardAttribute)
 		delete(n.Attributes, state.StraysAttribute)
 	}
 	for _, key := range sortedKeys(st.Failures) {

@@ -127,8 +127,8 @@ func (d *Daemon) publishProblems(ctx context.Context) {
 	if !view.Quorum || me == nil || me.Phase != state.PhaseMember {
 		return
 	}
-	ailments := strings.TrimSpace(strings.Join(append(c.BrokenPaths(d.machine.State(), time.Now()), c.ForOthers()), "\n"))
-	for name, text := range map[string]string{api.AilmentsAttribute: ailments, state.StraysAttribute: d.strays.attribute()} {
+	unheard := strings.Join(c.BrokenPaths(d.machine.State(), time.Now()), " ")
+	for name, text := range map[string]string{api.AilmentsAttribute: c.ForOthers(), api.UnheardAttribute: unheard, state.StraysAttribute: d.strays.attribute()} {
 		if me.Attributes[name] == text {
 			continue
 		}
