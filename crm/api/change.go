@@ -28,6 +28,9 @@ type Change struct {
 	Held   []string `json:"held,omitempty"`   // why it has no effect now, and what ends that
 	Partly bool     `json:"partly,omitempty"` // Held concerns only a part of its object: the rest is acted on
 	Notes  []string `json:"notes,omitempty"`  // what is left to do for a person, or is not known
+
+	// StillStopped are the settings that a start leaves in force on its members, and on what it is a member of.
+	StillStopped []ManualRule `json:"still-stopped,omitempty"`
 }
 
 // Plan is what would happen.
@@ -94,6 +97,16 @@ func places(list []policy.Placement) string {
 		out = append(out, text)
 	}
 	return strings.Join(out, ", ")
+}
+
+// ExposedText says what follows for the nodes in Exposed, or is "". A device that was stopped by hand
+// is still tried, so it is not certain that they could not be fenced.
+func (p *Plan) ExposedText() string {
+	if len(p.Exposed) == 0 || p.Diagnostics.FencingOff() {
+		return ""
+	}
+	return "no fence device protects " + strings.Join(p.Exposed, ", ") + ": nothing starts there any more, not even after a crash, " +
+		"and what runs there may stay down after the loss of its node"
 }
 
 // Text is the plan for people: the actions with reasons.

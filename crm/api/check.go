@@ -42,8 +42,11 @@ type CheckOptions struct {
 	All bool
 }
 
-func (o CheckOptions) query() string {
+func (o CheckOptions) query(flags ...string) string {
 	q := url.Values{}
+	for _, name := range flags {
+		q.Set(name, "yes")
+	}
 	for name, on := range map[string]bool{"force": o.Force, "unasked": o.Unasked, "all": o.All} {
 		if on {
 			q.Set(name, "yes")

@@ -113,12 +113,12 @@ func (c *Client) Plan(ctx context.Context, cand Candidate) (*Plan, error) {
 	return call[Plan](ctx, c, http.MethodPost, "plan"+cand.query(), cand)
 }
 
-// Commit puts a candidate into force.
+// Commit puts a candidate into force. Documents that it lacks are removed.
 func (c *Client) Commit(ctx context.Context, cand Candidate) (*Change, error) {
 	if cand.Documents == nil {
 		cand.Documents = []state.Document{}
 	}
-	return call[Change](ctx, c, http.MethodPost, "config"+cand.query(), cand)
+	return call[Change](ctx, c, http.MethodPost, "config"+cand.query("prune"), cand)
 }
 
 // Node changes what is wanted of a node; with dry only the plan is made.

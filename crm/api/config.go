@@ -210,7 +210,7 @@ func (s *Server) postConfig(r *http.Request) (any, error) {
 		return nil, err
 	}
 	if c.Documents == nil {
-		return nil, errorf(BadRequest, `the request has no "documents": to remove the whole configuration, send an empty list`)
+		return nil, errorf(BadRequest, `the request has no "documents": to remove the whole configuration, send an empty list with ?prune=1`)
 	}
 	c.CheckOptions = s.beforeCommit(&c)
 	cmd, _, _, err := s.command(r.Context(), &c)
@@ -223,6 +223,9 @@ func (s *Server) postConfig(r *http.Request) (any, error) {
 	cmd.By = author(r.Context())
 	if same, err := s.ifUnchanged(r.Context(), cmd, "", ""); err != nil || same != nil {
 		return same, err
+	}
+	if err := s.refuseOmitted(r, &c); err != nil { // ifUnchanged has caught up
+		return nil, err
 	}
 	notes, err := s.lookFirst(r, cmd)
 	if err != nil {

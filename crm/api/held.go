@@ -29,7 +29,7 @@ func (s *Server) tellHeld(r *http.Request, answer any, err error) (any, error) {
 		c.Partly = len(c.Held) > 0 && s.managesSome(name, node)
 		st := s.backend.State()
 		if rsc := state.FindResource(st.Config.Policy, name); rsc != nil && verb == "start" {
-			c.Notes = append(c.Notes, stoppedMembers(st, rsc)...)
+			c.Notes, c.StillStopped = append(c.Notes, stoppedMembers(st, rsc)...), stoppedAround(st, rsc)
 		}
 	case verb == "maintenance" && name != "" && !isTrue(s.backend.State().Settings.Resources[name].Maintenance):
 		// Its own maintenance has ended, but that of its clone, group or a member may go on.

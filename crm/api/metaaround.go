@@ -38,19 +38,28 @@ func relatives(c *policy.Config, r *policy.Resource) []*policy.Resource {
 	return out
 }
 
-// StaysStoppedByHand follows the name in the note about a member that a setting keeps stopped.
-const StaysStoppedByHand = " stays stopped, for it was stopped by hand"
+// stoppedAround are the settings that keep a member of a resource stopped, or what it is a member of.
+func stoppedAround(st *state.State, r *policy.Resource) []ManualRule {
+	related := state.Descendants(r)
+	for _, outer := range relatives(st.Config.Policy, r) {
+		related[outer.ID] = true
+	}
+	b := &statusBuilder{state: st, out: &Status{}}
+	for _, name := range sortedKeys(related) {
+		if set := st.Settings.Resources[name]; name != r.ID && strings.EqualFold(set.TargetRole, string(policy.RoleStopped)) {
+			b.resourceSetting(name, set)
+		}
+	}
+	return slices.DeleteFunc(b.out.Manual, func(m ManualRule) bool { return m.ID != "target-role-"+m.Object })
+}
 
-// stoppedMembers has a note for each member that its text or a setting keeps stopped when its group or clone is started.
+// stoppedMembers has a note for each member that its text keeps stopped when its group or clone is started.
 func stoppedMembers(st *state.State, r *policy.Resource) []string {
 	var notes []string
 	for i := range r.Children {
 		member := &r.Children[i]
 		if st.Settings.Resources[member.ID].TargetRole == "" && state.StoppedByText(st.Config.Policy, member) {
 			notes = append(notes, fmt.Sprintf("%s stays stopped by its own target-role: 'crm resource start %s' starts it", member.ID, member.ID))
-		}
-		if strings.EqualFold(st.Settings.Resources[member.ID].TargetRole, "Stopped") {
-			notes = append(notes, fmt.Sprintf("%s%s: 'crm resource start %[1]s' starts it", member.ID, StaysStoppedByHand))
 		}
 		notes = append(notes, stoppedMembers(st, member)...)
 	}

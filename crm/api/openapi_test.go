@@ -22,7 +22,7 @@ const apiText = `Every node of a Holdfast cluster serves this API, and takes any
 replicated log; the operations that follow may still be running. Within /v1, routes, parameters, fields and values are only added:
 ignore those that you do not know. A request with an unknown field is refused. See docs/api.md.`
 
-// TestReferenceOfTheAPI writes the OpenAPI file, for the binary and for the manual.
+// TestReferenceOfTheAPI writes the OpenAPI file that the binary serves.
 func TestReferenceOfTheAPI(t *testing.T) {
 	s, paths, ids := newSchemas(t), object{}, map[string]bool{}
 	undescribed := maps.Clone(routeTexts)
@@ -50,7 +50,6 @@ func TestReferenceOfTheAPI(t *testing.T) {
 		t.Fatal(err)
 	}
 	golden.File(t, "openapi.json", out.String())
-	golden.File(t, "../../docs/reference/openapi.json", out.String())
 }
 
 func documentOf(paths, schemas object) any {

@@ -13,7 +13,7 @@ func checkQuery(r *http.Request, hasDryRun bool) error {
 	}
 	for _, name := range sortedKeys(r.URL.Query()) {
 		switch name {
-		case "force", "unasked", "all":
+		case "force", "unasked", "all", "prune":
 		case "dry-run":
 			if !hasDryRun {
 				return errorf(BadRequest, "%s has no dry run, and nothing was done; POST /v1/plan previews a configuration", r.Pattern)

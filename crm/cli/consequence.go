@@ -143,8 +143,8 @@ func nodesOf(list []policy.Placement) []string {
 // exposedText says which nodes lose their last fence device; how begins the sentence. Without
 // fencing nothing waits for it, which is what the warning about that says.
 func exposedText(how string, p *api.Plan) string {
-	if len(p.Exposed) == 0 || p.Diagnostics.FencingOff() {
-		return ""
+	if text := p.ExposedText(); text != "" {
+		return how + " " + text + "."
 	}
-	return how + " nobody could fence " + strings.Join(p.Exposed, ", ") + ": what runs there would not start elsewhere after the loss of its node, nor there again after a crash."
+	return ""
 }

@@ -43,9 +43,8 @@ func (a *App) changeEach(ctx context.Context, names []string, verb string, req a
 			return err
 		}
 		if verb == "start" {
-			c.Notes = slices.DeleteFunc(c.Notes, func(n string) bool { return strings.Contains(n, api.StaysStoppedByHand) }) // tellStopped says more
 			a.tellNotes(c)
-			a.tellStopped(ctx, name, names)
+			a.tellStopped(c, names)
 		}
 		// That it may now run nowhere was shown, and is what a ban asks for.
 		err = a.follow(ctx, c, verb == "ban")
@@ -195,17 +194,9 @@ func parts(list []api.Resource, names []string) map[string]bool {
 
 // tellStopped names the members of a resource that is started, and what it is a member of, that
 // stay stopped because somebody has stopped them by themselves.
-func (a *App) tellStopped(ctx context.Context, name string, named []string) {
-	st, err := a.API().Status(ctx)
-	if err != nil {
-		return // it is reported while the change is followed
-	}
-	members := parts(st.Resources, []string{name})
-	for _, m := range st.Manual {
-		if m.Undo != "crm resource start "+m.Object || slices.Contains(named, m.Object) {
-			continue
-		}
-		if members[m.Object] || parts(st.Resources, []string{m.Object})[name] {
+func (a *App) tellStopped(c *api.Change, named []string) {
+	for _, m := range c.StillStopped {
+		if !slices.Contains(named, m.Object) {
 			a.note("%s%s: %s", m.Text, byWhom(m), m.Undo)
 		}
 	}

@@ -64,7 +64,7 @@ func TestAStartOfAGroupNamesTheMemberThatStaysStopped(t *testing.T) {
 	c.configure("shop.hcl", shop, "")
 	c.do("do=stop&resource=back")
 	c.do("do=stop&resource=shop")
-	says(t, c.do("do=start&resource=shop"), "back stays stopped, for it was stopped by hand")
+	says(t, c.do("do=start&resource=shop"), "back is stopped by hand, and stays so")
 }
 
 func TestAFencingStaysInViewAfterTheNodeIsBack(t *testing.T) {

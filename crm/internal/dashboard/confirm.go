@@ -104,6 +104,9 @@ func (d *Dashboard) donePage(r *http.Request, p *proposal, change *api.Change, n
 		held = p.heldBack(now.Status)
 	}
 	p.Says, p.Notes = change.Text, slices.Concat(held, change.Notes)
+	for _, m := range change.StillStopped {
+		p.Notes = append(p.Notes, m.Text+", and stays so until it is started itself")
+	}
 	return &page{Title: p.Title, Template: "done", Data: struct {
 		*proposal
 		Changed  bool

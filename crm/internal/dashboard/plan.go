@@ -42,8 +42,8 @@ type step struct {
 
 func viewPlan(p *api.Plan, now *api.Status) *planView {
 	v := &planView{Imagined: p.Imagined, Outcomes: outcomesOf(p, now.Blocked), Warnings: slices.Concat(p.Deferred, p.Unserved, p.Undrained, p.Resets, p.Doubts), Changes: p.Changes, Diagnostics: p.Diagnostics[:len(p.Diagnostics)-p.Older]}
-	if len(p.Exposed) > 0 && !p.Diagnostics.FencingOff() {
-		v.Warnings = append(v.Warnings, "nobody could fence "+few(p.Exposed, 10)+" any more: what runs there would not start elsewhere after the loss of its node, nor there again after a crash")
+	if text := p.ExposedText(); text != "" {
+		v.Warnings = append(v.Warnings, "afterwards "+text)
 	}
 	for _, f := range now.Fencing {
 		if f.LastError != "" {
