@@ -54,6 +54,8 @@ type Plan struct {
 	Doubts []string `json:"doubts,omitempty"`
 	// Imagined is what imagined events lead to before any action: which nodes are lost, and whether quorum is.
 	Imagined []string `json:"imagined,omitempty"`
+	// Down name what serves now, and runs or is promoted nowhere after imagined events.
+	Down []string `json:"down,omitempty"`
 	// Unserved name the virtual servers that go on running and lose their last server.
 	Unserved []string `json:"unserved,omitempty"`
 	// Undrained name the drained servers that get connections again under another name, and those whose

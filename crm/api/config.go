@@ -285,6 +285,12 @@ func (s *Server) postPlan(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if d, err := s.backend.Decision(now); err == nil && len(c.If) > 0 {
+		plan.Down = plan.downAfter(from, d.Plan.Current)
+	}
+	if !imagined.quorum {
+		plan.Exposed = nil // the devices stop with all else, which is not why nothing starts
+	}
 	plan.Changes, plan.Ends, plan.Imagined = changes, ends, imagined.notes
 	plan.Diagnostics, plan.Older = s.olderLast(r.Context(), diags, changes)
 	return plan, nil

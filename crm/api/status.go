@@ -216,6 +216,9 @@ type Operation struct {
 	Index    uint64    `json:"index"`
 }
 
+// ByBoot says whether a fencing ended because its target showed a new boot, and not by a device's word.
+func (f FenceRecord) ByBoot() bool { return f.Receipt != nil && f.Receipt.Class == fencing.Rebooted }
+
 func (s *Server) getStatus(*http.Request) (any, error) { return s.status(time.Now()), nil }
 
 // View is the status as the text display takes it.
@@ -246,6 +249,8 @@ func (st *Status) View() render.View {
 		}
 		if !f.OK {
 			e.Outcome, e.Reason = render.FenceFailed, f.Error
+		} else if f.ByBoot() {
+			e.Reason = "it has booted again; no device confirmed it"
 		}
 		v.Fencing = append(v.Fencing, e)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// gravely lists what a change removes and stops. It is printed even with --yes.
+// gravely lists what a change removes, grants and stops. It is printed even with --yes.
 func gravely(p *api.Plan) string {
 	var lines []string
 	add := func(format string, list []string) {
@@ -19,6 +19,7 @@ func gravely(p *api.Plan) string {
 		}
 	}
 	add("Removes from the configuration: %s", removes(p))
+	add("Changes who may do what: %s", grants(p))
 	return strings.Join(append(lines, afterwards(p)...), "\n")
 }
 
@@ -32,10 +33,26 @@ func removes(p *api.Plan) []string {
 	return out
 }
 
+// grants are the changes by which somebody may get a right. A file that is older than the cluster's
+// copy brings back what was taken away since, and no action in the plan shows that.
+func grants(p *api.Plan) []string {
+	var out []string
+	for _, c := range p.Changes {
+		for _, a := range c.Arguments {
+			if a.Sign != config.Removed && a.Name != "description" && (strings.HasPrefix(c.Kind, "acl_") || c.Kind == "options" && a.Name == "enable-acl") {
+				out = append(out, fmt.Sprintf("%s gets %s = %q", c.ID, a.Name, a.New))
+			}
+		}
+	}
+	return out
+}
+
 // afterwards is what a plan ends, moves and interrupts.
 func afterwards(p *api.Plan) []string {
 	var out []string
-	if ends := stopping(p); len(ends) > 0 {
+	if ends := stopping(p); len(p.Down) > 0 {
+		out = append(out, "Down afterwards: "+strings.Join(p.Down, ", "))
+	} else if len(ends) > 0 {
 		out = append(out, "Will not run anywhere: "+strings.Join(ends, ", "))
 	}
 	if len(p.AfterPromotion) > 0 {

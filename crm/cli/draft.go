@@ -194,6 +194,9 @@ func (a *App) confirmPlan(p *api.Plan) error {
 	if gone := removes(p); a.Interactive && a.loads && len(p.Actions) == 0 && len(gone) > 0 { // in maintenance nothing stops yet
 		return a.confirm("Commit, and remove " + strings.Join(gone, ", ") + "?")
 	}
+	if given := grants(p); (a.loads || a.Interactive) && len(given) > 0 && !grave && len(stopping(p)) == 0 {
+		return a.confirm("This changes who may do what: " + strings.Join(given, ", ") + ". Commit?")
+	}
 	if len(p.Actions) == 0 && len(p.Exposed) == 0 && (!grave || !a.Interactive) {
 		return nil // a script that set this before goes on working
 	}
@@ -212,7 +215,7 @@ func (a *App) confirmPlan(p *api.Plan) error {
 // monitorsOnly is whether a script may go on without -y: the plan removes nothing, and only begins
 // and ends monitors, as the beginning and the end of maintenance do.
 func (a *App) monitorsOnly(p *api.Plan) bool {
-	return !a.Interactive && gravely(p) == "" && !slices.ContainsFunc(p.Actions, func(x policy.Action) bool {
+	return !a.Interactive && len(removes(p)) == 0 && len(afterwards(p)) == 0 && !slices.ContainsFunc(p.Actions, func(x policy.Action) bool {
 		recurring := x.Task == policy.TaskMonitor && x.IntervalMS > 0 // what a probe finds may lead to more
 		return x.Kind != policy.PseudoAction && x.Task != policy.TaskCancel && !recurring
 	})
@@ -239,7 +242,11 @@ func planText(p *api.Plan) string {
 	if len(p.Changes) > 0 {
 		b.WriteString(strings.TrimRight(config.DiffText(p.Changes), "\n") + "\n\n")
 	}
-	b.WriteString(p.Text())
+	if len(p.Changes) > 0 && len(p.Actions) == 0 && len(p.Blocked) == 0 {
+		b.WriteString("No resource starts, stops or moves.\n")
+	} else {
+		b.WriteString(p.Text())
+	}
 	if lines := afterwards(p); len(lines) > 0 {
 		b.WriteString("\n" + strings.Join(lines, "\n") + "\n")
 	}

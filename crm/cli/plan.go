@@ -81,8 +81,8 @@ func newApply(app *App) *cobra.Command {
 		Long: `Put configuration files into force: each takes the place of the document of the
 same name, or of the one that --as names. "-" is standard input: without a name it is
 cluster.hcl, unless that would remove most of it. With --prune documents that are
-not among the files are removed. The plan is shown, and asked about when it does something; with -y only what is removed,
-stopped, moved and restarted is said.`,
+not among the files are removed. The plan is shown, and asked about when it does something or gives rights; with -y only what is removed,
+granted, stopped, moved and restarted is said.`,
 		Example: "  crm apply web.hcl\n  crm apply cluster/ --prune -y\n  crm apply --as web.hcl - <new.hcl",
 		Args:    takes(1, -1, "files"),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -5,10 +5,12 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/history"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/fencing"
 )
 
 var fencedShop = strings.Replace(shop, "options { fencing-enabled = false }", `fence "fence_test" "power" { targets = [n1, n2, n3] }`, 1)
@@ -33,7 +35,7 @@ func TestAResultHasAllStepsInOrder(t *testing.T) {
 	c.configure("shop.hcl", shop, "")
 	_, page := c.request(admin, "/ui/plan", url.Values{"do": {"apply"}, "base": {"1"}, "document": {"shop.hcl"}, "opened": {"shop.hcl"}, "text": {strings.Replace(shop, "/bin/front", "/bin/new", 1)}})
 	_, page = c.request(admin, "/ui/do", formOf(page))
-	says(t, page, "Result Done Done stop back on n2 Done stop front on n2 Done start front on n2 Done start back on n2 To the overview")
+	says(t, page, "Result Done Done stop back on n2 Done stop front on n2 Done start front on n2 Done start back on n2 If you keep")
 }
 
 func TestAMaintenanceIsNamedAsWhatHoldsRecoveryBack(t *testing.T) {
@@ -136,6 +138,69 @@ func TestAFailureThatWasRecoveredIsNoCause(t *testing.T) {
 		got := noticesOf(st, nil, []resourceRow{row}, x.events)
 		if strings.Contains(got[0].Detail, "failed on n2") != x.blamed || !x.blamed && (got[0].Detail != x.note || len(got) != 2) {
 			t.Errorf("%+v: %+v", x, got)
+		}
+	}
+}
+
+func TestAResultGoesByWhereTheChangeHasEnded(t *testing.T) {
+	c := newCluster(t, 2)
+	c.configure("shop.hcl", shop, "")
+	c.broken["back"] = "no disk"
+	says(t, c.do("do=restart&resource=shop"), "Result Failed")
+	c.do("do=stop&resource=shop")
+	c.do("do=cleanup&resource=shop")
+	c.broken = map[string]string{"start back on n2": "no disk"}
+	says(t, c.do("do=start&resource=shop"), "Result Done, with failures", "Now Running front holdfast:process on n1")
+	c.do("do=cleanup&resource=shop")
+	says(t, c.do("do=move&resource=shop&node=n2"), "Result Failed", "Now Running front holdfast:process on n1")
+}
+
+// The state forgets the failed stop with the node that is fenced for it.
+func TestAFailedStopIsStillToldAfterItsFencing(t *testing.T) {
+	c := newCluster(t, 3)
+	c.configure("shop.hcl", fencedShop, "")
+	c.broken["stop back on n2"] = "busy"
+	f := followed{change: api.Change{Index: c.State().Index + 1, Object: "shop"}, concerned: map[string]bool{"back": true}}
+	c.do("do=stop&resource=shop")
+	c.apply(state.Command{Lost: &state.Lost{Node: "n2", Boot: 1, Seen: c.State().Index}})
+	receipt := fencing.Receipt{Action: fencing.Off, Target: "n2", Boot: 1, Class: fencing.Manual}
+	if out, _ := c.Propose(t.Context(), state.Command{FenceConfirm: &state.FenceConfirm{Target: "n2", Boot: 1, Receipt: receipt}}); out.Refused != nil {
+		t.Fatal(out.Refused)
+	}
+	_, page := c.request(admin, f.link(), nil)
+	says(t, page, "Result Done, with failures", "Failed stop of back on n2 failed", "Fenced off of node n2")
+}
+
+func TestWhatIfSaysWhatIsDownAfterwards(t *testing.T) {
+	c := newCluster(t, 3)
+	c.configure("shop.hcl", fencedShop, "")
+	_, page := c.request(looker, "/ui/what-if?if=node-fail=n2&if=node-fail=n3", nil)
+	says(t, page, "Down afterwards: shop, caches, mailer")
+	lacks(t, page, "no fence device protects")
+	_, page = c.request(looker, "/ui/what-if?if=node-fail=n2", nil)
+	lacks(t, page, "Down")
+}
+
+func TestAnOutageSaysSinceWhen(t *testing.T) {
+	at := func(second int64) time.Time { return time.Unix(second, 0) }
+	op := func(second int64, task, node string) history.Event {
+		return history.Event{At: at(second), Kind: history.Resource, Resource: "db", Task: task, Node: node}
+	}
+	lost := history.Event{At: at(5), Kind: history.Node, Node: "n2", Turn: history.Lost}
+	alone := api.Cluster{Members: []api.Member{{Name: "n2", Voter: true, LastHeard: at(5)}, {Name: "n3", Voter: true, LastHeard: at(2)}}}
+	for name, x := range map[string]struct {
+		cluster api.Cluster
+		row     resourceRow
+		events  []history.Event
+	}{
+		"its node was fenced":   {api.Cluster{Quorum: true}, resourceRow{}, []history.Event{op(1, "start", "n2"), lost}},
+		"a replica has started": {api.Cluster{Quorum: true}, resourceRow{}, []history.Event{op(1, "promote", "n2"), op(2, "stop", "n3"), lost, op(7, "start", "n3")}},
+		"stopped, no quorum":    {alone, resourceRow{}, []history.Event{op(1, "start", "n1")}},
+		"unheard, no quorum":    {alone, resourceRow{badge: nodeLost, Places: []place{{Node: "n2"}}}, nil},
+	} {
+		x.row.primitive = "db"
+		if got := downNotice(&api.Status{Cluster: x.cluster}, x.row, nil, x.events).Since; !got.Equal(at(5)) {
+			t.Errorf("%s: since %v", name, got)
 		}
 	}
 }

@@ -41,7 +41,7 @@ type cluster struct {
 	mu      sync.Mutex
 	state   *state.State
 	changed chan struct{}
-	broken  map[string]string // what the start of a resource says when it fails
+	broken  map[string]string // why the start of a resource fails, or one operation such as "stop web on n2"
 	silent  string            // a node
 	format  uint64            // of the log
 	cutOff  error             // what Sync returns
@@ -111,6 +111,8 @@ func (c *cluster) answer() {
 		a := op.Action
 		rec := policy.OpRecord{RC: int64(a.ExpectedRC)}
 		if why := c.broken[a.Resource]; why != "" && a.Task == policy.TaskStart {
+			rec.RC, rec.ExitReason = 1, why
+		} else if why := c.broken[a.Task+" "+a.Resource+" on "+op.Node]; why != "" {
 			rec.RC, rec.ExitReason = 1, why
 		}
 		results = append(results, state.Result{Op: id, Node: op.Node, Incarnation: 1, Resource: a.HistoryID, Record: rec})

@@ -107,9 +107,16 @@ func (d *Dashboard) donePage(r *http.Request, p *proposal, change *api.Change, n
 	for _, m := range change.StillStopped {
 		p.Notes = append(p.Notes, m.Text+", and stays so until it is started itself")
 	}
+	f := followed{change: *change, held: len(held) > 0, concerned: map[string]bool{}}
+	if path := find(now.Status.Resources, p.Resource); path != nil {
+		collect(path[len(path)-1], f.concerned)
+	}
+	if p.Do == "move" {
+		f.target = p.Node
+	}
 	return &page{Title: p.Title, Template: "done", Data: struct {
 		*proposal
 		Changed  bool
 		Progress *progress
-	}{p, change.Changed, d.progress(r, change, len(held) > 0)}}
+	}{p, change.Changed, d.progress(r, f)}}
 }

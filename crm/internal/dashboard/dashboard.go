@@ -121,6 +121,9 @@ func (d *Dashboard) show(build builder) http.HandlerFunc {
 		if err != nil {
 			p = errorPage(err)
 		}
+		if r.URL.Path == "/ui/do" { // the head shows the cluster after the action
+			now = d.overview.current()
+		}
 		if err := sendPage(w, r, p, now, d.rights(r)); err != nil {
 			d.log.Error("a page could not be rendered: this is a bug", "page", r.URL.Path, "error", err)
 		}

@@ -19,9 +19,13 @@ const (
 func incidentsOf(st *api.Status, events []history.Event) []eventRow {
 	var out []eventRow
 	for _, x := range st.FenceLog {
+		what := x.Target + " was fenced"
+		if x.ByBoot() {
+			what = x.Target + " was lost, and has booted again"
+		}
 		if x.OK {
 			out = append(out, eventRow{
-				badge: badge{warning, "Fencing"}, At: x.Ended, What: x.Target + " was fenced", Why: x.Reason,
+				badge: badge{warning, "Fencing"}, At: x.Ended, What: what, Why: x.Reason,
 				Link: link("moment", "time", x.Ended.UTC().Format(time.RFC3339Nano)),
 			})
 		}

@@ -56,12 +56,13 @@ func noticesOf(st *api.Status, nodes []nodeCard, rows []resourceRow, events []hi
 	}
 	for _, n := range nodes {
 		if n.Silent && st.Cluster.Quorum {
-			out = append(out, notice{Tone: bad, Text: "node " + n.Name + " is silent", Node: n.Name, Detail: whySilent(st)})
+			out = append(out, notice{Tone: bad, Text: "node " + n.Name + " is silent", Node: n.Name, Detail: whySilent(st), Since: unheardSince(st, n.Name)})
 		}
 	}
 	for _, f := range st.Findings {
 		switch name := state.BaseName(f.Resource); {
 		case (f.Kind == api.FindingBlocked || f.Kind == api.FindingCrashLoop) && down[name]:
+		case (f.Kind == api.FindingUnclean || f.Kind == api.FindingBlocked && name == "") && fencingFails(st, f.Node) && !st.Options.Maintenance:
 		case f.Kind != api.FindingFailure || name == "":
 			out = append(out, noticeOf(st, f))
 		case failures[name] != nil:
@@ -83,6 +84,11 @@ func ranSince(name string, events []history.Event) bool {
 	return false
 }
 
+// fencingFails says whether a node has the notice of a failed fencing, which stands for the others about it.
+func fencingFails(st *api.Status, node string) bool {
+	return slices.ContainsFunc(st.Fencing, func(x api.Fencing) bool { return x.Target == node && x.LastError != "" })
+}
+
 func whySilent(st *api.Status) string {
 	if st.Options.Maintenance {
 		return st.Node + " does not hear its heartbeats. " + clusterLeftAlone
@@ -91,15 +97,15 @@ func whySilent(st *api.Status) string {
 }
 
 func downNotice(st *api.Status, row resourceRow, failures []api.Finding, events []history.Event) notice {
-	n := notice{Tone: bad, Text: row.top + " is down", Resource: row.top, Since: stoppedAt(row.primitive, events)}
+	n := notice{Tone: bad, Text: row.top + " is down", Resource: row.top, Since: downSince(st, row, events)}
 	n.Remedies = []button{{Label: "Details", Title: "Why " + row.ID + " is down", Link: link("resource", "name", row.ID)}}
 	switch {
 	case !st.Cluster.Quorum && row.Word == nodeLost.Word:
-		n.Text, n.Since, n.Detail = row.top+" may be down", time.Time{}, st.Node+" has no quorum, and does not know what runs on the nodes that it does not hear."
+		n.Text, n.Detail = row.top+" may be down", st.Node+" has no quorum, and does not know what runs on the nodes that it does not hear."
 	case !st.Cluster.Quorum:
 		n.Detail = "Nothing starts without quorum."
 	case row.Word == nodeLost.Word:
-		n.Since, n.Detail = lostAt(st, row), row.ID+" was on "+row.Places[0].Node+", which does not answer. It starts elsewhere only once that node is certainly off."
+		n.Detail = row.ID + " was on " + row.Places[0].Node + ", which does not answer. It starts elsewhere only once that node is certainly off."
 	case row.Word == notPromoted.Word && len(st.Fencing) > 0:
 		n.Detail = "No instance of " + row.primitive + " is promoted before " + st.Fencing[0].Target + " is fenced."
 	case row.badge == crashing:
@@ -115,6 +121,8 @@ func downNotice(st *api.Status, row resourceRow, failures []api.Finding, events 
 		if row.Note != "" && !strings.Contains(row.Note, "cleanup") { // something else keeps it from starting
 			n.Advice = row.Note
 		}
+	case row.Note != "" && row.ID != row.top:
+		n.Detail = row.ID + ": " + row.Note
 	case row.Note != "":
 		n.Detail = row.Note
 	case row.Word == notPromoted.Word:
@@ -193,36 +201,11 @@ func failureNotice(name string, failures []api.Finding) notice {
 	return n
 }
 
-// stoppedAt is the first failure or stop of a primitive after it last came up, zero if the
-// events do not reach back that far.
-func stoppedAt(primitive string, events []history.Event) time.Time {
-	var at time.Time
-	for _, e := range slices.Backward(events) {
-		switch {
-		case e.Kind != history.Resource || state.BaseName(e.Resource) != primitive:
-		case e.Failed || e.Task == policy.TaskStop || e.Task == policy.TaskDemote:
-			at = e.At
-		case e.Task == policy.TaskStart || e.Task == policy.TaskPromote:
-			return at
-		}
-	}
-	if len(events) == eventsRead {
-		return time.Time{}
-	}
-	return at
-}
-
-func lostAt(st *api.Status, row resourceRow) time.Time {
-	for _, n := range st.Nodes {
-		if n.Name == row.Places[0].Node && n.Phase == string(state.PhaseLost) {
-			return n.Since
-		}
-	}
-	return time.Time{}
-}
-
 func noticeOf(st *api.Status, f api.Finding) notice {
 	n := notice{Tone: warning, Text: f.Text, Detail: f.Detail, Since: f.Since, Node: f.Node, Resource: state.BaseName(f.Resource)}
+	if f.Kind == api.FindingUnclean && f.Since.IsZero() {
+		n.Since = unheardSince(st, f.Node)
+	}
 	if f.Critical {
 		n.Tone = bad
 	}
@@ -231,9 +214,10 @@ func noticeOf(st *api.Status, f api.Finding) notice {
 		n.Remedies = []button{action{Do: "cleanup", Node: f.Node}.button()}
 	case f.Kind == api.FindingUnclean && st.Options.Maintenance:
 		n = n.remedy(clusterLeftAlone, action{Do: "cluster-ready"})
-	case f.Kind == api.FindingFencing && f.Critical && slices.ContainsFunc(st.Fencing, func(x api.Fencing) bool { return x.Target == f.Node && x.LastError != "" }):
+	case f.Kind == api.FindingFencing && f.Critical && fencingFails(st, f.Node):
 		n.Advice = "Mend the fence device. Or make sure that the machine is off, and only then say so in a shell: crm node confirm-off " + f.Node
 	case f.Kind == api.FindingQuorum && strings.HasPrefix(f.Text, "no quorum"):
+		n.Since = quorumLostAt(st)
 		n.Advice = "Start the nodes that are off, or mend the network between them. If most nodes are lost for good, read: crm cluster recover --help"
 	case f.Kind == api.FindingStandby:
 		n.Remedies = []button{action{Do: "node-online", Node: f.Node}.button()}
@@ -255,7 +239,7 @@ func noticeOf(st *api.Status, f api.Finding) notice {
 func whyOffline(st *api.Status, f api.Finding) string {
 	const back = " It joins again by itself once the machine is up and runs holdfast.service."
 	for _, x := range st.FenceLog {
-		if x.Target == f.Node && x.OK && f.Since.Sub(x.Ended).Abs() < time.Second {
+		if x.Target == f.Node && x.OK && !x.ByBoot() && f.Since.Sub(x.Ended).Abs() < time.Second {
 			return "It was fenced (" + x.Action + "): " + x.Reason + "." + back
 		}
 	}

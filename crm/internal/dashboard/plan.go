@@ -19,6 +19,7 @@ const maxLines = 200
 // planView is a plan for people: first what becomes of each service, then the steps.
 type planView struct {
 	Imagined    []string
+	Down        []string // after imagined events: the groups, clones and resources that do not serve
 	Outcomes    []outcome
 	Warnings    []string
 	Steps       []step
@@ -42,6 +43,7 @@ type step struct {
 
 func viewPlan(p *api.Plan, now *api.Status) *planView {
 	v := &planView{Imagined: p.Imagined, Outcomes: outcomesOf(p, now.Blocked), Warnings: slices.Concat(p.Deferred, p.Unserved, p.Undrained, p.Resets, p.Doubts), Changes: p.Changes, Diagnostics: p.Diagnostics[:len(p.Diagnostics)-p.Older]}
+	v.markDown(p.Down, now)
 	if text := p.ExposedText(); text != "" {
 		v.Warnings = append(v.Warnings, "afterwards "+text)
 	}
@@ -72,8 +74,29 @@ func viewPlan(p *api.Plan, now *api.Status) *planView {
 	return v
 }
 
+// markDown says plainly what imagined events bring down, and lists that first.
+func (v *planView) markDown(primitives []string, now *api.Status) {
+	for _, name := range primitives {
+		if path := find(now.Resources, name); path != nil && !slices.Contains(v.Down, path[0].ID) {
+			v.Down = append(v.Down, path[0].ID)
+		}
+	}
+	var down, rest []outcome
+	for _, o := range v.Outcomes {
+		if slices.Contains(primitives, o.Resource) {
+			down = append(down, outcome{badge{bad, "Down"}, o.Resource, o.Text})
+		} else {
+			rest = append(rest, o)
+		}
+	}
+	v.Outcomes = append(down, rest...)
+}
+
 // Gist is the plan in a few words.
 func (v *planView) Gist() string {
+	if len(v.Down) > 0 {
+		return "Down afterwards: " + few(v.Down, 8)
+	}
 	var parts []string
 	for _, o := range v.Outcomes {
 		if o.Tone != idle {

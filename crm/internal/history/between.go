@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/alert"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -243,6 +244,9 @@ func fenced(f state.FenceRecord) Event {
 		e.What, e.Failed = fmt.Sprintf("%s of node %s failed: %s", f.Action, f.Target, f.Error), true
 	} else if f.Action != policy.TaskOn {
 		e.Turn = Fenced
+	}
+	if f.OK && f.Receipt != nil && f.Receipt.Class == fencing.Rebooted {
+		e.What = fmt.Sprintf("node %s has booted again, so it need not be fenced any more", f.Target)
 	}
 	return e
 }
