@@ -43,12 +43,21 @@ func (a *Agent) start(ctx context.Context, name string) agents.Result {
 		return outcome.OK()
 	}
 	why := notStarted(u, s, result)
-	if a.cfg.Words != nil && s.Invocation != "" && s.failure() != "" {
-		if words := a.cfg.Words(ctx, s.Invocation); words != "" {
-			why += "; it said: " + words
-		}
+	if s.failure() != "" {
+		why += a.lastWords(ctx, s)
 	}
 	return outcome.Of(agents.ErrGeneric, "%s", why)
+}
+
+// lastWords ends the reason of a failure with what the unit wrote last, if anything.
+func (a *Agent) lastWords(ctx context.Context, s snapshot) string {
+	if a.cfg.Words == nil || s.Invocation == "" {
+		return ""
+	}
+	if words := a.cfg.Words(ctx, s.Invocation); words != "" {
+		return "; it said: " + words
+	}
+	return ""
 }
 
 // notStarted says why a unit is down after its start job.
@@ -177,6 +186,9 @@ func (a *Agent) reload(ctx context.Context, name string) agents.Result {
 		return a.gaveUp(ctx, "reload", u, err)
 	}
 	if why := jobFailure("reload", result); why != "" {
+		if s, err := a.await(ctx, u, func(snapshot) bool { return true }); err == nil {
+			why += a.lastWords(ctx, s)
+		}
 		return outcome.Of(agents.ErrGeneric, "%s was not reloaded: %s", u.name, why)
 	}
 	return outcome.OK()

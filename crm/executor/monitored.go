@@ -133,13 +133,13 @@ func (w MonitoredResources) After(op *state.Operation, res agents.Result) {
 		w.repeat(op, Record(res))
 	case a.Task == policy.TaskMonitor && ok:
 		w.probed(op, res.Code)
+	case a.Task == policy.TaskReload: // also after a failure: the resource runs on as it was
+		w.keep(a.HistoryID, op, agents.Code(a.ExpectedRC))
 	case !ok || res.Code != agents.OK:
 	case a.Task == policy.TaskPromote:
 		w.keep(a.HistoryID, op, agents.RunningMaster)
 	case a.Task == policy.TaskStart || a.Task == policy.TaskDemote || a.Task == policy.TaskMigrateFrom:
 		w.keep(a.HistoryID, op, agents.OK)
-	case a.Task == policy.TaskReload:
-		w.keep(a.HistoryID, op, agents.Code(a.ExpectedRC))
 	}
 }
 

@@ -250,7 +250,10 @@ func (h *ResourceHistory) Task(r policy.OpRecord) string {
 
 // reloadFailed keeps a failed reload beside the start, by which the resource still runs. That has the
 // new parameters' digest: the next change of them is seen, and the same one is not tried for ever.
+// The monitors are ordered anew: with the old parameters' digest they would count as a change of the
+// configuration, which clears failures.
 func (t *transition) reloadFailed(n *Node, name string, op *Operation, rec policy.OpRecord) {
+	t.drop(n, name, func(r policy.OpRecord) bool { return r.IntervalMS > 0 && r.ID != lastFailureID(name) })
 	start, known := policy.OpRecord{}, false
 	if h := n.History[name]; h != nil {
 		start, known = h.LastRecord(name)
@@ -259,11 +262,25 @@ func (t *transition) reloadFailed(n *Node, name string, op *Operation, rec polic
 		start = rec
 		start.Operation, start.RC, start.Status, start.ExitReason = policy.TaskStart, 0, policy.OpDone, ""
 	}
-	start.Digest = rec.Digest
+	start.Digest, start.TransitionID = rec.Digest, rec.TransitionID // the watch reports in the name of the reload
 	t.store(n, name, op.Class, op.Provider, op.Type, start)
 	rec.OnNode, rec.ID = n.Name, lastFailureID(name)
 	n.History[name].Records[rec.ID] = rec
 	t.countFailure(n, name, rec)
+}
+
+// reloadDue is a digest that no parameters have. With the restart digest unchanged it asks for a reload.
+const reloadDue = "reload"
+
+// reloadAgain makes a reload due again when its failure is cleaned up: the resource still runs with the
+// parameters from before it.
+func (h *ResourceHistory) reloadAgain(name string, cleaned policy.OpRecord) {
+	last, ok := h.LastRecord(name)
+	if ok && cleaned.Operation == policy.TaskReload && last.Digest == cleaned.Digest && last.RestartDigest != "" &&
+		h.Last != nil && h.Last.Digest != cleaned.Digest {
+		last.Digest = reloadDue
+		h.Records[last.ID] = last
+	}
 }
 
 // remember keeps the operation by which a resource runs, and drops it when the

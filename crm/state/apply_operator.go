@@ -345,6 +345,9 @@ func (t *transition) cleanOne(node, rsc string, c *Cleanup) bool {
 			noticed = true
 		}
 	}
+	if _, kept := h.Records[lastFailureID(rsc)]; !kept {
+		h.reloadAgain(rsc, n.History[rsc].Records[lastFailureID(rsc)])
+	}
 	h.Look = c.Look && h.Last != nil
 	if len(h.Records) == 0 || noticed || c.Look && !h.Look {
 		// Drop the history so that the resource is probed. It held only failures, or a watch's
