@@ -73,6 +73,7 @@ type model struct {
 
 	fenceCauses []FenceCause
 	keepStopped []string
+	barred      []Barred
 }
 
 func newModel(in Input) *model {

@@ -28,6 +28,8 @@ func (m *model) placements(p *Plan, emitted []*action) {
 	p.Current, p.Placement = make([]Placement, 0, primitives), make([]Placement, 0, primitives)
 	var now, after places
 	var moves []*action
+	var waiting []*resource
+	leads := map[*resource]bool{}
 	m.eachPrimitive(func(r *resource) {
 		now, after = now[:0], after[:0]
 		for _, n := range r.active {
@@ -42,10 +44,21 @@ func (m *model) placements(p *Plan, emitted []*action) {
 		for _, a := range moves {
 			after.do(a)
 		}
+		if top := r.top; top.promotable && top.promotedMax > 0 {
+			leads[top] = leads[top] || now.lead() || after.lead() || r.disabled() || !r.managed
+			if len(now) > 0 && len(after) > 0 && !slices.Contains(waiting, top) {
+				waiting = append(waiting, top)
+			}
+		}
 		p.Current = r.addPlacements(p.Current, now, r.failed)
 		r.notePending(p.Current[len(p.Current)-len(now):])
 		p.Placement = r.addPlacements(p.Placement, after, r.failed && len(moves) == 0)
 	})
+	for _, top := range waiting {
+		if !leads[top] {
+			p.Unpromoted = append(p.Unpromoted, top.name)
+		}
+	}
 }
 
 // moves lists what the plan does that changes where a primitive is, in the
@@ -71,6 +84,10 @@ func (r *resource) activeRole() role {
 		x = unpromoted
 	}
 	return x
+}
+
+func (s places) lead() bool {
+	return slices.ContainsFunc(s, func(x place) bool { return x.as == promoted })
 }
 
 func (s places) on(n *node) *place {

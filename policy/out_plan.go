@@ -23,7 +23,7 @@ func (m *model) plan() *Plan {
 			Maintenance: n.maintenance, Shutdown: n.shutdown, Remote: n.remote, Reason: n.whyUnclean(),
 		})
 	}
-	p.Problems, p.FenceCauses, p.KeepStopped = m.problems, m.fenceCauses, m.keepStopped
+	p.Problems, p.FenceCauses, p.KeepStopped, p.Barred = m.problems, m.fenceCauses, m.keepStopped, m.barred
 	p.KeepsWithoutQuorum = (m.opt.quorumPolicy == "freeze" || m.opt.quorumPolicy == "ignore") && !m.opt.stopAll
 	if m.recheckAt != 0 {
 		p.RecheckAt = unixTime(m.recheckAt)

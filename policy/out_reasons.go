@@ -208,8 +208,9 @@ func (m *model) whyBanned(r *resource, n *node) []Reason {
 		}
 	})
 	if m.tooOften(r, n) {
-		text := r.name + " failed on " + n.name + " as often as migration-threshold allows"
-		if failed := m.failedTooOften(r, n); m.fatal(failed, n) {
+		failed := m.failedTooOften(r, n)
+		text := failed.name + " failed on " + n.name + " as often as migration-threshold allows"
+		if m.fatal(failed, n) {
 			text = m.fatalText(failed, n) + ": 'crm resource cleanup " + failed.name + "' lets it try again"
 		}
 		list = append(list, Reason{Rule: "failed-too-often", Object: r.name, Pos: r.cfg.Pos, Text: text})

@@ -26,10 +26,20 @@ type Plan struct {
 	// they have stopped there (multiple-active = stop_only).
 	KeepStopped []string `json:"-"`
 
+	// Barred are the nodes that failures forbid. A clone has an entry for each instance.
+	Barred []Barred `json:"-"`
+
+	// Unpromoted are the promotable clones that run and should have a promoted instance, but have none
+	// and will get none by this plan.
+	Unpromoted []string `json:"-"`
+
 	// KeepsWithoutQuorum says that a loss of quorum stops nothing: no-quorum-policy is freeze or
 	// ignore, and stop-all-resources is off.
 	KeepsWithoutQuorum bool `json:"-"`
 }
+
+// Barred says that a resource has reached its migration-threshold on a node.
+type Barred struct{ Resource, Node string }
 
 // ActionKind tells who carries an action out.
 type ActionKind string

@@ -286,6 +286,7 @@ func (m *model) applyThreshold(p *resource, n *node) {
 		return
 	}
 	m.apply(p.scope(), n, -infinity)
+	m.barred = append(m.barred, Barred{Resource: p.name, Node: n.name})
 }
 
 // applyStickiness makes a resource prefer to stay.

@@ -54,6 +54,9 @@ func (b *statusBuilder) judge() {
 				all = append(all, Finding{Kind: FindingOther, Text: text})
 			}
 		}
+		for _, f := range slices.Concat(b.ofUnpromoted(), b.ofUnmanaged()) { // no other part of the status has these
+			all, b.warnings = append(all, f), append(b.warnings, f.Text)
+		}
 	}
 	b.out.Health = OK
 	for _, critical := range []bool{true, false} {

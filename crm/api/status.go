@@ -143,6 +143,7 @@ type Failure struct {
 	At        time.Time `json:"at,omitzero"`
 	ExecMS    int64     `json:"exec-ms,omitempty"`
 	QueueMS   int64     `json:"queue-ms,omitempty"`
+	Barred    bool      `json:"barred,omitempty"` // its failures forbid the node to the resource
 }
 
 // Fencing is a fencing under way.

@@ -264,10 +264,15 @@ func (b *statusBuilder) fromState(n *Node, st *state.Node) {
 }
 
 func (b *statusBuilder) failures() {
+	barred := map[policy.Barred]bool{}
+	for _, one := range b.decision.Plan.Barred {
+		barred[one] = true
+	}
 	for _, f := range render.Failures(b.unusual.Status(b.cluster.Leader, b.cluster.Quorum)) {
 		b.out.Failures = append(b.out.Failures, Failure{
 			Resource: f.Resource, Operation: f.Operation, Interval: f.IntervalMS, Node: f.Node, RC: f.RC, Result: render.ResultText(f.RC),
 			Status: f.Status, CallID: f.CallID, Reason: f.Reason, At: f.LastChange, ExecMS: f.ExecMS, QueueMS: f.QueueMS,
+			Barred: barred[policy.Barred{Resource: state.BaseName(f.Resource), Node: f.Node}],
 		})
 	}
 }

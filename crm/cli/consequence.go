@@ -55,6 +55,9 @@ func afterwards(p *api.Plan) []string {
 	} else if len(ends) > 0 {
 		out = append(out, "Will not run anywhere: "+strings.Join(ends, ", "))
 	}
+	if ends := demoting(p); len(ends) > 0 {
+		out = append(out, "Will have no promoted instance: "+strings.Join(ends, ", "))
+	}
 	if len(p.AfterPromotion) > 0 {
 		out = append(out, "Stopped until an instance is promoted, which its agent decides after the start: "+strings.Join(p.AfterPromotion, ", "))
 	}
@@ -95,6 +98,17 @@ func stopping(p *api.Plan) []string {
 	return out
 }
 
+// demoting are the clones that run on without a promoted instance, with where that is now.
+func demoting(p *api.Plan) []string {
+	var out []string
+	for _, m := range p.Moves {
+		if from := promoted(m.From); len(from) > 0 && !m.Stops() && len(promoted(m.To)) == 0 {
+			out = append(out, m.Resource+" ("+strings.Join(nodesOf(from), ", ")+")")
+		}
+	}
+	return out
+}
+
 // moving are the resources that leave a node for another one, and those whose promoted
 // instance does. More or fewer instances of a clone are no move.
 func moving(p *api.Plan) []string {
@@ -102,7 +116,7 @@ func moving(p *api.Plan) []string {
 	for _, m := range p.Moves {
 		from, to := nodesOf(m.From), nodesOf(m.To)
 		what := m.Resource
-		if slices.Equal(from, to) {
+		if len(without(to, from)) == 0 { // no instance moves, but the role may
 			from, to = nodesOf(promoted(m.From)), nodesOf(promoted(m.To))
 			what += " " + string(policy.RolePromoted)
 		}

@@ -352,23 +352,31 @@ func manualLines(st *api.Status) []string {
 	return out
 }
 
-// cleanupLines say what is left to do about the failures of resources that run again. They claim no
-// recovery: a check may still fail, or be in its grace.
+// cleanupLines say what is left to do about failures: of resources that run again, and those that
+// forbid a node. They claim no recovery: a check may still fail, or be in its grace.
 func cleanupLines(st *api.Status) []string {
 	runs := map[string]bool{}
 	for _, p := range st.Placement {
 		name := state.BaseName(p.Resource)
 		runs[name] = runs[name] || p.Role != policy.RoleStopped && !p.Failed && p.Pending == ""
 	}
-	nodes := map[string][]string{}
+	failed, barred := map[string][]string{}, map[string][]string{}
 	for _, f := range st.Failures {
-		if name := state.BaseName(f.Resource); runs[name] && !slices.Contains(nodes[name], f.Node) {
-			nodes[name] = append(nodes[name], f.Node)
+		name := state.BaseName(f.Resource)
+		if (runs[name] || f.Barred) && !slices.Contains(failed[name], f.Node) {
+			failed[name] = append(failed[name], f.Node)
+			if f.Barred {
+				barred[name] = append(barred[name], f.Node)
+			}
 		}
 	}
 	var out []string
-	for _, name := range slices.Sorted(maps.Keys(nodes)) {
-		out = append(out, fmt.Sprintf("the failures of %s may keep it from %s: once their cause is mended, 'crm resource cleanup %[1]s'", name, strings.Join(nodes[name], ", ")))
+	for _, name := range slices.Sorted(maps.Keys(failed)) {
+		what := fmt.Sprintf("%s has failed on %s", name, strings.Join(failed[name], ", "))
+		if len(barred[name]) > 0 {
+			what = fmt.Sprintf("the failures of %s bar it from %s", name, strings.Join(barred[name], ", "))
+		}
+		out = append(out, fmt.Sprintf("%s: once the cause is mended, 'crm resource cleanup %s'", what, name))
 	}
 	return out
 }

@@ -1,0 +1,51 @@
+package api
+
+import (
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// ofUnpromoted finds the promotable clones whose instances all run unpromoted, mostly because their
+// agent has set no promotion score.
+func (b *statusBuilder) ofUnpromoted() []Finding {
+	var out []Finding
+	for _, name := range b.decision.Plan.Unpromoted {
+		text := name + " has no promoted instance, and none may be promoted now: crm explain " + name
+		out = append(out, Finding{Kind: FindingOther, Critical: true, Text: text, Resource: name})
+	}
+	return out
+}
+
+// ofUnmanaged finds what should run, does not, and is left so because the cluster may not touch it, as
+// after the loss of its node. Nothing else tells of that: there is no failure and no blocked start.
+func (b *statusBuilder) ofUnmanaged() []Finding {
+	if b.out.Options.Maintenance { // that is a finding already
+		return nil
+	}
+	var out []Finding
+	for _, r := range b.out.Resources {
+		for _, lack := range []struct {
+			role policy.Role
+			text string
+		}{{policy.RoleStopped, "stopped"}, {policy.RoleUnpromoted, "not promoted anywhere"}} {
+			if names := unmanagedAs(r, lack.role); len(names) > 0 {
+				text := strings.Join(names, ", ") + ": " + lack.text + ", and left so while unmanaged or in maintenance"
+				out = append(out, Finding{Kind: FindingOther, Text: text, Resource: r.ID})
+			}
+		}
+	}
+	return out
+}
+
+// unmanagedAs names the unmanaged primitives of a resource whose highest role is the given one.
+func unmanagedAs(r Resource, role policy.Role) []string {
+	var names []string
+	for _, child := range r.Children {
+		names = append(names, unmanagedAs(child, role)...)
+	}
+	if r.Kind == policy.Primitive && r.Unmanaged && r.Role == role && !r.Disabled && !r.Orphaned && !r.Failed && !r.StandsBy && r.Pending == "" {
+		names = append(names, r.ID)
+	}
+	return names
+}
