@@ -188,7 +188,7 @@ func (a *App) tries(ctx context.Context, p nodelog.Period, changes bool) ([]try,
 		}
 		for _, e := range events {
 			if e.Kind == history.Change && p.Has(e.At) {
-				out = append(out, try{At: e.At, Who: e.By, What: e.What, Count: 1})
+				out = append(out, try{At: e.At, Who: e.By, What: e.What, Why: e.Why, Count: 1})
 			}
 		}
 	}
@@ -202,7 +202,7 @@ func triesText(tries []try) string {
 	}
 	rows := [][]string{{"AT", "WHO", "RESULT", "WHAT"}}
 	for _, t := range tries {
-		result, what := "done", t.What
+		result, what := "done", strings.TrimSuffix(t.What+"; "+t.Why, "; ")
 		if t.Refused {
 			result, what = "refused", t.What+": "+t.Why
 		}
