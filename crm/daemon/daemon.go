@@ -50,6 +50,7 @@ type Daemon struct {
 	fenceLock      *os.File
 
 	decision         atomic.Pointer[control.Decision]
+	afterCrash       atomic.Bool                // the daemon before this one did not end by itself; until the first join
 	pauses           atomic.Pointer[crashLoops] // of resources that keep failing; nil if there are none
 	leaving          atomic.Bool
 	newKeys          bool          // this daemon uses new keys that may not be in force yet, see rekey.go
@@ -238,6 +239,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 		end()
 		return errors.Join(err, d.close())
 	}
+	defer d.markRunning()()
 	for _, loop := range []func(context.Context){
 		d.runController, d.runJoin, d.runExecutor, d.runReports, d.runFenceLoop, d.runFenceTests,
 		d.runSettings, d.runRoles, d.runAlerts, d.runNotify, d.runSelfFencing, d.runKeys,

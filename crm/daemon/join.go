@@ -71,7 +71,7 @@ func (d *Daemon) tryJoin(ctx context.Context, told string) string {
 		return told
 	}
 	cmd := state.Command{By: d.name, At: time.Now().UnixMilli(), Join: &state.Join{
-		Node: d.name, Boot: v.Boot, Incarnation: v.Incarnation, Version: d.cfg.Version, Remember: true,
+		Node: d.name, Boot: v.Boot, Incarnation: v.Incarnation, Version: d.cfg.Version, Remember: true, Crashed: d.afterCrash.Load(),
 	}}
 	out, err := state.Outcome{Refused: state.Rehearse(d.machine.State(), cmd)}, error(nil)
 	if out.Refused == nil {
@@ -83,6 +83,7 @@ func (d *Daemon) tryJoin(ctx context.Context, told string) string {
 	case err != nil:
 		d.log.Debug("joining", "error", err)
 	case out.Refused == nil:
+		d.afterCrash.Store(false)
 		d.log.Info("this node is a member", "boot", v.Boot, "incarnation", v.Incarnation)
 		return ""
 	case out.Refused.Text != told:

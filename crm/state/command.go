@@ -108,6 +108,9 @@ type Join struct {
 	// Remember says that the last failures stay known: a daemon that restarts on the machine
 	// on which a service has failed changes nothing of that.
 	Remember bool `json:"remember,omitempty"`
+
+	// Crashed says, for the history, that the daemon before this one was killed or has crashed.
+	Crashed bool `json:"crashed,omitempty"`
 }
 
 // Lost says that a member fell silent on all links for the failure timeout. Seen is the

@@ -36,7 +36,7 @@ func (c *Command) Format() uint64 {
 func (c *Command) formatWithoutConfig() uint64 {
 	switch {
 	case c.Results != nil, c.Restart != nil, c.SetCluster != nil, c.SetVerdicts != nil, c.SetServer != nil, c.Survived != nil,
-		c.Join != nil && c.Join.Remember,
+		c.Join != nil && (c.Join.Remember || c.Join.Crashed),
 		c.Once != nil, c.Regained != nil, c.tellsMore(),
 		c.SetUnwatched != nil,
 		c.FenceBegin != nil && c.FenceBegin.Manual, c.FenceConfirm != nil && c.FenceConfirm.Manual,
@@ -184,9 +184,9 @@ func (c *Command) Fit(inForce uint64) {
 		own.Alone = false // it counts as a failed monitor, then, which the controller clears later
 		c.Result = &own
 	}
-	if c.Join != nil && c.Join.Remember {
+	if c.Join != nil && (c.Join.Remember || c.Join.Crashed) {
 		own := *c.Join
-		own.Remember = false // a restarted daemon forgets what its monitors found, then
+		own.Remember, own.Crashed = false, false // a restarted daemon forgets what its monitors found, then
 		c.Join = &own
 	}
 	if c.Left != nil && c.Left.Recalls {

@@ -30,6 +30,8 @@ func because(s *state.State, task string, r policy.Reason) string {
 			return "it ran on " + r.Object + ", which has been fenced"
 		}
 		return "it ran on " + r.Object + ", which is lost"
+	case r.Rule == "unprotected" && strings.HasPrefix(r.Text, "as soon as"):
+		return "it waited for the fence device " + r.Object
 	case r.Rule != "requires":
 	case begins && r.Text == r.Object+" has to start":
 		return "it waited for " + r.Object + ", which has started"

@@ -15,6 +15,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
+// versionLine begins the audit's line for a new configuration.
+const versionLine = "configuration version %d:"
+
 // Between lists what one entry of the log made happen. news are the alerts that it gives
 // rise to, which are most of it.
 func Between(before, after *state.State, news []alert.Event) []Event {
@@ -27,7 +30,7 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 	for _, r := range said(before.Audit, after.Audit) {
 		e := asked(r)
 		e.Turn = standbyTurn(before.Settings.Nodes[e.Node], after.Settings.Nodes[e.Node])
-		if c := &after.Config; c.Version != before.Config.Version && c.Version > 0 && !hasVersion(out) {
+		if c := &after.Config; c.Version != before.Config.Version && c.Version > 0 && strings.HasPrefix(r.What, fmt.Sprintf(versionLine, c.Version)) {
 			e.ConfigVersion = c.Version
 			e.Version = &state.Version{Version: c.Version, Documents: c.Documents, Author: c.Author, Comment: c.Comment, At: c.At}
 		}
@@ -54,6 +57,9 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 	}
 	for _, name := range restarted(before, after) {
 		add(Event{Kind: Node, By: name, Node: name, What: "the daemon of node " + name + " was restarted"})
+	}
+	for _, e := range brokenOff(before, after) {
+		add(e)
 	}
 	for _, f := range after.FenceLog {
 		if f.Index > before.Index {
@@ -141,7 +147,7 @@ func Earlier(s *state.State, before time.Time) []Event {
 	}
 	for _, r := range s.Audit {
 		e := asked(r)
-		_, _ = fmt.Sscanf(r.What, "configuration version %d:", &e.ConfigVersion) // the audit has only the sentence; others leave it 0
+		_, _ = fmt.Sscanf(r.What, versionLine, &e.ConfigVersion) // the audit has only the sentence; others leave it 0
 		add(e, r.At)
 	}
 	for _, f := range s.FenceLog {
@@ -153,10 +159,6 @@ func Earlier(s *state.State, before time.Time) []Event {
 
 func asked(r state.AuditRecord) Event {
 	return Event{Kind: Change, By: r.By, What: secretive.Remark(r.What)}.named()
-}
-
-func hasVersion(events []Event) bool {
-	return len(events) > 0 && events[0].Version != nil
 }
 
 // said is what the later of two lists has more at its end. Both forget what is old.

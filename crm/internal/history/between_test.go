@@ -42,7 +42,7 @@ func (l *story) run(node string, a policy.Action, rec policy.OpRecord) {
 	out := l.apply(state.Command{Begin: &state.Begin{Seen: l.s.Index, Ops: []state.Operation{{
 		Key: fmt.Sprintf("%s_%s_%d", a.Resource, a.Task, a.IntervalMS), Node: node, Class: "holdfast", Type: "vip", Action: a,
 	}}}})
-	l.apply(state.Command{Result: &state.Result{Op: out.Ops[0], Node: node, Incarnation: 1, Resource: a.Resource, Record: rec}})
+	l.apply(state.Command{Result: &state.Result{Op: out.Ops[0], Node: node, Incarnation: l.s.Nodes[node].Incarnation, Resource: a.Resource, Record: rec}})
 }
 
 // told are the events since the last call, one a line.

@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/alert"
@@ -23,7 +24,11 @@ func Entry(before, after *state.State, cmd *state.Command, news []alert.Event) [
 		return events
 	}
 	for i := range events {
-		explain(&events[i], before, after, cmd)
+		e := &events[i]
+		explain(e, before, after, cmd)
+		if ran := ranThere(before.Nodes[e.Node], e.Turn); ran != "" {
+			e.Why = strings.TrimPrefix(e.Why+"; it ran "+ran, "; ")
+		}
 	}
 	if e, ok := unaudited(before, after, cmd); ok {
 		e.Place, e.Part, e.At = Place{after.Term, after.Index}, len(events), milli(after.Clock)
@@ -49,6 +54,8 @@ func explain(e *Event, before, after *state.State, cmd *state.Command) {
 		e.Why = whyCleaned(before, cmd)
 	case e.Turn == StandbyOff && cmd.Term != 0:
 		e.Why = "automatic: it was in standby for its fencings, and a service has no other node"
+	case e.Kind == Node && cmd.Join != nil && cmd.Join.Crashed:
+		e.Why = "the daemon before it had crashed or was killed"
 	case e.Turn == Joined && before.Nodes[e.Node] != nil && after.Nodes[e.Node] != nil:
 		e.Why = "its machine has booted"
 		if before.Nodes[e.Node].Boot == after.Nodes[e.Node].Boot {

@@ -1,0 +1,49 @@
+package history
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+// namedResources is how many resources of a lost node are named; the others are counted.
+const namedResources = 10
+
+// ranThere names what a node ran that is lost or has rebooted. Those resources have
+// no stop, and what is not started elsewhere would have no line at all.
+func ranThere(n *state.Node, turn Turn) string {
+	if n == nil || turn != Lost && turn != Rebooted {
+		return ""
+	}
+	var names []string
+	for name, h := range n.History {
+		if n.MayRun(name) && h.Class != "stonith" {
+			names = append(names, state.BaseName(name))
+		}
+	}
+	slices.Sort(names)
+	if names = slices.Compact(names); len(names) > namedResources {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:namedResources], ", "), len(names)-namedResources)
+	}
+	return strings.Join(names, ", ")
+}
+
+// brokenOff tells of the starts, stops and changes of role that a restarted daemon will never answer.
+func brokenOff(before, after *state.State) (out []Event) {
+	nodes := restarted(before, after)
+	if len(nodes) == 0 {
+		return nil
+	}
+	for _, op := range before.Pending {
+		if a := op.Action; slices.Contains(nodes, op.Node) && state.Changes(a.Task) {
+			out = append(out, Event{
+				Kind: Resource, By: op.Node, Node: op.Node, Resource: a.HistoryID, Task: a.Task, Failed: true, Ordered: milli(op.At),
+				What: fmt.Sprintf("%s of %s on %s has no result", a.Task, a.HistoryID, op.Node), Why: "the daemon there ended meanwhile",
+			})
+		}
+	}
+	slices.SortFunc(out, func(a, b Event) int { return strings.Compare(a.What, b.What) }) // the same on all nodes
+	return out
+}

@@ -1,0 +1,32 @@
+package history
+
+import (
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// What ends without a result of its own has a line all the same: an operation under a daemon that
+// crashes, and what ran on a lost node.
+func TestWhatEndsWithoutAResult(t *testing.T) {
+	l := &story{t: t, s: state.New()}
+	l.apply(state.Command{Join: &state.Join{Node: "n1", Boot: 1, Incarnation: 1}})
+	l.run("n1", policy.Action{Resource: "db", Task: policy.TaskStart}, policy.OpRecord{})
+	l.apply(state.Command{Begin: &state.Begin{Seen: l.s.Index, Ops: []state.Operation{{
+		Key: "db_promote_0", Node: "n1", Action: policy.Action{Resource: "db", HistoryID: "db", Task: policy.TaskPromote},
+	}}}})
+	l.told()
+	l.apply(state.Command{Join: &state.Join{Node: "n1", Boot: 1, Incarnation: 2, Crashed: true}})
+	want := "the daemon of node n1 was restarted: the daemon before it had crashed or was killed\n" +
+		"promote of db on n1 has no result: the daemon there ended meanwhile"
+	if got := l.told(); got != want {
+		t.Errorf("after a crash:\n%s", got)
+	}
+	l.run("n1", policy.Action{Resource: "db", Task: policy.TaskStart}, policy.OpRecord{})
+	l.told()
+	l.apply(state.Command{Lost: &state.Lost{Node: "n1", Boot: 1, Why: "silent"}})
+	if got := l.told(); got != "node n1 is lost: silent; it ran db" {
+		t.Errorf("after the loss: %s", got)
+	}
+}
