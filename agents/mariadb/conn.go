@@ -135,26 +135,6 @@ func (c session) row(ctx context.Context, question string) (map[string]string, e
 	return all[0], nil
 }
 
-// semiSync is what a primary says of the commits that wait: the variables Rpl_semi_sync_master_…
-// of its status. The schema's table GLOBAL_STATUS would not answer while a CREATE USER waits, too.
-func (c session) semiSync(ctx context.Context) (map[string]string, error) {
-	const prefix = "Rpl_semi_sync_master_"
-	rows, err := c.db.QueryContext(ctx, "SHOW GLOBAL STATUS LIKE '"+prefix+"%'")
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	all := map[string]string{}
-	for rows.Next() {
-		var name, value string
-		if err := rows.Scan(&name, &value); err != nil {
-			return nil, err
-		}
-		all[strings.TrimPrefix(name, prefix)] = value
-	}
-	return all, rows.Err()
-}
-
 // value is the only value of an answer, "" where there is none.
 func (c session) value(ctx context.Context, question string) (string, error) {
 	row, err := c.row(ctx, question)

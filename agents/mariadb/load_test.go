@@ -89,16 +89,15 @@ func primaryIsLostDuringACopy(t *testing.T, primary, replica *instance) {
 	replica.does(t, replica.req, agents.Stop, agents.OK, "")
 	replica.holds.Of(replica.req.Resource).view.stray("it was written to", false)
 	primary.unwatch()
-	if err := primary.admin.goAlone(t.Context()); err != nil {
+	if err := primary.admin.goAlone(t.Context(), primary.pid(t)); err != nil {
 		t.Fatal(err)
 	}
 	primary.sql(t, "LOCK TABLES app.parent WRITE") // so that the copy can not end
 	replica.req.Params["return"] = "copy"
 	replica.does(t, replica.req, agents.Start, agents.OK, "is copied")
 	until(t, "the copy has begun", func() bool { return !hasData(replica.req.Params["data"]) })
-	pid, err := primary.look(*primary.holds.Of(primary.req.Resource).latest.Load())
-	if err != nil || pid == 0 || syscall.Kill(pid, syscall.SIGKILL) != nil {
-		t.Fatalf("the primary %d is not killed: %v", pid, err)
+	if err := syscall.Kill(primary.pid(t), syscall.SIGKILL); err != nil {
+		t.Fatal(err)
 	}
 	primary.does(t, primary.req, agents.Stop, agents.OK, "")
 	replica.comesTo(t, replica.req, agents.ErrGeneric, "can not be copied")

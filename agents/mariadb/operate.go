@@ -156,6 +156,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		}
 		return errors.New(why) // the next start makes a copy
 	}
+	_, halted := a.observe(ctx, op, c)
 	switch behind, locked := op.hold.view.behind.Lasts(), op.hold.view.locked.Lasts(); {
 	case full != "":
 		return replicated.Says(agents.Degraded, "%s: this replica does not keep up", full)
@@ -163,6 +164,8 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return replicated.Says(agents.Degraded, "%s", locked)
 	case behind != "":
 		return replicated.Says(agents.Degraded, "this replica follows nobody: %s", behind)
+	case halted != "":
+		return replicated.Says(agents.Degraded, "%s", halted)
 	case others != "":
 		return replicated.Says(agents.Degraded, "a failover may not be possible: %s", others)
 	case byHand != "":
@@ -300,7 +303,7 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 			op.log.Info("this server may need a new copy to follow the next primary", "error", err)
 		}
 	}
-	return c.exec(ctx, "SET GLOBAL rpl_semi_sync_master_enabled=OFF")
+	return a.stopWaiting(ctx, op, *c, pid)
 }
 
 // localOrEnd connects for a demotion. A server that takes no connection can not be made a replica, so

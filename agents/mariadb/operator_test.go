@@ -86,6 +86,15 @@ func (in *instance) logIn(t *testing.T, password string) {
 	in.admin = c
 }
 
+func (in *instance) pid(t *testing.T) int {
+	t.Helper()
+	pid, err := in.look(*in.holds.Of(in.req.Resource).latest.Load())
+	if err != nil || pid == 0 {
+		t.Fatalf("no server: %v", err)
+	}
+	return pid
+}
+
 func (in *instance) sql(t *testing.T, statements ...string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // a commit may wait for a replica
@@ -124,10 +133,13 @@ func TestWhatAnOperatorSetsUp(t *testing.T) {
 		run  func(*testing.T, *instance, *instance, *members)
 	}{
 		{"a waiting copy takes a corrected password", correctedPassword},
+		{"commits stop waiting, again and again", semiSyncIsTurnedOffAndOn},
 		{"events run on the primary only", eventsFollowThePrimary},
 		{"the binary log is reset", resetMaster},
+		{"a replica's replication is stopped", replicationIsStopped},
 		{"clients take all connections", allConnectionsAreTaken},
 		{"root gets a password", rootGetsAPassword},
+		{"the server hangs at the end of its demotion", demotionHangs},
 	} {
 		t.Log(story.name)
 		story.run(t, one, two, all)

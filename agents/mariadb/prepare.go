@@ -70,6 +70,7 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 	}
 	op.hold.started.Add(1)
 	op.hold.view.behind.Is("")
+	op.hold.view.halted.Is("")
 	op.hold.view.locked.Is("")
 	op.hold.view.stray("", false) // a person may have mended the data; if not, that shows again
 	ended, err := a.launch(op.s, a.options(op.s, op.Node, role...))

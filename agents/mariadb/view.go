@@ -16,6 +16,7 @@ type view struct {
 	unackedSince time.Time // since when commits wait in vain, or would
 
 	behind replicated.Trouble // why this server does not do its part at the moment
+	halted replicated.Trouble // why a replica does not replicate, by its server's own word
 	others replicated.Trouble // why another server does not answer this one
 	locked replicated.Trouble // whose lock keeps a replica from applying
 	missed replicated.Trouble // why a primary needs this replica, which a lock keeps from following it

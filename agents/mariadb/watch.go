@@ -56,7 +56,7 @@ func (v *server) LastWords() string { return whyEnded(v.agent.serverLog(v.op)) }
 // Trouble is what the watch has found wrong for a while.
 func (v *server) Trouble() string {
 	seen := &v.op.hold.view
-	return cmp.Or(seen.locked.Lasts(), seen.behind.Lasts(), seen.others.Lasts())
+	return cmp.Or(seen.locked.Lasts(), seen.behind.Lasts(), seen.halted.Lasts(), seen.others.Lasts())
 }
 
 // HangUp ends the connection.
@@ -125,6 +125,7 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 		}
 		return errors.Join(err, v.agent.tellLink(ctx, v.op, *v.conn))
 	}
+	v.op.hold.view.halted.Is("")
 	if rec, err := v.agent.record(v.op.s); err == nil && rec.Primary != "" && rec.Primary != v.op.Node {
 		tell("this server takes writes, and %s is the primary", rec.Primary) // the cluster makes a replica of it
 		return v.agent.tell(ctx, v.op, false)
@@ -206,29 +207,17 @@ func (a *Agent) lead(ctx context.Context, op operation, c session) (bool, error)
 		return true, a.write(ctx, op.s, *do.write)
 	case do.wait == nil:
 		return false, nil
-	case *do.wait:
+	}
+	pid, err := a.look(op.s)
+	if err != nil {
+		return false, err
+	}
+	if *do.wait {
 		op.log.Info("commits wait for a replica again")
-		return true, c.wait(ctx)
+		return true, c.wait(ctx, pid)
 	}
 	op.log.Warn("commits wait for nobody: no replica confirms them")
-	return true, c.goAlone(ctx)
-}
-
-// wait lets commits wait for a replica, however long that takes.
-func (c session) wait(ctx context.Context) error {
-	if err := c.exec(ctx, "SET GLOBAL rpl_semi_sync_master_timeout="+never); err != nil {
-		return err
-	}
-	if now, err := c.semiSync(ctx); err != nil || now["status"] == "ON" {
-		return err
-	}
-	return c.exec(ctx, "SET GLOBAL rpl_semi_sync_master_enabled=OFF", "SET GLOBAL rpl_semi_sync_master_enabled=ON")
-}
-
-// goAlone lets commits wait for nobody. Those that wait are released by the first step; the
-// last one lets a replica confirm again as soon as it has caught up.
-func (c session) goAlone(ctx context.Context) error {
-	return c.exec(ctx, "SET GLOBAL rpl_semi_sync_master_enabled=OFF", "SET GLOBAL rpl_semi_sync_master_timeout=1", "SET GLOBAL rpl_semi_sync_master_enabled=ON")
+	return true, c.goAlone(ctx, pid)
 }
 
 // scene asks a primary. The order of the questions matters: see [scene].
@@ -370,11 +359,7 @@ func (a *Agent) tellLink(ctx context.Context, op operation, c session) error {
 	if err != nil {
 		return err
 	}
-	follows := false
-	if n, known := replicated.Find(a.cfg.Cluster, rec.Primary); known && a.own(op) != "" && replicated.NoRoom(op.s.data) == "" { // on a full disk it would not answer
-		status, err := c.row(ctx, "SHOW SLAVE STATUS")
-		follows = err == nil && status["Master_Host"] == n.Address && status["Slave_IO_Running"] == "Yes"
-	}
+	follows, _ := a.observe(ctx, op, c)
 	return op.hold.link.Tell(ctx, a.instance(op), op.Resource, rec.Primary, follows, time.Now())
 }
 
