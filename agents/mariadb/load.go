@@ -38,6 +38,10 @@ func (s *settings) copyable(ctx context.Context, n Node) error {
 		return err
 	}
 	defer c.close()
+	return c.copyable(ctx)
+}
+
+func (c session) copyable(ctx context.Context) error {
 	if err := c.checkViews(ctx); err != nil {
 		return err
 	}
@@ -93,14 +97,17 @@ func load(ctx context.Context, s settings, n Node) error {
 	if err != nil {
 		return err
 	}
-	if err := s.feed(ctx, definitions); err != nil {
-		return err
-	}
 	into, err := pin(ctx, "root", "", "unix", s.socket, copying+", foreign_key_checks=0, check_constraint_checks=0")
 	if err != nil {
 		return err
 	}
 	defer into.close()
+	if err := into.provide(ctx, from.conn); err != nil {
+		return err
+	}
+	if err := s.feed(ctx, definitions); err != nil {
+		return err
+	}
 	if err := into.prepareFor(ctx, from.tables); err != nil {
 		return err
 	}
@@ -113,6 +120,33 @@ func load(ctx context.Context, s settings, n Node) error {
 	return into.exec(ctx, "SET GLOBAL gtid_slave_pos="+literal(from.position))
 }
 
+// provide gives a new server what the definitions of tables need, and a dump brings too late: engines
+// that were loaded with INSTALL SONAME, and sequences of other schemas. The dump replaces these sequences.
+func (c session) provide(ctx context.Context, from session) error {
+	engines, err := from.rows(ctx, "SELECT name, dl FROM mysql.plugin WHERE name IN (SELECT CONVERT(engine USING utf8mb3) FROM information_schema.engines)")
+	if err != nil {
+		return err
+	}
+	for _, e := range engines {
+		// An engine that is missing here matters only if a table has it, and sameTables names that.
+		_ = c.exec(ctx, "INSTALL PLUGIN IF NOT EXISTS "+identifier(e["name"])+" SONAME "+literal(e["dl"]))
+	}
+	sequences, err := from.rows(ctx, "SELECT table_schema AS s, table_name AS t FROM information_schema.tables WHERE table_type='SEQUENCE' AND "+usersSchemas)
+	if err != nil {
+		return err
+	}
+	for _, q := range sequences {
+		schema, err := from.row(ctx, "SHOW CREATE DATABASE IF NOT EXISTS "+identifier(q["s"]))
+		if err != nil {
+			return err
+		}
+		if err := c.exec(ctx, schema["Create Database"], "CREATE SEQUENCE "+identifier(q["s"])+"."+identifier(q["t"])); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // prepareFor makes a new server ready for the rows of these tables. They were listed before the
 // snapshot and defined after it, so they are the snapshot's if both agree.
 func (c session) prepareFor(ctx context.Context, tables []table) error {
@@ -122,6 +156,13 @@ func (c session) prepareFor(ctx context.Context, tables []table) error {
 	}
 	if err := sameTables(tables, defined); err != nil {
 		return err
+	}
+	for _, t := range tables {
+		if t.engine == "ARCHIVE" { // it takes no key below its counter, which the dump has set to the primary's
+			if err := c.exec(ctx, "ALTER TABLE "+t.name+" AUTO_INCREMENT=1, ALGORITHM=COPY"); err != nil {
+				return err
+			}
+		}
 	}
 	if slices.ContainsFunc(tables, func(t table) bool { return t.versioned }) {
 		return c.exec(ctx, "SET SESSION system_versioning_insert_history=ON")

@@ -42,6 +42,7 @@ func TestACopyIsExact(t *testing.T) {
 	checkNoSnapshotWhilePrepared(t, primary)
 	replica.does(t, replica.req, agents.Start, agents.OK, "no node has been primary yet")
 	primary.does(t, primary.req, agents.Promote, agents.OK, "")
+	checkRemarks(t, primary)
 	primary.watch()
 
 	replica.watch()
@@ -63,6 +64,8 @@ func TestACopyIsExact(t *testing.T) {
 		"SELECT *, h, HEX(a), HEX(j), e + 0, l IS NULL FROM app.texts",
 		"SELECT * FROM app.times",
 		"SELECT * FROM app.xa",
+		"SELECT * FROM app.tickets, zähler.ticket", "SHOW CREATE DATABASE zähler",
+		"SELECT * FROM app.archived", "SHOW CREATE TABLE app.archived",
 		"SELECT g, i, MD5(big) FROM app.others",
 		"SELECT * FROM app.parent, app.child, app.ones, app.serial",
 		"SELECT COUNT(*), SUM(id) FROM app.busy",

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"time"
 
@@ -241,23 +240,8 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 			}
 		}
 	}
-	if out, err := o.Tell(ctx, s.program("mariadbd"), "--defaults-file="+s.configFile(), "--print-defaults"); err == nil && onlyLocal(out) {
-		return replicated.Says(agents.OK, "replicas on other nodes can not reach this server: set bind-address = 0.0.0.0 in the section [mysqld] where it is set now, in %s or a file that it includes (on Debian mariadb.conf.d/50-server.cnf)", s.configFile())
-	}
-	return nil
-}
-
-// onlyLocal says whether a server with these options listens on its own node only.
-func onlyLocal(options string) bool {
-	last := ""
-	for _, word := range strings.Fields(options) {
-		if name, value, _ := strings.Cut(word, "="); name == "--bind-address" || name == "--bind_address" {
-			last = value
-		} else if word == "--skip-networking" {
-			last = "localhost"
-		}
-	}
-	return last == "127.0.0.1" || last == "localhost" || last == "::1"
+	options, _ := o.Tell(ctx, s.program("mariadbd"), "--defaults-file="+s.configFile(), "--print-defaults") // a start names an error in them
+	return replicated.Remarks(s.unreachable(options), s.filtered(options), a.uncopyable(ctx, op))
 }
 
 func in(dir string) string {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -55,4 +56,12 @@ func Refusal(ctx context.Context, req agents.Request, known bool) (agents.Result
 func BaseName(resource string) string {
 	name, _, _ := strings.Cut(resource, ":")
 	return name
+}
+
+// Remarks is a success with those of the texts that are not empty, or nil.
+func Remarks(texts ...string) error {
+	if texts = slices.DeleteFunc(texts, func(t string) bool { return t == "" }); len(texts) == 0 {
+		return nil
+	}
+	return Says(agents.OK, "%s", strings.Join(texts, "; "))
 }

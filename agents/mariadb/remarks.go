@@ -1,0 +1,96 @@
+package mariadb
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+)
+
+// Some things do no harm until a failover, or until a node needs a new copy. validate-all remarks on
+// them, so that crm doctor lists them beforehand.
+
+// unreachable is the remark on a server that listens on its own node only, or "".
+func (s *settings) unreachable(options string) string {
+	if !onlyLocal(options) {
+		return ""
+	}
+	return fmt.Sprintf("replicas on other nodes can not reach this server: set bind-address = 0.0.0.0 in the section [mysqld] where it is set now, in %s or a file that it includes (on Debian mariadb.conf.d/50-server.cnf)", s.configFile())
+}
+
+// onlyLocal says whether a server with these options listens on its own node only.
+func onlyLocal(options string) bool {
+	last := ""
+	for _, word := range strings.Fields(options) {
+		if name, value, _ := strings.Cut(word, "="); name == "--bind-address" || name == "--bind_address" {
+			last = value
+		} else if word == "--skip-networking" {
+			last = "localhost"
+		}
+	}
+	return last == "127.0.0.1" || last == "localhost" || last == "::1"
+}
+
+// filtered is the remark on options that keep commits from the replicas, or "".
+func (s *settings) filtered(options string) string {
+	var filters []string
+	for word := range strings.FieldsSeq(options) {
+		name, value, _ := strings.Cut(strings.ReplaceAll(word, "-", "_"), "=")
+		name = strings.TrimPrefix(strings.TrimPrefix(name, "__"), "loose_")
+		if value != "" && replicated.Named(name, "binlog_do_db", "binlog_ignore_db", "replicate_do_*", "replicate_ignore_*", "replicate_wild_*") && !slices.Contains(filters, name) {
+			filters = append(filters, name)
+		}
+	}
+	if filters == nil {
+		return ""
+	}
+	return fmt.Sprintf("commits that are filtered out are missing after a failover: remove %s from %s or the files that it includes", strings.Join(filters, " and "), s.configFile())
+}
+
+// askCopyable bounds the questions about a primary's tables. Without an answer there is no remark.
+const askCopyable = 5 * time.Second
+
+// uncopyable is the remark on what keeps other nodes from copying this one, if it is the primary, or "".
+func (a *Agent) uncopyable(ctx context.Context, op operation) string {
+	if a.cfg.Cluster == nil || op.Action != agents.ValidateAll {
+		return ""
+	}
+	n, known := replicated.Find(a.cfg.Cluster, op.Node)
+	if rec, err := a.record(op.s); err != nil || !known || rec.Primary != op.Node {
+		return ""
+	}
+	var found []string
+	if file := keptOutside(op.s.data); file != "" {
+		found = append(found, fmt.Sprintf("a node's second copy will fail, because %s stands for a table with DATA DIRECTORY or INDEX DIRECTORY: recreate the table without that option", file))
+	}
+	ctx, cancel := context.WithTimeout(ctx, askCopyable)
+	defer cancel()
+	if c, err := op.s.source(ctx, n); err == nil { // monitors tell of a refused login
+		defer c.close()
+		if err := c.copyable(ctx); err != nil && ctx.Err() == nil {
+			found = append(found, fmt.Sprintf("no node can get a copy of this database: %v", err))
+		}
+	}
+	return strings.Join(found, "; ")
+}
+
+// keptOutside is a link to a table's file outside the data folder, or "". InnoDB's links are files *.isl.
+func keptOutside(data string) string {
+	schemas, _ := os.ReadDir(data) // what is no folder has no tables
+	for _, schema := range schemas {
+		files, _ := os.ReadDir(filepath.Join(data, schema.Name()))
+		for _, f := range files {
+			if replicated.Named(f.Name(), "*.isl") || f.Type() == fs.ModeSymlink && replicated.Named(f.Name(), "*.M[AY][DI]") {
+				return filepath.Join(data, schema.Name(), f.Name())
+			}
+		}
+	}
+	return ""
+}
