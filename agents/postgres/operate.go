@@ -123,6 +123,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	if err := a.writePassword(op.s); err != nil {
 		op.log.Warn("the password file is not up to date", "error", err)
 	}
+	a.noteWALLink(ctx, op)
 	c, err := op.s.local(ctx, r)
 	if refusal := loginRefusal(err); refusal != nil {
 		return a.monitorLockedOut(ctx, op, r, refusal)
@@ -156,6 +157,9 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		if pending, _ := a.pendingLimit(ctx, op.s, r); pending != "" {
 			return replicated.Says(agents.DegradedMaster, "%s: run crm resource restart %s", pending, op.s.name)
 		}
+		if why := lostWALLink(op.s.data); why != "" {
+			return replicated.Says(agents.DegradedMaster, "%s", why)
+		}
 		return replicated.Says(agents.RunningMaster, "")
 	}
 	if why := op.hold.view.astray(); why != "" {
@@ -181,6 +185,9 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	}
 	if why := a.shutOut(ctx, op); why != "" {
 		return replicated.Says(agents.Degraded, "this replica could not connect again, as after a failover: %s", why)
+	}
+	if why := or(c.idleSlot(ctx, muchWAL), lostWALLink(op.s.data)); why != "" {
+		return replicated.Says(agents.Degraded, "%s", why)
 	}
 	if pending, needed := a.pendingLimit(ctx, op.s, r); needed {
 		return replicated.Says(agents.OK, "%s, as a replica may not have less than its primary", pending)
@@ -283,15 +290,21 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 	if st, ok := info.Sys().(*syscall.Stat_t); ok && st.Uid != o.UID {
 		return replicated.Says(agents.ErrInstalled, "%s does not belong to %s", s.data, s.user)
 	}
-	if op.Action == agents.ValidateAll && hasData(s.data) { // a start finds that out by itself
-		if why := s.unstartable(ctx, s.configFile()); why != "" {
-			return replicated.Says(agents.OK, "%s", why)
-		}
+	if op.Action != agents.ValidateAll || !hasData(s.data) {
+		return replicated.Remarks(s.unreachable())
 	}
+	if why := s.unstartable(ctx, s.configFile()); why != "" { // a start finds that out by itself
+		return replicated.Remarks(why)
+	}
+	return replicated.Remarks(s.unreachable(), s.slots(ctx), a.unlikeWAL(op))
+}
+
+// unreachable is the remark on a server that listens on its own node only, or "".
+func (s *settings) unreachable() string {
 	if at := settingIn(s.configFile(), "listen_addresses", 0); isFile(s.configFile()) && (at == "" || at == "localhost") {
-		return replicated.Says(agents.OK, "replicas on other nodes can not reach this server: write listen_addresses = '*' into %s", s.configFile())
+		return "replicas on other nodes can not reach this server: write listen_addresses = '*' into " + s.configFile()
 	}
-	return nil
+	return ""
 }
 
 // whyNoProgram explains a program that is not found. Programs are found by the version of the data,

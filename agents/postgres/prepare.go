@@ -34,6 +34,7 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 	if err != nil {
 		return err
 	}
+	a.noteWALLink(ctx, op)
 	if r == nil {
 		if err := endStrays(ctx, op.s.data); err != nil {
 			return err

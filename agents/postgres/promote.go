@@ -41,6 +41,22 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 		return err
 	}
 	defer c.close()
+	launches := op.hold.started.Load()
+	if err = a.promoteBy(ctx, op, c, r); err == nil || !c.IsClosed() || ctx.Err() != nil || op.hold.started.Load() != launches {
+		return err
+	}
+	// A replica ends sessions that conflict with its recovery, and goes on with a promotion that was asked for.
+	op.log.Warn("the promotion goes on in a new session", "error", err)
+	again, err := op.s.local(ctx, r)
+	if err != nil {
+		return fmt.Errorf("the server ended or restarted during its promotion (%s): %s", inWords(err), whyEnded(a.serverLog(op)))
+	}
+	defer again.close()
+	return a.promoteBy(ctx, op, again, r)
+}
+
+// promoteBy does what is left of a promotion.
+func (a *Agent) promoteBy(ctx context.Context, op operation, c session, r *running) error {
 	row, err := c.row(ctx, 3, "SELECT pg_is_in_recovery(), (SELECT system_identifier FROM pg_control_system()), current_setting('config_file')")
 	if err != nil {
 		return err

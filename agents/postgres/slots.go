@@ -1,0 +1,48 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+// The agent makes no replication slots, and those of others do not move with the primary. One that stays
+// on a former primary keeps all WAL there, unless max_slot_wal_keep_size limits that.
+
+// slots is the remark on replication slots that can fill this node's disk, or "".
+func (s *settings) slots(ctx context.Context) string {
+	r, err := look(s.data)
+	if err != nil || r == nil {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	c, err := s.local(ctx, r)
+	if err != nil { // monitors tell of that
+		return ""
+	}
+	defer c.close()
+	if idle := c.idleSlot(ctx, 0); idle != "" {
+		return idle
+	}
+	row, err := c.row(ctx, 1, "SELECT string_agg(slot_name, ', ' ORDER BY slot_name) FROM pg_replication_slots WHERE NOT temporary AND NOT pg_is_in_recovery() AND "+unlimited)
+	if err != nil || row[0] == "" {
+		return ""
+	}
+	return fmt.Sprintf("replication slots (%s) do not move with the primary, and then keep all WAL here until the disk is full: set max_slot_wal_keep_size on every node", row[0])
+}
+
+const unlimited = "current_setting('max_slot_wal_keep_size') = '-1'"
+
+// muchWAL is how much an unused slot may keep before its replica counts as degraded.
+const muchWAL = 1 << 30
+
+// idleSlot is the warning about an unused slot of a replica that keeps at least so many bytes, and has no limit, or "".
+func (c session) idleSlot(ctx context.Context, least int) string {
+	row, err := c.row(ctx, 2, fmt.Sprintf("SELECT slot_name, pg_size_pretty(kept) FROM pg_replication_slots, pg_wal_lsn_diff(pg_last_wal_replay_lsn(), restart_lsn) AS kept "+
+		"WHERE pg_is_in_recovery() AND NOT active AND kept >= %d AND %s ORDER BY kept DESC LIMIT 1", least, unlimited))
+	if err != nil {
+		return ""
+	}
+	return fmt.Sprintf("the unused replication slot %s keeps all WAL on this replica, %s so far: run SELECT pg_drop_replication_slot('%[1]s') here", row[0], row[1])
+}
