@@ -2,24 +2,15 @@ package api
 
 import (
 	"fmt"
-	"time"
+	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
 // leavesNoNode says which services a command stops for lack of another node, or is "".
-func (s *Server) leavesNoNode(cmd state.Command) string {
-	st, now := s.backend.State(), time.Now()
-	before, err := s.backend.Decision(now)
-	if err != nil {
-		return ""
-	}
-	after, err := s.decideWith(st, cmd, now)
-	if err != nil {
-		return ""
-	}
-	devices, ended := fenceDevices(st), []string{}
-	for _, m := range movements(before.Plan.Placement, after.Plan.Placement) {
+func (f *forecast) leavesNoNode() string {
+	devices, ended := fenceDevices(f.from), []string{}
+	for _, m := range f.moves {
 		if len(m.To) == 0 && !devices[m.Resource] {
 			ended = append(ended, m.Resource)
 		}
@@ -31,6 +22,11 @@ func (s *Server) leavesNoNode(cmd state.Command) string {
 		return "no other node may run " + ended[0] + ", so it stops"
 	}
 	return fmt.Sprintf("no other node may run %s and %d more, so they stop", ended[0], len(ended)-1)
+}
+
+// takesLastNode reports whether a resource has a place on a node without the command, and none at all with it.
+func (f *forecast) takesLastNode(name, node string) bool {
+	return slices.Contains(activeNodes(f.from, f.before.Plan.Placement, name), node) && len(activeNodes(f.from, f.after.Plan.Placement, name)) == 0
 }
 
 func fenceDevices(st *state.State) map[string]bool {

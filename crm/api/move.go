@@ -49,10 +49,11 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 	}
 	m := &state.Move{Resource: name, Node: req.Node, Until: now.Add(moveLimit).Unix()}
 	cmd := state.Command{StartMove: m, By: author(r.Context())}
-	after, err := s.decideWith(st, cmd, now)
+	f, err := s.forecast(st, cmd, now)
 	if err != nil {
 		return nil, err
 	}
+	after := f.after
 	if !slices.Contains(homes(st, after.Plan.Placement, name), req.Node) {
 		if clone != "" && slices.Contains(activeNodes(st, after.Plan.Placement, name), req.Node) {
 			if why := whoMayTakeOver(st, name, req.Node); why != "" {
@@ -67,6 +68,9 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 	}
 	if why := degradedOn(st, name, req.Node); why != "" && !req.Force {
 		return nil, errorf(Unsafe, "%s (-F moves it all the same)", mayNotPromote(name, req.Node, why))
+	}
+	if why := whoMayTakeOver(st, name, req.Node); why != "" && !req.Force { // a promotion score follows the record with a delay
+		return nil, errorf(Unsafe, "%s can not be promoted on %s: %s (-F moves it all the same)", name, req.Node, why)
 	}
 	if why := s.obstacles(r.Context(), st, name, req.Node, now); why != "" && !req.Force {
 		return nil, errorf(Unsafe, "%s would not start on %s: %s (-F moves it all the same)", name, req.Node, why)
@@ -83,7 +87,7 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 				name, strings.Join(back, ", "), req.Node)
 		}
 	}
-	if err := s.refuseUnserved(cmd, req.Force); err != nil {
+	if err := s.unservedError(f); err != nil && !req.Force {
 		return nil, err
 	}
 	return s.change(r, cmd, name, name+" moves to "+req.Node)

@@ -147,10 +147,14 @@ func (s *Server) standby(r *http.Request, node string, req NodeRequest) (any, er
 		set, text = &state.SetNode{Node: node, StandbyReboot: &yes}, text+" until it boots"
 	}
 	cmd := state.Command{SetNode: set}
-	if err := s.refuseDoubtful(r.Context(), cmd, req.Force); err != nil {
+	f, err := s.weigh(r.Context(), cmd, req.Force)
+	if err != nil {
 		return nil, err
 	}
-	stops := s.leavesNoNode(cmd)
+	stops := ""
+	if f != nil {
+		stops = f.leavesNoNode()
+	}
 	answer, err := s.change(r, cmd, node, text)
 	if c, ok := answer.(*Change); ok && err == nil && stops != "" && !c.DryRun { // the plan of a dry run shows it
 		c.Notes = append(c.Notes, stops+": 'crm node online "+node+"' takes that back")

@@ -1,11 +1,8 @@
 package api
 
 import (
-	"context"
 	"fmt"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -38,28 +35,4 @@ func promotedNodes(list []policy.Placement) []string {
 		}
 	}
 	return out
-}
-
-// refuseDoubtful refuses a command that would give up a promoted instance for a degraded one, the last
-// server of a virtual server, or a resource that no other node could start. What else is wrong with the command shows when it is proposed.
-func (s *Server) refuseDoubtful(ctx context.Context, cmd state.Command, force bool) error {
-	if err := s.refuseUnserved(cmd, force); err != nil || force {
-		return err
-	}
-	st, now := s.backend.State(), time.Now()
-	before, err := s.backend.Decision(now)
-	if err != nil {
-		return nil
-	}
-	after, err := s.decideWith(st, cmd, now)
-	if err != nil {
-		return nil
-	}
-	if doubts := promotionDoubts(st, movements(before.Plan.Placement, after.Plan.Placement)); len(doubts) > 0 {
-		return errorf(Unsafe, "%s (-F does it all the same)", strings.Join(doubts, "; "))
-	}
-	if why := s.unstartable(ctx, st, cmd, before, after, now); why != "" {
-		return errorf(Unsafe, "%s (-F does it all the same)", why)
-	}
-	return nil
 }

@@ -38,7 +38,7 @@ func (b *statusBuilder) replication(resources []policy.Resource) {
 	for i := range resources {
 		c := &resources[i]
 		b.replication(c.Children)
-		if c.Class != "holdfast" || c.Type != "postgres" && c.Type != "mariadb" {
+		if !keepsRecord(c) {
 			continue
 		}
 		r := readReplication(b.state, c)
@@ -50,6 +50,33 @@ func (b *statusBuilder) replication(resources []policy.Resource) {
 			b.out.NoTakeover = append(b.out.NoTakeover, text)
 		}
 	}
+}
+
+// keepsRecord says whether a resource is a database of a built-in agent.
+func keepsRecord(c *policy.Resource) bool {
+	return c != nil && c.Class == "holdfast" && (c.Type == "postgres" || c.Type == "mariadb")
+}
+
+// leavesNoPrimary says which database a command takes the primary from, while the replicas that go on
+// running may not take over, or is "". The record decides: promotion scores follow it with a delay.
+func (f *forecast) leavesNoPrimary() string {
+	for _, m := range f.moves {
+		c := state.FindResource(f.from.Config.Policy, m.Resource)
+		if !keepsRecord(c) || len(m.To) == 0 { // one that stops everywhere needs no primary
+			continue
+		}
+		r := readReplication(f.from, c)
+		if !slices.Contains(promotedNodes(m.From), r.Primary) || slices.Contains(promotedNodes(m.To), r.Primary) {
+			continue
+		}
+		staying := slices.DeleteFunc(slices.Clone(r.Replicas), func(node string) bool {
+			return !slices.ContainsFunc(m.To, func(p policy.Placement) bool { return p.Node == node })
+		})
+		if len(staying) == 0 || c.Type == "mariadb" && len(staying) < len(r.Replicas) { // MariaDB's next primary asks all of them
+			return fmt.Sprintf("%s would have no primary, as no replica may take over from %s now: try again when 'crm status' names a running one under Replication, and otherwise see its warning", c.ID, r.Primary)
+		}
+	}
+	return ""
 }
 
 // noTakeover says why no replica of a database may take over and what to do, or is "".

@@ -1,6 +1,8 @@
 package api
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"testing"
 
@@ -88,5 +90,56 @@ func TestARefusedMoveNamesWhoMayTakeOver(t *testing.T) {
 	st.Attributes["postgres-db"] = `{"primary":"n1"}`
 	if why := whoMayTakeOver(st, "db-clone", "n3"); !strings.Contains(why, "takes some seconds") {
 		t.Errorf("just after a promotion: %q", why)
+	}
+}
+
+// withPostgres is a daemon that has that agent, with the parameters of any fake one.
+type withPostgres struct{ *fakeDaemon }
+
+func (f withPostgres) Agents() AgentSource { return f }
+
+func (withPostgres) AgentNames(context.Context) []string { return []string{"holdfast:postgres"} }
+
+func TestThePrimaryStaysWhileNoReplicaMayTakeOver(t *testing.T) {
+	f := newFakeDaemon(t, "n1", "n2", "n3")
+	c := serve(t, withPostgres{f})
+	if _, err := c.Commit(t.Context(), document(`
+options { fencing-enabled = false }
+resource "postgres" "db" {
+  command = "any"
+  promotable {}
+}
+`)); err != nil {
+		t.Fatal(err)
+	}
+	set := func(node, name, value string) {
+		f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: name, Value: value, Lasting: node == ""}})
+	}
+	standby := func(node string, force, dry bool) error {
+		_, err := c.Node(t.Context(), node, "standby", NodeRequest{Force: force}, dry)
+		return err
+	}
+	set("n1", "master-db", "1000")
+	set("n2", "master-db", "800")
+	set("n3", "master-db", "800") // out of date
+	set("", "postgres-db", `{"primary":"n1","may":["n2"]}`)
+	if err := errors.Join(standby("n1", false, true), standby("n2", false, false)); err != nil {
+		t.Fatalf("with a synchronous replica: %v", err)
+	}
+
+	_, ban := c.Resource(t.Context(), "db", "ban", ResourceRequest{Node: "n1"}, true)
+	_, move := c.Resource(t.Context(), "db", "move", ResourceRequest{Node: "n3"}, true)
+	for verb, err := range map[string]error{"standby": standby("n1", false, true), "ban": ban, "move": move} {
+		if kindOf(err) != Unsafe || !strings.Contains(err.Error(), "may take over from n1") {
+			t.Errorf("%s after that replica has gone: %v", verb, err)
+		}
+	}
+	if err := standby("n1", true, true); err != nil {
+		t.Errorf("with force: %v", err)
+	}
+
+	set("", "postgres-db", `{"primary":"n1","may":["n3"]}`)
+	if err := errors.Join(standby("n1", false, true), standby("n3", false, false), standby("n1", false, false)); err != nil {
+		t.Errorf("with the next replica, and on the last node: %v", err)
 	}
 }

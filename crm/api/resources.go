@@ -197,26 +197,17 @@ func (s *Server) rule(r *http.Request, name, verb string, req ResourceRequest) (
 		m.Expires = time.Now().Unix() + req.For
 		text += " until " + time.Unix(m.Expires, 0).Format("2006-01-02 15:04:05")
 	}
-	if err := s.refuseDoubtful(r.Context(), state.Command{AddRule: &m}, req.Force); err != nil {
+	cmd := state.Command{AddRule: &m}
+	f, err := s.weigh(r.Context(), cmd, req.Force)
+	if err != nil {
 		return nil, err
 	}
-	last := s.takesLastNode(&m)
-	answer, err := s.change(r, state.Command{AddRule: &m}, name, text)
+	last := f != nil && f.takesLastNode(name, req.Node)
+	answer, err := s.change(r, cmd, name, text)
 	if c, ok := answer.(*Change); ok && err == nil && last && !c.DryRun { // the plan of a dry run shows it
 		c.Notes = append(c.Notes, fmt.Sprintf("this leaves %s no node to run on, so it stops: 'crm resource clear %s %s' takes it back", name, name, req.Node))
 	}
 	return answer, err
-}
-
-// takesLastNode reports whether a resource has a place without a rule, and none with it.
-func (s *Server) takesLastNode(m *state.ManualRule) bool {
-	st, now := s.backend.State(), time.Now()
-	before, err := s.backend.Decision(now)
-	if err != nil || !slices.Contains(activeNodes(st, before.Plan.Placement, m.Resource), m.Node) {
-		return false
-	}
-	after, err := s.decideWith(st, state.Command{AddRule: m}, now)
-	return err == nil && len(activeNodes(st, after.Plan.Placement, m.Resource)) == 0
 }
 
 func (s *Server) activeOn(name string) []string {
@@ -245,8 +236,12 @@ func (s *Server) decideWith(st *state.State, cmd state.Command, now time.Time) (
 	if err != nil {
 		return nil, err
 	}
+	return s.decide(next, now)
+}
+
+func (s *Server) decide(st *state.State, now time.Time) (*control.Decision, error) {
 	c := s.backend.Cluster()
-	d, err := control.DecideNeeding(next, now, c.Leader, c.Quorum, c.NeededNodes()...)
+	d, err := control.DecideNeeding(st, now, c.Leader, c.Quorum, c.NeededNodes()...)
 	if err != nil {
 		return nil, errorf(Internal, "no decision: %v", err)
 	}

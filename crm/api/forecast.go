@@ -1,0 +1,65 @@
+package api
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/lb"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+// forecast is what the cluster decides without and with an operator's command. All refusals and notes
+// of a standby, ban or move read the same one.
+type forecast struct {
+	now           time.Time
+	from, to      *state.State
+	before, after *control.Decision
+	moves         []Movement
+}
+
+func (s *Server) forecast(st *state.State, cmd state.Command, now time.Time) (f *forecast, err error) {
+	f = &forecast{now: now, from: st}
+	if f.before, err = s.backend.Decision(now); err != nil {
+		return nil, errorf(Internal, "no decision: %v", err)
+	}
+	if f.to, err = imagine(st, cmd, now); err != nil {
+		return nil, err
+	}
+	if f.after, err = s.decide(f.to, now); err != nil {
+		return nil, err
+	}
+	f.moves = movements(f.before.Plan.Placement, f.after.Plan.Placement)
+	return f, nil
+}
+
+// weigh refuses a standby or ban that does harm, unless it is forced. The forecast is nil for a
+// command that cannot be planned: what is wrong with that shows when it is proposed.
+func (s *Server) weigh(ctx context.Context, cmd state.Command, force bool) (*forecast, error) {
+	f, err := s.forecast(s.backend.State(), cmd, time.Now())
+	if err != nil || force {
+		return f, nil
+	}
+	if err := s.unservedError(f); err != nil {
+		return nil, err
+	}
+	why := strings.Join(promotionDoubts(f.from, f.moves), "; ")
+	if why == "" {
+		why = f.leavesNoPrimary()
+	}
+	if why == "" {
+		why = s.unstartable(ctx, f.from, cmd, f.before, f.after, f.now)
+	}
+	if why != "" {
+		return nil, errorf(Unsafe, "%s (-F does it all the same)", why)
+	}
+	return f, nil
+}
+
+// unservedError refuses a command that takes the last server of a virtual server.
+func (s *Server) unservedError(f *forecast) error {
+	c := s.backend.Cluster()
+	effects := lb.Compare(outlook(f.from, f.before.Plan.Placement, c, f.now), outlook(f.to, f.after.Plan.Placement, c, f.now), nil)
+	return (&Plan{Unserved: effects.Unserved}).UnservedError()
+}
