@@ -51,7 +51,7 @@ func grants(p *api.Plan) []string {
 func afterwards(p *api.Plan) []string {
 	var out []string
 	if ends := stopping(p); len(p.Down) > 0 {
-		out = append(out, "Down afterwards: "+strings.Join(p.Down, ", "))
+		out = append(out, "Goes down and stays down: "+strings.Join(p.Down, ", "))
 	} else if len(ends) > 0 {
 		out = append(out, "Will not run anywhere: "+strings.Join(ends, ", "))
 	}

@@ -175,10 +175,10 @@ func TestWhatIfSaysWhatIsDownAfterwards(t *testing.T) {
 	c := newCluster(t, 3)
 	c.configure("shop.hcl", fencedShop, "")
 	_, page := c.request(looker, "/ui/what-if?if=node-fail=n2&if=node-fail=n3", nil)
-	says(t, page, "Down afterwards: shop, caches, mailer")
+	says(t, page, "Goes down and stays down: shop, caches, mailer")
 	lacks(t, page, "no fence device protects")
 	_, page = c.request(looker, "/ui/what-if?if=node-fail=n2", nil)
-	lacks(t, page, "Down")
+	lacks(t, page, "Down", "Goes down")
 }
 
 func TestAnOutageSaysSinceWhen(t *testing.T) {

@@ -19,7 +19,7 @@ type summary struct {
 	Word     string   `json:"word"`
 	Headline string   `json:"headline"`
 	Counts   string   `json:"counts"`
-	Notices  []string `json:"notices,omitempty"` // the first ones
+	Notices  []string `json:"notices,omitempty"` // the first ones that the headline does not tell
 	Unlisted int      `json:"-"`                 // notices beyond maxNotices
 }
 
@@ -53,8 +53,10 @@ func summarize(st *api.Status, nodes []nodeCard, rows []resourceRow, notices []n
 	if len(unwatched) > 0 {
 		s.Counts += fmt.Sprintf(" · %d not watched", len(unwatched))
 	}
-	for _, n := range notices[:min(3, len(notices))] {
-		s.Notices = append(s.Notices, n.Text)
+	for _, n := range notices {
+		if inHeadline := s.Quorum && n.Tone == bad && slices.Contains(down, n.Resource); !inHeadline && len(s.Notices) < 3 {
+			s.Notices = append(s.Notices, n.Text)
+		}
 	}
 	s.judge(slices.Compact(down), slices.Compact(changing), slices.Compact(unwatched), notices)
 	return s
