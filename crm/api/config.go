@@ -224,7 +224,8 @@ func (s *Server) postConfig(r *http.Request) (any, error) {
 	if same, err := s.ifUnchanged(r.Context(), cmd, "", ""); err != nil || same != nil {
 		return same, err
 	}
-	if err := s.refuseOmitted(r, &c); err != nil { // ifUnchanged has caught up
+	omitted, err := s.checkOmitted(r, &c) // ifUnchanged has caught up
+	if err != nil {
 		return nil, err
 	}
 	notes, err := s.lookFirst(r, cmd)
@@ -240,7 +241,7 @@ func (s *Server) postConfig(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out.Notes = notes
+	out.Notes = append(notes, omitted...)
 	out.Text = "version " + strconv.FormatInt(out.Version, 10) + " by " + cmd.By
 	return out, nil
 }

@@ -1,7 +1,7 @@
 package api
 
 import (
-	"bytes"
+	"context"
 	"encoding/json"
 	"net/http"
 	"strings"
@@ -37,30 +37,28 @@ func TestAMistypedRequestChangesNothing(t *testing.T) {
 
 func TestADocumentIsNotRemovedByLeavingItOut(t *testing.T) {
 	for _, x := range []struct {
-		query, agent string
-		status       int
+		who, query string
+		status     int
+		named      bool
 	}{
-		{"", "curl/8", http.StatusPreconditionFailed},
-		{"?prune=1", "curl/8", http.StatusOK},
-		{"?force=1", "curl/8", http.StatusOK},
-		{"", "Go-http-client/1.1", http.StatusOK}, // the first release's crm
+		{"conny", "", http.StatusPreconditionFailed, true},
+		{"conny", "?prune=1", http.StatusOK, false},
+		{"conny", "?force=1", http.StatusOK, false},
+		{"root", "", http.StatusOK, true}, // as in the first release
 	} {
-		f := newFakeDaemon(t, "n1", "n2")
-		c, both := serve(t, f), document(alone)
-		both.Documents = append(both.Documents, state.Document{Name: "more.hcl", Text: "# more\n"})
-		if _, err := c.Commit(t.Context(), both); err != nil {
-			t.Fatal(err)
+		f, s := withACLs(t, withRoles)
+		both := append(document(withRoles).Documents, state.Document{Name: "more.hcl", Text: "# more\n"})
+		body, _ := json.Marshal(Candidate{Base: 1, Documents: both})
+		ask(asRoot(t), s, "POST /v1/config", string(body))
+		body, _ = json.Marshal(Candidate{Base: 2, Documents: both[:1]})
+		ctx := as(t, x.who)
+		if x.who == "root" {
+			ctx = context.WithValue(t.Context(), peerKey{}, peer{kind: RootCaller, person: func() Person { return Person{Name: "root@n1", Roles: []string{"all"}} }})
 		}
-		body, _ := json.Marshal(Candidate{Base: 1, Documents: both.Documents[:1]})
-		req, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://crm/v1/config"+x.query, bytes.NewReader(body))
-		req.Header.Set("User-Agent", x.agent)
-		resp, err := c.http.Do(req)
-		if err != nil {
-			t.Fatal(err)
-		}
-		resp.Body.Close()
-		if kept := len(f.State().Config.Documents) == 2; resp.StatusCode != x.status || kept == (x.status == http.StatusOK) {
-			t.Errorf("%+v: %s, kept: %v", x, resp.Status, kept)
+		w := ask(ctx, s, "POST /v1/config"+x.query, string(body))
+		kept := len(f.State().Config.Documents) == 2
+		if w.Code != x.status || kept == (x.status == http.StatusOK) || strings.Contains(w.Body.String(), "more.hcl") != x.named {
+			t.Errorf("%+v: %d %s, kept: %v", x, w.Code, w.Body, kept)
 		}
 	}
 }
