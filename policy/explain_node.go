@@ -122,6 +122,8 @@ func (t *trace) colocationText(x *traced, s *step, up bool) (rule, text string) 
 	switch {
 	case s.dependent && t.m.apart(x.r, s):
 		return rulePreference, s.with.id + ", which is kept apart from it, " + map[bool]string{true: "prefers other nodes", false: "prefers to be there"}[up] + ", by " + by
+	case s.dependent && up && s.note != "":
+		return rulePreference, s.note + ", which goes with it through " + s.with.id + ", prefers to be there"
 	case s.dependent && up:
 		return rulePreference, s.with.id + ", which goes with it, prefers to be there, by " + by
 	case s.dependent && s.to <= -infinity:
@@ -252,7 +254,7 @@ func (m *model) fatalText(r *resource, n *node) string {
 // whyTooOften says how often it failed, and when that is forgotten.
 func (m *model) whyTooOften(r *resource, n *node) Reason {
 	failed := m.failedTooOften(r, n)
-	f := m.failCount(failed, n, failCountOptions{effective: true, launched: true})
+	f := m.countedFailures(failed, n)
 	times := scoreText(f.count) + " times"
 	if f.count == 1 {
 		times = "once"

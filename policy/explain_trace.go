@@ -100,10 +100,37 @@ func (x *traced) compare(m *model, c cause) {
 		}
 		if c.rule == "utilization" {
 			s.note = m.needText(x.r, n)
+		} else if c.dependent && s.to > s.from {
+			if own := m.firstToPrefer(c.with, n, map[*resource]bool{x.r: true}); own != nil && own != c.with && own.parent != c.with {
+				s.note = own.id
+			}
 		}
 		x.steps = append(x.steps, s)
 	}
 	x.last = x.r.allowed.clone()
+}
+
+// firstToPrefer finds the resource whose own score for a node a dependent passes on: the dependent
+// itself, or else one that goes with it.
+func (m *model) firstToPrefer(r *resource, n *node, seen map[*resource]bool) *resource {
+	if r.kind == Group {
+		r = r.children[0]
+	}
+	if seen[r] {
+		return nil
+	}
+	seen[r] = true
+	if e := r.allowed.at(n); e != nil && e.score > 0 {
+		return r
+	}
+	for _, c := range m.withThisOf(r) {
+		if c.score > 0 && c.hasInfluence(nil) {
+			if own := m.firstToPrefer(c.dependent, n, seen); own != nil {
+				return own
+			}
+		}
+	}
+	return nil
 }
 
 // baseScore is the configured score of a node; a lost or leaving one has another

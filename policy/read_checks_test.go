@@ -30,3 +30,31 @@ func TestACheckStandsBesideTheMonitors(t *testing.T) {
 		}
 	}
 }
+
+func TestAnIgnoredCheckHasNoBearingOnTheThreshold(t *testing.T) {
+	for _, c := range []struct {
+		name, counts string
+		reached      bool
+	}{
+		{"alone", "fail-count-web#monitor_2001=5", false},
+		{"with one failed monitor", "fail-count-web#monitor_2001=5 fail-count-web#monitor_10000=1", false},
+		{"with two", "fail-count-web#monitor_2001=1 fail-count-web#monitor_10000=2", true},
+	} {
+		for _, clone := range []string{"", "clone all web\n"} {
+			in := mustFixture(t, "option fencing-enabled=false\nnodes n1 n2\nattribute n1 "+c.counts+
+				"\nprimitive web monitor=10s migration-threshold=2\n"+clone+"web on n1: start, monitor 10s, monitor 2001ms failed\n")
+			web := &in.Config.Resources[0]
+			if clone != "" {
+				web = &web.Children[0]
+			}
+			web.Operations.List = append(web.Operations.List, Op{
+				ID: "check", Name: TaskMonitor, Interval: "2001ms", Attributes: []Pair{{Name: "on-fail", Value: "ignore"}},
+				Params: []NVSet{{Pairs: []Pair{{Name: CheckParameter, Value: "http"}}}},
+			})
+			x, err := Explain(in, "web", "n1")
+			if err != nil || (x.Nodes[0].Word == Impossible) != c.reached {
+				t.Errorf("%s, %q: %+v, %v", c.name, clone, x.Nodes, err)
+			}
+		}
+	}
+}

@@ -247,6 +247,26 @@ func (m *model) reachedThreshold(r *resource, n *node) bool {
 	if r.threshold == 0 || r.failureIgnored {
 		return false
 	}
-	f := m.failCount(r, n, failCountOptions{effective: true, launched: true})
+	f := m.countedFailures(r, n)
 	return f.count > 0 && r.threshold-f.count <= 0
+}
+
+// countedFailures are those that count towards migration-threshold. A health check whose failures
+// are ignored only reports, so its count is left out.
+func (m *model) countedFailures(r *resource, n *node) failureSum {
+	f := m.failCount(r, n, failCountOptions{effective: true, launched: true})
+	if f.count == 0 || f.count >= infinity {
+		return f
+	}
+	name := r.historyName()
+	if !r.unique {
+		name = baseName(name)
+	}
+	for _, op := range m.operations(r) {
+		if op.Check() != "" && m.failureResponse(r, TaskMonitor, op.intervalMS()) == respIgnore {
+			count, _ := parseInt(n.attrs[fmt.Sprintf("%s%s#%s_%d", failCountPrefix, name, TaskMonitor, op.intervalMS())])
+			f.count -= int(count)
+		}
+	}
+	return f
 }

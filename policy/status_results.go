@@ -224,7 +224,9 @@ func (rd *reading) byStatus(x *result) {
 	h := rd.response(x.OpRecord)
 	if h == respIgnore || h == respRestartContainer && x.Operation == TaskStop {
 		rd.success(x, expectedRC(x.OpRecord))
-		r.failureIgnored = true
+		if op := m.opInfo(r, opKey{x.Operation, x.IntervalMS}).op; op == nil || op.Check() == "" {
+			r.failureIgnored = true // a check must not switch migration-threshold off for other failures
+		}
 		rd.noteFailure(x.OpRecord)
 		if h == respRestartContainer && rd.handling <= respRestart {
 			rd.handling = respRestartContainer

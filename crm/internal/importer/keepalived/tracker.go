@@ -86,7 +86,7 @@ func (t *translator) tracker(definition *statement, p probe, reverse bool) {
 	if !reverse {
 		meta := newBlock("meta")
 		meta.setText("failure-timeout", "1h")           // or the status would show a failure for ever
-		meta.setText("migration-threshold", "INFINITY") // or a default of the cluster would count such failures
+		meta.setText("migration-threshold", "INFINITY") // a node that a default of the cluster bans has no result
 		b.add(meta, failureReport(name))
 	}
 	b.add(monitor(), newBlock("clone"))
