@@ -14,7 +14,7 @@ import (
 // attrdUpdater is attrd_updater(8). A delay belongs to one change, and is not kept for the next.
 func attrdUpdater(ctx context.Context, c *call) error {
 	f := c.flags
-	name := f.StringP("name", "n", "", "the attribute")
+	name := f.StringP("name", "n", "", "the attribute; default $HOLDFAST_ATTRIBUTE")
 	node := f.StringP("node", "N", "", "the node; default this one")
 	update := f.StringP("update", "U", "", "set it to this value")
 	old := f.StringP("value", "v", "", "the same")
@@ -29,6 +29,7 @@ func attrdUpdater(ctx context.Context, c *call) error {
 	if err := c.parse(); err != nil {
 		return err
 	}
+	*name = cmp.Or(*name, c.env("HOLDFAST_ATTRIBUTE")) // for a name that must not show in the list of processes
 	var value *string
 	for flag, given := range map[string]*string{"update": update, "value": old, "update-both": both} {
 		if f.Changed(flag) {

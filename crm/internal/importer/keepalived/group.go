@@ -13,8 +13,9 @@ type group struct {
 	sync        *statement // may be nil
 	instances   []*statement
 	addresses   int
-	ranks       []rank   // of the nodes that may run it
-	constraints []*block // for its nodes and for what it tracks
+	tracked     []*statement // the definitions of its trackers
+	ranks       []rank       // of the nodes that may run it
+	constraints []*block     // for its nodes and for what it tracks
 }
 
 // sources are the statements that may track and notify.

@@ -107,6 +107,7 @@ func (t *translator) placement(g *group, weighted bool) {
 		own := newBlock("meta")
 		own.set("resource-stickiness", 1)
 		g.blocks[0].add(own)
+		meta.set("resource-stickiness", 0)
 	case !best.preempts || equal && len(g.ranks) > 1:
 		meta.set("resource-stickiness", 1000, instance.last("nopreempt"))
 	case equal: // nothing moves it back and forth, and a preference that is added wins

@@ -153,6 +153,9 @@ func (t *translator) virtualServer(s service, protocol string) {
 			t.remark(s.statement, "", "%s was missing on %s. Now it balances on whichever node has the address", s, strings.Join(lacking, ", "))
 		}
 		t.output[s.statement] = append(t.output[s.statement], b, t.orderBefore(g, name, s.statement))
+		for _, definition := range g.tracked {
+			t.output[s.statement] = append(t.output[s.statement], t.afterFirstResults(name, s.statement, definition))
+		}
 		if len(t.nodes) > 1 { // so that the other nodes are not asked whether they could run it
 			t.output[s.statement] = append(t.output[s.statement], t.confine(name, nodesOf(g.ranks), s.statement)...)
 		}

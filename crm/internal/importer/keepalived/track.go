@@ -51,7 +51,8 @@ func (t *translator) trackers(g *group, tracks trackable) (weighted bool) {
 					g.constraints = append(g.constraints, t.withTracker(g, item, definition))
 				}
 				if !slices.ContainsFunc(seen, func(other tracking) bool { return other.definition == definition }) {
-					g.constraints = append(g.constraints, t.afterFirstResults(g, item, definition))
+					g.constraints = append(g.constraints, t.afterFirstResults(g.name, item, definition))
+					g.tracked = append(g.tracked, definition)
 				}
 				t.trackedOn[definition] = append(t.trackedOn[definition], nodesOf(g.ranks)...)
 				seen, weighted = append(seen, how), weighted || how.weight != 0
@@ -70,14 +71,15 @@ func (t *translator) ignoresWeight(g *group, source, item *statement) bool {
 	return false
 }
 
-// afterFirstResults makes a group's start wait for the first result of a tracker on every node where
-// that is starting. Otherwise the node that reports first would get the group, and keep it with nopreempt.
+// afterFirstResults makes the start of a group, or of its virtual server, wait for the first result of a
+// tracker on every node where that is starting. Otherwise the node that reports first would get the group,
+// and keep it with nopreempt.
 // The order is optional, so that a tracker's start or stop on another node does not restart the group.
-func (t *translator) afterFirstResults(g *group, item, definition *statement) *block {
+func (t *translator) afterFirstResults(resource string, item, definition *statement) *block {
 	tracker := t.attributes[definition]
-	b := newBlock("order", t.name(g.name+"_after_"+tracker, item))
+	b := newBlock("order", t.name(resource+"_after_"+tracker, item))
 	b.set("first", tracker)
-	b.set("then", g.name)
+	b.set("then", resource)
 	b.setText("kind", "Optional")
 	return b
 }

@@ -3,6 +3,7 @@ package keepalived
 import (
 	"cmp"
 	"fmt"
+	"hash/crc32"
 	"strings"
 	"time"
 
@@ -10,21 +11,23 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
-// trackLoop is the command of every tracker. The script comes in the environment: in the arguments
-// of the loop or of timeout, a script such as "pgrep -f nginx" would find itself.
+// trackLoop is the command of every tracker.
+//
+// Invariant: neither the script nor the tracker's name, which is often "chk_nginx", stands in the
+// arguments of any process. A script such as "pgrep -f nginx" would find that process, and pass.
 const trackLoop = `/bin/sh -c '
-  report() { /run/holdfast/bin/attrd_updater --name "$ATTRIBUTE" "$@"; }
+  report() { HOLDFAST_ATTRIBUTE=$ATTRIBUTE /run/holdfast/bin/attrd_updater "$@"; }
   trap "report --delete; exit" TERM
-  as=; [ -z "$RUN_AS" ] || as="setpriv --reuid $RUN_AS --regid $(id -g "$RUN_AS") --init-groups"
-  state=$FIRST reported= count=0 round=0 why= file="` + readyPrefix + `$ATTRIBUTE"
-  (umask 077; : >"$file.out")
+  as=; [ -z "$RUN_AS" ] || as="setpriv --reuid $(id -u "$RUN_AS") --regid $(id -g "$RUN_AS") --init-groups"
+  state=$FIRST reported= count=0 round=0 why= output="` + readyPrefix + `$ATTRIBUTE.out"
+  (umask 077; : >"$output")
   while :; do
     sleep "$INTERVAL" &
-    timeout -k 1 "$TIMEOUT" $as /bin/sh -c "eval \"exec \$SCRIPT\"" >"$file.out" 2>&1 &
+    timeout -k 1 "$TIMEOUT" $as /bin/sh -c "eval \"exec \$SCRIPT\"" >"$output" 2>&1 &
     if wait $!; then result=passes needed=$RISE; else
       code=$? result=fails needed=$FALL
       if [ $code = 124 ]; then why="no result within $TIMEOUT s"; else why="exit code $code"; fi
-      words=$(tail -c 2000 "$file.out" | grep -a . | tail -n 1)
+      words=$(tail -c 2000 <"$output" | grep -a . | tail -n 1)
       why="the tracked script fails: $why$(test -z "$words" || printf ": %s" "$words")"
       printf "%s\n" "$why" >&2
     fi
@@ -33,7 +36,7 @@ const trackLoop = `/bin/sh -c '
     round=$((round + 1))
     if [ "$state" != "$reported" ] || [ $((round % 10)) = 0 ]; then
       [ $state = fails ] || why=
-      report --update $state && reported=$state && (umask 077; printf %s "$why" >"$file")
+      report --update $state && reported=$state && (umask 077; printf %s "$why" >"$RESULT")
     fi
     wait
   done'
@@ -42,6 +45,11 @@ const trackLoop = `/bin/sh -c '
 // readyPrefix begins the name of the file that ends a tracker's start. Without it "crm apply" would
 // find the group forbidden on all nodes, for lack of a first result. While the script fails, the file says why.
 const readyPrefix = "/run/holdfast-track-"
+
+// resultFile is that file of a tracker. A check has it among its arguments, so it has a number for the name.
+func resultFile(tracker string) string {
+	return fmt.Sprint(readyPrefix, crc32.ChecksumIEEE([]byte(tracker)))
+}
 
 // probe is a command that keepalived runs again and again on every node.
 type probe struct {
@@ -65,8 +73,8 @@ func (t *translator) tracker(definition *statement, p probe, reverse bool) {
 		t.fail(p.source, "%s needs a command", p.source.keyword())
 	}
 	name := t.name(definition.word(1), definition)
-	environment := fmt.Sprintf("SCRIPT=%s ATTRIBUTE=%s INTERVAL=%g TIMEOUT=%g FALL=%d RISE=%d",
-		shellQuote(shellLine(words)), name, max(p.interval, check.MinInterval).Seconds(), p.timeout.Seconds(), p.fall, p.rise)
+	environment := fmt.Sprintf("SCRIPT=%s ATTRIBUTE=%s INTERVAL=%g TIMEOUT=%g FALL=%d RISE=%d RESULT=%s",
+		shellQuote(shellLine(words)), name, max(p.interval, check.MinInterval).Seconds(), p.timeout.Seconds(), p.fall, p.rise, resultFile(name))
 	if p.beginsFailed {
 		environment += " FIRST=fails"
 	}
@@ -77,7 +85,7 @@ func (t *translator) tracker(definition *statement, p probe, reverse bool) {
 	t.loop = cmp.Or(t.loop, "track_"+name) // a cluster may have several imports, and each name only once
 	b.set("command", "local."+t.loop)
 	b.setText("environment", environment, p.source)
-	b.setText("ready", readyPrefix+name)
+	b.setText("ready", resultFile(name))
 	if p.timeout > 10*time.Second {
 		start := newBlock("op", "start")
 		start.setText("timeout", duration(p.timeout+20*time.Second))
@@ -98,7 +106,7 @@ func (t *translator) tracker(definition *statement, p probe, reverse bool) {
 func failureReport(tracker string) *block {
 	b := newBlock("check", string(check.Exec))
 	b.comments = []string{" Only reports why the script fails. Remove it if failing is normal on some nodes."}
-	b.setText("command", "/bin/sh -c '! grep -s . "+readyPrefix+tracker+"'")
+	b.setText("command", "/bin/sh -c '! grep -s . "+resultFile(tracker)+"'")
 	b.setText("interval", "2s")
 	b.setText("timeout", "30s") // a busy node must not be reported as a failing script
 	b.setText("grace", "0s")
@@ -118,6 +126,7 @@ func (t *translator) defineTrackLoop() {
 		b.comments = []string{
 			` Runs SCRIPT every INTERVAL seconds, and sets the node's ATTRIBUTE to "passes" or "fails".`,
 			" Unless FIRST is set, the first result counts at once; a change takes FALL or RISE results in a row. Every tenth round repeats the report.",
+			" Names stay out of all arguments, where a script with pgrep -f would find them.",
 		}
 		t.output[s] = append([]*block{b}, t.output[s]...)
 		return

@@ -48,7 +48,7 @@ func TestTrackerReportsAfterFallAndRise(t *testing.T) {
 			read -r result rest <results; echo "$rest" >results
 			[ -n "$result" ] || { kill "$(cat pid)"; exit 0; }
 			printf '%s ' "$result" >>log; echo "said $result"; echo; exit "$result"`,
-		"report":  `printf '[%s] ' "$*" >>log`,
+		"report":  `printf '[%s %s] ' "$HOLDFAST_ATTRIBUTE" "$*" >>log`,
 		"results": "1 0 0 1 0 0 0 1 0 0 1 1",
 	} {
 		if name != "results" {
@@ -61,10 +61,10 @@ func TestTrackerReportsAfterFallAndRise(t *testing.T) {
 	environment := argumentOf(t, instanceWith(" track_script { s }\n")+"vrrp_script s {\n script \"./script 'two words' *\"\n fall 2\n rise 3\n timeout 600\n}\n", "environment")
 	loop := wordsOf(t, strings.NewReplacer("/run/holdfast/bin/attrd_updater", "./report", readyPrefix, "ready-").Replace(trackLoop))
 	cmd := exec.CommandContext(t.Context(), loop[0], loop[1], "echo $$ >pid;"+loop[2])
-	cmd.Dir, cmd.Env = dir, append(wordsOf(t, environment), "INTERVAL=0", "PATH="+os.Getenv("PATH"))
+	cmd.Dir, cmd.Env = dir, append(wordsOf(t, environment), "INTERVAL=0", "RESULT=ready-s", "PATH="+os.Getenv("PATH"))
 	out, _ := cmd.CombinedOutput() // the exit code is that of an interrupted wait
 	got, _ := os.ReadFile(filepath.Join(dir, "log"))
-	want := "1 [--name s --update fails] 0 0 1 0 0 0 [--name s --update passes] 1 0 0 [--name s --update passes] 1 1 [--name s --update fails] [--name s --delete] "
+	want := "1 [s --update fails] 0 0 1 0 0 0 [s --update passes] 1 0 0 [s --update passes] 1 1 [s --update fails] [s --delete] "
 	const why = "the tracked script fails: exit code 1: said 1"
 	if told, err := os.ReadFile(filepath.Join(dir, "ready-s")); string(told) != why || !strings.Contains(string(out), why+"\n") {
 		t.Errorf("the file says %q, %v, and the log %q", told, err, out)
@@ -112,5 +112,21 @@ func TestOneCommandForAllServers(t *testing.T) {
 		if got, err := cmd.CombinedOutput(); err != nil || string(got) != want+"\n" {
 			t.Errorf("%s: %q gives %q, %v", command, words, got, err)
 		}
+	}
+}
+
+func TestNoArgumentHasTheNameOfATracker(t *testing.T) {
+	r, err := translate(instanceWith(" track_script { chk_nginx }\n") + "vrrp_script chk_nginx {\n script \"/bin/alive\"\n}\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(r.Text)) {
+		if key, value, _ := strings.Cut(line, ` = "`); strings.TrimSpace(key) == "command" && strings.Contains(value, "nginx") {
+			t.Errorf("pgrep -f nginx finds %s", line)
+		}
+	}
+	hidden := strings.NewReplacer(`=$ATTRIBUTE `, "", `$ATTRIBUTE.out"`, "", `>"$output"`, "", `<"$output"`, "").Replace(trackLoop)
+	if strings.Contains(hidden, "$ATTRIBUTE") || strings.Contains(hidden, "$output") {
+		t.Errorf("the name is used outside of assignments and redirections:\n%s", hidden)
 	}
 }
