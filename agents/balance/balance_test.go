@@ -13,6 +13,8 @@ import (
 
 	"github.com/google/nftables"
 
+	"github.com/vishvananda/netlink"
+
 	"github.com/holdfast-ha/holdfast/agents"
 )
 
@@ -93,6 +95,7 @@ func TestConnectionsAreSpread(t *testing.T) {
 		}
 
 		lb.expect(agents.Stop, agents.OK)
+		must(t, lb.agent.Close()) // this ends the hand-over
 		tables, err := (&nftables.Conn{}).ListTables()
 		must(t, err)
 		s, _ := Parse(lb.params)
@@ -176,10 +179,32 @@ func TestMoreSlotsKeepConnections(t *testing.T) {
 }
 
 // The director moves and comes back, in the order of a group that has the virtual server first.
+// The clients can reach the servers' own addresses, so they would reset a packet that is not translated.
 func TestConnectionsOutliveTheirDirector(t *testing.T) {
 	bothFamilies(t, func(t *testing.T, n *network) {
 		_, params := n.three("return", "route")
+		n.client.must(func() error { return netlink.RouteAdd(&netlink.Route{Gw: n.virtual.AsSlice()}) })
 		moves(t, n, params)
+	})
+}
+
+func TestWaitingClientsAreResetAfterAMoveWithMasquerade(t *testing.T) {
+	bothFamilies(t, func(t *testing.T, n *network) {
+		_, params := n.three()
+		cluster := newCluster()
+		from, to := newNode(t, cluster, params).start(), newNode(t, cluster, params)
+		to.agent.nft.Namespace = int(n.directors[1].namespace)
+		n.directors[0].address(netlink.AddrDel, "in", n.gateway) // IPv6 would masquerade behind it
+		clients := n.connect("tcp", 80, held())
+		n.directors[0].address(netlink.AddrDel, "out", n.virtual)
+		from.expect(agents.Stop, agents.OK)
+		to.expect(agents.Start, agents.OK)
+		n.float(1)
+		for _, c := range clients {
+			if _, err := c.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) { // it sends nothing
+				t.Fatal(err)
+			}
+		}
 	})
 }
 

@@ -28,6 +28,10 @@ type Verdict struct {
 	Good  bool   `json:"good"`
 	Since int64  `json:"since"` // Unix milliseconds
 	Why   string `json:"why,omitempty"`
+
+	// Away says that the server's clone has stopped on that node. That counts as no verdict, and is
+	// kept so that its return can be told. Why remains if it had failed.
+	Away bool `json:"away,omitempty"`
 }
 
 // Join connects the agent to the cluster's state, which must be up to date. Until then a virtual

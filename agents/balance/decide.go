@@ -92,8 +92,8 @@ func (s Service) judge(m Server, setting Setting, verdicts map[string]Verdict) S
 		server.Weight = min(max(*setting.Weight, 0), MaxWeight)
 	}
 	verdict, judged := verdicts[m.Name]
-	checked := len(s.Checks) > 0
-	if checked {
+	checked, judged := len(s.Checks) > 0, judged && !verdict.Away
+	if checked && judged {
 		server.Since = verdict.Since
 	}
 	switch {

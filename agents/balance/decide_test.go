@@ -132,3 +132,16 @@ func TestWhoseConnectionsAreCut(t *testing.T) {
 		}
 	}
 }
+
+func TestANodeWhoseCloneHasStoppedReturnsUnchecked(t *testing.T) {
+	s, _ := Parse(with("server", "", "servers", "web", "checks", "tcp"))
+	j := newJudge(map[string]Verdict{"n1": {Why: "refused"}, "n2": {Good: true}}, func() {})
+	j.follow(t.Context(), s, nil)
+	if all := j.all(); all["n1"] != (Verdict{Why: "refused", Away: true}) || all["n2"] != (Verdict{Away: true}) {
+		t.Errorf("%+v", all)
+	}
+	back := []Server{{Name: "n1", Address: s.Address.Next(), Weight: 1}}
+	if st := s.Decide(back, nil, j.all()); st.Servers[0].State != Unchecked {
+		t.Errorf("%+v", st)
+	}
+}

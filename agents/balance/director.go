@@ -52,7 +52,7 @@ func (r *resource) direct(s Service, m memo) *director {
 	d.judge = newJudge(m.Verdicts, func() { signal(r.wake) })
 	d.spared = map[string]time.Time{}
 	for name, v := range m.Verdicts {
-		if !v.Good { // if it is still in the table, it was spared
+		if !v.Good && !v.Away { // if it is still in the table, it was spared
 			d.spared[name] = time.Time{}
 		}
 	}

@@ -20,6 +20,7 @@ func TestANodeThatCannotForward(t *testing.T) {
 		}
 	}
 	n.directors[0].set("ipv4/ip_forward", "0")
+	names(lb.agent.Lacks(params))
 	r := lb.expect(agents.Start, agents.ErrInstalled)
 	if names(r.Reason); !r.Lacks {
 		t.Error("the start would not be tried again")

@@ -77,12 +77,20 @@ func (j *judge) follow(ctx context.Context, s Service, members []Server) {
 		if server.target != targets[name] {
 			server.keepOnly(nil)
 			delete(j.servers, name)
-			if server.target.Host != targets[name].Host { // the verdict was on another machine
+			if now, stays := targets[name]; stays && server.target.Host != now.Host { // the verdict was on another machine
 				delete(j.verdicts, name)
 			}
 		}
 	}
-	maps.DeleteFunc(j.verdicts, func(name string, _ Verdict) bool { return targets[name] == check.Target{} })
+	for name, v := range j.verdicts {
+		switch _, stays := targets[name]; {
+		case stays:
+		case s.Clone != "" && len(checks) > 0:
+			j.verdicts[name] = Verdict{Since: v.Since, Why: v.Why, Away: true}
+		default:
+			delete(j.verdicts, name)
+		}
+	}
 	for name, target := range targets {
 		if j.servers[name] == nil {
 			j.servers[name] = &subject{target: target, probes: map[string]*probe{}}
@@ -155,7 +163,7 @@ func (j *judge) weigh(name string) {
 		passed = passed && p.ifNot.Good
 	}
 	old, judged := j.verdicts[name]
-	if verdict.Good && !passed || judged && old.Good == verdict.Good {
+	if verdict.Good && !passed || judged && !old.Away && old.Good == verdict.Good {
 		return
 	}
 	verdict.Since = time.Now().UnixMilli()

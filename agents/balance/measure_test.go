@@ -2,7 +2,6 @@ package balance
 
 import (
 	"fmt"
-	"os/exec"
 	"strings"
 	"syscall"
 	"testing"
@@ -21,23 +20,14 @@ func measuring(t *testing.T) *network {
 	return newNetwork(t, false)
 }
 
-// leakRule is the manual's rule for networks in which clients can reach the servers' own addresses.
-const leakRule = `table inet filter {
-  chain leaks {
-    type filter hook postrouting priority 200
-    ip saddr 10.0.1.0/24 tcp sport 8080 ct state new drop
-  }
-}`
-
 func TestMeasureMoves(t *testing.T) {
 	for _, c := range []struct {
-		name, way                      string
-		routed, rule, vipFirst, killed bool
-		promised                       bool
+		name, way                string
+		routed, vipFirst, killed bool
+		promised                 bool
 	}{
 		{name: "killed director", way: "route", routed: true, killed: true, promised: true},
-		{name: "clients reach the servers, with the rule", way: "route", routed: true, rule: true, promised: true},
-		{name: "clients reach the servers", way: "route", routed: true},
+		{name: "clients reach the servers", way: "route", routed: true, promised: true},
 		{name: "vip first", way: "route", vipFirst: true},
 		{name: "masquerade", way: "masquerade"},
 	} {
@@ -46,10 +36,6 @@ func TestMeasureMoves(t *testing.T) {
 			_, params := n.three("return", c.way)
 			if c.routed {
 				n.client.must(func() error { return netlink.RouteAdd(&netlink.Route{Gw: n.virtual.AsSlice()}) })
-			}
-			if c.rule {
-				must(t, exec.Command("nft", leakRule).Run())
-				t.Cleanup(func() { flushRuleset(t) })
 			}
 			from, to := newNode(t, cluster, params).start(), newNode(t, cluster, params)
 			to.agent.nft.Namespace = int(n.directors[1].namespace)

@@ -67,6 +67,15 @@ func (a *Agent) lacks(s Service) agents.Result {
 	return outcome.OK()
 }
 
+// Lacks says what would keep a virtual server with these parameters from starting on this node, or "".
+func (a *Agent) Lacks(params map[string]string) string {
+	s, problems := Parse(params)
+	if problems != nil {
+		return ""
+	}
+	return a.lacks(s).Reason
+}
+
 // advised is a success, with the advice for this node.
 func advised(s Service) agents.Result {
 	return outcome.Of(agents.OK, "%s", strings.Join(Advice(s), "; "))
@@ -149,7 +158,7 @@ func (r *resource) stop(s Service) agents.Result {
 		d.guard = nil
 	}
 	r.dismiss()
-	err := r.agent.kernel(last.Method).Remove(r.name, last)
+	err := r.remove(last)
 	switch {
 	case errors.Is(err, table.ErrUnavailable): // such a kernel balances nothing
 		err = nil
@@ -162,6 +171,18 @@ func (r *resource) stop(s Service) agents.Result {
 		return outcome.Of(agents.OK, "%v", err)
 	}
 	return outcome.OK()
+}
+
+// remove takes the table out of the kernel. What is done for its clients after that does not delay the stop.
+func (r *resource) remove(last table.Table) error {
+	if last.Method != table.NAT {
+		return r.agent.lvs.Remove(r.name, last)
+	}
+	follow, err := r.agent.nft.Leave(r.name, last)
+	if !r.agent.background(func() { follow(r.agent.life) }) {
+		follow(r.agent.life) // which has ended
+	}
+	return err
 }
 
 // refuse answers a request with wrong parameters. What was started with others is still seen and stopped.

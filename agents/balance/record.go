@@ -39,7 +39,9 @@ func (d *director) record(ctx context.Context) {
 	}
 }
 
-func sameVerdict(a, b Verdict) bool { return a.Good == b.Good && a.Since == b.Since }
+func sameVerdict(a, b Verdict) bool {
+	return a.Good == b.Good && a.Since == b.Since && a.Away == b.Away
+}
 
 func pause(ctx context.Context, d time.Duration) {
 	select {

@@ -25,34 +25,57 @@ func servers(before, after *state.State) []Event {
 		if maps.Equal(old, now) {
 			continue
 		}
-		e := Event{Kind: Servers, Resource: name, Task: ServerGood}
-		var news []string
-		good := 0
-		for _, server := range slices.Sorted(maps.Keys(now)) {
-			was, known := old[server]
-			v := now[server]
-			if v.Good {
-				good++
-			}
-			switch failedBefore := known && !was.Good; {
-			case v.Good && failedBefore:
-				e.Good, news = strings.TrimSpace(e.Good+" "+server), append(news, server+" is good again")
-			case !v.Good && !failedBefore:
-				e.Task, e.RC = ServerFailed, 1
-				e.Failed, news = strings.TrimSpace(e.Failed+" "+server), append(news, server+" failed: "+v.Why)
-			}
-		}
-		if len(news) == 0 {
+		e := serversEvent(name, old, now)
+		if e.Text == "" {
 			continue
-		}
-		if good == 0 {
-			e.Task = ServersLost
 		}
 		for node := range after.Instances(name) {
 			e.Node = max(e.Node, node)
 		}
-		e.Text = fmt.Sprintf("%s has %d of %d servers: %s", name, good, len(now), strings.Join(news, "; "))
 		events = append(events, e)
 	}
 	return events
+}
+
+// serversEvent has no text if there is nothing to tell. A clone that stops and starts on a node is news
+// only if that server had failed, or if it was the last good one or is the first again.
+func serversEvent(name string, old, now map[string]state.Verdict) Event {
+	e := Event{Kind: Servers, Resource: name, Task: ServerGood}
+	var news []string
+	goodBefore, _ := countServers(old)
+	good, all := countServers(now)
+	for _, server := range slices.Sorted(maps.Keys(now)) {
+		was, known := old[server]
+		v := now[server]
+		switch failedBefore := known && !was.Good && (!was.Away || was.Why != ""); {
+		case v.Good && (failedBefore || known && goodBefore == 0):
+			e.Good, news = strings.TrimSpace(e.Good+" "+server), append(news, server+" is good again")
+		case v.Away && was.Good && good == 0:
+			e.RC, news = 1, append(news, "its clone has stopped on "+server)
+		case !v.Good && !v.Away && !failedBefore:
+			e.Task, e.RC = ServerFailed, 1
+			e.Failed, news = strings.TrimSpace(e.Failed+" "+server), append(news, server+" failed: "+v.Why)
+		}
+	}
+	if good == 0 {
+		e.Task = ServersLost
+	}
+	if len(news) > 0 && all == 0 {
+		e.Text = fmt.Sprintf("%s has no server: %s", name, strings.Join(news, "; "))
+	} else if len(news) > 0 {
+		e.Text = fmt.Sprintf("%s has %d of %d servers: %s", name, good, all, strings.Join(news, "; "))
+	}
+	return e
+}
+
+func countServers(verdicts map[string]state.Verdict) (good, all int) {
+	for _, v := range verdicts {
+		if v.Good {
+			good++
+		}
+		if !v.Away {
+			all++
+		}
+	}
+	return good, all
 }

@@ -7,14 +7,15 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
-// Servers a, b and c are each good (+), failed (-) or without a verdict (a dot).
+// Servers a, b and c are each good (+), failed (-) or without a verdict (a dot). Their clone has
+// stopped on those that had failed (f) or were good (g).
 func TestServersThatChangeTogetherAreOneEvent(t *testing.T) {
 	judged := func(marks string) *state.State {
 		s := state.New()
 		s.Verdicts = map[string]map[string]state.Verdict{"lb": {}}
 		for i, mark := range marks {
-			if mark != '.' {
-				s.Verdicts["lb"][string(rune('a'+i))] = state.Verdict{Good: mark == '+', Why: "503"}
+			if v, ok := map[rune]state.Verdict{'+': {Good: true}, '-': {Why: "503"}, 'f': {Why: "503", Away: true}, 'g': {Away: true}}[mark]; ok {
+				s.Verdicts["lb"][string(rune('a'+i))] = v
 			}
 		}
 		return s
@@ -27,6 +28,12 @@ func TestServersThatChangeTogetherAreOneEvent(t *testing.T) {
 		{"-++", "+-+", "server-failed [b] [a]: lb has 2 of 3 servers: a is good again; b failed: 503"},
 		{"--+", "---", "servers-lost [c] []: lb has 0 of 3 servers: c failed: 503"},
 		{"---", "++-", "server-good [] [a b]: lb has 2 of 3 servers: a is good again; b is good again"},
+		{"+-+", "+fg", ""},
+		{"+fg", "+f+", ""},
+		{"+fg", "++g", "server-good [] [b]: lb has 2 of 2 servers: b is good again"},
+		{"+fg", "+--", "server-failed [c] []: lb has 1 of 3 servers: c failed: 503"},
+		{"+-g", "g-g", "servers-lost [] []: lb has 0 of 1 servers: its clone has stopped on a"},
+		{"g-g", "g-+", "server-good [] [c]: lb has 1 of 2 servers: c is good again"},
 	} {
 		got := ""
 		for _, e := range Between(judged(c[0]), judged(c[1])) {

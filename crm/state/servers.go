@@ -16,6 +16,7 @@ type Verdict struct {
 	Good  bool   `json:"good,omitempty"`
 	Since int64  `json:"since,omitempty"` // Unix milliseconds
 	Why   string `json:"why,omitempty"`
+	Away  bool   `json:"away,omitempty"` // its clone has stopped there; Why remains if it had failed
 }
 
 // ServerSetting is what an operator asked of one server of a virtual server.

@@ -28,29 +28,38 @@ const (
 //
 // The kernel removes the table when the guard is closed or the process ends.
 func (k *Kernel) Guard(name string, t table.Table) (io.Closer, error) {
+	var drops []rule
+	for _, l := range t.Listen {
+		drops = append(drops, newBuilder(t).dropping("wait for the repair of", l, expr.CtStateBitNEW|expr.CtStateBitINVALID))
+	}
+	return k.own(guardPrefix+name, func(c *nftables.Conn, guard *nftables.Table) error {
+		addChains(c, guard, []chain{
+			hooked("prerouting", nftables.ChainTypeNAT, nftables.ChainHookPrerouting, *nftables.ChainPriorityNATDest-1, nil),
+			hooked("input", nftables.ChainTypeFilter, nftables.ChainHookInput, *nftables.ChainPriorityFilter-1, drops),
+		})
+		return nil
+	})
+}
+
+// own adds a table that belongs to a socket of its own, with the contents that fill gives it.
+func (k *Kernel) own(name string, fill func(*nftables.Conn, *nftables.Table) error) (io.Closer, error) {
 	var socket *netlink.Conn
 	keep := func(c *netlink.Conn) error { socket = c; return prepare(c) }
 	c, err := nftables.New(nftables.AsLasting(), nftables.WithNetNSFd(k.Namespace), nftables.WithSockOptions(keep))
 	if err != nil {
 		return nil, explain(err)
 	}
-	guard := &nftables.Table{Family: nftables.TableFamilyINet, Name: guardPrefix + name}
-	var drops []rule
-	for _, l := range t.Listen {
-		drops = append(drops, newBuilder(t).dropping("wait for the repair of", l, expr.CtStateBitNEW|expr.CtStateBitINVALID))
+	if err = addOwnedTable(socket, name); err == nil {
+		err = fill(c, &nftables.Table{Family: nftables.TableFamilyINet, Name: name})
 	}
-	if err = addOwnedTable(socket, guard.Name); err == nil {
-		addChains(c, guard, []chain{
-			hooked("prerouting", nftables.ChainTypeNAT, nftables.ChainHookPrerouting, *nftables.ChainPriorityNATDest-1, nil),
-			hooked("input", nftables.ChainTypeFilter, nftables.ChainHookInput, *nftables.ChainPriorityFilter-1, drops),
-		})
+	if err == nil {
 		err = c.Flush()
 	}
 	if err != nil {
 		socket.Close()
-		return nil, fmt.Errorf("cannot add the nftables table %s: %w", guard.Name, err)
+		return nil, fmt.Errorf("cannot add the nftables table %s: %w", name, err)
 	}
-	return ownedTable{socket, guard.Name}, nil
+	return ownedTable{socket, name}, nil
 }
 
 // ownedTable is a table with the socket that owns it.

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/userdata"
@@ -22,7 +23,8 @@ type Kernel struct {
 	// Namespace is a descriptor of the network namespace, or 0 for that of the process.
 	Namespace int
 
-	verified sync.Map // name -> verified
+	verified sync.Map      // name -> verified
+	left     atomic.Uint64 // numbers the tables of Leave
 }
 
 // verified says that a table was intact in one generation of the ruleset. Every transaction starts
@@ -100,6 +102,11 @@ func (k *Kernel) known(name string, want table.Table) (present, error) {
 // Remove deletes the table and forgets its connections. If the virtual server came back later,
 // their old sequence numbers would make connection tracking drop their packets.
 func (k *Kernel) Remove(name string, last table.Table) error {
+	return k.remove(name, last, func(flow) {})
+}
+
+// remove shows each connection to forgotten.
+func (k *Kernel) remove(name string, last table.Table, forgotten func(flow)) error {
 	if err := k.Available(); err != nil {
 		return err
 	}
@@ -111,7 +118,7 @@ func (k *Kernel) Remove(name string, last table.Table) error {
 	if err != nil {
 		return fmt.Errorf("cannot delete the nftables table %s: %w", Prefix+name, err)
 	}
-	return k.forget(last, func(flow) bool { return true })
+	return k.forget(last, func(f flow) bool { forgotten(f); return true })
 }
 
 // write adds to the transaction what turns the present slots into the wanted table. Without

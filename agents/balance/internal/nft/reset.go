@@ -17,19 +17,18 @@ import (
 // A reset counts only with the right sequence number, which we do not know. So the client gets a
 // segment with a wrong number. It must answer with an acknowledgment (RFC 9293, 3.10.7.4),
 // which reaches the director's own TCP. That knows no such connection and sends a valid reset.
+// The virtual address may be on another director by now; then the reset comes from one of its servers.
 func (k *Kernel) provokeResets(virtual netip.Addr, flows []flow) error {
-	family := unix.AF_INET6
+	family, level, transparent := unix.AF_INET6, unix.SOL_IPV6, unix.IPV6_TRANSPARENT
 	if virtual.Is4() {
-		family = unix.AF_INET
+		family, level, transparent = unix.AF_INET, unix.SOL_IP, unix.IP_TRANSPARENT
 	}
 	c, err := socket.Socket(family, unix.SOCK_RAW, unix.IPPROTO_TCP, "tcp", &socket.Config{NetNS: k.Namespace})
 	if err != nil {
 		return fmt.Errorf("cannot reset the clients of a failed server: %w", err)
 	}
 	defer c.Close()
-	if err := c.Bind(socketAddress(virtual)); errors.Is(err, unix.EADDRNOTAVAIL) {
-		return nil // the address is not on this node, so clients get their reset when they send again
-	} else if err != nil {
+	if err := errors.Join(c.SetsockoptInt(level, transparent, 1), c.Bind(socketAddress(virtual))); err != nil {
 		return fmt.Errorf("cannot reset the clients of a failed server: %w", err)
 	}
 	raw, err := c.SyscallConn()

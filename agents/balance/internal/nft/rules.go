@@ -131,10 +131,7 @@ func (b builder) wayBack(l table.Listen) []rule {
 	}
 	// A new director may first see a connection in a packet of the server. Untranslated, that packet
 	// would make the client send a reset. So it gets the virtual address as its source.
-	midstream := slices.Concat(b.isProtocol(l), isMidstream(), []expr.Any{
-		&expr.Fib{Register: unix.NFT_REG_1, FlagSADDR: true, ResultADDRTYPE: true},
-		&expr.Cmp{Op: expr.CmpOpNeq, Register: unix.NFT_REG_1, Data: binaryutil.NativeEndian.PutUint32(unix.RTN_LOCAL)},
-	})
+	midstream := slices.Concat(b.isProtocol(l), isMidstream(), isForwarded())
 	server := header(expr.PayloadBaseNetworkHeader, b.source, b.width, unix.NFT_REG_1)
 	virtual := &expr.Immediate{Register: unix.NFT_REG_1, Data: b.Address.AsSlice()}
 	rules := []rule{b.rule("adopt on the same port", l, midstream, []expr.Any{
