@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/pem"
+	"fmt"
 	"io"
 	"log"
 	"net"
@@ -204,5 +205,22 @@ func TestCancelledCheckIsNoAnswer(t *testing.T) {
 	l := listen(t, func(c net.Conn) { cancel(); _, _ = io.Copy(io.Discard, c) })
 	if a := parseOne(t, "http timeout=1m address="+l.Addr().String()).Run(ctx, Target{}); !a.Unable {
 		t.Errorf("got %+v", a)
+	}
+}
+
+func TestWhatAMachineLacksForACheck(t *testing.T) {
+	for text, want := range map[string]string{
+		`tcp port=1`:        "<nil>",
+		`exec command=true`: "<nil>",
+		`exec command="sh -c '/bin/true; /no/such/probe'"`: "<nil>",
+		`exec command="sh -c '/no/such/probe $X'"`:         "/no/such/probe: no such file",
+		`exec command=no-such-probe`:                       "no-such-probe: executable file not found",
+		`exec command=/dev/null`:                           "/dev/null: permission denied",
+		`exec command=true user=no-such-user`:              "does not exist",
+		`http tls=true ca-file=/no/such.pem`:               "ca-file: open /no/such.pem",
+	} {
+		if got := fmt.Sprint(parseOne(t, text).Lacks()); !strings.Contains(got, want) {
+			t.Errorf("%s: got %q, want %q", text, got, want)
+		}
 	}
 }

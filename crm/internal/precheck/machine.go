@@ -54,6 +54,9 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 	if q.Agent == runsChecks {
 		return tryChecks(ctx, q)
 	}
+	if q.Agent == hasForChecks {
+		return lackForChecks(q)
+	}
 	params, hidden, missing := m.reveal(q.Params)
 	if len(missing) > 0 {
 		return Answer{Missing: missing}

@@ -1,0 +1,110 @@
+package precheck
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/lb"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// A check is tried only where its resource runs now. A node that lacks its program would leave the
+// service unchecked after a failover, so every node that may run the resource is asked for that.
+
+// hasForChecks stands in a question in place of an agent.
+var hasForChecks = agents.Spec{Class: "check", Type: "needs"}
+
+// lackForChecks answers such a question.
+func lackForChecks(q Question) Answer {
+	checks, _ := check.Parse(q.Params["checks"]) // the language has read them
+	for _, c := range checks {
+		if err := c.Lacks(); err != nil {
+			return Answer{Reason: err.Error()}
+		}
+	}
+	return Answer{}
+}
+
+// checksOf are the checks of a resource, or those by which a virtual server judges its servers.
+func checksOf(res *policy.Resource) []check.Check {
+	if s, ok := lb.Service(res); ok {
+		return s.Checks
+	}
+	var all []check.Check
+	for _, op := range res.Operations.List {
+		if checks, err := check.Parse(op.Check()); op.Check() != "" && err == nil {
+			all = append(all, checks...)
+		}
+	}
+	return all
+}
+
+// askForChecks asks about the checks that are new, or belong to a resource that is. A file on a
+// file system of the cluster is there only while that is mounted, and is passed over.
+func (r *Round) askForChecks(before, after *policy.Config) {
+	known := map[[2]string]bool{}
+	state.EachResource(before, func(res *policy.Resource) {
+		for _, c := range checksOf(res) {
+			known[[2]string{res.ID, c.String()}] = r.cases[res.ID] == nil
+		}
+	})
+	mounts := mountPoints(after)
+	mounted := func(file string) bool {
+		return slices.ContainsFunc(mounts, func(dir string) bool { return strings.HasPrefix(file, dir) })
+	}
+	state.EachResource(after, func(res *policy.Resource) {
+		checks := slices.DeleteFunc(checksOf(res), func(c check.Check) bool {
+			return known[[2]string{res.ID, c.String()}] || len(c.Files()) == 0 || slices.ContainsFunc(c.Files(), mounted)
+		})
+		if len(checks) == 0 {
+			return
+		}
+		for _, node := range r.places[res.ID] {
+			r.Questions[node] = append(r.Questions[node], Question{Resource: res.ID, Agent: hasForChecks, Params: map[string]string{"checks": check.Text(checks...)}})
+		}
+	})
+}
+
+// mountPoints end in a slash.
+func mountPoints(c *policy.Config) (dirs []string) {
+	state.EachResource(c, func(res *policy.Resource) {
+		for _, set := range res.Params {
+			for _, p := range set.Pairs {
+				if p.Name == "directory" && strings.EqualFold(res.Type, "filesystem") {
+					dirs = append(dirs, strings.TrimSuffix(p.Value, "/")+"/")
+				}
+			}
+		}
+	})
+	return dirs
+}
+
+// checkLack is what some nodes lack for the checks of a resource.
+type checkLack struct{ resource, reason string }
+
+// takeCheckLack notes an answer. Where the checks were tried, the trial tells of it.
+func (r *Round) takeCheckLack(node string, q Question, a Answer) {
+	tried := slices.ContainsFunc(r.Questions[node], func(o Question) bool { return o.Agent == runsChecks && o.Resource == q.Resource })
+	if a.Code != agents.OK || a.Reason == "" || tried {
+		return
+	}
+	if r.checkLacks == nil {
+		r.checkLacks = map[checkLack][]string{}
+	}
+	lack := checkLack{q.Resource, a.Reason}
+	r.checkLacks[lack] = append(r.checkLacks[lack], node)
+}
+
+func (r *Round) lacksForChecks() (out []Finding) {
+	for lack, nodes := range r.checkLacks {
+		out = append(out, Finding{
+			Resource: lack.resource, Nodes: slices.Sorted(slices.Values(nodes)), runs: true,
+			Text: "a check of " + lack.resource + " could not be made there: " + lack.reason,
+		})
+	}
+	slices.SortFunc(out, func(a, b Finding) int { return strings.Compare(a.Text, b.Text) })
+	return out
+}

@@ -1,0 +1,49 @@
+package precheck
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+func TestEveryNodeIsAskedForTheProgramsOfChecks(t *testing.T) {
+	pairs := func(words ...string) []policy.NVSet {
+		var set policy.NVSet
+		for i := 0; i < len(words); i += 2 {
+			set.Pairs = append(set.Pairs, policy.Pair{Name: words[i], Value: words[i+1]})
+		}
+		return []policy.NVSet{set}
+	}
+	for command, want := range map[string]string{
+		"/no/such/probe": "[n1, n2: a check of app could not be made there: /no/such/probe: no such file or directory]",
+		"/srv/app/probe": "[]",
+		"/bin/true":      "[]",
+	} {
+		op := policy.Op{Name: policy.TaskMonitor, Interval: "1001ms", Params: pairs(policy.CheckParameter, "exec command="+command)}
+		st := state.New()
+		st.Config.Policy = &policy.Config{Resources: []policy.Resource{
+			{ID: "disk", Kind: policy.Primitive, Class: agents.BuiltIn, Type: "filesystem", Params: pairs("directory", "/srv/app")},
+			{ID: "app", Kind: policy.Primitive, Class: agents.BuiltIn, Type: "process", Operations: policy.Operations{List: []policy.Op{op}}},
+		}}
+		for _, node := range []string{"n1", "n2"} {
+			st.Nodes[node] = &state.Node{Name: node, Phase: state.PhaseMember}
+		}
+		r := Changes(st, time.Now(), &policy.Config{}, st.Config.Policy)
+		for node, questions := range r.Questions {
+			answers := make([]Answer, len(questions))
+			for i, q := range questions {
+				if q.Agent == hasForChecks {
+					answers[i] = Machine{}.answer(t.Context(), q)
+				}
+			}
+			r.Take(node, answers)
+		}
+		if got := fmt.Sprint(r.Findings(nil)); got != want {
+			t.Errorf("%s: got %s, want %s", command, got, want)
+		}
+	}
+}
