@@ -21,6 +21,8 @@ func (d *decoder) lint() {
 	d.lintQuorum()
 	d.lintAddresses()
 	d.lintOpposed()
+	d.lintHeldBack()
+	d.lintClientNetwork()
 	for _, r := range d.out.Policy.Resources {
 		d.lintResource(r)
 		d.lintLoneVirtualServer(r)

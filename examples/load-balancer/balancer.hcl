@@ -13,6 +13,8 @@ variable "first" { default = "192.0.2.21:8080" }  # one server
 variable "second" { default = "192.0.2.22:8080" } # another one
 
 group "front" {
+  meta { resource-stickiness = 100 } # a move resets the connections, so stay where you are
+
   resource "virtual_server" "front_lb" {
     listen = "tcp:80"
 

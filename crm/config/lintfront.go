@@ -1,0 +1,117 @@
+package config
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// lintHeldBack warns of stickiness that comes to a resource from one that goes with it. With a
+// stickiness of 0 and a rule on a node attribute, as for a tracked script, it is meant to follow that rule.
+func (d *decoder) lintHeldBack() {
+	c := d.out.Policy
+	for _, con := range c.Constraints {
+		with := con.Colocation
+		if with == nil || scoreOf(cmp.Or(with.Score, infinity)) <= 0 {
+			continue
+		}
+		primary, follower := topResource(c, with.With), topResource(c, with.Resource)
+		if primary == nil || follower == nil || primary == follower || primary.Kind == policy.Clone {
+			continue
+		}
+		critical, _ := value(follower.Meta, "critical")
+		influence, _ := parseBool(cmp.Or(with.Influence, critical, "true"))
+		own, _ := value(primary.Meta, "resource-stickiness")
+		added, set := value(follower.Meta, "resource-stickiness")
+		if !set {
+			added, _ = value(c.ResourceDefaults, "resource-stickiness")
+		}
+		if !influence || own != "0" || scoreOf(added) <= 0 {
+			continue
+		}
+		for _, l := range attributeLocations(c, primary) {
+			if slices.ContainsFunc(l.Rules, func(r policy.Rule) bool { return scoreOf(r.Score) > 0 && scoreOf(r.Score) < outweighsAll }) {
+				d.advise(follower.ID, "Stickiness adds up", "the stickiness %s of %q counts for %q too, so the location %q may no longer move that; write meta { resource-stickiness = 0 } here",
+					added, follower.ID, primary.ID, l.ID)
+				break
+			}
+		}
+	}
+}
+
+// outweighsAll is a score that no usual stickiness stands against.
+const outweighsAll = 10000
+
+// lintClientNetwork warns of the first virtual server whose director could be cut off from the clients
+// and stay a member, unless a rule on a node attribute places it.
+func (d *decoder) lintClientNetwork() {
+	c := d.out.Policy
+	all := fullResources(c)
+	for _, lb := range all {
+		if !isVirtualServer(&lb.written) {
+			continue
+		}
+		for _, vip := range all {
+			network, ok := networkOf(vip)
+			if !ok || network.Addr().String() != lb.params["address"] || !d.heardOutside(network) {
+				continue
+			}
+			if len(attributeLocations(c, topResource(c, vip.top)))+len(attributeLocations(c, topResource(c, lb.top))) == 0 {
+				d.advise(lb.id, "Clients' network not tested", "the cluster has a network other than that of %s, so a director that is cut off from the clients only, and has a carrier, "+
+					`keeps the address; add a test: see "A node that is cut off from the clients" in the manual's page on keepalived`, network.Addr())
+				return
+			}
+		}
+	}
+}
+
+// networkOf is the address of a vip with its prefix, which covers everything if it is not known.
+func networkOf(w fullResource) (netip.Prefix, bool) {
+	if w.spec.Type != "vip" {
+		return netip.Prefix{}, false
+	}
+	for _, text := range []string{w.params["ip"], w.params["ip"] + "/" + w.params["prefix"], w.params["ip"] + "/0"} {
+		if p, err := netip.ParsePrefix(text); err == nil && p.IsSingleIP() {
+			return netip.PrefixFrom(p.Addr(), 0), true
+		} else if err == nil {
+			return p, true
+		}
+	}
+	return netip.Prefix{}, false
+}
+
+// heardOutside reports whether a node has a second link, or one in another network of that family.
+func (d *decoder) heardOutside(network netip.Prefix) bool {
+	for _, links := range d.opt.NodeAddresses {
+		for i, text := range links {
+			at, err := netip.ParseAddrPort(text)
+			if i > 0 || err == nil && at.Addr().Is4() == network.Addr().Is4() && !at.Addr().IsLoopback() && !network.Contains(at.Addr()) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// topResource is the outermost resource that has this name or a primitive of this name, or nil.
+func topResource(c *policy.Config, name string) *policy.Resource {
+	for i, top := range c.Resources {
+		if top.ID == name || slices.ContainsFunc(primitives(top), func(r policy.Resource) bool { return r.ID == name }) {
+			return &c.Resources[i]
+		}
+	}
+	return nil
+}
+
+// attributeLocations place a resource, or a part of it, by a node attribute other than the node's name.
+func attributeLocations(c *policy.Config, top *policy.Resource) (out []*policy.Location) {
+	for _, con := range c.Constraints {
+		l := con.Location
+		if l != nil && slices.ContainsFunc(testedAttributes(l.Rules...), func(a string) bool { return a != "#uname" }) && topResource(c, l.Resource) == top {
+			out = append(out, l)
+		}
+	}
+	return out
+}

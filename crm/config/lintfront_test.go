@@ -1,0 +1,49 @@
+package config
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestAdviceOnWhatPlacesAnAddress(t *testing.T) {
+	const text = `group "front" {
+  meta { resource-stickiness = 0 }
+  resource "virtual_server" "lb" {
+    listen = "tcp:80"
+    server "a" { address = "10.0.1.1" }
+  }
+  resource "vip" "ip" { ip = "10.0.0.100/24" }
+}
+resource "vip" "side" {
+  ip   = "10.0.0.101"
+  with = [front]
+}
+`
+	const tracked = `location "tracked" {
+  resource = front
+  rule {
+    when  = node.attr.chk == "passes"
+    score = 20
+  }
+}
+`
+	const sticky = "defaults \"resource\" { resource-stickiness = 100 }\n"
+	const addsUp, cutOff = `of "side" counts for "front"`, "cut off from the clients only"
+	for name, c := range map[string]struct{ text, links, want string }{
+		"one network":             {text, "10.0.0.11:7413", ""},
+		"another network":         {text, "10.0.9.11:7413", cutOff},
+		"two links":               {text, "10.0.0.11:7413 10.0.9.11:7413", cutOff},
+		"two links and a test":    {text + tracked, "10.0.0.11:7413 10.0.9.11:7413", ""},
+		"stickiness alone":        {text + sticky, "", ""},
+		"stickiness and a weight": {text + sticky + tracked, "", addsUp},
+		"as advised":              {strings.Replace(text, "with =", "meta { resource-stickiness = 0 }\nwith =", 1) + sticky + tracked, "", ""},
+	} {
+		_, found := decodeText(c.text, Options{NodeAddresses: map[string][]string{"n1": strings.Fields(c.links)}})
+		for _, advice := range []string{addsUp, cutOff} {
+			if found.HasErrors() || strings.Contains(fmt.Sprint(found), advice) != (advice == c.want) {
+				t.Errorf("%s: %v", name, found)
+			}
+		}
+	}
+}
