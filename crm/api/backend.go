@@ -90,6 +90,8 @@ type Cluster struct {
 
 	AtBoot []string `json:"at-boot,omitempty"` // warnings of resources that this node starts at boot, by itself
 
+	Unfit []string `json:"-"` // what this node may have to run and could not, each by [CouldNotRun]
+
 	FailureTimeout time.Duration `json:"-"` // in force; 0: not known
 
 	MayRun  map[string]bool `json:"-"` // the instances that this node may run, as it knows itself; nil: it does not

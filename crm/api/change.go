@@ -50,7 +50,7 @@ type Plan struct {
 
 	// AfterPromotion are stopped in Placement, and start once a clone that the plan starts is promoted.
 	AfterPromotion []string `json:"after-promotion,omitempty"`
-	// Doubts name the promotions of degraded instances, which may fail.
+	// Doubts name the promotions of degraded instances, and the starts on nodes that lack something, which may fail.
 	Doubts []string `json:"doubts,omitempty"`
 	// Imagined is what imagined events lead to before any action: which nodes are lost, and whether quorum is.
 	Imagined []string `json:"imagined,omitempty"`
@@ -235,7 +235,7 @@ func (s *Server) compare(from, to *state.State, now time.Time, quorum bool) (*Pl
 		Actions: newActions(before, steps, to.Removed),
 	}
 	p.Moves = movements(before.Plan.Placement, after.Plan.Placement)
-	p.Doubts = append(promotionDoubts(from, p.Moves), promotionsAfterRestart(p.Actions)...)
+	p.Doubts = slices.Concat(promotionDoubts(from, p.Moves), promotionsAfterRestart(p.Actions), startDoubts(from, p.Moves))
 	effects := lb.Compare(outlook(from, before.Plan.Placement, c, now), outlook(to, p.Placement, c, now), p.Actions)
 	p.Unserved, p.Undrained, p.Resets, p.Deferred = effects.Unserved, effects.Undrained, effects.Resets, effects.Deferred
 	p.Blocked = blocked(after)

@@ -287,3 +287,45 @@ func TestAWeightThatIsOverriddenIsTold(t *testing.T) {
 		}
 	}
 }
+
+func TestAPlanSaysThatARestartOfTheCloneTakesAllServers(t *testing.T) {
+	f, c, text := withBalancer(t, "servers = app")
+	ctx := t.Context()
+	expect := func(p *Plan, want string) {
+		t.Helper()
+		if got := strings.Join(p.Resets, "\n"); !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	dry := func(name, verb string, req ResourceRequest) *Plan {
+		t.Helper()
+		change, err := c.Resource(ctx, name, verb, req, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return change.Plan
+	}
+	const none = "lb has no server until app-clone has started again"
+	expect(dry("app", "restart", ResourceRequest{}), none)
+	expect(dry("app", "stop", ResourceRequest{}), "")
+	expect(dry("lb", "restart", ResourceRequest{}), "resets all its connections")
+	next := document(strings.Replace(text, "/bin/app", "/bin/other", 1))
+	next.Base = f.State().Config.Version
+	plan, err := c.Plan(ctx, next)
+	if err != nil {
+		t.Fatal(err)
+	}
+	expect(plan, none)
+}
+
+func TestANodeThatCouldNotBalanceIsNamed(t *testing.T) {
+	f, c, _ := withBalancer(t, twoServers)
+	director := f.mustPlace(t, "lb")
+	other := map[string]string{"n1": "n2", "n2": "n1"}[director]
+	line := CouldNotRun([]string{"first", "lb"}, "forwarding is off")
+	f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: other, Name: AilmentsAttribute, Value: line}})
+	plan, err := c.Plan(t.Context(), Candidate{Unchanged: true, If: []string{"node-standby=" + director}})
+	if err != nil || fmt.Sprint(plan.Doubts) != "[lb would fail to start on "+other+": forwarding is off]" {
+		t.Errorf("%+v, %v", plan, err)
+	}
+}

@@ -67,13 +67,13 @@ func (a *App) showVirtualServers(ctx context.Context, name string) error {
 }
 
 func virtualServerText(vs api.VirtualServer, now time.Time) string {
-	where := "on " + vs.Director
+	where, summary := "on "+vs.Director, serversSummary(vs.Status)
 	if vs.Director == "" {
-		where = "stopped"
+		where, summary = "stopped", "no connection is passed on"
 	} else if vs.Silent != "" {
 		where = "last known on " + vs.Director + ", which does not confirm it"
 	}
-	text := fmt.Sprintf("%s  %s %s  %s  %s  %s", vs.Resource, vs.Address, strings.Join(vs.Listen, " "), vs.Method, where, serversSummary(vs.Status))
+	text := fmt.Sprintf("%s  %s %s  %s  %s  %s", vs.Resource, vs.Address, strings.Join(vs.Listen, " "), vs.Method, where, summary)
 	rows := [][]string{{"", "SERVER", "ADDRESS", "WEIGHT", "STATE", "CONNECTIONS", ""}}
 	for _, s := range vs.Servers {
 		rows = append(rows, []string{"", s.Name, s.Endpoint(), strconv.Itoa(s.Weight), string(s.State), connectionsText(vs, s), serverRemark(s, now)})

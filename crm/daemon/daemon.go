@@ -47,6 +47,7 @@ type Daemon struct {
 	unmanagedCache unmanagedCache
 	strays         strays
 	enabled        enabledUnits
+	unfit          unfitness
 	fenceLock      *os.File
 
 	decision         atomic.Pointer[control.Decision]

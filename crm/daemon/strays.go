@@ -101,6 +101,7 @@ func (d *Daemon) runStrays(ctx context.Context) {
 			}
 			d.strays.keep(names)
 			d.enabled.askAgain(all)
+			d.unfit.follow(st, d.name)
 		}
 		for i := range all { // a report ends soon after its copy, however many resources there are
 			if len(all) > strayBatch && d.strays.has(all[i].Resource) {
@@ -115,6 +116,7 @@ func (d *Daemon) runStrays(ctx context.Context) {
 			next++
 		}
 		d.lookForEnabled(ctx)
+		d.unfit.look(st, d.name, d.agents.balance.Lacks)
 		d.publishProblems(ctx)
 	}
 }

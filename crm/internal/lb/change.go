@@ -69,6 +69,9 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 		} else if stopped {
 			e.Resets = append(e.Resets, restartResets(id, old, without.members(old), without.Settings(id))...)
 		}
+		if text := c.cloneRestart(actions); text != "" {
+			e.Resets = append(e.Resets, text)
+		}
 		edited := !maps.Equal(Params(r), Params(state.FindResource(without.State.Config.Policy, r.ID)))
 		if configured, ok := Service(r); ok && edited && with.Unmanaged[r.ID] && with.Outdated(r) {
 			e.Deferred = append(e.Deferred, r.ID+" is in maintenance or unmanaged: its change waits until that ends, and it goes on with the servers and checks that it has")
@@ -121,6 +124,29 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 	}
 }
 
+// cloneRestart says that the virtual server is without a server for a while, because its clone stops
+// on all nodes that serve before it starts again, or is "".
+func (c change) cloneRestart(actions []policy.Action) string {
+	clone := c.without.Find(c.old.Clone)
+	if clone == nil || len(c.with.members(c.old)) == 0 {
+		return ""
+	}
+	parts := state.Descendants(clone)
+	now := c.old.Decide(c.without.members(c.old), c.without.Settings(c.oldID), c.without.Verdicts(c.oldID))
+	for _, server := range now.Servers {
+		stops := func(a policy.Action) bool {
+			return a.Task == policy.TaskStop && a.Node == server.Name && parts[state.BaseName(a.Resource)]
+		}
+		if server.InRotation && !slices.ContainsFunc(actions, stops) {
+			return ""
+		}
+	}
+	if now.Fallback != "" {
+		return ""
+	}
+	return fmt.Sprintf("%s has no server until %s has started again: it stops at once on all nodes that serve, which ends their connections", c.id, c.old.Clone)
+}
+
 // overridden tells of new weights in the text that do not count, because an operator has set others.
 func (e *Effects) overridden(when string, c change, members []balance.Server) {
 	old := c.without.members(c.old)
@@ -134,8 +160,8 @@ func (e *Effects) overridden(when string, c change, members []balance.Server) {
 	}
 }
 
-// restartResets says which connections a stop and start ends because of drains and weights. The next
-// director finds a connection's server by the present slots, and those have moved.
+// restartResets says which connections a stop and start ends: all, unless the next director adopts them.
+// That one finds a connection's server by the present slots, which drains and weights have moved.
 func restartResets(resource string, s balance.Service, members []balance.Server, settings map[string]balance.Setting) (texts []string) {
 	var drained, weighted []string
 	for _, m := range members {
@@ -148,6 +174,8 @@ func restartResets(resource string, s balance.Service, members []balance.Server,
 	const resets = " stops and starts again, which resets "
 	if len(drained) > 0 && !s.Adopts() {
 		texts = append(texts, resource+resets+"all its connections, also those that are left on the drained "+strings.Join(drained, ", "))
+	} else if !s.Adopts() {
+		texts = append(texts, resource+resets+"all its connections")
 	} else if len(drained) > 0 {
 		texts = append(texts, resource+resets+"the connections that are left on the drained "+strings.Join(drained, ", ")+"; 'crm lb "+resource+"' counts them")
 	}
