@@ -7,10 +7,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/history"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 var fencedShop = strings.Replace(shop, "options { fencing-enabled = false }", `fence "fence_test" "power" { targets = [n1, n2, n3] }`, 1)
@@ -203,4 +205,24 @@ func TestAnOutageSaysSinceWhen(t *testing.T) {
 			t.Errorf("%s: since %v", name, got)
 		}
 	}
+}
+
+func TestAVirtualServerWithoutAHealthyServerIsCritical(t *testing.T) {
+	failed := balance.ServerStatus{State: balance.Failed, InRotation: true, Since: 5000, Reason: "connection refused"}
+	for word, other := range map[string]balance.ServerStatus{"Critical": {State: balance.Drained}, "OK": {State: balance.Good, InRotation: true}} {
+		st := &api.Status{Cluster: api.Cluster{Quorum: true}, VirtualServers: []api.VirtualServer{{Resource: "lb"}}}
+		st.Resources = []api.Resource{{ID: "lb", Instances: []policy.Placement{{Node: "n1", Role: policy.RoleStarted}}}}
+		st.VirtualServers[0].Servers = []balance.ServerStatus{failed, other}
+		if s := newFrame(st, nil, nil, nil).Summary; s.Word != word || word == "Critical" && s.Headline != "lb has no healthy server" {
+			t.Errorf("beside a server that is %s: %+v", other.State, s)
+		}
+	}
+}
+
+func TestTheHeadNamesWhatIsStoppedOnPurpose(t *testing.T) {
+	c := newCluster(t, 2)
+	c.configure("shop.hcl", shop, "")
+	c.do("do=stop&resource=shop")
+	_, page := c.request(looker, "/", nil)
+	says(t, page, "Stopped on purpose: shop")
 }

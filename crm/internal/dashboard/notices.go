@@ -52,6 +52,9 @@ func noticesOf(st *api.Status, nodes []nodeCard, rows []resourceRow, events []hi
 			}
 			out = append(out, downNotice(st, row, causes, events).behind(stopped[row.top]).awaiting(st, row).leftAlone(st, row))
 		}
+		if row.badge == noServer && row.primitive != "" {
+			out = append(out, noServerNotice(st, row))
+		}
 		down[row.primitive] = row.down
 	}
 	for _, n := range nodes {

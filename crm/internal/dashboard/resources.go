@@ -137,6 +137,9 @@ func (m *rowMaker) primitive(row *resourceRow, r *api.Resource) {
 	serves := serving > 0 && (!promotable || promoted > 0) && !m.crashing[r.ID]
 	row.badge = m.state(r, serves, serving, lost, pending)
 	row.down = !serves && row.Tone == bad
+	if _, none := lastServer(m.status, r.ID); serves && none {
+		row.badge = noServer
+	}
 	row.Note = noteOf(r)
 }
 

@@ -25,9 +25,13 @@ type summary struct {
 
 func summarize(st *api.Status, nodes []nodeCard, rows []resourceRow, notices []notice) summary {
 	s := summary{Cluster: st.Cluster.Name, ID: st.Cluster.ID, Node: st.Node, Quorum: st.Cluster.Quorum, Unlisted: max(0, len(notices)-maxNotices)}
-	var down, changing, unwatched []string
+	var down, changing, unwatched, stopped []string
 	primitives, running := 0, 0
+	var top resourceRow
 	for _, r := range rows {
+		if r.Depth == 0 {
+			top = r
+		}
 		if r.primitive == "" {
 			continue
 		}
@@ -39,6 +43,10 @@ func summarize(st *api.Status, nodes []nodeCard, rows []resourceRow, notices []n
 			changing = append(changing, r.top)
 		case r.badge == unmanaged:
 			unwatched = append(unwatched, r.top)
+		case r.badge == disabled && top.badge == disabled:
+			stopped = append(stopped, r.top)
+		case r.badge == disabled:
+			stopped = append(stopped, r.ID)
 		case r.Tone != idle:
 			running++
 		}
@@ -58,11 +66,16 @@ func summarize(st *api.Status, nodes []nodeCard, rows []resourceRow, notices []n
 			s.Notices = append(s.Notices, n.Text)
 		}
 	}
-	s.judge(slices.Compact(down), slices.Compact(changing), slices.Compact(unwatched), notices)
+	s.judge(slices.Compact(down), slices.Compact(changing), slices.Compact(unwatched), slices.Compact(stopped), notices)
 	return s
 }
 
-func (s *summary) judge(down, changing, unwatched []string, notices []notice) {
+func (s *summary) judge(down, changing, unwatched, stopped []string, notices []notice) {
+	well, none := "All is well", "No service is down"
+	if len(stopped) > 0 {
+		well = "Stopped on purpose: " + few(stopped, 3)
+		none = well
+	}
 	s.Tone, s.Word = bad, "Critical"
 	switch {
 	case !s.Quorum:
@@ -78,8 +91,8 @@ func (s *summary) judge(down, changing, unwatched []string, notices []notice) {
 	case len(unwatched) > 0: // whether they run is not known
 		s.Tone, s.Word, s.Headline = warning, "Warning", "Not watched: "+few(unwatched, 3)
 	case len(notices) > 0:
-		s.Tone, s.Word, s.Headline = warning, "Warning", "No service is down · "+plural(len(notices), "warning")
+		s.Tone, s.Word, s.Headline = warning, "Warning", none+" · "+plural(len(notices), "warning")
 	default:
-		s.Tone, s.Word, s.Headline = good, "OK", "All is well"
+		s.Tone, s.Word, s.Headline = good, "OK", well
 	}
 }
