@@ -49,6 +49,8 @@ type IssuedCertificate struct {
 	CertificateInfo
 	Certificate string    `json:"certificate"` // PEM
 	Authority   Authority `json:"authority"`
+
+	Others []CertificateInfo `json:"others,omitempty"` // of the same name, which stay valid
 }
 
 // RevokeRequest names certificates.
@@ -138,8 +140,15 @@ func (s *Server) postCertificate(r *http.Request) (any, error) {
 	if _, err := s.propose(r.Context(), state.Command{By: record.Author, AddCertificate: &record}, "", "issued a certificate to "+record.Name); err != nil {
 		return nil, err
 	}
+	var others []CertificateInfo
+	all := s.backend.State().Certificates
+	for _, key := range sortedKeys(all) {
+		if c := certificateInfo(all[key]); c.Name == record.Name && key != record.Key && c.State == "valid" {
+			others = append(others, c)
+		}
+	}
 	return &IssuedCertificate{
-		CertificateInfo: certificateInfo(record), Certificate: string(signed),
+		CertificateInfo: certificateInfo(record), Certificate: string(signed), Others: others,
 		Authority: Authority{Certificate: string(authority), Origins: issuer.Origins()},
 	}, nil
 }

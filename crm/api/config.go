@@ -241,7 +241,9 @@ func (s *Server) postConfig(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out.Notes = append(notes, omitted...)
+	if out.Notes = append(notes, omitted...); !prunes(r, &c) {
+		out.Notes = append(out.Notes, removedNotes(cmd.SetConfig)...)
+	}
 	out.Text = "version " + strconv.FormatInt(out.Version, 10) + " by " + cmd.By
 	return out, nil
 }
@@ -278,21 +280,11 @@ func (s *Server) postPlan(r *http.Request) (any, error) {
 		changes = config.Diff(old, dec)
 		ends = endedSettings(from, cmd.SetConfig, now)
 	}
-	imagined, err := suppose(to, s.backend.Cluster(), c.If, now)
+	plan, err := s.whatIf(r.Context(), &c, from, to, now)
 	if err != nil {
 		return nil, err
 	}
-	plan, err := s.compare(from, imagined.state, now, imagined.quorum)
-	if err != nil {
-		return nil, err
-	}
-	if d, err := s.backend.Decision(now); err == nil && len(c.If) > 0 {
-		plan.Down = plan.downAfter(from, d.Plan.Current)
-	}
-	if !imagined.quorum {
-		plan.Exposed = nil // the devices stop with all else, which is not why nothing starts
-	}
-	plan.Changes, plan.Ends, plan.Imagined = changes, ends, imagined.notes
+	plan.Changes, plan.Ends = changes, ends
 	plan.Diagnostics, plan.Older = s.olderLast(r.Context(), diags, changes)
 	return plan, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	fenceagent "github.com/holdfast-ha/holdfast/fencing/agent"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Before a person's command stops a resource in order to start it elsewhere, the nodes are asked
@@ -38,49 +39,79 @@ func discreet(st *state.State, texts []string) string {
 	return fenceagent.Hide(config.SensitiveIn(setOf(st.Config.Documents)).All(), strings.Join(texts, "; "))
 }
 
-// unstartable says what a command would stop in vain, or "". Where a start would fail the cluster goes
-// on to the next node, so the command is decided again without each node that has an obstacle.
+// unstartable says what a command would stop in vain, or "".
 func (s *Server) unstartable(ctx context.Context, st *state.State, cmd state.Command, before, after *control.Decision, now time.Time) string {
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
-	defer cancel()
-	asked, against := map[arrival]bool{}, map[string][]string{}
-	for next := st; ctx.Err() == nil; {
-		found := s.askTargets(ctx, st, arrivals(st, before, after, asked), now)
-		if len(found) == 0 {
-			break
+	placement := after.Plan.Placement
+	against, err := s.avoidObstacles(ctx, st, before.Plan.Current, placement, now, func(banned *state.State) ([]policy.Placement, error) {
+		d, err := s.decideWith(banned, cmd, now)
+		if err == nil {
+			placement = d.Plan.Placement
 		}
-		for at, texts := range found {
-			against[at.resource] = append(against[at.resource], texts...)
-			ban := &state.ManualRule{ID: "imagined-" + at.resource + "-" + at.node, Resource: at.resource, Node: at.node, Score: "-INFINITY"}
-			banned, err := imagine(next, state.Command{AddRule: ban}, now)
-			if err != nil {
-				return ""
-			}
-			next = banned
-		}
-		var err error
-		if after, err = s.decideWith(next, cmd, now); err != nil {
-			return ""
-		}
-	}
-	placed := byResource(after.Plan.Placement)
+		return placement, err
+	})
+	placed := byResource(placement)
 	for _, name := range sortedKeys(against) {
-		if len(placed[name]) == 0 {
-			return fmt.Sprintf("%s would stop, and start on no other node: %s", name, discreet(st, slices.Sorted(slices.Values(against[name]))))
+		if err == nil && len(placed[name]) == 0 {
+			return fmt.Sprintf("%s would stop, and start on no other node: %s", name, discreet(st, against[name].lines()))
 		}
 	}
 	return ""
 }
 
+// objections are the nodes that object to a resource, by what they say.
+type objections map[string][]string
+
+func (o objections) lines() []string {
+	var out []string
+	for text, nodes := range o {
+		out = append(out, strings.Join(slices.Sorted(slices.Values(nodes)), ", ")+": "+text)
+	}
+	slices.Sort(out)
+	return out
+}
+
+// avoidObstacles asks the nodes to which a decision moves resources, and returns their objections by
+// resource. Where a start would fail the cluster goes on to the next node, so decide is called again
+// with a ban for each objection.
+func (s *Server) avoidObstacles(ctx context.Context, st *state.State, from, to []policy.Placement, now time.Time,
+	decide func(banned *state.State) ([]policy.Placement, error),
+) (against map[string]objections, err error) {
+	ctx, cancel := context.WithTimeout(ctx, askLimit)
+	defer cancel()
+	asked, against := map[arrival]bool{}, map[string]objections{}
+	for banned := st; ctx.Err() == nil; {
+		found := s.askTargets(ctx, st, arrivals(st, from, to, asked), now)
+		if len(found) == 0 {
+			break
+		}
+		for at, texts := range found {
+			if against[at.resource] == nil {
+				against[at.resource] = objections{}
+			}
+			for _, text := range texts {
+				against[at.resource][text] = append(against[at.resource][text], at.node)
+			}
+			ban := &state.ManualRule{ID: "unstartable-" + at.resource + "-" + at.node, Resource: at.resource, Node: at.node, Score: "-INFINITY"}
+			if banned, err = imagine(banned, state.Command{AddRule: ban}, now); err != nil {
+				return nil, err
+			}
+		}
+		if to, err = decide(banned); err != nil {
+			return nil, err
+		}
+	}
+	return against, nil
+}
+
 // arrival is a primitive that is to start on a node.
 type arrival struct{ resource, node string }
 
-// arrivals are the running services that one decision has on another node than the other, by that
+// arrivals are the running services that one placement has on another node than the other, by that
 // node. It leaves out those in asked, and adds the rest there.
-func arrivals(st *state.State, before, after *control.Decision, asked map[arrival]bool) map[string]map[string]bool {
+func arrivals(st *state.State, from, to []policy.Placement, asked map[arrival]bool) map[string]map[string]bool {
 	out := map[string]map[string]bool{}
 	devices := fenceDevices(st)
-	for _, m := range movements(before.Plan.Current, after.Plan.Placement) {
+	for _, m := range movements(from, to) {
 		if len(m.From) != 1 || len(m.To) != 1 || m.From[0].Node == m.To[0].Node || devices[m.Resource] {
 			continue
 		}

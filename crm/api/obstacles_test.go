@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // withWeb is a cluster of three nodes with web, and whatever else a text has.
@@ -38,6 +39,10 @@ func TestStandbyAndBanAskTheOtherNodes(t *testing.T) {
 			if len(lacking) == 2 && !refused || len(lacking) < 2 && err != nil {
 				t.Errorf("missing on %v: %v", lacking, err)
 			}
+		}
+		plan, err := c.Plan(t.Context(), Candidate{Unchanged: true, If: []string{"node-standby=n1"}})
+		if err != nil || (len(plan.Down) > 0) != (len(lacking) == 2) || slices.ContainsFunc(plan.Placement, func(p policy.Placement) bool { return active(p) && slices.Contains(lacking, p.Node) }) {
+			t.Errorf("missing on %v, what if: %+v, %v", lacking, plan, err)
 		}
 		if _, err := c.Node(t.Context(), "n1", "standby", NodeRequest{Force: true}, true); err != nil {
 			t.Errorf("missing on %v, with force: %v", lacking, err)

@@ -107,7 +107,7 @@ var routeTexts = map[string]routeText{
 	"GET /v1/config/versions/{n}": {id: "getVersion", summary: "Get an earlier configuration", answer: Configuration{}, errors: []Kind{NoSuch}},
 	"POST /v1/config": {
 		id: "commitConfig", summary: "Put a configuration into force", body: Candidate{}, answer: Change{}, errors: changeErrorsAnd(Invalid, Stale, Unsafe),
-		params: []param{forced, {name: "prune", kind: "flag", text: "Remove the documents that are not sent. Without this or `force`, leaving one out is refused, except for root at the control socket."}},
+		params: []param{forced, {name: "prune", kind: "flag", text: "Remove the documents that are not sent. Without this or `force`, leaving one out or emptying it is refused, except for root at the control socket."}},
 		more: "Send all documents, and as `base` the version that they were made from. If exactly these documents are in force, " +
 			"the answer is `\"changed\": false` whatever `base` is, so a request whose answer was lost can be repeated. A change of rights needs the role `all`.",
 	},

@@ -62,3 +62,12 @@ func TestADocumentIsNotRemovedByLeavingItOut(t *testing.T) {
 		}
 	}
 }
+
+func TestADocumentIsNotEmptiedUnasked(t *testing.T) {
+	_, s := withACLs(t, withRoles)
+	for _, text := range []string{"", "# made from a template\n"} {
+		expectAnswer(as(t, "alma"), t, s, "POST /v1/config", candidate(1, text), http.StatusPreconditionFailed, "the request empties")
+	}
+	less := strings.Replace(withRoles, `resource "process" "till" { command = "/bin/true" }`, "", 1)
+	expectAnswer(as(t, "alma"), t, s, "POST /v1/config", candidate(1, less), http.StatusOK, "removed from the configuration: till")
+}

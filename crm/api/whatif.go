@@ -1,11 +1,49 @@
 package api
 
 import (
+	"context"
 	"slices"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
+
+// whatIf is the plan that leads from one state to another and to a candidate's imagined events. It
+// does not promise a failover to a node that says that it lacks something for the resource.
+func (s *Server) whatIf(ctx context.Context, c *Candidate, from, to *state.State, now time.Time) (*Plan, error) {
+	imagined, err := suppose(to, s.backend.Cluster(), c.If, now)
+	if err != nil {
+		return nil, err
+	}
+	plan, err := s.compare(from, imagined.state, now, imagined.quorum)
+	if err != nil || len(c.If) == 0 {
+		return plan, err
+	}
+	present, err := s.backend.Decision(now)
+	if err != nil {
+		return nil, errorf(Internal, "no decision on the present state: %v", err)
+	}
+	if !c.Unasked {
+		against, err := s.avoidObstacles(ctx, imagined.state, present.Plan.Current, plan.Placement, now, func(banned *state.State) (_ []policy.Placement, err error) {
+			if plan, err = s.compare(from, banned, now, imagined.quorum); err != nil {
+				return nil, err
+			}
+			return plan.Placement, nil
+		})
+		if err != nil {
+			return nil, err
+		}
+		for _, name := range sortedKeys(against) {
+			imagined.note("a start of %s would fail on %s", name, discreet(imagined.state, against[name].lines()))
+		}
+	}
+	plan.Imagined, plan.Down = imagined.notes, plan.downAfter(from, present.Plan.Current)
+	if !imagined.quorum {
+		plan.Exposed = nil // the devices stop with all else, which is not why nothing starts
+	}
+	return plan, nil
+}
 
 // downAfter names the primitives that serve in a state and not after a plan. The plan's placement
 // still has what is left on a node that can not be fenced, and what is blocked. Fence devices serve nobody.

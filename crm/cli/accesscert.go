@@ -154,6 +154,9 @@ func (a *App) issue(ctx context.Context, name string, f issueFlags) (*issued, er
 	if err != nil {
 		return nil, exitf(ExitCannotCreate, "%w; the certificate is registered all the same: crm access revoke %s", err, cert.ID)
 	}
+	for _, c := range cert.Others {
+		a.note("note: the earlier certificate of %s with the role %s stays valid until: crm access revoke %s", c.Name, strings.Join(c.Roles, ", "), c.ID)
+	}
 	return out, nil
 }
 
