@@ -54,7 +54,7 @@ type Plan struct {
 	Doubts []string `json:"doubts,omitempty"`
 	// Imagined is what imagined events lead to before any action: which nodes are lost, and whether quorum is.
 	Imagined []string `json:"imagined,omitempty"`
-	// Down name what serves now, and runs or is promoted nowhere after imagined events.
+	// Down name what serves now, and runs or is promoted nowhere after an action or imagined events.
 	Down []string `json:"down,omitempty"`
 	// Unserved name the virtual servers that go on running and lose their last server.
 	Unserved []string `json:"unserved,omitempty"`
@@ -201,7 +201,11 @@ func (s *Server) preview(cmd state.Command) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.compare(from, to, now, s.backend.Cluster().Quorum)
+	plan, err := s.compare(from, to, now, s.backend.Cluster().Quorum)
+	if present, undecided := s.backend.Decision(now); err == nil && undecided == nil {
+		plan.Down = plan.downAfter(from, present.Plan.Current)
+	}
+	return plan, err
 }
 
 // imagine applies a command to a copy of the state.

@@ -54,9 +54,13 @@ func (p *Plan) downAfter(from *state.State, before []policy.Placement) []string 
 				return b.Resource == at.Resource && b.Node == at.Node && (b.Task == policy.TaskStart || b.Task == policy.TaskPromote)
 			})
 	}))
+	serving := slices.DeleteFunc(slices.Clone(before), func(at policy.Placement) bool {
+		n := from.Nodes[at.Node]
+		return at.Failed || n != nil && n.Phase != state.PhaseMember
+	})
 	promoted := func(at policy.Placement) bool { return at.Role == policy.RolePromoted }
 	var down []string
-	for name, was := range byResource(before) {
+	for name, was := range byResource(serving) {
 		if len(after[name]) > 0 && (!slices.ContainsFunc(was, promoted) || slices.ContainsFunc(after[name], promoted)) {
 			continue
 		}

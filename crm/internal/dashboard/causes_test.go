@@ -181,6 +181,10 @@ func TestWhatIfSaysWhatIsDownAfterwards(t *testing.T) {
 	lacks(t, page, "no fence device protects")
 	_, page = c.request(looker, "/ui/what-if?if=node-fail=n2", nil)
 	lacks(t, page, "Down", "Goes down")
+	c.do("do=node-standby&node=n1")
+	c.do("do=node-standby&node=n3")
+	_, page = c.request(looker, "/ui/plan?do=node-standby&node=n2", nil)
+	says(t, page, "Goes down and stays down: shop, caches, mailer")
 }
 
 func TestAnOutageSaysSinceWhen(t *testing.T) {

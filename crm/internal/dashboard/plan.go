@@ -19,7 +19,7 @@ const maxLines = 200
 // planView is a plan for people: first what becomes of each service, then the steps.
 type planView struct {
 	Imagined    []string
-	Down        []string // after imagined events: the groups, clones and resources that do not serve
+	Down        []string // the groups, clones and resources that serve now, and not afterwards
 	Outcomes    []outcome
 	Warnings    []string
 	Steps       []step
@@ -74,7 +74,7 @@ func viewPlan(p *api.Plan, now *api.Status) *planView {
 	return v
 }
 
-// markDown says plainly what imagined events bring down, and lists that first.
+// markDown says plainly what a plan brings down, and lists that first.
 func (v *planView) markDown(primitives []string, now *api.Status) {
 	for _, name := range primitives {
 		if path := find(now.Resources, name); path != nil && !slices.Contains(v.Down, path[0].ID) {
@@ -83,10 +83,13 @@ func (v *planView) markDown(primitives []string, now *api.Status) {
 	}
 	var down, rest []outcome
 	for _, o := range v.Outcomes {
-		if slices.Contains(primitives, o.Resource) {
-			down = append(down, outcome{badge{bad, "Down"}, o.Resource, o.Text})
-		} else {
+		switch {
+		case !slices.Contains(primitives, o.Resource):
 			rest = append(rest, o)
+		case o.Word == "Blocked": // that could be read as "is not stopped"
+			down = append(down, outcome{badge{bad, "Down"}, o.Resource, o.Text})
+		default:
+			down = append(down, o)
 		}
 	}
 	v.Outcomes = append(down, rest...)
