@@ -58,6 +58,9 @@ func (s *Server) unstartable(ctx context.Context, st *state.State, cmd state.Com
 	return ""
 }
 
+// obstacleBan begins the id of the imagined ban that stands for an objection.
+const obstacleBan = "imagined-obstacle-"
+
 // objections are the nodes that object to a resource, by what they say.
 type objections map[string][]string
 
@@ -91,7 +94,7 @@ func (s *Server) avoidObstacles(ctx context.Context, st *state.State, from, to [
 			for _, text := range texts {
 				against[at.resource][text] = append(against[at.resource][text], at.node)
 			}
-			ban := &state.ManualRule{ID: "unstartable-" + at.resource + "-" + at.node, Resource: at.resource, Node: at.node, Score: "-INFINITY"}
+			ban := &state.ManualRule{ID: obstacleBan + at.resource + "-" + at.node, Resource: at.resource, Node: at.node, Score: "-INFINITY"}
 			if banned, err = imagine(banned, state.Command{AddRule: ban}, now); err != nil {
 				return nil, err
 			}

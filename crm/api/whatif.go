@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -34,6 +35,7 @@ func (s *Server) whatIf(ctx context.Context, c *Candidate, from, to *state.State
 		if err != nil {
 			return nil, err
 		}
+		plan.tellObstacles()
 		for _, name := range sortedKeys(against) {
 			imagined.note("a start of %s would fail on %s", name, discreet(imagined.state, against[name].lines()))
 		}
@@ -43,6 +45,25 @@ func (s *Server) whatIf(ctx context.Context, c *Candidate, from, to *state.State
 		plan.Exposed = nil // the devices stop with all else, which is not why nothing starts
 	}
 	return plan, nil
+}
+
+// tellObstacles rewords the reasons that name an imagined ban, which nobody would find in the configuration.
+func (p *Plan) tellObstacles() {
+	reword := func(reasons []policy.Reason) []policy.Reason {
+		reasons = slices.Clone(reasons)
+		for i, r := range reasons {
+			if strings.HasPrefix(r.Object, obstacleBan) {
+				reasons[i] = policy.Reason{Rule: "obstacle", Text: "a node that may run it lacks something for it"}
+			}
+		}
+		return slices.Compact(reasons)
+	}
+	for i := range p.Actions {
+		p.Actions[i].Reasons = reword(p.Actions[i].Reasons)
+	}
+	for i := range p.Blocked {
+		p.Blocked[i].Reasons = reword(p.Blocked[i].Reasons)
+	}
 }
 
 // downAfter names the primitives that serve in a state and not after a plan. The plan's placement

@@ -54,6 +54,7 @@ func noticesOf(st *api.Status, nodes []nodeCard, rows []resourceRow, events []hi
 		}
 		if row.badge == noServer && row.primitive != "" {
 			out = append(out, noServerNotice(st, row))
+			delete(failures, row.primitive) // its agent reports the same
 		}
 		down[row.primitive] = row.down
 	}
