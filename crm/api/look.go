@@ -26,17 +26,58 @@ const lookLimit = 10 * time.Second
 const RespondAsync = "respond-async"
 
 // lookFirst probes the nodes if a command ends a maintenance, and reports those that have
-// not answered. It is skipped if the client does not want to wait.
+// not answered and what is interrupted then. It is skipped if the client does not want to wait.
 func (s *Server) lookFirst(r *http.Request, cmd state.Command) ([]string, error) {
 	if !mayRelease(cmd) || r.Header.Get("Prefer") == RespondAsync {
 		return nil, nil
 	}
-	ctx := r.Context()
 	wanted, err := s.released(cmd)
 	if err != nil || wanted == nil {
 		return nil, err
 	}
-	l := &looking{s: s, cmd: state.Command{By: cmd.By}, wanted: wanted, asked: map[string]bool{}, open: map[string]bool{}}
+	notes, err := s.look(r.Context(), cmd.By, wanted, s.survey)
+	if err != nil || dryRun(r) || cmd.SetConfig != nil || cmd.RestoreBackup != nil { // these show a plan
+		return notes, err
+	}
+	return append(notes, s.interruptions(cmd)...), nil
+}
+
+// interruptions says what the end of a maintenance stops or demotes. A script is shown no plan, and
+// may not wait for the actions.
+func (s *Server) interruptions(cmd state.Command) []string {
+	plan, err := s.preview(cmd)
+	if err != nil {
+		return nil // the change itself says why
+	}
+	var ends []string
+	for _, a := range plan.Actions {
+		if a.Kind != policy.ResourceAction || a.Task != policy.TaskStop && a.Task != policy.TaskDemote || a.Class == "stonith" {
+			continue
+		}
+		verb := a.Task + "s"
+		if a.Task == policy.TaskStop && slices.ContainsFunc(plan.Actions, func(b policy.Action) bool {
+			return b.Task == policy.TaskStart && b.Resource == a.Resource && b.Node == a.Node
+		}) {
+			verb = "restarts"
+		}
+		ends = append(ends, fmt.Sprintf("%s %s on %s", verb, a.Resource, a.Node))
+	}
+	if len(ends) == 0 {
+		return nil
+	}
+	return []string{"now that it is in charge again, the cluster " + strings.Join(ends, ", ")}
+}
+
+// surveyor returns operations for the wanted resources and nodes, as many as can begin now.
+type surveyor func(st *state.State, wanted func(resource, node string) bool) ([]state.Operation, error)
+
+func (s *Server) survey(st *state.State, wanted func(resource, node string) bool) ([]state.Operation, error) {
+	return control.Survey(st, time.Now(), s.backend.Cluster().Leader, wanted)
+}
+
+// look orders each operation of a survey once, and reports the nodes that have not answered.
+func (s *Server) look(ctx context.Context, by string, wanted func(resource, node string) bool, survey surveyor) ([]string, error) {
+	l := &looking{s: s, cmd: state.Command{By: by}, wanted: wanted, survey: survey, asked: map[string]bool{}, open: map[string]bool{}}
 	ctx, cancel := context.WithTimeout(ctx, lookLimit)
 	defer cancel()
 	for {
@@ -134,6 +175,7 @@ type looking struct {
 	s      *Server
 	cmd    state.Command
 	wanted func(resource, node string) bool
+	survey surveyor
 	asked  map[string]bool // node and resource
 	open   map[string]bool // operations without an answer
 	most   int             // of them, since the last were asked
@@ -150,7 +192,7 @@ func (l *looking) step(ctx context.Context) (bool, error) {
 	if 2*len(l.open) > l.most {
 		return false, nil // a survey for each answer would take longer than the answers
 	}
-	ops, err := control.Survey(st, time.Now(), l.s.backend.Cluster().Leader, func(resource, node string) bool {
+	ops, err := l.survey(st, func(resource, node string) bool {
 		return l.wanted(resource, node) && !l.asked[node+" "+resource]
 	})
 	if err != nil {

@@ -168,9 +168,11 @@ func (s *Server) cleanup(r *http.Request, name string, req ResourceRequest) (any
 	if name == "-" {
 		name = ""
 	}
-	return s.change(r, state.Command{Cleanup: &state.Cleanup{
-		Resource: name, Node: req.Node, Operation: req.Operation, Forget: req.Forget, Look: true,
-	}}, name, text)
+	c := &state.Cleanup{Resource: name, Node: req.Node, Operation: req.Operation, Forget: req.Forget, Look: true}
+	if req.Forget && !dryRun(r) {
+		return s.refresh(r, c, text)
+	}
+	return s.change(r, state.Command{Cleanup: c}, name, text)
 }
 
 // rule adds an operator's ban or preference.

@@ -65,14 +65,16 @@ func (p *pcsCall) checkParameters(ctx context.Context, line string) error {
 
 var literalAgent = regexp.MustCompile(`(?m)^\s*(resource|fence) "literal:`)
 
-// refuseTaken refuses names that an object of the configuration has.
+// refuseTaken refuses names that an object of the configuration has. That of a deleted resource is
+// free, also before it has stopped.
 func (v snapshot) refuseTaken(names ...string) error {
 	root, err := v.document(true)
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
-		if root.Children[0].withID(name) != nil {
+		removed := state.FindResource(v.state.InForce(), name) != nil && state.FindResource(v.state.Config.Policy, name) == nil
+		if root.Children[0].withID(name) != nil && !removed {
 			return fmt.Errorf("'%s' already exists", name) // Ansible looks for these words
 		}
 	}

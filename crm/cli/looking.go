@@ -11,13 +11,13 @@ const lookNews = time.Second
 
 // changeOf is a change of a node or a resource, tried or made.
 func (a *App) changeOf(verb string, off bool, change func() (*api.Change, error)) (*api.Change, error) {
-	if verb == "ready" || verb == "manage" || verb == "maintenance" && off {
+	if verb == "cleanup" || verb == "ready" || verb == "manage" || verb == "maintenance" && off {
 		return a.looked(change)
 	}
 	return change()
 }
 
-// looked makes a change that ends a maintenance: the nodes are asked first what runs there.
+// looked makes a change that ends a maintenance, or a refresh: the nodes are asked first what runs there.
 // It says so if that takes a while, and then which nodes have not answered.
 func (a *App) looked(change func() (*api.Change, error)) (*api.Change, error) {
 	answered, over := make(chan struct{}), make(chan struct{})

@@ -148,7 +148,11 @@ func newResourceCleanup(app *App) *cobra.Command {
 		Short:   "Forget the failures of resources",
 		Long: `Forget the failures of resources (without a name: of all), so that banned nodes
 may be used again. What runs is not forgotten and does not restart. With --probe
-the whole history is forgotten and each resource is looked at again.`,
+the whole history is forgotten and each resource is looked at again.
+
+'refresh' is --probe. In maintenance it also takes over what was done by hand: a
+changed resource that is found running with its new parameters is not restarted,
+and a deleted one is left running.`,
 		Example:           "  crm resource cleanup\n  crm resource cleanup web --node n2",
 		Args:              takes(0, -1, "resources"),
 		ValidArgsFunction: app.completeResources,

@@ -218,7 +218,9 @@ func (e *Executor) carryOut(op *state.Operation) {
 		log.Info("nothing of this resource was ever started since this machine has booted, so there is nothing to stop")
 	}
 	e.report(op, a.HistoryID, rec)
-	e.regain(op, recordOf(a), res, nameless)
+	if op.Refresh == nil {
+		e.regain(op, recordOf(a), res, nameless)
+	}
 }
 
 // awaitStartDelay waits for an order's start-delay, and returns false if the daemon ends
@@ -253,6 +255,13 @@ func (e *Executor) before(op *state.Operation) *state.Operation {
 func (e *Executor) afterwards(op *state.Operation, res agents.Result) policy.OpRecord {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	switch rec := Record(res); {
+	case op.Adopts(rec):
+		delete(e.runs, op.Action.HistoryID)
+		delete(e.monitored, op.Action.HistoryID)
+	case op.Refresh != nil:
+		return rec
+	}
 	e.monitored.After(op, res)
 	rec := e.runs.After(op, res)
 	e.keepRun(op.Action.HistoryID)

@@ -10,7 +10,8 @@ import (
 
 // Runs are the resources that this boot of the machine may have started, by history name.
 // They are kept until a stop has succeeded, so they outlive the daemon, a failed stop and a
-// cleaned-up history, and they end with the boot.
+// cleaned-up history, and they end with the boot. Only a [state.Refresh] replaces or drops one
+// that runs.
 //
 // They are pure, so that the simulator's hosts answer by the same rules.
 //
@@ -67,6 +68,10 @@ func (r Runs) Before(op *state.Operation) *state.Operation {
 			own := *op
 			own.Action.Params = run.Params
 			return &own
+		}
+	case policy.TaskDelete:
+		if op.GivesUp() {
+			delete(r, a.HistoryID)
 		}
 	}
 	return op

@@ -46,6 +46,10 @@ func (t *transition) begin(b *Begin) *Refusal {
 		op.Incarnation = t.s.Nodes[op.Node].Incarnation
 		t.pending()[op.ID] = &op
 		t.out.Ops = append(t.out.Ops, op.ID)
+		if op.GivesUp() { // all in one entry: otherwise the first would be probed and found again
+			t.letGo(t.node(op.Node), &op)
+			t.audit("the removed resource %s is left running on %s", op.Action.HistoryID, op.Node)
+		}
 	}
 	if len(t.out.Ops) == 0 && first != nil {
 		return first
@@ -176,6 +180,9 @@ func (t *transition) noticed(n *Node, r *Result, rec policy.OpRecord) *Refusal {
 
 // record stores the result of an ordered operation.
 func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
+	if op.Refresh != nil && !t.refreshed(n, op, rec) {
+		return
+	}
 	name := op.Action.HistoryID
 	switch op.Action.Task {
 	case policy.TaskCancel:

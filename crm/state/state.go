@@ -223,6 +223,10 @@ type ResourceHistory struct {
 	// Look says that a person has cleaned up its failures: it is believed to run, and is
 	// probed once more. The next result ends that.
 	Look bool `json:"look,omitempty"`
+
+	// FoundBy are the successors of a removed resource whose probes have found it running. The next
+	// result ends that. See [Refresh].
+	FoundBy []string `json:"found-by,omitempty"`
 }
 
 // Failure counts the failures of one operation of one resource on a node.
@@ -320,6 +324,8 @@ type Operation struct {
 	// monitor that found it has ended, and the halves of a live migration. The controller always
 	// sets it; orders of older ones lack it.
 	Remember bool `json:"remember,omitempty"`
+
+	Refresh *Refresh `json:"refresh,omitempty"`
 }
 
 // Fencing is a fence operation under way.

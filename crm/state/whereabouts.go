@@ -17,7 +17,9 @@ type onNode struct{ primitive, node string }
 func (t *transition) whereabouts() *whereabouts {
 	w := &whereabouts{busy: map[onNode]bool{}, probes: !isFalse(Option(t.s.Config.Policy, "enable-startup-probes"))}
 	for _, op := range t.s.Pending {
-		w.busy[onNode{BaseName(op.Action.Resource), op.Node}] = true
+		if !op.GivesUp() {
+			w.busy[onNode{BaseName(op.Action.Resource), op.Node}] = true
+		}
 	}
 	for _, name := range sortedKeys(t.s.Nodes) {
 		n := t.s.Nodes[name]
