@@ -39,7 +39,7 @@ func TestADeviceWithoutANodeStillProtects(t *testing.T) {
 			w.run(10 * time.Second)
 			w.apply(state.Command{By: "test", TestFencing: &state.TestFencing{Target: "n1"}})
 			answer := state.TestAnswer{OK: ok, Devices: []state.DeviceAnswer{{Device: "st-n1", OK: ok}}}
-			w.apply(state.Command{By: "n2", FenceTested: &state.FenceTested{ID: w.s.FenceTests[0].ID, Node: "n2", Answer: answer}})
+			w.apply(state.Command{By: "n2", FenceTested: &state.FenceTested{ID: w.s.FenceTests[0].ID, Node: "n2", Answer: answer, Remember: true}})
 		}
 	}
 	for name, c := range map[string]struct {

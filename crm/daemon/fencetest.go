@@ -27,7 +27,7 @@ func (d *Daemon) runFenceTests(ctx context.Context) {
 			begun[test.ID] = true
 			d.work.Go(func() {
 				answer := d.testFencing(ctx, s, test.Target)
-				if err := d.proposeWithRetry(ctx, state.Command{By: d.name, FenceTested: &state.FenceTested{ID: test.ID, Node: d.name, Answer: answer}}); err != nil && ctx.Err() == nil {
+				if err := d.proposeWithRetry(ctx, state.Command{By: d.name, FenceTested: &state.FenceTested{ID: test.ID, Node: d.name, Answer: answer, Remember: true}}); err != nil && ctx.Err() == nil {
 					d.log.Warn("the answer to a fencing test came too late", "target", test.Target, "error", err)
 				}
 			})

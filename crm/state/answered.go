@@ -31,6 +31,37 @@ func (t *transition) noteTested(test *FenceTest, a TestAnswer) {
 	}
 }
 
+// recallAnswers notes the devices that were started below format 8, when answers were not kept. It
+// does so before the first command of that format by which their history may end.
+func (t *transition) recallAnswers() {
+	c := t.c
+	stopsDevice := c.Begin != nil && slices.ContainsFunc(c.Begin.Ops, func(op Operation) bool {
+		return op.Class == "stonith" && op.Action.Task == policy.TaskStop
+	})
+	if !stopsDevice && c.Join == nil && c.Lost == nil && c.TakeOver == nil && c.FenceBegin == nil || c.Format() < 8 {
+		return
+	}
+	for name, configured := range fenceDevices(t.s.Config.Policy) {
+		for _, n := range t.s.Nodes {
+			if h := n.History[name]; h != nil && !t.s.Answered[name] && h.startedAs(name, configured) {
+				t.answered(name)
+			}
+		}
+	}
+}
+
+// startedAs says whether a device runs without a failure since a start with what is configured now.
+func (h *ResourceHistory) startedAs(name string, configured map[string]string) bool {
+	if last, _ := h.LastRecord(name); h.Last == nil || last.Operation != policy.TaskStart || anyFailed(h) {
+		return false
+	}
+	given := map[string]string{"agent": h.Type}
+	for param, value := range h.Last.Params {
+		given["param "+param] = value
+	}
+	return maps.Equal(given, configured)
+}
+
 func (t *transition) answered(device string) {
 	if FindResource(t.s.Config.Policy, device) != nil {
 		t.s.Answered = clone(t.s.Answered)

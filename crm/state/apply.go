@@ -94,6 +94,7 @@ type transition struct {
 
 func (t *transition) run() *Refusal {
 	c := t.c
+	t.recallAnswers()
 	switch {
 	case c.SetConfig != nil:
 		return t.setConfig(c.SetConfig)

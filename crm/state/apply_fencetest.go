@@ -77,7 +77,9 @@ func (t *transition) fenceTested(c *FenceTested) *Refusal {
 	if n := t.node(test.Target); n != nil && c.Answer.OK {
 		n.Proven = FenceProof{At: t.c.At, By: c.Node}
 		t.clearDoubts(test.Target)
-		t.noteTested(test, c.Answer)
+		if c.Remember {
+			t.noteTested(test, c.Answer)
+		}
 	}
 	return nil
 }

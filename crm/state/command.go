@@ -280,6 +280,9 @@ type FenceTested struct {
 	ID     string     `json:"id"`
 	Node   string     `json:"node"` // the answering member
 	Answer TestAnswer `json:"answer"`
+
+	// Remember has the devices noted in [State.Answered], which older programs cannot read.
+	Remember bool `json:"remember,omitempty"`
 }
 
 // SetNode changes what an operator asked of a node. Nil fields stay.
@@ -288,6 +291,10 @@ type SetNode struct {
 	Standby       *bool  `json:"standby,omitempty"`
 	StandbyReboot *bool  `json:"standby-until-reboot,omitempty"`
 	Maintenance   *bool  `json:"maintenance,omitempty"`
+
+	// Also are further nodes, separated by commas, that change in the same entry. Not a slice, so
+	// that SetNode stays comparable.
+	Also string `json:"also,omitempty"`
 }
 
 // SetCluster changes what an operator asked of the whole cluster. Nil fields stay.

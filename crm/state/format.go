@@ -37,8 +37,10 @@ func (c *Command) formatWithoutConfig() uint64 {
 	switch {
 	case c.Results != nil, c.Restart != nil, c.SetCluster != nil, c.SetVerdicts != nil, c.SetServer != nil, c.Survived != nil,
 		c.Join != nil && (c.Join.Remember || c.Join.Crashed),
+		c.FenceTested != nil && c.FenceTested.Remember,
 		c.Once != nil, c.Regained != nil, c.tellsMore(),
 		c.SetUnwatched != nil,
+		c.SetNode != nil && c.SetNode.Also != "",
 		c.FenceBegin != nil && c.FenceBegin.Manual, c.FenceConfirm != nil && c.FenceConfirm.Manual,
 		c.Left != nil && c.Left.Recalls,
 		c.Forget != nil && c.Forget.Idle,
@@ -51,7 +53,7 @@ func (c *Command) formatWithoutConfig() uint64 {
 		c.FenceEnd != nil && len(c.FenceEnd.Doubts) > 0,
 		c.Cleanup != nil && c.Cleanup.Look,
 		c.SetAttribute != nil && (c.SetAttribute.Utilization || c.SetAttribute.Resource != ""),
-		c.StartMove != nil && c.StartMove.Returns,
+		c.StartMove != nil && (c.StartMove.Returns || c.StartMove.Replaces),
 		c.RestoreBackup != nil && c.RestoreBackup.Settings.needsFormat8():
 		return 8
 	case c.Woken != nil && c.Woken.looksAgain():
@@ -87,7 +89,7 @@ func (c *SetConfig) format() uint64 {
 
 func (s *Settings) needsFormat8() bool {
 	for _, m := range s.Moves {
-		if m.Returns {
+		if m.Returns || m.Replaces {
 			return true
 		}
 	}
@@ -188,6 +190,11 @@ func (c *Command) Fit(inForce uint64) {
 		own := *c.Join
 		own.Remember, own.Crashed = false, false // a restarted daemon forgets what its monitors found, then
 		c.Join = &own
+	}
+	if c.FenceTested != nil {
+		own := *c.FenceTested
+		own.Remember = false
+		c.FenceTested = &own
 	}
 	if c.Left != nil && c.Left.Recalls {
 		own := *c.Left

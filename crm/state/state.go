@@ -298,6 +298,9 @@ type Move struct {
 
 	// Returns says that the resource restarts, and shall be promoted there again.
 	Returns bool `json:"returns,omitempty"`
+
+	// Replaces has the move end the resource's earlier moves with a lifetime. It is not stored.
+	Replaces bool `json:"replaces,omitempty"`
 }
 
 // Operation is an order to the executor of one node.
