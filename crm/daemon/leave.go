@@ -80,8 +80,47 @@ func (d *Daemon) leave() (idle bool) {
 	}
 	d.log.Info("drained", "took", time.Since(started).Round(time.Millisecond))
 	d.logKept()
+	d.awaitOtherDrains(ctx)
 	d.giveVoteBack(ctx)
 	return d.idle()
+}
+
+// awaitOtherDrains keeps a drained node's vote while others are still draining, as when a whole
+// cluster is stopped. Without a majority they would stop their resources each by itself, and stay
+// members that are fenced if they come back late.
+func (d *Daemon) awaitOtherDrains(ctx context.Context) {
+	for told := false; ; told = true {
+		changed := d.machine.changes.wait()
+		if !d.member.View().Quorum || !drainsNeedVotes(d.machine.State()) {
+			return
+		}
+		if !told {
+			d.log.Info("other nodes are draining too, and need this node's vote until they have left")
+		}
+		select {
+		case <-changed:
+		case <-time.After(time.Second):
+		case <-d.member.Done():
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// drainsNeedVotes says whether a member is leaving, and those that stay are no majority.
+func drainsNeedVotes(s *state.State) bool {
+	leaving, staying := 0, 0
+	for _, n := range s.Nodes {
+		switch {
+		case n.Phase != state.PhaseMember:
+		case n.Leaving:
+			leaving++
+		default:
+			staying++
+		}
+	}
+	return leaving > 0 && 2*staying <= len(s.Nodes)
 }
 
 // logWaitEvery is how often a leaving node logs what it is waiting for.
