@@ -10,6 +10,10 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
+// StoppingAttribute is set by 'pcs cluster stop --all' while it waits for the same command on the other
+// nodes. Its value is the incarnation of the node's daemon.
+const StoppingAttribute = "holdfast-stopping"
+
 // Attribute is an attribute of a node, or of the whole cluster when Node is
 // empty. A lasting one outlives the node's boot.
 type Attribute struct {

@@ -25,8 +25,15 @@ func (s *Server) tellHeld(r *http.Request, answer any, err error) (any, error) {
 	switch c, ok := answer.(*Change); {
 	case !ok || err != nil || c.DryRun:
 	case slices.Contains(actingVerbs, verb):
-		c.Held = s.held(name, node)
-		c.Partly = len(c.Held) > 0 && s.managesSome(name, node)
+		nodes := strings.Split(node, ",")
+		for _, node := range nodes {
+			for _, why := range s.held(name, node) {
+				if !slices.Contains(c.Held, why) {
+					c.Held = append(c.Held, why)
+				}
+			}
+		}
+		c.Partly = len(c.Held) > 0 && slices.ContainsFunc(nodes, func(node string) bool { return s.managesSome(name, node) })
 		st := s.backend.State()
 		if rsc := state.FindResource(st.Config.Policy, name); rsc != nil && verb == "start" {
 			c.Notes, c.StillStopped = append(c.Notes, stoppedMembers(st, rsc)...), stoppedAround(st, rsc)

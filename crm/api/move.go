@@ -49,6 +49,7 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 	}
 	m := &state.Move{Resource: name, Node: req.Node, Until: now.Add(moveLimit).Unix()}
 	cmd := state.Command{StartMove: m, By: author(r.Context())}
+	text, pinned := s.overPins(st, &cmd, now)
 	f, err := s.forecast(st, cmd, now)
 	if err != nil {
 		return nil, err
@@ -60,6 +61,9 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 				return nil, errorf(NotApplicable, "%s can not be promoted on %s: %s", name, req.Node, why)
 			}
 			return nil, errorf(NotApplicable, "%s can not be promoted on %s: see 'crm explain %s %s'; 'crm resource move %s' without a node chooses one that can", name, req.Node, name, req.Node, name)
+		}
+		if pinned != "" && slices.Contains(homes(st, after.Plan.Placement, name), pinned) {
+			return nil, errorf(NotApplicable, "%s can not go to %s while a setting prefers %s with the score INFINITY: 'crm resource clear %[1]s %[3]s' ends that", name, req.Node, pinned)
 		}
 		return nil, errorf(NotApplicable, "%s can not go to %s: %s", name, req.Node, s.whyNot(st, after, name, req.Node, now))
 	}
@@ -90,7 +94,25 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 	if err := s.unservedError(f); err != nil && !req.Force {
 		return nil, err
 	}
-	return s.change(r, cmd, name, name+" moves to "+req.Node)
+	return s.change(r, cmd, name, text)
+}
+
+// overPins has a move replace earlier moves with a lifetime. It returns the move's sentence, and a
+// node to which a setting still pins the resource.
+func (s *Server) overPins(st *state.State, cmd *state.Command, now time.Time) (text, pinned string) {
+	m := cmd.StartMove
+	text = m.Resource + " moves to " + m.Node
+	mayReplace := (&state.Command{StartMove: &state.Move{Replaces: true}}).TooNew(s.backend.Cluster().Format) == nil
+	for _, r := range st.Settings.Rules {
+		switch {
+		case !r.Pins(m.Resource) || r.Node == m.Node || r.Expires != 0 && r.Expires <= now.Unix():
+		case r.Expires != 0 && mayReplace:
+			m.Replaces, text = true, text+", and its earlier move to "+r.Node+" ends"
+		default:
+			pinned = r.Node
+		}
+	}
+	return text, pinned
 }
 
 // returns says where a resource would go once its move has arrived, by what is decided about the

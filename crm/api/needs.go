@@ -24,7 +24,8 @@ type need struct {
 
 func (n need) metBy(r Rights) bool {
 	objects := r.Verbs[n.verb]
-	return r.Has(n.role) || n.resource != "" && r.MayOperate(n.resource) || slices.Contains(objects, rights.Every) || slices.Contains(objects, n.object)
+	each := !slices.ContainsFunc(strings.Split(n.object, ","), func(one string) bool { return !slices.Contains(objects, one) }) // of several nodes
+	return r.Has(n.role) || n.resource != "" && r.MayOperate(n.resource) || slices.Contains(objects, rights.Every) || each
 }
 
 // refusal says what is lacking, and who can grant it.

@@ -41,9 +41,9 @@ func (s *Server) changeNode(r *http.Request) (any, error) {
 		return nil, err
 	}
 	yes, no := true, false
-	set := func(text string, c state.SetNode) (any, error) {
-		c.Node = node
-		return s.change(r, state.Command{SetNode: &c}, node, text)
+	set := func(text func(node string) string, c state.SetNode) (any, error) {
+		c.Node, c.Also, _ = strings.Cut(node, ",")
+		return s.change(r, state.Command{SetNode: &c}, node, ofEach(node, text))
 	}
 	if (verb == "online" || verb == "ready") && !dryRun(r) { // their sentences depend on the state
 		if err := s.catchUp(r.Context()); err != nil {
@@ -54,11 +54,11 @@ func (s *Server) changeNode(r *http.Request) (any, error) {
 	case "standby":
 		return s.standby(r, node, req)
 	case "online":
-		return set(s.leaves(node, "standby", func(n policy.NodeView) bool { return n.Standby }), state.SetNode{Standby: &no, StandbyReboot: &no})
+		return set(s.leaves("standby", func(n policy.NodeView) bool { return n.Standby }), state.SetNode{Standby: &no, StandbyReboot: &no})
 	case "maintenance":
-		return set("node "+node+" goes to maintenance", state.SetNode{Maintenance: &yes})
+		return set(goesTo("maintenance"), state.SetNode{Maintenance: &yes})
 	case "ready":
-		return set(s.leaves(node, "maintenance", func(n policy.NodeView) bool { return n.Maintenance }), state.SetNode{Maintenance: &no})
+		return set(s.leaves("maintenance", func(n policy.NodeView) bool { return n.Maintenance }), state.SetNode{Maintenance: &no})
 	case "fence":
 		return s.fence(r, node, req)
 	case "confirm-off":
@@ -67,9 +67,26 @@ func (s *Server) changeNode(r *http.Request) (any, error) {
 	return nil, errorf(NoSuch, "nobody knows how to %q a node", verb)
 }
 
+// ofEach says something of each of several nodes, which are separated by commas.
+func ofEach(nodes string, text func(node string) string) string {
+	var all []string
+	for node := range strings.SplitSeq(nodes, ",") {
+		all = append(all, text(node))
+	}
+	return strings.Join(all, "; ")
+}
+
+func goesTo(what string) func(node string) string {
+	return func(node string) string { return "node " + node + " goes to " + what }
+}
+
 // leaves is what taking back standby or maintenance comes to: there may be none, or only that of the
 // configuration's text, which no command for a node ends.
-func (s *Server) leaves(node, what string, in func(policy.NodeView) bool) string {
+func (s *Server) leaves(what string, in func(policy.NodeView) bool) func(node string) string {
+	return func(node string) string { return s.leavesText(node, what, in) }
+}
+
+func (s *Server) leavesText(node, what string, in func(policy.NodeView) bool) string {
 	set := s.backend.State().Settings.Nodes[node]
 	if what == "standby" && (set.Standby || set.StandbyReboot) || what == "maintenance" && set.Maintenance {
 		return "node " + node + " leaves " + what
@@ -142,10 +159,11 @@ func canFence(st *state.State, name string) error {
 // standby empties a node. It may be the last one, as when a whole cluster is shut down; a note says so.
 func (s *Server) standby(r *http.Request, node string, req NodeRequest) (any, error) {
 	yes := true
-	set, text := &state.SetNode{Node: node, Standby: &yes}, "node "+node+" goes to standby"
+	set, text := &state.SetNode{Standby: &yes}, ofEach(node, goesTo("standby"))
 	if req.UntilReboot {
-		set, text = &state.SetNode{Node: node, StandbyReboot: &yes}, text+" until it boots"
+		set, text = &state.SetNode{StandbyReboot: &yes}, ofEach(node, goesTo("standby until it boots"))
 	}
+	set.Node, set.Also, _ = strings.Cut(node, ",")
 	cmd := state.Command{SetNode: set}
 	f, err := s.weigh(r.Context(), cmd, req.Force)
 	if err != nil {
@@ -157,7 +175,7 @@ func (s *Server) standby(r *http.Request, node string, req NodeRequest) (any, er
 	}
 	answer, err := s.change(r, cmd, node, text)
 	if c, ok := answer.(*Change); ok && err == nil && stops != "" && !c.DryRun { // the plan of a dry run shows it
-		c.Notes = append(c.Notes, stops+": 'crm node online "+node+"' takes that back")
+		c.Notes = append(c.Notes, stops+": 'crm node online "+strings.ReplaceAll(node, ",", " ")+"' takes that back")
 	}
 	return answer, err
 }

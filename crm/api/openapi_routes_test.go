@@ -26,7 +26,7 @@ type param struct {
 
 var pathParams = map[string]param{
 	"n":      {kind: "integer", text: "The number of a version."},
-	"node":   {kind: "string", text: "The name of a node."},
+	"node":   {kind: "string", text: "The name of a node. Standby, online, maintenance and ready take several, separated by commas, as one change."},
 	"rsc":    {kind: "string", text: "The name of a resource, group or clone."},
 	"server": {kind: "string", text: "The name of a server of that virtual server."},
 	"agent":  {kind: "string", text: "An agent, such as `vip` or `ocf:heartbeat:IPaddr2`."},

@@ -240,7 +240,9 @@ func (x *refreshing) blindSuccessor(ctx context.Context, instance, node string) 
 	if len(successors) == 0 {
 		return "", nil
 	}
-	wanted := func(resource, on string) bool { return on == node && slices.Contains(successors, state.BaseName(resource)) }
+	wanted := func(resource, on string) bool {
+		return on == node && slices.Contains(successors, state.BaseName(resource))
+	}
 	err := x.look(ctx, wanted, func(st *state.State, wanted func(resource, node string) bool) ([]state.Operation, error) {
 		return x.asConfigured(st, wanted, state.Refresh{InsteadOf: instance})
 	})

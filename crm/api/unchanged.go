@@ -145,7 +145,7 @@ func unchangedText(st *state.State, c state.Command, text string) string {
 	case strings.HasSuffix(text, " leaves maintenance"):
 		return "no command keeps " + strings.TrimSuffix(text, " leaves maintenance") + " in maintenance" + nothing
 	case strings.HasSuffix(text, " goes to standby"), strings.HasSuffix(text, " goes to maintenance"):
-		return strings.Replace(text, " goes to ", " is in ", 1) + " already" + nothing
+		return strings.ReplaceAll(text, " goes to ", " is in ") + " already" + nothing
 	}
 	return text + ", as before" + nothing
 }

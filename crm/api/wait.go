@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
@@ -143,6 +144,11 @@ type follower struct {
 	move    state.Move // of the object, if one was seen
 }
 
+// isAbout says whether a node is the object of the change, or one of several.
+func (f *follower) isAbout(node string) bool {
+	return node != "" && slices.Contains(strings.Split(f.object, ","), node)
+}
+
 func newFollower(index uint64, object string, before *baseline) *follower {
 	f := &follower{index: index, object: object, before: before, seen: map[string]bool{}, fences: map[string]bool{}}
 	if before.scope != nil {
@@ -223,7 +229,7 @@ func (f *follower) mine(op *state.Operation) bool {
 	if !f.concerns(op.Action.Resource) {
 		return false
 	}
-	return op.Index > f.index || f.parts[state.BaseName(op.Action.Resource)] || f.object == op.Node && f.object != ""
+	return op.Index > f.index || f.parts[state.BaseName(op.Action.Resource)] || f.isAbout(op.Node)
 }
 
 func failedRecord(rec policy.OpRecord) bool {
@@ -390,8 +396,8 @@ func (f *follower) held(d *control.Decision) []policy.Blocked {
 
 // keepsFromEmptying says whether something cannot stop on the node that the change has put into standby.
 func (f *follower) keepsFromEmptying(d *control.Decision, b policy.Blocked) bool {
-	return b.Node == f.object && (b.Task == policy.TaskStop || b.Task == policy.TaskDemote) &&
-		slices.ContainsFunc(d.Plan.Nodes, func(n policy.NodeView) bool { return n.Name == f.object && n.Standby })
+	return f.isAbout(b.Node) && (b.Task == policy.TaskStop || b.Task == policy.TaskDemote) &&
+		slices.ContainsFunc(d.Plan.Nodes, func(n policy.NodeView) bool { return n.Name == b.Node && n.Standby })
 }
 
 // older are the operations from before the change that it has to wait for.

@@ -94,6 +94,22 @@ func (c *call) carryOut(ctx context.Context, l crmLine) error {
 // configureBy commits commands of 'crm configure' as one change. Each is a list of words. They
 // can read text from /dev/fd/3: it may hold passwords, which belong in no file and no argument.
 func (c *call) configureBy(ctx context.Context, commands [][]string, text string) error {
+	return c.configureUntil(ctx, commands, text, "commit\n")
+}
+
+// rehearse fails where the commit of these commands would be refused, and otherwise prints nothing.
+func (c *call) rehearse(ctx context.Context, commands [][]string) error {
+	var said bytes.Buffer
+	quiet := *c
+	quiet.out, quiet.errs = io.Discard, &said
+	err := quiet.configureUntil(ctx, commands, "", "plan\nrefresh\n")
+	if err != nil {
+		_, _ = said.WriteTo(c.errs) // there is nowhere else to say it
+	}
+	return err
+}
+
+func (c *call) configureUntil(ctx context.Context, commands [][]string, text, end string) error {
 	lines := []string{"configure"}
 	for _, words := range commands {
 		if slices.ContainsFunc(words, func(w string) bool { return strings.ContainsAny(w, "\r\n") || w == "-h" || w == "--help" }) {
@@ -111,7 +127,7 @@ func (c *call) configureBy(ctx context.Context, commands [][]string, text string
 		_, _ = io.WriteString(w, text) // crm says so if it gets only a part
 	}()
 	c.yes = true // the lines take the place of the terminal
-	input := strings.NewReader(strings.Join(append(lines, "commit\n"), "\n"))
+	input := strings.NewReader(strings.Join(append(lines, end), "\n"))
 	return c.carryOut(ctx, crmLine{args: []string{"-f", "-"}, input: input, extra: r})
 }
 

@@ -8,14 +8,18 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
 // pcs starts and stops other nodes through pcsd. No node can start or stop the daemon of another
 // here, so these commands act on this node, and succeed only if the others are as requested.
+// 'stop --all' that runs on every node, as in an Ansible play, stops them all. One node does not
+// stop the others: its 'start --all' could not bring them back.
 
 // startPoll is how often 'pcs cluster start --wait' looks whether the nodes are online.
 const startPoll = 500 * time.Millisecond
@@ -78,8 +82,14 @@ func (p *pcsCall) stopCluster(ctx context.Context) error {
 	if notConnected(err) && !p.has("all") && !slices.ContainsFunc(p.words, func(name string) bool { return !isThisHost(name) }) {
 		return p.systemctl(ctx, "stop") // it may be about to start again
 	}
+	if notConnected(err) { // Ansible looks for the first words
+		return usage("cluster is not currently running on this node, so nothing is known of the others: 'pcs cluster stop' on each node stops the cluster")
+	}
 	if err != nil {
-		return fmt.Errorf("%w; 'systemctl stop holdfast' on each node stops the cluster", err)
+		return err
+	}
+	if p.has("all") && len(p.words) == 0 && v.Cluster.Quorum {
+		return p.stopTogether(ctx)
 	}
 	nodes, err := p.nodes(v.Status)
 	if err != nil {
@@ -100,6 +110,70 @@ func (p *pcsCall) stopCluster(ctx context.Context) error {
 	}
 	p.line("%s: Stopping Cluster...", self.Name)
 	return p.systemctl(ctx, "stop")
+}
+
+// togetherLimit is how long 'stop --all' waits for the same command on the other nodes. They look
+// often, so that no service is started on a node that is about to stop too.
+const togetherLimit, togetherPoll = 30 * time.Second, 50 * time.Millisecond
+
+// stopTogether stops this node's daemon once every other node is stopped, or is to be stopped too.
+func (p *pcsCall) stopTogether(ctx context.Context) error {
+	v, err := p.snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	self, err := nodeOf(v.Status, v.Cluster.Self)
+	if err != nil {
+		return err
+	}
+	mark := api.Attribute{Node: self.Name, Name: api.StoppingAttribute, Value: new(strconv.FormatUint(self.Incarnation, 10))}
+	if err := p.set(ctx, mark); err != nil {
+		return err
+	}
+	if err := p.awaitOthers(ctx, v.Nodes, self.Name); err != nil {
+		mark.Value = nil
+		return errors.Join(err, p.set(context.WithoutCancel(ctx), mark))
+	}
+	p.line("%s: Stopping Cluster...", self.Name)
+	return p.systemctl(ctx, "stop")
+}
+
+func (p *pcsCall) awaitOthers(ctx context.Context, nodes []api.Node, self string) error {
+	limit := togetherLimit
+	if given, err := time.ParseDuration(strings.TrimPrefix(p.wait, "--wait=")); err == nil {
+		limit = min(limit, given)
+	}
+	var missing []string
+	for _, n := range nodes {
+		if n.Name != self {
+			missing = append(missing, n.Name)
+		}
+	}
+	for end, told := time.Now().Add(limit), false; ; told = true {
+		st, err := p.daemon.StateAsAllowed(ctx)
+		if err != nil {
+			return err
+		}
+		missing = slices.DeleteFunc(missing, func(name string) bool {
+			n := st.Nodes[name]
+			return n == nil || n.Phase == state.PhaseDown ||
+				n.Phase == state.PhaseMember && (n.Leaving || n.Attributes[api.StoppingAttribute] == strconv.FormatUint(n.Incarnation, 10))
+		})
+		names := strings.Join(missing, ", ")
+		switch {
+		case len(missing) == 0:
+			return nil
+		case !time.Now().Before(end):
+			return usage(names + " cannot be stopped from here, so nothing was stopped: run 'pcs cluster stop --all' on all nodes at the same time")
+		case !told && p.byPerson():
+			p.line("Waiting up to %v for the same command on %s...", limit, names)
+		}
+		select {
+		case <-time.After(togetherPoll):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
 }
 
 func (p *pcsCall) systemctl(ctx context.Context, verb string) error {

@@ -49,12 +49,7 @@ func (p *pcsCall) switchNodes(ctx context.Context, to setting) error {
 	if to.value == "on" {
 		return p.changeBy(ctx, append([]string{"node", to.name}, nodes...)...)
 	}
-	for _, name := range nodes {
-		if err := p.switchNode(ctx, name, to.name, to.value, false); err != nil {
-			return err
-		}
-	}
-	return nil
+	return p.releaseNodes(ctx, nodes, to.name)
 }
 
 // nodeValues shows or sets the attributes or the utilization of nodes.
@@ -87,6 +82,14 @@ func (p *pcsCall) nodeValues(ctx context.Context) error {
 func (p *pcsCall) setNodeValues(ctx context.Context, kind string) error {
 	node := p.words[0]
 	settings, err := settingsOf(p.words[1:])
+	turn := func(s setting) int { // as for a resource, see inTurn
+		i := slices.Index([]string{"standby", "maintenance"}, s.name) + 1
+		if isTrue(s.value) {
+			return -i
+		}
+		return i
+	}
+	slices.SortStableFunc(settings, func(a, b setting) int { return turn(a) - turn(b) })
 	for _, s := range settings {
 		switch {
 		case err != nil:
@@ -95,7 +98,7 @@ func (p *pcsCall) setNodeValues(ctx context.Context, kind string) error {
 		case s.value == "":
 			err = p.changeBy(ctx, "node", kind, node, "delete", s.name)
 		default:
-			err = p.changeBy(ctx, "node", kind, node, "set", s.name, s.value)
+			err = p.changeBy(ctx, "node", kind, node, "set", "--", s.name, s.value)
 		}
 	}
 	return err

@@ -13,7 +13,7 @@ import (
 )
 
 // update changes parameters, operations and meta-attributes in one commit. The meta-attributes
-// that operators set follow as the commands that say the same.
+// that operators set become the commands that say the same.
 func (p *pcsCall) update(ctx context.Context) error {
 	v, err := p.ask(ctx)
 	if err != nil {
@@ -34,13 +34,42 @@ func (p *pcsCall) update(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = p.commit(ctx, commands)
-	for _, args := range orders {
-		if err == nil {
-			err = p.changeBy(ctx, args...)
+	return p.commitWith(ctx, commands, orders)
+}
+
+// inTurn is the order of the pieces of one update. For pcs it is one change, and here the cluster
+// acts between them. So what holds the cluster back comes first, and what lets it act comes last:
+// it then does nothing that the whole change does not ask for.
+var inTurn = []string{"unmanage", "maintenance on", "stop", "demote", "commit", "start", "promote", "manage", "maintenance off"}
+
+func turnOf(order []string) int {
+	return slices.Index(inTurn, strings.Join(slices.Concat(order[1:2], order[3:]), " "))
+}
+
+// commitWith commits commands of 'crm configure', and gives orders of 'crm resource' around that.
+func (p *pcsCall) commitWith(ctx context.Context, commands, orders [][]string) error {
+	slices.SortStableFunc(orders, func(a, b []string) int { return turnOf(a) - turnOf(b) })
+	early := len(kept(orders, func(order []string) bool { return turnOf(order) < slices.Index(inTurn, "commit") }))
+	if early > 0 && commands != nil {
+		if err := p.rehearse(ctx, commands); err != nil {
+			return err
 		}
 	}
-	return err
+	give := func(orders [][]string) error {
+		for _, args := range orders {
+			if err := p.changeBy(ctx, args...); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	if err := give(orders[:early]); err != nil {
+		return err
+	}
+	if err := p.commit(ctx, commands); err != nil {
+		return err
+	}
+	return give(orders[early:])
 }
 
 // updates reads "[NAME=VALUE…] [op NAME NAME=VALUE…] [meta NAME=VALUE…]" as commands of

@@ -34,7 +34,7 @@ func edits(path string, settings []setting, present map[string]string) [][]strin
 	var commands [][]string
 	for _, s := range settings {
 		if _, there := present[s.name]; s.value != "" {
-			commands = append(commands, []string{"set", path + s.name, s.value})
+			commands = append(commands, []string{"set", "--", path + s.name, s.value})
 		} else if there {
 			commands = append(commands, []string{"unset", path + s.name})
 		}

@@ -57,8 +57,7 @@ func boolean(name, value string) (bool, error) {
 	return isTrue(value), nil
 }
 
-// switchNode begins or ends the standby or maintenance of a node. An agent can have begun it by
-// an attribute, and so can the configuration; it is over only when neither says so.
+// switchNode begins or ends the standby or maintenance of a node.
 func (c *call) switchNode(ctx context.Context, node, what, value string, untilReboot bool) error {
 	on, err := boolean(what, value)
 	switch {
@@ -71,17 +70,17 @@ func (c *call) switchNode(ctx context.Context, node, what, value string, untilRe
 	case on:
 		return c.changeBy(ctx, "node", what, node)
 	}
-	if err := c.changeBy(ctx, "node", map[string]string{"standby": "online", "maintenance": "ready"}[what], node); err != nil {
-		return err
-	}
-	for _, lasting := range []bool{false, true} {
-		if err := c.set(ctx, api.Attribute{Node: node, Name: what, Lasting: lasting}); err != nil {
-			return err
+	return c.releaseNodes(ctx, []string{node}, what)
+}
+
+// releaseNodes ends standby or maintenance, also where an agent has begun it by an attribute.
+func (c *call) releaseNodes(ctx context.Context, nodes []string, what string) error {
+	for _, node := range nodes {
+		for _, lasting := range []bool{false, true} {
+			if err := c.set(ctx, api.Attribute{Node: node, Name: what, Lasting: lasting}); err != nil {
+				return err
+			}
 		}
 	}
-	left, err := c.daemon.Attribute(ctx, api.Attribute{Node: node, Name: what, Lasting: true})
-	if err != nil || left.Value == nil || !isTrue(*left.Value) {
-		return err
-	}
-	return c.changeBy(ctx, "node", "attribute", node, "delete", what)
+	return c.changeBy(ctx, append([]string{"node", map[string]string{"standby": "online", "maintenance": "ready"}[what]}, nodes...)...)
 }

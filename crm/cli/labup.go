@@ -73,7 +73,9 @@ func (a *App) upLab(ctx context.Context, up *labUp, paths []string) error {
 		return err
 	}
 	if len(docs) > 0 {
-		return a.applyInLab(ctx, s.Name, docs, &up.files)
+		own := *a
+		own.Yes = true // the lab is new, so there is nothing to disturb
+		return own.applyInLab(ctx, s.Name, docs, &up.files)
 	}
 	return a.show(s, func() string { return labText(s) })
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
 // newNode is "crm node".
@@ -43,8 +44,8 @@ func (a *App) nodeVerb(verb, short, long string, shows bool) *cobra.Command {
 	}
 }
 
-// changeNodes carries a verb out on one node after the other: what the second leads to depends
-// on the first. All of them are tried before anything is done. As in crmsh, no node means this one.
+// changeNodes carries a verb out on all nodes in one change, so that nothing moves to a node that the
+// same command empties. As in crmsh, no node means this one.
 func (a *App) changeNodes(ctx context.Context, nodes []string, verb string, req api.NodeRequest, shows bool) error {
 	if len(nodes) == 0 && a.isRemote() {
 		return exitf(ExitUsage, "name the node: over the network there is no local one")
@@ -56,19 +57,37 @@ func (a *App) changeNodes(ctx context.Context, nodes []string, verb string, req 
 		}
 		nodes = []string{c.Self}
 	}
-	if len(nodes) > 1 {
-		for _, node := range nodes {
-			if _, err := a.API().Node(ctx, node, verb, req, true); err != nil {
-				return err
-			}
-		}
+	nodes, err := a.dropHoldingAttribute(ctx, nodes, verb)
+	if err == nil && len(nodes) > 1 {
+		nodes, err = a.inOneChange(ctx, nodes, verb, req)
+	}
+	if err != nil {
+		return err
 	}
 	for _, node := range nodes {
 		if err := a.changeNode(ctx, node, verb, req, shows); err != nil {
 			return err
 		}
 	}
-	return a.heldByAttribute(ctx, nodes, verb)
+	return nil
+}
+
+// inOneChange names several nodes as one. In the midst of an upgrade they stay several, and all of
+// them are tried before anything is done.
+func (a *App) inOneChange(ctx context.Context, nodes []string, verb string, req api.NodeRequest) ([]string, error) {
+	c, err := a.API().Cluster(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if (&state.Command{SetNode: &state.SetNode{Also: nodes[1]}}).TooNew(c.Format) == nil {
+		return []string{strings.Join(nodes, ",")}, nil
+	}
+	for _, node := range nodes {
+		if _, err := a.API().Node(ctx, node, verb, req, true); err != nil {
+			return nil, err
+		}
+	}
+	return nodes, nil
 }
 
 // changeNode carries a verb out. With shows, what it leads to is shown first,

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -96,25 +97,46 @@ func (a *App) nodeSets(ctx context.Context, node, kind string) []policy.NVSet {
 	return nil
 }
 
-// heldByAttribute fails if "online" or "ready" has had no effect, because a node has
-// the attribute standby or maintenance, as imported configurations often do.
-func (a *App) heldByAttribute(ctx context.Context, nodes []string, verb string) error {
+// dropHoldingAttribute does "online" or "ready" for nodes that have the attribute standby or
+// maintenance, as imported configurations often do. It returns the nodes that still need the verb.
+func (a *App) dropHoldingAttribute(ctx context.Context, nodes []string, verb string) ([]string, error) {
 	name := map[string]string{"online": "standby", "ready": "maintenance"}[verb]
-	if name == "" {
-		return nil
+	has := func(node string) bool {
+		value, _ := a.attributeValue(ctx, api.Attribute{Node: node, Name: name, Lasting: true}) // the verb reports what is wrong
+		return value != nil && model.IsTrue(*value)
+	}
+	if name == "" || !slices.ContainsFunc(nodes, has) {
+		return nodes, nil
 	}
 	for _, node := range nodes {
-		// The change is made: a lookup that fails must not make it look refused.
-		if value, _ := a.attributeValue(ctx, api.Attribute{Node: node, Name: name, Lasting: true}); value == nil || !model.IsTrue(*value) {
+		if err := a.knownNode(ctx, node); err != nil {
+			return nil, err
+		}
+	}
+	own := *a
+	own.Yes = a.Yes || verb == "online" // which asks nothing
+	var rest []string
+	for i, node := range nodes {
+		if !has(node) {
+			rest = append(rest, node)
 			continue
 		}
-		where := ""
-		for _, s := range a.nodeSets(ctx, node, "attributes") {
-			if i := slices.IndexFunc(s.Pairs, func(p policy.Pair) bool { return p.Name == name }); i >= 0 {
-				where = " at " + s.Pairs[i].Pos.String()
-			}
+		if own.Out = a.Out; a.Output == JSON && len(rest)+len(nodes[i+1:]) > 0 { // there is only one result
+			own.Out = io.Discard
 		}
-		return exitf(ExitFailure, "%s stays in %s because of its attribute%s; to remove that: crm node attribute %[1]s delete %[2]s", node, name, where)
+		if _, written := model.Value(a.nodeSets(ctx, node, "attributes"), name); !written {
+			rest = append(rest, node)
+		} else if err := own.editValue(ctx, "attributes", namedValue{Object: node, Name: name}, ""); err != nil { // it ends a setting too
+			return nil, err
+		} else {
+			a.note("note: the attribute %s of %s is taken out of the configuration; a file that has it brings it back", name, node)
+		}
+		if err := a.dropOverride(ctx, api.Attribute{Node: node, Name: name, Lasting: true}, nil); err != nil && codeOf(err) != ExitNoSuchObject {
+			return nil, err
+		}
+		if has(node) {
+			return nil, exitf(ExitFailure, "%s stays in %s because of its attribute: see 'crm configure show %[1]s'", node, name)
+		}
 	}
-	return nil
+	return rest, nil
 }

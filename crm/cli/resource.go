@@ -218,7 +218,7 @@ table: "resource web is running on: n1" or "resource web is NOT running".
 				return err
 			}
 			if len(args) == 0 {
-				return app.show(st.Resources, func() string { return resourcesText(st.Resources) })
+				return app.show(st.Resources, func() string { return resourcesText(st.Resources, st.Nodes...) })
 			}
 			return app.withTags(cmd.Context(), args, func(names []string) error {
 				return app.showResources(st, names, cmd.CalledAs() != "list")
@@ -238,7 +238,7 @@ func (a *App) showResources(st *api.Status, names []string, sentences bool) erro
 		list = append(list, *r)
 	}
 	return a.show(list, func() string {
-		text := resourcesText(list)
+		text := resourcesText(list, st.Nodes...)
 		for _, r := range list {
 			if sentences {
 				text += runningText(r)
@@ -282,7 +282,7 @@ func findResource(list []api.Resource, name string) *api.Resource {
 	return nil
 }
 
-func resourcesText(list []api.Resource) string {
+func resourcesText(list []api.Resource, members ...api.Node) string {
 	var rows [][]string
 	var walk func([]api.Resource, string)
 	walk = func(list []api.Resource, indent string) {
@@ -292,7 +292,7 @@ func resourcesText(list []api.Resource) string {
 				what = string(r.Kind)
 			}
 			roles, where := whereabouts(r)
-			rows = append(rows, []string{indent + r.ID, what, roles[0], where[0], resourceNote(r)})
+			rows = append(rows, []string{indent + r.ID, what, roles[0], where[0], resourceNote(r, members)})
 			for i := range roles[1:] {
 				rows = append(rows, []string{"", "", roles[i+1], where[i+1], ""})
 			}
@@ -326,8 +326,13 @@ func whereabouts(r api.Resource) (roles, where []string) {
 	return roles, where
 }
 
-func resourceNote(r api.Resource) string {
+func resourceNote(r api.Resource, members []api.Node) string {
 	var notes []string
+	for _, n := range members {
+		if n.Unclean && !n.Online && slices.ContainsFunc(r.Instances, func(p policy.Placement) bool { return p.Node == n.Name }) {
+			notes = append(notes, n.Name+" is UNCLEAN")
+		}
+	}
 	for _, n := range []struct {
 		when bool
 		text string

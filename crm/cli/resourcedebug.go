@@ -86,7 +86,7 @@ func (a *App) debug(cmd *cobra.Command, action, name string, timeout time.Durati
 		return exitf(ExitNotApplicable, "%s has no agent of its own: name a resource inside of it", name)
 	}
 	if why := unsafeByHand(st, action, name); why != "" && !a.Force {
-		return exitf(ExitUnsafe, "%s of %s was not run: %s; -F runs it all the same", action, name, why)
+		return exitf(ExitUnsafe, "%s of %s was not run: %s; 'crm -F resource debug' runs it all the same", action, name, why)
 	}
 	cfg := daemon.DefaultConfig()
 	cfg.StateDir, cfg.RunDir, cfg.Socket = stateDir(), runDir(), a.Socket
@@ -123,6 +123,9 @@ func unsafeByHand(st *api.Status, action, name string) string {
 		free = free || p.Unmanaged
 		elsewhere := p.Node != "" && p.Node != st.Node
 		if elsewhere && (action == "start" && !strings.Contains(p.Resource, ":") && p.Role != policy.RoleStopped || action == "promote" && p.Role == policy.RolePromoted) {
+			if p.Unmanaged {
+				return "it ran on " + p.Node + " when the cluster last looked, and both would write the same data. If you have stopped it there: crm resource refresh " + name
+			}
 			return "it runs on " + p.Node + ", and both would write the same data"
 		}
 	}

@@ -20,9 +20,9 @@ func TestUnsafeByHand(t *testing.T) {
 		want   string
 	}{
 		{"unmanaged and stopped", "start", func(*api.Status) {}, ""},
-		{"it runs elsewhere", "start", func(st *api.Status) { st.Placement = on("n2", policy.RoleStarted) }, "runs on n2"},
+		{"it runs elsewhere", "start", func(st *api.Status) { st.Placement = on("n2", policy.RoleStarted) }, "on n2"},
 		{"looking at it", "monitor", func(st *api.Status) { st.Placement = on("n2", policy.RoleStarted) }, ""},
-		{"another one leads", "promote", func(st *api.Status) { st.Placement = on("n2", policy.RolePromoted) }, "runs on n2"},
+		{"another one leads", "promote", func(st *api.Status) { st.Placement = on("n2", policy.RolePromoted) }, "on n2"},
 		{"the cluster acts on it", "stop", func(st *api.Status) {
 			st.Placement = []policy.Placement{{Resource: "db", Node: "n1", Role: policy.RoleStarted}}
 		}, "would undo"},

@@ -72,7 +72,7 @@ type simulation struct {
 
 func simulate(app *App, file, now string, events []string) (*simulation, error) {
 	if file == "" {
-		return nil, exitf(ExitUsage, "which cluster? name a CIB file with --cib FILE")
+		return nil, exitf(ExitUsage, "which cluster? name a CIB file with --cib FILE; for the running one there are 'crm plan' and 'crm configure plan'")
 	}
 	doc, err := readCIB(app, file)
 	if err != nil {

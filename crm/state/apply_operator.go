@@ -85,6 +85,14 @@ func orText(s, other string) string {
 }
 
 func (t *transition) setNode(c *SetNode) *Refusal {
+	r, one := t.setOneNode(c), *c
+	for rest := c.Also; r == nil && rest != ""; r = t.setOneNode(&one) {
+		one.Node, rest, _ = strings.Cut(rest, ",")
+	}
+	return r
+}
+
+func (t *transition) setOneNode(c *SetNode) *Refusal {
 	if !t.knownNode(c.Node) {
 		return refuse(NoSuch, "there is no node %s", c.Node)
 	}
@@ -262,6 +270,11 @@ func (t *transition) clearRules(c *ClearRules) *Refusal {
 	return nil
 }
 
+// Pins says whether a rule holds a resource on its node as strongly as a move draws it away.
+func (r ManualRule) Pins(resource string) bool {
+	return r.Resource == resource && r.Score == "INFINITY"
+}
+
 func (t *transition) startMove(m Move) *Refusal {
 	switch {
 	case FindResource(t.s.Config.Policy, m.Resource) == nil:
@@ -269,7 +282,10 @@ func (t *transition) startMove(m Move) *Refusal {
 	case !t.knownNode(m.Node):
 		return refuse(NoSuch, "there is no node %s", m.Node)
 	}
-	m.By, m.At = t.c.By, t.c.At
+	if m.Replaces {
+		t.s.Settings.Rules = slices.DeleteFunc(slices.Clone(t.s.Settings.Rules), func(r ManualRule) bool { return r.Pins(m.Resource) && r.Expires != 0 })
+	}
+	m.By, m.At, m.Replaces = t.c.By, t.c.At, false
 	t.s.Settings.Moves = clone(t.s.Settings.Moves)
 	t.s.Settings.Moves[m.Resource] = m
 	t.touch("config")
