@@ -26,7 +26,8 @@ func (b *statusBuilder) pauses() {
 }
 
 // ofCrashLoops lists what dies after each start. Such a resource is started or about to start at
-// every moment, and serves nobody. That is critical unless another instance of it runs.
+// every moment, and serves nobody. That is critical unless another instance of it runs, as
+// promoted if one is to be.
 func (b *statusBuilder) ofCrashLoops() []Finding {
 	looping := map[[2]string]bool{}
 	for _, l := range b.decision.CrashLoops {
@@ -38,8 +39,11 @@ func (b *statusBuilder) ofCrashLoops() []Finding {
 		if !b.keptOn(name, l.Node) {
 			continue
 		}
+		promotes := slices.ContainsFunc(b.decision.Plan.Placement, func(p policy.Placement) bool {
+			return state.BaseName(p.Resource) == name && p.Role == policy.RolePromoted
+		})
 		served := slices.ContainsFunc(b.out.Placement, func(p policy.Placement) bool {
-			return state.BaseName(p.Resource) == name && active(p) && !p.Failed && !looping[[2]string{name, p.Node}]
+			return state.BaseName(p.Resource) == name && active(p) && !p.Failed && !looping[[2]string{name, p.Node}] && (!promotes || p.Role == policy.RolePromoted)
 		})
 		out = append(out, Finding{
 			Kind: FindingCrashLoop, Critical: !served, Resource: name, Node: l.Node, Since: l.Since.UTC(),

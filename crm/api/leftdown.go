@@ -20,9 +20,6 @@ func (b *statusBuilder) ofUnpromoted() []Finding {
 // ofUnmanaged finds what should run, does not, and is left so because the cluster may not touch it, as
 // after the loss of its node. Nothing else tells of that: there is no failure and no blocked start.
 func (b *statusBuilder) ofUnmanaged() []Finding {
-	if b.out.Options.Maintenance { // that is a finding already
-		return nil
-	}
 	var out []Finding
 	for _, r := range b.out.Resources {
 		for _, lack := range []struct {

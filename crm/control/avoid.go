@@ -22,7 +22,6 @@ func (d *Decision) avoid(s *state.State, again func(*policy.Config) (*policy.Pla
 	if len(unprotected) == 0 {
 		return nil
 	}
-	d.bans = map[string]policy.Reason{}
 	b, first := d.topLocations(), *d
 	for b.add(d) { // a ban frees capacity, which may draw other resources to that node
 		for pointless := true; pointless; pointless = b.pointless(d.Plan) {
@@ -136,11 +135,11 @@ func (d *Decision) remember(bans []policy.Constraint) {
 	}
 }
 
-// TellExposed replaces reasons that name a temporary ban by the reason why the node cannot
-// be fenced.
+// TellExposed replaces reasons that name a temporary ban by the reason for it, such as why the
+// node cannot be fenced.
 func (d *Decision) TellExposed(reasons []policy.Reason) {
 	for i, r := range reasons {
-		if told, ok := d.bans[r.Object]; ok && r.Rule == "location" {
+		if told, ok := d.bans[r.Object]; ok && (r.Rule == "location" || r.Rule == "promotion-location") {
 			reasons[i] = told
 		}
 	}

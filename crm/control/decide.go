@@ -23,7 +23,7 @@ type Decision struct {
 
 	CrashLoops []CrashLoop // likewise
 
-	bans   map[string]policy.Reason // the temporary bans of avoid, by id, with their reasons
+	bans   map[string]policy.Reason // the temporary bans of passOver and avoid, by id, with their reasons
 	missed []policy.Blocked         // actions left out because their node cannot be fenced; see avoid
 
 	devices evidence
@@ -54,16 +54,19 @@ func DecideNeeding(s *state.State, now time.Time, dc string, quorum bool, needed
 			tell(plan, d.Spared)
 		}
 	}
-	d.Plan = plan
-	d.ready(s)
-	err = d.avoid(s, func(c *policy.Config) (*policy.Plan, error) {
+	d.Plan, d.bans = plan, map[string]policy.Reason{}
+	again := func(c *policy.Config) (*policy.Plan, error) {
 		plan, err := policy.Decide(policy.Input{Now: in.Now, Config: c, Status: in.Status})
 		if err == nil {
 			tell(plan, d.Spared)
 		}
 		return plan, err
-	})
-	if err != nil {
+	}
+	if err := d.passOver(s, again); err != nil {
+		return nil, err
+	}
+	d.ready(s)
+	if err := d.avoid(s, again); err != nil {
 		return nil, err
 	}
 	tellRemoved(d.Plan, in.Config, s.Removed)

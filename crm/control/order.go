@@ -46,7 +46,7 @@ func (t *turn) order(d *Decision, moved *search) {
 			continue
 		}
 		n := s.Nodes[a.Node]
-		if n == nil || n.Phase != state.PhaseMember || flight.conflicts(a) || demoted(n, a) || awaitsReprobe(n, a) || !room.has(a) || t.pausing(a) || t.repeating(a) {
+		if n == nil || n.Phase != state.PhaseMember || flight.conflicts(a) || demoted(n, a) || awaitsReprobe(n, a) || !room.has(a) || t.pausing(d, a) || t.repeating(a) {
 			continue
 		}
 		if begins(a.Task) && unsettled[set] {

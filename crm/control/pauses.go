@@ -2,6 +2,7 @@ package control
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -39,6 +40,14 @@ func (c crashes) pause() time.Duration {
 		return shortPause
 	}
 	return min(shortPause<<min(c.row-shortPauses, 10), longPause)
+}
+
+// loopsUntil is when a crash loop is over unless there is another failure; zero if there is none.
+func (c crashes) loopsUntil() time.Time {
+	if c.row <= noPause {
+		return time.Time{}
+	}
+	return c.at.Add(c.pause() + crashLoopWindow)
 }
 
 // pauses are by node and history name.
@@ -119,7 +128,7 @@ func (c *Controller) CrashLoops(now time.Time) []CrashLoop {
 	var list []CrashLoop
 	for _, key := range sortedKeys(c.pauses) {
 		one := c.pauses[key]
-		if until := one.at.Add(one.pause() + crashLoopWindow); one.row > noPause && now.Before(until) {
+		if until := one.loopsUntil(); now.Before(until) {
 			node, name, _ := strings.Cut(key, " ")
 			list = append(list, CrashLoop{Resource: name, Node: node, Since: one.since, Until: until})
 		}
@@ -129,11 +138,18 @@ func (c *Controller) CrashLoops(now time.Time) []CrashLoop {
 
 // pausing says whether a start has to wait because the resource has died too often there just
 // now, and has the controller look again when that is over.
-func (t *turn) pausing(a policy.Action) bool {
+func (t *turn) pausing(d *Decision, a policy.Action) bool {
 	c := t.c.pauses[a.Node+" "+historyName(a)]
 	until := c.at.Add(c.pause())
 	if a.Task != policy.TaskStart || !t.now.Before(until) {
 		return false
+	}
+	if c.pause() > shortPause && t.holdsUpOthers(d, a) {
+		until = c.at.Add(shortPause)
+		if t.now.Before(until) {
+			t.wake(until)
+		}
+		return t.now.Before(until)
 	}
 	t.wake(until)
 	if said := fmt.Sprint(a.Node, " ", historyName(a), " ", c.row); c.pause() > shortPause && t.c.paused != said {
@@ -141,4 +157,28 @@ func (t *turn) pausing(a policy.Action) bool {
 		t.note("start of %s on %s waits for %v: it has failed %d times in a row", a.Resource, a.Node, c.pause(), c.row)
 	}
 	return true
+}
+
+// holdsUpOthers says whether a start is that of a clone's instance, and something on another node waits
+// for it although another instance is well. A promotion, and what follows the clone, wait for all its
+// starts, so a long pause of one broken replica would delay a failover.
+func (t *turn) holdsUpOthers(d *Decision, start policy.Action) bool {
+	name := state.BaseName(start.Resource)
+	well := slices.ContainsFunc(d.Plan.Current, func(p policy.Placement) bool {
+		return state.BaseName(p.Resource) == name && p.Node != start.Node && p.Role != policy.RoleStopped && !p.Failed &&
+			t.c.pauses[p.Node+" "+historyName(start)].loopsUntil().Before(t.now)
+	})
+	if !well {
+		return false
+	}
+	waits := map[string]bool{start.ID: true}
+	for _, a := range d.Plan.Actions { // predecessors come first
+		if slices.ContainsFunc(a.After, func(id string) bool { return waits[id] }) {
+			if a.Kind == policy.ResourceAction && begins(a.Task) && a.Node != start.Node {
+				return true
+			}
+			waits[a.ID] = true
+		}
+	}
+	return false
 }

@@ -1,0 +1,82 @@
+package control
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// promotionTries is how often a promotion may fail on a node before another node gets its turn.
+const promotionTries = 3
+
+// passOver handles a plan that promotes an instance where that has failed again and again. Without a
+// migration-threshold the node with the best score would be tried for ever, while healthy instances
+// wait. It decides again with that role forbidden there, until the failures are cleaned up.
+//
+// Invariant: the last node that may be promoted is never passed over, nor one that is promoted now.
+func (d *Decision) passOver(s *state.State, again func(*policy.Config) (*policy.Plan, error)) error {
+	var tried []string
+	for _, a := range d.Plan.Actions {
+		if name := state.BaseName(a.Resource); a.Task == policy.TaskPromote && a.Kind == policy.ResourceAction &&
+			failedPromotions(s.Nodes[a.Node], name) >= promotionTries && !slices.Contains(tried, name) {
+			tried = append(tried, name)
+		}
+	}
+	for _, name := range tried {
+		config, parts := *d.Input.Config, map[string]bool{name: true}
+		top, reasons := topsOf(&config)[name], map[string]policy.Reason{}
+		if top == nil {
+			continue
+		}
+		config.Constraints = slices.Clone(config.Constraints)
+		for _, node := range sortedKeys(s.Nodes) {
+			count := failedPromotions(s.Nodes[node], name)
+			if count < promotionTries || slices.Contains(promotedOn(d.Plan.Current, parts), node) {
+				continue
+			}
+			ban := policy.Location{ID: "promotion-of-" + name + "-failed-on-" + node, Resource: top.ID, Node: node, Role: string(policy.RolePromoted), Score: "-INFINITY"}
+			config.Constraints = append(config.Constraints, policy.Constraint{Location: &ban})
+			reasons[ban.ID] = policy.Reason{
+				Rule: "failed-too-often", Object: name,
+				Text: fmt.Sprintf("the promotion of %s failed %d times on %s: 'crm resource cleanup %[1]s' lets it try again", name, count, node),
+			}
+		}
+		plan, err := again(&config)
+		if err != nil {
+			return err
+		}
+		if len(promotedOn(plan.Placement, parts)) >= len(promotedOn(d.Plan.Placement, parts)) {
+			d.Input.Config, d.Plan = &config, plan
+			for id, why := range reasons {
+				d.bans[id] = why
+			}
+		}
+	}
+	return nil
+}
+
+// failedPromotions counts those of a primitive's instances on a node.
+func failedPromotions(n *state.Node, primitive string) (count int64) {
+	if n == nil {
+		return 0
+	}
+	for key, f := range n.Failures {
+		if instance, op, _ := strings.Cut(key, "#"); op == policy.TaskPromote+"_0" && state.BaseName(instance) == primitive {
+			count += f.Count
+		}
+	}
+	return count
+}
+
+// promotedOn are the nodes with a healthy promoted instance of some resources.
+func promotedOn(list []policy.Placement, parts map[string]bool) (nodes []string) {
+	for _, p := range instances(list, parts) {
+		if p.Role == policy.RolePromoted && !p.Failed && p.Pending == "" {
+			nodes = append(nodes, p.Node)
+		}
+	}
+	return nodes
+}
