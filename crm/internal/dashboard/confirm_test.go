@@ -174,6 +174,7 @@ func TestTheScriptWaitsAndAsksAgain(t *testing.T) {
 	if tab.See("#progress h2", "Done"); c.audited("restart of") != 1 || tries.Load() < 2 {
 		t.Errorf("%d restarts by %d requests", c.audited("restart of"), tries.Load())
 	}
+	tab.Await(`location.pathname == "/ui/progress"`)
 
 	tab.Click("nav a", "Configuration")
 	tab.Click("main a", "New document")

@@ -190,6 +190,8 @@ async function go(url, how, body) {
     if (mine !== visit) return;
     if (how && !body) history[how + "State"](null, "", url);
     if (body && !history.state?.posted) history.pushState({ posted: true }, "");
+    const result = page.querySelector("[data-address]"); // a reload must not ask the question again
+    if (result) history.replaceState(null, "", result.dataset.address);
     show(page, how);
   } catch (error) {
     if (mine === visit) complain(url, error);
