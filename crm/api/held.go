@@ -23,7 +23,12 @@ func (s *Server) tellHeld(r *http.Request, answer any, err error) (any, error) {
 	node := r.PathValue("node")
 	name, verb := r.PathValue("rsc"), r.PathValue("verb")
 	switch c, ok := answer.(*Change); {
-	case !ok || err != nil || c.DryRun:
+	case !ok || err != nil:
+	case c.DryRun:
+		st := s.backend.State()
+		if rsc := state.FindResource(st.Config.Policy, name); rsc != nil && verb == "start" {
+			c.StillStopped = stoppedAround(st, rsc)
+		}
 	case slices.Contains(actingVerbs, verb):
 		nodes := strings.Split(node, ",")
 		for _, node := range nodes {

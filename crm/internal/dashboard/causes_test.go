@@ -68,6 +68,8 @@ func TestAStartOfAGroupNamesTheMemberThatStaysStopped(t *testing.T) {
 	c.configure("shop.hcl", shop, "")
 	c.do("do=stop&resource=back")
 	c.do("do=stop&resource=shop")
+	_, page := c.request(admin, "/ui/plan?do=start&resource=shop", nil)
+	says(t, page, "back is stopped by hand, and stays so")
 	says(t, c.do("do=start&resource=shop"), "back is stopped by hand, and stays so")
 }
 
@@ -162,7 +164,7 @@ func TestAFailedStopIsStillToldAfterItsFencing(t *testing.T) {
 	c := newCluster(t, 3)
 	c.configure("shop.hcl", fencedShop, "")
 	c.broken["stop back on n2"] = "busy"
-	f := followed{change: api.Change{Index: c.State().Index + 1, Object: "shop"}, concerned: map[string]bool{"back": true}}
+	f := followed{change: api.Change{Index: c.State().Index + 1, Object: "shop"}, concerned: map[string]bool{}}
 	c.do("do=stop&resource=shop")
 	c.apply(state.Command{Lost: &state.Lost{Node: "n2", Boot: 1, Seen: c.State().Index}})
 	receipt := fencing.Receipt{Action: fencing.Off, Target: "n2", Boot: 1, Class: fencing.Manual}

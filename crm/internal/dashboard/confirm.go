@@ -103,10 +103,7 @@ func (d *Dashboard) donePage(r *http.Request, p *proposal, change *api.Change, n
 	if len(held) == 0 { // the answer to a repetition lacks them
 		held = p.heldBack(now.Status)
 	}
-	p.Says, p.Notes = change.Text, slices.Concat(held, change.Notes)
-	for _, m := range change.StillStopped {
-		p.Notes = append(p.Notes, m.Text+", and stays so until it is started itself")
-	}
+	p.Says, p.Notes = change.Text, slices.Concat(held, notesOf(change))
 	f := followed{change: *change, held: len(held) > 0, concerned: map[string]bool{}}
 	if path := find(now.Status.Resources, p.Resource); path != nil {
 		collect(path[len(path)-1], f.concerned)

@@ -76,7 +76,7 @@ func (d *Dashboard) progress(r *http.Request, f followed) *progress {
 	p.Lines = p.Lines[max(0, len(p.Lines)-maxLines):]
 	switch {
 	case final.Result == api.StillWorking:
-	case final.Result == api.SomeFailed || slices.ContainsFunc(steps, func(s doneStep) bool { return s.badge().Tone != good }):
+	case final.Result == api.SomeFailed || slices.ContainsFunc(steps, func(s doneStep) bool { return !s.ok }):
 		p.afterFailures(f, steps, final, d.overview.current())
 	case final.Result == api.HeldBack:
 		p.badge, p.Over = badge{bad, "Blocked"}, true
@@ -156,6 +156,8 @@ func allSteps(told []doneStep, events []history.Event, f followed) []doneStep {
 			continue
 		case e.Kind == history.Fencing && (e.Turn == history.Fenced || e.Failed):
 			s = doneStep{node: e.Node, ok: !e.Failed, text: e.What}
+		case e.Kind == history.Resource && e.Failed && e.Task == policy.TaskStop: // its fencing may have been quicker than the wait
+			s, f.concerned[state.BaseName(e.Resource)] = doneStep{e.Task, state.BaseName(e.Resource), e.Node, false, e.What}, true
 		case e.Kind == history.Resource && f.concerned[state.BaseName(e.Resource)] && slices.Contains(stepTasks, e.Task):
 			if s = operationStep(e.Task, e.Resource, e.Node, !e.Failed, ""); e.Failed {
 				s.text = e.What

@@ -37,13 +37,21 @@ func (d *Dashboard) plan(r *http.Request, p *proposal, now *frame) error {
 		return err
 	}
 	p.Lacking = d.lacking(r.Context(), p.action)
-	p.Says, p.Notes = change.Text, slices.Concat(p.heldBack(now.Status), p.sideEffects(now.Status), change.Notes)
+	p.Says, p.Notes = change.Text, slices.Concat(p.heldBack(now.Status), p.sideEffects(now.Status), notesOf(change))
 	if change.Plan == nil { // the API has found that nothing changes
 		change.Plan = &api.Plan{}
 	}
 	p.Plan = viewPlan(change.Plan, now.Status)
 	p.Plan.Warnings = append(p.Plan.Warnings, d.cutsOff(r, change.Plan)...)
 	return nil
+}
+
+func notesOf(c *api.Change) []string {
+	notes := slices.Clone(c.Notes)
+	for _, m := range c.StillStopped {
+		notes = append(notes, m.Text+", and stays so until it is started itself")
+	}
+	return notes
 }
 
 func (a action) back() string {
