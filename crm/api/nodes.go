@@ -40,6 +40,9 @@ func (s *Server) changeNode(r *http.Request) (any, error) {
 	if err := nodeFields.check(verb, req); err != nil {
 		return nil, err
 	}
+	if slices.Contains(strings.Split(node, ","), "") {
+		return nil, errorf(BadRequest, "a node's name is missing in %q", node)
+	}
 	yes, no := true, false
 	set := func(text func(node string) string, c state.SetNode) (any, error) {
 		c.Node, c.Also, _ = strings.Cut(node, ",")

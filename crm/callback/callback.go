@@ -44,8 +44,9 @@ type call struct {
 	daemon *api.Client
 
 	// For changes that are made by a crm command.
-	yes  bool   // a person, too, is asked nothing
-	wait string // crm's flag for how long to wait; "": as crm does
+	yes     bool   // a person, too, is asked nothing
+	wait    string // crm's flag for how long to wait; "": as crm does
+	comment string // of a commit, for the history; without it the command's name
 }
 
 // Main answers one command line, the command's name first, and returns the exit

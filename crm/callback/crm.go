@@ -2,6 +2,7 @@ package callback
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -94,7 +95,7 @@ func (c *call) carryOut(ctx context.Context, l crmLine) error {
 // configureBy commits commands of 'crm configure' as one change. Each is a list of words. They
 // can read text from /dev/fd/3: it may hold passwords, which belong in no file and no argument.
 func (c *call) configureBy(ctx context.Context, commands [][]string, text string) error {
-	return c.configureUntil(ctx, commands, text, "commit\n")
+	return c.configureUntil(ctx, commands, text, quoted([]string{"commit", "--comment", cmp.Or(c.comment, c.name)})+"\n")
 }
 
 // rehearse fails where the commit of these commands would be refused, and otherwise prints nothing.

@@ -71,6 +71,7 @@ func (p *pcsCall) answer(ctx context.Context) error {
 	if p.options["output-format"] == "json" {
 		return p.printJSON(ctx)
 	}
+	p.comment = "pcs " + p.command
 	return command.do(p, ctx)
 }
 

@@ -98,7 +98,7 @@ func (p *pcsCall) setNodeValues(ctx context.Context, kind string) error {
 		case s.value == "":
 			err = p.changeBy(ctx, "node", kind, node, "delete", s.name)
 		default:
-			err = p.changeBy(ctx, "node", kind, node, "set", s.name, s.value)
+			err = p.changeBy(ctx, "node", kind, node, "set", "--", s.name, s.value)
 		}
 	}
 	return err

@@ -100,7 +100,7 @@ func (r *resourceCall) store(ctx context.Context, what string, value *string) er
 	}
 	text, edit := "", []string{"delete", what}
 	if value != nil {
-		text, edit = *value, []string{"set", what, *value}
+		text, edit = *value, []string{"set", "--", what, *value}
 	}
 	if !r.meta {
 		return r.configure(ctx, "resource", "param", edit...)

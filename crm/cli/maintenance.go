@@ -71,6 +71,7 @@ func (a *App) maintenanceOff(ctx context.Context) error {
 		return err
 	}
 	isSet := slices.ContainsFunc(st.Manual, func(m api.ManualRule) bool { return m.Kind == "cluster" })
+	defer a.tellStillLeftAlone(st)
 	if st.Options.Maintenance {
 		inText, err := a.forgetMaintenanceOption(ctx)
 		if err != nil || inText && !isSet {
@@ -78,6 +79,15 @@ func (a *App) maintenanceOff(ctx context.Context) error {
 		}
 	}
 	return a.endMaintenance(ctx, isSet)
+}
+
+// tellStillLeftAlone names the maintenances of nodes and resources, which that of the cluster does not end.
+func (a *App) tellStillLeftAlone(st *api.Status) {
+	for _, m := range st.Manual {
+		if strings.HasPrefix(m.Undo, "crm resource maintenance ") || strings.HasPrefix(m.Undo, "crm node ready ") {
+			a.note("note: still in force: %s%s: %s", m.Text, byWhom(m), m.Undo)
+		}
+	}
 }
 
 // endMaintenance ends the setting of the cluster. If there is one, what follows is asked about.

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -25,7 +26,12 @@ func (a *App) valueCommand(cmd *cobra.Command, get func(context.Context, namedVa
 	cmd.Use += " show|set|delete NAME [VALUE]"
 	cmd.DisableFlagParsing = true // a value may begin with a dash
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		var literal []string
+		if i := slices.Index(args, "--"); i >= 0 && i+1 < len(args) {
+			args, literal = args[:i], args[i+1:]
+		}
 		words, help, err := globalFlags(cmd, args)
+		words = append(words, literal...)
 		switch {
 		case err != nil:
 			return err
