@@ -71,7 +71,11 @@ func (a *App) resourceSets(ctx context.Context, name, kind string) ([]policy.NVS
 	if r == nil {
 		return nil, exitf(ExitNoSuchObject, "there is no resource %s", name)
 	}
-	return map[string][]policy.NVSet{"params": r.Params, "meta": r.Meta, "utilization": r.Utilization}[kind], nil
+	params := r.Params
+	if r.Class == "systemd" { // 'crm ra info' lists the unit as a parameter
+		params = append(slices.Clip(params), policy.NVSet{Pairs: []policy.Pair{{Name: "unit", Value: r.Type}}})
+	}
+	return map[string][]policy.NVSet{"params": params, "meta": r.Meta, "utilization": r.Utilization}[kind], nil
 }
 
 // settingOf is the value that a command such as "resource stop" has given a meta-attribute, or "".

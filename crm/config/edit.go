@@ -156,7 +156,8 @@ func locate(set Set, id, path string, create bool) (*source, place, string, erro
 			return s, at, arg, err
 		}
 		inBody := kind == "params" && at.block.Type != "group" && at.block.Type != "alert" && !slices.Contains(reservedInResource, rest)
-		if inBody && at.block.Body.Attributes[rest] != nil {
+		unit := kind == "params" && rest == "unit" // it names the agent, and is described as a parameter
+		if (inBody || unit) && at.block.Body.Attributes[rest] != nil {
 			return s, at, rest, nil
 		}
 		if inner := plainInner(at.block, kind, rest); inner != nil || !create {
