@@ -145,7 +145,8 @@ func (q *HistoryQuery) selects(st *state.State) func(e *history.Event) bool {
 		parts = state.Descendants(r)
 	}
 	return func(e *history.Event) bool {
-		return (q.Node == "" || e.Node == q.Node) && (q.Resource == "" || parts[state.BaseName(e.Resource)])
+		return (q.Node == "" || e.Node == q.Node) && (q.Resource == "" || parts[state.BaseName(e.Resource)] ||
+			slices.ContainsFunc(e.Ran, func(name string) bool { return parts[name] }))
 	}
 }
 

@@ -13,9 +13,9 @@ const namedResources = 10
 
 // ranThere names what a node ran that is lost or has rebooted. Those resources have
 // no stop, and what is not started elsewhere would have no line at all.
-func ranThere(n *state.Node, turn Turn) string {
+func ranThere(n *state.Node, turn Turn) []string {
 	if n == nil || turn != Lost && turn != Rebooted {
-		return ""
+		return nil
 	}
 	var names []string
 	for name, h := range n.History {
@@ -24,7 +24,11 @@ func ranThere(n *state.Node, turn Turn) string {
 		}
 	}
 	slices.Sort(names)
-	if names = slices.Compact(names); len(names) > namedResources {
+	return slices.Compact(names)
+}
+
+func some(names []string) string {
+	if len(names) > namedResources {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:namedResources], ", "), len(names)-namedResources)
 	}
 	return strings.Join(names, ", ")

@@ -60,6 +60,8 @@ type Event struct {
 	Task     string    `json:"task,omitempty"`
 	Failed   bool      `json:"failed,omitempty"`
 
+	Ran []string `json:"ran,omitempty"` // the resources of a node that is lost or has rebooted
+
 	Turn          Turn  `json:"turn,omitempty"`
 	ConfigVersion int64 `json:"config-version,omitempty"` // of the configuration that came into force
 
