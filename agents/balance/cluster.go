@@ -17,10 +17,13 @@ type Cluster interface {
 	Changed() <-chan struct{}
 }
 
-// Setting is what an operator has set for one server.
+// Setting is what an operator has set for one server, and what the cluster knows of a clone's instance there.
 type Setting struct {
 	Drained bool `json:"drained,omitempty"`
 	Weight  *int `json:"weight,omitempty"` // nil: as configured
+
+	Stopping bool   `json:"stopping,omitempty"` // the instance is being stopped, so failed checks do not count
+	Trouble  string `json:"trouble,omitempty"`  // it has just failed, or its node is lost
 }
 
 // Verdict is what the checks say of a server. A server that has not been judged yet has none.
@@ -30,7 +33,7 @@ type Verdict struct {
 	Why   string `json:"why,omitempty"`
 
 	// Away says that the server's clone has stopped on that node. That counts as no verdict, and is
-	// kept so that its return can be told. Why remains if it had failed.
+	// kept so that its return can be told. Why is set if the server, the instance or the node had failed.
 	Away bool `json:"away,omitempty"`
 }
 

@@ -135,10 +135,13 @@ func TestWhoseConnectionsAreCut(t *testing.T) {
 
 func TestANodeWhoseCloneHasStoppedReturnsUnchecked(t *testing.T) {
 	s, _ := Parse(with("server", "", "servers", "web", "checks", "tcp"))
-	j := newJudge(map[string]Verdict{"n1": {Why: "refused"}, "n2": {Good: true}}, func() {})
+	j := newJudge(map[string]Verdict{"n1": {Why: "refused"}, "n2": {Good: true}, "n3": {Good: true}}, func() {})
+	j.know(map[string]Setting{"n3": {Trouble: "web has failed there"}})
 	j.follow(t.Context(), s, nil)
-	if all := j.all(); all["n1"] != (Verdict{Why: "refused", Away: true}) || all["n2"] != (Verdict{Away: true}) {
-		t.Errorf("%+v", all)
+	for name, why := range map[string]string{"n1": "refused", "n2": "", "n3": "web has failed there"} {
+		if v := j.all()[name]; v.Good || !v.Away || v.Why != why {
+			t.Errorf("%s: %+v", name, v)
+		}
 	}
 	back := []Server{{Name: "n1", Address: s.Address.Next(), Weight: 1}}
 	if st := s.Decide(back, nil, j.all()); st.Servers[0].State != Unchecked {

@@ -119,6 +119,7 @@ func (d *director) plan() (Status, memo) {
 		}
 		d.cutter.noteDeparted(d.service.Members(d.instances), d.service.Members(instances))
 		d.instances = instances
+		d.judge.know(c.Settings(d.name)) // read after the instances, so that they tell why one is gone
 	}
 	members := d.service.Members(d.instances)
 	d.judge.follow(d.ctx, d.service, members)

@@ -19,6 +19,7 @@ type judge struct {
 	mu       sync.Mutex
 	servers  map[string]*subject
 	verdicts map[string]Verdict
+	settings map[string]Setting
 	proven   map[route]time.Time // when a check first passed over each route
 }
 
@@ -58,6 +59,13 @@ func newJudge(verdicts map[string]Verdict, changed func()) *judge {
 	return j
 }
 
+// know gives the judge what the cluster says of a clone's instances.
+func (j *judge) know(settings map[string]Setting) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.settings = settings
+}
+
 // follow starts and ends probes so that each member has the service's checks. Probes that stay
 // keep their count of answers. They all end with ctx.
 func (j *judge) follow(ctx context.Context, s Service, members []Server) {
@@ -82,14 +90,10 @@ func (j *judge) follow(ctx context.Context, s Service, members []Server) {
 			}
 		}
 	}
-	for name, v := range j.verdicts {
-		switch _, stays := targets[name]; {
-		case stays:
-		case s.Clone != "" && len(checks) > 0:
-			j.verdicts[name] = Verdict{Since: v.Since, Why: v.Why, Away: true}
-		default:
-			delete(j.verdicts, name)
-		}
+	if s.Clone != "" {
+		j.followClone(members, len(checks) > 0)
+	} else {
+		maps.DeleteFunc(j.verdicts, func(name string, _ Verdict) bool { return targets[name] == check.Target{} })
 	}
 	for name, target := range targets {
 		if j.servers[name] == nil {
@@ -100,6 +104,28 @@ func (j *judge) follow(ctx context.Context, s Service, members []Server) {
 			if j.servers[name].probes[text] == nil {
 				j.servers[name].probes[text] = j.start(ctx, name, c, target)
 			}
+		}
+	}
+}
+
+// followClone marks the verdicts of nodes on which the clone has stopped. The cluster often sees an instance
+// fail before a check does, so that counts as the server's failure. Without checks a running instance is
+// good. j.mu is held.
+func (j *judge) followClone(members []Server, checked bool) {
+	now := time.Now().UnixMilli()
+	for name, v := range j.verdicts {
+		if v.Away || slices.ContainsFunc(members, func(m Server) bool { return m.Name == name }) {
+			continue
+		}
+		if v.Good {
+			v = Verdict{Since: now, Why: j.settings[name].Trouble}
+		}
+		v.Away = true
+		j.verdicts[name] = v
+	}
+	for _, m := range members {
+		if !checked && !j.verdicts[m.Name].Good {
+			j.verdicts[m.Name] = Verdict{Good: true, Since: now}
 		}
 	}
 }
@@ -123,6 +149,7 @@ func (j *judge) start(ctx context.Context, name string, c check.Check, target ch
 			defer j.mu.Unlock()
 			switch {
 			case ctx.Err() != nil:
+			case !answer.OK && j.settings[name].Stopping: // it may have closed its port, and finish its connections
 			case j.counts(p, server, answer, asked):
 				p.take(answer, c, asked)
 				j.weigh(name)

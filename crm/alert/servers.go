@@ -38,7 +38,7 @@ func servers(before, after *state.State) []Event {
 }
 
 // serversEvent has no text if there is nothing to tell. A clone that stops and starts on a node is news
-// only if that server had failed, or if it was the last good one or is the first again.
+// only if that server has failed, or if it was the last good one or is the first again.
 func serversEvent(name string, old, now map[string]state.Verdict) Event {
 	e := Event{Kind: Servers, Resource: name, Task: ServerGood}
 	var news []string
@@ -47,14 +47,14 @@ func serversEvent(name string, old, now map[string]state.Verdict) Event {
 	for _, server := range slices.Sorted(maps.Keys(now)) {
 		was, known := old[server]
 		v := now[server]
-		switch failedBefore := known && !was.Good && (!was.Away || was.Why != ""); {
+		switch failedBefore := known && hasFailed(was); {
 		case v.Good && (failedBefore || known && goodBefore == 0):
 			e.Good, news = strings.TrimSpace(e.Good+" "+server), append(news, server+" is good again")
-		case v.Away && was.Good && good == 0:
-			e.RC, news = 1, append(news, "its clone has stopped on "+server)
-		case !v.Good && !v.Away && !failedBefore:
+		case hasFailed(v) && !failedBefore:
 			e.Task, e.RC = ServerFailed, 1
 			e.Failed, news = strings.TrimSpace(e.Failed+" "+server), append(news, server+" failed: "+v.Why)
+		case v.Away && was.Good && good == 0:
+			e.RC, news = 1, append(news, "its clone has stopped on "+server)
 		}
 	}
 	if good == 0 {
@@ -68,12 +68,14 @@ func serversEvent(name string, old, now map[string]state.Verdict) Event {
 	return e
 }
 
+func hasFailed(v state.Verdict) bool { return !v.Good && (!v.Away || v.Why != "") }
+
 func countServers(verdicts map[string]state.Verdict) (good, all int) {
 	for _, v := range verdicts {
 		if v.Good {
 			good++
 		}
-		if !v.Away {
+		if v.Good || hasFailed(v) {
 			all++
 		}
 	}

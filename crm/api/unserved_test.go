@@ -308,6 +308,10 @@ func TestAPlanSaysThatARestartOfTheCloneTakesAllServers(t *testing.T) {
 	const none = "lb has no server until app-clone has started again"
 	expect(dry("app", "restart", ResourceRequest{}), none)
 	expect(dry("app", "stop", ResourceRequest{}), "")
+	other := map[string]string{"n1": "n2", "n2": "n1"}[f.mustPlace(t, "lb")]
+	if got := fmt.Sprint(dry("app", "ban", ResourceRequest{Node: other}).Resets); !strings.Contains(got, "'crm lb drain lb "+other+" --wait'") {
+		t.Errorf("a ban says %s", got)
+	}
 	expect(dry("lb", "restart", ResourceRequest{}), "resets all its connections")
 	next := document(strings.Replace(text, "/bin/app", "/bin/other", 1))
 	next.Base = f.State().Config.Version

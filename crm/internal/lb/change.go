@@ -69,7 +69,7 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 		} else if stopped {
 			e.Resets = append(e.Resets, restartResets(id, old, without.members(old), without.Settings(id))...)
 		}
-		if text := c.cloneRestart(actions); text != "" {
+		if text := c.cloneStops(actions); text != "" {
 			e.Resets = append(e.Resets, text)
 		}
 		edited := !maps.Equal(Params(r), Params(state.FindResource(without.State.Config.Policy, r.ID)))
@@ -124,27 +124,34 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 	}
 }
 
-// cloneRestart says that the virtual server is without a server for a while, because its clone stops
-// on all nodes that serve before it starts again, or is "".
-func (c change) cloneRestart(actions []policy.Action) string {
+// cloneStops says what follows when the clone stops on nodes that get connections now, or is "".
+// That it stops for good on all of them is told as unserved.
+func (c change) cloneStops(actions []policy.Action) string {
 	clone := c.without.Find(c.old.Clone)
 	if clone == nil || len(c.with.members(c.old)) == 0 {
 		return ""
 	}
 	parts := state.Descendants(clone)
 	now := c.old.Decide(c.without.members(c.old), c.without.Settings(c.oldID), c.without.Verdicts(c.oldID))
+	var stopping []string
+	all := true
 	for _, server := range now.Servers {
-		stops := func(a policy.Action) bool {
+		stops := slices.ContainsFunc(actions, func(a policy.Action) bool {
 			return a.Task == policy.TaskStop && a.Node == server.Name && parts[state.BaseName(a.Resource)]
-		}
-		if server.InRotation && !slices.ContainsFunc(actions, stops) {
-			return ""
+		})
+		if server.InRotation && stops {
+			stopping = append(stopping, server.Name)
+		} else if server.InRotation {
+			all = false
 		}
 	}
-	if now.Fallback != "" {
+	switch {
+	case now.Fallback != "" || len(stopping) == 0:
 		return ""
+	case all:
+		return fmt.Sprintf("%s has no server until %s has started again: it stops at once on all nodes that serve, which ends their connections", c.id, c.old.Clone)
 	}
-	return fmt.Sprintf("%s has no server until %s has started again: it stops at once on all nodes that serve, which ends their connections", c.id, c.old.Clone)
+	return fmt.Sprintf("%s stops on %s, which ends the connections of %s there; 'crm lb drain %[3]s %[4]s --wait' lets them finish first", c.old.Clone, strings.Join(stopping, ", "), c.oldID, stopping[0])
 }
 
 // overridden tells of new weights in the text that do not count, because an operator has set others.

@@ -5,9 +5,11 @@
 package lb
 
 import (
+	"maps"
 	"net/netip"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -142,10 +144,56 @@ func (v View) Settings(resource string) map[string]balance.Setting {
 	parts := state.Descendants(v.Find(v.paramsInUse(v.Find(resource))["servers"]))
 	for _, op := range v.State.Pending {
 		if op.Action.Task == policy.TaskStop && parts[state.BaseName(op.Action.HistoryID)] {
-			out[op.Node] = balance.Setting{Drained: true, Weight: out[op.Node].Weight}
+			out[op.Node] = balance.Setting{Drained: true, Stopping: true, Weight: out[op.Node].Weight}
+		}
+	}
+	for node, verdict := range v.State.Verdicts[resource] {
+		why, at := v.trouble(parts, node)
+		if verdict.Good && why != "" && at >= max(verdict.Since/1000, v.Now.Add(-justNow).Unix()) {
+			s := out[node]
+			s.Trouble = why
+			out[node] = s
 		}
 	}
 	return out
+}
+
+// justNow is how old the failure of an instance may be to be taken for the cause of its absence.
+const justNow = time.Minute
+
+// trouble tells the latest failure of a clone's parts on a node, or the loss of that node, with its time in
+// Unix seconds. It is "" if there is none, as after a cleanup.
+func (v View) trouble(parts map[string]bool, node string) (why string, at int64) {
+	n := v.State.Nodes[node]
+	switch {
+	case n == nil || len(parts) == 0:
+		return "", 0
+	case n.Phase == state.PhaseLost, n.Phase != state.PhaseMember && n.Fenced:
+		return "its node is lost", v.Now.Unix()
+	}
+	for _, key := range slices.Sorted(maps.Keys(n.Failures)) {
+		instance, _, _ := strings.Cut(key, "#")
+		if f, name := n.Failures[key], state.BaseName(instance); parts[name] && f.Last >= at {
+			why, at = strings.TrimSuffix(name+" has failed there: "+f.Reason, ": "), f.Last
+		}
+	}
+	return why, at
+}
+
+// withFallen adds, as failed servers, the nodes on which the clone does not run because of a failure.
+func (v View) withFallen(resource string, st balance.Status) balance.Status {
+	s, _ := v.InUse(v.Find(resource))
+	parts := state.Descendants(v.Find(s.Clone))
+	for node, verdict := range v.State.Verdicts[resource] {
+		listed := slices.ContainsFunc(st.Servers, func(o balance.ServerStatus) bool { return o.Name == node })
+		if why, _ := v.trouble(parts, node); why != "" && verdict.Away && verdict.Why != "" && !listed {
+			for _, m := range s.Members(v.serversAt([]string{node})) {
+				st.Servers = append(slices.Clip(st.Servers), balance.ServerStatus{Server: m, State: balance.Failed, Since: verdict.Since, Reason: why})
+			}
+			slices.SortFunc(st.Servers, func(a, b balance.ServerStatus) int { return strings.Compare(a.Name, b.Name) })
+		}
+	}
+	return st
 }
 
 // Verdicts are those of the log on the servers of a virtual server.
@@ -162,7 +210,7 @@ func (v View) Members(s balance.Service) []balance.Server { return s.Members(v.I
 
 // Status is the condition of a virtual server as the log knows it.
 func (v View) Status(resource string, s balance.Service) balance.Status {
-	return s.Decide(v.Members(s), v.Settings(resource), v.Verdicts(resource))
+	return v.withFallen(resource, s.Decide(v.Members(s), v.Settings(resource), v.Verdicts(resource)))
 }
 
 // Counted is a director's status without its doubt about connections of an earlier director, if there was none.
@@ -173,7 +221,7 @@ func (v View) Counted(resource string, st balance.Status) balance.Status {
 			st.Servers[i].Uncounted = false
 		}
 	}
-	return st
+	return v.withFallen(resource, st)
 }
 
 // Director is the member that is known to run a virtual server, or "".
