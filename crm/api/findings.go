@@ -45,7 +45,7 @@ func (b *statusBuilder) judge() {
 		b.warnings = []string{a.String()}
 		all = []Finding{{Kind: FindingQuorum, Critical: true, Text: a.String()}}
 	} else {
-		all = slices.Concat(b.ofCluster(), b.ofNodes(), b.ofFencing(), b.ofCrashLoops(), b.ofResources())
+		all = slices.Concat(b.ofCluster(), b.ofNodes(), b.ofFencing(), b.ofCrashLoops(), b.ofVirtualServers(), b.ofResources())
 		if b.out.Options.Maintenance {
 			all = append(all, Finding{Kind: FindingMaintenance, Text: "the cluster is in maintenance", Since: milli(b.state.Settings.Cluster.At)})
 		}

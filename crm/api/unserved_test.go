@@ -333,3 +333,14 @@ func TestANodeThatCouldNotBalanceIsNamed(t *testing.T) {
 		t.Errorf("%+v, %v", plan, err)
 	}
 }
+
+func TestAVirtualServerWithoutAGoodServerIsCritical(t *testing.T) {
+	f, c, _ := withBalancer(t, twoServers)
+	for _, good := range []bool{true, false} {
+		verdicts := map[string]state.Verdict{"a": {Why: "refused"}, "b": {Good: good}}
+		f.must(t, state.Command{SetVerdicts: &state.SetVerdicts{Resource: "lb", Node: f.mustPlace(t, "lb"), Verdicts: verdicts}})
+		if st, err := c.Status(t.Context()); err != nil || (st.Health == Failed) == good {
+			t.Errorf("b is good: %v; %v, %v", good, st.Reasons, err)
+		}
+	}
+}

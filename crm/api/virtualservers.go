@@ -133,6 +133,19 @@ func (b *statusBuilder) virtualServers() {
 	}
 }
 
+// ofVirtualServers finds those that failures have left without a server. Drains alone are an operator's wish.
+func (b *statusBuilder) ofVirtualServers() []Finding {
+	var out []Finding
+	for _, vs := range b.out.VirtualServers {
+		failed := slices.ContainsFunc(vs.Servers, func(s balance.ServerStatus) bool { return s.State == balance.Failed })
+		if vs.Director != "" && vs.Fallback != "" && failed {
+			text := vs.Resource + " has no good server: new connections " + vs.Fallback.Effect()
+			out = append(out, Finding{Kind: FindingOther, Critical: true, Text: text, Node: vs.Director, Resource: vs.Resource})
+		}
+	}
+	return out
+}
+
 // unmanagedIn reports whether the named resource is r or in it, and is unmanaged or in maintenance.
 func unmanagedIn(r Resource, name string) bool {
 	return r.ID == name && r.Unmanaged || slices.ContainsFunc(r.Children, func(child Resource) bool { return unmanagedIn(child, name) })

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -45,7 +46,7 @@ func (d *decoder) lintHeldBack() {
 const outweighsAll = 10000
 
 // lintClientNetwork warns of the first virtual server whose director could be cut off from the clients
-// and stay a member, unless a rule on a node attribute places it.
+// and stay a member, unless a test of the network places it.
 func (d *decoder) lintClientNetwork() {
 	c := d.out.Policy
 	all := fullResources(c)
@@ -58,13 +59,20 @@ func (d *decoder) lintClientNetwork() {
 			if !ok || network.Addr().String() != lb.params["address"] || !d.heardOutside(network) {
 				continue
 			}
-			if len(attributeLocations(c, topResource(c, vip.top)))+len(attributeLocations(c, topResource(c, lb.top))) == 0 {
+			if !slices.ContainsFunc(slices.Concat(attributeLocations(c, topResource(c, vip.top)), attributeLocations(c, topResource(c, lb.top))), testsNetwork) {
 				d.advise(lb.id, "Clients' network not tested", "the cluster has a network other than that of %s, so a director that is cut off from the clients only, and has a carrier, "+
 					`keeps the address; add a test: see "A node that is cut off from the clients" in the manual's page on keepalived`, network.Addr())
 				return
 			}
 		}
 	}
+}
+
+// testsNetwork knows the manual's test by its score, and those by ping by their attribute. Another rule,
+// as for a tracked script, mostly looks at the node itself.
+func testsNetwork(l *policy.Location) bool {
+	return slices.ContainsFunc(l.Rules, func(r policy.Rule) bool { return scoreOf(r.Score) >= outweighsAll }) ||
+		slices.ContainsFunc(testedAttributes(l.Rules...), func(name string) bool { return strings.Contains(name, "ping") })
 }
 
 // networkOf is the address of a vip with its prefix, which covers everything if it is not known.
