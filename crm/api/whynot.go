@@ -18,7 +18,7 @@ func (s *Server) whyNot(st *state.State, moving *control.Decision, name, node st
 		return strings.Join(held, "; ")
 	}
 	if len(activeNodes(st, moving.Plan.Placement, name)) > 0 {
-		if why := pinned(st.Config.Policy, name, node); why != "" {
+		if why := pinned(st, moving.Plan.Placement, name, node, now); why != "" {
 			return why
 		}
 	}
@@ -51,16 +51,43 @@ func (s *Server) whyNot(st *state.State, moving *control.Decision, name, node st
 	return text
 }
 
-// pinned names the constraint by which a move under Pacemaker holds a resource on another node, or is "".
-// It has the score of a move, so no move outweighs it.
-func pinned(c *policy.Config, name, node string) string {
+// pinned names the constraint or setting that holds a resource on another node, or is "". It has the
+// score of a move, so no move outweighs it. It may be about something that goes with the resource.
+func pinned(st *state.State, placement []policy.Placement, name, node string, now time.Time) string {
+	c := st.Config.Policy
 	parts := state.Descendants(state.FindResource(c, name))
+	holds := func(resource, on string) bool {
+		together := slices.Contains(activeNodes(st, placement, resource), on) && slices.Contains(activeNodes(st, placement, name), on)
+		return on != node && (touches(c, resource, parts) || together && cloneOf(c, resource) == "" && colocated(c, resource, name))
+	}
 	for _, k := range c.Constraints {
-		if l := k.Location; l != nil && strings.HasPrefix(l.ID, "cli-prefer-") && l.Node != node && touches(c, l.Resource, parts) {
+		if l := k.Location; l != nil && strings.HasPrefix(l.ID, "cli-prefer-") && holds(l.Resource, l.Node) {
 			return fmt.Sprintf("location %s%s is left of a move under Pacemaker, and holds it: 'crm resource clear %s' deletes that", l.ID, inBrackets(l.Pos), l.Resource)
 		}
 	}
+	for _, r := range st.Settings.Rules {
+		if r.Resource != name && r.Pins(r.Resource) && (r.Expires == 0 || r.Expires > now.Unix()) && holds(r.Resource, r.Node) {
+			return fmt.Sprintf("a setting holds %s on %s with the score INFINITY: 'crm resource clear %[1]s %[2]s' ends that", r.Resource, r.Node)
+		}
+	}
 	return ""
+}
+
+// colocated says whether a mandatory colocation ties two resources, or their groups, to each other.
+func colocated(c *policy.Config, a, b string) bool {
+	of := func(name string) map[string]bool {
+		for i := range c.Resources {
+			if all := state.Descendants(&c.Resources[i]); all[name] {
+				return all
+			}
+		}
+		return nil
+	}
+	first, second := of(a), of(b)
+	return slices.ContainsFunc(c.Constraints, func(k policy.Constraint) bool {
+		x := k.Colocation
+		return x != nil && x.Score == "INFINITY" && (first[x.Resource] && second[x.With] || first[x.With] && second[x.Resource])
+	})
 }
 
 func inBrackets(pos policy.Pos) string {

@@ -122,7 +122,7 @@ var pcsReplaced = map[string]string{
 	"cluster setup":        "'crm cluster init', and 'crm cluster join' on the other nodes",
 	"cluster verify":       "'crm configure verify'",
 	"config":               "'crm configure show', 'crm cluster backup' and 'crm rollback'",
-	"constraint":           "'crm configure location', 'colocation' and 'order' add constraints, and 'crm resource constraints NAME' shows them",
+	"constraint":           "'crm configure location', 'colocation' and 'order' add constraints, and 'crm configure show type:location type:colocation type:order' shows them",
 	"dr":                   "each cluster is looked at by itself: 'crm status'",
 	"host":                 "nodes join with a token: 'crm cluster token'",
 	"pcsd":                 "there is one daemon: 'systemctl status holdfast'",

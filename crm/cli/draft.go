@@ -197,6 +197,9 @@ func (a *App) confirmPlan(p *api.Plan) error {
 	if given := grants(p); (a.loads || a.Interactive) && len(given) > 0 && !grave && len(stopping(p)) == 0 {
 		return a.confirm("This changes who may do what: " + strings.Join(given, ", ") + ". Commit?")
 	}
+	if len(p.Actions) == 0 && regroupEndsSettings(p) {
+		return a.confirm("The settings above end, and the members run on without them. Commit?")
+	}
 	if len(p.Actions) == 0 && len(p.Exposed) == 0 && (!grave || !a.Interactive) {
 		return nil // a script that set this before goes on working
 	}
@@ -210,6 +213,16 @@ func (a *App) confirmPlan(p *api.Plan) error {
 		return a.confirm("Commit, and stop " + strings.Join(ends, ", ") + "?")
 	}
 	return a.confirm("Commit?")
+}
+
+// regroupEndsSettings says whether a group or clone goes with its bans or its maintenance while
+// its members stay, as in a rename. No action in the plan shows that.
+func regroupEndsSettings(p *api.Plan) bool {
+	isRemoved := func(kinds ...string) func(config.Change) bool {
+		return func(c config.Change) bool { return c.Sign == config.Removed && slices.Contains(kinds, c.Kind) }
+	}
+	ends := slices.ContainsFunc(p.Ends, func(m api.ManualRule) bool { return !strings.HasPrefix(m.Undo, "crm resource start ") })
+	return ends && slices.ContainsFunc(p.Changes, isRemoved("group", "clone")) && !slices.ContainsFunc(p.Changes, isRemoved("resource"))
 }
 
 // monitorsOnly is whether a script may go on without -y: the plan removes nothing, and only begins

@@ -16,9 +16,10 @@ func Command(words []string) string {
 		switch {
 		case assigned && (Name(name) || Value(value)):
 			out = append(out, name+"="+Hidden)
-		case Value(word), i > 0 && !Value(words[i-1]) && len(named(words[i-1]+" "+word)) > 0: // as in "--password x"
+		case Value(word), i > 0 && words[i-1] != "--" && !Value(words[i-1]) && len(named(words[i-1]+" "+word)) > 0: // as in "--password x"
 			out = append(out, Hidden)
-		case i > 0 && words[i-1] == "set" && Name(word[strings.LastIndexByte(word, '.')+1:]):
+		case i > 0 && words[i-1] == "set" && Name(word[strings.LastIndexByte(word, '.')+1:]),
+			i > 1 && words[i-2] == "set" && words[i-1] == "--": // pcs passes any value on in this way
 			return strings.Join(append(out, word), " ") // the rest is the value
 		default:
 			out = append(out, word)
