@@ -70,7 +70,7 @@ func TestMeasureFlushWithoutTheDaemon(t *testing.T) {
 	busy := keepBusyWithin(t, n.connect("tcp", 80, held()), 8*time.Second)
 	lb.restartDaemon()
 	flushRuleset(t)
-	lb.expect(agents.Monitor, agents.NotRunning)
+	lb.expect(agents.Monitor, agents.Degraded)
 	t.Logf("lost %d of %d", busy.losses(), held())
 }
 

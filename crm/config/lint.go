@@ -23,6 +23,7 @@ func (d *decoder) lint() {
 	d.lintOpposed()
 	d.lintHeldBack()
 	d.lintClientNetwork()
+	d.lintTrackedServices()
 	for _, r := range d.out.Policy.Resources {
 		d.lintResource(r)
 		d.lintLoneVirtualServer(r)

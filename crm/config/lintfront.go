@@ -45,6 +45,57 @@ func (d *decoder) lintHeldBack() {
 // outweighsAll is a score that no usual stickiness stands against.
 const outweighsAll = 10000
 
+// trackedService is a service that may start only where a tracked script passes.
+type trackedService struct{ service, tracker string }
+
+// lintTrackedServices warns when a service comes under a tracked script. If the script tests that service,
+// neither recovers. Nobody can tell from here what it tests, so this is said only of a new pair.
+func (d *decoder) lintTrackedServices() {
+	var known []trackedService
+	if d.opt.InForce != nil {
+		known = trackedServices(d.opt.InForce)
+	}
+	for _, t := range trackedServices(d.out.Policy) {
+		if !slices.Contains(known, t) {
+			d.advise(t.service, "Service under a tracked script", "%q may start only where the script of %q passes: if that script tests this service, it is never started again after a failure, on any node; "+
+				"then remove %[2]q with its location, colocation and order blocks, and give %[1]q a check instead", t.service, t.tracker)
+		}
+	}
+}
+
+// trackedServices knows a tracker as a cloned process whose name is that of an attribute which forbids nodes.
+func trackedServices(c *policy.Config) (out []trackedService) {
+	all := fullResources(c)
+	for _, con := range c.Constraints {
+		l := con.Location
+		if l == nil || !slices.ContainsFunc(l.Rules, func(r policy.Rule) bool { return r.Score == "-"+infinity }) {
+			continue
+		}
+		tested := testedAttributes(l.Rules...)
+		i := slices.IndexFunc(all, func(w fullResource) bool {
+			return w.cloned && w.spec.Type == "process" && slices.Contains(tested, w.id)
+		})
+		if i < 0 {
+			continue
+		}
+		for _, w := range all {
+			follows := func(k policy.Constraint) bool {
+				return k.Colocation != nil && k.Colocation.Resource == w.top && k.Colocation.With == l.Resource && cmp.Or(k.Colocation.Score, infinity) == infinity
+			}
+			if isService(w) && (w.top == l.Resource || slices.ContainsFunc(c.Constraints, follows)) {
+				out = append(out, trackedService{w.id, all[i].id})
+			}
+		}
+	}
+	return out
+}
+
+// isService leaves out what an import itself puts beside a tracker: addresses, virtual servers and notify scripts.
+func isService(w fullResource) bool {
+	notifies := w.spec.Type == "process" && strings.HasPrefix(w.params["environment"], "MASTER=")
+	return !notifies && !slices.Contains([]string{"vip", "IPaddr2", "virtual_server"}, w.spec.Type)
+}
+
 // lintClientNetwork warns of the first virtual server whose director could be cut off from the clients
 // and stay a member, unless a test of the network places it.
 func (d *decoder) lintClientNetwork() {

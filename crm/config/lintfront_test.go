@@ -49,3 +49,33 @@ resource "vip" "side" {
 		}
 	}
 }
+
+func TestAServiceThatComesUnderATrackedScript(t *testing.T) {
+	const text = `resource "process" "chk" {
+  command = "/bin/loop"
+  clone {}
+}
+group "front" {
+  resource "vip" "ip" { ip = "10.0.0.100/24" }
+  %s
+}
+location "tracked" {
+  resource = front
+  rule {
+    when  = !defined(node.attr.chk) || node.attr.chk != "passes"
+    score = -INFINITY
+  }
+}
+`
+	const nginx = `resource "systemd" "nginx" { unit = "nginx.service" }`
+	for _, c := range []struct {
+		before, after string
+		warned        bool
+	}{{"", "", false}, {"", nginx, true}, {nginx, nginx, false}} {
+		old, _ := decodeText(fmt.Sprintf(text, c.before), Options{})
+		_, found := decodeText(fmt.Sprintf(text, c.after), Options{InForce: old.Policy})
+		if found.HasErrors() || strings.Contains(fmt.Sprint(found), "never started again") != c.warned {
+			t.Errorf("%+v: %v", c, found)
+		}
+	}
+}

@@ -91,9 +91,12 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 		if taken, found := m.taken(ctx, q, params); found {
 			return taken
 		}
+		if lacks, found := lacksTrackedScript(q.Agent, params); found {
+			return lacks
+		}
 	}
 	if r.Code == agents.OK && a.Reason == "" {
-		a.Reason = cmp.Or(remarkOn(q, params), remarkOnBoot("/etc", q.Agent, params))
+		a.Reason = cmp.Or(remarkOn(q, params), remarkOnBoot("/etc", q.Agent, params), remarkOnKeepalived("/", q.Agent, params))
 	}
 	return a
 }

@@ -1,0 +1,74 @@
+package precheck
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/internal/program"
+)
+
+// trackerEnvironment is that of a process. An imported tracker has ATTRIBUTE and SCRIPT in it.
+func trackerEnvironment(agent agents.Spec, params map[string]string) map[string]string {
+	env := map[string]string{}
+	if agent == (agents.Spec{Class: agents.BuiltIn, Type: "process"}) {
+		words, _ := program.Words(params["environment"]) // the agent has read it
+		for _, word := range words {
+			name, value, _ := strings.Cut(word, "=")
+			env[name] = value
+		}
+	}
+	return env
+}
+
+// lacksTrackedScript finds the script of an imported tracker missing. The tracker would start, report a
+// failure, and so take the addresses off this node.
+func lacksTrackedScript(agent agents.Spec, params map[string]string) (a Answer, found bool) {
+	env := trackerEnvironment(agent, params)
+	args := map[string]string{"command": env["SCRIPT"]}
+	if env["RUN_AS"] != "" {
+		args["user"] = env["RUN_AS"]
+	}
+	script, problems := check.New(check.Exec, args)
+	if env["ATTRIBUTE"] == "" || len(problems) > 0 {
+		return Answer{}, false
+	}
+	if err := script.Lacks(); err != nil {
+		return Answer{Status: agents.Done, Code: agents.ErrInstalled, Lasting: true, Reason: "the tracked script can not be run, and would count as failed: " + err.Error()}, true
+	}
+	return Answer{}, false
+}
+
+// remarkOnKeepalived warns if keepalived runs or starts at boot, and its configuration has the address of a
+// vip. It would hold that address too, on the node that it chooses. No node is asked about a vip that
+// waits for a tracker's first result, so the tracker's script counts as well. root is "/".
+func remarkOnKeepalived(root string, agent agents.Spec, params map[string]string) string {
+	ip, ok := addressIn(params["ip"])
+	tracker := trackerEnvironment(agent, params)["ATTRIBUTE"]
+	if ok = ok && agent == vip; !ok && tracker == "" {
+		return ""
+	}
+	read := func(path ...string) string {
+		text, _ := os.ReadFile(filepath.Join(root, filepath.Join(path...)))
+		return strings.TrimSpace(string(text))
+	}
+	links, _ := filepath.Glob(filepath.Join(root, "etc/systemd/system/*.wants/keepalived.service")) // the pattern is well-formed
+	if len(links) == 0 && read("proc", read("run/keepalived.pid"), "comm") != "keepalived" {
+		return ""
+	}
+	files, _ := filepath.Glob(filepath.Join(root, "etc/keepalived/*.conf"))
+	included, _ := filepath.Glob(filepath.Join(root, "etc/keepalived/*/*.conf"))
+	for _, file := range slices.Concat(files, included) {
+		text, _ := os.ReadFile(file)
+		for line := range strings.Lines(string(text)) {
+			words := append(strings.Fields(line), "", "")
+			if own, _ := addressIn(words[0]); ok && own == ip || tracker != "" && words[0] == "vrrp_script" && words[1] == tracker {
+				return "keepalived runs or starts at boot with this configuration too, so two nodes would hold an address; before you apply, run: systemctl disable --now keepalived"
+			}
+		}
+	}
+	return ""
+}

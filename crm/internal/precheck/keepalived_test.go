@@ -1,0 +1,56 @@
+package precheck
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/agents"
+)
+
+func TestKeepalivedWithTheSameAddress(t *testing.T) {
+	const unit = "etc/systemd/system/multi-user.target.wants/keepalived.service"
+	for name, c := range map[string]struct {
+		files  map[string]string
+		ip     string
+		warned bool
+	}{
+		"disabled":        {map[string]string{"run/keepalived.pid": "7\n"}, "10.0.0.100", false},
+		"enabled":         {map[string]string{unit: ""}, "10.0.0.100", true},
+		"running":         {map[string]string{"run/keepalived.pid": "7\n", "proc/7/comm": "keepalived\n"}, "10.0.0.100/24", true},
+		"another address": {map[string]string{unit: ""}, "10.0.0.10", false},
+	} {
+		root := t.TempDir()
+		c.files["etc/keepalived/keepalived.conf"] = "vrrp_script chk {\n}\nvirtual_ipaddress {\n  10.0.0.100/24 dev eth0\n}\n"
+		for path, text := range c.files {
+			path = filepath.Join(root, path)
+			if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+				t.Fatal(err)
+			}
+			if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := remarkOnKeepalived(root, vip, map[string]string{"ip": c.ip}); (got != "") != c.warned {
+			t.Errorf("%s: %q", name, got)
+		}
+		got := remarkOnKeepalived(root, agents.Spec{Class: agents.BuiltIn, Type: "process"}, map[string]string{"environment": "ATTRIBUTE=chk"})
+		if (got != "") != (name != "disabled") {
+			t.Errorf("%s, of a tracker: %q", name, got)
+		}
+	}
+}
+
+func TestATrackedScriptThatIsMissing(t *testing.T) {
+	for environment, want := range map[string]bool{
+		`SCRIPT="/no/such/script.sh 'a b'" ATTRIBUTE=chk`:    true,
+		`SCRIPT=/bin/true ATTRIBUTE=chk RUN_AS=no-such-user`: true,
+		`SCRIPT="test '!' -e /no/such/file" ATTRIBUTE=chk`:   false,
+		`SCRIPT=/no/such/script.sh`:                          false,
+		``:                                                   false,
+	} {
+		if a, found := lacksTrackedScript(agents.Spec{Class: agents.BuiltIn, Type: "process"}, map[string]string{"environment": environment}); found != want {
+			t.Errorf("%s: %+v", environment, a)
+		}
+	}
+}
