@@ -53,7 +53,7 @@ const AilmentsAttribute = "holdfast-ailments"
 // ForOthers is that attribute's value: a line for each ailment that the others do not see by
 // themselves. It is in the log, so it has no figures that change all the time.
 func (c Cluster) ForOthers() string {
-	lines := slices.Concat(c.AtBoot, c.Unfit)
+	lines := slices.Concat(c.AtBoot, c.Unfit, c.LostAlerts)
 	if c.Disk.fault() != "" {
 		lines = append(lines, fmt.Sprintf("the disk under %s is nearly full: make room before this node can not follow the cluster any more", c.Disk.Path))
 	}
@@ -65,7 +65,7 @@ func (b *statusBuilder) ailing() {
 	if aclsWait(&b.state.Config) {
 		b.warn("%s", aclsWaitText)
 	}
-	for _, text := range slices.Concat(b.cluster.AtBoot, b.cluster.Unfit) {
+	for _, text := range slices.Concat(b.cluster.AtBoot, b.cluster.Unfit, b.cluster.LostAlerts) {
 		b.warn("%s: %s", b.out.Node, text)
 	}
 	for _, name := range sortedKeys(b.state.Nodes) {

@@ -90,7 +90,8 @@ type Cluster struct {
 
 	AtBoot []string `json:"at-boot,omitempty"` // warnings of resources that this node starts at boot, by itself
 
-	Unfit []string `json:"-"` // what this node may have to run and could not, each by [CouldNotRun]
+	Unfit      []string `json:"-"` // what this node may have to run and could not, each by [CouldNotRun]
+	LostAlerts []string `json:"-"` // warnings of alerts that this node could not deliver
 
 	FailureTimeout time.Duration `json:"-"` // in force; 0: not known
 

@@ -20,7 +20,7 @@ func (d *Daemon) dispatcher() dispatch.Dispatcher {
 		Note: func(ctx context.Context, a *state.Alerted) error {
 			return d.proposeWithRetry(ctx, state.Command{By: d.name, Alerted: a})
 		},
-		News: &d.machine.news, Past: d.machine.past, Log: d.log,
+		News: &d.machine.news, Past: d.machine.past, Log: d.log, Lost: &d.lostAlerts,
 	}
 }
 

@@ -88,7 +88,7 @@ func (d *Daemon) Cluster() api.Cluster {
 		DiskAge: v.DiskAge.Milliseconds(), Disk: d.disk(), Voters: v.Voters(), Format: v.Format, Strays: d.strays.list(d.machine.State(), d.name),
 	}
 	c.AtBoot, c.FailureTimeout = d.enabled.list(), time.Duration(d.failureTimeout.Load())
-	c.Unfit = d.unfit.list()
+	c.Unfit, c.LostAlerts = d.unfit.list(), d.lostAlerts.Warnings(time.Now())
 	if !v.Quorum {
 		c.MayRun, c.Demoted = d.exec.MayRun(), d.exec.DemotedAlone()
 	}

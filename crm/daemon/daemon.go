@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/callback"
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/executor"
+	"github.com/holdfast-ha/holdfast/crm/internal/dispatch"
 	"github.com/holdfast-ha/holdfast/crm/internal/history"
 	"github.com/holdfast-ha/holdfast/crm/internal/signin"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/reservation"
@@ -48,6 +49,7 @@ type Daemon struct {
 	strays         strays
 	enabled        enabledUnits
 	unfit          unfitness
+	lostAlerts     dispatch.Losses
 	fenceLock      *os.File
 
 	decision         atomic.Pointer[control.Decision]

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -29,6 +30,7 @@ type Dispatcher struct {
 	News *alert.Queue
 	Past *history.Store
 	Log  hclog.Logger
+	Lost *Losses // may be nil
 }
 
 // run is the state of one Run.
@@ -142,6 +144,9 @@ func (d Dispatcher) Announce(ctx context.Context, e history.Event) {
 
 // report logs a failure to send, and says whether there was none.
 func (d Dispatcher) report(ctx context.Context, to recipient, events int, first string, err error) bool {
+	if d.Lost != nil && ctx.Err() == nil {
+		d.Lost.note(to, err != nil, time.Now())
+	}
 	if err != nil && ctx.Err() == nil {
 		sender, _ := d.Sender()
 		d.Log.Error("an alert was not sent", "alert", to.call.Alert.Name, "to", sender.Whom(to.call), "events", events, "first", first, "error", err)
