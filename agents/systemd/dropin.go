@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/godbus/dbus/v5"
 )
 
 // dropInName is the file in each managed unit's folder of drop-ins. systemd
@@ -28,8 +30,9 @@ const pendingName = "holdfast-reload.pending"
 
 // Drops writes the drop-ins for the managed units below dir, and removes those
 // of units that are managed no longer. ownUnit, our daemon's unit, is ordered
-// after all of them, which means that at shutdown systemd stops it first. It
-// says whether anything changed; then systemd has to read its files again.
+// after all of them through a target, which means that at shutdown systemd stops
+// it first. It says whether anything changed; then systemd has to read its files
+// again, and the target has to be started, at the latest with ownUnit.
 //
 // The names must be complete (see [UnitName]); duplicates are harmless.
 func Drops(dir, ownUnit string, units []string) (changed bool, err error) {
@@ -131,14 +134,23 @@ func contents(ownUnit string, units, late []string) map[string][]byte {
 		want[filepath.Join(unit+".d", dropInName)] = []byte(b.String())
 	}
 	if units = slices.DeleteFunc(units, func(u string) bool { return slices.Contains(late, u) }); len(units) > 0 {
-		var b strings.Builder
-		b.WriteString("# Written by Holdfast: it stops before the units that the cluster manages.\n[Unit]\n")
-		for _, unit := range units {
-			b.WriteString("After=" + unit + "\n")
-		}
-		want[filepath.Join(ownUnit+".d", dropInName)] = []byte(b.String())
+		const header = "# Written by Holdfast: it stops before the units that the cluster manages.\n[Unit]\n"
+		target := orderTarget(ownUnit)
+		want[target] = []byte(header + "Description=Services that Holdfast manages\nIgnoreOnIsolate=yes\n")
+		want[filepath.Join(target+".d", dropInName)] = []byte(header + "After=" + strings.Join(units, "\nAfter=") + "\n")
+		want[filepath.Join(ownUnit+".d", dropInName)] = []byte(header + "Wants=" + target + "\nAfter=" + target + "\n")
 	}
 	return want
+}
+
+// orderTarget stands between our daemon and the managed units. A job waits only for the jobs of
+// the units that it is ordered after directly (systemd.unit(5), Before=). The target stays active,
+// so it has a job at shutdown, and none when the daemon is started again.
+//
+// Invariant: a crashed daemon is started again at once, also while a managed unit takes long to
+// start or stop. Otherwise its node would be fenced.
+func orderTarget(ownUnit string) string {
+	return strings.TrimSuffix(ownUnit, ".service") + "-managed.target"
 }
 
 // Sync makes the drop-ins match the units that the configuration names, and
@@ -154,7 +166,8 @@ func (a *Agent) Sync(ctx context.Context, units []string) error {
 		}
 		names[i] = name
 	}
-	if _, err := drops(a.cfg.DropInDir, contents(a.cfg.OwnUnit, names, a.late(ctx))); err != nil {
+	want, target := contents(a.cfg.OwnUnit, names, a.late(ctx)), orderTarget(a.cfg.OwnUnit)
+	if _, err := drops(a.cfg.DropInDir, want); err != nil {
 		return err
 	}
 	pending := filepath.Join(a.cfg.DropInDir, pendingName)
@@ -167,6 +180,16 @@ func (a *Agent) Sync(ctx context.Context, units []string) error {
 	})
 	if err != nil {
 		return fmt.Errorf("daemon-reload: %w", err)
+	}
+	if want[target] != nil {
+		err = a.do(ctx, func(l *link) error {
+			_, err := l.call(ctx, managerPath, managerIface+".StartUnit", target, "ignore-dependencies")
+			return err
+		})
+		// A manager that does not read the folder has neither the target nor the order.
+		if refusal := (dbus.Error{}); err != nil && (!errors.As(err, &refusal) || refusal.Name != busName+".NoSuchUnit") {
+			return fmt.Errorf("start of %s: %w", target, err)
+		}
 	}
 	return os.Remove(pending)
 }

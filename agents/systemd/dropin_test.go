@@ -66,11 +66,20 @@ app.socket.d/
 app.socket.d/zz-holdfast.conf:
   [Unit]
   StartLimitIntervalSec=0
-holdfast.service.d/
-holdfast.service.d/zz-holdfast.conf:
+holdfast-managed.target:
+  [Unit]
+  Description=Services that Holdfast manages
+  IgnoreOnIsolate=yes
+holdfast-managed.target.d/
+holdfast-managed.target.d/zz-holdfast.conf:
   [Unit]
   After=app.socket
   After=web.service
+holdfast.service.d/
+holdfast.service.d/zz-holdfast.conf:
+  [Unit]
+  Wants=holdfast-managed.target
+  After=holdfast-managed.target
 web.service.d/
 web.service.d/10-admin.conf:
   [Service]
@@ -89,22 +98,39 @@ app.socket.d/
 app.socket.d/zz-holdfast.conf:
   [Unit]
   StartLimitIntervalSec=0
+holdfast-managed.target:
+  [Unit]
+  Description=Services that Holdfast manages
+  IgnoreOnIsolate=yes
+holdfast-managed.target.d/
+holdfast-managed.target.d/zz-holdfast.conf:
+  [Unit]
+  After=app.socket
 holdfast.service.d/
 holdfast.service.d/zz-holdfast.conf:
   [Unit]
-  After=app.socket
+  Wants=holdfast-managed.target
+  After=holdfast-managed.target
 web.service.d/
 web.service.d/10-admin.conf:
   [Service]
   Nice=5
 `, "app.socket")
 	step(true, `
+holdfast-managed.target:
+  [Unit]
+  Description=Services that Holdfast manages
+  IgnoreOnIsolate=yes
 web.service.d/
 web.service.d/10-admin.conf:
   [Service]
   Nice=5
 `)
 	step(false, `
+holdfast-managed.target:
+  [Unit]
+  Description=Services that Holdfast manages
+  IgnoreOnIsolate=yes
 web.service.d/
 web.service.d/10-admin.conf:
   [Service]

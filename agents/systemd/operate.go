@@ -144,7 +144,11 @@ func (a *Agent) monitor(ctx context.Context, name string) agents.Result {
 	case s.Load == "not-found":
 		return refused(unusable(u, s))
 	}
-	return agents.Result{Status: agents.Done, Code: agents.NotRunning, Reason: s.failure()}
+	why := s.failure()
+	if s.Result == "exit-code" { // a program that gives up says why; one that is killed does not, and is restarted sooner
+		why += a.lastWords(ctx, s)
+	}
+	return agents.Result{Status: agents.Done, Code: agents.NotRunning, Reason: why}
 }
 
 // mainGone says that the main process has ended and systemd did not notice yet.

@@ -238,7 +238,7 @@ func TestUnitsTiedToOurDaemon(t *testing.T) {
 	if err := h.agent.Sync(t.Context(), []string{"late", "bound", "free"}); err != nil {
 		t.Fatal(err)
 	}
-	text, err := os.ReadFile(filepath.Join(h.drops, "holdfast.service.d", "zz-holdfast.conf"))
+	text, err := os.ReadFile(filepath.Join(h.drops, "holdfast-managed.target.d", "zz-holdfast.conf"))
 	if err != nil || !strings.HasSuffix(string(text), "[Unit]\nAfter=bound.service\nAfter=free.service\n") {
 		t.Errorf("%s %v", text, err)
 	}

@@ -195,7 +195,7 @@ TimeoutStartSec=90
 `
 
 // TestSlowStartBlocksNobody: while one resource takes 40 s to start, another one
-// fails and is back long before that.
+// fails and is back long before that, and so is a daemon that is killed.
 func TestSlowStartBlocksNobody(t *testing.T) {
 	c := newCluster(t, 2, hosts.File{Path: "/etc/systemd/system/slow.service", Data: []byte(slowUnit)})
 	slow := `resource "systemd" "slow" {
@@ -220,11 +220,22 @@ func TestSlowStartBlocksNobody(t *testing.T) {
 	away := c.outage(killed.Add(-100 * time.Millisecond))
 	s := c.await("a status", 5*time.Second, func(*api.Status) bool { return true })
 	if !slices.ContainsFunc(s.Pending, func(o api.Operation) bool { return o.Resource == "slow" }) {
-		t.Error("the slow start ended too early for this test to mean anything")
+		t.Fatal("the slow start ended too early for this test to mean anything")
 	}
 	t.Logf("while another resource starts for 40 s, nginx was killed and away for %s", ms(away))
 	if away > limit(3*time.Second) {
 		t.Errorf("the failed resource waited for the slow one: %v", away)
+	}
+
+	starting := s.Pending[slices.IndexFunc(s.Pending, func(o api.Operation) bool { return o.Resource == "slow" })].Node
+	old := nodeOf(s, starting)
+	c.killDaemon(starting)
+	s = c.await("the next daemon is a member", 20*time.Second, func(s *api.Status) bool {
+		n := nodeOf(s, starting)
+		return n.Phase == "member" && (n.Incarnation > old.Incarnation || n.Boot > old.Boot)
+	})
+	if len(s.FenceLog) > 0 {
+		t.Errorf("the next daemon waited for the slow start: %+v", s.FenceLog)
 	}
 	c.neverTwo()
 }
