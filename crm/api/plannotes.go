@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -38,6 +39,20 @@ func (s *Server) olderLast(ctx context.Context, found config.Diagnostics, change
 		}
 	}
 	return append(fresh, old...), len(old)
+}
+
+// Grants are the changes by which somebody may get a right. A file that is older than the cluster's
+// copy brings back what was taken away since, and no action in the plan shows that.
+func (p *Plan) Grants() []string {
+	var out []string
+	for _, c := range p.Changes {
+		for _, a := range c.Arguments {
+			if a.Sign != config.Removed && a.Name != "description" && (strings.HasPrefix(c.Kind, "acl_") || c.Kind == "options" && a.Name == "enable-acl") {
+				out = append(out, fmt.Sprintf("%s gets %s = %q", c.ID, a.Name, a.New))
+			}
+		}
+	}
+	return out
 }
 
 // endedSettings are what operators asked of resources that a change ends.

@@ -19,7 +19,7 @@ func gravely(p *api.Plan) string {
 		}
 	}
 	add("Removes from the configuration: %s", removes(p))
-	add("Changes who may do what: %s", grants(p))
+	add("Changes who may do what: %s", p.Grants())
 	return strings.Join(append(lines, afterwards(p)...), "\n")
 }
 
@@ -28,20 +28,6 @@ func removes(p *api.Plan) []string {
 	for _, c := range p.Changes {
 		if c.Sign == config.Removed {
 			out = append(out, strings.TrimSpace(c.Kind+" "+c.ID))
-		}
-	}
-	return out
-}
-
-// grants are the changes by which somebody may get a right. A file that is older than the cluster's
-// copy brings back what was taken away since, and no action in the plan shows that.
-func grants(p *api.Plan) []string {
-	var out []string
-	for _, c := range p.Changes {
-		for _, a := range c.Arguments {
-			if a.Sign != config.Removed && a.Name != "description" && (strings.HasPrefix(c.Kind, "acl_") || c.Kind == "options" && a.Name == "enable-acl") {
-				out = append(out, fmt.Sprintf("%s gets %s = %q", c.ID, a.Name, a.New))
-			}
 		}
 	}
 	return out

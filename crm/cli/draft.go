@@ -194,7 +194,7 @@ func (a *App) confirmPlan(p *api.Plan) error {
 	if gone := removes(p); a.Interactive && a.loads && len(p.Actions) == 0 && len(gone) > 0 { // in maintenance nothing stops yet
 		return a.confirm("Commit, and remove " + strings.Join(gone, ", ") + "?")
 	}
-	if given := grants(p); (a.loads || a.Interactive) && len(given) > 0 && !grave && len(stopping(p)) == 0 {
+	if given := p.Grants(); (a.loads || a.Interactive) && len(given) > 0 && !grave && len(stopping(p)) == 0 {
 		return a.confirm("This changes who may do what: " + strings.Join(given, ", ") + ". Commit?")
 	}
 	if len(p.Actions) == 0 && regroupEndsSettings(p) {

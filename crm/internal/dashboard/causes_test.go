@@ -67,8 +67,10 @@ func TestAStartOfAGroupNamesTheMemberThatStaysStopped(t *testing.T) {
 	c := newCluster(t, 2)
 	c.configure("shop.hcl", shop, "")
 	c.do("do=stop&resource=back")
+	_, page := c.request(admin, "/ui/resource?name=shop", nil)
+	says(t, page, "Stop… Restart…")
 	c.do("do=stop&resource=shop")
-	_, page := c.request(admin, "/ui/plan?do=start&resource=shop", nil)
+	_, page = c.request(admin, "/ui/plan?do=start&resource=shop", nil)
 	says(t, page, "back is stopped by hand, and stays so")
 	says(t, c.do("do=start&resource=shop"), "back is stopped by hand, and stays so")
 }
@@ -108,6 +110,10 @@ func TestPagesOfferWhatTheViewerMayDo(t *testing.T) {
 	if refused, err := c.pages.client.Refusals(api.WithPerson(context.Background(), admin)); err != nil || len(refused) > 0 {
 		t.Errorf("looking at pages is in the audit: %v, %v", refused, err)
 	}
+
+	c.configure("shop.hcl", shop, "")
+	_, page = c.request(admin, "/ui/plan?do=rollback&version=3", nil)
+	says(t, page, "This changes who may do what:", "team gets operate")
 }
 
 func TestNoticesOfAnOutageSayWhatToDo(t *testing.T) {
@@ -231,4 +237,14 @@ func TestTheHeadNamesWhatIsStoppedOnPurpose(t *testing.T) {
 	c.do("do=stop&resource=shop")
 	_, page := c.request(looker, "/", nil)
 	says(t, page, "Stopped on purpose: shop")
+}
+
+func TestAnOutageLastsWhileAFailedStartIsTriedAgain(t *testing.T) {
+	st := &api.Status{Cluster: api.Cluster{Quorum: true}}
+	st.Resources = []api.Resource{{ID: "web", Instances: []policy.Placement{{Node: "n2", Role: policy.RoleStarted, Pending: policy.TaskStart}}}}
+	first := newFrame(st, nil, nil, nil).Summary
+	st.Failures = []api.Failure{{Resource: "web", Node: "n1", Operation: policy.TaskStart}}
+	if again := newFrame(st, nil, nil, nil).Summary; first.Word != "Working" || again.Headline != "web is down" {
+		t.Errorf("%+v, then %+v", first, again)
+	}
 }

@@ -133,6 +133,8 @@ func downNotice(st *api.Status, row resourceRow, failures []api.Finding, events 
 		n.Detail = "No instance of " + row.primitive + " is promoted."
 	case len(st.Fencing) > 0 && slices.ContainsFunc(st.Next, func(a policy.Action) bool { return state.BaseName(a.Resource) == row.primitive }):
 		n.Detail = row.ID + " starts once " + st.Fencing[0].Target + " is fenced."
+	case len(row.Places) > 0 || slices.ContainsFunc(st.Next, func(a policy.Action) bool { return state.BaseName(a.Resource) == row.primitive }):
+		n.Detail = row.ID + " has not come up yet."
 	default:
 		n.Detail = row.ID + " can run on no node."
 	}

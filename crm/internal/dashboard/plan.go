@@ -44,6 +44,9 @@ type step struct {
 func viewPlan(p *api.Plan, now *api.Status) *planView {
 	v := &planView{Imagined: p.Imagined, Outcomes: outcomesOf(p, now.Blocked), Warnings: slices.Concat(p.Deferred, p.Unserved, p.Undrained, p.Resets, p.Doubts), Changes: p.Changes, Diagnostics: p.Diagnostics[:len(p.Diagnostics)-p.Older]}
 	v.markDown(p.Down, now)
+	if given := p.Grants(); len(given) > 0 {
+		v.Warnings = append(v.Warnings, "This changes who may do what: "+few(given, 10))
+	}
 	if text := p.ExposedText(); text != "" {
 		v.Warnings = append(v.Warnings, "afterwards "+text)
 	}

@@ -52,11 +52,17 @@ type rowMaker struct {
 	unknown  map[string]bool // nodes
 	starting map[string]bool // primitives whose start or promotion is decided
 	crashing map[string]bool // primitives that fail after each start, and run nowhere else
+	retried  map[string]bool // primitives with a failed start
 	rows     []resourceRow
 }
 
 func resourceRows(st *api.Status, nodes []nodeCard) []resourceRow {
-	m := rowMaker{status: st, unknown: map[string]bool{}, starting: map[string]bool{}, crashing: map[string]bool{}}
+	m := rowMaker{status: st, unknown: map[string]bool{}, starting: map[string]bool{}, crashing: map[string]bool{}, retried: map[string]bool{}}
+	for _, f := range st.Failures {
+		if f.Operation == policy.TaskStart {
+			m.retried[state.BaseName(f.Resource)] = true
+		}
+	}
 	for _, f := range st.Findings {
 		if f.Kind == api.FindingCrashLoop && f.Critical {
 			m.crashing[f.Resource] = true
@@ -136,6 +142,9 @@ func (m *rowMaker) primitive(row *resourceRow, r *api.Resource) {
 	promotable := r.Role == policy.RolePromoted || r.Role == policy.RoleUnpromoted
 	serves := serving > 0 && (!promotable || promoted > 0) && !m.crashing[r.ID]
 	row.badge = m.state(r, serves, serving, lost, pending)
+	if row.Tone == busy && serving == 0 && m.retried[r.ID] && !r.Disabled { // the outage lasts until a start succeeds
+		row.Tone = bad
+	}
 	row.down = !serves && row.Tone == bad
 	if _, none := lastServer(m.status, r.ID); serves && none {
 		row.badge = noServer
@@ -285,7 +294,7 @@ func (data *resourceData) describe(now *frame, path []*api.Resource) {
 
 func resourceActions(r *api.Resource) []action {
 	verbs := []string{"stop", "restart", "maintenance", "cleanup"}
-	if r.Disabled {
+	if r.Disabled && !slices.ContainsFunc(r.Children, func(member api.Resource) bool { return !member.Disabled }) {
 		verbs = []string{"start", "maintenance", "cleanup"}
 	}
 	var out []action
