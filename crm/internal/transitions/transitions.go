@@ -13,6 +13,7 @@ import (
 const (
 	together = 2 * time.Second  // causes this close count as one
 	quiet    = 10 * time.Minute // an action after such a pause has a cause of its own, such as a rule with a time
+	prompt   = 10 * time.Second // the same after an operator's change, on which the cluster acts at once
 )
 
 // harmless are the changes on which no decision depends (t.audit in package crm/state).
@@ -44,17 +45,28 @@ func Of(events []history.Event) []Transition {
 		if n := len(causes); n > 0 && (e.At.Sub(causes[n-1].At) > quiet || !isAction(e) && e.At.Sub(causes[n-1].At) > together) {
 			causes = []history.Event{}
 		}
+		if n := len(causes); n > 0 && lateFor(causes, causes[n-1].At, e) {
+			causes = []history.Event{}
+		}
 		last := len(out) - 1
 		switch {
 		case !isAction(e):
 			causes = append(causes, e)
-		case last < 0 || len(causes) > 0 || e.At.Sub(out[last].Ended()) > quiet:
+		case last < 0 || len(causes) > 0 || e.At.Sub(out[last].Ended()) > quiet || lateFor(out[last].Causes, out[last].Ended(), e):
 			out, causes = append(out, Transition{Number: e.Index, Causes: causes, Actions: []history.Event{e}}), []history.Event{}
 		default:
 			out[last].Actions = append(out[last].Actions, e)
 		}
 	}
 	return out
+}
+
+// lateFor says whether an action began too long after a time to follow from changes alone. Its cause
+// is then no event, such as an attribute that an agent has set.
+func lateFor(causes []history.Event, since time.Time, e history.Event) bool {
+	changes := len(causes) > 0 && !slices.ContainsFunc(causes, func(c history.Event) bool { return c.Kind != history.Change })
+	began := e.At.Add(-time.Duration(e.TookMS) * time.Millisecond)
+	return changes && e.Kind == history.Resource && isAction(e) && began.Sub(since) > prompt
 }
 
 // isAction includes the standby that a fencing brings for a node that was fenced too often. As a

@@ -25,6 +25,19 @@ func TestTheStandbyAfterRepeatedFencingIsAnAction(t *testing.T) {
 	}
 }
 
+func TestALateActionIsNotBlamedOnAChange(t *testing.T) {
+	change := history.Event{Kind: history.Change, At: time.Unix(0, 0)}
+	stop := func(second, took int64) history.Event {
+		return history.Event{Kind: history.Resource, Task: "stop", At: time.Unix(second, 0), TookMS: took * 1000}
+	}
+	if got := Of([]history.Event{change, stop(17, 1)}); len(got) != 1 || len(got[0].Causes) != 0 {
+		t.Errorf("after a change without actions: %+v", got)
+	}
+	if got := Of([]history.Event{change, stop(60, 60), stop(90, 30), stop(112, 1)}); len(got) != 2 || len(got[0].Actions) != 2 || len(got[1].Causes) != 0 {
+		t.Errorf("after slow actions: %+v", got)
+	}
+}
+
 func TestActionsStandUnderTheirCauses(t *testing.T) {
 	var events []history.Event
 	add := func(second int64, kind history.Kind, task string) {
