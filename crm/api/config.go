@@ -277,6 +277,9 @@ func (s *Server) postPlan(r *http.Request) (any, error) {
 		}
 		diags = found
 		old := s.decodeInForce()
+		if s.backend.State().Config.Version != c.Base { // the differences would seem to undo what came between
+			old = decodeStored(from.Config.Documents)
+		}
 		changes = config.Diff(old, dec)
 		ends = endedSettings(from, cmd.SetConfig, now)
 	}

@@ -86,6 +86,7 @@ type App struct {
 	as      string            // --as: the name of the document that is read
 	origins map[string]string // the files that documents were read from, "-" for standard input
 	loads   bool              // the command brings whole texts: "apply" or "configure load"
+	redoes  bool              // a commit that another one has overtaken is made anew, see redo
 
 	inUse     *string           // the draft on the cluster that is worked on; the lines of a shell share it
 	preferred map[string]string // see "crm options"; shared in the same way

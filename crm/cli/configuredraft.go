@@ -157,6 +157,10 @@ the changes go into that (see 'crm cib').`,
 // commitDraft commits the working copy; first it is rebased when the base has
 // moved.
 func (a *App) commitDraft(ctx context.Context, comment string) error {
+	return a.redo(ctx, func() error { return a.commitOnNewest(ctx, comment) })
+}
+
+func (a *App) commitOnNewest(ctx context.Context, comment string) error {
 	now, err := a.API().Config(ctx)
 	if err != nil {
 		return err

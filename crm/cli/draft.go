@@ -99,6 +99,9 @@ func (a *App) commit(ctx context.Context, c api.Candidate, named ...attribute) e
 	if err != nil {
 		return err
 	}
+	if a.redoes && plan.Base > c.Base { // the plan would undo the other change
+		return errOvertaken
+	}
 	settings, err := a.weighSettings(ctx, c, plan.Changes, named)
 	if err != nil {
 		return err
@@ -120,7 +123,7 @@ func (a *App) commit(ctx context.Context, c api.Candidate, named ...attribute) e
 func (a *App) commitSame(ctx context.Context, c api.Candidate) error {
 	change, err := a.API().Commit(ctx, c)
 	if err != nil {
-		return err
+		return a.overtaken(err)
 	}
 	if change.Changed {
 		return a.changed(ctx, change)
@@ -153,7 +156,7 @@ func (a *App) commitPlanned(ctx context.Context, c api.Candidate, plan *api.Plan
 	}
 	change, err := a.API().Commit(ctx, c)
 	if err != nil {
-		return err
+		return a.overtaken(err)
 	}
 	a.tellNotes(change)
 	if a.Draft != nil {

@@ -91,6 +91,10 @@ func pairNames(sets []policy.NVSet) []string {
 // editValue sets or removes a value in one kind of set of an object. If the object
 // has no block and blank is one, that is added first.
 func (a *App) editValue(ctx context.Context, kind string, v namedValue, blank string) error {
+	return a.redo(ctx, func() error { return a.editValueOnce(ctx, kind, v, blank) })
+}
+
+func (a *App) editValueOnce(ctx context.Context, kind string, v namedValue, blank string) error {
 	where := kind + "." + v.Name
 	comment := "unset " + v.Object + "." + where
 	if v.Value != nil {

@@ -1,0 +1,46 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+)
+
+// Scripts on several nodes change unrelated objects at the same time, and only one commit can be
+// made on a version.
+//
+// Invariant: a commit is made anew only if it was refused, and then on the newer version, so the
+// other change is kept.
+
+// redoLimit is how often a commit is made anew before its refusal is reported.
+const redoLimit = 30
+
+var errOvertaken = errors.New("another change came first")
+
+// redo runs a change that reads the version in force and commits, again if another came between. It
+// does so only where nobody is asked: an answer counts for the plan that was shown.
+func (a *App) redo(ctx context.Context, change func() error) error {
+	defer func(was bool) { a.redoes = was }(a.redoes)
+	for try := 1; ; try++ {
+		a.redoes = a.Yes && try < redoLimit
+		if err := change(); !errors.Is(err, errOvertaken) {
+			return err
+		}
+		select {
+		case <-time.After(rand.N(time.Duration(try) * 20 * time.Millisecond)):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// overtaken marks the refusal of a commit that is to be made anew.
+func (a *App) overtaken(err error) error {
+	if e, ok := errors.AsType[*api.Error](err); ok && a.redoes && e.Kind == api.Stale {
+		return errOvertaken
+	}
+	return err
+}

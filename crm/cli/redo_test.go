@@ -1,0 +1,30 @@
+package cli
+
+import (
+	"errors"
+	"testing"
+	"testing/synctest"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+)
+
+func TestRedo(t *testing.T) {
+	for _, c := range []struct {
+		yes             bool
+		refusals, tries int
+		fails           bool
+	}{{true, 0, 1, false}, {true, 3, 4, false}, {true, 100, redoLimit, true}, {false, 1, 1, true}} {
+		synctest.Test(t, func(t *testing.T) {
+			app, tries, stale := &App{Yes: c.yes}, 0, &api.Error{Kind: api.Stale}
+			err := app.redo(t.Context(), func() error {
+				if tries++; tries > c.refusals {
+					return nil
+				}
+				return app.overtaken(stale)
+			})
+			if tries != c.tries || errors.Is(err, stale) != c.fails || app.redoes {
+				t.Errorf("%+v: %d tries, %v", c, tries, err)
+			}
+		})
+	}
+}
