@@ -233,6 +233,10 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 	}
 	if op.Remember && migration(rec.Operation) {
 		t.store(n, name, op.Class, op.Provider, op.Type, rec) // no fail count: a failed migration falls back to a start and bans no node
+	} else if counted := n.Failures; op.Remember && rec.IntervalMS > 0 && noticedFailure(n, name) {
+		n.Failures = clone(counted) // a monitor's first result can find the death that the watch has reported
+		t.write(n, name, op.Class, op.Provider, op.Type, rec)
+		n.Failures = counted
 	} else {
 		t.write(n, name, op.Class, op.Provider, op.Type, rec)
 	}
@@ -243,6 +247,16 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 	if op.Action.Task == policy.TaskStop && failed(rec) && strings.EqualFold(op.Action.OnFail, "ignore") {
 		t.letGo(n, op)
 	}
+}
+
+// noticedFailure says whether a watch has reported a failure from which the resource has not been recovered.
+func noticedFailure(n *Node, name string) bool {
+	h := n.History[name]
+	if h == nil {
+		return false
+	}
+	r, ok := h.Records[name+"_"+Noticed+"_0"]
+	return ok && failed(r)
 }
 
 // Task is the operation that produced a record of this history. It differs from the record's own
