@@ -107,6 +107,14 @@ func (a *App) changeNode(ctx context.Context, node, verb string, req api.NodeReq
 				return err
 			}
 		}
+	} else if verb == "online" && a.Interactive && !a.Yes {
+		dry, err := change(true)
+		if err == nil && dry.Plan != nil {
+			err = a.confirmReturn(ctx, nil, []*api.Plan{dry.Plan})
+		}
+		if err != nil {
+			return err
+		}
 	}
 	c, err := change(false)
 	if err != nil {

@@ -147,8 +147,9 @@ func newResourceCleanup(app *App) *cobra.Command {
 		Aliases: []string{"refresh"},
 		Short:   "Forget the failures of resources",
 		Long: `Forget the failures of resources (without a name: of all), so that banned nodes
-may be used again. What runs is not forgotten and does not restart. With --probe
-the whole history is forgotten and each resource is looked at again.
+may be used again. What runs moves back to such a node if it prefers it by more than
+its stickiness; on a terminal you are asked first. With --probe the whole history is
+forgotten and each resource is looked at again.
 
 'refresh' is --probe. In maintenance it also takes over what was done by hand: a
 changed resource that is found running with its new parameters is not restarted,

@@ -20,7 +20,8 @@ func (a *App) changeResources(ctx context.Context, names []string, verb string, 
 }
 
 func (a *App) changeEach(ctx context.Context, names []string, verb string, req api.ResourceRequest, shows bool) error {
-	asks := shows && !a.Yes
+	releases := !shows && a.Interactive && (verb == "cleanup" || verb == "clear")
+	asks := (shows || releases) && !a.Yes
 	if asks || len(names) > 1 {
 		plans, err := a.tryResources(ctx, names, verb, req)
 		if err != nil {
@@ -30,6 +31,8 @@ func (a *App) changeEach(ctx context.Context, names []string, verb string, req a
 			ask := a.confirmOthers
 			if a.Interactive && evicts(verb, req) {
 				ask = a.confirmEviction
+			} else if releases {
+				ask = a.confirmReturn
 			}
 			if err := ask(ctx, names, plans); err != nil {
 				return err
@@ -123,6 +126,22 @@ func (a *App) confirmEviction(_ context.Context, _ []string, plans []*api.Plan) 
 		a.note("%s", consequences(p))
 		if err := a.confirm("Continue?"); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// confirmReturn asks a person if plans that only lift a restriction move a running service, mostly
+// back to the node that it prefers.
+func (a *App) confirmReturn(_ context.Context, _ []string, plans []*api.Plan) error {
+	for _, p := range plans {
+		interrupts := slices.ContainsFunc(p.Actions, func(x policy.Action) bool {
+			return x.Kind == policy.ResourceAction && x.Class != "stonith" && (x.Task == policy.TaskStop || x.Task == policy.TaskDemote)
+		})
+		if moves := moving(p); interrupts && len(moves) > 0 {
+			if err := a.confirm("This stops and moves " + strings.Join(moves, ", ") + ". Continue?"); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
