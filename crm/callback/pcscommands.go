@@ -115,6 +115,7 @@ var pcsReplaced = map[string]string{
 	"cluster auth":         "nodes join with a token: 'crm cluster token'",
 	"cluster cib-push":     "'crm configure load replace FILE' takes a CIB",
 	"cluster config":       "'crm cluster status' and 'crm configure show'",
+	"cluster report":       "'crm report'",
 	"cluster destroy":      "'crm cluster leave' on each node",
 	"cluster disable":      "'systemctl disable holdfast' on each node",
 	"cluster enable":       "'systemctl enable holdfast' on each node",
