@@ -45,7 +45,8 @@ func (b *statusBuilder) judge() {
 		b.warnings = []string{a.String()}
 		all = []Finding{{Kind: FindingQuorum, Critical: true, Text: a.String()}}
 	} else {
-		all = slices.Concat(b.ofCluster(), b.ofNodes(), b.ofFencing(), b.ofCrashLoops(), b.ofVirtualServers(), b.ofResources())
+		loops := b.ofCrashLoops()
+		all = slices.Concat(b.ofCluster(), b.ofNodes(), b.ofFencing(), loops, b.ofVirtualServers(), b.ofResources())
 		if b.out.Options.Maintenance {
 			all = append(all, Finding{Kind: FindingMaintenance, Text: "the cluster is in maintenance", Since: milli(b.state.Settings.Cluster.At)})
 		}
@@ -53,6 +54,9 @@ func (b *statusBuilder) judge() {
 			if text != b.cluster.Takeover() || b.cluster.Quorum { // ofCluster has that one
 				all = append(all, Finding{Kind: FindingOther, Text: text})
 			}
+		}
+		for _, f := range loops {
+			b.warnings = append(b.warnings, f.Text)
 		}
 		for _, f := range slices.Concat(b.ofUnpromoted(), b.ofUnmanaged()) { // no other part of the status has these
 			all, b.warnings = append(all, f), append(b.warnings, f.Text)

@@ -168,6 +168,8 @@ type Controller struct {
 	tries    map[string]int
 	triedIn  map[string]int64
 	triedFor map[string]int64 // for a fence device, the proof of fencing after which it was last tried
+	// unledSince is since when each clone has had no primary in sight, while a node is in quarantine.
+	unledSince map[string]time.Time
 	// configuredAt is when this node saw the last change of the configuration.
 	configuredAt time.Time
 	// releases are the resources that were stopped cleanly a moment ago.
@@ -177,7 +179,7 @@ type Controller struct {
 
 // New makes a controller that follows.
 func New(cfg Config) *Controller {
-	return &Controller{cfg: cfg, state: state.New(), proposed: map[string]bool{}, refused: map[string]refusal{}, ordering: ordering{}, since: waitTimers{}, pauses: pauses{}, tries: map[string]int{}, triedIn: map[string]int64{}, triedFor: map[string]int64{}, releases: releases{}, notifyRepeats: map[string]notifyRepeat{}, together: relations{capacity: true}}
+	return &Controller{cfg: cfg, state: state.New(), proposed: map[string]bool{}, refused: map[string]refusal{}, ordering: ordering{}, since: waitTimers{}, pauses: pauses{}, tries: map[string]int{}, triedIn: map[string]int64{}, triedFor: map[string]int64{}, unledSince: map[string]time.Time{}, releases: releases{}, notifyRepeats: map[string]notifyRepeat{}, together: relations{capacity: true}}
 }
 
 // Step takes one event and says what to do.
@@ -230,6 +232,7 @@ func (c *Controller) take(now time.Time, ev Event) bool {
 func (c *Controller) forgetProposals() {
 	c.proposed, c.refused, c.ordering = map[string]bool{}, map[string]refusal{}, ordering{}
 	c.progress, c.decided, c.causes, c.distrust = nil, nil, nil, distrust{}
+	clear(c.unledSince)
 }
 
 // act looks at everything anew. Each part proposes what is missing and is

@@ -22,9 +22,16 @@ func (t *turn) endQuarantines(d *Decision) {
 		}
 	}
 	if len(quarantined) == 0 {
+		clear(t.c.unledSince)
 		return
 	}
 	unplaced, unled := unplacedIn(d), withoutPrimary(d)
+	maps.DeleteFunc(t.c.unledSince, func(name string, _ time.Time) bool { return !unled[name] })
+	for name := range unled {
+		if _, known := t.c.unledSince[name]; !known {
+			t.c.unledSince[name] = t.now
+		}
+	}
 	if len(unplaced)+len(unled) == 0 {
 		return
 	}
@@ -45,7 +52,11 @@ func (t *turn) endQuarantines(d *Decision) {
 			continue
 		}
 		if unled[name] {
-			if due := time.UnixMilli(s.Nodes[p.Node].Since).Add(promotionTime); t.now.Before(due) {
+			since := t.c.unledSince[name]
+			if back := t.c.since[joinKey(s.Nodes[p.Node])]; back.After(since) {
+				since = back
+			}
+			if due := since.Add(promotionTime); t.now.Before(due) {
 				t.wake(due)
 				continue
 			}
@@ -59,7 +70,8 @@ func (t *turn) endQuarantines(d *Decision) {
 	}
 }
 
-// promotionTime is how long after a fenced node's return the others may still take to offer a primary.
+// promotionTime is how long the others may take to offer a primary: after a fenced node's return, and
+// after the last primary has gone, as in a restart of the clone.
 const promotionTime = 30 * time.Second
 
 // unplacedIn returns the primitives that will run nowhere. A fence device needs no node to do its work.

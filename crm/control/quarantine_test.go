@@ -75,3 +75,24 @@ func TestAQuarantineEndsForWantOfAPrimary(t *testing.T) {
 		}
 	}
 }
+
+// In a restart of the clone no instance has a promotion score for a moment.
+func TestAQuarantineOutlastsAMomentWithoutAPrimary(t *testing.T) {
+	config := cluster()
+	config.Resources = append(config.Resources, collective(policy.Clone, "all", "promotable=true", dummy("p")))
+	w := three(t, 7, config)
+	score := func(value string, d time.Duration) {
+		w.apply(state.Command{SetAttribute: &state.SetAttribute{Node: "n2", Name: "master-p", Value: value}})
+		w.run(d)
+	}
+	score("10", time.Second)
+	w.fencedOften("n3")
+	w.run(time.Minute)
+	for range 2 {
+		score("-INFINITY", 20*time.Second)
+		score("10", 20*time.Second)
+	}
+	if n3 := w.s.Settings.Nodes["n3"]; !n3.Standby {
+		w.fail("n3: %+v", n3)
+	}
+}
