@@ -248,3 +248,25 @@ func TestAnOutageLastsWhileAFailedStartIsTriedAgain(t *testing.T) {
 		t.Errorf("%+v, then %+v", first, again)
 	}
 }
+
+func TestAServiceThatFailsItsCheckAfterEachRestartIsNotCalledWell(t *testing.T) {
+	for _, x := range []struct {
+		ago  []time.Duration // in seconds
+		head string
+	}{
+		{[]time.Duration{30}, "web has just failed, and may not have recovered"},
+		{[]time.Duration{150, 70}, "web keeps failing"},
+		{[]time.Duration{280, 200}, "No service is down · 1 warning"},
+	} {
+		st := &api.Status{Time: time.Now(), Cluster: api.Cluster{Quorum: true}}
+		st.Resources = []api.Resource{{ID: "web", Instances: []policy.Placement{{Node: "n1", Role: policy.RoleStarted}}}}
+		st.Findings = []api.Finding{{Kind: api.FindingFailure, Resource: "web", Node: "n1", Text: "monitor of web failed on n1"}}
+		var events []history.Event
+		for _, ago := range x.ago {
+			events = append(events, history.Event{At: st.Time.Add(-ago * time.Second), Kind: history.Resource, Resource: "web", Task: policy.TaskMonitor, Failed: true})
+		}
+		if got := newFrame(st, events, nil, nil).Summary.Headline; got != x.head {
+			t.Errorf("%d: %q", x.ago, got)
+		}
+	}
+}

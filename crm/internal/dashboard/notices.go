@@ -23,6 +23,7 @@ type notice struct {
 	Advice   string
 	Since    time.Time
 	Past     bool // it happened at Since, and does not last
+	Unproven bool // its resource runs again, and nothing says yet that it serves
 	Node     string
 	Resource string
 	Remedies []button
@@ -70,10 +71,12 @@ func noticesOf(st *api.Status, nodes []nodeCard, rows []resourceRow, events []hi
 		case f.Kind != api.FindingFailure || name == "":
 			out = append(out, noticeOf(st, f))
 		case failures[name] != nil:
-			out = append(out, failureNotice(name, failures[name]))
+			out = append(out, failureNotice(name, failures[name]).judged(st, events))
 			delete(failures, name)
 		}
 	}
+	rank := map[tone]int{warning: 1}
+	slices.SortStableFunc(out, func(a, b notice) int { return rank[a.Tone] - rank[b.Tone] })
 	return out
 }
 

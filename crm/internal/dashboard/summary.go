@@ -76,6 +76,7 @@ func (s *summary) judge(down, changing, unwatched, stopped []string, notices []n
 		well = "Stopped on purpose: " + few(stopped, 3)
 		none = well
 	}
+	doubtful := slices.IndexFunc(notices, func(n notice) bool { return n.Unproven })
 	s.Tone, s.Word = bad, "Critical"
 	switch {
 	case !s.Quorum:
@@ -88,6 +89,8 @@ func (s *summary) judge(down, changing, unwatched, stopped []string, notices []n
 		s.Headline, _, _ = strings.Cut(notices[0].Text, ": ")
 	case len(changing) > 0:
 		s.Tone, s.Word, s.Headline = busy, "Working", "Working on "+few(changing, 3)
+	case doubtful >= 0:
+		s.Tone, s.Word, s.Headline = warning, "Warning", notices[doubtful].Resource+" has just failed, and may not have recovered"
 	case len(unwatched) > 0: // whether they run is not known
 		s.Tone, s.Word, s.Headline = warning, "Warning", "Not watched: "+few(unwatched, 3)
 	case len(notices) > 0:
