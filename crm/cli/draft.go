@@ -200,7 +200,7 @@ func (a *App) confirmPlan(p *api.Plan) error {
 	if given := p.Grants(); (a.loads || a.Interactive) && len(given) > 0 && !grave && len(stopping(p)) == 0 {
 		return a.confirm("This changes who may do what: " + strings.Join(given, ", ") + ". Commit?")
 	}
-	if len(p.Actions) == 0 && regroupEndsSettings(p) {
+	if a.Interactive && len(p.Actions) == 0 && regroupEndsSettings(p) {
 		return a.confirm("The settings above end, and the members run on without them. Commit?")
 	}
 	if len(p.Actions) == 0 && len(p.Exposed) == 0 && (!grave || !a.Interactive) {
