@@ -55,7 +55,7 @@ func addGroupOrder(r *Resource, orders map[string][]bond, firstMember map[string
 		r = &r.Children[0]
 	}
 	unordered := slices.ContainsFunc(r.Meta, func(s NVSet) bool {
-		return slices.ContainsFunc(s.Pairs, func(p Pair) bool { return p.Name == "ordered" && !isTrue(p.Value) })
+		return slices.ContainsFunc(s.Pairs, func(p Pair) bool { return p.Name == "ordered" && !IsTrue(p.Value) })
 	})
 	if r.Kind != Group || len(r.Children) == 0 || unordered {
 		return

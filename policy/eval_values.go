@@ -28,10 +28,16 @@ func parseBool(s string) (value, ok bool) {
 	return false, false
 }
 
-// isTrue tells whether the text is a boolean and true.
-func isTrue(s string) bool {
-	v, ok := parseBool(s)
+// IsTrue says whether a text is one of the words for true in a configuration: true, on, yes, y or 1, in any case.
+func IsTrue(text string) bool {
+	v, ok := parseBool(text)
 	return v && ok
+}
+
+// IsFalse says whether a text is one of the words for false. An empty text is neither.
+func IsFalse(text string) bool {
+	v, ok := parseBool(text)
+	return ok && !v
 }
 
 // scanInt reads an integer at the start of s and returns the rest. Out of

@@ -136,6 +136,21 @@ type Rule struct {
 	Pos            Pos         `json:"pos,omitzero"`
 }
 
+// TestedAttributes are the names of the node attributes that the conditions of rules test, at any depth.
+func TestedAttributes(rules ...Rule) (names []string) {
+	for _, r := range rules {
+		for _, c := range r.Conditions {
+			if c.Attribute != nil {
+				names = append(names, c.Attribute.Attribute)
+			}
+			if c.Rule != nil {
+				names = append(names, TestedAttributes(*c.Rule)...)
+			}
+		}
+	}
+	return names
+}
+
 // Condition is one part of a rule: exactly one of the fields is set.
 type Condition struct {
 	Rule      *Rule          `json:"rule,omitempty"`

@@ -19,7 +19,7 @@ func (m *model) plan() *Plan {
 	m.placements(p, emitted)
 	for _, n := range m.nodes {
 		p.Nodes = append(p.Nodes, NodeView{
-			Name: n.name, Online: n.online, Unclean: n.unclean, Pending: n.pending, Standby: n.standby && (!n.standbyOnFail || isTrue(n.attrs["standby"])), StandbyOnFail: n.standbyOnFail,
+			Name: n.name, Online: n.online, Unclean: n.unclean, Pending: n.pending, Standby: n.standby && (!n.standbyOnFail || IsTrue(n.attrs["standby"])), StandbyOnFail: n.standbyOnFail,
 			Maintenance: n.maintenance, Shutdown: n.shutdown, Remote: n.remote, Reason: n.whyUnclean(),
 		})
 	}

@@ -100,7 +100,7 @@ func (m *model) readCloneOptions(r *resource) {
 		r.promotedMax = count("promoted-max", "master-max", 1)
 		r.promotedNode = count("promoted-node-max", "master-node-max", 1)
 	}
-	r.ordered = isTrue(r.meta["ordered"])
+	r.ordered = IsTrue(r.meta["ordered"])
 	if !r.unique && r.nodeMax > 1 {
 		m.problem(true, r.id, r.cfg.Pos, "clone-node-max of %q needs globally-unique; 1 is used", r.name)
 		r.nodeMax = 1

@@ -66,8 +66,8 @@ func (m *model) readFlags(r *resource) {
 	meta := r.meta
 	r.priority, _ = m.colours.parseScore(meta["priority"], 0)
 	critical, given := meta["critical"]
-	r.critical = !given || isTrue(critical)
-	r.notify = isTrue(meta["notify"])
+	r.critical = !given || IsTrue(critical)
+	r.notify = IsTrue(meta["notify"])
 	if r.kind == Primitive {
 		r.connection = strings.EqualFold(r.cfg.Class, "ocf") && strings.EqualFold(r.cfg.Provider, "pacemaker") &&
 			strings.EqualFold(r.cfg.Type, "remote")
@@ -75,7 +75,7 @@ func (m *model) readFlags(r *resource) {
 		m.haveFencer = m.haveFencer || r.fenceDevice
 	}
 	migrate, given := meta["allow-migrate"]
-	r.migratable = isTrue(migrate) || !given && r.isRemoteConnection()
+	r.migratable = IsTrue(migrate) || !given && r.isRemoteConnection()
 	m.readManaged(r)
 	m.readUniqueness(r)
 	r.onGuest = meta["container-attribute-target"]
@@ -104,9 +104,9 @@ func (m *model) readFlags(r *resource) {
 func (m *model) readManaged(r *resource) {
 	r.managed = true
 	if v, ok := r.meta["is-managed"]; ok && !strings.EqualFold(v, "default") {
-		r.managed = isTrue(v)
+		r.managed = IsTrue(v)
 	}
-	if m.opt.maintenance || isTrue(r.meta["maintenance"]) {
+	if m.opt.maintenance || IsTrue(r.meta["maintenance"]) {
 		r.managed, r.maintenance = false, true
 	}
 }
@@ -119,12 +119,12 @@ func (m *model) readUniqueness(r *resource) {
 	if r.top.anonymous {
 		r.unique = false // whatever its configuration asks for
 	} else if v, ok := r.meta["globally-unique"]; ok {
-		r.unique = isTrue(v)
+		r.unique = IsTrue(v)
 	} else {
 		v, ok := parseInt(r.meta["clone-node-max"])
 		r.unique = ok && v > 1
 	}
-	r.promotable = isTrue(r.meta["promotable"])
+	r.promotable = IsTrue(r.meta["promotable"])
 }
 
 // readRequires finds out what must be true before the resource may start.

@@ -146,11 +146,11 @@ func (m *model) readRemoteState(n *node) {
 	if n.shutdownRequested() {
 		n.shutdown = true
 	}
-	n.standby = n.standby || isTrue(n.attrs["standby"])
-	if isTrue(n.attrs["maintenance"]) || n.conn != nil && !n.conn.managed {
+	n.standby = n.standby || IsTrue(n.attrs["standby"])
+	if IsTrue(n.attrs["maintenance"]) || n.conn != nil && !n.conn.managed {
 		n.maintenance = true
 	}
-	if v, ok := n.attrs["resource-discovery-enabled"]; ok && !isTrue(v) && (n.isGuest() || m.opt.fencing) {
+	if v, ok := n.attrs["resource-discovery-enabled"]; ok && !IsTrue(v) && (n.isGuest() || m.opt.fencing) {
 		n.noProbes = true
 	}
 }

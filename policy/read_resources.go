@@ -82,7 +82,7 @@ func (m *model) unpack(c *Resource, parent *resource, instance int) *resource {
 	}
 	m.readMeta(r)
 	m.readFlags(r)
-	r.interleave = r.hasInstances() && isTrue(r.meta["interleave"])
+	r.interleave = r.hasInstances() && IsTrue(r.meta["interleave"])
 	ok := true
 	switch c.Kind {
 	case Primitive:

@@ -78,8 +78,8 @@ func (m *model) readNodeState(s *NodeState) {
 		return
 	}
 	m.readTransient(n, s)
-	n.standby = isTrue(n.attrs["standby"])
-	n.maintenance = isTrue(n.attrs["maintenance"])
+	n.standby = IsTrue(n.attrs["standby"])
+	n.maintenance = IsTrue(n.attrs["maintenance"])
 	n.unclean, n.uncleanWhy = false, ""
 	n.seen = true
 	m.readMembership(n, s)

@@ -23,7 +23,7 @@ func (m *model) applyHealth() {
 			continue
 		}
 		for _, r := range m.resources {
-			if sum < 0 && isTrue(r.meta["allow-unhealthy-nodes"]) {
+			if sum < 0 && IsTrue(r.meta["allow-unhealthy-nodes"]) {
 				continue
 			}
 			l := &location{id: m.opt.healthStrategy, rsc: r, health: true}

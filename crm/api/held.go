@@ -43,7 +43,7 @@ func (s *Server) tellHeld(r *http.Request, answer any, err error) (any, error) {
 		if rsc := state.FindResource(st.Config.Policy, name); rsc != nil && verb == "start" {
 			c.Notes, c.StillStopped = append(c.Notes, stoppedMembers(st, rsc)...), stoppedAround(st, rsc)
 		}
-	case verb == "maintenance" && name != "" && !isTrue(s.backend.State().Settings.Resources[name].Maintenance):
+	case verb == "maintenance" && name != "" && !policy.IsTrue(s.backend.State().Settings.Resources[name].Maintenance):
 		// Its own maintenance has ended, but that of its clone, group or a member may go on.
 		for _, why := range s.held(name, node) {
 			c.Notes = append(c.Notes, "still in force: "+why)
@@ -83,7 +83,7 @@ func (s *Server) held(resource, node string) []string {
 			out = append(out, fmt.Sprintf("%s%s: '%s' ends it", m.Text, bySince(m), m.Undo))
 		}
 	}
-	if !st.Settings.Cluster.Maintenance && isTrue(state.Option(st.Config.Policy, "maintenance-mode")) {
+	if !st.Settings.Cluster.Maintenance && policy.IsTrue(state.Option(st.Config.Policy, "maintenance-mode")) {
 		out = append(out, "the configuration keeps the cluster in maintenance (maintenance-mode): 'crm maintenance off' ends it")
 	}
 	return append(out, heldByText(st, st.ResourceSettings(), st.Config.Policy.Resources, parts)...)
@@ -99,7 +99,7 @@ func bySince(m ManualRule) string {
 // handsOff says whether a setting of a resource, by its id in the status, is one that keeps the
 // cluster from acting on it.
 func handsOff(set state.ResourceSetting, id string) bool {
-	return strings.HasPrefix(id, "maintenance-") && isTrue(set.Maintenance) || strings.HasPrefix(id, "managed-") && !isTrue(set.Managed)
+	return strings.HasPrefix(id, "maintenance-") && policy.IsTrue(set.Maintenance) || strings.HasPrefix(id, "managed-") && !policy.IsTrue(set.Managed)
 }
 
 // touches says whether what is set for a resource counts for any of the parts: they are within
@@ -120,10 +120,10 @@ func heldByText(st *state.State, settings map[string]state.ResourceSetting, list
 		r := &list[i]
 		set := settings[r.ID]
 		if touches(st.Config.Policy, r.ID, parts) {
-			if isTrue(textOf(r, "maintenance")) && set.Maintenance == "" {
+			if policy.IsTrue(textOf(r, "maintenance")) && set.Maintenance == "" {
 				out = append(out, fmt.Sprintf("the configuration keeps %s in maintenance: 'crm configure unset %s.meta.maintenance' ends it", r.ID, r.ID))
 			}
-			if text := textOf(r, "is-managed"); text != "" && !isTrue(text) && set.Managed == "" {
+			if text := textOf(r, "is-managed"); text != "" && !policy.IsTrue(text) && set.Managed == "" {
 				out = append(out, fmt.Sprintf("by the configuration %s is not managed: 'crm resource manage %s' ends it", r.ID, r.ID))
 			}
 		}

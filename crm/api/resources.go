@@ -92,7 +92,7 @@ func (s *Server) changeResource(r *http.Request) (any, error) {
 // promotable says whether a resource is, or is part of, what has instances that lead.
 func promotable(c *policy.Config, name string) bool {
 	return slices.ContainsFunc(c.Resources, func(top policy.Resource) bool {
-		leads := top.Kind == policy.Bundle || top.Kind == policy.Clone && isTrue(textOf(&top, "promotable"))
+		leads := top.Kind == policy.Bundle || top.Kind == policy.Clone && policy.IsTrue(textOf(&top, "promotable"))
 		return leads && state.Descendants(&top)[name]
 	})
 }
@@ -116,7 +116,7 @@ func startRole(c *policy.Config, r *policy.Resource, started, none *string) *str
 }
 
 func managed(c *policy.Config, r *policy.Resource, yes, none *string) *string {
-	return unless(metaAround(c, r), "is-managed", func(v string) bool { return !isTrue(v) }, yes, none)
+	return unless(metaAround(c, r), "is-managed", func(v string) bool { return !policy.IsTrue(v) }, yes, none)
 }
 
 func unless(sets []policy.NVSet, name string, differs func(string) bool, loud, quiet *string) *string {

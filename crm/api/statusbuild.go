@@ -85,8 +85,8 @@ func (b *statusBuilder) warn(format string, args ...any) {
 func (b *statusBuilder) options() {
 	b.out.Options = Switches{
 		Fencing:     control.FencingEnabled(b.config),
-		Maintenance: isTrue(state.Option(b.config, "maintenance-mode")),
-		StopAll:     isTrue(state.Option(b.config, "stop-all-resources")),
+		Maintenance: policy.IsTrue(state.Option(b.config, "maintenance-mode")),
+		StopAll:     policy.IsTrue(state.Option(b.config, "stop-all-resources")),
 		NoMajority:  strings.EqualFold(state.Option(b.config, "no-quorum-policy"), "ignore"),
 	}
 	if !b.out.Options.Fencing {
@@ -360,14 +360,6 @@ func milli(ms int64) time.Time {
 		return time.Time{}
 	}
 	return time.UnixMilli(ms).UTC()
-}
-
-func isTrue(text string) bool {
-	switch strings.ToLower(text) {
-	case "true", "on", "yes", "y", "1":
-		return true
-	}
-	return false
 }
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

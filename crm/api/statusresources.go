@@ -201,13 +201,13 @@ func (b *statusBuilder) resourceSetting(name string, set state.ResourceSetting) 
 		add("target-role", text, b.undo(name, "target-role", set.TargetRole == "Started", "crm resource start "+name))
 	}
 	switch {
-	case isTrue(set.Maintenance):
+	case policy.IsTrue(set.Maintenance):
 		add("maintenance", name+" is in maintenance", "crm resource maintenance "+name+" off")
 	case set.Maintenance != "":
 		add("maintenance", name+" is kept out of maintenance", "crm resource maintenance "+name+" off")
 	}
 	switch {
-	case isTrue(set.Managed):
+	case policy.IsTrue(set.Managed):
 		add("managed", name+" is managed, whatever the configuration says", b.undo(name, "is-managed", true, "crm resource manage "+name))
 	case set.Managed != "":
 		add("managed", name+" is not managed", "crm resource manage "+name)
@@ -220,7 +220,7 @@ func (b *statusBuilder) resourceSetting(name string, set state.ResourceSetting) 
 func (b *statusBuilder) undo(name, meta string, against bool, command string) string {
 	if r := state.FindResource(b.state.Config.Policy, name); against && r != nil {
 		for _, other := range slices.Concat([]*policy.Resource{r}, relatives(b.state.Config.Policy, r)) {
-			if text := textOf(other, meta); text != "" && (other == r || !isTrue(text) && text != "Started") {
+			if text := textOf(other, meta); text != "" && (other == r || !policy.IsTrue(text) && text != "Started") {
 				return "crm configure unset " + other.ID + ".meta." + meta
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // A request for what is so already gets no entry in the log, and so no version and no line in the
@@ -140,7 +141,7 @@ func unchangedText(st *state.State, c state.Command, text string) string {
 		return "no failed fencings of " + cmp.Or(c.ForgetFencings.Target, "any node") + " are left to be forgotten" + nothing
 	case c.SetNode != nil && !strings.Contains(text, " goes to "):
 		return text // see leaves
-	case c.SetCluster != nil && isTrue(state.Option(st.Config.Policy, "maintenance-mode")) && !*c.SetCluster.Maintenance:
+	case c.SetCluster != nil && policy.IsTrue(state.Option(st.Config.Policy, "maintenance-mode")) && !*c.SetCluster.Maintenance:
 		return "no command has put the cluster into maintenance, the configuration keeps it there" + nothing
 	case strings.HasSuffix(text, " leaves maintenance"):
 		return "no command keeps " + strings.TrimSuffix(text, " leaves maintenance") + " in maintenance" + nothing

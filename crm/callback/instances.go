@@ -3,7 +3,6 @@ package callback
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -72,7 +71,7 @@ func resourcesOf(st *api.Status) resources {
 	look = func(list []policy.Resource, unique bool) {
 		for i := range list {
 			r := &list[i]
-			known.unique[r.ID] = unique || r.Kind == policy.Clone && isTrue(meta(r, "globally-unique"))
+			known.unique[r.ID] = unique || r.Kind == policy.Clone && policy.IsTrue(meta(r, "globally-unique"))
 			look(r.Children, known.unique[r.ID])
 		}
 	}
@@ -95,10 +94,6 @@ func (k resources) name(instance string) string {
 var underWay = map[string]string{
 	policy.TaskStart: "Starting", policy.TaskStop: "Stopping", policy.TaskPromote: "Promoting", policy.TaskDemote: "Demoting",
 	policy.TaskMigrateTo: "Migrating", policy.TaskMigrateFrom: "Migrating",
-}
-
-func isTrue(text string) bool {
-	return slices.Contains([]string{"true", "yes", "on", "y", "1"}, strings.ToLower(text))
 }
 
 // meta is a meta-attribute as it stands in the configuration, or "".

@@ -69,7 +69,7 @@ func (d display) summaryXML(st *api.Status) *element {
 	add("counts", newElement("nodes_configured", "number", len(st.Nodes)),
 		newElement("resources_configured", "number", len(st.Placement), "disabled", disabled, "blocked", blocked))
 	add("options", newElement("cluster_options", "stonith-enabled", st.Options.Fencing,
-		"symmetric-cluster", isTrue(cmp.Or(option("symmetric-cluster"), "true")), "no-quorum-policy", cmp.Or(option("no-quorum-policy"), "stop"),
+		"symmetric-cluster", policy.IsTrue(cmp.Or(option("symmetric-cluster"), "true")), "no-quorum-policy", cmp.Or(option("no-quorum-policy"), "stop"),
 		"maintenance-mode", st.Options.Maintenance, "stop-all-resources", st.Options.StopAll,
 		"stonith-timeout-ms", timeout.Milliseconds(), "priority-fencing-delay-ms", delay.Milliseconds()))
 	return summary
@@ -134,12 +134,12 @@ func (t resourceTree) resource(r *policy.Resource, suffix string) []*element {
 	if r.Kind == policy.Primitive {
 		return t.instances(r.ID, suffix)
 	}
-	managed := !t.st.Options.Maintenance && !isTrue(inherited(t.st.Shape, r.ID, "maintenance")) && isTrue(cmp.Or(inherited(t.st.Shape, r.ID, "is-managed"), "true"))
+	managed := !t.st.Options.Maintenance && !policy.IsTrue(inherited(t.st.Shape, r.ID, "maintenance")) && policy.IsTrue(cmp.Or(inherited(t.st.Shape, r.ID, "is-managed"), "true"))
 	disabled := strings.EqualFold(inherited(t.st.Shape, r.ID, "target-role"), "Stopped")
 	e := newElement("group", "id", r.ID+suffix, "number_resources", len(r.Children), "managed", managed, "disabled", disabled)
 	if r.Kind != policy.Group {
 		failed := slices.ContainsFunc(activeIn(t.st, r), func(p policy.Placement) bool { return p.Failed })
-		e = newElement("clone", "id", r.ID, "multi_state", isTrue(meta(r, "promotable")), "unique", t.known.unique[r.ID],
+		e = newElement("clone", "id", r.ID, "multi_state", policy.IsTrue(meta(r, "promotable")), "unique", t.known.unique[r.ID],
 			"managed", managed, "disabled", disabled, "failed", failed, "failure_ignored", false)
 	}
 	for i := range r.Children {

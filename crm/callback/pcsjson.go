@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // 'pcs … config --output-format=json' is made from the CIB, which has the same ids and values.
@@ -83,7 +85,7 @@ func (e *element) fields(to object, names string) object {
 		case value == "":
 			to[key] = nil
 		case slices.Contains(booleans, attribute):
-			to[key] = isTrue(value)
+			to[key] = policy.IsTrue(value)
 		default:
 			to[key] = value
 		}

@@ -84,7 +84,7 @@ func (p *pcsCall) setNodeValues(ctx context.Context, kind string) error {
 	settings, err := settingsOf(p.words[1:])
 	turn := func(s setting) int { // as for a resource, see inTurn
 		i := slices.Index([]string{"standby", "maintenance"}, s.name) + 1
-		if isTrue(s.value) {
+		if policy.IsTrue(s.value) {
 			return -i
 		}
 		return i

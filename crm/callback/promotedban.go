@@ -17,7 +17,7 @@ func isPromotable(c *policy.Config, name string) bool {
 		return false
 	}
 	text, _ := model.Value(r.Meta, "promotable")
-	return model.IsTrue(text)
+	return policy.IsTrue(text)
 }
 
 // banPromoted keeps the promoted role off a node, by default the one that has it. A setting has no

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // setting is a NAME=VALUE of a command line. An empty value removes the name.
@@ -84,7 +85,7 @@ func (c *call) setProperties(ctx context.Context, settings []setting) error {
 			if begin, err = boolean(s.name, cmp.Or(s.value, "false")); err != nil {
 				return err
 			}
-			if end = !begin; begin || !isTrue(state.Option(v.state.Config.Policy, s.name)) {
+			if end = !begin; begin || !policy.IsTrue(state.Option(v.state.Config.Policy, s.name)) {
 				continue
 			}
 		}

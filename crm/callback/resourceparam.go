@@ -124,7 +124,7 @@ func (r *resourceCall) endMaintenance(ctx context.Context, name string) error {
 		return err
 	}
 	for part := range state.Descendants(state.FindResource(all.Config.Policy, name)) {
-		if isTrue(meta(state.FindResource(all.Config.Policy, part), "maintenance")) {
+		if policy.IsTrue(meta(state.FindResource(all.Config.Policy, part), "maintenance")) {
 			return r.configure(ctx, "resource", "maintenance", "off")
 		}
 	}

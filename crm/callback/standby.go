@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // crmStandby is crm_standby(8).
@@ -51,10 +52,10 @@ func crmStandby(ctx context.Context, c *call) error {
 
 // boolean reads a value that must be a yes or a no.
 func boolean(name, value string) (bool, error) {
-	if !isTrue(value) && !slices.Contains([]string{"false", "no", "off", "n", "0"}, strings.ToLower(value)) {
+	if !policy.IsTrue(value) && !slices.Contains([]string{"false", "no", "off", "n", "0"}, strings.ToLower(value)) {
 		return false, usage(name + " is on or off, not '" + value + "'")
 	}
-	return isTrue(value), nil
+	return policy.IsTrue(value), nil
 }
 
 // switchNode begins or ends the standby or maintenance of a node.

@@ -41,15 +41,6 @@ func whole(e *element, name string) int64 {
 	return n
 }
 
-// isTrue says whether a text is one of the words for true.
-func isTrue(text string) bool {
-	switch strings.ToLower(text) {
-	case "true", "on", "yes", "y", "1":
-		return true
-	}
-	return false
-}
-
 // transitionKey is ACTION:TRANSITION:EXPECTED-RC:DECIDER.
 type transitionKey struct {
 	transition int64

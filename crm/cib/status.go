@@ -4,7 +4,7 @@ import "github.com/holdfast-ha/holdfast/policy"
 
 func (in *importer) status(root *element) *policy.Status {
 	s := &policy.Status{
-		Quorum:        isTrue(root.attr("have-quorum")),
+		Quorum:        policy.IsTrue(root.attr("have-quorum")),
 		DC:            root.attr("dc-uuid"),
 		NoQuorumPanic: int(whole(root, "no-quorum-panic")),
 		FeatureSet:    root.attr("crm_feature_set"),
@@ -31,8 +31,8 @@ func (in *importer) status(root *element) *policy.Status {
 func ticketState(e *element) policy.TicketState {
 	t := policy.TicketState{
 		ID:          e.attr("id"),
-		Granted:     isTrue(e.attr("granted")),
-		Standby:     isTrue(e.attr("standby")),
+		Granted:     policy.IsTrue(e.attr("granted")),
+		Standby:     policy.IsTrue(e.attr("standby")),
 		LastGranted: -1,
 		Attributes:  e.pairs("id", "granted", "standby", "last-granted"),
 	}
@@ -46,7 +46,7 @@ func (in *importer) nodeState(e *element) policy.NodeState {
 	n := policy.NodeState{
 		ID:       e.attr("id"),
 		Name:     e.attr("uname"),
-		Remote:   isTrue(e.attr("remote_node")),
+		Remote:   policy.IsTrue(e.attr("remote_node")),
 		InCCM:    e.optional("in_ccm"),
 		Online:   e.optional("crmd"),
 		Join:     e.optional("join"),

@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -92,7 +91,7 @@ func (a *App) showOptions(ctx context.Context, names []string, asBoolean bool) e
 		case name == "maintenance-mode" && st.Options.Maintenance:
 			value = "true"
 		case asBoolean:
-			value = strconv.FormatBool(model.IsTrue(value))
+			value = strconv.FormatBool(policy.IsTrue(value))
 		}
 		values = append(values, namedValue{Name: name, Value: &value})
 		text.WriteString(plain.Part(value) + "\n")

@@ -155,7 +155,7 @@ func (a *App) resourceMaintenance(ctx context.Context, name string, on bool) err
 	for _, name := range names {
 		named = append(named, attributesAt(name+".meta.maintenance")...)
 		if r := state.FindResource(st.Config.Policy, name); r != nil {
-			if text, _ := model.Value(r.Meta, "maintenance"); model.IsTrue(text) {
+			if text, _ := model.Value(r.Meta, "maintenance"); policy.IsTrue(text) {
 				written = append(written, name)
 			}
 		}

@@ -103,7 +103,7 @@ func (a *App) dropHoldingAttribute(ctx context.Context, nodes []string, verb str
 	name := map[string]string{"online": "standby", "ready": "maintenance"}[verb]
 	has := func(node string) bool {
 		value, _ := a.attributeValue(ctx, api.Attribute{Node: node, Name: name, Lasting: true}) // the verb reports what is wrong
-		return value != nil && model.IsTrue(*value)
+		return value != nil && policy.IsTrue(*value)
 	}
 	if name == "" || !slices.ContainsFunc(nodes, has) {
 		return nodes, nil

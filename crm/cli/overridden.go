@@ -113,7 +113,7 @@ func (a *App) overrides(ctx context.Context, set config.Set) ([]override, error)
 		}
 	}
 	// The cluster comes last, so that it does not act on settings that are about to change.
-	if text := state.Option(d.Policy, maintenanceOption); st.Settings.Cluster.Maintenance && !model.IsTrue(text) {
+	if text := state.Option(d.Policy, maintenanceOption); st.Settings.Cluster.Maintenance && !policy.IsTrue(text) {
 		out = append(out, override{attribute: attribute{"options", "", maintenanceOption}, setting: "true", written: text != ""})
 	}
 	return out, nil
@@ -151,7 +151,7 @@ func nodeOverrides(c *policy.Config, node string, set state.NodeSetting) []overr
 	}
 	var out []override
 	add := func(name string, isSet bool, verb string) {
-		if text, written := model.Value(sets, name); isSet && !model.IsTrue(text) {
+		if text, written := model.Value(sets, name); isSet && !policy.IsTrue(text) {
 			out = append(out, override{attribute: attribute{"node", node, name}, setting: "true", written: written, verb: verb})
 		}
 	}

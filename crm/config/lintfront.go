@@ -71,7 +71,7 @@ func trackedServices(c *policy.Config) (out []trackedService) {
 		if l == nil || !slices.ContainsFunc(l.Rules, func(r policy.Rule) bool { return r.Score == "-"+infinity }) {
 			continue
 		}
-		tested := testedAttributes(l.Rules...)
+		tested := policy.TestedAttributes(l.Rules...)
 		i := slices.IndexFunc(all, func(w fullResource) bool {
 			return w.cloned && w.spec.Type == "process" && slices.Contains(tested, w.id)
 		})
@@ -123,7 +123,7 @@ func (d *decoder) lintClientNetwork() {
 // as for a tracked script, mostly looks at the node itself.
 func testsNetwork(l *policy.Location) bool {
 	return slices.ContainsFunc(l.Rules, func(r policy.Rule) bool { return scoreOf(r.Score) >= outweighsAll }) ||
-		slices.ContainsFunc(testedAttributes(l.Rules...), func(name string) bool { return strings.Contains(name, "ping") })
+		slices.ContainsFunc(policy.TestedAttributes(l.Rules...), func(name string) bool { return strings.Contains(name, "ping") })
 }
 
 // networkOf is the address of a vip with its prefix, which covers everything if it is not known.
@@ -168,7 +168,7 @@ func topResource(c *policy.Config, name string) *policy.Resource {
 func attributeLocations(c *policy.Config, top *policy.Resource) (out []*policy.Location) {
 	for _, con := range c.Constraints {
 		l := con.Location
-		if l != nil && slices.ContainsFunc(testedAttributes(l.Rules...), func(a string) bool { return a != "#uname" }) && topResource(c, l.Resource) == top {
+		if l != nil && slices.ContainsFunc(policy.TestedAttributes(l.Rules...), func(a string) bool { return a != "#uname" }) && topResource(c, l.Resource) == top {
 			out = append(out, l)
 		}
 	}

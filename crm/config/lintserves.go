@@ -24,7 +24,7 @@ func (d *decoder) lintServes() {
 			if con.Location == nil {
 				continue
 			}
-			for _, attr := range testedAttributes(con.Location.Rules...) {
+			for _, attr := range policy.TestedAttributes(con.Location.Rules...) {
 				if db, ok := strings.CutSuffix(attr, "-serves"); ok && before[db] && !now[db] {
 					out = append(out, objection{
 						key: con.Location.ID + " " + attr, pos: con.Location.Pos, title: "Attribute of a removed database",
@@ -47,17 +47,4 @@ func databases(c *policy.Config) map[string]bool {
 		}
 	}
 	return out
-}
-
-func testedAttributes(rules ...policy.Rule) (names []string) {
-	for _, r := range rules {
-		for _, c := range r.Conditions {
-			if c.Attribute != nil {
-				names = append(names, c.Attribute.Attribute)
-			} else if c.Rule != nil {
-				names = append(names, testedAttributes(*c.Rule)...)
-			}
-		}
-	}
-	return names
 }

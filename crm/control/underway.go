@@ -3,7 +3,6 @@ package control
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -106,11 +105,11 @@ func eachOrdered(c *policy.Config, flying map[resourceTask][]string, f func(firs
 		var before []resourceTask
 		for _, set := range o.Sets {
 			members := tasksOf(c, set.Action, set.Resources...)
-			for i := 1; i < len(members) && !saysNo(set.Sequential); i++ {
+			for i := 1; i < len(members) && !policy.IsFalse(set.Sequential); i++ {
 				pair(members[i-1:i], members[i:i+1])
 			}
 			pair(before, members)
-			if before = members; saysNo(set.RequireAll) {
+			if before = members; policy.IsFalse(set.RequireAll) {
 				before = nil // one of them is enough
 			}
 		}
@@ -130,8 +129,4 @@ func tasksOf(c *policy.Config, task string, names ...string) []resourceTask {
 		}
 	}
 	return out
-}
-
-func saysNo(text string) bool {
-	return slices.Contains([]string{"false", "off", "no", "n", "0"}, strings.ToLower(text))
 }

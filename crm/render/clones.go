@@ -16,7 +16,7 @@ func (d *display) clone(r policy.Resource) {
 		return
 	}
 	child := r.Children[0]
-	promotable := isTrue(d.lookup.inherited("promotable", child, r))
+	promotable := policy.IsTrue(d.lookup.inherited("promotable", child, r))
 	unique := d.lookup.isUnique(r, child)
 	var kinds []string
 	if promotable {
@@ -38,7 +38,7 @@ func (d *display) clone(r policy.Resource) {
 
 func (l *lookup) isUnique(clone, child policy.Resource) bool {
 	if value := l.inherited("globally-unique", child, clone); value != "" {
-		return isTrue(value)
+		return policy.IsTrue(value)
 	}
 	return count(l.inherited("clone-node-max", child, clone), 1) > 1
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"strconv"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -180,14 +179,6 @@ func Agent(class, provider, kind string) string {
 		return class + ":" + provider + ":" + kind
 	}
 	return class + ":" + kind
-}
-
-func isTrue(text string) bool {
-	switch strings.ToLower(text) {
-	case "true", "on", "yes", "y", "1":
-		return true
-	}
-	return false
 }
 
 // count reads a number of instances; absent or unreadable is fallback.

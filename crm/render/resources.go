@@ -211,7 +211,7 @@ func (d *display) flags(sum policy.Placement, active []policy.Placement) []strin
 
 func (d *display) maintenanceMode() bool {
 	value, _ := pairValue(d.lookup.config.Options, "maintenance-mode")
-	return isTrue(value)
+	return policy.IsTrue(value)
 }
 
 // collectiveFlags is what a group, clone or bundle says after its name.
@@ -222,9 +222,9 @@ func (d *display) collectiveFlags(r policy.Resource, more ...string) string {
 	}
 	managed := d.lookup.meta(r, "is-managed")
 	switch {
-	case d.maintenanceMode() || isTrue(d.lookup.meta(r, "maintenance")):
+	case d.maintenanceMode() || policy.IsTrue(d.lookup.meta(r, "maintenance")):
 		flags = append(flags, "maintenance")
-	case managed != "" && managed != "default" && !isTrue(managed):
+	case managed != "" && managed != "default" && !policy.IsTrue(managed):
 		flags = append(flags, "unmanaged")
 	}
 	if len(flags) == 0 {

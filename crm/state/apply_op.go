@@ -449,7 +449,7 @@ func (t *transition) countFailure(n *Node, name string, r policy.OpRecord) {
 }
 
 func (t *transition) startFailureIsFatal() bool {
-	return !isFalse(Option(t.s.Config.Policy, "start-failure-is-fatal"))
+	return !policy.IsFalse(Option(t.s.Config.Policy, "start-failure-is-fatal"))
 }
 
 // expire ends an operation that was never answered. It counts as timed out, so

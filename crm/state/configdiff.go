@@ -22,7 +22,7 @@ func (c *SetConfig) Part(from *State) {
 	c.Ends, c.Remains, c.Again, c.Unproven = ended(from, c.Policy), nil, timeoutCorrected(from, c.Policy), unproven(from, c.Policy)
 	c.Untried, c.Renamed = untried(from.Config.Policy, c.Policy), renamedWhileStopped(from, c.Policy, c.Ends)
 	for _, option := range []string{"stop-orphan-resources", "stop-removed-resources"} {
-		if isFalse(Option(c.Policy, option)) {
+		if policy.IsFalse(Option(c.Policy, option)) {
 			return // what is removed runs on
 		}
 	}
@@ -114,8 +114,8 @@ type shape struct {
 func shapeOf(r, top *policy.Resource, c *policy.Config) shape {
 	s := shape{agent: agentOf(r, c), cloned: top.Kind == policy.Clone}
 	if s.cloned {
-		s.numbered = isTrue(metaOf(top, c, "globally-unique"))
-		s.promotable = isTrue(metaOf(top, c, "promotable"))
+		s.numbered = policy.IsTrue(metaOf(top, c, "globally-unique"))
+		s.promotable = policy.IsTrue(metaOf(top, c, "promotable"))
 	}
 	return s
 }
@@ -148,22 +148,6 @@ func metaOf(r *policy.Resource, c *policy.Config, name string) string {
 		}
 	}
 	return ""
-}
-
-func isTrue(text string) bool {
-	switch strings.ToLower(text) {
-	case "true", "on", "yes", "y", "1":
-		return true
-	}
-	return false
-}
-
-func isFalse(text string) bool {
-	switch strings.ToLower(text) {
-	case "false", "off", "no", "n", "0":
-		return true
-	}
-	return false
 }
 
 // find and unite keep the sets.

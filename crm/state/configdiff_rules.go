@@ -34,18 +34,10 @@ func attributesRead(c *policy.Config) map[string]bool {
 }
 
 func attributesIn(rules []policy.Rule) []string {
-	var out []string
+	out := policy.TestedAttributes(rules...)
 	for _, r := range rules {
 		if r.ScoreAttribute != "" {
 			out = append(out, r.ScoreAttribute)
-		}
-		for _, c := range r.Conditions {
-			if c.Attribute != nil {
-				out = append(out, c.Attribute.Attribute)
-			}
-			if c.Rule != nil {
-				out = append(out, attributesIn([]policy.Rule{*c.Rule})...)
-			}
 		}
 	}
 	return out

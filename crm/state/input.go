@@ -46,7 +46,7 @@ var planToFence = policy.NVSet{ID: "plan-to-fence", Score: overlay, Pairs: []pol
 
 // InMaintenance says whether the whole cluster is, by its setting or by the configuration.
 func (s *State) InMaintenance() bool {
-	return s.Settings.Cluster.Maintenance || isTrue(Option(s.Config.Policy, "maintenance-mode"))
+	return s.Settings.Cluster.Maintenance || policy.IsTrue(Option(s.Config.Policy, "maintenance-mode"))
 }
 
 // over lays the setting of the whole cluster over its options. No score would do: the engine takes a set

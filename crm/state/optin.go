@@ -14,7 +14,7 @@ import (
 // nothing could start for that reason. Where a location allows one somewhere, it counts alone;
 // bans count in any case.
 func placeDevices(c *policy.Config) []policy.Constraint {
-	if !isFalse(Option(c, "symmetric-cluster")) {
+	if !policy.IsFalse(Option(c, "symmetric-cluster")) {
 		return nil
 	}
 	var out []policy.Constraint

@@ -73,7 +73,7 @@ func (g startOrder) addConstraint(o *policy.Order, find func(name string) *polic
 			}
 			g.add(fmt.Sprintf("%s after set %d", hub, i-1), begins(r), why)
 			g.add(ends(r), fmt.Sprintf("%s after set %d", hub, i), why)
-			if before := find(BaseName(set.Resources[max(j-1, 0)])); j > 0 && before != nil && !isFalse(set.Sequential) {
+			if before := find(BaseName(set.Resources[max(j-1, 0)])); j > 0 && before != nil && !policy.IsFalse(set.Sequential) {
 				g.add(ends(before), begins(r), why)
 			}
 		}

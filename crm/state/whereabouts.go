@@ -1,6 +1,10 @@
 package state
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/policy"
+)
 
 // whereabouts says where primitives may run. It indexes the histories once, because every
 // removed resource is looked up after each log entry.
@@ -15,7 +19,7 @@ type whereabouts struct {
 type onNode struct{ primitive, node string }
 
 func (t *transition) whereabouts() *whereabouts {
-	w := &whereabouts{busy: map[onNode]bool{}, probes: !isFalse(Option(t.s.Config.Policy, "enable-startup-probes"))}
+	w := &whereabouts{busy: map[onNode]bool{}, probes: !policy.IsFalse(Option(t.s.Config.Policy, "enable-startup-probes"))}
 	for _, op := range t.s.Pending {
 		if !op.GivesUp() {
 			w.busy[onNode{BaseName(op.Action.Resource), op.Node}] = true

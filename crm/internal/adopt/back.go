@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
-	"github.com/holdfast-ha/holdfast/crm/internal/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -115,7 +114,7 @@ func (a *Adoption) beginBack(ctx context.Context, st *state.State, status *api.S
 		return nil, err
 	}
 	if m == nil {
-		m = &marker{Stay: status.Options.Maintenance || model.IsTrue(state.Option(st.Config.Policy, maintenanceOption))}
+		m = &marker{Stay: status.Options.Maintenance || policy.IsTrue(state.Option(st.Config.Policy, maintenanceOption))}
 	}
 	begun := m.Back
 	m.Back = true

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
-	"github.com/holdfast-ha/holdfast/crm/internal/importer/model"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Forward moves this node from Pacemaker to Holdfast. On the last node it also hands the services over.
@@ -275,7 +275,7 @@ func (a *Adoption) copyAttributes(ctx context.Context, rec *record) error {
 		var err error
 		if value := rec.Attributes[name]; name != "standby" {
 			_, err = a.API.SetAttribute(ctx, api.Attribute{Node: rec.Node, Name: name, Value: &value})
-		} else if model.IsTrue(value) {
+		} else if policy.IsTrue(value) {
 			_, err = a.API.Node(ctx, rec.Node, "standby", api.NodeRequest{UntilReboot: true}, false)
 		}
 		if err != nil {

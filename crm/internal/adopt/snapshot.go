@@ -52,11 +52,11 @@ func (s *snapshot) option(name string) string { return state.Option(s.Config, na
 // inMaintenance requires every maintenance-mode to be true, and one of them to have no rule.
 func (s *snapshot) inMaintenance() bool {
 	for _, set := range s.Config.Options {
-		if slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == maintenanceOption && !model.IsTrue(p.Value) }) {
+		if slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == maintenanceOption && !policy.IsTrue(p.Value) }) {
 			return false
 		}
 	}
-	return model.IsTrue(s.option(maintenanceOption))
+	return policy.IsTrue(s.option(maintenanceOption))
 }
 
 var maintenancePair = model.Pattern(`<nvpair\s[^>]*name="maintenance-mode"[^>]*/>`)

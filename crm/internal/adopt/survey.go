@@ -65,7 +65,7 @@ func (s *Survey) surveyResource(r *policy.Resource) {
 
 // surveySelfFencing finds what resets the last nodes when Corosync loses its quorum.
 func (s *Survey) surveySelfFencing(old *snapshot) {
-	sbd := model.IsTrue(old.option("have-watchdog"))
+	sbd := policy.IsTrue(old.option("have-watchdog"))
 	for _, r := range primitives(old.Config) {
 		sbd = sbd || r.Class == model.FenceClass && slices.Contains([]string{"external/sbd", "fence_sbd", "fence_watchdog"}, r.Type)
 	}

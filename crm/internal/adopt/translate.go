@@ -9,7 +9,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/cib"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/importer"
-	"github.com/holdfast-ha/holdfast/crm/internal/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -71,7 +70,7 @@ func take(sets *[]policy.NVSet, wanted func(name string) bool) map[string]string
 
 func (t *translation) takeAttributes(n *policy.Node) {
 	modes := take(&n.Attributes, func(name string) bool { return name == "standby" || name == "maintenance" })
-	t.settings.Nodes[n.Name] = state.NodeSetting{Standby: model.IsTrue(modes["standby"]), Maintenance: model.IsTrue(modes["maintenance"])}
+	t.settings.Nodes[n.Name] = state.NodeSetting{Standby: policy.IsTrue(modes["standby"]), Maintenance: policy.IsTrue(modes["maintenance"])}
 	t.scores[n.Name] = take(&n.Attributes, func(name string) bool { return strings.HasPrefix(name, "master-") })
 }
 

@@ -138,13 +138,13 @@ func nameCluster(c *model.Cluster) {
 
 // remarkLeftovers points at what operators' commands have left in the configuration.
 func remarkLeftovers(c *model.Cluster) {
-	if value, _ := model.Value(c.Config.Options, "maintenance-mode"); model.IsTrue(value) {
+	if value, _ := model.Value(c.Config.Options, "maintenance-mode"); policy.IsTrue(value) {
 		c.At = originOf(c, hclindex.PairKey(hclindex.Options, "maintenance-mode")).Pos
 		c.Remark("", "the cluster was in maintenance, and starts and recovers nothing until:", "crm maintenance off")
 	}
 	for _, n := range c.Config.Nodes {
 		for _, state := range []string{"standby", "maintenance"} {
-			if value, _ := model.Value(n.Attributes, state); model.IsTrue(value) {
+			if value, _ := model.Value(n.Attributes, state); policy.IsTrue(value) {
 				c.At = originOf(c, hclindex.NodeKey(n.Name)).Pos
 				c.Remark(n.Name, "the node was in "+state+", and stays so while it has this attribute; to end that, write:", state+" = false")
 			}

@@ -81,7 +81,7 @@ func addressParameter(p policy.Pair, all map[string]string) (policy.Pair, bool) 
 		p.Name, p.Value = "label", all["nic"]+":"+p.Value
 		return p, all["nic"] != ""
 	case "lvs_support", "flush_routes", "unique_clone_address":
-		return policy.Pair{}, !model.IsTrue(p.Value)
+		return policy.Pair{}, !policy.IsTrue(p.Value)
 	default:
 		return p, false
 	}
@@ -103,7 +103,7 @@ func mountParameter(p policy.Pair, _ map[string]string) (policy.Pair, bool) {
 			}
 		}
 	case "force_unmount":
-		if p.Value == "safe" || model.IsTrue(p.Value) {
+		if p.Value == "safe" || policy.IsTrue(p.Value) {
 			return policy.Pair{}, true
 		}
 		return policy.Pair{Name: "kill", Value: "none"}, p.Value != "move"

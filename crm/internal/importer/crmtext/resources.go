@@ -51,7 +51,7 @@ func (p *parser) collective() error {
 	if err := p.body(&r.Meta); err != nil {
 		return err
 	}
-	if value, _ := model.Value(r.Meta, "promotable"); r.Kind == policy.Clone && (p.Keyword == "ms" || model.IsTrue(value)) {
+	if value, _ := model.Value(r.Meta, "promotable"); r.Kind == policy.Clone && (p.Keyword == "ms" || policy.IsTrue(value)) {
 		// As the first pair, it is written as a "promotable" block.
 		model.Update(&r.Meta, policy.Pair{Name: "promotable"})
 		if len(r.Meta) == 0 || !model.Plain(r.Meta[0]) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/hclindex"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // AddMember adds a node with one address for each link.
@@ -43,13 +44,13 @@ func (c *Cluster) SetCorosync(name, value string) error {
 		c.Settings.FailureTimeout = max(time.Duration(ms)*time.Millisecond, config.MinFailureTimeout)
 		c.Touch(hclindex.Cluster)
 	case "last_man_standing":
-		c.Settings.KeepVotes = !IsTrue(value)
+		c.Settings.KeepVotes = !policy.IsTrue(value)
 	case "two_node":
-		if IsTrue(value) {
+		if policy.IsTrue(value) {
 			c.Remark(name, "needs no setting: one of two nodes goes on once it has fenced the other, so fencing must work:", "crm fence test NODE")
 		}
 	case "auto_tie_breaker":
-		if IsTrue(value) {
+		if policy.IsTrue(value) {
 			c.NeedsWitness(name)
 		}
 	}

@@ -141,11 +141,6 @@ func OrderKind(word string) (string, bool) {
 	return word, false
 }
 
-// IsTrue reads a boolean in Pacemaker's spellings.
-func IsTrue(value string) bool {
-	return slices.Contains([]string{"true", "yes", "y", "on", "1"}, strings.ToLower(value))
-}
-
 // SetFields are the options of a resource set.
 func SetFields(s *policy.ResourceSet) Fields {
 	return Fields{
