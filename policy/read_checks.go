@@ -4,6 +4,10 @@ package policy
 // the service itself, as the value describes, and not its agent. Failures count as any monitor's.
 const CheckParameter = "holdfast_check"
 
+// CheckNotPassed begins the reason of a resource that is degraded because its check keeps failing
+// within its grace.
+const CheckNotPassed = "its check has not passed yet: "
+
 // Check returns the description of the health check that an operation is, or "".
 func (op *Op) Check() string {
 	for _, set := range op.Params {

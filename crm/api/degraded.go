@@ -2,6 +2,8 @@ package api
 
 import (
 	"cmp"
+	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -12,6 +14,26 @@ func (b *statusBuilder) degraded() {
 	for _, text := range degradedInstances(b.unusual) {
 		b.warn("%s", text)
 	}
+}
+
+// ofUncured finds what has failed, was started again, and still does not pass its check. Until the
+// grace is over that is no new failure, yet the outage goes on unless another instance runs.
+func (b *statusBuilder) ofUncured() []Finding {
+	var out []Finding
+	for _, f := range b.out.Failures {
+		name := state.BaseName(f.Resource)
+		running := slices.DeleteFunc(slices.Clone(b.placed[name]), func(p policy.Placement) bool { return !active(p) })
+		unserved := len(running) > 0 && !slices.ContainsFunc(running, func(p policy.Placement) bool {
+			return !strings.HasPrefix(degradedOn(b.unusual, name, p.Node), policy.CheckNotPassed)
+		})
+		if unserved && !slices.ContainsFunc(out, func(o Finding) bool { return o.Resource == name }) {
+			out = append(out, Finding{
+				Kind: FindingOther, Critical: true, Resource: name, Node: running[0].Node,
+				Text: name + " was started again after a failure, and does not pass its check",
+			})
+		}
+	}
+	return out
 }
 
 // degradedInstances has a sentence for each degraded resource on a member.
@@ -35,6 +57,9 @@ func degradedInstances(st *state.State) []string {
 func whyDegraded(h *state.ResourceHistory) string {
 	var last policy.OpRecord
 	for _, r := range h.Records {
+		if r.Degraded() && !r.Ended && strings.HasPrefix(r.ExitReason, policy.CheckNotPassed) {
+			return r.ExitReason // the agent's later word says nothing of that
+		}
 		if r.CallID > last.CallID {
 			last = r
 		}

@@ -36,3 +36,31 @@ func TestDegradedIsNamed(t *testing.T) {
 		t.Errorf("%q, not %q", b.warnings, want)
 	}
 }
+
+// A restart that has not helped is an outage, also while the check's grace lasts.
+func TestWhatARestartHasNotCuredIsCritical(t *testing.T) {
+	records := map[string]policy.OpRecord{
+		"check": {Operation: policy.TaskMonitor, IntervalMS: 10001, CallID: 1, RC: 190, ExitReason: policy.CheckNotPassed + "403"},
+		"probe": {Operation: policy.TaskMonitor, CallID: 2},
+	}
+	s := &state.State{Nodes: map[string]*state.Node{"n1": {Phase: state.PhaseMember, History: map[string]*state.ResourceHistory{"web": {Records: records}}}}}
+	s.Config.Policy = &policy.Config{Resources: []policy.Resource{{ID: "web"}}}
+	on := func(node string) policy.Placement {
+		return policy.Placement{Resource: "web", Node: node, Role: policy.RoleStarted}
+	}
+	failed := []Failure{{Resource: "web", Node: "n1"}}
+	for story, c := range map[string]struct {
+		failures []Failure
+		running  []policy.Placement
+		want     int
+	}{
+		"a slow first start":      {nil, []policy.Placement{on("n1")}, 0},
+		"a restart":               {failed, []policy.Placement{on("n1")}, 1},
+		"another instance serves": {failed, []policy.Placement{on("n1"), on("n2")}, 0},
+	} {
+		b := &statusBuilder{unusual: s, out: &Status{Failures: c.failures}, placed: map[string][]policy.Placement{"web": c.running}}
+		if got := b.ofUncured(); len(got) != c.want {
+			t.Errorf("%s: %+v", story, got)
+		}
+	}
+}

@@ -14,6 +14,7 @@ type checkedService struct {
 	health   check.Health
 	began    time.Time
 	answered bool // the service has passed once, which ends its grace
+	excused  int  // bad answers within the grace
 }
 
 // isCheck reports whether a recurring monitor is a health check.
@@ -26,10 +27,11 @@ func (r *Recurring) isCheck() bool { return r.Op.Action.Params[policy.CheckParam
 // when another node answers, so it can find a failure and nothing else.
 func (s *checkedService) take(r *Recurring, a check.Answer, now time.Time) (failure *agents.Result, askAgent bool) {
 	s.answered = s.answered || a.OK
-	if !a.Unable && !s.answered && now.Sub(s.began) < s.check.Grace {
-		return nil, false
-	}
 	expected := agents.Code(r.Op.Action.ExpectedRC)
+	if !a.Unable && !s.answered && now.Sub(s.began) < s.check.Grace {
+		s.excused++ // it is no failure yet, but nobody should take the service for well
+		return nil, s.excused == max(s.check.FailAfter, 2)
+	}
 	if s.health = s.health.After(a, s.check); !s.health.Good {
 		code := agents.ErrGeneric
 		if expected == agents.RunningMaster {
@@ -46,13 +48,17 @@ func (s *checkedService) take(r *Recurring, a check.Answer, now time.Time) (fail
 
 // withAnswer is the agent's result for a check that has not failed. A check that can not be made
 // is somebody's mistake and no failure of the service, so the resource only counts as degraded.
+// So does one whose check fails within its grace.
 func withAnswer(res agents.Result, a check.Answer) agents.Result {
 	if res.Status != agents.Done || !runs(int64(res.Code)) {
 		return res
 	}
 	res.Code, res.Reason = res.Code.Healthy(), "check "+a.String()
-	if a.Unable {
+	switch {
+	case a.Unable:
 		res.Code, res.Reason = degraded(res.Code), "a check can not be made: "+a.String()
+	case !a.OK:
+		res.Code, res.Reason = degraded(res.Code), policy.CheckNotPassed+a.String()
 	}
 	return res
 }

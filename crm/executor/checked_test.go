@@ -20,8 +20,9 @@ func TestWhatACheckReports(t *testing.T) {
 	}{
 		{name: "single bad answers do not count", answers: "+-+-+--", want: "......F"},
 		{name: "a failure is reported once, and ends after two good answers", answers: "+----+-++", want: "..F.....R"},
-		{name: "a slow starter has its grace", answers: "----+--", want: "......F"},
-		{name: "a service that never answers fails after its grace", answers: "-------", want: "......F"},
+		{name: "a slow starter has its grace", answers: "----+--", want: ".D..R.F"},
+		{name: "a service that never answers fails after its grace", answers: "-------", want: ".D....F"},
+		{name: "one bad answer after a start is no news", answers: "-++", want: "..."},
 		{name: "a check that can not be made fails nothing", answers: "????????+", want: "D.......R"},
 		{name: "nor does it end a failure", answers: "+--??", want: "..F.."},
 		{name: "another node that answers does not make it run here", agent: agents.NotRunning, answers: "+--+++", want: "..F.N."},
