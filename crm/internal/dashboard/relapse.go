@@ -11,8 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// After a restart, bad answers of a health check do not count for its grace, and the log does not say
-// when it first passes. A service that is still broken thus counts as running between its failures.
+// After a restart, a service that is still broken counts as well until its monitor or check has asked again.
 // So the page does not vouch for one whose monitor has just failed, or fails at regular intervals.
 const (
 	unproven   = 2 * time.Minute // after a failure; the default grace and the answers that fail
