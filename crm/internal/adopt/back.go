@@ -1,6 +1,7 @@
 package adopt
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,7 +34,11 @@ func (a *Adoption) Back(ctx context.Context) (*Result, error) {
 		return nil, err
 	}
 	if member {
-		if rec, err = a.prepareBack(ctx, rec, out); err != nil {
+		saved := *rec
+		// An earlier run that was killed may have begun to stop the daemon, which then ends at any moment.
+		if rec, err = a.prepareBack(ctx, rec, out); saved.Back && notConnected(err) {
+			rec = &saved
+		} else if err != nil {
 			return out, err
 		}
 	}
@@ -59,7 +64,7 @@ func (a *Adoption) prepareBack(ctx context.Context, rec *record, out *Result) (*
 		return nil, err
 	}
 	status, err := a.API.Status(ctx)
-	if e := (*api.Error)(nil); errors.As(err, &e) && e.Kind == api.NotConnected {
+	if notConnected(err) {
 		return rec, a.withoutDaemon(ctx, rec, blocked, err)
 	} else if err != nil {
 		return nil, err
@@ -89,6 +94,11 @@ func (a *Adoption) prepareBack(ctx context.Context, rec *record, out *Result) (*
 		rec = &record{Node: status.Node, Back: true, CIB: string(text), Attributes: transientAttributes(st, status.Node)}
 	}
 	return rec, a.save(rec)
+}
+
+func notConnected(err error) bool {
+	var e *api.Error
+	return errors.As(err, &e) && e.Kind == api.NotConnected
 }
 
 // withoutDaemon accepts a daemon that does not run if this command has stopped it, or if an
@@ -147,8 +157,12 @@ func (a *Adoption) beginBack(ctx context.Context, st *state.State, status *api.S
 
 // restingState waits until this node knows of the maintenance, and no service is being changed.
 func (a *Adoption) restingState(ctx context.Context) (st *state.State, err error) {
+	var gone error // a daemon that has ended does not come back
 	err = await(ctx, func() error {
-		if st, err = a.API.State(ctx); err != nil {
+		if st, err = a.API.State(ctx); notConnected(err) {
+			gone = err
+			return nil
+		} else if err != nil {
 			return err
 		}
 		if !st.Settings.Cluster.Maintenance {
@@ -161,7 +175,7 @@ func (a *Adoption) restingState(ctx context.Context) (st *state.State, err error
 		}
 		return nil
 	})
-	return st, err
+	return st, cmp.Or(gone, err)
 }
 
 // export returns the CIB, if nothing is in the way and the installed Pacemaker accepts it.
