@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
@@ -13,7 +14,7 @@ import (
 const (
 	ServerFailed = "server-failed" // at least one has failed
 	ServerGood   = "server-good"   // some have returned, and none has failed
-	ServersLost  = "servers-lost"  // no good one is left
+	ServersLost  = "servers-lost"  // no good one is left in rotation
 )
 
 // servers tells of the verdicts that an entry has changed: one event for each virtual server,
@@ -28,6 +29,9 @@ func servers(before, after *state.State) []Event {
 		e := serversEvent(name, old, now)
 		if e.Text == "" {
 			continue
+		}
+		if e.Task == ServerFailed && !anyTakesConnections(now, after.Settings.Servers[name], time.UnixMilli(after.Clock)) {
+			e.Task, e.Text = ServersLost, e.Text+"; the good ones are drained or have the weight 0"
 		}
 		for node := range after.Instances(name) {
 			e.Node = max(e.Node, node)
@@ -66,6 +70,16 @@ func serversEvent(name string, old, now map[string]state.Verdict) Event {
 		e.Text = fmt.Sprintf("%s has %d of %d servers: %s", name, good, all, strings.Join(news, "; "))
 	}
 	return e
+}
+
+// anyTakesConnections says whether a good server is left that no operator has taken out of rotation.
+func anyTakesConnections(verdicts map[string]state.Verdict, settings map[string]state.ServerSetting, now time.Time) bool {
+	for name, v := range verdicts {
+		if set := settings[name]; v.Good && !set.Drain.Holds(now) && (!set.Weight.On || set.Weight.Value > 0) {
+			return true
+		}
+	}
+	return false
 }
 
 func hasFailed(v state.Verdict) bool { return !v.Good && (!v.Away || v.Why != "") }

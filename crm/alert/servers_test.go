@@ -45,3 +45,13 @@ func TestServersThatChangeTogetherAreOneEvent(t *testing.T) {
 		}
 	}
 }
+
+func TestTheLastServerInRotationIsLost(t *testing.T) {
+	before, after := state.New(), state.New()
+	before.Verdicts = map[string]map[string]state.Verdict{"lb": {"a": {Good: true}, "b": {Good: true}}}
+	after.Verdicts = map[string]map[string]state.Verdict{"lb": {"a": {Good: true}, "b": {Why: "503"}}}
+	after.Settings.Servers = map[string]map[string]state.ServerSetting{"lb": {"a": {Drain: state.ServerDrain{On: true}}}}
+	if got := servers(before, after); len(got) != 1 || got[0].Task != ServersLost {
+		t.Errorf("%+v", got)
+	}
+}

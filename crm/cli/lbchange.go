@@ -205,9 +205,25 @@ func drainDoubt(vs api.VirtualServer, s balance.ServerStatus) string {
 	return ""
 }
 
-// drained ends the wait for a server for which no connection is counted.
-func (a *App) drained(vs api.VirtualServer, s balance.ServerStatus, server string, drain api.ManualRule) error {
+// alsoUsing names the other virtual servers that send connections to a server's address, or have some there.
+func alsoUsing(all []api.VirtualServer, resource string, s balance.ServerStatus) (names []string) {
+	for _, vs := range all {
+		if vs.Resource != resource && vs.Director != "" && slices.ContainsFunc(vs.Servers, func(o balance.ServerStatus) bool {
+			return o.Address == s.Address && (o.InRotation || o.Connections > 0)
+		}) {
+			names = append(names, vs.Resource)
+		}
+	}
+	return names
+}
+
+// drained ends the wait for a server for which no connection is counted. others still use its address.
+func (a *App) drained(vs api.VirtualServer, s balance.ServerStatus, server string, drain api.ManualRule, others ...string) error {
 	doubt := drainDoubt(vs, s)
+	if doubt == "" && len(others) > 0 {
+		a.note("no connection of %s is left, but %s also serves %s: drain it there too before you work on it. It %s", vs.Resource, server, strings.Join(others, ", "), drainEnd(drain))
+		return nil
+	}
 	if doubt == "" {
 		a.note("no connection is left: %s can be worked on, and %s", server, drainEnd(drain))
 		if vs.Clone != "" {
@@ -240,7 +256,11 @@ func (a *App) awaitDrained(ctx context.Context, resource, server string) error {
 		case vs.Damage != "":
 			return exitf(ExitFailure, "%s may still get connections: %s", server, vs.Damage)
 		case vs.Director == "" || vs.Counted && !s.InRotation && s.Connections == 0:
-			return a.drained(vs, s, server, vs.Settings[drain])
+			all, err := a.API().VirtualServers(ctx, "")
+			if err != nil {
+				return err
+			}
+			return a.drained(vs, s, server, vs.Settings[drain], alsoUsing(all, resource, s)...)
 		case late && !vs.Counted:
 			return exitf(ExitTimeout, "%s did not count the connections, and %s stays drained: %s", vs.Director, server, vs.Silent)
 		case late:

@@ -99,3 +99,18 @@ func TestADirectorThatDoesNotAnswerShowsInTheFirstLine(t *testing.T) {
 		t.Error(first)
 	}
 }
+
+func TestADrainGivesNoAllClearWhileAnotherVirtualServerUsesTheServer(t *testing.T) {
+	drained := balance.ServerStatus{Server: balance.Server{Name: "app1"}}
+	using := func(name string, connections int) api.VirtualServer {
+		return api.VirtualServer{Resource: name, Director: "n1", Status: balance.Status{Servers: []balance.ServerStatus{{Server: drained.Server, Connections: connections}}}}
+	}
+	all := []api.VirtualServer{using("http", 0), using("https", 4), using("idle", 0)}
+	var said strings.Builder
+	a := &App{}
+	a.Err = &said
+	err := a.drained(all[0], drained, "app1", api.ManualRule{}, alsoUsing(all, "http", drained)...)
+	if err != nil || !strings.Contains(said.String(), "also serves https:") || strings.Contains(said.String(), "can be worked on") {
+		t.Errorf("%q, %v", said.String(), err)
+	}
+}
