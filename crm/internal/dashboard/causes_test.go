@@ -263,7 +263,7 @@ func TestAServiceThatFailsItsCheckAfterEachRestartIsNotCalledWell(t *testing.T) 
 		st.Findings = []api.Finding{{Kind: api.FindingFailure, Resource: "web", Node: "n1", Text: "monitor of web failed on n1"}}
 		var events []history.Event
 		for _, ago := range x.ago {
-			events = append(events, history.Event{At: st.Time.Add(-ago * time.Second), Kind: history.Resource, Resource: "web", Task: policy.TaskMonitor, Failed: true})
+			events = append(events, history.Event{At: st.Time.Add(-ago * time.Second), Kind: history.Resource, Resource: "web", Node: "n1", Task: policy.TaskMonitor, Failed: true})
 		}
 		if got := newFrame(st, events, nil, nil).Summary.Headline; got != x.head {
 			t.Errorf("%d: %q", x.ago, got)

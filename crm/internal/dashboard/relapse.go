@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -21,6 +22,7 @@ const (
 // judged adds to the notice of a resource's failures what their times say.
 func (n notice) judged(st *api.Status, events []history.Event) notice {
 	var row []time.Time // the latest first
+	var node string     // of the latest
 	for _, e := range slices.Backward(events) {
 		if e.Kind != history.Resource || !e.Failed || e.Task != policy.TaskMonitor || state.BaseName(e.Resource) != n.Resource {
 			continue
@@ -29,7 +31,7 @@ func (n notice) judged(st *api.Status, events []history.Event) notice {
 			break
 		}
 		if len(row) == 0 || row[len(row)-1].Sub(e.At) > time.Second { // two monitors may report one failure
-			row = append(row, e.At)
+			row, node = append(row, e.At), cmp.Or(node, e.Node)
 		}
 	}
 	path := find(st.Resources, n.Resource)
@@ -37,7 +39,7 @@ func (n notice) judged(st *api.Status, events []history.Event) notice {
 		return n
 	}
 	switch age := st.Time.Sub(row[0]); {
-	case len(row) > 1 && age < row[0].Sub(row[1])*3/2:
+	case len(row) > 1 && path[len(path)-1].Instances[0].Node == node && age < row[0].Sub(row[1])*3/2:
 		n.Detail = fmt.Sprintf("%d times, and a restart has not helped so far. The last time: %s", len(row), n.Detail)
 		n.Tone, n.Text, n.Since, n.Past = bad, n.Resource+" keeps failing", row[len(row)-1], false
 	case age < unproven:
