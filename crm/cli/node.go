@@ -106,6 +106,10 @@ func (a *App) changeNode(ctx context.Context, node, verb string, req api.NodeReq
 			if err := a.confirm("Continue?"); err != nil {
 				return err
 			}
+		} else if verb == "ready" && a.Interactive {
+			if err := a.confirmResuming(ctx, nil, []*api.Plan{dry.Plan}); err != nil {
+				return err
+			}
 		}
 	} else if verb == "online" && a.Interactive && !a.Yes {
 		dry, err := change(true)

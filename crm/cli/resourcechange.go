@@ -20,7 +20,8 @@ func (a *App) changeResources(ctx context.Context, names []string, verb string, 
 }
 
 func (a *App) changeEach(ctx context.Context, names []string, verb string, req api.ResourceRequest, shows bool) error {
-	releases := !shows && a.Interactive && (verb == "cleanup" || verb == "clear")
+	resumes := verb == "manage" || verb == "maintenance" && req.Off
+	releases := a.Interactive && (verb == "cleanup" || verb == "clear" || resumes)
 	asks := (shows || releases) && !a.Yes
 	if asks || len(names) > 1 {
 		plans, err := a.tryResources(ctx, names, verb, req)
@@ -29,9 +30,12 @@ func (a *App) changeEach(ctx context.Context, names []string, verb string, req a
 		}
 		if asks {
 			ask := a.confirmOthers
-			if a.Interactive && evicts(verb, req) {
+			switch {
+			case a.Interactive && evicts(verb, req):
 				ask = a.confirmEviction
-			} else if releases {
+			case releases && resumes && slices.ContainsFunc(plans, interruptsServices):
+				ask = a.confirmResuming
+			case !shows:
 				ask = a.confirmReturn
 			}
 			if err := ask(ctx, names, plans); err != nil {
@@ -135,16 +139,33 @@ func (a *App) confirmEviction(_ context.Context, _ []string, plans []*api.Plan) 
 // back to the node that it prefers.
 func (a *App) confirmReturn(_ context.Context, _ []string, plans []*api.Plan) error {
 	for _, p := range plans {
-		interrupts := slices.ContainsFunc(p.Actions, func(x policy.Action) bool {
-			return x.Kind == policy.ResourceAction && x.Class != "stonith" && (x.Task == policy.TaskStop || x.Task == policy.TaskDemote)
-		})
-		if moves := moving(p); interrupts && len(moves) > 0 {
+		if moves := moving(p); interruptsServices(p) && len(moves) > 0 {
 			if err := a.confirm("This stops and moves " + strings.Join(moves, ", ") + ". Continue?"); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// confirmResuming asks a person if the end of a maintenance stops or demotes something, mostly for a
+// change that was made meanwhile.
+func (a *App) confirmResuming(_ context.Context, _ []string, plans []*api.Plan) error {
+	for _, p := range plans {
+		if interruptsServices(p) {
+			a.note("%s", strings.Join(afterwards(p), "\n"))
+			if err := a.confirm("Continue?"); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func interruptsServices(p *api.Plan) bool {
+	return slices.ContainsFunc(p.Actions, func(x policy.Action) bool {
+		return x.Kind == policy.ResourceAction && x.Class != "stonith" && (x.Task == policy.TaskStop || x.Task == policy.TaskDemote)
+	})
 }
 
 // refuseOthers refuses to stop resources if anything else would stop or move.
