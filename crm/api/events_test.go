@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -133,7 +132,7 @@ func TestEventsResumeFromEachCursor(t *testing.T) {
 		l := listen(t, c, "after="+cursor)
 		for j, want := range all[i:] {
 			n := l.next()
-			if n.Event == nil || !reflect.DeepEqual(*n.Event, want) {
+			if n.Event == nil || *n.Event != want {
 				t.Fatalf("after %s: got %+v, want %+v", cursor, n.Event, want)
 			}
 			if j == 0 {

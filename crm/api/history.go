@@ -146,7 +146,7 @@ func (q *HistoryQuery) selects(st *state.State) func(e *history.Event) bool {
 	}
 	return func(e *history.Event) bool {
 		return (q.Node == "" || e.Node == q.Node) && (q.Resource == "" || parts[state.BaseName(e.Resource)] ||
-			slices.ContainsFunc(e.Ran, func(name string) bool { return parts[name] }))
+			slices.ContainsFunc(strings.Fields(e.Ran), func(name string) bool { return parts[name] }))
 	}
 }
 

@@ -182,9 +182,7 @@ func newHistoryOf(app *App, kind string, complete completer) *cobra.Command {
 			events = append(events, slices.DeleteFunc(more, func(e history.Event) bool { return !p.Has(e.At) })...)
 		}
 		slices.SortStableFunc(events, history.Event.Compare)
-		events = slices.CompactFunc(events, func(a, b history.Event) bool { // of a group and of its member
-			return a.Compare(b) == 0 && a.At.Equal(b.At) && a.What == b.What
-		})
+		events = slices.Compact(events) // of a group and of its member
 		return app.show(events, func() string {
 			if len(events) == 0 {
 				return "Nothing of that has happened in that time: see --since.\n"

@@ -26,8 +26,9 @@ func Entry(before, after *state.State, cmd *state.Command, news []alert.Event) [
 	for i := range events {
 		e := &events[i]
 		explain(e, before, after, cmd)
-		if e.Ran = ranThere(before.Nodes[e.Node], e.Turn); len(e.Ran) > 0 {
-			e.Why = strings.TrimPrefix(e.Why+"; it ran "+some(e.Ran), "; ")
+		if ran := ranThere(before.Nodes[e.Node], e.Turn); len(ran) > 0 {
+			e.Ran = strings.Join(ran, " ")
+			e.Why = strings.TrimPrefix(e.Why+"; it ran "+some(ran), "; ")
 		}
 	}
 	if e, ok := unaudited(before, after, cmd); ok {

@@ -60,7 +60,9 @@ type Event struct {
 	Task     string    `json:"task,omitempty"`
 	Failed   bool      `json:"failed,omitempty"`
 
-	Ran []string `json:"ran,omitempty"` // the resources of a node that is lost or has rebooted
+	// Ran are the resources of a node that is lost or has rebooted, separated by spaces. Not a slice,
+	// so that events stay comparable.
+	Ran string `json:"ran,omitempty"`
 
 	Turn          Turn  `json:"turn,omitempty"`
 	ConfigVersion int64 `json:"config-version,omitempty"` // of the configuration that came into force
