@@ -92,6 +92,9 @@ func failed(op policy.OpRecord) bool {
 	if op.Operation == "monitor" && op.IntervalMS == 0 && (op.RC == 0 || op.RC == 7 || op.RC == 8 || op.Degraded()) {
 		return false
 	}
+	if op.Degraded() && strings.HasPrefix(op.ExitReason, policy.CheckNotPassed) { // it is within its grace
+		return false
+	}
 	if op.ExpectedRC >= 0 {
 		return op.RC != op.ExpectedRC || op.Status > policy.OpCancelled && op.Status != policy.OpError
 	}
