@@ -52,8 +52,15 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 		return fmt.Errorf("the server ended or restarted during its promotion (%s): %s", inWords(err), whyEnded(a.serverLog(op)))
 	}
 	defer again.close()
-	return a.promoteBy(ctx, op, again, r)
+	err = a.promoteBy(ctx, op, again, r)
+	if refusal := (*pgconn.PgError)(nil); errors.As(err, &refusal) && refusal.Code == notInRecovery { // the first request has just taken effect
+		err = a.promoteBy(ctx, op, again, r)
+	}
+	return err
 }
+
+// notInRecovery is the SQLSTATE with which a primary refuses what only a replica can do.
+const notInRecovery = "55000"
 
 // promoteBy does what is left of a promotion.
 func (a *Agent) promoteBy(ctx context.Context, op operation, c session, r *running) error {
