@@ -156,7 +156,10 @@ func (s *service) whileAllowed(ctx context.Context, p Person, n need) (context.C
 	}
 	go func() {
 		defer cancel()
-		for changed := s.changed(); n.metBy(s.rights(p)); changed = s.changed() {
+		for changed := s.changed(); ; changed = s.changed() {
+			if p, _ := PersonOf(ctx); !n.metBy(s.rights(p)) { // an account may have lost a group
+				return
+			}
 			select {
 			case <-changed:
 			case <-ctx.Done():

@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"net"
 	"os"
-	"sync"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/accounts"
 )
@@ -19,7 +18,7 @@ type peer struct {
 	kind Caller // "" for a member, see service.caller
 
 	// person is nil for a member. It is a function because a directory service may be slow to
-	// give names, and connections are accepted one after the other.
+	// give names, connections are accepted one after the other, and an account may lose a group.
 	person func() Person
 }
 
@@ -45,7 +44,7 @@ func (s *service) peer(conn net.Conn) peer {
 		if err != nil {
 			return peer{name: "somebody@" + s.self, kind: UnknownCaller}
 		}
-		return peer{kind: localCaller(ids.UID, os.Geteuid()), person: sync.OnceValue(func() Person { return s.localPerson(ids) })}
+		return peer{kind: localCaller(ids.UID, os.Geteuid()), person: func() Person { return s.localPerson(ids) }}
 	case *tls.Conn:
 		if certs := c.ConnectionState().PeerCertificates; len(certs) > 0 {
 			return peer{name: certs[0].Subject.CommonName}
@@ -62,7 +61,7 @@ func (s *service) localPerson(ids accounts.IDs) Person {
 	if localCaller(ids.UID, os.Geteuid()) == RootCaller {
 		p.Roles = []string{string(RoleAll)}
 	} else {
-		p.Groups = s.accounts.Groups(ids.Groups)
+		p.Groups = s.accounts.Held(user, ids.Groups)
 	}
 	return p
 }

@@ -23,8 +23,9 @@ const (
 type Names struct {
 	asking sync.Mutex // one getent at a time
 
-	mu    sync.Mutex
-	known map[account]found
+	mu     sync.Mutex
+	known  map[account]found
+	logins map[string]*login // by user
 }
 
 type account struct {
