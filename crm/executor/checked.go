@@ -14,7 +14,20 @@ type checkedService struct {
 	health   check.Health
 	began    time.Time
 	answered bool // the service has passed once, which ends its grace
-	excused  int  // bad answers within the grace
+	doubted  bool // a bad answer within the grace was reported
+}
+
+// firstPause is how long a service has for its first good answer before it is shown as degraded,
+// and the least time between questions until then.
+const firstPause = time.Second
+
+// pause is how long after its last question the service is asked again. Until its first good answer
+// that is sooner than the interval, so that the status soon says whether a start has helped.
+func (s *checkedService) pause(now time.Time) time.Duration {
+	if age := now.Sub(s.began); !s.answered && age < s.check.Grace {
+		return min(s.check.Interval, max(firstPause, age/2))
+	}
+	return s.check.Interval
 }
 
 // isCheck reports whether a recurring monitor is a health check.
@@ -29,8 +42,9 @@ func (s *checkedService) take(r *Recurring, a check.Answer, now time.Time) (fail
 	s.answered = s.answered || a.OK
 	expected := agents.Code(r.Op.Action.ExpectedRC)
 	if !a.Unable && !s.answered && now.Sub(s.began) < s.check.Grace {
-		s.excused++ // it is no failure yet, but nobody should take the service for well
-		return nil, s.excused == max(s.check.FailAfter, 2)
+		news := !s.doubted && now.Sub(s.began) >= firstPause // it is no failure yet, but nobody should take the service for well
+		s.doubted = s.doubted || news
+		return nil, news
 	}
 	if s.health = s.health.After(a, s.check); !s.health.Good {
 		code := agents.ErrGeneric

@@ -57,6 +57,18 @@ func TestWhatACheckReports(t *testing.T) {
 	}
 }
 
+func TestAServiceIsAskedSoonerUntilItHasPassed(t *testing.T) {
+	s := checkedService{check: check.Check{Interval: 10 * time.Second, Grace: time.Minute}}
+	for age, want := range map[time.Duration]time.Duration{0: 1, 8: 4, 40: 10, 70: 10} {
+		if got := s.pause(s.began.Add(age * time.Second)); got != want*time.Second {
+			t.Errorf("after %d s: %v", age, got)
+		}
+	}
+	if s.answered = true; s.pause(s.began) != s.check.Interval {
+		t.Errorf("after a good answer: %v", s.pause(s.began))
+	}
+}
+
 func TestWatchesNeverLookThroughACheck(t *testing.T) {
 	checked := &Recurring{Op: &state.Operation{Action: policy.Action{IntervalMS: 1001, Params: map[string]string{policy.CheckParameter: "http"}}}}
 	monitor := &Recurring{Op: &state.Operation{Action: policy.Action{IntervalMS: 10000}}}

@@ -19,9 +19,8 @@ func (e *Executor) repeatCheck(ctx context.Context, name string, r *Recurring) {
 		return
 	}
 	s.check = checks[0]
-	tick := time.NewTicker(s.check.Interval)
-	defer tick.Stop()
 	for {
+		asked := time.Now()
 		a := s.check.Run(ctx, check.Target{})
 		if ctx.Err() != nil {
 			return
@@ -33,7 +32,7 @@ func (e *Executor) repeatCheck(ctx context.Context, name string, r *Recurring) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-time.After(time.Until(asked.Add(s.pause(asked)))):
 		}
 	}
 }
