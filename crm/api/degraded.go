@@ -2,35 +2,29 @@ package api
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// degraded names what runs and is not as it should be, by its agent's last word.
-func (b *statusBuilder) degraded() {
-	for _, text := range degradedInstances(b.unusual) {
-		b.warn("%s", text)
-	}
-}
-
-// ofUncured finds what has failed, was started again, and still does not pass its check. Until the
-// grace is over that is no new failure, yet the outage goes on unless another instance runs.
-func (b *statusBuilder) ofUncured() []Finding {
+// ofDegraded finds what runs and is not as it should be, by its agent's or its check's last word.
+func ofDegraded(st *state.State) []Finding {
 	var out []Finding
-	for _, f := range b.out.Failures {
-		name := state.BaseName(f.Resource)
-		running := slices.DeleteFunc(slices.Clone(b.placed[name]), func(p policy.Placement) bool { return !active(p) })
-		unserved := len(running) > 0 && !slices.ContainsFunc(running, func(p policy.Placement) bool {
-			return !strings.HasPrefix(degradedOn(b.unusual, name, p.Node), policy.CheckNotPassed)
-		})
-		if unserved && !slices.ContainsFunc(out, func(o Finding) bool { return o.Resource == name }) {
-			out = append(out, Finding{
-				Kind: FindingOther, Critical: true, Resource: name, Node: running[0].Node,
-				Text: name + " was started again after a failure, and does not pass its check",
-			})
+	for _, node := range sortedKeys(st.Nodes) {
+		n := st.Nodes[node]
+		if n.Phase != state.PhaseMember {
+			continue
+		}
+		for _, name := range sortedKeys(n.History) {
+			why := whyDegraded(n.History[name])
+			f := Finding{Kind: FindingDegraded, Text: name + " on " + node + " is degraded: " + why, Node: node, Resource: state.BaseName(name)}
+			if strings.HasPrefix(why, policy.CheckNotPassed) {
+				f.Kind = FindingUnproven
+			}
+			if why != "" {
+				out = append(out, f)
+			}
 		}
 	}
 	return out
@@ -39,16 +33,8 @@ func (b *statusBuilder) ofUncured() []Finding {
 // degradedInstances has a sentence for each degraded resource on a member.
 func degradedInstances(st *state.State) []string {
 	var out []string
-	for _, node := range sortedKeys(st.Nodes) {
-		n := st.Nodes[node]
-		if n.Phase != state.PhaseMember {
-			continue
-		}
-		for _, name := range sortedKeys(n.History) {
-			if why := whyDegraded(n.History[name]); why != "" {
-				out = append(out, name+" on "+node+" is degraded: "+why)
-			}
-		}
+	for _, f := range ofDegraded(st) {
+		out = append(out, f.Text)
 	}
 	return out
 }
@@ -57,7 +43,7 @@ func degradedInstances(st *state.State) []string {
 func whyDegraded(h *state.ResourceHistory) string {
 	var last policy.OpRecord
 	for _, r := range h.Records {
-		if r.Degraded() && !r.Ended && strings.HasPrefix(r.ExitReason, policy.CheckNotPassed) {
+		if inGrace(r) {
 			return r.ExitReason // the agent's later word says nothing of that
 		}
 		if r.CallID > last.CallID {

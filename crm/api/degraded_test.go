@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -31,36 +32,53 @@ func TestDegradedIsNamed(t *testing.T) {
 		t.Errorf("against a move to n1: %q; to n2: %q", on1, on2)
 	}
 	b.unusual = new(unusual).of(b.state)
-	b.degraded()
-	if want := []string{"db on n1 is degraded: it is copied"}; !slices.Equal(b.warnings, want) {
-		t.Errorf("%q, not %q", b.warnings, want)
+	if got, want := degradedInstances(b.unusual), []string{"db on n1 is degraded: it is copied"}; !slices.Equal(got, want) {
+		t.Errorf("%q, not %q", got, want)
 	}
 }
 
-// A restart that has not helped is an outage, also while the check's grace lasts.
-func TestWhatARestartHasNotCuredIsCritical(t *testing.T) {
-	records := map[string]policy.OpRecord{
-		"check": {Operation: policy.TaskMonitor, IntervalMS: 10001, CallID: 1, RC: 190, ExitReason: policy.CheckNotPassed + "403"},
-		"probe": {Operation: policy.TaskMonitor, CallID: 2},
+// An outage is critical for as long as it lasts, whatever the cluster does about it.
+func TestWhatHasFailedAndDoesNotServeIsCritical(t *testing.T) {
+	check := func(rc int64, why string) map[string]policy.OpRecord {
+		return map[string]policy.OpRecord{
+			"web_monitor_10001":  {Operation: policy.TaskMonitor, IntervalMS: 10001, CallID: 2, RC: rc, ExitReason: why},
+			"web_last_failure_0": {Operation: policy.TaskMonitor, IntervalMS: 10001, CallID: 1, RC: 1},
+		}
 	}
-	s := &state.State{Nodes: map[string]*state.Node{"n1": {Phase: state.PhaseMember, History: map[string]*state.ResourceHistory{"web": {Records: records}}}}}
-	s.Config.Policy = &policy.Config{Resources: []policy.Resource{{ID: "web"}}}
-	on := func(node string) policy.Placement {
-		return policy.Placement{Resource: "web", Node: node, Role: policy.RoleStarted}
-	}
-	failed := []Failure{{Resource: "web", Node: "n1"}}
+	passes, fails, grace := check(0, ""), check(1, "403"), check(190, policy.CheckNotPassed+"403")
+	type on = []policy.Placement
+	n1, n2 := policy.Placement{Node: "n1", Role: policy.RoleStarted}, policy.Placement{Node: "n2", Role: policy.RoleStarted}
+	starting := policy.Placement{Node: "n2", Role: policy.RoleStarted, Pending: policy.TaskStart}
 	for story, c := range map[string]struct {
-		failures []Failure
-		running  []policy.Placement
-		want     int
+		failed  string // the operation
+		records map[string]policy.OpRecord
+		placed  on
+		want    string
 	}{
-		"a slow first start":      {nil, []policy.Placement{on("n1")}, 0},
-		"a restart":               {failed, []policy.Placement{on("n1")}, 1},
-		"another instance serves": {failed, []policy.Placement{on("n1"), on("n2")}, 0},
+		"a slow first start":        {"", grace, on{n1}, ""},
+		"a restart that has helped": {"monitor", passes, on{n1}, ""},
+		"one that has not":          {"monitor", grace, on{n1}, "failing true"},
+		"another instance serves":   {"monitor", grace, on{n1, n2}, ""},
+		"an ignored failure":        {"monitor", fails, on{n1}, "failing true"},
+		"of one of two instances":   {"monitor", fails, on{n1, n2}, "failing false"},
+		"of the promoted one":       {"monitor", fails, on{{Node: "n1", Role: policy.RolePromoted}, {Node: "n2", Role: policy.RoleUnpromoted}}, "failing true"},
+		"a hung one is stopped":     {"monitor", fails, on{{Node: "n1", Role: policy.RoleStarted, Failed: true}}, "down true"},
+		"a start is tried again":    {"start", nil, on{starting}, "down true"},
+		"it has succeeded":          {"start", nil, on{n2}, ""},
+		"stopped on purpose":        {"start", nil, on{{Role: policy.RoleStopped, Disabled: true}}, ""},
+		"a move, long after":        {"monitor", nil, on{starting}, ""},
 	} {
-		b := &statusBuilder{unusual: s, out: &Status{Failures: c.failures}, placed: map[string][]policy.Placement{"web": c.running}}
-		if got := b.ofUncured(); len(got) != c.want {
-			t.Errorf("%s: %+v", story, got)
+		s := &state.State{Nodes: map[string]*state.Node{"n1": {History: map[string]*state.ResourceHistory{"web": {Records: c.records}}}}}
+		b := &statusBuilder{unusual: s, out: &Status{}, placed: map[string][]policy.Placement{"web": c.placed}}
+		if c.failed != "" {
+			b.out.Failures = []Failure{{Resource: "web", Node: "n1", Operation: c.failed}}
+		}
+		got := ""
+		for _, f := range b.ofOutages(nil) {
+			got += fmt.Sprintf("%s %t", f.Kind, f.Critical)
+		}
+		if got != c.want {
+			t.Errorf("%s: %q, not %q", story, got, c.want)
 		}
 	}
 }

@@ -35,6 +35,10 @@ const (
 	FindingBlocked     FindingKind = "blocked"
 	FindingFailure     FindingKind = "failure" // it ends with a cleanup
 	FindingCrashLoop   FindingKind = "crash-loop"
+	FindingDown        FindingKind = "down"     // a resource has failed, and its recovery is not over
+	FindingFailing     FindingKind = "failing"  // it counts as started, and its monitor or check fails now
+	FindingUnproven    FindingKind = "unproven" // its check has not passed yet, within the grace
+	FindingDegraded    FindingKind = "degraded"
 	FindingOther       FindingKind = "other"
 )
 
@@ -58,8 +62,13 @@ func (b *statusBuilder) judge() {
 		for _, f := range loops {
 			b.warnings = append(b.warnings, f.Text)
 		}
-		for _, f := range slices.Concat(b.ofUncured(), b.ofUnpromoted(), b.ofUnmanaged()) { // no other part of the status has these
+		for _, f := range slices.Concat(ofDegraded(b.unusual), b.ofUnpromoted(), b.ofUnmanaged()) { // no other part of the status has these
 			all, b.warnings = append(all, f), append(b.warnings, f.Text)
+		}
+		for _, f := range b.ofOutages(all) {
+			if all = append(all, f); f.Kind == FindingFailing { // its line among the resources says "Started"
+				b.warnings = append(b.warnings, f.Text)
+			}
 		}
 	}
 	b.out.Health = OK

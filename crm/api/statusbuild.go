@@ -42,7 +42,6 @@ func (s *Server) status(now time.Time) *Status {
 	b.stranded()
 	b.exposed()
 	b.pauses()
-	b.degraded()
 	b.doubts()
 	b.proofs()
 	b.failures()

@@ -243,30 +243,31 @@ func TestAnOutageLastsWhileAFailedStartIsTriedAgain(t *testing.T) {
 	st := &api.Status{Cluster: api.Cluster{Quorum: true}}
 	st.Resources = []api.Resource{{ID: "web", Instances: []policy.Placement{{Node: "n2", Role: policy.RoleStarted, Pending: policy.TaskStart}}}}
 	first := newFrame(st, nil, nil, nil).Summary
-	st.Failures = []api.Failure{{Resource: "web", Node: "n1", Operation: policy.TaskStart}}
+	st.Findings = []api.Finding{{Kind: api.FindingDown, Critical: true, Resource: "web", Node: "n1"}}
 	if again := newFrame(st, nil, nil, nil).Summary; first.Word != "Working" || again.Headline != "web is down" {
 		t.Errorf("%+v, then %+v", first, again)
 	}
 }
 
-func TestAServiceThatFailsItsCheckAfterEachRestartIsNotCalledWell(t *testing.T) {
+func TestHeadAndBadgeFollowTheFindings(t *testing.T) {
+	now := time.Now()
 	for _, x := range []struct {
-		ago  []time.Duration // in seconds
-		head string
+		finding api.Finding
+		want    string
 	}{
-		{[]time.Duration{30}, "web has just failed, and may not have recovered"},
-		{[]time.Duration{150, 70}, "web keeps failing"},
-		{[]time.Duration{280, 200}, "No service is down · 1 warning"},
+		{api.Finding{Kind: api.FindingFailing, Critical: true}, "Critical: web is down; Failing"},
+		{api.Finding{Kind: api.FindingUnproven}, "Warning: web does not pass its check on n1 yet; Check fails"},
+		{api.Finding{Kind: api.FindingDegraded}, "Warning: No service is down · 1 warning; Degraded"},
+		{api.Finding{Kind: api.FindingFailure, Since: now}, "Warning: web has just failed; Running"},
+		{api.Finding{Kind: api.FindingFailure, Since: now.Add(-time.Hour)}, "Warning: No service is down · 1 warning; Running"},
 	} {
-		st := &api.Status{Time: time.Now(), Cluster: api.Cluster{Quorum: true}}
+		x.finding.Resource, x.finding.Node = "web", "n1"
+		st := &api.Status{Time: now, Cluster: api.Cluster{Quorum: true}, Findings: []api.Finding{x.finding}}
+		st.Nodes = []api.Node{{NodeView: policy.NodeView{Name: "n1", Online: true}, FailCounts: []api.FailCount{{Resource: "web", Operation: "monitor_10000", Count: 1}}}}
 		st.Resources = []api.Resource{{ID: "web", Instances: []policy.Placement{{Node: "n1", Role: policy.RoleStarted}}}}
-		st.Findings = []api.Finding{{Kind: api.FindingFailure, Resource: "web", Node: "n1", Text: "monitor of web failed on n1"}}
-		var events []history.Event
-		for _, ago := range x.ago {
-			events = append(events, history.Event{At: st.Time.Add(-ago * time.Second), Kind: history.Resource, Resource: "web", Node: "n1", Task: policy.TaskMonitor, Failed: true})
-		}
-		if got := newFrame(st, events, nil, nil).Summary.Headline; got != x.head {
-			t.Errorf("%d: %q", x.ago, got)
+		head := newFrame(st, nil, nil, nil).Summary
+		if got := head.Word + ": " + head.Headline + "; " + resourceRows(st, nil)[0].Word; got != x.want {
+			t.Errorf("%s: %q", x.finding.Kind, got)
 		}
 	}
 }

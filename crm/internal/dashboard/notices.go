@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -22,8 +23,8 @@ type notice struct {
 	Detail   string
 	Advice   string
 	Since    time.Time
-	Past     bool // it happened at Since, and does not last
-	Unproven bool // its resource runs again, and nothing says yet that it serves
+	Past     bool   // it happened at Since, and does not last
+	Head     string // of a warning: what the head says in place of "No service is down"
 	Node     string
 	Resource string
 	Remedies []button
@@ -47,7 +48,7 @@ func noticesOf(st *api.Status, nodes []nodeCard, rows []resourceRow, events []hi
 		}
 		if row.down && (len(out) == 0 || out[len(out)-1].Resource != row.top) { // its first part that is down tells why
 			var causes []api.Finding
-			if row.badge == crashing || strings.Contains(row.Note, "cleanup") || !ranSince(row.primitive, events) {
+			if row.badge == crashing || row.badge == failing || strings.Contains(row.Note, "cleanup") || !ranSince(row.primitive, events) {
 				causes = failures[row.primitive]
 				delete(failures, row.primitive)
 			}
@@ -66,12 +67,12 @@ func noticesOf(st *api.Status, nodes []nodeCard, rows []resourceRow, events []hi
 	}
 	for _, f := range st.Findings {
 		switch name := state.BaseName(f.Resource); {
-		case (f.Kind == api.FindingBlocked || f.Kind == api.FindingCrashLoop) && down[name]:
+		case (f.Kind == api.FindingBlocked || slices.Contains(conditions, f.Kind)) && down[name]:
 		case (f.Kind == api.FindingUnclean || f.Kind == api.FindingBlocked && name == "") && fencingFails(st, f.Node) && !st.Options.Maintenance:
 		case f.Kind != api.FindingFailure || name == "":
 			out = append(out, noticeOf(st, f))
 		case failures[name] != nil:
-			out = append(out, failureNotice(name, failures[name]).judged(st, events))
+			out = append(out, failureNotice(name, failures[name]).counted(st))
 			delete(failures, name)
 		}
 	}
@@ -122,6 +123,11 @@ func downNotice(st *api.Status, row resourceRow, failures []api.Finding, events 
 		if len(failures) > 0 {
 			n.Detail += ": " + failureNotice(row.primitive, failures).Detail
 		}
+	case row.badge == failing:
+		f := st.Findings[slices.IndexFunc(st.Findings, func(f api.Finding) bool { return f.Kind == api.FindingFailing && f.Resource == row.primitive })]
+		n.Since, n.Detail = f.Since, f.Text+": "+strings.TrimPrefix(f.Detail, policy.CheckNotPassed)
+		n.Advice = "Mend the cause, or move " + row.top + " if only that node has the fault."
+		n.Remedies[0] = button{Label: "Details", Title: "Why " + row.top + " is down", Link: link("resource", "name", row.top)}
 	case len(failures) > 0:
 		f := failureNotice(row.primitive, failures)
 		n.Detail, n.Advice, n.Remedies = f.Text+": "+f.Detail, "Mend the cause, then clean up to try it at once. A start that failed on every node is also tried again by itself.", append(f.Remedies[:1], n.Remedies...)
@@ -210,6 +216,29 @@ func failureNotice(name string, failures []api.Finding) notice {
 	return n
 }
 
+// lately is how long after a failure the head names its resource. Without a check, a service that is
+// still broken counts as well until its monitor has asked again.
+const lately = 2 * time.Minute
+
+// counted adds to the notice of a resource's failures how often its monitors have failed on that node.
+func (n notice) counted(st *api.Status) notice {
+	var count int64
+	for _, node := range st.Nodes {
+		for _, c := range node.FailCounts {
+			if node.Name == n.Node && state.BaseName(c.Resource) == n.Resource && strings.HasPrefix(c.Operation, policy.TaskMonitor) {
+				count = max(count, c.Count) // two monitors may report one failure
+			}
+		}
+	}
+	if count > 1 {
+		n.Detail = fmt.Sprintf("%d times there since the last clean-up. The last time: %s", count, n.Detail)
+	}
+	if count > 0 && st.Time.Sub(n.Since) < lately {
+		n.Head = n.Resource + " has just failed"
+	}
+	return n
+}
+
 func noticeOf(st *api.Status, f api.Finding) notice {
 	n := notice{Tone: warning, Text: f.Text, Detail: f.Detail, Since: f.Since, Node: f.Node, Resource: state.BaseName(f.Resource)}
 	if f.Kind == api.FindingUnclean && f.Since.IsZero() {
@@ -228,6 +257,10 @@ func noticeOf(st *api.Status, f api.Finding) notice {
 	case f.Kind == api.FindingQuorum && strings.HasPrefix(f.Text, "no quorum"):
 		n.Since = quorumLostAt(st)
 		n.Advice = "Start the nodes that are off, or mend the network between them. If most nodes are lost for good, read: crm cluster recover --help"
+	case f.Kind == api.FindingUnproven:
+		n.Head = n.Resource + " does not pass its check on " + f.Node + " yet"
+	case f.Kind == api.FindingFailing:
+		n.Head = n.Resource + " keeps failing on " + f.Node
 	case f.Kind == api.FindingStandby:
 		n.Remedies = []button{action{Do: "node-online", Node: f.Node}.button()}
 	case f.Kind == api.FindingMaintenance && f.Node != "":

@@ -84,6 +84,7 @@ func (d *Dashboard) progress(r *http.Request, f followed) *progress {
 		p.badge, p.Over = badge{warning, "Held back"}, true
 	default:
 		p.badge, p.Over = badge{good, "Done"}, true
+		d.askChecks(r.Context(), p, steps, events)
 	}
 	return p
 }

@@ -36,9 +36,15 @@ var (
 	nodeLost    = badge{bad, "Node lost"}
 	notPromoted = badge{bad, "Not promoted"}
 	crashing    = badge{bad, "Crashing"}
+	failing     = badge{bad, "Failing"}
+	checkFails  = badge{warning, "Check fails"}
+	degraded    = badge{warning, "Degraded"}
 	unmanaged   = badge{warning, "Unmanaged"}
 	disabled    = badge{idle, "Disabled"}
 )
+
+// conditions are the findings that tell how a resource runs now. The API judges them, and not the page.
+var conditions = []api.FindingKind{api.FindingCrashLoop, api.FindingDown, api.FindingFailing, api.FindingUnproven, api.FindingDegraded}
 
 // place is where an instance is active.
 type place struct {
@@ -49,23 +55,17 @@ type place struct {
 // rowMaker has what the rows of one status have in common.
 type rowMaker struct {
 	status   *api.Status
-	unknown  map[string]bool // nodes
-	starting map[string]bool // primitives whose start or promotion is decided
-	crashing map[string]bool // primitives that fail after each start, and run nowhere else
-	retried  map[string]bool // primitives with a failed start
+	unknown  map[string]bool        // nodes
+	starting map[string]bool        // primitives whose start or promotion is decided
+	found    map[string]api.Finding // of each primitive, the gravest about how it runs now
 	rows     []resourceRow
 }
 
 func resourceRows(st *api.Status, nodes []nodeCard) []resourceRow {
-	m := rowMaker{status: st, unknown: map[string]bool{}, starting: map[string]bool{}, crashing: map[string]bool{}, retried: map[string]bool{}}
-	for _, f := range st.Failures {
-		if f.Operation == policy.TaskStart {
-			m.retried[state.BaseName(f.Resource)] = true
-		}
-	}
-	for _, f := range st.Findings {
-		if f.Kind == api.FindingCrashLoop && f.Critical {
-			m.crashing[f.Resource] = true
+	m := rowMaker{status: st, unknown: map[string]bool{}, starting: map[string]bool{}, found: map[string]api.Finding{}}
+	for _, f := range slices.Backward(st.Findings) { // the critical ones are the first
+		if slices.Contains(conditions, f.Kind) && (f.Critical || m.found[f.Resource].Kind != api.FindingUnproven) {
+			m.found[f.Resource] = f
 		}
 	}
 	for _, n := range nodes {
@@ -140,9 +140,9 @@ func (m *rowMaker) primitive(row *resourceRow, r *api.Resource) {
 		row.Places, row.More = row.Places[:maxPlaces], len(row.Places)-maxPlaces
 	}
 	promotable := r.Role == policy.RolePromoted || r.Role == policy.RoleUnpromoted
-	serves := serving > 0 && (!promotable || promoted > 0) && !m.crashing[r.ID]
+	serves := serving > 0 && (!promotable || promoted > 0) && !m.found[r.ID].Critical
 	row.badge = m.state(r, serves, serving, lost, pending)
-	if row.Tone == busy && serving == 0 && m.retried[r.ID] && !r.Disabled { // the outage lasts until a start succeeds
+	if row.Tone == busy && m.found[r.ID].Critical { // the outage lasts until a start succeeds
 		row.Tone = bad
 	}
 	row.down = !serves && row.Tone == bad
@@ -153,19 +153,26 @@ func (m *rowMaker) primitive(row *resourceRow, r *api.Resource) {
 }
 
 func (m *rowMaker) state(r *api.Resource, serves bool, serving, lost int, pending string) badge {
+	found := m.found[r.ID]
 	switch {
 	case serves && (r.Failed || lost > 0 || len(r.Blocked) > 0):
-		return badge{warning, "Degraded"}
+		return degraded
 	case lost > 0 && (serving == 0 || r.Role == policy.RolePromoted):
 		return nodeLost
-	case m.crashing[r.ID]:
+	case found.Critical && found.Kind == api.FindingCrashLoop:
 		return crashing
 	case pending != "":
 		return badge{busy, pending}
 	case r.Failed:
 		return badge{bad, "Failed"}
+	case found.Critical && found.Kind == api.FindingFailing:
+		return failing
 	case serves && r.Unmanaged:
 		return unmanaged
+	case serves && found.Kind == api.FindingUnproven && serving == 1:
+		return checkFails
+	case serves && found.Kind != "":
+		return degraded
 	case serves:
 		return badge{good, "Running"}
 	case r.StandsBy:

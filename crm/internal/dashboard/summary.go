@@ -47,7 +47,7 @@ func summarize(st *api.Status, nodes []nodeCard, rows []resourceRow, notices []n
 			stopped = append(stopped, r.top)
 		case r.badge == disabled:
 			stopped = append(stopped, r.ID)
-		case r.Tone != idle:
+		case r.Tone != idle && r.badge != checkFails:
 			running++
 		}
 	}
@@ -76,7 +76,7 @@ func (s *summary) judge(down, changing, unwatched, stopped []string, notices []n
 		well = "Stopped on purpose: " + few(stopped, 3)
 		none = well
 	}
-	doubtful := slices.IndexFunc(notices, func(n notice) bool { return n.Unproven })
+	doubtful := slices.IndexFunc(notices, func(n notice) bool { return n.Head != "" })
 	s.Tone, s.Word = bad, "Critical"
 	switch {
 	case !s.Quorum:
@@ -90,7 +90,7 @@ func (s *summary) judge(down, changing, unwatched, stopped []string, notices []n
 	case len(changing) > 0:
 		s.Tone, s.Word, s.Headline = busy, "Working", "Working on "+few(changing, 3)
 	case doubtful >= 0:
-		s.Tone, s.Word, s.Headline = warning, "Warning", notices[doubtful].Resource+" has just failed, and may not have recovered"
+		s.Tone, s.Word, s.Headline = warning, "Warning", notices[doubtful].Head
 	case len(unwatched) > 0: // whether they run is not known
 		s.Tone, s.Word, s.Headline = warning, "Warning", "Not watched: "+few(unwatched, 3)
 	case len(notices) > 0:

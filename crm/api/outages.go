@@ -1,0 +1,112 @@
+package api
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/render"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// ofOutages finds what has failed and does not serve again, although the cluster may count it as
+// started: its recovery is not over, the restart has not helped, or its on-fail is "ignore".
+// That is critical unless another instance serves. What an earlier finding calls down is left out.
+func (b *statusBuilder) ofOutages(earlier []Finding) []Finding {
+	failures := map[string][]Failure{}
+	for _, f := range b.out.Failures {
+		failures[state.BaseName(f.Resource)] = append(failures[state.BaseName(f.Resource)], f)
+	}
+	for _, f := range earlier {
+		if f.Critical {
+			delete(failures, state.BaseName(f.Resource))
+		}
+	}
+	var out []Finding
+	for _, name := range sortedKeys(failures) {
+		out = append(out, b.outagesOf(name, failures[name])...)
+	}
+	return out
+}
+
+func (b *statusBuilder) outagesOf(name string, failures []Failure) []Finding {
+	instances := b.placed[name]
+	if slices.ContainsFunc(instances, func(p policy.Placement) bool { return p.Disabled || p.Orphaned }) || b.out.Options.StopAll {
+		return nil
+	}
+	promoted := slices.ContainsFunc(instances, func(p policy.Placement) bool { return p.Role == policy.RolePromoted })
+	last := slices.MaxFunc(failures, func(x, y Failure) int { return x.At.Compare(y.At) })
+	var failing []Finding
+	served, recovering := false, false
+	for _, p := range instances {
+		if !running(p) {
+			continue
+		}
+		if p.Failed {
+			recovering = true
+		} else if f, ok := b.failingOn(name, p.Node, last); ok {
+			failing = append(failing, f)
+		} else if !promoted || p.Role == policy.RolePromoted {
+			served = true
+		}
+	}
+	switch {
+	case served: // an instance within its grace has a finding as degraded
+		return slices.DeleteFunc(failing, func(f Finding) bool { return strings.HasPrefix(f.Detail, policy.CheckNotPassed) })
+	case len(failing) > 0:
+		for i := range failing {
+			failing[i].Critical = true
+		}
+		return failing
+	case recovering || b.triesAgain(name, failures):
+		return []Finding{{
+			Kind: FindingDown, Critical: true, Resource: name, Node: last.Node, Since: last.At,
+			Text: name + " is down after a failure", Detail: strings.TrimSuffix(last.Result+": "+last.Reason, ": "),
+		}}
+	}
+	return nil
+}
+
+// triesAgain says whether a start is under way or decided after one has failed.
+func (b *statusBuilder) triesAgain(name string, failures []Failure) bool {
+	return slices.ContainsFunc(failures, func(f Failure) bool { return f.Operation == policy.TaskStart }) &&
+		(slices.ContainsFunc(b.placed[name], func(p policy.Placement) bool { return p.Pending == policy.TaskStart }) ||
+			slices.ContainsFunc(b.out.Next, func(a policy.Action) bool {
+				return a.Task == policy.TaskStart && state.BaseName(a.Resource) == name
+			}))
+}
+
+// failingOn tells of an instance that counts as running, if the latest result of one of its
+// monitors or checks is bad.
+func (b *statusBuilder) failingOn(name, node string, last Failure) (Finding, bool) {
+	f := Finding{Kind: FindingFailing, Resource: name, Node: node}
+	n := b.unusual.Nodes[node]
+	if n == nil {
+		return f, false
+	}
+	for _, instance := range sortedKeys(n.History) {
+		if state.BaseName(instance) != name {
+			continue
+		}
+		records := n.History[instance].Records
+		for _, id := range sortedKeys(records) {
+			switch r := records[id]; {
+			case r.IntervalMS == 0 || r.Ended || state.IsLastFailure(id):
+			case failedRecord(r):
+				f.Text, f.Since = name+" keeps failing on "+node+", and is not recovered", time.Unix(r.LastChange, 0).UTC()
+				f.Detail = cmp.Or(r.ExitReason, render.ResultText(r.RC))
+				return f, true
+			case inGrace(r):
+				f.Text, f.Since, f.Detail = name+" does not pass its check on "+node+", and has failed before", last.At, r.ExitReason
+			}
+		}
+	}
+	return f, f.Text != ""
+}
+
+// inGrace says whether a record is of a check that has not passed since it began.
+func inGrace(r policy.OpRecord) bool {
+	return r.Degraded() && !r.Ended && strings.HasPrefix(r.ExitReason, policy.CheckNotPassed)
+}
