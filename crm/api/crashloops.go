@@ -25,6 +25,19 @@ func (b *statusBuilder) pauses() {
 	}
 }
 
+// flapping warns of resources that keep losing their link or disk. Each failure is cleared by itself,
+// so nothing else in the status shows them.
+func (b *statusBuilder) flapping() {
+	for _, f := range b.decision.Flapping {
+		outcome := fmt.Sprintf("it is kept off %s until %s", f.Node, f.Until().UTC().Format(clock))
+		if b.keptOn(f.Resource, f.Node) {
+			outcome = "it stays there, because no other node is better"
+		}
+		b.warn("%s is flapping on %s: it failed %d times since %s (%s); %s; when that is mended: crm resource cleanup %[1]s",
+			f.Resource, f.Node, f.Losses, milli(f.Since).Format(clock), f.Reason, outcome)
+	}
+}
+
 // ofCrashLoops lists what dies after each start. Such a resource is started or about to start at
 // every moment, and serves nobody. That is critical unless another instance of it runs, as
 // promoted if one is to be.

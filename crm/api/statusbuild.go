@@ -42,6 +42,7 @@ func (s *Server) status(now time.Time) *Status {
 	b.stranded()
 	b.exposed()
 	b.pauses()
+	b.flapping()
 	b.doubts()
 	b.proofs()
 	b.failures()

@@ -22,8 +22,9 @@ type Decision struct {
 	Pauses []Pause            // of crash-looping resources; only a daemon's controller knows them
 
 	CrashLoops []CrashLoop // likewise
+	Flapping   []Flapping
 
-	bans   map[string]policy.Reason // the temporary bans of passOver and avoid, by id, with their reasons
+	bans   map[string]policy.Reason // the temporary bans of passOver, leaveFlapping and avoid, by id, with their reasons
 	missed []policy.Blocked         // actions left out because their node cannot be fenced; see avoid
 
 	devices evidence
@@ -65,10 +66,15 @@ func DecideNeeding(s *state.State, now time.Time, dc string, quorum bool, needed
 	if err := d.passOver(s, again); err != nil {
 		return nil, err
 	}
+	d.Flapping = flapping(s, in.Config, now)
+	if err := d.leaveFlapping(again); err != nil {
+		return nil, err
+	}
 	d.ready(s)
 	if err := d.avoid(s, again); err != nil {
 		return nil, err
 	}
+	d.recheckFlapping()
 	tellRemoved(d.Plan, in.Config, s.Removed)
 	tellRetried(d.Plan, s)
 	return d, nil

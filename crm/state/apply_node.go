@@ -232,7 +232,7 @@ func (t *transition) forgetBoot(n *Node) {
 		t.touch("rsc:" + name)
 	}
 	n.History, n.Attributes, n.Failures = map[string]*ResourceHistory{}, map[string]string{}, map[string]Failure{}
-	n.Fenced, n.Kept, n.Unseen, n.Watchdog.TimeoutMS = false, nil, nil, 0
+	n.Fenced, n.Kept, n.Unseen, n.Flaps, n.Watchdog.TimeoutMS = false, nil, nil, nil, 0
 	t.dropPending(n.Name)
 }
 

@@ -314,13 +314,17 @@ func (t *transition) cleanup(c *Cleanup) *Refusal {
 		return refuse(NoSuch, "there is no node %s", c.Node)
 	}
 	members := Descendants(FindResource(t.s.Config.Policy, c.Resource))
+	meant := func(rsc string) bool { return c.Resource == "" || rsc == c.Resource || members[BaseName(rsc)] }
 	did := false
 	for _, name := range sortedKeys(t.s.Nodes) {
 		if c.Node != "" && name != c.Node {
 			continue
 		}
+		if c.Look {
+			t.forgetFlaps(name, meant)
+		}
 		for _, rsc := range sortedKeys(t.s.Nodes[name].History) {
-			if c.Resource == "" || rsc == c.Resource || members[BaseName(rsc)] {
+			if meant(rsc) {
 				did = t.cleanOne(name, rsc, c) || did
 			}
 		}
@@ -344,6 +348,9 @@ func (t *transition) anyHistory(rsc string) bool {
 
 func (t *transition) cleanOne(node, rsc string, c *Cleanup) bool {
 	n := t.node(node)
+	if c.Regained {
+		t.countFlap(n, rsc, c.Operation)
+	}
 	if c.Forget && !(c.Look && n.History[rsc].Last != nil) {
 		t.dropHistory(n, rsc)
 		return true

@@ -352,6 +352,7 @@ type Cleanup struct {
 	Operation string `json:"operation,omitempty"` // "monitor_10000"
 	Forget    bool   `json:"forget,omitempty"`    // drop the whole history, so that it is probed again
 	Look      bool   `json:"look,omitempty"`      // look again at what had failed; with Forget, at everything: what runs stays known until then
+	Regained  bool   `json:"regained,omitempty"`  // the node has again what the operation failed for; see [Flap]
 }
 
 // ForgetFencings drops failed fencings from the history: a person has seen them.

@@ -51,7 +51,7 @@ func (c *Command) formatWithoutConfig() uint64 {
 		c.Result != nil && (c.Result.Void || c.Result.Alone || c.Result.Record.NeverRan || c.Result.Record.DigestsOf != "" || c.Result.Record.Ended),
 		c.FenceBegin != nil && (len(c.FenceBegin.Causes) > 0 || c.FenceBegin.Left || c.FenceBegin.Fell),
 		c.FenceEnd != nil && len(c.FenceEnd.Doubts) > 0,
-		c.Cleanup != nil && c.Cleanup.Look,
+		c.Cleanup != nil && (c.Cleanup.Look || c.Cleanup.Regained),
 		c.SetAttribute != nil && (c.SetAttribute.Utilization || c.SetAttribute.Resource != ""),
 		c.StartMove != nil && (c.StartMove.Returns || c.StartMove.Replaces),
 		c.RestoreBackup != nil && c.RestoreBackup.Settings.needsFormat8():
@@ -225,9 +225,9 @@ func (c *Command) Fit(inForce uint64) {
 		}
 		c.Begin = &own
 	}
-	if c.Cleanup != nil && c.Cleanup.Look {
+	if c.Cleanup != nil {
 		own := *c.Cleanup
-		own.Look = false // what runs is not looked at again, then
+		own.Look, own.Regained = false, false // what runs is not looked at again, then, and flapping is not counted
 		c.Cleanup = &own
 	}
 	if c.Forget != nil && c.Forget.Idle {

@@ -193,6 +193,7 @@ type Node struct {
 	Attributes map[string]string           `json:"attributes,omitempty"` // until the next boot
 	History    map[string]*ResourceHistory `json:"history,omitempty"`    // by history name
 	Failures   map[string]Failure          `json:"failures,omitempty"`   // by "RSC#OP_INTERVALMS"
+	Flaps      map[string]Flap             `json:"flaps,omitempty"`      // by primitive; until the next boot
 }
 
 // Watchdog is a node's current watchdog promise; see [Watched].
