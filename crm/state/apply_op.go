@@ -231,13 +231,14 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 		t.keepRecovery(n, name, rec.Operation)
 		t.keepMigration(n, name, rec.Operation)
 	}
-	if op.Remember && migration(rec.Operation) {
+	switch {
+	case op.Remember && migration(rec.Operation):
 		t.store(n, name, op.Class, op.Provider, op.Type, rec) // no fail count: a failed migration falls back to a start and bans no node
-	} else if counted := n.Failures; op.Remember && rec.IntervalMS > 0 && noticedFailure(n, name) {
-		n.Failures = clone(counted) // a monitor's first result can find the death that the watch has reported
-		t.write(n, name, op.Class, op.Provider, op.Type, rec)
-		n.Failures = counted
-	} else {
+	case op.Remember && findsItDead(n, name, rec):
+		t.store(n, name, op.Class, op.Provider, op.Type, rec) // the death has been counted, and stays the last failure
+	case op.Remember && rec.IntervalMS > 0 && noticedFailure(n, name):
+		t.writeUncounted(n, name, op.Class, op.Provider, op.Type, rec) // a monitor's first result can find the death that the watch has reported
+	default:
 		t.write(n, name, op.Class, op.Provider, op.Type, rec)
 	}
 	t.remember(n, name, op, rec)
@@ -247,6 +248,18 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 	if op.Action.Task == policy.TaskStop && failed(rec) && strings.EqualFold(op.Action.OnFail, "ignore") {
 		t.letGo(n, op)
 	}
+}
+
+// findsItDead says whether a demotion has answered "not running" for an instance whose death was reported
+// since its last operation.
+func findsItDead(n *Node, name string, rec policy.OpRecord) bool {
+	h := n.History[name]
+	if h == nil || rec.Operation != policy.TaskDemote || rec.RC != 7 || rec.Status != policy.OpDone {
+		return false
+	}
+	last, _ := h.LastRecord(name)
+	death := h.Records[lastFailureID(name)]
+	return death.RC == 7 && death.CallID > last.CallID
 }
 
 // noticedFailure says whether a watch has reported a failure from which the resource has not been recovered.
@@ -342,12 +355,16 @@ func (t *transition) remember(n *Node, name string, op *Operation, rec policy.Op
 
 // write stores a record and, when it is a failure, counts it.
 func (t *transition) write(n *Node, name, class, provider, typ string, rec policy.OpRecord) {
-	rec = t.store(n, name, class, provider, typ, rec)
-	if failed(rec) {
-		bad := rec
-		bad.ID = lastFailureID(name)
-		n.History[name].Records[bad.ID] = bad
+	if t.writeUncounted(n, name, class, provider, typ, rec); failed(rec) {
 		t.countFailure(n, name, rec)
+	}
+}
+
+// writeUncounted stores a record and, when it is a failure, keeps it as the last one.
+func (t *transition) writeUncounted(n *Node, name, class, provider, typ string, rec policy.OpRecord) {
+	if rec = t.store(n, name, class, provider, typ, rec); failed(rec) {
+		rec.ID = lastFailureID(name)
+		n.History[name].Records[rec.ID] = rec
 		t.forgetAnswer(BaseName(name))
 	}
 }
