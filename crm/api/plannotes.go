@@ -60,8 +60,9 @@ func endedSettings(from *state.State, change *state.SetConfig, now time.Time) []
 	b := &statusBuilder{state: from, now: now, out: &Status{}}
 	b.manual()
 	carried := map[string]bool{}
-	for _, old := range change.Renamed {
-		carried["target-role-"+old] = true
+	for name, old := range change.Renamed {
+		kept := change.Carried(from, name)
+		carried["target-role-"+old], carried["maintenance-"+old], carried["managed-"+old] = kept.TargetRole != "", kept.Maintenance != "", kept.Managed != ""
 	}
 	return slices.DeleteFunc(b.out.Manual, func(m ManualRule) bool {
 		return m.Kind == "node" || !slices.Contains(change.Ends, m.Object) || carried[m.ID]

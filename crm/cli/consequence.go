@@ -61,7 +61,7 @@ func afterwards(p *api.Plan) []string {
 		out = append(out, text)
 	}
 	for _, m := range p.Ends {
-		out = append(out, fmt.Sprintf("Ends with %s: %s%s", m.Object, m.Text, byWhom(m)))
+		out = append(out, fmt.Sprintf("Ends this setting, because %s is removed: %s%s", m.Object, m.Text, byWhom(m)))
 	}
 	return out
 }

@@ -34,9 +34,9 @@ func (t *transition) setConfig(c *SetConfig) *Refusal {
 	removing := len(t.s.Removed) > 0
 	t.keepRemains(c.Remains)
 	t.noteInterrupted(removing)
-	settings := t.s.Settings.Resources
+	before := &State{Config: cur, Settings: t.s.Settings}
 	t.endSettings(c.Ends)
-	t.keepStopped(c.Renamed, settings)
+	t.keepHeld(c, before)
 	t.noteUntried(c.Untried)
 	// From here on every decision made before is out of date for the configuration's
 	// sake, so the older reasons can go: names of long gone resources do not pile up.

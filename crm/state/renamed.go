@@ -8,20 +8,25 @@ import (
 
 // Settings go by name, so they end when a resource is renamed, or a rename is rolled back.
 //
-// Invariant: what an operator has stopped does not start because its name changes.
+// Invariant: what an operator has stopped, or taken out of the cluster's hands, does not start because
+// a name changes.
 
-// renamedWhileStopped returns, by new name, the old names of the stopped resources that the next
+// renamedWhileHeld returns, by new name, the old names of the held resources that the next
 // configuration has under another name. ends are the names that it no longer has.
-func renamedWhileStopped(from *State, next *policy.Config, ends []string) map[string]string {
+func renamedWhileHeld(from *State, next *policy.Config, ends []string) map[string]string {
 	var out map[string]string
 	last := from.Config.Policy
 	for _, name := range ends {
-		if from.Settings.Resources[name].TargetRole != string(policy.RoleStopped) {
+		set := from.Settings.Resources[name]
+		if !set.stops() && !set.leavesAlone() {
 			continue
 		}
 		old, found := FindResource(last, name), false
 		eachResource(next.Resources, func(r *policy.Resource) {
 			if found || old == nil || out[r.ID] != "" || !sameButForNames(old, last, r, next) || FindResource(last, r.ID) != nil {
+				return
+			}
+			if !set.stops() && !sameMembers(old, r) {
 				return
 			}
 			if out == nil {
@@ -46,16 +51,40 @@ func sameButForNames(a *policy.Resource, inA *policy.Config, b *policy.Resource,
 	return slices.EqualFunc(a.Children, b.Children, func(x, y policy.Resource) bool { return sameButForNames(&x, inA, &y, inB) })
 }
 
-// keepStopped gives renamed resources the stop that was set under their old names.
-func (t *transition) keepStopped(renamed map[string]string, before map[string]ResourceSetting) {
-	if len(renamed) == 0 {
+// sameMembers reports whether two groups or clones have members of the same names. Only then does a
+// rename remove nothing that runs, so that a maintenance can go on.
+func sameMembers(a, b *policy.Resource) bool {
+	return len(a.Children) > 0 && slices.EqualFunc(a.Children, b.Children, func(x, y policy.Resource) bool { return x.ID == y.ID })
+}
+
+func (r ResourceSetting) stops() bool { return r.TargetRole == string(policy.RoleStopped) }
+
+func (r ResourceSetting) leavesAlone() bool { return r.Maintenance == "true" || r.Managed == "false" }
+
+// Carried is what a renamed resource takes along of the setting under its old name.
+func (c *SetConfig) Carried(from *State, name string) ResourceSetting {
+	old := from.Settings.Resources[c.Renamed[name]]
+	kept := ResourceSetting{By: old.By, At: old.At}
+	if old.stops() {
+		kept.TargetRole = old.TargetRole
+	}
+	a, b := FindResource(from.Config.Policy, c.Renamed[name]), FindResource(c.Policy, name)
+	if old.leavesAlone() && a != nil && b != nil && sameMembers(a, b) {
+		kept.Maintenance, kept.Managed = old.Maintenance, old.Managed
+	}
+	return kept
+}
+
+// keepHeld gives renamed resources what they carry. from is the state before the change.
+func (t *transition) keepHeld(c *SetConfig, from *State) {
+	if len(c.Renamed) == 0 {
 		return
 	}
 	t.s.Settings.Resources = clone(t.s.Settings.Resources)
-	for _, name := range sortedKeys(renamed) {
-		if old := before[renamed[name]]; old.TargetRole == string(policy.RoleStopped) {
-			t.s.Settings.Resources[name] = ResourceSetting{TargetRole: old.TargetRole, By: old.By, At: old.At}
-			t.audit("resource %s stays stopped, as it was under the name %s", name, renamed[name])
+	for _, name := range sortedKeys(c.Renamed) {
+		if kept := c.Carried(from, name); kept.stops() || kept.leavesAlone() {
+			t.s.Settings.Resources[name] = kept
+			t.audit("resource %s keeps what was set by hand under the name %s", name, c.Renamed[name])
 		}
 	}
 }

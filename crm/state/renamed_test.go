@@ -34,3 +34,18 @@ func TestWhatIsStoppedStaysStoppedUnderAnotherName(t *testing.T) {
 		}
 	}
 }
+
+func TestAMaintenanceOutlastsTheRenameOfAGroup(t *testing.T) {
+	group := func(id, member string) policy.Resource {
+		return policy.Resource{ID: id, Kind: policy.Group, Children: []policy.Resource{{ID: member, Kind: policy.Primitive, Class: "systemd", Type: "nginx"}}}
+	}
+	for member, want := range map[string]string{"a": "true", "b": ""} {
+		h := begin(t)
+		remove(t, h, group("old", "a"))
+		h.must(Command{SetResource: &SetResource{Resource: "old", Maintenance: new("true")}})
+		remove(t, h, group("new", member))
+		if set := h.s.Settings.Resources; set["new"].Maintenance != want || set["old"].Maintenance != "" {
+			t.Errorf("with the member %s, the settings are %v", member, set)
+		}
+	}
+}
