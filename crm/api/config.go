@@ -220,6 +220,9 @@ func (s *Server) postConfig(r *http.Request) (any, error) {
 	if err := s.refuseUnserved(cmd, c.Force); err != nil {
 		return nil, err
 	}
+	if err := s.refuseUnstartable(r.Context(), cmd, c.Force); err != nil {
+		return nil, err
+	}
 	cmd.By = author(r.Context())
 	if same, err := s.ifUnchanged(r.Context(), cmd, "", ""); err != nil || same != nil {
 		return same, err
@@ -286,6 +289,13 @@ func (s *Server) postPlan(r *http.Request) (any, error) {
 	plan, err := s.whatIf(r.Context(), &c, from, to, now)
 	if err != nil {
 		return nil, err
+	}
+	if len(c.If) == 0 && !c.Unasked && len(plan.Moves) > 0 {
+		doubts, err := s.checkMoves(r.Context(), to, plan.Placement, c.Force, now)
+		if err != nil {
+			return nil, err
+		}
+		plan.Doubts = append(plan.Doubts, slices.DeleteFunc(doubts, func(d string) bool { return slices.Contains(plan.Doubts, d) })...)
 	}
 	plan.Changes, plan.Ends = changes, ends
 	plan.Diagnostics, plan.Older = s.olderLast(r.Context(), diags, changes)

@@ -49,7 +49,7 @@ func (s *Server) weigh(ctx context.Context, cmd state.Command, force bool) (*for
 		why = f.leavesNoPrimary()
 	}
 	if why == "" {
-		why = s.unstartable(ctx, f.from, cmd, f.before, f.after, f.now)
+		why, _ = s.unstartable(ctx, f.to, f.before.Plan.Current, f.after.Plan.Placement, f.now)
 	}
 	if why != "" {
 		return nil, errorf(Unsafe, "%s (-F does it all the same)", why)

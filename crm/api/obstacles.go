@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
-	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	fenceagent "github.com/holdfast-ha/holdfast/fencing/agent"
@@ -39,23 +38,60 @@ func discreet(st *state.State, texts []string) string {
 	return fenceagent.Hide(config.SensitiveIn(setOf(st.Config.Documents)).All(), strings.Join(texts, "; "))
 }
 
-// unstartable says what a command would stop in vain, or "".
-func (s *Server) unstartable(ctx context.Context, st *state.State, cmd state.Command, before, after *control.Decision, now time.Time) string {
-	placement := after.Plan.Placement
-	against, err := s.avoidObstacles(ctx, st, before.Plan.Current, placement, now, func(banned *state.State) ([]policy.Placement, error) {
-		d, err := s.decideWith(banned, cmd, now)
+// unstartable says what a change would stop in vain, or "", and which starts would fail. st is the
+// state after the change; from and to are the placements before and after it.
+func (s *Server) unstartable(ctx context.Context, st *state.State, from, to []policy.Placement, now time.Time) (why string, doubts []string) {
+	against, silent, err := s.avoidObstacles(ctx, st, from, to, now, func(banned *state.State) ([]policy.Placement, error) {
+		d, err := s.decide(banned, now)
 		if err == nil {
-			placement = d.Plan.Placement
+			to = d.Plan.Placement
 		}
-		return placement, err
+		return to, err
 	})
-	placed := byResource(placement)
-	for _, name := range sortedKeys(against) {
-		if err == nil && len(placed[name]) == 0 {
-			return fmt.Sprintf("%s would stop, and start on no other node: %s", name, discreet(st, against[name].lines()))
-		}
+	if err != nil {
+		return "", nil
 	}
-	return ""
+	placed := byResource(to)
+	for _, name := range sortedKeys(against) {
+		said := discreet(st, against[name].lines())
+		if why == "" && len(placed[name]) == 0 {
+			why = fmt.Sprintf("%s would stop, and start on no other node: %s", name, said)
+		}
+		doubts = append(doubts, fmt.Sprintf("%s would fail to start on %s", name, said))
+	}
+	return why, append(doubts, silent...)
+}
+
+// checkMoves asks the nodes to which a new configuration moves running resources. It refuses one that
+// would leave a resource nowhere, unless it is forced, and returns the starts that would fail.
+func (s *Server) checkMoves(ctx context.Context, to *state.State, placement []policy.Placement, force bool, now time.Time) ([]string, error) {
+	present, err := s.backend.Decision(now)
+	if err != nil {
+		return nil, nil // a new configuration may be what mends that
+	}
+	why, doubts := s.unstartable(ctx, to, present.Plan.Current, placement, now)
+	if why != "" && !force {
+		return nil, errorf(Unsafe, "%s (-F does it all the same)", why)
+	}
+	return doubts, nil
+}
+
+// refuseUnstartable is checkMoves for a commit. One that cannot be planned has its error elsewhere.
+func (s *Server) refuseUnstartable(ctx context.Context, cmd state.Command, force bool) error {
+	st, now := s.backend.State(), time.Now()
+	if force || st.Config.Version == 0 {
+		return nil
+	}
+	to, err := imagine(st, cmd, now)
+	if err != nil {
+		return nil
+	}
+	after, err := s.decide(to, now)
+	if err != nil {
+		return nil
+	}
+	_, err = s.checkMoves(ctx, to, after.Plan.Placement, false, now)
+	return err
 }
 
 // obstacleBan begins the id of the imagined ban that stands for an objection.
@@ -75,16 +111,16 @@ func (o objections) lines() []string {
 
 // avoidObstacles asks the nodes to which a decision moves resources, and returns their objections by
 // resource. Where a start would fail the cluster goes on to the next node, so decide is called again
-// with a ban for each objection.
+// with a ban for each objection. silent are sentences about the nodes that gave no answer.
 func (s *Server) avoidObstacles(ctx context.Context, st *state.State, from, to []policy.Placement, now time.Time,
 	decide func(banned *state.State) ([]policy.Placement, error),
-) (against map[string]objections, err error) {
+) (against map[string]objections, silent []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
 	asked, against := map[arrival]bool{}, map[string]objections{}
 	for banned := st; ctx.Err() == nil; {
-		found := s.askTargets(ctx, st, arrivals(st, from, to, asked), now)
-		if len(found) == 0 {
+		found, unheard := s.askTargets(ctx, st, arrivals(st, from, to, asked), now)
+		if silent = append(silent, unheard...); len(found) == 0 {
 			break
 		}
 		for at, texts := range found {
@@ -96,14 +132,15 @@ func (s *Server) avoidObstacles(ctx context.Context, st *state.State, from, to [
 			}
 			ban := &state.ManualRule{ID: obstacleBan + at.resource + "-" + at.node, Resource: at.resource, Node: at.node, Score: "-INFINITY"}
 			if banned, err = imagine(banned, state.Command{AddRule: ban}, now); err != nil {
-				return nil, err
+				return nil, nil, err
 			}
 		}
 		if to, err = decide(banned); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
-	return against, nil
+	slices.Sort(silent)
+	return against, slices.Compact(silent), nil
 }
 
 // arrival is a primitive that is to start on a node.
@@ -129,17 +166,21 @@ func arrivals(st *state.State, from, to []policy.Placement, asked map[arrival]bo
 	return out
 }
 
-// askTargets asks all nodes at once about what is to arrive there, and returns the obstacles.
-func (s *Server) askTargets(ctx context.Context, st *state.State, coming map[string]map[string]bool, now time.Time) map[arrival][]string {
-	found := map[arrival][]string{}
+// askTargets asks all nodes at once about what is to arrive there, and returns the obstacles, and a
+// sentence for each node that gave no answer.
+func (s *Server) askTargets(ctx context.Context, st *state.State, coming map[string]map[string]bool, now time.Time) (found map[arrival][]string, silent []string) {
+	found = map[arrival][]string{}
 	var mu sync.Mutex
 	var all sync.WaitGroup
 	for node, names := range coming {
 		all.Go(func() {
 			round := precheck.Place(st, now, names, node)
-			s.askAll(ctx, round)
+			why := s.askAll(ctx, round)[node]
 			mu.Lock()
 			defer mu.Unlock()
+			if n := s.backend.State().Nodes[node]; why != "" && n != nil && n.Phase == state.PhaseMember {
+				silent = append(silent, fmt.Sprintf("it is not known whether %s has what would move there: %s", node, why))
+			}
 			for name := range names {
 				if texts := round.ObstaclesOf(name); len(texts) > 0 {
 					found[arrival{name, node}] = texts
@@ -148,5 +189,5 @@ func (s *Server) askTargets(ctx context.Context, st *state.State, coming map[str
 		})
 	}
 	all.Wait()
-	return found
+	return found, silent
 }

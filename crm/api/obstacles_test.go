@@ -53,6 +53,37 @@ func TestStandbyAndBanAskTheOtherNodes(t *testing.T) {
 	}
 }
 
+func TestAMoveByTheTextAsksItsTargets(t *testing.T) {
+	text := func(webHas string) Candidate {
+		c := document("options { fencing-enabled = false }\nresource \"process\" \"web\" {\ncommand = \"/bin/web\"\n" + webHas + "\n}\n")
+		c.Base = 1
+		return c
+	}
+	f, c := withWeb(t, "", "")
+	f.says = func(node string, _ precheck.Question) (precheck.Answer, error) {
+		if node != "n3" {
+			return precheck.Answer{Status: agents.Done}, nil
+		}
+		return precheck.Answer{Status: agents.Done, Code: agents.ErrInstalled, Reason: "/bin/web is not there", Lasting: true}, nil
+	}
+	plan, err := c.Plan(t.Context(), text("prefers = { n3 = 1000 }"))
+	if err != nil || len(plan.Doubts) != 1 || !strings.Contains(plan.Doubts[0], "web would fail to start on n3") {
+		t.Errorf("with another node left: %+v, %v", plan, err)
+	}
+	only := text("avoids = [n1, n2]")
+	_, planned := c.Plan(t.Context(), only)
+	_, committed := c.Commit(t.Context(), only)
+	for _, err := range []error{planned, committed} {
+		if kindOf(err) != Unsafe || !strings.Contains(err.Error(), "n3: /bin/web is not there") {
+			t.Errorf("with no other node: %v", err)
+		}
+	}
+	only.Force = true
+	if _, err := c.Commit(t.Context(), only); err != nil {
+		t.Errorf("with force: %v", err)
+	}
+}
+
 func TestTheLastStandbySaysWhatStops(t *testing.T) {
 	_, c := withWeb(t, "", "")
 	for i, node := range []string{"n1", "n2", "n3"} {

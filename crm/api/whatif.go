@@ -26,7 +26,7 @@ func (s *Server) whatIf(ctx context.Context, c *Candidate, from, to *state.State
 		return nil, errorf(Internal, "no decision on the present state: %v", err)
 	}
 	if !c.Unasked {
-		against, err := s.avoidObstacles(ctx, imagined.state, present.Plan.Current, plan.Placement, now, func(banned *state.State) (_ []policy.Placement, err error) {
+		against, silent, err := s.avoidObstacles(ctx, imagined.state, present.Plan.Current, plan.Placement, now, func(banned *state.State) (_ []policy.Placement, err error) {
 			if plan, err = s.compare(from, banned, now, imagined.quorum); err != nil {
 				return nil, err
 			}
@@ -36,6 +36,7 @@ func (s *Server) whatIf(ctx context.Context, c *Candidate, from, to *state.State
 			return nil, err
 		}
 		plan.tellObstacles()
+		plan.Doubts = append(plan.Doubts, silent...)
 		for _, name := range sortedKeys(against) {
 			imagined.note("a start of %s would fail on %s", name, discreet(imagined.state, against[name].lines()))
 		}
