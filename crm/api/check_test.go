@@ -199,8 +199,8 @@ func TestOnlyWhatChangesIsAsked(t *testing.T) {
 	if got, want := apply(strings.Replace(threeNodes, `"/srv/data"`, `"y"`, 1)), []string{"n1 second", "n2 second"}; !slices.Equal(got, want) {
 		t.Errorf("after a change: asked %q, want %q", got, want)
 	}
-	if got, want := apply(strings.Replace(strings.Replace(threeNodes, `"/srv/data"`, `"y"`, 1), "-INFINITY", "100", 1)), []string{"n3 first", "n3 second"}; !slices.Equal(got, want) {
-		t.Errorf("a new place: asked %q, want %q", got, want)
+	if got, want := apply(strings.Replace(strings.Replace(threeNodes, `"/srv/data"`, `"y"`, 1), "-INFINITY", "100", 1)), []string{"n3 first", "n3 first", "n3 second", "n3 second"}; !slices.Equal(got, want) {
+		t.Errorf("a new place, and a move there: asked %q, want %q", got, want)
 	}
 }
 

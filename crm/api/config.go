@@ -220,7 +220,7 @@ func (s *Server) postConfig(r *http.Request) (any, error) {
 	if err := s.refuseUnserved(cmd, c.Force); err != nil {
 		return nil, err
 	}
-	if err := s.refuseUnstartable(r.Context(), cmd, c.Force); err != nil {
+	if err := s.refuseUnstartable(r.Context(), &c, cmd); err != nil {
 		return nil, err
 	}
 	cmd.By = author(r.Context())
@@ -295,6 +295,7 @@ func (s *Server) postPlan(r *http.Request) (any, error) {
 		if err != nil {
 			return nil, err
 		}
+		s.movesChecked.put(questionsOf(&c, from))
 		plan.Doubts = append(plan.Doubts, slices.DeleteFunc(doubts, func(d string) bool { return slices.Contains(plan.Doubts, d) })...)
 	}
 	plan.Changes, plan.Ends = changes, ends

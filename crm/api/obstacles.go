@@ -77,9 +77,9 @@ func (s *Server) checkMoves(ctx context.Context, to *state.State, placement []po
 }
 
 // refuseUnstartable is checkMoves for a commit. One that cannot be planned has its error elsewhere.
-func (s *Server) refuseUnstartable(ctx context.Context, cmd state.Command, force bool) error {
+func (s *Server) refuseUnstartable(ctx context.Context, c *Candidate, cmd state.Command) error {
 	st, now := s.backend.State(), time.Now()
-	if force || st.Config.Version == 0 {
+	if c.Force || st.Config.Version == 0 || s.movesChecked.has(questionsOf(c, st)) {
 		return nil
 	}
 	to, err := imagine(st, cmd, now)

@@ -30,13 +30,14 @@ const (
 // Server answers requests for one daemon.
 type Server struct {
 	service
-	backend ExtendedBackend
-	catalog *Catalog
-	before  baselines
-	checked checked
-	unusual unusual
-	delayed dampener
-	teller  *Teller
+	backend      ExtendedBackend
+	catalog      *Catalog
+	before       baselines
+	checked      checked
+	movesChecked checked // the same for the nodes to which it moves resources
+	unusual      unusual
+	delayed      dampener
+	teller       *Teller
 
 	acls compiledACLs
 
