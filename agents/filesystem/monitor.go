@@ -31,6 +31,7 @@ func (a *Agent) monitor(ctx context.Context, req agents.Request, c config) agent
 		if why := a.leftBehind(c, s, t.place(c.directory)); why != "" {
 			return outcome.Of(agents.ErrGeneric, "%s", why)
 		}
+		r.Aside = c.writtenAt(t, s)
 	}
 	if r.Code != agents.OK {
 		return r
@@ -49,6 +50,19 @@ func (a *Agent) monitor(ctx context.Context, req agents.Request, c config) agent
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	return outcome.OK()
+}
+
+// writtenAt is a directory on which the whole disk is mounted for writing, or "".
+func (c config) writtenAt(t table, s source) string {
+	if s.kind != block || s.err != nil || c.options.subvolume {
+		return ""
+	}
+	for _, m := range t.of(s) {
+		if !readOnly(m) {
+			return m.Mountpoint
+		}
+	}
+	return ""
 }
 
 // judge says what the table means for the file system.

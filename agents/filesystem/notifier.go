@@ -24,6 +24,16 @@ func newMountNotifier() *mountNotifier {
 	return &mountNotifier{listeners: map[chan struct{}]struct{}{}}
 }
 
+// Changes returns a channel that holds a token when the table of mounts may have changed, and a
+// function that ends the listening.
+func (a *Agent) Changes() (changed <-chan struct{}, end func(), err error) {
+	ch, err := a.table.listen()
+	if err != nil {
+		return nil, nil, err
+	}
+	return ch, func() { a.table.leave(ch) }, nil
+}
+
 // listen returns a channel that holds a token when the table may have changed.
 func (b *mountNotifier) listen() (chan struct{}, error) {
 	b.mu.Lock()

@@ -63,6 +63,15 @@ func TestInUseElsewhere(t *testing.T) {
 		t.Fatal(err)
 	}
 	expectRun(t, a, req, agents.ValidateAll, "error: device "+device+" is in use now: it is also mounted on "+other+"; that must end before a start")
+	for flags, want := range map[uintptr]string{0: other, unix.MS_RDONLY: ""} {
+		if err := unix.Mount("", other, "", unix.MS_REMOUNT|flags, ""); err != nil {
+			t.Fatal(err)
+		}
+		req.Action = agents.Monitor
+		if r := a.Run(t.Context(), req); r.Code != agents.NotRunning || r.Aside != want {
+			t.Errorf("mounted with the flags %d, the monitor says %+v", flags, r)
+		}
+	}
 	if err := unix.Unmount(other, 0); err != nil {
 		t.Fatal(err)
 	}

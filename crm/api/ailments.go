@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -70,6 +71,10 @@ func (b *statusBuilder) ailing() {
 	}
 	for _, name := range sortedKeys(b.state.Nodes) {
 		n := b.state.Nodes[name]
+		aside := n.MountedAside()
+		for _, rsc := range sortedKeys(aside) {
+			b.warn("%s", control.AsideText(rsc, name, aside[rsc]))
+		}
 		if name == b.out.Node || n.Phase != state.PhaseMember {
 			continue
 		}

@@ -255,6 +255,7 @@ func (b *statusBuilder) fromState(n *Node, st *state.Node) {
 		delete(n.Attributes, AilmentsAttribute) // these are told in words
 		delete(n.Attributes, UnheardAttribute)
 		delete(n.Attributes, state.StraysAttribute)
+		delete(n.Attributes, state.AsideAttribute)
 		delete(n.Attributes, StoppingAttribute)
 	}
 	for _, key := range sortedKeys(st.Failures) {

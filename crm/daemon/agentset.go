@@ -35,6 +35,7 @@ type agentSet struct {
 	databases *postgres.Agent
 	mariadb   *mariadb.Agent
 	balance   *balance.Agent
+	mounts    *filesystem.Agent
 }
 
 // MachineAgents returns this machine's agents, for use without a daemon. Close the result after
@@ -67,7 +68,8 @@ func newAgentSet(cfg Config) (*agentSet, error) {
 	mounts.Logger, mounts.RunDir = cfg.Logger.Named("filesystem"), filepath.Join(cfg.RunDir, "filesystems")
 	s.databases = postgres.New(postgres.Config{RunDir: filepath.Join(cfg.RunDir, "postgres"), Logger: cfg.Logger.Named("postgres")})
 	s.mariadb = mariadb.New(mariadb.Config{RunDir: filepath.Join(cfg.RunDir, "mariadb"), Logger: cfg.Logger.Named("mariadb")})
-	s.Set = registry.Set{VIP: s.vip, Postgres: s.databases, MariaDB: s.mariadb, Filesystem: filesystem.New(mounts), Process: proc, Systemd: s.systemd, OCF: programs}
+	s.mounts = filesystem.New(mounts)
+	s.Set = registry.Set{VIP: s.vip, Postgres: s.databases, MariaDB: s.mariadb, Filesystem: s.mounts, Process: proc, Systemd: s.systemd, OCF: programs}
 	s.balance = balance.New(balance.Config{RunDir: cfg.RunDir, Logger: cfg.Logger.Named("virtual_server")})
 	s.VirtualServer = s.balance
 	scripts := lsb.New("/etc/init.d", programs)

@@ -47,6 +47,7 @@ type Daemon struct {
 	reports        chan reported
 	unmanagedCache unmanagedCache
 	strays         strays
+	asides         strays // by resource, the other directory on which its disk is mounted
 	enabled        enabledUnits
 	unfit          unfitness
 	lostAlerts     dispatch.Losses

@@ -86,10 +86,15 @@ func (d *Daemon) runStrays(ctx context.Context) {
 	next := 0
 	tick := time.NewTicker(strayEvery)
 	defer tick.Stop()
+	var disks diskWatch
+	defer disks.follow(nil, nil)
 	for {
 		select {
 		case <-ctx.Done():
 			return
+		case <-disks.changed:
+			d.lookAtDisks(ctx, disks.resources)
+			continue
 		case <-tick.C:
 		}
 		st := d.machine.State()
@@ -100,11 +105,13 @@ func (d *Daemon) runStrays(ctx context.Context) {
 				names[a.Resource] = true
 			}
 			d.strays.keep(names)
+			d.asides.keep(names)
+			disks.follow(d.agents.mounts, all)
 			d.enabled.askAgain(all)
 			d.unfit.follow(st, d.name)
 		}
 		for i := range all { // a report ends soon after its copy, however many resources there are
-			if len(all) > strayBatch && d.strays.has(all[i].Resource) {
+			if len(all) > strayBatch && (d.strays.has(all[i].Resource) || d.asides.has(all[i].Resource)) {
 				d.lookForStray(ctx, &all[i])
 			}
 		}
@@ -130,7 +137,9 @@ func (d *Daemon) publishProblems(ctx context.Context) {
 		return
 	}
 	unheard := strings.Join(c.BrokenPaths(d.machine.State(), time.Now()), " ")
-	for name, text := range map[string]string{api.AilmentsAttribute: c.ForOthers(), api.UnheardAttribute: unheard, state.StraysAttribute: d.strays.attribute()} {
+	for name, text := range map[string]string{
+		api.AilmentsAttribute: c.ForOthers(), api.UnheardAttribute: unheard, state.StraysAttribute: d.strays.attribute(), state.AsideAttribute: d.asides.attribute(),
+	} {
 		if me.Attributes[name] == text {
 			continue
 		}
@@ -164,11 +173,17 @@ func clonedIn(c *policy.Config, name string) bool {
 func (d *Daemon) lookForStray(ctx context.Context, a *policy.Action) {
 	if !countsAsStopped(d.machine.State(), a.Resource, d.name) {
 		d.strays.note(a.Resource, "")
+		d.asides.note(a.Resource, "")
 		return
 	}
 	r, err := d.askAside(ctx, a, agents.Monitor)
+	if err != nil || r.Status != agents.Done { // no answer: what was found before stands
+		return
+	}
+	if d.asides.note(a.Resource, r.Aside) {
+		d.log.Warn("a resource's disk is mounted here outside the cluster", "resource", a.Resource, "on", r.Aside)
+	}
 	switch {
-	case err != nil || r.Status != agents.Done: // no answer: what was found before stands
 	case r.Code != agents.OK || !countsAsStopped(d.machine.State(), a.Resource, d.name):
 		d.strays.note(a.Resource, "")
 	case d.strays.note(a.Resource, remedyFor(a)):

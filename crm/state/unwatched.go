@@ -37,9 +37,18 @@ const StraysAttribute = "holdfast-strays"
 
 // Strays returns the copies that a node reports and the history does not know of: by primitive,
 // how to stop them.
-func (n *Node) Strays() map[string]string {
+func (n *Node) Strays() map[string]string { return n.reported(StraysAttribute) }
+
+// AsideAttribute is the attribute by which a node reports resources whose disk it has mounted for
+// writing on another directory. Each line has a primitive's name, a space, and that directory.
+const AsideAttribute = "holdfast-mounted-aside"
+
+// MountedAside returns these directories, by primitive.
+func (n *Node) MountedAside() map[string]string { return n.reported(AsideAttribute) }
+
+func (n *Node) reported(attribute string) map[string]string {
 	var out map[string]string
-	for line := range strings.Lines(n.Attributes[StraysAttribute]) {
+	for line := range strings.Lines(n.Attributes[attribute]) {
 		name, remedy, _ := strings.Cut(strings.TrimSpace(line), " ")
 		if n.Phase == PhaseDown || n.MayRun(name) {
 			continue
