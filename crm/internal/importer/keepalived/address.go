@@ -25,11 +25,18 @@ type instance struct {
 	macs   int        // given out so far
 }
 
-// addresses adds a vip for each address of an instance. The first one tracks the interfaces.
-// The last one has the routes and rules, which may need any of the addresses.
+func (t *translator) instance(s *statement) *instance {
+	return &instance{statement: s, device: cmp.Or(s.last("interface"), t.global.last("default_interface")), vmac: s.last("use_vmac")}
+}
+
+func (in *instance) lines() []*statement {
+	return in.items("virtual_ipaddress", "virtual_ipaddress_excluded")
+}
+
+// addresses adds a vip for each address of an instance.
 func (t *translator) addresses(g *group, s *statement) {
-	in := &instance{statement: s, device: cmp.Or(s.last("interface"), t.global.last("default_interface")), vmac: s.last("use_vmac")}
-	lines := s.items("virtual_ipaddress", "virtual_ipaddress_excluded")
+	in := t.instance(s)
+	lines := in.lines()
 	for i, line := range lines {
 		name := s.word(1) + "_ip"
 		if i > 0 {
@@ -37,16 +44,9 @@ func (t *translator) addresses(g *group, s *statement) {
 		}
 		b := newBlock("resource", "vip", t.name(name, line))
 		b.comments = takeComments(line)
-		ip := t.vip(b, in, line)
-		if i == 0 {
-			t.trackInterfaces(b, g, in)
-		}
-		if i == len(lines)-1 {
-			t.routing(b, in, ip, "routes")
-			t.routing(b, in, ip, "rules")
-		}
-		if problems := vip.Check(b.values()); len(problems) > 0 {
-			t.fail(line, "%s", strings.TrimPrefix(problems[0].Text, "parameter "))
+		ip := t.vipOf(b, g, in, line, i == 0, i == len(lines)-1)
+		for _, w := range t.twins[s] {
+			t.ownInterfaces(b, g, in, w, i)
 		}
 		key := ip.String()
 		if ip.IsLinkLocalUnicast() {
@@ -63,6 +63,45 @@ func (t *translator) addresses(g *group, s *statement) {
 		g.add(b)
 		g.addresses++
 	}
+}
+
+// vipOf gives a vip its parameters. The first of an instance tracks the interfaces. The last one has
+// the routes and rules, which may need any of the addresses.
+func (t *translator) vipOf(b *block, g *group, in *instance, line *statement, first, last bool) netip.Addr {
+	ip := t.vip(b, in, line)
+	if first {
+		t.trackInterfaces(b, g, in)
+	}
+	if last {
+		t.routing(b, in, ip, "routes")
+		t.routing(b, in, ip, "rules")
+	}
+	if problems := vip.Check(b.values()); len(problems) > 0 {
+		t.fail(line, "%s", strings.TrimPrefix(problems[0].Text, "parameter "))
+	}
+	return ip
+}
+
+// ownInterfaces lets a node keep its names of interfaces, and its routes and rules, for address i of an instance.
+func (t *translator) ownInterfaces(b *block, g *group, in *instance, w *twin, i int) {
+	other := t.instance(w.statement)
+	ours, theirs := in.lines(), other.lines()
+	keywords := []string{"interface", "track_interface", "virtual_routes", "virtual_rules"}
+	if slices.EqualFunc(ours, theirs, func(a, b *statement) bool { return a.keyword() == b.keyword() }) {
+		keywords = append(keywords, "virtual_ipaddress", "virtual_ipaddress_excluded")
+	}
+	keywords = slices.DeleteFunc(keywords, func(k string) bool { return !w.differs(in.statement, k) })
+	if len(keywords) == 0 {
+		return
+	}
+	line := ours[i]
+	if at := slices.IndexFunc(theirs, func(s *statement) bool { return s.keyword() == line.keyword() }); at >= 0 {
+		line = theirs[at]
+	}
+	own := newBlock("params")
+	t.vipOf(own, g, other, line, i == 0, i == len(ours)-1)
+	w.keepOwn(b, own, "interface", "label", "track-interfaces", "routes", "rules")
+	w.carried = append(w.carried, keywords...)
 }
 
 // vip translates one line of virtual_ipaddress.

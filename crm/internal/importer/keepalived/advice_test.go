@@ -113,3 +113,24 @@ func TestASimplerCheckHasTheTimesOfTheFirstServer(t *testing.T) {
 		t.Error(remarks)
 	}
 }
+
+func TestEachNodeKeepsItsOwnScriptsAndInterfaces(t *testing.T) {
+	file := func(node, device string) File {
+		text := instanceWith(" track_script { s }\n notify_master \"/bin/up "+node+"\"\n") + "vrrp_script s {\n script \"/bin/ask " + node + "\"\n}\n"
+		return File{node + ".conf", []byte(strings.ReplaceAll(text, "eth0", device))}
+	}
+	r, err := Translate([]File{file("a1", "eth0"), file("a2", "ens3")}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := strings.Join(strings.Fields(string(r.Text)), " ")
+	for _, own := range []string{`interface = "ens3"`, `environment = "MASTER='/bin/up a2'`, `environment = "SCRIPT='/bin/ask a2'`} {
+		_, rest, _ := strings.Cut(text, "params { score = 1 "+own)
+		if set, _, _ := strings.Cut(rest, "}"); !strings.Contains(set, `when = node.name == "a2"`) {
+			t.Errorf("a2 lacks %s in:\n%s", own, r.Text)
+		}
+	}
+	if remarks := fmt.Sprint(r.Remarks); strings.Contains(remarks, "differs") {
+		t.Error(remarks)
+	}
+}

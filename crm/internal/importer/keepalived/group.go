@@ -110,28 +110,49 @@ const notifyLoop = `/bin/sh -c 'leave() { eval "$BACKUP"; exit; }; trap leave TE
 // starts, after the addresses, and those for the backup when it is stopped.
 func (t *translator) notifications(g *group) {
 	for _, s := range g.sources() {
-		up, down, both := s.last("notify_master"), s.last("notify_backup"), s.last("notify")
-		if down == nil {
-			down = s.last("notify_stop")
-		} else if stop := s.last("notify_stop"); stop != nil {
-			t.remark(stop, "", "notify_stop is left out: notify_backup runs whenever the node gives up the addresses, also when Holdfast is stopped there")
-		}
-		scripts := slices.DeleteFunc([]*statement{up, down, both}, func(s *statement) bool { return s == nil })
-		if len(scripts) == 0 {
+		parameters, first := t.notifier(s, s)
+		if first == nil {
 			continue
 		}
 		name := t.name(s.word(1)+"_notify", s)
 		b := newBlock("resource", "process", name)
-		user := t.notifyUser(scripts)
-		onStart, onStop := t.notifyCommands(s, up, both, "MASTER", user), t.notifyCommands(s, down, both, "BACKUP", user)
-		b.setText("command", notifyLoop)
-		b.setText("environment", "MASTER="+shellQuote(strings.TrimSuffix(onStart, "; "))+" BACKUP="+shellQuote(strings.TrimSuffix(onStop, "; ")), scripts...)
-		b.setText("user", user)
+		b.arguments = parameters.arguments
+		for _, w := range t.twins[s] {
+			if w.differs(s, notifyKeywords...) {
+				own, _ := t.notifier(s, w.statement)
+				w.keepOwn(b, own, "environment", "user")
+				w.carried = append(w.carried, notifyKeywords...)
+			}
+		}
 		b.add(monitor())
 		g.add(b)
-		t.remark(scripts[0], `resource "systemd" "NAME" { unit = "NAME.service" }`, "%s runs the notify scripts, but only on the node that takes or gives up the "+
+		t.remark(first, `resource "systemd" "NAME" { unit = "NAME.service" }`, "%s runs the notify scripts, but only on the node that takes or gives up the "+
 			"addresses, and ignores their results. If they start and stop a service, put that into the group instead:", name)
 	}
+}
+
+// notifyKeywords are those that such a process stands for.
+var notifyKeywords = []string{"notify_master", "notify_backup", "notify_stop", "notify"}
+
+// notifier returns the parameters of that process, and its first script or nil. s is the owner or a twin of it.
+func (t *translator) notifier(owner, s *statement) (parameters *block, first *statement) {
+	up, down, both := s.last("notify_master"), s.last("notify_backup"), s.last("notify")
+	if down == nil {
+		down = s.last("notify_stop")
+	} else if stop := s.last("notify_stop"); stop != nil {
+		t.remark(stop, "", "notify_stop is left out: notify_backup runs whenever the node gives up the addresses, also when Holdfast is stopped there")
+	}
+	b := newBlock("params")
+	scripts := slices.DeleteFunc([]*statement{up, down, both}, func(s *statement) bool { return s == nil })
+	if len(scripts) == 0 {
+		return b, nil
+	}
+	user := t.notifyUser(scripts)
+	onStart, onStop := t.notifyCommands(owner, up, both, "MASTER", user), t.notifyCommands(owner, down, both, "BACKUP", user)
+	b.setText("command", notifyLoop)
+	b.setText("environment", "MASTER="+shellQuote(strings.TrimSuffix(onStart, "; "))+" BACKUP="+shellQuote(strings.TrimSuffix(onStop, "; ")), scripts...)
+	b.setText("user", user)
+	return b, scripts[0]
 }
 
 // notifyCommands are the commands for one state, each followed by a semicolon.

@@ -57,6 +57,7 @@ type translator struct {
 	ranks       map[*statement][]rank
 	nodes       []string                 // one for each file, or for each @ID in it
 	owners      map[*statement][]string  // the nodes that have a statement of top
+	twins       map[*statement][]*twin   // of a statement of top
 	trackedOn   map[*statement][]string  // the nodes on which a group needs a script or process
 	output      map[*statement][]*block  // what stands in the place of a statement of top
 	holders     map[string]holder        // by address
@@ -76,7 +77,7 @@ func Translate(files []File, include Include) (*Result, error) {
 		global: &statement{}, ranks: map[*statement][]rank{}, output: map[*statement][]*block{},
 		owners: map[*statement][]string{}, trackedOn: map[*statement][]string{}, slower: map[*statement]bool{},
 		holders: map[string]holder{}, attributes: map[*statement]string{}, origins: map[string]policy.Pos{},
-		scripts: map[hiddenCommand]string{}, scriptPaths: map[string]bool{},
+		scripts: map[hiddenCommand]string{}, scriptPaths: map[string]bool{}, twins: map[*statement][]*twin{},
 	}
 	nodes, err := t.read(files, include)
 	if err != nil {
@@ -94,6 +95,7 @@ func Translate(files []File, include Include) (*Result, error) {
 		return nil, t.nothingToImport(files[0].Name)
 	}
 	t.leftovers()
+	t.lostDifferences()
 	t.aboutTheCluster()
 	return &Result{Text: t.document(), Remarks: t.remarks, Origins: t.origins}, nil
 }

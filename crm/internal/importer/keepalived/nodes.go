@@ -114,7 +114,7 @@ func (t *translator) merge(nodes []node) {
 			if taken == nil || own[key] != nil {
 				taken, t.top = s, append(t.top, s)
 			} else {
-				t.compare(taken, s)
+				t.pair(taken, s, name)
 			}
 			for _, k := range slices.DeleteFunc(keys, func(k string) bool { return k == "" }) {
 				own[k], first[k] = s, cmp.Or(first[k], taken)
@@ -169,38 +169,10 @@ func (t *translator) rank(instance, s *statement, name string) {
 	t.ranks[instance] = append(t.ranks[instance], rank{name, t.number(s.last("priority"), 100, 1, 255), preempts, master})
 }
 
-// ofOneNode are the keywords in which nodes are meant to differ.
-var ofOneNode = []string{"state", "priority", "nopreempt", "preempt", "preempt_delay", "router_id", "unicast_src_ip", "unicast_peer", "mcast_src_ip"}
-
-// compare reports where another node's definition differs from the one that is taken.
-func (t *translator) compare(taken, other *statement) {
+// pair notes another node's definition of an object that is taken.
+func (t *translator) pair(taken, other *statement, node string) {
 	if a, b := addressesOf(taken), addressesOf(other); len(a) > 0 && len(b) > 0 && !slices.ContainsFunc(a, func(address string) bool { return slices.Contains(b, address) }) {
 		t.fail(other, "%s has no address in common with the one at %s; if they are two instances, rename one", other, taken.pos)
 	}
-	var differing []string
-	ours, theirs := contents(taken), contents(other)
-	for _, s := range slices.Concat(other.children, taken.children) {
-		if k := s.keyword(); ours[k] != theirs[k] && !s.is(ofOneNode...) && !slices.Contains(differing, k) {
-			differing = append(differing, k)
-		}
-	}
-	switch {
-	case len(differing) > 0 && taken.pos == other.pos:
-		t.remark(other, "", "%s: the nodes differ in %s; a cluster has one configuration, and the first node's is taken", other, strings.Join(differing, ", "))
-	case len(differing) > 0:
-		t.remark(other, "", "%s differs in %s from %s; a cluster has one configuration, and that one is taken", other, strings.Join(differing, ", "), taken.pos)
-	}
-}
-
-// contents is the text of a block's statements, by keyword.
-func contents(s *statement) map[string]string {
-	parts := map[string][]string{}
-	for _, child := range s.children {
-		child.walk(func(inner *statement) { parts[child.keyword()] = append(parts[child.keyword()], inner.String()) })
-	}
-	texts := map[string]string{}
-	for keyword, list := range parts {
-		texts[keyword] = strings.Join(list, "\n")
-	}
-	return texts
+	t.twins[taken] = append(t.twins[taken], &twin{statement: other, node: node})
 }

@@ -44,7 +44,7 @@ func (t *translator) trackers(g *group, tracks trackable) (weighted bool) {
 					continue
 				}
 				if t.attributes[definition] == "" {
-					t.tracker(definition, kind.translate(definition), how.reverse)
+					t.tracker(definition, kind.translate, how.reverse)
 				}
 				g.constraints = append(g.constraints, t.location(g, item, how))
 				if how.weight == 0 {

@@ -62,29 +62,27 @@ type probe struct {
 
 // tracker puts a clone in the place of a definition. It keeps the probe's result in a node attribute of its own name.
 // With reverse, a failure is the wanted result and is not reported.
-func (t *translator) tracker(definition *statement, p probe, reverse bool) {
+func (t *translator) tracker(definition *statement, translate func(*statement) probe, reverse bool) {
+	p := translate(definition)
 	if t.err != nil {
 		return
 	}
-	words, err := program.Words(p.command)
-	if err != nil {
-		t.fail(p.source, "%s: %v", p.source.keyword(), err)
-	} else if len(words) == 0 {
-		t.fail(p.source, "%s needs a command", p.source.keyword())
-	}
 	name := t.name(definition.word(1), definition)
-	environment := fmt.Sprintf("SCRIPT=%s ATTRIBUTE=%s INTERVAL=%g TIMEOUT=%g FALL=%d RISE=%d RESULT=%s",
-		shellQuote(shellLine(words)), name, max(p.interval, check.MinInterval).Seconds(), p.timeout.Seconds(), p.fall, p.rise, resultFile(name))
-	if p.beginsFailed {
-		environment += " FIRST=fails"
-	}
-	if p.user != "" {
-		environment += " RUN_AS=" + shellQuote(p.user)
-	}
 	b := newBlock("resource", "process", name)
 	t.loop = cmp.Or(t.loop, "track_"+name) // a cluster may have several imports, and each name only once
 	b.set("command", "local."+t.loop)
-	b.setText("environment", environment, p.source)
+	b.setText("environment", t.environment(name, p), p.source)
+	for _, w := range t.twins[definition] { // a script often names its own node's address
+		if w.differs(definition, probeKeywords...) {
+			own, q := newBlock("params"), translate(w.statement)
+			if t.err != nil {
+				return
+			}
+			own.setText("environment", t.environment(name, q))
+			w.keepOwn(b, own, "environment")
+			w.carried, p.timeout = probeKeywords, max(p.timeout, q.timeout)
+		}
+	}
 	b.setText("ready", resultFile(name))
 	if p.timeout > 10*time.Second {
 		start := newBlock("op", "start")
@@ -100,6 +98,28 @@ func (t *translator) tracker(definition *statement, p probe, reverse bool) {
 	b.add(monitor(), newBlock("clone"))
 	b.comments = takeComments(definition)
 	definition.used, t.attributes[definition], t.output[definition] = true, name, []*block{b}
+}
+
+// probeKeywords are those of which a probe is made.
+var probeKeywords = []string{"script", "user", "interval", "timeout", "fall", "rise", "init_fail", "process", "full_command"}
+
+// environment tells trackLoop what to run.
+func (t *translator) environment(tracker string, p probe) string {
+	words, err := program.Words(p.command)
+	if err != nil {
+		t.fail(p.source, "%s: %v", p.source.keyword(), err)
+	} else if len(words) == 0 {
+		t.fail(p.source, "%s needs a command", p.source.keyword())
+	}
+	environment := fmt.Sprintf("SCRIPT=%s ATTRIBUTE=%s INTERVAL=%g TIMEOUT=%g FALL=%d RISE=%d RESULT=%s",
+		shellQuote(shellLine(words)), tracker, max(p.interval, check.MinInterval).Seconds(), p.timeout.Seconds(), p.fall, p.rise, resultFile(tracker))
+	if p.beginsFailed {
+		environment += " FIRST=fails"
+	}
+	if p.user != "" {
+		environment += " RUN_AS=" + shellQuote(p.user)
+	}
+	return environment
 }
 
 // failureReport is the check that brings the last words of a failing script into the status and the history.

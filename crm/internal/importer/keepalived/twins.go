@@ -1,0 +1,75 @@
+package keepalived
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// twin is a later node's definition of an object that was taken from an earlier one.
+type twin struct {
+	*statement
+	node    string
+	carried []string // the keywords for which the node keeps its own values
+}
+
+// differs reports whether a twin has one of the keywords, and not as the definition that was taken.
+func (w *twin) differs(taken *statement, keywords ...string) bool {
+	ours, theirs := contents(taken), contents(w.statement)
+	return slices.ContainsFunc(keywords, func(k string) bool { return theirs[k] != "" && theirs[k] != ours[k] })
+}
+
+// keepOwn adds to a resource those of the named parameters that the twin's translation has with another value.
+func (w *twin) keepOwn(resource, own *block, names ...string) {
+	set, rule := newBlock("params"), newBlock("rule")
+	set.set("score", 1)
+	for _, a := range own.arguments {
+		if slices.Contains(names, a.name) && a.text != resource.values()[a.name] {
+			set.setText(a.name, a.text)
+		}
+	}
+	if len(set.arguments) > 1 {
+		rule.set("when", fmt.Sprintf("node.name == %q", w.node))
+		set.add(rule)
+		set.comments = []string{" " + w.node + " has its own."}
+		resource.add(set)
+	}
+}
+
+// ofOneNode are the keywords in which nodes are meant to differ.
+var ofOneNode = []string{"state", "priority", "nopreempt", "preempt", "preempt_delay", "router_id", "unicast_src_ip", "unicast_peer", "mcast_src_ip"}
+
+// lostDifferences reports where a twin differs from the definition that is taken, and does not keep its own.
+func (t *translator) lostDifferences() {
+	for _, taken := range t.top {
+		for _, other := range t.twins[taken] {
+			var differing []string
+			ours, theirs := contents(taken), contents(other.statement)
+			for _, s := range slices.Concat(other.children, taken.children) {
+				if k := s.keyword(); ours[k] != theirs[k] && !slices.Contains(slices.Concat(ofOneNode, other.carried, differing), k) {
+					differing = append(differing, k)
+				}
+			}
+			switch list := strings.Join(differing, ", "); {
+			case list == "":
+			case taken.pos == other.pos:
+				t.remark(other.statement, "", "%s: the nodes differ in %s; a cluster has one configuration, and the first node's is taken", other, list)
+			default:
+				t.remark(other.statement, "", "%s differs in %s from %s; a cluster has one configuration, and that one is taken", other, list, taken.pos)
+			}
+		}
+	}
+}
+
+// contents is the text of a block's statements, by keyword.
+func contents(s *statement) map[string]string {
+	parts := map[string][]string{}
+	for _, child := range s.children {
+		child.walk(func(inner *statement) { parts[child.keyword()] = append(parts[child.keyword()], inner.String()) })
+	}
+	texts := map[string]string{}
+	for keyword, list := range parts {
+		texts[keyword] = strings.Join(list, "\n")
+	}
+	return texts
+}
