@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -46,19 +47,28 @@ func (d *decoder) lintHeldBack() {
 const outweighsAll = 10000
 
 // trackedService is a service that may start only where a tracked script passes.
-type trackedService struct{ service, tracker string }
+type trackedService struct {
+	service, tracker string
+	imported         bool // the tracker was written by crm import
+}
 
-// lintTrackedServices warns when a service comes under a tracked script. If the script tests that service,
-// neither recovers. Nobody can tell from here what it tests, so this is said only of a new pair.
+// lintTrackedServices objects when a service comes under a tracked script. If the script tests that service,
+// neither recovers. Nobody can tell from here what it tests, so -F takes it, and only a new pair counts.
 func (d *decoder) lintTrackedServices() {
 	var known []trackedService
 	if d.opt.InForce != nil {
 		known = trackedServices(d.opt.InForce)
 	}
 	for _, t := range trackedServices(d.out.Policy) {
-		if !slices.Contains(known, t) {
-			d.advise(t.service, "Service under a tracked script", "%q may start only where the script of %q passes: if that script tests this service, it is never started again after a failure, on any node; "+
-				"then remove %[2]q with its location, colocation and order blocks, and give %[1]q a check instead", t.service, t.tracker)
+		const title = "Service under a tracked script"
+		text := fmt.Sprintf("%q may start only where the script of %q passes: if that script tests this service, it is never started again after a failure, on any node; "+
+			"then remove %[2]q with its location, colocation and order blocks, and give %[1]q a check instead", t.service, t.tracker)
+		switch {
+		case slices.Contains(known, t):
+		case t.imported && d.opt.ToRun && !d.opt.Force:
+			d.errorf(d.rangeOf(t.service), title, "%s (if it tests something else, -F takes it all the same)", text)
+		default:
+			d.advise(t.service, title, "%s", text)
 		}
 	}
 }
@@ -78,16 +88,40 @@ func trackedServices(c *policy.Config) (out []trackedService) {
 		if i < 0 {
 			continue
 		}
+		held := waitingFor(c, l.Resource)
 		for _, w := range all {
-			follows := func(k policy.Constraint) bool {
-				return k.Colocation != nil && k.Colocation.Resource == w.top && k.Colocation.With == l.Resource && cmp.Or(k.Colocation.Score, infinity) == infinity
-			}
-			if isService(w) && (w.top == l.Resource || slices.ContainsFunc(c.Constraints, follows)) {
-				out = append(out, trackedService{w.id, all[i].id})
+			t := trackedService{w.id, all[i].id, strings.Contains(all[i].params["environment"], " RESULT=/run/holdfast-track-")}
+			if isService(w) && held[w.top] && !slices.Contains(out, t) {
+				out = append(out, t)
 			}
 		}
 	}
 	return out
+}
+
+// waitingFor are the outermost resources that cannot start without a resource, with the one that it is a part of.
+func waitingFor(c *policy.Config, resource string) map[string]bool {
+	top := func(name string) string {
+		if r := topResource(c, name); r != nil {
+			return r.ID
+		}
+		return name
+	}
+	needs := map[string][]string{} // who needs each
+	for _, con := range c.Constraints {
+		if k := con.Colocation; k != nil && cmp.Or(k.Score, infinity) == infinity {
+			needs[top(k.With)] = append(needs[top(k.With)], top(k.Resource))
+		} else if o := con.Order; o != nil && cmp.Or(o.Kind, "Mandatory") == "Mandatory" && o.Score != "0" {
+			needs[top(o.First)] = append(needs[top(o.First)], top(o.Then))
+		}
+	}
+	held := map[string]bool{}
+	for next := []string{top(resource)}; len(next) > 0; next = next[1:] {
+		if name := next[0]; !held[name] {
+			held[name], next = true, append(next, needs[name]...)
+		}
+	}
+	return held
 }
 
 // isService leaves out what an import itself puts beside a tracker: addresses, virtual servers and notify scripts.

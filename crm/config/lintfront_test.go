@@ -52,12 +52,9 @@ resource "vip" "side" {
 
 func TestAServiceThatComesUnderATrackedScript(t *testing.T) {
 	const text = `resource "process" "chk" {
-  command = "/bin/loop"
+  command     = "/bin/loop"
+  environment = "SCRIPT=/bin/ask RESULT=/run/holdfast-track-1"
   clone {}
-}
-group "front" {
-  resource "vip" "ip" { ip = "10.0.0.100/24" }
-  %s
 }
 location "tracked" {
   resource = front
@@ -66,15 +63,30 @@ location "tracked" {
     score = -INFINITY
   }
 }
+group "front" {
+  resource "vip" "ip" { ip = "10.0.0.100/24" }
+  %s
+}
 `
 	const nginx = `resource "systemd" "nginx" { unit = "nginx.service" }`
+	beside := func(lines string) string {
+		return "}\nresource \"systemd\" \"nginx\" {\nunit = \"nginx.service\"\n" + lines
+	}
 	for _, c := range []struct {
-		before, after string
-		warned        bool
-	}{{"", "", false}, {"", nginx, true}, {nginx, nginx, false}} {
+		before, after        string
+		force, told, refused bool
+	}{
+		{},
+		{after: nginx, told: true, refused: true},
+		{after: nginx, force: true, told: true},
+		{before: nginx, after: nginx},
+		{after: beside("with = [ip]"), told: true, refused: true},
+		{after: beside("after = [front]\nclone {}"), told: true, refused: true},
+		{after: beside("clone {}")},
+	} {
 		old, _ := decodeText(fmt.Sprintf(text, c.before), Options{})
-		_, found := decodeText(fmt.Sprintf(text, c.after), Options{InForce: old.Policy})
-		if found.HasErrors() || strings.Contains(fmt.Sprint(found), "never started again") != c.warned {
+		_, found := decodeText(fmt.Sprintf(text, c.after), Options{InForce: old.Policy, ToRun: true, Force: c.force})
+		if found.HasErrors() != c.refused || strings.Contains(fmt.Sprint(found), "never started again") != c.told {
 			t.Errorf("%+v: %v", c, found)
 		}
 	}
