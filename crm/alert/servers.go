@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -23,15 +24,12 @@ func servers(before, after *state.State) []Event {
 	var events []Event
 	for _, name := range slices.Sorted(maps.Keys(after.Verdicts)) {
 		old, now := before.Verdicts[name], after.Verdicts[name]
-		if maps.Equal(old, now) {
+		if maps.Equal(old, now) && before.Config.Version == after.Config.Version && maps.Equal(before.Settings.Servers[name], after.Settings.Servers[name]) {
 			continue
 		}
-		e := serversEvent(name, old, now)
+		e := serversEvent(name, old, now, serving(before, name), serving(after, name))
 		if e.Text == "" {
 			continue
-		}
-		if e.Task == ServerFailed && !anyTakesConnections(now, after.Settings.Servers[name], time.UnixMilli(after.Clock)) {
-			e.Task, e.Text = ServersLost, e.Text+"; the good ones are drained or have the weight 0"
 		}
 		for node := range after.Instances(name) {
 			e.Node = max(e.Node, node)
@@ -42,27 +40,33 @@ func servers(before, after *state.State) []Event {
 }
 
 // serversEvent has no text if there is nothing to tell. A clone that stops and starts on a node is news
-// only if that server has failed, or if it was the last good one or is the first again.
-func serversEvent(name string, old, now map[string]state.Verdict) Event {
+// only if that server has failed, or if it was the last one in rotation or is the first again. So is
+// an operator's change that ends the outage of failed servers.
+func serversEvent(name string, old, now map[string]state.Verdict, served, serves []string) Event {
 	e := Event{Kind: Servers, Resource: name, Task: ServerGood}
 	var news []string
-	goodBefore, _ := countServers(old)
+	goodBefore, allBefore := countServers(old)
 	good, all := countServers(now)
 	for _, server := range slices.Sorted(maps.Keys(now)) {
 		was, known := old[server]
-		v := now[server]
+		v, first := now[server], len(served) == 0 && slices.Contains(serves, server)
 		switch failedBefore := known && hasFailed(was); {
-		case v.Good && (failedBefore || known && goodBefore == 0):
+		case v.Good && (failedBefore || first && known && !was.Good):
 			e.Good, news = strings.TrimSpace(e.Good+" "+server), append(news, server+" is good again")
+		case first && goodBefore < allBefore:
+			e.Good, news = strings.TrimSpace(e.Good+" "+server), append(news, server+" takes connections")
 		case hasFailed(v) && !failedBefore:
 			e.Task, e.RC = ServerFailed, 1
 			e.Failed, news = strings.TrimSpace(e.Failed+" "+server), append(news, server+" failed: "+v.Why)
-		case v.Away && was.Good && good == 0:
+		case v.Away && was.Good && len(serves) == 0:
 			e.RC, news = 1, append(news, "its clone has stopped on "+server)
 		}
 	}
-	if good == 0 {
+	if len(serves) == 0 {
 		e.Task = ServersLost
+	}
+	if len(news) > 0 && len(serves) == 0 && good > 0 {
+		news = append(news, "the good ones are drained or have the weight 0")
 	}
 	if len(news) > 0 && all == 0 {
 		e.Text = fmt.Sprintf("%s has no server: %s", name, strings.Join(news, "; "))
@@ -72,14 +76,27 @@ func serversEvent(name string, old, now map[string]state.Verdict) Event {
 	return e
 }
 
-// anyTakesConnections says whether a good server is left that no operator has taken out of rotation.
-func anyTakesConnections(verdicts map[string]state.Verdict, settings map[string]state.ServerSetting, now time.Time) bool {
-	for name, v := range verdicts {
-		if set := settings[name]; v.Good && !set.Drain.Holds(now) && (!set.Weight.On || set.Weight.Value > 0) {
-			return true
+// serving are the good servers of a virtual server that are not drained and have a weight.
+func serving(st *state.State, resource string) (names []string) {
+	view := lb.View{State: st, Now: time.UnixMilli(st.Clock)}
+	weights := map[string]int{}
+	if r := view.Find(resource); r != nil {
+		s, _ := view.InUse(r)
+		for _, server := range s.Servers {
+			weights[server.Name] = server.Weight
 		}
 	}
-	return false
+	for name, v := range st.Verdicts[resource] {
+		weight, written := weights[name]
+		set := st.Settings.Servers[resource][name]
+		if set.Weight.On {
+			weight, written = set.Weight.Value, true
+		}
+		if v.Good && !set.Drain.Holds(view.Now) && (!written || weight > 0) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 func hasFailed(v state.Verdict) bool { return !v.Good && (!v.Away || v.Why != "") }

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Servers a, b and c are each good (+), failed (-) or without a verdict (a dot). Their clone has
@@ -46,12 +48,37 @@ func TestServersThatChangeTogetherAreOneEvent(t *testing.T) {
 	}
 }
 
+// Server b fails and returns while a, the only other one, is good and gets no connections.
 func TestTheLastServerInRotationIsLost(t *testing.T) {
-	before, after := state.New(), state.New()
-	before.Verdicts = map[string]map[string]state.Verdict{"lb": {"a": {Good: true}, "b": {Good: true}}}
-	after.Verdicts = map[string]map[string]state.Verdict{"lb": {"a": {Good: true}, "b": {Why: "503"}}}
-	after.Settings.Servers = map[string]map[string]state.ServerSetting{"lb": {"a": {Drain: state.ServerDrain{On: true}}}}
-	if got := servers(before, after); len(got) != 1 || got[0].Task != ServersLost {
-		t.Errorf("%+v", got)
+	cluster := func(weight string, set state.ServerSetting, b state.Verdict) *state.State {
+		params := []policy.Pair{{Name: "address", Value: "10.0.0.100"}, {Name: "listen", Value: "tcp:80"}, {Name: "server", Value: "a=10.0.1.1*" + weight + " b=10.0.1.2"}}
+		s := state.New()
+		s.Config.Policy = &policy.Config{Resources: []policy.Resource{
+			{ID: "lb", Kind: policy.Primitive, Class: agents.BuiltIn, Type: state.VirtualServerType, Params: []policy.NVSet{{Pairs: params}}},
+		}}
+		s.Verdicts = map[string]map[string]state.Verdict{"lb": {"a": {Good: true}, "b": b}}
+		s.Settings.Servers = map[string]map[string]state.ServerSetting{"lb": {"a": set}}
+		return s
+	}
+	good, failed := state.Verdict{Good: true}, state.Verdict{Why: "503"}
+	none, drained, weighted := state.ServerSetting{}, state.ServerSetting{Drain: state.ServerDrain{On: true}}, state.ServerSetting{Weight: state.ServerWeight{On: true, Value: 1}}
+	for name, c := range map[string]struct {
+		before, after *state.State
+		want          string
+	}{
+		"a is drained":         {cluster("1", drained, good), cluster("1", drained, failed), ServersLost},
+		"a has the weight 0":   {cluster("0", none, good), cluster("0", none, failed), ServersLost},
+		"a was given a weight": {cluster("0", weighted, good), cluster("0", weighted, failed), ServerFailed},
+		"b returns":            {cluster("0", none, failed), cluster("0", none, good), ServerGood},
+		"a is made ready":      {cluster("1", drained, failed), cluster("1", none, failed), ServerGood},
+		"without an outage":    {cluster("1", drained, good), cluster("1", none, good), ""},
+	} {
+		got := ""
+		for _, e := range servers(c.before, c.after) {
+			got += e.Task
+		}
+		if got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
 	}
 }
