@@ -97,13 +97,14 @@ func (s *Server) ask(ctx context.Context, c *Candidate, set config.Set, dec *con
 	ctx, cancel := context.WithTimeout(ctx, checkLimit)
 	defer cancel()
 	st := s.backend.State()
-	before := st.Config.Policy
+	before, alerts := st.Config.Policy, func() []config.Alert { return Alerts(st) }
 	if c.All {
-		before = &policy.Config{}
+		before, alerts = &policy.Config{}, func() []config.Alert { return nil }
 	}
 	round := precheck.Changes(st, time.Now(), before, dec.Policy)
 	round.TryServers(before, dec.Policy, s.backend.Cluster().addresses())
 	round.Compare(config.Disks(before, s.catalog), config.Disks(dec.Policy, s.catalog))
+	round.AskForAlerts(alerts, dec.Alerts)
 	silent := s.askAll(ctx, round)
 	found := precheck.Diagnostics(set, dec, round.Findings(silent), precheck.Strictness{Force: c.Force, Lenient: c.restored || c.All})
 	if !found.HasErrors() {

@@ -49,10 +49,16 @@ func (d Dispatcher) Run(ctx context.Context) {
 	defer work.Wait()
 	work.Go(func() { r.notePositions(ctx) })
 	var read *policy.Config // the configuration from which the recipients were read
+	var kept *policy.Config // the one with which the losses were compared
 	seen := uint64(0)       // a new recipient is not told of what came before, unless the leader is new too
 	for {
 		changed := d.Changed()
-		if s := d.State(); d.Leading() {
+		s := d.State()
+		if d.Lost != nil && kept != s.Config.Policy { // also on a former leader
+			kept = s.Config.Policy
+			d.Lost.keep(func() []recipient { return recipients(d.Alerts(s), "") })
+		}
+		if d.Leading() {
 			if read != s.Config.Policy { // scanning thousands of resources for each event would be too slow
 				read = s.Config.Policy
 				r.employ(ctx, &work, recipients(d.Alerts(s), ""), seen)

@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -29,6 +30,18 @@ func (l *Losses) note(to recipient, lost bool, now time.Time) {
 	}
 	if delete(l.last, to.key); lost && to.wants == wantsAlerts {
 		l.last[to.key] = loss{to.call.Alert.Name, now}
+	}
+}
+
+// keep forgets the losses of recipients that are no longer configured.
+func (l *Losses) keep(configured func() []recipient) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.last) > 0 {
+		all := configured()
+		maps.DeleteFunc(l.last, func(key string, _ loss) bool {
+			return !slices.ContainsFunc(all, func(to recipient) bool { return to.key == key })
+		})
 	}
 }
 

@@ -20,4 +20,9 @@ func TestALostAlertIsToldUntilOneArrives(t *testing.T) {
 	if got := d.Lost.Warnings(time.Now()); len(got) != 0 {
 		t.Errorf("after a delivery: %q", got)
 	}
+	d.report(t.Context(), to, 1, "", errors.New("refused"))
+	d.Lost.keep(func() []recipient { return nil })
+	if got := d.Lost.Warnings(time.Now()); len(got) != 0 {
+		t.Errorf("after the alert was deleted: %q", got)
+	}
 }

@@ -131,6 +131,9 @@ func (d Dispatcher) Test(ctx context.Context, name string) []Trial {
 			begun := time.Now()
 			sender, origin := d.Sender()
 			err := try(ctx, sender, origin, to, begun)
+			if d.Lost != nil && err == nil {
+				d.Lost.note(to, false, begun)
+			}
 			out[i] = Trial{Alert: to.call.Alert, Whom: sender.Whom(to.call), Took: time.Since(begun), Err: err}
 			if to.call.Alert.Kind == "otlp" {
 				out[i].Whom += " (" + string(to.wants) + ")"

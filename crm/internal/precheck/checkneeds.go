@@ -82,28 +82,27 @@ func mountPoints(c *policy.Config) (dirs []string) {
 	return dirs
 }
 
-// checkLack is what some nodes lack for the checks of a resource.
-type checkLack struct{ resource, reason string }
-
 // takeCheckLack notes an answer. Where the checks were tried, the trial tells of it.
 func (r *Round) takeCheckLack(node string, q Question, a Answer) {
 	tried := slices.ContainsFunc(r.Questions[node], func(o Question) bool { return o.Agent == runsChecks && o.Resource == q.Resource })
-	if a.Code != agents.OK || a.Reason == "" || tried {
-		return
+	if a.Code == agents.OK && a.Reason != "" && !tried {
+		r.noteLack(node, lack{q.Resource, "a check of " + q.Resource + " could not be made there: " + a.Reason})
 	}
-	if r.checkLacks == nil {
-		r.checkLacks = map[checkLack][]string{}
-	}
-	lack := checkLack{q.Resource, a.Reason}
-	r.checkLacks[lack] = append(r.checkLacks[lack], node)
 }
 
-func (r *Round) lacksForChecks() (out []Finding) {
-	for lack, nodes := range r.checkLacks {
-		out = append(out, Finding{
-			Resource: lack.resource, Nodes: slices.Sorted(slices.Values(nodes)), runs: true,
-			Text: "a check of " + lack.resource + " could not be made there: " + lack.reason,
-		})
+// lack is what some nodes lack for the checks of a resource, or for an alert.
+type lack struct{ object, text string }
+
+func (r *Round) noteLack(node string, l lack) {
+	if r.lacks == nil {
+		r.lacks = map[lack][]string{}
+	}
+	r.lacks[l] = append(r.lacks[l], node)
+}
+
+func (r *Round) lacking() (out []Finding) {
+	for l, nodes := range r.lacks {
+		out = append(out, Finding{Resource: l.object, Nodes: slices.Sorted(slices.Values(nodes)), runs: true, Text: l.text})
 	}
 	slices.SortFunc(out, func(a, b Finding) int { return strings.Compare(a.Text, b.Text) })
 	return out

@@ -1,6 +1,7 @@
 package precheck
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
@@ -35,9 +36,9 @@ func FromNodes(d config.Diagnostic) bool {
 func Diagnostics(set config.Set, dec *config.Decoded, found []Finding, strict Strictness) config.Diagnostics {
 	var out config.Diagnostics
 	for _, f := range found {
-		at := dec.FindParameter(f.Resource, f.Parameter)
-		if f.check != (policy.Pos{}) {
-			at = f.check
+		at := cmp.Or(f.check, dec.FindParameter(f.Resource, f.Parameter))
+		if i := slices.IndexFunc(dec.Alerts, func(a config.Alert) bool { return a.Name == f.Resource }); i >= 0 {
+			at = cmp.Or(at, dec.Alerts[i].Pos)
 		}
 		d := config.Diagnostic{
 			Severity: config.Warning, Title: f.Weight.String(), Text: f.String(), File: at.File, Start: config.Point{Line: at.Line},

@@ -130,7 +130,7 @@ func (c *Case) judge(a Answer, alone bool) []Finding {
 	if len(a.Missing) > 0 {
 		var out []Finding
 		for _, s := range a.Missing {
-			out = append(out, Finding{Weight: Lack, Parameter: s.Parameter, Text: fmt.Sprintf("no secret %q: put it into %s", s.Name, s.Path)})
+			out = append(out, Finding{Weight: Lack, Parameter: s.Parameter, Text: s.String()})
 		}
 		return out
 	}

@@ -57,6 +57,9 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 	if q.Agent == hasForChecks {
 		return lackForChecks(q)
 	}
+	if q.Agent == hasForAlert {
+		return m.lackForAlert(q)
+	}
 	params, hidden, missing := m.reveal(q.Params)
 	if len(missing) > 0 {
 		return Answer{Missing: missing}

@@ -1,6 +1,7 @@
 package precheck
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -58,3 +59,6 @@ type Secret struct {
 	Name      string `json:"name"`
 	Path      string `json:"path"` // where it belongs
 }
+
+// String says that the secret is missing.
+func (s Secret) String() string { return fmt.Sprintf("no secret %q: put it into %s", s.Name, s.Path) }

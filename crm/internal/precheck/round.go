@@ -26,7 +26,7 @@ type Round struct {
 
 	now          time.Time
 	serverTrials []*serverTrial
-	checkLacks   map[checkLack][]string // the nodes that have said so
+	lacks        map[lack][]string // the nodes that have said so
 }
 
 // Changes asks about all that is new between two configurations of a cluster: a resource,
@@ -136,6 +136,8 @@ func (r *Round) Take(node string, answers []Answer) {
 			r.takeTrial(node, q, answers[i])
 		case q.Agent == hasForChecks:
 			r.takeCheckLack(node, q, answers[i])
+		case q.Agent == hasForAlert:
+			r.takeAlertLack(node, q, answers[i])
 		default:
 			r.cases[state.BaseName(q.Resource)].Answers[node] = answers[i]
 		}
@@ -156,7 +158,7 @@ func (r *Round) Findings(silent map[string]string) []Finding {
 			}
 		}
 	}
-	out := slices.Concat(Judge(cases), r.disks.findings(), r.failedTrials(), r.failedServers(), r.lacksForChecks())
+	out := slices.Concat(Judge(cases), r.disks.findings(), r.failedTrials(), r.failedServers(), r.lacking())
 	for _, node := range slices.Sorted(maps.Keys(silent)) {
 		if about := r.about(node); len(about) > 0 {
 			out = append(out, Finding{Nodes: []string{node}, Text: "not asked whether it could run " + some(about) + ": " + silent[node]})
@@ -172,7 +174,7 @@ func (r *Round) Findings(silent map[string]string) []Finding {
 func (r *Round) about(node string) []string {
 	names := make([]string, 0, len(r.Questions[node]))
 	for _, q := range r.Questions[node] {
-		if q.Agent != whichDevices && q.Agent != hasForChecks && (q.Agent != runsChecks || r.cases[q.Resource] == nil) {
+		if q.Agent != whichDevices && q.Agent != hasForChecks && q.Agent != hasForAlert && (q.Agent != runsChecks || r.cases[q.Resource] == nil) {
 			names = append(names, q.Resource)
 		}
 	}
