@@ -86,7 +86,7 @@ func (s *Server) explain(st *state.State, d *control.Decision, rsc *policy.Resou
 	}
 	control.TellRemoved(x.Stopped, st.Removed)
 	byWhom(x, out.Settings)
-	out.Fixes = advice.Fixes(in, x)
+	out.Fixes = advice.Fixes(d.InputWithoutBans(), x)
 	return out, nil
 }
 

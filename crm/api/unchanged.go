@@ -120,7 +120,7 @@ func sameSettings(a, b *state.State) bool {
 // sameFailures says whether a cleanup has found nothing. Each history that it changes is replaced.
 func sameFailures(a, b *state.State) bool {
 	sameNode := func(x, y *state.Node) bool {
-		return maps.Equal(x.History, y.History) && maps.Equal(x.Failures, y.Failures)
+		return maps.Equal(x.History, y.History) && maps.Equal(x.Failures, y.Failures) && maps.Equal(x.Flaps, y.Flaps)
 	}
 	return sameJSON(a.FencedFor, b.FencedFor) && maps.EqualFunc(a.Nodes, b.Nodes, sameNode)
 }

@@ -203,6 +203,9 @@ func (a *App) confirmPlan(p *api.Plan) error {
 	if a.Interactive && len(p.Actions) == 0 && regroupEndsSettings(p) {
 		return a.confirm("The settings above end, and the members run on without them. Commit?")
 	}
+	if a.Interactive && len(p.Actions) == 0 && slices.ContainsFunc(p.Blocked, func(b policy.Blocked) bool { return b.Task == policy.TaskStop }) {
+		return a.confirm("What cannot happen now follows as soon as it can, without another question. Commit?")
+	}
 	if len(p.Actions) == 0 && len(p.Exposed) == 0 && (!grave || !a.Interactive) {
 		return nil // a script that set this before goes on working
 	}

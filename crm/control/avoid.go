@@ -35,12 +35,7 @@ func (d *Decision) avoid(s *state.State, again func(*policy.Config) (*policy.Pla
 			}
 			d.Input.Config, d.Plan = &config, plan
 		}
-		for i := range d.Plan.Actions {
-			d.TellExposed(d.Plan.Actions[i].Reasons)
-		}
-		for i := range d.Plan.Blocked {
-			d.TellExposed(d.Plan.Blocked[i].Reasons)
-		}
+		d.tellBans()
 		d.missed = b.missed(first.Gated, d.Plan)
 		d.ready(s)
 	}
@@ -143,6 +138,32 @@ func (d *Decision) TellExposed(reasons []policy.Reason) {
 			reasons[i] = told
 		}
 	}
+}
+
+// tellBans is TellExposed for the whole plan.
+func (d *Decision) tellBans() {
+	if len(d.bans) == 0 {
+		return
+	}
+	for i := range d.Plan.Actions {
+		d.TellExposed(d.Plan.Actions[i].Reasons)
+	}
+	for i := range d.Plan.Blocked {
+		d.TellExposed(d.Plan.Blocked[i].Reasons)
+	}
+}
+
+// InputWithoutBans is the input without the temporary bans, which no operator could remove.
+func (d *Decision) InputWithoutBans() policy.Input {
+	in := d.Input
+	if len(d.bans) > 0 {
+		config := *in.Config
+		config.Constraints = slices.DeleteFunc(slices.Clone(config.Constraints), func(c policy.Constraint) bool {
+			return c.Location != nil && d.bans[c.Location.ID].Rule != ""
+		})
+		in.Config = &config
+	}
+	return in
 }
 
 // bans returns location constraints that keep starting resources off the given nodes.

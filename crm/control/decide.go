@@ -70,6 +70,7 @@ func DecideNeeding(s *state.State, now time.Time, dc string, quorum bool, needed
 	if err := d.leaveFlapping(again); err != nil {
 		return nil, err
 	}
+	d.tellBans()
 	d.ready(s)
 	if err := d.avoid(s, again); err != nil {
 		return nil, err
