@@ -2,6 +2,7 @@ package browser
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -27,6 +28,7 @@ type Browser struct {
 	waiting map[int]chan message
 	thrown  []string
 	ended   chan struct{}
+	why     error // set before ended is closed
 }
 
 type message struct {
@@ -58,6 +60,8 @@ func Start(t testing.TB, within ...string) *Browser {
 	out, theirOut, err2 := os.Pipe()
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Env = []string{"HOME=" + home, "PATH=" + os.Getenv("PATH"), "TZ=UTC", "LANG=C.UTF-8"}
+	var said bytes.Buffer // read after Wait
+	cmd.Stderr, cmd.WaitDelay = &said, time.Second
 	cmd.ExtraFiles = []*os.File{theirIn, theirOut}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if err := errors.Join(err1, err2, cmd.Start(), theirIn.Close(), theirOut.Close()); err != nil {
@@ -66,8 +70,16 @@ func Start(t testing.TB, within ...string) *Browser {
 	b := &Browser{t: t, in: in, waiting: map[int]chan message{}, ended: make(chan struct{})}
 	go b.read(out)
 	t.Cleanup(func() {
+		early := false
+		select {
+		case <-b.ended:
+			early = true
+		default:
+		}
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // it may have ended
-		_ = cmd.Wait()                                      // it was killed
+		if err := cmd.Wait(); early {
+			t.Logf("Chromium ended before the test (%v), and said:\n%s", err, said.Bytes()[max(0, said.Len()-4000):])
+		}
 		_ = errors.Join(in.Close(), out.Close())
 		<-b.ended
 		for _, text := range b.thrown {
@@ -83,7 +95,11 @@ func (b *Browser) read(out *os.File) {
 	for {
 		line, err := r.ReadBytes(0)
 		var m message
-		if err != nil || json.Unmarshal(line[:len(line)-1], &m) != nil {
+		if err == nil {
+			err = json.Unmarshal(line[:len(line)-1], &m)
+		}
+		if err != nil {
+			b.why = err
 			return
 		}
 		b.mu.Lock()
@@ -124,7 +140,7 @@ func (b *Browser) call(session, method string, params, result any) error {
 		}
 		return json.Unmarshal(m.Result, result)
 	case <-b.ended:
-		return errors.New("the browser has ended")
+		return fmt.Errorf("%s: the browser has ended: %w", method, b.why)
 	case <-ctx.Done():
 		return fmt.Errorf("%s: no answer", method)
 	}
