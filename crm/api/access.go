@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/rights"
@@ -119,6 +120,16 @@ func (s *service) allow(r route) http.HandlerFunc {
 	}
 }
 
+// strictHandling is the value of the header Prefer (RFC 7240) by which a dry run needs the rights
+// of the change itself.
+const strictHandling = "handling=strict"
+
+type strictKey struct{}
+
+// Strictly has the dry runs of a context refused if the caller may not make the change. So a
+// command with several changes can find a lacking right before it makes the first.
+func Strictly(ctx context.Context) context.Context { return context.WithValue(ctx, strictKey{}, true) }
+
 // permit says what a request needs of a person, and refuses it if the caller lacks that.
 func (s *service) permit(r route, req *http.Request) (need, error) {
 	p, ok := PersonOf(req.Context())
@@ -140,7 +151,7 @@ func (s *service) permit(r route, req *http.Request) (need, error) {
 	case n.metBy(has) && r.rationed && !has.Has(RoleOperate):
 		return n, s.rations.take(cmp.Or(p.User, p.Name), time.Now())
 	case n.metBy(has):
-	case n.role == RoleOperate && r.dryRun && dryRun(req) && has.Has(RoleLook):
+	case n.role == RoleOperate && r.dryRun && dryRun(req) && has.Has(RoleLook) && !slices.Contains(req.Header.Values("Prefer"), strictHandling):
 		req.Header.Set("Prefer", RespondAsync) // or lookFirst would order probes
 	default:
 		return n, n.refusal(p, has)

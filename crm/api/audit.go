@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -19,7 +20,8 @@ type Refusal = refusals.Record
 // Refusals are those of all members, the oldest first.
 type Refusals struct {
 	Refusals []Refusal         `json:"refusals"`
-	Missing  map[string]string `json:"missing,omitempty"` // why a node gave none
+	Sessions []Refusal         `json:"sessions,omitempty"` // the links and tokens that were made
+	Missing  map[string]string `json:"missing,omitempty"`  // why a node gave none
 }
 
 // auditor is a backend that keeps refusals on its disk, and can ask another member for its own.
@@ -38,6 +40,12 @@ func openRefusals(b Backend, log hclog.Logger) *refusals.Book {
 // Refused puts a try into this node's audit, and into its log. It may be called at any rate.
 func (s *service) Refused(who, what, why string) {
 	s.refusals.Note(Refusal{At: time.Now(), Node: s.self, Who: who, What: what, Why: why})
+}
+
+// noteSession puts a link or token into this node's audit.
+func (s *Server) noteSession(ctx context.Context, kind string, made *SignIn) {
+	what := fmt.Sprintf("made a %s for %s with the role %s, until %s", kind, made.Name, made.Role, made.Expires.UTC().Format(clock))
+	s.refusals.Note(Refusal{At: time.Now(), Node: s.self, Who: author(ctx), What: what, Granted: true})
 }
 
 // noteFailure records a request that lacked a right, and a change that was not accepted.
@@ -81,6 +89,8 @@ func (s *Server) getAllRefusals(r *http.Request) (any, error) {
 	}
 	asked.Wait()
 	slices.SortStableFunc(out.Refusals, func(a, b Refusal) int { return a.At.Compare(b.At) })
+	out.Sessions = slices.DeleteFunc(slices.Clone(out.Refusals), func(r Refusal) bool { return !r.Granted })
+	out.Refusals = slices.DeleteFunc(out.Refusals, func(r Refusal) bool { return r.Granted })
 	return out, nil
 }
 

@@ -348,6 +348,9 @@ func (c *Client) do(ctx context.Context, method, path string, body any) (*http.R
 	if c.hurried {
 		req.Header.Set("Prefer", RespondAsync)
 	}
+	if ctx.Value(strictKey{}) != nil {
+		req.Header.Add("Prefer", strictHandling)
+	}
 	resp, err := c.http.Do(req)
 	if err != nil {
 		return nil, c.unreachable(ctx, err, method != http.MethodGet && !asksOnly(path))

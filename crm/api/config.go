@@ -135,6 +135,7 @@ func (s *Server) read(ctx context.Context, c *Candidate) (*config.Decoded, confi
 	}
 	if !diags.HasErrors() {
 		diags = append(diags, s.ask(ctx, c, set, dec)...)
+		diags = append(diags, s.unknownAccounts(ctx, set, dec)...)
 	}
 	return dec, diags, nil
 }

@@ -140,10 +140,15 @@ func (s *Server) postLink(r *http.Request) (any, error) {
 	out := &SignIn{Name: p.Name, Role: s.RightsOf(p).Role, Expires: cred.Expires}
 	s.log.Info("a session begins", "for", p.Name, "role", out.Role, "until", cred.Expires)
 	if req.Bearer {
-		out.Token, err = issuer.SignSession(p, cred)
+		if out.Token, err = issuer.SignSession(p, cred); err == nil {
+			s.noteSession(r.Context(), "token", out)
+		}
 		return out, err
 	}
 	path, err := issuer.SignLink(p, cred)
+	if err == nil {
+		s.noteSession(r.Context(), "link", out)
+	}
 	for _, origin := range s.stoppedLast(issuer.Origins()) {
 		out.Links = append(out.Links, origin+path)
 	}

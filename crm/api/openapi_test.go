@@ -113,7 +113,7 @@ func paramsOf(t *testing.T, r Route, text routeText) (out []object) {
 		own = append(own, param{name: "dry-run", kind: "flag", text: "Change nothing, and say what would happen. Where the change needs the role `operate`, `look` is enough for that."})
 	}
 	if _, changes := text.answer.(Change); changes && (r.DryRun && !strings.Contains(r.Pattern, "fencing") && !strings.Contains(r.Pattern, "{server}") || text.id == "commitConfig") {
-		own = append(own, param{name: "Prefer", kind: "header", text: "With `" + RespondAsync + "`, resources that leave maintenance are not probed first."})
+		own = append(own, param{name: "Prefer", kind: "header", text: "With `" + RespondAsync + "`, resources that leave maintenance are not probed first. With `" + strictHandling + "`, a dry run needs the rights of the change."})
 	}
 	if text.keyed {
 		own = append(own, param{name: keyHeader, kind: "header", text: "Any text of up to 255 bytes. A repetition with the same key changes nothing, on any node."})

@@ -61,6 +61,15 @@ func commit(t *testing.T, s *Server, text string) {
 	}
 }
 
+func TestAStrictDryRunNeedsTheRightsOfTheChange(t *testing.T) {
+	_, s := withACLs(t, withRoles)
+	for name, refused := range map[string]bool{"web": false, "db": true} {
+		if _, err := s.Permits().Resource(Strictly(as(t, "wendy")), name, "stop", ResourceRequest{}, true); (err != nil) != refused {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
 func TestARightOnOneResourceReachesNoOther(t *testing.T) {
 	_, s := withACLs(t, withRoles)
 	for _, x := range []struct{ who, request, refusal string }{

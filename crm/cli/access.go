@@ -176,9 +176,12 @@ func (a *App) tries(ctx context.Context, p nodelog.Period, changes bool) ([]try,
 		fmt.Fprintf(a.Err, "warning: the refusals of %s are missing: %s\n", node, all.Missing[node])
 	}
 	out := []try{}
+	if changes {
+		all.Refusals = append(all.Refusals, all.Sessions...)
+	}
 	for _, r := range all.Refusals {
 		if p.Has(r.At) || p.Has(r.Last) {
-			out = append(out, try{At: r.At, Who: r.Who, What: r.What, Refused: true, Why: r.Why, Count: r.Count, Node: r.Node})
+			out = append(out, try{At: r.At, Who: r.Who, What: r.What, Refused: !r.Granted, Why: r.Why, Count: r.Count, Node: r.Node})
 		}
 	}
 	if changes {

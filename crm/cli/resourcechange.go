@@ -24,7 +24,7 @@ func (a *App) changeEach(ctx context.Context, names []string, verb string, req a
 	releases := a.Interactive && (verb == "cleanup" || verb == "clear" || resumes)
 	asks := (shows || releases) && !a.Yes
 	if asks || len(names) > 1 {
-		plans, err := a.tryResources(ctx, names, verb, req)
+		plans, err := a.tryResources(api.Strictly(ctx), names, verb, req)
 		if err != nil {
 			return err
 		}

@@ -34,3 +34,11 @@ func (n *Names) GroupsOf(ctx context.Context, user string) ([]string, error) {
 	}
 	return n.Groups(gids), nil
 }
+
+// Missing says whether the database, passwd or group, certainly has no entry of a name.
+func Missing(ctx context.Context, database, name string) bool {
+	cmd := exec.CommandContext(ctx, "getent", "--", database, name)
+	cmd.WaitDelay = time.Second
+	exit, ok := errors.AsType[*exec.ExitError](cmd.Run())
+	return ok && exit.ExitCode() == 2
+}

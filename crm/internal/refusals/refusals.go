@@ -42,6 +42,9 @@ type Record struct {
 	Who   string    `json:"who"`
 	What  string    `json:"what"`
 	Why   string    `json:"why"`
+
+	// Granted marks a session that was begun. That needs no quorum either, so it is kept here.
+	Granted bool `json:"granted,omitempty"`
 }
 
 // Book holds the records of a node.
@@ -87,7 +90,7 @@ func (b *Book) Note(r Record) {
 		b.save = time.AfterFunc(saveAfter, b.write)
 	}
 	b.mu.Unlock()
-	if isNew {
+	if isNew && !r.Granted {
 		b.log.Warn("refused a request", "author", r.Who, "request", r.What, "reason", r.Why)
 	}
 }
@@ -101,7 +104,7 @@ func (b *Book) add(r Record) (Record, bool) {
 	recent := b.all[from:]
 	countIn := func(who, what, why string) bool {
 		r.Who, r.What, r.Why = who, what, why
-		i := slices.IndexFunc(recent, func(o Record) bool { return o.Who == who && o.What == what && o.Why == why })
+		i := slices.IndexFunc(recent, func(o Record) bool { return o.Who == who && o.What == what && o.Why == why && o.Granted == r.Granted })
 		if i >= 0 {
 			recent[i].Count++
 			recent[i].Last = r.At
