@@ -86,6 +86,7 @@ func Decode(set Set, opt Options) (*Decoded, Diagnostics) {
 	d.reportUnheeded()
 	d.checkACLs()
 	d.lintParams()
+	d.lintQuotedSecrets()
 	d.lintOwners()
 	d.lintServes()
 	d.lintNested()

@@ -1,0 +1,25 @@
+package config
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+)
+
+// quotedSecret is a call of secret() that has ended up inside the quotes.
+var quotedSecret = regexp.MustCompile(`^secret\(['"]?[\w.-]+['"]?\)$`)
+
+// lintQuotedSecrets warns of parameters that only look like a secret. The value is not repeated:
+// it may be a password all the same.
+func (d *decoder) lintQuotedSecrets() {
+	for _, top := range d.out.Policy.Resources {
+		for _, r := range primitives(top) {
+			params := flat(r.Params)
+			for _, name := range slices.Sorted(maps.Keys(params)) {
+				if quotedSecret.MatchString(params[name]) {
+					d.warnf(d.lineRange(paramPos(r, name)), "Not a secret", `the agent gets this text as it stands; a secret is written as %s = secret("NAME"), without quotes around it`, name)
+				}
+			}
+		}
+	}
+}
