@@ -62,6 +62,7 @@ type resource struct {
 	lockNode       *node
 	lockTime       int64
 	failures       map[int]string // why it failed, by node index
+	lackedOn       []int          // the nodes whose failure counts against them alone
 	changedEntries map[*OpRecord]bool
 
 	// placement

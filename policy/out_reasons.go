@@ -393,7 +393,7 @@ func (m *model) whyNowhere(r *resource) []Reason {
 				why = m.tooSmall(r, n)
 			}
 			if len(why) == 0 {
-				why = m.keptStopped(r)
+				why = m.keptStopped(r, n)
 			}
 			if len(why) == 0 {
 				why = []Reason{{Rule: "node", Object: n.name, Text: "not allowed on " + n.name}}
@@ -404,11 +404,15 @@ func (m *model) whyNowhere(r *resource) []Reason {
 	return list
 }
 
-// keptStopped says which failure keeps a resource from running anywhere (on-fail = stop).
-func (m *model) keptStopped(r *resource) []Reason {
+// keptStopped says which failure keeps a resource from a node: one there for what the node lacks, or
+// one that keeps it from running anywhere (on-fail = stop).
+func (m *model) keptStopped(r *resource, on *node) []Reason {
+	if why := r.failures[on.index]; why != "" && slices.Contains(r.lackedOn, on.index) {
+		return []Reason{{Rule: "failed", Object: r.name, Pos: r.cfg.Pos, Text: why}}
+	}
 	var list []Reason
 	for _, n := range m.nodes {
-		if why, failed := r.failures[n.index]; failed {
+		if why, failed := r.failures[n.index]; failed && !slices.Contains(r.lackedOn, n.index) {
 			list = append(list, Reason{
 				Rule: "failed", Object: r.name, Pos: r.cfg.Pos,
 				Text: why + ", which keeps it from all nodes: 'crm resource cleanup " + r.name + "' lets it run again",

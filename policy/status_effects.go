@@ -75,6 +75,12 @@ func (rd *reading) noteFailure(o *OpRecord) {
 	rd.r.failures[rd.n.index] = text
 }
 
+// banHere keeps the resource off a node that lacks something for it. Other nodes may have it.
+func (rd *reading) banHere() {
+	rd.m.apply(rd.r.scope(), rd.n, -infinity)
+	rd.r.lackedOn = append(rd.r.lackedOn, rd.n.index)
+}
+
 // failed applies a failure with its response.
 func (rd *reading) failed(x *result, h response, after role) {
 	r, m, n := rd.r, rd.m, rd.n

@@ -89,7 +89,7 @@ func (rd *reading) entry(o *OpRecord) {
 	if !r.bundled() && o.maskable() {
 		rd.success(x, expectedRC(o))
 		rd.noteFailure(o)
-		m.apply(r.scope(), rd.n, -infinity)
+		rd.banHere()
 		return
 	}
 	rd.byStatus(x)
@@ -213,7 +213,7 @@ func (rd *reading) byStatus(x *result) {
 		if h == respIgnore {
 			rd.handling = respBan
 		}
-		m.apply(r.scope(), rd.n, -infinity)
+		rd.banHere()
 		rd.failed(x, h, roleAfterFailure(r, x.Operation, h))
 		return
 	case OpNotConnected:
@@ -236,7 +236,7 @@ func (rd *reading) byStatus(x *result) {
 	rd.failed(x, h, roleAfterFailure(r, x.Operation, h))
 	switch x.status {
 	case OpHardError:
-		m.apply(r.scope(), rd.n, -infinity)
+		rd.banHere()
 	case OpFatalError:
 		m.applyAll(r.scope(), -infinity)
 	}
