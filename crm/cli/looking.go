@@ -14,7 +14,11 @@ func (a *App) changeOf(verb string, off bool, change func() (*api.Change, error)
 	if verb == "cleanup" || verb == "ready" || verb == "manage" || verb == "maintenance" && off {
 		return a.looked(change)
 	}
-	return change()
+	c, err := change()
+	if err == nil {
+		a.tellNotes(c)
+	}
+	return c, err
 }
 
 // looked makes a change that ends a maintenance, or a refresh: the nodes are asked first what runs there.

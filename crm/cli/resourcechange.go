@@ -50,7 +50,6 @@ func (a *App) changeEach(ctx context.Context, names []string, verb string, req a
 			return err
 		}
 		if verb == "start" {
-			a.tellNotes(c)
 			a.tellStopped(c, names)
 		}
 		// That it may now run nowhere was shown, and is what a ban asks for.
