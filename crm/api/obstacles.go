@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -9,7 +10,9 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
+	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	fenceagent "github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -59,7 +62,46 @@ func (s *Server) unstartable(ctx context.Context, st *state.State, from, to []po
 		}
 		doubts = append(doubts, fmt.Sprintf("%s would fail to start on %s", name, said))
 	}
+	if why == "" {
+		why = s.barredByFailures(st, from, to, now)
+	}
 	return why, append(doubts, silent...)
+}
+
+// barredByFailures says what a change leaves without a node only because it has failed on the others,
+// or "". Those are not asked, because no plan moves it there.
+func (s *Server) barredByFailures(st *state.State, from, to []policy.Placement, now time.Time) string {
+	placed, devices := byResource(to), fenceDevices(st)
+	var ended []string
+	for _, p := range from {
+		if name := state.BaseName(p.Resource); running(p) && !p.Failed && len(placed[name]) == 0 && !devices[name] {
+			ended = append(ended, name)
+		}
+	}
+	if len(ended) == 0 {
+		return ""
+	}
+	cleaned, err := imagine(st, state.Command{Cleanup: &state.Cleanup{}}, now)
+	if err != nil {
+		return ""
+	}
+	without, err := s.decide(cleaned, now)
+	if err != nil {
+		return ""
+	}
+	placed = byResource(without.Plan.Placement)
+	ended = slices.DeleteFunc(ended, func(name string) bool { return len(placed[name]) == 0 })
+	if len(ended) == 0 {
+		return ""
+	}
+	related, said := control.Related(st, ended[0]), objections{}
+	for _, f := range render.Failures(st.Input(now, "", true).Status) {
+		if text := f.Resource + " has failed: " + cmp.Or(f.Reason, render.ResultText(f.RC)); related[state.BaseName(f.Resource)] && !slices.Contains(said[text], f.Node) {
+			said[text] = append(said[text], f.Node)
+		}
+	}
+	return fmt.Sprintf("%s would stop, and start on no other node: %s; mend that, and run 'crm resource cleanup' if the failure stays",
+		ended[0], cmp.Or(discreet(st, said.lines()), "failures keep it from them"))
 }
 
 // checkMoves asks the nodes to which a new configuration moves running resources. It refuses one that

@@ -84,6 +84,31 @@ func TestAMoveByTheTextAsksItsTargets(t *testing.T) {
 	}
 }
 
+func TestNoStandbyTowardsNodesWhereItHasFailed(t *testing.T) {
+	f, c := withWeb(t, "", "")
+	f.mu.Lock()
+	for _, node := range []string{"n2", "n3"} {
+		f.broken = map[string]bool{"web": true}
+		f.step(policy.Action{ID: "start " + node, Kind: policy.ResourceAction, Task: policy.TaskStart, Resource: "web", Node: node, Class: "holdfast", Type: "process"})
+		f.step(policy.Action{ID: "stop " + node, Kind: policy.ResourceAction, Task: policy.TaskStop, Resource: "web", Node: node, Class: "holdfast", Type: "process"})
+	}
+	f.broken = nil
+	f.mu.Unlock()
+	_, standby := c.Node(t.Context(), "n1", "standby", NodeRequest{}, false)
+	_, ban := c.Resource(t.Context(), "web", "ban", ResourceRequest{Node: "n1"}, false)
+	for _, err := range []error{standby, ban} {
+		if kindOf(err) != Unsafe || !strings.Contains(err.Error(), "n2, n3: web has failed: no licence") {
+			t.Errorf("got %v", err)
+		}
+	}
+	if _, err := c.Resource(t.Context(), "web", "stop", ResourceRequest{}, true); err != nil {
+		t.Error(err)
+	}
+	if _, err := c.Node(t.Context(), "n1", "standby", NodeRequest{Force: true}, false); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestTheLastStandbySaysWhatStops(t *testing.T) {
 	_, c := withWeb(t, "", "")
 	for i, node := range []string{"n1", "n2", "n3"} {
