@@ -20,55 +20,78 @@ type tracking struct {
 	reverse    bool
 }
 
+// trackingOn is a tracking with the nodes whose files have it.
+type trackingOn struct {
+	tracking
+	item      *statement // the first that says so
+	translate func(*statement) probe
+	nodes     []string
+}
+
 // trackers ties a group to each script and process that it tracks, and says whether one has a weight.
 func (t *translator) trackers(g *group, tracks trackable) (weighted bool) {
-	var seen []tracking
-	for _, kind := range []struct {
-		list, definition string
-		defined          map[string]*statement
-		translate        func(*statement) probe
-	}{
-		{"track_script", "vrrp_script", tracks.scripts, t.trackedScript},
-		{"track_process", "vrrp_track_process", tracks.processes, t.trackedProcess},
-	} {
-		for _, s := range g.sources() {
-			for _, item := range s.items(kind.list) {
-				definition := kind.defined[item.keyword()]
-				if definition == nil {
-					t.remark(item, "", "%s %s is left out: there is no such %s", kind.list, item.keyword(), kind.definition)
-					continue
-				}
-				how := t.tracking(item, definition)
-				if slices.Contains(seen, how) || how.weight != 0 && t.ignoresWeight(g, s, item) {
-					definition.dismiss()
-					continue
-				}
-				if t.attributes[definition] == "" {
-					t.tracker(definition, kind.translate, how.reverse)
-				}
-				g.constraints = append(g.constraints, t.location(g, item, how))
-				if how.weight == 0 {
-					g.constraints = append(g.constraints, t.withTracker(g, item, definition))
-				}
-				if !slices.ContainsFunc(seen, func(other tracking) bool { return other.definition == definition }) {
-					g.constraints = append(g.constraints, t.afterFirstResults(g.name, item, definition))
-					g.tracked = append(g.tracked, definition)
-				}
-				t.trackedOn[definition] = append(t.trackedOn[definition], nodesOf(g.ranks)...)
-				seen, weighted = append(seen, how), weighted || how.weight != 0
-			}
+	for _, one := range slices.Concat(
+		t.trackedBy(g, "track_script", "vrrp_script", tracks.scripts, t.trackedScript),
+		t.trackedBy(g, "track_process", "vrrp_track_process", tracks.processes, t.trackedProcess),
+	) {
+		definition := one.definition
+		if t.attributes[definition] == "" {
+			t.tracker(definition, one.translate, one.reverse)
 		}
+		g.constraints = append(g.constraints, t.location(g, one))
+		if one.weight == 0 && len(one.nodes) == len(g.ranks) {
+			g.constraints = append(g.constraints, t.withTracker(g, one.item, definition))
+		} else if len(one.nodes) < len(g.ranks) {
+			t.remark(one.item, "", "%s counts in this way only on %s, as before: the other files differ", one.item.keyword(), strings.Join(one.nodes, ", "))
+		}
+		if !slices.Contains(g.tracked, definition) {
+			g.constraints = append(g.constraints, t.afterFirstResults(g.name, one.item, definition))
+			g.tracked = append(g.tracked, definition)
+		}
+		t.trackedOn[definition] = append(t.trackedOn[definition], one.nodes...)
+		weighted = weighted || one.weight != 0
 	}
 	return weighted
 }
 
-// ignoresWeight reports whether keepalived ignores an item with a weight in the list of a source, and says so in a remark.
-func (t *translator) ignoresWeight(g *group, source, item *statement) bool {
-	if g.sync != nil && source != g.sync && g.sync.last("sync_group_tracking_weight", "global_tracking") == nil {
-		t.remark(item, "", "%s is left out: keepalived ignores what an instance in a sync group tracks with a weight. To make it count, track it in %s and import again", item.keyword(), g.sync)
-		return true
+// trackedBy reads one kind of list in the files of all nodes of a group. They may differ in what they track, and in weights.
+func (t *translator) trackedBy(g *group, list, kind string, defined map[string]*statement, translate func(*statement) probe) (all []*trackingOn) {
+	for _, s := range g.sources() {
+		for _, node := range nodesOf(g.ranks) {
+			own := t.on(node, s, list)
+			told := own == s || contents(own)[list] != contents(s)[list] // a remark is made once
+			for _, item := range own.items(list) {
+				definition := defined[item.keyword()]
+				if definition == nil {
+					if told {
+						t.remark(item, "", "%s %s is left out: there is no such %s", list, item.keyword(), kind)
+					}
+					continue
+				}
+				how := t.tracking(item, t.on(node, definition, "weight"))
+				how.definition = definition
+				if how.weight != 0 && g.ignoresWeights(s) {
+					if definition.dismiss(); told {
+						t.remark(item, "", "%s is left out: keepalived ignores what an instance in a sync group tracks with a weight. To make it count, track it in %s and import again", item.keyword(), g.sync)
+					}
+					continue
+				}
+				at := slices.IndexFunc(all, func(one *trackingOn) bool { return one.tracking == how })
+				if at < 0 {
+					at, all = len(all), append(all, &trackingOn{tracking: how, item: item, translate: translate})
+				}
+				if !slices.Contains(all[at].nodes, node) {
+					all[at].nodes = append(all[at].nodes, node)
+				}
+			}
+		}
 	}
-	return false
+	return all
+}
+
+// ignoresWeights reports whether keepalived ignores the items with a weight in the lists of a source.
+func (g *group) ignoresWeights(source *statement) bool {
+	return g.sync != nil && source != g.sync && g.sync.last("sync_group_tracking_weight", "global_tracking") == nil
 }
 
 // afterFirstResults makes the start of a group, or of its virtual server, wait for the first result of a
@@ -89,7 +112,6 @@ func (t *translator) afterFirstResults(resource string, item, definition *statem
 func (t *translator) withTracker(g *group, item, definition *statement) *block {
 	tracker := t.attributes[definition]
 	b := newBlock("colocation", t.name(g.name+"_with_"+tracker, item))
-	b.comments = []string{fmt.Sprintf(" A restart of %s interrupts %s too, although no plan shows that.", tracker, g.name)}
 	b.set("resource", g.name)
 	b.set("with", tracker)
 	b.set("score", "INFINITY")
@@ -130,18 +152,30 @@ func (t *translator) tracking(item, definition *statement) tracking {
 
 // location ties a group to the attribute of a tracker. A node whose score is below zero cannot run
 // the group, so a negative weight is added to the good nodes instead of taken from the bad ones.
-func (t *translator) location(g *group, item *statement, how tracking) *block {
-	attribute, good := t.attributes[how.definition], "passes"
+func (t *translator) location(g *group, how *trackingOn) *block {
+	item, attribute, good := how.item, t.attributes[how.definition], "passes"
 	if how.reverse {
 		good = "fails"
+	}
+	others := slices.DeleteFunc(nodesOf(g.ranks), func(node string) bool { return slices.Contains(how.nodes, node) })
+	onlyThere := func(when string) string {
+		if len(others) == 0 {
+			return when
+		}
+		return "(" + when + ")" + eachNode(" && node.name != %q", others)
 	}
 	b, rule := newBlock("location", t.name(g.name+"_"+attribute, item)), newBlock("rule")
 	b.set("resource", g.name)
 	if how.weight == 0 {
-		rule.set("when", fmt.Sprintf("!defined(node.attr.%s) || node.attr.%[1]s != %q", attribute, good))
+		rule.set("when", onlyThere(fmt.Sprintf("!defined(node.attr.%s) || node.attr.%[1]s != %q", attribute, good)))
 		rule.set("score", "-INFINITY")
 	} else {
 		when := fmt.Sprintf("node.attr.%s == %q", attribute, good)
+		if how.weight < 0 { // a node that does not track it is always good
+			when += eachNode(" || node.name == %q", others)
+		} else {
+			when = onlyThere(when)
+		}
 		if best := highest(g.ranks); best.priority == ownerPriority && len(t.nodes) > 1 {
 			when += fmt.Sprintf(" || node.name == %q", best.node) // no weight lowers the owner, or lifts another node above it
 		} else if best.priority == ownerPriority {
@@ -153,6 +187,13 @@ func (t *translator) location(g *group, item *statement, how tracking) *block {
 	b.add(rule)
 	b.comments = takeComments(item)
 	return b
+}
+
+func eachNode(format string, nodes []string) (text string) {
+	for _, node := range nodes {
+		text += fmt.Sprintf(format, node)
+	}
+	return text
 }
 
 // serviceTest matches the commands that only ask whether a service has a process.

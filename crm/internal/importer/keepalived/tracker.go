@@ -17,7 +17,12 @@ import (
 // arguments of any process. A script such as "pgrep -f nginx" would find that process, and pass.
 const trackLoop = `/bin/sh -c '
   report() { HOLDFAST_ATTRIBUTE=$ATTRIBUTE /run/holdfast/bin/attrd_updater "$@"; }
-  trap "report --delete; exit" TERM
+  leave() {
+    keep=10; [ "$(/run/holdfast/bin/crm_attribute -N "$HOLDFAST_NODE" -qGn standby -d off)" != on ] || keep=0
+    report --delete --delay $keep
+    exit
+  }
+  trap leave TERM
   as=; [ -z "$RUN_AS" ] || as="setpriv --reuid $(id -u "$RUN_AS") --regid $(id -g "$RUN_AS") --init-groups"
   state=$FIRST reported= count=0 round=0 why= output="` + readyPrefix + `$ATTRIBUTE.out"
   (umask 077; : >"$output")
@@ -80,7 +85,7 @@ func (t *translator) tracker(definition *statement, translate func(*statement) p
 			}
 			own.setText("environment", t.environment(name, q))
 			w.keepOwn(b, own, "environment")
-			w.carried, p.timeout = probeKeywords, max(p.timeout, q.timeout)
+			w.carried, p.timeout = append(w.carried, probeKeywords...), max(p.timeout, q.timeout)
 		}
 	}
 	b.setText("ready", resultFile(name))
@@ -146,6 +151,7 @@ func (t *translator) defineTrackLoop() {
 		b.comments = []string{
 			` Runs SCRIPT every INTERVAL seconds, and sets the node's ATTRIBUTE to "passes" or "fails".`,
 			" Unless FIRST is set, the first result counts at once; a change takes FALL or RISE results in a row. Every tenth round repeats the report.",
+			" A result outlasts a stop by 10 s, except in standby, so that a restart moves nothing.",
 			" Names stay out of all arguments, where a script with pgrep -f would find them.",
 		}
 		t.output[s] = append([]*block{b}, t.output[s]...)

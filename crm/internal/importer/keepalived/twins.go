@@ -13,6 +13,17 @@ type twin struct {
 	carried []string // the keywords for which the node keeps its own values
 }
 
+// on is the definition that a node has of an object, for a keyword in which the node keeps its own.
+func (t *translator) on(node string, taken *statement, keyword string) *statement {
+	for _, w := range t.twins[taken] {
+		if w.node == node {
+			w.carried = append(w.carried, keyword)
+			return w.statement
+		}
+	}
+	return taken
+}
+
 // differs reports whether a twin has one of the keywords, and not as the definition that was taken.
 func (w *twin) differs(taken *statement, keywords ...string) bool {
 	ours, theirs := contents(taken), contents(w.statement)
