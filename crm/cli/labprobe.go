@@ -88,6 +88,8 @@ func probeText(r *lab.Report) string {
 	switch n := len(r.Gaps); {
 	case r.Answers == 0:
 		return fmt.Sprintf("%s did not answer once in %.0f s (an HTTP error counts as no answer)\n", r.Target, float64(r.MS)/1000)
+	case n == 0 && r.Unanswered > 0:
+		return text + fmt.Sprintf("and was never away, but left %s unanswered\n", plural(r.Unanswered, "question"))
 	case n == 0:
 		return text + "and was never away\n"
 	case r.Gaps[n-1].Open:

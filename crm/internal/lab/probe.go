@@ -59,5 +59,7 @@ func (p *Probe) Run(ctx context.Context, init int) (*Report, error) {
 	if err := asking.Err(); err != nil {
 		return nil, fail(api.Unavailable, "%v", err)
 	}
-	return counted.report(p.Target.String(), began, time.Now()), nil
+	report := counted.report(p.Target.String(), began, time.Now())
+	report.Unanswered = asking.Unanswered()
+	return report, nil
 }

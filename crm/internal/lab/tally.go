@@ -16,6 +16,9 @@ type Report struct {
 	Answers int       `json:"answers"`
 	Longest int64     `json:"longest-ms"` // time without answers, 0 if none was worth telling
 	Gaps    []Gap     `json:"gaps"`       // in order
+
+	// Unanswered are the questions that were refused or got no answer in time. Behind a balancer they need make no gap.
+	Unanswered int `json:"unanswered,omitempty"`
 }
 
 // Gap is a time without answers.
