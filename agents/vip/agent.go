@@ -138,7 +138,7 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 	if problems != nil {
 		return agents.Refuse(req, problems)
 	}
-	cfg.letGo, cfg.released = req.LetGo, req.Released
+	cfg.resource, cfg.letGo, cfg.released = req.Resource, req.LetGo, req.Released
 	// A netlink call can be stuck behind the kernel's one big lock; it is then
 	// left behind, with the claim's lock, which holds off whatever comes next.
 	what := fmt.Sprintf("%s of %s", req.Action, cfg.ip)

@@ -59,3 +59,25 @@ func TestMovedHereByHand(t *testing.T) {
 		t.Error("it is not put back")
 	}
 }
+
+// The owner hears at once that another resource has taken its address along, and nothing of its own stop.
+func TestStoppedByASecondOwner(t *testing.T) {
+	newSegment(t)
+	a := newAgent(t)
+	req := request(map[string]string{"ip": "10.77.0.75"})
+	cfg, _ := parse(req.Params)
+	for stopper, events := range map[string]int{req.Resource: 0, "second": 1} {
+		expectRun(t, a, req, agents.Start, "ok")
+		news := &listener{ip: cfg.ip, dirty: make(chan struct{}, 1), words: make(chan string, 1)}
+		w := &watch{agent: a, claim: a.claim(cfg.ip), cfg: cfg, news: news, resource: req.Resource}
+		w.look(t.Context())
+		stop := req
+		stop.Resource = stopper
+		expectRun(t, a, stop, agents.Stop, "ok")
+		w.look(t.Context())
+		w.look(t.Context())
+		if len(w.told) != events || here(t, "lan0", "10.77.0.75") {
+			t.Errorf("after the stop of %s: %v", stopper, w.told)
+		}
+	}
+}

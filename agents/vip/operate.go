@@ -124,6 +124,7 @@ func (a *Agent) stop(ctx context.Context, c *claim, cfg config) agents.Result {
 	}
 	defer c.release()
 	c.drop()
+	c.stopper = cfg.resource
 	return a.removeAll(cfg)
 }
 

@@ -20,8 +20,9 @@ type config struct {
 	iface          string // "": the one whose connected network contains the address
 	label          string
 	checkDuplicate bool
-	letGo          bool // by another node of the cluster, a moment ago
-	released       bool // by the cluster, this very moment
+	resource       string // for which the operation is
+	letGo          bool   // by another node of the cluster, a moment ago
+	released       bool   // by the cluster, this very moment
 	checkLink      bool
 
 	namespace     string           // "": the daemon's

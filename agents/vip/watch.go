@@ -209,6 +209,10 @@ func (w *watch) link(i iface) {
 func (w *watch) missing(table []iface, r removal) {
 	c := w.claim
 	if c.known && !c.wanted {
+		if c.stopper != "" && c.stopper != w.resource && w.begun && !w.absent { // two resources were forced to have one address
+			w.tell("%s was removed by the stop of %s, which has the same address", w.cfg.ip, c.stopper)
+			w.absent = true
+		}
 		return // it was stopped
 	}
 	// Invariant: in maintenance a person may take the address to another node. Put back here, or
