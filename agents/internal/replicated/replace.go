@@ -98,12 +98,32 @@ func MoveEntries(from, into string) error {
 	}
 	for _, e := range entries {
 		if path := filepath.Join(from, e.Name()); path != into {
-			if err := os.Rename(path, filepath.Join(into, e.Name())); err != nil {
+			if err := moveEntry(path, filepath.Join(into, e.Name())); err != nil {
 				return err
 			}
 		}
 	}
 	return errors.Join(syncFolder(into), syncFolder(from))
+}
+
+// moveEntry renames a file or folder. An overlay, as in a container, does not rename the folders of its lower
+// layer: those go entry by entry. If that broke off, the folder is in both places, and its parts are joined.
+func moveEntry(from, to string) error {
+	err := os.Rename(from, to)
+	var st unix.Stat_t
+	if !errors.Is(err, unix.EXDEV) && !errors.Is(err, fs.ErrExist) || unix.Lstat(from, &st) != nil || st.Mode&unix.S_IFMT != unix.S_IFDIR {
+		return err
+	}
+	if err := os.Mkdir(to, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	if err := errors.Join(os.Chown(to, int(st.Uid), int(st.Gid)), unix.Chmod(to, st.Mode&0o7777)); err != nil {
+		return err
+	}
+	if err := MoveEntries(from, to); err != nil {
+		return err
+	}
+	return os.Remove(from)
 }
 
 // NoRoomForTwo says why a copy may not fit beside the database that it replaces, or "". logs are

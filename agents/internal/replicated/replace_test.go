@@ -7,6 +7,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"golang.org/x/sys/unix"
 )
 
 // Wherever a replacement ends, the data folder has one whole database afterwards.
@@ -67,5 +69,36 @@ func TestACopyNeedsRoomBesideTheOldData(t *testing.T) {
 	}
 	if with, without := NoRoomForTwo(data), NoRoomForTwo(data, "log"); !strings.Contains(with, "beside the old data") || without != "" {
 		t.Errorf("with the file: %q; without: %q", with, without)
+	}
+}
+
+// An overlay does not rename the folders of its lower layer.
+func TestADatabaseInAnOverlayIsKeptAndPutBack(t *testing.T) {
+	dir := t.TempDir()
+	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, ""); err != nil {
+		t.Skip("left out: needs to mount a tmpfs:", err)
+	}
+	defer func() { _ = unix.Unmount(dir, unix.MNT_DETACH) }()
+	for _, name := range []string{"lower/data/schema/deep", "upper", "work", "top"} {
+		if err := os.MkdirAll(filepath.Join(dir, name), 0o750); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.WriteFile(dir+"/lower/data/schema/deep/table", []byte("rows"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := unix.Mount("overlay", dir+"/top", "overlay", 0, "lowerdir="+dir+"/lower,upperdir="+dir+"/upper,workdir="+dir+"/work"); err != nil {
+		t.Skip("left out: needs to mount an overlay:", err)
+	}
+	data := dir + "/top/data"
+	if err := keep(data); err != nil || exists(data+"/schema") {
+		t.Fatalf("the database is not set aside: %v", err)
+	}
+	if err := PutBack(data); err != nil {
+		t.Fatal(err)
+	}
+	text, _ := os.ReadFile(data + "/schema/deep/table")
+	if info, err := os.Stat(data + "/schema"); err != nil || info.Mode().Perm() != 0o750 || string(text) != "rows" {
+		t.Errorf("put back: %q, %v, %v", text, info, err)
 	}
 }
