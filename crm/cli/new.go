@@ -74,6 +74,13 @@ with its name (db_address in db.hcl), and a second database needs --name.`,
 
 // writeTemplate writes a template to a file, or without one to standard output.
 func (a *App) writeTemplate(t template, file, name string, vars map[string]string) error {
+	stem := strings.TrimSuffix(path.Base(cmp.Or(file, name, t.Name)), ".hcl")
+	for _, v := range t.Variables { // it may be called as in the file
+		if value, given := vars[variablePrefix(stem)+v.Name]; given && !slices.ContainsFunc(t.Variables, func(o variable) bool { return o.Name == variablePrefix(stem)+v.Name }) {
+			delete(vars, variablePrefix(stem)+v.Name)
+			vars[v.Name] = value
+		}
+	}
 	text, err := t.with(vars)
 	if err == nil && name != "" {
 		text, err = t.renamed(text, name)
@@ -81,7 +88,6 @@ func (a *App) writeTemplate(t template, file, name string, vars map[string]strin
 	if err != nil {
 		return exitf(ExitUsage, "%w", err)
 	}
-	stem := strings.TrimSuffix(path.Base(cmp.Or(file, name, t.Name)), ".hcl")
 	text = string(config.Format([]byte(t.prefixed(text, stem))))
 	if file == "" {
 		return a.printAsIs("%s", text)
@@ -116,9 +122,11 @@ func (t template) renamed(text, name string) (string, error) {
 	return b.String(), nil
 }
 
+func variablePrefix(document string) string { return notInAName.ReplaceAllString(document, "_") + "_" }
+
 // prefixed puts a document's name before each variable, so that two templates fit into one cluster.
 func (t template) prefixed(text, document string) string {
-	prefix := notInAName.ReplaceAllString(document, "_") + "_"
+	prefix := variablePrefix(document)
 	var names []string
 	for _, v := range t.Variables {
 		names = append(names, regexp.QuoteMeta(v.Name))
