@@ -184,6 +184,10 @@ type Event struct {
 	Mended bool
 }
 
+// CannotRestart stands in the reason of a [Degraded] service that would not start again, as for an error
+// in its configuration. A restart of it is refused.
+const CannotRestart = "can not start again on this node"
+
 // maxReason bounds a reason in bytes: five processes that hold a file system,
 // each with its path, have room in it.
 const maxReason = 1000

@@ -45,6 +45,8 @@ type hold struct {
 
 	log atomic.Pointer[replicated.ServerLog] // of the last launch
 
+	verdict atomic.Pointer[verdict] // on the last options that were tried
+
 	watching  atomic.Pointer[session]   // the watch's connection
 	refusedAt atomic.Pointer[time.Time] // when root's login was refused; nil after one that worked
 

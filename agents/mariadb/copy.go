@@ -23,10 +23,14 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 	if err != nil {
 		return err
 	}
+	if err := linkOwnLogs(op.s.data, op.hold.view.ownLog.String()); err != nil {
+		return err
+	}
 	moved, err := replicated.SetAside(ctx, op.s.data, sign, ownFile)
 	if err != nil {
 		return err
 	}
+	op.hold.view.ownLog.Set(ctx, "")
 	if moved != "" {
 		op.log.Warn(moved)
 		j.Now(true, "the data is copied from %s; %s", n.Name, moved)

@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,7 +53,7 @@ func (a *Agent) tell(ctx context.Context, op operation, serves bool) error {
 		score = a.merit(rec, op)
 	}
 	// Before the first promotion it is not known which node has the right data.
-	return errors.Join(a.score(ctx, op, score), a.serves(ctx, op, serves && rec.Primary != ""))
+	return errors.Join(a.score(ctx, op, score), a.serves(ctx, op, serves && rec.Primary != "" && a.closed(op) == ""))
 }
 
 // stop ends the server, and what is done with its data. Only then do the others hear that it
@@ -127,11 +128,14 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	case err != nil:
 		return fmt.Errorf("server %d does not answer: %w", pid, err)
 	}
-	full, others, byHand := replicated.NoRoom(op.s.data), op.hold.view.others.Lasts(), unlogged(op.s)
+	flaw := a.examine(ctx, op, c, !replica)
+	full, others, byHand := replicated.NoRoom(op.s.data), cmp.Or(op.hold.view.others.Lasts(), a.blocked(op)), unlogged(op.s)
 	if !replica {
 		switch behind := op.hold.view.behind.Lasts(); {
 		case full != "":
 			return replicated.Says(agents.DegradedMaster, "%s: clients can not write", full)
+		case flaw != "":
+			return replicated.Says(agents.DegradedMaster, "%s", flaw)
 		case behind != "":
 			return replicated.Says(agents.DegradedMaster, "%s", behind)
 		case op.s.replication == Strict && !c.hasReplica(ctx):
@@ -159,6 +163,8 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	switch behind, locked := op.hold.view.behind.Lasts(), op.hold.view.locked.Lasts(); {
 	case full != "":
 		return replicated.Says(agents.Degraded, "%s: this replica does not keep up", full)
+	case flaw != "":
+		return replicated.Says(agents.Degraded, "%s", flaw)
 	case locked != "":
 		return replicated.Says(agents.Degraded, "%s", locked)
 	case behind != "":
@@ -240,8 +246,8 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 			}
 		}
 	}
-	options, _ := o.Tell(ctx, s.program("mariadbd"), "--defaults-file="+s.configFile(), "--print-defaults") // a start names an error in them
-	return replicated.Remarks(s.unreachable(options), s.filtered(options), a.uncopyable(ctx, op))
+	options, _ := s.printDefaults(ctx, o) // a start names an error in them
+	return replicated.Remarks(s.unreachable(options), s.filtered(options), a.remarksOnData(ctx, op))
 }
 
 func in(dir string) string {

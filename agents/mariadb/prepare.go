@@ -77,7 +77,12 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 	if err != nil {
 		return err
 	}
-	return a.awaitReady(ctx, op, ended)
+	if err := a.awaitReady(ctx, op, ended); err != nil {
+		return err
+	}
+	op.hold.view.deaf.Set(ctx, a.deaf(ctx, op)) // before it gets readers or a score
+	op.hold.view.doomed.Set(ctx, "")
+	return nil
 }
 
 // awaitData waits until no other server has the data, such as that of a unit that is started at

@@ -22,7 +22,11 @@ func (s *settings) unreachable(options string) string {
 	if !onlyLocal(options) {
 		return ""
 	}
-	return fmt.Sprintf("replicas on other nodes can not reach this server: set bind-address = 0.0.0.0 in the section [mysqld] where it is set now, in %s or a file that it includes (on Debian mariadb.conf.d/50-server.cnf)", s.configFile())
+	return "replicas on other nodes can not reach this server: set " + s.bindEverywhere()
+}
+
+func (s *settings) bindEverywhere() string {
+	return fmt.Sprintf("bind-address = 0.0.0.0 in the section [mysqld] where it is set now, in %s or a file that it includes (on Debian mariadb.conf.d/50-server.cnf)", s.configFile())
 }
 
 // onlyLocal says whether a server with these options listens on its own node only.
@@ -57,8 +61,8 @@ func (s *settings) filtered(options string) string {
 // askCopyable bounds the questions about a primary's tables. Without an answer there is no remark.
 const askCopyable = 5 * time.Second
 
-// uncopyable is the remark on what keeps other nodes from copying this one, if it is the primary, or "".
-func (a *Agent) uncopyable(ctx context.Context, op operation) string {
+// remarksOnData name what keeps other nodes from copying or following this one, if it is the primary, or are "".
+func (a *Agent) remarksOnData(ctx context.Context, op operation) string {
 	if a.cfg.Cluster == nil || op.Action != agents.ValidateAll {
 		return ""
 	}
@@ -72,6 +76,9 @@ func (a *Agent) uncopyable(ctx context.Context, op operation) string {
 	}
 	ctx, cancel := context.WithTimeout(ctx, askCopyable)
 	defer cancel()
+	if who := a.unrestrained(ctx, op); who != "" {
+		found = append(found, who)
+	}
 	if c, err := op.s.source(ctx, n); err == nil { // monitors tell of a refused login
 		defer c.close()
 		if err := c.copyable(ctx); err != nil && ctx.Err() == nil {

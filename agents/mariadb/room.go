@@ -11,14 +11,15 @@ import (
 // A replica that can not write its relay log waits for room, and meanwhile does not answer SHOW SLAVE
 // STATUS. No other replica can be promoted while the record names it, as it may have confirmed a commit.
 // So it stops receiving and gives up its run, as if it had ended; the primary drops it from the record
-// when another replica has caught up. With room it gets a new run.
+// when another replica has caught up. With room it gets a new run. The same goes for a replica that nobody can
+// connect to: see [Agent.inTheWay].
 //
 // Invariant: a run is given up only when the server will receive nothing more.
 
 // withdraw does the next step of that. out says that the replica is not to follow at the moment.
 func (a *Agent) withdraw(ctx context.Context, op operation, c session) (out bool, err error) {
-	full, named := replicated.NoRoom(op.s.data) != "", a.own(op) != ""
-	if !full && named {
+	unfit, named := replicated.NoRoom(op.s.data) != "" || a.inTheWay(op), a.own(op) != ""
+	if !unfit && named {
 		return false, nil
 	}
 	if named {
@@ -31,7 +32,7 @@ func (a *Agent) withdraw(ctx context.Context, op operation, c session) (out bool
 		return true, err
 	}
 	switch {
-	case !full && !r.runs:
+	case !unfit && !r.runs:
 		return true, a.register(ctx, op)
 	case r.runs && !r.asked:
 		select { // KILL would make a thread that waits for room spin, and flood the log

@@ -56,7 +56,7 @@ func (v *server) LastWords() string { return whyEnded(v.agent.serverLog(v.op)) }
 // Trouble is what the watch has found wrong for a while.
 func (v *server) Trouble() string {
 	seen := &v.op.hold.view
-	return cmp.Or(seen.locked.Lasts(), seen.behind.Lasts(), seen.halted.Lasts(), seen.others.Lasts())
+	return cmp.Or(seen.locked.Lasts(), seen.behind.Lasts(), seen.halted.Lasts(), seen.others.Lasts(), v.agent.instance(v.op).Unreached(v.op.Node), v.agent.blocked(v.op))
 }
 
 // HangUp ends the connection.
@@ -304,10 +304,10 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(s
 			op.hold.view.stray("", false) // a person may have mended it
 		}
 		if status["Slave_IO_Running"] != "No" {
-			return errors.Join(c.apply(ctx, status), a.check(op, status, tell))
+			return errors.Join(c.apply(ctx, status), a.check(ctx, op, c, status, tell))
 		}
 		if status["Last_IO_Errno"] != "0" && status["Slave_SQL_Running"] == "Yes" {
-			return errors.Join(a.check(op, status, tell), c.receive(ctx, op.hold))
+			return errors.Join(a.check(ctx, op, c, status, tell), c.receive(ctx, op.hold))
 		}
 	}
 	if (status == nil || status["Master_Host"] == n.Address) && time.Since(op.hold.retried) < time.Second {
@@ -400,7 +400,7 @@ func outdated(status map[string]string, told *string, now string) bool {
 }
 
 // check tells of a replica that can not follow by itself.
-func (a *Agent) check(op operation, status map[string]string, tell func(string, ...any)) error {
+func (a *Agent) check(ctx context.Context, op operation, c session, status map[string]string, tell func(string, ...any)) error {
 	why := ""
 	switch {
 	case status["Last_SQL_Errno"] != "0" && status["Slave_SQL_Running"] == "No":
@@ -410,10 +410,22 @@ func (a *Agent) check(op operation, status map[string]string, tell func(string, 
 	case status["Last_IO_Errno"] == "1236": // ER_MASTER_FATAL_ERROR_READING_BINLOG: it has not what follows on this data
 		why = "the data can not follow the primary: " + status["Last_IO_Error"]
 	}
-	if why != "" && op.hold.view.astray() == "" {
-		op.hold.view.stray(why, false)
-		tell("%s", why)
+	if why == "" || op.hold.view.astray() != "" {
+		return nil
 	}
+	first := ""
+	if diverged(status) {
+		var err error
+		if first, err = c.firstOwnLog(ctx, op.Node); err != nil {
+			return err
+		}
+	}
+	if first != "" {
+		why = fmt.Sprintf("transactions were written on this server that the primary lacks, as by an account with ALL on *.*; a copy discards them, and leaves their binary log in %s.kept.*; %s", op.s.data, why)
+	}
+	op.hold.view.ownLog.Set(ctx, first)
+	op.hold.view.stray(why, false)
+	tell("%s", why)
 	return nil
 }
 
@@ -429,7 +441,10 @@ func (a *Agent) merit(rec Record, op operation) string {
 	case rec.Primary != "" && replicated.NoRoom(op.s.data) != "": // its promotion would hang
 		return ""
 	case slices.Contains(rec.With, a.own(op)) && a.replaceable(rec, op):
-		if op.hold.view.locked.Lasts() != "" || a.instance(op).Detached() { // whoever is promoted fetches what it lacks
+		if a.closed(op) != "" {
+			return "600"
+		}
+		if op.hold.view.locked.Lasts() != "" || a.instance(op).Detached() || a.flaw(op) != "" { // whoever is promoted fetches what it lacks
 			return "700"
 		}
 		return "800"

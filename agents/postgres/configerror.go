@@ -3,6 +3,8 @@ package postgres
 import (
 	"context"
 	"fmt"
+
+	"github.com/holdfast-ha/holdfast/agents"
 )
 
 // A running server ignores a reload as a whole if a configuration file has a syntax error or an unknown
@@ -17,7 +19,7 @@ func (c session) configError(ctx context.Context) string {
 	if err != nil || len(rows) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s: until that is corrected the server takes no new settings, so commits hang after a failover or the loss of a replica", rows[0][0])
+	return fmt.Sprintf("%s: until that is corrected the server %s, and takes no new settings, so commits hang after a failover or the loss of a replica", rows[0][0], agents.CannotRestart)
 }
 
 // misconfigured describes any error in the configuration of a running server, or is "".

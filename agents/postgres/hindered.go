@@ -8,8 +8,8 @@ import (
 )
 
 // A replica is hindered if it could not take writes after a promotion: its replay is paused or held up, its
-// disk is full, or its configuration has an error. It may still receive and confirm commits, so the primary
-// learns of it only by an attribute of the node.
+// disk is full, its configuration has an error, or it has a flaw ([Agent.examine]). It may still receive and confirm
+// commits, so the primary learns of it only by an attribute of the node.
 
 func hinderedAttribute(s settings) string { return s.name + "-hindered" }
 

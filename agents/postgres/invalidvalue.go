@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents"
 )
 
 // A running server skips an invalid value in its configuration, and does not start with it again.
@@ -42,7 +44,7 @@ func (s *settings) unstartable(ctx context.Context, config string) string {
 	if err == nil || said == nil {
 		return ""
 	}
-	return s.placed(said[0]) + ": until that is corrected the server can not start on this node"
+	return s.placed(said[0]) + ": until that is corrected the server " + agents.CannotRestart
 }
 
 var aboutParameter = regexp.MustCompile(`parameter "([\w.]+)"`)

@@ -63,7 +63,7 @@ func (a *Agent) apply(ctx context.Context, op operation) error {
 	}
 	defer c.close()
 	score, err := a.merit(ctx, op, c, rec)
-	if err := errors.Join(err, a.score(ctx, op, score), a.serves(ctx, op, true)); err != nil {
+	if err := errors.Join(err, a.score(ctx, op, score), a.serves(ctx, op, op.hold.view.deaf.String() == "")); err != nil {
 		op.log.Debug("the promotion score comes later", "error", err)
 	}
 	return nil
@@ -134,6 +134,10 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	defer c.close()
 	row, err := c.row(ctx, 2, "SELECT pg_is_in_recovery(), current_setting('config_file')")
 	void, usurper := op.hold.view.claims()
+	flaw := ""
+	if err == nil && row[1] == a.ownConfig(op.s) {
+		flaw = a.examine(ctx, op, c, row[0] == "f")
+	}
 	switch {
 	case err != nil:
 		return fmt.Errorf("server %d does not answer: %w", r.pid, err)
@@ -145,7 +149,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		if full := noRoom(op.s.data); full != "" {
 			return replicated.Says(agents.DegradedMaster, "%s: clients can not write, and the server may crash%s", full, a.roomRemedy(op))
 		}
-		if why := a.misconfigured(ctx, op, c); why != "" {
+		if why := or(a.misconfigured(ctx, op, c), flaw); why != "" {
 			return replicated.Says(agents.DegradedMaster, "%s", why)
 		}
 		if why := c.expiry(ctx, op.s); why != "" {
@@ -171,8 +175,11 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	if why := a.misconfigured(ctx, op, c); why != "" {
 		return replicated.Says(agents.Degraded, "%s", why)
 	}
+	if flaw != "" {
+		return replicated.Says(agents.Degraded, "%s", flaw)
+	}
 	if c.paused(ctx) {
-		return replicated.Says(agents.Degraded, "%s", pausedReplay)
+		return replicated.Says(agents.Degraded, pausedReplay, a.instance(op).HowToRestart())
 	}
 	if why := op.hold.view.conflict.Lasts(); why != "" {
 		return replicated.Says(agents.Degraded, "%s", why)
@@ -192,7 +199,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	if pending, needed := a.pendingLimit(ctx, op.s, r); needed {
 		return replicated.Says(agents.OK, "%s, as a replica may not have less than its primary", pending)
 	} else if pending != "" {
-		return replicated.Says(agents.Degraded, "%s: restart this instance", pending)
+		return replicated.Says(agents.Degraded, "%s: %s", pending, a.instance(op).HowToRestart())
 	}
 	return nil
 }
@@ -296,7 +303,7 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 	if why := s.unstartable(ctx, s.configFile()); why != "" { // a start finds that out by itself
 		return replicated.Remarks(why)
 	}
-	return replicated.Remarks(s.unreachable(), s.slots(ctx), a.unlikeWAL(op))
+	return replicated.Remarks(s.unreachable(), s.slots(ctx), a.unlikeWAL(op), a.unlikePrimary(ctx, op))
 }
 
 // unreachable is the remark on a server that listens on its own node only, or "".

@@ -6,7 +6,7 @@ import "context"
 // primary has a higher max_connections or a similar limit ("Hot Standby", "Administrator's Overview").
 
 const pausedReplay = "replay is paused, so this replica's rows are stale: if its log names a setting that is lower than the primary's, " +
-	"such as max_connections, raise it and restart this instance; otherwise run SELECT pg_wal_replay_resume()"
+	"such as max_connections, raise it and %s; otherwise run SELECT pg_wal_replay_resume()"
 
 // paused says whether a replica's replay is paused.
 func (c session) paused(ctx context.Context) bool {

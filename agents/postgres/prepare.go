@@ -88,6 +88,8 @@ func (a *Agent) awaitReady(ctx context.Context, op operation, ended <-chan error
 			c, err := op.s.local(ctx, r)
 			if err == nil {
 				c.close()
+				op.hold.view.deaf.Set(ctx, a.deaf(ctx, op)) // before it gets readers or a score
+				op.hold.view.doomed.Set(ctx, "")
 				return nil
 			}
 			if loginRefusal(err) != nil { // it is up, and the monitor names the cause

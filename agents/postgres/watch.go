@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -65,7 +66,7 @@ func (v *server) LastWords() string {
 
 // Trouble is what the watch has found wrong for a while.
 func (v *server) Trouble() string {
-	return or(v.op.hold.view.conflict.Lasts(), v.op.hold.view.waitsFor())
+	return cmp.Or(v.op.hold.view.conflict.Lasts(), v.op.hold.view.waitsFor(), v.agent.instance(v.op).Unreached(v.op.Node))
 }
 
 // HangUp ends the connection.
@@ -273,8 +274,8 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 	score, err := a.merit(ctx, op, c, rec)
 	paused, conflict := c.paused(ctx), c.conflict(ctx)
 	op.hold.view.conflict.Is(conflict.String())
-	hindered := paused || op.hold.view.conflict.Lasts() != "" || noRoom(op.s.data) != "" || a.misconfigured(ctx, op, c) != ""
-	if err := errors.Join(err, a.score(ctx, op, score), a.serves(ctx, op, !paused), a.tellHindered(ctx, op, hindered)); err != nil {
+	hindered := paused || op.hold.view.conflict.Lasts() != "" || noRoom(op.s.data) != "" || a.misconfigured(ctx, op, c) != "" || a.flaw(op) != ""
+	if err := errors.Join(err, a.score(ctx, op, score), a.serves(ctx, op, !paused && a.closed(op) == ""), a.tellHindered(ctx, op, hindered)); err != nil {
 		return err
 	}
 	rows, err := c.rows(ctx, "SELECT greatest(pg_wal_lsn_diff(latest_end_lsn, pg_last_wal_replay_lsn()), 0)::bigint, pid, received_tli FROM pg_stat_wal_receiver WHERE status = 'streaming'")
@@ -330,6 +331,8 @@ func (a *Agent) merit(ctx context.Context, op operation, c session, rec Record) 
 	switch {
 	case void != "":
 		return "", nil
+	case rec.allows(op.Node) && op.hold.view.deaf.String() != "": // only if no other may
+		return "700", nil
 	case rec.Primary == op.Node:
 		return "900", nil
 	case rec.allows(op.Node):

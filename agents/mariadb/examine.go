@@ -1,0 +1,172 @@
+package mariadb
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+)
+
+// examine looks for what makes a server that answers the agent useless to others, now or after its next
+// start. That takes programs and connections to other nodes, which must not hold up a failover: so monitors
+// do it, and the watch goes by what they have found.
+func (a *Agent) examine(ctx context.Context, op operation, c session, primary bool) string {
+	seen := &op.hold.view
+	seen.deaf.Set(ctx, a.deaf(ctx, op))
+	seen.doomed.Set(ctx, a.nextStart(ctx, op, c))
+	if primary {
+		seen.unlike.Set(ctx, "")
+		a.tryReplicas(ctx, op, c)
+		return cmp.Or(seen.deaf.String(), seen.doomed.String())
+	}
+	if a.cfg.Cluster != nil {
+		_ = a.instance(op).TellUnreached(ctx, nil) // only a primary's word is read
+		seen.unlike.Set(ctx, a.unlike(ctx, op, c))
+	}
+	return a.flaw(op)
+}
+
+// flaw is what was last found wrong with a replica, or "".
+func (a *Agent) flaw(op operation) string {
+	return cmp.Or(a.closed(op), op.hold.view.doomed.String(), op.hold.view.unlike.String())
+}
+
+// unlike describes a setting by which clients of the primary would fail on this replica, or is "".
+func (a *Agent) unlike(ctx context.Context, op operation, c session) string {
+	const question = "SELECT coalesce(nullif(@@GLOBAL.bind_address, ''), '*') AS bind, @@GLOBAL.have_ssl AS tls, @@GLOBAL.tx_read_only AS frozen"
+	rec, err := a.record(op.s)
+	n, known := replicated.Find(a.cfg.Cluster, rec.Primary)
+	if err != nil || !known || n.Name == op.Node {
+		return ""
+	}
+	mine, err := c.row(ctx, question)
+	if err != nil {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, min(op.Timeout/4, replicated.ReachWithin/2))
+	defer cancel()
+	var theirs map[string]string
+	remote, err := op.s.remote(ctx, n)
+	if err == nil {
+		defer remote.close()
+		theirs, err = remote.row(ctx, question)
+	}
+	const effect = "clients may fail after a switch to this node: "
+	switch {
+	case err != nil && ctx.Err() != nil: // a slow primary changes nothing
+		return op.hold.view.unlike.String()
+	case replicated.Everywhere(theirs["bind"]) && !replicated.Everywhere(mine["bind"]):
+		return fmt.Sprintf(effect+"the server runs with bind-address = %s, and that on %s listens on all addresses", mine["bind"], n.Name)
+	case theirs["tls"] == "YES" && mine["tls"] != "YES":
+		return effect + "the server runs without TLS, and that on " + n.Name + " has it"
+	case theirs["frozen"] == "0" && mine["frozen"] == "1":
+		return effect + "the server runs with transaction-read-only, and that on " + n.Name + " does not"
+	}
+	return ""
+}
+
+// verdict is what mariadbd said of a set of options.
+type verdict struct{ options, why string }
+
+// nextStart describes what would keep a running server from starting again, or from being reached then.
+// Without any it is "". A server reads its option files only when it starts.
+func (a *Agent) nextStart(ctx context.Context, op operation, c session) string {
+	o, err := replicated.OwnerOf(op.s.user)
+	if err != nil {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, op.Timeout/4)
+	defer cancel()
+	options, _ := op.s.printDefaults(ctx, o) // the trial names an error in them
+	last := op.hold.verdict.Load()
+	if last == nil || last.options != options || last.why != "" { // a library may have been installed since
+		if why := op.s.tryOptions(ctx, o, c); ctx.Err() == nil {
+			last = &verdict{options, why}
+			op.hold.verdict.Store(last)
+		}
+	}
+	if last == nil {
+		return ""
+	}
+	if why := cmp.Or(last.why, missingPath(ctx, o, last.options)); why != "" {
+		return fmt.Sprintf("%s: until that is corrected, in %s or a file that it includes, the server %s", why, op.s.configFile(), agents.CannotRestart)
+	}
+	if address, needed := a.instance(op).Address(); needed && !replicated.OnlyLoopback(address) && onlyLocal(last.options) {
+		return "after its next start nobody could connect to this server: set " + op.s.bindEverywhere()
+	}
+	return ""
+}
+
+func (s *settings) printDefaults(ctx context.Context, o replicated.Owner) (string, error) {
+	return o.Tell(ctx, s.program("mariadbd"), "--defaults-file="+s.configFile(), "--print-defaults")
+}
+
+// tryOptions is the error that mariadbd finds in its options, or "". With --help --verbose it reads them all
+// and starts nothing. It gets an empty data folder, so it has to be told of the plugins that are installed.
+func (s *settings) tryOptions(ctx context.Context, o replicated.Owner, c session) string {
+	plugins, err := c.rows(ctx, "SELECT DISTINCT PLUGIN_LIBRARY AS file FROM information_schema.PLUGINS WHERE PLUGIN_LIBRARY IS NOT NULL")
+	if err != nil {
+		return ""
+	}
+	empty, err := os.MkdirTemp("", "holdfast-mariadb-")
+	if err != nil {
+		return ""
+	}
+	defer os.RemoveAll(empty)
+	if o.Own(empty) != nil {
+		return ""
+	}
+	args := []string{"--defaults-file=" + s.configFile(), "--datadir=" + empty, "--aria-log-dir-path=" + empty, "--skip-log-bin"}
+	for _, p := range plugins {
+		args = append(args, "--plugin-load-add="+p["file"])
+	}
+	var said strings.Builder
+	cmd := o.Command(ctx, s.program("mariadbd"), append(args, "--help", "--verbose")...)
+	cmd.Stderr = &said
+	err = cmd.Run()
+	return optionError(said.String(), err != nil)
+}
+
+// optionError finds the fatal error in what such a trial said. A bad option of InnoDB only disables the engine there.
+func optionError(said string, failed bool) string {
+	signs := []string{"unknown variable", "unknown option", "Error while setting value", "is not a compiled character set", "Unknown collation", "is not valid for CHARACTER SET", "in config file", "Could not open required defaults file"}
+	if !failed && !strings.Contains(said, "Parsing options for plugin 'InnoDB' failed") {
+		return ""
+	}
+	for line := range strings.Lines(said) {
+		for _, sign := range signs {
+			if strings.Contains(line, sign) && !strings.Contains(line, "[Warning]") {
+				for _, prefix := range []string{"[ERROR] ", "mariadbd: ", "error: "} {
+					if _, rest, found := strings.Cut(line, prefix); found {
+						line = rest
+					}
+				}
+				return strings.TrimSpace(line)
+			}
+		}
+	}
+	return ""
+}
+
+// missingPath names a file or folder in the options that a start needs and the server's user can not read.
+func missingPath(ctx context.Context, o replicated.Owner, options string) string {
+	values := map[string]string{}
+	for word := range strings.SplitSeq(strings.ReplaceAll(options, "\n", " "), " --") {
+		name, value, _ := strings.Cut(word, "=")
+		values[strings.ReplaceAll(name, "_", "-")] = strings.TrimSpace(value)
+	}
+	for _, name := range []string{"ssl-cert", "ssl-key", "ssl-ca", "tmpdir"} {
+		path, _, _ := strings.Cut(values[name], ":")
+		if !strings.HasPrefix(path, "/") {
+			continue
+		}
+		if cmd := o.Command(ctx, "test", "-r", path); cmd.Run() != nil && cmd.ProcessState != nil && cmd.ProcessState.ExitCode() == 1 {
+			return fmt.Sprintf("%s: %s can not read %s", name, o.Name, path)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,85 @@
+package mariadb
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/agents"
+)
+
+// A replica that does not listen gets no readers, and stands in no failover's way. Options with which a
+// server would not start again are named while it runs.
+func TestAReplicaThatOnlyLooksWell(t *testing.T) {
+	t.Parallel()
+	servers, all := newServers(t, 3)
+	primary, deaf, sound := servers[0], servers[1], servers[2]
+	configure := func(in *instance, lines string) {
+		t.Helper()
+		text, err := os.ReadFile(in.req.Params["config"])
+		if err == nil {
+			before, _, _ := strings.Cut(string(text), "# added\n")
+			err = os.WriteFile(in.req.Params["config"], []byte(before+"# added\n"+lines+"\n"), 0o644)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	configure(deaf, "bind-address = 127.0.0.9")
+	for _, in := range servers {
+		in.does(t, in.req, agents.Start, agents.OK, "")
+	}
+	primary.logIn(t, "")
+	primary.sql(t, "CREATE USER replicator@'%' IDENTIFIED BY 'right'", "GRANT ALL ON *.* TO replicator@'%'")
+	primary.does(t, primary.req, agents.Promote, agents.OK, "")
+	for _, in := range servers {
+		in.watch()
+	}
+	deaf.comesTo(t, deaf.req, agents.Degraded, "refuses connections")
+	until(t, "the record names the sound replica only", func() bool {
+		record := all.Attribute("", "mariadb-"+primary.req.Resource)
+		return !strings.Contains(record, "n2/") && strings.Contains(record, "n3/") && strings.Contains(record, `"whole":true`)
+	})
+	if all.Attribute("n2", deaf.req.Resource+"-serves") != "" {
+		t.Error("readers are sent to a server that does not listen")
+	}
+
+	for lines, says := range map[string]string{
+		"max_conections = 5":           "unknown variable 'max_conections=5': until",
+		"innodb_buffer_pool_size = 8Q": "Error while setting value '8Q'",
+		"ssl_cert = /no such/file":     "ssl-cert: mysql can not read /no such/file:",
+		"[mysqld":                      "Wrong group definition",
+	} {
+		configure(sound, lines)
+		sound.comesTo(t, sound.req, agents.Degraded, says)
+	}
+	configure(sound, "") // INSTALL reads the file
+	sound.logIn(t, "")
+	sound.sql(t, "INSTALL SONAME 'query_response_time'")
+	configure(sound, "query_response_time_stats = ON")
+	sound.comesTo(t, sound.req, agents.OK, "")
+
+	// An administrator writes on the replica. The copy that follows leaves its binary log.
+	primary.sql(t, "CREATE USER admin@'%'", "GRANT ALL ON *.* TO admin@'%'")
+	primary.does(t, primary.req, agents.ValidateAll, agents.OK, "REVOKE READ_ONLY ADMIN ON *.* FROM 'admin'@'%'")
+	until(t, "the replica has caught up", func() bool {
+		return sound.answers(t, "SELECT @@gtid_binlog_pos") == primary.answers(t, "SELECT @@gtid_binlog_pos")
+	})
+	configure(sound, "")
+	sound.sql(t, "CREATE DATABASE astray", "FLUSH LOCAL BINARY LOGS")
+	primary.sql(t, "CREATE DATABASE app")
+	sound.comesTo(t, sound.req, agents.Degraded, "transactions were written on this server")
+	sound.unwatch()
+	sound.req.Params["return"] = Copy
+	sound.does(t, sound.req, agents.Stop, agents.OK, "")
+	sound.does(t, sound.req, agents.Start, agents.OK, "")
+	until(t, "the binary log is kept", func() bool {
+		logs, _ := filepath.Glob(sound.req.Params["data"] + ".kept.*/written-here.*")
+		return slices.ContainsFunc(logs, func(path string) bool {
+			text, _ := os.ReadFile(path)
+			return strings.Contains(string(text), "CREATE DATABASE astray")
+		})
+	})
+}

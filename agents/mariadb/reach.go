@@ -1,0 +1,111 @@
+package mariadb
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"sync"
+	"syscall"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+)
+
+// Servers are tried by a login. One blocks a host whose connections end before that (max_connect_errors).
+
+// deaf describes a running server that does not listen at its node's address, or is "".
+func (a *Agent) deaf(ctx context.Context, op operation) string {
+	address, needed := a.instance(op).Address()
+	if !needed || !errors.Is(op.s.knock(ctx, Node{Address: address}), syscall.ECONNREFUSED) {
+		return ""
+	}
+	return fmt.Sprintf("clients and replicas can not connect to this server, as %s refuses connections: it needs %s; when it has that, %s",
+		net.JoinHostPort(address, op.s.port), op.s.bindEverywhere(), a.instance(op).HowToRestart())
+}
+
+// knock is the error of a server that can not be reached. One that refuses the login is reached.
+func (s *settings) knock(ctx context.Context, n Node) error {
+	ctx, cancel := context.WithTimeout(ctx, replicated.ReachWithin)
+	defer cancel()
+	c, err := s.remote(ctx, n)
+	if err == nil {
+		c.close()
+	}
+	if e := new(net.OpError); errors.As(err, &e) && e.Op == "dial" {
+		return e
+	}
+	return nil
+}
+
+// closed is why others can not connect to this replica, or "".
+func (a *Agent) closed(op operation) string {
+	return cmp.Or(op.hold.view.deaf.String(), a.instance(op).Unreached(op.Node))
+}
+
+// inTheWay says whether this replica only keeps another one from taking over: the next primary has to
+// ask every replica that confirms commits.
+func (a *Agent) inTheWay(op operation) bool {
+	if op.hold.view.deaf.String() == "" {
+		return false
+	}
+	rec, err := a.record(op.s)
+	return err == nil && rec.Primary != op.Node && slices.ContainsFunc(a.runs(op), func(r string) bool {
+		return nodeOf(r) != rec.Primary && a.cfg.Cluster.Attribute(nodeOf(r), op.s.name+"-serves") != ""
+	})
+}
+
+// blocked is why no replica could take over, as the primary has not reached one of them, or "".
+func (a *Agent) blocked(op operation) string {
+	if a.cfg.Cluster == nil {
+		return ""
+	}
+	for _, r := range a.runs(op) {
+		if why := a.instance(op).Unreached(nodeOf(r)); why != "" {
+			return why
+		}
+	}
+	return ""
+}
+
+// tryReplicas connects from a primary to its replicas, as the next primary would have to. A replica
+// that starts or stops meanwhile does not count.
+func (a *Agent) tryReplicas(ctx context.Context, op operation, c session) {
+	if a.cfg.Cluster == nil {
+		return
+	}
+	connected := func(node string) bool {
+		n, known := replicated.Find(a.cfg.Cluster, node)
+		rows, _ := c.rows(ctx, "SHOW SLAVE HOSTS")
+		return known && n.Online && slices.ContainsFunc(rows, func(row map[string]string) bool {
+			return row["Server_id"] == strconv.FormatUint(uint64(serverID(node)), 10)
+		})
+	}
+	brief, cancel := context.WithTimeout(ctx, op.Timeout/4)
+	defer cancel()
+	unreached := map[string]string{}
+	runs := a.runs(op)
+	failures := make([]error, len(runs))
+	var tries sync.WaitGroup // one that is silent must not use up the time of the next
+	for i, r := range runs {
+		if n, _ := replicated.Find(a.cfg.Cluster, nodeOf(r)); connected(n.Name) {
+			tries.Go(func() {
+				if op.s.knock(brief, n) != nil {
+					_ = replicated.Pause(brief, beatEvery) // a server that shuts down stops listening first
+					failures[i] = op.s.knock(brief, n)
+				}
+			})
+		}
+	}
+	tries.Wait()
+	for i, r := range runs {
+		if failures[i] != nil && connected(nodeOf(r)) {
+			unreached[nodeOf(r)] = replicated.NoConnection(failures[i])
+		}
+	}
+	if err := a.instance(op).TellUnreached(ctx, unreached); err != nil {
+		op.log.Debug("the replicas do not learn whether they are reached", "error", err)
+	}
+}

@@ -1,0 +1,55 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"errors"
+)
+
+// examine looks for what makes a server that answers the agent useless to others, now or after its next
+// start. That takes connections to other nodes, which must not hold up a failover: so monitors do it, and
+// the watch goes by what they have found.
+func (a *Agent) examine(ctx context.Context, op operation, c session, primary bool) string {
+	seen := &op.hold.view
+	seen.deaf.Set(ctx, a.deaf(ctx, op))
+	seen.doomed.Set(ctx, a.nextStart(ctx, op, c))
+	if primary {
+		seen.unlike.Set(ctx, "")
+		a.tryReplicas(ctx, op, c)
+		return or(seen.deaf.String(), seen.doomed.String())
+	}
+	if a.cfg.Cluster != nil {
+		_ = a.instance(op).TellUnreached(ctx, nil) // only a primary's word is read
+		mine, theirs, node, err := a.offers(ctx, op, c, false)
+		if why := mine.shutsOut(theirs, node); err == nil && why != "" {
+			seen.unlike.Set(ctx, "clients may fail after a switch to this node: "+why)
+		} else if !errors.Is(err, context.DeadlineExceeded) { // a slow primary changes nothing
+			seen.unlike.Set(ctx, "")
+		}
+	}
+	return a.flaw(op)
+}
+
+// flaw is what was last found wrong with a replica, or "".
+func (a *Agent) flaw(op operation) string {
+	seen := &op.hold.view
+	return cmp.Or(seen.deaf.String(), seen.doomed.String(), a.closed(op), seen.unlike.String())
+}
+
+// unlikePrimary is the remark on what a running replica has otherwise than the primary, or "".
+func (a *Agent) unlikePrimary(ctx context.Context, op operation) string {
+	r, err := look(op.s.data)
+	if err != nil || r == nil || a.cfg.Cluster == nil {
+		return ""
+	}
+	c, err := op.s.local(ctx, r)
+	if err != nil {
+		return ""
+	}
+	defer c.close()
+	mine, theirs, node, err := a.offers(ctx, op, c, true)
+	if err != nil {
+		return ""
+	}
+	return mine.lacks(theirs, node)
+}

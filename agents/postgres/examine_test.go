@@ -1,0 +1,77 @@
+package postgres
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/agents"
+)
+
+// A replica follows well, and would be useless after a switch or a restart, for one reason after another.
+func TestAReplicaThatOnlyLooksWell(t *testing.T) {
+	t.Parallel()
+	w := newTown(t)
+	config, hba := filepath.Join(w.dir, "n2", "postgresql.conf"), filepath.Join(w.dir, "n2", "hba")
+	content := func(path string) string {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(text)
+	}
+	settings, rules := content(config), content(hba)
+	attribute := func(name string) string { return member{w}.Attribute("n2", name) }
+	only := func(node string) {
+		t.Helper()
+		w.await(node+" may take over", func(r Record) bool { return slices.Equal(r.May, []string{node}) })
+	}
+	w.do("n1", agents.Start)
+	w.do("n1", agents.Promote)
+
+	w.configure("n2", "listen_addresses = '127.0.0.9'")
+	w.do("n2", agents.Start)
+	only("n2")
+	w.file(config, settings) // that takes a restart
+	w.says("n2", agents.Monitor, agents.Degraded, "refuses connections", "crm node standby n2")
+	if attribute("db-serves") != "" {
+		t.Error("readers are sent to a server that does not listen")
+	}
+	w.do("n3", agents.Start)
+	only("n3")
+	w.do("n2", agents.Stop)
+	w.configure("n2", "wal_level = logical")
+	w.do("n2", agents.Start)
+	w.code("n2", agents.OK)
+	w.says("n2", agents.ValidateAll, agents.OK, "wal_level = 'logical', and that on n1 with 'replica'")
+
+	for _, c := range []struct{ settings, rules, says string }{
+		{"", "host all app 10.0.0.0/8 scram-sha256\n", "hba:4: invalid authentication method"},
+		{"ssl = on\n", "", `ssl_cert_file: could not open file`},
+		{"shared_preload_libraries = 'plpgsql, absent'\n", "", "absent is not installed"},
+		{"wal_level = minimal\n", "", "allows no replication"},
+	} {
+		w.file(config, settings+c.settings)
+		w.file(hba, rules+c.rules)
+		w.says("n2", agents.Monitor, agents.Degraded, c.says, "can not start again")
+	}
+	w.file(config, settings)
+	w.file(hba, rules+"hostssl all other 10.0.0.0/8 scram-sha-256\n") // never matches, and does no harm
+	w.code("n2", agents.OK)
+
+	const client = "host app app 10.0.0.0/8 scram-sha-256\n"
+	w.file(filepath.Join(w.dir, "n1", "hba"), rules+"host replication backup 10.0.0.7/32 trust\n"+client)
+	w.until("the missing rule is noticed", func() bool { return w.run("n2", agents.Monitor).Code == agents.Degraded })
+	w.says("n2", agents.Monitor, agents.Degraded, `lacks the rule for "host app app 10.0.0.0 255.0.0.0" that n1 has`)
+	w.file(hba, rules+client)
+	w.until("the rule is there", func() bool { return w.run("n2", agents.Monitor).Code == agents.OK })
+
+	w.file(hba, "local all all peer\n"+client)
+	w.ask("n2", "SELECT pg_reload_conf()")
+	w.until("the primary is not let in", func() bool {
+		w.code("n1", agents.RunningMaster)
+		return attribute("db-serves") == "" && attribute("db-hindered") != "" && member{w}.Attribute("n1", "db-unreached") != ""
+	})
+	w.says("n2", agents.Monitor, agents.Degraded, "n1 can not connect to the server on n2: no pg_hba.conf entry")
+}

@@ -1,0 +1,130 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+)
+
+// A running server keeps what it has loaded, so a fault in its files shows only at the next start: after a
+// crash, or when a primary is demoted. These are the faults that "postgres -C" does not find.
+
+// nextStart describes what would keep a running server from starting again, or from being reached then. Without any it is "".
+func (a *Agent) nextStart(ctx context.Context, op operation, c session) string {
+	rows, err := c.rows(ctx, "SELECT lower(name), setting FROM pg_file_settings WHERE name IS NOT NULL ORDER BY seqno")
+	if err != nil {
+		return ""
+	}
+	files := map[string]string{"listen_addresses": "localhost", "ssl_cert_file": "server.crt", "ssl_key_file": "server.key"}
+	for _, row := range rows {
+		files[row[0]] = row[1]
+	}
+	why := cmp.Or(c.hbaError(ctx), c.tlsError(ctx, op.s.data, files), c.missingLibrary(ctx, files), openFolder(op.s.data))
+	if why == "" && strings.EqualFold(files["wal_level"], "minimal") {
+		why = "wal_level = minimal allows no replication"
+	}
+	if why != "" {
+		return why + ": until that is corrected the server " + agents.CannotRestart
+	}
+	if address, needed := a.instance(op).Address(); needed && !replicated.OnlyLoopback(address) && replicated.OnlyLoopback(files["listen_addresses"]) {
+		return "after its next start nobody could connect to this server: write listen_addresses = '*' into " + op.s.configFile()
+	}
+	return ""
+}
+
+// hbaError describes the first fault of pg_hba.conf. A rule that can never match has an error too, but
+// also a type, and does no harm.
+func (c session) hbaError(ctx context.Context) string {
+	rows, err := c.rows(ctx, "SELECT concat(coalesce(to_jsonb(r)->>'file_name', current_setting('hba_file')), ':', line_number, ': ', coalesce(error, 'invalid rule')) "+
+		"FROM pg_hba_file_rules r WHERE type IS NULL "+
+		"UNION ALL SELECT current_setting('hba_file') || ' has no rules' WHERE NOT EXISTS (SELECT FROM pg_hba_file_rules)")
+	if err != nil || len(rows) == 0 {
+		return fileError(err)
+	}
+	return rows[0][0]
+}
+
+// fileError is the server's message if it could not open a file, and otherwise "".
+func fileError(err error) string {
+	var e *pgconn.PgError
+	if errors.As(err, &e) && slices.Contains([]string{"58P01", "42501", "42809"}, e.Code) { // missing, forbidden, a folder
+		return e.Message
+	}
+	return ""
+}
+
+// tlsError describes a certificate or key that the server could not load.
+func (c session) tlsError(ctx context.Context, data string, files map[string]string) string {
+	if !slices.Contains([]string{"on", "true", "yes", "1"}, strings.ToLower(files["ssl"])) {
+		return ""
+	}
+	path := func(setting string) string {
+		if filepath.IsAbs(files[setting]) {
+			return files[setting]
+		}
+		return filepath.Join(data, files[setting])
+	}
+	for _, setting := range []string{"ssl_cert_file", "ssl_key_file", "ssl_ca_file"} {
+		if files[setting] == "" {
+			continue
+		}
+		if _, err := c.rows(ctx, "SELECT pg_read_binary_file(E"+literal(path(setting))+", 0, 0)"); fileError(err) != "" { // with the server's rights
+			return setting + ": " + fileError(err)
+		}
+	}
+	key := path("ssl_key_file")
+	var st syscall.Stat_t
+	if syscall.Stat(key, &st) == nil && (st.Mode&0o037 != 0 || st.Uid != 0 && st.Mode&0o040 != 0) {
+		return fmt.Sprintf("ssl_key_file: %s is open to others (mode %04o)", key, st.Mode&0o777)
+	}
+	// The server reads more kinds of keys than Go does, so other errors mean nothing.
+	if _, err := tls.LoadX509KeyPair(path("ssl_cert_file"), key); err != nil && strings.Contains(err.Error(), "does not match") {
+		return fmt.Sprintf("ssl_key_file: %s is not the key of %s", key, path("ssl_cert_file"))
+	}
+	return ""
+}
+
+// missingLibrary names an entry of shared_preload_libraries that is not installed.
+func (c session) missingLibrary(ctx context.Context, files map[string]string) string {
+	if files["shared_preload_libraries"] == "" {
+		return ""
+	}
+	row, err := c.row(ctx, 1, "SELECT setting FROM pg_config WHERE name = 'PKGLIBDIR'")
+	if err != nil {
+		return ""
+	}
+	for name := range strings.SplitSeq(files["shared_preload_libraries"], ",") {
+		name = strings.Trim(name, `" `)
+		folders := strings.Split(or(files["dynamic_library_path"], "$libdir"), ":")
+		if strings.Contains(name, "/") {
+			folders = []string{""}
+		}
+		if name != "" && !slices.ContainsFunc(folders, func(folder string) bool {
+			path := strings.Replace(filepath.Join(folder, name), "$libdir", row[0], 1)
+			return !filepath.IsAbs(path) || isFile(path) || isFile(path+".so")
+		}) {
+			return fmt.Sprintf("shared_preload_libraries: %s is not installed", name)
+		}
+	}
+	return ""
+}
+
+// openFolder describes a data folder whose mode the server refuses.
+func openFolder(data string) string {
+	if info, err := os.Stat(data); err == nil && info.Mode()&0o027 != 0 {
+		return fmt.Sprintf("%s has the mode %04o, and needs 0700 or 0750", data, info.Mode().Perm())
+	}
+	return ""
+}

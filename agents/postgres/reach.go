@@ -1,0 +1,96 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"syscall"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+)
+
+// deaf describes a running server that does not listen at its node's address, or is "".
+func (a *Agent) deaf(ctx context.Context, op operation) string {
+	address, needed := a.instance(op).Address()
+	if !needed {
+		return ""
+	}
+	at := net.JoinHostPort(address, a.port(op.s))
+	if !errors.Is(knock(ctx, at), syscall.ECONNREFUSED) {
+		return ""
+	}
+	return fmt.Sprintf("clients and replicas can not connect to this server, as %s refuses connections: %s needs listen_addresses = '*'; when it has that, %s",
+		at, op.s.configFile(), a.instance(op).HowToRestart())
+}
+
+// knock opens a connection and closes it. The server does not log one that sends nothing.
+func knock(ctx context.Context, address string) error {
+	conn, err := (&net.Dialer{Timeout: replicated.ReachWithin}).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return err
+	}
+	return conn.Close()
+}
+
+// closed is why others can not connect to this replica, or "".
+func (a *Agent) closed(op operation) string {
+	return or(op.hold.view.deaf.String(), a.instance(op).Unreached(op.Node))
+}
+
+// tryReplicas connects from a primary to its replicas, as it would have to after a switch. A replica
+// that starts or stops meanwhile does not count.
+func (a *Agent) tryReplicas(ctx context.Context, op operation, c session) {
+	if a.cfg.Cluster == nil {
+		return
+	}
+	const question = "SELECT application_name, pid FROM pg_stat_replication WHERE state = 'streaming'"
+	before, err := c.rows(ctx, question)
+	if err != nil {
+		return
+	}
+	brief, cancel := context.WithTimeout(ctx, op.Timeout/4)
+	defer cancel()
+	unreached := map[string]string{}
+	for _, row := range before {
+		n, member := a.node(row[0])
+		if !member || !n.Online || n.Name == op.Node {
+			continue
+		}
+		why := a.tryReplica(brief, op, n)
+		if brief.Err() != nil {
+			return
+		}
+		if why == "" {
+			continue
+		}
+		if after, _ := c.rows(ctx, question); slices.ContainsFunc(after, func(r []string) bool { return slices.Equal(r, row) }) {
+			unreached[n.Name] = why
+		}
+	}
+	if err := a.instance(op).TellUnreached(ctx, unreached); err != nil {
+		op.log.Debug("the replicas do not learn whether they are reached", "error", err)
+	}
+}
+
+// tryReplica is why this node could not follow another one's server or be rewound from it, or "".
+func (a *Agent) tryReplica(ctx context.Context, op operation, n Node) string {
+	if err := knock(ctx, net.JoinHostPort(n.Address, a.port(op.s))); err != nil {
+		return replicated.NoConnection(err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, replicated.ReachWithin/2)
+	defer cancel()
+	c, err := op.s.remote(ctx, n.Address, a.port(op.s))
+	if err == nil {
+		c.close()
+		c, err = a.visit(ctx, op, n)
+	}
+	if err == nil {
+		c.close()
+	}
+	if refusal := loginRefusal(err); refusal != nil && refusal.Code == "28000" { // a wrong password is this node's fault
+		return refusal.Message + ": correct pg_hba.conf there, and run SELECT pg_reload_conf()"
+	}
+	return ""
+}
