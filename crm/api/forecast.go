@@ -49,6 +49,9 @@ func (s *Server) weigh(ctx context.Context, cmd state.Command, force bool) (*for
 		why = f.leavesNoPrimary()
 	}
 	if why == "" {
+		why = strings.Join(stalledWrites(f.to, f.moves), "; ")
+	}
+	if why == "" {
 		why, _ = s.unstartable(ctx, f.to, f.before.Plan.Current, f.after.Plan.Placement, f.now)
 	}
 	if why != "" {

@@ -69,6 +69,15 @@ func TestStandbyBesideADegradedReplica(t *testing.T) {
 	}
 }
 
+func TestNoRestartOfWhatWouldNotStart(t *testing.T) {
+	f, c := withPrimary(t, "ocf:heartbeat:OnN2", "")
+	f.degrade("n2", "line 7 has a typo: the server "+agents.CannotRestart)
+	_, err := c.Resource(t.Context(), "db", "restart", ResourceRequest{}, false)
+	if kindOf(err) != NotApplicable || !strings.Contains(err.Error(), "on n2 said: line 7") {
+		t.Errorf("restart: %v", err)
+	}
+}
+
 // Redis's agent leaves the higher score on the first primary. The address's stickiness outweighs it.
 func TestAMoveAgainstFixedScores(t *testing.T) {
 	f, c := withPrimary(t, "ocf:heartbeat:redis", "")

@@ -149,15 +149,26 @@ func readReplication(st *state.State, c *policy.Resource) Replication {
 	if record.Whole {
 		r.Replicas = confirming(st, c.ID, record.With)
 	}
-	r.Synchronous = len(r.Replicas) > 0
-	for _, set := range c.Params {
-		for _, p := range set.Pairs {
-			if p.Name == "replication" && strings.EqualFold(p.Value, "async") {
-				r.Synchronous = false
-			}
+	r.Synchronous = len(r.Replicas) > 0 && !replicates(c, "async")
+	return r
+}
+
+// replicates says whether a database's parameter replication has a value.
+func replicates(c *policy.Resource, mode string) bool {
+	return slices.ContainsFunc(c.Params, func(set policy.NVSet) bool {
+		return slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == "replication" && strings.EqualFold(p.Value, mode) })
+	})
+}
+
+// stalledWrites names the databases with strict replication that a change leaves without a replica.
+func stalledWrites(st *state.State, moves []Movement) []string {
+	var out []string
+	for _, m := range moves {
+		if c := state.FindResource(st.Config.Policy, m.Resource); keepsRecord(c) && replicates(c, "strict") && len(m.From) > 1 && len(m.To) == 1 {
+			out = append(out, fmt.Sprintf("%s would confirm no commit until a replica is back: its replication is strict, and only the server on %s would run", c.ID, m.To[0].Node))
 		}
 	}
-	return r
+	return out
 }
 
 // confirming are the nodes of MariaDB's record whose replicas follow the primary. The record also names

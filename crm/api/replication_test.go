@@ -93,6 +93,22 @@ func TestARefusedMoveNamesWhoMayTakeOver(t *testing.T) {
 	}
 }
 
+func TestTheLastReplicaOfAStrictDatabase(t *testing.T) {
+	all := []policy.Placement{{Node: "n1", Role: policy.RolePromoted}, {Node: "n2"}, {Node: "n3"}}
+	for _, x := range []struct {
+		mode       string
+		left, want int
+	}{{"strict", 2, 0}, {"strict", 1, 1}, {"strict", 0, 0}, {"sync", 1, 0}} {
+		st := &state.State{}
+		st.Config.Policy = &policy.Config{Resources: []policy.Resource{{
+			ID: "db", Class: "holdfast", Type: "postgres", Params: []policy.NVSet{{Pairs: []policy.Pair{{Name: "replication", Value: x.mode}}}},
+		}}}
+		if got := stalledWrites(st, []Movement{{Resource: "db", From: all, To: all[:x.left]}}); len(got) != x.want {
+			t.Errorf("%+v: %q", x, got)
+		}
+	}
+}
+
 // withPostgres is a daemon that has that agent, with the parameters of any fake one.
 type withPostgres struct{ *fakeDaemon }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -21,6 +22,11 @@ func (s *Server) restart(r *http.Request, name string) (any, error) {
 	}
 	if len(s.activeOn(name)) == 0 {
 		return nil, errorf(NotApplicable, "%s does not run: 'crm resource start %s'", name, name)
+	}
+	for _, node := range sortedKeys(st.Nodes) {
+		if why := degradedOn(st, name, node); st.Nodes[node].Phase == state.PhaseMember && strings.Contains(why, agents.CannotRestart) {
+			return nil, errorf(NotApplicable, "%s is not restarted, as its last monitor on %s said: %s; try again when 'crm status' no longer warns of that", name, node, why)
+		}
 	}
 	cmd := state.Command{By: author(r.Context()), Restart: &state.Restart{Resource: name}}
 	if cmd.TooNew(s.backend.Cluster().Format) != nil && !dryRun(r) {
