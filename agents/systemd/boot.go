@@ -90,7 +90,8 @@ func atBoot(name, file string) string {
 
 const startedAtBoot = " is started at boot"
 
-// StartsAtBoot reports whether the result of a validate-all warns that the unit is enabled.
+// StartsAtBoot reports whether the result of a validate-all warns that the unit is enabled. That
+// warning is the last line of its reason.
 func StartsAtBoot(r agents.Result) bool {
 	return r.Status == agents.Done && r.Code == agents.OK && strings.Contains(r.Reason, startedAtBoot)
 }

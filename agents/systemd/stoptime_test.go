@@ -40,3 +40,11 @@ func TestAUnitThatIsNeverKilledDrawsARemark(t *testing.T) {
 		t.Error(r)
 	}
 }
+
+func TestNoRemarkHidesAnother(t *testing.T) {
+	h := newHost(t)
+	req := h.add(fake.Unit{Name: "web.service", FileState: "enabled", Properties: map[string]any{"TimeoutStopUSec": uint64(math.MaxUint64)}})
+	if r := h.do(req, agents.ValidateAll, time.Minute); !strings.Contains(r, "never kills") || !strings.Contains(r, "started at boot") {
+		t.Error(r)
+	}
+}

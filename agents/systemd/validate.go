@@ -1,7 +1,6 @@
 package systemd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -51,7 +50,7 @@ func (a *Agent) validate(ctx context.Context, name string) agents.Result {
 	if err != nil {
 		return lost(ctx, "check of "+name, err)
 	}
-	return outcome.Of(agents.OK, "%s", cmp.Or(atBoot(name, file), stop.endless(name)))
+	return outcome.Of(agents.OK, "%s", strings.Trim(stop.endless(name)+"\n"+atBoot(name, file), "\n")) // a line for each remark
 }
 
 // program says whether what a service starts is there. systemd finds out at the start only, and
