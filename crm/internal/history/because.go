@@ -1,9 +1,12 @@
 package history
 
 import (
+	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -11,18 +14,50 @@ import (
 // reasons are those of an order, as they read when it has been carried out.
 func reasons(s *state.State, a *policy.Action) string {
 	var texts []string
+	move := moveBehind(s, a)
 	for _, r := range a.Reasons {
-		if text := because(s, a.Task, r); text != "" {
+		text := because(s, a.Task, r)
+		if move != "" && (r.Rule == "placement" || r.Rule == "promotion" || r.Rule == "location" && begins(a.Task)) { // it outweighs these
+			text = move
+		}
+		if text != "" && !slices.Contains(texts, text) {
 			texts = append(texts, text)
 		}
 	}
 	return strings.Join(texts, "; ")
 }
 
+// moveBehind names an operator's move that an action serves, or is "". The engine sees only a score,
+// and for the other members of a group not even whose it is.
+func moveBehind(s *state.State, a *policy.Action) string {
+	for _, name := range slices.Sorted(maps.Keys(s.Settings.Moves)) {
+		m := s.Settings.Moves[name]
+		if m.Returns || begins(a.Task) != (a.Node == m.Node) || !control.Related(s, name)[state.BaseName(a.Resource)] {
+			continue
+		}
+		return strings.TrimSuffix(name+" is being moved to "+m.Node+" by "+m.By, " by ")
+	}
+	return ""
+}
+
+func begins(task string) bool {
+	return task == policy.TaskStart || task == policy.TaskPromote || task == policy.TaskMigrateFrom
+}
+
+// plainer rewords reasons that speak of scores and instances.
+var plainer = []struct {
+	engine *regexp.Regexp
+	words  string
+}{
+	{regexp.MustCompile(`^no node scores better than (\S+) \(\S+\)$`), "it shall run, and no node is preferred to $1"},
+	{regexp.MustCompile(`^(\S+) scores (\S+), (\S+) (\S+)$`), "$1 is preferred to $3 (score $2 against $4)"},
+	{regexp.MustCompile(`^\S+ is preferred on (\S+)$`), "the promoted role goes to $1"},
+}
+
 // because words a reason for the past. The engine gives it for the plan, in which the node is still
 // to be fenced and the other resource still to be started.
 func because(s *state.State, task string, r policy.Reason) string {
-	begins := task == policy.TaskStart || task == policy.TaskPromote
+	begins := begins(task)
 	switch {
 	case begins && r.Rule == "node-lost" && strings.HasPrefix(r.Text, "node "+r.Object+" is unclean"):
 		n := s.Nodes[r.Object]
@@ -32,7 +67,19 @@ func because(s *state.State, task string, r policy.Reason) string {
 		return "it ran on " + r.Object + ", which is lost"
 	case r.Rule == "unprotected" && strings.HasPrefix(r.Text, "as soon as"):
 		return "it waited for the fence device " + r.Object
+	case r.Rule == "placement" || r.Rule == "promotion":
+		for _, p := range plainer {
+			if p.engine.MatchString(r.Text) {
+				return p.engine.ReplaceAllString(r.Text, p.words)
+			}
+		}
 	case r.Rule != "requires":
+	case begins && r.Text == r.Object+" has to be promoted":
+		return "it waited for the promotion of " + r.Object
+	case !begins && r.Text == r.Object+" has to be promoted":
+		return "it needs the promoted instance of " + r.Object + ", and that is promoted anew"
+	case !begins && r.Text == r.Object+" has to be demoted":
+		return "it needs the promoted instance of " + r.Object + ", which has to be demoted"
 	case begins && r.Text == r.Object+" has to start":
 		return "it waited for " + r.Object + ", which has started"
 	case !begins && r.Text == r.Object+" has to start":
@@ -41,4 +88,18 @@ func because(s *state.State, task string, r policy.Reason) string {
 		return "it needs " + r.Object + ", which has to stop"
 	}
 	return r.Text
+}
+
+// whyFenced says that it was the stop, where a node is fenced because a resource failed there.
+func whyFenced(n *state.Node, why string) string {
+	instance, found := strings.CutSuffix(why, " failed there")
+	if !found || n == nil {
+		return why
+	}
+	for _, name := range []string{instance, state.BaseName(instance)} {
+		if _, failed := n.Failures[name+"#stop_0"]; failed {
+			return state.BaseName(instance) + " could not be stopped there"
+		}
+	}
+	return why
 }

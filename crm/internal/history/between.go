@@ -157,7 +157,14 @@ func Earlier(s *state.State, before time.Time) []Event {
 	return out
 }
 
+// takenBack words the end of a resource's settings as the commands do.
+var takenBack = strings.NewReplacer("maintenance=as configured", "maintenance off", "is-managed=as configured", "managed again",
+	"target-role=as configured", "start (target-role as configured)")
+
 func asked(r state.AuditRecord) Event {
+	if strings.HasPrefix(r.What, "resource ") {
+		r.What = takenBack.Replace(r.What)
+	}
 	return Event{Kind: Change, By: r.By, What: secretive.Remark(r.What)}.named()
 }
 

@@ -31,7 +31,11 @@ func Entry(before, after *state.State, cmd *state.Command, news []alert.Event) [
 			e.Why = strings.TrimPrefix(e.Why+"; it ran "+some(ran), "; ")
 		}
 	}
+	more := links(before, after, cmd.SetAttribute)
 	if e, ok := unaudited(before, after, cmd); ok {
+		more = append(more, e)
+	}
+	for _, e := range more {
 		e.Place, e.Part, e.At = Place{after.Term, after.Index}, len(events), milli(after.Clock)
 		e.What, e.Why = plain.OneLine(e.What), plain.OneLine(e.Why)
 		events = append(events, e)
@@ -64,6 +68,10 @@ func explain(e *Event, before, after *state.State, cmd *state.Command) {
 		}
 	case e.Kind == Fencing && cmd.TakeOver != nil:
 		e.LastHeard = milli(cmd.TakeOver.Heard)
+	case e.Kind == Fencing:
+		e.Why = whyFenced(before.Nodes[e.Node], e.Why)
+	case e.Kind == Change && cmd.AddRule != nil && cmd.AddRule.Expires != 0:
+		e.What += ", until " + milli(1000*cmd.AddRule.Expires).Format("2006-01-02 15:04:05 MST")
 	case e.Kind != Node:
 	case cmd.Lost != nil:
 		e.Why, e.LastHeard = cmd.Lost.Why, milli(cmd.Lost.Heard)

@@ -26,6 +26,9 @@ type Episode []history.Event
 func Divide(events []history.Event) (episodes []Episode, rest []history.Event) {
 	var cur *open
 	for _, e := range events {
+		if e.Kind == history.Link { // no decision depends on it
+			continue
+		}
 		if !isAction(e) {
 			rest = append(rest, e)
 			continue

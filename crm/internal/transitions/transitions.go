@@ -39,7 +39,7 @@ func (t Transition) Ended() time.Time { return t.Actions[len(t.Actions)-1].At }
 func Of(events []history.Event) []Transition {
 	out, causes := []Transition{}, []history.Event{}
 	for _, e := range events {
-		if e.Kind == history.Change && harmless.MatchString(e.What) {
+		if e.Kind == history.Link || e.Kind == history.Change && harmless.MatchString(e.What) {
 			continue
 		}
 		if n := len(causes); n > 0 && (e.At.Sub(causes[n-1].At) > quiet || !isAction(e) && e.At.Sub(causes[n-1].At) > together) {
