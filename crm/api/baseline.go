@@ -20,6 +20,7 @@ type baseline struct {
 	leaving []Ended         // stops of what was removed or restarts: the state forgets them at once
 
 	brought map[string]bool // resources that the change brings, or brings back
+	move    state.Move      // that it asks for, which may be over before anybody waits
 
 	scope func() map[string]bool // see scopeOf; nil: nothing is known of the change
 }
@@ -90,7 +91,7 @@ func (b *baselines) get(index uint64) *baseline {
 // present takes the baseline for a change that is about to be made.
 func (s *Server) present(cmd state.Command, now time.Time) *baseline {
 	from := s.backend.State()
-	base := &baseline{ready: map[string]bool{}, blocked: map[string]bool{}}
+	base := &baseline{ready: map[string]bool{}, blocked: map[string]bool{}, move: s.moveOf(from, cmd, now)}
 	base.scope = sync.OnceValue(func() map[string]bool { return s.scopeOf(from, cmd, now) }) // for waiting clients
 	d, err := s.backend.Decision(now)
 	if err != nil {

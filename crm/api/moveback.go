@@ -3,6 +3,7 @@ package api
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -21,15 +22,39 @@ func keepsScores(r *policy.Resource) bool {
 	return slices.ContainsFunc(r.Children, func(child policy.Resource) bool { return keepsScores(&child) })
 }
 
-// wentBack reports an operator's move of a promoted role that has ended with the role elsewhere.
+// wentBack reports an operator's move that has ended with the resource, or its promoted role,
+// elsewhere: its agents prefer another node, or the target was lost on the way.
 func wentBack(s *state.State, d *control.Decision, m state.Move) []policy.Blocked {
-	if m.Node == "" || m.Returns || !promotable(s.Config.Policy, m.Resource) {
+	if m.Node == "" || m.Returns {
 		return nil
 	}
 	at := homes(s, d.Plan.Current, m.Resource)
 	if len(at) == 0 || slices.Contains(at, m.Node) {
 		return nil
 	}
-	why := "the move has ended with the role on " + strings.Join(at, ", ") + ": see 'crm explain " + m.Resource + " " + m.Node + "'"
-	return []policy.Blocked{{Resource: m.Resource, Node: m.Node, Task: policy.TaskPromote, Reasons: []policy.Reason{{Rule: "move", Object: m.Resource, Text: why}}}}
+	what, task := m.Resource, policy.TaskStart
+	if promotable(s.Config.Policy, m.Resource) {
+		what, task = "the role", policy.TaskPromote
+	}
+	why := "the move has ended with " + what + " on " + strings.Join(at, ", ")
+	if n := s.Nodes[m.Node]; n != nil && (n.Phase != state.PhaseMember || n.Since > m.At) {
+		why += ", because " + m.Node + " has dropped out meanwhile: see 'crm history'"
+	} else {
+		why += ": see 'crm explain " + m.Resource + " " + m.Node + "'"
+	}
+	return []policy.Blocked{{Resource: m.Resource, Node: m.Node, Task: task, Reasons: []policy.Reason{{Rule: "move", Object: m.Resource, Text: why}}}}
+}
+
+// moveOf is the move that a command asks for, if any. One with a lifetime is a rule, and counts if it
+// would take the resource to its node.
+func (s *Server) moveOf(from *state.State, cmd state.Command, now time.Time) state.Move {
+	if m := cmd.StartMove; m != nil {
+		return state.Move{Resource: m.Resource, Node: m.Node, Returns: m.Returns, At: now.UnixMilli()}
+	}
+	if r := cmd.AddRule; r != nil && r.Expires != 0 && r.Pins(r.Resource) {
+		if d, err := s.decideWith(from, cmd, now); err == nil && slices.Contains(homes(from, d.Plan.Placement, r.Resource), r.Node) {
+			return state.Move{Resource: r.Resource, Node: r.Node, At: now.UnixMilli()}
+		}
+	}
+	return state.Move{}
 }

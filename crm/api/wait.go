@@ -150,7 +150,7 @@ func (f *follower) isAbout(node string) bool {
 }
 
 func newFollower(index uint64, object string, before *baseline) *follower {
-	f := &follower{index: index, object: object, before: before, seen: map[string]bool{}, fences: map[string]bool{}}
+	f := &follower{index: index, object: object, before: before, move: before.move, seen: map[string]bool{}, fences: map[string]bool{}}
 	if before.scope != nil {
 		f.scope = before.scope()
 	}
