@@ -79,8 +79,11 @@ func (s *Server) explain(st *state.State, d *control.Decision, rsc *policy.Resou
 	d.TellExposed(x.Stopped)
 	unprotected(x, d)
 	out := &Explanation{Explanation: x, Caveats: caveats(st, s.backend.Cluster(), x, parts)}
-	for _, m := range s.status(now).Manual {
-		if parts[m.Object] || m.Kind == "node" && slices.ContainsFunc(x.Nodes, func(n policy.NodeVerdict) bool { return n.Node == m.Object }) {
+	x.Stopped = fromOuter(st, x.Stopped)
+	for _, m := range manualRules(st, now) {
+		stops := func(r policy.Reason) bool { return r.Object == m.Object && m.ID == settingIDs[r.Rule]+r.Object }
+		if parts[m.Object] || slices.ContainsFunc(x.Stopped, stops) ||
+			m.Kind == "node" && slices.ContainsFunc(x.Nodes, func(n policy.NodeVerdict) bool { return n.Node == m.Object }) {
 			out.Settings = append(out.Settings, m)
 		}
 	}
@@ -132,6 +135,46 @@ func unprotected(x *policy.Explanation, d *control.Decision) {
 	}
 }
 
+// settingIDs begin the ids of settings, by the rule of the reasons that they cause.
+var settingIDs = map[string]string{
+	"standby": "standby-", "maintenance": "maintenance-", "target-role": "target-role-", "unmanaged": "managed-", "resource-maintenance": "maintenance-",
+}
+
+// fromOuter gives a reason about a member to the group or clone whose setting causes it. The engine
+// sees only the meta-attribute, and no command about the member would take that away.
+func fromOuter(st *state.State, reasons []policy.Reason) []policy.Reason {
+	var out []policy.Reason
+	add := func(r policy.Reason) {
+		if !slices.Contains(out, r) {
+			out = append(out, r)
+		}
+	}
+	for _, r := range reasons {
+		causes := func(id string) bool {
+			set := st.Settings.Resources[id]
+			return r.Rule == "target-role" && strings.EqualFold(set.TargetRole, string(policy.RoleStopped)) ||
+				r.Rule == "resource-maintenance" && policy.IsTrue(set.Maintenance) ||
+				r.Rule == "unmanaged" && set.Managed != "" && !policy.IsTrue(set.Managed)
+		}
+		member, inherited := state.FindResource(st.Config.Policy, r.Object), false
+		if member == nil {
+			add(r)
+			continue
+		}
+		for _, outer := range relatives(st.Config.Policy, member) {
+			if outer.ID != member.ID && causes(outer.ID) {
+				inherited = true
+				add(policy.Reason{Rule: r.Rule, Object: outer.ID}) // byWhom has the words
+			}
+		}
+		byText := r.Rule == "target-role" && st.Settings.Resources[member.ID].TargetRole == "" && state.StoppedByText(st.Config.Policy, member)
+		if !inherited || causes(member.ID) || byText {
+			add(r)
+		}
+	}
+	return out
+}
+
 // byWhom tells which reasons are operators' settings, and whose.
 func byWhom(x *policy.Explanation, settings []ManualRule) {
 	tell := func(r *policy.Reason) {
@@ -139,9 +182,7 @@ func byWhom(x *policy.Explanation, settings []ManualRule) {
 			switch {
 			case r.Rule == "location" && r.Object == m.ID:
 				r.Rule, r.Object, r.Text = "manual-rule", m.Object, m.Text+by(m)
-			case r.Rule == "standby" && m.ID == "standby-"+r.Object, r.Rule == "maintenance" && m.ID == "maintenance-"+r.Object,
-				r.Rule == "target-role" && m.ID == "target-role-"+r.Object, r.Rule == "unmanaged" && m.ID == "managed-"+r.Object,
-				r.Rule == "resource-maintenance" && m.ID == "maintenance-"+r.Object:
+			case settingIDs[r.Rule] != "" && m.ID == settingIDs[r.Rule]+r.Object:
 				r.Text, r.Pos = m.Text+by(m), policy.Pos{}
 			}
 		}

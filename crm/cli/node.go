@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -96,27 +97,19 @@ func (a *App) changeNode(ctx context.Context, node, verb string, req api.NodeReq
 	change := func(dry bool) (*api.Change, error) {
 		return a.changeOf(verb, false, func() (*api.Change, error) { return a.API().Node(ctx, node, verb, req, dry) })
 	}
-	if shows && !a.Yes {
+	if !a.Yes && (shows || verb == "online" && a.Interactive) {
 		dry, err := change(true)
 		if err != nil {
 			return err
 		}
-		if len(dry.Plan.Moves) > 0 {
-			a.note("%s", consequences(dry.Plan))
-			if err := a.confirm("Continue?"); err != nil {
-				return err
-			}
-		} else if verb == "ready" && a.Interactive {
-			if err := a.confirmResuming(ctx, nil, []*api.Plan{dry.Plan}); err != nil {
-				return err
-			}
+		plan, about := cmp.Or(dry.Plan, &api.Plan{}), eviction
+		switch {
+		case !shows:
+			about = homecoming
+		case verb == "ready" && a.Interactive && len(plan.Moves) == 0:
+			about = resumption
 		}
-	} else if verb == "online" && a.Interactive && !a.Yes {
-		dry, err := change(true)
-		if err == nil && dry.Plan != nil {
-			err = a.confirmReturn(ctx, nil, []*api.Plan{dry.Plan})
-		}
-		if err != nil {
+		if err := a.confirmEach(about, plan); err != nil {
 			return err
 		}
 	}

@@ -29,28 +29,33 @@ func (a *App) changeEach(ctx context.Context, names []string, verb string, req a
 			return err
 		}
 		if asks {
-			ask := a.confirmOthers
 			switch {
 			case a.Interactive && evicts(verb, req):
-				ask = a.confirmEviction
+				err = a.confirmEach(eviction, plans...)
 			case releases && resumes && slices.ContainsFunc(plans, interruptsServices):
-				ask = a.confirmResuming
+				err = a.confirmEach(resumption, plans...)
 			case !shows:
-				ask = a.confirmReturn
+				err = a.confirmEach(homecoming, plans...)
+			default:
+				err = a.confirmOthers(ctx, names, plans)
 			}
-			if err := ask(ctx, names, plans); err != nil {
+			if err != nil {
 				return err
 			}
 		}
 	}
 	var waiting []*api.Change
+	var kept error
 	for i, name := range names {
 		c, err := a.changeOf(verb, req.Off, func() (*api.Change, error) { return a.API().Resource(ctx, name, verb, req, false) })
 		if err != nil {
 			return err
 		}
 		if verb == "start" {
-			a.tellStopped(c, names)
+			if err := a.tellStopped(ctx, c, names); err != nil {
+				kept = cmp.Or(kept, err)
+				continue
+			}
 		}
 		// That it may now run nowhere was shown, and is what a ban asks for.
 		err = a.follow(ctx, c, verb == "ban")
@@ -71,7 +76,7 @@ func (a *App) changeEach(ctx context.Context, names []string, verb string, req a
 			return err
 		}
 	}
-	return nil
+	return kept
 }
 
 // tryResources says what a verb would do to each resource.
@@ -119,46 +124,47 @@ func evicts(verb string, req api.ResourceRequest) bool {
 	return verb == "ban" || verb == "prefer" && strings.HasPrefix(req.Score, "-")
 }
 
-// confirmEviction asks a person if plans move or end anything, the resources themselves
-// included. A script goes on as long as nothing else is touched.
-func (a *App) confirmEviction(_ context.Context, _ []string, plans []*api.Plan) error {
-	for _, p := range plans {
-		if len(p.Moves) == 0 {
-			continue
-		}
-		a.note("%s", consequences(p))
-		if err := a.confirm("Continue?"); err != nil {
-			return err
-		}
-	}
-	return nil
-}
+// A concern says what a person has to know before a plan is carried out, or "".
+type concern func(*api.Plan) string
 
-// confirmReturn asks a person if plans that only lift a restriction move a running service, mostly
-// back to the node that it prefers.
-func (a *App) confirmReturn(_ context.Context, _ []string, plans []*api.Plan) error {
+// confirmEach asks about each plan that gives rise to a concern.
+func (a *App) confirmEach(about concern, plans ...*api.Plan) error {
 	for _, p := range plans {
-		if moves := moving(p); interruptsServices(p) && len(moves) > 0 {
-			if err := a.confirm("This stops and moves " + strings.Join(moves, ", ") + ". Continue?"); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// confirmResuming asks a person if the end of a maintenance stops or demotes something, mostly for a
-// change that was made meanwhile.
-func (a *App) confirmResuming(_ context.Context, _ []string, plans []*api.Plan) error {
-	for _, p := range plans {
-		if interruptsServices(p) {
-			a.note("%s", strings.Join(afterwards(p), "\n"))
+		if text := about(p); text != "" {
+			a.note("%s", text)
 			if err := a.confirm("Continue?"); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// eviction is the concern that a plan moves or ends anything, the resources themselves included.
+func eviction(p *api.Plan) string {
+	if len(p.Moves) == 0 {
+		return ""
+	}
+	return consequences(p)
+}
+
+// homecoming is the concern that a plan which only lifts a restriction moves a running service,
+// mostly back to the node that it prefers.
+func homecoming(p *api.Plan) string {
+	moves := moving(p)
+	if len(moves) == 0 || !interruptsServices(p) {
+		return ""
+	}
+	return "This stops and moves " + strings.Join(moves, ", ") + "."
+}
+
+// resumption is the concern that the end of a maintenance stops or demotes something, mostly for a
+// change that was made meanwhile.
+func resumption(p *api.Plan) string {
+	if !interruptsServices(p) {
+		return ""
+	}
+	return cmp.Or(strings.Join(afterwards(p), "\n"), strings.TrimRight(p.Text(), "\n"))
 }
 
 func interruptsServices(p *api.Plan) bool {
@@ -231,14 +237,25 @@ func parts(list []api.Resource, names []string) map[string]bool {
 	return out
 }
 
-// tellStopped names the members of a resource that is started, and what it is a member of, that
-// stay stopped because somebody has stopped them by themselves.
-func (a *App) tellStopped(c *api.Change, named []string) {
-	for _, m := range c.StillStopped {
-		if !slices.Contains(named, m.Object) {
-			a.note("%s%s: %s", m.Text, byWhom(m), m.Undo)
-		}
+// tellStopped names the members of a resource that is started which somebody has stopped by
+// themselves. If it is the resource's group or clone that was stopped, nothing starts: that is an error
+// for a caller who waits.
+func (a *App) tellStopped(ctx context.Context, c *api.Change, named []string) error {
+	stopped := slices.DeleteFunc(slices.Clone(c.StillStopped), func(m api.ManualRule) bool { return slices.Contains(named, m.Object) })
+	if len(stopped) == 0 {
+		return nil
 	}
+	st, err := a.API().Status(ctx)
+	if err != nil {
+		return err
+	}
+	for _, m := range stopped {
+		if !a.NoWait && parts(st.Resources, []string{m.Object})[c.Object] {
+			return exitf(ExitFailure, "accepted, but %s stays stopped: it is part of %s, and %s%s: %s", c.Object, m.Object, m.Text, byWhom(m), m.Undo)
+		}
+		a.note("%s%s: %s", m.Text, byWhom(m), m.Undo)
+	}
+	return nil
 }
 
 // takeNode reads "RESOURCE… [NODE]", as crmsh has it, and returns the resources. A last
