@@ -63,7 +63,7 @@ type Plan struct {
 	Undrained []string `json:"undrained,omitempty"`
 	// Resets say which connections through virtual servers are ended.
 	Resets []string `json:"resets,omitempty"`
-	// Deferred name the virtual servers whose change waits for the end of a maintenance.
+	// Deferred say what of a change waits for the end of a maintenance.
 	Deferred []string `json:"deferred,omitempty"`
 }
 

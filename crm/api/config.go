@@ -264,6 +264,7 @@ func (s *Server) postPlan(r *http.Request) (any, error) {
 	var changes []config.Change
 	var diags config.Diagnostics
 	var ends []ManualRule
+	var deferred []string
 	if !c.Unchanged {
 		c.Base = from.Config.Version
 		cmd, dec, found, err := s.command(r.Context(), &c)
@@ -285,7 +286,7 @@ func (s *Server) postPlan(r *http.Request) (any, error) {
 			old = decodeStored(from.Config.Documents)
 		}
 		changes = config.Diff(old, dec)
-		ends = endedSettings(from, cmd.SetConfig, now)
+		ends, deferred = endedSettings(from, cmd.SetConfig, now), s.deferred(from, to, changes, now)
 	}
 	plan, err := s.whatIf(r.Context(), &c, from, to, now)
 	if err != nil {
@@ -299,7 +300,7 @@ func (s *Server) postPlan(r *http.Request) (any, error) {
 		s.movesChecked.put(questionsOf(&c, from))
 		plan.Doubts = append(plan.Doubts, slices.DeleteFunc(doubts, func(d string) bool { return slices.Contains(plan.Doubts, d) })...)
 	}
-	plan.Changes, plan.Ends = changes, ends
+	plan.Changes, plan.Ends, plan.Deferred = changes, ends, append(plan.Deferred, deferred...)
 	plan.Diagnostics, plan.Older = s.olderLast(r.Context(), diags, changes)
 	return plan, nil
 }

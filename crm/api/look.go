@@ -42,30 +42,14 @@ func (s *Server) lookFirst(r *http.Request, cmd state.Command) ([]string, error)
 	return append(notes, s.interruptions(cmd)...), nil
 }
 
-// interruptions says what the end of a maintenance stops or demotes. A script is shown no plan, and
+// interruptions says what the end of a maintenance does, if that stops or demotes anything. A script is shown no plan, and
 // may not wait for the actions.
 func (s *Server) interruptions(cmd state.Command) []string {
 	plan, err := s.preview(cmd)
-	if err != nil {
-		return nil // the change itself says why
-	}
-	var ends []string
-	for _, a := range plan.Actions {
-		if a.Kind != policy.ResourceAction || a.Task != policy.TaskStop && a.Task != policy.TaskDemote || a.Class == "stonith" {
-			continue
-		}
-		verb := a.Task + "s"
-		if a.Task == policy.TaskStop && slices.ContainsFunc(plan.Actions, func(b policy.Action) bool {
-			return b.Task == policy.TaskStart && b.Resource == a.Resource && b.Node == a.Node
-		}) {
-			verb = "restarts"
-		}
-		ends = append(ends, fmt.Sprintf("%s %s on %s", verb, a.Resource, a.Node))
-	}
-	if len(ends) == 0 {
+	if err != nil || !slices.ContainsFunc(plan.Actions, interrupts) { // of an error the change itself tells
 		return nil
 	}
-	return []string{"now that it is in charge again, the cluster " + strings.Join(ends, ", ")}
+	return []string{"now that it is in charge again, the cluster " + deeds(plan.Actions)}
 }
 
 // surveyor returns operations for the wanted resources and nodes, as many as can begin now.

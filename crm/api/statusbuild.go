@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/history"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
@@ -61,7 +62,7 @@ func (s *Server) status(now time.Time) *Status {
 	b.manual()
 	b.virtualServers()
 	b.judge()
-	b.out.Warnings = b.warnings
+	b.out.Warnings = append(b.warnings, owedWarnings(b.state, decision)...)
 	return b.out
 }
 
@@ -254,6 +255,7 @@ func (b *statusBuilder) fromState(n *Node, st *state.Node) {
 		n.Attributes = maps.Clone(st.Attributes)
 		delete(n.Attributes, AilmentsAttribute) // these are told in words
 		delete(n.Attributes, UnheardAttribute)
+		delete(n.Attributes, history.LinksAttribute)
 		delete(n.Attributes, state.StraysAttribute)
 		delete(n.Attributes, state.AsideAttribute)
 		delete(n.Attributes, StoppingAttribute)

@@ -169,7 +169,7 @@ func TestMaintenanceGoesByTheServersInUse(t *testing.T) {
 			expect("b", false)
 			next := document(strings.Replace(text, b, added, 1))
 			next.Base = f.State().Config.Version
-			if plan, err := c.Plan(ctx, next); err != nil || len(plan.Deferred) != 1 {
+			if plan, err := c.Plan(ctx, next); err != nil || len(plan.Deferred) != 2 {
 				t.Fatalf("%+v, %v", plan, err)
 			}
 			if _, err := c.Commit(ctx, next); err != nil {
@@ -258,7 +258,7 @@ func TestWhatIsDeletedInMaintenanceGoesOnServing(t *testing.T) {
 			f.must(t, state.Command{SetCluster: &state.SetCluster{Maintenance: new(true)}})
 			next := document(edit(text))
 			next.Base, next.Force = f.State().Config.Version, true
-			if plan, err := c.Plan(ctx, next); err != nil || len(plan.Deferred) != 1 || len(plan.Unserved) > 0 {
+			if plan, err := c.Plan(ctx, next); err != nil || len(plan.Deferred) != 2 || len(plan.Unserved) > 0 {
 				t.Errorf("%+v, %v", plan, err)
 			}
 			if _, err := c.Commit(ctx, next); err != nil {

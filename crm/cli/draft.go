@@ -232,9 +232,9 @@ func regroupEndsSettings(p *api.Plan) bool {
 }
 
 // monitorsOnly is whether a script may go on without -y: the plan removes nothing, and only begins
-// and ends monitors, as the beginning and the end of maintenance do.
+// and ends monitors, as the beginning and the end of maintenance do. What is deferred does not count.
 func (a *App) monitorsOnly(p *api.Plan) bool {
-	return !a.Interactive && len(removes(p)) == 0 && len(afterwards(p)) == 0 && !slices.ContainsFunc(p.Actions, func(x policy.Action) bool {
+	return !a.Interactive && len(removes(p)) == 0 && len(afterwards(p)) == len(p.Deferred) && !slices.ContainsFunc(p.Actions, func(x policy.Action) bool {
 		recurring := x.Task == policy.TaskMonitor && x.IntervalMS > 0 // what a probe finds may lead to more
 		return x.Kind != policy.PseudoAction && x.Task != policy.TaskCancel && !recurring
 	})
@@ -262,7 +262,11 @@ func planText(p *api.Plan) string {
 		b.WriteString(strings.TrimRight(config.DiffText(p.Changes), "\n") + "\n\n")
 	}
 	if len(p.Changes) > 0 && len(p.Actions) == 0 && len(p.Blocked) == 0 {
-		b.WriteString("No resource starts, stops or moves.\n")
+		now := ""
+		if len(p.Deferred) > 0 {
+			now = " now"
+		}
+		b.WriteString("No resource starts, stops or moves" + now + ".\n")
 	} else {
 		b.WriteString(p.Text())
 	}
