@@ -238,8 +238,8 @@ func parts(list []api.Resource, names []string) map[string]bool {
 }
 
 // tellStopped names the members of a resource that is started which somebody has stopped by
-// themselves. If it is the resource's group or clone that was stopped, nothing starts: that is an error
-// for a caller who waits.
+// themselves. If it is the resource's group or clone that was stopped, nothing starts. That is an error,
+// unless the start has ended a stop of the member itself: a script may start the group next.
 func (a *App) tellStopped(ctx context.Context, c *api.Change, named []string) error {
 	stopped := slices.DeleteFunc(slices.Clone(c.StillStopped), func(m api.ManualRule) bool { return slices.Contains(named, m.Object) })
 	if len(stopped) == 0 {
@@ -250,10 +250,14 @@ func (a *App) tellStopped(ctx context.Context, c *api.Change, named []string) er
 		return err
 	}
 	for _, m := range stopped {
-		if !a.NoWait && parts(st.Resources, []string{m.Object})[c.Object] {
-			return exitf(ExitFailure, "accepted, but %s stays stopped: it is part of %s, and %s%s: %s", c.Object, m.Object, m.Text, byWhom(m), m.Undo)
+		text := m.Text + byWhom(m) + ": " + m.Undo
+		if parts(st.Resources, []string{m.Object})[c.Object] {
+			text = c.Object + " stays stopped: it is part of " + m.Object + ", and " + text
+			if !c.Changed && !a.NoWait {
+				return exitf(ExitFailure, "%s", text)
+			}
 		}
-		a.note("%s%s: %s", m.Text, byWhom(m), m.Undo)
+		a.note("%s", text)
 	}
 	return nil
 }
