@@ -90,8 +90,16 @@ func atBoot(name, file string) string {
 
 const startedAtBoot = " is started at boot"
 
-// StartsAtBoot reports whether the result of a validate-all warns that the unit is enabled. That
-// warning is the last line of its reason.
+// StartsAtBoot reports whether the result of a validate-all warns that the unit is enabled.
 func StartsAtBoot(r agents.Result) bool {
 	return r.Status == agents.Done && r.Code == agents.OK && strings.Contains(r.Reason, startedAtBoot)
+}
+
+// also comes before that warning if there is another one.
+const also = ". Also: "
+
+// BootWarning is that warning alone, of a result for which [StartsAtBoot] is true.
+func BootWarning(r agents.Result) string {
+	warnings := strings.Split(r.Reason, also)
+	return warnings[len(warnings)-1]
 }

@@ -50,7 +50,11 @@ func (a *Agent) validate(ctx context.Context, name string) agents.Result {
 	if err != nil {
 		return lost(ctx, "check of "+name, err)
 	}
-	return outcome.Of(agents.OK, "%s", strings.Trim(stop.endless(name)+"\n"+atBoot(name, file), "\n")) // a line for each remark
+	endless, enabled := stop.endless(name), atBoot(name, file)
+	if endless != "" && enabled != "" {
+		endless += also
+	}
+	return outcome.Of(agents.OK, "%s%s", endless, enabled)
 }
 
 // program says whether what a service starts is there. systemd finds out at the start only, and

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -53,7 +52,7 @@ func (d *Daemon) lookForEnabled(ctx context.Context) {
 		r, err := d.askAside(ctx, &a, agents.ValidateAll)
 		e.mu.Lock()
 		if delete(e.warnings, a.Resource); err == nil && systemd.StartsAtBoot(r) {
-			e.warnings[a.Resource], e.due = r.Reason[strings.LastIndex(r.Reason, "\n")+1:], append(e.due, a)
+			e.warnings[a.Resource], e.due = systemd.BootWarning(r), append(e.due, a)
 		}
 		e.mu.Unlock()
 	}

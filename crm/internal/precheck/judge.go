@@ -141,15 +141,7 @@ func (c *Case) judge(a Answer, alone bool) []Finding {
 	case text == "":
 		text = fmt.Sprintf("%s says to validate-all: %s", c.Agent, a.Code)
 	}
-	texts := []string{text}
-	if a.Code == agents.OK { // a line for each remark
-		texts = strings.Split(text, "\n")
-	}
-	var out []Finding
-	for _, text := range texts {
-		out = append(out, Finding{Weight: c.weigh(a, alone), Parameter: c.named(text), Text: text + c.excuse(a, alone), everywhere: a.Code == agents.ErrConfigured, runs: a.Code == agents.OK})
-	}
-	return out
+	return []Finding{{Weight: c.weigh(a, alone), Parameter: c.named(text), Text: text + c.excuse(a, alone), everywhere: a.Code == agents.ErrConfigured, runs: a.Code == agents.OK}}
 }
 
 // ours says whether the agent is one of Holdfast's own, which knows what its codes mean.
