@@ -19,15 +19,15 @@ import (
 // deaf describes a running server that does not listen at its node's address, or is "".
 func (a *Agent) deaf(ctx context.Context, op operation) string {
 	address, needed := a.instance(op).Address()
-	if !needed || !errors.Is(op.s.knock(ctx, Node{Address: address}), syscall.ECONNREFUSED) {
+	if !needed || !errors.Is(op.s.probe(ctx, Node{Address: address}), syscall.ECONNREFUSED) {
 		return ""
 	}
 	return fmt.Sprintf("clients and replicas can not connect to this server, as %s refuses connections: it needs %s; when it has that, %s",
 		net.JoinHostPort(address, op.s.port), op.s.bindEverywhere(), a.instance(op).HowToRestart())
 }
 
-// knock is the error of a server that can not be reached. One that refuses the login is reached.
-func (s *settings) knock(ctx context.Context, n Node) error {
+// probe is the error of a server that can not be reached. One that refuses the login is reached.
+func (s *settings) probe(ctx context.Context, n Node) error {
 	ctx, cancel := context.WithTimeout(ctx, replicated.ReachWithin)
 	defer cancel()
 	c, err := s.remote(ctx, n)
@@ -92,9 +92,9 @@ func (a *Agent) tryReplicas(ctx context.Context, op operation, c session) {
 	for i, r := range runs {
 		if n, _ := replicated.Find(a.cfg.Cluster, nodeOf(r)); connected(n.Name) {
 			tries.Go(func() {
-				if op.s.knock(brief, n) != nil {
+				if op.s.probe(brief, n) != nil {
 					_ = replicated.Pause(brief, beatEvery) // a server that shuts down stops listening first
-					failures[i] = op.s.knock(brief, n)
+					failures[i] = op.s.probe(brief, n)
 				}
 			})
 		}

@@ -18,15 +18,15 @@ func (a *Agent) deaf(ctx context.Context, op operation) string {
 		return ""
 	}
 	at := net.JoinHostPort(address, a.port(op.s))
-	if !errors.Is(knock(ctx, at), syscall.ECONNREFUSED) {
+	if !errors.Is(probe(ctx, at), syscall.ECONNREFUSED) {
 		return ""
 	}
 	return fmt.Sprintf("clients and replicas can not connect to this server, as %s refuses connections: %s needs listen_addresses = '*'; when it has that, %s",
 		at, op.s.configFile(), a.instance(op).HowToRestart())
 }
 
-// knock opens a connection and closes it. The server does not log one that sends nothing.
-func knock(ctx context.Context, address string) error {
+// probe opens a connection and closes it. The server does not log one that sends nothing.
+func probe(ctx context.Context, address string) error {
 	conn, err := (&net.Dialer{Timeout: replicated.ReachWithin}).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return err
@@ -76,7 +76,7 @@ func (a *Agent) tryReplicas(ctx context.Context, op operation, c session) {
 
 // tryReplica is why this node could not follow another one's server or be rewound from it, or "".
 func (a *Agent) tryReplica(ctx context.Context, op operation, n Node) string {
-	if err := knock(ctx, net.JoinHostPort(n.Address, a.port(op.s))); err != nil {
+	if err := probe(ctx, net.JoinHostPort(n.Address, a.port(op.s))); err != nil {
 		return replicated.NoConnection(err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, replicated.ReachWithin/2)
