@@ -17,7 +17,7 @@ import (
 type attempt struct {
 	loop     *Loop
 	job      *job
-	state    *state.State // when the job began; its configuration holds for the whole attempt
+	state    *state.State // its configuration holds from the first use of a device on
 	fencing  state.Fencing
 	takeover bool
 	record   func(*attempt)        // records the receipt, then calls proceed
@@ -74,6 +74,13 @@ func (a *attempt) run(levels []fencing.Level) {
 		return
 	}
 	l, f := a.loop, a.fencing
+	// Invariant: devices and the doubts about them are of one configuration. Correcting a device ends
+	// its doubts, so its old plug would be switched unchecked.
+	if a.state.Config.Version != l.in.State.Config.Version {
+		a.state = l.in.State
+		l.findLevels(a.job, a.state, f.Target, fencing.Action(f.Action), a.prepare)
+		return
+	}
 	target := l.in.View.Named(f.Target)
 	spec := fencing.Spec{
 		ID: fencing.OpID(fmt.Sprintf("%s.%d", f.ID, f.Attempt)), Target: f.Target, Boot: f.Boot, Action: fencing.Action(f.Action),

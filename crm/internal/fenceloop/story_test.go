@@ -151,6 +151,8 @@ func (s *story) change(command string, a args) {
 	case "confirmed-by-hand":
 		next.Nodes[target] = &state.Node{Name: target, Phase: state.PhaseDown, Fenced: true, Boot: 1}
 		next.FenceLog = append(next.FenceLog, state.FenceRecord{Target: target, Boot: 1, OK: true, Receipt: &fencing.Receipt{Class: fencing.Manual}})
+	case "new-configuration":
+		next.Config.Version++
 	case "log-entry":
 		next.Index++
 	case "self-fenced":
