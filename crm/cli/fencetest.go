@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -70,8 +71,19 @@ func (a *App) fenceForProof(ctx context.Context, node, typed string) error {
 	if typed != node {
 		return exitf(ExitUnsafe, "%q is not the name of node %s: nothing was fenced", typed, node)
 	}
-	defer a.tellFencing(ctx, node)()
-	return a.changeNode(ctx, node, "fence", api.NodeRequest{Reason: "a test of its fencing"}, false)
+	end := a.tellFencing(ctx, node)
+	err := a.changeNode(ctx, node, "fence", api.NodeRequest{Reason: "a test of its fencing"}, false)
+	if end(); err != nil || a.NoWait {
+		return err
+	}
+	st, err := a.API().Status(ctx)
+	if err != nil {
+		return err
+	}
+	if i := slices.IndexFunc(st.FenceDoubts, func(d api.FenceDoubt) bool { return d.Target == node }); i >= 0 {
+		return exitf(ExitFailure, "the test has failed: %s", st.FenceDoubts[i])
+	}
+	return nil
 }
 
 func fenceTestText(t *api.FenceTest) string {

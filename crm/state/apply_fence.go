@@ -80,6 +80,7 @@ func (t *transition) fenceEnd(e *FenceEnd) *Refusal {
 	if f == nil || f.ID != e.ID || f.Boot != e.Boot {
 		return refuse(Stale, "fencing %s of %s is over", e.ID, e.Target)
 	}
+	crossed := t.crossed(f, e)
 	t.updateDoubts(e)
 	rec := FenceRecord{
 		ID: f.ID, Target: f.Target, Boot: f.Boot, Action: f.Action, Executor: e.Executor, Requested: f.Requested,
@@ -105,7 +106,9 @@ func (t *transition) fenceEnd(e *FenceEnd) *Refusal {
 	if e.Wakes {
 		t.expectPowerOn(f, e)
 	}
-	if c := e.Receipt.Class; c == fencing.Power || c == fencing.Fabric {
+	if crossed != "" {
+		t.doubtCrossed(e, crossed)
+	} else if c := e.Receipt.Class; (c == fencing.Power || c == fencing.Fabric) && !t.duringManualFencing() {
 		t.node(f.Target).Proven = FenceProof{At: t.c.At, By: e.Executor, Fenced: true}
 	}
 	return nil

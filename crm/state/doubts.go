@@ -1,6 +1,7 @@
 package state
 
 import (
+	"fmt"
 	"reflect"
 	"slices"
 
@@ -50,6 +51,55 @@ func (t *transition) updateDoubts(e *FenceEnd) {
 		t.s.FenceDoubts = append(slices.Clip(t.s.FenceDoubts), FenceDoubt{Doubt: doubt, Target: e.Target, At: t.c.At})
 		t.touch("nodes")
 	}
+}
+
+// With swapped devices, the fencing of n2 switches n3 off. Then n3 is lost, and its fencing switches n2
+// off. Both are off, so both fencings are confirmed, although neither device is right.
+//
+// Invariant: an operator's fencing during which another node went down proves nothing of its devices.
+
+// crossed is the other node that went down while an operator's fencing was tried in vain, or "".
+func (t *transition) crossed(f *Fencing, e *FenceEnd) string {
+	if !f.Manual || e.Receipt == nil || e.Receipt.Class != fencing.Power {
+		return ""
+	}
+	if len(f.Fell) > 0 {
+		return f.Fell[0].Node
+	}
+	begin := slices.IndexFunc(t.s.FenceLog, func(r FenceRecord) bool { return r.ID == f.ID && len(r.Doubts) > 0 })
+	if begin < 0 {
+		return ""
+	}
+	for _, r := range t.s.FenceLog[begin:] {
+		if r.Target != f.Target && r.Requested == "" {
+			return r.Target
+		}
+	}
+	for _, name := range sortedKeys(t.s.Fencing) {
+		if name != f.Target && t.s.Fencing[name].Requested == "" {
+			return name
+		}
+	}
+	return ""
+}
+
+// doubtCrossed marks the devices of such a fencing. The doubt names no machine as hit, so it does not
+// keep them from being used.
+func (t *transition) doubtCrossed(e *FenceEnd, other string) {
+	for _, device := range e.Receipt.Devices {
+		text := fmt.Sprintf("%s was asked to switch %s off, and %s went down too: the devices of %[2]s and %[3]s may be swapped", device, e.Target, other)
+		t.s.FenceDoubts = append(slices.Clip(t.s.FenceDoubts), FenceDoubt{Doubt: fencing.Doubt{Device: device, Text: text}, Target: e.Target, At: t.c.At})
+	}
+}
+
+// duringManualFencing says whether an operator's fencing is under way after a failed attempt.
+func (t *transition) duringManualFencing() bool {
+	for _, f := range t.s.Fencing {
+		if f.Manual && (f.Attempt > 1 || f.LastError != "") {
+			return true
+		}
+	}
+	return false
 }
 
 // clearDoubts ends the doubts about the devices for a node that seemed to hit another machine,

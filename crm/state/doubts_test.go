@@ -98,3 +98,43 @@ func TestANodeThatSurvivesItsFencingCastsDoubt(t *testing.T) {
 		h.refused(Stale, "no device", survived) // once is enough
 	}
 }
+
+// The devices of n1 and n2 are swapped, and an operator fences n1. Both nodes end up fenced.
+func TestCrossedFencingsProveNothing(t *testing.T) {
+	for name, x := range map[string]struct{ executorFalls, otherLost, doubted bool }{
+		"a bystander is hit":            {false, true, true},
+		"the executor is hit":           {true, true, true},
+		"the device answered too early": {false, false, false},
+	} {
+		h := begin(t)
+		for _, n := range []string{"n1", "n2", "n3"} {
+			h.join(n, 1, 1)
+		}
+		try := func(target, executor, by string, attempt int) {
+			h.must(Command{FenceBegin: &FenceBegin{
+				Target: target, Boot: 1, Action: "reboot", Reason: "x", Executor: executor, Attempt: attempt,
+				Requested: by, Manual: by != "", Fell: attempt > 1 && x.executorFalls,
+			}})
+		}
+		confirm := func(target string) {
+			f, r := h.s.Fencing[target], receipt(target, 1)
+			r.Devices, r.Class = []string{"power"}, fencing.Power
+			h.must(Command{FenceEnd: &FenceEnd{ID: f.ID, Attempt: f.Attempt, Target: target, Boot: 1, Executor: "n3", Receipt: r}})
+		}
+		if x.executorFalls {
+			try("n1", "n2", "root", 1)
+		} else {
+			try("n1", "n3", "root", 1)
+			h.must(Command{FenceEnd: &FenceEnd{ID: h.s.Fencing["n1"].ID, Attempt: 1, Target: "n1", Boot: 1, Error: "heard", Doubts: []fencing.Doubt{{Device: "power"}}}})
+		}
+		try("n1", "n3", "", 2)
+		if x.otherLost {
+			try("n2", "n3", "", 1)
+			confirm("n2")
+		}
+		confirm("n1")
+		if doubted(h.s, "power", "n1") != x.doubted || h.s.Nodes["n1"].Proven.Fenced == x.doubted || h.s.Nodes["n2"].Proven.Fenced {
+			t.Errorf("%s: doubts %+v, proofs %+v and %+v", name, h.s.FenceDoubts, h.s.Nodes["n1"].Proven, h.s.Nodes["n2"].Proven)
+		}
+	}
+}
