@@ -13,6 +13,12 @@ import (
 // firstAnswerLimit is how long a finished change waits for the checks of what it has started.
 const firstAnswerLimit = 6 * time.Second
 
+// comingUp is how long a service may take to open its port before a failed check is worth a note.
+const comingUp = time.Second
+
+// mostAsked bounds the resources of a change for which each is asked whether it has checks.
+const mostAsked = 50
+
 // startedWithChecks are the resources that a plan starts and that have health checks.
 func (a *App) startedWithChecks(ctx context.Context, p *api.Plan) (names []string) {
 	started := map[string]bool{}
@@ -39,11 +45,40 @@ func (a *App) startedWithChecks(ctx context.Context, p *api.Plan) (names []strin
 // tellFirstAnswers runs the checks of what a change has started. They could not be tried beforehand,
 // and a mistyped one would show only after its grace, as a restart.
 func (a *App) tellFirstAnswers(ctx context.Context, p *api.Plan) {
+	a.tellAnswers(ctx, a.startedWithChecks(ctx, p))
+}
+
+// tellMovedAnswers does so for what a move, a standby or the like has started: a start succeeds also
+// on a node where the service is broken.
+func (a *App) tellMovedAnswers(ctx context.Context, events []*api.Event) {
+	var names []string
+	for _, e := range events {
+		if x := e.Ended; x != nil && x.OK && x.Task == policy.TaskStart && !slices.Contains(names, state.BaseName(x.Resource)) {
+			names = append(names, state.BaseName(x.Resource))
+		}
+	}
+	if len(names) == 0 || len(names) > mostAsked {
+		return
+	}
+	if me, err := a.API().Whoami(ctx); err == nil {
+		a.tellAnswers(ctx, slices.DeleteFunc(names, func(name string) bool { return !me.MayOperate(name) }))
+	}
+}
+
+func (a *App) tellAnswers(ctx context.Context, names []string) {
 	ctx, cancel := context.WithTimeout(ctx, firstAnswerLimit)
 	defer cancel()
-	for _, name := range a.startedWithChecks(ctx, p) {
+	failed := func(r api.CheckResult) bool { return r.Result == api.CheckFailed }
+	up := time.Now().Add(comingUp)
+	for _, name := range names {
 		results, _ := a.API().RunChecks(ctx, name) // the change is done, whatever comes of this
-		if i := slices.IndexFunc(results, func(r api.CheckResult) bool { return r.Result == api.CheckFailed }); i >= 0 {
+		if left := time.Until(up); left > 0 && slices.ContainsFunc(results, failed) {
+			time.Sleep(left)
+			if again, err := a.API().RunChecks(ctx, name); err == nil {
+				results = again
+			}
+		}
+		if i := slices.IndexFunc(results, failed); i >= 0 {
 			a.note("note: %s does not pass its check yet (%s: %s), and counts as failed unless it does within the check's grace. To ask again: crm check %[1]s",
 				name, results[i].Asked, results[i].Answer)
 		}

@@ -59,7 +59,10 @@ func (a *App) follow(ctx context.Context, c *api.Change, tolerant bool) error {
 		a.note("note: %s", blockedText(final.Blocked))
 		return nil
 	}
-	return a.verdict(final, len(events) > 1, time.Since(begun))
+	if err = a.verdict(final, len(events) > 1, time.Since(begun)); err == nil && c.Object != "" { // a commit asks by its plan
+		a.tellMovedAnswers(ctx, events)
+	}
+	return err
 }
 
 // sentence is a line of its own; names keep their case.
