@@ -271,3 +271,26 @@ func TestHeadAndBadgeFollowTheFindings(t *testing.T) {
 		}
 	}
 }
+
+func TestAMembersPageLeadsToItsGroup(t *testing.T) {
+	c := newCluster(t, 2)
+	c.configure("shop.hcl", shop, "")
+	_, page := c.request(admin, "/ui/resource?name=back", nil)
+	says(t, page, "All of shop to")
+	c.do("do=stop&resource=shop")
+	for _, name := range []string{"back", "shop"} {
+		_, page = c.request(admin, "/ui/resource?name="+name, nil)
+		if says(t, page, "shop is stopped by hand", "crm resource start shop"); strings.Contains(page, "target-role of") || strings.Contains(page, "start back") {
+			t.Errorf("%s blames a member:\n%s", name, page)
+		}
+	}
+}
+
+func TestAnOutageSoonAfterAChangeOffersItsRollback(t *testing.T) {
+	st := &api.Status{Config: api.ConfigInfo{Version: 7, Author: "ada", At: time.Now()}}
+	for after, want := range map[time.Duration]int{-time.Minute: 0, time.Second: 1, time.Hour: 0} {
+		if n := (notice{Since: st.Config.At.Add(after)}).afterChange(st, []api.Finding{{}}); len(n.Remedies) != want {
+			t.Errorf("%v later: %+v", after, n)
+		}
+	}
+}

@@ -16,9 +16,10 @@ const (
 	comingUp    = 3 * time.Second // after its start, a service may still be opening its port
 )
 
-// askChecks runs the checks of what a change has started. A start succeeds also on a node where
+// askChecks runs the checks of what a change has started, or has left failing as a clean-up may.
+// A start succeeds also on a node where
 // the service is broken, and whoever reads "Done" closes the page.
-func (d *Dashboard) askChecks(ctx context.Context, p *progress, steps []doneStep, events []history.Event) {
+func (d *Dashboard) askChecks(ctx context.Context, p *progress, f followed, steps []doneStep, events []history.Event) {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
 	var started []string
@@ -26,6 +27,10 @@ func (d *Dashboard) askChecks(ctx context.Context, p *progress, steps []doneStep
 		if s.ok && (s.task == policy.TaskStart || s.task == policy.TaskPromote) && !slices.Contains(started, s.resource) {
 			started = append(started, s.resource)
 		}
+	}
+	st := d.overview.current().Status
+	if path := find(st.Resources, f.change.Object); path != nil && len(steps) == 0 && path[len(path)-1].Role != policy.RoleStopped && !path[len(path)-1].Unmanaged && !path[len(path)-1].Disabled {
+		started = append(started, f.change.Object)
 	}
 	for _, name := range started {
 		if _, err := d.permits.RunChecks(ctx, name); err != nil && apiError(err).Kind == api.Privilege {
@@ -37,8 +42,8 @@ func (d *Dashboard) askChecks(ctx context.Context, p *progress, steps []doneStep
 			continue
 		}
 		r := results[at]
-		p.Lines = append(p.Lines, outcome{badge: checkFails, Text: name + " on " + r.Node + ": " + r.Asked + ": " + r.Answer})
-		if p.badge = (badge{warning, "Started, but its check fails"}); justStarted(name, events) {
+		p.Lines = append(p.Lines, outcome{badge: checkFails, Text: r.Resource + " on " + r.Node + ": " + r.Asked + ": " + r.Answer})
+		if p.badge = (badge{warning, "Done, but a check fails"}); justStarted(name, events) {
 			p.badge, p.Over = badge{busy, "Under way"}, false
 			return
 		}

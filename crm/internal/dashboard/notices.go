@@ -3,6 +3,7 @@ package dashboard
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -52,7 +53,7 @@ func noticesOf(st *api.Status, nodes []nodeCard, rows []resourceRow, events []hi
 				causes = failures[row.primitive]
 				delete(failures, row.primitive)
 			}
-			out = append(out, downNotice(st, row, causes, events).behind(stopped[row.top]).awaiting(st, row).leftAlone(st, row))
+			out = append(out, downNotice(st, row, causes, events).behind(stopped[row.top]).awaiting(st, row).leftAlone(st, row).afterChange(st, causes))
 		}
 		if row.badge == noServer && row.primitive != "" {
 			out = append(out, noServerNotice(st, row))
@@ -146,6 +147,21 @@ func downNotice(st *api.Status, row resourceRow, failures []api.Finding, events 
 		n.Detail = row.ID + " has not come up yet."
 	default:
 		n.Detail = row.ID + " can run on no node."
+	}
+	return n
+}
+
+// soon is how long after a change of the configuration a failure is put beside it.
+const soon = time.Minute
+
+// afterChange adds that the failures of a resource began soon after the last change, if they did.
+func (n notice) afterChange(st *api.Status, failures []api.Finding) notice {
+	if len(failures) == 0 || st.Config.Version < 2 || n.Since.IsZero() {
+		return n
+	}
+	if after := n.Since.Sub(st.Config.At.Truncate(time.Second)); after >= 0 && after < soon {
+		n.Advice = fmt.Sprintf("This began within a minute of configuration version %d, by %s. %s", st.Config.Version, st.Config.Author, n.Advice)
+		n.Remedies = append(n.Remedies, action{Do: "rollback", Version: strconv.FormatInt(st.Config.Version-1, 10)}.button())
 	}
 	return n
 }

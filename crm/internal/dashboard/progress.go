@@ -84,7 +84,7 @@ func (d *Dashboard) progress(r *http.Request, f followed) *progress {
 		p.badge, p.Over = badge{warning, "Held back"}, true
 	default:
 		p.badge, p.Over = badge{good, "Done"}, true
-		d.askChecks(r.Context(), p, steps, events)
+		d.askChecks(r.Context(), p, f, steps, events)
 	}
 	return p
 }
@@ -159,7 +159,7 @@ func allSteps(told []doneStep, events []history.Event, f followed) []doneStep {
 			s = doneStep{node: e.Node, ok: !e.Failed, text: e.What}
 		case e.Kind == history.Resource && e.Failed && e.Task == policy.TaskStop: // its fencing may have been quicker than the wait
 			s, f.concerned[state.BaseName(e.Resource)] = doneStep{e.Task, state.BaseName(e.Resource), e.Node, false, e.What}, true
-		case e.Kind == history.Resource && f.concerned[state.BaseName(e.Resource)] && slices.Contains(stepTasks, e.Task):
+		case e.Kind == history.Resource && f.concerned[state.BaseName(e.Resource)] && slices.Contains(stepTasks, e.Task) && (e.Failed || e.Task != policy.TaskMonitor):
 			if s = operationStep(e.Task, e.Resource, e.Node, !e.Failed, ""); e.Failed {
 				s.text = e.What
 			}

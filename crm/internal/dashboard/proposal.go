@@ -41,6 +41,9 @@ func (d *Dashboard) plan(r *http.Request, p *proposal, now *frame) error {
 	if change.Plan == nil { // the API has found that nothing changes
 		change.Plan = &api.Plan{}
 	}
+	if p.changesText() && len(change.Plan.Changes) == 0 {
+		p.Notes = append(p.Notes, "No resource, constraint or option differs from the version in force.")
+	}
 	p.Plan = viewPlan(change.Plan, now.Status)
 	p.Plan.Warnings = append(p.Plan.Warnings, d.cutsOff(r, change.Plan)...)
 	return nil

@@ -27,11 +27,16 @@ var files embed.FS
 // templates are parsed for the first page, not at the start of every command.
 var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
-		"link": link, "line": plain.OneLine, "plural": plural, "join": strings.Join,
+		"link": link, "line": line, "plural": plural, "join": strings.Join,
 		"iso":   func(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") },
 		"clock": func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") },
 	}).ParseFS(files, "templates/*.html"))
 })
+
+// line is a message of the API for a page. Nothing can be forced from here, so it says where that can.
+func line(text string) string {
+	return strings.ReplaceAll(plain.OneLine(text), "(-F ", "(in a shell, -F ")
+}
 
 // contentPolicy lets a page load its own assets, and talk to other nodes and clusters.
 const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self' https:; " +

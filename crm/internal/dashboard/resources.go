@@ -245,6 +245,7 @@ type resourceData struct {
 	Settings  []setting
 	Targets   []string // nodes to which it could be moved
 	MayMove   bool
+	Moves     string // what moves: the resource, or the group that it is in
 	Explain   *api.Explanation
 	Obstacles []policy.Reason
 	Problem   string // why there is no explanation
@@ -267,8 +268,14 @@ func (d *Dashboard) resourcePage(r *http.Request, now *frame) (*page, error) {
 	}
 	if path != nil {
 		data.describe(now, path)
+		placed := data.Explain
+		if data.Moves = name; len(path) > 1 && path[0].Kind == policy.Group {
+			data.Moves = path[0].ID
+			placed, _ = d.client.Explain(r.Context(), data.Moves, "") // without it no move is offered
+		}
+		data.Targets = targets(st, path[len(path)-1], placed)
 		data.offers = d.offer(r.Context(), resourceActions(path[len(path)-1]))
-		data.MayMove = d.lacking(r.Context(), action{Do: "move", Resource: name}) == ""
+		data.MayMove = d.lacking(r.Context(), action{Do: "move", Resource: data.Moves}) == ""
 	}
 	events, err := d.client.History(r.Context(), api.HistoryQuery{Resource: name, Since: time.Now().AddDate(0, 0, -7), Limit: 15})
 	data.Events = eventRows(events)
@@ -290,13 +297,19 @@ func (data *resourceData) describe(now *frame, path []*api.Resource) {
 	data.Rows = slices.DeleteFunc(rows, func(row resourceRow) bool { return !parts[row.ID] && !parts[row.primitive] })
 	data.Settings = slices.DeleteFunc(settingsOf(st.Manual), func(s setting) bool { return s.Kind == "node" || !related(s.Object) })
 	data.Servers = slices.DeleteFunc(slices.Clone(st.VirtualServers), func(v api.VirtualServer) bool { return !parts[v.Resource] })
+}
+
+// targets are the nodes to which a resource could be moved.
+func targets(st *api.Status, r *api.Resource, x *api.Explanation) []string {
+	var out []string
 	for _, n := range st.Nodes {
-		if data.Explain != nil && n.Online && slices.ContainsFunc(data.Explain.Nodes, func(v policy.NodeVerdict) bool {
-			return v.Node == n.Name && v.Word != policy.Impossible && (!v.Here || r.Role == policy.RolePromoted && !promotedOn(data.Explain.Now, n.Name))
+		if x != nil && n.Online && slices.ContainsFunc(x.Nodes, func(v policy.NodeVerdict) bool {
+			return v.Node == n.Name && v.Word != policy.Impossible && (!v.Here || r.Role == policy.RolePromoted && !promotedOn(x.Now, n.Name))
 		}) {
-			data.Targets = append(data.Targets, n.Name)
+			out = append(out, n.Name)
 		}
 	}
+	return out
 }
 
 func resourceActions(r *api.Resource) []action {
