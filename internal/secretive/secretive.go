@@ -13,7 +13,7 @@ import (
 
 // words mark a parameter as secret wherever they stand in its name. A community
 // is the password of SNMP, kg the key of IPMI.
-var words = []string{"passw", "passphrase", "pwd", "secret", "token", "key", "credential", "auth", "community", "_kg"}
+var words = []string{"passw", "passphrase", "requirepass", "pwd", "secret", "token", "key", "credential", "auth", "community", "_kg"}
 
 // slips are in the usual misspellings of "password" and "secret". A diagnostic shows the line of
 // an unknown parameter, and the value is as secret as under the right name.

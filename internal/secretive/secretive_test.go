@@ -51,6 +51,7 @@ func TestValue(t *testing.T) {
 func TestInside(t *testing.T) {
 	for text, want := range map[string]string{
 		"app --password tiger --port 8080":           "tiger",
+		"redis-server --requirepass tiger":           "tiger",
 		"app -v -token\ttiger":                       "tiger",
 		"app --api-key tiger --db-password=lion":     "tiger|lion",
 		"app --password 'tiger lion' run":            "tiger lion",
