@@ -43,8 +43,14 @@ func (s *service) Refused(who, what, why string) {
 }
 
 // noteSession puts a link or token into this node's audit.
-func (s *Server) noteSession(ctx context.Context, kind string, made *SignIn) {
+func (s *Server) noteSession(ctx context.Context, kind string, made *SignIn, has Rights) {
 	what := fmt.Sprintf("made a %s for %s with the role %s, until %s", kind, made.Name, made.Role, made.Expires.UTC().Format(clock))
+	if len(has.Resources) > 0 {
+		what += "; it may operate " + strings.Join(has.Resources, ", ")
+	}
+	if len(has.Verbs) > 0 {
+		what += "; it may run " + strings.Join(sortedKeys(has.Verbs), ", ")
+	}
 	s.refusals.Note(Refusal{At: time.Now(), Node: s.self, Who: author(ctx), What: what, Granted: true})
 }
 

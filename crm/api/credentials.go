@@ -141,13 +141,13 @@ func (s *Server) postLink(r *http.Request) (any, error) {
 	s.log.Info("a session begins", "for", p.Name, "role", out.Role, "until", cred.Expires)
 	if req.Bearer {
 		if out.Token, err = issuer.SignSession(p, cred); err == nil {
-			s.noteSession(r.Context(), "token", out)
+			s.noteSession(r.Context(), "token", out, s.RightsOf(p))
 		}
 		return out, err
 	}
 	path, err := issuer.SignLink(p, cred)
 	if err == nil {
-		s.noteSession(r.Context(), "link", out)
+		s.noteSession(r.Context(), "link", out, s.RightsOf(p))
 	}
 	for _, origin := range s.stoppedLast(issuer.Origins()) {
 		out.Links = append(out.Links, origin+path)

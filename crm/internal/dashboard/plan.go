@@ -82,6 +82,9 @@ func (v *planView) markDown(primitives []string, now *api.Status) {
 	for _, name := range primitives {
 		if path := find(now.Resources, name); path != nil && !slices.Contains(v.Down, path[0].ID) {
 			v.Down = append(v.Down, path[0].ID)
+			if path[len(path)-1].Unmanaged {
+				v.Warnings = append(v.Warnings, path[0].ID+" is in maintenance or not managed, so the cluster does not start it elsewhere.")
+			}
 		}
 	}
 	var down, rest []outcome

@@ -273,8 +273,10 @@ func (d *Dashboard) resourcePage(r *http.Request, now *frame) (*page, error) {
 			data.Moves = path[0].ID
 			placed, _ = d.client.Explain(r.Context(), data.Moves, "") // without it no move is offered
 		}
-		data.Targets = targets(st, path[len(path)-1], placed)
-		data.offers = d.offer(r.Context(), resourceActions(path[len(path)-1]))
+		if !path[len(path)-1].Unmanaged { // the cluster would not move it
+			data.Targets = targets(st, path[len(path)-1], placed)
+		}
+		data.offers = d.offer(r.Context(), slices.Concat(resumptions(data.Settings), resourceActions(path[len(path)-1])))
 		data.MayMove = d.lacking(r.Context(), action{Do: "move", Resource: data.Moves}) == ""
 	}
 	events, err := d.client.History(r.Context(), api.HistoryQuery{Resource: name, Since: time.Now().AddDate(0, 0, -7), Limit: 15})
@@ -307,6 +309,19 @@ func targets(st *api.Status, r *api.Resource, x *api.Explanation) []string {
 			return v.Node == n.Name && v.Word != policy.Impossible && (!v.Here || r.Role == policy.RolePromoted && !promotedOn(x.Now, n.Name))
 		}) {
 			out = append(out, n.Name)
+		}
+	}
+	return out
+}
+
+// resumptions are the actions that give a resource back to the cluster.
+func resumptions(settings []setting) []action {
+	var out []action
+	for _, s := range settings {
+		for _, a := range []action{{Do: "ready", Resource: s.Object}, {Do: "manage", Resource: s.Object}} {
+			if a.command() == s.Undo {
+				out = append(out, a)
+			}
 		}
 	}
 	return out
