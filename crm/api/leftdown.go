@@ -1,6 +1,7 @@
 package api
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/policy"
@@ -45,4 +46,23 @@ func unmanagedAs(r Resource, role policy.Role) []string {
 		names = append(names, r.ID)
 	}
 	return names
+}
+
+// ofUnwatched lists the resources that ran when their own maintenance began. No monitor would notice
+// their end, so nobody can say that all is well.
+func (b *statusBuilder) ofUnwatched(list []policy.Resource) []Finding {
+	var out []Finding
+	for i := range list {
+		switch r := &list[i]; {
+		case !policy.IsTrue(textOf(r, "maintenance")):
+			out = append(out, b.ofUnwatched(r.Children)...)
+		case b.anyActive(r):
+			out = append(out, Finding{Kind: FindingOther, Text: r.ID + " is in maintenance, and not monitored", Resource: r.ID})
+		}
+	}
+	return out
+}
+
+func (b *statusBuilder) anyActive(r *policy.Resource) bool {
+	return slices.ContainsFunc(b.placed[r.ID], active) || slices.ContainsFunc(r.Children, func(member policy.Resource) bool { return b.anyActive(&member) })
 }

@@ -124,10 +124,16 @@ func deeds(actions []policy.Action) string {
 	names := map[deed][]string{}
 	for _, a := range actions {
 		key, name := deed{verbOf(a), a.Node}, state.BaseName(a.Resource)
-		if (key.verb == "stops" || key.verb == "starts") && planned[deed{"stops", a.Node}][name] && planned[deed{"starts", a.Node}][name] {
-			key.verb = "restarts"
+		if planned[deed{"stops", a.Node}][name] && planned[deed{"starts", a.Node}][name] {
+			keepsRole := planned[deed{"demotes", a.Node}][name] && planned[deed{"promotes", a.Node}][name]
+			switch {
+			case a.Task == policy.TaskStop:
+				key.verb = "restarts"
+			case a.Task == policy.TaskStart || keepsRole:
+				continue
+			}
 		}
-		if key.verb == "" || key.verb == "restarts" && a.Task == policy.TaskStart {
+		if key.verb == "" {
 			continue
 		}
 		if names[key] == nil {

@@ -19,6 +19,8 @@ type lookup struct {
 	guests    map[string]bool
 	unique    map[string]bool   // primitives in clones whose instances differ
 	agents    map[string]string // of configured primitives, the parts of bundles included
+
+	maintained map[string]bool // resources in maintenance, by their own meta-attribute or an inherited one
 }
 
 func newLookup(v View) lookup {
@@ -44,6 +46,8 @@ func newLookup(v View) lookup {
 	for _, t := range l.config.Templates {
 		l.templates[t.ID] = t
 	}
+	l.maintained = make(map[string]bool)
+	l.findMaintained(l.config.Resources)
 	l.findGuests(l.config.Resources)
 	l.findAgents(l.config.Resources)
 	l.findUnique(l.config.Resources)
@@ -123,6 +127,17 @@ func (l *lookup) meta(r policy.Resource, name string) string {
 		return value
 	}
 	return ""
+}
+
+func (l *lookup) findMaintained(list []policy.Resource, parents ...policy.Resource) {
+	for _, r := range list {
+		if policy.IsTrue(l.inherited("maintenance", r, parents...)) {
+			l.maintained[r.ID] = true
+		}
+		if len(r.Children) > 0 {
+			l.findMaintained(r.Children, append([]policy.Resource{r}, parents...)...)
+		}
+	}
 }
 
 // inherited is a meta-attribute of r, or else of one of its parents, nearest

@@ -110,6 +110,7 @@ func (d *display) line(r resourceLine) string {
 	var sum policy.Placement
 	sum.Role = policy.RoleStopped
 	for _, p := range r.places {
+		sum.Resource = p.Resource
 		sum.Failed = sum.Failed || p.Failed
 		sum.Blocked = sum.Blocked || p.Blocked
 		sum.Unmanaged = sum.Unmanaged || p.Unmanaged
@@ -187,7 +188,7 @@ func (d *display) roleWord(p policy.Placement) string {
 
 func (d *display) flags(sum policy.Placement, active []policy.Placement) []string {
 	var flags []string
-	maintenance := d.maintenanceMode()
+	maintenance := d.maintenanceMode() || d.lookup.maintained[baseName(sum.Resource)]
 	for _, p := range active {
 		n, known := d.lookup.nodes[p.Node]
 		if known && n.Unclean && !n.Online && len(flags) == 0 {

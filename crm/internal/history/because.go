@@ -17,8 +17,12 @@ func reasons(s *state.State, a *policy.Action) string {
 	move := moveBehind(s, a)
 	for _, r := range a.Reasons {
 		text := because(s, a.Task, r)
-		if move != "" && (r.Rule == "placement" || r.Rule == "promotion" || r.Rule == "location" && begins(a.Task)) { // it outweighs these
-			text = move
+		switch {
+		case move.Node != "" && (r.Rule == "placement" || r.Rule == "promotion" || r.Rule == "location" && begins(a.Task)), // it outweighs these
+			move.Node != "" && strings.HasSuffix(r.Text, ", which is on "+move.Node):
+			text = strings.TrimSuffix(move.Resource+" is being moved to "+move.Node+" by "+move.By, " by ")
+		case r.Rule == "target-role" && a.Task == policy.TaskStop: // that what it needs stops too adds nothing
+			return strings.Join(append(texts, text), "; ")
 		}
 		if text != "" && !slices.Contains(texts, text) {
 			texts = append(texts, text)
@@ -27,17 +31,16 @@ func reasons(s *state.State, a *policy.Action) string {
 	return strings.Join(texts, "; ")
 }
 
-// moveBehind names an operator's move that an action serves, or is "". The engine sees only a score,
+// moveBehind is the operator's move that an action serves, if any. The engine sees only a score,
 // and for the other members of a group not even whose it is.
-func moveBehind(s *state.State, a *policy.Action) string {
+func moveBehind(s *state.State, a *policy.Action) state.Move {
 	for _, name := range slices.Sorted(maps.Keys(s.Settings.Moves)) {
 		m := s.Settings.Moves[name]
-		if m.Returns || begins(a.Task) != (a.Node == m.Node) || !control.Related(s, name)[state.BaseName(a.Resource)] {
-			continue
+		if !m.Returns && begins(a.Task) == (a.Node == m.Node) && control.Related(s, name)[state.BaseName(a.Resource)] {
+			return m
 		}
-		return strings.TrimSuffix(name+" is being moved to "+m.Node+" by "+m.By, " by ")
 	}
-	return ""
+	return state.Move{}
 }
 
 func begins(task string) bool {

@@ -17,6 +17,7 @@ func TestReasonsReadWithoutThePlan(t *testing.T) {
 	for _, x := range []struct{ task, resource, node, rule, text, want string }{
 		{"stop", "fs", "n3", "placement", "n1 scores INFINITY, n3 300", "nginx is being moved to n1 by root@n2"},
 		{"start", "fs", "n1", "location", "preferred by location l (score 50)", "nginx is being moved to n1 by root@n2"},
+		{"stop", "nginx", "n3", "colocation", "must be with fs, which is on n1", "nginx is being moved to n1 by root@n2"},
 		{"start", "fs", "n2", "location", "preferred by location l (score 50)", "preferred by location l (score 50)"},
 		{"stop", "fs", "n3", "standby", "node n3 is in standby", "node n3 is in standby"},
 		{"stop", "ip", "n3", "placement", "n1 scores 500, n3 100", "n1 is preferred to n3 (score 500 against 100)"},

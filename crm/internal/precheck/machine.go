@@ -1,12 +1,12 @@
 package precheck
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -98,8 +98,9 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 			return lacks
 		}
 	}
-	if r.Code == agents.OK && a.Reason == "" {
-		a.Reason = cmp.Or(remarkOn(q, params), remarkOnBoot("/etc", q.Agent, params), remarkOnKeepalived("/", q.Agent, params))
+	if r.Code == agents.OK { // no remark hides another one
+		remarks := []string{a.Reason, remarkOn(q, params), remarkOnBoot("/etc", q.Agent, params), remarkOnKeepalived("/", q.Agent, params)}
+		a.Reason = strings.Join(slices.DeleteFunc(remarks, func(text string) bool { return text == "" }), ". Also: ")
 	}
 	return a
 }
