@@ -45,7 +45,6 @@ func (a *App) changeEach(ctx context.Context, names []string, verb string, req a
 		}
 	}
 	var waiting []*api.Change
-	var kept error
 	for i, name := range names {
 		c, err := a.changeOf(verb, req.Off, func() (*api.Change, error) { return a.API().Resource(ctx, name, verb, req, false) })
 		if err != nil {
@@ -53,8 +52,7 @@ func (a *App) changeEach(ctx context.Context, names []string, verb string, req a
 		}
 		if verb == "start" {
 			if err := a.tellStopped(ctx, c, names); err != nil {
-				kept = cmp.Or(kept, err)
-				continue
+				return err
 			}
 		}
 		// That it may now run nowhere was shown, and is what a ban asks for.
@@ -76,7 +74,7 @@ func (a *App) changeEach(ctx context.Context, names []string, verb string, req a
 			return err
 		}
 	}
-	return kept
+	return nil
 }
 
 // tryResources says what a verb would do to each resource.
@@ -238,8 +236,8 @@ func parts(list []api.Resource, names []string) map[string]bool {
 }
 
 // tellStopped names the members of a resource that is started which somebody has stopped by
-// themselves. If it is the resource's group or clone that was stopped, nothing starts. That is an error,
-// unless the start has ended a stop of the member itself: a script may start the group next.
+// themselves. If it is the resource's group or clone that was stopped, nothing starts. That is no error:
+// a script may start the group next.
 func (a *App) tellStopped(ctx context.Context, c *api.Change, named []string) error {
 	stopped := slices.DeleteFunc(slices.Clone(c.StillStopped), func(m api.ManualRule) bool { return slices.Contains(named, m.Object) })
 	if len(stopped) == 0 {
@@ -253,9 +251,6 @@ func (a *App) tellStopped(ctx context.Context, c *api.Change, named []string) er
 		text := m.Text + byWhom(m) + ": " + m.Undo
 		if parts(st.Resources, []string{m.Object})[c.Object] {
 			text = c.Object + " stays stopped: it is part of " + m.Object + ", and " + text
-			if !c.Changed && !a.NoWait {
-				return exitf(ExitFailure, "%s", text)
-			}
 		}
 		a.note("%s", text)
 	}
