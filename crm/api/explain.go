@@ -73,8 +73,14 @@ func (s *Server) explain(st *state.State, d *control.Decision, rsc *policy.Resou
 	x.Actions = slices.DeleteFunc(x.Actions, func(a policy.Action) bool {
 		return slices.ContainsFunc(x.Blocked, func(b policy.Blocked) bool { return b.Resource == a.Resource && b.Node == a.Node && b.Task == a.Task })
 	})
-	for _, n := range x.Nodes {
+	for i, n := range x.Nodes {
 		d.TellExposed(n.Why)
+		d.TellExposed(n.Role)
+		for _, why := range control.PassedOver(st, name, n.Node) {
+			if !slices.Contains(n.Role, why) {
+				x.Nodes[i].Role = append(x.Nodes[i].Role, why)
+			}
+		}
 	}
 	d.TellExposed(x.Stopped)
 	unprotected(x, d)

@@ -57,6 +57,9 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 	after := f.after
 	if !slices.Contains(homes(st, after.Plan.Placement, name), req.Node) {
 		if clone != "" && slices.Contains(activeNodes(st, after.Plan.Placement, name), req.Node) {
+			if why := control.PassedOver(st, name, req.Node); len(why) > 0 {
+				return nil, errorf(NotApplicable, "%s can not be promoted on %s: %s", name, req.Node, why[0].Text)
+			}
 			if why := whoMayTakeOver(st, name, req.Node); why != "" {
 				return nil, errorf(NotApplicable, "%s can not be promoted on %s: %s", name, req.Node, why)
 			}

@@ -39,10 +39,7 @@ func (d *Decision) passOver(s *state.State, again func(*policy.Config) (*policy.
 			}
 			ban := policy.Location{ID: "promotion-of-" + name + "-failed-on-" + node, Resource: top.ID, Node: node, Role: string(policy.RolePromoted), Score: "-INFINITY"}
 			config.Constraints = append(config.Constraints, policy.Constraint{Location: &ban})
-			reasons[ban.ID] = policy.Reason{
-				Rule: "failed-too-often", Object: name,
-				Text: fmt.Sprintf("the promotion of %s failed %d times on %s: 'crm resource cleanup %[1]s' lets it try again", name, count, node),
-			}
+			reasons[ban.ID] = passedOver(name, node, count)
 		}
 		plan, err := again(&config)
 		if err != nil {
@@ -56,6 +53,24 @@ func (d *Decision) passOver(s *state.State, again func(*policy.Config) (*policy.
 		}
 	}
 	return nil
+}
+
+// PassedOver says why the parts of a resource are not promoted on a node while another node can be.
+func PassedOver(s *state.State, resource, node string) []policy.Reason {
+	var out []policy.Reason
+	for _, name := range sortedKeys(state.Descendants(state.FindResource(s.Config.Policy, resource))) {
+		if count := failedPromotions(s.Nodes[node], name); count >= promotionTries {
+			out = append(out, passedOver(name, node, count))
+		}
+	}
+	return out
+}
+
+func passedOver(name, node string, failures int64) policy.Reason {
+	return policy.Reason{
+		Rule: "failed-too-often", Object: name,
+		Text: fmt.Sprintf("the promotion of %s failed %d times on %s: 'crm resource cleanup %[1]s' lets it try again", name, failures, node),
+	}
 }
 
 // failedPromotions counts those of a primitive's instances on a node.
