@@ -48,3 +48,11 @@ func (d *Daemon) lookAtDisks(ctx context.Context, disks []policy.Action) {
 	case <-time.After(diskPause):
 	}
 }
+
+// foundAside publishes what a probe has found.
+//
+// Invariant: the log has it before the probe's result. A new resource starts as soon as its probes are in.
+func (d *Daemon) foundAside(ctx context.Context, resource, directory string) {
+	d.asides.note(resource, directory)
+	d.publishProblems(ctx)
+}

@@ -82,7 +82,8 @@ func (s *strays) keep(names map[string]bool) {
 // runStrays looks for second copies, a few resources at a time.
 func (d *Daemon) runStrays(ctx context.Context) {
 	var all []policy.Action
-	var known uint64 // the configuration and nodes that all is made of
+	var known uint64          // the configuration and nodes that all is made of
+	var names map[string]bool // of all
 	next := 0
 	tick := time.NewTicker(strayEvery)
 	defer tick.Stop()
@@ -100,16 +101,16 @@ func (d *Daemon) runStrays(ctx context.Context) {
 		st := d.machine.State()
 		if changed := max(st.Changed["config"], st.Changed["nodes"]); changed != known {
 			all, known, next = cheap(st, d.name), changed, 0
-			names := map[string]bool{}
+			names = map[string]bool{}
 			for _, a := range all {
 				names[a.Resource] = true
 			}
 			d.strays.keep(names)
-			d.asides.keep(names)
 			disks.follow(d.agents.mounts, all)
 			d.enabled.askAgain(all)
 			d.unfit.follow(st, d.name)
 		}
+		d.asides.keep(names) // a probe may have found one that nobody would look at again
 		for i := range all { // a report ends soon after its copy, however many resources there are
 			if len(all) > strayBatch && (d.strays.has(all[i].Resource) || d.asides.has(all[i].Resource)) {
 				d.lookForStray(ctx, &all[i])
@@ -173,7 +174,6 @@ func clonedIn(c *policy.Config, name string) bool {
 func (d *Daemon) lookForStray(ctx context.Context, a *policy.Action) {
 	if !countsAsStopped(d.machine.State(), a.Resource, d.name) {
 		d.strays.note(a.Resource, "")
-		d.asides.note(a.Resource, "")
 		return
 	}
 	r, err := d.askAside(ctx, a, agents.Monitor)

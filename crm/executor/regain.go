@@ -28,7 +28,10 @@ type lack struct {
 // answered, of which its agent knows nothing.
 func (e *Executor) runNamed(ctx context.Context, op *state.Operation) (res agents.Result, nameless bool) {
 	if op.Action.Task != policy.TaskStart {
-		return e.run(ctx, op), false
+		if res = e.run(ctx, op); res.Aside != "" && e.cfg.FoundAside != nil {
+			e.cfg.FoundAside(ctx, op.Action.Resource, res.Aside)
+		}
+		return res, false
 	}
 	span := e.cfg.Names.Begin()
 	defer span.End()
