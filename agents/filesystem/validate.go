@@ -43,7 +43,9 @@ func (a *Agent) validate(_ context.Context, req agents.Request, c config) agents
 		return r
 	}
 	if taken != "" {
-		return outcome.Of(agents.ErrGeneric, "%s", strings.Join(append(doubts, taken), "; "))
+		r := outcome.Of(agents.ErrGeneric, "%s", strings.Join(append(doubts, taken), "; "))
+		r.Aside = c.writtenAt(t, s)
+		return r
 	}
 	return outcome.Of(agents.OK, "%s", strings.Join(doubts, "; "))
 }

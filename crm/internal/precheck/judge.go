@@ -121,6 +121,9 @@ func (c *Case) findings() []Finding {
 		if out[i].Weight == Lack && !(hopeless && (all || everywhere)) {
 			out[i].Weight = Doubt
 		}
+		if len(c.Active) > 0 && c.Answers[out[i].Nodes[0]].Aside { // its restart would mount the disk a second time; a first start is held back by the probes
+			out[i].Weight = max(out[i].Weight, Lack)
+		}
 	}
 	return out
 }

@@ -89,3 +89,15 @@ func TestWhatStartsBeforeItsPartnerDoesNotNeedIt(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestARunningFileSystemGetsNoDiskThatIsMountedElsewhere(t *testing.T) {
+	for want, active := range map[Weight]map[string]bool{Lack: {"n1": true}, Doubt: nil} {
+		found := Judge([]Case{{
+			Resource: "data", Agent: agents.Spec{Class: agents.BuiltIn, Type: "filesystem"}, Alone: true, Active: active,
+			Answers: map[string]Answer{"n1": {Status: agents.Done}, "n2": {Status: agents.Done, Code: agents.ErrGeneric, Reason: "in use", Aside: true}},
+		}})
+		if len(found) != 1 || found[0].Weight != want {
+			t.Errorf("active on %v: %+v", active, found)
+		}
+	}
+}

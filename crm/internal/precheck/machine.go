@@ -83,7 +83,7 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 		Resource: q.Resource, Agent: q.Agent, Action: agents.ValidateAll, Timeout: q.Timeout, Params: params, Meta: q.Meta, Node: m.Node,
 		Elsewhere: q.Meta[runsElsewhere] == "true",
 	})
-	a := Answer{Status: r.Status, Code: r.Code, Reason: fenceagent.Hide(hidden, r.Reason), Lasting: r.Lasting}
+	a := Answer{Status: r.Status, Code: r.Code, Reason: fenceagent.Hide(hidden, r.Reason), Lasting: r.Lasting, Aside: r.Aside != ""}
 	if r.Code != agents.OK && meta != nil {
 		a.Inner, a.Absent = looksInside(meta), ocf.AbsentPath(params, meta)
 	}

@@ -39,6 +39,8 @@ type Answer struct {
 	// Lasting says that no other resource could bring what the node lacks by being
 	// active: a unit, a user, an interface.
 	Lasting bool `json:"lasting,omitempty"`
+	// Aside says that the node has the resource's disk mounted for writing on another directory.
+	Aside bool `json:"aside,omitempty"`
 	// Inner says that the agent looked at nothing but the parameters.
 	Inner bool `json:"inner,omitempty"`
 	// Absent is a path among the parameters that does not exist there: its file system may
