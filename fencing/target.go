@@ -88,12 +88,23 @@ func (d Device) fixed(r reach, s Settings) reach {
 	if !r.ok || arg == "" {
 		return r
 	}
-	if len(s.HostMap) > 0 || s.HostCheck != StaticList || len(s.HostList) > 1 {
+	if !s.forOneNode() {
 		return no("it has " + arg + " = \"" + d.Params[arg] + "\" fixed, but is not limited to one node; " +
 			"use pcmk_host_map, or one device for each node")
 	}
 	r.plug, r.arg = d.Params[arg], arg
 	return r
+}
+
+func (s Settings) forOneNode() bool {
+	return len(s.HostMap) == 0 && s.HostCheck == StaticList && len(s.HostList) <= 1
+}
+
+// FixesOnePlugForMany reports whether the device has a plug in its parameters without being limited
+// to one node. Such a device is never used.
+func (d Device) FixesOnePlugForMany() bool {
+	s, _ := d.Settings()
+	return d.fixedArg(s.HostArgument) != "" && !s.forOneNode()
 }
 
 // fixedArg is the parameter by which the configuration itself names a plug.

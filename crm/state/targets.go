@@ -4,14 +4,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // CanTarget says whether a fence device may fence a node: its host list or map
 // names the node, or it has neither and finds its targets itself. One that is being
-// removed fences nobody.
+// removed fences nobody, and neither does one with a single plug for several nodes.
 func CanTarget(r *policy.Resource, node string) bool {
-	if Removing(r) {
+	if Removing(r) || onePlugForMany(r) {
 		return false
 	}
 	list, hasList := param(r, "pcmk_host_list")
@@ -30,6 +31,21 @@ func CanTarget(r *policy.Resource, node string) bool {
 		}
 	}
 	return false
+}
+
+func onePlugForMany(r *policy.Resource) bool {
+	plug, _ := param(r, "plug")
+	port, _ := param(r, "port")
+	if plug+port == "" {
+		return false
+	}
+	params := map[string]string{"plug": plug, "port": port}
+	for _, name := range []string{"pcmk_host_list", "pcmk_host_map", "pcmk_host_check", "pcmk_host_argument"} {
+		if value, given := param(r, name); given {
+			params[name] = value
+		}
+	}
+	return fencing.Device{Name: r.ID, Agent: r.Type, Params: params}.FixesOnePlugForMany()
 }
 
 // HasDeviceFor says whether any fence device is configured for a node.
