@@ -1,33 +1,40 @@
 package control
 
 import (
-	"maps"
+	"cmp"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// behindCloneStarts returns the resources whose start is ordered after a clone of which an instance
-// is being started. The engine counts such an instance as running, so a new decision lacks the order
+// deed is a start or a stop of a resource.
+type deed struct{ task, resource string }
+
+// behindClones returns the starts and stops that are ordered after the start or stop of a clone of which
+// an instance is in the middle of it. The engine counts that as done, so a new decision lacks the order
 // that the last one had. Clones that follow a clone are left out: they may be interleaved.
-func behindCloneStarts(s *state.State) map[string]bool {
-	starting := map[string]bool{}
+func behindClones(s *state.State) map[deed]bool {
+	flying := map[deed]bool{}
 	for _, op := range s.Pending {
-		if op.Action.Task == policy.TaskStart {
-			starting[state.BaseName(op.Action.Resource)] = true
+		if task := op.Action.Task; task == policy.TaskStart || task == policy.TaskStop {
+			flying[deed{task, state.BaseName(op.Action.Resource)}] = true
 		}
 	}
-	if len(starting) == 0 {
+	if len(flying) == 0 {
 		return nil
 	}
 	c := s.Config.Policy
-	awaited, single := map[string]bool{}, map[string]*policy.Resource{}
+	awaited, single := map[deed]bool{}, map[string]*policy.Resource{}
 	for i := range c.Resources {
 		switch top := &c.Resources[i]; top.Kind {
 		case policy.Clone:
 			for part := range state.Descendants(top) {
-				awaited[top.ID] = awaited[top.ID] || starting[part] && !hasMinimum(top)
+				for _, task := range []string{policy.TaskStart, policy.TaskStop} {
+					if flying[deed{task, part}] && !hasMinimum(top) {
+						awaited[deed{task, top.ID}] = true
+					}
+				}
 			}
 		case policy.Group, policy.Primitive:
 			single[top.ID] = top
@@ -36,19 +43,19 @@ func behindCloneStarts(s *state.State) map[string]bool {
 			}
 		}
 	}
-	held := map[string]bool{}
+	held := map[deed]bool{}
 	for _, k := range c.Constraints {
-		if o := k.Order; o != nil && awaited[o.First] && startsAfterAll(o) {
-			maps.Copy(held, state.Descendants(single[o.Then]))
+		o := k.Order
+		if o == nil || o.FirstInstance != "" || cmp.Or(o.RequireAll, "true") != "true" {
+			continue
+		}
+		if first := cmp.Or(o.FirstAction, policy.TaskStart); awaited[deed{first, o.First}] {
+			for part := range state.Descendants(single[o.Then]) {
+				held[deed{cmp.Or(o.ThenAction, first), part}] = true
+			}
 		}
 	}
 	return held
-}
-
-// startsAfterAll reports whether an order puts a start after the starts of all instances.
-func startsAfterAll(o *policy.Order) bool {
-	starts := func(action string) bool { return action == "" || action == policy.TaskStart }
-	return starts(o.FirstAction) && starts(o.ThenAction) && o.FirstInstance == "" && (o.RequireAll == "" || o.RequireAll == "true")
 }
 
 // hasMinimum reports whether some instances of a clone are enough for what is ordered after it.

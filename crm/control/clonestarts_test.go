@@ -1,6 +1,7 @@
 package control
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -32,6 +33,37 @@ func TestAStartWaitsForTheCloneAcrossDecisions(t *testing.T) {
 		}
 		if w.run(20 * time.Second); w.on("a") != "n1" {
 			w.fail("%s: a runs on %q", kind, w.on("a"))
+		}
+	}
+}
+
+// The same instances give g a bonus. While n1 starts or stops its own, only n2 has that for a moment.
+func TestAStopWaitsForTheCloneAcrossDecisions(t *testing.T) {
+	for _, action := range []agents.Action{agents.Start, agents.Stop} {
+		c := cluster()
+		good := policy.Condition{Attribute: &policy.AttributeTest{ID: "good", Attribute: "good", Operation: "defined"}}
+		c.Constraints = []policy.Constraint{
+			{Order: &policy.Order{ID: "stays", First: "trackers", FirstAction: string(action), Then: "g", ThenAction: "stop", Kind: "Optional", Symmetrical: "false"}},
+			{Location: &policy.Location{ID: "prefers", Resource: "g", Node: "n1", Score: "5000"}},
+			{Location: &policy.Location{ID: "bonus", Resource: "g", Rules: []policy.Rule{{ID: "rule", Score: "50000", Conditions: []policy.Condition{good}}}}},
+		}
+		with := func(running bool) *policy.Config {
+			own := *c
+			role := []policy.NVSet{{Pairs: []policy.Pair{{Name: "target-role", Value: map[bool]string{true: "Started", false: "Stopped"}[running]}}}}
+			own.Resources = append(slices.Clone(c.Resources), policy.Resource{ID: "trackers", Kind: policy.Clone, Meta: role, Children: []policy.Resource{primitive("tracker")}})
+			return &own
+		}
+		w := newWorld(t, 5, with(action == agents.Stop), "n1", "n2", "n3")
+		w.run(8 * time.Second)
+		w.hosts["n1"].agent.Always("tracker", action, fake.Answer{Delay: 15 * time.Second})
+		w.apply(state.Command{By: "root", SetConfig: &state.SetConfig{Base: 1, Policy: with(action == agents.Start)}})
+		w.run(5 * time.Second)
+		w.apply(state.Command{By: "n2", SetAttribute: &state.SetAttribute{Node: "n2", Name: "good", Value: "yes"}})
+		if w.run(5 * time.Second); w.on("a") != "n1" {
+			w.fail("a runs on %q during the %s of the clone", w.on("a"), action)
+		}
+		if w.run(20 * time.Second); w.on("a") != "n2" {
+			w.fail("a runs on %q after the %s of the clone", w.on("a"), action)
 		}
 	}
 }

@@ -31,7 +31,7 @@ func (t *turn) order(d *Decision, moved *search) {
 	s := t.c.state
 	flight := t.inFlight()
 	unsettled := t.unsettled(d)
-	behind := behindCloneStarts(s)
+	behind := behindClones(s)
 	room := t.room()
 	var batch []state.Operation
 	sets := map[string]bool{}
@@ -52,7 +52,7 @@ func (t *turn) order(d *Decision, moved *search) {
 		if begins(a.Task) && unsettled[set] {
 			continue // something that it may depend on is in the middle of a change that is no longer wanted
 		}
-		if a.Task == policy.TaskStart && behind[a.Resource] {
+		if (a.Task == policy.TaskStart || a.Task == policy.TaskStop) && behind[deed{a.Task, a.Resource}] {
 			continue
 		}
 		room.take(a.Node, a.Class, a.Type)
