@@ -46,6 +46,7 @@ func (t *translator) trackers(g *group, tracks trackable) (weighted bool) {
 		}
 		if !slices.Contains(g.tracked, definition) {
 			g.constraints = append(g.constraints, t.afterFirstResults(g.name, one.item, definition))
+			g.constraints = append(g.constraints, t.staysDuring("start", g, one.item, definition), t.staysDuring("stop", g, one.item, definition))
 			g.tracked = append(g.tracked, definition)
 		}
 		t.trackedOn[definition] = append(t.trackedOn[definition], one.nodes...)
@@ -104,6 +105,20 @@ func (t *translator) afterFirstResults(resource string, item, definition *statem
 	b.set("first", tracker)
 	b.set("then", resource)
 	b.setText("kind", "Optional")
+	b.set("symmetrical", false) // the reverse would make a loop with staysDuring
+	return b
+}
+
+// staysDuring makes the stop of a group wait for the start or stop of a tracker on all nodes. Meanwhile some
+// have a result and others none, and the group would leave for that. The next plan has no such stop.
+func (t *translator) staysDuring(action string, g *group, item, definition *statement) *block {
+	tracker := t.attributes[definition]
+	b := newBlock("order", t.name(g.name+"_awaits_"+tracker+"_"+action, item))
+	b.comments = []string{fmt.Sprintf(" %s does not move until %s has %s on all nodes.", g.name, tracker, map[string]string{"start": "started", "stop": "stopped"}[action])}
+	b.set("first", tracker+"."+action)
+	b.set("then", g.name+".stop")
+	b.setText("kind", "Optional")
+	b.set("symmetrical", false)
 	return b
 }
 

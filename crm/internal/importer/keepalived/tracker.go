@@ -17,12 +17,7 @@ import (
 // arguments of any process. A script such as "pgrep -f nginx" would find that process, and pass.
 const trackLoop = `/bin/sh -c '
   report() { HOLDFAST_ATTRIBUTE=$ATTRIBUTE /run/holdfast/bin/attrd_updater "$@"; }
-  leave() {
-    keep=10; [ "$(/run/holdfast/bin/crm_attribute -N "$HOLDFAST_NODE" -qGn standby -d off)" != on ] || keep=0
-    report --delete --delay $keep
-    exit
-  }
-  trap leave TERM
+  trap "report --delete; exit" TERM
   as=; [ -z "$RUN_AS" ] || as="setpriv --reuid $(id -u "$RUN_AS") --regid $(id -g "$RUN_AS") --init-groups"
   state=$FIRST reported= count=0 round=0 why= output="` + readyPrefix + `$ATTRIBUTE.out"
   (umask 077; : >"$output")
@@ -151,7 +146,6 @@ func (t *translator) defineTrackLoop() {
 		b.comments = []string{
 			` Runs SCRIPT every INTERVAL seconds, and sets the node's ATTRIBUTE to "passes" or "fails".`,
 			" Unless FIRST is set, the first result counts at once; a change takes FALL or RISE results in a row. Every tenth round repeats the report.",
-			" A result outlasts a stop by 10 s, except in standby, so that a restart moves nothing.",
 			" Names stay out of all arguments, where a script with pgrep -f would find them.",
 		}
 		t.output[s] = append([]*block{b}, t.output[s]...)

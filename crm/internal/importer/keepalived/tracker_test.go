@@ -59,12 +59,12 @@ func TestTrackerReportsAfterFallAndRise(t *testing.T) {
 		}
 	}
 	environment := argumentOf(t, instanceWith(" track_script { s }\n")+"vrrp_script s {\n script \"./script 'two words' *\"\n fall 2\n rise 3\n timeout 600\n}\n", "environment")
-	loop := wordsOf(t, strings.NewReplacer("/run/holdfast/bin/attrd_updater", "./report", "/run/holdfast/bin/crm_attribute", "true", readyPrefix, "ready-").Replace(trackLoop))
+	loop := wordsOf(t, strings.NewReplacer("/run/holdfast/bin/attrd_updater", "./report", readyPrefix, "ready-").Replace(trackLoop))
 	cmd := exec.CommandContext(t.Context(), loop[0], loop[1], "echo $$ >pid;"+loop[2])
 	cmd.Dir, cmd.Env = dir, append(wordsOf(t, environment), "INTERVAL=0", "RESULT=ready-s", "PATH="+os.Getenv("PATH"))
 	out, _ := cmd.CombinedOutput() // the exit code is that of an interrupted wait
 	got, _ := os.ReadFile(filepath.Join(dir, "log"))
-	want := "1 [s --update fails] 0 0 1 0 0 0 [s --update passes] 1 0 0 [s --update passes] 1 1 [s --update fails] [s --delete --delay 10] "
+	want := "1 [s --update fails] 0 0 1 0 0 0 [s --update passes] 1 0 0 [s --update passes] 1 1 [s --update fails] [s --delete] "
 	const why = "the tracked script fails: exit code 1: said 1"
 	if told, err := os.ReadFile(filepath.Join(dir, "ready-s")); string(told) != why || !strings.Contains(string(out), why+"\n") {
 		t.Errorf("the file says %q, %v, and the log %q", told, err, out)
