@@ -21,6 +21,9 @@ const remark = "Runs, but"
 // checkFails is the heading of a new health check that did not pass.
 const checkFails = "The check fails now"
 
+// scriptFails is the heading of a new tracked script that did not pass.
+const scriptFails = "The script fails now"
+
 // The headings of what two resources have.
 const (
 	twiceDisk = "Two owners of a disk"
@@ -29,7 +32,7 @@ const (
 
 // FromNodes says whether a diagnostic is what nodes said.
 func FromNodes(d config.Diagnostic) bool {
-	return slices.Contains([]string{remark, checkFails, twiceDisk, twiceUnit, Doubt.String(), Lack.String(), Wrong.String()}, d.Title)
+	return slices.Contains([]string{remark, checkFails, scriptFails, twiceDisk, twiceUnit, Doubt.String(), Lack.String(), Wrong.String()}, d.Title)
 }
 
 // Diagnostics tells findings at the lines that they are about.
@@ -46,8 +49,8 @@ func Diagnostics(set config.Set, dec *config.Decoded, found []Finding, strict St
 		switch {
 		case f.check != (policy.Pos{}):
 			d.Title = checkFails
-		case f.twice != "":
-			d.Title = f.twice
+		case f.heading != "":
+			d.Title = f.heading
 		case f.runs && f.Weight == Doubt:
 			d.Title = remark
 		}

@@ -183,12 +183,12 @@ func (d *disks) findings() []Finding {
 }
 
 func found(d config.Disk, nodes []string, text string) Finding {
-	f := Finding{Weight: Lack, Resource: d.Resource, Parameter: "device", Nodes: nodes, twice: twiceDisk, Text: text}
+	f := Finding{Weight: Lack, Resource: d.Resource, Parameter: "device", Nodes: nodes, heading: twiceDisk, Text: text}
 	if d.IsUnit() {
 		f.Parameter = "unit"
 	}
 	if d.IsUnit() && !d.IsMount() {
-		f.twice = twiceUnit
+		f.heading = twiceUnit
 	}
 	return f
 }

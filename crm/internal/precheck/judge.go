@@ -48,7 +48,7 @@ type Finding struct {
 
 	everywhere bool       // a node that says so speaks for all
 	runs       bool       // it is a remark on a resource that the node could run
-	twice      string     // the heading, where another resource has the same disk or unit
+	heading    string     // in place of that of the weight
 	check      policy.Pos // of the health check that it is about
 }
 

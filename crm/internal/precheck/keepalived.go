@@ -24,16 +24,21 @@ func trackerEnvironment(agent agents.Spec, params map[string]string) map[string]
 	return env
 }
 
-// lacksTrackedScript finds the script of an imported tracker missing. The tracker would start, report a
-// failure, and so take the addresses off this node.
-func lacksTrackedScript(agent agents.Spec, params map[string]string) (a Answer, found bool) {
-	env := trackerEnvironment(agent, params)
-	args := map[string]string{"command": env["SCRIPT"]}
+// trackedScript is the script of an imported tracker as a check, with more arguments.
+func trackedScript(env, args map[string]string) (script check.Check, ok bool) {
+	args["command"] = env["SCRIPT"]
 	if env["RUN_AS"] != "" {
 		args["user"] = env["RUN_AS"]
 	}
 	script, problems := check.New(check.Exec, args)
-	if env["ATTRIBUTE"] == "" || len(problems) > 0 {
+	return script, env["ATTRIBUTE"] != "" && len(problems) == 0
+}
+
+// lacksTrackedScript finds the script of an imported tracker missing. The tracker would start, report a
+// failure, and so take the addresses off this node.
+func lacksTrackedScript(agent agents.Spec, params map[string]string) (a Answer, found bool) {
+	script, ok := trackedScript(trackerEnvironment(agent, params), map[string]string{})
+	if !ok {
 		return Answer{}, false
 	}
 	if err := script.Lacks(); err != nil {

@@ -26,6 +26,7 @@ type Round struct {
 
 	now          time.Time
 	serverTrials []*serverTrial
+	scriptTrials []*scriptTrial
 	lacks        map[lack][]string // the nodes that have said so
 }
 
@@ -74,6 +75,7 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 	r.tryNewChecks(before, after)
 	r.TryServers(before, after, nil)
 	r.askForChecks(before, after)
+	r.tryTrackedScripts(before, after, func(resource, node string) map[string]string { return known[place{resource, node}].params })
 	return r
 }
 
@@ -134,6 +136,7 @@ func (r *Round) Take(node string, answers []Answer) {
 			r.disks.numbers[node] = answers[i].Devices
 		case q.Agent == runsChecks:
 			r.takeTrial(node, q, answers[i])
+			r.takeScriptTrial(node, q, answers[i])
 		case q.Agent == hasForChecks:
 			r.takeCheckLack(node, q, answers[i])
 		case q.Agent == hasForAlert:
@@ -158,7 +161,7 @@ func (r *Round) Findings(silent map[string]string) []Finding {
 			}
 		}
 	}
-	out := slices.Concat(Judge(cases), r.disks.findings(), r.failedTrials(), r.failedServers(), r.lacking())
+	out := slices.Concat(Judge(cases), r.disks.findings(), r.failedTrials(), r.failedServers(), r.failedScripts(), r.lacking())
 	for _, node := range slices.Sorted(maps.Keys(silent)) {
 		if about := r.about(node); len(about) > 0 {
 			out = append(out, Finding{Nodes: []string{node}, Text: "not asked whether it could run " + some(about) + ": " + silent[node]})

@@ -1,0 +1,104 @@
+package precheck
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// A mistyped tracked script fails on all nodes, and the addresses that need it stop. So a script that
+// a change brings is tried, if something runs that would need it.
+//
+// Invariant: a change that only adds or alters trackers is refused if such a script passes on no
+// node, unless forced.
+
+// longestScript is the timeout, in seconds, beyond which nobody waits for a trial.
+const longestScript = 8
+
+// scriptTrial is the new script of an imported tracker.
+type scriptTrial struct {
+	tracker, needer string
+	on              string                  // the node that runs the needer
+	answers         map[string]check.Answer // by node
+}
+
+// tryTrackedScripts asks the nodes to run their changed scripts. known has the old parameters of a resource on a node.
+func (r *Round) tryTrackedScripts(before, after *policy.Config, known func(resource, node string) map[string]string) {
+	for _, name := range r.order {
+		c := r.cases[name]
+		if trackerEnvironment(c.Agent, c.Params)["ATTRIBUTE"] != name {
+			continue
+		}
+		t := &scriptTrial{tracker: name, answers: map[string]check.Answer{}}
+		if t.needer, t.on = r.runningNeeder(before, after, name); t.needer == "" {
+			continue
+		}
+		for node, questions := range r.Questions {
+			i := slices.IndexFunc(questions, func(q Question) bool { return q.Agent == c.Agent && state.BaseName(q.Resource) == name })
+			if i < 0 {
+				continue
+			}
+			env, old := trackerEnvironment(c.Agent, questions[i].Params), trackerEnvironment(c.Agent, known(questions[i].Resource, node))
+			seconds, _ := strconv.ParseFloat(env["TIMEOUT"], 64)
+			script, ok := trackedScript(env, map[string]string{"timeout": env["TIMEOUT"] + "s", "interval": "1m"})
+			if ok && seconds <= longestScript && (env["SCRIPT"] != old["SCRIPT"] || env["RUN_AS"] != old["RUN_AS"]) {
+				r.Questions[node] = append(questions, Trial(name, check.Text(script), check.Target{}))
+			}
+		}
+		r.scriptTrials = append(r.scriptTrials, t)
+	}
+}
+
+// runningNeeder is a resource that runs now, and may run only where the tracker's script passes, with its node.
+func (r *Round) runningNeeder(before, after *policy.Config, tracker string) (resource, node string) {
+	needs := func(rule policy.Rule) bool {
+		return rule.Score == "-INFINITY" && slices.ContainsFunc(rule.Conditions, func(c policy.Condition) bool {
+			return c.Attribute != nil && c.Attribute.Attribute == tracker && c.Attribute.Operation == "ne" && c.Attribute.Value == "passes"
+		})
+	}
+	for _, k := range after.Constraints {
+		if l := k.Location; l != nil && slices.ContainsFunc(l.Rules, needs) {
+			for _, part := range slices.Sorted(maps.Keys(state.Descendants(state.FindResource(before, l.Resource)))) {
+				for node := range r.state.Instances(part) {
+					return l.Resource, node
+				}
+			}
+		}
+	}
+	return "", ""
+}
+
+func (r *Round) takeScriptTrial(node string, q Question, a Answer) {
+	for _, t := range r.scriptTrials {
+		if t.tracker == q.Resource && len(a.Checks) == 1 && !slices.ContainsFunc(r.trials, func(own trial) bool { return own.op.Check() == q.Params["checks"] }) {
+			t.answers[node] = a.Checks[0]
+		}
+	}
+}
+
+// failedScripts tells of the scripts that failed where their needer runs.
+func (r *Round) failedScripts() (out []Finding) {
+	onlyTrackers := !slices.ContainsFunc(r.order, func(name string) bool {
+		return trackerEnvironment(r.cases[name].Agent, r.cases[name].Params)["ATTRIBUTE"] == ""
+	})
+	for _, t := range r.scriptTrials {
+		there, answered := t.answers[t.on]
+		if !answered || there.OK || there.Unable { // a script that is missing is told as such
+			continue
+		}
+		failing := slices.DeleteFunc(slices.Sorted(maps.Keys(t.answers)), func(node string) bool { return t.answers[node].OK })
+		f := Finding{Resource: t.tracker, Parameter: "environment", Nodes: failing, heading: scriptFails, Text: there.String() + "; " + t.needer + " would leave " + t.on}
+		if len(failing) == len(r.places[t.tracker]) {
+			f.Text += ", and run nowhere"
+			if onlyTrackers {
+				f.Weight = Lack
+			}
+		}
+		out = append(out, f)
+	}
+	return out
+}
