@@ -46,6 +46,10 @@ func (s Sender) environment(c Call, e Event) []string {
 		add("attribute_name", e.Attribute)
 		add("attribute_value", e.Value)
 	}
+	if e.Kind == Servers {
+		add("failed_servers", e.Failed)
+		add("good_servers", e.Good)
+	}
 	for _, name := range slices.Sorted(maps.Keys(c.Params)) {
 		out = append(out, name+"="+c.Params[name])
 	}

@@ -126,7 +126,7 @@ func serverSettingText(vs api.VirtualServer, set api.ManualRule, now time.Time) 
 		text += ", until " + stamp(set.Expires)
 	}
 	_, name, _ := strings.Cut(set.ID, "-"+vs.Resource+"-")
-	if vs.Clone == "" && !vs.Outdated && !slices.ContainsFunc(vs.Servers, func(s balance.ServerStatus) bool { return s.Name == name }) {
+	if !vs.Outdated && !slices.ContainsFunc(vs.Servers, func(s balance.ServerStatus) bool { return s.Name == name }) {
 		text += "; no server has that name now, and '" + set.Undo + "' ends it"
 	}
 	return text
