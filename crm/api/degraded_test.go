@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -46,6 +47,7 @@ func TestWhatHasFailedAndDoesNotServeIsCritical(t *testing.T) {
 		}
 	}
 	passes, fails, grace := check(0, ""), check(1, "403"), check(190, policy.CheckNotPassed+"403")
+	now := time.Now()
 	type on = []policy.Placement
 	n1, n2 := policy.Placement{Node: "n1", Role: policy.RoleStarted}, policy.Placement{Node: "n2", Role: policy.RoleStarted}
 	starting := policy.Placement{Node: "n2", Role: policy.RoleStarted, Pending: policy.TaskStart}
@@ -66,12 +68,16 @@ func TestWhatHasFailedAndDoesNotServeIsCritical(t *testing.T) {
 		"a start is tried again":    {"start", nil, on{starting}, "down true"},
 		"it has succeeded":          {"start", nil, on{n2}, ""},
 		"stopped on purpose":        {"start", nil, on{{Role: policy.RoleStopped, Disabled: true}}, ""},
+		"a start soon after":        {"monitor", nil, on{starting}, "down true"},
 		"a move, long after":        {"monitor", nil, on{starting}, ""},
 	} {
 		s := &state.State{Nodes: map[string]*state.Node{"n1": {History: map[string]*state.ResourceHistory{"web": {Records: c.records}}}}}
-		b := &statusBuilder{unusual: s, out: &Status{}, placed: map[string][]policy.Placement{"web": c.placed}}
+		b := &statusBuilder{now: now, unusual: s, out: &Status{}, placed: map[string][]policy.Placement{"web": c.placed}}
 		if c.failed != "" {
 			b.out.Failures = []Failure{{Resource: "web", Node: "n1", Operation: c.failed}}
+			if story == "a start soon after" {
+				b.out.Failures[0].At = now
+			}
 		}
 		got := ""
 		for _, f := range b.ofOutages(nil) {

@@ -69,9 +69,12 @@ func (b *statusBuilder) outagesOf(name string, failures []Failure) []Finding {
 	return nil
 }
 
-// triesAgain says whether a start is under way or decided after one has failed.
+// recovery is how long after a failure a start counts as its recovery. It includes the stop of what hangs.
+const recovery = 2 * time.Minute
+
+// triesAgain says whether a start is under way or decided after one has failed, or soon after another failure.
 func (b *statusBuilder) triesAgain(name string, failures []Failure) bool {
-	return slices.ContainsFunc(failures, func(f Failure) bool { return f.Operation == policy.TaskStart }) &&
+	return slices.ContainsFunc(failures, func(f Failure) bool { return f.Operation == policy.TaskStart || b.now.Sub(f.At) < recovery }) &&
 		(slices.ContainsFunc(b.placed[name], func(p policy.Placement) bool { return p.Pending == policy.TaskStart }) ||
 			slices.ContainsFunc(b.out.Next, func(a policy.Action) bool {
 				return a.Task == policy.TaskStart && state.BaseName(a.Resource) == name

@@ -294,3 +294,22 @@ func TestAnOutageSoonAfterAChangeOffersItsRollback(t *testing.T) {
 		}
 	}
 }
+
+// Each story has one event a second: + a start, - a stop, F a failure, ? the check has not passed yet, ! it has.
+func TestARestartThatHasNotHelpedEndsNoOutage(t *testing.T) {
+	kinds := map[rune]history.Event{
+		'+': {Task: policy.TaskStart}, '-': {Task: policy.TaskStop}, 'F': {Task: policy.TaskMonitor, Failed: true},
+		'?': {Task: policy.TaskMonitor, What: policy.CheckNotPassed}, '!': {Task: policy.TaskMonitor},
+	}
+	for story, want := range map[string]int64{"+F-+?F-+?": 1, "+-+?F-+?F-": 2, "+?!F-+?": 3, "+F-+F-+?": 4, "+?F-+F": -1} {
+		var events []history.Event
+		for i, c := range story {
+			e := kinds[c]
+			e.Kind, e.Resource, e.At = history.Resource, "web", time.Unix(int64(i), 0)
+			events = append(events, e)
+		}
+		if got := max(-1, unprovenSince("web", events).Unix()); got != want {
+			t.Errorf("%s: since %d, not %d", story, got, want)
+		}
+	}
+}

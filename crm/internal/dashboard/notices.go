@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -126,7 +127,7 @@ func downNotice(st *api.Status, row resourceRow, failures []api.Finding, events 
 		}
 	case row.badge == failing:
 		f := st.Findings[slices.IndexFunc(st.Findings, func(f api.Finding) bool { return f.Kind == api.FindingFailing && f.Resource == row.primitive })]
-		n.Since, n.Detail = f.Since, f.Text+": "+strings.TrimPrefix(f.Detail, policy.CheckNotPassed)
+		n.Since, n.Detail = cmp.Or(unprovenSince(row.primitive, events), f.Since), f.Text+": "+strings.TrimPrefix(f.Detail, policy.CheckNotPassed)
 		n.Advice = "Mend the cause, or move " + row.top + " if only that node has the fault."
 		n.Remedies[0] = button{Label: "Details", Title: "Why " + row.top + " is down", Link: link("resource", "name", row.top)}
 	case len(failures) > 0:
@@ -147,6 +148,9 @@ func downNotice(st *api.Status, row resourceRow, failures []api.Finding, events 
 		n.Detail = row.ID + " has not come up yet."
 	default:
 		n.Detail = row.ID + " can run on no node."
+	}
+	if row.others != "" && !strings.Contains(n.Advice, row.others) {
+		n.Advice = strings.TrimSpace(n.Advice + " Besides, " + row.others + ".")
 	}
 	return n
 }

@@ -28,6 +28,7 @@ type resourceRow struct {
 	Note        string
 
 	primitive string // whose instances these are; "" for a group
+	others    string // what blocks it beside Note
 	top       string // the resource that contains it, or itself
 	down      bool   // it should serve, and does not
 }
@@ -149,7 +150,10 @@ func (m *rowMaker) primitive(row *resourceRow, r *api.Resource) {
 	if _, none := lastServer(m.status, r.ID); serves && none {
 		row.badge = noServer
 	}
-	row.Note = noteOf(r)
+	if row.Note = noteOf(r); len(r.Blocked) > 1 {
+		rest := slices.DeleteFunc(slices.Clone(r.Blocked[1:]), func(text string) bool { return strings.HasPrefix(text, "it does not run since") })
+		row.others = strings.Join(rest[:min(len(rest), 3)], "; ")
+	}
 }
 
 func (m *rowMaker) state(r *api.Resource, serves bool, serving, lost int, pending string) badge {

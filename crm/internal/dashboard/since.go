@@ -1,7 +1,9 @@
 package dashboard
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
@@ -14,6 +16,9 @@ import (
 func downSince(st *api.Status, row resourceRow, events []history.Event) time.Time {
 	if row.Word == nodeLost.Word {
 		return unheardSince(st, row.Places[0].Node)
+	}
+	if at := unprovenSince(row.primitive, events); !at.IsZero() {
+		return at
 	}
 	if at := endedAt(row.primitive, events); !at.IsZero() {
 		return at
@@ -57,6 +62,34 @@ func endedAt(primitive string, events []history.Event) time.Time {
 		}
 	}
 	return time.Time{}
+}
+
+// unprovenSince is when a primitive began to fail, if restarts have followed after which its check
+// did not pass. These end no outage. It is zero if there was no such restart.
+func unprovenSince(primitive string, events []history.Event) time.Time {
+	var since, started time.Time // started is zero once the check has spoken against that start
+	unproven := false
+	for _, e := range events {
+		if e.Kind != history.Resource || state.BaseName(e.Resource) != primitive {
+			continue
+		}
+		switch {
+		case e.Task == policy.TaskMonitor && !e.Failed && strings.Contains(e.What, policy.CheckNotPassed):
+			since, started, unproven = cmp.Or(since, started, e.At), time.Time{}, true
+			continue
+		case !started.IsZero() || e.Task == policy.TaskMonitor && !e.Failed: // it has served
+			since, started, unproven = time.Time{}, time.Time{}, false
+		}
+		if e.Failed {
+			since = cmp.Or(since, e.At)
+		} else if e.Task == policy.TaskStart {
+			started = e.At
+		}
+	}
+	if !unproven {
+		return time.Time{}
+	}
+	return since
 }
 
 // unheardSince is when a node was declared lost, or before that, when it was last heard here.
