@@ -50,6 +50,24 @@ func (e evidence) hasFailed(device string) bool {
 	return false
 }
 
+// lackedByOthers reports whether all other nodes have found that they lack something for a device, such
+// as its secret. It may work on the node itself, which cannot fence itself.
+//
+// A node that is away counts as able. Otherwise its failover would be held up by a third node that
+// only votes.
+func (e evidence) lackedByOthers(device, node string) bool {
+	others := 0
+	for name, n := range e.nodes {
+		if name == node {
+			continue
+		}
+		if others++; !n.Lacks(device) {
+			return false
+		}
+	}
+	return others > 0
+}
+
 // hasNoNode reports whether a location keeps a device from the nodes that are left. A device that is
 // stopped for any other reason, such as a node that cannot be unfenced, protects nobody.
 func hasNoNode(plan *policy.Plan, device string) bool {

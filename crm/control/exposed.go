@@ -57,7 +57,8 @@ func exposed(c *policy.Config, known evidence, plan *policy.Plan, places []polic
 			}
 		}
 		if slices.ContainsFunc(places, func(p policy.Placement) bool {
-			return works(p) && !away[p.Node] && slices.Contains(able, p.Resource) && !doubted(known.doubts, p.Resource, []string{node})
+			return works(p) && !away[p.Node] && slices.Contains(able, p.Resource) && !doubted(known.doubts, p.Resource, []string{node}) &&
+				!known.lackedByOthers(p.Resource, node)
 		}) || slices.ContainsFunc(able, func(device string) bool { return known.standsBy(plan, device, node) }) {
 			continue
 		}
@@ -82,6 +83,11 @@ func (e *Exposure) reason(c *policy.Config, plan *policy.Plan, known evidence, p
 	for _, d := range known.doubts {
 		if slices.Contains(e.Nodes, d.Target) && slices.Contains(e.Devices, d.Device) {
 			return fmt.Sprintf("no fence device protects %s, for %s was wrong: mend it, then 'crm fence test %s --shoot'", nodes, d.Device, d.Target)
+		}
+	}
+	for _, device := range e.Devices {
+		if known.lackedByOthers(device, e.Nodes[0]) {
+			return fmt.Sprintf("no fence device protects %s, for every other node lacks the secret or agent of %s: see 'crm status' for their failures", nodes, device)
 		}
 	}
 	for _, p := range places {

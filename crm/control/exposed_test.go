@@ -1,10 +1,13 @@
 package control
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -41,4 +44,26 @@ func TestWhyNoDeviceRuns(t *testing.T) {
 			t.Errorf("got  %s\nwant %s", got, c.want)
 		}
 	}
+}
+
+// The secret of the only device is on one node. The others can be fenced by that one, and it by nobody.
+func TestADeviceThatOnlyItsTargetCanUseDoesNotProtectIt(t *testing.T) {
+	c := cluster()
+	w, device := newWorld(t, 5, c, "n1", "n2", "n3"), c.Resources[0].ID
+	for _, name := range []string{"n1", "n2"} {
+		w.hosts[name].agent.Always(device, agents.Start, fake.Answer{Delay: time.Millisecond, Code: agents.ErrInstalled})
+	}
+	w.run(30 * time.Second)
+	for _, name := range []string{"n1", "n2"} {
+		w.apply(state.Command{By: "test", StartMove: &state.Move{Resource: device, Node: name, Until: w.now.Add(5 * time.Second).Unix()}})
+		w.run(10 * time.Second)
+	}
+	d, err := Decide(w.s, w.now, "n1", true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := d.Exposed([]string{"n1", "n2", "n3"}); len(got) != 1 || !slices.Equal(got[0].Nodes, []string{"n3"}) || !strings.Contains(got[0].Text, "lacks") {
+		w.fail("exposed: %+v", got)
+	}
+	w.wantRunning("a", "b", "c", "d")
 }

@@ -64,6 +64,16 @@ func param(r *policy.Resource, name string) (string, bool) {
 	return "", false
 }
 
+// Lacks says whether the last failure of a resource on the node was "not installed", and it has not run there since.
+func (n *Node) Lacks(name string) bool {
+	h := n.History[name]
+	if h == nil || h.Last != nil {
+		return false
+	}
+	failure, failed := h.Records[lastFailureID(name)]
+	return failed && failure.RC == 5
+}
+
 // OthersAtWork are the nodes that could fence this one: none can confirm its own fencing.
 func (s *State) OthersAtWork(name string) []string {
 	var out []string
