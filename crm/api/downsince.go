@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -51,17 +52,15 @@ func downSince(s *state.State, resource string) int64 {
 			ended = max(ended, last.LastChange)
 		}
 	}
-	// A fenced node's history is gone, and the resource may have run there after this stop.
-	if ended > 0 && slices.ContainsFunc(s.FenceLog, func(f state.FenceRecord) bool { return f.OK && f.Ended/1000 > ended }) {
+	since := cmp.Or(ended, tried)
+	// A fenced node's history is gone, and the resource may have run there since.
+	if slices.ContainsFunc(s.FenceLog, func(f state.FenceRecord) bool { return f.OK && f.Ended/1000 > since }) {
 		return 0
 	}
-	for _, n := range s.Nodes { // so is that of a node that has left or booted since
-		if ended > 0 && n.Since/1000 > ended {
+	for _, n := range s.Nodes { // so is that of a node that has left or booted
+		if n.Since/1000 > since {
 			return 0
 		}
 	}
-	if ended > 0 {
-		return ended
-	}
-	return tried
+	return since
 }

@@ -26,6 +26,7 @@ func TestDownSince(t *testing.T) {
 	}{
 		"ran on n2 last":   {map[string]*state.Node{"n1": node(100, 0), "n2": node(500, 0), "n3": node(510, 509)}, 500},
 		"never ran":        {map[string]*state.Node{"n1": node(101, 100), "n2": node(901, 900)}, 100},
+		"a node has left":  {map[string]*state.Node{"n1": node(101, 100), "n2": {Since: 200_000}}, 0},
 		"nothing is known": {map[string]*state.Node{"n1": {}}, 0},
 	} {
 		if got := downSince(&state.State{Nodes: c.nodes}, "web"); got != c.want {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/history"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -70,7 +71,7 @@ func (c Cluster) LongUnheard(m Member, now time.Time) bool {
 }
 
 // UnheardAttribute is the attribute of a node that has its [Cluster.BrokenPaths], separated by spaces.
-const UnheardAttribute = "holdfast-unheard"
+const UnheardAttribute = history.UnheardAttribute
 
 // BrokenPaths names the voters that this voter does not hear although they
 // are members. A third node hears both, and would not know that its own loss leaves no majority.

@@ -97,7 +97,11 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 	if err := s.unservedError(f); err != nil && !req.Force {
 		return nil, err
 	}
-	return s.change(r, cmd, name, text)
+	answer, err := s.change(r, cmd, name, text)
+	if c, ok := answer.(*Change); ok && err == nil && c.Plan != nil {
+		c.Plan.Doubts = append(c.Plan.Doubts, s.mayGoBack(st, m, after, now)...)
+	}
+	return answer, err
 }
 
 // overPins has a move replace earlier moves with a lifetime. It returns the move's sentence, and a

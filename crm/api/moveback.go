@@ -1,10 +1,12 @@
 package api
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -20,6 +22,24 @@ func keepsScores(r *policy.Resource) bool {
 		return true
 	}
 	return slices.ContainsFunc(r.Children, func(child policy.Resource) bool { return keepsScores(&child) })
+}
+
+// mayGoBack warns of a promoted role that would return with the scores as they are. Most agents raise
+// the score of the instance that they promote, and the built-in ones do, so this is no reason to refuse.
+func (s *Server) mayGoBack(st *state.State, m *state.Move, moving *control.Decision, now time.Time) []string {
+	external := func(name string) bool {
+		r := state.FindResource(st.Config.Policy, name)
+		return r.Kind == policy.Primitive && r.Class != agents.BuiltIn
+	}
+	if !promotable(st.Config.Policy, m.Resource) || !slices.ContainsFunc(sortedKeys(state.Descendants(state.FindResource(st.Config.Policy, m.Resource))), external) {
+		return nil
+	}
+	back := s.returns(st, m, moving, now)
+	if len(back) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("The role goes straight back to %s unless the agent changes its promotion scores, which favour that node now. "+
+		"'crm resource move %s %s 1h' holds it for an hour.", strings.Join(back, ", "), m.Resource, m.Node)}
 }
 
 // wentBack reports an operator's move that has ended with the resource, or its promoted role,
@@ -39,6 +59,8 @@ func wentBack(s *state.State, d *control.Decision, m state.Move) []policy.Blocke
 	why := "the move has ended with " + what + " on " + strings.Join(at, ", ")
 	if n := s.Nodes[m.Node]; n != nil && (n.Phase != state.PhaseMember || n.Since > m.At) {
 		why += ", because " + m.Node + " has dropped out meanwhile: see 'crm history'"
+	} else if failed := control.PassedOver(s, m.Resource, m.Node); len(failed) > 0 {
+		why += ": " + failed[0].Text
 	} else {
 		why += ": see 'crm explain " + m.Resource + " " + m.Node + "'"
 	}

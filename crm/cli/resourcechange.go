@@ -37,7 +37,7 @@ func (a *App) changeEach(ctx context.Context, names []string, verb string, req a
 			case !shows:
 				err = a.confirmEach(homecoming, plans...)
 			default:
-				err = a.confirmOthers(ctx, names, plans)
+				err = a.confirmOthers(ctx, names, plans, a.Interactive && verb == "move")
 			}
 			if err != nil {
 				return err
@@ -90,8 +90,9 @@ func (a *App) tryResources(ctx context.Context, names []string, verb string, req
 	return plans, nil
 }
 
-// confirmOthers asks if plans touch more than the resources that they are about.
-func (a *App) confirmOthers(ctx context.Context, names []string, plans []*api.Plan) error {
+// confirmOthers asks if plans touch more than the resources that they are about, and with
+// doubts also if they may not end as asked.
+func (a *App) confirmOthers(ctx context.Context, names []string, plans []*api.Plan, doubts bool) error {
 	others, err := a.others(ctx, names, plans)
 	if err != nil {
 		return err
@@ -101,7 +102,11 @@ func (a *App) confirmOthers(ctx context.Context, names []string, plans []*api.Pl
 	}
 	warned := false
 	for i, name := range names {
-		for _, text := range plans[i].Resets {
+		texts := plans[i].Resets
+		if doubts {
+			texts = slices.Concat(texts, plans[i].Doubts)
+		}
+		for _, text := range texts {
 			a.note("%s", text)
 			warned = true
 		}

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"maps"
 	"regexp"
 	"slices"
@@ -28,7 +29,27 @@ func reasons(s *state.State, a *policy.Action) string {
 			texts = append(texts, text)
 		}
 	}
-	return strings.Join(texts, "; ")
+	return strings.Join(append(texts, aboutRole(s, a)...), "; ")
+}
+
+// aboutRole adds what the engine leaves out of a demotion or promotion: a score by which the agent
+// refuses the role, and the nodes that were passed over.
+func aboutRole(s *state.State, a *policy.Action) (texts []string) {
+	name := state.BaseName(a.Resource)
+	if n := s.Nodes[a.Node]; a.Task == policy.TaskDemote && n != nil {
+		chosen := len(a.Reasons) == 0 || a.Reasons[0].Rule == "promotion" // else the demotion itself may have lowered the score
+		if score := cmp.Or(n.Attributes["master-"+name], n.Lasting["master-"+name]); chosen && strings.HasPrefix(score, "-") {
+			texts = append(texts, "its promotion score on "+a.Node+" is "+score)
+		}
+	}
+	if a.Task == policy.TaskPromote {
+		for _, node := range slices.Sorted(maps.Keys(s.Nodes)) {
+			if node != a.Node && len(control.PassedOver(s, name, node)) > 0 {
+				texts = append(texts, "its promotion has failed too often on "+node)
+			}
+		}
+	}
+	return texts
 }
 
 // moveBehind is the operator's move that an action serves, if any. The engine sees only a score,
@@ -52,7 +73,7 @@ var plainer = []struct {
 	engine *regexp.Regexp
 	words  string
 }{
-	{regexp.MustCompile(`^no node scores better than (\S+) \(\S+\)$`), "it shall run, and no node is preferred to $1"},
+	{regexp.MustCompile(`^no node scores better than (\S+) \(\S+\)$`), "it is to run, and was not running"},
 	{regexp.MustCompile(`^(\S+) scores (\S+), (\S+) (\S+)$`), "$1 is preferred to $3 (score $2 against $4)"},
 	{regexp.MustCompile(`^\S+ is preferred on (\S+)$`), "the promoted role goes to $1"},
 }

@@ -21,7 +21,7 @@ func TestReasonsReadWithoutThePlan(t *testing.T) {
 		{"start", "fs", "n2", "location", "preferred by location l (score 50)", "preferred by location l (score 50)"},
 		{"stop", "fs", "n3", "standby", "node n3 is in standby", "node n3 is in standby"},
 		{"stop", "ip", "n3", "placement", "n1 scores 500, n3 100", "n1 is preferred to n3 (score 500 against 100)"},
-		{"start", "ip", "n2", "placement", "no node scores better than n2 (0)", "it shall run, and no node is preferred to n2"},
+		{"start", "ip", "n2", "placement", "no node scores better than n2 (0)", "it is to run, and was not running"},
 		{"start", "ip", "n2", "requires", "db has to be promoted", "it waited for the promotion of db"},
 		{"demote", "db:1", "n2", "promotion", "db:0 is preferred on n1", "the promoted role goes to n1"},
 	} {
@@ -29,6 +29,10 @@ func TestReasonsReadWithoutThePlan(t *testing.T) {
 		if got := reasons(s, a); got != x.want {
 			t.Errorf("%s of %s on %s: %q, want %q", x.task, x.resource, x.node, got, x.want)
 		}
+	}
+	s.Nodes = map[string]*state.Node{"n2": {Attributes: map[string]string{"master-db": "-INFINITY"}}}
+	if got := reasons(s, &policy.Action{Task: "demote", Resource: "db:1", Node: "n2"}); got != "its promotion score on n2 is -INFINITY" {
+		t.Error(got)
 	}
 	n := &state.Node{Failures: map[string]state.Failure{"db#stop_0": {}}}
 	if got := whyFenced(n, "db:0 failed there"); got != "db could not be stopped there" {

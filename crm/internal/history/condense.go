@@ -18,6 +18,8 @@ func (e Event) Text() string {
 		return e.What
 	case e.Failed && (e.Kind == Resource || e.Kind == Fencing):
 		return e.What + " (tried because: " + e.Why + ")"
+	case e.Turn == Fenced: // the reason is not the proof
+		return e.What + " (ordered because: " + e.Why + ")"
 	}
 	return strings.TrimSuffix(e.What, ": no comment") + ": " + e.Why
 }

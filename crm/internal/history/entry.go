@@ -31,7 +31,7 @@ func Entry(before, after *state.State, cmd *state.Command, news []alert.Event) [
 			e.Why = strings.TrimPrefix(e.Why+"; it ran "+some(ran), "; ")
 		}
 	}
-	more := links(before, after, cmd.SetAttribute)
+	more := reported(before, after, cmd.SetAttribute)
 	if e, ok := unaudited(before, after, cmd); ok {
 		more = append(more, e)
 	}

@@ -17,7 +17,7 @@ const (
 	Resource Kind = "resource" // an operation that changed something, or a failure
 	Change   Kind = "change"   // a person or an agent asked for something
 	Quorum   Kind = "quorum"   // a node has lost it, or has it again
-	Link     Kind = "link"     // one of several links between two members is down, or up again
+	Link     Kind = "link"     // a link between two members is down, or up again
 )
 
 // Turn is what an event has made of its node.
