@@ -33,7 +33,11 @@ func Between(before, after *state.State) []Event {
 	for _, f := range after.FenceLog {
 		if f.Index > before.Index {
 			events = append(events, wrong(f)...)
-			events = append(events, fenced(f))
+			e := fenced(f)
+			if why := after.Settings.Nodes[f.Target].Quarantine; why != "" && before.Settings.Nodes[f.Target].Quarantine == "" {
+				e.Text += "; it stays in standby, for it was " + why
+			}
+			events = append(events, e)
 		}
 	}
 	for i := range events {
