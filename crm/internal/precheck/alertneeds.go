@@ -76,6 +76,6 @@ func (r *Round) takeAlertLack(node string, q Question, a Answer) {
 		lacks = append(lacks, a.Reason)
 	}
 	if len(lacks) > 0 {
-		r.noteLack(node, lack{q.Resource, fmt.Sprintf("the alert %s is lost while the DC is there: %s", q.Resource, strings.Join(lacks, "; "))})
+		r.noteLack(node, lack{object: q.Resource, text: fmt.Sprintf("the alert %s is lost while the DC is there: %s", q.Resource, strings.Join(lacks, "; "))})
 	}
 }

@@ -86,12 +86,15 @@ func mountPoints(c *policy.Config) (dirs []string) {
 func (r *Round) takeCheckLack(node string, q Question, a Answer) {
 	tried := slices.ContainsFunc(r.Questions[node], func(o Question) bool { return o.Agent == runsChecks && o.Resource == q.Resource })
 	if a.Code == agents.OK && a.Reason != "" && !tried {
-		r.noteLack(node, lack{q.Resource, "a check of " + q.Resource + " could not be made there: " + a.Reason})
+		r.noteLack(node, lack{object: q.Resource, text: "a check of " + q.Resource + " could not be made there: " + a.Reason})
 	}
 }
 
-// lack is what some nodes lack for the checks of a resource, or for an alert.
-type lack struct{ object, text string }
+// lack is what is wrong on some nodes for a resource or an alert, and draws a warning.
+type lack struct {
+	object, text string
+	ofSeveral    bool // one node alone is no fault
+}
 
 func (r *Round) noteLack(node string, l lack) {
 	if r.lacks == nil {
@@ -102,6 +105,9 @@ func (r *Round) noteLack(node string, l lack) {
 
 func (r *Round) lacking() (out []Finding) {
 	for l, nodes := range r.lacks {
+		if l.ofSeveral && len(nodes) < 2 {
+			continue
+		}
 		out = append(out, Finding{Resource: l.object, Nodes: slices.Sorted(slices.Values(nodes)), runs: true, Text: l.text})
 	}
 	slices.SortFunc(out, func(a, b Finding) int { return strings.Compare(a.Text, b.Text) })

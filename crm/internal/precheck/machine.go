@@ -57,6 +57,9 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 	if q.Agent == hasForChecks {
 		return lackForChecks(q)
 	}
+	if q.Agent == unitIsActive {
+		return activeUnit("/run/systemd/units", q)
+	}
 	if q.Agent == hasForAlert {
 		return m.lackForAlert(q)
 	}

@@ -75,6 +75,7 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 	r.tryNewChecks(before, after)
 	r.TryServers(before, after, nil)
 	r.askForChecks(before, after)
+	r.askForActiveUnits(after)
 	r.tryTrackedScripts(before, after, func(resource, node string) map[string]string { return known[place{resource, node}].params })
 	return r
 }
@@ -139,6 +140,8 @@ func (r *Round) Take(node string, answers []Answer) {
 			r.takeScriptTrial(node, q, answers[i])
 		case q.Agent == hasForChecks:
 			r.takeCheckLack(node, q, answers[i])
+		case q.Agent == unitIsActive:
+			r.takeActiveUnit(node, q, answers[i])
 		case q.Agent == hasForAlert:
 			r.takeAlertLack(node, q, answers[i])
 		default:
@@ -177,7 +180,7 @@ func (r *Round) Findings(silent map[string]string) []Finding {
 func (r *Round) about(node string) []string {
 	names := make([]string, 0, len(r.Questions[node]))
 	for _, q := range r.Questions[node] {
-		if q.Agent != whichDevices && q.Agent != hasForChecks && q.Agent != hasForAlert && (q.Agent != runsChecks || r.cases[q.Resource] == nil) {
+		if q.Agent != whichDevices && q.Agent != hasForChecks && q.Agent != hasForAlert && q.Agent != unitIsActive && (q.Agent != runsChecks || r.cases[q.Resource] == nil) {
 			names = append(names, q.Resource)
 		}
 	}
