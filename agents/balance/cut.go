@@ -10,12 +10,13 @@ import (
 // cutter decides whose connections are ended. It is pure.
 //
 //   - A server that failed, or whose clone no longer runs on its node: all of them.
-//   - A server that was removed from the list, or a sorry server that is no longer needed: its UDP
-//     flows, which would otherwise never move.
+//   - A sorry server that is no longer needed: all of them, or clients that keep theirs open would never be served.
+//   - A server that was removed from the list: its UDP flows, which would otherwise never move.
 //   - A drained server: none.
 type cutter struct {
 	certain []table.Cut
 	failed  map[netip.AddrPort]bool // servers that failed, and whether they have been cut
+	sorry   netip.AddrPort          // the sorry server, while it is in use
 }
 
 // noteDeparted takes the members before and after a change of a clone's instances.
@@ -45,6 +46,12 @@ func (c *cutter) noteChange(before, after table.Table, st Status) {
 		if _, isFailed := failed[t.Address]; hasUDP && !isFailed && !used(t.Address) {
 			c.certain = append(c.certain, table.Cut{Server: t.Address, OnlyUDP: true})
 		}
+	}
+	if c.sorry.IsValid() { // it is dropped below while it is in use
+		c.certain = append(c.certain, table.Cut{Server: c.sorry})
+	}
+	if c.sorry = (netip.AddrPort{}); st.Fallback == Sorry {
+		c.sorry = st.Sorry.addrPort()
 	}
 	c.failed = failed
 	c.certain = slices.DeleteFunc(c.certain, func(cut table.Cut) bool { return used(cut.Server) })
