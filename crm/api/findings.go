@@ -177,6 +177,9 @@ func (b *statusBuilder) ofResources() []Finding {
 		out = append(out, f)
 	}
 	for _, x := range b.out.Failures {
+		if x.Reason != "" && x.Reason == degradedOn(b.unusual, state.BaseName(x.Resource), x.Node) { // nothing has failed, and ofDegraded has it
+			continue
+		}
 		out = append(out, Finding{
 			Kind: FindingFailure, Text: fmt.Sprintf("%s of %s failed on %s", x.Operation, x.Resource, x.Node),
 			Detail: strings.TrimSuffix(x.Result+": "+x.Reason, ": "), Node: x.Node, Resource: x.Resource, Since: x.At,

@@ -57,6 +57,9 @@ func (f *fakeDaemon) degrade(node, why string) {
 func TestStandbyBesideADegradedReplica(t *testing.T) {
 	f, c := withPrimary(t, "ocf:heartbeat:OnN2", "")
 	f.degrade("n2", "the password has expired")
+	if st, err := c.Status(t.Context()); err != nil || strings.Contains(strings.Join(st.Reasons, "\n"), "failed on") {
+		t.Errorf("a degraded instance counts as failed: %v", err)
+	}
 	_, err := c.Node(t.Context(), "n1", "standby", NodeRequest{}, false)
 	if kindOf(err) != Unsafe || !strings.Contains(err.Error(), "promotion may fail: the password has expired") {
 		t.Errorf("standby of the primary: %v", err)

@@ -363,7 +363,10 @@ func cleanupLines(st *api.Status) []string {
 	failed, barred := map[string][]string{}, map[string][]string{}
 	for _, f := range st.Failures {
 		name := state.BaseName(f.Resource)
-		if (runs[name] || f.Barred) && !slices.Contains(failed[name], f.Node) {
+		degraded := f.Reason != "" && slices.ContainsFunc(st.Findings, func(x api.Finding) bool { // that ends by itself
+			return x.Kind == api.FindingDegraded && x.Node == f.Node && x.Resource == name && strings.HasSuffix(x.Text, f.Reason)
+		})
+		if (runs[name] && !degraded || f.Barred) && !slices.Contains(failed[name], f.Node) {
 			failed[name] = append(failed[name], f.Node)
 			if f.Barred {
 				barred[name] = append(barred[name], f.Node)
