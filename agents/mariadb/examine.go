@@ -21,10 +21,17 @@ func (a *Agent) examine(ctx context.Context, op operation, c session, primary bo
 	if primary {
 		seen.unlike.Set(ctx, "")
 		a.tryReplicas(ctx, op, c)
-		return cmp.Or(seen.deaf.String(), seen.doomed.String())
+		return cmp.Or(seen.deaf.String(), seen.doomed.String(), a.instance(op).Unreached(op.Node))
 	}
 	if a.cfg.Cluster != nil {
-		_ = a.instance(op).TellUnreached(ctx, nil) // only a primary's word is read
+		brief, cancel := context.WithTimeout(ctx, op.Timeout/4)
+		defer cancel()
+		_ = a.instance(op).TryPrimary(brief, op.Resource, func(n Node) string { // the next monitor tells it
+			if err := op.s.probe(brief, n); err != nil {
+				return replicated.NoConnection(err)
+			}
+			return ""
+		})
 		seen.unlike.Set(ctx, a.unlike(ctx, op, c))
 	}
 	return a.flaw(op)

@@ -199,7 +199,7 @@ func TestAPairInTrouble(t *testing.T) {
 	second.does(t, two, agents.Demote, agents.OK, "")
 	tell(first, one, "CREATE TABLE shop.later (id int)")
 	tell(second, two, "STOP SLAVE")
-	second.comesTo(t, two, agents.Degraded, `the data can not follow the primary`)
+	second.comesTo(t, two, agents.Degraded, "transactions were written on this server")
 	two.Params["return"] = Copy
 	second.does(t, two, agents.Reload, agents.OK, "")
 	second.does(t, two, agents.Monitor, agents.ErrGeneric, "") // the next start makes a copy

@@ -72,7 +72,7 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 		}
 	}
 	if a.cfg.Cluster != nil {
-		if err := errors.Join(a.score(ctx, op, ""), a.serves(ctx, op, false), a.instance(op).NotDetached(ctx), a.ended(ctx, op)); err != nil {
+		if err := errors.Join(a.score(ctx, op, ""), a.serves(ctx, op, false), a.instance(op).NotDetached(ctx), a.ended(ctx, op), a.instance(op).TellUnreached(ctx, nil)); err != nil {
 			op.log.Info("the others do not know yet that the server has ended", "error", err) // that makes them careful, and no more
 		}
 	}
@@ -127,6 +127,9 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	switch {
 	case err != nil:
 		return fmt.Errorf("server %d does not answer: %w", pid, err)
+	}
+	if role := op.Meta["role"]; replica && op.Interval > 0 && (role == "Promoted" || role == "Master") {
+		return replicated.Says(agents.OK, "the primary was made read-only, as by SET GLOBAL read_only, so it counts as a replica")
 	}
 	flaw := a.examine(ctx, op, c, !replica)
 	full, others, byHand := replicated.NoRoom(op.s.data), cmp.Or(op.hold.view.others.Lasts(), a.blocked(op)), unlogged(op.s)

@@ -62,8 +62,9 @@ func (a *Agent) blocked(op operation) string {
 	if a.cfg.Cluster == nil {
 		return ""
 	}
+	rec, _ := a.record(op.s) // without one nobody is unreached
 	for _, r := range a.runs(op) {
-		if why := a.instance(op).Unreached(nodeOf(r)); why != "" {
+		if why := a.instance(op).Unreached(nodeOf(r)); why != "" && nodeOf(r) != rec.Primary {
 			return why
 		}
 	}

@@ -2,6 +2,9 @@ package postgres
 
 import (
 	"context"
+	"errors"
+	"os"
+	"path/filepath"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
@@ -23,4 +26,41 @@ func setAside(ctx context.Context, op operation, j *job, from Node) error {
 		j.Now(true, "the data is copied from %s; %s", from.Name, moved)
 	}
 	return err
+}
+
+// alteredFile has what ALTER SYSTEM has set.
+const alteredFile = "postgresql.auto.conf"
+
+// keepSettings reads configuration files in a data folder, and returns what writes them back. A rewind
+// or a copy brings the primary's, and settings are each node's own.
+func keepSettings(data string, o owner, names ...string) (restore func() error) {
+	texts := map[string][]byte{}
+	for _, name := range names {
+		path := filepath.Join(data, name)
+		if info, err := os.Lstat(path); err == nil && info.Mode().IsRegular() {
+			if text, err := os.ReadFile(path); err == nil {
+				texts[path] = text
+			}
+		}
+	}
+	return func() (err error) {
+		for path, text := range texts {
+			err = errors.Join(err, replaceFile(path, text, o))
+		}
+		return err
+	}
+}
+
+// replaceFile writes a file of the server's user as a whole, and follows no link.
+func replaceFile(path string, text []byte, o owner) error {
+	f, err := os.CreateTemp(filepath.Dir(path), ".holdfast-")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(f.Name())
+	_, err = f.Write(text)
+	if err := errors.Join(err, o.Own(f.Name()), f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	return os.Rename(f.Name(), path)
 }

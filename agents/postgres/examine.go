@@ -16,10 +16,12 @@ func (a *Agent) examine(ctx context.Context, op operation, c session, primary bo
 	if primary {
 		seen.unlike.Set(ctx, "")
 		a.tryReplicas(ctx, op, c)
-		return or(seen.deaf.String(), seen.doomed.String())
+		return cmp.Or(seen.deaf.String(), seen.doomed.String(), a.instance(op).Unreached(op.Node))
 	}
 	if a.cfg.Cluster != nil {
-		_ = a.instance(op).TellUnreached(ctx, nil) // only a primary's word is read
+		brief, cancel := context.WithTimeout(ctx, op.Timeout/4)
+		defer cancel()
+		_ = a.instance(op).TryPrimary(brief, op.Resource, func(n Node) string { return a.tryServer(brief, op, n) }) // the next monitor tells it
 		mine, theirs, node, err := a.offers(ctx, op, c, false)
 		if why := mine.shutsOut(theirs, node); err == nil && why != "" {
 			seen.unlike.Set(ctx, "clients may fail after a switch to this node: "+why)

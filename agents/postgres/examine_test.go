@@ -56,9 +56,18 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 		w.file(hba, rules+c.rules)
 		w.says("n2", agents.Monitor, agents.Degraded, c.says, "can not start again")
 	}
+	w.file(config, settings+"recovery_target_time = '2020-01-01 00:00:00+00'\n")
+	w.says("n2", agents.Monitor, agents.Degraded, "recovery_target_time is set")
 	w.file(config, settings)
 	w.file(hba, rules+"hostssl all other 10.0.0.0/8 scram-sha-256\n") // never matches, and does no harm
 	w.code("n2", agents.OK)
+
+	w.ask("n2", "ALTER SYSTEM SET recovery_min_apply_delay = '1h'")
+	w.ask("n2", "SELECT pg_reload_conf()")
+	w.until("a delayed replica has no readers", func() bool { return attribute("db-serves") == "" })
+	w.says("n2", agents.Monitor, agents.Degraded, "recovery_min_apply_delay = 1h")
+	w.ask("n2", "ALTER SYSTEM RESET recovery_min_apply_delay")
+	w.ask("n2", "SELECT pg_reload_conf()")
 
 	const client = "host app app 10.0.0.0/8 scram-sha-256\n"
 	w.file(filepath.Join(w.dir, "n1", "hba"), rules+"host replication backup 10.0.0.7/32 trust\n"+client)
@@ -74,4 +83,13 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 		return attribute("db-serves") == "" && attribute("db-hindered") != "" && member{w}.Attribute("n1", "db-unreached") != ""
 	})
 	w.says("n2", agents.Monitor, agents.Degraded, "n1 can not connect to the server on n2: no pg_hba.conf entry")
+
+	// The same fault on the primary is the primary's, and does not keep a move away from it.
+	w.file(filepath.Join(w.dir, "n1", "hba"), "local all all peer\n")
+	w.ask("n1", "SELECT pg_reload_conf()")
+	w.until("a replica is not let in", func() bool {
+		w.code("n3", agents.OK)
+		return member{w}.Attribute("n3", "db-unreached") != ""
+	})
+	w.says("n1", agents.Monitor, agents.DegradedMaster, "n3 can not connect to the server on n1: no pg_hba.conf entry")
 }

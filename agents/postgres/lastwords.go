@@ -89,6 +89,9 @@ func (a *Agent) startFailure(ctx context.Context, op operation, how error) error
 		op.hold.view.stray(words, true)
 	}
 	failure := replicated.EndedAtOnce(how, log.Quote(said...))
+	if replicated.HasAny(strings.Join(log.Lines(), "\n"), "Create this directory for the tablespace") {
+		return fmt.Errorf("%w; it is a tablespace's: create it, owned by %s, then run crm resource cleanup %s", failure, op.s.user, op.s.name)
+	}
 	if how == nil || replicated.HasAny(words, "parameter", ".conf", "socket", "shared memory", "certificate", "private key", "permissions") { // a new copy would not help
 		return failure
 	}

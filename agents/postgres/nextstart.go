@@ -38,6 +38,11 @@ func (a *Agent) nextStart(ctx context.Context, op operation, c session) string {
 	if why != "" {
 		return why + ": until that is corrected the server " + agents.CannotRestart
 	}
+	for _, name := range []string{"recovery_target", "recovery_target_lsn", "recovery_target_name", "recovery_target_time", "recovery_target_xid"} {
+		if files[name] != "" { // every server starts as a replica
+			return fmt.Sprintf("%s is set, so after its next start this server would stop replaying at that target: remove the setting", name)
+		}
+	}
 	if address, needed := a.instance(op).Address(); needed && !replicated.OnlyLoopback(address) && replicated.OnlyLoopback(files["listen_addresses"]) {
 		return "after its next start nobody could connect to this server: write listen_addresses = '*' into " + op.s.configFile()
 	}

@@ -80,7 +80,7 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 		return err
 	}
 	if a.cfg.Cluster != nil {
-		if err := errors.Join(a.score(ctx, op, ""), a.serves(ctx, op, false), a.tellHindered(ctx, op, false), a.instance(op).NotDetached(ctx)); err != nil {
+		if err := errors.Join(a.score(ctx, op, ""), a.serves(ctx, op, false), a.tellHindered(ctx, op, false), a.instance(op).TellUnreached(ctx, nil), a.instance(op).NotDetached(ctx)); err != nil {
 			op.log.Debug("the promotion score stays", "error", err) // a node that is stopped is not promoted either way
 		}
 	}
@@ -175,8 +175,8 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	if why := a.misconfigured(ctx, op, c); why != "" {
 		return replicated.Says(agents.Degraded, "%s", why)
 	}
-	if flaw != "" {
-		return replicated.Says(agents.Degraded, "%s", flaw)
+	if why := or(flaw, c.delayed(ctx)); why != "" {
+		return replicated.Says(agents.Degraded, "%s", why)
 	}
 	if c.paused(ctx) {
 		return replicated.Says(agents.Degraded, pausedReplay, a.instance(op).HowToRestart())

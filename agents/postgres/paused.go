@@ -13,3 +13,12 @@ func (c session) paused(ctx context.Context) bool {
 	row, err := c.row(ctx, 1, "SELECT pg_is_wal_replay_paused()")
 	return err == nil && row[0] == "t"
 }
+
+// delayed describes a replica that applies commits late on purpose, or is "".
+func (c session) delayed(ctx context.Context) string {
+	row, err := c.row(ctx, 1, "SHOW recovery_min_apply_delay")
+	if err != nil || row[0] == "0" {
+		return ""
+	}
+	return "recovery_min_apply_delay = " + row[0] + " keeps this replica's rows stale, so it serves no readers; a promotion applies all that it has"
+}

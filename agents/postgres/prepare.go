@@ -297,7 +297,7 @@ func (a *Agent) rejoin(ctx context.Context, op operation, j *job, rec Record, c 
 	if op.s.returns == Manual {
 		return true, fmt.Errorf("the data went another way than that of %s: rewind it with pg_rewind, or move the folder's content away to have a copy made", n.Name)
 	}
-	j.Now(true, "the data is rewound to that of %s", n.Name)
+	j.Now(true, "the data is being rewound to that of %s", n.Name)
 	err = a.rewind(ctx, op, n, c)
 	if err == nil || ctx.Err() != nil {
 		return true, err
@@ -397,8 +397,10 @@ func (a *Agent) rewind(ctx context.Context, op operation, n Node, c control) err
 	if err := markRewind(op.s.data); err != nil {
 		return err
 	}
+	restore := keepSettings(op.s.data, o, alteredFile, "postgresql.conf", "pg_hba.conf", "pg_ident.conf")
 	out, err := o.Tell(ctx, op.s.program("pg_rewind"), "--target-pgdata="+op.s.data, "--no-ensure-shutdown", "--source-server="+source)
-	if !rewindBrokeOff(out, err) {
+	brokeOff := rewindBrokeOff(out, err)
+	if err = errors.Join(err, restore()); !brokeOff {
 		err = errors.Join(err, unmarkRewind(op.s.data))
 	}
 	if err != nil {
@@ -417,6 +419,7 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 		return err
 	}
 	source := op.s.following(copier, n.Address, a.port(op.s))
+	restore := keepSettings(op.s.data, o, alteredFile)
 	for tries := 1; ; tries++ {
 		if err := errors.Join(a.checkTablespaces(ctx, op, n), a.writePassword(op.s)); err != nil {
 			return err
@@ -429,7 +432,12 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 		if err := makeRoom(op.s.data, o); err != nil {
 			return err
 		}
-		err := replicated.Replace(op.s.data, sign, o, func() error { return baseBackup(ctx, op.s, o, source) })
+		err := replicated.Replace(op.s.data, sign, o, func() error {
+			if err := baseBackup(ctx, op.s, o, source); err != nil {
+				return err
+			}
+			return restore()
+		})
 		if err == nil {
 			break
 		}

@@ -58,7 +58,7 @@ func (a *Agent) tryReplicas(ctx context.Context, op operation, c session) {
 		if !member || !n.Online || n.Name == op.Node {
 			continue
 		}
-		why := a.tryReplica(brief, op, n)
+		why := a.tryServer(brief, op, n)
 		if brief.Err() != nil {
 			return
 		}
@@ -74,8 +74,8 @@ func (a *Agent) tryReplicas(ctx context.Context, op operation, c session) {
 	}
 }
 
-// tryReplica is why this node could not follow another one's server or be rewound from it, or "".
-func (a *Agent) tryReplica(ctx context.Context, op operation, n Node) string {
+// tryServer is why this node could not follow another one's server or be rewound from it, or "".
+func (a *Agent) tryServer(ctx context.Context, op operation, n Node) string {
 	if err := probe(ctx, net.JoinHostPort(n.Address, a.port(op.s))); err != nil {
 		return replicated.NoConnection(err)
 	}

@@ -291,6 +291,7 @@ func TestFailover(t *testing.T) {
 	w.run(next, agents.Stop)
 	w.run(third, agents.Stop)
 	w.ask("n1", "SET synchronous_commit = local; INSERT INTO t VALUES (-1)")
+	w.ask("n1", "ALTER SYSTEM SET work_mem = '7MB'")
 	w.kill("n1")
 	w.away("n1", true)
 	w.do(next, agents.Start)
@@ -306,6 +307,9 @@ func TestFailover(t *testing.T) {
 		time.Sleep(10 * time.Millisecond)
 	}
 	w.ask(next, "SET synchronous_commit = local; INSERT INTO t VALUES (1001)")
+	if text, _ := os.ReadFile(filepath.Join(w.dir, "n1", "data", alteredFile)); !strings.Contains(string(text), "7MB") {
+		t.Errorf("the rewind has taken the node's own settings: %s", text)
+	}
 
 	// A planned move: nothing is lost, and nothing has to be rewound.
 	w.watches[next]()

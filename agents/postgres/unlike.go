@@ -15,6 +15,7 @@ import (
 // offer is what a server gives its clients beside the data.
 type offer struct {
 	settings   map[string]string
+	altered    []string // the settings that ALTER SYSTEM has made
 	rules      []string // of pg_hba.conf, that let clients in from other machines
 	extensions []string // that are installed on the node
 }
@@ -25,13 +26,15 @@ const clientRules = "SELECT concat_ws(' ', type, array_to_string(database, ','),
 
 func (a *Agent) offer(ctx context.Context, op operation, c session) (offer, error) {
 	o := offer{settings: map[string]string{}}
-	rows, err := c.rows(ctx, "SELECT name, setting FROM pg_settings WHERE name IN "+
-		"('listen_addresses', 'ssl', 'default_transaction_read_only', 'wal_level', 'archive_mode', 'shared_preload_libraries')")
+	rows, err := c.rows(ctx, "SELECT name, current_setting(name), sourcefile LIKE '%/"+alteredFile+"' FROM pg_settings")
 	if err != nil {
 		return o, err
 	}
 	for _, row := range rows {
 		o.settings[row[0]] = row[1]
+		if row[2] == "t" {
+			o.altered = append(o.altered, row[0])
+		}
 	}
 	if rows, err = c.rows(ctx, fmt.Sprintf(clientRules, literal(op.s.replUser))); err != nil {
 		return o, err
@@ -99,7 +102,12 @@ func (o offer) shutsOut(theirs offer, primary string) string {
 // lacks describes other differences that a switch would bring out, or is "". They may be intended.
 func (o offer) lacks(theirs offer, primary string) string {
 	var found []string
-	for _, name := range []string{"wal_level", "archive_mode", "shared_preload_libraries"} {
+	names := append([]string{"wal_level", "archive_mode", "shared_preload_libraries", "max_connections"}, theirs.altered...)
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		if replicated.Named(name, "*_command", "*conninfo", "*.*", "synchronous_*", "default_transaction_isolation") { // they may hold a password, or are the agent's
+			continue
+		}
 		if o.settings[name] != theirs.settings[name] {
 			found = append(found, o.differs(name, theirs, primary))
 		}

@@ -272,10 +272,10 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 		return err
 	}
 	score, err := a.merit(ctx, op, c, rec)
-	paused, conflict := c.paused(ctx), c.conflict(ctx)
+	stale, conflict := c.paused(ctx) || c.delayed(ctx) != "", c.conflict(ctx)
 	op.hold.view.conflict.Is(conflict.String())
-	hindered := paused || op.hold.view.conflict.Lasts() != "" || noRoom(op.s.data) != "" || a.misconfigured(ctx, op, c) != "" || a.flaw(op) != ""
-	if err := errors.Join(err, a.score(ctx, op, score), a.serves(ctx, op, !paused && a.closed(op) == ""), a.tellHindered(ctx, op, hindered)); err != nil {
+	hindered := stale || op.hold.view.conflict.Lasts() != "" || noRoom(op.s.data) != "" || a.misconfigured(ctx, op, c) != "" || a.flaw(op) != ""
+	if err := errors.Join(err, a.score(ctx, op, score), a.serves(ctx, op, !stale && a.closed(op) == ""), a.tellHindered(ctx, op, hindered)); err != nil {
 		return err
 	}
 	rows, err := c.rows(ctx, "SELECT greatest(pg_wal_lsn_diff(latest_end_lsn, pg_last_wal_replay_lsn()), 0)::bigint, pid, received_tli FROM pg_stat_wal_receiver WHERE status = 'streaming'")

@@ -14,7 +14,8 @@ import (
 // An agent reaches its server at a socket, and a replica opens its own connection to the primary. So a
 // replica that nobody can connect to looks well until it has an address or is promoted. Each server is
 // therefore tried at its node's address: by its own node, and by the primary's, which also meets firewalls
-// and rules for logins. The primary tells what it finds in the node attribute NAME-unreached.
+// and rules for logins. The replicas try the primary in turn, as their connections outlast a new firewall rule.
+// Each tells what it finds in the node attribute NAME-unreached.
 
 // ReachWithin bounds one such attempt. It allows for one lost packet.
 const ReachWithin = 2 * time.Second
@@ -55,7 +56,7 @@ func (i Instance) HowToRestart() string {
 	return fmt.Sprintf("restart this instance (crm node standby %[1]s, then crm node online %[1]s)", i.Node)
 }
 
-// TellUnreached publishes, for each replica that this primary can not connect to, the reason.
+// TellUnreached publishes, for each server that this node can not connect to, the reason.
 func (i Instance) TellUnreached(ctx context.Context, why map[string]string) error {
 	var text []byte
 	if len(why) > 0 {
@@ -66,17 +67,38 @@ func (i Instance) TellUnreached(ctx context.Context, why map[string]string) erro
 	return Mention(ctx, i.Cluster, i.Node, i.Name+"-unreached", string(text))
 }
 
-// Unreached is why the primary can not connect to the server of a node, or "".
+// Unreached is why the primary can not connect to the server of a node, or a replica to the primary's, or "".
 func (i Instance) Unreached(node string) string {
 	if i.Cluster == nil {
 		return ""
 	}
 	primary, err := i.Primary()
-	var why map[string]string
-	if err != nil || primary == "" || json.Unmarshal([]byte(i.Cluster.Attribute(primary, i.Name+"-unreached")), &why) != nil || why[node] == "" {
+	if err != nil {
 		return ""
 	}
-	return fmt.Sprintf("%s can not connect to the server on %s: %s", primary, node, why[node])
+	for _, from := range i.Cluster.Nodes() {
+		var why map[string]string
+		if from.Online && (from.Name == primary) != (node == primary) &&
+			json.Unmarshal([]byte(i.Cluster.Attribute(from.Name, i.Name+"-unreached")), &why) == nil && why[node] != "" {
+			return fmt.Sprintf("%s can not connect to the server on %s: %s", from.Name, node, why[node])
+		}
+	}
+	return ""
+}
+
+// TryPrimary publishes why this replica can not connect to a primary that runs, as try finds it.
+func (i Instance) TryPrimary(ctx context.Context, resource string, try func(Node) string) error {
+	unreached := map[string]string{}
+	primary, err := i.Primary()
+	if n, _ := Find(i.Cluster, primary); err == nil && i.promoted(resource, primary) {
+		if why := try(n); why != "" && i.promoted(resource, primary) {
+			unreached[primary] = why
+		}
+	}
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return i.TellUnreached(ctx, unreached)
 }
 
 // NoConnection is the reason for [Instance.TellUnreached] where the server was not reached at all.
