@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -28,6 +29,11 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 		}
 	}
 	configure(deaf, "bind-address = 127.0.0.9")
+	general := sound.req.Params["config"] + ".general"
+	if err := errors.Join(os.WriteFile(general, nil, 0o666), os.Chmod(general, 0o666)); err != nil {
+		t.Fatal(err)
+	}
+	configure(sound, "general_log = ON\ngeneral_log_file = "+general)
 	for _, in := range servers {
 		in.does(t, in.req, agents.Start, agents.OK, "")
 	}
@@ -44,6 +50,9 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 	})
 	if all.Attribute("n2", deaf.req.Resource+"-serves") != "" {
 		t.Error("readers are sent to a server that does not listen")
+	}
+	if text, _ := os.ReadFile(general); !strings.Contains(string(text), "RESET SLAVE") || strings.Contains(string(text), "MASTER_PASSWORD") {
+		t.Error("the general log is off, or has the password")
 	}
 
 	for lines, says := range map[string]string{

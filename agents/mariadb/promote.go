@@ -315,6 +315,7 @@ func (c session) reachBy(ctx context.Context, target position, wait func(status 
 func (a *Agent) attach(ctx context.Context, op operation, c session, n Node) error {
 	op.hold.attached.Store(&op.s.replPass)
 	return c.exec(ctx, "STOP SLAVE", "RESET SLAVE ALL", "SET GLOBAL gtid_slave_pos=@@GLOBAL.gtid_current_pos", "SET GLOBAL rpl_semi_sync_slave_enabled=ON",
+		"SET SESSION sql_log_off=1, slow_query_log=0", // these logs would have the password
 		fmt.Sprintf("CHANGE MASTER TO MASTER_HOST=%s, MASTER_PORT=%s, MASTER_USER=%s, MASTER_PASSWORD=%s, MASTER_CONNECT_RETRY=1, MASTER_HEARTBEAT_PERIOD=1, MASTER_USE_GTID=slave_pos",
 			literal(n.Address), op.s.port, literal(op.s.replUser), literal(op.s.replPass)),
 		"START SLAVE")

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+
+	"github.com/jackc/pgx/v5/pgconn"
 )
 
 // examine looks for what makes a server that answers the agent useless to others, now or after its next
@@ -50,6 +52,9 @@ func (a *Agent) unlikePrimary(ctx context.Context, op operation) string {
 	}
 	defer c.close()
 	mine, theirs, node, err := a.offers(ctx, op, c, true)
+	if e := new(pgconn.PgError); errors.As(err, &e) && e.Code == "42501" { // insufficient privilege
+		return op.s.replUser + " is no superuser, so this node's configuration is not compared with the primary's, and pg_rewind may fail"
+	}
 	if err != nil {
 		return ""
 	}

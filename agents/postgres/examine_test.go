@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -61,6 +62,10 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 	w.file(config, settings)
 	w.file(hba, rules+"hostssl all other 10.0.0.0/8 scram-sha-256\n") // never matches, and does no harm
 	w.code("n2", agents.OK)
+
+	w.ask("n1", "ALTER ROLE replicator NOSUPERUSER")
+	w.until("the lost right is named", func() bool { return strings.Contains(w.run("n2", agents.ValidateAll).Reason, "is no superuser") })
+	w.ask("n1", "ALTER ROLE replicator SUPERUSER")
 
 	w.ask("n2", "ALTER SYSTEM SET recovery_min_apply_delay = '1h'")
 	w.ask("n2", "SELECT pg_reload_conf()")
