@@ -21,7 +21,7 @@ func (a *Agent) examine(ctx context.Context, op operation, c session, primary bo
 	if primary {
 		seen.unlike.Set(ctx, "")
 		a.tryReplicas(ctx, op, c)
-		return cmp.Or(seen.deaf.String(), seen.doomed.String(), a.instance(op).Unreached(op.Node))
+		return cmp.Or(seen.deaf.String(), seen.doomed.String(), a.instance(op).Unreached(op.Node), a.notServing(ctx, op, c))
 	}
 	if a.cfg.Cluster != nil {
 		brief, cancel := context.WithTimeout(ctx, op.Timeout/4)

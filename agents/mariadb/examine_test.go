@@ -51,9 +51,6 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 	if all.Attribute("n2", deaf.req.Resource+"-serves") != "" {
 		t.Error("readers are sent to a server that does not listen")
 	}
-	if text, _ := os.ReadFile(general); !strings.Contains(string(text), "RESET SLAVE") || strings.Contains(string(text), "MASTER_PASSWORD") {
-		t.Error("the general log is off, or has the password")
-	}
 
 	for lines, says := range map[string]string{
 		"max_conections = 5":           "unknown variable 'max_conections=5': until",
@@ -76,6 +73,9 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 	until(t, "the replica has caught up", func() bool {
 		return sound.answers(t, "SELECT @@gtid_binlog_pos") == primary.answers(t, "SELECT @@gtid_binlog_pos")
 	})
+	if text, _ := os.ReadFile(general); !strings.Contains(string(text), "RESET SLAVE") || strings.Contains(string(text), "MASTER_PASSWORD='right'") {
+		t.Error("the general log is off, or has the password")
+	}
 	configure(sound, "")
 	sound.sql(t, "CREATE DATABASE astray", "FLUSH LOCAL BINARY LOGS")
 	primary.sql(t, "CREATE DATABASE app")

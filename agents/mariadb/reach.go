@@ -110,3 +110,13 @@ func (a *Agent) tryReplicas(ctx context.Context, op operation, c session) {
 		op.log.Debug("the replicas do not learn whether they are reached", "error", err)
 	}
 }
+
+// notServing describes a primary that does not listen at its service addresses, or is "". Replicas are compared with it.
+func (a *Agent) notServing(ctx context.Context, op operation, c session) string {
+	now, err := c.value(ctx, "SELECT @@GLOBAL.bind_address")
+	last := op.hold.verdict.Load()
+	if err != nil || last == nil {
+		return ""
+	}
+	return a.instance(op).NotServing(cmp.Or(now, "*"), cmp.Or(bindAddress(last.options), "*"), "bind-address = 0.0.0.0")
+}

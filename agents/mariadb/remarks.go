@@ -31,6 +31,12 @@ func (s *settings) bindEverywhere() string {
 
 // onlyLocal says whether a server with these options listens on its own node only.
 func onlyLocal(options string) bool {
+	last := bindAddress(options)
+	return last == "127.0.0.1" || last == "localhost" || last == "::1"
+}
+
+// bindAddress is where a server with these options listens; "" is everywhere.
+func bindAddress(options string) string {
 	last := ""
 	for _, word := range strings.Fields(options) {
 		if name, value, _ := strings.Cut(word, "="); name == "--bind-address" || name == "--bind_address" {
@@ -39,7 +45,7 @@ func onlyLocal(options string) bool {
 			last = "localhost"
 		}
 	}
-	return last == "127.0.0.1" || last == "localhost" || last == "::1"
+	return last
 }
 
 // filtered is the remark on options that keep commits from the replicas, or "".

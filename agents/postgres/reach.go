@@ -94,3 +94,13 @@ func (a *Agent) tryServer(ctx context.Context, op operation, n Node) string {
 	}
 	return ""
 }
+
+// notServing describes a primary that does not listen at its service addresses, or is "". Replicas are compared with it.
+func (a *Agent) notServing(ctx context.Context, op operation, c session) string {
+	row, err := c.row(ctx, 2, "SELECT current_setting('listen_addresses'), "+
+		"coalesce((SELECT setting FROM pg_file_settings WHERE lower(name) = 'listen_addresses' ORDER BY seqno DESC LIMIT 1), 'localhost')")
+	if err != nil {
+		return ""
+	}
+	return a.instance(op).NotServing(row[0], row[1], "listen_addresses = '*'")
+}

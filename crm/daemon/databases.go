@@ -3,9 +3,11 @@ package daemon
 import (
 	"context"
 	"net"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents/postgres"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // databaseCluster is the cluster as agents of replicated databases see it.
@@ -46,4 +48,34 @@ func (c databaseCluster) Attribute(node, name string) string {
 // SetAttribute writes an attribute through the log.
 func (c databaseCluster) SetAttribute(ctx context.Context, node, name, value string) error {
 	return c.proposeOnce(ctx, state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: name, Value: value, Delete: value == ""}})
+}
+
+// ServiceAddresses are the addresses that have to run with a database.
+func (c databaseCluster) ServiceAddresses(resource string) []string {
+	return addressesWith(c.machine.State().Config.Policy, resource)
+}
+
+func addressesWith(cfg *policy.Config, resource string) []string {
+	if cfg == nil {
+		return nil
+	}
+	var out []string
+	for _, constraint := range cfg.Constraints {
+		c := constraint.Colocation
+		if c == nil || !strings.EqualFold(strings.TrimPrefix(c.Score, "+"), "INFINITY") {
+			continue
+		}
+		vip, with := state.FindResource(cfg, c.Resource), state.FindResource(cfg, c.With)
+		if vip == nil || with == nil || vip.Type != "vip" || !state.Descendants(with)[resource] {
+			continue
+		}
+		for _, set := range vip.Params {
+			for _, p := range set.Pairs {
+				if ip, _, _ := strings.Cut(p.Value, "/"); p.Name == "ip" && net.ParseIP(ip) != nil {
+					out = append(out, ip)
+				}
+			}
+		}
+	}
+	return out
 }

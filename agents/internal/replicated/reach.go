@@ -119,3 +119,36 @@ func Everywhere(list string) bool {
 func OnlyLoopback(list string) bool {
 	return !slices.ContainsFunc(hosts(list), func(h string) bool { return h != "localhost" && !net.ParseIP(h).IsLoopback() })
 }
+
+// Addressed is a [Cluster] that knows where a resource's clients connect.
+type Addressed interface {
+	// ServiceAddresses are the addresses that the configuration keeps with a resource.
+	ServiceAddresses(resource string) []string
+}
+
+// Unserved names the service addresses that a list of addresses to listen on leaves out, or is "".
+// A name in the list may stand for any of them.
+func (i Instance) Unserved(list string) string {
+	c, known := i.Cluster.(Addressed)
+	if !known || Everywhere(list) {
+		return ""
+	}
+	return strings.Join(slices.DeleteFunc(c.ServiceAddresses(i.Name), func(address string) bool {
+		return slices.ContainsFunc(hosts(list), func(h string) bool {
+			ip := net.ParseIP(h)
+			return ip == nil && h != "localhost" || ip.Equal(net.ParseIP(address))
+		})
+	}), ", ")
+}
+
+// NotServing describes a server that leaves out service addresses, now or after its next start, or is "".
+// remedy is the setting that it needs.
+func (i Instance) NotServing(now, next, remedy string) string {
+	switch deaf, soon := i.Unserved(now), i.Unserved(next); {
+	case deaf != "":
+		return fmt.Sprintf("clients can not connect at %s, as the server listens on %s only: every node needs %s; then run crm resource restart %s", deaf, now, remedy, i.Name)
+	case soon != "":
+		return fmt.Sprintf("after its next start clients could not connect at %s, as the server would listen on %s only: every node needs %s", soon, next, remedy)
+	}
+	return ""
+}
