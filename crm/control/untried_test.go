@@ -12,7 +12,7 @@ import (
 )
 
 // A resource is added beside the running group g, and its start fails on g's node. If it has never
-// run, g stays. If it has, it takes g to a node where it can run.
+// run, or only for a moment, g stays. If it has run for long, it takes g to a node where it can run.
 func TestAFailingNewcomerMovesNothing(t *testing.T) {
 	with := func(name string) []policy.Constraint {
 		return []policy.Constraint{{Colocation: &policy.Colocation{ID: "with", Resource: name, With: "g", Score: "INFINITY"}}}
@@ -27,27 +27,28 @@ func TestAFailingNewcomerMovesNothing(t *testing.T) {
 			c.Constraints = with("h")
 		},
 	} {
-		for _, hasRun := range []bool{false, true} {
+		for _, runs := range []time.Duration{0, 10 * time.Second, 2 * time.Minute} {
+			hasRun := runs > time.Minute
 			w := three(t, 9, cluster())
 			home, next := w.on("a"), cluster()
 			add(next)
 			fails := func() {
 				w.hosts[home].agent.Script("new", agents.Start, slices.Repeat([]fake.Answer{{Code: agents.ErrGeneric}}, 5)...)
 			}
-			if !hasRun {
+			if runs == 0 {
 				fails()
 			}
 			set := &state.SetConfig{Base: w.s.Config.Version, Policy: next}
 			set.Part(w.s)
 			w.apply(state.Command{SetConfig: set})
-			w.run(10 * time.Second)
-			if hasRun {
+			w.run(max(runs, 10*time.Second))
+			if runs > 0 {
 				fails()
 				w.crash("new")
 				w.run(30 * time.Second)
 			}
 			if moved := w.on("a") != home; moved != hasRun || (w.on("new") != "") != hasRun {
-				w.fail("%s, has run: %v: the group went from %s to %q, and the newcomer is on %q", how, hasRun, home, w.on("a"), w.on("new"))
+				w.fail("%s, after %v: the group went from %s to %q, and the newcomer is on %q", how, runs, home, w.on("a"), w.on("new"))
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package state
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -11,8 +12,12 @@ import (
 // for one that has worked. A new one mostly fails for a mistake, and would drag a healthy service
 // through all nodes.
 //
-// Invariant: a resource that was added beside an existing one, and has never run, does not move
-// that one by failing. Nor does a colocated one whose first start with new parameters fails.
+// Invariant: a resource that was added beside an existing one, and has never run for a minute,
+// does not move that one by failing. Nor does a colocated one whose first start with new parameters fails.
+
+// trial is how long a new resource must run to count as working. The start of a unit succeeds even
+// if its program ends at once.
+const trial = time.Minute
 
 // Untried is a primitive that has not run yet as it is configured now.
 type Untried struct {
@@ -22,6 +27,8 @@ type Untried struct {
 	Tied string `json:"tied"`
 	// Changed says that it has run, with other parameters.
 	Changed bool `json:"changed,omitempty"`
+	// Since is when a new one began to run, in Unix milliseconds; 0 if it has failed since.
+	Since int64 `json:"since,omitempty"`
 }
 
 // untried finds the new primitives of the next configuration that follow existing resources: at
@@ -81,6 +88,7 @@ func (t *transition) noteUntried(added []Untried) {
 	all, _ := index(t.s.Config.Policy)
 	seen := map[Untried]bool{}
 	t.s.Untried = slices.DeleteFunc(slices.Concat(t.s.Untried, added), func(u Untried) bool {
+		u.Since = 0
 		twice := seen[u]
 		seen[u] = true
 		return twice || all[u.Resource] == nil
@@ -88,15 +96,37 @@ func (t *transition) noteUntried(added []Untried) {
 }
 
 // tried notes that an instance runs. A changed one may still run with its old parameters, so for it
-// only a start or a reload counts.
+// only a start or a reload counts. For a new one its trial begins.
 func (t *transition) tried(instance string, begun bool) {
-	is := func(u Untried) bool { return u.Resource == BaseName(instance) && (begun || !u.Changed) }
-	if slices.ContainsFunc(t.s.Untried, is) {
-		t.s.Untried = slices.DeleteFunc(slices.Clone(t.s.Untried), is)
-	}
+	t.updateUntried(instance, func(u *Untried) (over bool) {
+		if !u.Changed && u.Since == 0 {
+			u.Since = t.c.At
+		}
+		return u.Changed && begun
+	})
 }
 
-// failedUntried names what is tied to an existing resource and has failed before it ever ran.
+// triedInVain notes a failure. A trial that is not over begins anew with the next start.
+func (t *transition) triedInVain(instance string) {
+	t.updateUntried(instance, func(u *Untried) bool { u.Since = 0; return false })
+}
+
+// updateUntried ends all trials that have lasted long enough, and then updates those of an instance.
+func (t *transition) updateUntried(instance string, update func(*Untried) (over bool)) {
+	if len(t.s.Untried) == 0 {
+		return
+	}
+	var left []Untried
+	for _, u := range t.s.Untried {
+		passed := u.Since != 0 && t.c.At-u.Since >= trial.Milliseconds()
+		if !passed && (u.Resource != BaseName(instance) || !update(&u)) {
+			left = append(left, u)
+		}
+	}
+	t.s.Untried = left
+}
+
+// failedUntried names what is tied to an existing resource and has failed before its trial was over.
 func (s *State) failedUntried() map[string]bool {
 	if len(s.Untried) == 0 {
 		return nil
