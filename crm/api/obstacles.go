@@ -90,7 +90,12 @@ func (s *Server) barredByFailures(st *state.State, from, to []policy.Placement, 
 		return ""
 	}
 	placed = byResource(without.Plan.Placement)
-	ended = slices.DeleteFunc(ended, func(name string) bool { return len(placed[name]) == 0 })
+	with, err := s.decide(st, now)
+	if err != nil {
+		return ""
+	}
+	anyway := byResource(with.Plan.Placement) // to may be of a later decision, after the stops of a removal
+	ended = slices.DeleteFunc(ended, func(name string) bool { return len(placed[name]) == 0 || len(anyway[name]) > 0 })
 	if len(ended) == 0 {
 		return ""
 	}
@@ -100,8 +105,11 @@ func (s *Server) barredByFailures(st *state.State, from, to []policy.Placement, 
 			said[text] = append(said[text], f.Node)
 		}
 	}
+	if len(said) == 0 {
+		return ""
+	}
 	return fmt.Sprintf("%s would stop, and start on no other node: %s; mend that, and run 'crm resource cleanup' if the failure stays",
-		ended[0], cmp.Or(discreet(st, said.lines()), "failures keep it from them"))
+		ended[0], discreet(st, said.lines()))
 }
 
 // checkMoves asks the nodes to which a new configuration moves running resources. It refuses one that
