@@ -151,7 +151,10 @@ func (m *rowMaker) primitive(row *resourceRow, r *api.Resource) {
 		row.badge = noServer
 	}
 	if row.Note = noteOf(r); len(r.Blocked) > 1 {
-		rest := slices.DeleteFunc(slices.Clone(r.Blocked[1:]), func(text string) bool { return strings.HasPrefix(text, "it does not run since") })
+		rest := slices.DeleteFunc(slices.Clone(r.Blocked[1:]), func(text string) bool { // the notice tells these in its own words
+			return strings.HasPrefix(text, "it does not run since") || strings.Contains(text, "tried again by itself") ||
+				strings.Contains(text, "cleanup") && strings.Contains(row.Note, "cleanup")
+		})
 		row.others = strings.Join(rest[:min(len(rest), 3)], "; ")
 	}
 }
