@@ -108,7 +108,8 @@ func (d *decoder) lintLoneVirtualServer(r policy.Resource) {
 	members, constraints := []policy.Resource{r}, d.out.Policy.Constraints
 	for _, top := range d.out.Policy.Resources {
 		if slices.ContainsFunc(constraints, func(c policy.Constraint) bool {
-			return c.Colocation != nil && c.Colocation.Resource == r.ID && c.Colocation.With == top.ID
+			return c.Colocation != nil && c.Colocation.Resource == r.ID &&
+				(c.Colocation.With == top.ID || slices.ContainsFunc(top.Children, func(m policy.Resource) bool { return m.ID == c.Colocation.With }))
 		}) {
 			members = append(members, slices.DeleteFunc(append(slices.Clone(top.Children), top), func(m policy.Resource) bool { return isVirtualServer(&m) })...)
 		}

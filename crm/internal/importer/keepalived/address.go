@@ -14,6 +14,7 @@ import (
 // holder is where an address is defined.
 type holder struct {
 	group *group
+	vip   string
 	line  *statement
 }
 
@@ -42,7 +43,8 @@ func (t *translator) addresses(g *group, s *statement) {
 		if i > 0 {
 			name += strconv.Itoa(i + 1)
 		}
-		b := newBlock("resource", "vip", t.name(name, line))
+		name = t.name(name, line)
+		b := newBlock("resource", "vip", name)
 		b.comments = takeComments(line)
 		ip := t.vipOf(b, g, in, line, i == 0, i == len(lines)-1)
 		for _, w := range t.twins[s] {
@@ -58,7 +60,7 @@ func (t *translator) addresses(g *group, s *statement) {
 		if t.err != nil {
 			return
 		}
-		t.holders[key] = holder{g, line}
+		t.holders[key] = holder{g, name, line}
 		b.add(monitor())
 		g.add(b)
 		g.addresses++

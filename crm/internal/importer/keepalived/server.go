@@ -136,7 +136,7 @@ func (t *translator) virtualServer(s service, protocol string) {
 	t.whenServersFail(b, s, servers)
 	checks := t.serverChecks(s, servers)
 	if g != nil {
-		b.set("with", "["+g.name+"]")
+		b.set("with", "["+t.holders[s.listen.Addr().String()].vip+"]") // with the group, it would need every member
 		meta := newBlock("meta")
 		meta.set("resource-stickiness", 0) // a default of the cluster would add to the group's
 		b.add(meta)
