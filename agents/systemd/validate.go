@@ -8,6 +8,7 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
@@ -96,8 +97,10 @@ func meant(name string, installed []string) string {
 }
 
 // installed lists the units that have a file on this node; none if systemd does
-// not say.
+// not say soon. On a busy machine that takes seconds, and whoever asks about a unit may give up before.
 func (a *Agent) installed(ctx context.Context) []string {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
 	var files []struct{ Path, State string }
 	err := a.do(ctx, func(l *link) error {
 		c, err := l.call(ctx, managerPath, managerIface+".ListUnitFiles")
