@@ -17,6 +17,7 @@ type forecast struct {
 	from, to      *state.State
 	before, after *control.Decision
 	moves         []Movement
+	doubts        []string // what the nodes that would take over have said, or that they have not answered
 }
 
 func (s *Server) forecast(st *state.State, cmd state.Command, now time.Time) (f *forecast, err error) {
@@ -52,12 +53,20 @@ func (s *Server) weigh(ctx context.Context, cmd state.Command, force bool) (*for
 		why = strings.Join(stalledWrites(f.to, f.moves), "; ")
 	}
 	if why == "" {
-		why, _ = s.unstartable(ctx, f.to, f.before.Plan.Current, f.after.Plan.Placement, f.now)
+		why, f.doubts = s.unstartable(ctx, f.to, f.before.Plan.Current, f.after.Plan.Placement, f.now)
 	}
 	if why != "" {
 		return nil, errorf(Unsafe, "%s (-F does it all the same)", why)
 	}
 	return f, nil
+}
+
+// noted adds the doubts to the answer of the command that was weighed.
+func (f *forecast) noted(answer any) any {
+	if c, ok := answer.(*Change); ok && c != nil && f != nil {
+		c.Notes = append(c.Notes, f.doubts...)
+	}
+	return answer
 }
 
 // unservedError refuses a command that takes the last server of a virtual server.

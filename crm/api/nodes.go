@@ -180,7 +180,7 @@ func (s *Server) standby(r *http.Request, node string, req NodeRequest) (any, er
 	if c, ok := answer.(*Change); ok && err == nil && stops != "" && !c.DryRun { // the plan of a dry run shows it
 		c.Notes = append(c.Notes, stops+": 'crm node online "+strings.ReplaceAll(node, ",", " ")+"' takes that back")
 	}
-	return answer, err
+	return f.noted(answer), err
 }
 
 // takeOver is confirmOff on one of two nodes: there is no majority to tell, and the

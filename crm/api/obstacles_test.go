@@ -109,6 +109,19 @@ func TestNoStandbyTowardsNodesWhereItHasFailed(t *testing.T) {
 	}
 }
 
+func TestAStandbySaysWhoHasNotAnswered(t *testing.T) {
+	f, c := withWeb(t, "", "")
+	f.says = func(string, precheck.Question) (precheck.Answer, error) {
+		return precheck.Answer{}, errorf(Timeout, "too slow")
+	}
+	for _, dry := range []bool{true, false} {
+		change, err := c.Node(t.Context(), "n1", "standby", NodeRequest{}, dry)
+		if err != nil || len(change.Notes) != 1 || !strings.Contains(change.Notes[0], "it is not known whether n2") {
+			t.Errorf("as a dry run %t: %+v, %v", dry, change, err)
+		}
+	}
+}
+
 func TestTheLastStandbySaysWhatStops(t *testing.T) {
 	_, c := withWeb(t, "", "")
 	for i, node := range []string{"n1", "n2", "n3"} {

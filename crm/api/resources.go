@@ -209,7 +209,7 @@ func (s *Server) rule(r *http.Request, name, verb string, req ResourceRequest) (
 	if c, ok := answer.(*Change); ok && err == nil && last && !c.DryRun { // the plan of a dry run shows it
 		c.Notes = append(c.Notes, fmt.Sprintf("this leaves %s no node to run on, so it stops: 'crm resource clear %s %s' takes it back", name, name, req.Node))
 	}
-	return answer, err
+	return f.noted(answer), err
 }
 
 func (s *Server) activeOn(name string) []string {
