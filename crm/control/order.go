@@ -52,7 +52,7 @@ func (t *turn) order(d *Decision, moved *search) {
 		if begins(a.Task) && unsettled[set] {
 			continue // something that it may depend on is in the middle of a change that is no longer wanted
 		}
-		if (a.Task == policy.TaskStart || a.Task == policy.TaskStop) && behind[deed{a.Task, a.Resource}] {
+		if (a.Task == policy.TaskStart || a.Task == policy.TaskStop) && behind[deed{a.Task, a.Resource}] || awaitsServers(s, d, a) {
 			continue
 		}
 		room.take(a.Node, a.Class, a.Type)
