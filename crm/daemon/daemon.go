@@ -47,7 +47,8 @@ type Daemon struct {
 	reports        chan reported
 	unmanagedCache unmanagedCache
 	strays         strays
-	asides         strays // by resource, the other directory on which its disk is mounted
+	asides         strays     // by resource, the other directory on which its disk is mounted
+	publishing     sync.Mutex // held while these are brought to the log
 	enabled        enabledUnits
 	unfit          unfitness
 	lostAlerts     dispatch.Losses

@@ -24,6 +24,9 @@ const maxResults = 128
 // report brings an executor's result to the log. A refusal is an answer: the
 // result is void, and asking again would not change that.
 func (d *Daemon) report(ctx context.Context, r state.Result) (uint64, error) {
+	if err := d.publishAside(ctx, r.Resource); err != nil {
+		return 0, err
+	}
 	if together := (state.Command{Results: &state.Results{r}}); together.TooNew(d.member.View().Format) != nil {
 		return d.proposeResults(ctx, state.Command{Result: &r})
 	}

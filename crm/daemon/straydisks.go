@@ -2,9 +2,11 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/filesystem"
+	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -49,10 +51,21 @@ func (d *Daemon) lookAtDisks(ctx context.Context, disks []policy.Action) {
 	}
 }
 
-// foundAside publishes what a probe has found.
+// foundAside notes what a probe has found. It is published with the probe's result.
+func (d *Daemon) foundAside(_ context.Context, resource, directory string) {
+	d.asides.note(resource, directory)
+}
+
+// publishAside fails until the log has this node's note on a resource, if there is one.
 //
 // Invariant: the log has it before the probe's result. A new resource starts as soon as its probes are in.
-func (d *Daemon) foundAside(ctx context.Context, resource, directory string) {
-	d.asides.note(resource, directory)
+func (d *Daemon) publishAside(ctx context.Context, resource string) error {
+	if !d.asides.has(resource) {
+		return nil
+	}
 	d.publishProblems(ctx)
+	if me := d.machine.State().Nodes[d.name]; me != nil && me.Phase == state.PhaseMember && !me.ReportsAside(resource) {
+		return errors.New("the log does not know yet that its disk is mounted here by hand")
+	}
+	return nil
 }

@@ -132,6 +132,8 @@ func (d *Daemon) runStrays(ctx context.Context) {
 // publishProblems publishes this node's problems in a node attribute, so that the status shows them
 // on every node.
 func (d *Daemon) publishProblems(ctx context.Context) {
+	d.publishing.Lock() // an older text must not overwrite a newer one
+	defer d.publishing.Unlock()
 	view, c := d.member.View(), d.Cluster()
 	me := d.machine.State().Nodes[d.name]
 	if !view.Quorum || me == nil || me.Phase != state.PhaseMember {

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -36,5 +37,25 @@ func TestWhatCanHaveASecondCopy(t *testing.T) {
 		if got := countsAsStopped(st, "web", "n1"); got != x.want {
 			t.Errorf("%s: %v, want %v", name, got, x.want)
 		}
+	}
+}
+
+// A start elsewhere may follow a probe's result at once, so no result passes a note that the log lacks.
+func TestNoResultBeforeTheMountByHand(t *testing.T) {
+	p := newPlace(t, "n1")
+	if err := InitCluster(p, "test", time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	d := openMember(t.Context(), t, p)
+	if _, err := d.Propose(t.Context(), state.Command{By: "n1", Join: &state.Join{Node: "n1", Boot: 1, Incarnation: 1}}); err != nil {
+		t.Fatal(err)
+	}
+	d.foundAside(t.Context(), "fs", "/mnt")
+	d.member.Close()
+	if err := d.publishAside(t.Context(), "fs"); err == nil {
+		t.Error("the result may be reported, though nothing could be published")
+	}
+	if err := d.publishAside(t.Context(), "other"); err != nil {
+		t.Errorf("the result of another resource waits: %v", err)
 	}
 }

@@ -46,6 +46,11 @@ const AsideAttribute = "holdfast-mounted-aside"
 // MountedAside returns these directories, by primitive.
 func (n *Node) MountedAside() map[string]string { return n.reported(AsideAttribute) }
 
+// ReportsAside says whether the attribute has a line for a primitive, whatever its history says.
+func (n *Node) ReportsAside(primitive string) bool {
+	return strings.Contains("\n"+n.Attributes[AsideAttribute], "\n"+primitive+" ")
+}
+
 func (n *Node) reported(attribute string) map[string]string {
 	var out map[string]string
 	for line := range strings.Lines(n.Attributes[attribute]) {
