@@ -68,8 +68,9 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 		}
 		r.add(a, dependent)
 	}
+	losesDevice := slices.ContainsFunc(before.Resources, func(d policy.Resource) bool { return d.Class == "stonith" && len(r.places[d.ID]) == 0 })
 	for name, c := range r.cases {
-		c.More, c.InForce = unchanged[name], inForce[name]
+		c.More, c.InForce = unchanged[name], inForce[name] || losesDevice && c.Agent.Class == "stonith" // it may be that device under a new name
 		c.Active, c.Settled = activeOn(st, name), len(r.cases) == 1
 	}
 	r.tryNewChecks(before, after)

@@ -64,3 +64,17 @@ func TestWhereItRuns(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 }
+
+func TestABrokenDeviceDoesNotReplaceAWorkingOne(t *testing.T) {
+	device := func(name string) string { return `fence "fence_x" "` + name + `" { targets = ["n1"] }` + "\n" }
+	st := state.New()
+	st.Nodes["n1"] = &state.Node{Name: "n1", Phase: state.PhaseMember}
+	st.Config.Policy = read(t, device("old"))
+	for text, want := range map[string]Weight{device("new"): Lack, device("old") + device("new"): Doubt} {
+		round := Changes(st, time.Now(), st.Config.Policy, read(t, text))
+		round.Take("n1", []Answer{{Status: agents.Done, Code: agents.ErrGeneric, Reason: "nobody answers"}})
+		if found := round.Findings(nil); len(found) != 1 || found[0].Weight != want {
+			t.Errorf("%s: %+v", text, found)
+		}
+	}
+}
