@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -102,14 +103,30 @@ func (s *Server) postRestore(r *http.Request) (any, error) {
 	if now.InMaintenance() && !now.Settings.Cluster.Maintenance && !saved.InMaintenance() { // by the text, which is replaced
 		restore.Settings.Cluster = state.ClusterSetting{Maintenance: true, By: author(r.Context()), At: time.Now().UnixMilli()}
 	}
-	change, err := s.change(r, state.Command{RestoreBackup: restore}, "", "restored "+b.String())
+	cmd = state.Command{RestoreBackup: restore}
+	doubts := s.doubtsAbout(r.Context(), cmd)
+	change, err := s.change(r, cmd, "", "restored "+b.String())
 	if out, ok := change.(*Change); ok {
-		out.Notes = slices.Concat(out.Notes, notRestored(saved, now, dec.Policy), endedByRestore(saved, now, time.Now()))
+		out.Notes = slices.Concat(out.Notes, doubts, notRestored(saved, now, dec.Policy), endedByRestore(saved, now, time.Now()))
 		if out.Plan != nil {
 			out.Plan.Changes, out.Plan.Diagnostics = config.Diff(s.decodeInForce(), dec), diags
 		}
 	}
 	return change, err
+}
+
+// doubtsAbout says which running services a restore would stop in vain. A restore is not refused for
+// that: it may be the first step of a repair.
+func (s *Server) doubtsAbout(ctx context.Context, restore state.Command) []string {
+	f, err := s.forecast(s.backend.State(), restore, time.Now())
+	if err != nil {
+		return nil
+	}
+	why, doubts := s.unstartable(ctx, f.to, f.before.Plan.Current, f.after.Plan.Placement, f.after.Plan.Actions, f.now)
+	if why != "" {
+		return []string{why}
+	}
+	return doubts
 }
 
 // endedByRestore names the settings that the backup does not have. A rollback of the configuration

@@ -292,8 +292,8 @@ func (s *Server) postPlan(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(c.If) == 0 && !c.Unasked && len(plan.Moves) > 0 {
-		doubts, err := s.checkMoves(r.Context(), to, plan.Placement, c.Force, now)
+	if len(c.If) == 0 && !c.Unasked && len(plan.Moves)+len(plan.Actions) > 0 {
+		doubts, err := s.checkMoves(r.Context(), to, plan.Placement, plan.Actions, c.Force, now)
 		if err != nil {
 			return nil, err
 		}

@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Before a person's command stops a resource in order to start it elsewhere, the nodes are asked
+// Before a person's command stops a resource in order to start it again, there or elsewhere, the nodes are asked
 // whether they have what it needs. No answer in time counts as no objection.
 
 // askLimit bounds the questions before a standby or a ban, which may be urgent.
@@ -42,9 +42,9 @@ func discreet(st *state.State, texts []string) string {
 }
 
 // unstartable says what a change would stop in vain, or "", and which starts would fail. st is the
-// state after the change; from and to are the placements before and after it.
-func (s *Server) unstartable(ctx context.Context, st *state.State, from, to []policy.Placement, now time.Time) (why string, doubts []string) {
-	against, silent, err := s.avoidObstacles(ctx, st, from, to, now, func(banned *state.State) ([]policy.Placement, error) {
+// state after the change; from and to are the placements before and after it, and actions lead there.
+func (s *Server) unstartable(ctx context.Context, st *state.State, from, to []policy.Placement, actions []policy.Action, now time.Time) (why string, doubts []string) {
+	against, silent, err := s.avoidObstacles(ctx, st, from, to, actions, now, func(banned *state.State) ([]policy.Placement, error) {
 		d, err := s.decide(banned, now)
 		if err == nil {
 			to = d.Plan.Placement
@@ -112,18 +112,32 @@ func (s *Server) barredByFailures(st *state.State, from, to []policy.Placement, 
 		ended[0], discreet(st, said.lines()))
 }
 
-// checkMoves asks the nodes to which a new configuration moves running resources. It refuses one that
+// checkMoves asks the nodes on which a new configuration starts running resources again. It refuses one that
 // would leave a resource nowhere, unless it is forced, and returns the starts that would fail.
-func (s *Server) checkMoves(ctx context.Context, to *state.State, placement []policy.Placement, force bool, now time.Time) ([]string, error) {
+func (s *Server) checkMoves(ctx context.Context, to *state.State, placement []policy.Placement, actions []policy.Action, force bool, now time.Time) ([]string, error) {
 	present, err := s.backend.Decision(now)
 	if err != nil {
 		return nil, nil // a new configuration may be what mends that
 	}
-	why, doubts := s.unstartable(ctx, to, present.Plan.Current, placement, now)
+	if len(restarts(to, present.Plan.Current, actions)) > 0 {
+		actions = ofUnchanged(actions, s.backend.State(), to.Config.Policy, now)
+	}
+	why, doubts := s.unstartable(ctx, to, present.Plan.Current, placement, actions, now)
 	if why != "" && !force {
 		return nil, errorf(Unsafe, "%s (-F does it all the same)", why)
 	}
 	return doubts, nil
+}
+
+// ofUnchanged leaves out the actions of resources that a configuration changes: [Server.ask] has asked about those.
+func ofUnchanged(actions []policy.Action, st *state.State, next *policy.Config, now time.Time) []policy.Action {
+	asked := map[arrival]bool{}
+	for node, questions := range precheck.Changes(st, now, st.Config.Policy, next).Questions {
+		for _, q := range questions {
+			asked[arrival{state.BaseName(q.Resource), node}] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(actions), func(a policy.Action) bool { return asked[arrival{state.BaseName(a.Resource), a.Node}] })
 }
 
 // refuseUnstartable is checkMoves for a commit. One that cannot be planned has its error elsewhere.
@@ -140,7 +154,7 @@ func (s *Server) refuseUnstartable(ctx context.Context, c *Candidate, cmd state.
 	if err != nil {
 		return nil
 	}
-	_, err = s.checkMoves(ctx, to, after.Plan.Placement, false, now)
+	_, err = s.checkMoves(ctx, to, after.Plan.Placement, after.Plan.Actions, false, now)
 	return err
 }
 
@@ -159,17 +173,17 @@ func (o objections) lines() []string {
 	return out
 }
 
-// avoidObstacles asks the nodes to which a decision moves resources, and returns their objections by
+// avoidObstacles asks the nodes on which a decision starts running resources again, and returns their objections by
 // resource. Where a start would fail the cluster goes on to the next node, so decide is called again
 // with a ban for each objection. silent are sentences about the nodes that gave no answer.
-func (s *Server) avoidObstacles(ctx context.Context, st *state.State, from, to []policy.Placement, now time.Time,
+func (s *Server) avoidObstacles(ctx context.Context, st *state.State, from, to []policy.Placement, actions []policy.Action, now time.Time,
 	decide func(banned *state.State) ([]policy.Placement, error),
 ) (against map[string]objections, silent []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
 	asked, against := map[arrival]bool{}, map[string]objections{}
 	for banned := st; ctx.Err() == nil; {
-		found, unheard := s.askTargets(ctx, st, arrivals(st, from, to, asked), now)
+		found, unheard := s.askTargets(ctx, st, byNode(append(arrivals(st, from, to), restarts(st, from, actions)...), asked), now)
 		if silent = append(silent, unheard...); len(found) == 0 {
 			break
 		}
@@ -196,22 +210,47 @@ func (s *Server) avoidObstacles(ctx context.Context, st *state.State, from, to [
 // arrival is a primitive that is to start on a node.
 type arrival struct{ resource, node string }
 
-// arrivals are the running services that one placement has on another node than the other, by that
-// node. It leaves out those in asked, and adds the rest there.
-func arrivals(st *state.State, from, to []policy.Placement, asked map[arrival]bool) map[string]map[string]bool {
-	out := map[string]map[string]bool{}
+// arrivals are the running services that one placement has on another node than the other.
+func arrivals(st *state.State, from, to []policy.Placement) []arrival {
+	var out []arrival
 	devices := fenceDevices(st)
 	for _, m := range movements(from, to) {
-		if len(m.From) != 1 || len(m.To) != 1 || m.From[0].Node == m.To[0].Node || devices[m.Resource] {
+		if len(m.From) == 1 && len(m.To) == 1 && m.From[0].Node != m.To[0].Node && !devices[m.Resource] {
+			out = append(out, arrival{m.Resource, m.To[0].Node})
+		}
+	}
+	return out
+}
+
+// restarts are the healthy services that some actions start on the node where they run now.
+func restarts(st *state.State, from []policy.Placement, actions []policy.Action) []arrival {
+	healthy, devices := map[arrival]bool{}, fenceDevices(st)
+	for _, p := range from {
+		if running(p) && !p.Failed && !devices[p.Resource] {
+			healthy[arrival{state.BaseName(p.Resource), p.Node}] = true
+		}
+	}
+	var out []arrival
+	for _, a := range actions {
+		if at := (arrival{state.BaseName(a.Resource), a.Node}); a.Kind == policy.ResourceAction && a.Task == policy.TaskStart && healthy[at] {
+			out = append(out, at)
+		}
+	}
+	return out
+}
+
+// byNode sorts resources by the node to ask. It leaves out those in asked, and adds the rest there.
+func byNode(list []arrival, asked map[arrival]bool) map[string]map[string]bool {
+	out := map[string]map[string]bool{}
+	for _, at := range list {
+		if asked[at] {
 			continue
 		}
-		if at := (arrival{m.Resource, m.To[0].Node}); !asked[at] {
-			asked[at] = true
-			if out[at.node] == nil {
-				out[at.node] = map[string]bool{}
-			}
-			out[at.node][at.resource] = true
+		asked[at] = true
+		if out[at.node] == nil {
+			out[at.node] = map[string]bool{}
 		}
+		out[at.node][at.resource] = true
 	}
 	return out
 }
@@ -229,7 +268,7 @@ func (s *Server) askTargets(ctx context.Context, st *state.State, coming map[str
 			mu.Lock()
 			defer mu.Unlock()
 			if n := s.backend.State().Nodes[node]; why != "" && n != nil && n.Phase == state.PhaseMember {
-				silent = append(silent, fmt.Sprintf("it is not known whether %s has what would move there: %s", node, why))
+				silent = append(silent, fmt.Sprintf("it is not known whether %s has what would start there: %s", node, why))
 			}
 			for name := range names {
 				if texts := round.ObstaclesOf(name); len(texts) > 0 {

@@ -188,3 +188,43 @@ func TestAStandbyByHandReplacesTheAutomaticOne(t *testing.T) {
 		t.Errorf("%+v, %+v, %v", set, change, err)
 	}
 }
+
+func TestWhatRestartsInPlaceIsAskedAbout(t *testing.T) {
+	const db = `resource "process" "db" { command = "/bin/db" }` + "\n"
+	f, c := withWeb(t, "after = [db]", db)
+	lacking := []string{"n1", "n2", "n3"}
+	f.says = func(node string, q precheck.Question) (precheck.Answer, error) {
+		if q.Resource != "web" || !slices.Contains(lacking, node) {
+			return precheck.Answer{Status: agents.Done}, nil
+		}
+		return precheck.Answer{Status: agents.Done, Code: agents.ErrInstalled, Reason: "/bin/web is gone", Lasting: true}, nil
+	}
+	changed := Candidate{Base: 1, Documents: slices.Clone(f.State().Config.Documents)}
+	changed.Documents[0].Text = strings.Replace(changed.Documents[0].Text, "/bin/db", "/bin/db2", 1)
+	for name, try := range map[string]func(force bool) error{
+		"its restart": func(force bool) error {
+			_, err := c.Resource(t.Context(), "web", "restart", ResourceRequest{Force: force}, true)
+			return err
+		},
+		"the restart of what it needs": func(force bool) error {
+			_, err := c.Resource(t.Context(), "db", "restart", ResourceRequest{Force: force}, true)
+			return err
+		},
+		"a change of what it needs": func(force bool) error {
+			changed.Force = force
+			_, err := c.Plan(t.Context(), changed)
+			return err
+		},
+	} {
+		if err := try(false); kindOf(err) != Unsafe || !strings.Contains(err.Error(), "web would stop") || !strings.Contains(err.Error(), "/bin/web is gone") {
+			t.Errorf("%s: %v", name, err)
+		}
+		if err := try(true); err != nil {
+			t.Errorf("%s, with force: %v", name, err)
+		}
+	}
+	lacking = nil
+	if _, err := c.Resource(t.Context(), "db", "restart", ResourceRequest{}, true); err != nil {
+		t.Errorf("with nothing missing: %v", err)
+	}
+}

@@ -20,7 +20,7 @@ type ResourceRequest struct {
 	Operation string `json:"operation,omitempty"` // cleanup: "monitor_10000"
 	Forget    bool   `json:"forget,omitempty"`    // cleanup: probe it again
 	Off       bool   `json:"off,omitempty"`       // maintenance
-	Force     bool   `json:"force,omitempty"`     // move, ban, prefer: though it may fail where it goes
+	Force     bool   `json:"force,omitempty"`     // move, ban, prefer, restart: though it may fail where it starts
 }
 
 // postResource changes what operators want of a resource. The name "-" with the
@@ -78,7 +78,7 @@ func (s *Server) changeResource(r *http.Request) (any, error) {
 	case "unmanage":
 		return set(name+" is not managed", state.SetResource{Managed: &no})
 	case "restart":
-		return s.restart(r, name)
+		return s.restart(r, name, req.Force)
 	case "move":
 		return s.move(r, name, req)
 	case "ban", "prefer":

@@ -26,7 +26,7 @@ func (s *Server) whatIf(ctx context.Context, c *Candidate, from, to *state.State
 		return nil, errorf(Internal, "no decision on the present state: %v", err)
 	}
 	if !c.Unasked {
-		against, silent, err := s.avoidObstacles(ctx, imagined.state, present.Plan.Current, plan.Placement, now, func(banned *state.State) (_ []policy.Placement, err error) {
+		against, silent, err := s.avoidObstacles(ctx, imagined.state, present.Plan.Current, plan.Placement, plan.Actions, now, func(banned *state.State) (_ []policy.Placement, err error) {
 			if plan, err = s.compare(from, banned, now, imagined.quorum); err != nil {
 				return nil, err
 			}
