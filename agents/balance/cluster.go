@@ -32,9 +32,13 @@ type Verdict struct {
 	Since int64  `json:"since"` // Unix milliseconds
 	Why   string `json:"why,omitempty"`
 
-	// Away says that the server's clone has stopped on that node. That counts as no verdict, and is
-	// kept so that its return can be told. Why is set if the server, the instance or the node had failed.
+	// Away says that the server's clone has stopped on that node, or that a failed server was given another
+	// address. That counts as no verdict, and is kept so that its return can be told. Why is set if the
+	// server, the instance or the node had failed.
 	Away bool `json:"away,omitempty"`
+
+	Server string `json:"server,omitempty"` // its address and port
+	Checks string `json:"checks,omitempty"` // a digest of what was asked, and where
 }
 
 // Join connects the agent to the cluster's state, which must be up to date. Until then a virtual

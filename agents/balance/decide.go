@@ -61,7 +61,7 @@ type ServerStatus struct {
 //
 // Invariant: no new connection goes to a failed or drained server while another one is good.
 func (s Service) Decide(members []Server, settings map[string]Setting, verdicts map[string]Verdict) Status {
-	st := Status{Quorum: s.Quorum}
+	st, verdicts := Status{Quorum: s.Quorum}, s.Assign(members, verdicts)
 	for _, m := range members {
 		server := s.judge(m, settings[m.Name], verdicts)
 		if server.State == Good || server.State == Drained && (len(s.Checks) == 0 || verdicts[m.Name].Good) {

@@ -3,6 +3,7 @@ package balance
 import (
 	"context"
 	"io"
+	"net/netip"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -38,7 +39,7 @@ type director struct {
 
 	// spared are the failed servers that keep their connections, each with the time since which
 	// another server passes. It is zero while none does.
-	spared map[string]time.Time
+	spared map[netip.AddrPort]time.Time
 
 	quorate bool   // the quorum has been reached since the start
 	told    string // the last health that the watch was told of
@@ -50,10 +51,10 @@ func (r *resource) direct(s Service, m memo) *director {
 	d.started, d.former = m.Started, m.Table.Former
 	d.ctx, d.end = context.WithCancel(r.agent.life)
 	d.judge = newJudge(m.Verdicts, func() { signal(r.wake) })
-	d.spared = map[string]time.Time{}
-	for name, v := range m.Verdicts {
-		if !v.Good && !v.Away { // if it is still in the table, it was spared
-			d.spared[name] = time.Time{}
+	d.spared = map[netip.AddrPort]time.Time{}
+	for _, server := range s.Decide(s.Members(m.Instances), nil, m.Verdicts).Servers {
+		if server.State == Failed { // if it is still in the table, it was spared
+			d.spared[server.addrPort()] = time.Time{}
 		}
 	}
 	r.director = d

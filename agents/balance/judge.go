@@ -26,6 +26,7 @@ type judge struct {
 // subject is one server under its checks.
 type subject struct {
 	target check.Target
+	about  Verdict           // what its verdicts are about
 	probes map[string]*probe // by the check's text
 }
 
@@ -73,10 +74,10 @@ func (j *judge) follow(ctx context.Context, s Service, members []Server) {
 	for _, c := range s.Checks {
 		checks[c.String()] = c
 	}
-	targets := map[string]check.Target{}
+	targets, about := map[string]check.Target{}, map[string]Verdict{}
 	for _, m := range members {
 		if len(checks) > 0 && s.reaches(m) {
-			targets[m.Name] = s.Target(m)
+			targets[m.Name], about[m.Name] = s.Target(m), s.subjectOf(m)
 		}
 	}
 	j.mu.Lock()
@@ -85,13 +86,11 @@ func (j *judge) follow(ctx context.Context, s Service, members []Server) {
 		if server.target != targets[name] {
 			server.keepOnly(nil)
 			delete(j.servers, name)
-			if now, stays := targets[name]; stays && server.target.Host != now.Host { // the verdict was on another machine
-				delete(j.verdicts, name)
-			}
 		}
 	}
-	if s.Clone != "" {
-		j.followClone(members, len(checks) > 0)
+	before := j.verdicts
+	if j.verdicts = s.Assign(members, before); s.Clone != "" {
+		j.followClone(before, members, len(checks) > 0)
 	} else {
 		maps.DeleteFunc(j.verdicts, func(name string, _ Verdict) bool { return targets[name] == check.Target{} })
 	}
@@ -99,6 +98,7 @@ func (j *judge) follow(ctx context.Context, s Service, members []Server) {
 		if j.servers[name] == nil {
 			j.servers[name] = &subject{target: target, probes: map[string]*probe{}}
 		}
+		j.servers[name].about = about[name]
 		j.servers[name].keepOnly(checks)
 		for text, c := range checks {
 			if j.servers[name].probes[text] == nil {
@@ -108,13 +108,13 @@ func (j *judge) follow(ctx context.Context, s Service, members []Server) {
 	}
 }
 
-// followClone marks the verdicts of nodes on which the clone has stopped. The cluster often sees an instance
+// followClone keeps the verdicts of nodes on which the clone has stopped, as away. The cluster often sees an instance
 // fail before a check does, so that counts as the server's failure. Without checks a running instance is
 // good. j.mu is held.
-func (j *judge) followClone(members []Server, checked bool) {
+func (j *judge) followClone(before map[string]Verdict, members []Server, checked bool) {
 	now := time.Now().UnixMilli()
-	for name, v := range j.verdicts {
-		if v.Away || slices.ContainsFunc(members, func(m Server) bool { return m.Name == name }) {
+	for name, v := range before {
+		if slices.ContainsFunc(members, func(m Server) bool { return m.Name == name }) {
 			continue
 		}
 		if v.Good {
@@ -180,22 +180,46 @@ func (j *judge) counts(p *probe, server netip.Addr, a check.Answer, asked time.T
 	return true
 }
 
-// weigh changes a server's verdict if one check has failed or all have passed. j.mu is held.
+// weigh changes a server's verdict if one check has failed or all have passed. Against a verdict of
+// other checks, as after a mistyped one was corrected, one good answer of each is enough. j.mu is held.
 func (j *judge) weigh(name string) {
-	verdict, passed := Verdict{Good: true}, true
+	verdict, passed, outdated := j.servers[name].about, true, j.isOutdated(name)
+	verdict.Good, verdict.Since = true, time.Now().UnixMilli()
 	for _, p := range j.servers[name].probes {
 		if !p.ifGood.Good {
-			verdict = Verdict{Why: p.ifGood.Why}
+			verdict.Good, verdict.Why = false, p.ifGood.Why
 		}
-		passed = passed && p.ifNot.Good
+		passed = passed && (p.ifNot.Good || outdated && p.last != nil && p.last.OK)
 	}
 	old, judged := j.verdicts[name]
-	if verdict.Good && !passed || judged && !old.Away && old.Good == verdict.Good {
+	same := judged && !old.Away && old.Good == verdict.Good
+	if verdict.Good && !passed || same && !outdated {
 		return
 	}
-	verdict.Since = time.Now().UnixMilli()
+	if same {
+		verdict.Since = old.Since
+	}
 	j.verdicts[name] = verdict
 	j.changed()
+}
+
+// isOutdated reports whether a server's verdict is by other checks than it has now. j.mu is held.
+func (j *judge) isOutdated(name string) bool {
+	v, judged := j.verdicts[name]
+	return judged && !v.Away && j.servers[name] != nil && v.Checks != j.servers[name].about.Checks
+}
+
+func (j *judge) outdated(name string) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.isOutdated(name)
+}
+
+// forgetAway drops what is kept of servers that are gone.
+func (j *judge) forgetAway() {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	maps.DeleteFunc(j.verdicts, func(name string, v Verdict) bool { return v.Away && j.servers[name] == nil })
 }
 
 // failedAfter reports whether a check of the server has failed by the questions after a time alone.

@@ -123,6 +123,7 @@ func (r *resource) reload(s Service) agents.Result {
 	}
 	if s.Clone != d.service.Clone { // the old servers may well live on
 		d.instances = nil
+		defer d.judge.forgetAway()
 	}
 	if s.Quorum > d.service.Quorum { // no server was lost
 		d.quorate = false

@@ -40,7 +40,7 @@ func (d *director) record(ctx context.Context) {
 }
 
 func sameVerdict(a, b Verdict) bool {
-	return a.Good == b.Good && a.Since == b.Since && a.Away == b.Away
+	return a.Good == b.Good && a.Since == b.Since && a.Away == b.Away && a.Server == b.Server && a.Checks == b.Checks
 }
 
 func pause(ctx context.Context, d time.Duration) {

@@ -1,27 +1,32 @@
 package balance
 
 import (
+	"net/netip"
 	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
 )
 
-// spare returns the failed servers whose connections go on, for all-failed = "keep".
+// spare returns the failed servers whose connections go on: those that only former checks have failed,
+// and some with all-failed = "keep".
 //
 // While no server passes its checks, the checks may be wrong, so no connection is ended. Servers then
 // return one after the other, and the first says nothing against the rest. So a server that was spared
 // loses its connections only when it has failed anew, by checks that began after another one passed.
 func (d *director) spare(st Status, now time.Time) []Server {
 	before, serves := d.spared, d.someoneServes(st)
-	d.spared = map[string]time.Time{}
+	d.spared = map[netip.AddrPort]time.Time{}
 	var servers []Server
 	for _, s := range st.Servers {
+		if s.State == Failed && d.judge.outdated(s.Name) {
+			servers = append(servers, s.Server)
+		}
 		inTable := slices.ContainsFunc(d.applied.Targets, func(t table.Target) bool { return t.Address == s.addrPort() })
 		if d.service.AllFailed != Keep || s.State != Failed || !inTable && !s.InRotation {
 			continue
 		}
-		since, spared := before[s.Name]
+		since, spared := before[s.addrPort()]
 		switch {
 		case !serves:
 			since = time.Time{}
@@ -30,7 +35,7 @@ func (d *director) spare(st Status, now time.Time) []Server {
 		case !spared || d.judge.failedAfter(s.Name, since):
 			continue
 		}
-		d.spared[s.Name], servers = since, append(servers, s.Server)
+		d.spared[s.addrPort()], servers = since, append(servers, s.Server)
 	}
 	return servers
 }

@@ -48,7 +48,7 @@ func serversEvent(name string, old, now map[string]state.Verdict, served, serves
 	goodBefore, allBefore := countServers(old)
 	good, all := countServers(now)
 	for _, server := range slices.Sorted(maps.Keys(now)) {
-		was, known := old[server]
+		was, known := formerVerdict(old, server, now[server])
 		v, first := now[server], len(served) == 0 && slices.Contains(serves, server)
 		switch failedBefore := known && hasFailed(was); {
 		case v.Good && (failedBefore || first && known && !was.Good):
@@ -74,6 +74,19 @@ func serversEvent(name string, old, now map[string]state.Verdict, served, serves
 		e.Text = fmt.Sprintf("%s has %d of %d servers: %s", name, good, all, strings.Join(news, "; "))
 	}
 	return e
+}
+
+// formerVerdict is the earlier verdict on a server, which may have had another name.
+func formerVerdict(old map[string]state.Verdict, name string, now state.Verdict) (state.Verdict, bool) {
+	was, known := old[name]
+	if was.Server != now.Server && now.Server != "" {
+		for _, other := range slices.Sorted(maps.Keys(old)) {
+			if old[other].Server == now.Server {
+				return old[other], true
+			}
+		}
+	}
+	return was, known
 }
 
 // serving are the good servers of a virtual server that are not drained and have a weight.

@@ -17,6 +17,9 @@ type Verdict struct {
 	Since int64  `json:"since,omitempty"` // Unix milliseconds
 	Why   string `json:"why,omitempty"`
 	Away  bool   `json:"away,omitempty"` // its clone has stopped there; Why remains if it had failed
+
+	Server string `json:"server,omitempty"` // its address and port
+	Checks string `json:"checks,omitempty"` // a digest of what was asked, and where
 }
 
 // ServerSetting is what an operator asked of one server of a virtual server.

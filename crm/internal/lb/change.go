@@ -95,19 +95,15 @@ type change struct {
 
 // add tells what follows when the virtual server becomes s. Each sentence begins with when.
 func (e *Effects) add(when string, c change, s balance.Service) {
-	settings, verdicts := c.without.Settings(c.oldID), c.without.Verdicts(c.oldID)
+	settings, verdicts := c.without.Settings(c.oldID), c.old.Assign(c.without.members(c.old), c.without.Verdicts(c.oldID))
 	before := c.old.Decide(c.without.members(c.old), settings, verdicts)
-	members, carried := c.with.members(s), map[string]balance.Verdict{}
-	formerly := map[string]string{} // a verdict is about an address and a port, whatever the server is called
+	members, formerly := c.with.members(s), map[string]string{}
 	for _, m := range members {
 		if i := slices.IndexFunc(before.Servers, func(o balance.ServerStatus) bool { return c.old.Target(o.Server) == s.Target(m) }); i >= 0 {
 			formerly[m.Name] = before.Servers[i].Name
 		}
-		if verdict, judged := verdicts[formerly[m.Name]]; judged {
-			carried[m.Name] = verdict
-		}
 	}
-	after := s.Decide(members, c.with.Settings(c.id), carried)
+	after := s.Decide(members, c.with.Settings(c.id), verdicts)
 	// In maintenance a new clone does not start, and the plan does not say where it will.
 	unplaced := c.with.Unmanaged[c.id] && s.Clone != c.old.Clone && s.Clone != "" && len(members) == 0
 	if LosesLastServer(before, after) && !unplaced {

@@ -1,0 +1,60 @@
+package balance
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/agents"
+)
+
+// Before each edit a is good and b has failed.
+func TestAVerdictBelongsToWhatWasChecked(t *testing.T) {
+	for _, c := range []struct{ what, checks, servers, newChecks, want string }{
+		{"nothing", "tcp", "a=10.0.1.1:80 b=10.0.1.2:80", "tcp", "good failed"},
+		{"other ports", "tcp", "a=10.0.1.1:81 b=10.0.1.2:81", "tcp", "unchecked unchecked"},
+		{"other addresses", "tcp", "a=10.0.1.3:80 b=10.0.1.4:80", "tcp", "unchecked unchecked"},
+		{"other names", "tcp", "c=10.0.1.1:80 d=10.0.1.2:80", "tcp", "good failed"},
+		{"swapped", "tcp", "a=10.0.1.2:80 b=10.0.1.1:80", "tcp", "failed good"},
+		{"other ports, which the check does not ask", "tcp port=9", "a=10.0.1.1:81 b=10.0.1.2:81", "tcp port=9", "good failed"},
+		{"another check", "tcp", "a=10.0.1.1:80 b=10.0.1.2:80", "http", "good failed"},
+	} {
+		old, _ := Parse(with("server", "a=10.0.1.1:80 b=10.0.1.2:80", "checks", c.checks))
+		s, _ := Parse(with("server", c.servers, "checks", c.newChecks))
+		st := s.Decide(s.Servers, nil, old.Assign(old.Servers, map[string]Verdict{"a": {Good: true}, "b": {Why: "refused"}}))
+		if got := string(st.Servers[0].State + " " + st.Servers[1].State); got != c.want {
+			t.Errorf("%s: %s, want %s", c.what, got, c.want)
+		}
+	}
+}
+
+func TestCorrectedMistakesTouchNoConnection(t *testing.T) {
+	n, cluster := newNetwork(t, false), newCluster()
+	const tcp = "tcp interval=500ms fail-after=1 pass-after=1"
+	_, params := n.three("checks", tcp)
+	lb := newNode(t, cluster, params).start()
+	lb.await(Good, Good, Good)
+	busy := keepBusy(t, n.connect("tcp", 80, held()))
+	mistyped := strings.Replace(params["server"], ":8080", ":8008", 1)
+
+	lb.reload("server", mistyped)
+	lb.await(Failed, Good, Good)
+	lb.reload("server", params["server"])
+	lb.await(Good, Good, Good)
+	report(t, "a port", busy.losses(), 0)
+
+	lb.reload("server", mistyped)
+	lb.await(Failed, Good, Good)
+	lb.restartDaemon()
+	lb.params = params
+	lb.expect(agents.Monitor, agents.OK)
+	lb.agent.Join(cluster)
+	lb.await(Good, Good, Good)
+	report(t, "a port, while the daemon was down", busy.losses(), 0)
+
+	lb.reload("checks", "tcp port=9 interval=500ms fail-after=2")
+	lb.await(Failed, Failed, Failed)
+	lb.params["all-failed"] = "refuse"
+	lb.reload("checks", "tcp interval=1h")
+	lb.await(Good, Good, Good)
+	report(t, "a check, and with it all-failed", busy.losses(), 0)
+}
