@@ -61,7 +61,7 @@ func (a *Agent) lacks(s Service) agents.Result {
 	}
 	if why := cannotStart(s); why != "" {
 		result := outcome.Of(agents.ErrInstalled, "%s", why)
-		result.Lacks = true
+		result.Lacks, result.Lasting = true, true
 		return result
 	}
 	return outcome.OK()
