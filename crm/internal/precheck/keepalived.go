@@ -47,9 +47,31 @@ func lacksTrackedScript(agent agents.Spec, params map[string]string) (a Answer, 
 	return Answer{}, false
 }
 
+// remarkOnNotify names the imported notify scripts that this machine can not run. Their process would
+// start all the same, since it ignores their results. Only commands that begin with a full path are looked at.
+func remarkOnNotify(agent agents.Spec, params map[string]string) string {
+	env := trackerEnvironment(agent, params)
+	if !strings.Contains(params["command"], `eval "$MASTER"`) {
+		return ""
+	}
+	var lacks []string
+	for command := range strings.SplitSeq(env["MASTER"]+"; "+env["BACKUP"], "; ") {
+		script, problems := check.New(check.Exec, map[string]string{"command": command})
+		if len(problems) > 0 || !filepath.IsAbs(script.Files()[0]) {
+			continue
+		}
+		if err := script.Lacks(); err != nil && !slices.Contains(lacks, err.Error()) {
+			lacks = append(lacks, err.Error())
+		}
+	}
+	if len(lacks) == 0 {
+		return ""
+	}
+	return "a notify script can not be run: " + strings.Join(lacks, "; ")
+}
+
 // remarkOnKeepalived warns if keepalived runs or starts at boot, and its configuration has the address of a
-// vip. It would hold that address too, on the node that it chooses. No node is asked about a vip that
-// waits for a tracker's first result, so the tracker's script counts as well. root is "/".
+// vip, or the script of a tracker. It would hold that address too, on the node that it chooses. root is "/".
 func remarkOnKeepalived(root string, agent agents.Spec, params map[string]string) string {
 	ip, ok := addressIn(params["ip"])
 	tracker := trackerEnvironment(agent, params)["ATTRIBUTE"]

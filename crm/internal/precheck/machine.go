@@ -102,7 +102,7 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 		}
 	}
 	if r.Code == agents.OK { // no remark hides another one
-		remarks := []string{a.Reason, remarkOn(q, params), remarkOnBoot("/etc", q.Agent, params), remarkOnKeepalived("/", q.Agent, params)}
+		remarks := []string{a.Reason, remarkOn(q, params), remarkOnBoot("/etc", q.Agent, params), remarkOnKeepalived("/", q.Agent, params), remarkOnNotify(q.Agent, params)}
 		a.Reason = strings.Join(slices.DeleteFunc(remarks, func(text string) bool { return text == "" }), ". Also: ")
 	}
 	return a
