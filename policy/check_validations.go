@@ -3,6 +3,7 @@ package policy
 import (
 	"iter"
 	"slices"
+	"strings"
 )
 
 // TaskValidate asks an agent whether it could run a resource with its parameters. No plan
@@ -13,8 +14,8 @@ const TaskValidate = "validate-all"
 // would be asked there: with parameters from templates and rules as for any operation.
 //
 // A node that is down, in standby or leaving may run nothing, and neither may one that a
-// location forbids for the resource or for what moves with it as a group. Scores, failures
-// and the places of others do not count: they change.
+// location forbids for the resource or for what moves with it as a group. Scores, failures,
+// the places of others, and bans by the date or by an attribute that agents set do not count: they change.
 func Validations(in Input) iter.Seq[Action] {
 	return func(yield func(Action) bool) {
 		if in.Config == nil || in.Status == nil {
@@ -47,8 +48,11 @@ func whoMayRun(in Input) *model {
 	m.readResources()
 	m.readStatus()
 	m.readConstraints()
+	passing := passingBans(in.Config)
 	for _, l := range m.locations {
-		m.applyLocation(l.rsc, l)
+		if !passing[l.id] {
+			m.applyLocation(l.rsc, l)
+		}
 	}
 	for _, r := range m.resources {
 		for _, n := range m.nodes {
@@ -56,6 +60,63 @@ func whoMayRun(in Input) *model {
 		}
 	}
 	return m
+}
+
+// passingBans names the locations that forbid nodes by the date, or by an attribute that no node is configured with.
+func passingBans(c *Config) map[string]bool {
+	configured := map[string]bool{}
+	for _, n := range c.Nodes {
+		for _, set := range n.Attributes {
+			for _, p := range set.Pairs {
+				configured[p.Name] = true
+			}
+		}
+	}
+	var changes func(Condition) bool
+	changes = func(k Condition) bool {
+		return k.Date != nil || k.Rule != nil && slices.ContainsFunc(k.Rule.Conditions, changes) ||
+			k.Attribute != nil && !strings.HasPrefix(k.Attribute.Attribute, "#") && !configured[k.Attribute.Attribute]
+	}
+	ids := map[string]bool{}
+	for _, k := range c.Constraints {
+		if l := k.Location; l != nil && len(l.Rules) > 0 && strings.HasPrefix(l.Rules[0].Score, "-") {
+			ids[l.ID] = slices.ContainsFunc(l.Rules[0].Conditions, changes)
+		}
+	}
+	return ids
+}
+
+// RuledOut returns a function that says whether the configuration keeps a resource off a node,
+// whatever happens: a location forbids the node for it, or for something that it must run with.
+func RuledOut(in Input) func(resource, node string) bool {
+	if in.Config == nil || in.Status == nil {
+		return func(string, string) bool { return false }
+	}
+	m := whoMayRun(in)
+	return func(name, node string) bool {
+		r, n := m.lookup(name), m.nodeByName(node)
+		return r != nil && n != nil && ruledOut(r, n, map[*resource]bool{})
+	}
+}
+
+func ruledOut(r *resource, n *node, seen map[*resource]bool) bool {
+	if r == nil || seen[r] {
+		return false
+	}
+	seen[r] = true
+	if e := r.allowed.at(n); e != nil && e.score <= -infinity {
+		return true
+	}
+	needs := []*resource{r.parent}
+	if len(r.children) > 0 && (r.kind == Clone || r.kind == Group && r.colocated) {
+		needs = append(needs, r.children[0])
+	}
+	for _, c := range r.thisWith {
+		if c.score >= infinity && c.attribute == "#uname" && c.depRole == unknown {
+			needs = append(needs, c.primary)
+		}
+	}
+	return slices.ContainsFunc(needs, func(other *resource) bool { return ruledOut(other, n, seen) })
 }
 
 // allowedWhole says whether a node may run a primitive and, in a group, all other members.

@@ -16,7 +16,6 @@ func TestValidations(t *testing.T) {
 		nodes n1 n2 n3
 		node n4 standby
 		node n5 offline
-		attribute n2 rack=b
 		fencer F
 		template T param.level=1
 		primitive free template=T param.port=80
@@ -31,7 +30,9 @@ func TestValidations(t *testing.T) {
 		location less free on n2 -100
 		location member web on n1 -INFINITY
 		location rack pinned where -INFINITY rack ne b
+		location script peer where -INFINITY result ne passes
 	`)
+	in.Config.Nodes[1].Attributes = addPairs(nil, []string{"rack=b"})
 	var got []string
 	for a := range Validations(in) {
 		var params []string
@@ -49,6 +50,37 @@ func TestValidations(t *testing.T) {
 		"fs n2", "fs n3", "web n2", "web n3", "peer:0 n1", "peer:0 n2", "peer:0 n3", "pinned n2",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestRuledOut(t *testing.T) {
+	ruledOut := RuledOut(mustFixture(t, `
+		nodes n1 n2
+		node n3 standby
+		primitive ip
+		primitive web
+		group g ip web
+		primitive lb
+		primitive near
+		primitive tracked
+		primitive peer
+		clone c peer
+		location directors g on n2 -INFINITY
+		location script tracked where -INFINITY result ne passes
+		colocation must lb with ip INFINITY
+		colocation may near with ip 100
+		colocation all c with g INFINITY
+	`))
+	var got []string
+	for _, resource := range []string{"ip", "web", "lb", "near", "tracked", "peer:0", "gone"} {
+		for _, node := range []string{"n1", "n2", "n3"} {
+			if ruledOut(resource, node) {
+				got = append(got, resource+" "+node)
+			}
+		}
+	}
+	if diff := cmp.Diff([]string{"ip n2", "web n2", "lb n2", "peer:0 n2"}, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }

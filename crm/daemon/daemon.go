@@ -176,7 +176,8 @@ func (d *Daemon) open(ctx context.Context, member membership.Config) error {
 	d.agents.mariadb.Join(databaseCluster{d})
 	d.exec = executor.New(executor.Config{
 		Node: d.name, Incarnation: d.member.View().Incarnation, Agents: d.agents.Lookup, Report: d.report, Sensitive: sensitive,
-		Regained: d.regained, FoundAside: d.foundAside, Names: d.nameServers(), LeftAlone: d.leftAlone, Secret: d.secret, RunDir: startedDir(cfg.RunDir), Logger: d.log.Named("executor"),
+		Regained: d.regained, FoundAside: d.foundAside, Names: d.nameServers(), LeftAlone: d.leftAlone, RuledOut: d.ruledOut,
+		Secret: d.secret, RunDir: startedDir(cfg.RunDir), Logger: d.log.Named("executor"),
 	})
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -30,13 +31,24 @@ func (u *unfitness) list() []string {
 
 // follow finds the virtual servers that a node may run when it is not in standby.
 func (u *unfitness) follow(st *state.State, node string) {
-	online := *st
-	online.Settings.Nodes, online.Settings.Rules, u.servers = nil, nil, nil
-	for a := range policy.Validations(online.Input(time.Now(), "", true)) {
+	u.servers = nil
+	for a := range precheck.Possible(asConfigured(st)) {
 		if a.Node == node && a.Class == agents.BuiltIn && a.Type == state.VirtualServerType {
 			u.servers = append(u.servers, a)
 		}
 	}
+}
+
+// asConfigured is the engine's input without the operators' standbys, bans and moves.
+func asConfigured(st *state.State) policy.Input {
+	plain := *st
+	plain.Settings.Nodes, plain.Settings.Rules = nil, nil
+	return plain.Input(time.Now(), "", true)
+}
+
+// ruledOut reports whether the configuration keeps a resource off this node.
+func (d *Daemon) ruledOut(resource string) bool {
+	return policy.RuledOut(asConfigured(d.machine.State()))(resource, d.name)
 }
 
 // look asks about those that do not run on the node. One that does is degraded instead.

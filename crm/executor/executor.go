@@ -34,6 +34,8 @@ type Config struct {
 	// LeftAlone reports whether a resource is unmanaged or in maintenance on this node. May be
 	// nil.
 	LeftAlone func(resource string) bool
+	// RuledOut reports whether the configuration keeps a resource off this node. May be nil.
+	RuledOut func(resource string) bool
 	// Secret returns the value behind a secret reference.
 	Secret func(name string) (string, error)
 	// Sensitive lists the values in these parameters that the configuration marks as sensitive.
@@ -217,7 +219,9 @@ func (e *Executor) carryOut(op *state.Operation) {
 	}
 	rec := e.runsWith(e.ctx, op, e.afterwards(op, res))
 	log.Info("operation done", "result", res.String(), "took", res.Finished.Sub(res.Started).Round(time.Millisecond))
-	if rec.RC != int64(res.Code) {
+	if e.missesNothing(a, rec) {
+		rec.Status, rec.RC, rec.ExitReason = policy.OpDone, int64(agents.NotRunning), ""
+	} else if rec.RC != int64(res.Code) {
 		log.Info("nothing of this resource was ever started since this machine has booted, so there is nothing to stop")
 	}
 	e.report(op, a.HistoryID, rec)
@@ -251,6 +255,13 @@ func (e *Executor) before(op *state.Operation) *state.Operation {
 	e.keepRun(op.Action.HistoryID)
 	e.syncMonitors(op.Action.HistoryID)
 	return op
+}
+
+// missesNothing reports whether a probe has found a resource not installed on a node that may never run it.
+// The engine takes that for stopped anyway, and people should not be told of a failure.
+func (e *Executor) missesNothing(a *policy.Action, rec policy.OpRecord) bool {
+	lacks := rec.Status == policy.OpNotInstalled || rec.Status == policy.OpDone && rec.RC == int64(agents.ErrInstalled)
+	return lacks && a.Task == policy.TaskMonitor && a.IntervalMS == 0 && e.cfg.RuledOut != nil && e.cfg.RuledOut(a.Resource)
 }
 
 // afterwards starts monitoring a resource that the operation left running, and returns the

@@ -2,6 +2,7 @@ package precheck
 
 import (
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -44,14 +45,14 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 		params map[string]string
 	}
 	known, inForce, addresses := map[place]call{}, map[string]bool{}, addressesIn(st.Config.Policy)
-	for a := range policy.Validations(input(before)) {
+	for a := range Possible(input(before)) {
 		known[place{a.Resource, a.Node}] = call{specOf(a), a.Params}
 		inForce[state.BaseName(a.Resource)] = true
 	}
 	r := &Round{Questions: map[string][]Question{}, cases: map[string]*Case{}, places: map[string][]string{}, state: st, now: now}
 	var dependent map[string]bool
 	unchanged := map[string]bool{} // on some node, which has no reason to be asked
-	for a := range policy.Validations(input(after)) {
+	for a := range Possible(input(after)) {
 		r.places[state.BaseName(a.Resource)] = append(r.places[state.BaseName(a.Resource)], a.Node)
 		if old, ok := known[place{a.Resource, a.Node}]; ok && old.agent == specOf(a) && maps.Equal(old.params, a.Params) {
 			unchanged[state.BaseName(a.Resource)] = true
@@ -79,6 +80,18 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 	r.askForActiveUnits(after)
 	r.tryTrackedScripts(before, after, func(resource, node string) map[string]string { return known[place{resource, node}].params })
 	return r
+}
+
+// Possible are the [policy.Validations] without the nodes that a colocation rules out.
+func Possible(in policy.Input) iter.Seq[policy.Action] {
+	return func(yield func(policy.Action) bool) {
+		ruledOut := policy.RuledOut(in)
+		for a := range policy.Validations(in) {
+			if !ruledOut(a.Resource, a.Node) && !yield(a) {
+				return
+			}
+		}
+	}
 }
 
 // activeOn are the nodes on which a primitive runs, by the last that was seen of it.
