@@ -175,6 +175,8 @@ func (m *model) ownBans(d *resource, n *node) []Reason {
 	d.primitives(func(p *resource) {
 		if m.tooOften(p, n) {
 			list = addReason(list, m.whyTooOften(p, n))
+		} else if why := p.failures[n.index]; why != "" && slices.Contains(p.lackedOn, n.index) {
+			list = addReason(list, Reason{Rule: "failed", Object: p.id, Pos: p.cfg.Pos, Text: why})
 		}
 	})
 	return list
