@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// quotedSecret is a call of secret() that has ended up inside the quotes.
-var quotedSecret = regexp.MustCompile(`^secret\(['"]?[\w.-]+['"]?\)$`)
+// quotedSecret is a call of secret() that has ended up inside the quotes, or the shell's way to write one.
+var quotedSecret = regexp.MustCompile(`^secret(\(['"]?[\w.-]+['"]?\)|:text=secret:[\w.-]+)$`)
 
 // lintQuotedSecrets warns of parameters that only look like a secret. The value is not repeated:
 // it may be a password all the same.
