@@ -89,6 +89,9 @@ func (d *Daemon) Cluster() api.Cluster {
 	}
 	c.AtBoot, c.FailureTimeout = d.enabled.list(), time.Duration(d.failureTimeout.Load())
 	c.Unfit, c.LostAlerts = d.unfit.list(), d.lostAlerts.Warnings(time.Now())
+	if text := d.notWatched(); text != "" {
+		c.Unwatched = []string{text}
+	}
 	if !v.Quorum {
 		c.MayRun, c.Demoted = d.exec.MayRun(), d.exec.DemotedAlone()
 	}

@@ -65,9 +65,10 @@ type Daemon struct {
 	dissolved        chan struct{} // one value: the cluster's last member left
 	work             sync.WaitGroup
 	defaults         core.Config
-	failureTimeout   atomic.Int64  // nanoseconds, as configured now
-	hadUnits         bool          // used only by runSettings
-	retire           chan bool     // one value, for runSelfFencing: the daemon is ending; true if no resource runs here
+	failureTimeout   atomic.Int64 // nanoseconds, as configured now
+	hadUnits         bool         // used only by runSettings
+	retire           chan bool    // one value, for runSelfFencing: the daemon is ending; true if no resource runs here
+	unwatched        atomic.Pointer[selfFencingFault]
 	selfFencingEnded chan struct{} // closed when runSelfFencing has ended
 	promises         uint64        // watchdog promises made so far; used only by runSelfFencing
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
 	"github.com/holdfast-ha/holdfast/fencing/sbd"
 	"github.com/holdfast-ha/holdfast/fencing/watcher"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // selfFencing is this node's self-fencing configuration. The zero value means none.
@@ -56,6 +57,31 @@ func selfFencingOf(s *state.State, node string) selfFencing {
 // selfFencingRetry is the pause after self-fencing failed to start.
 const selfFencingRetry = 10 * time.Second
 
+// selfFencingFault is the last attempt at self-fencing that has failed.
+type selfFencingFault struct {
+	want selfFencing
+	why  string
+	at   time.Time
+}
+
+// text is a warning for the status, or "". An attempt that works does not return, so a fault counts as
+// mended once it is not renewed.
+func (f *selfFencingFault) text(want selfFencing, now time.Time) string {
+	if f == nil || f.want != want || now.Sub(f.at) > selfFencingRetry*3/2 {
+		return ""
+	}
+	return "no watchdog resets this node if it hangs: " + plain.OneLine(f.why)
+}
+
+// notWatched warns that the configured self-fencing does not run here, or is "".
+func (d *Daemon) notWatched() string {
+	f := d.unwatched.Load()
+	if f == nil {
+		return ""
+	}
+	return f.text(selfFencingOf(d.machine.State(), d.name), time.Now())
+}
+
 // runSelfFencing keeps self-fencing in line with the configuration until [Daemon.endSelfFencing] is called.
 // If ctx ends first, the watchdog stays armed.
 func (d *Daemon) runSelfFencing(ctx context.Context) {
@@ -79,6 +105,7 @@ func (d *Daemon) runSelfFencing(ctx context.Context) {
 				said = ""
 			} else {
 				retry = time.After(selfFencingRetry)
+				d.unwatched.Store(&selfFencingFault{want, err.Error(), time.Now()})
 				if said != err.Error() {
 					said = err.Error()
 					d.log.Error("this node is not watched: neither a hang nor a message on the disks ends it", "error", err)
