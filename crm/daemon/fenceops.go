@@ -18,6 +18,9 @@ func (f *fenceDriver) fence(ctx context.Context, running fenceRequest, r fencelo
 	defer stop()
 	_, err = f.fenceExec.Run(ctx, r.Spec, beats, executor.Hooks{
 		Others: others,
+		Latest: func() fencing.TargetBeat {
+			return fenceloop.Heartbeat(f.machine.State(), f.member.View(), r.Spec.Target)
+		},
 		Progress: func(e fencing.Effect) {
 			logEffect(log, e)
 			switch e := e.(type) {

@@ -47,6 +47,15 @@ func (o *fenceOp) listen() {
 	d.after(50*time.Millisecond, o.listen)
 }
 
+// stepAfterLatest is step for an event that may lead to a call of a device: a newer boot of the target is
+// told first, as executor.Hooks.Latest has it.
+func (o *fenceOp) stepAfterLatest(e fencing.Event) {
+	if beat := fenceloop.Heartbeat(o.d.state, o.d.node.View(), o.Spec.Target); beat.Boot > o.Spec.Boot && o.Spec.Action != fencing.On && !o.op.Over() {
+		o.step(beat)
+	}
+	o.step(e)
+}
+
 func (o *fenceOp) proceed(err error) {
 	o.recording, o.result.Err = false, err
 	if err != nil {
@@ -93,7 +102,7 @@ func (o *fenceOp) apply(effect fencing.Effect) fenceloop.Event {
 		timer := o.timer
 		d.after(x.T.Sub(d.clock()), func() {
 			if o.timer == timer && !o.op.Over() {
-				o.step(fencing.Tick{})
+				o.stepAfterLatest(fencing.Tick{})
 			}
 		})
 	case fencing.Doubted:

@@ -39,7 +39,7 @@ func (p *power) refuses(w *world, action fencing.Action) string {
 func (w *world) useDevice(s *fenceOp, x fencing.RunDevice) {
 	from, boot, seen := s.d.h, s.d.h.boot, s.d.node.View().Named(x.Target).Boot
 	answer := func(o fencing.Outcome, why string) {
-		s.d.run(func() { s.step(fencing.DeviceResult{Attempt: x.Attempt, Outcome: o, Reason: why}) })
+		s.d.run(func() { s.stepAfterLatest(fencing.DeviceResult{Attempt: x.Attempt, Outcome: o, Reason: why}) })
 	}
 	timeout := x.Timeout
 	w.after(timeout, func() {

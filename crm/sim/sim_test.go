@@ -11,13 +11,14 @@ import (
 // run. What a seed does changes with the code, so each finding has a test of its
 // own, too, where the fault was.
 var past = []Options{
-	{Seed: 77000020, Nodes: 3, Disks: true, Duration: time.Minute},           // without a power device, a takeover failed for ever although its target had rebooted
-	{Seed: 4025593, Nodes: 4, Duration: time.Minute},                         // an agent said of what had never run that it is degraded, and could not stop it
-	{Seed: 4012699, Nodes: 5, Duration: time.Minute},                         // one half had fenced a node of the other, and said that it was on again before it took over
-	{Seed: 4006770, Nodes: 3, Duration: time.Minute},                         // a daemon ended before it heard that a start was refused, so nobody could tell that nothing ran
-	{Seed: 5000584, Nodes: 5, Duration: time.Minute},                         // the log heard that a node was switched on, and only then that it was off: it waited for that for ever
-	{Seed: 1006240, Nodes: 3, Duration: time.Minute},                         // a database broke where nobody could fence it any more, and its file system kept it there
-	{Seed: 210067, Nodes: 3, Disks: true},                                    // a node that was cut off and came back started its services before it was let in
+	{Seed: 77000020, Nodes: 3, Disks: true, Duration: time.Minute}, // without a power device, a takeover failed for ever although its target had rebooted
+	{Seed: 4025593, Nodes: 4, Duration: time.Minute},               // an agent said of what had never run that it is degraded, and could not stop it
+	{Seed: 4012699, Nodes: 5, Duration: time.Minute},               // one half had fenced a node of the other, and said that it was on again before it took over
+	{Seed: 4006770, Nodes: 3, Duration: time.Minute},               // a daemon ended before it heard that a start was refused, so nobody could tell that nothing ran
+	{Seed: 5000584, Nodes: 5, Duration: time.Minute},               // the log heard that a node was switched on, and only then that it was off: it waited for that for ever
+	{Seed: 1006240, Nodes: 3, Duration: time.Minute},               // a database broke where nobody could fence it any more, and its file system kept it there
+	{Seed: 988},                           // a node booted and was heard just before its device answered, and was switched off for the boot before
+	{Seed: 210067, Nodes: 3, Disks: true}, // a node that was cut off and came back started its services before it was let in
 	{Seed: 2300500144, Nodes: 2, Witness: true, Duration: 178 * time.Second}, // the operator cleaned up before the last start had failed
 	{Seed: 2300310331, Nodes: 2, Duration: 178 * time.Second},                // a frozen daemon wrote on after a failed write
 	{Seed: 2100011990, Nodes: 2, Duration: 178 * time.Second},                // a stop failed, and so did the fencing: it began anew each second, and never counted its attempts

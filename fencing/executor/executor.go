@@ -43,6 +43,9 @@ type Hooks struct {
 	// Others, if set, brings the other members' heartbeats, see [fencing.OthersHeard]. Without
 	// it a device that switches another machine off is noticed only if the target is heard.
 	Others <-chan fencing.OthersHeard
+	// Latest, if set, returns the target's last heartbeat. It is asked before each step that may call a
+	// device: the channel of heartbeats can lag, and a boot that was heard must not be switched off.
+	Latest func() fencing.TargetBeat
 }
 
 // The errors that a caller tells apart.

@@ -397,3 +397,17 @@ func TestLearnAndTest(t *testing.T) {
 		}
 	})
 }
+
+// The target boots while its first device fails, and the channel has not brought that yet.
+func TestABootThatWasHeardIsNotSwitchedOff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := newRack()
+		a, b := device("hang"), device("zgood")
+		b.Agent = "good"
+		s := spec("f1", "n1", fencing.Off, a, b)
+		latest := func() fencing.TargetBeat { return fencing.TargetBeat{Boot: s.Boot + 1, At: time.Now()} }
+		if _, err := newExecutor(k, a, b).Run(t.Context(), s, nil, Hooks{Latest: latest}); err != nil || strings.Contains(k.lines(), "zgood off") {
+			t.Errorf("%v after these calls:\n%s", err, k.lines())
+		}
+	})
+}

@@ -77,6 +77,11 @@ func (r *run) loop(ctx context.Context, beats <-chan fencing.TargetBeat) (fencin
 // drain delivers pending heartbeats before a device's answer or a timer, because they may
 // contradict it.
 func (r *run) drain(ctx context.Context, beats <-chan fencing.TargetBeat) {
+	if r.hooks.Latest != nil {
+		if beat := r.hooks.Latest(); beat.Boot > r.spec.Boot {
+			r.step(ctx, beat)
+		}
+	}
 	for {
 		select {
 		case beat, open := <-beats:
