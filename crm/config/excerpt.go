@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/holdfast-ha/holdfast/internal/secretive"
@@ -27,6 +28,35 @@ func withoutSecrets(line, context string) string {
 		}
 		return name + part[2] + strings.Map(cover, text)
 	})
+}
+
+// A line that begins with the name of a password may have gone wrong in any way after it.
+var (
+	leadingName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(\s*([\pL_][\pL\pN_-]*)[\s=:]+(?:secret\()?)(.*)$`) })
+	wellFormed  = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^("[\w.-]+"\)|"?(\$\{)?(var|local|each)\.[\w.-]+(\}")?)\s*$`)
+	}) // after "=" or "secret("
+	quotation = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`"[^"]+"`) })
+)
+
+// withoutSlip covers the value on such a line, and where the text of an error quotes from it.
+func withoutSlip(line, text string) (string, string) {
+	part := leadingName().FindStringSubmatch(line)
+	if part == nil || !secretive.Name(part[2]) || wellFormed().MatchString(part[3]) || strings.HasSuffix(strings.TrimSpace(line), "{") {
+		return line, text
+	}
+	text = quotation().ReplaceAllStringFunc(text, func(q string) string {
+		if inner := q[1 : len(q)-1]; inner != part[2] && strings.Contains(part[3], inner) && strings.ContainsFunc(inner, unicode.IsLetter) {
+			return `"***"`
+		}
+		return q
+	})
+	return part[1] + strings.Map(func(r rune) rune {
+		if r == '"' {
+			return r
+		}
+		return cover(r)
+	}, part[3]), text
 }
 
 // cover is a sign as long as the letter that it hides.

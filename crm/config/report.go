@@ -43,6 +43,12 @@ func (r *report) add(sev Severity, rng hcl.Range, title, text string) {
 		Start: Point{Line: rng.Start.Line, Column: rng.Start.Column, Byte: rng.Start.Byte},
 		End:   Point{Line: rng.End.Line, Column: rng.End.Column, Byte: rng.End.Byte},
 	}
+	f, line := r.files[rng.Filename], ""
+	if f != nil {
+		if line = lineAt(f.text, rng.Start.Byte); sev == Error {
+			line, d.Text = withoutSlip(line, text)
+		}
+	}
 	alike := 0
 	for _, old := range r.found {
 		if old.Title == d.Title && old.Text == d.Text && old.File == d.File && old.Start == d.Start {
@@ -60,9 +66,9 @@ func (r *report) add(sev Severity, rng hcl.Range, title, text string) {
 		}
 		return
 	}
-	if f := r.files[rng.Filename]; f != nil {
+	if f != nil {
 		d.Context = contextAt(f.body, rng.Start.Byte)
-		d.Source = withoutSecrets(lineAt(f.text, rng.Start.Byte), d.Context)
+		d.Source = withoutSecrets(line, d.Context)
 	}
 	r.found = append(r.found, d)
 }

@@ -1,0 +1,19 @@
+package config
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestAPasswordIsNotShownForASlipOnItsLine(t *testing.T) {
+	for _, line := range []string{
+		`password = Heron5Tulip`, `password "Heron5Tulip"`, `password: "Heron5Tulip"`, `password = "Heron${5Tulip"`,
+		`password = secret("Heron5Tulip!")`, `password = 'Heron5Tulip'`, `password = Heron.Tulip`,
+	} {
+		text := "fence \"fence_x\" \"x\" {\n  " + line + "\n}\n"
+		_, found := Decode(NewSet(Document{Name: "a.hcl", Text: []byte(text)}), Options{})
+		if said := found.String(); !found.HasErrors() || strings.Contains(said, "Heron") || strings.Contains(said, "Tulip") {
+			t.Errorf("%s:\n%s", line, said)
+		}
+	}
+}
