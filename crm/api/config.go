@@ -131,13 +131,29 @@ func (s *Server) read(ctx context.Context, c *Candidate) (*config.Decoded, confi
 	}
 	dec, diags := s.decode(set, c)
 	if !diags.HasErrors() {
-		diags = append(diags, config.Problems(set, policy.Check(withMembers(dec.Policy, s.knownNodes())))...)
+		diags = append(diags, config.Problems(set, s.problems(c, dec.Policy))...)
 	}
 	if !diags.HasErrors() {
 		diags = append(diags, s.ask(ctx, c, set, dec)...)
 		diags = append(diags, s.unknownAccounts(ctx, set, dec)...)
 	}
 	return dec, diags, nil
+}
+
+// problems are what the policy engine says of a candidate. A first loop of orders refuses it, unless it is
+// forced: the services in the loop run on, and none of them is recovered any more.
+func (s *Server) problems(c *Candidate, next *policy.Config) []policy.Problem {
+	found := policy.Check(withMembers(next, s.knownNodes()))
+	st := s.backend.State()
+	if c.Force || c.restored || c.All || st.Config.Version == 0 || len(policy.OrderLoops(st.Config.Policy)) > 0 {
+		return found
+	}
+	for i, p := range found {
+		if p.Grave && !p.Error {
+			found[i].Error, found[i].Text = true, p.Text+" (-F takes it all the same)"
+		}
+	}
+	return found
 }
 
 // knownNodes are the nodes that exist without a node block.
