@@ -11,35 +11,28 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
-// examine looks for what makes a server that answers the agent useless to others, now or after its next
-// start. That takes programs and connections to other nodes, which must not hold up a failover: so monitors
-// do it, and the watch goes by what they have found.
+// examine brings the [replicated.Flaws] up to date, and returns the gravest.
 func (a *Agent) examine(ctx context.Context, op operation, c session, primary bool) string {
 	seen := &op.hold.view
-	seen.deaf.Set(ctx, a.deaf(ctx, op))
-	seen.doomed.Set(ctx, a.nextStart(ctx, op, c))
+	seen.Deaf.Set(ctx, a.deaf(ctx, op))
+	seen.Doomed.Set(ctx, a.nextStart(ctx, op, c))
 	if primary {
-		seen.unlike.Set(ctx, "")
+		seen.Unlike.Set(ctx, "")
 		a.tryReplicas(ctx, op, c)
-		return cmp.Or(seen.deaf.String(), seen.doomed.String(), a.instance(op).Unreached(op.Node), a.notServing(ctx, op, c))
+		return cmp.Or(a.instance(op).Flaw(), a.notServing(ctx, op, c))
 	}
 	if a.cfg.Cluster != nil {
 		brief, cancel := context.WithTimeout(ctx, op.Timeout/4)
 		defer cancel()
-		_ = a.instance(op).TryPrimary(brief, op.Resource, func(n Node) string { // the next monitor tells it
+		_ = a.instance(op).TryPrimary(brief, func(n Node) string { // the next monitor tells it
 			if err := op.s.probe(brief, n); err != nil {
 				return replicated.NoConnection(err)
 			}
 			return ""
 		})
-		seen.unlike.Set(ctx, a.unlike(ctx, op, c))
+		seen.Unlike.Set(ctx, a.unlike(ctx, op, c))
 	}
-	return a.flaw(op)
-}
-
-// flaw is what was last found wrong with a replica, or "".
-func (a *Agent) flaw(op operation) string {
-	return cmp.Or(a.closed(op), op.hold.view.doomed.String(), op.hold.view.unlike.String())
+	return a.instance(op).Flaw()
 }
 
 // unlike describes a setting by which clients of the primary would fail on this replica, or is "".
@@ -65,7 +58,7 @@ func (a *Agent) unlike(ctx context.Context, op operation, c session) string {
 	const effect = "clients may fail after a switch to this node: "
 	switch {
 	case err != nil && ctx.Err() != nil: // a slow primary changes nothing
-		return op.hold.view.unlike.String()
+		return op.hold.view.Unlike.String()
 	case replicated.Everywhere(theirs["bind"]) && !replicated.Everywhere(mine["bind"]):
 		return fmt.Sprintf(effect+"the server runs with bind-address = %s, and that on %s listens on all addresses", mine["bind"], n.Name)
 	case theirs["tls"] == "YES" && mine["tls"] != "YES":

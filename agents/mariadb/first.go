@@ -12,7 +12,8 @@ func knownDatabase(system string) string { return "mariadb-system-" + system }
 // instance is this node's part of the database.
 func (a *Agent) instance(op operation) replicated.Instance {
 	return replicated.Instance{
-		Cluster: a.cfg.Cluster, Node: op.Node, Name: op.s.name, Data: op.s.data, First: op.s.first, Log: op.log, HasData: hasData, Known: knownDatabase,
+		Cluster: a.cfg.Cluster, Node: op.Node, Name: op.s.name, Resource: op.Resource, Flaws: &op.hold.view.Flaws,
+		Data: op.s.data, First: op.s.first, Log: op.log, HasData: hasData, Known: knownDatabase,
 		Primary: func() (string, error) {
 			rec, err := a.record(op.s)
 			return rec.Primary, err

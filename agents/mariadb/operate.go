@@ -53,7 +53,7 @@ func (a *Agent) tell(ctx context.Context, op operation, serves bool) error {
 		score = a.merit(rec, op)
 	}
 	// Before the first promotion it is not known which node has the right data.
-	return errors.Join(a.score(ctx, op, score), a.serves(ctx, op, serves && rec.Primary != "" && a.closed(op) == ""))
+	return errors.Join(a.instance(op).Score(ctx, score), a.instance(op).Serves(ctx, serves && rec.Primary != "" && a.instance(op).Closed() == ""))
 }
 
 // stop ends the server, and what is done with its data. Only then do the others hear that it
@@ -72,7 +72,7 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 		}
 	}
 	if a.cfg.Cluster != nil {
-		if err := errors.Join(a.score(ctx, op, ""), a.serves(ctx, op, false), a.instance(op).NotDetached(ctx), a.ended(ctx, op), a.instance(op).TellUnreached(ctx, nil)); err != nil {
+		if err := errors.Join(a.instance(op).Score(ctx, ""), a.instance(op).Serves(ctx, false), a.instance(op).NotDetached(ctx), a.ended(ctx, op), a.instance(op).TellUnreached(ctx, nil)); err != nil {
 			op.log.Info("the others do not know yet that the server has ended", "error", err) // that makes them careful, and no more
 		}
 	}
@@ -269,7 +269,7 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 	}
 	op.hold.mu.Lock()
 	defer op.hold.mu.Unlock()
-	defer a.instance(op).Resign(ctx, op.Resource)
+	defer a.instance(op).Resign(ctx)
 	c, err := a.localOrEnd(ctx, op)
 	if c == nil {
 		return err

@@ -80,8 +80,8 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 	if err := a.awaitReady(ctx, op, ended); err != nil {
 		return err
 	}
-	op.hold.view.deaf.Set(ctx, a.deaf(ctx, op)) // before it gets readers or a score
-	op.hold.view.doomed.Set(ctx, "")
+	op.hold.view.Deaf.Set(ctx, a.deaf(ctx, op)) // before it gets readers or a score
+	op.hold.view.Doomed.Set(ctx, "")
 	return nil
 }
 

@@ -53,7 +53,7 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 	defer a.releaseMeanwhile(ctx, op)()
 	fresh := Record{Primary: op.Node, With: a.runs(op), Data: identity(op.s)}
 	if fresh.Whole, err = a.qualify(ctx, op, c, rec, fresh.With); err != nil {
-		_ = a.score(ctx, op, "")
+		_ = a.instance(op).Score(ctx, "")
 		return err
 	}
 	if fresh.System, err = c.identify(ctx); err != nil {
@@ -75,7 +75,7 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 	op.hold.view.behind.Is("")
 	op.hold.view.locked.Is("")
 	a.markMember(ctx, op, c)
-	return errors.Join(a.score(ctx, op, replicated.PrimaryScore), a.serves(ctx, op, true))
+	return errors.Join(a.instance(op).Score(ctx, replicated.PrimaryScore), a.instance(op).Serves(ctx, true))
 }
 
 // identify gives the database its identifier, if it has none.

@@ -40,20 +40,15 @@ func (s *settings) probe(ctx context.Context, n Node) error {
 	return nil
 }
 
-// closed is why others can not connect to this replica, or "".
-func (a *Agent) closed(op operation) string {
-	return cmp.Or(op.hold.view.deaf.String(), a.instance(op).Unreached(op.Node))
-}
-
 // inTheWay says whether this replica only keeps another one from taking over: the next primary has to
 // ask every replica that confirms commits.
 func (a *Agent) inTheWay(op operation) bool {
-	if op.hold.view.deaf.String() == "" {
+	if op.hold.view.Deaf.String() == "" {
 		return false
 	}
 	rec, err := a.record(op.s)
 	return err == nil && rec.Primary != op.Node && slices.ContainsFunc(a.runs(op), func(r string) bool {
-		return nodeOf(r) != rec.Primary && a.cfg.Cluster.Attribute(nodeOf(r), op.s.name+"-serves") != ""
+		return nodeOf(r) != rec.Primary && a.instance(op).Flagged(nodeOf(r), "serves")
 	})
 }
 

@@ -21,9 +21,7 @@ type view struct {
 	locked replicated.Trouble // whose lock keeps a replica from applying
 	missed replicated.Trouble // why a primary needs this replica, which a lock keeps from following it
 
-	deaf   replicated.Finding // why the server does not listen at its node's address
-	doomed replicated.Finding // why it would not start again
-	unlike replicated.Finding // why the primary's clients would fail on this replica
+	replicated.Flaws
 	ownLog replicated.Finding // the first binary log with transactions that the primary lacks
 }
 

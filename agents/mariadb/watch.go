@@ -135,7 +135,7 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 		if err != nil || !more {
 			v.op.hold.view.behind.Is(inWords(err))
 			v.agent.forgetPrimary(v.op)
-			return errors.Join(err, v.agent.score(ctx, v.op, replicated.PrimaryScore), v.agent.serves(ctx, v.op, true), v.agent.instance(v.op).NotDetached(ctx))
+			return errors.Join(err, v.agent.instance(v.op).Score(ctx, replicated.PrimaryScore), v.agent.instance(v.op).Serves(ctx, true), v.agent.instance(v.op).NotDetached(ctx))
 		}
 	}
 }
@@ -360,7 +360,7 @@ func (a *Agent) tellLink(ctx context.Context, op operation, c session) error {
 		return err
 	}
 	follows, _ := a.observe(ctx, op, c)
-	return op.hold.link.Tell(ctx, a.instance(op), op.Resource, rec.Primary, follows, time.Now())
+	return op.hold.link.Tell(ctx, a.instance(op), rec.Primary, follows, time.Now())
 }
 
 // unrecorded explains a replica that the record does not name.
@@ -441,10 +441,10 @@ func (a *Agent) merit(rec Record, op operation) string {
 	case rec.Primary != "" && replicated.NoRoom(op.s.data) != "": // its promotion would hang
 		return ""
 	case slices.Contains(rec.With, a.own(op)) && a.replaceable(rec, op):
-		if a.closed(op) != "" {
+		if a.instance(op).Closed() != "" {
 			return "600"
 		}
-		if op.hold.view.locked.Lasts() != "" || a.instance(op).Detached() || a.flaw(op) != "" { // whoever is promoted fetches what it lacks
+		if op.hold.view.locked.Lasts() != "" || a.instance(op).Detached() || a.instance(op).Flaw() != "" { // whoever is promoted fetches what it lacks
 			return "700"
 		}
 		return "800"
@@ -452,15 +452,4 @@ func (a *Agent) merit(rec Record, op operation) string {
 		return "10"
 	}
 	return ""
-}
-
-// serves tells the cluster whether clients can read here, in an attribute of the node: a started
-// instance may still be waiting for its data.
-func (a *Agent) serves(ctx context.Context, op operation, yes bool) error {
-	return replicated.Mention(ctx, a.cfg.Cluster, op.Node, op.s.name+"-serves", map[bool]string{true: "yes"}[yes])
-}
-
-// score tells the cluster how much this instance wants to be promoted.
-func (a *Agent) score(ctx context.Context, op operation, value string) error {
-	return replicated.Mention(ctx, a.cfg.Cluster, op.Node, "master-"+op.Resource, value)
 }

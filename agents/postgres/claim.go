@@ -93,7 +93,8 @@ func (c session) resetAltered(ctx context.Context, op operation, name string) er
 // instance is this node's part of the database.
 func (a *Agent) instance(op operation) replicated.Instance {
 	return replicated.Instance{
-		Cluster: a.cfg.Cluster, Node: op.Node, Name: op.s.name, Data: op.s.data, First: op.s.first, Log: op.log, HasData: hasData, Known: lastName,
+		Cluster: a.cfg.Cluster, Node: op.Node, Name: op.s.name, Resource: op.Resource, Flaws: &op.hold.view.Flaws,
+		Data: op.s.data, First: op.s.first, Log: op.log, HasData: hasData, Known: lastName,
 		Primary: func() (string, error) {
 			rec, err := a.record(op.s)
 			return rec.Primary, err

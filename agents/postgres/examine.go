@@ -8,36 +8,28 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// examine looks for what makes a server that answers the agent useless to others, now or after its next
-// start. That takes connections to other nodes, which must not hold up a failover: so monitors do it, and
-// the watch goes by what they have found.
+// examine brings the [replicated.Flaws] up to date, and returns the gravest.
 func (a *Agent) examine(ctx context.Context, op operation, c session, primary bool) string {
 	seen := &op.hold.view
-	seen.deaf.Set(ctx, a.deaf(ctx, op))
-	seen.doomed.Set(ctx, a.nextStart(ctx, op, c))
+	seen.Deaf.Set(ctx, a.deaf(ctx, op))
+	seen.Doomed.Set(ctx, a.nextStart(ctx, op, c))
 	if primary {
-		seen.unlike.Set(ctx, "")
+		seen.Unlike.Set(ctx, "")
 		a.tryReplicas(ctx, op, c)
-		return cmp.Or(seen.deaf.String(), seen.doomed.String(), a.instance(op).Unreached(op.Node), a.notServing(ctx, op, c))
+		return cmp.Or(a.instance(op).Flaw(), a.notServing(ctx, op, c))
 	}
 	if a.cfg.Cluster != nil {
 		brief, cancel := context.WithTimeout(ctx, op.Timeout/4)
 		defer cancel()
-		_ = a.instance(op).TryPrimary(brief, op.Resource, func(n Node) string { return a.tryServer(brief, op, n) }) // the next monitor tells it
+		_ = a.instance(op).TryPrimary(brief, func(n Node) string { return a.tryServer(brief, op, n) }) // the next monitor tells it
 		mine, theirs, node, err := a.offers(ctx, op, c, false)
 		if why := mine.shutsOut(theirs, node); err == nil && why != "" {
-			seen.unlike.Set(ctx, "clients may fail after a switch to this node: "+why)
+			seen.Unlike.Set(ctx, "clients may fail after a switch to this node: "+why)
 		} else if !errors.Is(err, context.DeadlineExceeded) { // a slow primary changes nothing
-			seen.unlike.Set(ctx, "")
+			seen.Unlike.Set(ctx, "")
 		}
 	}
-	return a.flaw(op)
-}
-
-// flaw is what was last found wrong with a replica, or "".
-func (a *Agent) flaw(op operation) string {
-	seen := &op.hold.view
-	return cmp.Or(seen.deaf.String(), seen.doomed.String(), a.closed(op), seen.unlike.String())
+	return a.instance(op).Flaw()
 }
 
 // unlikePrimary is the remark on what a running replica has otherwise than the primary, or "".

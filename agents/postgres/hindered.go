@@ -1,21 +1,11 @@
 package postgres
 
-import (
-	"context"
-	"slices"
-
-	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
-)
+import "slices"
 
 // A replica is hindered if it could not take writes after a promotion: its replay is paused or held up, its
 // disk is full, its configuration has an error, or it has a flaw ([Agent.examine]). It may still receive and confirm
 // commits, so the primary learns of it only by an attribute of the node.
-
-func hinderedAttribute(s settings) string { return s.name + "-hindered" }
-
-func (a *Agent) tellHindered(ctx context.Context, op operation, yes bool) error {
-	return replicated.Mention(ctx, a.cfg.Cluster, op.Node, hinderedAttribute(op.s), map[bool]string{true: "yes"}[yes])
-}
+const hinderedFlag = "hindered"
 
 // passOverHindered lets hindered replicas count as unhealthy if there is a better one. Otherwise they
 // stay in use: a commit on a hindered replica's disk is safer than one on the primary alone.

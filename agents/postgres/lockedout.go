@@ -105,7 +105,7 @@ func (a *Agent) maintainLockedOut(ctx context.Context, op operation, r *running,
 		if refusal.Code == tooManyConnections { // a slot may be free for a promotion, at the latest after a restart
 			return err
 		}
-		return errors.Join(err, a.score(ctx, op, ""))
+		return errors.Join(err, a.instance(op).Score(ctx, ""))
 	}
 	if ok, err := a.legitimate(ctx, op, tell); !ok {
 		return err
@@ -118,5 +118,5 @@ func (a *Agent) maintainLockedOut(ctx context.Context, op operation, r *running,
 		rec.May = nil
 		err = a.write(ctx, op.s, rec)
 	}
-	return errors.Join(err, a.score(ctx, op, replicated.PrimaryScore), a.serves(ctx, op, true))
+	return errors.Join(err, a.instance(op).Score(ctx, replicated.PrimaryScore), a.instance(op).Serves(ctx, true))
 }

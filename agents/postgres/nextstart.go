@@ -112,7 +112,7 @@ func (c session) missingLibrary(ctx context.Context, files map[string]string) st
 	}
 	for name := range strings.SplitSeq(files["shared_preload_libraries"], ",") {
 		name = strings.Trim(name, `" `)
-		folders := strings.Split(or(files["dynamic_library_path"], "$libdir"), ":")
+		folders := strings.Split(cmp.Or(files["dynamic_library_path"], "$libdir"), ":")
 		if strings.Contains(name, "/") {
 			folders = []string{""}
 		}

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -63,7 +64,7 @@ func (a *Agent) apply(ctx context.Context, op operation) error {
 	}
 	defer c.close()
 	score, err := a.merit(ctx, op, c, rec)
-	if err := errors.Join(err, a.score(ctx, op, score), a.serves(ctx, op, op.hold.view.deaf.String() == "")); err != nil {
+	if err := errors.Join(err, a.instance(op).Score(ctx, score), a.instance(op).Serves(ctx, op.hold.view.Deaf.String() == "")); err != nil {
 		op.log.Debug("the promotion score comes later", "error", err)
 	}
 	return nil
@@ -80,7 +81,7 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 		return err
 	}
 	if a.cfg.Cluster != nil {
-		if err := errors.Join(a.score(ctx, op, ""), a.serves(ctx, op, false), a.tellHindered(ctx, op, false), a.instance(op).TellUnreached(ctx, nil), a.instance(op).NotDetached(ctx)); err != nil {
+		if err := errors.Join(a.instance(op).Score(ctx, ""), a.instance(op).Serves(ctx, false), a.instance(op).Flag(ctx, hinderedFlag, false), a.instance(op).TellUnreached(ctx, nil), a.instance(op).NotDetached(ctx)); err != nil {
 			op.log.Debug("the promotion score stays", "error", err) // a node that is stopped is not promoted either way
 		}
 	}
@@ -149,7 +150,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		if full := noRoom(op.s.data); full != "" {
 			return replicated.Says(agents.DegradedMaster, "%s: clients can not write, and the server may crash%s", full, a.roomRemedy(op))
 		}
-		if why := or(a.misconfigured(ctx, op, c), flaw); why != "" {
+		if why := cmp.Or(a.misconfigured(ctx, op, c), flaw); why != "" {
 			return replicated.Says(agents.DegradedMaster, "%s", why)
 		}
 		if why := c.expiry(ctx, op.s); why != "" {
@@ -175,7 +176,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	if why := a.misconfigured(ctx, op, c); why != "" {
 		return replicated.Says(agents.Degraded, "%s", why)
 	}
-	if why := or(flaw, c.delayed(ctx)); why != "" {
+	if why := cmp.Or(flaw, c.delayed(ctx)); why != "" {
 		return replicated.Says(agents.Degraded, "%s", why)
 	}
 	if c.paused(ctx) {
@@ -193,7 +194,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	if why := a.shutOut(ctx, op); why != "" {
 		return replicated.Says(agents.Degraded, "this replica could not connect again, as after a failover: %s", why)
 	}
-	if why := or(c.idleSlot(ctx, muchWAL), lostWALLink(op.s.data)); why != "" {
+	if why := cmp.Or(c.idleSlot(ctx, muchWAL), lostWALLink(op.s.data)); why != "" {
 		return replicated.Says(agents.Degraded, "%s", why)
 	}
 	if pending, needed := a.pendingLimit(ctx, op.s, r); needed {
@@ -236,7 +237,7 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 		}
 	}
 	a.begin(op)
-	a.instance(op).Resign(ctx, op.Resource)
+	a.instance(op).Resign(ctx)
 	return a.tellKilled(op, killed)
 }
 

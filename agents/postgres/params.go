@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -55,7 +56,7 @@ const (
 func read(values map[string]string) (settings, []agents.Problem) {
 	r := params.Reader{Values: values}
 	s := settings{
-		user: or(values["user"], "postgres"), replUser: or(values["replication-user"], "replicator"), replPass: values["replication-password"],
+		user: cmp.Or(values["user"], "postgres"), replUser: cmp.Or(values["replication-user"], "replicator"), replPass: values["replication-password"],
 		first: values["first"], maxLag: defaultLag,
 	}
 	for name, into := range map[string]*string{"data": &s.data, "bin": &s.bin, "config": &s.config, "log": &s.log} {
@@ -89,13 +90,6 @@ func read(values map[string]string) (settings, []agents.Problem) {
 		}
 	}
 	return s, r.Problems
-}
-
-func or(text, fallback string) string {
-	if text == "" {
-		return fallback
-	}
-	return text
 }
 
 // debian splits a data folder as Debian's packages make it into version and name of the cluster.

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -88,8 +89,8 @@ func (a *Agent) awaitReady(ctx context.Context, op operation, ended <-chan error
 			c, err := op.s.local(ctx, r)
 			if err == nil {
 				c.close()
-				op.hold.view.deaf.Set(ctx, a.deaf(ctx, op)) // before it gets readers or a score
-				op.hold.view.doomed.Set(ctx, "")
+				op.hold.view.Deaf.Set(ctx, a.deaf(ctx, op)) // before it gets readers or a score
+				op.hold.view.Doomed.Set(ctx, "")
 				return nil
 			}
 			if loginRefusal(err) != nil { // it is up, and the monitor names the cause
@@ -130,7 +131,7 @@ func (a *Agent) port(s settings) string {
 	if r, err := look(s.data); err == nil && r != nil && r.port != "" {
 		return r.port
 	}
-	return or(settingIn(s.configFile(), "port", 0), "5432")
+	return cmp.Or(settingIn(s.configFile(), "port", 0), "5432")
 }
 
 // settingIn finds the last value of a setting in a configuration file and in what it includes.

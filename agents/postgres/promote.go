@@ -102,7 +102,7 @@ func (a *Agent) settle(ctx context.Context, op operation, c session, r *running)
 		}
 		if time.Since(began) > settled {
 			if why := c.configError(ctx); why != "" {
-				if err := a.score(ctx, op, replicated.PrimaryScore); err != nil { // lead has not got that far
+				if err := a.instance(op).Score(ctx, replicated.PrimaryScore); err != nil { // lead has not got that far
 					return err
 				}
 				return replicated.Says(agents.OK, "%s", why)
@@ -141,11 +141,11 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, r *running
 		return err
 	}
 	if rec.Primary != "" && !rec.allows(op.Node) {
-		_ = a.score(ctx, op, "")
+		_ = a.instance(op).Score(ctx, "")
 		return fmt.Errorf("this replica may lack what was committed on %s; %s", rec.Primary, others(rec))
 	}
 	if why := a.instance(op).NotFirst(); rec.Primary == "" && why != "" {
-		_ = a.score(ctx, op, "")
+		_ = a.instance(op).Score(ctx, "")
 		return errors.New(why)
 	}
 	mine, err := c.position(ctx)
@@ -154,7 +154,7 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, r *running
 	}
 	if rec.Primary == op.Node {
 		if why := a.void(op, rec, mine); why != "" {
-			return errors.Join(errors.New(why), a.score(ctx, op, ""))
+			return errors.Join(errors.New(why), a.instance(op).Score(ctx, ""))
 		}
 	}
 	var ended position
@@ -185,7 +185,7 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, r *running
 		}
 		if time.Now().After(limit) { // the former primary is gone
 			if why := a.void(op, rec, mine); why != "" {
-				return errors.Join(errors.New(why), a.score(ctx, op, ""))
+				return errors.Join(errors.New(why), a.instance(op).Score(ctx, ""))
 			}
 			return nil
 		}

@@ -34,11 +34,6 @@ func probe(ctx context.Context, address string) error {
 	return conn.Close()
 }
 
-// closed is why others can not connect to this replica, or "".
-func (a *Agent) closed(op operation) string {
-	return or(op.hold.view.deaf.String(), a.instance(op).Unreached(op.Node))
-}
-
 // tryReplicas connects from a primary to its replicas, as it would have to after a switch. A replica
 // that starts or stops meanwhile does not count.
 func (a *Agent) tryReplicas(ctx context.Context, op operation, c session) {

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -34,7 +35,7 @@ func (r Record) allows(node string) bool { return r.Primary == node || slices.Co
 func (a *Agent) record(s settings) (Record, error) {
 	name := s.name
 	if system := a.holds.Of(name).system.Load(); system != nil {
-		name = or(a.cfg.Cluster.Attribute("", lastName(*system)), name)
+		name = cmp.Or(a.cfg.Cluster.Attribute("", lastName(*system)), name)
 	}
 	return replicated.Recall(a.cfg.Cluster, "postgres-"+name, func(r Record) string { return r.Primary })
 }

@@ -29,9 +29,7 @@ type view struct {
 	conflict replicated.Trouble // which session holds up the replay
 	link     replicated.Link    // used by the watch alone
 
-	deaf   replicated.Finding // why the server does not listen at its node's address
-	doomed replicated.Finding // why it would not start again
-	unlike replicated.Finding // why the primary's clients would fail on this replica
+	replicated.Flaws
 }
 
 // beat is a replica's last sign of life. Its time of day is that of its own clock, so only

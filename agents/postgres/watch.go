@@ -78,7 +78,7 @@ func (v *server) HangUp() {
 }
 
 // Closed lets the cluster know that clients can not read here.
-func (v *server) Closed(ctx context.Context, _ bool) { _ = v.agent.serves(ctx, v.op, false) }
+func (v *server) Closed(ctx context.Context, _ bool) { _ = v.agent.instance(v.op).Serves(ctx, false) }
 
 // Look finds the server.
 func (v *server) Look() (int, error) {
@@ -156,7 +156,7 @@ func (a *Agent) legitimate(ctx context.Context, op operation, tell func(string, 
 	if why != "" {
 		tell("%s", why)
 	}
-	return false, errors.Join(err, a.score(ctx, op, ""), a.serves(ctx, op, false))
+	return false, errors.Join(err, a.instance(op).Score(ctx, ""), a.instance(op).Serves(ctx, false))
 }
 
 // lead does the next thing that a primary has to do, and says whether there was any.
@@ -183,7 +183,7 @@ func (a *Agent) lead(ctx context.Context, op operation, c session, r *running) (
 		return true, err
 	}
 	a.mark(op, r, v)
-	return false, errors.Join(a.score(ctx, op, replicated.PrimaryScore), a.serves(ctx, op, true), a.instance(op).NotDetached(ctx))
+	return false, errors.Join(a.instance(op).Score(ctx, replicated.PrimaryScore), a.instance(op).Serves(ctx, true), a.instance(op).NotDetached(ctx))
 }
 
 // mark writes a checkpoint in a new timeline. Before the first one there, the data does not say
@@ -254,7 +254,7 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 		}
 		silence := op.hold.view.heard(row[0], row[3], now)
 		v.replicas = append(v.replicas, replica{
-			name: row[0], flushed: flushed, hindered: a.cfg.Cluster.Attribute(row[0], hinderedAttribute(op.s)) != "",
+			name: row[0], flushed: flushed, hindered: a.instance(op).Flagged(row[0], hinderedFlag),
 			healthy: row[1] == "streaming" && silence < op.s.syncTimeout && row[4] == "f", // one that is ahead has other data
 		})
 	}
@@ -274,8 +274,8 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 	score, err := a.merit(ctx, op, c, rec)
 	stale, conflict := c.paused(ctx) || c.delayed(ctx) != "", c.conflict(ctx)
 	op.hold.view.conflict.Is(conflict.String())
-	hindered := stale || op.hold.view.conflict.Lasts() != "" || noRoom(op.s.data) != "" || a.misconfigured(ctx, op, c) != "" || a.flaw(op) != ""
-	if err := errors.Join(err, a.score(ctx, op, score), a.serves(ctx, op, !stale && a.closed(op) == ""), a.tellHindered(ctx, op, hindered)); err != nil {
+	hindered := stale || op.hold.view.conflict.Lasts() != "" || noRoom(op.s.data) != "" || a.misconfigured(ctx, op, c) != "" || a.instance(op).Flaw() != ""
+	if err := errors.Join(err, a.instance(op).Score(ctx, score), a.instance(op).Serves(ctx, !stale && a.instance(op).Closed() == ""), a.instance(op).Flag(ctx, hinderedFlag, hindered)); err != nil {
 		return err
 	}
 	rows, err := c.rows(ctx, "SELECT greatest(pg_wal_lsn_diff(latest_end_lsn, pg_last_wal_replay_lsn()), 0)::bigint, pid, received_tli FROM pg_stat_wal_receiver WHERE status = 'streaming'")
@@ -293,7 +293,7 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 		}
 	}
 	silence, follows := op.hold.view.silent(receiver, time.Now())
-	if err := op.hold.view.link.Tell(ctx, a.instance(op), op.Resource, rec.Primary, follows, time.Now()); err != nil {
+	if err := op.hold.view.link.Tell(ctx, a.instance(op), rec.Primary, follows, time.Now()); err != nil {
 		return err
 	}
 	if silence < 3*time.Second || op.hold.view.lost() {
@@ -331,7 +331,7 @@ func (a *Agent) merit(ctx context.Context, op operation, c session, rec Record) 
 	switch {
 	case void != "":
 		return "", nil
-	case rec.allows(op.Node) && op.hold.view.deaf.String() != "": // only if no other may
+	case rec.allows(op.Node) && op.hold.view.Deaf.String() != "": // only if no other may
 		return "700", nil
 	case rec.Primary == op.Node:
 		return "900", nil
@@ -341,17 +341,6 @@ func (a *Agent) merit(ctx context.Context, op operation, c session, rec Record) 
 		return "10", nil
 	}
 	return "", nil
-}
-
-// serves tells the cluster whether clients can read here, in an attribute of the node: a started
-// instance may still be waiting for its data.
-func (a *Agent) serves(ctx context.Context, op operation, yes bool) error {
-	return replicated.Mention(ctx, a.cfg.Cluster, op.Node, op.s.name+"-serves", map[bool]string{true: "yes"}[yes])
-}
-
-// score tells the cluster how much this instance wants to be promoted.
-func (a *Agent) score(ctx context.Context, op operation, value string) error {
-	return replicated.Mention(ctx, a.cfg.Cluster, op.Node, "master-"+op.Resource, value)
 }
 
 // whyNot finds out why a replica does not follow the primary, as far as that does not

@@ -20,31 +20,31 @@ type Link struct {
 }
 
 // Tell brings the attribute up to date. primary is the node that the record names.
-func (l *Link) Tell(ctx context.Context, i Instance, resource, primary string, follows bool, now time.Time) error {
+func (l *Link) Tell(ctx context.Context, i Instance, primary string, follows bool, now time.Time) error {
 	switch {
 	case follows:
 		*l = Link{}
 		return i.NotDetached(ctx)
-	case !i.promoted(resource, primary):
+	case !i.promoted(primary):
 		*l = Link{}
 	case l.primary != primary || l.since.IsZero():
 		*l = Link{primary, now}
 	case now.Sub(l.since) >= detachAfter:
-		return Mention(ctx, i.Cluster, i.Node, i.Name+"-detached", "yes")
+		return i.Flag(ctx, "detached", true)
 	}
 	return nil
 }
 
 // promoted says whether another node is online and has the promotion score of a primary.
-func (i Instance) promoted(resource, node string) bool {
+func (i Instance) promoted(node string) bool {
 	n, known := Find(i.Cluster, node)
-	return known && n.Online && node != i.Node && i.Cluster.Attribute(node, "master-"+resource) == PrimaryScore
+	return known && n.Online && node != i.Node && i.Cluster.Attribute(node, "master-"+i.Resource) == PrimaryScore
 }
 
 // Detached says whether this node has the attribute.
-func (i Instance) Detached() bool { return i.Cluster.Attribute(i.Node, i.Name+"-detached") != "" }
+func (i Instance) Detached() bool { return i.Flagged(i.Node, "detached") }
 
 // NotDetached removes the attribute, as for an instance that is promoted or stopped.
 func (i Instance) NotDetached(ctx context.Context) error {
-	return Mention(ctx, i.Cluster, i.Node, i.Name+"-detached", "")
+	return i.Flag(ctx, "detached", false)
 }

@@ -30,7 +30,7 @@ func (c *trio) SetAttribute(_ context.Context, node, name, value string) error {
 
 func TestOnlyALivePrimaryDetachesAReplica(t *testing.T) {
 	c := &trio{values: map[string]string{"n1/master-db": PrimaryScore, "n2/master-db": PrimaryScore}}
-	i, link := Instance{Cluster: c, Node: "n3", Name: "db"}, Link{}
+	i, link := Instance{Cluster: c, Node: "n3", Name: "db", Resource: "db"}, Link{}
 	for _, x := range []struct {
 		story         string
 		second        int64
@@ -49,7 +49,7 @@ func TestOnlyALivePrimaryDetachesAReplica(t *testing.T) {
 		{"it follows again", 72, "n2", "n1", true, false},
 	} {
 		c.lost = x.lost
-		if err := link.Tell(t.Context(), i, "db", x.primary, x.follows, time.Unix(x.second, 0)); err != nil || i.Detached() != x.want {
+		if err := link.Tell(t.Context(), i, x.primary, x.follows, time.Unix(x.second, 0)); err != nil || i.Detached() != x.want {
 			t.Errorf("%s: detached %t, %v", x.story, i.Detached(), err)
 		}
 	}

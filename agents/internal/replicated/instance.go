@@ -12,12 +12,14 @@ import (
 
 // Instance is one node's part of a replicated database.
 type Instance struct {
-	Cluster Cluster // nil where no daemon runs
-	Node    string
-	Name    string // of the resource, without the number of an instance
-	Data    string // the data folder
-	First   string // the parameter first
-	Log     hclog.Logger
+	Cluster  Cluster // nil where no daemon runs
+	Node     string
+	Name     string // of the resource, without the number of an instance
+	Resource string // with that number
+	Data     string // the data folder
+	First    string // the parameter first
+	Flaws    *Flaws
+	Log      hclog.Logger
 
 	HasData func(data string) bool     // whether a folder holds a database
 	Primary func() (string, error)     // the node that the record names, "" without a record
@@ -57,13 +59,31 @@ func (i Instance) Irreplaceable(system, primary string) string {
 // templates' colocation of the address for readers: if only the primary serves them, it favours any other node.
 const PrimaryScore = "2000"
 
+// Score tells the cluster how much this instance wants to be promoted; "" is not at all.
+func (i Instance) Score(ctx context.Context, value string) error {
+	return Mention(ctx, i.Cluster, i.Node, "master-"+i.Resource, value)
+}
+
+// Flag sets this node's attribute NAME-what to "yes", or removes it.
+func (i Instance) Flag(ctx context.Context, what string, yes bool) error {
+	return Mention(ctx, i.Cluster, i.Node, i.Name+"-"+what, map[bool]string{true: "yes"}[yes])
+}
+
+// Flagged says whether a node has the attribute NAME-what.
+func (i Instance) Flagged(node, what string) bool {
+	return i.Cluster.Attribute(node, i.Name+"-"+what) != ""
+}
+
+// Serves tells the cluster whether clients can read here: a started instance may still be waiting for its data.
+func (i Instance) Serves(ctx context.Context, yes bool) error { return i.Flag(ctx, "serves", yes) }
+
 // Resign removes the promotion score of an instance that was demoted; the watch gives it a replica's later.
 // With the score of a primary it would rival its successor when a move ends. Without a majority the score
 // stays, and nothing is promoted either.
-func (i Instance) Resign(ctx context.Context, resource string) {
+func (i Instance) Resign(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	if err := Mention(ctx, i.Cluster, i.Node, "master-"+resource, ""); err != nil {
+	if err := i.Score(ctx, ""); err != nil {
 		i.Log.Debug("the promotion score stays", "error", err)
 	}
 }

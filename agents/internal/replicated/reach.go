@@ -7,7 +7,6 @@ import (
 	"net"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 )
 
@@ -19,28 +18,6 @@ import (
 
 // ReachWithin bounds one such attempt. It allows for one lost packet.
 const ReachWithin = 2 * time.Second
-
-// Finding is what the last examination of a server found, "" if nothing. The zero value is ready.
-type Finding struct {
-	mu  sync.Mutex
-	why string
-}
-
-// Set replaces the finding, unless the examination was broken off.
-func (f *Finding) Set(ctx context.Context, why string) {
-	if ctx.Err() != nil {
-		return
-	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.why = why
-}
-
-func (f *Finding) String() string {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.why
-}
 
 // Address is this node's, if there are other nodes that have to reach it.
 func (i Instance) Address() (address string, needed bool) {
@@ -87,11 +64,11 @@ func (i Instance) Unreached(node string) string {
 }
 
 // TryPrimary publishes why this replica can not connect to a primary that runs, as try finds it.
-func (i Instance) TryPrimary(ctx context.Context, resource string, try func(Node) string) error {
+func (i Instance) TryPrimary(ctx context.Context, try func(Node) string) error {
 	unreached := map[string]string{}
 	primary, err := i.Primary()
-	if n, _ := Find(i.Cluster, primary); err == nil && i.promoted(resource, primary) {
-		if why := try(n); why != "" && i.promoted(resource, primary) {
+	if n, _ := Find(i.Cluster, primary); err == nil && i.promoted(primary) {
+		if why := try(n); why != "" && i.promoted(primary) {
 			unreached[primary] = why
 		}
 	}
