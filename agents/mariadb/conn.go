@@ -170,7 +170,7 @@ func (c session) position(ctx context.Context) (position, error) {
 		return all, err
 	}
 	at, err := parsePosition(applied)
-	if err == nil && !at.covers(all) {
+	if err == nil && !at.Covers(all) {
 		err = errDropped
 	}
 	return at, err

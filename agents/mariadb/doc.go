@@ -38,6 +38,11 @@
 //
 // A replica without room stops receiving and gives up its run, so that no promotion waits for it: see [Agent.withdraw].
 //
+// # Delays and filters
+//
+// A replica has to apply all commits, and soon: see [Agent.stopAltered] and [replicated.Backlog]. One that has stopped
+// applying gives up its run, too.
+//
 // # Locks
 //
 // A replica that a client's lock keeps from applying is degraded and ranks lower. The holder's connection is ended

@@ -19,7 +19,7 @@ func (a *Agent) examine(ctx context.Context, op operation, c session, primary bo
 	if primary {
 		seen.Unlike.Set(ctx, "")
 		a.tryReplicas(ctx, op, c)
-		return cmp.Or(a.instance(op).Flaw(), a.notServing(ctx, op, c))
+		return cmp.Or(a.instance(op).Flaw(), a.notServing(ctx, op, c), a.unloggedSchemas(ctx, op, c))
 	}
 	if a.cfg.Cluster != nil {
 		brief, cancel := context.WithTimeout(ctx, op.Timeout/4)
@@ -30,7 +30,7 @@ func (a *Agent) examine(ctx context.Context, op operation, c session, primary bo
 			}
 			return ""
 		})
-		seen.Unlike.Set(ctx, a.unlike(ctx, op, c))
+		seen.Unlike.Set(ctx, cmp.Or(a.unloggedSchemas(ctx, op, c), a.unlike(ctx, op, c)))
 	}
 	return a.instance(op).Flaw()
 }

@@ -1,6 +1,8 @@
 package mariadb
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -21,5 +23,45 @@ func replicationIsStopped(t *testing.T, replica, primary *instance, _ *members) 
 	replica.sql(t, "STOP SLAVE")
 	replica.comesTo(t, replica.req, agents.Degraded, "receives nothing from n2")
 	replica.watch()
+	replica.comesTo(t, replica.req, agents.OK, "")
+}
+
+// A replica that could not pass on what it confirms does not stay in the record.
+func replicationIsAltered(t *testing.T, replica, primary *instance, all *members) {
+	byHand := func(statement string) {
+		replica.unwatch()
+		replica.sql(t, "STOP SLAVE", statement, "START SLAVE")
+		replica.watch()
+	}
+	has := func(rows string) {
+		t.Helper()
+		until(t, "the replica has "+rows+" rows, and may take over", func() bool {
+			return replica.answers(t, "SELECT count(*) FROM twice.t") == rows && all.score(replica) == "800"
+		})
+	}
+	out := func(says string) {
+		t.Helper()
+		replica.comesTo(t, replica.req, agents.Degraded, says)
+		until(t, "the replica has withdrawn", func() bool {
+			return all.Attribute("n1", replica.req.Resource+"-server")+all.Attribute("n1", replica.req.Resource+"-serves")+all.score(replica) == ""
+		})
+	}
+	byHand("CHANGE MASTER TO MASTER_DELAY=3600")
+	primary.sql(t, "INSERT INTO twice.t VALUES (2)")
+	has("2")
+
+	byHand("SET GLOBAL replicate_ignore_table='twice.t'")
+	out("has run with replicate_ignore_table")
+	if err := os.Remove(filepath.Join(replica.req.Params["data"], "holdfast-filtered")); err != nil {
+		t.Fatal(err)
+	}
+	primary.sql(t, "INSERT INTO twice.t VALUES (3)")
+	has("3")
+
+	replica.sql(t, "SET STATEMENT sql_log_bin=0 FOR INSERT INTO twice.t VALUES (4)")
+	primary.sql(t, "INSERT INTO twice.t VALUES (4)")
+	out("the replication has stopped")
+	replica.sql(t, "SET STATEMENT sql_log_bin=0 FOR DELETE FROM twice.t WHERE id = 4", "START SLAVE")
+	has("4")
 	replica.comesTo(t, replica.req, agents.OK, "")
 }

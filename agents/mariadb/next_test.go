@@ -187,8 +187,8 @@ func TestPosition(t *testing.T) {
 	} {
 		a, err1 := parsePosition(c.a)
 		b, err2 := parsePosition(c.b)
-		if err1 != nil || err2 != nil || a.covers(b) != c.covers {
-			t.Errorf("%q covers %q: %t (%v, %v)", c.a, c.b, a.covers(b), err1, err2)
+		if err1 != nil || err2 != nil || a.Covers(b) != c.covers {
+			t.Errorf("%q covers %q: %t (%v, %v)", c.a, c.b, a.Covers(b), err1, err2)
 		}
 	}
 	for _, bad := range []string{"0-1", "a-1-2", "0-1--2", "0-1-99999999999999999999"} {

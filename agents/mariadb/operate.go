@@ -53,7 +53,7 @@ func (a *Agent) tell(ctx context.Context, op operation, serves bool) error {
 		score = a.merit(rec, op)
 	}
 	// Before the first promotion it is not known which node has the right data.
-	return errors.Join(a.instance(op).Score(ctx, score), a.instance(op).Serves(ctx, serves && rec.Primary != "" && a.instance(op).Closed() == ""))
+	return errors.Join(a.instance(op).Score(ctx, score), a.instance(op).Serves(ctx, serves && rec.Primary != "" && a.instance(op).Closed() == "" && op.hold.view.backlog.String() == ""))
 }
 
 // stop ends the server, and what is done with its data. Only then do the others hear that it
@@ -174,6 +174,8 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return replicated.Says(agents.Degraded, "this replica follows nobody: %s", behind)
 	case halted != "":
 		return replicated.Says(agents.Degraded, "%s", halted)
+	case op.hold.view.backlog.String() != "":
+		return replicated.Says(agents.Degraded, "%s", op.hold.view.backlog.String())
 	case others != "":
 		return replicated.Says(agents.Degraded, "a failover may not be possible: %s", others)
 	case byHand != "":

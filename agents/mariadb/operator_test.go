@@ -137,6 +137,7 @@ func TestWhatAnOperatorSetsUp(t *testing.T) {
 		{"events run on the primary only", eventsFollowThePrimary},
 		{"the binary log is reset", resetMaster},
 		{"a replica's replication is stopped", replicationIsStopped},
+		{"it is delayed, filtered and broken", replicationIsAltered},
 		{"clients take all connections", allConnectionsAreTaken},
 		{"root gets a password", rootGetsAPassword},
 		{"the server hangs at the end of its demotion", demotionHangs},

@@ -28,8 +28,8 @@ func parsePosition(text string) (position, error) {
 	return p, nil
 }
 
-// covers says whether a server that is at p has all that one at q has.
-func (p position) covers(q position) bool {
+// Covers says whether a server that is at p has all that one at q has.
+func (p position) Covers(q position) bool {
 	for domain, number := range q {
 		if p[domain] < number {
 			return false

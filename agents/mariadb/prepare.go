@@ -72,7 +72,8 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 	op.hold.view.behind.Is("")
 	op.hold.view.halted.Is("")
 	op.hold.view.locked.Is("")
-	op.hold.view.stray("", false) // a person may have mended the data; if not, that shows again
+	op.hold.view.backlog.Forget()
+	op.hold.view.stray(a.partial(op), false) // a person may have mended the data; if not, that shows again
 	ended, err := a.launch(op.s, a.options(op.s, op.Node, role...))
 	if err != nil {
 		return err

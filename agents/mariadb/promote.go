@@ -74,6 +74,7 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 	}
 	op.hold.view.behind.Is("")
 	op.hold.view.locked.Is("")
+	op.hold.view.backlog.Forget()
 	a.markMember(ctx, op, c)
 	return errors.Join(a.instance(op).Score(ctx, replicated.PrimaryScore), a.instance(op).Serves(ctx, true))
 }
@@ -138,7 +139,7 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, rec Record
 	}
 	best := other{peer: peer{at: target}}
 	for _, o := range all {
-		if !best.at.covers(o.at) {
+		if !best.at.Covers(o.at) {
 			best = o
 		}
 	}
@@ -152,7 +153,7 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, rec Record
 			return false, fmt.Errorf("%s has more than this replica: %w", best.Name, err)
 		}
 	}
-	return slices.ContainsFunc(all, func(o other) bool { return slices.Contains(with, o.run) && o.at.covers(best.at) }), nil
+	return slices.ContainsFunc(all, func(o other) bool { return slices.Contains(with, o.run) && o.at.Covers(best.at) }), nil
 }
 
 // gtidWait is the statement by which a promotion waits on another replica, and is known there.
@@ -293,7 +294,7 @@ func (c session) reachBy(ctx context.Context, target position, wait func(status 
 		if err != nil {
 			return err
 		}
-		if at, err := parsePosition(text); err != nil || at.covers(target) {
+		if at, err := parsePosition(text); err != nil || at.Covers(target) {
 			return err
 		}
 		status, err := c.row(ctx, "SHOW SLAVE STATUS")
@@ -314,9 +315,15 @@ func (c session) reachBy(ctx context.Context, target position, wait func(status 
 // what is there, if somebody has started the server in another way meanwhile.
 func (a *Agent) attach(ctx context.Context, op operation, c session, n Node) error {
 	op.hold.attached.Store(&op.s.replPass)
-	return c.exec(ctx, "STOP SLAVE", "RESET SLAVE ALL", "SET GLOBAL gtid_slave_pos=@@GLOBAL.gtid_current_pos", "SET GLOBAL rpl_semi_sync_slave_enabled=ON",
+	err := c.exec(ctx, "STOP SLAVE", "RESET SLAVE ALL", "SET GLOBAL gtid_slave_pos=@@GLOBAL.gtid_current_pos", "SET GLOBAL rpl_semi_sync_slave_enabled=ON",
 		"SET SESSION sql_log_off=1, slow_query_log=0", // these logs would have the password
-		fmt.Sprintf("CHANGE MASTER TO MASTER_HOST=%s, MASTER_PORT=%s, MASTER_USER=%s, MASTER_PASSWORD=%s, MASTER_CONNECT_RETRY=1, MASTER_HEARTBEAT_PERIOD=1, MASTER_USE_GTID=slave_pos",
-			literal(n.Address), op.s.port, literal(op.s.replUser), literal(op.s.replPass)),
-		"START SLAVE")
+		fmt.Sprintf("CHANGE MASTER TO MASTER_HOST=%s, MASTER_PORT=%s, MASTER_USER=%s, MASTER_PASSWORD=%s, MASTER_DELAY=0, MASTER_CONNECT_RETRY=1, MASTER_HEARTBEAT_PERIOD=1, MASTER_USE_GTID=slave_pos",
+			literal(n.Address), op.s.port, literal(op.s.replUser), literal(op.s.replPass)))
+	if err == nil {
+		err = c.dropFilters(ctx, op)
+	}
+	if err != nil {
+		return err
+	}
+	return c.exec(ctx, "START SLAVE")
 }

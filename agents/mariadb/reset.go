@@ -51,5 +51,5 @@ func (c session) dropStalePosition(ctx context.Context) error {
 // anew after RESET MASTER. It only seems to have all commits, and the next primary would take its data.
 func (c session) anyAhead(ctx context.Context, replicas []other) bool {
 	now, err := c.primaryPosition(ctx)
-	return err != nil || slices.ContainsFunc(replicas, func(o other) bool { return !now.covers(o.at) })
+	return err != nil || slices.ContainsFunc(replicas, func(o other) bool { return !now.Covers(o.at) })
 }

@@ -12,13 +12,13 @@ import (
 // STATUS. No other replica can be promoted while the record names it, as it may have confirmed a commit.
 // So it stops receiving and gives up its run, as if it had ended; the primary drops it from the record
 // when another replica has caught up. With room it gets a new run. The same goes for a replica that nobody can
-// connect to: see [Agent.inTheWay].
+// connect to ([Agent.inTheWay]), and for one that would confirm commits which it can not pass on ([Agent.useless]).
 //
 // Invariant: a run is given up only when the server will receive nothing more.
 
 // withdraw does the next step of that. out says that the replica is not to follow at the moment.
 func (a *Agent) withdraw(ctx context.Context, op operation, c session) (out bool, err error) {
-	unfit, named := replicated.NoRoom(op.s.data) != "" || a.inTheWay(op), a.own(op) != ""
+	unfit, named := replicated.NoRoom(op.s.data) != "" || a.inTheWay(op) || a.useless(ctx, op, c), a.own(op) != ""
 	if !unfit && named {
 		return false, nil
 	}
@@ -43,6 +43,18 @@ func (a *Agent) withdraw(ctx context.Context, op operation, c session) (out bool
 		return true, a.ended(ctx, op)
 	}
 	return true, nil
+}
+
+// useless says whether a replica applies nothing more until a person or a copy has mended it.
+func (a *Agent) useless(ctx context.Context, op operation, c session) bool {
+	if op.hold.view.astray() == "" {
+		return false
+	}
+	if !op.hold.view.needsCopy() || a.partial(op) != "" {
+		return true
+	}
+	status, err := c.row(ctx, "SHOW SLAVE STATUS")
+	return err == nil && status["Slave_SQL_Running"] == "No" && status["Last_SQL_Errno"] != "0"
 }
 
 // receiver is the state of the thread that receives from the primary.

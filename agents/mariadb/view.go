@@ -21,6 +21,8 @@ type view struct {
 	locked replicated.Trouble // whose lock keeps a replica from applying
 	missed replicated.Trouble // why a primary needs this replica, which a lock keeps from following it
 
+	backlog replicated.Backlog[position]
+
 	replicated.Flaws
 	ownLog replicated.Finding // the first binary log with transactions that the primary lacks
 }

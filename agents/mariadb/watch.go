@@ -28,7 +28,7 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 	}
 	op := a.operation(req, s)
 	op.hold.latest.CompareAndSwap(nil, &op.s) // a server that an earlier daemon started gets a new password, too
-	w := replicated.Watch{Resource: req.Resource, Server: &server{agent: a, op: op}, Jobs: &op.hold.jobs, Every: beatEvery, Emit: emit, Log: op.log}
+	w := replicated.Watch{Resource: req.Resource, Server: &server{agent: a, op: op, emit: emit}, Jobs: &op.hold.jobs, Every: beatEvery, Emit: emit, Log: op.log}
 	w.Run(ctx)
 	return nil
 }
@@ -38,6 +38,7 @@ type server struct {
 	agent *Agent
 	op    operation
 	conn  *session
+	emit  func(agents.Event)
 }
 
 // Renew takes over the parameters of the last start or reload.
@@ -56,7 +57,7 @@ func (v *server) LastWords() string { return whyEnded(v.agent.serverLog(v.op)) }
 // Trouble is what the watch has found wrong for a while.
 func (v *server) Trouble() string {
 	seen := &v.op.hold.view
-	return cmp.Or(seen.locked.Lasts(), seen.behind.Lasts(), seen.halted.Lasts(), seen.others.Lasts(), v.agent.instance(v.op).Unreached(v.op.Node), v.agent.blocked(v.op))
+	return cmp.Or(seen.locked.Lasts(), seen.backlog.String(), seen.behind.Lasts(), seen.halted.Lasts(), seen.others.Lasts(), v.agent.instance(v.op).Unreached(v.op.Node), v.agent.blocked(v.op))
 }
 
 // HangUp ends the connection.
@@ -119,7 +120,7 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 	v.agent.survey(v.op)
 	v.agent.markMember(ctx, v.op, *v.conn)
 	if replica {
-		err := errors.Join(v.conn.stopEvents(ctx), v.agent.follow(ctx, v.op, *v.conn, tell))
+		err := errors.Join(v.conn.stopEvents(ctx), v.inspect(ctx, tell), v.agent.follow(ctx, v.op, *v.conn, tell))
 		if err != nil {
 			v.op.hold.view.behind.Is(inWords(err))
 		}
@@ -138,6 +139,43 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 			return errors.Join(err, v.agent.instance(v.op).Score(ctx, replicated.PrimaryScore), v.agent.instance(v.op).Serves(ctx, true), v.agent.instance(v.op).NotDetached(ctx))
 		}
 	}
+}
+
+// inspect notes how far a replica is behind, and stops a replication that somebody has altered.
+func (v *server) inspect(ctx context.Context, tell func(string, ...any)) error {
+	if replicated.NoRoom(v.op.s.data) != "" { // the server would not answer
+		return nil
+	}
+	status, err := v.conn.row(ctx, "SHOW SLAVE STATUS")
+	if err != nil {
+		return err
+	}
+	delayed, err := v.agent.stopAltered(ctx, v.op, *v.conn, status)
+	if delayed && err == nil {
+		ev := agents.NewEvent(v.op.Resource, delayRemoved)
+		ev.Mended = true
+		v.emit(ev)
+	}
+	if why := v.agent.partial(v.op); why != "" {
+		v.op.hold.view.stray(why, false)
+		tell("%s", why)
+	}
+	return errors.Join(err, v.conn.noteBacklog(ctx, v.op, status))
+}
+
+// noteBacklog looks how much of what a replica has received is not applied.
+func (c session) noteBacklog(ctx context.Context, op operation, status map[string]string) error {
+	text, err := c.value(ctx, "SELECT @@GLOBAL.gtid_current_pos")
+	applied, err1 := parsePosition(text)
+	received, err2 := parsePosition(status["Gtid_IO_Pos"])
+	if err := errors.Join(err, err1, err2); err != nil {
+		return err
+	}
+	if op.hold.view.locked.Now() != "" {
+		op.hold.view.backlog.Excuse(time.Now())
+	}
+	op.hold.view.backlog.Note(received, applied, time.Now())
+	return nil
 }
 
 // surveyEvery is how often a server asks the others whether they would answer it in a failover.
@@ -265,7 +303,7 @@ func (a *Agent) caught(ctx context.Context, op operation, c session, rec Record,
 	if c.anyAhead(ctx, all) {
 		return false
 	}
-	all = slices.DeleteFunc(all, func(o other) bool { return !o.at.covers(mine) })
+	all = slices.DeleteFunc(all, func(o other) bool { return !o.at.Covers(mine) })
 	return len(all) > 0 && (!every || err == nil && len(all) == len(named))
 }
 
@@ -444,7 +482,7 @@ func (a *Agent) merit(rec Record, op operation) string {
 		if a.instance(op).Closed() != "" {
 			return "600"
 		}
-		if op.hold.view.locked.Lasts() != "" || a.instance(op).Detached() || a.instance(op).Flaw() != "" { // whoever is promoted fetches what it lacks
+		if op.hold.view.locked.Lasts() != "" || op.hold.view.backlog.String() != "" || a.instance(op).Detached() || a.instance(op).Flaw() != "" { // whoever is promoted fetches what it lacks
 			return "700"
 		}
 		return "800"

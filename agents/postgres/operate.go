@@ -176,13 +176,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	if why := a.misconfigured(ctx, op, c); why != "" {
 		return replicated.Says(agents.Degraded, "%s", why)
 	}
-	if why := cmp.Or(flaw, c.delayed(ctx)); why != "" {
-		return replicated.Says(agents.Degraded, "%s", why)
-	}
-	if c.paused(ctx) {
-		return replicated.Says(agents.Degraded, pausedReplay, a.instance(op).HowToRestart())
-	}
-	if why := op.hold.view.conflict.Lasts(); why != "" {
+	if why := cmp.Or(flaw, a.stale(ctx, op, c), op.hold.view.conflict.Lasts()); why != "" {
 		return replicated.Says(agents.Degraded, "%s", why)
 	}
 	if void != "" {

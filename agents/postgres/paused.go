@@ -1,6 +1,11 @@
 package postgres
 
-import "context"
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+)
 
 // A replica pauses its replay when somebody calls pg_wal_replay_pause(), and since version 14 when the
 // primary has a higher max_connections or a similar limit ("Hot Standby", "Administrator's Overview").
@@ -21,4 +26,37 @@ func (c session) delayed(ctx context.Context) string {
 		return ""
 	}
 	return "recovery_min_apply_delay = " + row[0] + " keeps this replica's rows stale, so it serves no readers; a promotion applies all that it has"
+}
+
+// Covers says whether a server that is at p has all that one at q has.
+func (p position) Covers(q position) bool { return p >= q }
+
+// replayed asks for what a replica has received and replayed. One that waits for more has replayed all that
+// it can: the primary may have ended in the middle of a record.
+const replayed = `SELECT CASE WHEN EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'startup'
+	AND wait_event IN ('RecoveryWalStream', 'RecoveryRetrieveRetryInterval')) THEN '0/0' ELSE ` + ownEnd + ` END,
+	coalesce(pg_last_wal_replay_lsn(), '0/0')`
+
+// noteBacklog looks how far the replay is behind. excused says that a query holds it up.
+func (c session) noteBacklog(ctx context.Context, op operation, excused bool) {
+	row, err := c.row(ctx, 2, replayed)
+	if err != nil {
+		return
+	}
+	received, err1 := parsePosition(row[0])
+	applied, err2 := parsePosition(row[1])
+	if excused {
+		op.hold.view.backlog.Excuse(time.Now())
+	}
+	if err1 == nil && err2 == nil {
+		op.hold.view.backlog.Note(received, applied, time.Now())
+	}
+}
+
+// stale is why a replica's rows are too old for readers, or "".
+func (a *Agent) stale(ctx context.Context, op operation, c session) string {
+	if c.paused(ctx) {
+		return fmt.Sprintf(pausedReplay, a.instance(op).HowToRestart())
+	}
+	return cmp.Or(c.delayed(ctx), op.hold.view.backlog.String())
 }

@@ -91,6 +91,7 @@ func (a *Agent) awaitReady(ctx context.Context, op operation, ended <-chan error
 				c.close()
 				op.hold.view.Deaf.Set(ctx, a.deaf(ctx, op)) // before it gets readers or a score
 				op.hold.view.Doomed.Set(ctx, "")
+				op.hold.view.backlog.Forget()
 				return nil
 			}
 			if loginRefusal(err) != nil { // it is up, and the monitor names the cause

@@ -27,7 +27,9 @@ type view struct {
 	gone     bool      // the primary has not kept what it lacks, so that only a new copy helps
 
 	conflict replicated.Trouble // which session holds up the replay
-	link     replicated.Link    // used by the watch alone
+	stale    replicated.Finding // why the rows are too old for readers
+	backlog  replicated.Backlog[position]
+	link     replicated.Link // used by the watch alone
 
 	replicated.Flaws
 }

@@ -66,7 +66,7 @@ func (v *server) LastWords() string {
 
 // Trouble is what the watch has found wrong for a while.
 func (v *server) Trouble() string {
-	return cmp.Or(v.op.hold.view.conflict.Lasts(), v.op.hold.view.waitsFor(), v.agent.instance(v.op).Unreached(v.op.Node))
+	return cmp.Or(v.op.hold.view.stale.String(), v.op.hold.view.conflict.Lasts(), v.op.hold.view.waitsFor(), v.agent.instance(v.op).Unreached(v.op.Node))
 }
 
 // HangUp ends the connection.
@@ -125,6 +125,8 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 	}
 	v.op.hold.view.conflict.Is("")
 	v.op.hold.view.wait("")
+	v.op.hold.view.stale.Set(ctx, "")
+	v.op.hold.view.backlog.Forget()
 	if ok, err := v.agent.legitimate(ctx, v.op, tell); !ok {
 		return err
 	}
@@ -272,8 +274,11 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 		return err
 	}
 	score, err := a.merit(ctx, op, c, rec)
-	stale, conflict := c.paused(ctx) || c.delayed(ctx) != "", c.conflict(ctx)
+	conflict := c.conflict(ctx)
 	op.hold.view.conflict.Is(conflict.String())
+	c.noteBacklog(ctx, op, conflict.pid != "")
+	op.hold.view.stale.Set(ctx, a.stale(ctx, op, c))
+	stale := op.hold.view.stale.String() != ""
 	hindered := stale || op.hold.view.conflict.Lasts() != "" || noRoom(op.s.data) != "" || a.misconfigured(ctx, op, c) != "" || a.instance(op).Flaw() != ""
 	if err := errors.Join(err, a.instance(op).Score(ctx, score), a.instance(op).Serves(ctx, !stale && a.instance(op).Closed() == ""), a.instance(op).Flag(ctx, hinderedFlag, hindered)); err != nil {
 		return err

@@ -25,11 +25,15 @@ func MarkMember(data, system, user string) error {
 	if MemberOf(data) == system {
 		return nil
 	}
+	return WriteNote(filepath.Join(data, memberFile), system+"\n", user)
+}
+
+// WriteNote replaces a small file in a user's data folder, and returns when it is on the disk.
+func WriteNote(path, text, user string) error {
 	o, err := OwnerOf(user)
 	if err != nil {
 		return err
 	}
-	path := filepath.Join(data, memberFile)
 	if err := RemoveIfThere(path); err != nil {
 		return err
 	}
@@ -37,7 +41,7 @@ func MarkMember(data, system, user string) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.WriteString(system + "\n")
+	_, err = f.WriteString(text)
 	if os.Getuid() == 0 {
 		err = errors.Join(err, f.Chown(int(o.UID), int(o.GID)))
 	}

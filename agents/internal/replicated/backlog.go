@@ -1,0 +1,77 @@
+package replicated
+
+import (
+	"slices"
+	"sync"
+	"time"
+)
+
+// A replica confirms a commit when it has received it, and may apply it much later. Until then its rows are stale,
+// and its promotion would wait. The servers' own figures for that compare the clocks of two machines, or
+// mislead on an idle primary. So the watch notes when it saw which position received.
+
+// A replica lags from lagBegins on, and until it is within lagEnds: its readers must not be moved at each swing.
+const (
+	lagBegins = 10 * time.Second
+	lagEnds   = 2 * time.Second
+)
+
+// Position is a place in a primary's log.
+type Position[P any] interface {
+	Covers(P) bool // whether a server that is here has all that one at the other place has
+}
+
+// Backlog is what a replica has received and not applied. The zero value is none.
+type Backlog[P Position[P]] struct {
+	mu       sync.Mutex
+	arrivals []arrival[P] // the oldest is first
+	lags     bool
+}
+
+type arrival[P any] struct {
+	at   P
+	seen time.Time
+}
+
+// Note takes the replica's positions of this moment.
+func (b *Backlog[P]) Note(received, applied P, now time.Time) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.arrivals = slices.DeleteFunc(b.arrivals, func(a arrival[P]) bool { return applied.Covers(a.at) })
+	switch n := len(b.arrivals); {
+	case applied.Covers(received): // what else it had received was dropped
+		b.arrivals, b.lags = nil, false
+		return
+	case n == 0 || now.Sub(b.arrivals[n-1].seen) >= time.Second && !b.arrivals[n-1].at.Covers(received):
+		b.arrivals = append(b.arrivals, arrival[P]{received, now})
+	}
+	age := now.Sub(b.arrivals[0].seen)
+	b.lags = age >= lagBegins || b.lags && age > lagEnds
+}
+
+// Excuse lets the time begin anew, while a client's lock holds the replica up. That has its own reason, and the
+// client may be a backup that runs through the address for readers. A replica that lags already goes on lagging.
+func (b *Backlog[P]) Excuse(now time.Time) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if n := len(b.arrivals); n > 0 && !b.lags {
+		b.arrivals = []arrival[P]{{b.arrivals[n-1].at, now}}
+	}
+}
+
+// Forget is for a server that is launched or promoted.
+func (b *Backlog[P]) Forget() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.arrivals, b.lags = nil, false
+}
+
+// String is the reason of a replica that lags, or "".
+func (b *Backlog[P]) String() string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if !b.lags {
+		return ""
+	}
+	return "this replica has fallen more than " + lagBegins.String() + " behind in applying what it has received: it serves no readers until it has caught up, and its promotion would wait for that"
+}

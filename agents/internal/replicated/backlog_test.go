@@ -1,0 +1,42 @@
+package replicated
+
+import (
+	"testing"
+	"time"
+)
+
+type place int
+
+func (p place) Covers(q place) bool { return p >= q }
+
+func TestBacklog(t *testing.T) {
+	var b Backlog[place]
+	for _, x := range []struct {
+		what              string
+		second            int64
+		received, applied place
+		locked, lags      bool
+	}{
+		{"idle", 0, 1, 1, false, false},
+		{"a commit after a long pause", 100, 2, 1, false, false},
+		{"always a little behind", 108, 3, 2, false, false},
+		{"always a little behind", 116, 4, 3, false, false},
+		{"slow", 120, 5, 3, false, false},
+		{"slow", 126, 6, 3, false, true},
+		{"a lock does not end it", 127, 6, 3, true, true},
+		{"nearer", 127, 7, 4, false, true},
+		{"near", 128, 8, 6, false, false},
+		{"a backup", 200, 9, 6, true, false},
+		{"between two of its locks", 201, 10, 6, false, false},
+		{"long after it", 210, 11, 6, false, true},
+		{"the relay log was dropped", 211, 6, 6, false, false},
+	} {
+		now := time.Unix(x.second, 0)
+		if x.locked {
+			b.Excuse(now)
+		}
+		if b.Note(x.received, x.applied, now); (b.String() != "") != x.lags {
+			t.Errorf("%+v: %q", x, b.String())
+		}
+	}
+}

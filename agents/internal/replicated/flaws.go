@@ -1,0 +1,46 @@
+package replicated
+
+import (
+	"cmp"
+	"context"
+	"sync"
+)
+
+// Flaws make a server that answers its agent useless to others, now or after its next start. Finding them takes
+// programs and connections to other nodes, which must not hold up a failover: so monitors look for them, and
+// the watch goes by what they have found.
+type Flaws struct {
+	Deaf   Finding // why the server does not listen at its node's address
+	Doomed Finding // why it would not start again
+	Unlike Finding // why the primary's clients would fail on this replica
+}
+
+// Closed is why others can not connect to this server, or "".
+func (i Instance) Closed() string { return cmp.Or(i.Flaws.Deaf.String(), i.Unreached(i.Node)) }
+
+// Flaw is the gravest one that was last found, or "".
+func (i Instance) Flaw() string {
+	return cmp.Or(i.Flaws.Deaf.String(), i.Flaws.Doomed.String(), i.Unreached(i.Node), i.Flaws.Unlike.String())
+}
+
+// Finding is what the last examination of a server found, "" if nothing. The zero value is ready.
+type Finding struct {
+	mu  sync.Mutex
+	why string
+}
+
+// Set replaces the finding, unless the examination was broken off.
+func (f *Finding) Set(ctx context.Context, why string) {
+	if ctx.Err() != nil {
+		return
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.why = why
+}
+
+func (f *Finding) String() string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.why
+}

@@ -1,0 +1,91 @@
+package mariadb
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+)
+
+// A replica confirms commits, and the next primary fetches from it what only it has received. So it has to
+// apply all of them, and at once: the agent sets up the replication without a delay and without filters.
+// Somebody may add them by hand. A delay is removed again. A filter may have skipped commits by then,
+// which no position shows.
+//
+// Invariant: data that has replicated through a filter is neither promoted nor read, until a copy has replaced it.
+
+// filters are the columns of SHOW SLAVE STATUS that name one, in lower case.
+func filters(status map[string]string) []string {
+	var set []string
+	for _, column := range slices.Sorted(maps.Keys(status)) {
+		if strings.HasPrefix(column, "Replicate_") && status[column] != "" {
+			set = append(set, strings.ToLower(column))
+		}
+	}
+	return set
+}
+
+// dropFilters removes those of the server's configuration, while the replication is stopped.
+func (c session) dropFilters(ctx context.Context, op operation) error {
+	status, err := c.row(ctx, "SHOW SLAVE STATUS")
+	for _, name := range filters(status) {
+		op.log.Warn("a replication filter is not used", "filter", name)
+		if err := c.exec(ctx, "SET GLOBAL "+name+"=''"); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+// filteredFile names the filters through which the data has replicated. A copy removes it with the server's files.
+func filteredFile(s settings) string { return filepath.Join(s.data, "holdfast-filtered") }
+
+// partial is why the data may lack commits that it counts as applied, or "".
+func (a *Agent) partial(op operation) string {
+	names, err := os.ReadFile(filteredFile(op.s))
+	if err != nil {
+		return ""
+	}
+	return fmt.Sprintf("this replica has run with %s, so it may lack rows and needs a new copy (if you know that nothing was skipped, remove %s)", names, filteredFile(op.s))
+}
+
+// delayRemoved is what an operator is told.
+const delayRemoved = "MASTER_DELAY was removed: every replica confirms commits and has to be ready to take over; keep a delayed replica outside the cluster"
+
+// stopAltered stops a replication that was given a filter or a delay; [Agent.follow] then sets it up anew if the data
+// still fits. That drops the relay log, so a delay stays until a primary answers, which has all of it.
+func (a *Agent) stopAltered(ctx context.Context, op operation, c session, status map[string]string) (delayed bool, err error) {
+	if status["Slave_SQL_Running"] != "Yes" {
+		return false, nil
+	}
+	if names := filters(status); names != nil {
+		if err := replicated.WriteNote(filteredFile(op.s), strings.Join(names, " and "), op.s.user); err != nil {
+			return false, err
+		}
+		return false, c.exec(ctx, "STOP SLAVE")
+	}
+	if status["SQL_Delay"] == "0" || op.hold.view.locked.Now() != "" { // the statement would wait for the lock
+		return false, nil
+	}
+	if _, err := a.primary(ctx, op); err != nil {
+		return false, nil
+	}
+	return true, c.exec(ctx, "STOP SLAVE")
+}
+
+// unloggedSchemas describes a server that leaves commits out of its binary log, or is "". Only a restart changes that.
+func (a *Agent) unloggedSchemas(ctx context.Context, op operation, c session) string {
+	status, _ := c.row(ctx, "SHOW MASTER STATUS") // a server that does not answer fails otherwise
+	for _, column := range []string{"Binlog_Do_DB", "Binlog_Ignore_DB"} {
+		if status[column] != "" {
+			return fmt.Sprintf("the server runs with %s = %s, and what that leaves out reaches no other node: remove it from %s or the files that it includes, then restart the server",
+				strings.ToLower(column), status[column], op.s.configFile())
+		}
+	}
+	return ""
+}
