@@ -134,15 +134,14 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	flaw := a.examine(ctx, op, c, !replica)
 	full, others, byHand := replicated.NoRoom(op.s.data), cmp.Or(op.hold.view.others.Lasts(), a.blocked(op)), unlogged(op.s)
 	if !replica {
+		if err := a.instance(op).Stalled(ctx, a.stalled(ctx, op, c)); err != nil {
+			return err
+		}
 		switch behind := op.hold.view.behind.Lasts(); {
-		case full != "":
-			return replicated.Says(agents.DegradedMaster, "%s: clients can not write", full)
 		case flaw != "":
 			return replicated.Says(agents.DegradedMaster, "%s", flaw)
 		case behind != "":
 			return replicated.Says(agents.DegradedMaster, "%s", behind)
-		case op.s.replication == Strict && !c.hasReplica(ctx):
-			return replicated.Says(agents.DegradedMaster, "commits wait: replication is strict, and no replica follows")
 		case others != "":
 			return replicated.Says(agents.DegradedMaster, "a failover may not be possible: %s", others)
 		case byHand != "":
@@ -153,6 +152,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		}
 		return replicated.Says(agents.RunningMaster, "")
 	}
+	_ = a.instance(op).Stalled(ctx, "")
 	if why := op.hold.view.astray(); why != "" {
 		switch {
 		case !op.hold.view.needsCopy():
@@ -182,6 +182,18 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return replicated.Says(agents.Degraded, "%s", byHand)
 	}
 	return nil
+}
+
+// stalled is why a primary takes no writes at all, or "".
+func (a *Agent) stalled(ctx context.Context, op operation, c session) string {
+	if full := replicated.NoRoom(op.s.data); full != "" {
+		return full + ": clients can not write"
+	}
+	if op.s.replication == Strict && !c.hasReplica(ctx) {
+		return "commits wait: replication is strict, and no replica follows"
+	}
+	listens, _ := c.value(ctx, "SELECT @@GLOBAL.bind_address") // "" is everywhere
+	return a.instance(op).NotServing(cmp.Or(listens, "*"), "*", listenEverywhere)
 }
 
 // hasReplica says whether a replica confirms the primary's commits.

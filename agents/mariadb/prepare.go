@@ -186,6 +186,8 @@ func (e primaryError) Error() string {
 
 func (e primaryError) Unwrap() error { return e.cause }
 
+var errWasPrimary = errors.New("the last primary was on this node")
+
 // primary finds the server of the record's primary. The error says why there is none.
 func (a *Agent) primary(ctx context.Context, op operation) (Node, error) {
 	rec, err := a.record(op.s)
@@ -197,7 +199,7 @@ func (a *Agent) primary(ctx context.Context, op operation) (Node, error) {
 	case rec.Primary == "":
 		return n, errors.New("no node has been primary yet: one with data has to be first; is it the right folder?")
 	case rec.Primary == op.Node:
-		return n, errors.New("the last primary was on this node; is it the right folder, and its disk mounted?")
+		return n, errWasPrimary
 	case !known:
 		return n, fmt.Errorf("the primary was on %s, which is no member", rec.Primary)
 	}
@@ -242,6 +244,8 @@ func (a *Agent) fill(ctx context.Context, op operation, j *job) error {
 			return a.copyFrom(ctx, op, j, n)
 		case hasData(op.s.data):
 			j.Now(true, "%s is kept as it is, and waits for a primary to copy from: %v", op.s.data, err)
+		case errors.Is(err, errWasPrimary):
+			j.Now(true, "%s", a.instance(op).LastPrimaryEmpty(op.s.recordName()))
 		default:
 			j.Now(true, "%s has no database, and waits for a primary to copy from: %v", op.s.data, err)
 		}

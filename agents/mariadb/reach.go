@@ -106,6 +106,8 @@ func (a *Agent) tryReplicas(ctx context.Context, op operation, c session) {
 	}
 }
 
+const listenEverywhere = "bind-address = 0.0.0.0"
+
 // notServing describes a primary that does not listen at its service addresses, or is "". Replicas are compared with it.
 func (a *Agent) notServing(ctx context.Context, op operation, c session) string {
 	now, err := c.value(ctx, "SELECT @@GLOBAL.bind_address")
@@ -113,5 +115,5 @@ func (a *Agent) notServing(ctx context.Context, op operation, c session) string 
 	if err != nil || last == nil {
 		return ""
 	}
-	return a.instance(op).NotServing(cmp.Or(now, "*"), cmp.Or(bindAddress(last.options), "*"), "bind-address = 0.0.0.0")
+	return a.instance(op).NotServing(cmp.Or(now, "*"), cmp.Or(bindAddress(last.options), "*"), listenEverywhere)
 }

@@ -35,7 +35,7 @@ func (a *Agent) void(rec Record, op operation) string {
 	if rec.Primary != op.Node || rec.Data == "" || rec.Data == identity(op.s) {
 		return ""
 	}
-	return fmt.Sprintf("%s is not the folder that %s had as the primary: was a copy put back? %s", op.s.data, op.Node, replicated.SeeRestoring)
+	return fmt.Sprintf("%s is not the folder that %s had as the primary: was a copy put back? Only %s", op.s.data, op.Node, replicated.IfRestored(op.s.recordName()))
 }
 
 // run is the name of one run of a server in a record.
@@ -44,14 +44,14 @@ func run(node, id string) string { return node + "/" + id }
 func nodeOf(run string) string { return run[:max(0, strings.LastIndexByte(run, '/'))] }
 
 func (a *Agent) record(s settings) (Record, error) {
-	return replicated.Recall(a.cfg.Cluster, "mariadb-"+s.name, func(r Record) string { return r.Primary })
+	return replicated.Recall(a.cfg.Cluster, s.recordName(), func(r Record) string { return r.Primary })
 }
 
 func (a *Agent) write(ctx context.Context, s settings, r Record) error {
 	if err := replicated.Mention(ctx, a.cfg.Cluster, "", knownDatabase(r.System), s.name); err != nil {
 		return err
 	}
-	return replicated.Write(ctx, a.cfg.Cluster, "mariadb-"+s.name, r)
+	return replicated.Write(ctx, a.cfg.Cluster, s.recordName(), r)
 }
 
 // runs are the servers of the other nodes that live, or whose end is not certain: a node's
@@ -81,3 +81,6 @@ func (a *Agent) replaceable(rec Record, op operation) bool {
 	live := append(a.runs(op), a.own(op))
 	return rec.Whole && !slices.ContainsFunc(rec.With, func(r string) bool { return !slices.Contains(live, r) })
 }
+
+// recordName is the attribute that holds the record.
+func (s settings) recordName() string { return "mariadb-" + s.name }

@@ -39,6 +39,8 @@ type server struct {
 	op    operation
 	conn  *session
 	emit  func(agents.Event)
+
+	partial bool // the data was seen to have run through a filter
 }
 
 // Renew takes over the parameters of the last start or reload.
@@ -156,8 +158,11 @@ func (v *server) inspect(ctx context.Context, tell func(string, ...any)) error {
 		ev.Mended = true
 		v.emit(ev)
 	}
-	if why := v.agent.partial(v.op); why != "" {
+	why := v.agent.partial(v.op)
+	if why != "" || v.partial { // a person may have removed the file
 		v.op.hold.view.stray(why, false)
+	}
+	if v.partial = why != ""; v.partial {
 		tell("%s", why)
 	}
 	return errors.Join(err, v.conn.noteBacklog(ctx, v.op, status))

@@ -36,12 +36,12 @@ func (a *Agent) void(op operation, rec Record, mine position) string {
 			}
 		}
 		if mine+less < ended {
-			return fmt.Sprintf("the data of %s is older than what it had: it goes to %s, and the last primary's went to %s; was a copy put back? %s", op.Node, mine, ended, replicated.SeeRestoring)
+			return fmt.Sprintf("the data of %s is older than what it had: it goes to %s, and the last primary's went to %s; was a copy put back? Only %s", op.Node, mine, ended, replicated.IfRestored(op.s.recordName()))
 		}
 		return ""
 	}
 	if rec.Primary == op.Node && rec.Data != "" && rec.Data != identity(op.s.data) {
-		return fmt.Sprintf("%s is not the folder that %s had as the primary: was a copy put back? %s", op.s.data, op.Node, replicated.SeeRestoring)
+		return fmt.Sprintf("%s is not the folder that %s had as the primary: was a copy put back? Only %s", op.s.data, op.Node, replicated.IfRestored(op.s.recordName()))
 	}
 	return ""
 }

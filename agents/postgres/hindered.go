@@ -7,6 +7,19 @@ import "slices"
 // commits, so the primary learns of it only by an attribute of the node.
 const hinderedFlag = "hindered"
 
+// wantedFlag is set on a node to which an operator is about to move the primary.
+const wantedFlag = "wanted"
+
+// passOverUnwanted makes that node's replica the synchronous one, if it is fit: the others count as unhealthy.
+func passOverUnwanted(replicas []replica) {
+	if !slices.ContainsFunc(replicas, func(r replica) bool { return r.wanted && r.healthy }) {
+		return
+	}
+	for i, r := range replicas {
+		replicas[i].healthy = r.healthy && r.wanted
+	}
+}
+
 // passOverHindered lets hindered replicas count as unhealthy if there is a better one. Otherwise they
 // stay in use: a commit on a hindered replica's disk is safer than one on the primary alone.
 func passOverHindered(replicas []replica) {

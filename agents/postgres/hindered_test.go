@@ -41,6 +41,11 @@ func TestAHinderedReplicaIsPassedOver(t *testing.T) {
 	w.file(config, string(text)+"shared_bufers = 64MB\n")
 	only("n2")
 	w.file(config, string(text))
+	for _, node := range []string{"n3", "n2"} { // an operator chooses
+		_ = member{w}.SetAttribute(t.Context(), node, "db-wanted", "yes")
+		only(node)
+		_ = member{w}.SetAttribute(t.Context(), node, "db-wanted", "")
+	}
 	w.ask("n1", "INSERT INTO t VALUES (1)")
 
 	entries, err := os.ReadDir(data)

@@ -32,6 +32,7 @@ type replica struct {
 	flushed  position
 	healthy  bool // it streams, and has answered a moment ago
 	hindered bool // it could not take writes after a promotion
+	wanted   bool // an operator is about to promote it
 }
 
 // step is one thing to do; the rest is seen when it is done. Without any field all is well.

@@ -81,7 +81,8 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 		return err
 	}
 	if a.cfg.Cluster != nil {
-		if err := errors.Join(a.instance(op).Score(ctx, ""), a.instance(op).Serves(ctx, false), a.instance(op).Flag(ctx, hinderedFlag, false), a.instance(op).TellUnreached(ctx, nil), a.instance(op).NotDetached(ctx)); err != nil {
+		if err := errors.Join(a.instance(op).Score(ctx, ""), a.instance(op).Serves(ctx, false), a.instance(op).Flag(ctx, hinderedFlag, false), a.instance(op).Flag(ctx, wantedFlag, false),
+			a.instance(op).TellUnreached(ctx, nil), a.instance(op).NotDetached(ctx)); err != nil {
 			op.log.Debug("the promotion score stays", "error", err) // a node that is stopped is not promoted either way
 		}
 	}
@@ -147,17 +148,14 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	case row[0] == "f" && usurper != "":
 		return errors.New(usurper)
 	case row[0] == "f":
-		if full := noRoom(op.s.data); full != "" {
-			return replicated.Says(agents.DegradedMaster, "%s: clients can not write, and the server may crash%s", full, a.roomRemedy(op))
+		if err := a.instance(op).Stalled(ctx, a.stalled(ctx, op, c)); err != nil {
+			return err
 		}
 		if why := cmp.Or(a.misconfigured(ctx, op, c), flaw); why != "" {
 			return replicated.Says(agents.DegradedMaster, "%s", why)
 		}
 		if why := c.expiry(ctx, op.s); why != "" {
 			return replicated.Says(agents.DegradedMaster, "%s", why)
-		}
-		if op.s.replication == Strict && !c.hasSyncReplica(ctx) {
-			return replicated.Says(agents.DegradedMaster, "commits wait: replication is strict, and no replica follows")
 		}
 		if pending, _ := a.pendingLimit(ctx, op.s, r); pending != "" {
 			return replicated.Says(agents.DegradedMaster, "%s: run crm resource restart %s", pending, op.s.name)
@@ -167,6 +165,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		}
 		return replicated.Says(agents.RunningMaster, "")
 	}
+	_ = a.instance(op).Stalled(ctx, "")
 	if why := op.hold.view.astray(); why != "" {
 		return errors.New(why)
 	}
@@ -199,10 +198,25 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	return nil
 }
 
-// hasSyncReplica says whether a replica confirms the primary's commits.
-func (c session) hasSyncReplica(ctx context.Context) bool {
-	rows, err := c.rows(ctx, "SELECT 1 FROM pg_stat_replication WHERE sync_state = 'sync'")
-	return err == nil && len(rows) > 0
+// stalled is why a primary takes no writes at all, or "".
+func (a *Agent) stalled(ctx context.Context, op operation, c session) string {
+	if full := noRoom(op.s.data); full != "" {
+		return full + ": clients can not write, and the server may crash" + a.roomRemedy(op)
+	}
+	row, err := c.row(ctx, 2, "SELECT current_setting('listen_addresses'), "+
+		"current_setting('synchronous_standby_names') <> '' AND NOT EXISTS (SELECT FROM pg_stat_replication WHERE sync_state = 'sync')")
+	if err != nil {
+		return ""
+	}
+	if row[1] == "t" { // otherwise the watch ends that in a moment
+		if why := c.configError(ctx); why != "" {
+			return why
+		}
+		if op.s.replication == Strict {
+			return "commits wait: replication is strict, and no replica follows"
+		}
+	}
+	return a.instance(op).NotServing(row[0], "*", listenEverywhere)
 }
 
 // demote makes a replica of a primary. The log of the database ends in order, and the

@@ -261,6 +261,10 @@ func (a *Agent) fill(ctx context.Context, op operation, j *job, rec Record) (don
 		j.Now(true, "%s is empty, and no node has been primary yet: one with data has to be first; is it the right folder?", op.s.data)
 		return false, nil
 	}
+	if rec.Primary == op.Node {
+		j.Now(true, "%s", a.instance(op).LastPrimaryEmpty(op.s.recordName()))
+		return false, nil
+	}
 	j.Now(true, "%s is empty, and waits for a primary to copy from (%v)", op.s.data, err)
 	return false, nil
 }

@@ -90,6 +90,8 @@ func (a *Agent) tryServer(ctx context.Context, op operation, n Node) string {
 	return ""
 }
 
+const listenEverywhere = "listen_addresses = '*'"
+
 // notServing describes a primary that does not listen at its service addresses, or is "". Replicas are compared with it.
 func (a *Agent) notServing(ctx context.Context, op operation, c session) string {
 	row, err := c.row(ctx, 2, "SELECT current_setting('listen_addresses'), "+
@@ -97,5 +99,5 @@ func (a *Agent) notServing(ctx context.Context, op operation, c session) string 
 	if err != nil {
 		return ""
 	}
-	return a.instance(op).NotServing(row[0], row[1], "listen_addresses = '*'")
+	return a.instance(op).NotServing(row[0], row[1], listenEverywhere)
 }

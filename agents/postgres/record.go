@@ -44,7 +44,7 @@ func (a *Agent) record(s settings) (Record, error) {
 func lastName(system string) string { return "postgres-system-" + system }
 
 func (a *Agent) write(ctx context.Context, s settings, r Record) error {
-	if err := replicated.Write(ctx, a.cfg.Cluster, "postgres-"+s.name, r); err != nil {
+	if err := replicated.Write(ctx, a.cfg.Cluster, s.recordName(), r); err != nil {
 		return err
 	}
 	return replicated.Mention(ctx, a.cfg.Cluster, "", lastName(r.System), s.name)
@@ -52,3 +52,6 @@ func (a *Agent) write(ctx context.Context, s settings, r Record) error {
 
 // node finds a member by its name.
 func (a *Agent) node(name string) (Node, bool) { return replicated.Find(a.cfg.Cluster, name) }
+
+// recordName is the attribute to which the record is written.
+func (s settings) recordName() string { return "postgres-" + s.name }

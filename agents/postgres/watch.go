@@ -257,10 +257,12 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 		silence := op.hold.view.heard(row[0], row[3], now)
 		v.replicas = append(v.replicas, replica{
 			name: row[0], flushed: flushed, hindered: a.instance(op).Flagged(row[0], hinderedFlag),
+			wanted:  a.instance(op).Flagged(row[0], wantedFlag),
 			healthy: row[1] == "streaming" && silence < op.s.syncTimeout && row[4] == "f", // one that is ahead has other data
 		})
 	}
 	passOverHindered(v.replicas)
+	passOverUnwanted(v.replicas)
 	return v, nil
 }
 

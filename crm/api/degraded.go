@@ -23,6 +23,7 @@ func ofDegraded(st *state.State) []Finding {
 				f.Kind = FindingUnproven
 			}
 			if why != "" {
+				f.Critical = takesNoWrites(st, f.Resource, node)
 				out = append(out, f)
 			}
 		}

@@ -47,6 +47,10 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 	case slices.Equal(from, []string{req.Node}):
 		return nil, errorf(NotApplicable, "%s is on %s already", name, req.Node)
 	}
+	next, asks := successorOf(st, name, req.Node)
+	if asks = asks && len(from) > 0; asks { // without a primary nobody becomes synchronous
+		st = next.supposed(st)
+	}
 	m := &state.Move{Resource: name, Node: req.Node, Until: now.Add(moveLimit).Unix()}
 	cmd := state.Command{StartMove: m, By: author(r.Context())}
 	text, pinned := s.overPins(st, &cmd, now)
@@ -61,6 +65,9 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 				return nil, errorf(NotApplicable, "%s can not be promoted on %s: %s", name, req.Node, why[0].Text)
 			}
 			if why := whoMayTakeOver(st, name, req.Node); why != "" {
+				if degraded := degradedOn(st, name, req.Node); degraded != "" {
+					why = "it is degraded there: " + degraded
+				}
 				return nil, errorf(NotApplicable, "%s can not be promoted on %s: %s", name, req.Node, why)
 			}
 			return nil, errorf(NotApplicable, "%s can not be promoted on %s: see 'crm explain %s %s'; 'crm resource move %s' without a node chooses one that can", name, req.Node, name, req.Node, name)
@@ -96,6 +103,15 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 	}
 	if err := s.unservedError(f); err != nil && !req.Force {
 		return nil, err
+	}
+	if asks && dryRun(r) {
+		plan, err := s.compare(st, f.to, now, s.backend.Cluster().Quorum)
+		return &Change{DryRun: true, Changed: true, Plan: plan, Object: name, Text: text}, err
+	}
+	if asks {
+		if err := s.makeSynchronous(r.Context(), next); err != nil {
+			return nil, err
+		}
 	}
 	answer, err := s.change(r, cmd, name, text)
 	if c, ok := answer.(*Change); ok && err == nil && c.Plan != nil {

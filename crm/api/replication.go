@@ -153,6 +153,15 @@ func readReplication(st *state.State, c *policy.Resource) Replication {
 	return r
 }
 
+// takesNoWrites says whether a node has the primary of a database, and its agent has found that no client can write.
+func takesNoWrites(st *state.State, resource, node string) bool {
+	if st.Nodes[node].Attributes[resource+"-stalled"] == "" {
+		return false
+	}
+	c := state.FindResource(st.Config.Policy, resource)
+	return keepsRecord(c) && readReplication(st, c).Primary == node
+}
+
 // replicates says whether a database's parameter replication has a value.
 func replicates(c *policy.Resource, mode string) bool {
 	return slices.ContainsFunc(c.Params, func(set policy.NVSet) bool {
@@ -201,6 +210,6 @@ func whoMayTakeOver(st *state.State, clone, node string) string {
 	case len(r.Replicas) == 0:
 		return "no replica may take over yet. After a promotion that takes some seconds: try again when 'crm status' names one under Replication, and otherwise see its warning"
 	default:
-		return fmt.Sprintf("only %s may take over from %s; move there first, and again when 'crm status' names %s under Replication", strings.Join(r.Replicas, " or "), r.Primary, node)
+		return fmt.Sprintf("only %s may take over from %s; see 'crm status' for what is wrong on %s", strings.Join(r.Replicas, " or "), r.Primary, node)
 	}
 }

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -116,7 +117,8 @@ func (f withPostgres) Agents() AgentSource { return f }
 
 func (withPostgres) AgentNames(context.Context) []string { return []string{"holdfast:postgres"} }
 
-func TestThePrimaryStaysWhileNoReplicaMayTakeOver(t *testing.T) {
+// withDatabase has its primary on n1, and the synchronous replica on n2.
+func withDatabase(t *testing.T) (*fakeDaemon, *Client, func(node, name, value string)) {
 	f := newFakeDaemon(t, "n1", "n2", "n3")
 	c := serve(t, withPostgres{f})
 	if _, err := c.Commit(t.Context(), document(`
@@ -131,14 +133,19 @@ resource "postgres" "db" {
 	set := func(node, name, value string) {
 		f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: name, Value: value, Lasting: node == ""}})
 	}
+	set("n1", "master-db", "1000")
+	set("n2", "master-db", "800")
+	set("", "postgres-db", `{"primary":"n1","may":["n2"]}`)
+	return f, c, set
+}
+
+func TestThePrimaryStaysWhileNoReplicaMayTakeOver(t *testing.T) {
+	_, c, set := withDatabase(t)
 	standby := func(node string, force, dry bool) error {
 		_, err := c.Node(t.Context(), node, "standby", NodeRequest{Force: force}, dry)
 		return err
 	}
-	set("n1", "master-db", "1000")
-	set("n2", "master-db", "800")
 	set("n3", "master-db", "800") // out of date
-	set("", "postgres-db", `{"primary":"n1","may":["n2"]}`)
 	if err := errors.Join(standby("n1", false, true), standby("n2", false, false)); err != nil {
 		t.Fatalf("with a synchronous replica: %v", err)
 	}
@@ -157,5 +164,38 @@ resource "postgres" "db" {
 	set("", "postgres-db", `{"primary":"n1","may":["n3"]}`)
 	if err := errors.Join(standby("n1", false, true), standby("n3", false, false), standby("n1", false, false)); err != nil {
 		t.Errorf("with the next replica, and on the last node: %v", err)
+	}
+}
+
+func TestAMoveMakesItsReplicaSynchronous(t *testing.T) {
+	f, c, set := withDatabase(t)
+	set("n3", "db-serves", "yes")
+	dry, err := c.Resource(t.Context(), "db", "move", ResourceRequest{Node: "n3"}, true)
+	if err != nil || !strings.Contains(fmt.Sprint(dry.Plan.Moves), "n3 Promoted") || f.State().Nodes["n3"].Attributes["db-wanted"] != "" {
+		t.Fatalf("a preview: %+v, %v", dry, err)
+	}
+	moved := make(chan error)
+	go func() {
+		_, err := c.Resource(t.Context(), "db", "move", ResourceRequest{Node: "n3"}, false)
+		moved <- err
+	}()
+	for changed := f.Changed(); f.State().Nodes["n3"].Attributes["db-wanted"] == ""; changed = f.Changed() {
+		<-changed
+	}
+	set("", "postgres-db", `{"primary":"n1","may":["n3"]}`)
+	set("n3", "master-db", "800")
+	if err := <-moved; err != nil || f.State().Nodes["n3"].Attributes["db-wanted"] != "" {
+		t.Errorf("%v; n3 has %v", err, f.State().Nodes["n3"].Attributes)
+	}
+}
+
+func TestAPrimaryWithoutWritesIsCritical(t *testing.T) {
+	f, _, set := withDatabase(t)
+	set("n1", "db-stalled", "yes")
+	set("n2", "db-stalled", "yes") // from its time as the primary
+	f.degrade("n1", "commits wait")
+	f.degrade("n2", "a flaw")
+	if found := ofDegraded(f.State()); len(found) != 2 || !found[0].Critical || found[1].Critical {
+		t.Errorf("%+v", found)
 	}
 }

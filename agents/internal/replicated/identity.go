@@ -16,5 +16,7 @@ func Identity(folder string) string {
 	return fmt.Sprintf("%d-%d.%09d", st.Ino, st.Btime.Sec, st.Btime.Nsec) // a number is soon given to another folder
 }
 
-// SeeRestoring is the advice for a last primary whose folder holds a copy.
-const SeeRestoring = `See "Restoring a backup" in the manual`
+// IfRestored is the advice for a node that has not the data that the record expects there. record names that attribute.
+func IfRestored(record string) string {
+	return "if you have restored a backup, and give up all later commits, run /run/holdfast/bin/crm_attribute --name " + record + ` --delete (see "Restoring a backup" in the manual)`
+}

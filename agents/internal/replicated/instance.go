@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
@@ -86,4 +87,23 @@ func (i Instance) Resign(ctx context.Context) {
 	if err := i.Score(ctx, ""); err != nil {
 		i.Log.Debug("the promotion score stays", "error", err)
 	}
+}
+
+// LastPrimaryEmpty describes the last primary's node when its folder holds no database.
+func (i Instance) LastPrimaryEmpty(record string) string {
+	return fmt.Sprintf("%s holds no database, and the last primary was on this node: is it the right folder, and its disk mounted? Only %s", i.Data, IfRestored(record))
+}
+
+// Stalled tells the cluster why a primary takes no writes at all, or with "" that it does. That makes the cluster's
+// health critical. The error is the monitor's result, nil without a reason.
+func (i Instance) Stalled(ctx context.Context, why string) error {
+	if i.Cluster != nil {
+		brief, cancel := context.WithTimeout(ctx, time.Second) // the log may have no majority
+		defer cancel()
+		_ = i.Flag(brief, "stalled", why != "") // the next monitor tells it
+	}
+	if why == "" {
+		return nil
+	}
+	return Says(agents.DegradedMaster, "%s", why)
 }
