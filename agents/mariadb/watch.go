@@ -384,6 +384,10 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(s
 		op.hold.view.behind.Is("a lock kept it from following " + n.Name)
 		return nil
 	}
+	if op.hold.view.backlog.String() != "" {
+		op.hold.view.behind.Is("it is far behind, and first applies what it has received")
+		return nil
+	}
 	if err := c.reach(ctx, at); err != nil {
 		return err
 	}
