@@ -203,13 +203,13 @@ func (a *Agent) stalled(ctx context.Context, op operation, c session) string {
 	if full := noRoom(op.s.data); full != "" {
 		return full + ": clients can not write, and the server may crash" + a.roomRemedy(op)
 	}
-	row, err := c.row(ctx, 2, "SELECT current_setting('listen_addresses'), "+
-		"current_setting('synchronous_standby_names') <> '' AND NOT EXISTS (SELECT FROM pg_stat_replication WHERE sync_state = 'sync')")
+	row, err := c.row(ctx, 3, "SELECT current_setting('listen_addresses'), current_setting('synchronous_standby_names'), "+
+		"NOT EXISTS (SELECT FROM pg_stat_replication WHERE sync_state = 'sync')")
 	if err != nil {
 		return ""
 	}
-	if row[1] == "t" { // otherwise the watch ends that in a moment
-		if why := c.configError(ctx); why != "" {
+	if alone := row[2] == "t"; alone {
+		if why := c.configError(ctx); why != "" && row[1] != "" { // the server takes no order to stop waiting
 			return why
 		}
 		if op.s.replication == Strict {
