@@ -39,7 +39,11 @@ func (a *Agent) validate(_ context.Context, req agents.Request, c config) agents
 	}
 	if lacks := errors.Join(lasting, s.err, unfit, a.room(c, s, t)); lacks != nil {
 		r := outcome.Of(agents.ErrInstalled, "%s", strings.ReplaceAll(lacks.Error(), "\n", "; "))
-		r.Lasting = lasting != nil
+		if r.Lasting = lasting != nil; errors.As(lacks, new(errNoDirectory)) {
+			r.Absent = c.directory
+		} else if s.err != nil && filepath.IsAbs(c.device) {
+			r.Absent = c.device
+		}
 		return r
 	}
 	if taken != "" {

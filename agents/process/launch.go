@@ -48,7 +48,9 @@ func (s settings) plan(req agents.Request) (launcher, agents.Result) {
 		return launcher{}, r
 	}
 	if info, err := os.Stat(s.directory); err != nil {
-		return launcher{}, outcome.Of(agents.ErrInstalled, "parameter directory: %v", err)
+		r := outcome.Of(agents.ErrInstalled, "parameter directory: %v", err)
+		r.Absent = s.directory
+		return launcher{}, r
 	} else if !info.IsDir() {
 		return launcher{}, outcome.Of(agents.ErrInstalled, "parameter directory: %s is not a directory", s.directory)
 	}
@@ -62,7 +64,11 @@ func (s settings) plan(req agents.Request) (launcher, agents.Result) {
 	file, err := findProgram(s.command[0], s.directory, env)
 	if err != nil {
 		r := outcome.Of(agents.ErrInstalled, "parameter command: %v", err)
-		r.Lasting = s.fromSystem()
+		if r.Lasting = s.fromSystem(); filepath.IsAbs(s.command[0]) {
+			r.Absent = s.command[0]
+		} else if strings.Contains(s.command[0], "/") {
+			r.Absent = filepath.Join(s.directory, s.command[0])
+		}
 		return launcher{}, r
 	}
 	return launcher{program: file, argv: s.command, env: env, cred: cred}, agents.Result{}

@@ -80,6 +80,7 @@ func (a *Agent) program(ctx context.Context, u unit) agents.Result {
 		}
 		if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
 			r := outcome.Of(agents.ErrInstalled, "unit %s starts %s, which is not there on this node", u.name, file)
+			r.Absent = file
 			r.Lasting = strings.HasPrefix(file, "/usr/") || strings.HasPrefix(file, "/bin/") || strings.HasPrefix(file, "/sbin/") // others may lie on a disk that comes with a resource
 			return r
 		}

@@ -175,7 +175,7 @@ func (o objections) lines() []string {
 
 // avoidObstacles asks the nodes on which a decision starts running resources again, and returns their objections by
 // resource. Where a start would fail the cluster goes on to the next node, so decide is called again
-// with a ban for each objection. silent are sentences about the nodes that gave no answer.
+// with a ban for each objection. silent are sentences about what is not known.
 func (s *Server) avoidObstacles(ctx context.Context, st *state.State, from, to []policy.Placement, actions []policy.Action, now time.Time,
 	decide func(banned *state.State) ([]policy.Placement, error),
 ) (against map[string]objections, silent []string, err error) {
@@ -256,8 +256,8 @@ func byNode(list []arrival, asked map[arrival]bool) map[string]map[string]bool {
 }
 
 // askTargets asks all nodes at once about what is to arrive there, and returns the obstacles, and a
-// sentence for each node that gave no answer.
-func (s *Server) askTargets(ctx context.Context, st *state.State, coming map[string]map[string]bool, now time.Time) (found map[arrival][]string, silent []string) {
+// sentence for each doubt, and for each node that gave no answer.
+func (s *Server) askTargets(ctx context.Context, st *state.State, coming map[string]map[string]bool, now time.Time) (found map[arrival][]string, unsure []string) {
 	found = map[arrival][]string{}
 	var mu sync.Mutex
 	var all sync.WaitGroup
@@ -268,15 +268,17 @@ func (s *Server) askTargets(ctx context.Context, st *state.State, coming map[str
 			mu.Lock()
 			defer mu.Unlock()
 			if n := s.backend.State().Nodes[node]; why != "" && n != nil && n.Phase == state.PhaseMember {
-				silent = append(silent, fmt.Sprintf("it is not known whether %s has what would start there: %s", node, why))
+				unsure = append(unsure, fmt.Sprintf("it is not known whether %s has what would start there: %s", node, why))
 			}
 			for name := range names {
 				if texts := round.ObstaclesOf(name); len(texts) > 0 {
 					found[arrival{name, node}] = texts
+				} else if texts := round.DoubtsOf(name); len(texts) > 0 {
+					unsure = append(unsure, fmt.Sprintf("%s may fail to start on %s: %s", name, node, discreet(st, texts)))
 				}
 			}
 		})
 	}
 	all.Wait()
-	return found, silent
+	return found, unsure
 }

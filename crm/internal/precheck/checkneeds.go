@@ -52,12 +52,9 @@ func (r *Round) askForChecks(before, after *policy.Config) {
 		}
 	})
 	mounts := mountPoints(after)
-	mounted := func(file string) bool {
-		return slices.ContainsFunc(mounts, func(dir string) bool { return strings.HasPrefix(file, dir) })
-	}
 	state.EachResource(after, func(res *policy.Resource) {
 		checks := slices.DeleteFunc(checksOf(res), func(c check.Check) bool {
-			return known[[2]string{res.ID, c.String()}] || len(c.Files()) == 0 || slices.ContainsFunc(c.Files(), mounted)
+			return known[[2]string{res.ID, c.String()}] || len(c.Files()) == 0 || anyInside(c.Files(), mounts)
 		})
 		if len(checks) == 0 {
 			return
@@ -68,15 +65,10 @@ func (r *Round) askForChecks(before, after *policy.Config) {
 	})
 }
 
-// mountPoints end in a slash.
 func mountPoints(c *policy.Config) (dirs []string) {
 	state.EachResource(c, func(res *policy.Resource) {
-		for _, set := range res.Params {
-			for _, p := range set.Pairs {
-				if p.Name == "directory" && strings.EqualFold(res.Type, "filesystem") {
-					dirs = append(dirs, strings.TrimSuffix(p.Value, "/")+"/")
-				}
-			}
+		if strings.EqualFold(res.Type, "filesystem") {
+			dirs = append(dirs, directoriesOf(res)...)
 		}
 	})
 	return dirs

@@ -21,6 +21,8 @@ type Case struct {
 	InForce  bool              // it is there already and may run: silence is no hope to risk that for
 	Active   map[string]bool   // the nodes on which it runs now, so that what it needs is active there
 	Settled  bool              // the change leaves all others as they are, and so what it needs
+
+	needs *needs // nil: anything may start before it
 }
 
 // Weight says what a finding means for a change.
@@ -161,7 +163,7 @@ func (c *Case) weigh(a Answer, alone bool) Weight {
 		return Lack // there is no such program, unit or interface, whatever is mounted or running
 	case c.Agent.Class == "stonith" && c.InForce && a.Code != agents.OK:
 		return Lack // a device that works must not be lost for a typo
-	case !alone:
+	case !alone && !(ours && a.Code == agents.ErrInstalled && c.unexcused(a)):
 		return Doubt
 	case ours && a.Code == agents.ErrInstalled:
 		return Lack
@@ -169,6 +171,11 @@ func (c *Case) weigh(a Answer, alone bool) Weight {
 		return Lack
 	}
 	return Doubt
+}
+
+// unexcused says that nothing which starts before the resource could bring what a node lacks for it.
+func (c *Case) unexcused(a Answer) bool {
+	return c.needs != nil && !mayBring(c.needs.before(c.Resource), a.Paths)
 }
 
 // excuse says why an agent may see something else when the resource starts.

@@ -73,7 +73,7 @@ func TestWhoNeedsOthers(t *testing.T) {
 		},
 	}
 	want := []string{"inside", "made", "second", "tagged", "then", "with"}
-	if diff := cmp.Diff(want, slices.Sorted(maps.Keys(Dependent(c)))); diff != "" {
+	if diff := cmp.Diff(want, slices.Sorted(maps.Keys(startNeeds(c).after))); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
@@ -85,7 +85,7 @@ func TestWhatStartsBeforeItsPartnerDoesNotNeedIt(t *testing.T) {
 			{Colocation: &policy.Colocation{Resource: "lb", With: "ip"}}, {Order: &policy.Order{First: "lb", Then: "ip"}},
 		},
 	}
-	if got := Dependent(c); got["lb"] || !got["ip"] {
+	if got := startNeeds(c); !got.alone("lb") || got.alone("ip") {
 		t.Error(got)
 	}
 }

@@ -2,6 +2,7 @@ package precheck
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -13,7 +14,7 @@ import (
 // where they are. parts are the names of the primitives.
 func Place(st *state.State, now time.Time, parts map[string]bool, node string) *Round {
 	r := &Round{Questions: map[string][]Question{}, cases: map[string]*Case{}, places: map[string][]string{}, state: st}
-	dependent := Dependent(st.Config.Policy)
+	dependent := startNeeds(st.Config.Policy)
 	for a := range policy.Validations(st.Input(now, "", true)) {
 		if a.Node != node || !parts[state.BaseName(a.Resource)] {
 			continue
@@ -45,6 +46,27 @@ func (r *Round) ObstaclesOf(name string) []string {
 		for _, f := range c.judge(a, c.Alone) {
 			if f.Weight >= Lack || c.ours() && a.Code == agents.ErrGeneric {
 				out = append(out, f.Text)
+			}
+		}
+	}
+	return out
+}
+
+// DoubtsOf are the files and programs that other people's agents miss, which are no [Round.Obstacles], and that no
+// resource before the primitive explains. Such an agent may be wrong, so they refuse nothing.
+func (r *Round) DoubtsOf(name string) []string {
+	c := r.cases[name]
+	if c == nil || c.ours() {
+		return nil
+	}
+	var out []string
+	for _, a := range c.Answers {
+		if a.Paths = nil; a.Absent != "" && strings.Contains(a.Reason, a.Absent) {
+			a.Paths = []string{a.Absent}
+		}
+		for _, f := range c.judge(a, c.Alone) {
+			if f.Weight == Doubt && a.Status == agents.Done && (a.Code == agents.ErrInstalled || a.Paths != nil) && c.unexcused(a) {
+				out = append(out, strings.TrimSuffix(f.Text, c.excuse(a, c.Alone)))
 			}
 		}
 	}

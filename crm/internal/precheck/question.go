@@ -46,6 +46,8 @@ type Answer struct {
 	// Absent is a path among the parameters that does not exist there: its file system may
 	// be mounted elsewhere, or not yet.
 	Absent string `json:"absent,omitempty"`
+	// Paths are the names of the file for lack of which the agent has failed, if that is known.
+	Paths []string `json:"paths,omitempty"`
 
 	// Devices are the numbers of the devices that were asked for, by name: "253:4". One
 	// that the node does not have is left out.

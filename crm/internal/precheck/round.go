@@ -50,7 +50,7 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 		inForce[state.BaseName(a.Resource)] = true
 	}
 	r := &Round{Questions: map[string][]Question{}, cases: map[string]*Case{}, places: map[string][]string{}, state: st, now: now}
-	var dependent map[string]bool
+	var dependent *needs
 	unchanged := map[string]bool{} // on some node, which has no reason to be asked
 	for a := range Possible(input(after)) {
 		r.places[state.BaseName(a.Resource)] = append(r.places[state.BaseName(a.Resource)], a.Node)
@@ -59,7 +59,7 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 			continue
 		}
 		if dependent == nil {
-			dependent = Dependent(after)
+			dependent = startNeeds(after)
 		}
 		if st.RunsElsewhere(state.BaseName(a.Resource), a.Node) {
 			a.Meta = with(a.Meta, runsElsewhere)
@@ -128,14 +128,14 @@ func specOf(a policy.Action) agents.Spec {
 	return agents.Spec{Class: a.Class, Provider: a.Provider, Type: a.Type}
 }
 
-func (r *Round) add(a policy.Action, dependent map[string]bool) {
+func (r *Round) add(a policy.Action, dependent *needs) {
 	name := state.BaseName(a.Resource)
 	q := Question{
 		Resource: a.Resource, Agent: specOf(a),
 		Params: a.Params, Meta: a.Meta, Timeout: time.Duration(a.TimeoutMS) * time.Millisecond,
 	}
 	if r.cases[name] == nil {
-		r.cases[name] = &Case{Resource: name, Agent: q.Agent, Params: q.Params, Alone: !dependent[name], Answers: map[string]Answer{}}
+		r.cases[name] = &Case{Resource: name, Agent: q.Agent, Params: q.Params, Alone: dependent.alone(name), needs: dependent, Answers: map[string]Answer{}}
 		r.order = append(r.order, name)
 	}
 	r.cases[name].Answers[a.Node] = Answer{Status: agents.Cancelled} // until there is one

@@ -1,0 +1,89 @@
+package precheck
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// A file that a node lacks may be there by the time a resource starts, because one that starts before
+// it brings the file. That is no excuse where none of those could: an address brings no program.
+
+// systemFolders hold what packages and administrators install. No service puts a file there as it starts.
+var systemFolders = []string{"/usr", "/bin", "/sbin"}
+
+// mayBring says whether one of the resources could make a file appear that a node has found missing.
+// paths are the file's names, and are empty if the agent has not said what it lacks.
+func mayBring(before []*policy.Resource, paths []string) bool {
+	return slices.ContainsFunc(before, func(r *policy.Resource) bool {
+		ours := r.Class == agents.BuiltIn
+		switch {
+		case ours && (r.Type == "vip" || r.Type == state.VirtualServerType), r.Provider == "heartbeat" && r.Type == "IPaddr2":
+			return false
+		case len(paths) == 0:
+			return true
+		case ours && r.Type == "filesystem", r.Provider == "heartbeat" && r.Type == "Filesystem":
+			dirs := directoriesOf(r)
+			return len(dirs) == 0 || anyInside(paths, dirs) // a template or a default may name the directory
+		case ours && r.Type == "process", r.Class == "systemd" && !strings.HasSuffix(r.Type, "mount"):
+			return slices.ContainsFunc(paths, func(p string) bool { return !anyInside([]string{p}, systemFolders) })
+		}
+		return true
+	})
+}
+
+func directoriesOf(r *policy.Resource) (dirs []string) {
+	for _, set := range r.Params {
+		for _, p := range set.Pairs {
+			if p.Name == "directory" {
+				dirs = append(dirs, filepath.Clean(p.Value))
+			}
+		}
+	}
+	return dirs
+}
+
+func anyInside(paths, dirs []string) bool {
+	return slices.ContainsFunc(paths, func(path string) bool {
+		return slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(path+"/", dir+"/") })
+	})
+}
+
+// mostLinks is how many symbolic links the kernel follows in one path.
+const mostLinks = 40
+
+// namesOf are an absolute path, and what it becomes with each symbolic link in it. The last link may
+// lead to a disk that is not mounted here.
+func namesOf(path string) []string {
+	if !filepath.IsAbs(path) {
+		return nil
+	}
+	names := []string{filepath.Clean(path)}
+	for len(names) <= mostLinks {
+		next, found := throughFirstLink(names[len(names)-1])
+		if !found {
+			break
+		}
+		names = append(names, next)
+	}
+	return names
+}
+
+func throughFirstLink(path string) (string, bool) {
+	parts, dir := strings.Split(path, "/"), "/"
+	for i, part := range parts {
+		if target, err := os.Readlink(filepath.Join(dir, part)); err == nil {
+			if !filepath.IsAbs(target) {
+				target = filepath.Join(dir, target)
+			}
+			return filepath.Join(append([]string{target}, parts[i+1:]...)...), true
+		}
+		dir = filepath.Join(dir, part)
+	}
+	return "", false
+}

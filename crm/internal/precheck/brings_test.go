@@ -1,0 +1,67 @@
+package precheck
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+func TestOnlyWhatCouldBringAFileExcusesItsLack(t *testing.T) {
+	const (
+		address = `resource "vip" "ip" { ip = "10.0.0.5/24" }` + "\n"
+		disk    = "resource \"filesystem\" \"fs\" {\ndevice = \"/dev/sdb\"\ndirectory = \"/srv/app\"\n}\n"
+		service = `resource "process" "db" { command = "/bin/db" }` + "\n"
+		unknown = `resource "ocf:heartbeat:symlink" "link" {}` + "\n"
+		ours    = `resource "process" "app" { command = "/bin/app" }`
+		theirs  = `resource "ocf:heartbeat:nginx" "app" {}`
+	)
+	for _, x := range []struct {
+		members, lacks  string
+		obstacle, doubt bool
+	}{
+		{address + ours, "/usr/local/bin/app", true, false},
+		{address + ours, "", true, false},
+		{disk + address + ours, "/srv/app/run", false, false},
+		{disk + address + ours, "/srv/apple/run", true, false},
+		{disk + address + ours, "", false, false},
+		{service + ours, "/run/db/app", false, false},
+		{service + ours, "/usr/local/bin/app", true, false},
+		{unknown + ours, "/usr/local/bin/app", false, false},
+		{address + theirs, "/etc/nginx.conf", false, true},
+		{disk + theirs, "/etc/nginx.conf", false, true},
+		{disk + theirs, "/srv/app/nginx.conf", false, false},
+	} {
+		st := state.New()
+		st.Nodes["n1"] = &state.Node{Name: "n1", Phase: state.PhaseMember}
+		st.Config.Policy = read(t, "group \"g\" {\n"+x.members+"\n}\n")
+		round := Place(st, time.Now(), map[string]bool{"app": true}, "n1")
+		a := Answer{Status: agents.Done, Code: agents.ErrInstalled, Reason: "there is no " + x.lacks, Absent: x.lacks}
+		if x.lacks != "" {
+			a.Paths = []string{x.lacks}
+		}
+		round.Take("n1", []Answer{a})
+		if obstacles, doubts := round.Obstacles(), round.DoubtsOf("app"); (len(obstacles) > 0) != x.obstacle || (len(doubts) > 0) != x.doubt {
+			t.Errorf("%s\nwithout %q: obstacles %q, doubts %q", x.members, x.lacks, obstacles, doubts)
+		}
+	}
+}
+
+func TestALinkLeadsToADiskThatIsNotMounted(t *testing.T) {
+	dir := t.TempDir()
+	for link, target := range map[string]string{"app": "/no/such/disk", "current": "app/v2", "loop": "loop"} {
+		if err := os.Symlink(target, filepath.Join(dir, link)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if names := namesOf(dir + "/current/run"); !slices.Contains(names, "/no/such/disk/v2/run") {
+		t.Error(names)
+	}
+	if names := namesOf(dir + "/loop"); len(names) != mostLinks+1 {
+		t.Errorf("%d names", len(names))
+	}
+}
