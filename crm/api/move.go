@@ -1,6 +1,8 @@
 package api
 
 import (
+	"context"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -86,8 +88,8 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 	if why := whoMayTakeOver(st, name, req.Node); why != "" && !req.Force { // a promotion score follows the record with a delay
 		return nil, errorf(Unsafe, "%s can not be promoted on %s: %s (-F moves it all the same)", name, req.Node, why)
 	}
-	if why := s.obstacles(r.Context(), st, name, req.Node, now); why != "" && !req.Force {
-		return nil, errorf(Unsafe, "%s would not start on %s: %s (-F moves it all the same)", name, req.Node, why)
+	if why := s.failingMove(r.Context(), f, name, req.Node); why != "" && !req.Force {
+		return nil, errorf(Unsafe, "%s (-F moves it all the same)", why)
 	}
 	if clone == "" && !req.Force { // of a clone its agents have a say, too, once it has moved
 		if back := s.returns(st, m, after, now); len(back) > 0 {
@@ -117,7 +119,27 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 	if c, ok := answer.(*Change); ok && err == nil && c.Plan != nil {
 		c.Plan.Doubts = append(c.Plan.Doubts, s.mayGoBack(st, m, after, now)...)
 	}
-	return answer, err
+	return f.noted(answer), err
+}
+
+// failingMove asks about the moved resource, and about all that starts again because of the move. It tells
+// of the first that would not start, or is "", and leaves what is not known in the forecast.
+func (s *Server) failingMove(ctx context.Context, f *forecast, name, node string) string {
+	parts := withVirtualServers(f.from.Config.Policy, name)
+	var starts []arrival
+	for _, part := range sortedKeys(parts) {
+		starts = append(starts, arrival{part, node})
+	}
+	running := f.before.Plan.Current
+	starts = slices.Concat(starts, arrivals(f.from, running, f.after.Plan.Placement), restarts(f.from, running, f.after.Plan.Actions))
+	at, why, unsure := s.firstObstacle(ctx, f.from, starts, f.now)
+	if f.doubts = unsure; why == "" {
+		return ""
+	}
+	if !parts[at.resource] {
+		name = at.resource
+	}
+	return fmt.Sprintf("%s would not start on %s: %s", name, at.node, why)
 }
 
 // overPins has a move replace earlier moves with a lifetime. It returns the move's sentence, and a

@@ -24,13 +24,19 @@ import (
 // askLimit bounds the questions before a standby or a ban, which may be urgent.
 const askLimit = 5 * time.Second
 
-// obstacles is what a node itself says against running a resource, or "".
-func (s *Server) obstacles(ctx context.Context, st *state.State, name, node string, now time.Time) string {
+// firstObstacle asks the nodes about some starts. It returns the first that would fail with what its node
+// says, which is "" if there is none, and sentences about what is not known.
+func (s *Server) firstObstacle(ctx context.Context, st *state.State, starts []arrival, now time.Time) (at arrival, why string, unsure []string) {
 	ctx, cancel := context.WithTimeout(ctx, checkLimit)
 	defer cancel()
-	round := precheck.Place(st, now, withVirtualServers(st.Config.Policy, name), node)
-	s.askAll(ctx, round)
-	return discreet(st, round.Obstacles())
+	found, unsure := s.askTargets(ctx, st, byNode(starts, map[arrival]bool{}), now)
+	slices.Sort(unsure)
+	for _, at := range starts {
+		if texts := found[at]; len(texts) > 0 {
+			return at, discreet(st, texts), unsure
+		}
+	}
+	return arrival{}, "", unsure
 }
 
 // discreet joins what agents have said, without sensitive values: who may only look can ask.

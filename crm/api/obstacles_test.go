@@ -241,3 +241,19 @@ func TestAFirstLoopOfOrdersIsRefused(t *testing.T) {
 		t.Errorf("with force: %v", err)
 	}
 }
+
+func TestAMoveAsksAboutWhatFollows(t *testing.T) {
+	f, c := withWeb(t, "with = [db]", `resource "process" "db" { command = "/bin/db" }`+"\n")
+	f.says = func(node string, q precheck.Question) (precheck.Answer, error) {
+		if q.Resource != "web" || node != "n2" {
+			return precheck.Answer{Status: agents.Done}, nil
+		}
+		return precheck.Answer{Status: agents.Done, Code: agents.ErrInstalled, Reason: "/bin/web is not there", Lasting: true}, nil
+	}
+	if _, err := c.Resource(t.Context(), "db", "move", ResourceRequest{Node: "n2"}, true); kindOf(err) != Unsafe || !strings.Contains(err.Error(), "/bin/web is not there") {
+		t.Errorf("to n2: %v", err)
+	}
+	if _, err := c.Resource(t.Context(), "db", "move", ResourceRequest{Node: "n3"}, true); err != nil {
+		t.Errorf("to n3: %v", err)
+	}
+}

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -46,25 +45,12 @@ func (s *Server) restart(r *http.Request, name string, force bool) (any, error) 
 	if why := notStartedAgain(after, state.Descendants(state.FindResource(st.Config.Policy, name))); why != "" {
 		return nil, errorf(NotApplicable, "%s would not start again now, so it is not stopped: %s", name, why)
 	}
-	if why := s.failingRestart(r.Context(), st, after, now); why != "" && !force {
-		return nil, errorf(Unsafe, "%s (-F restarts it all the same)", why)
+	at, why, unsure := s.firstObstacle(r.Context(), st, restarts(st, after.Plan.Current, after.Plan.Actions), now)
+	if why != "" && !force {
+		return nil, errorf(Unsafe, "%s would stop, and not start again on %s: %s (-F restarts it all the same)", at.resource, at.node, why)
 	}
-	return s.change(r, cmd, name, name+" restarts")
-}
-
-// failingRestart asks the nodes whether they still have what the restarted resources need, those that
-// depend on the named one included. It tells of the first that would not start, or is "".
-func (s *Server) failingRestart(ctx context.Context, st *state.State, d *control.Decision, now time.Time) string {
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
-	defer cancel()
-	again := restarts(st, d.Plan.Current, d.Plan.Actions)
-	found, _ := s.askTargets(ctx, st, byNode(again, map[arrival]bool{}), now)
-	for _, at := range again {
-		if texts := found[at]; len(texts) > 0 {
-			return fmt.Sprintf("%s would stop, and not start again on %s: %s", at.resource, at.node, discreet(st, texts))
-		}
-	}
-	return ""
+	answer, err := s.change(r, cmd, name, name+" restarts")
+	return (&forecast{doubts: unsure}).noted(answer), err
 }
 
 // notStartedAgain says what holds a restart back. Accepted, it would come by surprise, as soon as

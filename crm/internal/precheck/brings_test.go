@@ -45,7 +45,7 @@ func TestOnlyWhatCouldBringAFileExcusesItsLack(t *testing.T) {
 			a.Paths = []string{x.lacks}
 		}
 		round.Take("n1", []Answer{a})
-		if obstacles, doubts := round.Obstacles(), round.DoubtsOf("app"); (len(obstacles) > 0) != x.obstacle || (len(doubts) > 0) != x.doubt {
+		if obstacles, doubts := round.ObstaclesOf("app"), round.DoubtsOf("app"); (len(obstacles) > 0) != x.obstacle || (len(doubts) > 0) != x.doubt {
 			t.Errorf("%s\nwithout %q: obstacles %q, doubts %q", x.members, x.lacks, obstacles, doubts)
 		}
 	}

@@ -1,7 +1,6 @@
 package precheck
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -25,17 +24,8 @@ func Place(st *state.State, now time.Time, parts map[string]bool, node string) *
 	return r
 }
 
-// Obstacles are what would make a start fail on the node that was asked. What may only be missing
-// because another resource is not active there yet is none, and neither is a remark.
-func (r *Round) Obstacles() []string {
-	var out []string
-	for _, name := range r.order {
-		out = append(out, r.ObstaclesOf(name)...)
-	}
-	return slices.Compact(out)
-}
-
-// ObstaclesOf are the [Round.Obstacles] of one primitive.
+// ObstaclesOf are what would make a primitive's start fail on the node that was asked. What may only be
+// missing because another resource is not active there yet is none, and neither is a remark.
 func (r *Round) ObstaclesOf(name string) []string {
 	if r.cases[name] == nil {
 		return nil
@@ -52,7 +42,7 @@ func (r *Round) ObstaclesOf(name string) []string {
 	return out
 }
 
-// DoubtsOf are the files and programs that other people's agents miss, which are no [Round.Obstacles], and that no
+// DoubtsOf are the files and programs that other people's agents miss, which are no obstacles, and that no
 // resource before the primitive explains. Such an agent may be wrong, so they refuse nothing.
 func (r *Round) DoubtsOf(name string) []string {
 	c := r.cases[name]
