@@ -183,9 +183,9 @@ func (c *Case) excuse(a Answer, alone bool) string {
 	switch {
 	case a.Code == agents.OK || c.weigh(a, alone) != Doubt || c.ours() && a.Code == agents.ErrGeneric:
 		return ""
-	case a.Absent != "" && strings.Contains(a.Reason, a.Absent):
+	case a.Absent != "" && strings.Contains(a.Reason, a.Absent) && !c.ours(): // ours name the node themselves
 		return " there now"
-	case a.Absent != "" && slices.Contains(slices.Collect(maps.Values(c.Params)), a.Absent):
+	case a.Absent != "" && !strings.Contains(a.Reason, a.Absent) && slices.Contains(slices.Collect(maps.Values(c.Params)), a.Absent):
 		return fmt.Sprintf(" (%s does not exist there now)", a.Absent)
 	case !alone:
 		return " (as long as what it needs is not active there)"
