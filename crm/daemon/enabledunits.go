@@ -3,7 +3,10 @@ package daemon
 import (
 	"context"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -15,9 +18,10 @@ import (
 // one that serves is restarted. So the status warns of such a unit until it is disabled.
 
 // enabledUnits are this node's warnings. Each unit is asked once after a change of the
-// configuration or of the nodes, and again for as long as it is enabled.
+// configuration, of the nodes or of what is enabled here, and again for as long as it is enabled.
 type enabledUnits struct {
-	due []policy.Action // only runStrays uses it
+	all, due []policy.Action // only runStrays uses these
+	links    string          // see linksStamp
 
 	mu       sync.Mutex
 	warnings map[string]string // by resource
@@ -31,7 +35,8 @@ func (e *enabledUnits) list() []string {
 
 // askAgain makes the units among some resources due, and forgets all others.
 func (e *enabledUnits) askAgain(all []policy.Action) {
-	e.due = slices.DeleteFunc(slices.Clone(all), func(a policy.Action) bool { return a.Class != "systemd" })
+	e.all = slices.DeleteFunc(slices.Clone(all), func(a policy.Action) bool { return a.Class != "systemd" })
+	e.due = slices.Clone(e.all)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	kept := map[string]string{}
@@ -43,9 +48,30 @@ func (e *enabledUnits) askAgain(all []policy.Action) {
 	e.warnings = kept
 }
 
+// linksStamp changes when a unit is enabled: systemctl(1) then makes a link in one of these folders.
+func linksStamp(units string) string {
+	var stamp strings.Builder
+	for _, pattern := range []string{"*.wants", "*.requires"} {
+		dirs, _ := filepath.Glob(filepath.Join(units, pattern)) // the pattern is well-formed
+		for _, dir := range dirs {
+			entries, _ := os.ReadDir(dir) // a folder that has gone has no links
+			for _, entry := range entries {
+				stamp.WriteString(entry.Name() + "/")
+			}
+		}
+	}
+	return stamp.String()
+}
+
 // lookForEnabled asks a few of the units that are due.
 func (d *Daemon) lookForEnabled(ctx context.Context) {
 	e := &d.enabled
+	if len(e.all) == 0 {
+		return
+	}
+	if now := linksStamp("/etc/systemd/system"); now != e.links {
+		e.links, e.due = now, slices.Clone(e.all)
+	}
 	for range min(strayBatch, len(e.due)) {
 		a := e.due[0]
 		e.due = e.due[1:]
