@@ -251,6 +251,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 		d.runController, d.runJoin, d.runExecutor, d.runReports, d.runFenceLoop, d.runFenceTests,
 		d.runSettings, d.runRoles, d.runAlerts, d.runNotify, d.runSelfFencing, d.runKeys,
 		d.machine.past.Run, d.runHistory, d.runQuorumNews, d.runLinkNews, d.runStrays, d.joinBalancing, d.announceAfterSplits,
+		d.announceAfterDoubts,
 	} {
 		d.work.Go(func() { loop(life) })
 	}
