@@ -26,6 +26,7 @@ func Between(before, after *state.State) []Event {
 		}
 		events = append(events, membership(old, now)...)
 		events = append(events, attributes(old, now)...)
+		events = append(events, strays(old, now)...)
 		events = append(events, operations(old, now, after.Index)...)
 		events = append(events, lastStops(before, after, now)...)
 	}
@@ -84,6 +85,29 @@ func attributes(old, now *state.Node) []Event {
 		events = append(events, Event{Kind: Attribute, Node: now.Name, Attribute: name, Value: value, Text: text})
 	}
 	return events
+}
+
+// strays tells of the copies that a node has just found running, like a probe that expected none.
+func strays(old, now *state.Node) []Event {
+	if old.Attributes[state.StraysAttribute] == now.Attributes[state.StraysAttribute] {
+		return nil
+	}
+	var events []Event
+	known := old.Strays()
+	for _, name := range slices.Sorted(maps.Keys(now.Strays())) {
+		if _, told := known[name]; !told {
+			events = append(events, Event{
+				Kind: Resource, Node: now.Name, Resource: name, Task: policy.TaskMonitor, Expected: 7,
+				Text: fmt.Sprintf("%s runs on %s, where the cluster did not start it: see 'crm status'", name, now.Name),
+			})
+		}
+	}
+	return events
+}
+
+// Stray reports whether the event tells of such a copy, and not of an operation.
+func (e Event) Stray() bool {
+	return e.Kind == Resource && e.Task == policy.TaskMonitor && e.Interval == 0 && e.Status == policy.OpDone && e.RC == 0 && e.Expected == 7
 }
 
 // operations finds the results that this entry brought. Monitors with the expected result

@@ -47,6 +47,9 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 			turn := phaseTurn(before.Nodes[e.Node], after.Nodes[e.Node])
 			add(Event{Kind: Node, By: e.Node, Node: e.Node, What: e.Text, Turn: turn, Failed: turn == Lost})
 		case alert.Resource:
+			if e.Stray() {
+				continue // it is told with the node's other reports
+			}
 			add(endedAlone(after, operation(before, e), e.Reason))
 		case alert.Servers:
 			add(Event{Kind: Resource, By: e.Node, Node: e.Node, Resource: e.Resource, Task: e.Task, What: e.Text, Failed: e.Task != alert.ServerGood})
