@@ -127,6 +127,9 @@ func serverSettingText(vs api.VirtualServer, set api.ManualRule, now time.Time) 
 	}
 	_, name, _ := strings.Cut(set.ID, "-"+vs.Resource+"-")
 	if !vs.Outdated && !slices.ContainsFunc(vs.Servers, func(s balance.ServerStatus) bool { return s.Name == name }) {
+		if vs.Clone != "" {
+			return text + "; " + vs.Clone + " does not run there now"
+		}
 		text += "; no server has that name now, and '" + set.Undo + "' ends it"
 	}
 	return text

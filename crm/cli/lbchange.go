@@ -207,23 +207,25 @@ func drainDoubt(vs api.VirtualServer, s balance.ServerStatus) string {
 	return ""
 }
 
-// alsoUsing names the other virtual servers that send connections to a server's address, or have some there.
-func alsoUsing(all []api.VirtualServer, resource string, s balance.ServerStatus) (names []string) {
+// alsoUsing are the commands that drain a server's address in the other virtual servers that send
+// connections to it, or have some there. It may have another name in those.
+func alsoUsing(all []api.VirtualServer, resource string, s balance.ServerStatus) (commands []string) {
 	for _, vs := range all {
-		if vs.Resource != resource && vs.Director != "" && slices.ContainsFunc(vs.Servers, func(o balance.ServerStatus) bool {
-			return o.Address == s.Address && (o.InRotation || o.Connections > 0)
-		}) {
-			names = append(names, vs.Resource)
+		for _, o := range vs.Servers {
+			if vs.Resource != resource && vs.Director != "" && o.Address == s.Address && (o.InRotation || o.Connections > 0) {
+				commands = append(commands, "'crm lb drain "+vs.Resource+" "+o.Name+" --wait'")
+			}
 		}
 	}
-	return names
+	return commands
 }
 
-// drained ends the wait for a server for which no connection is counted. others still use its address.
+// drained ends the wait for a server for which no connection is counted. others drain its address elsewhere.
 func (a *App) drained(vs api.VirtualServer, s balance.ServerStatus, server string, drain api.ManualRule, others ...string) error {
 	doubt := drainDoubt(vs, s)
 	if doubt == "" && len(others) > 0 {
-		a.note("no connection of %s is left, but %s also serves %s: drain it there too before you work on it. It %s", vs.Resource, server, strings.Join(others, ", "), drainEnd(drain))
+		a.note("no connection of %s is left, and %s %s", vs.Resource, server, drainEnd(drain))
+		a.note("Other virtual servers still use its address. Before you work on it: %s", strings.Join(others, ", "))
 		return nil
 	}
 	if doubt == "" {

@@ -36,6 +36,10 @@ func TestASettingThatOutlivedItsServer(t *testing.T) {
 			t.Errorf("%s: %s", name, text)
 		}
 	}
+	vs.Clone = "nginx"
+	if text := serverSettingText(vs, api.ManualRule{ID: "drain-lb-n3"}, time.Now()); !strings.HasSuffix(text, "; nginx does not run there now") {
+		t.Error(text)
+	}
 }
 
 func TestNoAllClearForConnectionsThatCannotBeCounted(t *testing.T) {
@@ -110,7 +114,7 @@ func TestADrainGivesNoAllClearWhileAnotherVirtualServerUsesTheServer(t *testing.
 	a := &App{}
 	a.Err = &said
 	err := a.drained(all[0], drained, "app1", api.ManualRule{}, alsoUsing(all, "http", drained)...)
-	if err != nil || !strings.Contains(said.String(), "also serves https:") || strings.Contains(said.String(), "can be worked on") {
+	if err != nil || !strings.Contains(said.String(), "'crm lb drain https ") || strings.Contains(said.String(), "can be worked on") {
 		t.Errorf("%q, %v", said.String(), err)
 	}
 }

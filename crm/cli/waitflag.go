@@ -26,12 +26,17 @@ func joinWait(root *cobra.Command, args []string) []string {
 	return append(out, args...)
 }
 
-// takeWait moves one word from args to out, and the time that belongs to it.
+// takeWait moves one word from args to out, and the time that belongs to it. A flag without a time
+// does not lift an earlier limit, as in "-w 3s lb drain web app1 --wait".
 func takeWait(out *[]string, args []string) []string {
-	if wait := args[0] == "-w" || args[0] == "--wait"; wait && len(args) > 1 && new(waitTime).Set(args[1]) == nil {
+	wait := args[0] == "-w" || args[0] == "--wait"
+	if wait && len(args) > 1 && new(waitTime).Set(args[1]) == nil {
 		*out = append(*out, args[0]+"="+args[1])
 		return args[2:]
 	}
-	*out = append(*out, args[0])
+	timed := func(word string) bool { return strings.HasPrefix(word, "-w=") || strings.HasPrefix(word, "--wait=") }
+	if !wait || !slices.ContainsFunc(*out, timed) {
+		*out = append(*out, args[0])
+	}
 	return args[1:]
 }

@@ -14,6 +14,7 @@ func TestTheTimeOfAWaitMayBeAWordOfItsOwn(t *testing.T) {
 		"-w 1d rollback":                      "-w=1d rollback",
 		"node standby n2 -w PT5M":             "node standby n2 -w=PT5M",
 		"-w=1s status":                        "-w=1s status",
+		"-w 3s lb drain web a --wait":         "-w=3s lb drain web a",
 		"status -w":                           "status -w",
 		"-w 5 configure primitive x y -w 5":   "-w=5 configure primitive x y -w 5",
 		"-w 5 lab exec n1 ping -w 5 10.0.0.1": "-w=5 lab exec n1 ping -w 5 10.0.0.1",
