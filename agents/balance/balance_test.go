@@ -314,7 +314,9 @@ func TestQuorum(t *testing.T) {
 	n.reaches("tcp", 80, "a b")
 	servers[2].recover()
 	lb.await(Good, Good, Good)
-	lb.expect(agents.Monitor, agents.OK)
+	if r := lb.expect(agents.Monitor, agents.OK); r.Reason != recovered {
+		t.Errorf("the recovery says %q", r.Reason)
+	}
 }
 
 func TestServersOfAClone(t *testing.T) {

@@ -42,6 +42,7 @@ type director struct {
 	spared map[netip.AddrPort]time.Time
 
 	quorate bool   // the quorum has been reached since the start
+	ailing  bool   // the last monitor did not find it well
 	told    string // the last health that the watch was told of
 }
 

@@ -72,6 +72,20 @@ func (st Status) firstFailure() string {
 	return ""
 }
 
+// recovered is the reason of a return to health. It has no count: other servers may be about to return too.
+const recovered = "it has servers for new connections"
+
+// monitored is health for a monitor. A recovery gives its own reason, since the event that called the
+// monitor may tell of a state that is over.
+func (d *director) monitored() agents.Result {
+	result := d.health()
+	if result.Code == agents.OK && d.ailing {
+		result.Reason = recovered
+	}
+	d.ailing = result.Code != agents.OK
+	return result
+}
+
 // noteHealth has the monitor run when its result would change.
 func (d *director) noteHealth() {
 	d.quorate = d.quorate || d.status.Good >= d.status.Quorum
@@ -81,7 +95,7 @@ func (d *director) noteHealth() {
 	switch {
 	case before == "" || before == d.told:
 	case result.Code == agents.OK:
-		d.tell(false, "it has servers for new connections") // no count: the others may be about to return too
+		d.tell(false, recovered)
 	default:
 		d.tell(false, "%s", result.Reason)
 	}

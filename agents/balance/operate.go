@@ -243,7 +243,7 @@ func (r *resource) monitor(s Service) agents.Result {
 	case d.condition == table.Altered:
 		return outcome.Of(agents.ErrGeneric, "%s", d.damage(d.condition))
 	}
-	return d.health()
+	return d.monitored()
 }
 
 // admit counts a virtual server against the limits of the node.
