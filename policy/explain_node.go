@@ -19,6 +19,9 @@ func (t *trace) reason(x *traced, s *step) Reason {
 		r.Text = noAccess(s.object)
 	case "stickiness":
 		r.Object, r.Pos, r.Text = x.r.id, x.r.cfg.Pos, "it is there now (resource-stickiness)"
+		if x.r.kind == Primitive && len(x.r.active) == 0 {
+			r.Text = "it was stopped there to start again (resource-stickiness)"
+		}
 	case "colocation":
 		r.Rule, r.Text = t.colocationText(x, s, up)
 	case "spread":

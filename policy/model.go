@@ -31,7 +31,7 @@ type model struct {
 	haveFencer bool // a fencing device exists
 
 	tickets     map[string]*ticket
-	interrupted map[string]*node // by primitive; see NodeState.Interrupted
+	interrupted map[string][]*node // by primitive; see NodeState.Interrupted
 
 	locations []*location // in order of creation
 	orderings []*ordering
@@ -81,7 +81,7 @@ func newModel(in Input) *model {
 		cfg: in.Config, st: in.Status, now: in.Now.Truncate(time.Second), quorum: in.Status.Quorum,
 		nodeByID: map[string]*node{}, nodeNamed: map[string]*node{},
 		byHistory:  map[string][]*resource{},
-		byTemplate: map[string][]string{}, tags: map[string]*Tag{}, interrupted: map[string]*node{},
+		byTemplate: map[string][]string{}, tags: map[string]*Tag{}, interrupted: map[string][]*node{},
 		tickets: map[string]*ticket{}, clusterActs: map[string]*action{}, pairings: map[events]*pairing{},
 		seenProbs: map[Problem]bool{}, opsOf: map[*Resource]*knownOps{}, histories: map[string]*nodeHistory{},
 	}

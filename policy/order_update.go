@@ -210,7 +210,9 @@ func (m *model) applyRelation(r *relation, f, t *action) (cf, ct bool) {
 		cf, ct = cf || a, ct || b
 	}
 	if r.flags&firstImpliesThen != 0 {
-		if t.rsc != nil {
+		if m.followsRestartedRole(f, t) {
+			cf, ct = m.effect(t.rsc, firstImpliesThen, f, t, m.refreshView(f, nil), scope)
+		} else if t.rsc != nil {
 			run(t.rsc, firstImpliesThen)
 		} else if !m.refreshView(f, placeOf(t)).optional && !t.required() {
 			t.flags &^= actOptional

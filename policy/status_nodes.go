@@ -70,7 +70,7 @@ func (m *model) readNodeState(s *NodeState) {
 	m.noteState(n, s)
 	n.without = s.Without
 	for _, id := range s.Interrupted {
-		m.interrupted[id] = n
+		m.interrupted[id] = append(m.interrupted[id], n)
 	}
 	if n.remote {
 		v, _ := parseInt(s.Fenced)

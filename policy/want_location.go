@@ -294,13 +294,31 @@ func (m *model) applyStickiness(r *resource) {
 	if !r.managed || r.stickiness < 1 || len(r.active) > 1 {
 		return
 	}
-	n := m.interrupted[r.id]
-	if len(r.active) == 1 {
-		n = r.active[0]
+	homes := r.active
+	if was := m.interrupted[r.name]; len(homes) == 0 && len(was) > 0 && !r.followsPromotedRole(map[*resource]bool{}) {
+		homes = was
 	}
-	if n != nil && (m.opt.symmetric || r.allowed.at(n) != nil) {
-		m.apply(r, n, r.stickiness)
+	for _, n := range homes {
+		if m.opt.symmetric || r.allowed.at(n) != nil {
+			m.apply(r, n, r.stickiness)
+		}
 	}
+}
+
+// followsPromotedRole says whether colocations tie a resource to a promoted role, directly or not. While it
+// is stopped, its stickiness must not outvote the agents on which instance has the best data.
+func (r *resource) followsPromotedRole(seen map[*resource]bool) (follows bool) {
+	top := r.outermost()
+	if seen[top] {
+		return false
+	}
+	seen[top] = true
+	top.walk(func(part *resource) {
+		for _, c := range part.thisWith {
+			follows = follows || c.priRole == promoted || c.primary.followsPromotedRole(seen)
+		}
+	})
+	return follows
 }
 
 // applyExclusive forbids nodes where a resource may not even be looked for.

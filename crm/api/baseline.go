@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -18,6 +19,7 @@ type baseline struct {
 	ready   map[string]bool // ids of actions that were about to begin, or in flight
 	blocked map[string]bool // blockedKey
 	leaving []Ended         // stops of what was removed or restarts: the state forgets them at once
+	running map[string]bool // by leftKey
 
 	brought map[string]bool // resources that the change brings, or brings back
 	move    state.Move      // that it asks for, which may be over before anybody waits
@@ -103,6 +105,12 @@ func (s *Server) present(cmd state.Command, now time.Time) *baseline {
 	for _, b := range blocked(d) {
 		base.blocked[blockedKey(b)] = true
 	}
+	base.running = map[string]bool{}
+	for _, p := range d.Plan.Current {
+		if active(p) && p.Pending == "" && !p.Failed {
+			base.running[leftKey(p.Node, p.Resource)] = true
+		}
+	}
 	removed := s.backend.State().Removed
 	if c := cmd.SetConfig; c != nil {
 		removed, base.brought = c.Remains, brought(from.Config.Policy, c.Policy)
@@ -152,6 +160,9 @@ func (s *Server) scopeOf(from *state.State, cmd state.Command, now time.Time) ma
 	scope := map[string]bool{}
 	for _, a := range plan.Actions {
 		scope[state.BaseName(a.Resource)] = true
+		if a.Task == policy.TaskDemote { // the agents' new scores can move or stop more than was planned
+			maps.Copy(scope, control.Related(to, a.Resource))
+		}
 	}
 	for _, m := range plan.Moves {
 		scope[state.BaseName(m.Resource)] = true

@@ -40,32 +40,6 @@ func promotionsAfterRestart(actions []policy.Action) []string {
 	return out
 }
 
-// followersOfRestart names what is ordered after the promotion of a clone whose promoted instance restarts,
-// and has no stop in the plan. It stops all the same if no instance has a score in between.
-func followersOfRestart(c *policy.Config, actions []policy.Action) []string {
-	stopped, restarts := map[string]bool{}, map[string]bool{}
-	for _, a := range actions {
-		switch name := state.BaseName(a.Resource); {
-		case a.Kind != policy.ResourceAction:
-		case a.Task == policy.TaskStop:
-			stopped[name], stopped[name+" "+a.Node] = true, true
-		case a.Task == policy.TaskPromote && stopped[name+" "+a.Node]:
-			restarts[name], restarts[cloneOf(c, name)] = true, true
-		}
-	}
-	var out []string
-	for _, k := range c.Constraints {
-		o := k.Order
-		if o == nil || !restarts[o.First] || o.FirstAction != policy.TaskPromote || o.Kind != "" && o.Kind != "Mandatory" {
-			continue
-		}
-		if !slices.ContainsFunc(sortedKeys(state.Descendants(state.FindResource(c, o.Then))), func(part string) bool { return stopped[part] }) {
-			out = append(out, fmt.Sprintf("%s may stop too, and start again on any node: it needs %s promoted, whose agent may withdraw its score while it restarts", o.Then, o.First))
-		}
-	}
-	return out
-}
-
 func mayNotPromote(resource, node, why string) string {
 	return fmt.Sprintf("%s was degraded on %s at its last monitor, so its promotion may fail: %s", resource, node, why)
 }

@@ -103,24 +103,3 @@ func TestAMoveAgainstFixedScores(t *testing.T) {
 		t.Errorf("with stickiness: %v", err)
 	}
 }
-
-func TestWhatFollowsARestartingPrimaryIsNamed(t *testing.T) {
-	c := &policy.Config{Resources: []policy.Resource{
-		{ID: "dbs", Kind: policy.Clone, Children: []policy.Resource{{ID: "db", Kind: policy.Primitive}}},
-		{ID: "worker", Kind: policy.Primitive},
-		{ID: "ip", Kind: policy.Primitive},
-	}}
-	for _, then := range []string{"worker", "ip"} {
-		c.Constraints = append(c.Constraints, policy.Constraint{Order: &policy.Order{First: "dbs", FirstAction: policy.TaskPromote, Then: then}})
-	}
-	for node, want := range map[string]int{"n1": 1, "n2": 0} { // a restart, and a switchover
-		got := followersOfRestart(c, []policy.Action{
-			{Kind: policy.ResourceAction, Task: policy.TaskStop, Resource: "ip", Node: "n1"},
-			{Kind: policy.ResourceAction, Task: policy.TaskStop, Resource: "db:0", Node: "n1"},
-			{Kind: policy.ResourceAction, Task: policy.TaskPromote, Resource: "db:0", Node: node},
-		})
-		if len(got) != want || want > 0 && !strings.HasPrefix(got[0], "worker may stop") {
-			t.Errorf("promoted on %s: %q", node, got)
-		}
-	}
-}

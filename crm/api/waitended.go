@@ -36,9 +36,13 @@ func (f *follower) ended(s *state.State) []Event {
 				case !e.OK && onlyReports(s, name, rec): // it is told, and fails no command
 				case !e.OK:
 					f.failed = append(f.failed, e)
-				case e.Task == policy.TaskStop:
-					f.seen[leftKey(node, name)] = true
 				}
+				left := leftKey(node, name)
+				if e.Task == policy.TaskStart && f.before.running[left] && !f.seen[left] && s.Nodes[node].Joined <= f.index {
+					stop := Ended{Task: policy.TaskStop, Resource: name, Node: node, OK: true, Result: render.ResultText(0)}
+					out, f.seen[left] = append(out, Event{Ended: &stop}), true // the start has taken its place in the history
+				}
+				f.seen[left] = f.seen[left] || e.Task == policy.TaskStop
 				out = append(out, Event{Ended: &e})
 				order[&e] = rec.CallID
 			}

@@ -61,6 +61,7 @@ func (t *turn) order(d *Decision, moved *search) {
 		batch = append(batch, t.operation(a))
 	}
 	t.c.explain(d.Plan, batch)
+	markReturns(s, d.Plan, batch)
 	if len(batch) == 0 {
 		return
 	}

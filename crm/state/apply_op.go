@@ -46,6 +46,9 @@ func (t *transition) begin(b *Begin) *Refusal {
 		op.Incarnation = t.s.Nodes[op.Node].Incarnation
 		t.pending()[op.ID] = &op
 		t.out.Ops = append(t.out.Ops, op.ID)
+		if op.Returns && op.Action.Task == policy.TaskDemote {
+			t.keepPromotedRole(map[string]bool{BaseName(op.Action.Resource): true})
+		}
 		if op.GivesUp() { // all in one entry: otherwise the first would be probed and found again
 			t.letGo(t.node(op.Node), &op)
 			t.audit("the removed resource %s is left running on %s", op.Action.HistoryID, op.Node)
@@ -245,6 +248,7 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 	t.noteAnswer(op, rec)
 	t.noteDirector(op, rec)
 	t.endInterruption(name, op.Action.Task)
+	t.noteAwaited(n, op, rec)
 	if op.Action.Task == policy.TaskStop && failed(rec) && strings.EqualFold(op.Action.OnFail, "ignore") {
 		t.letGo(n, op)
 	}

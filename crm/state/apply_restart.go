@@ -23,7 +23,9 @@ func (t *transition) restart(c *Restart) *Refusal {
 		}
 	}
 	if found {
-		t.keepPromotedRole(parts)
+		if t.keepPromotedRole(parts) {
+			t.touch("config")
+		}
 		t.audit("restart of %s", c.Resource)
 	}
 	return nil
@@ -36,7 +38,8 @@ const returnLimit = 3600
 // promotion scores when they stop, so another instance could win halfway through. A move to
 // the current node prevents that, and ends when all instances have restarted. It applies
 // only to clones with one promoted instance, and replaces the move of an earlier restart.
-func (t *transition) keepPromotedRole(parts map[string]bool) {
+// It reports whether there is such a move now.
+func (t *transition) keepPromotedRole(parts map[string]bool) (kept bool) {
 	home, promoted := "", ""
 	for _, node := range sortedKeys(t.s.Nodes) {
 		for _, name := range sortedKeys(t.s.Nodes[node].History) {
@@ -45,7 +48,7 @@ func (t *transition) keepPromotedRole(parts map[string]bool) {
 				continue
 			}
 			if home != "" && home != node {
-				return
+				return false
 			}
 			home, promoted = node, BaseName(name)
 		}
@@ -57,8 +60,9 @@ func (t *transition) keepPromotedRole(parts map[string]bool) {
 		}
 		t.s.Settings.Moves = clone(t.s.Settings.Moves)
 		t.s.Settings.Moves[top.ID] = Move{Resource: top.ID, Node: home, Until: t.c.At/1000 + returnLimit, By: t.c.By, At: t.c.At, Returns: true}
-		t.touch("config")
+		kept = true
 	}
+	return kept
 }
 
 // leads says whether a resource is promoted after an operation.

@@ -47,7 +47,7 @@ func (c *Command) formatWithoutConfig() uint64 {
 		c.SetDraft != nil,
 		c.AddCertificate != nil, c.RevokeCertificates != nil, c.EndSessions != nil,
 		c.RestoreBackup != nil && len(c.RestoreBackup.Certificates) > 0,
-		c.Begin != nil && slices.ContainsFunc(c.Begin.Ops, func(op Operation) bool { return op.Remember || op.Refresh != nil }),
+		c.Begin != nil && slices.ContainsFunc(c.Begin.Ops, func(op Operation) bool { return op.Remember || op.Returns || op.Refresh != nil }),
 		c.Result != nil && (c.Result.Void || c.Result.Alone || c.Result.Record.NeverRan || c.Result.Record.DigestsOf != "" || c.Result.Record.Ended),
 		c.FenceBegin != nil && (len(c.FenceBegin.Causes) > 0 || c.FenceBegin.Left || c.FenceBegin.Fell),
 		c.FenceEnd != nil && len(c.FenceEnd.Doubts) > 0,
@@ -222,6 +222,7 @@ func (c *Command) Fit(inForce uint64) {
 		own.Ops = slices.Clone(own.Ops)
 		for i := range own.Ops {
 			own.Ops[i].Remember = false // a stop forgets what a monitor has found, then
+			own.Ops[i].Returns = false  // only the plan under way knows where a resource ran
 		}
 		c.Begin = &own
 	}

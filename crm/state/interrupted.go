@@ -19,6 +19,7 @@ func (t *transition) noteInterrupted(removing bool) {
 		maps.Copy(nodes, t.s.Interrupted)
 	}
 	t.s.Interrupted = nil
+	t.forgetUnconfigured()
 	if len(t.s.Removed) == 0 {
 		return
 	}
@@ -48,14 +49,50 @@ func (t *transition) endInterruption(name, task string) {
 	}
 }
 
+// noteAwaited notes the node of a resource that was stopped to start there again, so that it keeps its
+// stickiness however often the cluster decides in between. A start on that node ends the note. A start on
+// another one ends those of all instances: which of them has moved cannot be told.
+func (t *transition) noteAwaited(n *Node, op *Operation, rec policy.OpRecord) {
+	name := BaseName(op.Action.HistoryID)
+	at, noted := slices.BinarySearch(n.Awaited, name)
+	switch task := op.Action.Task; {
+	case task == policy.TaskStop && op.Returns && !noted && !failed(rec):
+		n.Awaited = slices.Insert(slices.Clone(n.Awaited), at, name)
+	case task != policy.TaskStart:
+	case noted:
+		t.dropAwaited(n.Name, func(other string) bool { return other == name })
+	default:
+		for node := range t.s.Nodes {
+			t.dropAwaited(node, func(other string) bool { return other == name })
+		}
+	}
+}
+
+// forgetUnconfigured ends the notes of resources that were removed.
+func (t *transition) forgetUnconfigured() {
+	for node := range t.s.Nodes {
+		t.dropAwaited(node, func(name string) bool { return FindResource(t.s.Config.Policy, name) == nil })
+	}
+}
+
+func (t *transition) dropAwaited(node string, which func(name string) bool) {
+	if !slices.ContainsFunc(t.s.Nodes[node].Awaited, which) {
+		return
+	}
+	n := t.node(node)
+	if n.Awaited = slices.DeleteFunc(slices.Clone(n.Awaited), which); len(n.Awaited) == 0 {
+		n.Awaited = nil
+	}
+}
+
 // interruptedOn are the noted primitives of one node, sorted.
 func (s *State) interruptedOn(node string) []string {
-	var names []string
+	names := slices.Clone(s.Nodes[node].Awaited)
 	for name, on := range s.Interrupted {
 		if on == node {
 			names = append(names, name)
 		}
 	}
 	slices.Sort(names)
-	return names
+	return slices.Compact(names)
 }

@@ -183,6 +183,9 @@ type Node struct {
 	// have been probed.
 	Unseen []string `json:"unseen,omitempty"`
 
+	// Awaited are the primitives that were stopped here in order to start again, sorted.
+	Awaited []string `json:"awaited,omitempty"`
+
 	Watchdog  Watchdog  `json:"watchdog,omitzero"`
 	Unfencing Unfencing `json:"unfencing,omitzero"`
 
@@ -328,6 +331,10 @@ type Operation struct {
 	// monitor that found it has ended, and the halves of a live migration. The controller always
 	// sets it; orders of older ones lack it.
 	Remember bool `json:"remember,omitempty"`
+
+	// Returns says of a stop that the resource is to start on this node again, and of a demotion that the
+	// instance restarts and is to be promoted again.
+	Returns bool `json:"returns,omitempty"`
 
 	Refresh *Refresh `json:"refresh,omitempty"`
 }
