@@ -46,7 +46,7 @@ func (s *Server) getAttribute(r *http.Request) (any, error) {
 	if a.Resource != "" && state.FindResource(s.backend.State().Config.Policy, a.Resource) == nil {
 		return nil, s.noResource(a.Resource)
 	}
-	if q.Get("latest") != "" {
+	if q.Get("latest") != "" || s.mayWait(r, a) && !s.backend.Cluster().Quorum {
 		a.Value = s.latestAttribute(a)
 	} else {
 		a.Value = attribute(s.backend.State(), a)
@@ -90,6 +90,28 @@ func (s *Server) changeAttribute(r *http.Request) (any, error) {
 	if !dryRun(r) {
 		s.delayed.drop(a.key())
 	}
+	if !s.mayWait(r, a) {
+		return s.setAttribute(r, a)
+	}
+	if s.backend.Cluster().Quorum {
+		if answer, err := s.setAttribute(r, a); err == nil || asError(err).Kind != NoQuorum && asError(err).Kind != Unknown {
+			return answer, err
+		}
+	}
+	a.DelayMS = 1 // it is due at once, and waits for quorum
+	return s.postpone(a, s.attributeAuthor(r))
+}
+
+// mayWait says whether a change of an attribute is accepted without quorum, and written later. Agents set
+// their scores in the very demotions and stops that a loss of quorum causes, and must not fail for that.
+// It holds only for this node's own state: what a node that is cut off says of others is outdated.
+func (s *Server) mayWait(r *http.Request, a Attribute) bool {
+	self := s.backend.Self()
+	a.DelayMS = 1
+	return a.Node == self && checkDelay(a) == nil && s.attributeAuthor(r) == self && !dryRun(r) && r.Header.Get(keyHeader) == ""
+}
+
+func (s *Server) setAttribute(r *http.Request, a Attribute) (any, error) {
 	if same, err := s.isSo(r.Context(), a); err != nil {
 		return nil, err
 	} else if same {

@@ -23,6 +23,8 @@ type attributeBed struct {
 	t    *testing.T
 	s    *Server
 	slow time.Duration
+
+	agent bool // who posts
 }
 
 func (b *attributeBed) Propose(ctx context.Context, cmd state.Command) (state.Outcome, error) {
@@ -32,7 +34,11 @@ func (b *attributeBed) Propose(ctx context.Context, cmd state.Command) (state.Ou
 
 func (b *attributeBed) post(a Attribute) error {
 	body, _ := json.Marshal(a)
-	_, err := b.s.postAttribute(httptest.NewRequest(http.MethodPost, "/", strings.NewReader(string(body))))
+	r := httptest.NewRequest(http.MethodPost, "/", strings.NewReader(string(body)))
+	if b.agent {
+		r.Header.Set(agentHeader, "yes")
+	}
+	_, err := b.s.postAttribute(r)
 	return err
 }
 
@@ -122,6 +128,22 @@ func TestDelayedAndAddedAttributes(t *testing.T) {
 			b.after(20, "1", "0")
 			b.setQuorum(true)
 			b.after(1, "0", "0")
+		},
+		"an agent's score without quorum": func(b *attributeBed) {
+			b.setQuorum(false)
+			if b.post(Attribute{Node: "n1", Name: "pingd"}) == nil {
+				b.t.Error("a person's change is accepted")
+			}
+			b.agent = true
+			if b.post(Attribute{Node: "n1", Name: "a", Value: new("1"), Lasting: true}) == nil {
+				b.t.Error("a lasting attribute is accepted")
+			}
+			b.set("5", 0)
+			b.after(3, "1", "5")
+			b.set("", 0)
+			b.after(20, "1", "")
+			b.setQuorum(true)
+			b.after(1, "", "")
 		},
 		"ends with the boot": func(b *attributeBed) {
 			b.set("0", 5)

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -263,6 +264,8 @@ func (w MonitoredResources) EndedAlone(was *MonitoredResource, a *policy.Action,
 			rec.Operation, rec.IntervalMS = policy.TaskMonitor, r.Op.Action.IntervalMS
 			rec.TransitionID, rec.ExpectedRC = int64(r.Op.Index), int64(r.Op.Action.ExpectedRC)
 		}
+	default: // the log takes it for a monitor's finding
+		rec.ExitReason = strings.TrimSuffix("its "+a.Task+" without quorum failed: "+rec.ExitReason, ": ")
 	}
 	return rec
 }
