@@ -97,12 +97,6 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 				name, strings.Join(back, ", "), req.Node, name, req.Node)
 		}
 	}
-	if promotable(st.Config.Policy, name) && keepsScores(state.FindResource(st.Config.Policy, name)) && !req.Force {
-		if back := s.returns(st, m, after, now); len(back) > 0 {
-			return nil, errorf(Unsafe, "the promoted role of %s would go back to %s as soon as it is on %s: its agent keeps the higher promotion score there; give the address that runs with that role 'meta { resource-stickiness = 10000 }' (-F moves it all the same)",
-				name, strings.Join(back, ", "), req.Node)
-		}
-	}
 	if err := s.unservedError(f); err != nil && !req.Force {
 		return nil, err
 	}
@@ -116,9 +110,6 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 		}
 	}
 	answer, err := s.change(r, cmd, name, text)
-	if c, ok := answer.(*Change); ok && err == nil && c.Plan != nil {
-		c.Plan.Doubts = append(c.Plan.Doubts, s.mayGoBack(st, m, after, now)...)
-	}
 	return f.noted(answer), err
 }
 

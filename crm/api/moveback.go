@@ -1,46 +1,14 @@
 package api
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
-
-// fixedScores are the agents that do not change their promotion scores at a demotion or promotion.
-var fixedScores = []string{"ocf:heartbeat:redis"}
-
-// keepsScores says whether a resource has such an agent. Only then can the end of a promoted role's
-// move be foreseen: other agents raise the score of the instance that they promote.
-func keepsScores(r *policy.Resource) bool {
-	if slices.Contains(fixedScores, r.Class+":"+r.Provider+":"+r.Type) {
-		return true
-	}
-	return slices.ContainsFunc(r.Children, func(child policy.Resource) bool { return keepsScores(&child) })
-}
-
-// mayGoBack warns of a promoted role that would return with the scores as they are. Most agents raise
-// the score of the instance that they promote, and the built-in ones do, so this is no reason to refuse.
-func (s *Server) mayGoBack(st *state.State, m *state.Move, moving *control.Decision, now time.Time) []string {
-	external := func(name string) bool {
-		r := state.FindResource(st.Config.Policy, name)
-		return r.Kind == policy.Primitive && r.Class != agents.BuiltIn
-	}
-	if !promotable(st.Config.Policy, m.Resource) || !slices.ContainsFunc(sortedKeys(state.Descendants(state.FindResource(st.Config.Policy, m.Resource))), external) {
-		return nil
-	}
-	back := s.returns(st, m, moving, now)
-	if len(back) == 0 {
-		return nil
-	}
-	return []string{fmt.Sprintf("The role goes straight back to %s unless the agent changes its promotion scores, which favour that node now. "+
-		"'crm resource move %s %s 1h' holds it for an hour.", strings.Join(back, ", "), m.Resource, m.Node)}
-}
 
 // wentBack reports an operator's move that has ended with the resource, or its promoted role,
 // elsewhere: its agents prefer another node, or the target was lost on the way.

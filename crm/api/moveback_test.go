@@ -25,12 +25,3 @@ func TestAMoveToANodeThatIsFencedFails(t *testing.T) {
 		}
 	}
 }
-
-// Whether another agent changes its scores is not known, so a preview says what happens if it does not.
-func TestAMoveThatMayBounceIsDoubted(t *testing.T) {
-	_, c := withPrimary(t, "ocf:heartbeat:OnN2", "")
-	dry, err := c.Resource(t.Context(), "db", "move", ResourceRequest{Node: "n2"}, true)
-	if err != nil || !strings.Contains(strings.Join(dry.Plan.Doubts, " "), "goes straight back to n1") {
-		t.Errorf("%+v, %v", dry, err)
-	}
-}

@@ -81,13 +81,9 @@ func TestNoRestartOfWhatWouldNotStart(t *testing.T) {
 	}
 }
 
-// Redis's agent leaves the higher score on the first primary. The address's stickiness outweighs it.
+// Redis's agent leaves the higher score on the first primary. The move is not refused for that.
 func TestAMoveAgainstFixedScores(t *testing.T) {
 	f, c := withPrimary(t, "ocf:heartbeat:redis", "")
-	_, err := c.Resource(t.Context(), "db", "move", ResourceRequest{}, false)
-	if kindOf(err) != Unsafe || !strings.Contains(err.Error(), "would go back to n1") {
-		t.Errorf("without stickiness: %v", err)
-	}
 	d, err := f.Decision(time.Now())
 	if err != nil {
 		t.Fatal(err)
@@ -98,8 +94,7 @@ func TestAMoveAgainstFixedScores(t *testing.T) {
 		}
 	}
 
-	_, c = withPrimary(t, "ocf:heartbeat:redis", "meta { resource-stickiness = 10000 }")
 	if _, err := c.Resource(t.Context(), "db", "move", ResourceRequest{}, false); err != nil {
-		t.Errorf("with stickiness: %v", err)
+		t.Error(err)
 	}
 }

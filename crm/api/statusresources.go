@@ -168,13 +168,16 @@ func (b *statusBuilder) manual() {
 	}
 	for _, name := range sortedKeys(set.Moves) {
 		m := set.Moves[name]
-		text := name + " is moving to " + m.Node
-		if m.Returns {
+		text, expires := name+" is moving to "+m.Node, time.Unix(m.Until, 0).UTC()
+		switch {
+		case m.Returns:
 			text = name + " restarts, and is promoted on " + m.Node + " again"
+		case m.Holds:
+			text, expires = name+" stays promoted on "+m.Node+", though the scores favour another node", time.Time{}
 		}
 		b.rule(ManualRule{
 			Kind: "move", ID: "move-" + name, Object: name, Node: m.Node, Text: text,
-			Undo: b.clearing(name, m.Node), Author: m.By, At: milli(m.At), Expires: time.Unix(m.Until, 0).UTC(),
+			Undo: b.clearing(name, m.Node), Author: m.By, At: milli(m.At), Expires: expires,
 		})
 	}
 }

@@ -277,7 +277,7 @@ func (f *follower) settled(s *state.State, decide func() *control.Decision, quor
 	if back := s.Settings.Moves[cloneOf(s.Config.Policy, f.object)]; back.Returns { // a restart may name the resource in the clone
 		m, moving = back, true
 	}
-	if moving {
+	if moving = moving && !m.Holds; moving {
 		f.move = m
 	}
 	if moving || !quorum || len(f.waiting(s)) > 0 {

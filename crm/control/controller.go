@@ -315,14 +315,3 @@ func (t *turn) wake(at time.Time) {
 func (t *turn) note(format string, args ...any) {
 	t.effects = append(t.effects, Note{Text: fmt.Sprintf(format, args...)})
 }
-
-// endMoves ends moves that have arrived or run out.
-func (t *turn) endMoves(d *Decision) {
-	for _, name := range sortedKeys(t.c.state.Settings.Moves) {
-		m := t.c.state.Settings.Moves[name]
-		if m.Until > t.now.Unix() && !d.arrived(t.c.state, m) {
-			continue
-		}
-		t.propose(fmt.Sprintf("move-end %s %d", name, m.At), state.Command{EndMove: &state.EndMove{Resource: name, At: m.At}})
-	}
-}

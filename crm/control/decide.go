@@ -124,28 +124,6 @@ func waiting(p *policy.Plan, flying map[string]bool) map[string]bool {
 	return waits
 }
 
-// arrived says whether a moved resource is where it was moved to, or can not go
-// there at all; either way the move is over. Of a clone one instance moves, and of one that
-// has a promoted instance that one.
-func (d *Decision) arrived(s *state.State, m state.Move) bool {
-	if n := s.Nodes[m.Node]; n != nil && n.Phase != state.PhaseMember {
-		return true // what has recovered elsewhere is not stopped again when that node returns
-	}
-	parts := state.Descendants(state.FindResource(s.Config.Policy, m.Resource))
-	now := instances(d.Plan.Current, parts)
-	there := slices.ContainsFunc(now, func(p policy.Placement) bool { return p.Node == m.Node })
-	elsewhere := slices.ContainsFunc(now, func(p policy.Placement) bool { return p.Node != m.Node && state.BaseName(p.Resource) == p.Resource })
-	if there && !elsewhere {
-		// What depends on it has no stickiness until it runs again, and could draw it back.
-		return !d.touches(Related(s, m.Resource))
-	}
-	if m.Returns && !there && slices.ContainsFunc(now, func(p policy.Placement) bool { return p.Role == policy.RolePromoted }) {
-		return true // the restart has ended in a failover, and the role is not taken away again
-	}
-	planned := slices.ContainsFunc(instances(d.Plan.Placement, parts), func(p policy.Placement) bool { return p.Node == m.Node })
-	return !d.touches(parts) && len(s.Pending) == 0 && s.Index > 0 && !planned
-}
-
 // instances are the active ones of some resources, or, where some are promoted, these.
 func instances(list []policy.Placement, parts map[string]bool) []policy.Placement {
 	var all, promoted []policy.Placement

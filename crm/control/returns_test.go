@@ -122,3 +122,37 @@ func TestAFailedPrimaryIsNotAwaited(t *testing.T) {
 		w.fail("promoted: %q", got)
 	}
 }
+
+// The agent leaves the best score with the former primary. The role stays where it was moved, through a
+// restart too, until one of these happens.
+func TestAMovedRoleStays(t *testing.T) {
+	for name, c := range map[string]struct {
+		then func(*world)
+		want string
+	}{
+		"the scores agree":  {func(w *world) { w.score("n3", "20") }, ""},
+		"the agent objects": {func(w *world) { w.score("n3", "-1") }, "n2 p"},
+		"it fails": {func(w *world) {
+			h := w.hosts["n3"]
+			w.tell(h, h.boot, h.inc, &state.Result{Node: "n3", Incarnation: h.inc, Resource: "p", Record: policy.OpRecord{RC: 9, TransitionID: int64(h.basis["p"])}})
+		}, "n2 p"},
+		"its node is lost": {func(w *world) { w.killHost("n3") }, "n2 p"},
+		"a preference": {func(w *world) {
+			w.apply(state.Command{By: "test", AddRule: &state.ManualRule{ID: "r", Resource: "ms", Node: "n1", Score: "INFINITY"}})
+		}, "n1 p"},
+	} {
+		w := pair(t, 7)
+		w.apply(state.Command{By: "test", StartMove: &state.Move{Resource: "ms", Node: "n3", Until: w.now.Unix() + 30}})
+		w.run(time.Minute)
+		w.apply(state.Command{By: "test", Restart: &state.Restart{Resource: "ms"}})
+		w.run(20 * time.Second)
+		if got := strings.Join(w.calls("promote"), ", "); got != "n2 p, n3 p, n3 p" {
+			w.fail("promoted: %q", got)
+		}
+		c.then(w)
+		w.run(30 * time.Second)
+		if got := strings.Join(w.calls("promote")[3:], ", "); got != c.want || len(w.s.Settings.Moves) > 0 {
+			w.fail("%s: promoted %q, with the moves %v", name, got, w.s.Settings.Moves)
+		}
+	}
+}

@@ -300,6 +300,10 @@ func (t *transition) endMove(e *EndMove) *Refusal {
 	}
 	t.s.Settings.Moves = clone(t.s.Settings.Moves)
 	delete(t.s.Settings.Moves, e.Resource)
+	if e.Holds {
+		m.Holds, m.Returns, m.Until = true, false, 0
+		t.s.Settings.Moves[e.Resource] = m
+	}
 	t.touch("config")
 	return nil
 }

@@ -337,6 +337,9 @@ type ClearRules struct {
 type EndMove struct {
 	Resource string `json:"resource"`
 	At       int64  `json:"at"` // of the move that is meant
+
+	// Holds has the move go on as a hold; see [Move.Holds].
+	Holds bool `json:"holds,omitempty"`
 }
 
 // Restart has a resource stopped and started where it is, with all that it consists of.

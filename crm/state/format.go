@@ -53,7 +53,8 @@ func (c *Command) formatWithoutConfig() uint64 {
 		c.FenceEnd != nil && len(c.FenceEnd.Doubts) > 0,
 		c.Cleanup != nil && (c.Cleanup.Look || c.Cleanup.Regained),
 		c.SetAttribute != nil && (c.SetAttribute.Utilization || c.SetAttribute.Resource != ""),
-		c.StartMove != nil && (c.StartMove.Returns || c.StartMove.Replaces),
+		c.StartMove != nil && (c.StartMove.Returns || c.StartMove.Replaces || c.StartMove.Holds),
+		c.EndMove != nil && c.EndMove.Holds,
 		c.RestoreBackup != nil && c.RestoreBackup.Settings.needsFormat8():
 		return 8
 	case c.Woken != nil && c.Woken.looksAgain():
@@ -89,7 +90,7 @@ func (c *SetConfig) format() uint64 {
 
 func (s *Settings) needsFormat8() bool {
 	for _, m := range s.Moves {
-		if m.Returns || m.Replaces {
+		if m.Returns || m.Replaces || m.Holds {
 			return true
 		}
 	}
@@ -230,6 +231,11 @@ func (c *Command) Fit(inForce uint64) {
 		own := *c.Cleanup
 		own.Look, own.Regained = false, false // what runs is not looked at again, then, and flapping is not counted
 		c.Cleanup = &own
+	}
+	if c.EndMove != nil {
+		own := *c.EndMove
+		own.Holds = false // the role follows the scores then
+		c.EndMove = &own
 	}
 	if c.Forget != nil && c.Forget.Idle {
 		own := *c.Forget

@@ -134,12 +134,20 @@ func (s *State) manualConstraints(now time.Time) []policy.Constraint {
 		}
 	}
 	for _, name := range sortedKeys(s.Settings.Moves) {
-		if m := s.Settings.Moves[name]; m.Until > now.Unix() {
-			out = append(out, policy.Constraint{Location: &policy.Location{ID: "move-" + name, Resource: name, Node: m.Node, Score: "INFINITY"}})
+		m := s.Settings.Moves[name]
+		l := &policy.Location{ID: "move-" + name, Resource: name, Node: m.Node, Score: "INFINITY"}
+		if m.Holds {
+			l.Score = holdScore
+		}
+		if m.Holds || m.Until > now.Unix() {
+			out = append(out, policy.Constraint{Location: l})
 		}
 	}
 	return out
 }
+
+// holdScore outweighs the promotion scores of agents, and yields to a preference of INFINITY.
+const holdScore = "500000"
 
 // Limit gives a location that stands for the rule in a CIB the rule's end, if it has one.
 func (r ManualRule) Limit(l *policy.Location) {

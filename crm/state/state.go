@@ -303,6 +303,10 @@ type Move struct {
 	// Returns says that the resource restarts, and shall be promoted there again.
 	Returns bool `json:"returns,omitempty"`
 
+	// Holds says that a promoted role has arrived, and that the scores would take it away again. The move
+	// then has no deadline, and lasts until that is no longer so or the role has left the node.
+	Holds bool `json:"holds,omitempty"`
+
 	// Replaces has the move end the resource's earlier moves with a lifetime. It is not stored.
 	Replaces bool `json:"replaces,omitempty"`
 }

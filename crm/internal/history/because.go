@@ -57,7 +57,7 @@ func aboutRole(s *state.State, a *policy.Action) (texts []string) {
 func moveBehind(s *state.State, a *policy.Action) state.Move {
 	for _, name := range slices.Sorted(maps.Keys(s.Settings.Moves)) {
 		m := s.Settings.Moves[name]
-		if !m.Returns && begins(a.Task) == (a.Node == m.Node) && control.Related(s, name)[state.BaseName(a.Resource)] {
+		if !m.Returns && !m.Holds && begins(a.Task) == (a.Node == m.Node) && control.Related(s, name)[state.BaseName(a.Resource)] {
 			return m
 		}
 	}

@@ -1,0 +1,72 @@
+package control
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// endMoves ends moves that have arrived or run out. One of a promoted role goes on as a hold for as long
+// as the role would return without it: some agents leave the best score with the former primary.
+//
+// Invariant: a hold ends when its instance fails. The agents then say who has the best data.
+func (t *turn) endMoves(d *Decision) {
+	s := t.c.state
+	for _, name := range sortedKeys(s.Settings.Moves) {
+		m := s.Settings.Moves[name]
+		parts := state.Descendants(state.FindResource(s.Config.Policy, name))
+		here := func(is func(policy.Placement) bool) bool {
+			return slices.ContainsFunc(d.Plan.Current, func(p policy.Placement) bool {
+				return p.Node == m.Node && parts[state.BaseName(p.Resource)] && is(p)
+			})
+		}
+		end := &state.EndMove{Resource: name, At: m.At}
+		switch {
+		case m.Holds && here(func(p policy.Placement) bool { return p.Unmanaged }):
+			continue // nothing moves in maintenance, with or without it
+		case m.Holds && here(func(p policy.Placement) bool { return p.Failed }), !m.Holds && m.Until <= t.now.Unix():
+		case !d.arrived(s, m):
+			continue
+		default:
+			end.Holds = slices.Contains(promotedOn(d.Plan.Placement, parts), m.Node) && d.losesRoleWithout(m, parts)
+		}
+		if !m.Holds || !end.Holds {
+			t.propose(fmt.Sprintf("move-end %s %d", name, m.At), state.Command{EndMove: end})
+		}
+	}
+}
+
+// losesRoleWithout says whether another node would get the promoted role that a move has brought to its own.
+func (d *Decision) losesRoleWithout(m state.Move, parts map[string]bool) bool {
+	in, config := d.Input, *d.Input.Config
+	config.Constraints = slices.DeleteFunc(slices.Clone(config.Constraints), func(c policy.Constraint) bool {
+		return c.Location != nil && c.Location.ID == "move-"+m.Resource
+	})
+	in.Config = &config
+	plan, err := policy.Decide(in)
+	return err == nil && !slices.Contains(promotedOn(plan.Placement, parts), m.Node)
+}
+
+// arrived says whether a moved resource is where it was moved to, or can not go
+// there at all; either way the move is over. Of a clone one instance moves, and of one that
+// has a promoted instance that one.
+func (d *Decision) arrived(s *state.State, m state.Move) bool {
+	if n := s.Nodes[m.Node]; n != nil && n.Phase != state.PhaseMember {
+		return true // what has recovered elsewhere is not stopped again when that node returns
+	}
+	parts := state.Descendants(state.FindResource(s.Config.Policy, m.Resource))
+	now := instances(d.Plan.Current, parts)
+	there := slices.ContainsFunc(now, func(p policy.Placement) bool { return p.Node == m.Node })
+	elsewhere := slices.ContainsFunc(now, func(p policy.Placement) bool { return p.Node != m.Node && state.BaseName(p.Resource) == p.Resource })
+	if there && !elsewhere {
+		// What depends on it has no stickiness until it runs again, and could draw it back.
+		return !d.touches(Related(s, m.Resource))
+	}
+	if (m.Returns || m.Holds) && !there && slices.ContainsFunc(now, func(p policy.Placement) bool { return p.Role == policy.RolePromoted }) {
+		return true // the restart has ended in a failover, and the role is not taken away again
+	}
+	planned := slices.ContainsFunc(instances(d.Plan.Placement, parts), func(p policy.Placement) bool { return p.Node == m.Node })
+	return !d.touches(parts) && len(s.Pending) == 0 && s.Index > 0 && !planned
+}
