@@ -36,6 +36,7 @@ func (b *attributeBed) post(a Attribute) error {
 	body, _ := json.Marshal(a)
 	r := httptest.NewRequest(http.MethodPost, "/", strings.NewReader(string(body)))
 	if b.agent {
+		r = r.WithContext(context.WithValue(r.Context(), peerKey{}, peer{kind: RootCaller}))
 		r.Header.Set(agentHeader, "yes")
 	}
 	_, err := b.s.postAttribute(r)
