@@ -66,6 +66,9 @@ func (s *Server) changeAttribute(r *http.Request) (any, error) {
 	if err := cmp.Or(checkDelay(a), checkAdd(a)); err != nil {
 		return nil, err
 	}
+	if a.DelayMS == 0 && a.Add == nil && s.mayWait(r, a) && !s.backend.Cluster().Quorum {
+		a.DelayMS = atQuorum
+	}
 	delayed := a.DelayMS > 0 && !dryRun(r)
 	if delayed && r.Header.Get(keyHeader) != "" {
 		return nil, errorf(BadRequest, "a delayed change is held by this node alone, so it can not have an %s", keyHeader)
@@ -90,24 +93,23 @@ func (s *Server) changeAttribute(r *http.Request) (any, error) {
 	if !dryRun(r) {
 		s.delayed.drop(a.key())
 	}
-	if !s.mayWait(r, a) {
-		return s.setAttribute(r, a)
+	answer, err := s.setAttribute(r, a)
+	if err != nil && mayPass(err) && s.mayWait(r, a) { // quorum was lost just now
+		a.DelayMS = atQuorum
+		return s.postpone(a, s.attributeAuthor(r))
 	}
-	if s.backend.Cluster().Quorum {
-		if answer, err := s.setAttribute(r, a); err == nil || asError(err).Kind != NoQuorum && asError(err).Kind != Unknown {
-			return answer, err
-		}
-	}
-	a.DelayMS = 1 // it is due at once, and waits for quorum
-	return s.postpone(a, s.attributeAuthor(r))
+	return answer, err
 }
+
+// atQuorum is the delay of a change that is due at once, and waits only for quorum.
+const atQuorum = 1
 
 // mayWait says whether a change of an attribute is accepted without quorum, and written later. Agents set
 // their scores in the very demotions and stops that a loss of quorum causes, and must not fail for that.
 // It holds only for this node's own state: what a node that is cut off says of others is outdated.
 func (s *Server) mayWait(r *http.Request, a Attribute) bool {
 	self := s.backend.Self()
-	a.DelayMS = 1
+	a.DelayMS = atQuorum
 	return a.Node == self && checkDelay(a) == nil && s.attributeAuthor(r) == self && !dryRun(r) && r.Header.Get(keyHeader) == ""
 }
 
