@@ -81,6 +81,31 @@ func DecideNeeding(s *state.State, now time.Time, dc string, quorum bool, needed
 	return d, nil
 }
 
+// temporaryBan keeps a resource or a role from a node for one decision. Its location needs no score.
+type temporaryBan struct {
+	at  policy.Location
+	why policy.Reason
+}
+
+// tryBans decides again with some bans, and adopts that plan if it is good.
+func (d *Decision) tryBans(bans []temporaryBan, again func(*policy.Config) (*policy.Plan, error), good func(*policy.Plan) bool) (adopted bool, err error) {
+	config := *d.Input.Config
+	config.Constraints = slices.Clone(config.Constraints)
+	for _, ban := range bans {
+		ban.at.Score = "-INFINITY"
+		config.Constraints = append(config.Constraints, policy.Constraint{Location: &ban.at})
+	}
+	plan, err := again(&config)
+	if err != nil || !good(plan) {
+		return false, err
+	}
+	d.Input.Config, d.Plan = &config, plan
+	for _, ban := range bans {
+		d.bans[ban.at.ID] = ban.why
+	}
+	return true, nil
+}
+
 // ready finds what of the plan may begin now.
 func (d *Decision) ready(s *state.State) {
 	d.Ready, d.Gated = nil, slices.Clone(d.missed)

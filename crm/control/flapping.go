@@ -45,30 +45,26 @@ func (d *Decision) leaveFlapping(again func(*policy.Config) (*policy.Plan, error
 	wanted := b.worth(d.Plan.Placement, nil)
 	list := d.Flapping
 	for range 2 { // all of them; then those that found another node
-		config, reasons := *d.Input.Config, map[string]policy.Reason{}
-		config.Constraints = slices.Clone(config.Constraints)
+		var bans []temporaryBan
 		for _, f := range list {
-			ban := policy.Location{ID: f.Resource + "-flaps-on-" + f.Node, Resource: b.top(f.Resource).ID, Node: f.Node, Score: "-INFINITY"}
-			config.Constraints = append(config.Constraints, policy.Constraint{Location: &ban})
-			reasons[ban.ID] = policy.Reason{
+			at := policy.Location{ID: f.Resource + "-flaps-on-" + f.Node, Resource: b.top(f.Resource).ID, Node: f.Node}
+			bans = append(bans, temporaryBan{at, policy.Reason{
 				Rule: "failed-too-often", Object: f.Resource,
 				Text: fmt.Sprintf("%s lost what it needs on %s %d times in a row: 'crm resource cleanup %[1]s' lets it run there again", f.Resource, f.Node, f.Losses),
-			}
+			}})
 		}
-		plan, err := again(&config)
-		if err != nil {
+		var placed map[*policy.Resource]int
+		adopted, err := d.tryBans(bans, again, func(plan *policy.Plan) bool {
+			placed = b.worth(plan.Placement, nil)
+			for top, worth := range wanted {
+				if placed[top] < worth {
+					return false
+				}
+			}
+			return true
+		})
+		if adopted || err != nil {
 			return err
-		}
-		placed, whole := b.worth(plan.Placement, nil), true
-		for top, worth := range wanted {
-			whole = whole && placed[top] >= worth
-		}
-		if whole {
-			d.Input.Config, d.Plan = &config, plan
-			for id, why := range reasons {
-				d.bans[id] = why
-			}
-			return nil
 		}
 		list = slices.DeleteFunc(slices.Clone(list), func(f Flapping) bool { return placed[b.top(f.Resource)] < wanted[b.top(f.Resource)] })
 		if len(list) == 0 {

@@ -26,30 +26,24 @@ func (d *Decision) passOver(s *state.State, again func(*policy.Config) (*policy.
 		}
 	}
 	for _, name := range tried {
-		config, parts := *d.Input.Config, map[string]bool{name: true}
-		top, reasons := topsOf(&config)[name], map[string]policy.Reason{}
+		top, parts := topsOf(d.Input.Config)[name], map[string]bool{name: true}
 		if top == nil {
 			continue
 		}
-		config.Constraints = slices.Clone(config.Constraints)
+		var bans []temporaryBan
 		for _, node := range sortedKeys(s.Nodes) {
 			count := failedPromotions(s.Nodes[node], name)
 			if count < promotionTries || slices.Contains(promotedOn(d.Plan.Current, parts), node) {
 				continue
 			}
-			ban := policy.Location{ID: "promotion-of-" + name + "-failed-on-" + node, Resource: top.ID, Node: node, Role: string(policy.RolePromoted), Score: "-INFINITY"}
-			config.Constraints = append(config.Constraints, policy.Constraint{Location: &ban})
-			reasons[ban.ID] = passedOver(name, node, count)
+			at := policy.Location{ID: "promotion-of-" + name + "-failed-on-" + node, Resource: top.ID, Node: node, Role: string(policy.RolePromoted)}
+			bans = append(bans, temporaryBan{at, passedOver(name, node, count)})
 		}
-		plan, err := again(&config)
-		if err != nil {
+		asMany := func(plan *policy.Plan) bool {
+			return len(promotedOn(plan.Placement, parts)) >= len(promotedOn(d.Plan.Placement, parts))
+		}
+		if _, err := d.tryBans(bans, again, asMany); err != nil {
 			return err
-		}
-		if len(promotedOn(plan.Placement, parts)) >= len(promotedOn(d.Plan.Placement, parts)) {
-			d.Input.Config, d.Plan = &config, plan
-			for id, why := range reasons {
-				d.bans[id] = why
-			}
 		}
 	}
 	return nil
