@@ -340,12 +340,14 @@ func whyWaiting(a *action) []Reason {
 		if rel.asMade&unrunnableFirstBlocks == 0 || f.runnable() || f.rsc == a.rsc {
 			continue
 		}
-		why := Reason{Rule: "order", Text: "waits for " + f.task}
+		why := Reason{Rule: "order", Text: "waits for " + foldBack(eventTask(f))}
 		if f.rsc != nil {
 			why.Object = f.rsc.id
 			why.Text += " of " + f.rsc.id + ", which is not possible"
 		}
-		list = append(list, why)
+		if !slices.Contains(list, why) { // the beginning and the end of a collective's task
+			list = append(list, why)
+		}
 	}
 	slices.Reverse(list)
 	return list

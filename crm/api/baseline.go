@@ -164,6 +164,9 @@ func (s *Server) scopeOf(from *state.State, cmd state.Command, now time.Time) ma
 			maps.Copy(scope, control.Related(to, a.Resource))
 		}
 	}
+	for _, name := range plan.AfterPromotion {
+		scope[name] = true
+	}
 	for _, m := range plan.Moves {
 		scope[state.BaseName(m.Resource)] = true
 	}

@@ -239,7 +239,8 @@ func (s *Server) compare(from, to *state.State, now time.Time, quorum bool) (*Pl
 		Actions: newActions(before, steps, to.Removed),
 	}
 	p.Moves = movements(before.Plan.Placement, after.Plan.Placement)
-	p.Doubts = slices.Concat(promotionDoubts(from, p.Moves), promotionsAfterRestart(p.Actions), startDoubts(from, p.Moves), stalledWrites(to, p.Moves))
+	p.Doubts = slices.Concat(promotionDoubts(from, p.Moves), promotionsAfterRestart(p.Actions), startDoubts(from, p.Moves),
+		retriedStarts(to, after.Plan, p.Moves), stalledWrites(to, p.Moves))
 	effects := lb.Compare(outlook(from, before.Plan.Placement, c, now), outlook(to, p.Placement, c, now), p.Actions)
 	p.Unserved, p.Undrained, p.Resets, p.Deferred = effects.Unserved, effects.Undrained, effects.Resets, effects.Deferred
 	p.Blocked = blocked(after)

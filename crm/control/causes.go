@@ -34,6 +34,12 @@ func (c cause) on(node string) []policy.Reason {
 	})
 }
 
+// follows says whether the only cause is the start or promotion of another resource. That still holds after
+// the other one was impossible for a while.
+func (c cause) follows() bool {
+	return !slices.ContainsFunc(c.reasons, func(r policy.Reason) bool { return r.Rule != "requires" })
+}
+
 // again maps a task to the task that undoes it.
 var again = map[string]string{policy.TaskStop: policy.TaskStart, policy.TaskDemote: policy.TaskPromote}
 
@@ -59,12 +65,21 @@ func wanted(plan *policy.Plan) causes {
 // explain gives each operation that is about to be ordered the reasons of the decision that
 // caused it, and forgets those of what is not wanted any more.
 func (c *Controller) explain(plan *policy.Plan, ops []state.Operation) {
-	if len(ops)+len(c.causes) == 0 {
+	fences := slices.ContainsFunc(plan.Actions, func(a policy.Action) bool { return a.Kind == policy.FenceAction })
+	if len(ops)+len(c.causes) == 0 && !fences {
 		return
 	}
-	now, kept := wanted(plan), causes{}
+	now, kept, waits := wanted(plan), causes{}, map[string]bool{}
+	for _, b := range plan.Blocked {
+		waits[causeKey(b.Task, &policy.Action{Resource: b.Resource, Node: b.Node})] = true
+	}
 	for key, why := range c.causes {
-		if now[key].reasons != nil {
+		if now[key].reasons != nil || waits[key] && why.follows() {
+			kept[key] = why
+		}
+	}
+	for key, why := range now { // on a lost node nothing is stopped, and after its fencing nothing has run there
+		if kept[key].reasons == nil && slices.ContainsFunc(why.reasons, func(r policy.Reason) bool { return r.Rule == "node-lost" }) {
 			kept[key] = why
 		}
 	}

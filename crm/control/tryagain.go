@@ -78,11 +78,38 @@ func tellRetried(plan *policy.Plan, s *state.State) {
 
 // awaitingRetry are the failed starts of what should run, runs nowhere, and is not about to start.
 func awaitingRetry(plan *policy.Plan, s *state.State) map[string][]failedStart {
+	failed := retriedAfter(plan, s)
+	if len(failed) == 0 {
+		return nil
+	}
+	for _, p := range plan.Current {
+		if p.Role != policy.RoleStopped {
+			delete(failed, state.BaseName(p.Resource))
+		}
+	}
+	return failed
+}
+
+// RetriedOn are the nodes where a failed start is tried again once a plan has left its resource
+// stopped, by resource.
+func RetriedOn(plan *policy.Plan, s *state.State) map[string][]string {
+	out := map[string][]string{}
+	for name, starts := range retriedAfter(plan, s) {
+		for _, f := range starts {
+			out[name] = append(out[name], f.node)
+		}
+		slices.Sort(out[name])
+	}
+	return out
+}
+
+// retriedAfter are the failed starts of what should run, and runs nowhere after a plan.
+func retriedAfter(plan *policy.Plan, s *state.State) map[string][]failedStart {
 	failed := failedStarts(s)
 	if len(failed) == 0 {
 		return nil
 	}
-	for _, p := range slices.Concat(plan.Current, plan.Placement) {
+	for _, p := range plan.Placement {
 		if p.Role != policy.RoleStopped {
 			delete(failed, state.BaseName(p.Resource))
 		}

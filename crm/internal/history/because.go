@@ -18,7 +18,12 @@ func reasons(s *state.State, a *policy.Action) string {
 	move := moveBehind(s, a)
 	for _, r := range a.Reasons {
 		text := because(s, a.Task, r)
+		kept := s.Settings.Moves[strings.TrimPrefix(r.Object, "move-")]
 		switch {
+		case r.Object == "move-"+kept.Resource && (kept.Returns || kept.Holds): // no constraint that anybody wrote
+			if text = ""; a.Task == policy.TaskPromote {
+				text = "it was promoted there before its restart"
+			}
 		case move.Node != "" && (r.Rule == "placement" || r.Rule == "promotion" || r.Rule == "location" && begins(a.Task)), // it outweighs these
 			move.Node != "" && strings.HasSuffix(r.Text, ", which is on "+move.Node):
 			text = strings.TrimSuffix(move.Resource+" is being moved to "+move.Node+" by "+move.By, " by ")

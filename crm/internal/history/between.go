@@ -55,7 +55,7 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 			add(Event{Kind: Resource, By: e.Node, Node: e.Node, Resource: e.Resource, Task: e.Task, What: e.Text, Failed: e.Task != alert.ServerGood})
 		}
 	}
-	for _, e := range foundStopped(before, after) {
+	for _, e := range slices.Concat(foundStopped(before, after), foundRunning(before, after)) {
 		add(e)
 	}
 	for _, name := range restarted(before, after) {
@@ -69,6 +69,9 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 			e := fenced(f)
 			if attempt := before.Fencing[f.Target]; attempt != nil && attempt.Since != 0 {
 				e.Ordered, e.TookMS = milli(attempt.Since), max(f.Ended-attempt.Since, 0)
+			}
+			if f.Receipt != nil && f.Receipt.Class == fencing.Rebooted && before.Settings.Nodes[f.Target].Quarantine != after.Settings.Nodes[f.Target].Quarantine {
+				e.What += ", which counts as a fencing for its standby"
 			}
 			add(e)
 		}
@@ -209,6 +212,8 @@ func operation(before *state.State, e alert.Event) Event {
 		out.What, out.Why = fmt.Sprintf("%s failed on %s: %s", e.Resource, e.Node, result), ""
 	case e.Task == policy.TaskMonitor && e.Reason != "":
 		out.What, out.Why = fmt.Sprintf("%s on %s is well: %s", e.Resource, e.Node, e.Reason), ""
+	case e.Task == policy.TaskDemote && e.Status == policy.OpDone && agents.Code(e.RC) == agents.NotRunning && failedBefore(before, e):
+		out.Failed, out.What, out.Why = false, fmt.Sprintf("%s on %s needed no demotion", e.Resource, e.Node), "it was not running any more"
 	case out.Failed:
 		out.What = fmt.Sprintf("%s of %s on %s failed: %s", e.Task, e.Resource, e.Node, result)
 	default:
@@ -218,6 +223,22 @@ func operation(before *state.State, e alert.Event) Event {
 		}
 	}
 	return out
+}
+
+// failedBefore says whether a failure of a resource was known since its last operation on a node.
+func failedBefore(before *state.State, e alert.Event) bool {
+	n := before.Nodes[e.Node]
+	if n == nil || n.History[e.Resource] == nil {
+		return false
+	}
+	h := n.History[e.Resource]
+	last, _ := h.LastRecord(e.Resource)
+	for id, r := range h.Records {
+		if state.IsLastFailure(id) && r.CallID > last.CallID {
+			return true
+		}
+	}
+	return false
 }
 
 // endedAlone explains a stop or demotion that a node made without quorum. It reaches the log only

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // namedResources is how many resources of a lost node are named; the others are counted.
@@ -44,8 +45,24 @@ func brokenOff(before, after *state.State) (out []Event) {
 		if a := op.Action; slices.Contains(nodes, op.Node) && state.Changes(a.Task) {
 			out = append(out, Event{
 				Kind: Resource, By: op.Node, Node: op.Node, Resource: a.HistoryID, Task: a.Task, Failed: true, Ordered: milli(op.At),
-				What: fmt.Sprintf("%s of %s on %s has no result", a.Task, a.HistoryID, op.Node), Why: "the daemon there ended meanwhile",
+				What: fmt.Sprintf("%s of %s on %s has no result: the daemon there ended meanwhile", a.Task, a.HistoryID, op.Node),
 			})
+		}
+	}
+	slices.SortFunc(out, func(a, b Event) int { return strings.Compare(a.What, b.What) }) // the same on all nodes
+	return out
+}
+
+// foundRunning tells of what a probe finds running where nothing was known of it, as after a start that
+// has no result. No start follows, so the end of its outage would have no line.
+func foundRunning(before, after *state.State) (out []Event) {
+	for id, op := range before.Pending {
+		if op.Action.Task != policy.TaskMonitor || op.Action.IntervalMS != 0 || after.Pending[id] != nil {
+			continue
+		}
+		name, was, is := op.Action.HistoryID, before.Nodes[op.Node], after.Nodes[op.Node]
+		if was != nil && is != nil && was.History[name] == nil && is.History[name] != nil && is.History[name].Last != nil {
+			out = append(out, Event{Kind: Resource, By: op.Node, Node: op.Node, Resource: name, Task: policy.TaskStart, What: "found " + name + " running on " + op.Node})
 		}
 	}
 	slices.SortFunc(out, func(a, b Event) int { return strings.Compare(a.What, b.What) }) // the same on all nodes

@@ -23,8 +23,10 @@ func TestWhatEndsWithoutAResult(t *testing.T) {
 	if got := l.told(); got != want {
 		t.Errorf("after a crash:\n%s", got)
 	}
-	l.run("n1", policy.Action{Resource: "db", Task: policy.TaskStart}, policy.OpRecord{})
-	l.told()
+	l.run("n1", policy.Action{Resource: "db", Task: policy.TaskMonitor, ExpectedRC: 7}, policy.OpRecord{RC: 8})
+	if got := l.told(); got != "found db running on n1" {
+		t.Errorf("after the probe: %s", got)
+	}
 	l.apply(state.Command{Lost: &state.Lost{Node: "n1", Boot: 1, Why: "silent"}})
 	if got := l.told(); got != "node n1 is lost: silent; it ran db" {
 		t.Errorf("after the loss: %s", got)
