@@ -16,7 +16,7 @@ import (
 // baseline is what was going on and blocked before a change, so that a wait for
 // the change is not about older troubles.
 type baseline struct {
-	ready   map[string]bool // ids of actions that were about to begin, or in flight
+	ready   map[string]bool // ids of actions that were about to begin
 	blocked map[string]bool // blockedKey
 	leaving []Ended         // stops of what was removed or restarts: the state forgets them at once
 	running map[string]bool // by leftKey
@@ -101,6 +101,9 @@ func (s *Server) present(cmd state.Command, now time.Time) *baseline {
 	}
 	for _, a := range d.Ready {
 		base.ready[a.ID] = true
+	}
+	for _, op := range from.Pending { // if it is wanted again when it has ended, that is a new attempt
+		delete(base.ready, op.Key)
 	}
 	for _, b := range blocked(d) {
 		base.blocked[blockedKey(b)] = true
