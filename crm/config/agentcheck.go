@@ -107,6 +107,9 @@ func (d *decoder) checkAgent(b *block, r *policy.Resource) {
 			continue // the group may have it: see addressVirtualServers
 		}
 		if p.Required && !p.Deprecated && p.Default == "" && !given(sets, p.Name) && !(p.Replaces != "" && given(sets, p.Replaces)) {
+			if b.Body.Attributes[p.Name] != nil && d.found.HasErrors() { // it is there, and its value was refused
+				continue
+			}
 			hint := ""
 			if p.Short != "" {
 				hint = " (" + strings.TrimSuffix(strings.TrimSpace(p.Short), ".") + ")"

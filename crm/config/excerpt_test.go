@@ -17,3 +17,17 @@ func TestAPasswordIsNotShownForASlipOnItsLine(t *testing.T) {
 		}
 	}
 }
+
+func TestOneSlipIsOneError(t *testing.T) {
+	for line, want := range map[string]string{
+		`command = "/bin/true`:                           "multi-line",
+		`command = "/bin/x ${secret("db")}"`:             "whole value",
+		`command = "/bin/x"` + "\npassword = secret(db)": `"db" is no value`,
+	} {
+		text := "resource \"process\" \"x\" {\n" + line + "\nuser = \"root\"\ndirectory = \"/\"\n}\n"
+		_, found := Decode(NewSet(Document{Name: "a.hcl", Text: []byte(text)}), Options{})
+		if errs := found.Errors(); len(errs) != 1 || !strings.Contains(errs.String(), want) {
+			t.Errorf("%s:\n%s", line, errs)
+		}
+	}
+}

@@ -73,9 +73,15 @@ func (r *report) add(sev Severity, rng hcl.Range, title, text string) {
 	r.found = append(r.found, d)
 }
 
+// unclosedText is the parser's summary of a missing closing quote.
+const unclosedText = "Invalid multi-line string"
+
 // addHCL takes over what the parser or the evaluator found.
 func (r *report) addHCL(diags hcl.Diagnostics) {
-	for _, d := range diags {
+	for i, d := range diags {
+		if i > 0 && diags[i-1].Summary == unclosedText { // the parser takes all further lines for that text
+			return
+		}
 		var rng hcl.Range
 		if d.Subject != nil {
 			rng = *d.Subject
