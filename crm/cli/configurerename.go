@@ -27,6 +27,9 @@ bans and preferences are forgotten.`,
 			}
 			r := findResource(st.Resources, old)
 			if r != nil && (r.Role != policy.RoleStopped || r.Pending != "") {
+				if r.Kind == policy.Group {
+					return exitf(ExitUnsafe, "%s is running: change its name in the file and apply that, which stops nothing, or stop it first", old)
+				}
 				return exitf(ExitUnsafe, "%s is running, and could run twice under two names: crm resource stop %[1]s", old)
 			}
 			return app.editConfig(cmd.Context(), "rename "+old+" "+name, func(set config.Set) (config.Set, []string, error) {
