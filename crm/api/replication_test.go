@@ -168,6 +168,11 @@ func TestThePrimaryStaysWhileNoReplicaMayTakeOver(t *testing.T) {
 }
 
 func TestAMoveMakesItsReplicaSynchronous(t *testing.T) {
+	movesToN3(t, "move", ResourceRequest{Node: "n3"})
+	movesToN3(t, "prefer", ResourceRequest{Node: "n3", Score: "INFINITY", For: 600})
+}
+
+func movesToN3(t *testing.T, verb string, req ResourceRequest) {
 	f, c, set := withDatabase(t)
 	set("n3", "db-serves", "yes")
 	dry, err := c.Resource(t.Context(), "db", "move", ResourceRequest{Node: "n3"}, true)
@@ -176,7 +181,7 @@ func TestAMoveMakesItsReplicaSynchronous(t *testing.T) {
 	}
 	moved := make(chan error)
 	go func() {
-		_, err := c.Resource(t.Context(), "db", "move", ResourceRequest{Node: "n3"}, false)
+		_, err := c.Resource(t.Context(), "db", verb, req, false)
 		moved <- err
 	}()
 	for changed := f.Changed(); f.State().Nodes["n3"].Attributes["db-wanted"] == ""; changed = f.Changed() {

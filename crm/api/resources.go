@@ -199,6 +199,9 @@ func (s *Server) rule(r *http.Request, name, verb string, req ResourceRequest) (
 		m.Expires = time.Now().Unix() + req.For
 		text += " until " + time.Unix(m.Expires, 0).Format("2006-01-02 15:04:05")
 	}
+	if err := s.prepareSuccessor(r, m); err != nil {
+		return nil, err
+	}
 	cmd := state.Command{AddRule: &m}
 	f, err := s.weigh(r.Context(), cmd, req.Force)
 	if err != nil {

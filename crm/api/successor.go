@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
+	"net/http"
 	"slices"
 	"time"
 
@@ -52,6 +53,18 @@ func (n successor) supposed(st *state.State) *state.State {
 	node.Attributes["master-"+n.database.ID] = "800"
 	out.Nodes[n.node] = &node
 	return &out
+}
+
+// prepareSuccessor does for a move with a lifetime, which is a rule, what one without does.
+func (s *Server) prepareSuccessor(r *http.Request, m state.ManualRule) error {
+	if dryRun(r) || m.Expires == 0 || !m.Pins(m.Resource) {
+		return nil
+	}
+	st := s.backend.State()
+	if next, asks := successorOf(st, cloneOf(st.Config.Policy, m.Resource), m.Node); asks {
+		return s.makeSynchronous(r.Context(), next)
+	}
+	return nil
 }
 
 // makeSynchronous returns when the replica may be promoted. It stays synchronous without the attribute.
