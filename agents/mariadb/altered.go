@@ -14,7 +14,8 @@ import (
 
 // A replica confirms commits, and the next primary fetches from it what only it has received. So it has to
 // apply all of them, and at once: the agent sets up the replication without a delay and without filters.
-// Somebody may add them by hand. A delay is removed again. A filter may have skipped commits by then,
+// Somebody may add them by hand. A delay is removed again, like any other [session.alteration].
+// A filter may have skipped commits by then,
 // which no position shows.
 //
 // Invariant: data that has replicated through a filter is neither promoted nor read, until a copy has replaced it.
@@ -54,28 +55,45 @@ func (a *Agent) partial(op operation) string {
 	return fmt.Sprintf("this replica has run with %s, so it may lack rows and needs a new copy (if you know that nothing was skipped, remove %s)", names, filteredFile(op.s))
 }
 
-// delayRemoved is what an operator is told.
-const delayRemoved = "MASTER_DELAY was removed: every replica confirms commits and has to be ready to take over; keep a delayed replica outside the cluster"
+// alteration is a setting with which a replica could not take over with every commit, or "". Without GTIDs it
+// does not say what it has received.
+func (c session) alteration(ctx context.Context, status map[string]string) string {
+	switch {
+	case status["SQL_Delay"] != "0":
+		return "MASTER_DELAY"
+	case status["Using_Gtid"] == "No":
+		return "MASTER_USE_GTID=no"
+	}
+	if on, _ := c.value(ctx, "SELECT @@GLOBAL.rpl_semi_sync_slave_enabled"); on == "0" { // the next statement meets the same error
+		return "rpl_semi_sync_slave_enabled=OFF"
+	}
+	return ""
+}
 
-// stopAltered stops a replication that was given a filter or a delay; [Agent.follow] then sets it up anew if the data
-// still fits. That drops the relay log, so a delay stays until a primary answers, which has all of it.
-func (a *Agent) stopAltered(ctx context.Context, op operation, c session, status map[string]string) (delayed bool, err error) {
+// stopAltered stops a replication that was given a filter or an alteration, and names the latter. [Agent.follow] then
+// sets it up anew if the data still fits. That drops the relay log, so it waits for a primary, which has all
+// of it, and the server gets a new run.
+func (a *Agent) stopAltered(ctx context.Context, op operation, c session, status map[string]string) (undone string, err error) {
 	if status["Slave_SQL_Running"] != "Yes" {
-		return false, nil
+		return "", nil
 	}
 	if names := filters(status); names != nil {
 		if err := replicated.WriteNote(filteredFile(op.s), strings.Join(names, " and "), op.s.user); err != nil {
-			return false, err
+			return "", err
 		}
-		return false, c.exec(ctx, "STOP SLAVE")
+		return "", c.exec(ctx, "STOP SLAVE")
 	}
-	if status["SQL_Delay"] == "0" || op.hold.view.locked.Now() != "" { // the statement would wait for the lock
-		return false, nil
+	undone = c.alteration(ctx, status)
+	if undone == "" || op.hold.view.locked.Now() != "" { // the statement would wait for the lock
+		return "", nil
 	}
 	if _, err := a.primary(ctx, op); err != nil {
-		return false, nil
+		return "", nil
 	}
-	return true, c.exec(ctx, "STOP SLAVE")
+	if err := c.exec(ctx, "STOP SLAVE"); err != nil {
+		return "", err
+	}
+	return undone, a.register(ctx, op)
 }
 
 // unloggedSchemas describes a server that leaves commits out of its binary log, or is "". Only a restart changes that.

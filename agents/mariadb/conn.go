@@ -271,10 +271,10 @@ func remedy(number uint16) string {
 
 // enforceSettings puts back what no commit is safe without, and somebody has changed with SET GLOBAL.
 func (c session) enforceSettings(ctx context.Context, op operation) error {
-	changed, err := c.value(ctx, "SELECT @@GLOBAL.sync_binlog<>1 OR @@GLOBAL.innodb_flush_log_at_trx_commit<>1 OR @@GLOBAL.rpl_semi_sync_master_wait_point<>'AFTER_SYNC'")
+	changed, err := c.value(ctx, "SELECT @@GLOBAL.sync_binlog<>1 OR NOT @@GLOBAL.gtid_strict_mode OR @@GLOBAL.innodb_flush_log_at_trx_commit<>1 OR @@GLOBAL.rpl_semi_sync_master_wait_point<>'AFTER_SYNC'")
 	if err != nil || changed != "1" {
 		return err
 	}
-	op.log.Warn("settings that confirmed commits need were changed; they are put back", "settings", "sync_binlog, innodb_flush_log_at_trx_commit, rpl_semi_sync_master_wait_point")
-	return c.exec(ctx, "SET GLOBAL sync_binlog=1", "SET GLOBAL innodb_flush_log_at_trx_commit=1", "SET GLOBAL rpl_semi_sync_master_wait_point='AFTER_SYNC'")
+	op.log.Warn("settings that confirmed commits need were changed; they are put back", "settings", "sync_binlog, gtid_strict_mode, innodb_flush_log_at_trx_commit, rpl_semi_sync_master_wait_point")
+	return c.exec(ctx, "SET GLOBAL sync_binlog=1", "SET GLOBAL gtid_strict_mode=ON", "SET GLOBAL innodb_flush_log_at_trx_commit=1", "SET GLOBAL rpl_semi_sync_master_wait_point='AFTER_SYNC'")
 }

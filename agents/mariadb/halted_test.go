@@ -49,6 +49,13 @@ func replicationIsAltered(t *testing.T, replica, primary *instance, all *members
 	byHand("CHANGE MASTER TO MASTER_DELAY=3600")
 	primary.sql(t, "INSERT INTO twice.t VALUES (2)")
 	has("2")
+	for _, statement := range []string{"CHANGE MASTER TO MASTER_USE_GTID=no", "SET GLOBAL rpl_semi_sync_slave_enabled=OFF"} {
+		byHand(statement)
+		until(t, statement+" is undone", func() bool {
+			status, err := replica.admin.row(t.Context(), "SHOW SLAVE STATUS")
+			return err == nil && status["Slave_IO_Running"] == "Yes" && replica.admin.alteration(t.Context(), status) == ""
+		})
+	}
 
 	byHand("SET GLOBAL replicate_ignore_table='twice.t'")
 	out("has run with replicate_ignore_table")

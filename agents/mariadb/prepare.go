@@ -186,7 +186,10 @@ func (e primaryError) Error() string {
 
 func (e primaryError) Unwrap() error { return e.cause }
 
-var errWasPrimary = errors.New("the last primary was on this node")
+var (
+	errNoPrimary  = errors.New("no node has been primary yet")
+	errWasPrimary = errors.New("the last primary was on this node")
+)
 
 // primary finds the server of the record's primary. The error says why there is none.
 func (a *Agent) primary(ctx context.Context, op operation) (Node, error) {
@@ -197,7 +200,7 @@ func (a *Agent) primary(ctx context.Context, op operation) (Node, error) {
 	n, known := replicated.Find(a.cfg.Cluster, rec.Primary)
 	switch {
 	case rec.Primary == "":
-		return n, errors.New("no node has been primary yet: one with data has to be first; is it the right folder?")
+		return n, errNoPrimary
 	case rec.Primary == op.Node:
 		return n, errWasPrimary
 	case !known:
@@ -244,6 +247,8 @@ func (a *Agent) fill(ctx context.Context, op operation, j *job) error {
 			return a.copyFrom(ctx, op, j, n)
 		case hasData(op.s.data):
 			j.Now(true, "%s is kept as it is, and waits for a primary to copy from: %v", op.s.data, err)
+		case errors.Is(err, errNoPrimary):
+			j.Now(true, "%s", a.instance(op).BeforeFirst())
 		case errors.Is(err, errWasPrimary):
 			j.Now(true, "%s", a.instance(op).LastPrimaryEmpty(op.s.recordName()))
 		default:

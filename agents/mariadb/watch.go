@@ -152,9 +152,9 @@ func (v *server) inspect(ctx context.Context, tell func(string, ...any)) error {
 	if err != nil {
 		return err
 	}
-	delayed, err := v.agent.stopAltered(ctx, v.op, *v.conn, status)
-	if delayed && err == nil {
-		ev := agents.NewEvent(v.op.Resource, delayRemoved)
+	undone, err := v.agent.stopAltered(ctx, v.op, *v.conn, status)
+	if undone != "" && err == nil {
+		ev := agents.NewEvent(v.op.Resource, "%s was undone: every replica confirms commits, and has to be ready to take over", undone)
 		ev.Mended = true
 		v.emit(ev)
 	}

@@ -139,8 +139,10 @@ func (s *settings) preamble() string {
 	if s.port != "" {
 		fmt.Fprintf(&b, "port = %s\n", s.port)
 	}
-	b.WriteString("hot_standby = on\nwal_log_hints = on\nrecovery_target_timeline = 'latest'\n")
-	b.WriteString("wal_receiver_status_interval = 1s\nwal_retrieve_retry_interval = 200ms\n")
+	for _, setting := range needed {
+		fmt.Fprintf(&b, "%s = %s\n", setting[0], literal(setting[1]))
+	}
+	b.WriteString("wal_retrieve_retry_interval = 200ms\n")
 	if level := s.commitLevel(); level != "" {
 		fmt.Fprintf(&b, "synchronous_commit = %s\n", level)
 	}

@@ -80,6 +80,19 @@ func (c session) enforceSettings(ctx context.Context, op operation, name string)
 	return c.resetAltered(ctx, op, name)
 }
 
+// needed are the settings without which a replica can not be asked, rewound or heard in time, or follows no new primary.
+var needed = [][2]string{{"hot_standby", "on"}, {"wal_log_hints", "on"}, {"recovery_target_timeline", "latest"}, {"wal_receiver_status_interval", "1s"}}
+
+// keepNeeded resets those that ALTER SYSTEM has given another value.
+func (c session) keepNeeded(ctx context.Context, op operation) error {
+	for _, setting := range needed {
+		if altered := settingIn(filepath.Join(op.s.data, "postgresql.auto.conf"), setting[0], 0); altered != "" && altered != setting[1] {
+			return c.resetAltered(ctx, op, setting[0])
+		}
+	}
+	return nil
+}
+
 // resetAltered undoes an ALTER SYSTEM.
 func (c session) resetAltered(ctx context.Context, op operation, name string) error {
 	op.log.Warn("a setting that the cluster needs was set with ALTER SYSTEM; it is reset", "setting", name)

@@ -74,6 +74,18 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 	w.ask("n2", "ALTER SYSTEM RESET recovery_min_apply_delay")
 	w.ask("n2", "SELECT pg_reload_conf()")
 
+	w.ask("n2", "ALTER SYSTEM SET hot_standby = off")
+	w.ask("n2", "ALTER SYSTEM SET primary_slot_name = 'absent'")
+	w.ask("n2", "SELECT pg_reload_conf()")
+	w.until("the refused stream is named", func() bool {
+		return strings.Contains(w.run("n2", agents.Monitor).Reason, `replication slot "absent" does not exist`)
+	})
+	if altered := content(filepath.Join(w.dir, "n2", "data", "postgresql.auto.conf")); strings.Contains(altered, "hot_standby") {
+		t.Errorf("after a restart nobody could ask this replica:\n%s", altered)
+	}
+	w.ask("n2", "ALTER SYSTEM RESET primary_slot_name")
+	w.ask("n2", "SELECT pg_reload_conf()")
+
 	const client = "host app app 10.0.0.0/8 scram-sha-256\n"
 	w.file(filepath.Join(w.dir, "n1", "hba"), rules+"host replication backup 10.0.0.7/32 trust\n"+client)
 	w.until("the missing rule is noticed", func() bool { return w.run("n2", agents.Monitor).Code == agents.Degraded })

@@ -137,3 +137,16 @@ func whyEnded(log replicated.ServerLog) string {
 	}
 	return log.Quote(fatalError(lines)...)
 }
+
+// whyNoStream explains a replica that does not receive from a primary which answers.
+func whyNoStream(log replicated.ServerLog) string {
+	for _, line := range slices.Backward(log.Lines()) {
+		if replicated.HasAny(line, "started streaming") {
+			break
+		}
+		if text, ok := message(line, "FATAL"); ok && replicated.HasAny(text, "primary server", "WAL stream") {
+			return log.Quote(text)
+		}
+	}
+	return "see " + log.Path
+}

@@ -258,7 +258,7 @@ func (a *Agent) fill(ctx context.Context, op operation, j *job, rec Record) (don
 		return true, a.copyFrom(ctx, op, j, n)
 	}
 	if rec.Primary == "" {
-		j.Now(true, "%s is empty, and no node has been primary yet: one with data has to be first; is it the right folder?", op.s.data)
+		j.Now(true, "%s", a.instance(op).BeforeFirst())
 		return false, nil
 	}
 	if rec.Primary == op.Node {

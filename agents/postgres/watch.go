@@ -120,6 +120,9 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 		}
 		return err
 	}
+	if err := v.conn.keepNeeded(ctx, v.op); err != nil { // as on a full disk; the rest is still to be done
+		v.op.log.Debug("a setting is not reset", "error", err)
+	}
 	if row[0] == "t" {
 		return v.agent.follow(ctx, v.op, *v.conn, v.found, tell)
 	}
@@ -358,7 +361,7 @@ func (a *Agent) whyNot(ctx context.Context, op operation, c session, rec Record)
 		op.hold.view.wait(err.Error())
 		return "", false
 	}
-	op.hold.view.wait("")
+	op.hold.view.wait("it receives nothing from " + n.Name + ": " + whyNoStream(a.serverLog(op)))
 	row, err := c.row(ctx, 2, "SELECT (SELECT system_identifier FROM pg_control_system()), "+ownEnd)
 	if err != nil {
 		return "", false

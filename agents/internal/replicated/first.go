@@ -69,3 +69,13 @@ func (i Instance) NotFirst() string {
 	}
 	return ""
 }
+
+// BeforeFirst describes a node without data while there has been no primary.
+func (i Instance) BeforeFirst() string {
+	for _, n := range i.Cluster.Nodes() {
+		if n.Name != i.Node && i.Cluster.Attribute(n.Name, i.Name+"-data") == withData {
+			return i.Data + " waits for its copy: no node has been primary yet"
+		}
+	}
+	return i.Data + " holds no database, and no node has been primary yet: one with data has to be first; is it the right folder?"
+}

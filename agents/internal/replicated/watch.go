@@ -42,7 +42,7 @@ type Watch struct {
 	told   string // the last event, so that it is told once
 	since  int64  // which launch it was about
 	said   string // the last trouble in the log
-	ailing bool   // the server had a Trouble in the last round
+	ailing bool   // the server had a Trouble or a long job in the last round
 }
 
 // Run watches until ctx ends.
@@ -69,6 +69,11 @@ func (w *Watch) round(ctx context.Context) {
 	w.Server.Renew()
 	j := w.Jobs.Current()
 	if j != nil && !j.Ended() {
+		select {
+		case <-j.Long(): // monitors report it as degraded
+			w.ailing = true
+		default:
+		}
 		w.closed(ctx, false)
 		_ = Pause(ctx, w.Every)
 		return
