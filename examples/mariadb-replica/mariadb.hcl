@@ -58,15 +58,28 @@ resource "vip" "db_ip" {
 # Beside a replica, or beside the primary when there is no other.
 resource "vip" "db_read_ip" {
   ip    = var.read_address
-  with  = [db]
   after = [db]
   op "monitor" { interval = "10s" }
   meta { resource-stickiness = 100 } # a move cuts the readers' connections
+}
+colocation "db_reads_beside_a_server" {
+  resource  = db_read_ip
+  with      = db
+  score     = "INFINITY"
+  influence = false # or the readers' replica would be preferred for promotion
 }
 colocation "db_reads_on_a_replica" {
   resource = db_read_ip
   with     = db_ip
   score    = -1000
+}
+# In a switch, rather not with the old primary, which is still to be demoted.
+location "db_reads_after_a_demotion" {
+  resource = db_read_ip
+  rule {
+    when  = node.attr.master-db != "2000" # a primary's promotion score
+    score = 2000
+  }
 }
 # Not where the data is still being copied: the agent says where clients can read.
 location "db_reads_where_served" {
@@ -76,7 +89,7 @@ location "db_reads_where_served" {
     score = "-INFINITY"
   }
 }
-# Nor on a replica that does not follow the primary, unless there is no other server.
+# Nor on a replica that does not follow the primary.
 location "db_reads_where_current" {
   resource = db_read_ip
   rule {

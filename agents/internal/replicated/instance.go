@@ -57,7 +57,7 @@ func (i Instance) Irreplaceable(system, primary string) string {
 }
 
 // PrimaryScore is the promotion score of a primary. A replica has 900 at most, and may get 1000 more from the
-// templates' colocation of the address for readers: if only the primary serves them, it favours any other node.
+// templates' colocation of the address for readers: if only the primary serves them, it favours any other node. The templates name this value.
 const PrimaryScore = "2000"
 
 // Score tells the cluster how much this instance wants to be promoted; "" is not at all.
