@@ -21,11 +21,17 @@ const (
 	quitLimit = 2 * time.Second // how long an immediate shutdown may take before SIGKILL
 )
 
+// ending is how a server has ended. The zero value is in order.
+type ending struct {
+	killed    time.Duration // after how long it was ended as in a crash
+	archiving bool          // only its archiver was left by then, so the data is as after any shutdown
+}
+
 // end stops the server: in order while there is time and it does not hang, and then as in a crash, from
-// which it recovers at its next start. killed is after how long that began, or 0.
-func end(ctx context.Context, data string, grace time.Duration) (killed time.Duration, err error) {
+// which it recovers at its next start. It soon stops waiting for the senders that are dispensable.
+func end(ctx context.Context, data string, grace time.Duration, dispensable []int) (how ending, err error) {
 	began := time.Now()
-	alive, unit, pid := began, "", 0
+	alive, busy, unit, pid := began, began, "", 0
 	for pause := 2 * time.Millisecond; ; pause = min(pause*3/2, 50*time.Millisecond) {
 		r, err := look(data)
 		if err == nil && r == nil {
@@ -35,26 +41,31 @@ func end(ctx context.Context, data string, grace time.Duration) (killed time.Dur
 			awaitUnit(ctx, unit, pid, min(unitTimeout, grace/6))
 		}
 		if err != nil || r == nil {
-			return killed, err
+			return how, err
 		}
-		if time.Since(alive) > hangLimit/10 && r.shutsDown() { // most shutdowns end before that, without a search of /proc
+		if how.killed == 0 && time.Since(alive) > hangLimit/10 && r.shutsDown() { // most shutdowns end before that, without a search of /proc
 			alive = time.Now()
+			if how.archiving = r.onlyArchives(); !how.archiving {
+				busy = alive
+			}
 		}
 		switch waited := time.Since(began); {
 		case pid == 0:
 			unit, pid = foreignUnit(r.pid), r.pid
 			err = syscall.Kill(r.pid, syscall.SIGINT) // "fast": clients are sent away, replicas get the rest
-		case killed == 0 && (waited > grace || time.Since(alive) > hangLimit):
-			killed = waited
+		case how.killed == 0 && (waited > grace || time.Since(alive) > hangLimit || how.archiving && time.Since(busy) > archiverLimit):
+			how.killed = waited
 			err = syscall.Kill(r.pid, syscall.SIGQUIT) // "immediate"
-		case killed != 0 && waited > killed+min(quitLimit, grace/6):
+		case how.killed != 0 && waited > how.killed+min(quitLimit, grace/6):
 			err = r.kill()
+		case waited > senderLimit:
+			r.dismiss(dispensable)
 		}
 		if err != nil && !errors.Is(err, syscall.ESRCH) {
-			return killed, fmt.Errorf("server %d can not be signalled: %w", r.pid, err)
+			return how, fmt.Errorf("server %d can not be signalled: %w", r.pid, err)
 		}
 		if err := replicated.Pause(ctx, pause); err != nil {
-			return killed, fmt.Errorf("server %d still runs: %w", r.pid, err)
+			return how, fmt.Errorf("server %d still runs: %w", r.pid, err)
 		}
 	}
 }

@@ -43,8 +43,8 @@ func TestAFrozenServerIsKilled(t *testing.T) {
 	if checkpointPrimary(t.Context(), op, r) {
 		t.Error("a silent server is taken for a replica")
 	}
-	if killed, err := end(t.Context(), s.data, time.Hour); killed == 0 || err != nil {
-		t.Errorf("killed after %v: %v", killed, err)
+	if how, err := end(t.Context(), s.data, time.Hour, nil); how.killed == 0 || err != nil {
+		t.Errorf("killed after %v: %v", how.killed, err)
 	}
 	for _, p := range all {
 		if now, err := proc.Read(p.PID); err == nil && now.Born == p.Born && !now.Dead() {

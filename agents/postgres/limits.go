@@ -83,7 +83,7 @@ func (a *Agent) pendingLimit(ctx context.Context, s settings, r *running) (text 
 // restartAsPrimary gives a server that was just promoted its configured limits. It keeps the orders
 // of a replica, so no commit is confirmed before the record is written.
 func (a *Agent) restartAsPrimary(ctx context.Context, op operation) error {
-	if _, err := end(ctx, op.s.data, op.Timeout/4); err != nil {
+	if _, err := end(ctx, op.s.data, op.Timeout/4, nil); err != nil {
 		return err
 	}
 	if err := a.launchAndAwait(ctx, op, nil); err != nil {

@@ -76,9 +76,9 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 	if err := endStrays(ctx, op.s.data); err != nil {
 		return err
 	}
-	killed, err := end(ctx, op.s.data, op.Timeout*3/4)
-	if err != nil {
-		return err
+	remark := a.shutDown(ctx, op, op.Timeout*3/4)
+	if replicated.Refused(remark) {
+		return remark
 	}
 	if a.cfg.Cluster != nil {
 		if err := errors.Join(a.instance(op).Score(ctx, ""), a.instance(op).Serves(ctx, false), a.instance(op).Flag(ctx, hinderedFlag, false), a.instance(op).Flag(ctx, wantedFlag, false),
@@ -86,7 +86,7 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 			op.log.Debug("the promotion score stays", "error", err) // a node that is stopped is not promoted either way
 		}
 	}
-	return a.tellKilled(op, killed)
+	return remark
 }
 
 // tellKilled is the remark of an operation that had to end the server as in a crash, or nil.
@@ -160,7 +160,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		if pending, _ := a.pendingLimit(ctx, op.s, r); pending != "" {
 			return replicated.Says(agents.DegradedMaster, "%s: run crm resource restart %s", pending, op.s.name)
 		}
-		if why := lostWALLink(op.s.data); why != "" {
+		if why := cmp.Or(a.archiveBehind(ctx, op, c), lostWALLink(op.s.data)); why != "" {
 			return replicated.Says(agents.DegradedMaster, "%s", why)
 		}
 		return replicated.Says(agents.RunningMaster, "")
@@ -232,9 +232,9 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 	if replica := checkpointPrimary(ctx, op, r); replica {
 		return nil
 	}
-	killed, err := end(ctx, op.s.data, op.Timeout/2)
-	if err != nil {
-		return err
+	remark := a.shutDown(ctx, op, op.Timeout/2)
+	if replicated.Refused(remark) {
+		return remark
 	}
 	if at, err := op.s.control(ctx); err == nil && at.state == "shut down" {
 		if rec, err := a.record(op.s); err == nil && rec.Primary == op.Node {
@@ -246,7 +246,7 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 	}
 	a.begin(op)
 	a.instance(op).Resign(ctx)
-	return a.tellKilled(op, killed)
+	return remark
 }
 
 // checkpointPrimary writes a checkpoint while clients are still served, so that the one at the end is
