@@ -108,6 +108,7 @@ func (d *Decision) tryBans(bans []temporaryBan, again func(*policy.Config) (*pol
 
 // ready finds what of the plan may begin now.
 func (d *Decision) ready(s *state.State) {
+	stopBeforeClearing(s, d.Plan)
 	d.Ready, d.Gated = nil, slices.Clone(d.missed)
 	held := gate(d.Input.Config, s, d.Plan, &d.Gated)
 	waits := waiting(d.Plan, inFlightKeys(s))

@@ -128,6 +128,16 @@ func (n *Node) MayRun(instance string) bool {
 	return h != nil && h.mayRun(instance)
 }
 
+// LastFailed says whether the last operation of an instance on the node has failed, monitors that recur aside.
+func (n *Node) LastFailed(instance string) bool {
+	h := n.History[instance]
+	if h == nil {
+		return false
+	}
+	last, ok := h.LastRecord(instance)
+	return ok && failed(last)
+}
+
 // RunsElsewhere says whether another node than this one may run a primitive now.
 func (s *State) RunsElsewhere(primitive, node string) bool {
 	for name, n := range s.Nodes {
