@@ -65,3 +65,17 @@ func TestALinkLeadsToADiskThatIsNotMounted(t *testing.T) {
 		t.Errorf("%d names", len(names))
 	}
 }
+
+func TestWhatRunsIsNotStoppedForAMissingFile(t *testing.T) {
+	config := read(t, `resource "ocf:heartbeat:nginx" "app" {}`)
+	lacks := Answer{Status: agents.Done, Code: agents.ErrConfigured, Reason: "cannot parse /etc/x.conf", Absent: "/etc/x.conf"}
+	for runs, want := range map[bool]Weight{true: Lack, false: Doubt} {
+		c := Case{Resource: "app", Agent: agents.Spec{Class: "ocf"}, Alone: true, needs: startNeeds(config), Answers: map[string]Answer{"n1": lacks, "n2": lacks}}
+		if runs {
+			c.InForce, c.Active = true, map[string]bool{"n1": true}
+		}
+		if found := Judge([]Case{c}); len(found) != 1 || found[0].Weight != want {
+			t.Errorf("it runs %t: %+v", runs, found)
+		}
+	}
+}

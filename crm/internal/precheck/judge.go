@@ -163,6 +163,8 @@ func (c *Case) weigh(a Answer, alone bool) Weight {
 		return Lack // there is no such program, unit or interface, whatever is mounted or running
 	case c.Agent.Class == "stonith" && c.InForce && a.Code != agents.OK:
 		return Lack // a device that works must not be lost for a typo
+	case !ours && len(c.Active) > 0 && a.Code != agents.OK && a.namedPath() != nil && c.unexcused(a):
+		return Lack // what runs must not be stopped for a file that its agent misses
 	case !alone && !(ours && a.Code == agents.ErrInstalled && c.unexcused(a)):
 		return Doubt
 	case ours && a.Code == agents.ErrInstalled:
@@ -175,7 +177,18 @@ func (c *Case) weigh(a Answer, alone bool) Weight {
 
 // unexcused says that nothing which starts before the resource could bring what a node lacks for it.
 func (c *Case) unexcused(a Answer) bool {
+	if !c.ours() {
+		a.Paths = a.namedPath()
+	}
 	return c.needs != nil && !mayBring(c.needs.before(c.Resource), a.Paths)
+}
+
+// namedPath is the missing path among the parameters, if the agent's words are about it.
+func (a Answer) namedPath() []string {
+	if a.Absent == "" || !strings.Contains(a.Reason, a.Absent) {
+		return nil
+	}
+	return []string{a.Absent}
 }
 
 // excuse says why an agent may see something else when the resource starts.

@@ -51,11 +51,8 @@ func (r *Round) DoubtsOf(name string) []string {
 	}
 	var out []string
 	for _, a := range c.Answers {
-		if a.Paths = nil; a.Absent != "" && strings.Contains(a.Reason, a.Absent) {
-			a.Paths = []string{a.Absent}
-		}
 		for _, f := range c.judge(a, c.Alone) {
-			if f.Weight == Doubt && a.Status == agents.Done && (a.Code == agents.ErrInstalled || a.Paths != nil) && c.unexcused(a) {
+			if f.Weight == Doubt && a.Status == agents.Done && (a.Code == agents.ErrInstalled || a.namedPath() != nil) && c.unexcused(a) {
 				out = append(out, strings.TrimSuffix(f.Text, c.excuse(a, c.Alone)))
 			}
 		}
