@@ -11,8 +11,8 @@ type Status struct {
 	Tickets       []TicketState `json:"tickets,omitempty"`
 
 	// Careful keeps running what a group or clone depends on, while one of its members cannot stop,
-	// and restarts all that is ordered after a promotion when the promoted instance restarts.
-	// A CIB is decided without it, as Pacemaker does.
+	// restarts all that is ordered after a promotion when the promoted instance restarts, and forgives
+	// failed promotions and demotions when the parameters change. A CIB is decided without it, as Pacemaker does.
 	Careful bool `json:"careful,omitempty"`
 }
 

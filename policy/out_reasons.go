@@ -72,7 +72,8 @@ func (m *model) decidingRules(a *action) (list []Reason) {
 		if a.task == TaskMigrateTo {
 			to = r.assigned
 		}
-		list = append(list, m.whyLeaving(r, r.current())...)
+		was := r.predecessorOn(to)
+		list = append(list, m.whyLeaving(was, was.current())...)
 		list = append(list, m.whyHere(r, to)...)
 		if len(list) == 0 && a.task == TaskPromote {
 			list = append(list, Reason{
@@ -93,6 +94,20 @@ func (m *model) decidingRules(a *action) (list []Reason) {
 		}
 	}
 	return list
+}
+
+// predecessorOn is the instance whose place r takes on a node, or else r. Failed instances of an anonymous
+// clone that restart where they are may swap their numbers.
+func (r *resource) predecessorOn(n *node) *resource {
+	was := r
+	if n != nil && r.failed && r.top.isClone() && !r.unique && !r.activeOn(n) {
+		r.top.primitives(func(p *resource) {
+			if p.name == r.name && p.failed && p.activeOn(n) {
+				was = p
+			}
+		})
+	}
+	return was
 }
 
 // balances begins the reason of a move that nothing but the nodes' load asks for.

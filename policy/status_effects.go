@@ -65,6 +65,9 @@ func (rd *reading) noteFailure(o *OpRecord) {
 	if rd.r.failures == nil {
 		rd.r.failures = map[int]string{}
 	}
+	if rd.r.failures[rd.n.index] != "" && o.Operation == TaskDemote && o.Status == OpDone && o.RC == rcNotRunning {
+		return // the demotion has only found what the failure before it left
+	}
 	text := fmt.Sprintf("%s failed on %s with result %d", opText(o), rd.n.name, o.RC)
 	if o.Status == OpTimeout {
 		text = fmt.Sprintf("%s timed out on %s", opText(o), rd.n.name)

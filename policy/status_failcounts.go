@@ -197,6 +197,9 @@ func (rd *reading) expired(x *result) bool {
 	if !expired && lastFailure && (x.Operation == TaskStart || x.Operation == TaskMonitor) {
 		rd.clearIfChanged(x.OpRecord)
 	}
+	if !expired && lastFailure && m.st.Careful && (x.Operation == TaskPromote || x.Operation == TaskDemote) {
+		rd.clearRoleFailure(*x.OpRecord)
+	}
 	if expired && x.probe() {
 		switch x.RC {
 		case rcOK, rcNotRunning, rcPromoted, rcDegraded, rcDegradedPromote:
@@ -219,6 +222,23 @@ func (rd *reading) clearIfChanged(o *OpRecord) {
 		return
 	}
 	check()
+}
+
+// clearRoleFailure is clearIfChanged for a failed promotion or demotion, which in a CIB outlasts the
+// parameters that caused it.
+//
+// Invariant: it is kept while the instance is active, whose role is not known after such a failure.
+func (rd *reading) clearRoleFailure(o OpRecord) {
+	r, m, n := rd.r, rd.m, rd.n
+	if o.Digest == "" || o.Digest == RestartAsked {
+		return
+	}
+	o.Operation = either(o.DigestsOf, o.Operation)
+	m.deferred = append(m.deferred, func() {
+		if d := m.compareDigests(r, n, &o); !r.activeOn(n) && (d == digestRestart || d == digestChanged) {
+			m.clearFailCount(r, n, "resource parameters have changed")
+		}
+	})
 }
 
 // clearFailCount schedules that the failures of a resource on a node are

@@ -366,5 +366,8 @@ func opText(o *OpRecord) string {
 	if o.IntervalMS > 0 {
 		return o.Operation + " every " + strconv.FormatInt(o.IntervalMS/1000, 10) + "s"
 	}
+	if o.Operation == "asyncmon" { // a failure that was noticed between two monitors
+		return TaskMonitor
+	}
 	return o.Operation
 }

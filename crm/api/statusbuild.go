@@ -223,7 +223,10 @@ func (b *statusBuilder) nodes() {
 			}
 		}
 		slices.Sort(n.Resources)
-		if n.Unclean && !unheard {
+		switch {
+		case n.Unclean && n.Phase == string(state.PhaseLost) && m.State == "up" && b.state.Fencing[name] != nil:
+			b.warn("%s is heard again, but counts as lost until its fencing has ended: only what it has reported as stopped starts elsewhere before that", name)
+		case n.Unclean && !unheard:
 			b.warn("what runs on %s is not known (%s): nothing of it starts elsewhere before it is fenced; if no device can do that, make sure that the machine is OFF (look at it, pull its plug), and only then say so: crm node confirm-off %s",
 				name, n.Reason, name)
 		}

@@ -30,7 +30,7 @@ func TestAStartHasTheReasonOfItsDecision(t *testing.T) {
 		begin, meantime func(w *world, on, other string)
 	}{
 		{
-			"a crash, then another node in standby", "asyncmon failed on ",
+			"a crash, then another node in standby", "monitor failed on ",
 			func(w *world, on, _ string) { w.breakResource(w.hosts[on], "d") },
 			func(w *world, _, other string) {
 				w.apply(state.Command{By: "test", SetNode: &state.SetNode{Node: other, Standby: new(true)}})

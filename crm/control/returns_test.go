@@ -54,13 +54,8 @@ func TestWhatStopsForARestartComesBack(t *testing.T) {
 		for _, h := range w.hosts {
 			h.agent.Script("p", agents.Start, fake.Answer{Delay: 3 * time.Second})
 		}
-		next := *w.s.Config.Policy
-		next.Resources = slices.Clone(next.Resources)
-		ms := state.FindResource(&next, "ms")
-		ms.Children = slices.Clone(ms.Children)
-		ms.Children[0].Params = []policy.NVSet{{ID: "p-params", Pairs: []policy.Pair{{Name: "size", Value: "3"}}}}
 		before := len(w.calls("stop"))
-		w.apply(state.Command{By: "test", SetConfig: &state.SetConfig{Base: w.s.Config.Version, Policy: &next}})
+		w.changeParameter()
 		d, err := Decide(w.s, w.now, w.leader, true)
 		if err != nil {
 			t.Fatal(err)
@@ -155,4 +150,34 @@ func TestAMovedRoleStays(t *testing.T) {
 			w.fail("%s: promoted %q, with the moves %v", name, got, w.s.Settings.Moves)
 		}
 	}
+}
+
+// A bad parameter lets each promotion fail, until no node is left. Its correction needs no cleanup.
+func TestNewParametersForgiveFailedPromotions(t *testing.T) {
+	c := withPromotable(cluster(), "false")
+	state.FindResource(c, "p").Meta = []policy.NVSet{{ID: "p-meta", Pairs: []policy.Pair{{Name: "migration-threshold", Value: "1"}}}}
+	w := three(t, 1, c)
+	for _, node := range []string{"n1", "n2", "n3"} {
+		w.hosts[node].agent.Script("p", agents.Promote, fake.Answer{Code: agents.ErrGeneric})
+		w.score(node, "5")
+	}
+	w.run(time.Minute)
+	if on := w.on("p"); on != "" || len(w.calls("promote")) != 3 {
+		w.fail("p runs on %q", on)
+	}
+	w.changeParameter()
+	w.run(time.Minute)
+	if promotions := w.calls("promote"); len(promotions) != 4 {
+		w.fail("promoted: %q", promotions)
+	}
+}
+
+// changeParameter gives p a new one.
+func (w *world) changeParameter() {
+	next := *w.s.Config.Policy
+	next.Resources = slices.Clone(next.Resources)
+	ms := state.FindResource(&next, "ms")
+	ms.Children = slices.Clone(ms.Children)
+	ms.Children[0].Params = []policy.NVSet{{ID: "p-params", Pairs: []policy.Pair{{Name: "size", Value: "3"}}}}
+	w.apply(state.Command{By: "test", SetConfig: &state.SetConfig{Base: w.s.Config.Version, Policy: &next}})
 }

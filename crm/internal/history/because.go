@@ -24,6 +24,8 @@ func reasons(s *state.State, a *policy.Action) string {
 			if text = ""; a.Task == policy.TaskPromote {
 				text = "it was promoted there before its restart"
 			}
+		case r.Rule == "placement" && a.Task == policy.TaskStart && move.Node == "" && awaited(s, a):
+			text = "it had been stopped there to start again"
 		case move.Node != "" && (r.Rule == "placement" || r.Rule == "promotion" || r.Rule == "location" && begins(a.Task)), // it outweighs these
 			move.Node != "" && strings.HasSuffix(r.Text, ", which is on "+move.Node):
 			text = strings.TrimSuffix(move.Resource+" is being moved to "+move.Node+" by "+move.By, " by ")
@@ -35,6 +37,12 @@ func reasons(s *state.State, a *policy.Action) string {
 		}
 	}
 	return strings.Join(append(texts, aboutRole(s, a)...), "; ")
+}
+
+// awaited says whether an action's resource was stopped on that node in order to start again.
+func awaited(s *state.State, a *policy.Action) bool {
+	n := s.Nodes[a.Node]
+	return n != nil && slices.Contains(n.Awaited, state.BaseName(a.Resource))
 }
 
 // aboutRole adds what the engine leaves out of a demotion or promotion: a score by which the agent
@@ -89,9 +97,12 @@ func because(s *state.State, task string, r policy.Reason) string {
 	begins := begins(task)
 	switch {
 	case begins && r.Rule == "node-lost" && strings.HasPrefix(r.Text, "node "+r.Object+" is unclean"):
-		n := s.Nodes[r.Object]
-		if n != nil && n.Phase != state.PhaseLost && slices.ContainsFunc(s.FenceLog, func(f state.FenceRecord) bool { return f.Target == r.Object && f.OK }) {
+		switch n := s.Nodes[r.Object]; {
+		case n == nil || n.Phase == state.PhaseLost:
+		case n.Fenced:
 			return "it ran on " + r.Object + ", which has been fenced"
+		default:
+			return "it ran on " + r.Object + ", which was lost for a while"
 		}
 		return "it ran on " + r.Object + ", which is lost"
 	case r.Rule == "unprotected" && strings.HasPrefix(r.Text, "as soon as"):
