@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"maps"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -22,6 +23,8 @@ import (
 //   - A stop that cannot be made, for lack of a parameter, a secret or an agent, is a
 //     success where nothing was ever started: a mistake in a new resource does not get a
 //     node fenced. Where something was started it stays a failure.
+//   - A start that has not succeeded ends with a stop, or with a probe that has its parameters.
+//     One with other parameters does not find what it has launched.
 //   - A refused probe affects only its own node.
 type Runs map[string]Run
 
@@ -30,6 +33,8 @@ type Run struct {
 	// Params are the parameters of the start, with references to secrets and never
 	// their values. There may have been none; nil if they are not known.
 	Params map[string]string `json:"params"`
+	// Unfinished says that the start has failed, was broken off, or is still under way.
+	Unfinished bool `json:"unfinished,omitempty"`
 
 	untried bool // nothing was known of it before the start that is under way
 }
@@ -62,7 +67,7 @@ func (r Runs) Before(op *state.Operation) *state.Operation {
 	run, known := r[a.HistoryID]
 	switch a.Task {
 	case policy.TaskStart, policy.TaskMigrateFrom:
-		r[a.HistoryID] = Run{Params: given(a), untried: !known}
+		r[a.HistoryID] = Run{Params: given(a), Unfinished: true, untried: !known}
 	case policy.TaskStop, policy.TaskDemote:
 		if run.Params != nil {
 			own := *op
@@ -87,7 +92,7 @@ func (r Runs) After(op *state.Operation, res agents.Result) policy.OpRecord {
 		if run.untried && Refused(res) {
 			delete(r, a.HistoryID)
 		} else if known {
-			run.untried = false
+			run.untried, run.Unfinished = false, !ok
 			r[a.HistoryID] = run
 		}
 	case policy.TaskReload:
@@ -105,6 +110,11 @@ func (r Runs) After(op *state.Operation, res agents.Result) policy.OpRecord {
 		case res.Status != agents.Done:
 		case !known && runs(int64(res.Code)):
 			r[a.HistoryID] = Run{Params: given(a)}
+		case a.IntervalMS == 0 && res.Code == agents.NotRunning && run.Unfinished && !maps.Equal(run.Params, a.Params):
+			res.Code, res.Reason = agents.ErrGeneric, "a start with other parameters has not succeeded here, and was not followed by a stop"
+		case known && runs(int64(res.Code)):
+			run.Unfinished = false
+			r[a.HistoryID] = run
 		case a.IntervalMS == 0 && res.Code == agents.NotRunning:
 			delete(r, a.HistoryID) // stopped outside the cluster; the controller trusts this result too
 		}

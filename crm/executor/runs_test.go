@@ -217,3 +217,26 @@ func overtake(t *testing.T, task string) {
 		t.Fatalf("%s waited %v for a monitor", task, waited)
 	}
 }
+
+func TestAProbeWithOtherParametersDoesNotEndAFailedStart(t *testing.T) {
+	do := func(r Runs, task, dir string, code agents.Code) policy.OpRecord {
+		op := &state.Operation{Action: policy.Action{Task: task, HistoryID: "a", Params: map[string]string{"dir": dir}}}
+		return r.After(r.Before(op), agents.Result{Status: agents.Done, Code: code})
+	}
+	for _, x := range []struct {
+		start  agents.Code
+		probed string
+		want   agents.Code
+	}{
+		{agents.ErrGeneric, "b", agents.ErrGeneric},
+		{agents.ErrGeneric, "a", agents.NotRunning},
+		{agents.OK, "b", agents.NotRunning},
+	} {
+		r := Runs{}
+		do(r, policy.TaskStart, "a", x.start)
+		rec := do(r, policy.TaskMonitor, x.probed, agents.NotRunning)
+		if _, kept := r["a"]; rec.RC != int64(x.want) || kept != (x.want == agents.ErrGeneric) {
+			t.Errorf("%+v: result %d, kept %t", x, rec.RC, kept)
+		}
+	}
+}

@@ -68,20 +68,20 @@ func (e *Executor) keepRun(name string) {
 		e.keepSecrets(name, nil)
 	}
 	was := e.kept[name]
-	if e.cfg.RunDir == "" || known == was.known && maps.Equal(run.Params, was.params) && (run.Params == nil) == (was.params == nil) {
+	if e.cfg.RunDir == "" || known == was.known && run.Unfinished == was.unfinished && maps.Equal(run.Params, was.params) && (run.Params == nil) == (was.params == nil) {
 		return
 	}
 	if err := writeRun(e.cfg.RunDir, name, run, known); err != nil {
 		e.cfg.Logger.Warn("the next daemon will not know how this resource was started", "resource", name, "error", err)
 		return
 	}
-	e.kept[name] = keptState{known, run.Params}
+	e.kept[name] = keptState{known, run.Unfinished, run.Params}
 }
 
 // keptState is what a resource's file says.
 type keptState struct {
-	known  bool
-	params map[string]string
+	known, unfinished bool
+	params            map[string]string
 }
 
 func writeRun(dir, name string, run Run, known bool) error {
