@@ -45,6 +45,9 @@ type Doubt struct {
 	// Unsure says that Hit was to fence the target and fell silent meanwhile. It may have
 	// switched itself off, by any device, or have died of something else.
 	Unsure bool `json:"unsure,omitempty"`
+	// Foreign says that the device's status of the target was "off" while the target ran. It has
+	// another machine on that plug, and would confirm any fencing.
+	Foreign bool `json:"foreign,omitempty"`
 }
 
 // Doubted says that a device is not to be trusted for this target. Keep it, and give it to
@@ -154,6 +157,7 @@ const (
 
 // examine decides whether a doubted device may be used; why explains notNow. The cases:
 //
+//   - A test has found another machine on the target's plug. The device is not used.
 //   - The target itself was heard after the device's "off". The device may just have
 //     answered too early, so it is used.
 //   - The target is alive and an operator requested the fencing. The device is used,
@@ -165,6 +169,9 @@ const (
 //   - The previous executor fell silent while fencing. If the plug is "on", this device did
 //     not switch it off. If it is "off", that executor must return first.
 func (o *Operation) examine(now time.Time, device string) (q question, why string) {
+	if slices.ContainsFunc(o.doubts, func(d Doubt) bool { return d.Device == device && d.Foreign }) {
+		return notNow, "is not asked, for a test has found another machine on the plug of " + o.spec.Target
+	}
 	for _, d := range o.openDoubts(now, device) {
 		switch {
 		case !d.Unsure && !o.there(now, d.Hit):

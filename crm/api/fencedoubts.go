@@ -13,7 +13,7 @@ const lateHeartbeat = 3 * time.Second
 // doubts lists the fence devices that were wrong, and the nodes that run although they were fenced.
 func (b *statusBuilder) doubts() {
 	for _, d := range b.state.FenceDoubts {
-		b.out.FenceDoubts = append(b.out.FenceDoubts, FenceDoubt{Device: d.Device, Target: d.Target, Hit: d.Hit, Text: d.Text, At: milli(d.At)})
+		b.out.FenceDoubts = append(b.out.FenceDoubts, FenceDoubt{Device: d.Device, Target: d.Target, Hit: d.Hit, Foreign: d.Foreign, Text: d.Text, At: milli(d.At)})
 	}
 	for _, m := range b.cluster.Members {
 		n := b.state.Nodes[m.Name]
@@ -25,5 +25,8 @@ func (b *statusBuilder) doubts() {
 
 // String is the alarm, with what to do.
 func (d FenceDoubt) String() string {
+	if d.Foreign {
+		return fmt.Sprintf("%s. It is not used for %s: correct or remove it, then 'crm fence test %[2]s'", d.Text, d.Target)
+	}
 	return fmt.Sprintf("%s. It does not protect %s until it is mended and tested: 'crm fence test %s --shoot', once %s has rebooted and is online", d.Text, d.Target, d.Target, d.Target)
 }

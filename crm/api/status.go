@@ -188,6 +188,8 @@ type FenceDoubt struct {
 	Hit    string    `json:"hit,omitempty"` // the node that it seems to switch instead
 	Text   string    `json:"text"`          // what it was asked, and what happened
 	At     time.Time `json:"at"`
+
+	Foreign bool `json:"foreign,omitempty"` // a test has found another machine on the plug
 }
 
 // ManualRule is what an operator asked for beside the configuration, until it

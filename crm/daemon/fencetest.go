@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/fenceloop"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/executor"
@@ -52,6 +53,7 @@ func (d *Daemon) testFencing(ctx context.Context, s *state.State, target string)
 		}
 	}
 	asked.Wait()
+	runsOn := sync.OnceValue(func() bool { return d.runsOn(ctx, s.Nodes[target]) })
 	answer := state.TestAnswer{Problems: problemTexts(problems)}
 	for i, dev := range list {
 		_, plug, _ := dev.Plug(target)
@@ -61,11 +63,13 @@ func (d *Daemon) testFencing(ctx context.Context, s *state.State, target string)
 				a.Plug = plug
 			}
 			a.OK, a.Text = d.judgeAnswer(s, target, f)
+			a.Foreign = f.OK() && !a.OK && switchesPower(levels, dev.Name) && runsOn()
 			answer.Devices = append(answer.Devices, a)
 		}
 	}
 	slices.SortStableFunc(answer.Devices, func(a, b state.DeviceAnswer) int { return a.Level - b.Level })
-	answer.OK = slices.ContainsFunc(levels, func(l fencing.Level) bool { return works(l, answer.Devices) })
+	answer.OK = slices.ContainsFunc(levels, func(l fencing.Level) bool { return works(l, answer.Devices) }) &&
+		!slices.ContainsFunc(answer.Devices, func(a state.DeviceAnswer) bool { return a.Foreign })
 	return answer
 }
 
@@ -91,6 +95,25 @@ func (d *Daemon) judgeAnswer(s *state.State, target string, f executor.Finding) 
 		return false, fmt.Sprintf("off, but %s is alive: this is the plug of another machine", target)
 	}
 	return true, string(f.Outcome)
+}
+
+// runsOn listens whether a node is still heard in the same boot. One that has just lost its power was
+// rightly called off.
+func (d *Daemon) runsOn(ctx context.Context, n *state.Node) bool {
+	said := time.Now()
+	select {
+	case <-time.After(2 * alive):
+	case <-ctx.Done():
+		return false
+	}
+	beat := fenceloop.Heartbeat(d.machine.State(), d.member.View(), n.Name)
+	return beat.Boot == n.Boot && beat.At.After(said.Add(alive))
+}
+
+func switchesPower(levels []fencing.Level, device string) bool {
+	return slices.ContainsFunc(levels, func(l fencing.Level) bool {
+		return slices.ContainsFunc(l.Steps, func(s fencing.Step) bool { return s.Device == device && s.Class == fencing.Power })
+	})
 }
 
 // works says whether all devices of a level answered well. A person's step can

@@ -31,6 +31,8 @@ type DeviceAnswer struct {
 	OK     bool   `json:"ok"`
 	Text   string `json:"text"` // "on", or what went wrong
 	TookMS int64  `json:"took-ms"`
+
+	Foreign bool `json:"foreign,omitempty"` // see [fencing.Doubt]
 }
 
 // FenceProof says when a node could be fenced for certain.
@@ -74,6 +76,7 @@ func (t *transition) fenceTested(c *FenceTested) *Refusal {
 	test := &t.s.FenceTests[i]
 	test.Answers = clone(test.Answers)
 	test.Answers[c.Node] = c.Answer
+	t.notePlugs(test, c.Answer)
 	if n := t.node(test.Target); n != nil && c.Answer.OK {
 		n.Proven = FenceProof{At: t.c.At, By: c.Node}
 		t.clearDoubts(test.Target)

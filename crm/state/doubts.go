@@ -14,7 +14,7 @@ import (
 //
 // It ends when better is known: the device has fenced the node for certain, its part of the
 // configuration is another one, or a test finds the machine that it seemed to hit in the same
-// boot.
+// boot. One about a foreign plug ends with a test that finds the plug on.
 type FenceDoubt struct {
 	fencing.Doubt
 	Target string `json:"target"`
@@ -109,6 +109,27 @@ func (t *transition) clearDoubts(target string) {
 		hit := t.s.Nodes[d.Hit]
 		return d.Target == target && hit != nil && hit.Phase == PhaseMember && hit.Boot == d.HitBoot
 	})
+}
+
+// notePlugs takes from a test whether the devices have its target on their plugs. One that began before
+// the last change may have asked a device as it was.
+//
+// Invariant: a device that calls a running node off does not confirm the fencing of that node.
+func (t *transition) notePlugs(test *FenceTest, answer TestAnswer) {
+	if test.At <= t.s.Config.At {
+		return
+	}
+	for _, a := range answer.Devices {
+		if !a.Foreign && a.Text != string(fencing.IsOn) {
+			continue
+		}
+		t.dropDoubts(func(d FenceDoubt) bool { return d.Foreign && d.Target == test.Target && d.Device == a.Device })
+		if a.Foreign {
+			text := fmt.Sprintf("%s says that %s is off, and it runs: that is the plug of another machine", a.Device, test.Target)
+			t.s.FenceDoubts = append(slices.Clip(t.s.FenceDoubts), FenceDoubt{Doubt: fencing.Doubt{Device: a.Device, Text: text, Foreign: true}, Target: test.Target, At: t.c.At})
+			t.touch("nodes")
+		}
+	}
 }
 
 // reconsider ends the doubts about devices that are configured anew.

@@ -138,3 +138,27 @@ func TestCrossedFencingsProveNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestATestFindsAForeignPlug(t *testing.T) {
+	h := begin(t)
+	h.must(Command{SetConfig: &SetConfig{Policy: devices("10.0.0.1")}})
+	h.join("n1", 1, 1)
+	h.join("n3", 1, 1)
+	for _, x := range []struct {
+		answer  DeviceAnswer
+		doubted bool
+	}{
+		{DeviceAnswer{Foreign: true}, true},
+		{DeviceAnswer{Text: "no answer"}, true},
+		{DeviceAnswer{OK: true, Text: string(fencing.IsOff)}, true}, // while the node is off
+		{DeviceAnswer{OK: true, Text: string(fencing.IsOn)}, false},
+	} {
+		x.answer.Device = "ipmi-n1"
+		h.must(Command{TestFencing: &TestFencing{Target: "n1"}})
+		test := h.s.FenceTests[len(h.s.FenceTests)-1]
+		h.must(Command{FenceTested: &FenceTested{ID: test.ID, Node: "n3", Answer: TestAnswer{OK: x.answer.OK, Devices: []DeviceAnswer{x.answer}}}})
+		if doubted(h.s, "ipmi-n1", "n1") != x.doubted {
+			t.Errorf("after %+v: %+v", x.answer, h.s.FenceDoubts)
+		}
+	}
+}

@@ -37,7 +37,7 @@ func (c *Command) formatWithoutConfig() uint64 {
 	switch {
 	case c.Results != nil, c.Restart != nil, c.SetCluster != nil, c.SetVerdicts != nil, c.SetServer != nil, c.Survived != nil,
 		c.Join != nil && (c.Join.Remember || c.Join.Crashed),
-		c.FenceTested != nil && c.FenceTested.Remember,
+		c.FenceTested != nil && (c.FenceTested.Remember || slices.ContainsFunc(c.FenceTested.Answer.Devices, func(d DeviceAnswer) bool { return d.Foreign })),
 		c.Once != nil, c.Regained != nil, c.tellsMore(),
 		c.SetUnwatched != nil,
 		c.SetNode != nil && c.SetNode.Also != "",
@@ -194,7 +194,10 @@ func (c *Command) Fit(inForce uint64) {
 	}
 	if c.FenceTested != nil {
 		own := *c.FenceTested
-		own.Remember = false
+		own.Remember, own.Answer.Devices = false, slices.Clone(own.Answer.Devices)
+		for i := range own.Answer.Devices {
+			own.Answer.Devices[i].Foreign = false // the test fails, and that is all
+		}
 		c.FenceTested = &own
 	}
 	if c.Left != nil && c.Left.Recalls {

@@ -411,3 +411,17 @@ func TestABootThatWasHeardIsNotSwitchedOff(t *testing.T) {
 		}
 	})
 }
+
+func TestADeviceWithAForeignPlugIsNotAsked(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := newRack()
+		a, b := device("lie-a"), device("zgood")
+		b.Agent = "good"
+		s := spec("f1", "n1", fencing.Off, a, b)
+		s.Doubts = []fencing.Doubt{{Device: a.Name, Foreign: true}}
+		receipt, err := newExecutor(k, a, b).Run(t.Context(), s, nil, Hooks{})
+		if err != nil || receipt.Proof != "zgood said off, status off" || strings.Contains(k.lines(), "lie-a") {
+			t.Errorf("%v, %v after these calls:\n%s", receipt, err, k.lines())
+		}
+	})
+}
