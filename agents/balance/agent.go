@@ -170,22 +170,22 @@ func (a *Agent) Status(ctx context.Context, resource string) (Status, error) {
 		st, t := d.describe(), d.applied
 		r.release()
 		counts, err := a.kernel(t.Method).Connections(t) // a large table takes a while, and must not delay changes
-		st.count(counts)
+		st.count(t, counts)
 		return st, err
 	}
 	return Status{}, fmt.Errorf("its daemon is not in charge of %s now, as just after a restart", resource)
 }
 
-func (st *Status) count(connections map[netip.AddrPort]int) {
+func (st *Status) count(t table.Table, connections map[netip.AddrPort]int) {
 	for _, actual := range slices.SortedFunc(maps.Keys(connections), netip.AddrPort.Compare) {
 		n, known := connections[actual], false
 		for i, server := range st.Servers {
-			if table.Serves(server.addrPort(), actual) {
+			if t.Serves(server.addrPort(), actual) {
 				st.Servers[i].Connections += n
 				known = true
 			}
 		}
-		if st.Sorry != nil && table.Serves(st.Sorry.addrPort(), actual) {
+		if st.Sorry != nil && t.Serves(st.Sorry.addrPort(), actual) {
 			st.Sorry.Connections += n
 		} else if !known && n > 0 {
 			st.Removed = append(st.Removed, Remnant{actual.String(), n})

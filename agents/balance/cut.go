@@ -32,7 +32,7 @@ func (c *cutter) noteDeparted(before, after []Server) {
 func (c *cutter) noteChange(before, after table.Table, st Status) {
 	used := func(server netip.AddrPort) bool {
 		return slices.ContainsFunc(after.Targets, func(t table.Target) bool {
-			return table.Serves(server, t.Address) || table.Serves(t.Address, server)
+			return after.Serves(server, t.Address) || after.Serves(t.Address, server)
 		})
 	}
 	failed := map[netip.AddrPort]bool{}

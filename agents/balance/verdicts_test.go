@@ -42,6 +42,13 @@ func TestCorrectedMistakesTouchNoConnection(t *testing.T) {
 	lb.await(Good, Good, Good)
 	report(t, "a port", busy.losses(), 0)
 
+	lb.reload("server", strings.Replace(params["server"], ":8080", "", 1))
+	lb.await(Failed, Good, Good)
+	if st := lb.status(); st.Servers[0].Connections > 0 || len(st.Removed) != 1 {
+		t.Errorf("without its port: %+v", st)
+	}
+	report(t, "a port that was left out", busy.losses(), 0)
+
 	lb.reload("server", mistyped)
 	lb.await(Failed, Good, Good)
 	lb.restartDaemon()

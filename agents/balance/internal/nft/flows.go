@@ -82,7 +82,7 @@ func (k *Kernel) Cut(t table.Table, cuts []table.Cut) error {
 	var waiting []flow
 	err := k.forget(t, func(f flow) bool {
 		cut := slices.ContainsFunc(cuts, func(c table.Cut) bool {
-			return table.Serves(c.Server, f.server) && (!c.OnlyUDP || f.protocol == table.UDP)
+			return t.Serves(c.Server, f.server) && (!c.OnlyUDP || f.protocol == table.UDP)
 		})
 		if cut && f.open && f.protocol == table.TCP {
 			waiting = append(waiting, f)

@@ -110,7 +110,13 @@ type Cut struct {
 	OnlyUDP bool           // the server lives, so its TCP connections may finish
 }
 
-// Serves reports whether a connection to actual belongs to the server, whose port may be 0.
+// Serves is like the function [Serves], but a server without a port has only those of Listen. Connections to
+// other ports of its address are those of a server that was removed.
+func (t Table) Serves(server, actual netip.AddrPort) bool {
+	return Serves(server, actual) && (server == actual || t.Listens(TCP, actual.Port()) || t.Listens(UDP, actual.Port()))
+}
+
+// Serves reports whether a connection to actual may belong to the server, whose port may be 0.
 func Serves(server, actual netip.AddrPort) bool {
 	return server.Addr() == actual.Addr() && (server.Port() == 0 || server.Port() == actual.Port())
 }
