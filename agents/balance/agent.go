@@ -167,10 +167,13 @@ func (a *Agent) Status(ctx context.Context, resource string) (Status, error) {
 			continue
 		}
 		_ = d.update(false) // so that a drain that was just set shows; the monitor reports errors
-		st, t := d.describe(), d.applied
+		st, t, adopts := d.describe(), d.applied, d.service.Adopts()
 		r.release()
 		counts, err := a.kernel(t.Method).Connections(t) // a large table takes a while, and must not delay changes
 		st.count(t, counts)
+		if adopts && err == nil && len(counts) > 0 {
+			st.Displaced, err = a.nft.Displaced(t)
+		}
 		return st, err
 	}
 	return Status{}, fmt.Errorf("its daemon is not in charge of %s now, as just after a restart", resource)

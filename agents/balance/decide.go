@@ -34,6 +34,10 @@ type Status struct {
 	// Only the director knows these.
 	Takeover *Takeover `json:"takeover,omitempty"`
 	Removed  []Remnant `json:"removed,omitempty"` // sorted
+
+	// Displaced counts the connections that a change of director would reset although others outlive it,
+	// because their slots have moved to other servers.
+	Displaced int `json:"displaced,omitempty"`
 }
 
 // Remnant is an address that is no server any more, and still has connections.

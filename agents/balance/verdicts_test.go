@@ -27,6 +27,22 @@ func TestAVerdictBelongsToWhatWasChecked(t *testing.T) {
 	}
 }
 
+func TestDisplacedConnectionsAreCounted(t *testing.T) {
+	bothFamilies(t, func(t *testing.T, n *network) {
+		cluster := newCluster()
+		_, params := n.three("return", "route")
+		lb := newNode(t, cluster, params).start()
+		clients := n.connect("tcp", 80, 30)
+		if got := lb.status().Displaced; got != 0 {
+			t.Errorf("%d before any change", got)
+		}
+		cluster.change(func() { cluster.settings = map[string]Setting{"a": {Drained: true}} })
+		if got, want := lb.status().Displaced, spread(clients)["a"]; got != want {
+			t.Errorf("%d after a drain, want %d", got, want)
+		}
+	})
+}
+
 func TestCorrectedMistakesTouchNoConnection(t *testing.T) {
 	n, cluster := newNetwork(t, false), newCluster()
 	const tcp = "tcp interval=500ms fail-after=1 pass-after=1"
