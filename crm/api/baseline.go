@@ -170,7 +170,7 @@ func (s *Server) scopeOf(from *state.State, cmd state.Command, now time.Time) ma
 	for _, name := range plan.AfterPromotion {
 		scope[name] = true
 	}
-	for _, m := range plan.Moves {
+	for _, m := range slices.Concat(plan.Moves, cmp.Or(plan.Later, &Later{}).Moves) {
 		scope[state.BaseName(m.Resource)] = true
 	}
 	was, is := blockedKeys(before.Blocked), blockedKeys(plan.Blocked)

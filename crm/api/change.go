@@ -65,6 +65,10 @@ type Plan struct {
 	Resets []string `json:"resets,omitempty"`
 	// Deferred say what of a change waits for the end of a maintenance.
 	Deferred []string `json:"deferred,omitempty"`
+	// Later is what moves afterwards, once the clones that start have set their node attributes.
+	Later *Later `json:"later,omitempty"`
+
+	adopted []string // virtual servers whose connections a new director takes over
 }
 
 // Movement is the change of one resource's place or role.
@@ -140,6 +144,7 @@ func (s *Server) change(r *http.Request, cmd state.Command, object, text string)
 		if err != nil {
 			return nil, err
 		}
+		s.countResets(r.Context(), plan)
 		st := s.backend.State()
 		same := changesNothing(st, cmd, time.Now())
 		if same {
@@ -224,6 +229,15 @@ func imagine(from *state.State, cmd state.Command, now time.Time) (*state.State,
 
 // compare decides on both states and says what differs.
 func (s *Server) compare(from, to *state.State, now time.Time, quorum bool) (*Plan, error) {
+	p, err := s.plan(from, to, now, quorum)
+	if err == nil {
+		s.foreseeReports(p, from, to, now, quorum)
+	}
+	return p, err
+}
+
+// plan is compare with the node attributes as they are.
+func (s *Server) plan(from, to *state.State, now time.Time, quorum bool) (*Plan, error) {
 	c := s.backend.Cluster()
 	before, err := control.DecideNeeding(from, now, c.Leader, c.Quorum, c.NeededNodes()...)
 	if err != nil {
@@ -243,7 +257,7 @@ func (s *Server) compare(from, to *state.State, now time.Time, quorum bool) (*Pl
 		retriedStarts(to, after.Plan, p.Moves), stalledWrites(to, p.Moves))
 	effects := lb.Compare(outlook(from, before.Plan.Placement, c, now), outlook(to, p.Placement, c, now), p.Actions)
 	p.Unserved, p.Undrained, p.Resets, p.Deferred = effects.Unserved, effects.Undrained, effects.Resets, effects.Deferred
-	p.Blocked = blocked(after)
+	p.Blocked, p.adopted = blocked(after), effects.Adopted
 	p.awaitFencing(behindFailedFencing(to, after))
 	p.AfterPromotion = s.afterPromotion(p, to, now, quorum)
 	nodes := sortedKeys(to.Nodes)

@@ -102,6 +102,7 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 	}
 	if asks && dryRun(r) {
 		plan, err := s.compare(st, f.to, now, s.backend.Cluster().Quorum)
+		s.countResets(r.Context(), plan)
 		return &Change{DryRun: true, Changed: true, Plan: plan, Object: name, Text: text}, err
 	}
 	if asks {

@@ -19,6 +19,7 @@ func (s *Server) whatIf(ctx context.Context, c *Candidate, from, to *state.State
 	}
 	plan, err := s.compare(from, imagined.state, now, imagined.quorum)
 	if err != nil || len(c.If) == 0 {
+		s.countResets(ctx, plan)
 		return plan, err
 	}
 	present, err := s.backend.Decision(now)
@@ -40,6 +41,9 @@ func (s *Server) whatIf(ctx context.Context, c *Candidate, from, to *state.State
 		for _, name := range sortedKeys(against) {
 			imagined.note("a start of %s would fail on %s", name, discreet(imagined.state, against[name].lines()))
 		}
+	}
+	if !c.Unasked {
+		s.countResets(ctx, plan)
 	}
 	plan.Imagined, plan.Down = imagined.notes, plan.downAfter(from, present.Plan.Current)
 	if !imagined.quorum {

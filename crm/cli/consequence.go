@@ -53,6 +53,9 @@ func afterwards(p *api.Plan) []string {
 			out = append(out, "  only to balance the nodes; 'crm configure rsc_defaults resource-stickiness=100' keeps what runs where it is")
 		}
 	}
+	if text := p.LaterText(); text != "" {
+		out = append(out, text)
+	}
 	out = slices.Concat(out, p.Doubts, p.Deferred, p.Unserved, p.Undrained, p.Resets)
 	if again := restarting(p); len(again) > 0 {
 		out = append(out, "Stops and starts again: "+strings.Join(again, ", "))

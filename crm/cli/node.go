@@ -129,6 +129,9 @@ func consequences(p *api.Plan) string {
 	if text := blockedText(p.Blocked); text != "" {
 		fmt.Fprintf(&b, "  can not happen: %s\n", text)
 	}
+	if text := p.LaterText(); text != "" {
+		b.WriteString(text + "\n")
+	}
 	for _, text := range slices.Concat(p.Unserved, p.Resets) {
 		b.WriteString(text + "\n")
 	}

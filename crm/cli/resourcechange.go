@@ -154,11 +154,20 @@ func eviction(p *api.Plan) string {
 // homecoming is the concern that a plan which only lifts a restriction moves a running service,
 // mostly back to the node that it prefers.
 func homecoming(p *api.Plan) string {
-	moves := moving(p)
-	if len(moves) == 0 || !interruptsServices(p) {
+	var lines []string
+	if moves := moving(p); len(moves) > 0 && interruptsServices(p) {
+		lines = append(lines, "This stops and moves "+strings.Join(moves, ", ")+".")
+	}
+	if p.Later != nil && len(moving(&api.Plan{Moves: p.Later.Moves})) > 0 {
+		if len(lines) == 0 {
+			lines = append(lines, "Nothing moves at first.")
+		}
+		lines = append(lines, p.LaterText())
+	}
+	if len(lines) == 0 {
 		return ""
 	}
-	return "This stops and moves " + strings.Join(moves, ", ") + "."
+	return strings.Join(append(lines, p.Resets...), "\n")
 }
 
 // resumption is the concern that the end of a maintenance stops or demotes something, mostly for a

@@ -146,7 +146,7 @@ func (d *decoder) lintClientNetwork() {
 			}
 			if !slices.ContainsFunc(slices.Concat(attributeLocations(c, topResource(c, vip.top)), attributeLocations(c, topResource(c, lb.top))), testsNetwork) {
 				d.advise(lb.id, "Clients' network not tested", "the cluster has a network other than that of %s, so a director that is cut off from the clients only, and has a carrier, "+
-					`keeps the address; add a test: see "A node that is cut off from the clients" in the manual's page on keepalived`, network.Addr())
+					`keeps the address; add a test, also for the servers' network if that is another: see "A node that is cut off from the clients" in the manual's page on keepalived`, network.Addr())
 				return
 			}
 		}

@@ -42,7 +42,8 @@ type step struct {
 }
 
 func viewPlan(p *api.Plan, now *api.Status) *planView {
-	v := &planView{Imagined: p.Imagined, Outcomes: outcomesOf(p, now.Blocked), Warnings: slices.Concat(p.Deferred, p.Unserved, p.Undrained, p.Resets, p.Doubts), Changes: p.Changes, Diagnostics: p.Diagnostics[:len(p.Diagnostics)-p.Older]}
+	later := slices.DeleteFunc([]string{p.LaterText()}, func(text string) bool { return text == "" })
+	v := &planView{Imagined: p.Imagined, Outcomes: outcomesOf(p, now.Blocked), Warnings: slices.Concat(later, p.Deferred, p.Unserved, p.Undrained, p.Resets, p.Doubts), Changes: p.Changes, Diagnostics: p.Diagnostics[:len(p.Diagnostics)-p.Older]}
 	v.markDown(p.Down, now)
 	if given := p.Grants(); len(given) > 0 {
 		v.Warnings = append(v.Warnings, "This changes who may do what: "+few(given, 10))

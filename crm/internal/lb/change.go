@@ -47,6 +47,7 @@ type Effects struct {
 	Unserved  []string // those that it leaves without a server
 	Undrained []string // servers that get other connections than meant: drained under another name, or with a weight set by hand
 	Resets    []string // connections that it ends
+	Adopted   []string // the names of those whose connections a new director takes over
 	Deferred  []string // those whose change waits for the end of a maintenance
 }
 
@@ -68,6 +69,9 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 			e.Resets = append(e.Resets, id+" stops and "+r.ID+" starts in its place, which may reset all its connections")
 		} else if stopped {
 			e.Resets = append(e.Resets, restartResets(id, old, without.members(old), without.Settings(id))...)
+			if old.Adopts() {
+				e.Adopted = append(e.Adopted, id)
+			}
 		}
 		if text := c.cloneStops(actions); text != "" {
 			e.Resets = append(e.Resets, text)

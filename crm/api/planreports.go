@@ -1,0 +1,125 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// Later is what follows a plan once the clones that it starts have set their node attributes.
+type Later struct {
+	If    []string   `json:"if"` // the values that are supposed: "chk_nginx = passes on n1"
+	Moves []Movement `json:"moves"`
+}
+
+// LaterText is a sentence about Later, or "".
+func (p *Plan) LaterText() string {
+	if p.Later == nil {
+		return ""
+	}
+	moves := make([]string, len(p.Later.Moves))
+	for i, m := range p.Later.Moves {
+		moves[i] = m.String()
+	}
+	return "Then, once " + strings.Join(p.Later.If, " and ") + ": " + strings.Join(moves, ", ")
+}
+
+// foreseeReports completes a plan that starts a clone which sets a node attribute, as a tracked script or
+// a ping does. The attribute is missing until then, so the decision is made once more with it.
+func (s *Server) foreseeReports(p *Plan, from, to *state.State, now time.Time, quorum bool) {
+	later, reported := &Later{}, to
+	for _, a := range p.Actions {
+		if a.Task != policy.TaskStart || !strings.Contains(a.Resource, ":") || promotable(to.Config.Policy, state.BaseName(a.Resource)) {
+			continue
+		}
+		values := reportsOf(reported, state.BaseName(a.Resource), a.Node)
+		for _, name := range sortedKeys(values) {
+			if next, err := imagine(reported, state.Command{SetAttribute: &state.SetAttribute{Node: a.Node, Name: name, Value: values[name]}}, now); err == nil {
+				reported, later.If = next, append(later.If, fmt.Sprintf("%s = %s on %s", name, values[name], a.Node))
+			}
+		}
+	}
+	if reported == to {
+		return
+	}
+	then, err := s.plan(from, reported, now, quorum)
+	if err != nil {
+		return // the plan stands without this remark
+	}
+	if later.Moves = movements(p.Placement, then.Placement); len(later.Moves) > 0 {
+		p.Later, p.adopted = later, then.adopted
+		p.Resets = append(p.Resets, slices.DeleteFunc(then.Resets, func(text string) bool { return slices.Contains(p.Resets, text) })...)
+	}
+}
+
+// reportsOf are the attributes that a clone is taken to set on a node: those that a location reads, that
+// the node lacks, and that only nodes with an instance have. Each has the highest value of those nodes
+// and of the rules, which is the good one: "passes", "yes", or the most answers to a ping.
+func reportsOf(st *state.State, clone, node string) map[string]string {
+	known := map[string][]string{}
+	for _, k := range st.Config.Policy.Constraints {
+		if k.Location != nil {
+			noteTested(known, k.Location.Rules...)
+		}
+	}
+	if len(known) == 0 {
+		return nil
+	}
+	runs, out := st.Instances(clone), map[string]string{}
+	for name, values := range known {
+		set, onlyThere := false, true
+		for other, n := range st.Nodes {
+			if value, has := n.Attributes[name]; has && n.Phase == state.PhaseMember {
+				_, there := runs[other]
+				set, onlyThere, values = true, onlyThere && there && other != node, append(values, value)
+			}
+		}
+		if set && onlyThere {
+			out[name] = slices.MaxFunc(values, func(a, b string) int {
+				x, _ := strconv.Atoi(a)
+				y, _ := strconv.Atoi(b)
+				return cmp.Or(cmp.Compare(x, y), strings.Compare(a, b))
+			})
+		}
+	}
+	return out
+}
+
+// noteTested collects the attributes that rules read, with the values that they look for.
+func noteTested(known map[string][]string, rules ...policy.Rule) {
+	for _, r := range rules {
+		if name := r.ScoreAttribute; name != "" {
+			known[name] = append(known[name], "")
+		}
+		for _, c := range r.Conditions {
+			if t := c.Attribute; t != nil && !strings.HasPrefix(t.Attribute, "#") {
+				known[t.Attribute] = append(known[t.Attribute], t.Value)
+			} else if c.Rule != nil {
+				noteTested(known, *c.Rule)
+			}
+		}
+	}
+}
+
+// countResets asks the directors that a plan replaces how many connections their successors would lose.
+// One that does not answer leaves the plan as it is.
+func (s *Server) countResets(ctx context.Context, p *Plan) {
+	if p == nil || len(p.adopted) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, directorLimit)
+	defer cancel()
+	v := viewOf(s.backend.State(), s.backend.Cluster(), time.Now())
+	for _, name := range p.adopted {
+		if st, err := s.backend.Directed(ctx, v.Director(name), name, v.State.Index); err == nil && st.Displaced > 0 {
+			p.Resets = append(p.Resets, fmt.Sprintf("%s would reset %d of its connections now: they are older than a change of its servers; 'crm lb %[1]s' counts them", name, st.Displaced))
+		}
+	}
+}
