@@ -7,11 +7,16 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// awaitsServers says whether the start of a virtual server waits for the probes of its clone. Those may
+// awaitsServers says whether an action waits so that a virtual server is not left without servers.
+func awaitsServers(s *state.State, d *Decision, a policy.Action) bool {
+	return awaitsProbes(s, d, a) || len(s.Directed) > 0 && awaitsHandover(s, d, a)
+}
+
+// awaitsProbes says whether the start of a virtual server waits for the probes of its clone. Those may
 // find servers that answer clients already, and a virtual server without a server refuses them.
 //
 // Invariant: once an instance is known to run, no probe holds up a change of director.
-func awaitsServers(s *state.State, d *Decision, a policy.Action) bool {
+func awaitsProbes(s *state.State, d *Decision, a policy.Action) bool {
 	if a.Task != policy.TaskStart || a.Type != state.VirtualServerType || a.Params["servers"] == "" {
 		return false
 	}
@@ -28,4 +33,79 @@ func awaitsServers(s *state.State, d *Decision, a policy.Action) bool {
 		}
 	}
 	return slices.ContainsFunc(d.Ready, probes)
+}
+
+// A change may give a running virtual server other servers: the nodes of a clone in place of a list,
+// or the other way round.
+//
+// Invariant: new servers start before the reload, and old ones stop after it. Neither wait holds up an
+// action that it waits for.
+
+// awaitsHandover says whether a reload waits for the first instance of its new clone, or the stop of a
+// former clone for that reload.
+func awaitsHandover(s *state.State, d *Decision, a policy.Action) bool {
+	if a.Task != policy.TaskStop {
+		return awaitsClone(s, d, a)
+	}
+	leaves := func(reload policy.Action) bool {
+		former, changes := formerClone(s, reload)
+		return changes && partsOf(s, former)[state.BaseName(a.Resource)]
+	}
+	for _, op := range s.Pending {
+		if leaves(op.Action) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(d.Ready, func(x policy.Action) bool { return leaves(x) && !awaitsClone(s, d, x) })
+}
+
+// formerClone is the clone whose nodes were the servers, or "", if an action is a reload that changes that.
+func formerClone(s *state.State, a policy.Action) (clone string, changes bool) {
+	if a.Task != policy.TaskReload || a.Type != state.VirtualServerType || s.Nodes[a.Node] == nil {
+		return "", false
+	}
+	h := s.Nodes[a.Node].History[historyName(a)]
+	if h == nil || h.Last == nil {
+		return "", false
+	}
+	return h.Last.Params["servers"], h.Last.Params["servers"] != a.Params["servers"]
+}
+
+// partsOf names a resource and what is in it, also if it is being removed.
+func partsOf(s *state.State, name string) map[string]bool {
+	r := state.FindResource(s.Config.Policy, name)
+	for i := 0; r == nil && i < len(s.Removed); i++ {
+		r = state.FindResource(&policy.Config{Resources: s.Removed[i].Resources}, name)
+	}
+	return state.Descendants(r)
+}
+
+// awaitsClone says whether an action is a reload to a clone that runs nowhere, and is about to start.
+func awaitsClone(s *state.State, d *Decision, a policy.Action) bool {
+	if _, changes := formerClone(s, a); !changes {
+		return false
+	}
+	clone := state.FindResource(s.Config.Policy, a.Params["servers"])
+	if clone == nil || len(s.ServingNodes(clone)) > 0 {
+		return false
+	}
+	if state.FindResource(s.InForce(), clone.ID) == nil { // it comes when something else has stopped
+		return true
+	}
+	parts := state.Descendants(clone)
+	starts := func(x policy.Action) bool { return x.Task == policy.TaskStart && parts[state.BaseName(x.Resource)] }
+	for _, op := range s.Pending {
+		if starts(op.Action) {
+			return true
+		}
+	}
+	behind := map[string]bool{a.ID: true}
+	for _, x := range d.Plan.Actions { // predecessors come first
+		if slices.ContainsFunc(x.After, func(id string) bool { return behind[id] }) {
+			behind[x.ID] = true
+		} else if starts(x) {
+			return true
+		}
+	}
+	return false
 }

@@ -25,3 +25,30 @@ func TestAVirtualServerWaitsForTheFirstProbesOfItsClone(t *testing.T) {
 	w.run(10 * time.Second)
 	w.wantRunning("front")
 }
+
+func TestServersAreHandedOverWithoutAGap(t *testing.T) {
+	s := state.New()
+	s.Config.Policy = &policy.Config{Resources: []policy.Resource{{ID: "backs", Kind: policy.Clone, Children: []policy.Resource{primitive("back")}}}}
+	s.Directed = []state.Directed{{Resource: "front"}}
+	for name, c := range map[string]struct {
+		from, to, task string
+		after          []string
+		want           [2]bool // whether the reload waits, and the clone's action
+	}{
+		"to a clone":                {"", "backs", policy.TaskStart, nil, [2]bool{true, false}},
+		"which waits for the front": {"", "backs", policy.TaskStart, []string{"reload"}, [2]bool{}},
+		"from a clone":              {"backs", "", policy.TaskStop, nil, [2]bool{false, true}},
+		"the same clone":            {"backs", "backs", policy.TaskStop, nil, [2]bool{}},
+	} {
+		last := &policy.Action{Params: map[string]string{"servers": c.from}}
+		s.Nodes["n1"] = &state.Node{Phase: state.PhaseMember, History: map[string]*state.ResourceHistory{"front": {Last: last}}}
+		both := []policy.Action{
+			{ID: "reload", Task: policy.TaskReload, Resource: "front", Node: "n1", Type: state.VirtualServerType, Params: map[string]string{"servers": c.to}},
+			{ID: "other", Task: c.task, Resource: "back:0", Node: "n1", After: c.after},
+		}
+		d := &Decision{Plan: &policy.Plan{Actions: both}, Ready: both}
+		if got := [2]bool{awaitsServers(s, d, both[0]), awaitsServers(s, d, both[1])}; got != c.want {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}

@@ -76,6 +76,9 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 		if text := c.cloneStops(actions); text != "" {
 			e.Resets = append(e.Resets, text)
 		}
+		if old.Clone != "" && s.Clone != "" && old.Clone != s.Clone && len(with.members(old)) == 0 && len(without.Members(s)) == 0 && len(with.members(s)) > 0 {
+			e.Resets = append(e.Resets, fmt.Sprintf("%s has no server from the stop of %s until %s has started; to avoid that, stop %[2]s in a later change", r.ID, old.Clone, s.Clone))
+		}
 		edited := !maps.Equal(Params(r), Params(state.FindResource(without.State.Config.Policy, r.ID)))
 		if configured, ok := Service(r); ok && edited && with.Unmanaged[r.ID] && with.Outdated(r) {
 			e.Deferred = append(e.Deferred, r.ID+" is in maintenance or unmanaged: its change waits until that ends, and it goes on with the servers and checks that it has")
