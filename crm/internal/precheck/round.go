@@ -27,6 +27,7 @@ type Round struct {
 
 	now          time.Time
 	serverTrials []*serverTrial
+	own          map[string]bool // the addresses of nodes and resources
 	scriptTrials []*scriptTrial
 	lacks        map[lack][]string // the nodes that have said so
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
@@ -17,12 +18,14 @@ import (
 // servers of a running one change, its director tries the checks first.
 //
 // Invariant: a change is refused, unless forced, if the virtual server has a server for new
-// connections now and would have none that passes. If other resources change too, it is a warning.
+// connections now and would have none that passes. If the change may also mend the servers, or
+// the way to them, it is a warning.
 
 // serverTrial is a changed virtual server whose checks are tried on its director.
 type serverTrial struct {
 	resource, node string
 	at             policy.Pos // of what has changed
+	config         *policy.Config
 	service        balance.Service
 	members        []balance.Server
 	serves         bool           // it has a server for new connections now
@@ -34,12 +37,20 @@ type serverTrial struct {
 // them such virtual servers are left for a later call. Those that are being asked about already are passed over.
 func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]string) {
 	v := lb.View{State: r.state, Addresses: addresses, Now: r.now}
+	r.own = addressesIn(after)
+	for _, links := range addresses {
+		for _, text := range links {
+			if at, err := netip.ParseAddrPort(text); err == nil {
+				r.own[at.Addr().String()] = true
+			}
+		}
+	}
 	state.EachResource(after, func(res *policy.Resource) {
 		s, ok := lb.Service(res)
 		if !ok || len(s.Checks) == 0 || r.serverTrialOf(res.ID) != nil {
 			return
 		}
-		t := &serverTrial{resource: res.ID, node: v.Director(res.ID), service: s, members: v.Members(s)}
+		t := &serverTrial{resource: res.ID, node: v.Director(res.ID), config: after, service: s, members: v.Members(s)}
 		old, runs := lb.Service(state.FindResource(before, res.ID))
 		targets, checks := targetsOf(s, t.members), check.Text(s.Checks...)
 		switch {
@@ -97,7 +108,6 @@ func (r *Round) serverTrialOf(resource string) *serverTrial {
 
 // failedServers tells of the virtual servers that have servers which did not pass.
 func (r *Round) failedServers() []Finding {
-	othersChange := slices.ContainsFunc(r.order, func(name string) bool { return r.cases[name].Agent.Type != state.VirtualServerType })
 	var out []Finding
 	for _, t := range r.serverTrials {
 		verdicts, failed, first := t.verdicts()
@@ -109,13 +119,41 @@ func (r *Round) failedServers() []Finding {
 		settings := lb.View{State: r.state, Now: r.now}.Settings(t.resource)
 		if t.service.Decide(t.members, settings, verdicts).Fallback != "" {
 			f.Text += "; no good server would be left for new connections"
-			if t.serves && !othersChange {
+			if t.serves && !slices.ContainsFunc(r.order, func(name string) bool { return r.mayMend(r.cases[name], t) }) {
 				f.Weight = Lack
 			}
 		}
 		out = append(out, f)
 	}
 	return out
+}
+
+// mayMend says whether a changed resource may make servers pass. One that is no address may do so if they
+// run on the cluster. An address may be a server's, or be in a network or bring a route that the director lacks.
+func (r *Round) mayMend(c *Case, t *serverTrial) bool {
+	if c.Agent.Type == state.VirtualServerType {
+		return false
+	}
+	ip, isAddress := addressIn(c.Params["ip"])
+	if !isAddress {
+		return t.service.Clone != "" || slices.ContainsFunc(t.members, func(m balance.Server) bool { return r.own[m.Address.String()] })
+	}
+	own := netip.MustParseAddr(ip) // addressIn has read it
+	network, err := netip.ParsePrefix(c.Params["ip"])
+	if err != nil {
+		network = netip.PrefixFrom(own, own.BitLen()/2)
+	}
+	return slices.ContainsFunc(t.members, func(m balance.Server) bool {
+		return m.Address == own || r.goesWith(c.Resource, t) && (network.Contains(m.Address) || c.Params["routes"] != "")
+	})
+}
+
+// goesWith says whether a resource is in one group with the virtual server or with its address.
+func (r *Round) goesWith(resource string, t *serverTrial) bool {
+	return slices.ContainsFunc(t.config.Resources, func(top policy.Resource) bool {
+		parts := state.Descendants(&top)
+		return parts[resource] && (parts[t.resource] || addressesIn(&policy.Config{Resources: []policy.Resource{top}})[t.service.Address.String()])
+	})
 }
 
 // verdicts judges each server by its answers. It also returns the names of those that did not pass,

@@ -42,7 +42,8 @@ func TestChangedVirtualServersAreTried(t *testing.T) {
 		"only a weight":               {changes: params{"server": "b=10.0.1.2:8080*2 a=10.0.1.1:8080"}},
 		"it is stopped":               {changes: params{"checks": typo}, stopped: true},
 		"no server is good as it is":  {changes: params{"checks": typo}, ill: true, want: "warned"},
-		"another resource is changed": {changes: params{"checks": typo, "app": "y"}, want: "warned"},
+		"another resource is changed": {changes: params{"checks": typo, "app": "y"}, want: "refused"},
+		"it may be the server":        {changes: params{"checks": typo, "app": "y", "server": "a=10.0.1.9:8080"}, want: "warned"},
 		"a wrong port of a clone":     {changes: params{"server": "", "servers": "app", "port": "8081"}, want: "refused"},
 	} {
 		st := state.New()
