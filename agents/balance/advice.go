@@ -37,6 +37,9 @@ func Advice(s Service) []string {
 	if len(unreachable) > 0 {
 		advice = append(advice, "this node has no route to the server "+strings.Join(unreachable, ", ")+": correct the address, or add a route, unless a vip of the group brings one")
 	}
+	if s.Sorry != nil && s.AllFailed == Refuse {
+		advice = append(advice, `sorry is never used while all-failed is "refuse": remove all-failed`)
+	}
 	return slices.Concat(advice, sharesAdvice(s), settingsAdvice(s, remote, os.DirFS("/proc/sys")))
 }
 

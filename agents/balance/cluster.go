@@ -24,6 +24,8 @@ type Setting struct {
 
 	Stopping bool   `json:"stopping,omitempty"` // the instance is being stopped, so failed checks do not count
 	Trouble  string `json:"trouble,omitempty"`  // it has just failed, or its node is lost
+
+	doubted bool // the latest answer of a check was bad; only the director knows
 }
 
 // Verdict is what the checks say of a server. A server that has not been judged yet has none.

@@ -76,6 +76,7 @@ func (s Service) Decide(members []Server, settings map[string]Setting, verdicts 
 	// A server that was never judged is a better guess than one that has failed.
 	switch {
 	case st.rotate(func(v ServerStatus) bool { return v.State == Good }):
+	case st.rotate(func(v ServerStatus) bool { return v.State == Unchecked && !settings[v.Name].doubted }):
 	case st.rotate(func(v ServerStatus) bool { return v.State == Unchecked }):
 	case s.AllFailed == Keep && st.rotate(s.failedLast(st.Servers, settings)):
 		st.Fallback = Keep

@@ -59,6 +59,9 @@ func (r *resource) direct(s Service, m memo) *director {
 		}
 	}
 	r.director = d
+	if r.resumed != nil {
+		d.guard, d.guarded, r.resumed = r.resumed, m.Table.Listen, nil
+	}
 	r.agent.background(d.run)
 	r.agent.background(func() { d.record(d.ctx) })
 	return d
@@ -71,6 +74,10 @@ func (r *resource) dismiss() {
 		d.judge.running.Wait()
 		d.dropGuard()
 		r.director = nil
+	}
+	if r.resumed != nil {
+		_ = r.resumed.Close() // as in dropGuard
+		r.resumed = nil
 	}
 	r.agent.mu.Lock()
 	defer r.agent.mu.Unlock()
@@ -126,9 +133,21 @@ func (d *director) plan() (Status, memo) {
 	members := d.service.Members(d.instances)
 	d.judge.follow(d.ctx, d.service, members)
 	verdicts := d.judge.all()
-	st, now := d.service.Decide(members, d.settings, verdicts), time.Now()
+	st, now := d.service.Decide(members, d.withDoubts(members), verdicts), time.Now()
 	t := d.withFormer(d.service.tableFor(st, d.spare(st, now)...), now)
 	return st, memo{Started: d.started, Table: t, Instances: d.instances, Settings: d.settings, Verdicts: verdicts}
+}
+
+// withDoubts are the settings, in which the servers are marked whose latest answer was bad.
+func (d *director) withDoubts(members []Server) map[string]Setting {
+	settings := map[string]Setting{}
+	for _, m := range members {
+		set := d.settings[m.Name]
+		answer, _ := d.judge.complaint(m.Name)
+		set.doubted = answer != nil && !answer.Unable
+		settings[m.Name] = set
+	}
+	return settings
 }
 
 // enforce gives the kernel the wanted table, whatever it has.
@@ -158,7 +177,9 @@ func (d *director) update(look bool) error {
 		if found != before {
 			d.tell(false, "%s", d.damage(found))
 		}
-		d.dropGuard()
+		if d.watch != nil { // without one it is not known yet whether the table is left alone
+			d.dropGuard()
+		}
 		d.status, d.status.Damage = st, d.damage(found)
 		return nil
 	}

@@ -13,7 +13,7 @@ import (
 
 // judge runs the checks of one virtual server and keeps the verdicts.
 type judge struct {
-	changed func() // called when a verdict changes; it must not block
+	changed func() // called when a verdict changes, or the answer of an unchecked server; it must not block
 	running sync.WaitGroup
 
 	mu       sync.Mutex
@@ -147,6 +147,9 @@ func (j *judge) start(ctx context.Context, name string, c check.Check, target ch
 		askRepeatedly(ctx, c, func() check.Answer { return c.Run(ctx, target) }, func(answer check.Answer, asked time.Time) {
 			j.mu.Lock()
 			defer j.mu.Unlock()
+			if v, judged := j.verdicts[name]; (!judged || v.Away) && answer.OK != (p.last == nil || p.last.OK) {
+				defer j.changed() // unchecked servers are chosen by their latest answers
+			}
 			switch {
 			case ctx.Err() != nil:
 			case !answer.OK && j.settings[name].Stopping: // it may have closed its port, and finish its connections

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 
 	"github.com/google/renameio/v2"
@@ -45,6 +46,30 @@ func (r *resource) readMemo() *memo {
 		return nil
 	}
 	return &m
+}
+
+// Resume guards the tables that an earlier daemon has left. A starting daemon takes seconds to be in
+// charge of them again, and a flush of the ruleset meanwhile would reset their connections.
+func (a *Agent) Resume() {
+	files, _ := os.ReadDir(a.dir) // without it, nothing was left
+	for _, file := range files {
+		escaped, isMemo := strings.CutSuffix(file.Name(), ".json")
+		if name, err := url.PathUnescape(escaped); isMemo && err == nil {
+			a.resource(name).resume()
+		}
+	}
+}
+
+func (r *resource) resume() {
+	r.lock <- struct{}{}
+	defer r.release()
+	m := r.readMemo()
+	if m == nil || !m.ofThisBoot() || m.Table.Method != table.NAT || r.director != nil || r.resumed != nil {
+		return
+	}
+	if condition, err := r.agent.nft.Inspect(r.name, m.Table); err == nil && condition == table.Intact {
+		r.resumed, _ = r.agent.nft.Guard(r.name, m.Table) // the director tries again, and tells of an error
+	}
 }
 
 // writeMemo only warns if it fails, since traffic does not depend on the memo.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -23,6 +24,7 @@ type resource struct {
 	lock     chan struct{} // held for all work in the kernel; guards the fields below
 	director *director     // nil unless it runs
 	watch    *watch        // nil unless it is watched
+	resumed  io.Closer     // the guard from Resume, until there is a director
 	stopped  bool          // this daemon has stopped it, so a memo that is left means nothing
 }
 

@@ -27,6 +27,32 @@ func TestAVerdictBelongsToWhatWasChecked(t *testing.T) {
 	}
 }
 
+func TestAnUncheckedServerThatAnswersBadlyComesLast(t *testing.T) {
+	n := newNetwork(t, false)
+	_, params := n.three("checks", "tcp interval=1h")
+	params["server"] = strings.Replace(params["server"], ":8080", ":8008", 1)
+	lb := newNode(t, newCluster(), params).start()
+	eventually(t, "the first answer is in", func() bool { return !lb.status().Servers[0].InRotation })
+	lb.await(Unchecked, Unchecked, Unchecked)
+	n.reaches("tcp", 80, "b c")
+}
+
+func TestAStartingDaemonGuardsAgainstAFlush(t *testing.T) {
+	n := newNetwork(t, false)
+	_, params := n.three()
+	lb := newNode(t, newCluster(), params).start()
+	busy := keepBusy(t, n.connect("tcp", 80, held()))
+	lb.restartDaemon()
+	lb.agent.Resume()
+	flushRuleset(t)
+	report(t, "a flush before the probe", busy.losses(), 0)
+	lb.expect(agents.Monitor, agents.Degraded)
+	lb.watch()
+	lb.event(true)
+	report(t, "its repair", busy.losses(), 0)
+	n.reaches("tcp", 80, "a b c")
+}
+
 func TestDisplacedConnectionsAreCounted(t *testing.T) {
 	bothFamilies(t, func(t *testing.T, n *network) {
 		cluster := newCluster()
@@ -45,7 +71,7 @@ func TestDisplacedConnectionsAreCounted(t *testing.T) {
 
 func TestCorrectedMistakesTouchNoConnection(t *testing.T) {
 	n, cluster := newNetwork(t, false), newCluster()
-	const tcp = "tcp interval=500ms fail-after=1 pass-after=1"
+	const tcp = "tcp interval=500ms timeout=1m fail-after=1 pass-after=1"
 	_, params := n.three("checks", tcp)
 	lb := newNode(t, cluster, params).start()
 	lb.await(Good, Good, Good)
@@ -74,7 +100,7 @@ func TestCorrectedMistakesTouchNoConnection(t *testing.T) {
 	lb.await(Good, Good, Good)
 	report(t, "a port, while the daemon was down", busy.losses(), 0)
 
-	lb.reload("checks", "tcp port=9 interval=500ms fail-after=2")
+	lb.reload("checks", "tcp port=9 interval=500ms timeout=1m fail-after=2")
 	lb.await(Failed, Failed, Failed)
 	lb.params["all-failed"] = "refuse"
 	lb.reload("checks", "tcp interval=1h")

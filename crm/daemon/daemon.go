@@ -158,6 +158,7 @@ func (d *Daemon) open(ctx context.Context, member membership.Config) error {
 	if d.fenceLock, err = fenceLock(cfg.RunDir); err != nil {
 		return errors.Join(err, d.agents.Close())
 	}
+	d.agents.balance.Resume()
 	d.agents.stonith.run.Programs.Held = d.fenceLock
 	d.agents.stonith.run.Devices[watchdogonly.Name] = watchdogonly.Device{Watched: d.promiseOf}
 	d.agents.stonith.run.Devices[reservation.Name] = reservation.Device{Self: func() (string, uint64) { return d.name, d.member.View().Boot }}
