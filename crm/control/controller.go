@@ -168,6 +168,8 @@ type Controller struct {
 	tries    map[string]int
 	triedIn  map[string]int64
 	triedFor map[string]int64 // for a fence device, the proof of fencing after which it was last tried
+	// ranDespite are the failed starts that a resource already had when it was last seen running.
+	ranDespite map[string][]failedStart
 	// unledSince is since when each clone has had no primary in sight, while a node is in quarantine.
 	unledSince map[string]time.Time
 	// configuredAt is when this node saw the last change of the configuration.
@@ -179,7 +181,7 @@ type Controller struct {
 
 // New makes a controller that follows.
 func New(cfg Config) *Controller {
-	return &Controller{cfg: cfg, state: state.New(), proposed: map[string]bool{}, refused: map[string]refusal{}, ordering: ordering{}, since: waitTimers{}, pauses: pauses{}, tries: map[string]int{}, triedIn: map[string]int64{}, triedFor: map[string]int64{}, unledSince: map[string]time.Time{}, releases: releases{}, notifyRepeats: map[string]notifyRepeat{}, together: relations{capacity: true}}
+	return &Controller{cfg: cfg, state: state.New(), proposed: map[string]bool{}, refused: map[string]refusal{}, ordering: ordering{}, since: waitTimers{}, pauses: pauses{}, tries: map[string]int{}, triedIn: map[string]int64{}, triedFor: map[string]int64{}, ranDespite: map[string][]failedStart{}, unledSince: map[string]time.Time{}, releases: releases{}, notifyRepeats: map[string]notifyRepeat{}, together: relations{capacity: true}}
 }
 
 // Step takes one event and says what to do.

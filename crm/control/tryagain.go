@@ -3,6 +3,7 @@ package control
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -17,7 +18,8 @@ import (
 //
 // Invariant: a retry interrupts no running resource. A group member that fails on one node
 // after another would drag its group along, so if a related resource is running, the retry
-// is limited to that node.
+// is limited to that node. The exception is a node whose failure is from before the resource last
+// ran: it has not had its turn in this outage.
 const (
 	firstTry   = time.Minute // after the last start has failed
 	longestTry = 16 * time.Minute
@@ -28,9 +30,14 @@ const startRecord = "start_0"
 
 // tryAgain forgets failed starts of what runs nowhere, when it is time for that.
 func (t *turn) tryAgain(d *Decision) {
+	failed := failedStarts(t.c.state)
+	maps.DeleteFunc(t.c.ranDespite, func(name string, _ []failedStart) bool { return failed[name] == nil })
 	for _, p := range d.Plan.Current {
 		if p.Role != policy.RoleStopped && !p.Failed && p.Pending == "" {
 			delete(t.c.tries, state.BaseName(p.Resource))
+			if name := state.BaseName(p.Resource); failed[name] != nil {
+				t.c.ranDespite[name] = failed[name]
+			}
 		}
 	}
 	waiting := awaitingRetry(d.Plan, t.c.state)
@@ -48,7 +55,8 @@ type failedStart struct {
 // failedStarts are those on members, by resource.
 func failedStarts(s *state.State) map[string][]failedStart {
 	out := map[string][]failedStart{}
-	for node, n := range s.Nodes {
+	for _, node := range sortedKeys(s.Nodes) {
+		n := s.Nodes[node]
 		for key, f := range n.Failures {
 			if instance, op, _ := strings.Cut(key, "#"); n.Phase == state.PhaseMember && op == startRecord {
 				name := state.BaseName(instance)
@@ -67,10 +75,13 @@ func tellRetried(plan *policy.Plan, s *state.State) {
 	if len(plan.Blocked) == 0 {
 		return
 	}
-	retried := awaitingRetry(plan, s)
+	retried, related := awaitingRetry(plan, s), &relations{}
 	for i := range plan.Blocked {
 		if b := &plan.Blocked[i]; b.Task == policy.TaskStart && retried[state.BaseName(b.Resource)] != nil {
 			text := fmt.Sprintf("a failed start is also tried again by itself, after %d to %d minutes and after each change of the configuration", firstTry/time.Minute, longestTry/time.Minute)
+			if node := tiedTo(plan, s, related, b.Resource); node != "" {
+				text += fmt.Sprintf(" (once each node has had its turn, only on %s, where a related resource runs)", node)
+			}
 			b.Reasons = append(slices.Clip(b.Reasons), policy.Reason{Rule: RuleRetried, Object: b.Resource, Text: text})
 		}
 	}
@@ -143,7 +154,10 @@ func (t *turn) tryOne(d *Decision, name string, all []failedStart) {
 		t.wake(due)
 		return
 	}
-	where := t.tiedTo(d, name)
+	where := tiedTo(d.Plan, t.c.state, &t.c.related, name)
+	if i := slices.IndexFunc(all, func(f failedStart) bool { return slices.Contains(t.c.ranDespite[name], f) }); where != "" && i >= 0 {
+		where = all[i].node
+	}
 	if where != "" && !slices.ContainsFunc(all, func(f failedStart) bool { return f.node == where }) {
 		return // something else keeps it from there
 	}
@@ -172,10 +186,10 @@ func (t *turn) lastProof() (at int64) {
 
 // tiedTo is the node where something runs that a resource is tied to, or "". What runs on several
 // nodes has no need to move.
-func (t *turn) tiedTo(d *Decision, name string) string {
-	set := t.c.related.of(t.c.state, name)
-	for _, p := range d.Plan.Current {
-		if p.Role != policy.RoleStopped && state.BaseName(p.Resource) == p.Resource && t.c.related.of(t.c.state, p.Resource) == set {
+func tiedTo(plan *policy.Plan, s *state.State, related *relations, name string) string {
+	set := related.of(s, name)
+	for _, p := range plan.Current {
+		if p.Role != policy.RoleStopped && state.BaseName(p.Resource) == p.Resource && related.of(s, p.Resource) == set {
 			return p.Node
 		}
 	}

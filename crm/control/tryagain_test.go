@@ -75,3 +75,27 @@ func TestAFenceDeviceIsTriedAgainAfterAGoodTest(t *testing.T) {
 		w.fail("%s waits for the end of its pause", device)
 	}
 }
+
+// The last member of a group has failed on all nodes, and then run on one. When it fails there too, the
+// others have their turn, though the group has to move for that.
+func TestOldFailedStartsAreTriedInANewOutage(t *testing.T) {
+	w := three(t, 5, cluster())
+	answer := func(h *host, code agents.Code) {
+		h.agent.Always("b", agents.Start, fake.Answer{Delay: time.Millisecond, Code: code})
+	}
+	for _, h := range w.hosts {
+		answer(h, agents.ErrGeneric)
+	}
+	w.breakResource(w.hosts[w.on("b")], "b")
+	w.run(30 * time.Second)
+	for _, h := range w.hosts {
+		answer(h, agents.OK)
+	}
+	w.run(2 * time.Minute)
+	w.wantRunning("b")
+	h := w.hosts[w.on("b")]
+	answer(h, agents.ErrGeneric)
+	w.breakResource(h, "b")
+	w.run(90 * time.Second)
+	w.wantRunning("b")
+}
