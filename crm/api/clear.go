@@ -34,6 +34,10 @@ func (s *Server) clear(r *http.Request, name, node string) (any, error) {
 	} else {
 		text = "the manual rules of " + name + " about " + node + " are removed"
 	}
+	clone := cloneOf(s.backend.State().Config.Policy, name) // the move of a part is that of its clone
+	if m, moving := set.Moves[clone]; moving && clone != name && (node == "" || m.Node == node) {
+		cmds = append(cmds, state.Command{EndMove: &state.EndMove{Resource: clone, At: m.At}})
+	}
 	if len(cmds) == 0 {
 		return &Change{Text: "there is no ban, preference or move of " + name + aboutNode(node) + " to remove", Object: name}, nil
 	}

@@ -11,7 +11,7 @@ import (
 // endMoves ends moves that have arrived or run out. One of a promoted role goes on as a hold for as long
 // as the role would return without it: some agents leave the best score with the former primary.
 //
-// Invariant: a hold ends when its instance fails. The agents then say who has the best data.
+// Invariant: a hold, and the move of a restart, end when the instance fails. The agents then say who has the best data.
 func (t *turn) endMoves(d *Decision) {
 	s := t.c.state
 	for _, name := range sortedKeys(s.Settings.Moves) {
@@ -26,7 +26,7 @@ func (t *turn) endMoves(d *Decision) {
 		switch {
 		case m.Holds && here(func(p policy.Placement) bool { return p.Unmanaged }):
 			continue // nothing moves in maintenance, with or without it
-		case m.Holds && here(func(p policy.Placement) bool { return p.Failed }), !m.Holds && m.Until <= t.now.Unix():
+		case (m.Holds || m.Returns) && here(func(p policy.Placement) bool { return p.Failed }), !m.Holds && m.Until <= t.now.Unix():
 		case !d.arrived(s, m):
 			continue
 		default:
