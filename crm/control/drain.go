@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -44,15 +45,24 @@ func depends(a policy.Action) bool {
 // except owed notifications. A stop also waits while its resource is being probed: finding
 // it on another node too would change the decision, and it could not start before the
 // probes end anyway. So does a start, for a probe that the plan did not order.
+//
+// Invariant: no instance is promoted while its clone is being probed. The engine orders only starts after
+// probes, and a node that has just joined may have a promoted instance.
 func (c *Controller) hold(d *Decision, draining map[string]bool) {
-	sought := map[string]bool{}
+	sought, unsure := map[string]bool{}, map[string]bool{}
+	for _, a := range d.Ready {
+		if isProbe(a) {
+			unsure[state.BaseName(a.Resource)] = true
+		}
+	}
 	for _, op := range c.state.Pending {
 		if op.Action.Task == policy.TaskMonitor && op.Action.IntervalMS == 0 {
-			sought[op.Action.Resource] = true
+			sought[op.Action.Resource], unsure[state.BaseName(op.Action.Resource)] = true, true
 		}
 	}
 	d.Ready = slices.DeleteFunc(d.Ready, func(a policy.Action) bool {
 		return draining[c.setOf(a)] && !strings.HasPrefix(a.ID, owedPrefix) ||
+			a.Task == policy.TaskPromote && unsure[state.BaseName(a.Resource)] ||
 			(a.Task == policy.TaskStop || a.Task == policy.TaskStart) && sought[a.Resource] && !strings.Contains(a.Resource, ":")
 	})
 }

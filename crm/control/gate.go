@@ -23,6 +23,7 @@ import (
 func gate(c *policy.Config, s *state.State, plan *policy.Plan, blocked *[]policy.Blocked) map[string]bool {
 	held := map[string]bool{}
 	holdKept(s, plan, held, blocked)
+	holdForUnseen(c, s, plan, held, blocked)
 	holdMountedAside(s, plan, held, blocked)
 	holdUnfencing(s, plan, held, blocked)
 	awaitOwners(c, s, plan, held, blocked)

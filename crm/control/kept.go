@@ -2,6 +2,7 @@ package control
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -65,4 +66,104 @@ func holdKept(s *state.State, plan *policy.Plan, held map[string]bool, blocked *
 				a.Resource, node, node, node),
 		}}})
 	}
+}
+
+// holdForUnseen holds back what follows from the engine's belief that a resource is stopped, while it runs on a
+// node that left, or that is back and has not answered its probe.
+//
+// Invariants:
+//
+//   - Nothing stops only because it is ordered after such a resource.
+//   - No other instance is promoted until the node that is back has answered, or is fenced.
+func holdForUnseen(c *policy.Config, s *state.State, plan *policy.Plan, held map[string]bool, blocked *[]policy.Blocked) {
+	left, unseen := unseenOn(s, plan)
+	if len(left) == 0 {
+		return
+	}
+	tops, causes := topsOf(c), map[string]string{} // the node behind each resource that seems to start or stop
+	add := func(name, node string) {
+		if causes[name] = node; tops[name] != nil {
+			causes[tops[name].ID] = node
+		}
+	}
+	var related relations
+	probing := map[string]string{} // by set; with half of the answers, any of its resources may seem unable to run
+	for _, name := range sortedKeys(left) {
+		if add(name, left[name]); unseen[name] {
+			probing[related.of(s, name)] = left[name]
+		}
+	}
+	for name := range tops {
+		if node := probing[related.of(s, name)]; node != "" {
+			causes[name] = node
+		}
+	}
+	otherwise := func(r policy.Reason) bool {
+		return r.Rule != "requires" && r.Rule != "blocked-by" || causes[state.BaseName(r.Object)] == ""
+	}
+	holdCancels(plan, left, held)
+	for more := true; more; {
+		more = false
+		for _, a := range plan.Actions {
+			name := state.BaseName(a.Resource)
+			switch {
+			case a.Kind != policy.ResourceAction || held[a.ID]:
+			case a.Task == policy.TaskPromote:
+				held[a.ID] = unseen[name]
+			case again[a.Task] != "" && len(a.Reasons) > 0 && !slices.ContainsFunc(a.Reasons, otherwise):
+				node := causes[state.BaseName(a.Reasons[0].Object)]
+				add(name, node)
+				held[a.ID], more = true, true
+				if s.Nodes[node].Phase == state.PhaseDown {
+					*blocked = append(*blocked, policy.Blocked{Resource: a.Resource, Node: a.Node, Task: a.Task, Reasons: []policy.Reason{{
+						Rule: "kept", Object: node, Text: "it keeps running, for what it needs still ran on " + node + " when that node left",
+					}}})
+				}
+			}
+		}
+	}
+}
+
+// holdCancels keeps the monitors of an instance whose promotion has to wait for another node.
+func holdCancels(plan *policy.Plan, left map[string]string, held map[string]bool) {
+	waits := map[[2]string]bool{}
+	for _, a := range plan.Actions {
+		if a.Task == policy.TaskPromote && left[state.BaseName(a.Resource)] != "" {
+			waits[[2]string{a.Resource, a.Node}] = true
+		}
+	}
+	for _, a := range plan.Actions {
+		if a.Task == policy.TaskCancel && waits[[2]string{a.Resource, a.Node}] {
+			held[a.ID] = true
+		}
+	}
+}
+
+// unseenOn returns the node of each primitive that may run there unknown to the engine, and those of them
+// whose node has joined again. Of a clone on a node that is down only a promoted instance counts.
+func unseenOn(s *state.State, plan *policy.Plan) (left map[string]string, unseen map[string]bool) {
+	left, unseen = map[string]string{}, map[string]bool{}
+	for _, node := range sortedKeys(s.Nodes) {
+		n := s.Nodes[node]
+		for _, k := range n.Kept {
+			if name := state.BaseName(k.Resource); k.Promoted || name == k.Resource {
+				left[name] = node
+			}
+		}
+		if len(n.Unseen) == 0 || n.Phase == state.PhaseDown {
+			continue
+		}
+		probed := map[string]bool{} // without a probe there is nothing to wait for
+		for _, a := range plan.Actions {
+			if isProbe(a) && a.Node == node {
+				probed[state.BaseName(a.Resource)] = true
+			}
+		}
+		for _, name := range n.Unseen {
+			if probed[name] || n.Phase == state.PhaseLost {
+				left[name], unseen[name] = node, true
+			}
+		}
+	}
+	return left, unseen
 }
