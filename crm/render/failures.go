@@ -105,6 +105,9 @@ func failed(op policy.OpRecord) bool {
 // operation.
 func replaced(op policy.OpRecord, all []policy.OpRecord) bool {
 	for _, other := range all {
+		if op.Degraded() && op.IntervalMS == 0 && other.CallID > op.CallID { // a watch's finding: monitors have taken over
+			return true
+		}
 		if other.Operation != op.Operation || other.IntervalMS != op.IntervalMS || other.ID == op.ID {
 			continue
 		}

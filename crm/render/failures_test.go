@@ -28,6 +28,7 @@ func TestFailures(t *testing.T) {
 		"of another operation than the success": {[]policy.OpRecord{op("a_last_failure_0", "monitor", 10, 3, 1, 0, policy.OpError), op("a_last_0", "start", 0, 5, 0, 0, policy.OpDone)}, 1},
 		"a stop that was tried again":           {[]policy.OpRecord{op("a_last_failure_0", "stop", 0, 3, 1, 0, policy.OpTimeout), op("a_last_0", "stop", 0, 5, 0, 0, policy.OpDone)}, 1},
 		"a demotion, and two good monitors":     {[]policy.OpRecord{op("a_last_failure_0", "demote", 0, 3, 1, 0, policy.OpError), op("a_last_0", "start", 0, 5, 0, 0, policy.OpDone), op("a_monitor_10", "monitor", 10, 6, 0, 0, policy.OpDone)}, 1},
+		"degraded before its first monitor":     {[]policy.OpRecord{op("a_asyncmon_0", "asyncmon", 0, 3, 190, 0, policy.OpDone), op("a_monitor_10", "monitor", 10, 4, 0, 0, policy.OpDone)}, 0},
 		"with no expectation":                   {[]policy.OpRecord{op("a_last_0", "start", 0, 1, 6, policy.Unset, policy.OpDone)}, 1},
 	} {
 		status := &policy.Status{Nodes: []policy.NodeState{{Name: "n1", History: []policy.ResourceHistory{{ID: "a", Ops: c.ops}}}}}
