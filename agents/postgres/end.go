@@ -31,7 +31,7 @@ type ending struct {
 // which it recovers at its next start. It soon stops waiting for the senders that are dispensable.
 func end(ctx context.Context, data string, grace time.Duration, dispensable []int) (how ending, err error) {
 	began := time.Now()
-	alive, busy, unit, pid := began, began, "", 0
+	alive, busy, unit, pid, ready := began, began, "", 0, 0
 	for pause := 2 * time.Millisecond; ; pause = min(pause*3/2, 50*time.Millisecond) {
 		r, err := look(data)
 		if err == nil && r == nil {
@@ -45,8 +45,9 @@ func end(ctx context.Context, data string, grace time.Duration, dispensable []in
 		}
 		if how.killed == 0 && time.Since(alive) > hangLimit/10 && r.shutsDown() { // most shutdowns end before that, without a search of /proc
 			alive = time.Now()
-			if how.archiving = r.onlyArchives(); !how.archiving {
-				busy = alive
+			how.archiving = r.onlyArchives()
+			if left := len(unarchived(data)); !how.archiving || left != ready { // an archiver that works is waited for
+				busy, ready = alive, left
 			}
 		}
 		switch waited := time.Since(began); {

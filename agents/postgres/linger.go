@@ -24,9 +24,9 @@ import (
 // Invariant: a replica that may take over is waited for, so that a planned switch loses nothing.
 
 const (
-	senderLimit   = time.Second     // how long the others have, from the beginning of the shutdown
-	archiverLimit = 5 * time.Second // how long the archiver has, when all else has ended
-	archiveLate   = time.Minute     // how long a segment may wait for the archiver of a healthy server
+	senderLimit   = time.Second      // how long the others have, from the beginning of the shutdown
+	archiverLimit = 10 * time.Second // how long the archiver has for one segment, when all else has ended
+	archiveLate   = time.Minute      // how long a segment may wait for the archiver of a healthy server
 )
 
 // shutDown ends the server. The error may be a mere remark: see [replicated.Refused].
@@ -35,11 +35,14 @@ func (a *Agent) shutDown(ctx context.Context, op operation, grace time.Duration)
 	if err != nil {
 		return err
 	}
-	if waiting := unarchived(op.s.data); how.killed != 0 && how.archiving && len(waiting) > 0 {
-		op.log.Warn("the archiver did not finish in time and was ended", "from", waiting[0].segment, "segments", len(waiting))
-		return replicated.Says(agents.OK, "the archiver was ended after %s, so the archive lacks the WAL from %s on: take a new base backup", archiverLimit, waiting[0].segment)
+	if how.killed != 0 && !how.archiving {
+		return a.tellKilled(op, how.killed)
 	}
-	return a.tellKilled(op, how.killed)
+	if waiting := unarchived(op.s.data); op.Action == agents.Demote && len(waiting) > 0 { // a replica does not archive
+		op.log.Warn("the archiver has not finished", "from", waiting[0].segment, "segments", len(waiting))
+		return replicated.Says(agents.OK, "the archiver has not finished, so the archive may lack the WAL from %s on: correct archive_command, then take a new base backup", waiting[0].segment)
+	}
+	return nil
 }
 
 // dispensable are the processes that stream to anybody but a replica that may take over.

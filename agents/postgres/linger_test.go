@@ -44,7 +44,7 @@ func TestADemotionWaitsOnlyForTheSuccessor(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	w.says("n1", agents.Demote, agents.OK, "the archiver was ended") // and not that the server was killed
+	w.says("n1", agents.Demote, agents.OK, "the archiver has not finished") // and not that the server was killed
 	w.await("the end of the log is known", func(r Record) bool { return r.End != "" })
 	w.do("n2", agents.Promote)
 	if rows := w.ask("n2", "SELECT count(*) FROM t"); rows != "[[1]]" {
