@@ -65,13 +65,8 @@ colocation "db_reads_beside_a_server" {
   score     = "INFINITY"
   influence = false # or the readers' replica would be preferred for promotion
 }
-colocation "db_reads_on_a_replica" {
-  resource = db_read_ip
-  with     = db_ip
-  score    = -1000
-}
-# In a switch, rather not with the old primary, which is still to be demoted.
-location "db_reads_after_a_demotion" {
+# A colocation against db_ip would let the readers decide which node is promoted.
+location "db_reads_on_a_replica" {
   resource = db_read_ip
   rule {
     when  = node.attr.master-db != "2000" # a primary's promotion score

@@ -56,8 +56,8 @@ func (i Instance) Irreplaceable(system, primary string) string {
 	return fmt.Sprintf("%s differs from the data of %s and was never replicated in this cluster, so it is kept: to set it aside for a copy, %s", i.Data, primary, i.HowToCopy())
 }
 
-// PrimaryScore is the promotion score of a primary. A replica has 900 at most, and may get 1000 more from the
-// templates' colocation of the address for readers: if only the primary serves them, it favours any other node. The templates name this value.
+// PrimaryScore is the promotion score of a primary; the templates know it by this value. A replica has 900 at most, and
+// may get 1000 more where the address for readers is colocated against that for writers.
 const PrimaryScore = "2000"
 
 // Score tells the cluster how much this instance wants to be promoted; "" is not at all.
