@@ -53,6 +53,9 @@ func (s *Server) weigh(ctx context.Context, cmd state.Command, force bool) (*for
 		why = strings.Join(stalledWrites(f.to, f.moves), "; ")
 	}
 	if why == "" {
+		why = f.stopsForGood()
+	}
+	if why == "" {
 		why, f.doubts = s.unstartable(ctx, f.to, f.before.Plan.Current, f.after.Plan.Placement, f.after.Plan.Actions, f.now)
 	}
 	if why != "" {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -22,6 +23,20 @@ func (f *forecast) leavesNoNode() string {
 		return "no other node may run " + ended[0] + ", so it stops"
 	}
 	return fmt.Sprintf("no other node may run %s and %d more, so they stop", ended[0], len(ended)-1)
+}
+
+// stopsForGood says which service a command stops that could not even come back to its node, or is "".
+func (f *forecast) stopsForGood() string {
+	devices := fenceDevices(f.from)
+	for _, m := range f.moves {
+		if len(m.To) > 0 || len(m.From) == 0 || devices[m.Resource] || !control.FencingEnabled(f.before.Input.Config) {
+			continue
+		}
+		if why := f.before.Unprotected(m.From[0].Node); why != "" {
+			return fmt.Sprintf("%s would stop, and start on no node, %s included: %s", m.Resource, m.From[0].Node, why)
+		}
+	}
+	return ""
 }
 
 // takesLastNode reports whether a resource has a place on a node without the command, and none at all with it.

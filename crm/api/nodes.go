@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -178,7 +179,7 @@ func (s *Server) standby(r *http.Request, node string, req NodeRequest) (any, er
 	}
 	answer, err := s.change(r, cmd, node, text)
 	if c, ok := answer.(*Change); ok && err == nil && stops != "" && !c.DryRun { // the plan of a dry run shows it
-		c.Notes = append(c.Notes, stops+": 'crm node online "+strings.ReplaceAll(node, ",", " ")+"' takes that back")
+		c.Notes = append(c.Notes, cmp.Or(f.stopsForGood(), stops+": 'crm node online "+strings.ReplaceAll(node, ",", " ")+"' takes that back"))
 	}
 	return f.noted(answer), err
 }

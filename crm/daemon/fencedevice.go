@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/fencing/builtin"
@@ -90,6 +91,9 @@ func (f *fenceDevice) validate(ctx context.Context, req agents.Request) agents.R
 	out := f.run.Run(ctx, agent.Request{Agent: req.Agent.Type, Action: fencing.ValidateAll, Params: params, Timeout: req.Timeout})
 	if err := out.Err(); err != nil {
 		return agents.Result{Status: agents.Done, Code: agents.ErrArgs, Reason: err.Error()}
+	}
+	if req.Meta[precheck.ReplacesDevice] == "true" {
+		return f.check(ctx, req, false)
 	}
 	return agents.Result{Status: agents.Done}
 }

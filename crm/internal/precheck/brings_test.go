@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 func TestOnlyWhatCouldBringAFileExcusesItsLack(t *testing.T) {
@@ -76,6 +77,46 @@ func TestWhatRunsIsNotStoppedForAMissingFile(t *testing.T) {
 		}
 		if found := Judge([]Case{c}); len(found) != 1 || found[0].Weight != want {
 			t.Errorf("it runs %t: %+v", runs, found)
+		}
+	}
+}
+
+func TestANewMemberThatCanNotRunDoesNotStopItsGroup(t *testing.T) {
+	const first, last = `resource "ocf:x:y" "first" {}` + "\n", `resource "ocf:x:y" "last" {}` + "\n"
+	st := state.New()
+	running := map[string]*state.ResourceHistory{}
+	for _, name := range []string{"first", "last"} {
+		running[name] = &state.ResourceHistory{Records: map[string]policy.OpRecord{name + "_last_0": {Operation: policy.TaskStart}}}
+	}
+	st.Nodes["n1"] = &state.Node{Name: "n1", Phase: state.PhaseMember, History: running}
+	st.Nodes["n2"] = &state.Node{Name: "n2", Phase: state.PhaseMember}
+	st.Config.Policy = read(t, "group \"g\" {\n"+first+last+"}\n")
+	const added = `resource "ocf:x:y" "new" {}` + "\n"
+	for members, want := range map[string]Weight{added + first + last: Lack, first + added + last: Lack, first + last + added: Doubt} {
+		round := Changes(st, time.Now(), st.Config.Policy, read(t, "group \"g\" {\n"+members+"}\n"))
+		for node := range st.Nodes {
+			round.Take(node, []Answer{{Status: agents.Done, Code: agents.ErrInstalled, Reason: "no such command"}})
+		}
+		if found := round.Findings(nil); len(found) == 0 || found[0].Weight != want {
+			t.Errorf("%s: %+v", members, found)
+		}
+	}
+}
+
+func TestTheDevicesOfOtherAgentsAreLookedFor(t *testing.T) {
+	for _, x := range []struct {
+		agent, param, value string
+		lacks               bool
+	}{
+		{"Filesystem", "device", "/dev/no/such", true},
+		{"Filesystem", "device", "/dev/null", false},
+		{"Filesystem", "device", "nfs:/export", false},
+		{"IPaddr2", "nic", "eht77", true},
+		{"IPaddr2", "nic", "lo:1", false},
+		{"IPaddr2", "ip", "10.0.0.1", false},
+	} {
+		if _, lacks := lacksHardware(agents.Spec{Class: "ocf", Provider: "heartbeat", Type: x.agent}, map[string]string{x.param: x.value}); lacks != x.lacks {
+			t.Errorf("%+v", x)
 		}
 	}
 }

@@ -23,6 +23,7 @@ type Case struct {
 	Settled  bool              // the change leaves all others as they are, and so what it needs
 
 	needs *needs // nil: anything may start before it
+	round *Round // of a change, or nil
 }
 
 // Weight says what a finding means for a change.
@@ -103,10 +104,11 @@ func (c *Case) findings() []Finding {
 			all = all && c.InForce
 			continue
 		}
-		found := c.judge(answer, c.Alone || c.Settled && c.Active[node])
+		ready := c.Settled && c.Active[node] || answer.Code != agents.OK && c.hasAllOn(node)
+		found := c.judge(answer, c.Alone || ready)
 		switch {
 		case slices.ContainsFunc(found, func(f Finding) bool { return f.Weight >= Lack }):
-			known = known || c.Active[node]
+			known = known || c.Active[node] || ready
 		case answer.Code != agents.OK && len(found) > 0:
 			excused = true
 		default:
@@ -154,7 +156,7 @@ func (c *Case) ours() bool { return c.Agent.Class == agents.BuiltIn || c.Agent.C
 
 // weigh decides by what is certain, see the package's comment.
 func (c *Case) weigh(a Answer, alone bool) Weight {
-	ours := c.ours()
+	ours := c.ours() || a.Own
 	missing := a.Status == agents.NotInstalled
 	switch {
 	case a.Code == agents.ErrConfigured && (ours || a.Inner):
@@ -169,15 +171,29 @@ func (c *Case) weigh(a Answer, alone bool) Weight {
 		return Doubt
 	case ours && a.Code == agents.ErrInstalled:
 		return Lack
-	case a.Code == agents.ErrConfigured && a.Absent == "":
+	case a.Absent == "" && (a.Code == agents.ErrConfigured || a.Code == agents.ErrInstalled && c.stopsService()):
 		return Lack
 	}
 	return Doubt
 }
 
+// hasAllOn says whether the resource needs others, and all of them run on a node and stay as they are.
+func (c *Case) hasAllOn(node string) bool {
+	return c.round != nil && !c.Alone && !slices.ContainsFunc(c.needs.before(c.Resource), func(r *policy.Resource) bool {
+		return c.round.cases[r.ID] != nil || !activeOn(c.round.state, r.ID)[node]
+	})
+}
+
+// stopsService says whether something that runs is stopped for the change of this resource.
+func (c *Case) stopsService() bool {
+	return len(c.Active) > 0 || c.round != nil && slices.ContainsFunc(c.needs.followers(c.Resource), func(name string) bool {
+		return len(c.round.state.Instances(name)) > 0
+	})
+}
+
 // unexcused says that nothing which starts before the resource could bring what a node lacks for it.
 func (c *Case) unexcused(a Answer) bool {
-	if !c.ours() {
+	if !c.ours() && !a.Own {
 		a.Paths = a.namedPath()
 	}
 	return c.needs != nil && !mayBring(c.needs.before(c.Resource), a.Paths)

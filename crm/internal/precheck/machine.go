@@ -94,6 +94,9 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 	if isolates, found := m.isolates(q.Agent, params); found {
 		return isolates
 	}
+	if lacks, found := lacksHardware(q.Agent, params); found {
+		return lacks
+	}
 	if r.Code == agents.OK {
 		if taken, found := m.taken(ctx, q, params); found {
 			return taken

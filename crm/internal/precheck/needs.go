@@ -2,6 +2,7 @@ package precheck
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 
 	"github.com/holdfast-ha/holdfast/policy"
@@ -106,6 +107,17 @@ func (n *needs) before(primitive string) []*policy.Resource {
 					seen[id], next, out = true, append(next, id), append(out, n.primitives[id])
 				}
 			}
+		}
+	}
+	return out
+}
+
+// followers are the primitives that may come directly after one.
+func (n *needs) followers(primitive string) []string {
+	var out []string
+	for id, names := range n.after {
+		if slices.ContainsFunc(names, func(name string) bool { return slices.Contains(n.inside[name], primitive) }) {
+			out = append(out, id)
 		}
 	}
 	return out

@@ -25,6 +25,10 @@ const runsElsewhere = "runs-elsewhere"
 // resource already, so that another node may hold it.
 const hasAddress = "has-address"
 
+// ReplacesDevice is what the Meta of a question says ("true") when a fence device is to take the place
+// of one in force. It then has to answer, which its agent's validation does not try.
+const ReplacesDevice = "replaces-device"
+
 // Answer is what a node says to a question. The zero value says that all is well.
 type Answer struct {
 	// Missing are the secrets that the node does not have. Without them the agent was not
@@ -46,6 +50,8 @@ type Answer struct {
 	// Absent is a path among the parameters that does not exist there: its file system may
 	// be mounted elsewhere, or not yet.
 	Absent string `json:"absent,omitempty"`
+	// Own says that Holdfast has found it for an agent that others wrote.
+	Own bool `json:"own,omitempty"`
 	// Paths are the names of the file for lack of which the agent has failed, if that is known.
 	Paths []string `json:"paths,omitempty"`
 

@@ -51,6 +51,9 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 		inForce[state.BaseName(a.Resource)] = true
 	}
 	r := &Round{Questions: map[string][]Question{}, cases: map[string]*Case{}, places: map[string][]string{}, state: st, now: now}
+	losesDevice := slices.ContainsFunc(before.Resources, func(d policy.Resource) bool {
+		return d.Class == "stonith" && state.FindResource(after, d.ID) == nil
+	})
 	var dependent *needs
 	unchanged := map[string]bool{} // on some node, which has no reason to be asked
 	for a := range Possible(input(after)) {
@@ -68,12 +71,15 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 		if takesOver(a.Params, addresses) {
 			a.Meta = with(a.Meta, hasAddress)
 		}
+		if a.Class == "stonith" && (losesDevice || inForce[state.BaseName(a.Resource)]) {
+			a.Meta = with(a.Meta, ReplacesDevice)
+		}
 		r.add(a, dependent)
 	}
-	losesDevice := slices.ContainsFunc(before.Resources, func(d policy.Resource) bool { return d.Class == "stonith" && len(r.places[d.ID]) == 0 })
 	for name, c := range r.cases {
 		c.More, c.InForce = unchanged[name], inForce[name] || losesDevice && c.Agent.Class == "stonith" // it may be that device under a new name
 		c.Active, c.Settled = activeOn(st, name), len(r.cases) == 1
+		c.round = r
 	}
 	r.tryNewChecks(before, after)
 	r.TryServers(before, after, nil)
