@@ -29,10 +29,11 @@ func (f *forecast) leavesNoNode() string {
 func (f *forecast) stopsForGood() string {
 	devices := fenceDevices(f.from)
 	for _, m := range f.moves {
-		if len(m.To) > 0 || len(m.From) == 0 || devices[m.Resource] || !control.FencingEnabled(f.before.Input.Config) {
+		if len(m.From) == 0 || devices[m.Resource] || !control.FencingEnabled(f.before.Input.Config) {
 			continue
 		}
-		if why := f.before.Unprotected(m.From[0].Node); why != "" {
+		goesOn := len(m.To) > 0 && len(f.before.Exposed([]string{m.To[0].Node}))+len(f.before.NotYetProtected([]string{m.To[0].Node})) == 0
+		if why := f.before.Unprotected(m.From[0].Node); why != "" && !goesOn {
 			return fmt.Sprintf("%s would stop, and start on no node, %s included: %s", m.Resource, m.From[0].Node, why)
 		}
 	}

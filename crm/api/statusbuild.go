@@ -146,6 +146,9 @@ func (b *statusBuilder) exposed() {
 		b.out.Unprotected = append(b.out.Unprotected, e.Text)
 		b.warn("%s", e.Text)
 	}
+	for _, e := range b.decision.NotYetProtected(members) {
+		b.warn("no fence device for %s has answered yet: %s is being started", strings.Join(e.Nodes, ", "), strings.Join(e.Devices, ", "))
+	}
 }
 
 // shutOut warns of members that their fence devices do not let in.

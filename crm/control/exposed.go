@@ -29,6 +29,18 @@ func (d *Decision) Exposed(nodes []string) []Exposure {
 	})
 }
 
+// NotYetProtected is what [Decision.Exposed] leaves out although the devices that are about to start have never answered.
+func (d *Decision) NotYetProtected(nodes []string) []Exposure {
+	if !FencingEnabled(d.Input.Config) {
+		return nil
+	}
+	told := d.Exposed(nodes)
+	return slices.DeleteFunc(exposed(d.Input.Config, d.evidence(), d.Plan, d.Plan.Current, nodes), func(e Exposure) bool {
+		return slices.ContainsFunc(e.Devices, func(device string) bool { return d.devices.answered[device] }) ||
+			slices.ContainsFunc(told, func(t Exposure) bool { return slices.Equal(t.Nodes, e.Nodes) })
+	})
+}
+
 // ExposedAfter returns those of the given nodes that cannot be fenced once the plan is
 // carried out.
 func (d *Decision) ExposedAfter(nodes []string) []string {

@@ -18,6 +18,7 @@ import (
 //   - if there would be no majority without it;
 //   - if no fence device is there for it;
 //   - if nothing of the resource was ever started there since the node has booted;
+//   - if it is new or changed, and has done nothing yet but fail to start;
 //   - if a node was fenced for the same resource before: a mistake in the configuration
 //     fails on one node after the other.
 //
@@ -109,6 +110,9 @@ func (p *sparing) against(n *state.Node, f policy.FenceCause) (why, wayOut strin
 	byHand := "; or 'crm node fence " + n.Name + map[bool]string{true: " --force'", false: "'"}[needed]
 	if neverRan(n, f.Resource) {
 		return "nothing of it was started there since the node has booted", "see to it that none of it runs there, then 'crm resource cleanup " + cause + "'" + byHand
+	}
+	if p.s.NeverStarted(state.BaseName(f.Resource), n) {
+		return "it has never started with these parameters", "correct them, see to it that none of it runs there, then 'crm resource cleanup " + cause + "'" + byHand
 	}
 	if before := p.s.FencedBefore(cause, n, f.At); before != nil {
 		return fmt.Sprintf("fencing node %s for %s did not help", before.Node, cause), mended + byHand

@@ -236,3 +236,39 @@ func TestTheEmptiestNodeIsFencedFirst(t *testing.T) {
 		}
 	}
 }
+
+// A wrong parameter fails the first start of a new resource, and then its stop. One that has worked costs the node.
+func TestATypoThatFailsStartAndStopCostsNoMachine(t *testing.T) {
+	for hasRun, want := range map[bool]int{false: 0, true: 1} {
+		c := cluster()
+		w := three(t, 5, c)
+		fails := func() {
+			for _, h := range w.hosts {
+				h.agent.Always("typo", agents.Start, fake.Answer{Code: agents.ErrGeneric})
+				if !hasRun || h.name != w.on("typo") {
+					h.agent.Always("typo", agents.Stop, fake.Answer{Code: agents.ErrGeneric})
+				}
+			}
+		}
+		if !hasRun {
+			fails()
+		}
+		next := *c
+		typo := primitive("typo")
+		typo.Class, typo.Provider = "ocf", "site"
+		next.Resources = append(slices.Clone(c.Resources), typo)
+		set := &state.SetConfig{Base: 1, Policy: &next}
+		set.Part(w.s)
+		w.apply(state.Command{By: "test", SetConfig: set})
+		w.run(2 * time.Minute)
+		if hasRun {
+			fails()
+			w.apply(state.Command{By: "test", AddRule: &state.ManualRule{ID: "ban", Resource: "typo", Node: w.on("typo"), Score: "-INFINITY"}})
+			w.run(2 * time.Minute)
+		}
+		if fenced := w.fencedNodes(); len(fenced) != want || !hasRun && !strings.Contains(w.blockedText(), "never started with these parameters") {
+			w.fail("it has run %t: fenced %v; %s", hasRun, fenced, w.blockedText())
+		}
+		w.wantRunning("a", "b", "c", "d")
+	}
+}

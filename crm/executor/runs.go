@@ -33,7 +33,7 @@ type Run struct {
 	// Params are the parameters of the start, with references to secrets and never
 	// their values. There may have been none; nil if they are not known.
 	Params map[string]string `json:"params"`
-	// Unfinished says that the start has failed, was broken off, or is still under way.
+	// Unfinished says that the start has failed, was broken off, or is still under way, and no stop was tried.
 	Unfinished bool `json:"unfinished,omitempty"`
 
 	untried bool // nothing was known of it before the start that is under way
@@ -126,6 +126,8 @@ func (r Runs) After(op *state.Operation, res agents.Result) policy.OpRecord {
 		case ok:
 			delete(r, a.HistoryID)
 		case known:
+			run.Unfinished = false // a person who cleans this failure up has looked
+			r[a.HistoryID] = run
 		case Refused(res):
 			res.Status, res.Code, res.Reason = agents.Done, agents.OK, ""
 		default:

@@ -23,7 +23,7 @@ const trial = time.Minute
 type Untried struct {
 	Resource string `json:"resource"`
 	// Tied is the primitive itself, or the group or clone around it: what is tied to the existing
-	// resource.
+	// resource. It is "" in an entry that is only for [State.NeverStarted].
 	Tied string `json:"tied"`
 	// Changed says that it has run, with other parameters.
 	Changed bool `json:"changed,omitempty"`
@@ -71,7 +71,40 @@ func untried(last, next *policy.Config) []Untried {
 			})
 		}
 	}
+	return append(out, untriedForeign(last, next, olds)...)
+}
+
+// untriedForeign finds the new and changed primitives whose agents others wrote, in a cluster that has services
+// already. Such an agent may fail to stop what it has failed to start, for the same wrong parameter.
+func untriedForeign(last, next *policy.Config, olds map[string]*policy.Resource) []Untried {
+	if last == nil || !slices.ContainsFunc(last.Resources, func(r policy.Resource) bool { return r.Class != "stonith" }) {
+		return nil
+	}
+	var out []Untried
+	eachPrimitive(next.Resources, func(r, _ *policy.Resource) {
+		if own := expanded(r, next); own.Class == "ocf" || own.Class == "lsb" {
+			if old := olds[r.ID]; old == nil || !sameParams(expanded(old, last), own) {
+				out = append(out, Untried{Resource: r.ID, Changed: old != nil})
+			}
+		}
+	})
 	return out
+}
+
+// NeverStarted says whether a primitive has not worked yet as it is configured, and nothing but a failed
+// start of it is known on a node.
+func (s *State) NeverStarted(primitive string, n *Node) bool {
+	found := false
+	for name, h := range n.History {
+		if BaseName(name) != primitive {
+			continue
+		}
+		if h.Last != nil || n.Failures[name+"#start_0"].Count == 0 {
+			return false
+		}
+		found = true
+	}
+	return found && slices.ContainsFunc(s.Untried, func(u Untried) bool { return u.Resource == primitive && u.Tied == "" && u.Since == 0 })
 }
 
 func sameParams(a, b *policy.Resource) bool {
@@ -116,14 +149,16 @@ func (t *transition) updateUntried(instance string, update func(*Untried) (over 
 	if len(t.s.Untried) == 0 {
 		return
 	}
-	var left []Untried
+	left, name := make([]Untried, 0, len(t.s.Untried)), BaseName(instance)
 	for _, u := range t.s.Untried {
 		passed := u.Since != 0 && t.c.At-u.Since >= trial.Milliseconds()
-		if !passed && (u.Resource != BaseName(instance) || !update(&u)) {
+		if !passed && (u.Resource != name || !update(&u)) {
 			left = append(left, u)
 		}
 	}
-	t.s.Untried = left
+	if t.s.Untried = left; len(left) == 0 {
+		t.s.Untried = nil
+	}
 }
 
 // failedUntried names what is tied to an existing resource and has failed before its trial was over.
@@ -142,7 +177,7 @@ func (s *State) failedUntried() map[string]bool {
 	}
 	out := map[string]bool{}
 	for _, u := range s.Untried {
-		if unstarted[u.Resource] || failing[u.Resource] && !u.Changed {
+		if u.Tied != "" && (unstarted[u.Resource] || failing[u.Resource] && !u.Changed) {
 			out[u.Tied] = true
 		}
 	}
