@@ -36,6 +36,7 @@ type Untried struct {
 func untried(last, next *policy.Config) []Untried {
 	olds, _ := index(last)
 	nexts, _ := index(next)
+	replaced := lostFollower(last, nexts)
 	var out []Untried
 	add := func(tied *policy.Resource) {
 		var parts []Untried
@@ -57,13 +58,15 @@ func untried(last, next *policy.Config) []Untried {
 		for end > 0 && olds[g.Children[end-1].ID] == nil {
 			end--
 		}
-		for i := end; end > 0 && i < len(g.Children); i++ {
+		for i := end; end > 0 && !replaced[g.Children[end-1].ID] && i < len(g.Children); i++ {
 			add(&g.Children[i])
 		}
 	})
 	for _, k := range next.Constraints {
 		if c := k.Colocation; c != nil && strings.TrimPrefix(c.Score, "+") == "INFINITY" && olds[c.With] != nil && nexts[c.Resource] != nil {
-			add(nexts[c.Resource])
+			if !replaced[c.With] {
+				add(nexts[c.Resource])
+			}
 			eachPrimitive([]policy.Resource{*nexts[c.Resource]}, func(r, _ *policy.Resource) {
 				if old := olds[r.ID]; old != nil && !sameParams(expanded(old, last), expanded(r, next)) {
 					out = append(out, Untried{Resource: r.ID, Tied: c.Resource, Changed: true})
@@ -72,6 +75,28 @@ func untried(last, next *policy.Config) []Untried {
 		}
 	}
 	return append(out, untriedForeign(last, next, olds)...)
+}
+
+// lostFollower names the resources that were followed by one which the next configuration does not have. A
+// new follower of theirs is likely that one under another name, and is the service that they are there for.
+func lostFollower(last *policy.Config, nexts map[string]*policy.Resource) map[string]bool {
+	out := map[string]bool{}
+	if last == nil {
+		return out
+	}
+	eachResource(last.Resources, func(g *policy.Resource) {
+		if n := len(g.Children); g.Kind == policy.Group && n > 0 && nexts[g.Children[n-1].ID] == nil {
+			for _, member := range g.Children {
+				out[member.ID] = true
+			}
+		}
+	})
+	for _, k := range last.Constraints {
+		if c := k.Colocation; c != nil && c.Resource != "" && nexts[c.Resource] == nil {
+			out[c.With] = true
+		}
+	}
+	return out
 }
 
 // untriedForeign finds the new and changed primitives whose agents others wrote, in a cluster that has services
