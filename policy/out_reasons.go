@@ -61,6 +61,9 @@ func (m *model) decidingRules(a *action) (list []Reason) {
 		if len(list) == 0 {
 			list = append(list, whyRestart(r)...)
 		}
+		if len(list) == 0 && a.task == TaskDemote && r.askedRole == unpromoted {
+			list = append(list, Reason{Rule: "target-role", Object: r.name, Text: "target-role is " + r.meta["target-role"], Pos: r.cfg.Pos})
+		}
 		if len(list) == 0 && a.task == TaskDemote && r.next == unpromoted {
 			list = append(list, whyAnother(r)...)
 		}

@@ -53,6 +53,8 @@ func membership(old, now *state.Node) []Event {
 	switch {
 	case old.Phase != state.PhaseMember && now.Phase == state.PhaseMember:
 		e.State, e.Text = "member", "node "+now.Name+" joined the cluster"
+	case old.Phase == state.PhaseMember && now.Phase == state.PhaseMember && old.Boot != now.Boot && old.Leaving: // as the last node of a shutdown
+		e.State, e.Text = "member", "node "+now.Name+" has booted again: it was leaving, and went off before that was recorded"
 	case old.Phase == state.PhaseMember && now.Phase == state.PhaseMember && old.Boot != now.Boot: // as after a power failure of all nodes
 		e.State, e.Text = "member", "node "+now.Name+" is back from a crash or power loss: what it ran was interrupted"
 	case old.Phase == state.PhaseMember && now.Phase == state.PhaseLost:
