@@ -3,6 +3,7 @@ package lb
 import (
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -67,6 +68,10 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 		stops := func(a policy.Action) bool { return a.Task == policy.TaskStop && a.Resource == id }
 		if stopped := slices.ContainsFunc(actions, stops); stopped && id != r.ID {
 			e.Resets = append(e.Resets, id+" stops and "+r.ID+" starts in its place, which may reset all its connections")
+		} else if stopped && old.Adopts() && (s.Address != old.Address || !s.Adopts()) {
+			e.Resets = append(e.Resets, id+" stops and starts again, which resets all its connections")
+		} else if stopped && old.Adopts() && without.addressStays(old, actions) {
+			e.Resets = append(e.Resets, id+" stops and starts again while its address stays, which may reset all its connections")
 		} else if stopped {
 			e.Resets = append(e.Resets, restartResets(id, old, without.members(old), without.Settings(id))...)
 			if old.Adopts() {
@@ -91,6 +96,22 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 		}
 	}
 	return e
+}
+
+// addressStays reports whether a resource has the virtual address, and no action stops it. The node then
+// resets the connections while it does not balance.
+func (o Outlook) addressStays(s balance.Service, actions []policy.Action) (stays bool) {
+	state.EachResource(o.State.Config.Policy, func(r *policy.Resource) {
+		for _, set := range r.Params {
+			for _, p := range set.Pairs {
+				text, _, _ := strings.Cut(p.Value, "/")
+				if ip, err := netip.ParseAddr(text); p.Name == "ip" && err == nil && ip == s.Address {
+					stays = !slices.ContainsFunc(actions, func(a policy.Action) bool { return a.Task == policy.TaskStop && a.Resource == r.ID })
+				}
+			}
+		}
+	})
+	return stays
 }
 
 // change is that of one virtual server, which is old under the name oldID before it.
