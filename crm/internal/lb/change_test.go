@@ -1,22 +1,32 @@
 package lb
 
 import (
-	"net/netip"
+	"maps"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
-	"github.com/holdfast-ha/holdfast/crm/state"
-	"github.com/holdfast-ha/holdfast/policy"
 )
 
-func TestWhetherTheAddressStaysInARestart(t *testing.T) {
-	o := Outlook{View: View{State: state.New()}}
-	params := []policy.NVSet{{Pairs: []policy.Pair{{Name: "ip", Value: "10.0.0.100/24"}}}}
-	o.State.Config.Policy = &policy.Config{Resources: []policy.Resource{{ID: "ip", Kind: policy.Primitive, Params: params}}}
-	s := balance.Service{Address: netip.MustParseAddr("10.0.0.100")}
-	for stopped, want := range map[string]bool{"lb": true, "ip": false} {
-		if got := o.addressStays(s, []policy.Action{{Task: policy.TaskStop, Resource: stopped}}); got != want {
-			t.Errorf("with a stop of %s: %v", stopped, got)
+func TestWhichChangesResetSilentConnections(t *testing.T) {
+	service := func(way string, changed map[string]string) balance.Service {
+		params := map[string]string{"address": "192.0.2.1", "listen": "tcp:80", "return": way, "server": "a=10.0.0.1:80 b=10.0.0.2:80"}
+		maps.Copy(params, changed)
+		s, problems := balance.Parse(params)
+		if problems != nil {
+			t.Fatal(problems)
+		}
+		return s
+	}
+	for _, c := range []struct{ way, name, value, want string }{
+		{"route", "server", "a=10.0.0.1:80", "resets the connections to 10.0.0.2:80 that"},
+		{"route", "server", "a=10.0.0.1:80 renamed=10.0.0.2:80 c=10.0.0.3:80", ""},
+		{"route", "sticky", "true", "resets connections that"},
+		{"masquerade", "server", "a=10.0.0.1:80", ""},
+	} {
+		got := resets("lb", service(c.way, nil), service(c.way, map[string]string{c.name: c.value}))
+		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%+v: got %q", c, got)
 		}
 	}
 }
