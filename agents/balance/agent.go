@@ -170,7 +170,9 @@ func (a *Agent) Status(ctx context.Context, resource string) (Status, error) {
 		st, t, adopts := d.describe(), d.applied, d.service.Adopts()
 		r.release()
 		counts, err := a.kernel(t.Method).Connections(t) // a large table takes a while, and must not delay changes
-		st.count(t, counts)
+		if st.count(t, counts); err == nil {
+			err = a.countFormerPorts(&st, t)
+		}
 		if adopts && err == nil && len(counts) > 0 {
 			st.Displaced, err = a.nft.Displaced(t)
 		}

@@ -79,6 +79,7 @@ func (r *resource) dismiss() {
 		_ = r.resumed.Close() // as in dropGuard
 		r.resumed = nil
 	}
+	r.applied.Store(nil)
 	r.agent.mu.Lock()
 	defer r.agent.mu.Unlock()
 	delete(r.agent.checks, r.name)
@@ -205,6 +206,7 @@ func (d *director) apply(st Status, want memo, write bool) error {
 	}
 	d.cutter.noteChange(d.applied, want.Table, st)
 	d.status, d.applied, d.condition = st, want.Table, table.Intact
+	d.resource.applied.Store(&want.Table)
 	d.raiseGuard()
 	if cuts := d.cutter.due(d.someoneServes(st)); len(cuts) > 0 {
 		if err := k.Cut(d.applied, cuts); err != nil {

@@ -26,6 +26,8 @@ type resource struct {
 	watch    *watch        // nil unless it is watched
 	resumed  io.Closer     // the guard from Resume, until there is a director
 	stopped  bool          // this daemon has stopped it, so a memo that is left means nothing
+
+	applied atomic.Pointer[table.Table] // the director's, for those who do not hold the lock
 }
 
 func (r *resource) acquire(ctx context.Context) error {
