@@ -87,6 +87,12 @@ func (a *Agent) operation(req agents.Request, s settings) operation {
 	return operation{Request: req, s: s, hold: a.holds.Of(s.name), log: a.cfg.Logger.With("resource", req.Resource)}
 }
 
+// CatchUp waits until this node's replica could be promoted without a long replay. It is false if the
+// replica is still behind when ctx ends. It changes nothing, and may run beside an operation.
+func (a *Agent) CatchUp(ctx context.Context, resource string) bool {
+	return a.holds.Of(replicated.BaseName(resource)).view.backlog.CatchUp(ctx)
+}
+
 // Run carries one operation out.
 func (a *Agent) Run(ctx context.Context, req agents.Request) agents.Result {
 	return limited.Run(ctx, req, a.run)

@@ -58,6 +58,9 @@ func (s *Server) weigh(ctx context.Context, cmd state.Command, force bool) (*for
 	if why == "" {
 		why, f.doubts = s.unstartable(ctx, f.to, f.before.Plan.Current, f.after.Plan.Placement, f.after.Plan.Actions, f.now)
 	}
+	if why == "" {
+		why = s.awaitReplicas(ctx, f)
+	}
 	if why != "" {
 		return nil, errorf(Unsafe, "%s (-F does it all the same)", why)
 	}

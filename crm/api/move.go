@@ -77,7 +77,11 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 		if pinned != "" && slices.Contains(homes(st, after.Plan.Placement, name), pinned) {
 			return nil, errorf(NotApplicable, "%s can not go to %s while a setting prefers %s with the score INFINITY: 'crm resource clear %[1]s %[3]s' ends that", name, req.Node, pinned)
 		}
-		return nil, errorf(NotApplicable, "%s can not go to %s: %s", name, req.Node, s.whyNot(st, after, name, req.Node, now))
+		why := s.whyNot(st, after, name, req.Node, now)
+		if leader := followsPromoted(st.Config.Policy, name); leader != "" && !slices.Contains(homes(st, d.Plan.Current, leader), req.Node) {
+			why += "; " + moveTheRole(leader, req.Node)
+		}
+		return nil, errorf(NotApplicable, "%s can not go to %s: %s", name, req.Node, why)
 	}
 	if why := secondCopies(st, name); why != "" && !req.Force {
 		return nil, errorf(Unsafe, "%s does not move while a copy runs that the cluster did not start: %s (with -F the cluster stops that copy too, or takes it over)", name, why)
@@ -93,12 +97,20 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 	}
 	if clone == "" && !req.Force { // of a clone its agents have a say, too, once it has moved
 		if back := s.returns(st, m, after, now); len(back) > 0 {
+			if leader := followsPromoted(st.Config.Policy, name); leader != "" {
+				return nil, errorf(Unsafe, "%s would go back to %s: %s (-F moves it all the same)", name, strings.Join(back, ", "), moveTheRole(leader, req.Node))
+			}
 			return nil, errorf(Unsafe, "%s would go back to %s as soon as it runs on %s: it is preferred there, and its stickiness does not outweigh that; say where it is to live with 'crm resource prefer %s %s', or set resource-stickiness (-F moves it all the same)",
 				name, strings.Join(back, ", "), req.Node, name, req.Node)
 		}
 	}
 	if err := s.unservedError(f); err != nil && !req.Force {
 		return nil, err
+	}
+	if !req.Force {
+		if why := s.awaitReplicas(r.Context(), f); why != "" {
+			return nil, errorf(Unsafe, "%s (-F moves it all the same)", why)
+		}
 	}
 	if asks && dryRun(r) {
 		plan, err := s.compare(st, f.to, now, s.backend.Cluster().Quorum)
@@ -174,6 +186,24 @@ func (s *Server) returns(st *state.State, m *state.Move, moving *control.Decisio
 		return nil
 	}
 	return to
+}
+
+// followsPromoted is the clone with whose promoted role a resource, or its group, must run, or "".
+func followsPromoted(c *policy.Config, name string) string {
+	for _, con := range c.Constraints {
+		with := con.Colocation
+		if with == nil || with.WithRole != string(policy.RolePromoted) || strings.TrimPrefix(with.Score, "+") != "INFINITY" {
+			continue
+		}
+		if r := state.FindResource(c, with.Resource); r != nil && state.Descendants(r)[name] {
+			return cloneOf(c, with.With)
+		}
+	}
+	return ""
+}
+
+func moveTheRole(clone, node string) string {
+	return fmt.Sprintf("it runs where %s is promoted, and 'crm resource move %[1]s %s' moves both", clone, node)
 }
 
 // cloneOf is the clone that a resource is, or is part of, or "".

@@ -1,9 +1,12 @@
 package api
 
 import (
+	"context"
 	"fmt"
 	"slices"
+	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -21,6 +24,33 @@ func promotionDoubts(st *state.State, moves []Movement) []string {
 		}
 	}
 	return out
+}
+
+// catchUpLimit is how long a planned switch waits for its replica, while the primary still serves.
+const catchUpLimit = 5 * time.Second
+
+// awaitReplicas lets the replicas catch up that a command puts in the place of a working primary: a switch stops
+// the address first, and the promotion then waits for the replay. It tells of one that stays behind, or is "".
+// No answer counts as no objection.
+func (s *Server) awaitReplicas(ctx context.Context, f *forecast) string {
+	ctx, cancel := context.WithTimeout(ctx, checkLimit)
+	defer cancel()
+	for _, m := range f.moves {
+		c := state.FindResource(f.from.Config.Policy, m.Resource)
+		from, to := promotedNodes(m.From), promotedNodes(m.To)
+		works := slices.ContainsFunc(f.before.Plan.Current, func(p policy.Placement) bool {
+			return state.BaseName(p.Resource) == m.Resource && p.Role == policy.RolePromoted && !p.Failed && slices.Contains(from, p.Node)
+		})
+		if !keepsRecord(c) || !works || len(to) == 0 || slices.Contains(from, to[0]) {
+			continue
+		}
+		answers, err := s.backend.Check(ctx, to[0], []precheck.Question{precheck.CatchUp(c.ID, c.Type, catchUpLimit)}, checkLimit-checkSpare)
+		if err == nil && len(answers) == 1 && answers[0].Behind {
+			return fmt.Sprintf("%s on %s is still applying what it has received, after a wait of %s, and nobody could write until it is done: try again when it has caught up",
+				c.ID, to[0], catchUpLimit)
+		}
+	}
+	return ""
 }
 
 // promotionsAfterRestart names the promotions that follow a restart of the instance. Most agents drop their

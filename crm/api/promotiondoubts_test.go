@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -95,6 +96,43 @@ func TestAMoveAgainstFixedScores(t *testing.T) {
 	}
 
 	if _, err := c.Resource(t.Context(), "db", "move", ResourceRequest{}, false); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestNoPlannedSwitchToAReplicaThatIsBehind(t *testing.T) {
+	f, c, _ := withDatabase(t)
+	f.executePlan()
+	for _, x := range []struct {
+		what           string
+		answer         precheck.Answer
+		force, refused bool
+	}{
+		{"behind", precheck.Answer{Behind: true}, false, true},
+		{"forced", precheck.Answer{Behind: true}, true, false},
+		{"caught up", precheck.Answer{}, false, false},
+	} {
+		f.mu.Lock()
+		f.says = func(string, precheck.Question) (precheck.Answer, error) { return x.answer, nil }
+		f.mu.Unlock()
+		_, standby := c.Node(t.Context(), "n1", "standby", NodeRequest{Force: x.force}, true)
+		_, ban := c.Resource(t.Context(), "db", "ban", ResourceRequest{Node: "n1", Force: x.force}, true)
+		_, move := c.Resource(t.Context(), "db", "move", ResourceRequest{Force: x.force}, true)
+		for verb, err := range map[string]error{"standby": standby, "ban": ban, "move": move} {
+			if (err != nil) != x.refused || err != nil && (kindOf(err) != Unsafe || !strings.Contains(err.Error(), "db on n2 is still applying")) {
+				t.Errorf("%s, %s: %v", x.what, verb, err)
+			}
+		}
+		if _, err := c.Node(t.Context(), "n3", "standby", NodeRequest{}, true); err != nil {
+			t.Errorf("%s, standby of a replica: %v", x.what, err)
+		}
+	}
+}
+
+func TestMoveOfAPrimarysAddress(t *testing.T) {
+	_, c := withPrimary(t, "ocf:heartbeat:OnN2", "")
+	_, err := c.Resource(t.Context(), "address", "move", ResourceRequest{Node: "n2"}, true)
+	if err == nil || !strings.Contains(err.Error(), "'crm resource move db-clone n2'") || strings.Contains(err.Error(), "resource prefer") {
 		t.Error(err)
 	}
 }

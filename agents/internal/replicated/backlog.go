@@ -1,6 +1,7 @@
 package replicated
 
 import (
+	"context"
 	"slices"
 	"sync"
 	"time"
@@ -26,6 +27,13 @@ type Backlog[P Position[P]] struct {
 	mu       sync.Mutex
 	arrivals []arrival[P] // the oldest is first
 	lags     bool
+	waiters  []*waiter[P]
+}
+
+// waiter waits until a replica has caught up.
+type waiter[P any] struct {
+	goal *P // what the replica had received at the first look
+	done chan struct{}
 }
 
 type arrival[P any] struct {
@@ -37,6 +45,7 @@ type arrival[P any] struct {
 func (b *Backlog[P]) Note(received, applied P, now time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	defer b.release(received, applied, now)
 	b.arrivals = slices.DeleteFunc(b.arrivals, func(a arrival[P]) bool { return applied.Covers(a.at) })
 	switch n := len(b.arrivals); {
 	case applied.Covers(received): // what else it had received was dropped
@@ -47,6 +56,52 @@ func (b *Backlog[P]) Note(received, applied P, now time.Time) {
 	}
 	age := now.Sub(b.arrivals[0].seen)
 	b.lags = age >= lagBegins || b.lags && age > lagEnds
+}
+
+// CatchUp waits until the replica has applied what it has received by now, and is within lagEnds of what came
+// since. The age of the backlog alone would not do: a statement that has just arrived may take an hour.
+// It is false if ctx ends while the replica is seen to be behind; of one that nobody watches nothing is known.
+func (b *Backlog[P]) CatchUp(ctx context.Context) bool {
+	w := b.await()
+	select {
+	case <-w.done:
+	case <-ctx.Done():
+	}
+	return b.leave(w)
+}
+
+func (b *Backlog[P]) await() *waiter[P] {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	w := &waiter[P]{done: make(chan struct{})}
+	b.waiters = append(b.waiters, w)
+	return w
+}
+
+// leave ends a wait, and says whether nothing speaks against the replica.
+func (b *Backlog[P]) leave(w *waiter[P]) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	i := slices.Index(b.waiters, w)
+	if i < 0 {
+		return true
+	}
+	b.waiters = slices.Delete(b.waiters, i, i+1)
+	return w.goal == nil
+}
+
+// release ends the waits for which the replica is far enough. The caller holds the lock.
+func (b *Backlog[P]) release(received, applied P, now time.Time) {
+	b.waiters = slices.DeleteFunc(b.waiters, func(w *waiter[P]) bool {
+		if w.goal == nil {
+			w.goal = &received
+		}
+		if len(b.arrivals) > 0 && (!applied.Covers(*w.goal) || now.Sub(b.arrivals[0].seen) > lagEnds) {
+			return false
+		}
+		close(w.done)
+		return true
+	})
 }
 
 // Excuse lets the time begin anew, while a client's lock holds the replica up. That has its own reason, and the

@@ -40,3 +40,27 @@ func TestBacklog(t *testing.T) {
 		}
 	}
 }
+
+func TestCatchingUp(t *testing.T) {
+	for what, x := range map[string]struct {
+		looks [][2]place // received and applied, second by second
+		want  bool
+	}{
+		"not watched":               {nil, true},
+		"idle":                      {[][2]place{{1, 1}}, true},
+		"busy, and never level":     {[][2]place{{2, 1}, {3, 2}}, true},
+		"a statement has just come": {[][2]place{{2, 1}}, false},
+		"it ends in time":           {[][2]place{{2, 1}, {3, 1}, {4, 1}, {5, 1}, {6, 5}}, true},
+		"another one follows it":    {[][2]place{{2, 1}, {3, 1}, {3, 1}, {3, 1}, {3, 2}}, false},
+		"the relay log was dropped": {[][2]place{{2, 1}, {1, 1}}, true},
+	} {
+		var b Backlog[place]
+		w := b.await()
+		for second, at := range x.looks {
+			b.Note(at[0], at[1], time.Unix(int64(second), 0))
+		}
+		if got := b.leave(w); got != x.want || len(b.waiters) > 0 {
+			t.Errorf("%s: %v, and %d still wait", what, got, len(b.waiters))
+		}
+	}
+}

@@ -63,6 +63,9 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 	if q.Agent == hasForAlert {
 		return m.lackForAlert(q)
 	}
+	if q.Agent == catchesUp {
+		return m.catchUp(ctx, q)
+	}
 	params, hidden, missing := m.reveal(q.Params)
 	if len(missing) > 0 {
 		return Answer{Missing: missing}

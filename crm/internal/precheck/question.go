@@ -59,6 +59,9 @@ type Answer struct {
 	// that the node does not have is left out.
 	Devices map[string]string `json:"devices,omitempty"`
 
+	// Behind says that a replica has not caught up within the time of a [CatchUp] question.
+	Behind bool `json:"behind,omitempty"`
+
 	// Checks are the answers to a [Trial].
 	Checks []check.Answer `json:"checks,omitempty"`
 }
