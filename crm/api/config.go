@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
@@ -263,6 +264,9 @@ func (s *Server) postConfig(r *http.Request) (any, error) {
 	}
 	if out.Notes = append(notes, omitted...); !prunes(r, &c) {
 		out.Notes = append(out.Notes, removedNotes(cmd.SetConfig)...)
+	}
+	if nodes := cmd.SetConfig.Unproven; len(nodes) > 0 { // that a device answers says nothing of its plugs
+		out.Notes = append(out.Notes, "the fencing of "+strings.Join(nodes, ", ")+" is not tested with this change: 'crm doctor' does that, and switches nothing off")
 	}
 	out.Text = "version " + strconv.FormatInt(out.Version, 10) + " by " + cmd.By
 	return out, nil
