@@ -156,9 +156,7 @@ func (d *Daemon) publishProblems(ctx context.Context) {
 // too: that is where people work by hand.
 func cheap(st *state.State, node string) []policy.Action {
 	var out []policy.Action
-	online := *st
-	online.Settings.Nodes, online.Settings.Rules = nil, nil
-	for a := range policy.Validations(online.Input(time.Now(), "", true)) {
+	for a := range policy.Validations(asConfigured(st)) {
 		ours := a.Class == "systemd" || a.Class == agents.BuiltIn && (a.Type == "filesystem" || a.Type == "vip")
 		if a.Node == node && ours && !strings.Contains(a.Resource, ":") && !clonedIn(st.Config.Policy, a.Resource) {
 			out = append(out, a)
