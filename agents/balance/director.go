@@ -25,6 +25,7 @@ type director struct {
 	service   Service
 	instances []Server
 	settings  map[string]Setting
+	findings  map[string]finding // of the latest plan
 
 	started int64          // Unix milliseconds
 	former  []table.Target // those of the start that are still in the table
@@ -133,7 +134,8 @@ func (d *director) plan() (Status, memo) {
 	}
 	members := d.service.Members(d.instances)
 	d.judge.follow(d.ctx, d.service, members)
-	verdicts := d.judge.all()
+	verdicts, findings := d.judge.report()
+	d.findings = findings
 	st, now := d.service.Decide(members, d.withDoubts(members), verdicts), time.Now()
 	t := d.withFormer(d.service.tableFor(st, d.spare(st, now)...), now)
 	return st, memo{Started: d.started, Table: t, Instances: d.instances, Settings: d.settings, Verdicts: verdicts}
@@ -144,7 +146,7 @@ func (d *director) withDoubts(members []Server) map[string]Setting {
 	settings := map[string]Setting{}
 	for _, m := range members {
 		set := d.settings[m.Name]
-		answer, _ := d.judge.complaint(m.Name)
+		answer := d.findings[m.Name].complaint
 		set.doubted = answer != nil && !answer.Unable
 		settings[m.Name] = set
 	}

@@ -15,7 +15,7 @@ func (d *director) describe() Status {
 	st.Servers, st.Takeover = slices.Clone(st.Servers), d.takeover(time.Now())
 	for i, s := range st.Servers {
 		st.Servers[i].Uncounted = st.Takeover != nil && hasTarget(d.former, s.addrPort())
-		if answer, _ := d.judge.complaint(s.Name); answer != nil {
+		if answer := d.findings[s.Name].complaint; answer != nil {
 			st.Servers[i].Answer = answer.String()
 		}
 	}
@@ -51,7 +51,7 @@ func (d *director) health() agents.Result {
 		return outcome.Of(agents.Degraded, "no server is available; new connections %s%s", st.Fallback.Effect(), st.firstFailure())
 	}
 	for _, s := range st.Servers {
-		if answer, _ := d.judge.complaint(s.Name); answer != nil && answer.Unable {
+		if answer := d.findings[s.Name].complaint; answer != nil && answer.Unable {
 			return outcome.Of(agents.Degraded, "the server %s cannot be checked: %s", s.Name, answer)
 		}
 	}

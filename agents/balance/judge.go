@@ -212,33 +212,11 @@ func (j *judge) isOutdated(name string) bool {
 	return judged && !v.Away && j.servers[name] != nil && v.Checks != j.servers[name].about.Checks
 }
 
-func (j *judge) outdated(name string) bool {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.isOutdated(name)
-}
-
 // forgetAway drops what is kept of servers that are gone.
 func (j *judge) forgetAway() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	maps.DeleteFunc(j.verdicts, func(name string, v Verdict) bool { return v.Away && j.servers[name] == nil })
-}
-
-// failedAfter reports whether a check of the server has failed by the questions after a time alone.
-func (j *judge) failedAfter(name string, since time.Time) bool {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	server := j.servers[name]
-	if server == nil {
-		return true
-	}
-	for _, p := range server.probes {
-		if p.failing && p.bad[0].After(since) {
-			return true
-		}
-	}
-	return false
 }
 
 // inherit takes over the verdicts of servers that have none yet.
@@ -256,24 +234,4 @@ func (j *judge) all() map[string]Verdict {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return maps.Clone(j.verdicts)
-}
-
-// complaint returns the latest answer of a check of the server that did not pass, or nil. answered
-// is false while a check has yet to answer.
-func (j *judge) complaint(name string) (answer *check.Answer, answered bool) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	server := j.servers[name]
-	if server == nil {
-		return nil, true
-	}
-	answered = true
-	for _, text := range slices.Sorted(maps.Keys(server.probes)) {
-		if last := server.probes[text].last; last == nil {
-			answered = false
-		} else if !last.OK && answer == nil {
-			answer = last
-		}
-	}
-	return answer, answered
 }

@@ -19,7 +19,7 @@ func (d *director) spare(st Status, now time.Time) []Server {
 	d.spared = map[netip.AddrPort]time.Time{}
 	var servers []Server
 	for _, s := range st.Servers {
-		if s.State == Failed && d.judge.outdated(s.Name) {
+		if s.State == Failed && d.findings[s.Name].outdated {
 			servers = append(servers, s.Server)
 		}
 		inTable := slices.ContainsFunc(d.applied.Targets, func(t table.Target) bool { return t.Address == s.addrPort() })
@@ -32,7 +32,7 @@ func (d *director) spare(st Status, now time.Time) []Server {
 			since = time.Time{}
 		case spared && since.IsZero():
 			since = now
-		case !spared || d.judge.failedAfter(s.Name, since):
+		case !spared || d.findings[s.Name].failedAfter(since):
 			continue
 		}
 		d.spared[s.addrPort()], servers = since, append(servers, s.Server)
@@ -47,7 +47,7 @@ func (d *director) someoneServes(st Status) bool {
 		return st.Fallback != Keep
 	}
 	return slices.ContainsFunc(st.Servers, func(s ServerStatus) bool {
-		complaint, answered := d.judge.complaint(s.Name)
-		return s.InRotation && answered && complaint == nil
+		f := d.findings[s.Name]
+		return s.InRotation && !f.awaited && f.complaint == nil
 	})
 }

@@ -29,7 +29,9 @@ func TestKeptServersGetTheirChance(t *testing.T) {
 			now = now.Add(time.Second)
 			d.judge.servers[step[:1]].probes[""].take(check.Answer{OK: step[1] == '+'}, s.Checks[0], now)
 			d.judge.weigh(step[:1])
-			st := s.Decide(s.Servers, nil, d.judge.all())
+			verdicts, findings := d.judge.report()
+			d.findings = findings
+			st := s.Decide(s.Servers, nil, verdicts)
 			next := s.tableFor(st, d.spare(st, now)...)
 			d.cutter.noteChange(d.applied, next, st)
 			d.applied = next
