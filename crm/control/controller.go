@@ -143,7 +143,8 @@ type Controller struct {
 	term     uint64
 	proposed map[string]bool    // tags without an answer: not proposed twice
 	refused  map[string]refusal // by tagSubject: when a refused proposal may be repeated
-	ordering ordering
+	ordering *ordering          // nil: all orders are answered
+	ordered  []*state.Operation // begun since the last decision
 	related  relations
 	together relations // related, also by the nodes' capacity
 
@@ -181,7 +182,7 @@ type Controller struct {
 
 // New makes a controller that follows.
 func New(cfg Config) *Controller {
-	return &Controller{cfg: cfg, state: state.New(), proposed: map[string]bool{}, refused: map[string]refusal{}, ordering: ordering{}, since: waitTimers{}, pauses: pauses{}, tries: map[string]int{}, triedIn: map[string]int64{}, triedFor: map[string]int64{}, ranDespite: map[string][]failedStart{}, unledSince: map[string]time.Time{}, releases: releases{}, notifyRepeats: map[string]notifyRepeat{}, together: relations{capacity: true}}
+	return &Controller{cfg: cfg, state: state.New(), proposed: map[string]bool{}, refused: map[string]refusal{}, since: waitTimers{}, pauses: pauses{}, tries: map[string]int{}, triedIn: map[string]int64{}, triedFor: map[string]int64{}, ranDespite: map[string][]failedStart{}, unledSince: map[string]time.Time{}, releases: releases{}, notifyRepeats: map[string]notifyRepeat{}, together: relations{capacity: true}}
 }
 
 // Step takes one event and says what to do.
@@ -224,7 +225,7 @@ func (c *Controller) take(now time.Time, ev Event) bool {
 		c.since.noteUp(now, c.state, c.members)
 	case Answered:
 		delete(c.proposed, ev.Tag)
-		delete(c.ordering, ev.Tag)
+		c.noteOrdered(ev)
 		c.awaits = max(c.awaits, ev.Outcome.Index)
 		c.answered(now, ev)
 	}
@@ -232,7 +233,7 @@ func (c *Controller) take(now time.Time, ev Event) bool {
 }
 
 func (c *Controller) forgetProposals() {
-	c.proposed, c.refused, c.ordering = map[string]bool{}, map[string]refusal{}, ordering{}
+	c.proposed, c.refused, c.ordering, c.ordered = map[string]bool{}, map[string]refusal{}, nil, nil
 	c.progress, c.decided, c.causes, c.distrust = nil, nil, nil, distrust{}
 	clear(c.unledSince)
 }
@@ -243,6 +244,9 @@ func (c *Controller) act(now time.Time) []Effect {
 	t := &turn{c: c, now: now}
 	t.markLost()
 	t.expireOperations()
+	if c.ordering != nil && c.decidedOn != c.state {
+		return t.effects // the answer brings the next turn
+	}
 	d, err := c.decide(now)
 	if err != nil {
 		t.note("no decision: %v", err)

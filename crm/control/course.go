@@ -60,7 +60,7 @@ func (c *Controller) carryOn(d *Decision) {
 	if old := c.progress; old != nil {
 		c.inherit(old, next, fresh)
 	}
-	c.progress = next
+	c.progress, c.ordered = next, nil
 	merged := c.merge(d, next, fresh)
 	if stuck := c.stuck(merged, next, fresh); len(stuck) > 0 {
 		for _, set := range stuck {
@@ -81,7 +81,7 @@ func (c *Controller) carryOn(d *Decision) {
 
 // inherit takes over the courses that nothing has changed.
 func (c *Controller) inherit(old, next *progress, fresh *course) {
-	over := endedSince(old.state, c.state)
+	over := endedSince(old.state, c.state, c.ordered)
 	surprised := c.surprises(old, over)
 	all := surprised[""] || !subset(next.fences, old.fences)
 	byKey := map[string]bool{}

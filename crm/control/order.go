@@ -11,33 +11,20 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// ordering holds, by proposal tag, the sets of related resources with an order that the log
-// has not answered yet. No decision knows whether that order is in flight, so nothing more
-// is ordered for the set. Otherwise a dependency could be stopped while the resource
-// starts.
-type ordering map[string]map[string]bool
-
-func (o ordering) has(set string) bool {
-	for _, sets := range o {
-		if sets[set] {
-			return true
-		}
-	}
-	return false
-}
-
 // order begins every ready operation that is not in flight.
 func (t *turn) order(d *Decision, moved *search) {
 	s := t.c.state
+	if t.c.ordering != nil {
+		return
+	}
 	flight := t.inFlight()
 	unsettled := t.unsettled(d)
 	behind := behindClones(s)
 	room := t.room()
 	var batch []state.Operation
-	sets := map[string]bool{}
 	for _, a := range slices.Concat(moved.probes, d.Ready) {
 		set := t.c.related.of(s, a.Resource)
-		if a.Kind != policy.ResourceAction || t.c.ordering.has(set) || moved.holds(a, set) {
+		if a.Kind != policy.ResourceAction || moved.holds(a, set) {
 			continue
 		}
 		switch a.Task {
@@ -57,7 +44,6 @@ func (t *turn) order(d *Decision, moved *search) {
 		}
 		room.take(a.Node, a.Class, a.Type)
 		flight.add(a)
-		sets[set] = true
 		batch = append(batch, t.operation(a))
 	}
 	t.c.explain(d.Plan, batch)
@@ -67,7 +53,7 @@ func (t *turn) order(d *Decision, moved *search) {
 	}
 	tag := "begin " + strconv.FormatUint(s.Index, 10)
 	if t.propose(tag, state.Command{Begin: &state.Begin{Seen: s.Index, Ops: batch}}) {
-		t.c.ordering[tag] = sets
+		t.c.ordering = &ordering{tag, batch}
 		for _, op := range batch {
 			t.told(op)
 			if co := t.c.progress.follows[t.c.setOf(op.Action)]; co != nil {

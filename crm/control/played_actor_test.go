@@ -20,6 +20,8 @@ type actor struct {
 	died  time.Time
 	boot  uint64
 
+	reported time.Time // when its latest result reaches the log
+
 	is      map[string]string // "started" or "promoted", by resource
 	devices map[string]bool   // fence devices that were started
 	fails   map[string]string // how an action misbehaves: an exit code, "hang", "slow SECONDS"
@@ -113,7 +115,15 @@ func (h *actor) carryOut(op *state.Operation, done func()) {
 
 func (h *actor) report(r state.Result) {
 	r.Node, r.Incarnation = h.name, h.boot
-	h.after(h.stage.millis(1, 5), func() { h.stage.apply(state.Command{By: h.name, Result: &r}) })
+	h.reported = later(h.reported, h.stage.now.Add(h.stage.lag())) // results keep their order
+	h.after(h.reported.Sub(h.stage.now), func() { h.stage.apply(state.Command{By: h.name, Result: &r}) })
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
 }
 
 // again runs a recurring monitor for as long as it stands.

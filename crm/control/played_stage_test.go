@@ -34,6 +34,7 @@ type stage struct {
 	term    uint64
 	leader  string
 	control *control.Controller
+	busy    bool // the controller has yet to look at the state, and will see only the latest
 	config  *policy.Config
 	fencing bool
 
@@ -148,12 +149,26 @@ func (s *stage) apply(c state.Command) state.Outcome {
 	} else {
 		s.log("log %d %s", s.index, data[:min(len(data), 300)])
 	}
-	is, leader := s.s, s.control
+	is := s.s
 	for _, name := range s.names {
 		s.after(time.Millisecond, func() { s.hosts[name].hear(is) })
 	}
-	s.after(time.Millisecond, func() { s.tell(leader, control.Changed{State: is}) })
+	if !s.busy {
+		s.busy = true
+		s.after(s.lag(), func() {
+			s.busy = false
+			s.tell(s.control, control.Changed{State: s.s})
+		})
+	}
 	return out
+}
+
+// lag is how long a daemon takes to get to something: now and then long, as on a busy machine.
+func (s *stage) lag() time.Duration {
+	if s.rng.IntN(5) == 0 {
+		return s.millis(10, 150)
+	}
+	return s.millis(1, 10)
 }
 
 // survey asks all hosts what runs there, and waits for their answers.
@@ -197,9 +212,10 @@ func (s *stage) tell(c *control.Controller, ev control.Event) {
 		case control.Note:
 			s.log("%s says %s", s.leader, e.Text)
 		case control.Propose:
-			s.after(s.millis(1, 10), func() {
+			s.after(s.lag(), func() {
 				if c == s.control {
-					s.tell(c, control.Answered{Tag: e.Tag, Outcome: s.apply(e.Command)})
+					answer := control.Answered{Tag: e.Tag, Outcome: s.apply(e.Command)}
+					s.after(s.lag(), func() { s.tell(c, answer) })
 				}
 			})
 		case control.SuspendVote:

@@ -23,7 +23,7 @@ const scenarios = "../../../shared/conformance/live/public"
 const ours = "../hosts/testdata/live"
 
 // seeds are how often each is played, every time with other delays.
-const seeds = 3
+const seeds = 10
 
 // TestPlayed plays the scenarios with the real controller, engine, state and rules of the
 // executors, in virtual time.

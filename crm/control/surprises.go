@@ -11,11 +11,16 @@ import (
 // A course is abandoned when something happens that its plan did not expect. This file
 // detects such events.
 
-// endedSince are the operations that were in flight in one state and are not in a later one.
-func endedSince(was, is *state.State) []ended {
-	var out []ended
+// endedSince are the operations that were in flight in one state, or were ordered after it, and are not
+// in flight in a later one.
+func endedSince(was, is *state.State, ordered []*state.Operation) []ended {
+	var ops []*state.Operation
 	for _, id := range sortedKeys(was.Pending) {
-		if op := was.Pending[id]; is.Pending[id] == nil {
+		ops = append(ops, was.Pending[id])
+	}
+	var out []ended
+	for _, op := range append(ops, ordered...) {
+		if is.Pending[op.ID] == nil {
 			out = append(out, ended{op, foreseen(is, op)})
 		}
 	}

@@ -96,11 +96,18 @@ func TestShrink(t *testing.T) {
 // TestOrdersFromBeforeKnowNothing: a node that had no majority is unmounting a disk when
 // there is one again, and the leader orders to start what stands on it.
 func TestOrdersFromBeforeKnowNothing(t *testing.T) {
-	o := Options{Seed: 12006728, Duration: time.Minute, mutant: mutant{runsStaleOrders: true}}
+	const s = time.Second
+	o := Options{Seed: 1, Nodes: 3, Duration: 25 * s, mutant: mutant{runsStaleOrders: true}, Faults: []Fault{
+		{At: 0, For: 6 * s, Kind: "slow-start", Node: 3, With: 1},
+		{At: 0, For: 3 * s, Kind: "standby", Node: 2, With: 1},
+		{At: s, For: 3 * s, Kind: "standby", Node: 1, With: 1},
+		{At: 3 * s, For: 9 * s, Kind: "cut", Node: 1, With: 1},
+		{At: 3 * s, For: 9 * s, Kind: "cut", Node: 2, With: 1},
+		{At: 6500 * time.Millisecond, For: 10 * s, Kind: "slow-stop", Node: 3, With: 1},
+	}}
 	r := noticed(t, o)
 	t.Logf("seed %d notices: %v", r.Seed, r.Violation)
 	o.Seed, o.mutant = r.Seed, mutant{}
-	o.Faults = newWorld(o).opts.storm()
 	if r, err := Run(t.Context(), o); err != nil || r.Violation != nil {
 		t.Errorf("%v, %v", r.Violation, err)
 	}

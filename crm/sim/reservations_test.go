@@ -76,7 +76,7 @@ func TestDiskMutants(t *testing.T) {
 		seen   uint64
 		mutant mutant
 	}{
-		{"nothing of an \"on\" goes on when its end is told", 18, mutant{lateUnfence: true}},
+		{"nothing of an \"on\" goes on when its end is told", 14, mutant{lateUnfence: true}},
 		{"the device reads back what it has done", 5, mutant{trustsDevice: true}},
 	} {
 		t.Run(m.rule, func(t *testing.T) {

@@ -41,7 +41,7 @@ func (t *transition) begin(b *Begin) *Refusal {
 			continue
 		}
 		op := b.Ops[i]
-		op.ID = fmt.Sprintf("%d.%d", t.s.Index, i)
+		op.ID = OperationID(t.s.Index, i)
 		op.Index, op.Term, op.At = t.s.Index, t.s.Term, t.c.At
 		op.Incarnation = t.s.Nodes[op.Node].Incarnation
 		t.pending()[op.ID] = &op
@@ -59,6 +59,9 @@ func (t *transition) begin(b *Begin) *Refusal {
 	}
 	return nil
 }
+
+// OperationID is the id that an operation gets from its entry and its place in the batch.
+func OperationID(index uint64, place int) string { return fmt.Sprintf("%d.%d", index, place) }
 
 func (t *transition) mayBegin(b *Begin, op *Operation) *Refusal {
 	n := t.s.Nodes[op.Node]
