@@ -1,6 +1,8 @@
 package config
 
 import (
+	"slices"
+
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
@@ -32,6 +34,9 @@ func Problems(set Set, problems []policy.Problem) Diagnostics {
 func Locate(set Set, found Diagnostics) Diagnostics {
 	r := &report{files: map[string]*file{}}
 	for _, doc := range set.Documents {
+		if !slices.ContainsFunc(found, func(d Diagnostic) bool { return d.File == doc.Name }) {
+			continue // parsing a large document takes long
+		}
 		f := &file{name: doc.Name, text: doc.Text}
 		if _, why := checkLimits(doc.Text, doc.Name); why == "" {
 			parsed, _ := hclsyntax.ParseConfig(doc.Text, doc.Name, hcl.InitialPos)

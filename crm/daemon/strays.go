@@ -156,18 +156,25 @@ func (d *Daemon) publishProblems(ctx context.Context) {
 // too: that is where people work by hand.
 func cheap(st *state.State, node string) []policy.Action {
 	var out []policy.Action
+	cloned := clonedIn(st.Config.Policy)
 	for a := range policy.Validations(asConfigured(st)) {
 		ours := a.Class == "systemd" || a.Class == agents.BuiltIn && (a.Type == "filesystem" || a.Type == "vip")
-		if a.Node == node && ours && !strings.Contains(a.Resource, ":") && !clonedIn(st.Config.Policy, a.Resource) {
+		if a.Node == node && ours && !strings.Contains(a.Resource, ":") && !cloned[a.Resource] {
 			out = append(out, a)
 		}
 	}
 	return out
 }
 
-// clonedIn says whether a primitive is part of a clone.
-func clonedIn(c *policy.Config, name string) bool {
-	return slices.ContainsFunc(c.Resources, func(r policy.Resource) bool { return r.Kind == policy.Clone && state.Descendants(&r)[name] })
+// clonedIn returns the resources that are part of a clone.
+func clonedIn(c *policy.Config) map[string]bool {
+	cloned := map[string]bool{}
+	for i := range c.Resources {
+		if r := &c.Resources[i]; r.Kind == policy.Clone {
+			maps.Copy(cloned, state.Descendants(r))
+		}
+	}
+	return cloned
 }
 
 // lookForStray asks whether a resource runs here that the cluster takes to be stopped here.

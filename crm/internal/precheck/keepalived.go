@@ -70,32 +70,45 @@ func remarkOnNotify(agent agents.Spec, params map[string]string) string {
 	return "a notify script can not be run: " + strings.Join(lacks, "; ")
 }
 
-// remarkOnKeepalived warns if keepalived runs or starts at boot, and its configuration has the address of a
-// vip, or the script of a tracker. It would hold that address too, on the node that it chooses. root is "/".
-func remarkOnKeepalived(root string, agent agents.Spec, params map[string]string) string {
-	ip, ok := addressIn(params["ip"])
-	tracker := trackerEnvironment(agent, params)["ATTRIBUTE"]
-	if ok = ok && agent == vip; !ok && tracker == "" {
-		return ""
-	}
+// keepalivedHolds are the addresses and the names of the scripts in the configuration of a keepalived.
+type keepalivedHolds struct {
+	addresses map[string]bool
+	scripts   map[string]bool
+}
+
+// readKeepalived finds nothing unless keepalived runs or starts at boot. root is "/".
+func readKeepalived(root string) keepalivedHolds {
 	read := func(path ...string) string {
 		text, _ := os.ReadFile(filepath.Join(root, filepath.Join(path...)))
 		return strings.TrimSpace(string(text))
 	}
 	links, _ := filepath.Glob(filepath.Join(root, "etc/systemd/system/*.wants/keepalived.service")) // the pattern is well-formed
 	if len(links) == 0 && read("proc", read("run/keepalived.pid"), "comm") != "keepalived" {
-		return ""
+		return keepalivedHolds{}
 	}
+	k := keepalivedHolds{addresses: map[string]bool{}, scripts: map[string]bool{}}
 	files, _ := filepath.Glob(filepath.Join(root, "etc/keepalived/*.conf"))
 	included, _ := filepath.Glob(filepath.Join(root, "etc/keepalived/*/*.conf"))
 	for _, file := range slices.Concat(files, included) {
 		text, _ := os.ReadFile(file)
 		for line := range strings.Lines(string(text)) {
 			words := append(strings.Fields(line), "", "")
-			if own, _ := addressIn(words[0]); ok && own == ip || tracker != "" && words[0] == "vrrp_script" && words[1] == tracker {
-				return "keepalived runs or starts at boot with this configuration too, so two nodes would hold an address; before you apply, run: systemctl disable --now keepalived"
+			if ip, ok := addressIn(words[0]); ok {
+				k.addresses[ip] = true
+			}
+			if words[0] == "vrrp_script" && words[1] != "" {
+				k.scripts[words[1]] = true
 			}
 		}
+	}
+	return k
+}
+
+// remarkOn warns if keepalived has the address of a vip, or the script of a tracker. It would hold that
+// address too, on the node that it chooses.
+func (k keepalivedHolds) remarkOn(agent agents.Spec, params map[string]string) string {
+	if ip, _ := addressIn(params["ip"]); agent == vip && k.addresses[ip] || k.scripts[trackerEnvironment(agent, params)["ATTRIBUTE"]] {
+		return "keepalived runs or starts at boot with this configuration too, so two nodes would hold an address; before you apply, run: systemctl disable --now keepalived"
 	}
 	return ""
 }

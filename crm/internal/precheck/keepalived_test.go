@@ -31,10 +31,10 @@ func TestKeepalivedWithTheSameAddress(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if got := remarkOnKeepalived(root, vip, map[string]string{"ip": c.ip}); (got != "") != c.warned {
+		if got := readKeepalived(root).remarkOn(vip, map[string]string{"ip": c.ip}); (got != "") != c.warned {
 			t.Errorf("%s: %q", name, got)
 		}
-		got := remarkOnKeepalived(root, agents.Spec{Class: agents.BuiltIn, Type: "process"}, map[string]string{"environment": "ATTRIBUTE=chk"})
+		got := readKeepalived(root).remarkOn(agents.Spec{Class: agents.BuiltIn, Type: "process"}, map[string]string{"environment": "ATTRIBUTE=chk"})
 		if (got != "") != (name != "disabled") {
 			t.Errorf("%s, of a tracker: %q", name, got)
 		}

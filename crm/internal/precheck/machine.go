@@ -26,14 +26,15 @@ type Machine struct {
 	Secret  func(name string) (string, error)
 	Secrets string // the folder where secrets belong
 
-	hurried bool // there are very many questions
+	hurried    bool // there are very many questions
+	keepalived keepalivedHolds
 }
 
 // Answer answers all questions, in their order. Those that ctx leaves no time for are
 // answered with the status Cancelled.
 func (m Machine) Answer(ctx context.Context, questions []Question) []Answer {
 	answers := make([]Answer, len(questions))
-	m.hurried = len(questions) > mostRivals
+	m.hurried, m.keepalived = len(questions) > mostRivals, readKeepalived("/")
 	places := make(chan struct{}, atOnce)
 	var asked sync.WaitGroup
 	for i, q := range questions {
@@ -109,7 +110,7 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 		}
 	}
 	if r.Code == agents.OK { // no remark hides another one
-		remarks := []string{a.Reason, remarkOn(q, params), remarkOnBoot("/etc", q.Agent, params), remarkOnKeepalived("/", q.Agent, params), remarkOnNotify(q.Agent, params)}
+		remarks := []string{a.Reason, remarkOn(q, params), remarkOnBoot("/etc", q.Agent, params), m.keepalived.remarkOn(q.Agent, params), remarkOnNotify(q.Agent, params)}
 		a.Reason = strings.Join(slices.DeleteFunc(remarks, func(text string) bool { return text == "" }), ". Also: ")
 	}
 	return a
