@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 
@@ -12,38 +13,50 @@ import (
 // old copy, or the machine's state of last week.
 //
 // Invariant: a node is promoted by the record only with the data that it had when the record was
-// true. Where the last primary was shut down in order, the record has the end of its log. After a
-// crash it has the identity of its data folder.
+// true. Where the last primary was shut down in order, the record has the end of its log, and the
+// shutdown has waited until each replica of the record had all of it. After a crash it has the
+// identities of the data folders.
 
-// slack is how much less than a primary had written at its end a replica may have that has all
-// commits: what the server writes between them.
-const slack = 1 << 20
-
-// void is why the record's word for this node does not count, or "". mine is how far its data goes.
-func (a *Agent) void(op operation, rec Record, mine position) string {
+// void is why the record's word for this node does not count, or "".
+func (a *Agent) void(ctx context.Context, op operation, c session, rec Record) (string, error) {
 	if !rec.allows(op.Node) {
-		return ""
+		return "", nil
 	}
-	if rec.End != "" {
-		ended, err := parsePosition(rec.End)
-		if err != nil {
-			return err.Error()
-		}
-		less := position(0)
-		if rec.Primary != op.Node {
-			if less = slack; op.s.replication == Async {
-				less += position(op.s.maxLag)
-			}
-		}
-		if mine+less < ended {
-			return fmt.Sprintf("the data of %s is older than what it had: it goes to %s, and the last primary's went to %s; was a copy put back? Only %s", op.Node, mine, ended, replicated.IfRestored(op.s.recordName()))
-		}
-		return ""
+	role, had, remedy := "the primary", rec.Data, "Only "+replicated.IfRestored(op.s.recordName())
+	if rec.Primary != op.Node {
+		role, had, remedy = "a replica", rec.Folders[op.Node], "Start the server on "+rec.Primary+". "+remedy
 	}
-	if rec.Primary == op.Node && rec.Data != "" && rec.Data != identity(op.s.data) {
-		return fmt.Sprintf("%s is not the folder that %s had as the primary: was a copy put back? Only %s", op.s.data, op.Node, replicated.IfRestored(op.s.recordName()))
+	if rec.End == "" {
+		if had == "" || had == identity(op.s.data) {
+			return "", nil
+		}
+		return fmt.Sprintf("%s is not the folder that %s had as %s: was a copy put back? %s", op.s.data, op.Node, role, remedy), nil
 	}
-	return ""
+	ended, err := parsePosition(rec.End)
+	if err != nil {
+		return "", err
+	}
+	mine, err := c.position(ctx)
+	if err != nil || mine >= ended {
+		return "", err
+	}
+	return fmt.Sprintf("the data of %s goes to %s, and the last primary's went to %s: was a copy put back? %s", op.Node, mine, ended, remedy), nil
+}
+
+// refuseVoid ends a promotion for which the record's word does not count.
+func (a *Agent) refuseVoid(ctx context.Context, op operation, c session, rec Record) error {
+	why, err := a.void(ctx, op, c, rec)
+	if why == "" {
+		return err
+	}
+	return errors.Join(errors.New(why), a.instance(op).Score(ctx, ""))
+}
+
+// folderAttribute is where a node tells the identity of its data folder, for the primary's record.
+func (s settings) folderAttribute() string { return s.name + "-folder" }
+
+func (a *Agent) tellFolder(ctx context.Context, op operation) error {
+	return replicated.Mention(ctx, a.cfg.Cluster, op.Node, op.s.folderAttribute(), identity(op.s.data))
 }
 
 // identity tells a data folder from any copy of it.

@@ -97,6 +97,17 @@ func (s *settings) local(ctx context.Context, r *running) (session, error) {
 		}
 	}
 	cfg.RuntimeParams = map[string]string{"application_name": "holdfast", "synchronous_commit": "local", "default_transaction_isolation": isolation}
+	return open(ctx, cfg)
+}
+
+// noTimeouts lifts the limits that a server has for its clients: a promotion waits, and a checkpoint takes long.
+// Not every version knows each of them.
+const noTimeouts = "SELECT set_config(name, '0', false) FROM unnest(ARRAY['statement_timeout', 'idle_session_timeout', 'transaction_timeout']) name " +
+	"WHERE current_setting(name, true) <> '0'"
+
+// open begins a session for SQL.
+func open(ctx context.Context, cfg *pgconn.Config) (session, error) {
+	cfg.AfterConnect = func(ctx context.Context, c *pgconn.PgConn) error { return c.Exec(ctx, noTimeouts).Close() }
 	c, err := pgconn.ConnectConfig(ctx, cfg)
 	return session{c}, err
 }

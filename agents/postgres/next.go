@@ -29,6 +29,7 @@ type scene struct {
 // replica is one that follows this primary.
 type replica struct {
 	name     string
+	folder   string // the identity of its data folder
 	flushed  position
 	healthy  bool // it streams, and has answered a moment ago
 	hindered bool // it could not take writes after a promotion
@@ -69,15 +70,16 @@ func next(v scene) step {
 		}
 		return step{}
 	}
-	if slices.Equal(v.record.May, []string{v.waits}) {
+	with := truth
+	with.admit(v.find(v.waits))
+	if v.record.admitsAs(with) {
 		return step{}
 	}
 	if len(v.record.May) > 0 {
 		return step{write: &truth}
 	}
 	if v.barrier != 0 && v.flushed(v.waits) >= v.barrier {
-		truth.May = []string{v.waits}
-		return step{write: &truth}
+		return step{write: &with}
 	}
 	return step{}
 }
@@ -94,11 +96,11 @@ func (v scene) nextAsync(truth Record) step {
 			limit /= 2
 		}
 		if r.healthy && uint64(v.end-min(v.end, r.flushed)) <= limit {
-			truth.May = append(truth.May, r.name)
+			truth.admit(r)
 		}
 	}
 	slices.Sort(truth.May)
-	if slices.Equal(truth.May, v.record.May) {
+	if v.record.admitsAs(truth) {
 		return step{}
 	}
 	return step{write: &truth}

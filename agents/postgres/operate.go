@@ -64,7 +64,7 @@ func (a *Agent) apply(ctx context.Context, op operation) error {
 	}
 	defer c.close()
 	score, err := a.merit(ctx, op, c, rec)
-	if err := errors.Join(err, a.instance(op).Score(ctx, score), a.instance(op).Serves(ctx, op.hold.view.Deaf.String() == "")); err != nil {
+	if err := errors.Join(err, a.tellFolder(ctx, op), a.instance(op).Score(ctx, score), a.instance(op).Serves(ctx, op.hold.view.Deaf.String() == "")); err != nil {
 		op.log.Debug("the promotion score comes later", "error", err)
 	}
 	return nil

@@ -148,14 +148,22 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, r *running
 		_ = a.instance(op).Score(ctx, "")
 		return errors.New(why)
 	}
+	if rec.Primary == op.Node || rec.End == "" { // only the end of the log can prove that a replica has made up for it
+		if err := a.refuseVoid(ctx, op, c, rec); err != nil {
+			return err
+		}
+	}
+	if err := a.gather(ctx, op, c, r, rec, system); err != nil {
+		return err
+	}
+	return a.refuseVoid(ctx, op, c, rec)
+}
+
+// gather takes from the other replicas what this one lacks, as far as it is to be had in time.
+func (a *Agent) gather(ctx context.Context, op operation, c session, r *running, rec Record, system string) error {
 	mine, err := c.position(ctx)
 	if err != nil {
 		return err
-	}
-	if rec.Primary == op.Node {
-		if why := a.void(op, rec, mine); why != "" {
-			return errors.Join(errors.New(why), a.instance(op).Score(ctx, ""))
-		}
 	}
 	var ended position
 	if rec.End != "" && rec.Primary != op.Node {
@@ -180,13 +188,7 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, r *running
 			}
 			return err
 		}
-		if mine > ended {
-			return nil
-		}
-		if time.Now().After(limit) { // the former primary is gone
-			if why := a.void(op, rec, mine); why != "" {
-				return errors.Join(errors.New(why), a.instance(op).Score(ctx, ""))
-			}
+		if mine > ended || time.Now().After(limit) {
 			return nil
 		}
 		if err := replicated.Pause(ctx, 50*time.Millisecond); err != nil { // the former primary comes back as a replica

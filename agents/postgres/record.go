@@ -3,6 +3,7 @@ package postgres
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
@@ -23,10 +24,29 @@ type Record struct {
 	Timeline uint64   `json:"timeline,omitempty"`
 	End      string   `json:"end,omitempty"`  // where the log of a primary ended that was demoted in order
 	Data     string   `json:"data,omitempty"` // the primary's data folder, see identity
+
+	Folders map[string]string `json:"folders,omitempty"` // the data folders of the nodes in May
 }
 
 // allows says whether a node may become primary.
 func (r Record) allows(node string) bool { return r.Primary == node || slices.Contains(r.May, node) }
+
+// admit adds a replica to those that may become primary.
+func (r *Record) admit(one replica) {
+	r.May = append(r.May, one.name)
+	if one.folder == "" { // its agent is older
+		return
+	}
+	if r.Folders == nil {
+		r.Folders = map[string]string{}
+	}
+	r.Folders[one.name] = one.folder
+}
+
+// admitsAs says whether two records name the same replicas, with the same folders.
+func (r Record) admitsAs(other Record) bool {
+	return slices.Equal(r.May, other.May) && maps.Equal(r.Folders, other.Folders)
+}
 
 // A record has the name of its resource. One that is renamed, and maybe renamed back, still has the
 // same database, so the log also knows by which name that was run last.

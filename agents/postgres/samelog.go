@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-
-	"github.com/jackc/pgx/v5/pgconn"
 )
 
 // sameLog says whether the last checkpoint of data at rest stands in the primary's log as well.
@@ -71,6 +69,5 @@ func (a *Agent) visit(ctx context.Context, op operation, n Node) (session, error
 	}
 	cfg.Password = op.s.replPass
 	cfg.RuntimeParams["default_transaction_isolation"] = isolation
-	c, err := pgconn.ConnectConfig(ctx, cfg)
-	return session{c}, err
+	return open(ctx, cfg)
 }

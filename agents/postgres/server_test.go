@@ -399,6 +399,44 @@ func TestAnOldCopyIsNoPrimary(t *testing.T) {
 	}
 }
 
+// The same for the synchronous replica, whose copy lacks a single commit, while the last primary stays away.
+func TestAnOldCopyOfAReplicaIsNoPrimary(t *testing.T) {
+	for _, inOrder := range []bool{true, false} {
+		w := newTown(t)
+		w.do("n1", agents.Start)
+		w.do("n2", agents.Start)
+		w.do("n1", agents.Promote)
+		w.await("a replica that may", func(r Record) bool { return r.Folders["n2"] != "" })
+		data, old := filepath.Join(w.dir, "n2", "data"), filepath.Join(w.dir, "old")
+		o, _ := ownerOf(w.user)
+		source := "host=127.0.0.2 port=" + w.port + " user=replicator password=it\\'s"
+		if _, err := o.Tell(t.Context(), filepath.Join(w.bin, "pg_basebackup"), "-D", old, "-N", "-c", "fast", "-d", source); err != nil {
+			t.Fatal(err)
+		}
+		w.ask("n1", "INSERT INTO t VALUES (1)")
+		if inOrder {
+			w.do("n1", agents.Demote)
+		}
+		w.do("n1", agents.Stop)
+		w.do("n2", agents.Stop)
+		if out, err := exec.Command("sh", "-c", "rm -rf "+data+"/* && cp -a "+old+"/. "+data).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		w.do("n2", agents.Start)
+		if score := (member{w}).Attribute("n2", "master-db"); score != "" {
+			t.Errorf("in order %t: the old copy wants to be primary with %s", inOrder, score)
+		}
+		promote := w.request("n2", agents.Promote)
+		promote.Timeout = 4 * time.Second // it waits a quarter of that for the last primary
+		if r := w.agents["n2"].Run(t.Context(), promote); r.Code == agents.OK || !strings.Contains(r.Reason, "was a copy put back? Start the server on n1") {
+			t.Fatalf("in order %t: the old copy became primary: %s", inOrder, r)
+		}
+		w.do("n1", agents.Start)
+		w.do("n1", agents.Promote)
+		w.await("the copy has caught up", func(r Record) bool { return r.Folders["n2"] == identity(data) })
+	}
+}
+
 // A resource that is renamed, and renamed back later, goes by what was true last.
 func TestRenamed(t *testing.T) {
 	a := New(Config{Cluster: member{&town{values: map[string]string{}, cond: sync.NewCond(&sync.Mutex{})}}})
@@ -429,6 +467,10 @@ func TestAlteredSystem(t *testing.T) {
 	}
 	w.do("n1", agents.Promote)
 	w.await("a replica that may", func(r Record) bool { return len(r.May) == 1 })
+	w.ask("n1", "ALTER ROLE postgres SET statement_timeout = '1h'")
+	if got := w.ask("n1", "SHOW statement_timeout"); got != "[[0]]" {
+		t.Errorf("the agent's statements time out after %s", got)
+	}
 	w.ask("n1", "ALTER SYSTEM SET synchronous_standby_names = ''")
 	w.ask("n1", "SELECT pg_reload_conf()")
 	w.await("nobody may", func(r Record) bool { return len(r.May) == 0 })

@@ -146,7 +146,7 @@ func (a *Agent) allowNoReplica(ctx context.Context, op operation) error {
 	if err != nil || rec.Primary != op.Node || len(rec.May) == 0 && rec.End == "" {
 		return err
 	}
-	rec.May, rec.End = nil, ""
+	rec.May, rec.Folders, rec.End = nil, nil, ""
 	return a.write(ctx, op.s, rec)
 }
 
@@ -261,6 +261,7 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 		v.replicas = append(v.replicas, replica{
 			name: row[0], flushed: flushed, hindered: a.instance(op).Flagged(row[0], hinderedFlag),
 			wanted:  a.instance(op).Flagged(row[0], wantedFlag),
+			folder:  a.cfg.Cluster.Attribute(row[0], op.s.folderAttribute()),
 			healthy: row[1] == "streaming" && silence < op.s.syncTimeout && row[4] == "f", // one that is ahead has other data
 		})
 	}
@@ -285,7 +286,7 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 	op.hold.view.stale.Set(ctx, a.stale(ctx, op, c))
 	stale := op.hold.view.stale.String() != ""
 	hindered := stale || op.hold.view.conflict.Lasts() != "" || noRoom(op.s.data) != "" || a.misconfigured(ctx, op, c) != "" || a.instance(op).Flaw() != ""
-	if err := errors.Join(err, a.instance(op).Score(ctx, score), a.instance(op).Serves(ctx, !stale && a.instance(op).Closed() == ""), a.instance(op).Flag(ctx, hinderedFlag, hindered)); err != nil {
+	if err := errors.Join(err, a.tellFolder(ctx, op), a.instance(op).Score(ctx, score), a.instance(op).Serves(ctx, !stale && a.instance(op).Closed() == ""), a.instance(op).Flag(ctx, hinderedFlag, hindered)); err != nil {
 		return err
 	}
 	rows, err := c.rows(ctx, "SELECT greatest(pg_wal_lsn_diff(latest_end_lsn, pg_last_wal_replay_lsn()), 0)::bigint, pid, received_tli FROM pg_stat_wal_receiver WHERE status = 'streaming'")
@@ -326,13 +327,9 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 
 // merit is the promotion score of a replica.
 func (a *Agent) merit(ctx context.Context, op operation, c session, rec Record) (string, error) {
-	void := ""
-	if rec.Primary == op.Node || rec.End != "" { // else there is a primary, which looks after the record
-		mine, err := c.position(ctx)
-		if err != nil {
-			return "", err
-		}
-		void = a.void(op, rec, mine)
+	void, err := a.void(ctx, op, c, rec)
+	if err != nil {
+		return "", err
 	}
 	if rec.Primary == "" && op.s.first == "" {
 		void = a.instance(op).NotFirst()
