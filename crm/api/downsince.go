@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -46,6 +47,11 @@ func downSince(s *state.State, resource string) int64 {
 					tried = r.LastChange
 				}
 				last = policy.OpRecord{}
+				died := lastDeath(n, resource)
+				if died > 0 && r.LastChange-died >= restartWithin {
+					return 0 // it ran here, and may have done so again since
+				}
+				ended = max(ended, died)
 			}
 		}
 		if last.Operation == policy.TaskStop {
@@ -63,4 +69,17 @@ func downSince(s *state.State, resource string) int64 {
 		}
 	}
 	return since
+}
+
+// restartWithin is the seconds within which a start counts as the answer to a failure.
+const restartWithin = 50
+
+// lastDeath is when a resource was last found failed on a node where it ran, or 0.
+func lastDeath(n *state.Node, resource string) (at int64) {
+	for key, f := range n.Failures {
+		if strings.HasPrefix(key, resource+"#"+policy.TaskMonitor) || strings.HasPrefix(key, resource+"#"+state.Noticed) {
+			at = max(at, f.Last)
+		}
+	}
+	return at
 }

@@ -19,7 +19,7 @@ import (
 // Invariant: a retry interrupts no running resource. A group member that fails on one node
 // after another would drag its group along, so if a related resource is running, the retry
 // is limited to that node. The exception is a node whose failure is from before the resource last
-// ran: it has not had its turn in this outage.
+// ran: it has not had its turn in this outage. That may be the failure of another member of its group.
 const (
 	firstTry   = time.Minute // after the last start has failed
 	longestTry = 16 * time.Minute
@@ -30,19 +30,19 @@ const startRecord = "start_0"
 
 // tryAgain forgets failed starts of what runs nowhere, when it is time for that.
 func (t *turn) tryAgain(d *Decision) {
-	failed := failedStarts(t.c.state)
-	maps.DeleteFunc(t.c.ranDespite, func(name string, _ []failedStart) bool { return failed[name] == nil })
+	barred := barringStarts(t.c.state)
+	maps.DeleteFunc(t.c.ranDespite, func(name string, _ []failedStart) bool { return barred[name] == nil })
 	for _, p := range d.Plan.Current {
 		if p.Role != policy.RoleStopped && !p.Failed && p.Pending == "" {
 			delete(t.c.tries, state.BaseName(p.Resource))
-			if name := state.BaseName(p.Resource); failed[name] != nil {
-				t.c.ranDespite[name] = failed[name]
+			if name := state.BaseName(p.Resource); barred[name] != nil {
+				t.c.ranDespite[name] = barred[name]
 			}
 		}
 	}
 	waiting := awaitingRetry(d.Plan, t.c.state)
 	for _, name := range sortedKeys(waiting) {
-		t.tryOne(d, name, waiting[name])
+		t.tryOne(d, name, waiting[name], barred[name])
 	}
 }
 
@@ -64,6 +64,24 @@ func failedStarts(s *state.State) map[string][]failedStart {
 			}
 		}
 	}
+	return out
+}
+
+// barringStarts are the failed starts that keep each resource from a node: its own, and those of the
+// members before it in its group.
+func barringStarts(s *state.State) map[string][]failedStart {
+	out := failedStarts(s)
+	if len(out) == 0 {
+		return out
+	}
+	state.EachResource(s.InForce(), func(r *policy.Resource) {
+		for i := 1; r.Kind == policy.Group && i < len(r.Children); i++ {
+			name := r.Children[i].ID
+			if all := slices.Concat(out[name], out[r.Children[i-1].ID]); len(all) > 0 {
+				out[name] = all
+			}
+		}
+	})
 	return out
 }
 
@@ -134,7 +152,7 @@ func retriedAfter(plan *policy.Plan, s *state.State) map[string][]failedStart {
 	return out
 }
 
-func (t *turn) tryOne(d *Decision, name string, all []failedStart) {
+func (t *turn) tryOne(d *Decision, name string, all, barring []failedStart) {
 	last := slices.MaxFunc(all, func(a, b failedStart) int { return cmp.Compare(a.at, b.at) })
 	// The clock of the failed node may be wrong, so the pause counts from when this node saw the failure.
 	var seen time.Time
@@ -154,14 +172,15 @@ func (t *turn) tryOne(d *Decision, name string, all []failedStart) {
 		t.wake(due)
 		return
 	}
-	where := tiedTo(d.Plan, t.c.state, &t.c.related, name)
-	if i := slices.IndexFunc(all, func(f failedStart) bool { return slices.Contains(t.c.ranDespite[name], f) }); where != "" && i >= 0 {
-		where = all[i].node
-	}
-	if where != "" && !slices.ContainsFunc(all, func(f failedStart) bool { return f.node == where }) {
+	again := &state.Cleanup{Resource: name, Node: tiedTo(d.Plan, t.c.state, &t.c.related, name), Operation: startRecord}
+	old := slices.IndexFunc(barring, func(f failedStart) bool { return slices.Contains(t.c.ranDespite[name], f) })
+	switch {
+	case again.Node == "":
+	case old >= 0:
+		again.Resource, again.Node = state.BaseName(barring[old].instance), barring[old].node
+	case !slices.ContainsFunc(all, func(f failedStart) bool { return f.node == again.Node }):
 		return // something else keeps it from there
 	}
-	again := &state.Cleanup{Resource: name, Node: where, Operation: startRecord}
 	if t.propose(fmt.Sprintf("try %s again after %d", name, last.at), state.Command{Cleanup: again}) {
 		t.c.tries[name]++
 		t.c.triedIn[name], t.c.triedFor[name] = t.c.state.Config.Version, t.lastProof()
