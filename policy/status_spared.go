@@ -13,6 +13,9 @@ type FenceCause struct {
 	Node     string
 	Resource string // as configured, without the number of an instance
 	At       int64  // Unix seconds; 0: unknown
+	// Refused says that the failure is a stop that the agent refused for its set-up (OCF codes 2, 5 and 6), and
+	// that the configuration does not ask for a fencing by on-fail.
+	Refused bool
 }
 
 // response is what a failed operation leads to on this node.
@@ -41,6 +44,9 @@ func (rd *reading) noteFenceCause() {
 	if rd.handling != respFence || rd.failure == nil || n.unclean && !known {
 		return
 	}
-	at, _ := rd.failure.changedAt()
-	m.fenceCauses = append(m.fenceCauses, FenceCause{Node: n.name, Resource: rd.r.name, At: at})
+	o := rd.failure
+	at, _ := o.changedAt()
+	refused := o.Operation == TaskStop && (o.RC == rcInvalid || o.RC == rcNotInstalled || o.RC == rcNotConfigured) &&
+		m.opInfo(rd.r, opKey{TaskStop, 0}).onFail == ""
+	m.fenceCauses = append(m.fenceCauses, FenceCause{Node: n.name, Resource: rd.r.name, At: at, Refused: refused})
 }

@@ -20,7 +20,8 @@ import (
 //   - if nothing of the resource was ever started there since the node has booted;
 //   - if it is new or changed, and has done nothing yet but fail to start;
 //   - if a node was fenced for the same resource before: a mistake in the configuration
-//     fails on one node after the other.
+//     fails on one node after the other;
+//   - if the agent refused the stop for its set-up, while the node has services that do not concern it.
 //
 // Invariant: one cause costs one machine, and never the majority. A spared node keeps the
 // failed resource: it is blocked there, so it starts nowhere else, and all else on the node
@@ -60,7 +61,7 @@ func (p *sparing) spare(plan *policy.Plan) []Spared {
 		if n == nil || n.Phase != state.PhaseMember || p.s.Fencing[f.Node] != nil {
 			continue // lost nodes, and those that an operator wants fenced, are fenced as ever
 		}
-		if why, wayOut := p.against(n, f); why != "" {
+		if why, wayOut := p.against(plan, n, f); why != "" {
 			out = append(out, Spared{Resource: f.Resource, Node: f.Node, Why: why, WayOut: wayOut})
 		} else {
 			may[f.Node] = append(may[f.Node], f)
@@ -103,7 +104,7 @@ func (p *sparing) first(plan *policy.Plan, nodes []string) string {
 
 // against says why a node is not fenced for a failure, and what a person can do; "" if
 // nothing speaks against it.
-func (p *sparing) against(n *state.Node, f policy.FenceCause) (why, wayOut string) {
+func (p *sparing) against(plan *policy.Plan, n *state.Node, f policy.FenceCause) (why, wayOut string) {
 	cause := state.CauseOf(p.c, f.Resource)
 	mended := fmt.Sprintf("end %s there yourself, then 'crm resource cleanup %s'", f.Resource, cause)
 	needed := !p.quorum || slices.Contains(p.needed, n.Name)
@@ -126,7 +127,30 @@ func (p *sparing) against(n *state.Node, f policy.FenceCause) (why, wayOut strin
 	if !slices.ContainsFunc(p.c.Resources, func(r policy.Resource) bool { return r.Class == "stonith" && state.CanTarget(&r, n.Name) }) {
 		return "no fence device can fence it", mended
 	}
+	if !f.Refused {
+		return "", ""
+	}
+	if other := p.bystander(plan, f); other != "" {
+		return fmt.Sprintf("the agent refused the stop for a fault in its set-up, and a fencing would interrupt %s", other),
+			"mend what the agent names, then 'crm resource cleanup " + cause + "'" + byHand
+	}
 	return "", ""
+}
+
+// bystander is a healthy service on the node of a failure that is not related to it, or "". Of a clone
+// only the promoted role counts: the other instances serve on.
+func (p *sparing) bystander(plan *policy.Plan, f policy.FenceCause) string {
+	related, tops := &relations{}, topsOf(p.c)
+	for _, x := range plan.Current {
+		top := tops[state.BaseName(x.Resource)]
+		if x.Node != f.Node || x.Failed || x.Role == policy.RoleStopped || top == nil || top.Class == "stonith" {
+			continue
+		}
+		if (top.Kind != policy.Clone || x.Role == policy.RolePromoted) && related.of(p.s, x.Resource) != related.of(p.s, f.Resource) {
+			return top.ID
+		}
+	}
+	return ""
 }
 
 // neverRan says whether the stop that failed was one of something that the node's boot has

@@ -27,7 +27,7 @@ func (w *world) fencedNodes() (nodes []string) {
 func (w *world) stubborn(rsc string, actions ...agents.Action) {
 	w.nature = func(a *fake.Agent) {
 		for _, action := range actions {
-			a.Always(rsc, action, fake.Answer{Code: agents.ErrConfigured, Reason: "no such address"})
+			a.Always(rsc, action, fake.Answer{Code: agents.ErrGeneric, Reason: "no such address"})
 		}
 	}
 	for _, h := range w.hosts {
@@ -109,6 +109,43 @@ func TestARealFailedStopIsStillFenced(t *testing.T) {
 	w.run(time.Hour)
 	if fencedNodes := w.fencedNodes(); len(fencedNodes) != 1 {
 		w.fail("fenced: %v", fencedNodes)
+	}
+}
+
+// An agent that refuses a stop for its set-up costs no machine on which other services run.
+func TestARefusedStopInterruptsNothingElse(t *testing.T) {
+	for name, c := range map[string]struct {
+		code          agents.Code
+		onFail        string
+		alone, fenced bool
+	}{
+		"not installed":        {code: agents.ErrInstalled},
+		"not configured":       {code: agents.ErrConfigured},
+		"a real failure":       {code: agents.ErrGeneric, fenced: true},
+		"fencing is asked for": {code: agents.ErrInstalled, onFail: "fence", fenced: true},
+		"nothing else runs":    {code: agents.ErrInstalled, alone: true, fenced: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			config := cluster()
+			if c.onFail != "" {
+				config.Resources[3].Operations.List = append(config.Resources[3].Operations.List, policy.Op{Name: "stop", Interval: "0", Attributes: []policy.Pair{{Name: "on-fail", Value: c.onFail}}})
+			}
+			for _, rsc := range []string{"g", "c", "d"} {
+				node := map[bool]string{true: "n2", false: "n1"}[c.alone && rsc != "d"]
+				config.Constraints = append(config.Constraints, policy.Constraint{Location: &policy.Location{ID: "at-" + rsc, Resource: rsc, Node: node, Score: "500"}})
+			}
+			w := three(t, 5, config)
+			w.hosts["n1"].agent.Always("d", agents.Stop, fake.Answer{Code: c.code})
+			w.apply(state.Command{By: "test", AddRule: &state.ManualRule{ID: "ban", Resource: "d", Node: "n1", Score: "-INFINITY"}})
+			w.run(time.Minute)
+			if fenced := w.fencedNodes(); (len(fenced) > 0) != c.fenced {
+				w.fail("fenced: %v", fenced)
+			}
+			w.wantRunning("a", "b", "c", "d")
+			if text := w.blockedText(); !c.fenced && (w.on("d") != "n1" || !strings.Contains(text, "a fencing would interrupt")) {
+				w.fail("d is on %s:\n%s", w.on("d"), text)
+			}
+		})
 	}
 }
 
