@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // TestEachDeedAlone: a cluster in which nothing else is wrong bears each of them on every
@@ -36,6 +37,13 @@ func TestEachDeedAlone(t *testing.T) {
 
 // TestEverydayMutants: without the rule, an ordinary day costs a machine.
 func TestEverydayMutants(t *testing.T) {
+	// A stop that is refused for its set-up spares the node too, and would hide that an earlier rule is off.
+	noRefusals := func(s *state.State, c *state.Command) *state.State {
+		if r := c.Result; r != nil && r.Record.RC != 0 && s.Pending[r.Op] != nil && s.Pending[r.Op].Action.Task == policy.TaskStop {
+			r.Record.RC = 1
+		}
+		return s
+	}
 	for _, m := range []struct {
 		rule          string // that is switched off
 		promise       string
@@ -43,9 +51,9 @@ func TestEverydayMutants(t *testing.T) {
 		what          string
 		mutant        mutant
 	}{
-		{"a stop of what never ran is no failure", "I11", "typo", "", mutant{rawStopResult: true}},
+		{"a stop of what never ran is no failure", "I11", "typo", "", mutant{rawStopResult: true, entry: noRefusals}},
 		{"what runs is stopped as it was started", "I7", "mistype", "", mutant{forgetsStarts: true}},
-		{"a missing secret keeps nobody from a stop", "I11", "no-secret", "", mutant{alwaysNeedsSecrets: true, rawStopResult: true}},
+		{"a missing secret keeps nobody from a stop", "I11", "no-secret", "", mutant{alwaysNeedsSecrets: true, rawStopResult: true, entry: noRefusals}},
 		{"a failed resource costs one machine", "I12", "stuck", "", mutant{entry: func(s *state.State, c *state.Command) *state.State {
 			if c.FenceBegin != nil {
 				c.FenceBegin.Causes = nil
