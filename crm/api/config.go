@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
@@ -137,8 +138,21 @@ func (s *Server) read(ctx context.Context, c *Candidate) (*config.Decoded, confi
 	if !diags.HasErrors() {
 		diags = append(diags, s.ask(ctx, c, set, dec)...)
 		diags = append(diags, s.unknownAccounts(ctx, set, dec)...)
+		diags = append(diags, s.otherCluster(set, dec)...)
 	}
 	return dec, diags, nil
+}
+
+// otherCluster warns when a cluster block first names another cluster: the files may be meant for that one.
+func (s *Server) otherCluster(set config.Set, dec *config.Decoded) config.Diagnostics {
+	named, own := dec.Cluster, s.backend.Cluster().Name
+	if named.Name == "" || named.Name == own || named.Name == s.decodeInForce().Cluster.Name {
+		return nil
+	}
+	return config.Locate(set, config.Diagnostics{{
+		Severity: config.Warning, Title: "Another cluster", File: named.Pos.File, Start: config.Point{Line: named.Pos.Line},
+		Text: fmt.Sprintf("this is cluster %q, not %q; check that these files are meant for it", own, named.Name),
+	}})
 }
 
 // problems are what the policy engine says of a candidate. A first loop of orders refuses it, unless it is

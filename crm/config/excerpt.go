@@ -12,7 +12,7 @@ import (
 
 // assignment is NAME = "TEXT" in a line of a document.
 var assignment = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`([\pL_][\pL\pN_-]*)(\s*=\s*")((?:[^"\\]|\\.)*)`)
+	return regexp.MustCompile(`([\pL_][\pL\pN_-]*)(\s*=\s*(?:secret\()?")((?:[^"\\]|\\.)*)`)
 })
 
 // withoutSecrets is a source line, in the block called context, as a diagnostic
@@ -23,6 +23,9 @@ func withoutSecrets(line, context string) string {
 	return assignment().ReplaceAllStringFunc(line, func(found string) string {
 		part := assignment().FindStringSubmatch(found)
 		name, text := part[1], part[3]
+		if strings.HasSuffix(part[2], `("`) && !secretive.Value(text) { // the name of a secret
+			return found
+		}
 		if strings.Contains(text, "${") || !secretive.Name(name) && !secretive.Value(text) && !(address && name == "url") {
 			return found
 		}

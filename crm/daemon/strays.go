@@ -124,7 +124,7 @@ func (d *Daemon) runStrays(ctx context.Context) {
 			next++
 		}
 		d.lookForEnabled(ctx)
-		d.unfit.look(st, d.name, d.agents.balance.Lacks)
+		d.unfit.look(st, d.name, d.lacksFor)
 		d.publishProblems(ctx)
 	}
 }

@@ -9,17 +9,18 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/secretref"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// A node that has lost its forwarding, as by a reboot, would be found out only in a failover. So
-// each node looks whether it could start the virtual servers that it may get, and the status warns.
+// A node that has lost a secret or its forwarding would be found out only in a failover. So each node
+// looks whether it has these for the resources that it may get, and the status warns.
 
-// unfitness is what this node lacks for virtual servers.
+// unfitness is what this node lacks for resources.
 type unfitness struct {
-	servers []policy.Action // that it may run; only runStrays uses them
-	lines   atomic.Pointer[[]string]
+	needy []policy.Action // virtual servers and users of secrets that it may run; only runStrays uses them
+	lines atomic.Pointer[[]string]
 }
 
 func (u *unfitness) list() []string {
@@ -29,14 +30,41 @@ func (u *unfitness) list() []string {
 	return nil
 }
 
-// follow finds the virtual servers that a node may run when it is not in standby.
+// follow finds those resources that a node may run when it is not in standby.
 func (u *unfitness) follow(st *state.State, node string) {
-	u.servers = nil
+	u.needy = nil
 	for a := range precheck.Possible(asConfigured(st)) {
-		if a.Node == node && a.Class == agents.BuiltIn && a.Type == state.VirtualServerType {
-			u.servers = append(u.servers, a)
+		if a.Node == node && (isVirtualServer(a) || a.Class != "stonith" && len(secretsOf(a)) > 0) {
+			u.needy = append(u.needy, a)
 		}
 	}
+}
+
+func isVirtualServer(a policy.Action) bool {
+	return a.Class == agents.BuiltIn && a.Type == state.VirtualServerType
+}
+
+// secretsOf are the names of the secrets in an action's parameters.
+func secretsOf(a policy.Action) (names []string) {
+	for _, param := range slices.Sorted(maps.Keys(a.Params)) {
+		if _, name, isRef := secretref.Parse(a.Params[param]); isRef {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// lacksFor says what this node lacks for a resource, or "".
+func (d *Daemon) lacksFor(a policy.Action) string {
+	for _, name := range secretsOf(a) {
+		if _, err := d.secret(name); err != nil {
+			return err.Error()
+		}
+	}
+	if isVirtualServer(a) {
+		return d.agents.balance.Lacks(a.Params)
+	}
+	return ""
 }
 
 // asConfigured is the engine's input without the operators' standbys, bans and moves.
@@ -51,14 +79,15 @@ func (d *Daemon) ruledOut(resource string) bool {
 	return policy.RuledOut(asConfigured(d.machine.State()))(resource, d.name)
 }
 
-// look asks about those that do not run on the node. One that does is degraded instead.
-func (u *unfitness) look(st *state.State, node string, lacks func(params map[string]string) string) {
+// look asks about those that do not run on the node. Of one that runs or has failed there, its monitor or the
+// failure tells.
+func (u *unfitness) look(st *state.State, node string, lacks func(policy.Action) string) {
 	byReason := map[string][]string{}
-	for _, a := range u.servers {
-		if !countsAsStopped(st, a.Resource, node) {
+	for _, a := range u.needy {
+		if !countsAsStopped(st, a.Resource, node) || st.Nodes[node].LastFailed(a.Resource) && !isVirtualServer(a) {
 			continue
 		}
-		if why := lacks(a.Params); why != "" {
+		if why := lacks(a); why != "" {
 			byReason[why] = append(byReason[why], a.Resource)
 		}
 	}
