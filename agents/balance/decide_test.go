@@ -89,14 +89,14 @@ func TestVerdictsNeedAnswersInARow(t *testing.T) {
 	s, _ := Parse(with("checks", "tcp fail-after=3 pass-after=2"))
 	rapid.Check(t, func(t *rapid.T) {
 		want := rapid.SampledFrom([]string{"none", "true", "false"}).Draw(t, "verdict")
-		j, p := newJudge(nil, func() {}), &probe{ifGood: check.Health{Good: true}}
+		j, p := newJudge(nil, func() {}), &probe{check: s.Checks[0], ifGood: check.Health{Good: true}}
 		j.servers["a"] = &subject{probes: map[string]*probe{"": p}}
 		if want != "none" {
 			j.inherit(map[string]Verdict{"a": {Good: want == "true"}})
 		}
 		history := ""
 		for _, ok := range rapid.SliceOf(rapid.Bool()).Draw(t, "answers") {
-			p.take(check.Answer{OK: ok}, s.Checks[0], time.Time{})
+			p.take(check.Answer{OK: ok}, time.Time{})
 			j.weigh("a")
 			if history += fmt.Sprint(ok)[:1]; strings.HasSuffix(history, "tt") || strings.HasSuffix(history, "fff") {
 				want = fmt.Sprint(ok)

@@ -13,14 +13,16 @@ import (
 
 // judge runs the checks of one virtual server and keeps the verdicts.
 type judge struct {
-	changed func() // called when a verdict changes, or the answer of an unchecked server; it must not block
+	changed func() // called when a verdict changes, or an answer may change the decision; it must not block
 	running sync.WaitGroup
 
-	mu       sync.Mutex
-	servers  map[string]*subject
-	verdicts map[string]Verdict
-	settings map[string]Setting
-	proven   map[route]time.Time // when a check first passed over each route
+	mu        sync.Mutex
+	servers   map[string]*subject
+	verdicts  map[string]Verdict
+	settings  map[string]Setting
+	proven    map[route]time.Time  // when a check first passed over each route
+	passed    map[string]time.Time // by the check's text: when the latest question was asked that some server passed
+	undecided map[string]bool      // the checks that some server fails, while it is not known that it does so alone
 }
 
 // subject is one server under its checks.
@@ -35,19 +37,25 @@ type subject struct {
 // A new probe does not know whether the server was good. So it follows both assumptions, and has
 // a result once they agree. Until then the server keeps the verdict that it had.
 type probe struct {
+	check         check.Check
 	stop          context.CancelFunc
 	ifGood, ifNot check.Health
 	last          *check.Answer
 	reach         reach
 	bad           []time.Time // when the latest bad answers in a row were asked for, at most fail-after
-	failing       bool        // there are that many
+	firstBad      time.Time   // the same for the first in that row
+	failing       bool        // there are fail-after of them
 }
 
-func (p *probe) take(a check.Answer, c check.Check, asked time.Time) {
+func (p *probe) take(a check.Answer, asked time.Time) {
+	c := p.check
 	p.ifGood, p.ifNot, p.last = p.ifGood.After(a, c), p.ifNot.After(a, c), &a
 	if a.OK {
 		p.bad = nil
 	} else if !a.Unable {
+		if len(p.bad) == 0 {
+			p.firstBad = asked
+		}
 		p.bad = append(p.bad, asked)
 		p.bad = p.bad[max(len(p.bad)-c.FailAfter, 0):]
 	}
@@ -56,6 +64,7 @@ func (p *probe) take(a check.Answer, c check.Check, asked time.Time) {
 
 func newJudge(verdicts map[string]Verdict, changed func()) *judge {
 	j := &judge{changed: changed, servers: map[string]*subject{}, verdicts: map[string]Verdict{}, proven: map[route]time.Time{}}
+	j.passed, j.undecided = map[string]time.Time{}, map[string]bool{}
 	maps.Copy(j.verdicts, verdicts)
 	return j
 }
@@ -88,6 +97,7 @@ func (j *judge) follow(ctx context.Context, s Service, members []Server) {
 			delete(j.servers, name)
 		}
 	}
+	maps.DeleteFunc(j.passed, func(text string, _ time.Time) bool { _, wanted := checks[text]; return !wanted })
 	before := j.verdicts
 	if j.verdicts = s.Assign(members, before); s.Clone != "" {
 		j.followClone(before, members, len(checks) > 0)
@@ -102,7 +112,7 @@ func (j *judge) follow(ctx context.Context, s Service, members []Server) {
 		j.servers[name].keepOnly(checks)
 		for text, c := range checks {
 			if j.servers[name].probes[text] == nil {
-				j.servers[name].probes[text] = j.start(ctx, name, c, target)
+				j.servers[name].probes[text] = j.start(ctx, name, text, c, target)
 			}
 		}
 	}
@@ -139,10 +149,10 @@ func (s *subject) keepOnly(checks map[string]check.Check) {
 	}
 }
 
-func (j *judge) start(ctx context.Context, name string, c check.Check, target check.Target) *probe {
+func (j *judge) start(ctx context.Context, name, text string, c check.Check, target check.Target) *probe {
 	ctx, stop := context.WithCancel(ctx)
 	server, _ := netip.ParseAddr(target.Host) // it was made of an address
-	p := &probe{stop: stop, ifGood: check.Health{Good: true}, reach: newReach(routeTo(server), time.Now())}
+	p := &probe{check: c, stop: stop, ifGood: check.Health{Good: true}, reach: newReach(routeTo(server), time.Now())}
 	j.running.Go(func() {
 		askRepeatedly(ctx, c, func() check.Answer { return c.Run(ctx, target) }, func(answer check.Answer, asked time.Time) {
 			j.mu.Lock()
@@ -154,14 +164,25 @@ func (j *judge) start(ctx context.Context, name string, c check.Check, target ch
 			case ctx.Err() != nil:
 			case !answer.OK && j.settings[name].Stopping: // it may have closed its port, and finish its connections
 			case j.counts(p, server, answer, asked):
-				p.take(answer, c, asked)
-				j.weigh(name)
+				j.take(name, text, answer, asked)
 			default:
 				p.last = &answer
 			}
 		})
 	})
 	return p
+}
+
+// take counts a server's answer to the check with that text. j.mu is held.
+func (j *judge) take(name, text string, a check.Answer, asked time.Time) {
+	p := j.servers[name].probes[text]
+	p.take(a, asked)
+	if a.OK && asked.After(j.passed[text]) {
+		if j.passed[text] = asked; j.undecided[text] {
+			j.changed()
+		}
+	}
+	j.weigh(name)
 }
 
 // counts is false for a failure that may be due to this node's routes. The kernel is not asked for

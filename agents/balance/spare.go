@@ -11,9 +11,9 @@ import (
 // spare returns the failed servers whose connections go on: those that only former checks have failed,
 // and some with all-failed = "keep".
 //
-// While no server passes its checks, the checks may be wrong, so no connection is ended. Servers then
-// return one after the other, and the first says nothing against the rest. So a server that was spared
-// loses its connections only when it has failed anew, by checks that began after another one passed.
+// With "keep" a check may be wrong until another server passes it, so only a server that fails alone
+// loses its connections. After all have failed they return one after the other, and the first says
+// nothing against the rest. So each of those must fail anew, by checks that began after another one passed.
 func (d *director) spare(st Status, now time.Time) []Server {
 	before, serves := d.spared, d.someoneServes(st)
 	d.spared = map[netip.AddrPort]time.Time{}
@@ -32,7 +32,10 @@ func (d *director) spare(st Status, now time.Time) []Server {
 			since = time.Time{}
 		case spared && since.IsZero():
 			since = now
-		case !spared || d.findings[s.Name].failedAfter(since):
+		case d.findings[s.Name].failedAfter(since):
+			continue
+		case !spared: // the others pass, and may be about to fail too
+			servers = append(servers, s.Server)
 			continue
 		}
 		d.spared[s.addrPort()], servers = since, append(servers, s.Server)
