@@ -152,6 +152,7 @@ func (a *Agent) removeAddress(cfg config) agents.Result {
 			return outcome.OK()
 		}
 		for _, f := range here {
+			forgetNeighbour(f.iface.index, cfg.ip)
 			if err := delAddress(f.iface.index, f.entry.prefix); err != nil {
 				return outcome.Of(agents.ErrGeneric, "cannot remove %s from %s: %v", f.entry.prefix, f.iface.name, err)
 			}

@@ -165,6 +165,21 @@ func TestNeighboursLearn(t *testing.T) {
 	}
 }
 
+func TestAStopForgetsTheEarlierHolder(t *testing.T) {
+	s, a := newSegment(t), newAgent(t)
+	link, err := netlink.LinkByName("lan0")
+	s.check(err)
+	for _, ip := range []string{"10.77.0.75", "fd77::75"} {
+		s.check(netlink.NeighSet(&netlink.Neigh{LinkIndex: link.Attrs().Index, IP: testAddr(ip).AsSlice(), HardwareAddr: testMAC, State: netlink.NUD_STALE}))
+		req := request(map[string]string{"ip": ip})
+		expectRun(t, a, req, agents.Start, "ok")
+		expectRun(t, a, req, agents.Stop, "ok")
+		if mac, err := neighbour(ip); mac != "" || err != nil {
+			t.Errorf("packets for %s are passed on to %s: %v", ip, mac, err)
+		}
+	}
+}
+
 // staleNeighbour makes this machine believe that an address is somewhere else.
 func staleNeighbour(ip string) error {
 	far, err := netlink.LinkByName("far0")

@@ -8,6 +8,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
 )
@@ -109,6 +110,15 @@ func delAddress(index int, p netip.Prefix) error {
 		return nil
 	}
 	return err
+}
+
+// forgetNeighbour drops what this node has learnt of an earlier holder of an address that is about to go.
+//
+// Clients send here until the next holder has announced itself. A node that forwards would pass their packets
+// to that earlier holder, and get them back, until it tells the client "time exceeded". Without the entry
+// they wait in the kernel for the next holder.
+func forgetNeighbour(index int, ip netip.Addr) {
+	_ = netlink.NeighDel(&netlink.Neigh{LinkIndex: index, IP: ip.AsSlice()}) // mostly there is none
 }
 
 func addressMessage(req *nl.NetlinkRequest, index int, p netip.Prefix) {
