@@ -1,7 +1,9 @@
 package balance
 
 import (
+	"net"
 	"net/netip"
+	"os"
 	"testing"
 	"time"
 
@@ -72,4 +74,22 @@ func TestServersKeepTheirVerdictsWhileTheInsideAddressIsAway(t *testing.T) {
 	director.address(netlink.AddrAdd, "in", n.gateway)
 	servers[2].sick()
 	lb.await(Good, Good, Failed)
+}
+
+// In a move the address for clients may be here without the one that leads to the servers.
+func TestClientsWaitForARouteToTheServers(t *testing.T) {
+	bothFamilies(t, func(t *testing.T, n *network) {
+		_, params := n.three("return", "route")
+		newNode(t, newCluster(), params).start()
+		n.reaches("tcp", 80, "a b c") // the neighbours know each other
+		n.directors[0].address(netlink.AddrDel, "in", n.gateway)
+		n.directors[0].address(netlink.AddrDel, "in", n.ip("in", 1))
+		err := n.client.do(func() error {
+			_, err := net.DialTimeout("tcp", netip.AddrPortFrom(n.virtual, 80).String(), 200*time.Millisecond)
+			return err
+		})
+		if !os.IsTimeout(err) {
+			t.Errorf("the client does not try again: %v", err)
+		}
+	})
 }

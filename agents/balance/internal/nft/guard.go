@@ -26,19 +26,39 @@ const (
 // a flush leaves alone. Its empty NAT chain keeps the translation going. Its rules drop new
 // connections that nothing has translated, so that the client tries again instead of being refused.
 //
+// In a move, the address that leads to the servers may go before the clients' and come after it. So the
+// guard also drops this node's "no route" to TCP clients, which would otherwise give up at once.
+//
 // The kernel removes the table when the guard is closed or the process ends.
 func (k *Kernel) Guard(name string, t table.Table) (io.Closer, error) {
-	var drops []rule
+	var drops, unsaid []rule
 	for _, l := range t.Listen {
 		drops = append(drops, newBuilder(t).dropping("wait for the repair of", l, expr.CtStateBitNEW|expr.CtStateBitINVALID))
+		if l.Protocol == table.TCP {
+			unsaid = append(unsaid, newBuilder(t).noRoute(l))
+		}
 	}
 	return k.own(guardPrefix+name, func(c *nftables.Conn, guard *nftables.Table) error {
 		addChains(c, guard, []chain{
 			hooked("prerouting", nftables.ChainTypeNAT, nftables.ChainHookPrerouting, *nftables.ChainPriorityNATDest-1, nil),
 			hooked("input", nftables.ChainTypeFilter, nftables.ChainHookInput, *nftables.ChainPriorityFilter-1, drops),
+			hooked("output", nftables.ChainTypeFilter, nftables.ChainHookOutput, *nftables.ChainPriorityFilter-1, unsaid),
 		})
 		return nil
 	})
+}
+
+// noRoute drops the ICMP error "no route" about a TCP connection to the virtual address.
+func (b builder) noRoute(l table.Listen) rule {
+	protocol, typeAndCode := byte(unix.IPPROTO_ICMP), []byte{3, 0}
+	if b.Address.Is6() {
+		protocol, typeAndCode = unix.IPPROTO_ICMPV6, []byte{1, 0}
+	}
+	return b.rule("wait for a route for", l, b.isFamily(), []expr.Any{
+		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: unix.NFT_REG_1}, equals([]byte{protocol}),
+		header(expr.PayloadBaseTransportHeader, 0, 2, unix.NFT_REG_1), equals(typeAndCode),
+		&expr.Ct{Key: expr.CtKeyPROTOCOL, Register: unix.NFT_REG_1}, equals([]byte{unix.IPPROTO_TCP}),
+	}, b.beganAt(l), []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}})
 }
 
 // own adds a table that belongs to a socket of its own, with the contents that fill gives it.

@@ -120,11 +120,7 @@ func isMidstream() []expr.Any {
 // wayBack makes the answers of servers reach the client from the virtual address.
 func (b builder) wayBack(l table.Listen) []rule {
 	if b.Return == table.Masquerade {
-		return []rule{b.rule("masquerade", l, b.isProtocol(l), hasBits(expr.CtKeySTATUS, statusDNAT), []expr.Any{
-			&expr.Ct{Key: expr.CtKeyDST, Register: unix.NFT_REG_1}, equals(b.Address.AsSlice()),
-			&expr.Ct{Key: expr.CtKeyPROTODST, Register: unix.NFT_REG_1}, within(l),
-			&expr.Masq{},
-		})}
+		return []rule{b.rule("masquerade", l, b.isProtocol(l), b.beganAt(l), []expr.Any{&expr.Masq{}})}
 	}
 	if l.Protocol != table.TCP {
 		return nil
@@ -174,6 +170,13 @@ func (b builder) addressedTo(l table.Listen) []expr.Any {
 	return append(b.isProtocol(l),
 		header(expr.PayloadBaseNetworkHeader, b.target, b.width, unix.NFT_REG_1), equals(b.Address.AsSlice()),
 		header(expr.PayloadBaseTransportHeader, destinationPort, 2, unix.NFT_REG_1), within(l))
+}
+
+// beganAt matches a connection that was translated from these ports of the virtual address.
+func (b builder) beganAt(l table.Listen) []expr.Any {
+	return append(hasBits(expr.CtKeySTATUS, statusDNAT),
+		&expr.Ct{Key: expr.CtKeyDST, Register: unix.NFT_REG_1}, equals(b.Address.AsSlice()),
+		&expr.Ct{Key: expr.CtKeyPROTODST, Register: unix.NFT_REG_1}, within(l))
 }
 
 func (b builder) isFamily() []expr.Any {
