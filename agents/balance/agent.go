@@ -28,7 +28,7 @@ type kernel interface {
 	Inspect(name string, want table.Table) (table.Condition, error)
 	Apply(name string, want table.Table) error
 	Remove(name string, last table.Table) error
-	Connections(t table.Table) (map[netip.AddrPort]int, error)
+	Count(t table.Table, other []Listen) (table.Census, error)
 	Cut(t table.Table, cuts []table.Cut) error
 }
 
@@ -167,15 +167,12 @@ func (a *Agent) Status(ctx context.Context, resource string) (Status, error) {
 			continue
 		}
 		_ = d.update(false) // so that a drain that was just set shows; the monitor reports errors
-		st, t, adopts := d.describe(), d.applied, d.service.Adopts()
+		st, t := d.describe(), d.applied
 		r.release()
-		counts, err := a.kernel(t.Method).Connections(t) // a large table takes a while, and must not delay changes
-		if st.count(t, counts); err == nil {
-			err = a.countFormerPorts(&st, t)
-		}
-		if adopts && err == nil && len(counts) > 0 {
-			st.Displaced, err = a.nft.Displaced(t)
-		}
+		census, err := a.kernel(t.Method).Count(t, a.formerPorts(t)) // a large table takes a while, and must not delay changes
+		st.count(t, census.Open)
+		st.countByServer(census.Other)
+		st.Displaced = census.Displaced
 		return st, err
 	}
 	return Status{}, fmt.Errorf("its daemon is not in charge of %s now, as just after a restart", resource)

@@ -99,9 +99,9 @@ func TestConnectionsAreSpread(t *testing.T) {
 		tables, err := (&nftables.Conn{}).ListTables()
 		must(t, err)
 		s, _ := Parse(lb.params)
-		flows, err := lb.agent.nft.Connections(s.emptyTable())
+		flows, err := lb.agent.nft.Count(s.emptyTable(), nil)
 		must(t, err)
-		if files, _ := os.ReadDir(lb.agent.dir); len(tables)+len(flows)+len(files) > 0 {
+		if files, _ := os.ReadDir(lb.agent.dir); len(tables)+len(flows.Open)+len(files) > 0 {
 			t.Errorf("the stop left %v, %v and %v", tables, flows, files)
 		}
 	})

@@ -14,20 +14,15 @@ import (
 //
 // Invariant: a drain gives no all-clear while such a connection is open.
 
-// countFormerPorts adds the TCP connections through ports of the address on which no virtual server listens.
-func (a *Agent) countFormerPorts(st *Status, t table.Table) error {
-	if t.Method != table.NAT {
-		return nil
-	}
+// formerPorts are the TCP ports of the address on which no virtual server listens.
+func (a *Agent) formerPorts(t table.Table) []table.Listen {
 	taken := slices.Clone(t.Listen)
 	for _, r := range a.named("") {
 		if other := r.applied.Load(); other != nil && other.Address == t.Address {
 			taken = append(taken, other.Listen...)
 		}
 	}
-	counts, err := a.nft.Connections(table.Table{Address: t.Address, Method: t.Method, Return: t.Return, Listen: freePorts(taken)})
-	st.countByServer(counts)
-	return err
+	return freePorts(taken)
 }
 
 func (st *Status) countByServer(connections map[netip.AddrPort]int) {

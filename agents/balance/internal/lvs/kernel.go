@@ -191,10 +191,11 @@ func (k Kernel) Remove(_ string, last table.Table) error {
 	})
 }
 
-// Connections counts the established TCP connections and the UDP flows of each server.
-func (k Kernel) Connections(t table.Table) (map[netip.AddrPort]int, error) {
+// Count counts the established TCP connections and the UDP flows of each server. Other ports have none,
+// since connections end with their service.
+func (k Kernel) Count(t table.Table, _ []table.Listen) (table.Census, error) {
 	counts := map[netip.AddrPort]int{}
-	return counts, k.each(t, func(c ipvs.Client, s ipvs.Service) error {
+	return table.Census{Open: counts}, k.each(t, func(c ipvs.Client, s ipvs.Service) error {
 		_, present, err := lookup(c, s)
 		for _, d := range present {
 			n := d.ActiveConnections

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/netip"
 	"slices"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
 )
@@ -65,15 +66,25 @@ func (k *Kernel) forgetUntranslated(t table.Table) error {
 	})
 }
 
-// Connections counts the open connections by the address and port at which they reach their server.
-func (k *Kernel) Connections(t table.Table) (map[netip.AddrPort]int, error) {
-	counts := map[netip.AddrPort]int{}
-	return counts, k.forget(t, func(f flow) bool {
-		if f.open {
-			counts[f.server]++
+// Count counts the open connections of a table, and those through other ports of its address, in one pass.
+func (k *Kernel) Count(t table.Table, other []table.Listen) (table.Census, error) {
+	census := table.Census{Open: map[netip.AddrPort]int{}, Other: map[netip.AddrPort]int{}}
+	slots, wide := sync.OnceValue(t.Slots), t
+	wide.Listen = slices.Concat(t.Listen, other)
+	err := k.forget(wide, func(f flow) bool {
+		switch {
+		case !f.open:
+		case !t.Listens(f.protocol, f.virtual.Port()):
+			census.Other[f.server]++
+		default:
+			census.Open[f.server]++
+			if t.Return == table.Route && f.protocol == table.TCP && displaced(t, slots(), f) {
+				census.Displaced++
+			}
 		}
 		return false
 	})
+	return census, err
 }
 
 // Cut ends the connections of servers that have no slots any more. The next datagram of a UDP

@@ -8,23 +8,14 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
 )
 
-// Displaced counts the open TCP connections whose slot names another server now. A new director
-// would pass them to that one, which resets them.
-func (k *Kernel) Displaced(t table.Table) (count int, err error) {
-	slots := t.Slots()
-	err = k.forget(t, func(f flow) bool {
-		if f.open && f.protocol == table.TCP {
-			to := slots[slotOf(t, f.client)]
-			if to.Port() == 0 {
-				to = netip.AddrPortFrom(to.Addr(), f.virtual.Port())
-			}
-			if to != f.server {
-				count++
-			}
-		}
-		return false
-	})
-	return count, err
+// displaced reports whether the slot of a connection names another server now. A new director would
+// pass it to that one, which resets it.
+func displaced(t table.Table, slots table.Slots, f flow) bool {
+	to := slots[slotOf(t, f.client)]
+	if to.Port() == 0 {
+		to = netip.AddrPortFrom(to.Addr(), f.virtual.Port())
+	}
+	return to != f.server
 }
 
 // slotOf is the slot that the rule of [builder.choice] picks for a client.

@@ -137,3 +137,10 @@ var ErrUnavailable = errors.New("not available on this node")
 
 // ErrTracking is matched by errors about tracked connections. The table itself is as it should be.
 var ErrTracking = errors.New("cannot go through the tracked connections (module nf_conntrack_netlink)")
+
+// Census counts open connections, by the address and port at which they reach their server.
+type Census struct {
+	Open      map[netip.AddrPort]int
+	Other     map[netip.AddrPort]int // through other ports of the address
+	Displaced int                    // those of Open that the next director would pass to another server
+}
