@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"maps"
+	"slices"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -42,7 +43,8 @@ func (d *Daemon) announceAfterDoubts(ctx context.Context) {
 	if d.machine.await(ctx, d.joinedIn) != nil {
 		return
 	}
-	for doubted := (doubtedAddresses{}); ; {
+	var doubted doubtedAddresses
+	for {
 		changed := d.machine.changes.wait()
 		if doubted.settle(d.machine.State(), d.name) {
 			d.announce(ctx)
@@ -62,32 +64,54 @@ func (d *Daemon) announce(ctx context.Context) {
 }
 
 // doubtedAddresses are the vip resources that are left alone, or may be on another node.
-type doubtedAddresses map[string]bool
+type doubtedAddresses struct {
+	names map[string]bool
+
+	// An entry of the log copies only the nodes that it changes, so the others need not be read again.
+	byNode map[*state.Node][]string
+}
 
 // settle follows the state, and reports whether the doubt has ended about an address that the node has.
-func (doubted doubtedAddresses) settle(st *state.State, node string) (ended bool) {
+func (doubted *doubtedAddresses) settle(st *state.State, node string) (ended bool) {
 	me := st.Nodes[node]
 	if me == nil {
 		return false
 	}
-	strays := map[string]string{}
+	now := doubtedAddresses{map[string]bool{}, map[*state.Node][]string{}}
 	for _, n := range st.Nodes {
-		maps.Copy(strays, n.Strays())
+		names, read := doubted.byNode[n]
+		if !read {
+			names = doubtsFrom(n, n != me)
+		}
+		now.byNode[n] = names
+		for _, name := range names {
+			now.names[name] = true
+		}
 	}
 	for name, h := range me.History {
-		if h.Class != agents.BuiltIn || h.Type != "vip" {
-			continue
-		}
-		_, doubt := strays[name]
-		for other, n := range st.Nodes {
-			doubt = doubt || other != node && n.Phase != state.PhaseDown && n.MayRun(name)
-		}
-		if doubt || st.Unwatched[state.BaseName(name)] {
-			doubted[name] = true
-		} else if doubted[name] {
-			delete(doubted, name)
-			ended = ended || me.MayRun(name)
+		if isVIP(h) && st.Unwatched[state.BaseName(name)] {
+			now.names[name] = true
 		}
 	}
+	for name := range doubted.names {
+		ended = ended || !now.names[name] && me.MayRun(name) && isVIP(me.History[name])
+	}
+	*doubted = now
 	return ended
 }
+
+// doubtsFrom names the copies that a node reports, and of another node the addresses that it may have.
+func doubtsFrom(n *state.Node, other bool) []string {
+	names := slices.Collect(maps.Keys(n.Strays()))
+	if !other || n.Phase == state.PhaseDown {
+		return names
+	}
+	for name, h := range n.History {
+		if isVIP(h) && n.MayRun(name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func isVIP(h *state.ResourceHistory) bool { return h.Class == agents.BuiltIn && h.Type == "vip" }
