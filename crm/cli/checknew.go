@@ -68,19 +68,40 @@ func (a *App) tellMovedAnswers(ctx context.Context, events []*api.Event) {
 func (a *App) tellAnswers(ctx context.Context, names []string) {
 	ctx, cancel := context.WithTimeout(ctx, firstAnswerLimit)
 	defer cancel()
-	failed := func(r api.CheckResult) bool { return r.Result == api.CheckFailed }
-	up := time.Now().Add(comingUp)
+	up, told := time.Now().Add(comingUp), map[string]bool{}
 	for _, name := range names {
 		results, _ := a.API().RunChecks(ctx, name) // the change is done, whatever comes of this
-		if left := time.Until(up); left > 0 && slices.ContainsFunc(results, failed) {
+		if left := time.Until(up); left > 0 && len(troubling(results)) > 0 {
 			time.Sleep(left)
 			if again, err := a.API().RunChecks(ctx, name); err == nil {
 				results = again
 			}
 		}
-		if i := slices.IndexFunc(results, failed); i >= 0 {
-			a.note("note: %s does not pass its check yet (%s: %s), and counts as failed unless it does within the check's grace. To ask again: crm check %[1]s",
-				name, results[i].Asked, results[i].Answer)
+		for _, r := range troubling(results) {
+			switch {
+			case told[r.Resource]: // an address answers for its virtual servers too
+			case r.Server != "":
+				a.note("note: no server of %s passes its checks from %s yet (%s: %s). To ask again: crm check %[1]s", r.Resource, r.Node, r.Asked, r.Answer)
+			default:
+				a.note("note: %s does not pass its check yet (%s: %s), and counts as failed unless it does within the check's grace. To ask again: crm check %[1]s",
+					r.Resource, r.Asked, r.Answer)
+			}
+			told[r.Resource] = true
 		}
 	}
+}
+
+// troubling picks the failed checks that put a resource in doubt. A virtual server does without some of its
+// servers, so theirs count only if none is left.
+func troubling(results []api.CheckResult) (failures []api.CheckResult) {
+	failed, serves := map[[2]string]bool{}, map[string]bool{}
+	for _, r := range results {
+		if r.Result == api.CheckFailed {
+			failed[[2]string{r.Resource, r.Server}], failures = true, append(failures, r)
+		}
+	}
+	for _, r := range results {
+		serves[r.Resource] = serves[r.Resource] || r.Server != "" && !failed[[2]string{r.Resource, r.Server}]
+	}
+	return slices.DeleteFunc(failures, func(r api.CheckResult) bool { return serves[r.Resource] })
 }
