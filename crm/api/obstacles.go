@@ -276,6 +276,9 @@ func (s *Server) askTargets(ctx context.Context, st *state.State, coming map[str
 			if n := s.backend.State().Nodes[node]; why != "" && n != nil && n.Phase == state.PhaseMember {
 				unsure = append(unsure, fmt.Sprintf("it is not known whether %s has what would start there: %s", node, why))
 			}
+			for _, text := range round.Unchecked() {
+				unsure = append(unsure, discreet(st, []string{text}))
+			}
 			for name := range names {
 				if texts := round.ObstaclesOf(name); len(texts) > 0 {
 					found[arrival{name, node}] = texts

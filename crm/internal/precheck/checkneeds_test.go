@@ -2,6 +2,7 @@ package precheck
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -32,18 +33,24 @@ func TestEveryNodeIsAskedForTheProgramsOfChecks(t *testing.T) {
 		for _, node := range []string{"n1", "n2"} {
 			st.Nodes[node] = &state.Node{Name: node, Phase: state.PhaseMember}
 		}
-		r := Changes(st, time.Now(), &policy.Config{}, st.Config.Policy)
-		for node, questions := range r.Questions {
-			answers := make([]Answer, len(questions))
-			for i, q := range questions {
-				if q.Agent == hasForChecks {
-					answers[i] = Machine{}.answer(t.Context(), q)
+		answered := func(r *Round) *Round {
+			for node, questions := range r.Questions {
+				answers := make([]Answer, len(questions))
+				for i, q := range questions {
+					if q.Agent == hasForChecks {
+						answers[i] = Machine{}.answer(t.Context(), q)
+					}
 				}
+				r.Take(node, answers)
 			}
-			r.Take(node, answers)
+			return r
 		}
-		if got := fmt.Sprint(r.Findings(nil)); got != want {
+		if got := fmt.Sprint(answered(Changes(st, time.Now(), &policy.Config{}, st.Config.Policy)).Findings(nil)); got != want {
 			t.Errorf("%s: got %s, want %s", command, got, want)
+		}
+		want = strings.Replace(want, "n1, ", "", 1)
+		if got := fmt.Sprint(answered(Place(st, time.Now(), map[string]bool{"app": true}, "n2")).Unchecked()); got != want {
+			t.Errorf("%s, before a move: got %s, want %s", command, got, want)
 		}
 	}
 }

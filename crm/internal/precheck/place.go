@@ -20,8 +20,18 @@ func Place(st *state.State, now time.Time, parts map[string]bool, node string) *
 		}
 		a.Meta = with(with(a.Meta, runsElsewhere), hasAddress)
 		r.add(a, dependent)
+		r.places[state.BaseName(a.Resource)] = []string{node}
 	}
+	r.askForChecks(&policy.Config{}, st.Config.Policy)
 	return r
+}
+
+// Unchecked tells of the checks that the node which was asked could not make. They keep nothing from starting.
+func (r *Round) Unchecked() (out []string) {
+	for _, f := range r.lacking() {
+		out = append(out, f.String())
+	}
+	return out
 }
 
 // ObstaclesOf are what would make a primitive's start fail on the node that was asked. What may only be
