@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/internal/lb"
@@ -29,7 +30,22 @@ type serverTrial struct {
 	service        balance.Service
 	members        []balance.Server
 	serves         bool           // it has a server for new connections now
+	asked          []check.Check  // the service's, and then [connect] if no check asks a new port
 	answers        []check.Answer // by member and then by check
+}
+
+// connect is tried on the servers' own ports if the checks ask others. A mistyped port would fail no check.
+var connect, _ = check.Parse("tcp")
+
+// hasUnaskedPort reports whether TCP connections are passed to a port that no check asks.
+func hasUnaskedPort(s balance.Service, members []balance.Server) bool {
+	if s.Method != "nat" || !slices.ContainsFunc(s.Listen, func(l balance.Listen) bool { return l.Protocol == "tcp" }) ||
+		slices.ContainsFunc(members, func(m balance.Server) bool { return m.Port == 0 }) {
+		return false
+	}
+	return slices.ContainsFunc(members, func(m balance.Server) bool {
+		return !slices.ContainsFunc(s.Checks, func(c check.Check) bool { return c.Kind != check.Exec && (c.Port == 0 || c.Port == int(m.Port)) })
+	})
 }
 
 // TryServers asks the directors about virtual servers whose checks or servers differ between two
@@ -53,6 +69,7 @@ func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]
 		t := &serverTrial{resource: res.ID, node: v.Director(res.ID), config: after, service: s, members: v.Members(s)}
 		old, runs := lb.Service(state.FindResource(before, res.ID))
 		targets, checks := targetsOf(s, t.members), check.Text(s.Checks...)
+		moved := !maps.Equal(setOf(targets), setOf(targetsOf(old, v.Members(old))))
 		switch {
 		case t.node == "" || len(targets) == 0:
 			return
@@ -60,14 +77,17 @@ func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]
 			return
 		case checks != check.Text(old.Checks...):
 			t.at = placeOf(res, "checks")
-		case !maps.Equal(setOf(targets), setOf(targetsOf(old, v.Members(old)))):
+		case moved:
 			t.at = placeOf(res, "server", "port", "servers")
 		default:
 			return
 		}
 		t.serves = runs && old.Decide(v.Members(old), v.Settings(res.ID), v.Verdicts(res.ID)).Fallback == ""
+		if t.asked = s.Checks; moved && hasUnaskedPort(s, t.members) {
+			t.asked = slices.Concat(s.Checks, connect)
+		}
 		r.serverTrials = append(r.serverTrials, t)
-		r.Questions[t.node] = append(r.Questions[t.node], Trial(res.ID, checks, targets...))
+		r.Questions[t.node] = append(r.Questions[t.node], Trial(res.ID, check.Text(t.asked...), targets...))
 	})
 }
 
@@ -110,12 +130,11 @@ func (r *Round) serverTrialOf(resource string) *serverTrial {
 func (r *Round) failedServers() []Finding {
 	var out []Finding
 	for _, t := range r.serverTrials {
-		verdicts, failed, first := t.verdicts()
-		if len(failed) == 0 {
+		verdicts, texts := t.verdicts()
+		if len(texts) == 0 {
 			continue
 		}
-		f := Finding{Resource: t.resource, Nodes: []string{t.node}, check: t.at}
-		f.Text = fmt.Sprintf("%s; %d of %d servers of %s would not pass: %s", first, len(failed), len(t.members), t.resource, some(failed))
+		f := Finding{Resource: t.resource, Nodes: []string{t.node}, Text: strings.Join(texts, "; "), check: t.at}
 		settings := lb.View{State: r.state, Now: r.now}.Settings(t.resource)
 		if t.service.Decide(t.members, settings, verdicts).Fallback != "" {
 			f.Text += "; no good server would be left for new connections"
@@ -156,20 +175,38 @@ func (r *Round) goesWith(resource string, t *serverTrial) bool {
 	})
 }
 
-// verdicts judges each server by its answers. It also returns the names of those that did not pass,
-// and the first bad answer. There are none if the director has not answered.
-func (t *serverTrial) verdicts() (verdicts map[string]balance.Verdict, failed []string, first string) {
-	n := len(t.service.Checks)
+// verdicts judges each server by its answers, and tells of those that are not good. There are none if the
+// director has not answered.
+func (t *serverTrial) verdicts() (verdicts map[string]balance.Verdict, texts []string) {
+	n := len(t.asked)
 	if len(t.answers) != n*len(t.members) {
-		return nil, nil, ""
+		return nil, nil
 	}
+	failed, closed := badServers{effect: "would not pass"}, badServers{effect: "would pass and serve nobody, since no check asks their port"}
 	verdicts = map[string]balance.Verdict{}
 	for i, m := range t.members {
 		own := t.answers[i*n : (i+1)*n]
 		bad := slices.IndexFunc(own, func(a check.Answer) bool { return !a.OK })
-		if verdicts[m.Name] = (balance.Verdict{Good: bad < 0}); bad >= 0 {
-			failed, first = append(failed, m.Name), cmp.Or(first, own[bad].String())
+		if verdicts[m.Name] = (balance.Verdict{Good: bad < 0}); bad >= len(t.service.Checks) {
+			closed.add(m.Name, own[bad])
+		} else if bad >= 0 {
+			failed.add(m.Name, own[bad])
 		}
 	}
-	return verdicts, failed, first
+	for _, b := range []badServers{failed, closed} {
+		if len(b.names) > 0 {
+			texts = append(texts, fmt.Sprintf("%s; %d of %d servers of %s %s: %s", b.first, len(b.names), len(t.members), t.resource, b.effect, some(b.names)))
+		}
+	}
+	return verdicts, texts
+}
+
+// badServers are those whose bad answers have the same effect.
+type badServers struct {
+	effect, first string // first is the first of these answers
+	names         []string
+}
+
+func (b *badServers) add(name string, a check.Answer) {
+	b.names, b.first = append(b.names, name), cmp.Or(b.first, a.String())
 }

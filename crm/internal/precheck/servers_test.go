@@ -28,23 +28,26 @@ func TestChangedVirtualServersAreTried(t *testing.T) {
 			{ID: "app", Kind: policy.Primitive, Class: agents.BuiltIn, Type: "process", Params: []policy.NVSet{app}},
 		}}
 	}
-	const typo = "http path=/helth"
+	const typo, apart = "http path=/helth", "http path=/health port=8080"
 	for name, c := range map[string]struct {
 		changes      params
 		stopped, ill bool
 		want         string
 	}{
-		"a wrong path":                {changes: params{"checks": typo}, want: "refused"},
-		"a wrong port on all":         {changes: params{"server": "a=10.0.1.1:8081 b=10.0.1.2:8081"}, want: "refused"},
-		"a wrong port on one":         {changes: params{"server": "a=10.0.1.1:8080 b=10.0.1.2:8081"}, want: "warned"},
-		"the good one has no weight":  {changes: params{"server": "a=10.0.1.1:8080*0 b=10.0.1.2:8081"}, want: "refused"},
-		"a good check":                {changes: params{"checks": "http path=/health interval=1s"}, want: "tried"},
-		"only a weight":               {changes: params{"server": "b=10.0.1.2:8080*2 a=10.0.1.1:8080"}},
-		"it is stopped":               {changes: params{"checks": typo}, stopped: true},
-		"no server is good as it is":  {changes: params{"checks": typo}, ill: true, want: "warned"},
-		"another resource is changed": {changes: params{"checks": typo, "app": "y"}, want: "refused"},
-		"it may be the server":        {changes: params{"checks": typo, "app": "y", "server": "a=10.0.1.9:8080"}, want: "warned"},
-		"a wrong port of a clone":     {changes: params{"server": "", "servers": "app", "port": "8081"}, want: "refused"},
+		"a wrong path":                    {changes: params{"checks": typo}, want: "refused"},
+		"a wrong port on all":             {changes: params{"server": "a=10.0.1.1:8081 b=10.0.1.2:8081"}, want: "refused"},
+		"a wrong port on one":             {changes: params{"server": "a=10.0.1.1:8080 b=10.0.1.2:8081"}, want: "warned"},
+		"the good one has no weight":      {changes: params{"server": "a=10.0.1.1:8080*0 b=10.0.1.2:8081"}, want: "refused"},
+		"a wrong port that no check asks": {changes: params{"checks": apart, "server": "a=10.0.1.1:8081 b=10.0.1.2:8081"}, want: "refused"},
+		"the same on one":                 {changes: params{"checks": apart, "server": "a=10.0.1.1:8080 b=10.0.1.2:8081"}, want: "warned"},
+		"the same with UDP":               {changes: params{"checks": apart, "server": "a=10.0.1.1:8081", "listen": "udp:53"}, want: "tried"},
+		"a good check":                    {changes: params{"checks": "http path=/health interval=1s"}, want: "tried"},
+		"only a weight":                   {changes: params{"server": "b=10.0.1.2:8080*2 a=10.0.1.1:8080"}},
+		"it is stopped":                   {changes: params{"checks": typo}, stopped: true},
+		"no server is good as it is":      {changes: params{"checks": typo}, ill: true, want: "warned"},
+		"another resource is changed":     {changes: params{"checks": typo, "app": "y"}, want: "refused"},
+		"it may be the server":            {changes: params{"checks": typo, "app": "y", "server": "a=10.0.1.9:8080"}, want: "warned"},
+		"a wrong port of a clone":         {changes: params{"server": "", "servers": "app", "port": "8081"}, want: "refused"},
 	} {
 		st := state.New()
 		st.Config.Policy = config(nil)
@@ -60,7 +63,11 @@ func TestChangedVirtualServersAreTried(t *testing.T) {
 		for i, q := range r.Questions["n1"] {
 			for target := range strings.FieldsSeq(q.Params["targets"]) {
 				got = "tried"
-				answers[i].Checks = append(answers[i].Checks, check.Answer{OK: strings.HasSuffix(target, ":8080") && strings.Contains(q.Params["checks"], "/health")})
+				checks, _ := check.Parse(q.Params["checks"])
+				for _, c := range checks {
+					open := c.Port == 8080 || strings.HasSuffix(target, ":8080")
+					answers[i].Checks = append(answers[i].Checks, check.Answer{OK: open && !strings.Contains(c.String(), "/helth")})
+				}
 			}
 		}
 		r.Take("n1", answers)
