@@ -344,3 +344,26 @@ func TestAVirtualServerWithoutAGoodServerIsCritical(t *testing.T) {
 		}
 	}
 }
+
+func TestAMistypedAddressIsTold(t *testing.T) {
+	_, c, text := withBalancer(t, twoServers+`
+  with = [front]
+}
+resource "vip" "front" {
+  ip = "10.0.0.100"`)
+	const warning = "lb balances 10.0.0.10, which no vip brings"
+	if st, err := c.Status(t.Context()); err != nil || strings.Contains(fmt.Sprint(st.Reasons), "no vip") {
+		t.Errorf("before: %v, %v", st.Reasons, err)
+	}
+	typo := document(strings.Replace(text, `address = "10.0.0.100"`, `address = "10.0.0.10"`, 1))
+	typo.Base = 1
+	if plan, err := c.Plan(t.Context(), typo); err != nil || !strings.Contains(fmt.Sprint(plan.Resets), "lb no longer takes connections at 10.0.0.100 tcp:80") {
+		t.Errorf("%+v, %v", plan, err)
+	}
+	if _, err := c.Commit(t.Context(), typo); err != nil {
+		t.Fatal(err)
+	}
+	if st, err := c.Status(t.Context()); err != nil || !strings.Contains(fmt.Sprint(st.Reasons), warning) {
+		t.Errorf("%v, %v", st.Reasons, err)
+	}
+}

@@ -117,6 +117,7 @@ func serverSettings(v lb.View, resource string) []ManualRule {
 // virtualServers adds the virtual servers to a status, and warns of their failed servers.
 func (b *statusBuilder) virtualServers() {
 	b.out.VirtualServers = virtualServers(viewOf(b.state, b.cluster, b.now))
+	b.warnOfAddresses()
 	for i, vs := range b.out.VirtualServers {
 		b.out.Manual, b.out.VirtualServers[i].Settings = append(b.out.Manual, vs.Settings...), nil
 		if vs.Outdated && slices.ContainsFunc(b.out.Resources, func(r Resource) bool { return unmanagedIn(r, vs.Resource) }) {
@@ -129,6 +130,28 @@ func (b *statusBuilder) virtualServers() {
 			b.warn("server %s of %s has failed: %s", failed[0].Name, vs.Resource, failed[0].Reason)
 		default:
 			b.warn("%d of %d servers of %s have failed: see 'crm lb status %s'", len(failed), len(vs.Servers), vs.Resource, vs.Resource)
+		}
+	}
+}
+
+// warnOfAddresses tells of a virtual server that runs with addresses and balances another, which no resource
+// brings: that is mostly a typo. One that runs with none is reached in a way that the cluster does not know.
+func (b *statusBuilder) warnOfAddresses() {
+	if len(b.out.VirtualServers) == 0 {
+		return
+	}
+	c, brought, bringers := b.state.Config.Policy, map[string]bool{}, []*policy.Resource{}
+	for i := range c.Resources {
+		for _, address := range lb.AddressesOf(&c.Resources[i]) {
+			brought[address], bringers = true, append(bringers, &c.Resources[i])
+		}
+	}
+	for _, vs := range b.out.VirtualServers {
+		if vs.Director == "" || vs.Outdated || vs.Deleted || brought[vs.Address] {
+			continue
+		}
+		if i := slices.IndexFunc(bringers, func(r *policy.Resource) bool { return withVirtualServers(c, r.ID)[vs.Resource] }); i >= 0 {
+			b.warn("%s balances %s, which no vip brings, so clients may not reach it; %s has %s", vs.Resource, vs.Address, bringers[i].ID, strings.Join(lb.AddressesOf(bringers[i]), ", "))
 		}
 	}
 }

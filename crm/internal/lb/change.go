@@ -2,8 +2,8 @@ package lb
 
 import (
 	"fmt"
+	"iter"
 	"maps"
-	"net/netip"
 	"slices"
 	"strings"
 
@@ -47,7 +47,7 @@ func (o Outlook) service(r *policy.Resource) (balance.Service, bool) {
 type Effects struct {
 	Unserved  []string // those that it leaves without a server
 	Undrained []string // servers that get other connections than meant: drained under another name, or with a weight set by hand
-	Resets    []string // connections that it ends
+	Resets    []string // connections that it ends, and ports that it closes
 	Adopted   []string // the names of those whose connections a new director takes over
 	Deferred  []string // those whose change waits for the end of a maintenance
 }
@@ -102,13 +102,8 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 // resets the connections while it does not balance.
 func (o Outlook) addressStays(s balance.Service, actions []policy.Action) (stays bool) {
 	state.EachResource(o.State.Config.Policy, func(r *policy.Resource) {
-		for _, set := range r.Params {
-			for _, p := range set.Pairs {
-				text, _, _ := strings.Cut(p.Value, "/")
-				if ip, err := netip.ParseAddr(text); p.Name == "ip" && err == nil && ip == s.Address {
-					stays = !slices.ContainsFunc(actions, func(a policy.Action) bool { return a.Task == policy.TaskStop && a.Resource == r.ID })
-				}
-			}
+		if r.Kind == policy.Primitive && slices.Contains(AddressesOf(r), s.Address.String()) {
+			stays = !slices.ContainsFunc(actions, func(a policy.Action) bool { return a.Task == policy.TaskStop && a.Resource == r.ID })
 		}
 	})
 	return stays
@@ -140,12 +135,65 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 	if text := resets(c.id, c.old, s); text != "" && !c.without.State.HasFirstDirector(c.oldID) {
 		e.Resets = append(e.Resets, when+text)
 	}
+	if closed := closedPorts(c.old, c.with.services(c.id, s)); closed != "" {
+		e.Resets = append(e.Resets, fmt.Sprintf("%s%s no longer takes connections at %s %s", when, c.id, c.old.Address, closed))
+	}
 	e.overridden(when, c, members)
 	for _, server := range after.Servers {
 		if was := formerly[server.Name]; settings[was].Drained && server.InRotation && (was != server.Name || c.oldID != c.id) {
 			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s is drained as %s of %s, but gets connections as %s of %s: a drain goes by name", when, server.Endpoint(), was, c.oldID, server.Name, c.id))
 		}
 	}
+}
+
+// services are those that run then, with s as that of the named virtual server.
+func (o Outlook) services(id string, s balance.Service) iter.Seq[balance.Service] {
+	return func(yield func(balance.Service) bool) {
+		if !yield(s) {
+			return
+		}
+		for _, r := range o.VirtualServers() {
+			if other, ok := o.service(r); ok && r.ID != id && len(o.Nodes[r.ID]) > 0 && !yield(other) {
+				return
+			}
+		}
+	}
+}
+
+// closedPorts lists the ports of a service that none of the others has on its address, or is "".
+func closedPorts(old balance.Service, others iter.Seq[balance.Service]) string {
+	closed := old.Listen
+	for s := range others {
+		if s.Address == old.Address {
+			for _, l := range s.Listen {
+				closed = withoutPorts(closed, l)
+			}
+		}
+		if len(closed) == 0 {
+			return ""
+		}
+	}
+	texts := make([]string, len(closed))
+	for i, l := range closed {
+		texts[i] = l.String()
+	}
+	return strings.Join(texts, ", ")
+}
+
+func withoutPorts(list []balance.Listen, taken balance.Listen) (left []balance.Listen) {
+	for _, l := range list {
+		if l.Protocol != taken.Protocol {
+			left = append(left, l)
+			continue
+		}
+		if l.First < taken.First {
+			left = append(left, balance.Listen{Protocol: l.Protocol, First: l.First, Last: min(l.Last, taken.First-1)})
+		}
+		if l.Last > taken.Last {
+			left = append(left, balance.Listen{Protocol: l.Protocol, First: max(l.First, taken.Last+1), Last: l.Last})
+		}
+	}
+	return left
 }
 
 // cloneStops says what follows when the clone stops on nodes that get connections now, or is "".

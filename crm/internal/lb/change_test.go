@@ -2,6 +2,7 @@ package lb
 
 import (
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -27,6 +28,29 @@ func TestWhichChangesResetSilentConnections(t *testing.T) {
 		got := resets("lb", service(c.way, nil), service(c.way, map[string]string{c.name: c.value}))
 		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
+
+func TestClosedPorts(t *testing.T) {
+	service := func(text string) balance.Service {
+		address, listen, _ := strings.Cut(text, " ")
+		s, _ := balance.Parse(map[string]string{"address": "192.0.2." + address, "listen": listen, "server": "a=10.0.0.1"})
+		return s
+	}
+	for after, want := range map[string]string{
+		"1 tcp:70-90 udp:53":       "",
+		"1 tcp:80-89, 1 udp:53":    "",
+		"1 tcp:82-83 tcp:53":       "tcp:80-81, tcp:84-89, udp:53",
+		"1 tcp:800 udp:53":         "tcp:80-89",
+		"2 tcp:80-89, 1 udp:1-100": "tcp:80-89",
+	} {
+		var others []balance.Service
+		for text := range strings.SplitSeq(after, ", ") {
+			others = append(others, service(text))
+		}
+		if got := closedPorts(service("1 tcp:80-89 udp:53"), slices.Values(others)); got != want {
+			t.Errorf("%s: %q, want %q", after, got, want)
 		}
 	}
 }

@@ -51,6 +51,25 @@ func Service(r *policy.Resource) (s balance.Service, ok bool) {
 	return s, len(problems) == 0
 }
 
+// AddressesOf are those that a resource or its members bring, as a vip does.
+func AddressesOf(r *policy.Resource) (addresses []string) {
+	for _, set := range r.Params {
+		for _, p := range set.Pairs {
+			if p.Name != "ip" && p.Name != "ipv6addr" {
+				continue
+			}
+			text, _, _ := strings.Cut(p.Value, "/")
+			if ip, err := netip.ParseAddr(text); err == nil {
+				addresses = append(addresses, ip.String())
+			}
+		}
+	}
+	for i := range r.Children {
+		addresses = append(addresses, AddressesOf(&r.Children[i])...)
+	}
+	return addresses
+}
+
 // Find returns a configured resource, or else one that was removed and has yet to stop. In maintenance
 // that may take long, and until then a virtual server balances and a clone serves.
 func (v View) Find(name string) *policy.Resource {
