@@ -360,10 +360,8 @@ func TestLink(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 	expectRun(t, a, req, agents.Monitor, "error: interface lan0 has no carrier")
-	other := request(map[string]string{"ip": "10.77.0.96"})
-	other.Timeout = 100 * time.Millisecond
+	other := request(map[string]string{"ip": "10.77.0.96", "link-wait": "50ms"})
 	expectRun(t, a, other, agents.Start, "error: interface lan0 has no carrier")
-	other.Timeout = 5 * time.Second
 	other.Params["check-link"] = "false"
 	expectRun(t, a, other, agents.Start, "ok")
 	expectRun(t, a, other, agents.Stop, "ok")

@@ -88,7 +88,7 @@ func (c *claim) awaitSpot(ctx context.Context, cfg config) (spot, agents.Result)
 		select {
 		case <-ctx.Done():
 			return s, r
-		case <-time.After(pause):
+		case <-time.After(min(pause, time.Until(until))):
 		}
 		pause = min(2*pause, 250*time.Millisecond)
 	}

@@ -86,8 +86,7 @@ func TestStartAwaitsTheInterface(t *testing.T) {
 func TestAwait(t *testing.T) {
 	s := newSegment(t)
 	a := newAgent(t)
-	req := request(map[string]string{"ip": "10.77.0.42"})
-	req.Timeout = 100 * time.Millisecond
+	req := request(map[string]string{"ip": "10.77.0.42", "link-wait": "50ms"})
 	await := func() <-chan bool {
 		told := make(chan bool, 1)
 		go func() { told <- a.Await(t.Context(), req) }()
@@ -102,7 +101,6 @@ func TestAwait(t *testing.T) {
 	if !<-told {
 		t.Error("the link is back, and nobody was told")
 	}
-	req.Timeout = 5 * time.Second
 	s.farLink(func(far netlink.Link) error { return changeAddress(netlink.AddrAdd, far, "10.77.0.42/24") })
 	if r := run(a, req, agents.Start); r.Code != agents.ErrGeneric || r.Lacks {
 		t.Errorf("beside a rival: %s, and it is taken for a lack: %t", r, r.Lacks)
