@@ -28,6 +28,7 @@ type Change struct {
 	Held   []string `json:"held,omitempty"`   // why it has no effect now, and what ends that
 	Partly bool     `json:"partly,omitempty"` // Held concerns only a part of its object: the rest is acted on
 	Notes  []string `json:"notes,omitempty"`  // what is left to do for a person, or is not known
+	Resets []string `json:"resets,omitempty"` // the connections of virtual servers that a standby, ban, move or restart ends
 
 	// StillStopped are the settings that a start leaves in force on its members, and on what it is a member of.
 	StillStopped []ManualRule `json:"still-stopped,omitempty"`

@@ -18,6 +18,7 @@ type forecast struct {
 	before, after *control.Decision
 	moves         []Movement
 	doubts        []string // what the nodes that would take over have said, or that they have not answered
+	balancing     lb.Effects
 }
 
 func (s *Server) forecast(st *state.State, cmd state.Command, now time.Time) (f *forecast, err error) {
@@ -32,6 +33,8 @@ func (s *Server) forecast(st *state.State, cmd state.Command, now time.Time) (f 
 		return nil, err
 	}
 	f.moves = movements(f.before.Plan.Placement, f.after.Plan.Placement)
+	c := s.backend.Cluster()
+	f.balancing = lb.Compare(outlook(st, f.before.Plan.Placement, c, now), outlook(f.to, f.after.Plan.Placement, c, now), newActions(f.before, []*control.Decision{f.after}, nil))
 	return f, nil
 }
 
@@ -42,7 +45,7 @@ func (s *Server) weigh(ctx context.Context, cmd state.Command, force bool) (*for
 	if err != nil || force {
 		return f, nil
 	}
-	if err := s.unservedError(f); err != nil {
+	if err := f.unservedError(); err != nil {
 		return nil, err
 	}
 	why := strings.Join(promotionDoubts(f.from, f.moves), "; ")
@@ -67,17 +70,18 @@ func (s *Server) weigh(ctx context.Context, cmd state.Command, force bool) (*for
 	return f, nil
 }
 
-// noted adds the doubts to the answer of the command that was weighed.
+// noted adds the doubts, and the connections that end, to the answer of the command that was weighed.
 func (f *forecast) noted(answer any) any {
 	if c, ok := answer.(*Change); ok && c != nil && f != nil {
 		c.Notes = append(c.Notes, f.doubts...)
+		if !c.DryRun && c.Changed {
+			c.Resets = f.balancing.Resets
+		}
 	}
 	return answer
 }
 
 // unservedError refuses a command that takes the last server of a virtual server.
-func (s *Server) unservedError(f *forecast) error {
-	c := s.backend.Cluster()
-	effects := lb.Compare(outlook(f.from, f.before.Plan.Placement, c, f.now), outlook(f.to, f.after.Plan.Placement, c, f.now), nil)
-	return (&Plan{Unserved: effects.Unserved}).UnservedError()
+func (f *forecast) unservedError() error {
+	return (&Plan{Unserved: f.balancing.Unserved}).UnservedError()
 }

@@ -104,7 +104,7 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 				name, strings.Join(back, ", "), req.Node, name, req.Node)
 		}
 	}
-	if err := s.unservedError(f); err != nil && !req.Force {
+	if err := f.unservedError(); err != nil && !req.Force {
 		return nil, err
 	}
 	if !req.Force {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -49,8 +50,9 @@ func (s *Server) restart(r *http.Request, name string, force bool) (any, error) 
 	if why != "" && !force {
 		return nil, errorf(Unsafe, "%s would stop, and not start again on %s: %s (-F restarts it all the same)", at.resource, at.node, why)
 	}
+	present := outlook(st, after.Plan.Placement, s.backend.Cluster(), now)
 	answer, err := s.change(r, cmd, name, name+" restarts")
-	return (&forecast{doubts: unsure}).noted(answer), err
+	return (&forecast{doubts: unsure, balancing: lb.Compare(present, present, after.Plan.Actions)}).noted(answer), err
 }
 
 // notStartedAgain says what holds a restart back. Accepted, it would come by surprise, as soon as

@@ -222,6 +222,12 @@ func TestAPlanSaysWhatAStopOfTheDirectorResets(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect("left on the drained a")
+	for _, verb := range []string{"move", "restart"} {
+		done, err := c.Resource(ctx, "lb", verb, ResourceRequest{Force: true}, false)
+		if err != nil || !strings.Contains(fmt.Sprint(done.Resets), "left on the drained a") {
+			t.Errorf("%s, carried out: %+v, %v", verb, done, err)
+		}
+	}
 }
 
 func TestAGroupStandsForTheVirtualServersThatRunWithIt(t *testing.T) {

@@ -48,4 +48,9 @@ func (a *App) tellNotes(c *api.Change) {
 	for _, text := range c.Notes {
 		a.note("note: %s", text)
 	}
+	if a.Yes { // otherwise they were told before the question
+		for _, text := range c.Resets {
+			a.note("%s", text)
+		}
+	}
 }
