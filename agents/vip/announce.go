@@ -97,31 +97,35 @@ func (a *Agent) repeat(ctx context.Context, cfg config) {
 // Invariant: an address that is not here is not announced. Somebody may have moved it by hand,
 // and the announcement would draw its traffic to this node.
 func (a *Agent) announceOnce(cfg config) error {
-	link, err := netlink.LinkByName(cfg.iface) // its MAC may have changed, as a bond's does
-	if err != nil {
-		return fmt.Errorf("interface %s: %w", cfg.iface, err)
-	}
-	i := ifaceOf(link)
-	if held, err := a.holds(i, cfg.ip); !held {
+	i, held, err := a.holder(cfg)
+	if !held {
 		return err
 	}
 	return a.speaker.announce(i, cfg.ip)
 }
 
-// holds says whether an interface has an address, without reading all addresses anew: the IPv4
-// table is kept, and the kernel can be asked for a single IPv6 address.
-func (a *Agent) holds(i iface, ip netip.Addr) (bool, error) {
-	if ip.Is4() {
-		table, err := a.tables.read(ip)
-		return len(config{ip: ip, iface: i.name}.holders(table)) > 0, err
+// holder reads the interface anew, for its MAC may have changed, as a bond's does. It says whether it has the
+// address without reading all addresses: the IPv4 table is kept, and the kernel can be asked for a single IPv6 address.
+func (a *Agent) holder(cfg config) (i iface, held bool, err error) {
+	if cfg.ip.Is4() {
+		table, err := a.tables.read(cfg.ip)
+		if here := (config{ip: cfg.ip, iface: cfg.iface}).holders(table); len(here) > 0 {
+			return here[0].iface, true, nil
+		}
+		return iface{}, false, err
 	}
+	link, err := netlink.LinkByName(cfg.iface)
+	if err != nil {
+		return iface{}, false, fmt.Errorf("interface %s: %w", cfg.iface, err)
+	}
+	i = ifaceOf(link)
 	req := nl.NewNetlinkRequest(unix.RTM_GETADDR, 0)
-	addressMessage(req, i.index, netip.PrefixFrom(ip, 0))
-	_, err := req.Execute(unix.NETLINK_ROUTE, unix.RTM_NEWADDR)
+	addressMessage(req, i.index, netip.PrefixFrom(cfg.ip, 0))
+	_, err = req.Execute(unix.NETLINK_ROUTE, unix.RTM_NEWADDR)
 	if errors.Is(err, unix.EADDRNOTAVAIL) {
-		return false, nil
+		return i, false, nil
 	}
-	return err == nil, err
+	return i, err == nil, err
 }
 
 // silence ends the announcements and waits for their end.

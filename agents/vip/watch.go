@@ -155,7 +155,7 @@ func (w *watch) look(ctx context.Context) {
 		w.tracked = trouble
 		w.tell("%s", cmp.Or(trouble, "the tracked interfaces are back"))
 	}
-	if c.wanted && here[0].iface.up() && (w.alone == nil || !w.alone()) {
+	if c.wanted && here[0].iface.up() {
 		w.restore(seen)
 	}
 }
@@ -167,6 +167,9 @@ func (w *watch) restore(now time.Time) {
 	with, err := w.agent.survey(w.cfg)
 	if err != nil || len(with.lacking) == 0 {
 		w.incomplete = false
+		return
+	}
+	if w.alone != nil && w.alone() { // asked last: the answer may cost a decision
 		return
 	}
 	err = fmt.Errorf("it happened %d times in a minute", maxRepairs)
