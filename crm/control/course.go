@@ -23,7 +23,23 @@ type course struct {
 	done map[string]bool // ids of its actions that have ended
 	// known are the ids of operations that it counts on: those that it ordered, and those that
 	// were in flight when it was decided, as far as it wants them too.
-	known map[string]bool
+	known   map[string]bool
+	changes map[target][]*policy.Action // see changesIn
+}
+
+// target is a resource on a node, by its name in the history.
+type target struct{ node, resource string }
+
+// changesIn are the actions of a plan that change a resource, by their target.
+func changesIn(p *policy.Plan) map[target][]*policy.Action {
+	out := map[target][]*policy.Action{}
+	for i := range p.Actions {
+		if a := &p.Actions[i]; changesOnOneNode(a.Task) {
+			at := target{a.Node, historyName(*a)}
+			out[at] = append(out[at], a)
+		}
+	}
+	return out
 }
 
 // progress is what the controller remembers from one decision to the next.
@@ -50,7 +66,8 @@ type ended struct {
 //   - Whatever it says, a resource is not started or promoted if it is now known to have
 //     that role elsewhere.
 func (c *Controller) carryOn(d *Decision) {
-	fresh := &course{plan: d.Plan, done: map[string]bool{}, known: countedOn(c.state, d.Plan)}
+	fresh := &course{plan: d.Plan, done: map[string]bool{}, changes: changesIn(d.Plan)}
+	fresh.known = fresh.countedOn(c.state)
 	next := &progress{state: c.state, follows: map[string]*course{}, fences: map[string]bool{}}
 	for _, a := range d.Plan.Actions {
 		if a.Kind == policy.FenceAction && a.Task != policy.TaskOn {
@@ -169,9 +186,9 @@ func (co *course) end(op *state.Operation) {
 
 // stopsFirst says whether a plan has still to stop what an operation has begun.
 func (co *course) stopsFirst(op *state.Operation) bool {
-	return slices.ContainsFunc(co.plan.Actions, func(a policy.Action) bool {
+	return slices.ContainsFunc(co.changes[target{op.Node, op.Action.HistoryID}], func(a *policy.Action) bool {
 		return (a.Task == policy.TaskStop || a.Task == policy.TaskDemote && op.Action.Task == policy.TaskPromote) &&
-			a.Kind == policy.ResourceAction && a.Node == op.Node && historyName(a) == op.Action.HistoryID && !co.done[a.ID]
+			a.Kind == policy.ResourceAction && !co.done[a.ID]
 	})
 }
 
@@ -179,12 +196,16 @@ func (co *course) stopsFirst(op *state.Operation) bool {
 //
 // Invariant: the engine does not see a stop that is in flight. A plan without that stop
 // assumes that the resource runs, and is invalid once the stop completes.
-func countedOn(s *state.State, p *policy.Plan) map[string]bool {
-	out := map[string]bool{}
+func (co *course) countedOn(s *state.State) map[string]bool {
+	out, ids := map[string]bool{}, map[string]bool{}
+	for _, list := range co.changes {
+		for _, a := range list {
+			ids[a.ID] = true
+		}
+	}
 	for _, op := range s.Pending {
-		out[op.Key] = !changesOnOneNode(op.Action.Task) || slices.ContainsFunc(p.Actions, func(a policy.Action) bool {
-			return a.ID == op.Key || a.Task == op.Action.Task && a.Node == op.Node && historyName(a) == op.Action.HistoryID
-		})
+		out[op.Key] = !changesOnOneNode(op.Action.Task) || ids[op.Key] ||
+			slices.ContainsFunc(co.changes[target{op.Node, op.Action.HistoryID}], func(a *policy.Action) bool { return a.Task == op.Action.Task })
 	}
 	return out
 }
@@ -205,7 +226,7 @@ func (c *Controller) merge(d *Decision, p *progress, fresh *course) *Decision {
 	merged := *d
 	plan := *d.Plan
 	merged.Plan, merged.Gated = &plan, nil
-	plan.Actions = nil
+	plan.Actions = slices.Grow([]policy.Action(nil), len(plan.Actions))
 	courses := append([]*course{fresh}, slices.DeleteFunc(distinct(p.follows), func(co *course) bool { return co == fresh })...)
 	waitsFor, flying := c.owing(p), inFlightKeys(c.state)
 	for _, co := range courses {

@@ -112,9 +112,9 @@ func (d *Decision) ready(s *state.State) {
 	d.Ready, d.Gated = nil, slices.Clone(d.missed)
 	held := gate(d.Input.Config, s, d.Plan, &d.Gated)
 	waits := waiting(d.Plan, inFlightKeys(s))
-	for _, a := range d.Plan.Actions {
-		if a.Kind != policy.PseudoAction && !waits[a.ID] && !held[a.ID] {
-			d.Ready = append(d.Ready, a)
+	for i := range d.Plan.Actions {
+		if a := &d.Plan.Actions[i]; a.Kind != policy.PseudoAction && !waits[a.ID] && !held[a.ID] {
+			d.Ready = append(slices.Grow(d.Ready, len(d.Plan.Actions)-i), *a)
 		}
 	}
 }

@@ -18,15 +18,15 @@ import (
 
 // draining returns the sets that must wait for an abandoned course to finish.
 func (c *Controller) draining(p *progress, fresh *course) map[string]bool {
-	out := map[string]bool{}
-	for _, op := range c.state.Pending {
-		if op.Action.Task != policy.TaskMonitor && op.Action.Task != policy.TaskCancel {
-			out[c.setOf(op.Action)] = true
+	out, dependent := map[string]bool{}, map[string]bool{}
+	for _, a := range fresh.plan.Actions {
+		if depends(a) {
+			dependent[c.setOf(a)] = true
 		}
 	}
-	for set := range out {
-		if !slices.ContainsFunc(fresh.plan.Actions, func(a policy.Action) bool { return depends(a) && c.setOf(a) == set }) {
-			delete(out, set)
+	for _, op := range c.state.Pending {
+		if set := c.setOf(op.Action); dependent[set] && op.Action.Task != policy.TaskMonitor && op.Action.Task != policy.TaskCancel {
+			out[set] = true
 		}
 	}
 	for _, a := range p.owed {

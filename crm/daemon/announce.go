@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -46,8 +47,15 @@ func (d *Daemon) announceAfterDoubts(ctx context.Context) {
 	var doubted doubtedAddresses
 	for {
 		changed := d.machine.changes.wait()
-		if doubted.settle(d.machine.State(), d.name) {
+		began := time.Now()
+		ended := doubted.settle(d.machine.State(), d.name)
+		took := time.Since(began)
+		if ended {
 			d.announce(ctx)
+		}
+		select { // with thousands of addresses, a look at each entry would cost more than the entries
+		case <-ctx.Done():
+		case <-time.After(min(50*took, time.Second)):
 		}
 		select {
 		case <-ctx.Done():

@@ -70,7 +70,7 @@ func (d *Daemon) runController(ctx context.Context) {
 // thousands of resources, deciding after each result would use a whole processor and be no
 // faster.
 func gather(ctx context.Context, took time.Duration) {
-	const quick, longest = 3 * time.Millisecond, 100 * time.Millisecond
+	const quick, longest = 3 * time.Millisecond, 200 * time.Millisecond
 	if took < quick {
 		return
 	}

@@ -33,8 +33,12 @@ const (
 //   - The order is for the daemon that is a member now, and for no other.
 func (t *transition) begin(b *Begin) *Refusal {
 	var first *Refusal
+	flying := inFlight{}
+	for _, op := range t.s.Pending {
+		flying.add(op)
+	}
 	for i := range b.Ops {
-		if r := t.mayBegin(b, &b.Ops[i]); r != nil {
+		if r := t.mayBegin(b, &b.Ops[i], flying); r != nil {
 			if first == nil {
 				first = r
 			}
@@ -45,6 +49,7 @@ func (t *transition) begin(b *Begin) *Refusal {
 		op.Index, op.Term, op.At = t.s.Index, t.s.Term, t.c.At
 		op.Incarnation = t.s.Nodes[op.Node].Incarnation
 		t.pending()[op.ID] = &op
+		flying.add(&op)
 		t.out.Ops = append(t.out.Ops, op.ID)
 		if op.Returns && op.Action.Task == policy.TaskDemote {
 			t.keepPromotedRole(map[string]bool{BaseName(op.Action.Resource): true})
@@ -63,7 +68,17 @@ func (t *transition) begin(b *Begin) *Refusal {
 // OperationID is the id that an operation gets from its entry and its place in the batch.
 func OperationID(index uint64, place int) string { return fmt.Sprintf("%d.%d", index, place) }
 
-func (t *transition) mayBegin(b *Begin, op *Operation) *Refusal {
+// inFlight holds each operation under both names of its resource: that of the plan, and that of the history.
+type inFlight map[string][]*Operation
+
+func (f inFlight) add(op *Operation) {
+	f[op.Action.HistoryID] = append(f[op.Action.HistoryID], op)
+	if name := op.Action.Resource; name != op.Action.HistoryID {
+		f[name] = append(f[name], op)
+	}
+}
+
+func (t *transition) mayBegin(b *Begin, op *Operation, flying inFlight) *Refusal {
 	n := t.s.Nodes[op.Node]
 	name := op.Action.HistoryID
 	switch {
@@ -79,7 +94,7 @@ func (t *transition) mayBegin(b *Begin, op *Operation) *Refusal {
 			return refuse(Stale, "%s: decided at index %d, but %s changed at %d", op.Key, b.Seen, topic, t.s.Changed[topic])
 		}
 	}
-	for _, other := range t.s.Pending {
+	for _, other := range slices.Concat(flying[name], flying[op.Action.Resource]) {
 		same := other.Action.HistoryID == name && other.Node == op.Node
 		twin := other.Action.Resource == op.Action.Resource && Changes(other.Action.Task) && Changes(op.Action.Task) &&
 			!migration(other.Action.Task)
