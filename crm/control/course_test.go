@@ -229,6 +229,7 @@ func TestAStartBeforeThePlanIsNotThatOfThePlan(t *testing.T) {
 	}
 	stop, start := act("stop"), act("start", "s2_stop_0@n1")
 	co := &course{plan: &policy.Plan{Actions: []policy.Action{stop, start}}, done: map[string]bool{}, known: map[string]bool{start.ID: true}}
+	co.changes = changesIn(co.plan)
 	ends := func(a policy.Action) {
 		a.HistoryID = "s2"
 		co.end(&state.Operation{Key: a.ID, Node: "n1", Action: a})
