@@ -46,6 +46,7 @@ func (u *unmounting) released(ctx context.Context) (remark string, err error) {
 				return fmt.Sprintf("%s is not mounted on %s, but in use%s", u.cfg.device, u.dir, u.others(*left)), nil
 			}
 			known = true
+			u.tellWait(now, func() error { return u.stillUsed(*left) })
 			u.evict(s, left.users, now.After(polite))
 			u.unmountOthers(ctx, now.After(polite))
 		}

@@ -53,6 +53,7 @@ type unmounting struct {
 	did   bool         // something was unmounted
 	asked map[int]bool // processes that got a SIGTERM
 	ended []holder     // the same, for the history
+	told  bool         // the log says what it waits for
 }
 
 // The stages of a stop whose file system is busy. Something that only looked (df, a
@@ -61,6 +62,7 @@ const (
 	busyGrace  = 100 * time.Millisecond
 	resignedAt = time.Second // without the right to signal
 	politeMax  = 10 * time.Second
+	longWait   = 5 * time.Second
 	maxRounds  = 20 // of unmounting with success
 )
 
@@ -105,9 +107,18 @@ func (u *unmounting) unmount(ctx context.Context) error {
 			if over {
 				return u.busy(mounts, holders)
 			}
+			u.tellWait(now, func() error { return u.busy(mounts, holders) })
 			u.evict(s, holders, now.After(polite))
 		}
 		pause = u.wait(ctx, pause)
+	}
+}
+
+// tellWait logs once why a stop takes long, while a person can still end what it waits for.
+func (u *unmounting) tellWait(now time.Time, why func() error) {
+	if !u.told && now.Sub(u.began) > longWait {
+		u.told = true
+		u.agent.log.Warn("the stop waits", "directory", u.cfg.directory, "why", why())
 	}
 }
 

@@ -38,6 +38,7 @@ func (s *Server) status(now time.Time) *Status {
 	b.asOf()
 	b.awaited()
 	b.operations()
+	b.slowStops()
 	b.nodes()
 	b.lastMajority()
 	b.stranded()
