@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -31,7 +32,7 @@ func (a action) heldBack(st *api.Status) []string {
 	if len(names) == 0 {
 		return nil
 	}
-	return []string{"This has no effect for now on " + few(names, 10) + ": the cluster does not start, stop or move what is in maintenance or not managed."}
+	return []string{"This has no effect for now on " + plain.Few(names, 10) + ": the cluster does not start, stop or move what is in maintenance or not managed."}
 }
 
 // sideEffects are what an action does that no step of its plan shows.

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/history"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -230,7 +231,7 @@ func failureNotice(name string, failures []api.Finding) notice {
 		}
 	}
 	if len(others) > 0 {
-		n.Text += " (also on " + few(others, 3) + ")"
+		n.Text += " (also on " + plain.Few(others, 3) + ")"
 	}
 	n.Remedies = []button{action{Do: "cleanup", Resource: name}.button(), {Label: "Details", Title: "About " + name, Link: link("resource", "name", name)}}
 	return n

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -46,7 +47,7 @@ func viewPlan(p *api.Plan, now *api.Status) *planView {
 	v := &planView{Imagined: p.Imagined, Outcomes: outcomesOf(p, now.Blocked), Warnings: slices.Concat(later, p.Deferred, p.Unserved, p.Undrained, p.Resets, p.Doubts), Changes: p.Changes, Diagnostics: p.Diagnostics[:len(p.Diagnostics)-p.Older]}
 	v.markDown(p.Down, now)
 	if given := p.Grants(); len(given) > 0 {
-		v.Warnings = append(v.Warnings, "This changes who may do what: "+few(given, 10))
+		v.Warnings = append(v.Warnings, "This changes who may do what: "+plain.Few(given, 10))
 	}
 	if text := p.ExposedText(); text != "" {
 		v.Warnings = append(v.Warnings, "afterwards "+text)
@@ -105,7 +106,7 @@ func (v *planView) markDown(primitives []string, now *api.Status) {
 // Gist is the plan in a few words.
 func (v *planView) Gist() string {
 	if len(v.Down) > 0 {
-		return "Goes down and stays down: " + few(v.Down, 8)
+		return "Goes down and stays down: " + plain.Few(v.Down, 8)
 	}
 	var parts []string
 	for _, o := range v.Outcomes {
@@ -116,7 +117,7 @@ func (v *planView) Gist() string {
 	if len(parts) == 0 {
 		return "No resource starts, stops or moves"
 	}
-	return few(parts, 3)
+	return plain.Few(parts, 3)
 }
 
 func reasonsText(reasons []policy.Reason) string {
@@ -249,5 +250,5 @@ func placesText(list []policy.Placement) string {
 			names = append(names, p.Node)
 		}
 	}
-	return few(names, maxPlaces)
+	return plain.Few(names, maxPlaces)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // summary is a cluster in a few words: the head of the overview, and the card on the page of
@@ -73,7 +74,7 @@ func summarize(st *api.Status, nodes []nodeCard, rows []resourceRow, notices []n
 func (s *summary) judge(down, changing, unwatched, stopped []string, notices []notice) {
 	well, none := "All is well", "No service is down"
 	if len(stopped) > 0 {
-		well = "Stopped on purpose: " + few(stopped, 3)
+		well = "Stopped on purpose: " + plain.Few(stopped, 3)
 		none = well
 	}
 	doubtful := slices.IndexFunc(notices, func(n notice) bool { return n.Head != "" })
@@ -84,15 +85,15 @@ func (s *summary) judge(down, changing, unwatched, stopped []string, notices []n
 	case len(down) == 1:
 		s.Headline = down[0] + " is down"
 	case len(down) > 1:
-		s.Headline = few(down, 3) + " are down"
+		s.Headline = plain.Few(down, 3) + " are down"
 	case len(notices) > 0 && notices[0].Tone == bad:
 		s.Headline, _, _ = strings.Cut(notices[0].Text, ": ")
 	case len(changing) > 0:
-		s.Tone, s.Word, s.Headline = busy, "Working", "Working on "+few(changing, 3)
+		s.Tone, s.Word, s.Headline = busy, "Working", "Working on "+plain.Few(changing, 3)
 	case doubtful >= 0:
 		s.Tone, s.Word, s.Headline = warning, "Warning", notices[doubtful].Head
 	case len(unwatched) > 0: // whether they run is not known
-		s.Tone, s.Word, s.Headline = warning, "Warning", "Not watched: "+few(unwatched, 3)
+		s.Tone, s.Word, s.Headline = warning, "Warning", "Not watched: "+plain.Few(unwatched, 3)
 	case len(notices) > 0:
 		s.Tone, s.Word, s.Headline = warning, "Warning", none+" · "+plural(len(notices), "warning")
 	default:

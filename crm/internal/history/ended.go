@@ -28,13 +28,6 @@ func ranThere(n *state.Node, turn Turn) []string {
 	return slices.Compact(names)
 }
 
-func some(names []string) string {
-	if len(names) > namedResources {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:namedResources], ", "), len(names)-namedResources)
-	}
-	return strings.Join(names, ", ")
-}
-
 // brokenOff tells of the starts, stops and changes of role that a restarted daemon will never answer.
 func brokenOff(before, after *state.State) (out []Event) {
 	nodes := restarted(before, after)

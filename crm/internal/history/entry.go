@@ -28,7 +28,7 @@ func Entry(before, after *state.State, cmd *state.Command, news []alert.Event) [
 		explain(e, before, after, cmd)
 		if ran := ranThere(before.Nodes[e.Node], e.Turn); len(ran) > 0 {
 			e.Ran = strings.Join(ran, " ")
-			e.Why = strings.TrimPrefix(e.Why+"; it ran "+some(ran), "; ")
+			e.Why = strings.TrimPrefix(e.Why+"; it ran "+plain.Few(ran, namedResources), "; ")
 		}
 	}
 	more := reported(before, after, cmd.SetAttribute)

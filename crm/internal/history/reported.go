@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -84,7 +85,7 @@ func links(before, after *state.State, a *state.SetAttribute) []Event {
 			}
 		}
 		for _, link := range slices.Sorted(maps.Keys(members)) {
-			out = append(out, Event{Kind: Link, By: a.Node, Node: a.Node, Failed: failed, What: fmt.Sprintf(format, link, a.Node, some(members[link]))})
+			out = append(out, Event{Kind: Link, By: a.Node, Node: a.Node, Failed: failed, What: fmt.Sprintf(format, link, a.Node, plain.Few(members[link], namedResources))})
 		}
 	}
 	tell(is, was, "link %s from %s to %s is down", true)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -59,13 +60,7 @@ type Finding struct {
 func (f Finding) String() string { return some(f.Nodes) + ": " + f.Text }
 
 // some lists nodes, in a large cluster the first ones.
-func some(nodes []string) string {
-	const most = 8
-	if len(nodes) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(nodes[:most], ", "), len(nodes)-most)
-	}
-	return strings.Join(nodes, ", ")
-}
+func some(nodes []string) string { return plain.Few(nodes, 8) }
 
 // Judge says what the answers come to. What several nodes say, or several resources lack,
 // is one finding.
