@@ -95,16 +95,20 @@ func TestMeasureRotation(t *testing.T) {
 	servers, params := n.three("checks", "tcp port=81 interval=1s timeout=500ms fail-after=3 pass-after=2")
 	lb := newNode(t, newCluster(), params).start()
 	lb.await(Good, Good, Good)
+	a := servers[0]
 	took := func(what string, limit time.Duration, change func(), state State) {
 		began := time.Now()
 		change()
-		lb.await(state, Good, Good) // the status changes after the kernel's table
+		eventually(t, "the kernel has the change", func() bool { // a status would add its count of all tracked connections
+			first := lb.agent.resource("lb").applied.Load().Targets[0]
+			return (first.Address == a.addrPort() && first.Weight > 0) == (state == Good)
+		})
 		t.Logf("%s after %s; the limit is %s", what, time.Since(began).Round(time.Millisecond), limit)
 		if time.Since(began) > limit {
 			t.Error("that is too late")
 		}
 	}
-	for a := servers[0]; len(servers) > 0; servers = servers[1:] { // each change comes just after a check: the worst case
+	for range 3 { // each change comes just after a check: the worst case
 		took("closed port: out", 3500*time.Millisecond, a.sick, Failed)
 		took("back", 2*time.Second, a.recover, Good)
 		took("silent: out", 3500*time.Millisecond, a.vanish, Failed)
