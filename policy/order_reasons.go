@@ -32,9 +32,14 @@ func (a *action) because(flag actFlags, other *action) {
 	a.reason = &Reason{Rule: rule, Object: object, Text: text}
 }
 
-// deed says in words what an action does with its object.
+// deed says in words what an action does with its object. The events around an operation of a clone that
+// is notified stand for that operation.
 func (a *action) deed() string {
-	switch foldBack(a.task) {
+	task := a.task
+	if about := a.special().notify; about != nil && a.is(actPseudo) {
+		task = about.task
+	}
+	switch foldBack(task) {
 	case TaskStart:
 		return "start"
 	case TaskStop:
