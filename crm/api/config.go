@@ -259,6 +259,9 @@ func (s *Server) postConfig(r *http.Request) (any, error) {
 	if same, err := s.ifUnchanged(r.Context(), cmd, "", ""); err != nil || same != nil {
 		return same, err
 	}
+	if err := s.refuseBehind(r.Context(), cmd, c.Force); err != nil {
+		return nil, err
+	}
 	omitted, err := s.checkOmitted(r, &c) // ifUnchanged has caught up
 	if err != nil {
 		return nil, err

@@ -53,6 +53,24 @@ func (s *Server) awaitReplicas(ctx context.Context, f *forecast) string {
 	return ""
 }
 
+// refuseBehind is awaitReplicas for a change of the configuration. Without a database it costs no decision.
+func (s *Server) refuseBehind(ctx context.Context, cmd state.Command, force bool) error {
+	st := s.backend.State()
+	if force || !slices.ContainsFunc(st.Config.Policy.Resources, func(top policy.Resource) bool {
+		return len(top.Children) == 1 && keepsRecord(&top.Children[0])
+	}) {
+		return nil
+	}
+	f, err := s.forecast(st, cmd, time.Now())
+	if err != nil { // what is wrong shows when it is proposed
+		return nil
+	}
+	if why := s.awaitReplicas(ctx, f); why != "" {
+		return errorf(Unsafe, "%s (-F does it all the same)", why)
+	}
+	return nil
+}
+
 // promotionsAfterRestart names the promotions that follow a restart of the instance. Most agents drop their
 // score at the stop and set a new one at the start, which no plan can foresee.
 func promotionsAfterRestart(actions []policy.Action) []string {

@@ -129,6 +129,28 @@ func TestNoPlannedSwitchToAReplicaThatIsBehind(t *testing.T) {
 	}
 }
 
+func TestNoChangeSwitchesToAReplicaThatIsBehind(t *testing.T) {
+	f, c, _ := withDatabase(t)
+	f.executePlan()
+	f.mu.Lock()
+	f.says = func(string, precheck.Question) (precheck.Answer, error) { return precheck.Answer{Behind: true}, nil }
+	f.mu.Unlock()
+	change := document(f.State().Config.Documents[0].Text + `location "away" {
+  resource = db
+  node     = "n1"
+  score    = "-INFINITY"
+}
+`)
+	change.Base = f.State().Config.Version
+	if _, err := c.Commit(t.Context(), change); err == nil || !strings.Contains(err.Error(), "db on n2 is still applying") {
+		t.Fatal(err)
+	}
+	change.Force = true
+	if _, err := c.Commit(t.Context(), change); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestMoveOfAPrimarysAddress(t *testing.T) {
 	_, c := withPrimary(t, "ocf:heartbeat:OnN2", "")
 	_, err := c.Resource(t.Context(), "address", "move", ResourceRequest{Node: "n2"}, true)
