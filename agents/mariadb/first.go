@@ -25,7 +25,7 @@ func (a *Agent) instance(op operation) replicated.Instance {
 // as on a full disk, only keeps the folder from being replaced.
 func (a *Agent) markMember(ctx context.Context, op operation, c session) {
 	rec, err := a.record(op.s)
-	if err != nil || rec.System == "" || replicated.MemberOf(op.s.data) == rec.System {
+	if err != nil || rec.System == "" || !hasData(op.s.data) || replicated.MemberOf(op.s.data) == rec.System {
 		return
 	}
 	if id, err := c.system(ctx); err != nil || id != rec.System {

@@ -254,6 +254,37 @@ func TestAnOldCopyIsNoPrimary(t *testing.T) {
 		t.Fatal(err)
 	}
 	a.does(t, req, agents.Promote, agents.OK, "")
+
+	// The folder is the same, and the record has an end that the data lacks, as after the rollback of a snapshot.
+	req.Timeout = 4 * time.Second // a demotion waits a quarter of that for replicas
+	a.does(t, req, agents.Demote, agents.OK, "")
+	req.Timeout = time.Minute
+	s := settings{name: req.Resource}
+	rec, err := a.record(s)
+	if err != nil || rec.End == "" {
+		t.Fatalf("the record has no end: %+v, %v", rec, err)
+	}
+	later := rec
+	later.End += "0"
+	if err := a.write(t.Context(), s, later); err != nil {
+		t.Fatal(err)
+	}
+	a.does(t, req, agents.Promote, agents.ErrGeneric, "does not go to "+later.End)
+	if err := a.write(t.Context(), s, rec); err != nil {
+		t.Fatal(err)
+	}
+	a.does(t, req, agents.Promote, agents.OK, "")
+
+	// The folder is emptied under the primary, which fails only if a replica may take over.
+	if out, err := exec.Command("sh", "-c", "rm -rf "+data+"/*").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	a.does(t, req, agents.Monitor, agents.DegradedMaster, "was removed while the server runs, and no replica may take over")
+	rec.Whole, rec.End = true, ""
+	if err := a.write(t.Context(), s, rec); err != nil {
+		t.Fatal(err)
+	}
+	a.does(t, req, agents.Monitor, agents.ErrGeneric, "was removed while the server runs")
 }
 
 // Another node became the first primary while this one's data was in use by a server outside the

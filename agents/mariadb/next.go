@@ -32,7 +32,7 @@ func next(v scene) step {
 	if truth.Primary != v.me || truth.System != v.system {
 		return step{write: &Record{Primary: v.me, System: v.system, With: v.runs, Data: v.data}}
 	}
-	if truth.Data != v.data {
+	if truth.Data != v.data && v.data != "" { // a folder that was emptied has none
 		truth.Data = v.data
 		return step{write: &truth}
 	}

@@ -49,7 +49,7 @@ func (a *Agent) tell(ctx context.Context, op operation, serves bool) error {
 		return err
 	}
 	score := ""
-	if serves {
+	if serves = serves && hasData(op.s.data); serves {
 		score = a.merit(rec, op)
 	}
 	// Before the first promotion it is not known which node has the right data.
@@ -123,6 +123,9 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return fmt.Errorf("server %d takes no connection: %s", pid, inWords(err))
 	}
 	defer c.close()
+	if why := a.gutted(op.s); why != "" {
+		return a.monitorGutted(ctx, op, c, why)
+	}
 	replica, err := c.replica(ctx)
 	switch {
 	case err != nil:
@@ -189,11 +192,17 @@ func (a *Agent) stalled(ctx context.Context, op operation, c session) string {
 	if full := replicated.NoRoom(op.s.data); full != "" {
 		return full + ": clients can not write"
 	}
-	if op.s.replication == Strict && !c.hasReplica(ctx) {
-		return "commits wait: replication is strict, and no replica follows"
+	c.noteAlone(ctx, op)
+	if why := op.hold.view.alone.Lasts(); why != "" {
+		return why
 	}
 	listens, _ := c.value(ctx, "SELECT @@GLOBAL.bind_address") // "" is everywhere
 	return a.instance(op).NotServing(cmp.Or(listens, "*"), "*", listenEverywhere)
+}
+
+// noteAlone looks whether a primary's commits wait in vain.
+func (c session) noteAlone(ctx context.Context, op operation) {
+	op.hold.view.alone.Note(op.s.replication == Strict && !c.hasReplica(ctx))
 }
 
 // hasReplica says whether a replica confirms the primary's commits.
@@ -308,6 +317,9 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 		a.handOver(ctx, op, *c)
 		if err := c.dropStalePosition(ctx); err != nil {
 			op.log.Info("this server may need a new copy to follow the next primary", "error", err)
+		}
+		if err := a.recordEnd(ctx, op, *c); err != nil {
+			op.log.Info("the cluster is not told where the log ends", "error", err)
 		}
 	}
 	return a.stopWaiting(ctx, op, *c, pid)

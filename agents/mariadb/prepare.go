@@ -39,6 +39,7 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 			return err
 		}
 	}
+	op.hold.view.applied.Store(nil)
 	if err := a.awaitData(ctx, op, j); err != nil {
 		return err
 	}
@@ -145,6 +146,7 @@ func (a *Agent) awaitReady(ctx context.Context, op operation, ended <-chan error
 	for wait := 5 * time.Millisecond; ; wait = min(wait*3/2, 100*time.Millisecond) {
 		c, err := a.local(ctx, op.s)
 		if err == nil {
+			_, _ = c.noteApplied(ctx, op) // before it gets a score; a promotion asks again
 			c.close()
 			return nil
 		}

@@ -72,6 +72,7 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 	if err := c.startEvents(ctx, op.s); err != nil {
 		op.log.Warn("the event scheduler is not started", "error", err) // a monitor names the events
 	}
+	op.hold.view.alone.Note(false)
 	op.hold.view.behind.Is("")
 	op.hold.view.locked.Is("")
 	op.hold.view.backlog.Forget()
@@ -103,6 +104,9 @@ type other struct {
 // qualify makes sure that this replica may become primary, and has all that was ever confirmed.
 // whole says whether one of the others, which will be named beside it, has all of it, too.
 func (a *Agent) qualify(ctx context.Context, op operation, c session, rec Record, with []string) (whole bool, err error) {
+	if _, err := c.noteApplied(ctx, op); err != nil {
+		return false, err
+	}
 	asked, must, err := a.witnesses(op, rec)
 	if err != nil {
 		return false, err

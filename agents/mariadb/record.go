@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
@@ -24,6 +25,7 @@ type Record struct {
 	With    []string `json:"with,omitempty"`  // the replicas' servers that may have confirmed commits: NODE/RUN
 	Whole   bool     `json:"whole,omitempty"` // all that was confirmed is on one or another of them
 	Data    string   `json:"data,omitempty"`  // the primary's data folder, see identity
+	End     string   `json:"end,omitempty"`   // the last GTIDs of a primary that was demoted in order
 }
 
 // identity tells a data folder from any copy of it.
@@ -32,10 +34,34 @@ func identity(s settings) string { return replicated.Identity(filepath.Join(s.da
 // void is why the record's word for the last primary does not count, or "": somebody may have put an
 // old copy into its folder since, which lacks what was confirmed.
 func (a *Agent) void(rec Record, op operation) string {
-	if rec.Primary != op.Node || rec.Data == "" || rec.Data == identity(op.s) {
+	if rec.Primary != op.Node {
 		return ""
 	}
-	return fmt.Sprintf("%s is not the folder that %s had as the primary: was a copy put back? Only %s", op.s.data, op.Node, replicated.IfRestored(op.s.recordName()))
+	remedy := "was a copy put back? Only " + replicated.IfRestored(op.s.recordName())
+	if rec.Data != "" && rec.Data != identity(op.s) {
+		return fmt.Sprintf("%s is not the folder that %s had as the primary: %s", op.s.data, op.Node, remedy)
+	}
+	ended, _ := parsePosition(rec.End) // the server has written it
+	if mine := op.hold.view.applied.Load(); mine != nil && !mine.Covers(ended) {
+		return fmt.Sprintf("the data of %s does not go to %s, as it did when it was the primary: %s", op.Node, rec.End, remedy)
+	}
+	return ""
+}
+
+// recordEnd notes how far the log of a demoted primary goes. A snapshot that is rolled back keeps the
+// folder's identity, and shows only by that.
+func (a *Agent) recordEnd(ctx context.Context, op operation, c session) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Second) // the log may have no majority
+	defer cancel()
+	op.hold.view.applied.Store(nil) // that is from before its promotion
+	rec, err := a.record(op.s)
+	if err != nil || rec.Primary != op.Node {
+		return err
+	}
+	if rec.End, err = c.value(ctx, "SELECT @@GLOBAL.gtid_current_pos"); err != nil {
+		return err
+	}
+	return a.write(ctx, op.s, rec)
 }
 
 // run is the name of one run of a server in a record.

@@ -2,6 +2,7 @@ package mariadb
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
@@ -21,7 +22,9 @@ type view struct {
 	locked replicated.Trouble // whose lock keeps a replica from applying
 	missed replicated.Trouble // why a primary needs this replica, which a lock keeps from following it
 
+	alone   replicated.Alone
 	backlog replicated.Backlog[position]
+	applied atomic.Pointer[position] // how far the data of a replica goes; nil if that is not known
 
 	replicated.Flaws
 	ownLog replicated.Finding // the first binary log with transactions that the primary lacks

@@ -59,7 +59,7 @@ func (v *server) LastWords() string { return whyEnded(v.agent.serverLog(v.op)) }
 // Trouble is what the watch has found wrong for a while.
 func (v *server) Trouble() string {
 	seen := &v.op.hold.view
-	return cmp.Or(seen.locked.Lasts(), seen.backlog.String(), seen.behind.Lasts(), seen.halted.Lasts(), seen.others.Lasts(), v.agent.instance(v.op).Unreached(v.op.Node), v.agent.blocked(v.op))
+	return cmp.Or(v.agent.gutted(v.op.s), seen.alone.Lasts(), seen.locked.Lasts(), seen.backlog.String(), seen.behind.Lasts(), seen.halted.Lasts(), seen.others.Lasts(), v.agent.instance(v.op).Unreached(v.op.Node), v.agent.blocked(v.op))
 }
 
 // HangUp ends the connection.
@@ -105,10 +105,14 @@ func (v *server) connect(ctx context.Context) error {
 
 // Maintain does the next thing for the server.
 func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error {
+	defer v.agent.instance(v.op).NoteHang(ctx)
 	if v.conn == nil {
 		if err := v.connect(ctx); err != nil {
 			return err
 		}
+	}
+	if why := v.agent.gutted(v.op.s); why != "" {
+		tell("%s", why)
 	}
 	v.op.hold.mu.Lock()
 	defer v.op.hold.mu.Unlock()
@@ -122,6 +126,7 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 	v.agent.survey(v.op)
 	v.agent.markMember(ctx, v.op, *v.conn)
 	if replica {
+		v.op.hold.view.alone.Note(false)
 		err := errors.Join(v.conn.stopEvents(ctx), v.inspect(ctx, tell), v.agent.follow(ctx, v.op, *v.conn, tell))
 		if err != nil {
 			v.op.hold.view.behind.Is(inWords(err))
@@ -129,6 +134,7 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 		return errors.Join(err, v.agent.tellLink(ctx, v.op, *v.conn))
 	}
 	v.op.hold.view.halted.Is("")
+	v.conn.noteAlone(ctx, v.op)
 	if rec, err := v.agent.record(v.op.s); err == nil && rec.Primary != "" && rec.Primary != v.op.Node {
 		tell("this server takes writes, and %s is the primary", rec.Primary) // the cluster makes a replica of it
 		return v.agent.tell(ctx, v.op, false)
@@ -168,12 +174,24 @@ func (v *server) inspect(ctx context.Context, tell func(string, ...any)) error {
 	return errors.Join(err, v.conn.noteBacklog(ctx, v.op, status))
 }
 
+// noteApplied looks how far the data of a replica goes.
+func (c session) noteApplied(ctx context.Context, op operation) (position, error) {
+	text, err := c.value(ctx, "SELECT @@GLOBAL.gtid_current_pos")
+	if err != nil {
+		return nil, err
+	}
+	at, err := parsePosition(text)
+	if err == nil {
+		op.hold.view.applied.Store(&at)
+	}
+	return at, err
+}
+
 // noteBacklog looks how much of what a replica has received is not applied.
 func (c session) noteBacklog(ctx context.Context, op operation, status map[string]string) error {
-	text, err := c.value(ctx, "SELECT @@GLOBAL.gtid_current_pos")
-	applied, err1 := parsePosition(text)
+	applied, err1 := c.noteApplied(ctx, op)
 	received, err2 := parsePosition(status["Gtid_IO_Pos"])
-	if err := errors.Join(err, err1, err2); err != nil {
+	if err := errors.Join(err1, err2); err != nil {
 		return err
 	}
 	if op.hold.view.locked.Now() != "" {
@@ -415,7 +433,7 @@ func (a *Agent) unrecorded(op operation, rec Record) string {
 	if a.cfg.Cluster.Attribute(rec.Primary, op.s.name+"-server") != "" {
 		return "the primary on " + rec.Primary + " does not know of it yet"
 	}
-	return fmt.Sprintf("the last primary, on %[1]s, does not run, and this replica may lack its commits: bring %[1]s back (from standby: crm node online %[1]s)", rec.Primary)
+	return fmt.Sprintf("the last primary, on %[1]s, does not run, and this replica may lack its commits: bring the server on %[1]s back; if that node is in standby, run crm node online %[1]s", rec.Primary)
 }
 
 // receive lets a replica connect again that has given up, for a reason that may have passed.

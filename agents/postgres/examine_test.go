@@ -4,11 +4,22 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
 )
+
+func TestSharedBuffersBeyondTheMemory(t *testing.T) {
+	mode, _ := os.ReadFile("/proc/sys/vm/overcommit_memory")
+	for buffers, refused := range map[string]bool{"": false, "16384": false, "1MB": false, "8000GB": string(mode) != "1\n"} {
+		if why := tooMuchMemory(buffers); (why != "") != refused {
+			t.Errorf("%q: %q", buffers, why)
+		}
+	}
+}
 
 // A replica follows well, and would be useless after a switch or a restart, for one reason after another.
 func TestAReplicaThatOnlyLooksWell(t *testing.T) {
@@ -66,6 +77,14 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 	w.ask("n1", "ALTER ROLE replicator NOSUPERUSER")
 	w.until("the lost right is named", func() bool { return strings.Contains(w.run("n2", agents.ValidateAll).Reason, "is no superuser") })
 	w.ask("n1", "ALTER ROLE replicator SUPERUSER")
+
+	startup, _ := strconv.Atoi(strings.Trim(w.ask("n2", "SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'"), "[]"))
+	if startup == 0 || syscall.Kill(startup, syscall.SIGSTOP) != nil {
+		t.Fatal("the replay can not be stopped")
+	}
+	w.until("a stopped replay is named", func() bool { return strings.Contains(w.run("n2", agents.Monitor).Reason, "kill -CONT") })
+	_ = syscall.Kill(startup, syscall.SIGCONT)
+	w.until("it has readers again", func() bool { return attribute("db-serves") != "" })
 
 	w.ask("n2", "ALTER SYSTEM SET recovery_min_apply_delay = '1h'")
 	w.ask("n2", "SELECT pg_reload_conf()")

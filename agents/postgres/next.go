@@ -12,18 +12,19 @@ const nobody = "holdfast_nobody"
 
 // scene is what a primary sees of itself.
 type scene struct {
-	me       string
-	system   string
-	timeline uint64
-	record   Record
-	mode     string
-	maxLag   uint64
-	waits    string   // the standbys that commits wait for; "" for none at all
-	barrier  position // how far the log was when every part of the server knew of that; 0 while it may not
-	end      position // how far the log is
-	replicas []replica
-	marked   bool // the data at rest says what the timeline is
-	data     string
+	me        string
+	system    string
+	timeline  uint64
+	record    Record
+	mode      string
+	maxLag    uint64
+	waits     string   // the standbys that commits wait for; "" for none at all
+	barrier   position // how far the log was when every part of the server knew of that; 0 while it may not
+	end       position // how far the log is
+	replicas  []replica
+	connected bool // the one that commits wait for streams
+	marked    bool // the data at rest says what the timeline is
+	data      string
 }
 
 // replica is one that follows this primary.

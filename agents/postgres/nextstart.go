@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/bytesize"
 )
 
 // A running server keeps what it has loaded, so a fault in its files shows only at the next start: after a
@@ -31,7 +32,7 @@ func (a *Agent) nextStart(ctx context.Context, op operation, c session) string {
 	for _, row := range rows {
 		files[row[0]] = row[1]
 	}
-	why := cmp.Or(c.hbaError(ctx), c.tlsError(ctx, op.s.data, files), c.missingLibrary(ctx, files), openFolder(op.s.data))
+	why := cmp.Or(c.hbaError(ctx), c.tlsError(ctx, op.s.data, files), c.missingLibrary(ctx, files), openFolder(op.s.data), tooMuchMemory(files["shared_buffers"]))
 	if why == "" && strings.EqualFold(files["wal_level"], "minimal") {
 		why = "wal_level = minimal allows no replication"
 	}
@@ -124,6 +125,20 @@ func (c session) missingLibrary(ctx context.Context, files map[string]string) st
 		}
 	}
 	return ""
+}
+
+// tooMuchMemory describes shared buffers that exceed the node's memory and swap, which the kernel refuses
+// (mmap(2), ENOMEM) unless it is set to grant everything. A number without a unit counts pages, and passes.
+func tooMuchMemory(buffers string) string {
+	size, ok := bytesize.Parse(buffers)
+	var node syscall.Sysinfo_t
+	if !ok || syscall.Sysinfo(&node) != nil || size <= (uint64(node.Totalram)+uint64(node.Totalswap))*uint64(node.Unit) {
+		return ""
+	}
+	if mode, _ := os.ReadFile("/proc/sys/vm/overcommit_memory"); strings.TrimSpace(string(mode)) == "1" {
+		return ""
+	}
+	return "shared_buffers = " + buffers + " is more than this node's memory"
 }
 
 // openFolder describes a data folder whose mode the server refuses.

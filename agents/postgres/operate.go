@@ -208,12 +208,14 @@ func (a *Agent) stalled(ctx context.Context, op operation, c session) string {
 	if err != nil {
 		return ""
 	}
-	if alone := row[2] == "t"; alone {
+	alone := row[2] == "t"
+	op.hold.view.unconfirmed.Note(alone && op.s.replication == Strict)
+	if alone {
 		if why := c.configError(ctx); why != "" && row[1] != "" { // the server takes no order to stop waiting
 			return why
 		}
-		if op.s.replication == Strict {
-			return "commits wait: replication is strict, and no replica follows"
+		if why := op.hold.view.unconfirmed.Lasts(); why != "" {
+			return why
 		}
 	}
 	return a.instance(op).NotServing(row[0], "*", listenEverywhere)

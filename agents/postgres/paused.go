@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strconv"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 )
 
 // A replica pauses its replay when somebody calls pg_wal_replay_pause(), and since version 14 when the
@@ -17,6 +20,20 @@ const pausedReplay = "replay is paused, so this replica's rows are stale: if its
 func (c session) paused(ctx context.Context) bool {
 	row, err := c.row(ctx, 1, "SELECT pg_is_wal_replay_paused()")
 	return err == nil && row[0] == "t"
+}
+
+// frozen describes a replica whose replaying process was stopped by a signal, or is "". To the server, one that was
+// stopped while it waited for more still does so.
+func (c session) frozen(ctx context.Context) string {
+	row, err := c.row(ctx, 1, "SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'")
+	if err != nil {
+		return ""
+	}
+	pid, _ := strconv.Atoi(row[0]) // 0 is no process
+	if p, err := proc.Read(pid); err != nil || p.State != 'T' {
+		return ""
+	}
+	return "the process that replays is stopped, so this replica's rows are stale: run kill -CONT " + row[0]
 }
 
 // delayed describes a replica that applies commits late on purpose, or is "".
@@ -58,5 +75,5 @@ func (a *Agent) stale(ctx context.Context, op operation, c session) string {
 	if c.paused(ctx) {
 		return fmt.Sprintf(pausedReplay, a.instance(op).HowToRestart())
 	}
-	return cmp.Or(c.delayed(ctx), op.hold.view.backlog.String())
+	return cmp.Or(c.frozen(ctx), c.delayed(ctx), op.hold.view.backlog.String())
 }

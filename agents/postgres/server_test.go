@@ -633,7 +633,12 @@ func TestStrictWithoutAReplica(t *testing.T) {
 	w.do("n1", agents.Promote)
 	monitor := w.request("n1", agents.Monitor)
 	monitor.Params["replication"] = Strict
-	if r := w.agents["n1"].Run(t.Context(), monitor); r.Code != agents.DegradedMaster || !strings.Contains(r.Reason, "commits wait") {
-		t.Errorf("monitor: %s", r)
+	w.watches["n1"]() // it goes by the other mode
+	if r := w.agents["n1"].Run(t.Context(), monitor); r.Code != agents.RunningMaster {
+		t.Errorf("just after the promotion, when no replica can follow yet: %s", r)
 	}
+	w.until("commits wait", func() bool {
+		r := w.agents["n1"].Run(t.Context(), monitor)
+		return r.Code == agents.DegradedMaster && strings.Contains(r.Reason, "commits wait")
+	})
 }

@@ -26,6 +26,8 @@ type view struct {
 	usurper  string    // why it is not the primary, though it takes writes
 	gone     bool      // the primary has not kept what it lacks, so that only a new copy helps
 
+	unconfirmed replicated.Alone // of a primary
+
 	conflict replicated.Trouble // which session holds up the replay
 	stale    replicated.Finding // why the rows are too old for readers
 	backlog  replicated.Backlog[position]

@@ -66,7 +66,7 @@ func (v *server) LastWords() string {
 
 // Trouble is what the watch has found wrong for a while.
 func (v *server) Trouble() string {
-	return cmp.Or(v.op.hold.view.stale.String(), v.op.hold.view.conflict.Lasts(), v.op.hold.view.waitsFor(), v.agent.instance(v.op).Unreached(v.op.Node))
+	return cmp.Or(v.op.hold.view.unconfirmed.Lasts(), v.op.hold.view.stale.String(), v.op.hold.view.conflict.Lasts(), v.op.hold.view.waitsFor(), v.agent.instance(v.op).Unreached(v.op.Node))
 }
 
 // HangUp ends the connection.
@@ -92,6 +92,7 @@ func (v *server) Look() (int, error) {
 
 // Maintain does the next thing for the server.
 func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error {
+	defer v.agent.instance(v.op).NoteHang(ctx)
 	if v.conn == nil {
 		if time.Now().Before(v.nextLogin) {
 			return v.refusal
@@ -124,6 +125,7 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 		v.op.log.Debug("a setting is not reset", "error", err)
 	}
 	if row[0] == "t" {
+		v.op.hold.view.unconfirmed.Note(false)
 		return v.agent.follow(ctx, v.op, *v.conn, v.found, tell)
 	}
 	v.op.hold.view.conflict.Is("")
@@ -171,6 +173,7 @@ func (a *Agent) lead(ctx context.Context, op operation, c session, r *running) (
 		return false, err
 	}
 	markMember(op, v.system)
+	op.hold.view.unconfirmed.Note(v.mode == Strict && !v.connected)
 	if err := a.enforceCommitLevel(ctx, op, c, r); err != nil { // as on a full disk; the replicas still need looking after
 		op.log.Debug("synchronous_commit is not brought up to date", "error", err)
 	}
@@ -257,6 +260,7 @@ func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, erro
 		if err != nil {
 			return v, err
 		}
+		v.connected = v.connected || row[0] == v.waits && row[1] == "streaming"
 		silence := op.hold.view.heard(row[0], row[3], now)
 		v.replicas = append(v.replicas, replica{
 			name: row[0], flushed: flushed, hindered: a.instance(op).Flagged(row[0], hinderedFlag),

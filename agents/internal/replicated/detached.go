@@ -8,9 +8,11 @@ import (
 // A replica is detached when it does not receive from a primary that is there. It says so in the node
 // attribute NAME-detached, by which the templates move the address for readers away.
 //
-// Invariant: a failover detaches nobody. Time counts only while one and the same primary is promoted.
+// Invariant: a failover detaches nobody. Time counts only while one and the same primary is promoted, and
+// serves: one that hangs is no better place for readers.
 
-// detachAfter is longer than a replica needs to follow a new primary.
+// detachAfter is longer than a replica needs to follow a new primary. Together with the time in which it
+// notices a silent primary, it is also longer than that one needs for [Instance.NoteHang].
 const detachAfter = 5 * time.Second
 
 // Link is a replica's connection to the primary, as its watch has seen it over time.
@@ -25,7 +27,7 @@ func (l *Link) Tell(ctx context.Context, i Instance, primary string, follows boo
 	case follows:
 		*l = Link{}
 		return i.NotDetached(ctx)
-	case !i.promoted(primary):
+	case !i.promoted(primary) || !i.Flagged(primary, "serves"):
 		*l = Link{}
 	case l.primary != primary || l.since.IsZero():
 		*l = Link{primary, now}

@@ -29,7 +29,7 @@ func (c *trio) SetAttribute(_ context.Context, node, name, value string) error {
 }
 
 func TestOnlyALivePrimaryDetachesAReplica(t *testing.T) {
-	c := &trio{values: map[string]string{"n1/master-db": PrimaryScore, "n2/master-db": PrimaryScore}}
+	c := &trio{values: map[string]string{"n1/master-db": PrimaryScore, "n2/master-db": PrimaryScore, "n1/db-serves": "yes", "n2/db-serves": "yes"}}
 	i, link := Instance{Cluster: c, Node: "n3", Name: "db", Resource: "db"}, Link{}
 	for _, x := range []struct {
 		story         string
@@ -51,6 +51,23 @@ func TestOnlyALivePrimaryDetachesAReplica(t *testing.T) {
 		c.lost = x.lost
 		if err := link.Tell(t.Context(), i, x.primary, x.follows, time.Unix(x.second, 0)); err != nil || i.Detached() != x.want {
 			t.Errorf("%s: detached %t, %v", x.story, i.Detached(), err)
+		}
+	}
+}
+
+func TestAPrimaryThatHangsDetachesNoReplica(t *testing.T) {
+	c := &trio{values: map[string]string{"n1/master-db": PrimaryScore, "n1/db-serves": "yes"}}
+	primary, replica, link := Instance{Cluster: c, Node: "n1", Name: "db"}, Instance{Cluster: c, Node: "n3", Name: "db", Resource: "db"}, Link{}
+	primary.Primary = func() (string, error) { return "n1", nil }
+	if primary.NoteHang(t.Context()); !primary.Flagged("n1", "serves") {
+		t.Error("a server that answers counts as hung")
+	}
+	late, cancel := context.WithTimeout(t.Context(), 0)
+	defer cancel()
+	primary.NoteHang(late)
+	for _, second := range []int64{1, 60} {
+		if err := link.Tell(t.Context(), replica, "n1", false, time.Unix(second, 0)); err != nil || replica.Detached() {
+			t.Errorf("after %d s: detached %t, %v", second, replica.Detached(), err)
 		}
 	}
 }

@@ -78,6 +78,20 @@ func (i Instance) Flagged(node, what string) bool {
 // Serves tells the cluster whether clients can read here: a started instance may still be waiting for its data.
 func (i Instance) Serves(ctx context.Context, yes bool) error { return i.Flag(ctx, "serves", yes) }
 
+// NoteHang ends a round of the watch. If that has used up all the time of ctx on the primary's node, the server
+// hangs, and the cluster learns that clients can not read there. A replica's round may wait for other reasons.
+func (i Instance) NoteHang(ctx context.Context) {
+	if end, limited := ctx.Deadline(); !limited || time.Now().Before(end) {
+		return
+	}
+	if primary, _ := i.Primary(); primary != i.Node {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+	defer cancel()
+	_ = i.Serves(ctx, false) // the next round tells it
+}
+
 // Resign removes the promotion score of an instance that was demoted; the watch gives it a replica's later.
 // With the score of a primary it would rival its successor when a move ends. Without a majority the score
 // stays, and nothing is promoted either.
