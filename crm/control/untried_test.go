@@ -125,36 +125,43 @@ func (w *world) monitorSays(name, where string, rc int64) {
 	}})
 }
 
-// A parameter of a helper that runs with g is changed. If its next start fails, g stays. Once it has
-// run with that parameter, it takes g to a node where it can run.
+// A parameter of a helper that runs with g, or at its end, is changed. If it fails at its next start or soon after, g stays.
+// Once it has run for long with that parameter, it takes g to a node where it can run.
 func TestAMistypedHelperMovesNothing(t *testing.T) {
-	withHelper := func(port string) *policy.Config {
-		c, helper := cluster(), primitive("helper")
-		helper.Params = []policy.NVSet{{ID: "helper-params", Pairs: []policy.Pair{{Name: "port", Value: port}}}}
-		c.Resources = append(c.Resources, helper)
-		c.Constraints = []policy.Constraint{{Colocation: &policy.Colocation{ID: "with", Resource: "helper", With: "g", Score: "INFINITY"}}}
-		return c
-	}
-	for _, hasRun := range []bool{false, true} {
-		w := three(t, 9, withHelper("80"))
-		home := w.on("a")
-		fails := func() {
-			w.hosts[home].agent.Script("helper", agents.Start, slices.Repeat([]fake.Answer{{Code: agents.ErrGeneric}}, 5)...)
+	for _, member := range []bool{false, true} {
+		withHelper := func(port string) *policy.Config {
+			c, helper := cluster(), primitive("helper")
+			helper.Params = []policy.NVSet{{ID: "helper-params", Pairs: []policy.Pair{{Name: "port", Value: port}}}}
+			if member {
+				c.Resources[1].Children = append(c.Resources[1].Children, helper)
+				return c
+			}
+			c.Resources = append(c.Resources, helper)
+			c.Constraints = []policy.Constraint{{Colocation: &policy.Colocation{ID: "with", Resource: "helper", With: "g", Score: "INFINITY"}}}
+			return c
 		}
-		if !hasRun {
-			fails()
-		}
-		set := &state.SetConfig{Base: w.s.Config.Version, Policy: withHelper("8o")}
-		set.Part(w.s)
-		w.apply(state.Command{SetConfig: set})
-		w.run(10 * time.Second)
-		if hasRun {
-			fails()
-			w.crash("helper")
-			w.run(30 * time.Second)
-		}
-		if moved := w.on("a") != home; moved != hasRun || (w.on("helper") != "") != hasRun {
-			w.fail("has run: %v: the group went from %s to %q, and the helper is on %q", hasRun, home, w.on("a"), w.on("helper"))
+		for _, runs := range []time.Duration{0, 10 * time.Second, 2 * time.Minute} {
+			hasRun := runs > time.Minute
+			w := three(t, 9, withHelper("80"))
+			home := w.on("a")
+			fails := func() {
+				w.hosts[home].agent.Script("helper", agents.Start, slices.Repeat([]fake.Answer{{Code: agents.ErrGeneric}}, 5)...)
+			}
+			if runs == 0 {
+				fails()
+			}
+			set := &state.SetConfig{Base: w.s.Config.Version, Policy: withHelper("8o")}
+			set.Part(w.s)
+			w.apply(state.Command{SetConfig: set})
+			w.run(max(runs, 10*time.Second))
+			if runs > 0 {
+				fails()
+				w.crash("helper")
+				w.run(30 * time.Second)
+			}
+			if moved := w.on("a") != home; moved != hasRun || (w.on("helper") != "") != hasRun {
+				w.fail("member: %v, after %v: the group went from %s to %q, and the helper is on %q", member, runs, home, w.on("a"), w.on("helper"))
+			}
 		}
 	}
 }

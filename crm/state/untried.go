@@ -13,7 +13,8 @@ import (
 // through all nodes.
 //
 // Invariant: a resource that was added beside an existing one, and has never run for a minute,
-// does not move that one by failing. Nor does a colocated one whose first start with new parameters fails.
+// does not move that one by failing. Nor does a colocated one, or the last of a group, that has not
+// run for a minute with its new parameters.
 
 // trial is how long a new resource must run to count as working. The start of a unit succeeds even
 // if its program ends at once.
@@ -27,12 +28,12 @@ type Untried struct {
 	Tied string `json:"tied"`
 	// Changed says that it has run, with other parameters.
 	Changed bool `json:"changed,omitempty"`
-	// Since is when a new one began to run, in Unix milliseconds; 0 if it has failed since.
+	// Since is when it was changed or began to run, in Unix milliseconds; 0 if it has failed since.
 	Since int64 `json:"since,omitempty"`
 }
 
 // untried finds the new primitives of the next configuration that follow existing resources: at
-// the end of a group, or by a mandatory colocation. Of the latter it finds the changed ones too.
+// the end of a group, or by a mandatory colocation. It finds the changed ones in such places too.
 func untried(last, next *policy.Config) []Untried {
 	olds, _ := index(last)
 	nexts, _ := index(next)
@@ -50,9 +51,19 @@ func untried(last, next *policy.Config) []Untried {
 			out = append(out, parts...)
 		}
 	}
+	addChanged := func(tied *policy.Resource) {
+		eachPrimitive([]policy.Resource{*tied}, func(r, _ *policy.Resource) {
+			if old := olds[r.ID]; old != nil && !sameParams(expanded(old, last), expanded(r, next)) {
+				out = append(out, Untried{Resource: r.ID, Tied: tied.ID, Changed: true})
+			}
+		})
+	}
 	eachResource(next.Resources, func(g *policy.Resource) {
 		if g.Kind != policy.Group {
 			return
+		}
+		if n := len(g.Children); n > 1 {
+			addChanged(&g.Children[n-1])
 		}
 		end := len(g.Children)
 		for end > 0 && olds[g.Children[end-1].ID] == nil {
@@ -67,11 +78,7 @@ func untried(last, next *policy.Config) []Untried {
 			if !replaced[c.With] {
 				add(nexts[c.Resource])
 			}
-			eachPrimitive([]policy.Resource{*nexts[c.Resource]}, func(r, _ *policy.Resource) {
-				if old := olds[r.ID]; old != nil && !sameParams(expanded(old, last), expanded(r, next)) {
-					out = append(out, Untried{Resource: r.ID, Tied: c.Resource, Changed: true})
-				}
-			})
+			addChanged(nexts[c.Resource])
 		}
 	}
 	return append(out, untriedForeign(last, next, olds)...)
@@ -144,8 +151,14 @@ func (t *transition) noteUntried(added []Untried) {
 		return
 	}
 	all, _ := index(t.s.Config.Policy)
+	added = slices.Clone(added)
+	for i, u := range added {
+		if u.Changed && u.Tied != "" { // a change that needs no restart must not leave it on trial for ever
+			added[i].Since = t.c.At
+		}
+	}
 	seen := map[Untried]bool{}
-	t.s.Untried = slices.DeleteFunc(slices.Concat(t.s.Untried, added), func(u Untried) bool {
+	t.s.Untried = slices.DeleteFunc(slices.Concat(added, t.s.Untried), func(u Untried) bool { // a second change begins the trial anew
 		u.Since = 0
 		twice := seen[u]
 		seen[u] = true
@@ -153,14 +166,14 @@ func (t *transition) noteUntried(added []Untried) {
 	})
 }
 
-// tried notes that an instance runs. A changed one may still run with its old parameters, so for it
-// only a start or a reload counts. For a new one its trial begins.
+// tried notes that an instance runs, which begins its trial. A changed one may still run with its old
+// parameters, so for it only a start or a reload counts.
 func (t *transition) tried(instance string, begun bool) {
 	t.updateUntried(instance, func(u *Untried) (over bool) {
-		if !u.Changed && u.Since == 0 {
+		if u.Changed && begun || !u.Changed && u.Since == 0 {
 			u.Since = t.c.At
 		}
-		return u.Changed && begun
+		return u.Changed && begun && u.Tied == ""
 	})
 }
 
@@ -191,18 +204,17 @@ func (s *State) failedUntried() map[string]bool {
 	if len(s.Untried) == 0 {
 		return nil
 	}
-	failing, unstarted := map[string]bool{}, map[string]bool{}
+	failing := map[string]bool{}
 	for _, n := range s.Nodes {
 		for instance, h := range n.History {
-			if last, hasFailed := h.Records[lastFailureID(instance)]; hasFailed {
-				name := BaseName(instance)
-				failing[name], unstarted[name] = true, unstarted[name] || last.Operation == policy.TaskStart
+			if _, hasFailed := h.Records[lastFailureID(instance)]; hasFailed {
+				failing[BaseName(instance)] = true
 			}
 		}
 	}
 	out := map[string]bool{}
 	for _, u := range s.Untried {
-		if u.Tied != "" && (unstarted[u.Resource] || failing[u.Resource] && !u.Changed) {
+		if u.Tied != "" && failing[u.Resource] {
 			out[u.Tied] = true
 		}
 	}
