@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -69,13 +70,21 @@ func TestWhatHasFailedAndDoesNotServeIsCritical(t *testing.T) {
 		"it has succeeded":          {"start", nil, on{n2}, ""},
 		"stopped on purpose":        {"start", nil, on{{Role: policy.RoleStopped, Disabled: true}}, ""},
 		"a start soon after":        {"monitor", nil, on{starting}, "down true"},
+		"no primary yet":            {"monitor", nil, on{{Resource: "web:0", Node: "n1", Role: policy.RoleUnpromoted}}, "down true"},
+		"it is being promoted":      {"monitor", nil, on{{Resource: "web:0", Node: "n1", Role: policy.RolePromoted, Pending: policy.TaskPromote}}, "down true"},
+		"it is promoted":            {"monitor", nil, on{{Resource: "web:0", Node: "n1", Role: policy.RolePromoted}}, ""},
 		"a move, long after":        {"monitor", nil, on{starting}, ""},
 	} {
 		s := &state.State{Nodes: map[string]*state.Node{"n1": {History: map[string]*state.ResourceHistory{"web": {Records: c.records}}}}}
 		b := &statusBuilder{now: now, unusual: s, out: &Status{}, placed: map[string][]policy.Placement{"web": c.placed}}
+		b.decision = &control.Decision{Plan: &policy.Plan{}}
+		promotable := c.placed[0].Resource == "web:0"
+		if promotable {
+			b.decision.Plan.Placement = on{{Resource: "web:0", Node: "n1", Role: policy.RolePromoted}}
+		}
 		if c.failed != "" {
 			b.out.Failures = []Failure{{Resource: "web", Node: "n1", Operation: c.failed}}
-			if story == "a start soon after" {
+			if story == "a start soon after" || promotable {
 				b.out.Failures[0].At = now
 			}
 		}

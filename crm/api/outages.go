@@ -39,7 +39,8 @@ func (b *statusBuilder) outagesOf(name string, failures []Failure) []Finding {
 	promoted := slices.ContainsFunc(instances, func(p policy.Placement) bool { return p.Role == policy.RolePromoted })
 	last := slices.MaxFunc(failures, func(x, y Failure) int { return x.At.Compare(y.At) })
 	var failing []Finding
-	served, recovering := false, false
+	served, recovering := false, b.now.Sub(last.At) < recoveryOfRole && b.awaitsPromotion(name)
+	leaderless := recovering
 	for _, p := range instances {
 		if !running(p) {
 			continue
@@ -48,7 +49,7 @@ func (b *statusBuilder) outagesOf(name string, failures []Failure) []Finding {
 			recovering = true
 		} else if f, ok := b.failingOn(name, p.Node, last); ok {
 			failing = append(failing, f)
-		} else if !promoted || p.Role == policy.RolePromoted {
+		} else if !leaderless && (!promoted || p.Role == policy.RolePromoted) {
 			served = true
 		}
 	}
@@ -71,6 +72,18 @@ func (b *statusBuilder) outagesOf(name string, failures []Failure) []Finding {
 
 // recovery is how long after a failure a start counts as its recovery. It includes the stop of what hangs.
 const recovery = 2 * time.Minute
+
+// recoveryOfRole is the same for a promotion, which may follow a crash recovery and many notifications.
+const recoveryOfRole = 30 * time.Minute
+
+// awaitsPromotion says whether an instance of a primitive is to be promoted, and none is yet.
+func (b *statusBuilder) awaitsPromotion(name string) bool {
+	leads := func(p policy.Placement) bool {
+		return p.Role == policy.RolePromoted && state.BaseName(p.Resource) == name
+	}
+	return slices.ContainsFunc(b.decision.Plan.Placement, leads) &&
+		!slices.ContainsFunc(b.placed[name], func(p policy.Placement) bool { return leads(p) && p.Pending != policy.TaskPromote })
+}
 
 // triesAgain says whether a start is under way or decided after one has failed, or soon after another failure.
 func (b *statusBuilder) triesAgain(name string, failures []Failure) bool {

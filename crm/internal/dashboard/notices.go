@@ -88,7 +88,7 @@ func noticesOf(st *api.Status, nodes []nodeCard, rows []resourceRow, events []hi
 // down then, unless they keep it from the other nodes.
 func ranSince(name string, events []history.Event) bool {
 	for _, e := range slices.Backward(events) {
-		if e.Kind == history.Resource && state.BaseName(e.Resource) == name && (e.Failed || e.Task == policy.TaskStart) {
+		if e.Kind == history.Resource && state.BaseName(e.Resource) == name && (e.Failed && e.Task != policy.TaskNotify || e.Task == policy.TaskStart) {
 			return !e.Failed
 		}
 	}

@@ -197,13 +197,7 @@ func operation(before *state.State, e alert.Event) Event {
 			out.Why, out.Ordered = reasons(before, &op.Action), milli(op.At)
 		}
 	}
-	result := agents.Code(e.RC).String()
-	if e.Status == policy.OpTimeout {
-		result = "timed out"
-	}
-	if e.Reason != "" && e.Reason != result {
-		result += ": " + e.Reason
-	}
+	result := resultText(e.RC, e.Status, e.Reason)
 	rec := policy.OpRecord{RC: e.RC, ExpectedRC: e.Expected, Status: e.Status}
 	switch {
 	case rec.Degraded():
@@ -282,4 +276,15 @@ func fenced(f state.FenceRecord) Event {
 		e.What = fmt.Sprintf("node %s has booted again, so it need not be fenced any more", f.Target)
 	}
 	return e
+}
+
+func resultText(rc, status int64, reason string) string {
+	result := agents.Code(rc).String()
+	if status == policy.OpTimeout {
+		result = "timed out"
+	}
+	if reason != "" && reason != result {
+		result += ": " + reason
+	}
+	return result
 }

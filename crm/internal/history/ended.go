@@ -61,3 +61,26 @@ func foundRunning(before, after *state.State) (out []Event) {
 	slices.SortFunc(out, func(a, b Event) int { return strings.Compare(a.What, b.What) }) // the same on all nodes
 	return out
 }
+
+// failedNotifications tells of those that fail or time out. They leave no record and count as no failure,
+// but their clone waits for them.
+func failedNotifications(before, after *state.State, cmd *state.Command) (out []Event) {
+	var results []state.Result
+	if cmd.Result != nil {
+		results = append(results, *cmd.Result)
+	}
+	if cmd.Results != nil {
+		results = *cmd.Results
+	}
+	for _, r := range results {
+		op := before.Pending[r.Op]
+		if op == nil || op.Action.Task != policy.TaskNotify || after.Pending[r.Op] != nil || r.Void || r.Record.Status == policy.OpDone && r.Record.RC == 0 {
+			continue
+		}
+		out = append(out, Event{
+			Kind: Resource, By: r.Node, Node: r.Node, Resource: r.Resource, Task: policy.TaskNotify, Failed: true, Ordered: milli(op.At),
+			What: fmt.Sprintf("notification of %s on %s (%s) failed: %s", r.Resource, r.Node, op.Action.Detail, resultText(r.Record.RC, r.Record.Status, r.Record.ExitReason)),
+		})
+	}
+	return out
+}

@@ -32,3 +32,15 @@ func TestWhatEndsWithoutAResult(t *testing.T) {
 		t.Errorf("after the loss: %s", got)
 	}
 }
+
+func TestOnlyAFailedNotificationIsTold(t *testing.T) {
+	l := &story{t: t, s: state.New()}
+	l.apply(state.Command{Join: &state.Join{Node: "n1", Boot: 1, Incarnation: 1}})
+	l.told()
+	notify := policy.Action{Resource: "db", Task: policy.TaskNotify, Detail: "pre-promote"}
+	l.run("n1", notify, policy.OpRecord{})
+	l.run("n1", notify, policy.OpRecord{RC: 1, Status: policy.OpTimeout})
+	if got := l.told(); got != "notification of db on n1 (pre-promote) failed: timed out" {
+		t.Error(got)
+	}
+}

@@ -31,7 +31,7 @@ func Entry(before, after *state.State, cmd *state.Command, news []alert.Event) [
 			e.Why = strings.TrimPrefix(e.Why+"; it ran "+plain.Few(ran, namedResources), "; ")
 		}
 	}
-	more := reported(before, after, cmd.SetAttribute)
+	more := append(reported(before, after, cmd.SetAttribute), failedNotifications(before, after, cmd)...)
 	if e, ok := unaudited(before, after, cmd); ok {
 		more = append(more, e)
 	}
