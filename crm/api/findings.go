@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Finding is one reason why a cluster is not OK.
@@ -159,12 +160,17 @@ func (b *statusBuilder) ofFencing() []Finding {
 	return out
 }
 
+// asideRules are those of reasons that are the cause of a blocked action only if it has no other.
+var asideRules = []string{"standby", "offline", "down-since", control.RuleSpared, control.RuleRetried}
+
 func (b *statusBuilder) ofResources() []Finding {
 	var out []Finding
 	for _, x := range b.out.Blocked {
 		text := strings.TrimSpace(x.Task+" "+x.Resource) + " " + onNode(x.Node) + "is blocked"
+		// That one node is away is seldom why none can run it.
+		main := max(0, slices.IndexFunc(x.Reasons, func(why policy.Reason) bool { return !slices.Contains(asideRules, why.Rule) }))
 		for i, why := range x.Reasons {
-			if i == 0 {
+			if i == main {
 				text += ": " + why.Text
 			} else if why.Rule == control.RuleSpared || why.Rule == control.RuleRetried {
 				text += "; " + why.Text
