@@ -197,7 +197,7 @@ func (rd *reading) expired(x *result) bool {
 	if !expired && lastFailure && (x.Operation == TaskStart || x.Operation == TaskMonitor) {
 		rd.clearIfChanged(x.OpRecord)
 	}
-	if !expired && lastFailure && m.st.Careful && (x.Operation == TaskPromote || x.Operation == TaskDemote) {
+	if !expired && lastFailure && m.st.Careful && (x.Operation == TaskPromote || x.Operation == TaskDemote || x.Operation == taskNoticed) {
 		rd.clearRoleFailure(*x.OpRecord)
 	}
 	if expired && x.probe() {
@@ -224,8 +224,11 @@ func (rd *reading) clearIfChanged(o *OpRecord) {
 	check()
 }
 
-// clearRoleFailure is clearIfChanged for a failed promotion or demotion, which in a CIB outlasts the
-// parameters that caused it.
+// taskNoticed is the operation of a failure that no monitor has found.
+const taskNoticed = "asyncmon"
+
+// clearRoleFailure is clearIfChanged for a failed promotion or demotion, and for a noticed failure. In a CIB they
+// outlast the parameters that caused them.
 //
 // Invariant: it is kept while the instance is active, whose role is not known after such a failure.
 func (rd *reading) clearRoleFailure(o OpRecord) {

@@ -165,3 +165,30 @@ func TestAMistypedHelperMovesNothing(t *testing.T) {
 		}
 	}
 }
+
+// A death that a watch has noticed is forgotten with the parameters that caused it, also where the resource runs no more.
+func TestACorrectionEndsANoticedFailure(t *testing.T) {
+	with := func(port string) *policy.Config {
+		c := cluster()
+		d := state.FindResource(c, "d")
+		d.Params = []policy.NVSet{{ID: "d-params", Pairs: []policy.Pair{{Name: "port", Value: port}}}}
+		d.Meta = []policy.NVSet{{ID: "d-meta", Pairs: []policy.Pair{{Name: "migration-threshold", Value: "1"}}}}
+		return c
+	}
+	w := three(t, 9, with("8o"))
+	home := w.on("d")
+	started, _ := w.s.Nodes[home].History["d"].LastRecord("d")
+	w.hosts[home].agent.Set("d", fake.Stopped)
+	w.apply(state.Command{By: home, Result: &state.Result{
+		Node: home, Incarnation: w.s.Nodes[home].Incarnation, Resource: "d", Record: policy.OpRecord{TransitionID: started.TransitionID, RC: 7},
+	}})
+	w.run(30 * time.Second)
+	if len(w.s.Nodes[home].Failures) == 0 || w.on("d") == home {
+		w.fail("the failure is not counted")
+	}
+	w.apply(state.Command{SetConfig: &state.SetConfig{Base: w.s.Config.Version, Policy: with("80")}})
+	w.run(30 * time.Second)
+	if left := w.s.Nodes[home].Failures; len(left) > 0 {
+		w.fail("after the correction: %v", left)
+	}
+}

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -194,6 +195,8 @@ func (t *transition) noticed(n *Node, r *Result, rec policy.OpRecord) *Refusal {
 	}
 	if rec.IntervalMS > 0 { // keep the digest: a different one would count as a redefinition and clear the failures
 		rec.Digest = basis.Digest
+	} else { // so that the failure is forgotten with the parameters under which it happened
+		rec.Digest, rec.DigestsOf = basis.Digest, cmp.Or(basis.DigestsOf, basis.Operation)
 	}
 	t.write(t.node(r.Node), r.Resource, h.Class, h.Provider, h.Type, rec)
 	return nil
