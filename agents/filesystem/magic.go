@@ -1,7 +1,6 @@
 package filesystem
 
 import (
-	"bytes"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -31,15 +30,12 @@ func detect(device string) (string, error) {
 
 // magic recognises a file system by the start of its device; "" if it cannot.
 func magic(head []byte) string {
-	at := func(offset int, want string) bool {
-		return len(head) >= offset+len(want) && bytes.Equal(head[offset:offset+len(want)], []byte(want))
-	}
 	switch {
-	case at(0, "XFSB"):
+	case hasAt(head, 0, "XFSB"):
 		return "xfs"
-	case at(0x10040, "_BHRfS_M"):
+	case hasAt(head, 0x10040, "_BHRfS_M"):
 		return "btrfs"
-	case at(0x438, "\x53\xef"):
+	case hasAt(head, 0x438, "\x53\xef"):
 		return ext(head)
 	}
 	return ""

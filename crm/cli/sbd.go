@@ -167,18 +167,17 @@ func newSBDCreate(app *App) *cobra.Command {
 		Use:   "create DISK…",
 		Short: "Write empty slots over the beginning of disks",
 		Long: `Write a header and 255 empty slots over the beginning of each disk. Everything that
-was there is lost, and no node may be watching it.`,
+was there is lost, and no node may be watching it. A disk that holds a file system, a
+partition table, LVM, RAID, LUKS or swap, or is the device of a filesystem resource, is
+refused without -F.`,
 		Example: "  crm sbd create /dev/disk/by-id/a --watchdog 15s",
 		Args:    takes(1, 3, "one to three disks"),
 	}
 	cmd.Flags().Var(lasting{&h.Watchdog}, "watchdog", "a node that reads no majority for this long is reset; msgwait is twice that")
-	cmd.RunE = func(_ *cobra.Command, args []string) error {
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		h.MessageWait = 2 * h.Watchdog
 		if err := h.Validate(); err != nil {
 			return exitf(ExitUsage, "%w", err)
-		}
-		if err := app.confirm("The beginning of " + strings.Join(args, ", ") + " will be overwritten. Continue?"); err != nil {
-			return err
 		}
 		set, err := sbd.Open(args, diskLimit)
 		if set != nil {
@@ -186,6 +185,19 @@ was there is lost, and no node may be watching it.`,
 		}
 		if err != nil {
 			return exitf(ExitNoInput, "%w", err)
+		}
+		uses, err := app.usesOf(cmd.Context(), set)
+		if err != nil {
+			return err
+		}
+		if len(uses) > 0 && !app.Force {
+			return exitf(ExitUnsafe, "%s: slots would destroy what is there, so no disk was written (-F overwrites it all the same)", strings.Join(uses, "; "))
+		}
+		for _, use := range uses {
+			app.note("warning: %s", use)
+		}
+		if err := app.confirm("The beginning of " + strings.Join(args, ", ") + " will be overwritten. Continue?"); err != nil {
+			return err
 		}
 		for _, d := range set {
 			if err := d.Initialize(h); err != nil {

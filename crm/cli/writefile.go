@@ -12,12 +12,14 @@ import (
 
 // writeFile is how every command writes a file that was named on its line. Invariant: what is in
 // an existing file is lost only where the person said -F, and then only for the whole new text.
-// A device or a pipe, such as /dev/null, has nothing to lose.
+// A pipe or a character device, such as /dev/null, has nothing to lose. A disk has.
 func (a *App) writeFile(path string, text []byte, mode fs.FileMode) error {
 	info, err := os.Stat(path)
 	switch {
 	case err == nil && info.IsDir():
 		return exitf(ExitCannotCreate, "%s is a folder: name a file in it", path)
+	case err == nil && info.Mode().Type() == fs.ModeDevice && !a.Force:
+		return exitf(ExitExists, "%s is a disk: name a file, or overwrite the disk with -F", path)
 	case err == nil && !info.Mode().IsRegular():
 		err = writeInto(path, os.O_WRONLY, text, mode)
 	case err == nil && !a.Force:

@@ -1,9 +1,11 @@
 package config
 
 import (
+	"path"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/fencing/builtin/slots"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -15,6 +17,7 @@ type Disk struct {
 	Name     string // of the device or unit, as written
 	Path     string // that the name stands for: "/dev/disk/by-uuid/…" for "UUID=…"
 	Pos      policy.Pos
+	Slots    bool // the resource is a fence device that keeps SBD slots on it
 }
 
 // IsUnit says whether a name is that of a unit. Devices are paths or tags: "/dev/sdb", "LABEL=data".
@@ -46,5 +49,28 @@ func Disks(c *policy.Config, owner agents.Owner) []Disk {
 			}
 		}
 	}
+	return append(out, slotDisks(c)...)
+}
+
+// slotsTop stands for all SBD fence devices together: they may share their disks.
+const slotsTop = "fence sbd"
+
+// slotDisks are the disks of SBD fence devices.
+func slotDisks(c *policy.Config) []Disk {
+	var out []Disk
+	for _, top := range c.Resources {
+		for _, r := range primitives(top) {
+			if r.Class != fenceClass || r.Type != slots.Name && r.Type != "fence_sbd" {
+				continue
+			}
+			names, _ := value(r.Params, "devices")
+			for _, name := range slots.Disks(names) {
+				out = append(out, Disk{Resource: r.ID, Top: slotsTop, Name: name, Path: path.Clean(name), Pos: paramPos(r, "devices"), Slots: true})
+			}
+		}
+	}
 	return out
 }
+
+// SlotsHarm is what comes of SBD slots and a file system on one disk.
+const SlotsHarm = "SBD slots and a file system overwrite each other, so the slots need a disk of their own"

@@ -150,6 +150,9 @@ func (catalogue) FenceMetadata(agent string) (*agents.Metadata, error) {
 			{Name: "login", Required: true, Deprecated: true},
 		}}, nil
 	}
+	if agent == "sbd" {
+		return &agents.Metadata{Parameters: []agents.Parameter{{Name: "devices", Required: true}}}, nil
+	}
 	if agent != "fence_ipmilan" {
 		return nil, ErrUnknownAgent
 	}

@@ -28,6 +28,7 @@ type owned struct {
 	id, top string // the primitive, and what it is a part of
 	pos     policy.Pos
 	node    bool // it is a node, which has the address by itself
+	copied  bool // it is cloned, and the thing is for one node
 }
 
 // conflict is one thing with two owners.
@@ -59,6 +60,8 @@ func (c conflict) String() string {
 		return fmt.Sprintf("%q is cloned, and %s may be mounted on one node only: when two machines mount it, its file system is destroyed", c.first.id, c.second.what)
 	case strings.HasPrefix(c.second.key, commandPrefix):
 		return fmt.Sprintf("%q has %s (%s): it will run twice; if this is a new name for it, remove the old one", c.first.id, c.second.what, c.first.pos)
+	case c.first.top == slotsTop || c.second.top == slotsTop:
+		return fmt.Sprintf("%q has %s already (%s): %s", c.first.id, c.second.what, c.first.pos, SlotsHarm)
 	case isDevice(c.second.claim):
 		return fmt.Sprintf("%q has %s already (%s): when two machines mount it, its file system is destroyed", c.first.id, c.second.what, c.first.pos)
 	}
@@ -72,27 +75,40 @@ func (c conflict) String() string {
 func (d *decoder) conflicts(c *policy.Config) []conflict {
 	var out []conflict
 	first, inForce := d.nodeAddresses(), d.claimsInForce()
+	for _, o := range d.owners(c) {
+		old, taken := first[o.key]
+		if o.copied {
+			out = append(out, conflict{o, o})
+		}
+		switch {
+		case !taken:
+			first[o.key] = o
+		case strings.HasPrefix(o.key, commandPrefix) && old.pos.File == o.pos.File:
+			// Within one file the author sees both.
+		case isDevice(o.claim) && old.top == o.top:
+			// One machine may mount a device at several places.
+		case !old.node && inForce[o.id+" "+o.key] && !inForce[old.id+" "+old.key]:
+			first[o.key] = o
+			out = append(out, conflict{o, old})
+		default:
+			out = append(out, conflict{old, o})
+		}
+	}
+	return out
+}
+
+// owners are the claims of all resources and fence devices.
+func (d *decoder) owners(c *policy.Config) []owned {
+	var out []owned
 	for _, w := range fullResources(c) {
 		for _, cl := range d.claims(w) {
-			o := owned{claim: cl, id: w.id, top: w.top, pos: w.at(cl.param)}
-			old, taken := first[cl.key]
-			if w.cloned && (isDevice(cl) || w.spec.Class == agents.BuiltIn && w.spec.Type == "vip" && w.params["interface"] != "lo") {
-				out = append(out, conflict{o, o})
-			}
-			switch {
-			case !taken:
-				first[cl.key] = o
-			case strings.HasPrefix(cl.key, commandPrefix) && old.pos.File == o.pos.File:
-				// Within one file the author sees both.
-			case isDevice(cl) && old.top == o.top:
-				// One machine may mount a device at several places.
-			case !old.node && inForce[o.id+" "+o.key] && !inForce[old.id+" "+old.key]:
-				first[cl.key] = o
-				out = append(out, conflict{o, old})
-			default:
-				out = append(out, conflict{old, o})
-			}
+			single := isDevice(cl) || w.spec.Class == agents.BuiltIn && w.spec.Type == "vip" && w.params["interface"] != "lo"
+			out = append(out, owned{claim: cl, id: w.id, top: w.top, pos: w.at(cl.param), copied: w.cloned && single})
 		}
+	}
+	for _, disk := range slotDisks(c) {
+		key := devicePrefix + disk.Path
+		out = append(out, owned{claim: claim{key: key, what: "the " + key, exact: true}, id: disk.Resource, top: disk.Top, pos: disk.Pos})
 	}
 	return out
 }
@@ -101,10 +117,8 @@ func (d *decoder) conflicts(c *policy.Config) []conflict {
 func (d *decoder) claimsInForce() map[string]bool {
 	out := map[string]bool{}
 	if d.opt.InForce != nil {
-		for _, w := range fullResources(d.opt.InForce) {
-			for _, cl := range d.claims(w) {
-				out[w.id+" "+cl.key] = true
-			}
+		for _, o := range d.owners(d.opt.InForce) {
+			out[o.id+" "+o.key] = true
 		}
 	}
 	return out

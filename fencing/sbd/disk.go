@@ -144,6 +144,20 @@ func (d *Disk) Header() (Header, error) {
 	return h, nil
 }
 
+// Ends reads the first and the last bytes of the disk, whatever it holds. size is a multiple of
+// 4096, and so is the offset of tail. Behind the disk's end there are zeros.
+func (d *Disk) Ends(size int) (head, tail []byte, err error) {
+	if head, err = d.read(0, size); err != nil {
+		return nil, nil, err
+	}
+	end, err := d.file.Seek(0, io.SeekEnd)
+	if err != nil {
+		return nil, nil, err
+	}
+	tail, err = d.read(max(0, end&^(probeSize-1)-int64(size)), size)
+	return head, tail, err
+}
+
 // Slot is one taken slot of a disk.
 type Slot struct {
 	Index   int

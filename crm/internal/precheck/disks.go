@@ -184,6 +184,9 @@ func (d *disks) findings() []Finding {
 
 func found(d config.Disk, nodes []string, text string) Finding {
 	f := Finding{Weight: Lack, Resource: d.Resource, Parameter: "device", Nodes: nodes, heading: twiceDisk, Text: text}
+	if d.Slots {
+		f.Parameter = "devices"
+	}
 	if d.IsUnit() {
 		f.Parameter = "unit"
 	}
@@ -202,6 +205,9 @@ func kindOf(a, b config.Disk) string {
 }
 
 func harm(a, b config.Disk) string {
+	if a.Slots || b.Slots {
+		return config.SlotsHarm
+	}
 	if kindOf(a, b) == "unit" {
 		return "the stop of one would take it from the other, and it could run on two nodes"
 	}
