@@ -11,7 +11,8 @@ import (
 // Foresee returns the successive decisions for a state, at least one. Actions that wait for
 // a removed resource to stop appear only in a later decision, so it assumes that all
 // actions succeed and decides again while removed resources keep stopping. The same goes for the
-// resources of a node in maintenance, which are left alone only until that node is fenced.
+// resources of a node in maintenance, which are left alone only until that node is fenced, and for a
+// resource that can start once its failures are forgotten.
 func Foresee(s *state.State, now time.Time, dc string, quorum bool, needed ...string) ([]*Decision, error) {
 	var out []*Decision
 	for {
@@ -24,6 +25,10 @@ func Foresee(s *state.State, now time.Time, dc string, quorum bool, needed ...st
 			s = after
 			continue
 		}
+		if len(out) == 1 && d.forgives() {
+			s = state.Accomplished(s, d.possible())
+			continue
+		}
 		if len(s.Removed) == 0 {
 			return out, nil
 		}
@@ -32,6 +37,17 @@ func Foresee(s *state.State, now time.Time, dc string, quorum bool, needed ...st
 			return out, nil
 		}
 	}
+}
+
+// forgives says whether a decision clears the failures of a resource that can not start.
+func (d *Decision) forgives() bool {
+	blocked := map[string]bool{}
+	for _, b := range d.Plan.Blocked {
+		blocked[state.BaseName(b.Resource)] = b.Task == policy.TaskStart
+	}
+	return slices.ContainsFunc(d.Plan.Actions, func(a policy.Action) bool {
+		return a.Task == policy.TaskClearFailCount && blocked[state.BaseName(a.Resource)]
+	})
 }
 
 // possible are the actions that are not held back, nor wait for one that is.

@@ -192,3 +192,25 @@ func TestACorrectionEndsANoticedFailure(t *testing.T) {
 		w.fail("after the correction: %v", left)
 	}
 }
+
+func TestThePreviewOfACorrectionHasTheStart(t *testing.T) {
+	with := func(port string) *policy.Config {
+		c, e := cluster(), primitive("e")
+		e.Params = []policy.NVSet{{ID: "d-params", Pairs: []policy.Pair{{Name: "port", Value: port}}}}
+		c.Resources = append(c.Resources, policy.Resource{ID: "all", Kind: policy.Clone, Children: []policy.Resource{e}})
+		return c
+	}
+	w := three(t, 9, with("80"))
+	w.stubborn("e", agents.Start)
+	w.apply(state.Command{SetConfig: &state.SetConfig{Base: w.s.Config.Version, Policy: with("8o")}})
+	w.run(30 * time.Second)
+	w.apply(state.Command{SetConfig: &state.SetConfig{Base: w.s.Config.Version, Policy: with("81")}})
+	steps, err := Foresee(w.s, w.now, w.leader, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	last := steps[len(steps)-1].Plan
+	if len(steps) != 2 || len(last.Blocked) > 0 || !slices.ContainsFunc(last.Actions, func(a policy.Action) bool { return a.Task == policy.TaskStart && state.BaseName(a.Resource) == "e" }) {
+		t.Errorf("after %d decisions: %+v", len(steps), last)
+	}
+}

@@ -16,7 +16,9 @@ func Accomplished(s *State, actions []policy.Action) *State {
 			a.HistoryID = a.Resource
 		}
 		if a.Task == policy.TaskClearFailCount {
-			t.dropFailures(t.node(a.Node), a.HistoryID, "")
+			if t.s.Nodes[a.Node].History[a.HistoryID] != nil {
+				t.cleanOne(a.Node, a.HistoryID, &Cleanup{})
+			}
 			continue
 		}
 		rec := policy.OpRecord{
