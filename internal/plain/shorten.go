@@ -1,6 +1,7 @@
 package plain
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 )
@@ -23,4 +24,12 @@ func LastLines(text string, most int) string {
 	}
 	slices.Reverse(last)
 	return strings.Join(last, " | ")
+}
+
+// Few names the first of a list, and counts the others.
+func Few(names []string, most int) string {
+	if len(names) <= most {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
 }
