@@ -45,7 +45,15 @@ func (c Cluster) Ailments() []string {
 	if text := c.Disk.fault(); text != "" {
 		out = append(out, text)
 	}
-	return slices.Concat(out, c.Unwatched, c.Strays)
+	return slices.Concat(out, c.stateFault(), c.Unwatched, c.Strays)
+}
+
+// stateFault says that the state folder has gone, if it has.
+func (c Cluster) stateFault() []string {
+	if c.StateGone == "" {
+		return nil
+	}
+	return []string{fmt.Sprintf("the keys or the log of %s are gone from %s: do not restart its daemon, which could not come back; run 'crm cluster leave' there, then join it again", c.Self, c.StateGone)}
 }
 
 // AilmentsAttribute is the attribute of a node by which it tells the others what is wrong with it.
@@ -54,7 +62,7 @@ const AilmentsAttribute = "holdfast-ailments"
 // ForOthers is that attribute's value: a line for each ailment that the others do not see by
 // themselves. It is in the log, so it has no figures that change all the time.
 func (c Cluster) ForOthers() string {
-	lines := slices.Concat(c.AtBoot, c.Unfit, c.Unwatched, c.LostAlerts)
+	lines := slices.Concat(c.AtBoot, c.Unfit, c.stateFault(), c.Unwatched, c.LostAlerts)
 	if c.Disk.fault() != "" {
 		lines = append(lines, fmt.Sprintf("the disk under %s is nearly full: make room before this node can not follow the cluster any more", c.Disk.Path))
 	}

@@ -88,6 +88,10 @@ type Cluster struct {
 
 	FenceError string `json:"fence-error,omitempty"` // why this node has not fenced the voter without which it would go on
 
+	Starting bool `json:"starting,omitempty"` // the daemon has just started, and it is too early to miss a majority
+
+	StateGone string `json:"-"` // the state folder, if this node's keys or log are no longer in it
+
 	AtBoot []string `json:"at-boot,omitempty"` // warnings of resources that this node starts at boot, by itself
 
 	Unfit      []string `json:"-"` // what this node may have to run and could not, each by [CouldNotRun]
@@ -123,6 +127,8 @@ func (c Cluster) Takeover() string {
 	}
 	confirm := fmt.Sprintf("switch it off by hand, then 'crm node confirm-off %s'", other)
 	switch {
+	case c.Starting && c.Alone == AloneWaiting:
+		return justStarted
 	case c.Alone == AloneReady && c.ByHand != "":
 		return fmt.Sprintf("this node does not take over by itself, for %s: if %s is lost, %s", c.ByHand, other, confirm)
 	case c.Alone == AloneFencing && c.ByHand != "":
@@ -135,8 +141,14 @@ func (c Cluster) Takeover() string {
 	return c.Alone.String()
 }
 
+// justStarted takes the place of all advice while [Cluster.Starting] holds.
+const justStarted = "the daemon has just started and has not heard a majority yet: look again in a few seconds"
+
 // WithoutQuorum says in a sentence how a node without quorum gets it back.
 func (c Cluster) WithoutQuorum() string {
+	if c.Starting && c.Alone == "" {
+		return justStarted
+	}
 	if c.Alone != "" {
 		return c.Takeover()
 	}

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -253,6 +254,7 @@ func (s *Server) plan(from, to *state.State, now time.Time, quorum bool) (*Plan,
 		Index: from.Index, Base: from.Config.Version, Nodes: after.Plan.Nodes, Placement: after.Plan.Placement,
 		Actions: newActions(before, steps, to.Removed),
 	}
+	notFromFiles(to, p.Actions)
 	p.Moves = movements(before.Plan.Placement, after.Plan.Placement)
 	p.Doubts = slices.Concat(promotionDoubts(from, p.Moves), promotionsAfterRestart(p.Actions), startDoubts(from, p.Moves),
 		retriedStarts(to, after.Plan, p.Moves), stalledWrites(to, p.Moves))
@@ -265,6 +267,24 @@ func (s *Server) plan(from, to *state.State, now time.Time, quorum bool) (*Plan,
 	already := before.ExposedAfter(nodes)
 	p.Exposed = slices.DeleteFunc(after.ExposedAfter(nodes), func(n string) bool { return slices.Contains(already, n) })
 	return p, nil
+}
+
+// notFromFiles takes the place in a file from reasons that an operator's setting causes. The engine
+// sees only the meta-attribute, and names the resource's block for it.
+func notFromFiles(st *state.State, actions []policy.Action) {
+	set := map[string]bool{}
+	state.EachResource(st.Config.Policy, func(r *policy.Resource) {
+		if st.Settings.Resources[r.ID].TargetRole != "" {
+			maps.Copy(set, state.Descendants(r))
+		}
+	})
+	for _, a := range actions {
+		for i, why := range a.Reasons {
+			if why.Rule == "target-role" && set[why.Object] {
+				a.Reasons[i].Pos = policy.Pos{}
+			}
+		}
+	}
 }
 
 // newActions are those that nobody was about to do before, of decisions that follow each

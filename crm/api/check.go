@@ -105,6 +105,7 @@ func (s *Server) ask(ctx context.Context, c *Candidate, set config.Set, dec *con
 	round.TryServers(before, dec.Policy, s.backend.Cluster().addresses())
 	round.Compare(config.Disks(before, s.catalog), config.Disks(dec.Policy, s.catalog))
 	round.AskForAlerts(alerts, dec.Alerts)
+	round.AskForWatchdog(dec.Cluster.Watchdog)
 	silent := s.askAll(ctx, round)
 	found := precheck.Diagnostics(set, dec, round.Findings(silent), precheck.Strictness{Force: c.Force, Lenient: c.restored || c.All})
 	if !found.HasErrors() {

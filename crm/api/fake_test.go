@@ -27,21 +27,22 @@ import (
 // fakeDaemon is a Backend whose log is a slice and whose resources obey at
 // once, unless they are listed in broken.
 type fakeDaemon struct {
-	disk    Disk
-	mu      sync.Mutex
-	state   *state.State
-	changed chan struct{}
-	quorum  bool
-	alone   Alone
-	needed  string // a node without which there is no majority
-	heard   time.Time
-	answers map[string]string // of machines that are said to be off
-	silent  map[string]bool   // nodes that are lost to the membership
-	boot    uint64            // of n1; 0: not told
-	broken  map[string]bool
-	frozen  bool              // nobody carries anything out
-	behind  func(*fakeDaemon) // what this node has not applied yet
-	byHand  map[string]bool   // "n2 web": whether it runs there, whatever the cluster knows
+	starting bool
+	disk     Disk
+	mu       sync.Mutex
+	state    *state.State
+	changed  chan struct{}
+	quorum   bool
+	alone    Alone
+	needed   string // a node without which there is no majority
+	heard    time.Time
+	answers  map[string]string // of machines that are said to be off
+	silent   map[string]bool   // nodes that are lost to the membership
+	boot     uint64            // of n1; 0: not told
+	broken   map[string]bool
+	frozen   bool              // nobody carries anything out
+	behind   func(*fakeDaemon) // what this node has not applied yet
+	byHand   map[string]bool   // "n2 web": whether it runs there, whatever the cluster knows
 
 	applied func(before *state.State, out state.Outcome) // after each entry
 
@@ -220,7 +221,7 @@ func (f *fakeDaemon) Changed() <-chan struct{} {
 }
 
 func (f *fakeDaemon) Cluster() Cluster {
-	c := Cluster{Name: "lab", ID: "id", Self: "n1", Leader: "n1", Term: 1, Quorum: f.quorum, Alone: f.alone, Format: core.Format, Disk: f.disk}
+	c := Cluster{Name: "lab", ID: "id", Self: "n1", Leader: "n1", Term: 1, Quorum: f.quorum, Starting: f.starting, Alone: f.alone, Format: core.Format, Disk: f.disk}
 	for _, name := range sortedKeys(f.State().Nodes) {
 		c.Members = append(c.Members, Member{Name: name, Voter: true, State: "up", Needed: name == f.needed, Addresses: f.addresses[name]})
 		if m := &c.Members[len(c.Members)-1]; f.silent[name] {

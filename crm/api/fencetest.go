@@ -139,7 +139,8 @@ type FenceProof struct {
 const proofLife = 30 * 24 * time.Hour
 
 // proofs warns of nodes whose fencing was not tried for too long. Of one that no
-// device can fence there is more to say than that.
+// device can fence there is more to say than that. A node whose last trial failed is
+// unprotected until one succeeds.
 func (b *statusBuilder) proofs() {
 	late := map[string][]string{}
 	for i := range b.out.Nodes {
@@ -153,6 +154,7 @@ func (b *statusBuilder) proofs() {
 			if b.state.Config.At > last.at {
 				next = "the configuration has changed since, so try again"
 			}
+			n.Unprotected = fmt.Sprintf("fencing of %s failed its last %s", n.Name, last.kind)
 			b.warn("fencing of %s failed its last %s at %s (%s): if it is lost, what it runs may not start elsewhere; %s: crm fence test %s",
 				n.Name, last.kind, milli(last.at).UTC().Format("2006-01-02 15:04:05 UTC"), last.fault, next, n.Name)
 			continue

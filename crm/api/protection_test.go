@@ -174,3 +174,40 @@ func (f *fakeDaemon) on(t *testing.T, rsc string) string {
 	t.Fatalf("%s runs nowhere", rsc)
 	return ""
 }
+
+func TestAWatchdogThatDoesNotRunProtectsNobody(t *testing.T) {
+	device := func(agent string) policy.Resource {
+		return policy.Resource{ID: agent, Kind: policy.Primitive, Class: "stonith", Type: agent, Params: []policy.NVSet{{Pairs: []policy.Pair{{Name: "pcmk_host_list", Value: "n1"}}}}}
+	}
+	for what, x := range map[string]struct {
+		devices []policy.Resource
+		armedMS int64
+		exposed bool
+	}{
+		"not armed":             {[]policy.Resource{device("watchdog")}, 0, true},
+		"armed":                 {[]policy.Resource{device("watchdog")}, 5000, false},
+		"beside a power switch": {[]policy.Resource{device("watchdog"), device("ipmi")}, 0, false},
+	} {
+		n := &state.Node{Phase: state.PhaseMember}
+		n.Watchdog.TimeoutMS = x.armedMS
+		b := statusBuilder{
+			state: &state.State{Nodes: map[string]*state.Node{"n1": n, "n2": {}, "n3": {}}},
+			out:   &Status{Nodes: []Node{{NodeView: policy.NodeView{Name: "n1"}}}, Options: Switches{Fencing: true}},
+		}
+		b.state.Config.Policy = &policy.Config{Resources: x.devices}
+		if b.unarmed(); (b.out.Nodes[0].Unprotected != "") != x.exposed {
+			t.Errorf("%s: unprotected is %q", what, b.out.Nodes[0].Unprotected)
+		}
+	}
+}
+
+func TestAPlanBlamesNoFileForASetting(t *testing.T) {
+	f, _ := guardedLab(t, "n1", "n2")
+	st := *f.State()
+	st.Settings.Resources = map[string]state.ResourceSetting{"web": {TargetRole: "Stopped"}}
+	at := policy.Pos{File: "a.hcl", Line: 5}
+	why := []policy.Reason{{Rule: "target-role", Object: "web", Pos: at}, {Rule: "target-role", Object: "db", Pos: at}}
+	if notFromFiles(&st, []policy.Action{{Reasons: why}}); why[0].Pos == at || why[1].Pos != at {
+		t.Errorf("the reasons are %+v", why)
+	}
+}

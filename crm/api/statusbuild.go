@@ -43,6 +43,7 @@ func (s *Server) status(now time.Time) *Status {
 	b.lastMajority()
 	b.stranded()
 	b.exposed()
+	b.unarmed()
 	b.pauses()
 	b.flapping()
 	b.doubts()

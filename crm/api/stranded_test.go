@@ -85,6 +85,9 @@ func TestTheLastTrialOfFencingCounts(t *testing.T) {
 		if b.proofs(); len(b.warnings) != 1 || !strings.Contains(b.warnings[0], c.want) {
 			t.Errorf("%s: %q, want %q", what, b.warnings, c.want)
 		}
+		if why := b.out.Nodes[0].Unprotected; (why != "") != strings.HasPrefix(c.want, "failed") {
+			t.Errorf("%s: unprotected is %q", what, why)
+		}
 	}
 }
 

@@ -52,6 +52,10 @@ func (b *statusBuilder) unheard(v *policy.NodeView, m Member) bool {
 	if b.cluster.Quorum || v.Name == b.cluster.Self || v.Remote || n == nil || n.Phase == state.PhaseDown || m.State == "up" || m.State == "suspect" {
 		return false
 	}
+	if b.cluster.Starting && !v.Unclean {
+		v.Online, v.Pending, v.Reason = false, true, "it is not heard yet"
+		return true
+	}
 	v.Online, v.Pending, v.Unclean, v.Reason = false, false, true, "it is not heard"
 	if !m.LastHeard.IsZero() {
 		v.Reason = fmt.Sprintf("it was last heard at %s", m.LastHeard.UTC().Format("15:04:05 MST"))
@@ -78,7 +82,7 @@ func (b *statusBuilder) awaited() {
 	if b.cluster.Quorum || b.cluster.Alone.Refused() {
 		return
 	}
-	if len(away) > 0 {
+	if len(away) > 0 && !b.cluster.Starting {
 		text := "no quorum without " + strings.Join(away, " or ")
 		if 2*len(away) < len(b.cluster.Members) {
 			text += " (a node that was fenced or has just joined has no vote yet, and may not know that)"

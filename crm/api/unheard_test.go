@@ -88,3 +88,21 @@ func TestAStatusWithoutQuorumSaysWhomItWaitsFor(t *testing.T) {
 		}
 	}
 }
+
+// Right after a restart of the daemon, the silence of the others means nothing.
+func TestADaemonThatHasJustStartedRaisesNoAlarm(t *testing.T) {
+	f, c := withLab(t, "n1", "n2", "n3")
+	f.quorum, f.starting, f.boot, f.silent = false, true, 1, map[string]bool{"n2": true, "n3": true}
+	st, err := c.Status(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, n := range st.Nodes[1:] {
+		if n.Online || n.Unclean || !n.Pending {
+			t.Errorf("%s is shown as %+v", n.Name, n.NodeView)
+		}
+	}
+	if all := strings.Join(st.Warnings, "\n"); !strings.Contains(all, "has just started") || strings.Contains(all, "recover") || strings.Contains(all, "repair") {
+		t.Errorf("the warnings are %q", st.Warnings)
+	}
+}

@@ -80,6 +80,10 @@ func (d *Daemon) stateOf(v core.View, m core.MemberView) core.State {
 	return m.State
 }
 
+// firstContact is how long after its start a daemon takes the lack of a majority for normal: it
+// has to hear the others, and they may have to elect a leader.
+const firstContact = 5 * time.Second
+
 // Cluster is the membership as seen here.
 func (d *Daemon) Cluster() api.Cluster {
 	v := d.member.View()
@@ -92,7 +96,11 @@ func (d *Daemon) Cluster() api.Cluster {
 	if text := d.notWatched(); text != "" {
 		c.Unwatched = []string{text}
 	}
+	if d.folder.gone() {
+		c.StateGone = d.cfg.StateDir
+	}
 	if !v.Quorum {
+		c.Starting = time.Since(d.started) < firstContact && !d.joined()
 		c.MayRun, c.Demoted = d.exec.MayRun(), d.exec.DemotedAlone()
 	}
 	for _, m := range v.Members {

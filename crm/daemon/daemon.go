@@ -33,6 +33,9 @@ type Daemon struct {
 	name string
 	id   *identity.Identity
 
+	started time.Time
+	folder  stateFolder
+
 	machine *machine
 	net     *wire.Net
 	remote  net.Listener // for the API's callers on other nodes
@@ -118,6 +121,9 @@ func start(ctx context.Context, cfg Config, newKeys bool) (*Daemon, error) {
 	}
 	d := &Daemon{cfg: cfg, newKeys: newKeys, otherKeys: make(chan struct{}, 1), keysSettled: make(chan struct{}, 1), log: cfg.Logger, id: id, name: id.Node(), machine: newMachine(), reports: make(chan reported), defaults: core.DefaultConfig(), dissolved: make(chan struct{}, 1), retire: make(chan bool, 1), selfFencingEnded: make(chan struct{})}
 	d.failureTimeout.Store(int64(d.defaults.FailureTimeout))
+	if d.folder, err = noteStateFolder(cfg.StateDir); err != nil {
+		d.log.Debug("the state folder is not watched", "error", err)
+	}
 	member, err := d.startHeartbeats()
 	if err != nil {
 		return nil, err
@@ -168,6 +174,7 @@ func (d *Daemon) open(ctx context.Context, member membership.Config) error {
 	if err := d.openMembership(ctx, member); err != nil {
 		return errors.Join(err, d.agents.Close())
 	}
+	d.started = time.Now()
 	sensitive := d.sensitiveValues()
 	d.fenceExec = fenceexec.New(fenceexec.Config{
 		Agents: discreetAgents{d.agents.stonith.run, func() []string { return d.fenceSecrets(sensitive) }}, Devices: d.device, Unusable: d.lacksSecret,

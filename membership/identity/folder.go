@@ -43,6 +43,12 @@ type clusterRecord struct {
 	Node        string `json:"node"`
 }
 
+// Missing reports whether stateDir holds no identity, without reading one.
+func Missing(stateDir string) bool {
+	_, err := os.Stat(filepath.Join(stateDir, folderName, clusterFile))
+	return errors.Is(err, os.ErrNotExist)
+}
+
 // Save writes the identity below stateDir, each file in one step, readable by
 // its owner only. It removes the keys of a finished join.
 func (id *Identity) Save(stateDir string) error {

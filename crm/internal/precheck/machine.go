@@ -61,6 +61,9 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 	if q.Agent == unitIsActive {
 		return activeUnit("/run/systemd/units", q)
 	}
+	if q.Agent == hasWatchdog {
+		return lackOfWatchdog(q)
+	}
 	if q.Agent == hasForAlert {
 		return m.lackForAlert(q)
 	}
