@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -69,15 +70,34 @@ func run(node, id string) string { return node + "/" + id }
 
 func nodeOf(run string) string { return run[:max(0, strings.LastIndexByte(run, '/'))] }
 
+// record is the last one of the database. A resource that was renamed goes by that of its former name
+// until it has a primary again.
 func (a *Agent) record(s settings) (Record, error) {
+	if a.cfg.Cluster.Attribute("", s.recordName()) == "" {
+		s.name = cmp.Or(a.formerName(s), s.name)
+	}
 	return replicated.Recall(a.cfg.Cluster, s.recordName(), func(r Record) string { return r.Primary })
 }
 
+// formerName is the name under which the data last had a primary, or "". If servers still run under it,
+// the data is a copy for a second resource.
+func (a *Agent) formerName(s settings) string {
+	system := replicated.MemberOf(s.data)
+	if system == "" {
+		return ""
+	}
+	name := a.cfg.Cluster.Attribute("", knownDatabase(system))
+	if slices.ContainsFunc(a.cfg.Cluster.Nodes(), func(n Node) bool { return a.cfg.Cluster.Attribute(n.Name, name+"-server") != "" }) {
+		return ""
+	}
+	return name
+}
+
 func (a *Agent) write(ctx context.Context, s settings, r Record) error {
-	if err := replicated.Mention(ctx, a.cfg.Cluster, "", knownDatabase(r.System), s.name); err != nil {
+	if err := replicated.Write(ctx, a.cfg.Cluster, s.recordName(), r); err != nil {
 		return err
 	}
-	return replicated.Write(ctx, a.cfg.Cluster, s.recordName(), r)
+	return replicated.Mention(ctx, a.cfg.Cluster, "", knownDatabase(r.System), s.name)
 }
 
 // runs are the servers of the other nodes that live, or whose end is not certain: a node's
