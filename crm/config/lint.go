@@ -22,6 +22,7 @@ func (d *decoder) lint() {
 	d.lintAddresses()
 	d.lintOpposed()
 	d.lintHeldBack()
+	d.lintOutweighedScripts()
 	d.lintClientNetwork()
 	d.lintTrackedServices()
 	for _, r := range d.out.Policy.Resources {

@@ -43,6 +43,45 @@ func (d *decoder) lintHeldBack() {
 	}
 }
 
+// lintOutweighedScripts warns of a resource whose own stickiness keeps it on a node where its tracked script fails.
+func (d *decoder) lintOutweighedScripts() {
+	c := d.out.Policy
+	trackers := map[string]bool{}
+	for _, w := range fullResources(c) {
+		if w.cloned && w.spec.Type == "process" {
+			trackers[w.id] = true
+		}
+	}
+	for _, con := range c.Constraints {
+		l := con.Location
+		if l == nil || !slices.ContainsFunc(policy.TestedAttributes(l.Rules...), func(name string) bool { return trackers[name] }) {
+			continue
+		}
+		top := topResource(c, l.Resource)
+		if top == nil || top.Kind == policy.Clone {
+			continue
+		}
+		held := stickinessOf(c, *top)
+		if i := slices.IndexFunc(l.Rules, func(r policy.Rule) bool { return scoreOf(r.Score) > 0 && scoreOf(r.Score) <= held }); i >= 0 {
+			d.advise(top.ID, "Stickiness outweighs a script", "the stickiness of %q is %d in all, so it may stay on a node that loses the score %s of the location %q; raise that score well above it",
+				top.ID, held, l.Rules[i].Score, l.ID)
+		}
+	}
+}
+
+// stickinessOf adds up that of a resource's primitives.
+func stickinessOf(c *policy.Config, top policy.Resource) (sum int) {
+	for _, r := range primitives(top) {
+		for _, sets := range [][]policy.NVSet{r.Meta, top.Meta, c.ResourceDefaults} {
+			if v, ok := value(sets, "resource-stickiness"); ok {
+				sum += scoreOf(v)
+				break
+			}
+		}
+	}
+	return sum
+}
+
 // outweighsAll is a score that no usual stickiness stands against.
 const outweighsAll = 10000
 

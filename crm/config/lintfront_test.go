@@ -30,6 +30,8 @@ resource "vip" "side" {
 `
 	const sticky = "defaults \"resource\" { resource-stickiness = 100 }\n"
 	const addsUp, cutOff = `of "side" counts for "front"`, "cut off from the clients only"
+	const outweighs, script = `"front" is 2000 in all`, "resource \"process\" \"chk\" {\ncommand = \"/bin/loop\"\nclone {}\n}\n"
+	held := strings.Replace(text, "stickiness = 0", "stickiness = 1000", 1) + script
 	for name, c := range map[string]struct{ text, links, want string }{
 		"one network":             {text, "10.0.0.11:7413", ""},
 		"another network":         {text, "10.0.9.11:7413", cutOff},
@@ -39,10 +41,12 @@ resource "vip" "side" {
 		"a ping":                  {text + strings.Replace(tracked, "chk", "pingd", 1), "10.0.9.11:7413", ""},
 		"stickiness alone":        {text + sticky, "", ""},
 		"stickiness and a weight": {text + sticky + tracked, "", addsUp},
+		"its own stickiness":      {held + tracked, "", outweighs},
+		"a score above it":        {held + strings.Replace(tracked, "20", "5000", 1), "", ""},
 		"as advised":              {strings.Replace(text, "with =", "meta { resource-stickiness = 0 }\nwith =", 1) + sticky + tracked, "", ""},
 	} {
 		_, found := decodeText(c.text, Options{NodeAddresses: map[string][]string{"n1": strings.Fields(c.links)}})
-		for _, advice := range []string{addsUp, cutOff} {
+		for _, advice := range []string{addsUp, cutOff, outweighs} {
 			if found.HasErrors() || strings.Contains(fmt.Sprint(found), advice) != (advice == c.want) {
 				t.Errorf("%s: %v", name, found)
 			}
