@@ -151,7 +151,11 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 			}
 			defer r.release()
 		}
-		return op(r, s)
+		result := op(r, s)
+		if req.Action == agents.Monitor && req.Interval == 0 && result.Code == agents.NotRunning && problems == nil {
+			return r.probed(s, result)
+		}
+		return result
 	})
 }
 

@@ -13,6 +13,8 @@ type Cluster interface {
 	Verdicts(resource string) map[string]Verdict
 	// Record replaces the verdicts in the log. It may fail or block without quorum.
 	Record(ctx context.Context, resource string, all map[string]Verdict) error
+	// RunsElsewhere reports whether another node is the director.
+	RunsElsewhere(resource string) bool
 	// Changed is closed at the next change of the cluster's state.
 	Changed() <-chan struct{}
 }

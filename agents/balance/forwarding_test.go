@@ -12,7 +12,8 @@ import (
 func TestANodeThatCannotForward(t *testing.T) {
 	n := newNetwork(t, false)
 	_, params := n.three()
-	lb := newNode(t, newCluster(), params)
+	cluster := newCluster()
+	lb := newNode(t, cluster, params)
 	names := func(text string) {
 		t.Helper()
 		if !strings.Contains(text, "set net.ipv4.ip_forward = 1") {
@@ -26,12 +27,17 @@ func TestANodeThatCannotForward(t *testing.T) {
 		t.Error("the start would not be tried again")
 	}
 	lb.expect(agents.Monitor, agents.NotRunning)
+	cluster.change(func() { cluster.elsewhere = true })
+	if r := lb.expect(agents.Monitor, agents.ErrInstalled); !r.Lacks {
+		t.Error("the probe would not be repeated")
+	}
 	lb.expect(agents.Stop, agents.OK)
 
 	n.directors[0].set("ipv4/ip_forward", "1")
 	if !lb.agent.Await(context.Background(), request("lb", params)) {
 		t.Error("the setting was not noticed")
 	}
+	lb.expect(agents.Monitor, agents.NotRunning)
 	lb.start()
 	n.directors[0].set("ipv4/ip_forward", "0")
 	names(lb.expect(agents.Monitor, agents.Degraded).Reason)

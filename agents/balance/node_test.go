@@ -18,6 +18,7 @@ type memoryCluster struct {
 	settings  map[string]Setting
 	verdicts  map[string]Verdict
 	noQuorum  bool
+	elsewhere bool
 	changed   chan struct{}
 }
 
@@ -32,6 +33,7 @@ func locked[T any](c *memoryCluster, field *T) T {
 func (c *memoryCluster) Instances(string) []Server          { return locked(c, &c.instances) }
 func (c *memoryCluster) Settings(string) map[string]Setting { return locked(c, &c.settings) }
 func (c *memoryCluster) Verdicts(string) map[string]Verdict { return locked(c, &c.verdicts) }
+func (c *memoryCluster) RunsElsewhere(string) bool          { return locked(c, &c.elsewhere) }
 func (c *memoryCluster) Changed() <-chan struct{}           { return locked(c, &c.changed) }
 
 func (c *memoryCluster) Record(ctx context.Context, _ string, all map[string]Verdict) error {

@@ -64,11 +64,29 @@ func (a *Agent) lacks(s Service) agents.Result {
 		return failure(fmt.Errorf("method %s: %w", s.Method, err))
 	}
 	if why := cannotStart(s); why != "" {
-		result := outcome.Of(agents.ErrInstalled, "%s", why)
-		result.Lacks, result.Lasting = true, true
-		return result
+		return lacking(why)
 	}
 	return outcome.OK()
+}
+
+// lacking is the result on a node that [Agent.Await] waits for.
+func lacking(why string) agents.Result {
+	result := outcome.Of(agents.ErrInstalled, "%s", why)
+	result.Lacks, result.Lasting = true, true
+	return result
+}
+
+// probed completes the result of a probe that found nothing running. A node that has lost its forwarding in a
+// reboot says so now, or the cluster would stop a good director in order to find that out by a start. While
+// there is no director, that start costs nothing.
+func (r *resource) probed(s Service, stopped agents.Result) agents.Result {
+	if c := r.agent.cluster(); c == nil || r.director != nil || !c.RunsElsewhere(r.name) {
+		return stopped
+	}
+	if why := cannotStart(s); why != "" {
+		return lacking(why)
+	}
+	return stopped
 }
 
 // Lacks says what would keep a virtual server with these parameters from starting on this node, or "".

@@ -63,6 +63,11 @@ func (c balancedCluster) Verdicts(resource string) map[string]balance.Verdict {
 	return c.view().Verdicts(resource)
 }
 
+// RunsElsewhere implements balance.Cluster.
+func (c balancedCluster) RunsElsewhere(resource string) bool {
+	return c.d.machine.State().RunsElsewhere(resource, c.d.name)
+}
+
 // Changed implements balance.Cluster.
 func (c balancedCluster) Changed() <-chan struct{} { return c.d.machine.changes.wait() }
 
