@@ -66,6 +66,13 @@ func TestDisplacedConnectionsAreCounted(t *testing.T) {
 		if got, want := lb.status().Displaced, spread(clients)["a"]; got != want {
 			t.Errorf("%d after a drain, want %d", got, want)
 		}
+		cluster.change(func() { cluster.settings = nil })
+		lb.reload("return", "masquerade")
+		n.connect("tcp", 80, 10)
+		lb.reload("return", "route")
+		if got := lb.status().Displaced; got != 10 {
+			t.Errorf("%d of the 10 that began with masquerade", got)
+		}
 	})
 }
 

@@ -119,7 +119,7 @@ func (s *Server) countResets(ctx context.Context, p *Plan) {
 	v := viewOf(s.backend.State(), s.backend.Cluster(), time.Now())
 	for _, name := range p.adopted {
 		if st, err := s.backend.Directed(ctx, v.Director(name), name, v.State.Index); err == nil && st.Displaced > 0 {
-			p.Resets = append(p.Resets, fmt.Sprintf("%s would reset %d of its connections now: they are older than a change of its servers; 'crm lb %[1]s' counts them", name, st.Displaced))
+			p.Resets = append(p.Resets, fmt.Sprintf("%s would reset %d of its connections now: they are older than a change of its servers or of its way back; 'crm lb %[1]s' counts them", name, st.Displaced))
 		}
 	}
 }

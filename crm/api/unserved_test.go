@@ -71,6 +71,7 @@ func TestAConfigurationThatLeavesNoServer(t *testing.T) {
 	}{
 		"the other is removed":        {servers: twoServers, drained: "a", edits: []string{b, ""}, unserved: "(a is drained): new connections are refused"},
 		"the other has no weight":     {servers: twoServers, drained: "a", edits: []string{b, noWeight}, unserved: "(a is drained, b has weight 0)"},
+		"the check is removed":        {servers: twoServers, edits: []string{`check "tcp" {}`, ""}, undrained: "has no check any more"},
 		"a failed one is left":        {servers: twoServers, failed: "a", edits: []string{b, ""}, unserved: "(a has failed): new connections go to those that failed last"},
 		"a failed one is renamed":     {servers: twoServers, failed: "a", edits: []string{b, noWeight, `"a"`, `"c"`}, unserved: "(c has failed, b has weight 0)"},
 		"all is renamed":              {servers: b, edits: []string{b, noWeight, `"lb"`, `"front"`}, unserved: "front is left without"},

@@ -89,7 +89,7 @@ func virtualServerText(vs api.VirtualServer, now time.Time) string {
 		text += "  " + uncounted(vs) + "; 'ss -tn' on a server shows all\n"
 	}
 	if vs.Displaced > 0 {
-		text += "  a change of director would reset " + plural(vs.Displaced, "connection") + " from before a change of the servers\n"
+		text += "  a change of director would reset " + plural(vs.Displaced, "connection") + " from before a change of the servers or of the way back\n"
 	}
 	for _, set := range vs.Settings {
 		text += "  " + serverSettingText(vs, set, now) + "\n"

@@ -46,7 +46,7 @@ func (o Outlook) service(r *policy.Resource) (balance.Service, bool) {
 // Effects is what a change does to the virtual servers that run before and after it, in sentences.
 type Effects struct {
 	Unserved  []string // those that it leaves without a server
-	Undrained []string // servers that get other connections than meant: drained under another name, or with a weight set by hand
+	Undrained []string // servers that get other connections than meant: unchecked, drained under another name, or with a weight set by hand
 	Resets    []string // connections that it ends, and ports that it closes
 	Adopted   []string // the names of those whose connections a new director takes over
 	Deferred  []string // those whose change waits for the end of a maintenance
@@ -137,6 +137,9 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 	}
 	if closed := closedPorts(c.old, c.with.services(c.id, s)); closed != "" {
 		e.Resets = append(e.Resets, fmt.Sprintf("%s%s no longer takes connections at %s %s", when, c.id, c.old.Address, closed))
+	}
+	if len(c.old.Checks) > 0 && len(s.Checks) == 0 {
+		e.Undrained = append(e.Undrained, when+c.id+" has no check any more, so a server that does not answer gets connections too")
 	}
 	e.overridden(when, c, members)
 	for _, server := range after.Servers {

@@ -14,6 +14,7 @@ type flow struct {
 	protocol                table.Protocol
 	client, virtual, server netip.AddrPort
 	open                    bool // not yet closed by both ends
+	masqueraded             bool // its server sees another client
 }
 
 func (f flow) translated() bool { return f.server != f.virtual }
@@ -33,6 +34,7 @@ func flowOf(t table.Table, e entry) (flow, bool) {
 		return f, false
 	case virtual(e.original.to):
 		f.client, f.virtual, f.server = e.original.from, e.original.to, e.reply.from
+		f.masqueraded = e.reply.to != e.original.from
 	case virtual(e.reply.to): // the director first saw a packet of the server
 		f.client, f.virtual, f.server = e.reply.from, e.reply.to, e.original.from
 	case t.Return == table.Route && f.protocol == table.TCP && e.original.from == e.reply.to && slices.ContainsFunc(t.Targets, server):
@@ -78,7 +80,7 @@ func (k *Kernel) Count(t table.Table, other []table.Listen) (table.Census, error
 			census.Other[f.server]++
 		default:
 			census.Open[f.server]++
-			if t.Return == table.Route && f.protocol == table.TCP && displaced(t, slots(), f) {
+			if t.Return == table.Route && f.protocol == table.TCP && (f.masqueraded || displaced(t, slots(), f)) {
 				census.Displaced++
 			}
 		}

@@ -142,5 +142,5 @@ var ErrTracking = errors.New("cannot go through the tracked connections (module 
 type Census struct {
 	Open      map[netip.AddrPort]int
 	Other     map[netip.AddrPort]int // through other ports of the address
-	Displaced int                    // those of Open that the next director would pass to another server
+	Displaced int                    // those of Open that the next director would pass to another server, or from another address
 }
