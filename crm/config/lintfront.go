@@ -62,11 +62,27 @@ func (d *decoder) lintOutweighedScripts() {
 			continue
 		}
 		held := stickinessOf(c, *top)
-		if i := slices.IndexFunc(l.Rules, func(r policy.Rule) bool { return scoreOf(r.Score) > 0 && scoreOf(r.Score) <= held }); i >= 0 {
-			d.advise(top.ID, "Stickiness outweighs a script", "the stickiness of %q is %d in all, so it may stay on a node that loses the score %s of the location %q; raise that score well above it",
-				top.ID, held, l.Rules[i].Score, l.ID)
+		if held <= 0 {
+			continue
+		}
+		limit := held + leadOf(c, top)
+		if i := slices.IndexFunc(l.Rules, func(r policy.Rule) bool { return scoreOf(r.Score) > 0 && scoreOf(r.Score) <= limit }); i >= 0 {
+			d.advise(top.ID, "Stickiness outweighs a script", "the stickiness of %q is %d in all, so it may stay on a node that loses the score %s of the location %q; raise that score above %d",
+				top.ID, held, l.Rules[i].Score, l.ID, limit)
 		}
 	}
+}
+
+// leadOf is by how much a resource prefers its best node to the next.
+func leadOf(c *policy.Config, top *policy.Resource) int {
+	best, next := 0, 0
+	for _, con := range c.Constraints {
+		if l := con.Location; l != nil && l.Node != "" && topResource(c, l.Resource) == top {
+			score := scoreOf(l.Score)
+			best, next = max(best, score), max(next, min(best, score))
+		}
+	}
+	return best - next
 }
 
 // stickinessOf adds up that of a resource's primitives.

@@ -42,6 +42,7 @@ resource "vip" "side" {
 		"stickiness alone":        {text + sticky, "", ""},
 		"stickiness and a weight": {text + sticky + tracked, "", addsUp},
 		"its own stickiness":      {held + tracked, "", outweighs},
+		"with a preference":       {strings.Replace(held, "meta {", "prefers = { n1 = 150, n2 = 100 }\nmeta {", 1) + strings.Replace(tracked, "20", "2040", 1), "", outweighs},
 		"a score above it":        {held + strings.Replace(tracked, "20", "5000", 1), "", ""},
 		"as advised":              {strings.Replace(text, "with =", "meta { resource-stickiness = 0 }\nwith =", 1) + sticky + tracked, "", ""},
 	} {
