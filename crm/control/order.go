@@ -159,8 +159,8 @@ func changesOnOneNode(task string) bool {
 }
 
 // unsettled returns the sets of related resources that have an operation in flight which
-// the current decision does not want, or a resource marked for a new probe. The state of
-// such a set is uncertain, so nothing in it is started or promoted.
+// the current decision does not want, a resource marked for a new probe, or one that runs on an
+// unconfirmed member. The state of such a set is uncertain, so nothing in it is started or promoted.
 func (t *turn) unsettled(d *Decision) map[string]bool {
 	wanted := map[string]bool{}
 	for _, a := range d.Plan.Actions {
@@ -175,6 +175,14 @@ func (t *turn) unsettled(d *Decision) map[string]bool {
 	for _, n := range t.c.state.Nodes {
 		for name := range toReprobe(n) {
 			out[t.c.related.of(t.c.state, name)] = true
+		}
+		if !t.unconfirmed(n) {
+			continue
+		}
+		for name, h := range n.History {
+			if h.Class != "stonith" && n.MayRun(name) {
+				out[t.c.related.of(t.c.state, name)] = true
+			}
 		}
 	}
 	return out

@@ -48,7 +48,7 @@ func (p waitTimers) observe(now time.Time, s *state.State) {
 			if n.Unfencing.Attempt > 0 {
 				note(unfenceKey(n))
 			}
-			for _, key := range []sinceKey{mismatchKey(n), upKey(n)} {
+			for _, key := range []sinceKey{mismatchKey(n), upKey(n), unconfirmedKey(n)} {
 				if _, ok := p[key]; ok {
 					here[key] = true
 				}
@@ -102,6 +102,11 @@ func backKey(n *state.Node) sinceKey { return sinceKey{kind: "back", name: n.Nam
 // log: nothing at all, or another boot.
 func mismatchKey(n *state.Node) sinceKey {
 	return sinceKey{kind: "strange", name: n.Name, at: n.Joined}
+}
+
+// unconfirmedKey is for a member that has not been heard in the boot in which it joined.
+func unconfirmedKey(n *state.Node) sinceKey {
+	return sinceKey{kind: "unconfirmed", name: n.Name, at: n.Joined}
 }
 
 // upKey is for a member that the detector has found up since it joined: from then on the
