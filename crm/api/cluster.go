@@ -67,12 +67,25 @@ func (s *Server) postLeave(r *http.Request) (any, error) {
 	notes := s.stillNamed(self)
 	if r.URL.Query().Get("force") != "" {
 		leave, notes = s.backend.GiveUp, nil // of the configuration of the others nothing is known
+	} else if why := s.strandedByLeaving(r.Context(), self); why != "" {
+		return nil, errorf(Unsafe, "%s (to leave all the same, first: crm node standby -F %s)", why, self)
 	}
 	if err := leave(r.Context()); err != nil {
 		return nil, err
 	}
 	s.log.Info("this node left the cluster", "author", author(r.Context()))
 	return &Change{Changed: true, Text: "node " + self + " left the cluster", Object: self, Notes: notes}, nil
+}
+
+// strandedByLeaving names what runs on a node and could start on none of those that would take over.
+func (s *Server) strandedByLeaving(ctx context.Context, node string) string {
+	standby := true
+	f, err := s.forecast(s.backend.State(), state.Command{SetNode: &state.SetNode{Node: node, Standby: &standby}}, time.Now())
+	if err != nil || !s.backend.Cluster().Quorum {
+		return ""
+	}
+	why, _ := s.unstartable(ctx, f.to, f.before.Plan.Current, f.after.Plan.Placement, f.after.Plan.Actions, f.now)
+	return why
 }
 
 // postRekey gives this node new keys.

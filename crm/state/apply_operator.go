@@ -38,6 +38,7 @@ func (t *transition) setConfig(c *SetConfig) *Refusal {
 	t.endSettings(c.Ends)
 	t.keepHeld(c, before)
 	t.noteUntried(c.Untried)
+	t.forgetUnfencingErrors()
 	// From here on every decision made before is out of date for the configuration's
 	// sake, so the older reasons can go: names of long gone resources do not pile up.
 	t.s.Changed = map[string]uint64{"nodes": t.s.Changed["nodes"]}

@@ -133,6 +133,15 @@ func (t *transition) cutOff(node string) {
 	}
 }
 
+// forgetUnfencingErrors ends the errors of devices that a change has removed or corrected.
+func (t *transition) forgetUnfencingErrors() {
+	for _, name := range sortedKeys(t.s.Nodes) {
+		if u := t.s.Nodes[name].Unfencing; u.LastError != "" && u.Devices != forNode(unfencers(t.s.Config.Policy), name) {
+			t.node(name).Unfencing.LastError = ""
+		}
+	}
+}
+
 // hasAccess says whether a node has access, by the devices that are configured now.
 func (n *Node) hasAccess(devices string) bool {
 	return n.Unfencing.Done != 0 && n.Unfencing.Devices == devices

@@ -149,3 +149,17 @@ func TestALateUnfencingDoesNoHarm(t *testing.T) {
 	h.must(Command{FenceBegin: &FenceBegin{Target: "n1", Boot: 1, Action: "off", Reason: "test", Executor: "n2", Attempt: 1}})
 	h.refused(Stale, "is no member", hasAccess(2, h.index))
 }
+
+func TestAnUnfencingErrorEndsWithItsDevice(t *testing.T) {
+	h := begin(t)
+	h.join("n1", 1, 1)
+	h.must(Command{SetConfig: &SetConfig{Base: h.s.Config.Version, Policy: overDisks("/dev/x")}})
+	h.must(Command{Unfence: &Unfence{Node: "n1", Boot: 1, Incarnation: 1, Attempt: 1, Seen: h.index}})
+	h.must(Command{Unfenced: &Unfenced{Node: "n1", Boot: 1, Incarnation: 1, Attempt: 1, Error: "no disk"}})
+	for _, step := range [][2]string{{"/dev/x", "no disk"}, {"/dev/y", ""}} {
+		h.must(Command{SetConfig: &SetConfig{Base: h.s.Config.Version, Policy: overDisks(step[0])}})
+		if got := h.s.Nodes["n1"].Unfencing.LastError; got != step[1] {
+			t.Errorf("with %s: %q", step[0], got)
+		}
+	}
+}

@@ -23,7 +23,7 @@ func unfencers(c *policy.Config) []unfencer {
 	var list []unfencer
 	for i := range c.Resources {
 		r := &c.Resources[i]
-		if !unfences(r) {
+		if !Unfences(r) {
 			continue
 		}
 		hash := sha256.New()
@@ -66,8 +66,8 @@ func protects(param string) bool {
 	return true
 }
 
-// unfences says whether a resource is a fence device that provides unfencing.
-func unfences(r *policy.Resource) bool {
+// Unfences says whether a resource is a fence device that provides unfencing.
+func Unfences(r *policy.Resource) bool {
 	provides, said := saysProvides(r)
 	return r.Class == "stonith" && !Removing(r) && (provides == "unfencing" || !said && fencing.LetsIn(r.Type))
 }
@@ -89,7 +89,7 @@ func provideUnfencing(list []policy.Resource) []policy.Resource {
 	copied := false
 	for i := range list {
 		r := &list[i]
-		if _, said := saysProvides(r); said || !unfences(r) {
+		if _, said := saysProvides(r); said || !Unfences(r) {
 			continue
 		}
 		if !copied {

@@ -71,6 +71,9 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 		if takesOver(a.Params, addresses) {
 			a.Meta = with(a.Meta, hasAddress)
 		}
+		if a.Class == "stonith" && len(inForce) > 0 && state.Unfences(state.FindResource(after, state.BaseName(a.Resource))) {
+			inForce[state.BaseName(a.Resource)] = true // what runs stops for it, and starts only if it works
+		}
 		if a.Class == "stonith" && (losesDevice || inForce[state.BaseName(a.Resource)]) {
 			a.Meta = with(a.Meta, ReplacesDevice)
 		}

@@ -70,7 +70,8 @@ func TestABrokenDeviceDoesNotReplaceAWorkingOne(t *testing.T) {
 	st := state.New()
 	st.Nodes["n1"] = &state.Node{Name: "n1", Phase: state.PhaseMember}
 	st.Config.Policy = read(t, device("old"))
-	for text, want := range map[string]Weight{device("new"): Lack, device("old") + device("new"): Doubt} {
+	const unfencing = `fence "scsi" "disks" { targets = ["n1"] }` // all that runs would stop for it
+	for text, want := range map[string]Weight{device("new"): Lack, device("old") + device("new"): Doubt, device("old") + unfencing: Lack} {
 		round := Changes(st, time.Now(), st.Config.Policy, read(t, text))
 		round.Take("n1", []Answer{{Status: agents.Done, Code: agents.ErrGeneric, Reason: "nobody answers"}})
 		if found := round.Findings(nil); len(found) != 1 || found[0].Weight != want {
