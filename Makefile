@@ -42,9 +42,11 @@ layers: ## say what will be left out, and why
 	@./packaging/test-layers
 
 race: ## the race detector on everything that has goroutines
-	$(GO) test -race -short $(TESTFLAGS) ./agents/... ./crm/executor/... ./crm/daemon/... ./crm/api/... ./crm/control/... ./crm/state/... ./fencing/... \
+	$(GO) test -race -short $(TESTFLAGS) ./agents/... ./crm/daemon/... ./crm/api/... ./crm/control/... ./crm/state/... ./fencing/... \
 		./crm/internal/dashboard ./crm/internal/dispatch ./crm/internal/history ./crm/internal/signin \
-		$(filter-out %/membership/core,$(shell $(GO) list ./membership/...))
+		$(filter-out %/membership %/membership/core,$(shell $(GO) list ./membership/...))
+# With many synctest timers on several threads the detector itself crashes now and then (go.dev/issue/78156).
+	$(GO) test -race -short -cpu 1 $(TESTFLAGS) ./crm/executor/... ./membership
 
 lint: ## vet, staticcheck, gofumpt, tidy: all silent
 	$(GO) vet ./...
