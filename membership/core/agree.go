@@ -229,9 +229,9 @@ const maxBeat = 1200
 // skipsHeartbeat reports whether a raft heartbeat can be skipped. Learners have no election timer,
 // and in a large cluster their heartbeats are most of the leader's traffic. A learner gets
 // every fifth one, or every tenth in a large cluster while it is caught up. A heartbeat
-// that a read waits for is always sent.
+// that a read or a promotion waits for is always sent.
 func (n *Node) skipsHeartbeat(m *raftpb.Message) bool {
-	if m.GetType() != raftpb.MsgHeartbeat || len(m.GetContext()) > 0 {
+	if m.GetType() != raftpb.MsgHeartbeat || len(m.GetContext()) > 0 || ID(m.GetTo()) == n.promotion.id {
 		return false
 	}
 	every := uint64(5)
@@ -305,6 +305,7 @@ func (n *Node) raftMessage(from ID, boot uint64, body []byte) {
 	// Errors mean "not for me, or not now": a dropped proposal, an unknown
 	// peer. The sender tries again.
 	_ = n.rn.Step(m)
+	n.noteAnswer(m)
 }
 
 // fromPeer says whether a message of this type may come from another member.

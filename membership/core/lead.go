@@ -22,6 +22,7 @@ const (
 // lead does a leader's duties: fit the raft configuration to the roster, and
 // give the leadership away when another member can do better.
 func (n *Node) lead() {
+	n.promotion = promotion{}
 	if n.role != raft.StateLeader || n.proxy.peer != 0 {
 		return
 	}
@@ -96,13 +97,18 @@ func (n *Node) reconcile() {
 		return
 	}
 	typ, id := n.nextChange()
-	if id == 0 {
-		return
-	}
-	if typ != raftpb.ConfChangeAddNode && id == n.self.ID {
+	switch {
+	case id == 0:
+	case typ == raftpb.ConfChangeAddNode:
+		n.promotion = promotion{id: id}
+	case id == n.self.ID:
 		n.offer(n.bestVoter(0), handoverPause) // the next leader removes us
-		return
+	default:
+		n.proposeChange(typ, id)
 	}
+}
+
+func (n *Node) proposeChange(typ raftpb.ConfChangeType, id ID) {
 	n.confAt = n.now
 	cc := &raftpb.ConfChangeV2{Changes: []*raftpb.ConfChangeSingle{{Type: typ.Enum(), NodeId: new(uint64(id))}}}
 	_ = n.rn.ProposeConfChange(cc) // dropped while another one is pending: tried again

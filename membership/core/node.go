@@ -89,6 +89,7 @@ type Node struct {
 	proposals    []*proposal // by key
 	reads        []*read
 	confAt       time.Time // when a configuration change was last proposed
+	promotion    promotion
 	handover     time.Time // when leadership was last offered to someone
 	removedPeers []removedPeer
 	outSince     time.Time // after this member's removal: since when the last voter is heard
