@@ -201,6 +201,13 @@ func (m *Member) UpdateMember(ctx context.Context, p core.Peer) error {
 	return err
 }
 
+// CheckRemoval returns the error with which RemoveMember would refuse now.
+func (m *Member) CheckRemoval(ctx context.Context, name string) error {
+	var refused error
+	err := m.inspect(ctx, func(n *core.Node) { refused = n.CheckRemoval(name) })
+	return errors.Join(err, refused)
+}
+
 // RemoveMember takes a member out of the cluster, bars its certificate, and
 // returns when that is done. It is refused when the voters that would remain
 // could not form a majority.

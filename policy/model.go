@@ -71,9 +71,10 @@ type model struct {
 	cloneMetas    []*cloneMeta // that operations are told
 	updates       int          // how many updates of actions are left
 
-	fenceCauses []FenceCause
-	keepStopped []string
-	barred      []Barred
+	fenceCauses   []FenceCause
+	standbyCauses []StandbyCause
+	keepStopped   []string
+	barred        []Barred
 }
 
 func newModel(in Input) *model {

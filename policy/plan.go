@@ -21,6 +21,8 @@ type Plan struct {
 
 	// FenceCauses are the failures for which nodes are to be fenced, by node and resource.
 	FenceCauses []FenceCause `json:"-"`
+	// StandbyCauses are the failures for which nodes are in standby.
+	StandbyCauses []StandbyCause `json:"-"`
 
 	// KeepStopped are resources that are active on several nodes and are to stay stopped once
 	// they have stopped there (multiple-active = stop_only).

@@ -21,6 +21,7 @@ func (rd *reading) conclude() {
 		rd.lostNode()
 	}
 	rd.noteFenceCause()
+	rd.noteStandbyCause()
 	g := rd.handling
 	if n.unclean {
 		g = respIgnore

@@ -7,6 +7,18 @@ import "strings"
 // with on-fail=block, and everything else on the node goes on.
 const AttrSpared = "#spared-for"
 
+// AttrNotEmptied is the attribute of a node that names the resources, separated by spaces,
+// whose on-fail=standby does not apply there. Such a failure bans the resource from the node.
+const AttrNotEmptied = "#not-emptied-for"
+
+// StandbyCause is the failure of a resource for which a node is in standby.
+type StandbyCause struct {
+	Node     string
+	Resource string // as configured, without the number of an instance
+	At       int64  // Unix seconds; 0: unknown
+	Cloned   bool
+}
+
 // FenceCause is the failure of a resource for which a node is to be fenced, and for no
 // other reason.
 type FenceCause struct {
@@ -21,14 +33,18 @@ type FenceCause struct {
 // response is what a failed operation leads to on this node.
 func (rd *reading) response(o *OpRecord) response {
 	h := rd.m.failureResponse(rd.r, o.Operation, o.IntervalMS)
-	if h == respFence && rd.n.spared(rd.r) {
+	switch {
+	case h == respFence && rd.n.lists(AttrSpared, rd.r):
 		return respBlock
+	case h == respStandby && rd.n.lists(AttrNotEmptied, rd.r):
+		return respBan
 	}
 	return h
 }
 
-func (n *node) spared(r *resource) bool {
-	for name := range strings.FieldsSeq(n.attrs[AttrSpared]) {
+// lists says whether an attribute of the node names a resource.
+func (n *node) lists(attribute string, r *resource) bool {
+	for name := range strings.FieldsSeq(n.attrs[attribute]) {
 		if name == r.name {
 			return true
 		}
@@ -49,4 +65,13 @@ func (rd *reading) noteFenceCause() {
 	refused := o.Operation == TaskStop && (o.RC == rcInvalid || o.RC == rcNotInstalled || o.RC == rcNotConfigured) &&
 		m.opInfo(rd.r, opKey{TaskStop, 0}).onFail == ""
 	m.fenceCauses = append(m.fenceCauses, FenceCause{Node: n.name, Resource: rd.r.name, At: at, Refused: refused})
+}
+
+// noteStandbyCause keeps what an online node is in standby for.
+func (rd *reading) noteStandbyCause() {
+	if rd.handling != respStandby || rd.failure == nil || !rd.n.online || rd.n.unclean {
+		return
+	}
+	at, _ := rd.failure.changedAt()
+	rd.m.standbyCauses = append(rd.m.standbyCauses, StandbyCause{Node: rd.n.name, Resource: rd.r.name, At: at, Cloned: rd.r.top.isClone()})
 }

@@ -92,6 +92,9 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 	if why := whoMayTakeOver(st, name, req.Node); why != "" && !req.Force { // a promotion score follows the record with a delay
 		return nil, errorf(Unsafe, "%s can not be promoted on %s: %s (-F moves it all the same)", name, req.Node, why)
 	}
+	if why := s.stopsInVain(f.to, now); why != "" && !req.Force {
+		return nil, errorf(Unsafe, "%s (-F moves it all the same)", why)
+	}
 	if why := s.failingMove(r.Context(), f, name, req.Node); why != "" && !req.Force {
 		return nil, errorf(Unsafe, "%s (-F moves it all the same)", why)
 	}

@@ -50,6 +50,9 @@ func discreet(st *state.State, texts []string) string {
 // unstartable says what a change would stop in vain, or "", and which starts would fail. st is the
 // state after the change; from and to are the placements before and after it, and actions lead there.
 func (s *Server) unstartable(ctx context.Context, st *state.State, from, to []policy.Placement, actions []policy.Action, now time.Time) (why string, doubts []string) {
+	if why := s.stopsInVain(st, now); why != "" {
+		return why, nil
+	}
 	against, silent, err := s.avoidObstacles(ctx, st, from, to, actions, now, func(banned *state.State) ([]policy.Placement, error) {
 		d, err := s.decide(banned, now)
 		if err == nil {

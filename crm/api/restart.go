@@ -46,6 +46,11 @@ func (s *Server) restart(r *http.Request, name string, force bool) (any, error) 
 	if why := notStartedAgain(after, state.Descendants(state.FindResource(st.Config.Policy, name))); why != "" {
 		return nil, errorf(NotApplicable, "%s would not start again now, so it is not stopped: %s", name, why)
 	}
+	if to, err := imagine(st, cmd, now); err == nil && !force {
+		if why := s.stopsInVain(to, now); why != "" {
+			return nil, errorf(Unsafe, "%s (-F restarts it all the same)", why)
+		}
+	}
 	at, why, unsure := s.firstObstacle(r.Context(), st, restarts(st, after.Plan.Current, after.Plan.Actions), now)
 	if why != "" && !force {
 		return nil, errorf(Unsafe, "%s would stop, and not start again on %s: %s (-F restarts it all the same)", at.resource, at.node, why)

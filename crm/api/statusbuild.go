@@ -42,6 +42,7 @@ func (s *Server) status(now time.Time) *Status {
 	b.nodes()
 	b.lastMajority()
 	b.stranded()
+	b.notEmptied()
 	b.exposed()
 	b.unarmed()
 	b.pauses()

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -35,6 +37,45 @@ func (b *statusBuilder) stranded() {
 				Task: task, Resource: p.Resource, Reasons: []policy.Reason{{Rule: "node-lost", Object: n.Name, Text: text}},
 			})
 		}
+	}
+	b.behindFencing()
+}
+
+// behindFencing adds the other starts and promotions that wait for a failed fencing, and warns of what runs
+// now and would wait, too.
+func (b *statusBuilder) behindFencing() {
+	named, waiting := map[string]bool{}, behindFailedFencing(b.state, b.decision)
+	for _, x := range b.out.Stranded {
+		named[state.BaseName(x.Resource)] = true
+	}
+	for _, id := range sortedKeys(waiting) {
+		if x := waiting[id]; (x.Task == policy.TaskStart || x.Task == policy.TaskPromote) && !named[state.BaseName(x.Resource)] {
+			named[state.BaseName(x.Resource)] = true
+			b.out.Stranded = append(b.out.Stranded, x)
+		}
+	}
+	for _, node := range sortedKeys(b.state.Fencing) {
+		if !fencingFails(b.state, node) {
+			continue
+		}
+		var names []string
+		devices, without := fenceDevices(b.state), b.state.Without(node)
+		for _, p := range b.out.Placement {
+			name := state.BaseName(p.Resource)
+			if _, absent := slices.BinarySearch(without, name); running(p) && p.Node != node && !absent && !named[name] && !devices[name] {
+				named[name], names = true, append(names, name)
+			}
+		}
+		if len(names) > 0 {
+			b.warn("it is not certain that %s does not run %s: until it is fenced, nothing of that starts again after a stop or a failure", node, plain.Few(names, 5))
+		}
+	}
+}
+
+// notEmptied warns of failures whose on-fail = standby is not followed.
+func (b *statusBuilder) notEmptied() {
+	for _, x := range b.decision.NotEmptied {
+		b.warn("%s failed on %s, which is not put in standby for that: %s; %s", x.Resource, x.Node, x.Why, x.WayOut)
 	}
 }
 

@@ -23,6 +23,7 @@ type Decision struct {
 
 	CrashLoops []CrashLoop // likewise
 	Flapping   []Flapping
+	NotEmptied []Spared // failures whose on-fail = standby is not followed
 
 	bans   map[string]policy.Reason // the temporary bans of passOver, leaveFlapping and avoid, by id, with their reasons
 	missed []policy.Blocked         // actions left out because their node cannot be fenced; see avoid
@@ -45,10 +46,16 @@ func DecideNeeding(s *state.State, now time.Time, dc string, quorum bool, needed
 	if err != nil {
 		return nil, err
 	}
+	if d.NotEmptied = notEmptied(plan); len(d.NotEmptied) > 0 {
+		overlay(in.Status, policy.AttrNotEmptied, d.NotEmptied)
+		if plan, err = policy.Decide(in); err != nil {
+			return nil, err
+		}
+	}
 	if len(plan.FenceCauses) > 0 {
 		p := &sparing{s: s, c: in.Config, dc: dc, quorum: quorum, needed: needed}
 		if d.Spared = p.spare(plan); len(d.Spared) > 0 {
-			overlay(in.Status, d.Spared)
+			overlay(in.Status, policy.AttrSpared, d.Spared)
 			if plan, err = policy.Decide(in); err != nil {
 				return nil, err
 			}

@@ -169,8 +169,8 @@ func neverRan(n *state.Node, resource string) bool {
 	return found
 }
 
-// overlay tells the engine for which resources nodes are spared.
-func overlay(st *policy.Status, spared []Spared) {
+// overlay tells the engine, by a node attribute, for which resources nodes are spared.
+func overlay(st *policy.Status, attribute string, spared []Spared) {
 	for i := range st.Nodes {
 		var names []string
 		for _, x := range spared {
@@ -179,7 +179,7 @@ func overlay(st *policy.Status, spared []Spared) {
 			}
 		}
 		if len(names) > 0 {
-			set := policy.NVSet{ID: st.Nodes[i].Name + "-spared", Pairs: []policy.Pair{{Name: policy.AttrSpared, Value: strings.Join(names, " ")}}}
+			set := policy.NVSet{ID: st.Nodes[i].Name + attribute, Pairs: []policy.Pair{{Name: attribute, Value: strings.Join(names, " ")}}}
 			st.Nodes[i].Attributes = append(st.Nodes[i].Attributes, set)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -14,6 +15,11 @@ func (d *Daemon) Leave(ctx context.Context) error {
 	v := d.member.View()
 	if !v.Quorum {
 		return core.ErrNoQuorum
+	}
+	if slices.ContainsFunc(v.Members, func(m core.MemberView) bool { return m.Name != d.name && !m.Witness }) {
+		if err := d.member.CheckRemoval(ctx, d.name); err != nil { // before anything moves
+			return err
+		}
 	}
 	d.leave()
 	if !d.left() {

@@ -356,7 +356,9 @@ func (t *transition) cleanOne(node, rsc string, c *Cleanup) bool {
 	if c.Regained {
 		t.countFlap(n, rsc, c.Operation)
 	}
-	if c.Forget && !(c.Look && n.History[rsc].Last != nil) {
+	// A lost node cannot be probed again. Without the record of a stop there, no start elsewhere is safe.
+	keeps := c.Look && n.Phase == PhaseLost && n.History[rsc].stoppedForCertain(rsc)
+	if c.Forget && !keeps && !(c.Look && n.History[rsc].Last != nil) {
 		t.dropHistory(n, rsc)
 		return true
 	}
@@ -377,11 +379,13 @@ func (t *transition) cleanOne(node, rsc string, c *Cleanup) bool {
 		h.reloadAgain(rsc, n.History[rsc].Records[lastFailureID(rsc)])
 	}
 	h.Look = c.Look && h.Last != nil
-	if len(h.Records) == 0 || noticed || c.Look && !h.Look {
+	switch {
+	case keeps && !h.stoppedForCertain(rsc): // the failed probe is all that says so
+	case !keeps && (len(h.Records) == 0 || noticed || c.Look && !h.Look):
 		// Drop the history so that the resource is probed. It held only failures, or a watch's
 		// report that will not be repeated, or a probe of a stopped resource was requested.
 		delete(n.History, rsc)
-	} else {
+	default:
 		n.History[rsc] = &h
 	}
 	t.touch("rsc:" + rsc)

@@ -224,9 +224,7 @@ func (s *State) nodeState(name, devices string, inFlight []*Operation) policy.No
 	if n != nil {
 		ns.Attributes = n.transientAttributes(devices)
 		ns.History, ns.Interrupted = n.history(inFlight), s.interruptedOn(name)
-		if n.Phase == PhaseLost {
-			ns.Without = s.without(n)
-		}
+		ns.Without = s.Without(name)
 	}
 	return ns
 }

@@ -6,22 +6,22 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// without are the primitives that do not run on a lost node, for certain, so that a start of
+// Without returns the sorted primitives that do not run on a lost node, for certain, so that a start of
 // them elsewhere need not wait until the node is fenced.
 //
 // Invariant: only what the log knows to be stopped there, or never found, is among them, and
 // only while no order about it is without an answer. A lost node gets no new orders, and
 // executors act on nothing else. Copies of a clone wait as ever, and so does what a person may
 // have started there.
-func (s *State) without(n *Node) []string {
-	if s.Settings.Nodes[n.Name].Maintenance {
+func (s *State) Without(node string) []string {
+	n := s.Nodes[node]
+	if n == nil || n.Phase != PhaseLost || s.Settings.Nodes[n.Name].Maintenance {
 		return nil
 	}
 	var out []string
 	strays := n.Strays()
 	for _, name := range sortedKeys(n.History) {
-		h := n.History[name]
-		if BaseName(name) != name || h.Last != nil || len(h.Records) == 0 || h.mayRun(name) || h.watched() {
+		if BaseName(name) != name || !n.History[name].stoppedForCertain(name) {
 			continue
 		}
 		if _, reported := strays[name]; !reported && !s.Unwatched[name] {
@@ -34,6 +34,11 @@ func (s *State) without(n *Node) []string {
 		}
 	}
 	return out
+}
+
+// stoppedForCertain says whether the last word of a history is a stop, or a probe that found nothing.
+func (h *ResourceHistory) stoppedForCertain(name string) bool {
+	return h.Last == nil && len(h.Records) > 0 && !h.mayRun(name) && !h.watched()
 }
 
 // watched says whether something was found after the last operation.

@@ -29,9 +29,14 @@ func TestWithout(t *testing.T) {
 		t.Errorf("a member is without %v", w)
 	}
 	h.must(Command{Lost: &Lost{Node: "n1", Boot: 1}})
-	for _, n := range h.s.Status("n2", true).Nodes {
-		if want := []string{"missing", "never", "stopped"}; n.Name == "n1" && !slices.Equal(n.Without, want) {
-			t.Errorf("%v, want %v", n.Without, want)
+	check := func(when string, want ...string) {
+		if got := h.s.Status("n2", true).Nodes[0].Without; !slices.Equal(got, want) {
+			t.Errorf("%s: %v, want %v", when, got, want)
 		}
 	}
+	check("lost", "missing", "never", "stopped")
+	h.must(Command{Cleanup: &Cleanup{Look: true}})
+	check("after a cleanup", "missing", "never", "stopped")
+	h.must(Command{Cleanup: &Cleanup{Look: true, Forget: true}})
+	check("after a refresh", "missing", "never", "stopped")
 }
