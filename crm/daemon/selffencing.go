@@ -54,6 +54,14 @@ func selfFencingOf(s *state.State, node string) selfFencing {
 	return alone
 }
 
+// canArm says why this node's watchdog could not be armed, if its machine can tell beforehand.
+func (d *Daemon) canArm(device string, virtual bool) error {
+	if m, ok := d.cfg.Machine.(interface{ CanArm(string, bool) error }); ok {
+		return m.CanArm(device, virtual)
+	}
+	return nil
+}
+
 // selfFencingRetry is the pause after self-fencing failed to start.
 const selfFencingRetry = 10 * time.Second
 

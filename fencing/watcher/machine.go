@@ -27,15 +27,30 @@ type ThisMachine struct{}
 
 // Arm opens the hardware's watchdog.
 func (ThisMachine) Arm(device string, virtual bool, timeout time.Duration) (Watchdog, error) {
-	if how := watchdog.Virtual(os.DirFS("/")); how != "" && !virtual {
-		return nil, fmt.Errorf("this is a virtual machine (%s), whose watchdog stands still when the hypervisor pauses it: "+
-			"fence it by the hypervisor, or set allow_virtual = true where that never happens", how)
+	if err := refuseVirtual(virtual); err != nil {
+		return nil, err
 	}
 	wd, err := watchdog.Open(device, timeout)
 	if err != nil {
 		return nil, err
 	}
 	return wd, nil
+}
+
+// CanArm returns why Arm would fail, as far as that shows without opening the device, which would start it.
+func (ThisMachine) CanArm(device string, virtual bool) error {
+	if _, err := os.Stat(device); err != nil {
+		return fmt.Errorf("no watchdog: %w", err)
+	}
+	return refuseVirtual(virtual)
+}
+
+func refuseVirtual(allowed bool) error {
+	if how := watchdog.Virtual(os.DirFS("/")); how != "" && !allowed {
+		return fmt.Errorf("this is a virtual machine (%s), whose watchdog stands still when the hypervisor pauses it: "+
+			"fence it by the hypervisor, or set allow_virtual = true where that never happens", how)
+	}
+	return nil
 }
 
 // End ends this machine at once: nothing is stopped, nothing is written out. It

@@ -30,6 +30,8 @@ type Device struct {
 	// Watched says in which boot a node is watched, and by a watchdog of which
 	// timeout; or why it is not. nil, outside of a cluster, knows of no node.
 	Watched func(node string) (boot uint64, timeout time.Duration, err error)
+	// CanArm says why this node's watchdog could not be armed. With nil, nothing is known against it.
+	CanArm func(device string, virtual bool) error
 }
 
 // Metadata describes the device.
@@ -46,17 +48,22 @@ func (Device) Metadata() agent.Metadata {
 			{Name: "plug", Type: "string", Obsoletes: "port", ShortDesc: "The node"},
 			{Name: "port", Type: "string", Deprecated: true, ShortDesc: "Old name of plug"},
 		},
-		Actions: []agent.ActionInfo{{Name: fencing.Reboot}, {Name: fencing.Status}, {Name: fencing.Monitor}},
+		Actions: []agent.ActionInfo{{Name: fencing.Reboot}, {Name: fencing.Status}, {Name: fencing.Monitor}, {Name: fencing.ValidateAll}},
 	}
 }
 
 // Run answers one request.
 func (d Device) Run(ctx context.Context, req agent.Request) agent.Result {
-	if req.Action == fencing.Monitor {
+	v := d.Metadata().Values(req.Params)
+	if req.Action == fencing.ValidateAll && d.CanArm != nil {
+		if err := d.CanArm(v.Text("watchdog"), v.Flag("allow_virtual")); err != nil {
+			return agent.Result{Outcome: fencing.Failure, Reason: err.Error()}
+		}
+	}
+	if req.Action == fencing.Monitor || req.Action == fencing.ValidateAll {
 		return agent.Result{Outcome: fencing.Succeeded}
 	}
-	node := d.Metadata().Values(req.Params).Text("plug")
-	wait, err := d.wait(node, req)
+	wait, err := d.wait(v.Text("plug"), req)
 	switch {
 	case err != nil:
 		return agent.Result{Outcome: fencing.Failure, Reason: err.Error()}

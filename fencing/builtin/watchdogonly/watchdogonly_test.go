@@ -49,3 +49,21 @@ func TestAWatchedNodeIsResetInTime(t *testing.T) {
 		})
 	}
 }
+
+func TestValidationAsksWhetherTheWatchdogCanBeArmed(t *testing.T) {
+	d := Device{CanArm: func(device string, virtual bool) error {
+		if device != "/dev/watchdog" || !virtual {
+			return errors.New("no " + device)
+		}
+		return nil
+	}}
+	for want, params := range map[string]map[string]string{
+		"":                 {"allow_virtual": "true"},
+		"no /dev/watchdog": {},
+		"no /dev/wtachdog": {"allow_virtual": "true", "watchdog": "/dev/wtachdog"},
+	} {
+		if r := d.Run(t.Context(), agent.Request{Action: fencing.ValidateAll, Params: params}); r.Reason != want || (r.Err() == nil) != (want == "") {
+			t.Errorf("%v: %+v", params, r)
+		}
+	}
+}
