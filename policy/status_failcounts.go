@@ -197,7 +197,7 @@ func (rd *reading) expired(x *result) bool {
 	if !expired && lastFailure && (x.Operation == TaskStart || x.Operation == TaskMonitor) {
 		rd.clearIfChanged(x.OpRecord)
 	}
-	if !expired && lastFailure && m.st.Careful && (x.Operation == TaskPromote || x.Operation == TaskDemote || x.Operation == taskNoticed) {
+	if !expired && lastFailure && m.st.Careful && (x.Operation == TaskPromote || x.Operation == TaskDemote || x.Operation == TaskNoticed) {
 		rd.clearRoleFailure(*x.OpRecord)
 	}
 	if expired && x.probe() {
@@ -224,8 +224,8 @@ func (rd *reading) clearIfChanged(o *OpRecord) {
 	check()
 }
 
-// taskNoticed is the operation of a failure that no monitor has found.
-const taskNoticed = "asyncmon"
+// TaskNoticed is the operation of a failure that no monitor has found.
+const TaskNoticed = "asyncmon"
 
 // clearRoleFailure is clearIfChanged for a failed promotion or demotion, and for a noticed failure. In a CIB they
 // outlast the parameters that caused them.

@@ -366,7 +366,7 @@ func opText(o *OpRecord) string {
 	if o.IntervalMS > 0 {
 		return o.Operation + " every " + strconv.FormatInt(o.IntervalMS/1000, 10) + "s"
 	}
-	if o.Operation == taskNoticed {
+	if o.Operation == TaskNoticed {
 		return TaskMonitor
 	}
 	return o.Operation

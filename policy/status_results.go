@@ -100,7 +100,7 @@ func validEntry(o *OpRecord) bool {
 		return false
 	}
 	switch o.Operation {
-	case TaskMonitor, TaskStart, TaskStop, TaskPromote, TaskDemote, TaskMigrateTo, TaskMigrateFrom, taskNoticed:
+	case TaskMonitor, TaskStart, TaskStop, TaskPromote, TaskDemote, TaskMigrateTo, TaskMigrateFrom, TaskNoticed:
 	default:
 		return false
 	}

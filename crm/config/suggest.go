@@ -2,9 +2,9 @@ package config
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/nearest"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // didYouMean is the sentence of a suggestion with its leading blank, or "".
@@ -16,10 +16,4 @@ func didYouMean(given string, known []string) string {
 }
 
 // listed writes names as "a, b, c", cut when there are many.
-func listed(names []string) string {
-	const most = 12
-	if len(names) > most {
-		return strings.Join(names[:most], ", ") + fmt.Sprintf(" and %d more", len(names)-most)
-	}
-	return strings.Join(names, ", ")
-}
+func listed(names []string) string { return plain.Few(names, 12) }

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -28,29 +29,34 @@ func TestAFailingNewcomerMovesNothing(t *testing.T) {
 		},
 	} {
 		for _, runs := range []time.Duration{0, 10 * time.Second, 2 * time.Minute} {
-			hasRun := runs > time.Minute
-			w := three(t, 9, cluster())
-			home, next := w.on("a"), cluster()
+			next := cluster()
 			add(next)
-			fails := func() {
-				w.hosts[home].agent.Script("new", agents.Start, slices.Repeat([]fake.Answer{{Code: agents.ErrGeneric}}, 5)...)
-			}
-			if runs == 0 {
-				fails()
-			}
-			set := &state.SetConfig{Base: w.s.Config.Version, Policy: next}
-			set.Part(w.s)
-			w.apply(state.Command{SetConfig: set})
-			w.run(max(runs, 10*time.Second))
-			if runs > 0 {
-				fails()
-				w.crash("new")
-				w.run(30 * time.Second)
-			}
-			if moved := w.on("a") != home; moved != hasRun || (w.on("new") != "") != hasRun {
-				w.fail("%s, after %v: the group went from %s to %q, and the newcomer is on %q", how, runs, home, w.on("a"), w.on("new"))
-			}
+			three(t, 9, cluster()).failsAfter(how, "new", next, runs)
 		}
+	}
+}
+
+// failsAfter applies a configuration, in which a resource fails for good on g's node after it has run for a time.
+// It may take g along only if that was more than a minute.
+func (w *world) failsAfter(how, name string, next *policy.Config, runs time.Duration) {
+	home, hasRun := w.on("a"), runs > time.Minute
+	fails := func() {
+		w.hosts[home].agent.Script(name, agents.Start, slices.Repeat([]fake.Answer{{Code: agents.ErrGeneric}}, 5)...)
+	}
+	if runs == 0 {
+		fails()
+	}
+	set := &state.SetConfig{Base: w.s.Config.Version, Policy: next}
+	set.Part(w.s)
+	w.apply(state.Command{SetConfig: set})
+	w.run(max(runs, 10*time.Second))
+	if runs > 0 {
+		fails()
+		w.crash(name)
+		w.run(30 * time.Second)
+	}
+	if moved := w.on("a") != home; moved != hasRun || (w.on(name) != "") != hasRun {
+		w.fail("%s, after %v: the group went from %s to %q, and %s is on %q", how, runs, home, w.on("a"), name, w.on(name))
 	}
 }
 
@@ -141,27 +147,7 @@ func TestAMistypedHelperMovesNothing(t *testing.T) {
 			return c
 		}
 		for _, runs := range []time.Duration{0, 10 * time.Second, 2 * time.Minute} {
-			hasRun := runs > time.Minute
-			w := three(t, 9, withHelper("80"))
-			home := w.on("a")
-			fails := func() {
-				w.hosts[home].agent.Script("helper", agents.Start, slices.Repeat([]fake.Answer{{Code: agents.ErrGeneric}}, 5)...)
-			}
-			if runs == 0 {
-				fails()
-			}
-			set := &state.SetConfig{Base: w.s.Config.Version, Policy: withHelper("8o")}
-			set.Part(w.s)
-			w.apply(state.Command{SetConfig: set})
-			w.run(max(runs, 10*time.Second))
-			if runs > 0 {
-				fails()
-				w.crash("helper")
-				w.run(30 * time.Second)
-			}
-			if moved := w.on("a") != home; moved != hasRun || (w.on("helper") != "") != hasRun {
-				w.fail("member: %v, after %v: the group went from %s to %q, and the helper is on %q", member, runs, home, w.on("a"), w.on("helper"))
-			}
+			three(t, 9, withHelper("80")).failsAfter(fmt.Sprint("member: ", member), "helper", withHelper("8o"), runs)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // Noticed is the operation under which a watch's finding is recorded.
-const Noticed = "asyncmon"
+const Noticed = policy.TaskNoticed
 
 // The exit reasons with which a node reports stops and demotions that it made without
 // quorum.
