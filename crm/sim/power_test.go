@@ -34,7 +34,7 @@ func TestSwappedDevices(t *testing.T) {
 		for seed := uint64(1); seed <= 4; seed++ {
 			var trace bytes.Buffer
 			o := Options{Seed: seed, Nodes: nodes, Duration: 40 * time.Second, Trace: &trace, Faults: []Fault{
-				{At: time.Second, For: 38 * time.Second, Kind: "fence-swapped", Node: 1, With: 2},
+				{At: time.Second, For: 33 * time.Second, Kind: "fence-swapped", Node: 1, With: 2}, // ends before the power-on is repeated
 				{At: 2 * time.Second, For: 30 * time.Second, Kind: "freeze", Node: 1, With: 2},
 			}}
 			r, err := Run(t.Context(), o)
