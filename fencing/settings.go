@@ -1,6 +1,7 @@
 package fencing
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -54,6 +55,18 @@ const defaultRetries = 2
 var harmless = []Action{On, Status, List, "list-status", Monitor, Metadata, ValidateAll}
 
 var callActions = []Action{Off, On, Reboot, Status, List, Monitor}
+
+// UnknownAction says which parameter replaces off, on or reboot by an action that the agent does not offer,
+// or is "". Agents take "disable" and "enable" for off and on without listing them.
+func UnknownAction(params map[string]string, offers func(Action) bool) string {
+	for _, a := range []Action{Off, On, Reboot} {
+		name := "pcmk_" + string(a) + "_action"
+		if word := Action(strings.TrimSpace(params[name])); !slices.Contains([]Action{"", a, "disable", "enable"}, word) && !offers(word) {
+			return fmt.Sprintf("%s = %q: the agent has no such action", name, word)
+		}
+	}
+	return ""
+}
 
 // reader collects problems while parameters are read.
 type reader struct {

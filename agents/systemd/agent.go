@@ -65,6 +65,8 @@ type Agent struct {
 	link *link // nil when there is none
 	subs map[*subscription]struct{}
 	shut bool
+
+	apart Apart // under mu
 }
 
 var (

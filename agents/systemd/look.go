@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/godbus/dbus/v5"
 	"golang.org/x/sys/unix"
@@ -84,12 +85,23 @@ func (a *Agent) find(ctx context.Context, name string) (u unit, now sight, err e
 	return u, now, err
 }
 
-// find asks for everything in one call: a unit that is to run again soon waits for each.
-// The manager loads what it has not in memory, and answers for aliases with the main name.
 func (l *link) find(ctx context.Context, name string) (unit, sight, error) {
-	c, err := l.call(ctx, managerPath, managerIface+".ListUnitsByNames", []string{name})
+	units, sights, err := l.findAll(ctx, []string{name})
 	if err != nil {
 		return unit{}, sight{}, err
+	}
+	return units[0], sights[0], nil
+}
+
+// findAll asks for everything in one call: a unit that is to run again soon waits for each.
+// The manager loads what it has not in memory, and answers for aliases with the main name.
+func (l *link) findAll(ctx context.Context, names []string) (units []unit, sights []sight, err error) {
+	if len(names) == 0 {
+		return nil, nil, nil
+	}
+	c, err := l.call(ctx, managerPath, managerIface+".ListUnitsByNames", names)
+	if err != nil {
+		return nil, nil, err
 	}
 	var found []struct {
 		ID, Description, Load, Active, Sub, Following string
@@ -99,13 +111,15 @@ func (l *link) find(ctx context.Context, name string) (unit, sight, error) {
 		JobPath                                       dbus.ObjectPath
 	}
 	if err := c.Store(&found); err != nil {
-		return unit{}, sight{}, err
+		return nil, nil, err
 	}
-	if len(found) != 1 {
-		return unit{}, sight{}, fmt.Errorf("systemd knows %d units of the name %s", len(found), name)
+	if len(found) != len(names) {
+		return nil, nil, fmt.Errorf("systemd knows %d units for %s", len(found), strings.Join(names, ", "))
 	}
-	f := found[0]
-	return unit{name: name, id: f.ID, path: f.Path}, sight{f.Load, f.Active, f.Job}, nil
+	for i, f := range found {
+		units, sights = append(units, unit{name: names[i], id: f.ID, path: f.Path}), append(sights, sight{f.Load, f.Active, f.Job})
+	}
+	return units, sights, nil
 }
 
 // get reads one property.

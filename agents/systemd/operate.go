@@ -30,6 +30,12 @@ func (a *Agent) start(ctx context.Context, name string) agents.Result {
 			return refused(err)
 		}
 	}
+	switch why, err := a.secondCopy(ctx, u); {
+	case err != nil:
+		return lost(ctx, "start of "+name, err)
+	case why != "":
+		return outcome.Of(agents.ErrGeneric, "%s", why)
+	}
 	result, err := a.insist(ctx, u, "StartUnit", replacing, snapshot.up)
 	if err != nil {
 		return a.gaveUp(ctx, "start", u, err)

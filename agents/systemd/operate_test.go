@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -246,4 +247,21 @@ func TestUnitsTiedToOurDaemon(t *testing.T) {
 	if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0], "After=holdfast.service") {
 		t.Errorf("%q %v", warnings, err)
 	}
+}
+
+// A unit requires one that the cluster may run elsewhere, through a third one. It starts only beside that.
+func TestAStartBringsUpNoSecondCopy(t *testing.T) {
+	h := newHost(t)
+	api := h.add(fake.Unit{Name: "api.service"})
+	h.add(fake.Unit{Name: "helper.service", Requires: []string{"api.service", "worker.service"}})
+	worker := h.add(fake.Unit{Name: "worker.service", Requires: []string{"helper.service"}})
+	if got := h.agent.PulledIn(t.Context(), worker.Agent, worker.Params); !slices.Equal(got, []string{"helper.service", "api.service"}) {
+		t.Errorf("it pulls in %v", got)
+	}
+	h.agent.SetApart(func(unit, other string) bool { return unit == "worker.service" && other == "api.service" })
+	if r := h.do(worker, agents.Start, 5*time.Second); !strings.Contains(r, "would also start api.service") {
+		t.Errorf("got %s", r)
+	}
+	expect(t, h.do(api, agents.Start, 5*time.Second), "ok")
+	expect(t, h.do(worker, agents.Start, 5*time.Second), "ok")
 }

@@ -90,6 +90,7 @@ func Decode(set Set, opt Options) (*Decoded, Diagnostics) {
 	d.lintOwners()
 	d.lintServes()
 	d.lintNested()
+	d.lintOnMounts()
 	d.lintBoards()
 	d.lintPlugs()
 	for key := range d.masked {

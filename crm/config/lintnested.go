@@ -61,6 +61,38 @@ func (d *decoder) lintNested() {
 	})
 }
 
+// lintOnMounts warns of a resource with a path on a file system to which it is not tied. Where that is not
+// mounted, it would find an empty folder, and write to the node's own disk.
+func (d *decoder) lintOnMounts() {
+	d.objectTo(func(c *policy.Config) []objection {
+		at, isMount := map[string]mounted{}, map[string]bool{}
+		for _, m := range mountsOf(c) {
+			at[m.directory], isMount[m.id] = m, true
+		}
+		if len(at) == 0 {
+			return nil
+		}
+		var out []objection
+		ties := tiesOf(c)
+		for _, r := range fullResources(c) {
+			for _, name := range sortedKeys(r.params) {
+				file, _, _ := strings.Cut(r.params[name], " ") // of a command, the program
+				m, ok := below(at, path.Clean(file))
+				if !ok || isMount[r.id] || m.cloned || ties.place.same(r.id, m.id) {
+					continue
+				}
+				out = append(out, objection{
+					key: "on mount " + m.id + " " + r.id, pos: r.at(name), title: "Not tied to its file system", mild: true,
+					text: fmt.Sprintf("%s of %q lies in %s of %q (%s), but the two may run on different nodes; put both into one group, %[4]q first, or write an order and a colocation",
+						name, r.id, m.directory, m.id, m.pos),
+				})
+				break
+			}
+		}
+		return out
+	})
+}
+
 // below finds the file system in which a folder lies.
 func below(at map[string]mounted, folder string) (mounted, bool) {
 	for ; path.IsAbs(folder) && folder != "/"; folder = path.Dir(folder) {

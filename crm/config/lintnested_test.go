@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -44,6 +45,24 @@ func TestNestedMounts(t *testing.T) {
 		}
 		if x.wrong == "" && said != "" || x.wrong != "" && !strings.HasPrefix(said, fmt.Sprintf("Nested mounts: %q", x.wrong)) {
 			t.Errorf("%s: %q", name, said)
+		}
+	}
+}
+
+func TestAPathOnAFileSystemThatMayBeElsewhere(t *testing.T) {
+	const disk = "resource \"filesystem\" \"disk\" {\n  device = \"/dev/vg/www\"\n  directory = \"/srv/www\"\n}\n"
+	job := func(params string) string { return "resource \"process\" \"job\" {\n" + params + "\n}\n" }
+	inside := job("command = \"/bin/true\"\ndirectory = \"/srv/www\"")
+	for text, warned := range map[string]bool{
+		disk + inside: true,
+		disk + job(`command = "/srv/www/bin/job -v"`):                              true,
+		disk + job(`command = "/srv/www2/bin/job"`):                                false,
+		"group \"g\" {\n" + disk + inside + "}\n":                                  false,
+		disk + inside + "colocation \"c\" {\n  resource = job\n  with = disk\n}\n": false,
+	} {
+		_, found := Decode(NewSet(Document{Name: "c.hcl", Text: []byte(text)}), Options{ToRun: true})
+		if slices.ContainsFunc(found, func(d Diagnostic) bool { return d.Title == "Not tied to its file system" }) != warned {
+			t.Errorf("%s: %v", text, found)
 		}
 	}
 }

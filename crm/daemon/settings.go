@@ -6,6 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents/systemd"
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -67,6 +70,7 @@ func (d *Daemon) applyDropIns(ctx context.Context, s *state.State) {
 		return
 	}
 	d.hadUnits = len(units) > 0
+	d.agents.systemd.SetApart(unitsApart(s.Config.Policy))
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	if err := d.agents.systemd.Sync(ctx, units); err != nil {
@@ -79,6 +83,18 @@ func (d *Daemon) applyDropIns(ctx context.Context, s *state.State) {
 	}
 	for _, w := range warnings {
 		d.log.Warn(w)
+	}
+}
+
+// unitsApart says which units of a configuration may run on different nodes.
+func unitsApart(c *policy.Config) systemd.Apart {
+	owners := precheck.UnitOwners(c)
+	if len(owners) < 2 {
+		return nil
+	}
+	apart := config.Apart(c)
+	return func(unit, other string) bool {
+		return owners[unit] != "" && owners[other] != "" && apart(owners[unit], owners[other])
 	}
 }
 

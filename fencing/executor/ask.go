@@ -88,6 +88,9 @@ func (e *Executor) Test(ctx context.Context, d fencing.Device, targets ...string
 	if d.Agent == fencing.ManualAgent {
 		return nil
 	}
+	if why := fencing.UnknownAction(d.Params, d.Abilities.Can); why != "" {
+		return []Finding{{Device: d.Name, Action: fencing.Monitor, Result: agent.Result{Outcome: fencing.Failure, Reason: why}}}
+	}
 	settings, _ := d.Settings()
 	findings := []Finding{e.ask(ctx, d, settings, fencing.Monitor, fencing.RunDevice{})}
 	if !d.Abilities.Can(fencing.Status) {

@@ -249,7 +249,7 @@ func (m *Manager) property(u *state, name string) (any, bool) {
 		return u.After, true
 	case "Requires":
 		return u.Requires, true
-	case "BindsTo", "PartOf":
+	case "BindsTo", "PartOf", "Wants":
 		return []string{}, true
 	case "Before":
 		before := []string{}

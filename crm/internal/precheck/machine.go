@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/ocf"
 	"github.com/holdfast-ha/holdfast/crm/internal/secretref"
+	"github.com/holdfast-ha/holdfast/fencing"
 	fenceagent "github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 )
@@ -82,6 +83,12 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 		return Answer{Status: agents.NotInstalled, Code: agents.ErrInstalled, Reason: err.Error()}
 	}
 	meta, err := agent.Metadata(ctx, q.Agent)
+	if err == nil && q.Agent.Class == "stonith" {
+		offers := func(a fencing.Action) bool { return meta.Offers(agents.Action(a)) }
+		if why := fencing.UnknownAction(params, offers); why != "" {
+			return Answer{Status: agents.NotInstalled, Code: agents.ErrInstalled, Reason: why}
+		}
+	}
 	switch {
 	case err == nil && !meta.Offers(agents.ValidateAll):
 		return Answer{}
@@ -97,6 +104,9 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 	if r.Code != agents.OK && meta != nil {
 		a.Inner, a.Absent = looksInside(meta), ocf.AbsentPath(params, meta)
 		a.Paths = namesOf(r.Absent)
+	}
+	if p, ok := agent.(puller); ok {
+		a.Pulls = p.PulledIn(ctx, q.Agent, params)
 	}
 	if isolates, found := m.isolates(q.Agent, params); found {
 		return isolates

@@ -55,6 +55,9 @@ type Answer struct {
 	// Paths are the names of the file for lack of which the agent has failed, if that is known.
 	Paths []string `json:"paths,omitempty"`
 
+	// Pulls are the systemd units that the resource's unit starts along with itself.
+	Pulls []string `json:"pulls,omitempty"`
+
 	// Devices are the numbers of the devices that were asked for, by name: "253:4". One
 	// that the node does not have is left out.
 	Devices map[string]string `json:"devices,omitempty"`

@@ -22,6 +22,7 @@ type Round struct {
 
 	places map[string][]string // the nodes that may run a resource, by its configured name
 	state  *state.State
+	after  *policy.Config // of a change
 	disks  disks
 	trials []trial
 
@@ -45,12 +46,12 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 		agent  agents.Spec
 		params map[string]string
 	}
-	known, inForce, addresses := map[place]call{}, map[string]bool{}, addressesIn(st.Config.Policy)
+	known, inForce, addresses := map[place]call{}, map[string]bool{}, addressesIn(st.InForce())
 	for a := range Possible(input(before)) {
 		known[place{a.Resource, a.Node}] = call{specOf(a), a.Params}
 		inForce[state.BaseName(a.Resource)] = true
 	}
-	r := &Round{Questions: map[string][]Question{}, cases: map[string]*Case{}, places: map[string][]string{}, state: st, now: now}
+	r := &Round{Questions: map[string][]Question{}, cases: map[string]*Case{}, places: map[string][]string{}, state: st, after: after, now: now}
 	losesDevice := slices.ContainsFunc(before.Resources, func(d policy.Resource) bool {
 		return d.Class == "stonith" && state.FindResource(after, d.ID) == nil
 	})
@@ -190,7 +191,7 @@ func (r *Round) Findings(silent map[string]string) []Finding {
 			}
 		}
 	}
-	out := slices.Concat(Judge(cases), r.disks.findings(), r.failedTrials(), r.failedServers(), r.failedScripts(), r.lacking())
+	out := slices.Concat(Judge(cases), r.disks.findings(), r.pulledApart(), r.failedTrials(), r.failedServers(), r.failedScripts(), r.lacking())
 	for _, node := range slices.Sorted(maps.Keys(silent)) {
 		if about := r.about(node); len(about) > 0 {
 			out = append(out, Finding{Nodes: []string{node}, Text: "not asked whether it could run " + some(about) + ": " + silent[node]})

@@ -1,0 +1,13 @@
+package config
+
+import "github.com/holdfast-ha/holdfast/policy"
+
+// Apart returns a test of whether the second of two primitives may run on another node than the first, and
+// on that one alone: it is not cloned, and no group or mandatory colocation ties them.
+func Apart(c *policy.Config) func(primitive, other string) bool {
+	ties, cloned := tiesOf(c), map[string]bool{}
+	for _, r := range fullResources(c) {
+		cloned[r.id] = r.cloned
+	}
+	return func(primitive, other string) bool { return !cloned[other] && !ties.place.same(primitive, other) }
+}

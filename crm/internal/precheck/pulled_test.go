@@ -1,0 +1,38 @@
+package precheck
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+func TestAUnitThatStartsAnotherResource(t *testing.T) {
+	api := policy.Resource{ID: "api", Kind: policy.Primitive, Class: "systemd", Type: "api"}
+	worker := policy.Resource{ID: "worker", Kind: policy.Primitive, Class: "systemd", Type: "worker.service"}
+	for name, c := range map[string]struct {
+		resources []policy.Resource
+		refused   bool
+	}{
+		"apart":       {[]policy.Resource{api, worker}, true},
+		"in a group":  {[]policy.Resource{{ID: "g", Kind: policy.Group, Children: []policy.Resource{api, worker}}}, false},
+		"cloned":      {[]policy.Resource{{ID: "all", Kind: policy.Clone, Children: []policy.Resource{api}}, worker}, false},
+		"not managed": {[]policy.Resource{worker}, false},
+	} {
+		st := state.New()
+		st.Nodes["n1"] = &state.Node{Name: "n1", Phase: state.PhaseMember}
+		r := Changes(st, time.Now(), &policy.Config{}, &policy.Config{Resources: c.resources})
+		answers := make([]Answer, len(r.Questions["n1"]))
+		for i, q := range r.Questions["n1"] {
+			if q.Resource == "worker" {
+				answers[i].Pulls = []string{"sysinit.target", "api.service"}
+			}
+		}
+		r.Take("n1", answers)
+		if found := r.Findings(nil); slices.ContainsFunc(found, func(f Finding) bool { return f.Weight == Lack }) != c.refused {
+			t.Errorf("%s: %v", name, found)
+		}
+	}
+}
