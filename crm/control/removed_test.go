@@ -2,10 +2,12 @@ package control
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -346,5 +348,25 @@ func TestNoSetOfOptionsOutweighsMaintenance(t *testing.T) {
 	g.settle(first)
 	if got := g.lines(); got != "" {
 		t.Error(got)
+	}
+}
+
+// The first member of a group is removed while it starts. The preview has the others run on.
+func TestThePreviewOfARemovalDuringAStart(t *testing.T) {
+	c := cluster()
+	c.Resources[1].Children = slices.Insert(c.Resources[1].Children, 0, primitive("first"))
+	w := three(t, 9, c)
+	w.hosts[w.on("first")].agent.Script("first", agents.Start, fake.Answer{Delay: 15 * time.Second})
+	w.crash("first")
+	w.run(5 * time.Second)
+	set := &state.SetConfig{Base: w.s.Config.Version, Policy: cluster()}
+	set.Part(w.s)
+	w.apply(state.Command{SetConfig: set})
+	steps, err := Foresee(w.s, w.now, w.leader, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if running := instances(steps[len(steps)-1].Plan.Placement, map[string]bool{"first": true, "a": true, "b": true}); len(running) != 2 {
+		t.Errorf("after %d decisions these run: %+v", len(steps), running)
 	}
 }

@@ -2,12 +2,20 @@ package state
 
 import "github.com/holdfast-ha/holdfast/policy"
 
-// Accomplished returns the state as if the given actions had succeeded in order. It is used
-// for previews only.
+// Accomplished returns the state as if what is under way on members, and then the given actions, had succeeded
+// in order. It is used for previews only.
 func Accomplished(s *State, actions []policy.Action) *State {
 	next := *s
 	t := &transition{s: &next, c: &Command{At: s.Clock}}
-	for i, a := range actions {
+	var begun []policy.Action
+	next.Pending = clone(s.Pending)
+	for _, id := range sortedKeys(s.Pending) {
+		if op := s.Pending[id]; Changes(op.Action.Task) && s.Nodes[op.Node] != nil && s.Nodes[op.Node].Phase == PhaseMember {
+			begun = append(begun, op.Action)
+			delete(next.Pending, id)
+		}
+	}
+	for i, a := range append(begun, actions...) {
 		n := s.Nodes[a.Node]
 		if a.Kind != policy.ResourceAction || n == nil || n.Phase != PhaseMember {
 			continue
