@@ -51,6 +51,7 @@ type hold struct {
 	refusedAt atomic.Pointer[time.Time] // when root's login was refused; nil after one that worked
 
 	latest  atomic.Pointer[settings] // parameters of the last start or reload: a watch goes on over a reload
+	killed  atomic.Bool              // the agent has killed the last server
 	started atomic.Int64             // how many servers were launched
 }
 

@@ -89,15 +89,18 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 
 // awaitData waits until no other server has the data, such as that of a unit that is started at
 // boot. What that one has written may stand in no binary log, so a replica's data is not trusted then.
+// A process that is ending is no sign of that: the agent's own server looks so after a kill.
 func (a *Agent) awaitData(ctx context.Context, op operation, j *job) error {
 	for {
-		who := replicated.LockedBy(filepath.Join(op.s.data, sign))
+		who, ending := replicated.LockedBy(filepath.Join(op.s.data, sign))
 		if who == "" {
 			return nil
 		}
-		if rec, err := a.record(op.s); err == nil && rec.Primary != "" && rec.Primary != op.Node {
+		switch rec, err := a.record(op.s); {
+		case ending || err != nil || rec.Primary == "":
+		case rec.Primary != op.Node:
 			op.hold.view.stray("another server had the data", false)
-		} else if rec.Primary == op.Node {
+		default:
 			if err := markUnlogged(op.s); err != nil {
 				return err
 			}

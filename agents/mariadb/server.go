@@ -110,6 +110,7 @@ func (a *Agent) launch(s settings, options []string) (ended <-chan error, err er
 	}
 	log := replicated.LogFromNow(a.errorLog(s, o))
 	a.holds.Of(s.name).log.Store(&log)
+	a.holds.Of(s.name).killed.Store(false)
 	return o.Launch(s.logFile(a.cfg.RunDir), s.program("mariadbd"), options...)
 }
 
@@ -135,6 +136,7 @@ func (a *Agent) shutDown(ctx context.Context, s settings, grace time.Duration) (
 			err = syscall.Kill(pid, syscall.SIGTERM)
 		case !killed && time.Now().After(hurry):
 			killed = true
+			a.holds.Of(s.name).killed.Store(true)
 			err = syscall.Kill(pid, syscall.SIGKILL)
 		}
 		if err != nil && !errors.Is(err, syscall.ESRCH) {

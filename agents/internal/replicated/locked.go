@@ -11,18 +11,22 @@ import (
 
 // LockedBy says which process has locked a file of a database (fcntl), "" if none has.
 // Servers lock their data so that no second one touches it.
-func LockedBy(path string) string {
+//
+// A process that was killed loses its command line first, and its locks only when all its memory is
+// freed, which can take seconds. ending says that the holder is such a one: nothing tells whose it was.
+func LockedBy(path string) (who string, ending bool) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
-		return ""
+		return "", false
 	}
 	defer f.Close()
 	lock := unix.Flock_t{Type: unix.F_WRLCK}
 	if unix.FcntlFlock(f.Fd(), unix.F_GETLK, &lock) != nil || lock.Type == unix.F_UNLCK {
-		return ""
+		return "", false
 	}
 	if unit := proc.Unit(int(lock.Pid)); unit != "" && unit != proc.Unit(os.Getpid()) {
-		return fmt.Sprintf("%s, which the cluster did not start: systemctl disable --now %s", unit, unit)
+		return fmt.Sprintf("%s, which the cluster did not start: systemctl disable --now %s", unit, unit), false
 	}
-	return fmt.Sprintf("process %d, which has to end first", lock.Pid)
+	ending = lock.Pid > 0 && proc.Arguments(int(lock.Pid)) == nil // a process in another namespace has no number
+	return fmt.Sprintf("process %d, which has to end first", lock.Pid), ending
 }
