@@ -26,6 +26,8 @@
 // record can not be changed, and commits wait: a primary that was cut off confirms nothing that the
 // next one lacks.
 //
+// A replica that can not fetch what it lacks leaves the promotion to the one that has it: see [Agent.giveWay].
+//
 // # The return of a primary
 //
 // A primary that died may have transactions in its binary log that no replica confirmed. It waits

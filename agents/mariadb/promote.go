@@ -72,6 +72,7 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 	if err := c.startEvents(ctx, op.s); err != nil {
 		op.log.Warn("the event scheduler is not started", "error", err) // a monitor names the events
 	}
+	op.hold.view.gaveWay.Store(nil)
 	op.hold.view.alone.Note(false)
 	op.hold.view.behind.Is("")
 	op.hold.view.locked.Is("")
@@ -153,7 +154,10 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, rec Record
 			return false, fmt.Errorf("%s has received more than this replica, and has not applied it: %w", best.Name, err)
 		}
 		<-stopped
-		if err := errors.Join(a.attach(ctx, op, c, best.Node), c.reach(ctx, best.at)); err != nil {
+		if err := a.fetch(ctx, op, c, best); err != nil {
+			if ctx.Err() == nil && best.at.Covers(target) {
+				a.giveWay(ctx, op, rec, best)
+			}
 			return false, fmt.Errorf("%s has more than this replica: %w", best.Name, err)
 		}
 	}
@@ -308,8 +312,10 @@ func (c session) reachBy(ctx context.Context, target position, wait func(status 
 		if status["Slave_SQL_Running"] != "Yes" {
 			return fmt.Errorf("the replication has stopped: %s", status["Last_SQL_Error"])
 		}
-		if err := wait(status); err != nil {
+		if err := wait(status); err != nil && ctx.Err() != nil {
 			return fmt.Errorf("what was received is not applied yet: %w", err)
+		} else if err != nil {
+			return err
 		}
 	}
 }

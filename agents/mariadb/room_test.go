@@ -3,6 +3,7 @@ package mariadb
 import (
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -35,12 +36,23 @@ func smallDisk(t *testing.T, path string) (fill func() (file string)) {
 	}
 }
 
-// A replica's disk fills up, and the primary crashes. The other replica takes over with every commit.
-func TestAFullReplicaIsPassedOver(t *testing.T) {
-	servers, all := newServers(t, 3)
-	primary, full, sound := servers[0], servers[1], servers[2]
-	fill := smallDisk(t, full.req.Params["data"])
-	score := func(in *instance) string { return all.Attribute(in.req.Node, "master-"+in.req.Resource) }
+// moveToSmallDisk is smallDisk for a folder with data.
+func moveToSmallDisk(t *testing.T, path string) (fill func() (file string)) {
+	t.Helper()
+	if err := os.Rename(path, path+".before"); err != nil {
+		t.Fatal(err)
+	}
+	fill = smallDisk(t, path)
+	if out, err := exec.Command("cp", "-a", path+".before/.", path).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return fill
+}
+
+// replicate makes the first server a primary with the table app.t, and waits until the others may take over.
+func replicate(t *testing.T, servers []*instance, all *members) {
+	t.Helper()
+	primary := servers[0]
 	for _, in := range servers {
 		in.does(t, in.req, agents.Start, agents.OK, "")
 	}
@@ -55,9 +67,18 @@ func TestAFullReplicaIsPassedOver(t *testing.T) {
 		in.logIn(t, "")
 		until(t, in.req.Node+" follows", func() bool {
 			status, err := in.admin.row(t.Context(), "SHOW SLAVE STATUS")
-			return err == nil && status["Slave_IO_Running"] == "Yes" && score(in) == "800"
+			return err == nil && status["Slave_IO_Running"] == "Yes" && all.Attribute(in.req.Node, "master-"+in.req.Resource) == "800"
 		})
 	}
+}
+
+// A replica's disk fills up, and the primary crashes. The other replica takes over with every commit.
+func TestAFullReplicaIsPassedOver(t *testing.T) {
+	servers, all := newServers(t, 3)
+	primary, full, sound := servers[0], servers[1], servers[2]
+	fill := smallDisk(t, full.req.Params["data"])
+	score := func(in *instance) string { return all.Attribute(in.req.Node, "master-"+in.req.Resource) }
+	replicate(t, servers, all)
 
 	checkOwnFiles(t, sound.req.Params["data"])
 

@@ -25,6 +25,7 @@ type view struct {
 	alone   replicated.Alone
 	backlog replicated.Backlog[position]
 	applied atomic.Pointer[position] // how far the data of a replica goes; nil if that is not known
+	gaveWay atomic.Pointer[rival]    // whose transactions the last promotion could not fetch
 
 	replicated.Flaws
 	ownLog replicated.Finding // the first binary log with transactions that the primary lacks

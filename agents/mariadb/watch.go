@@ -54,7 +54,16 @@ func (v *server) Renew() {
 func (v *server) Launches() int64 { return v.op.hold.started.Load() }
 
 // LastWords is why the server ended.
-func (v *server) LastWords() string { return whyEnded(v.agent.serverLog(v.op)) }
+func (v *server) LastWords() string {
+	why := whyEnded(v.agent.serverLog(v.op))
+	if v.op.hold.killed.Load() {
+		why = "the cluster killed it, as it did not shut down"
+	}
+	if full := replicated.NoRoom(v.op.s.data); full != "" {
+		why += "; " + full
+	}
+	return why
+}
 
 // Trouble is what the watch has found wrong for a while.
 func (v *server) Trouble() string {
@@ -347,7 +356,7 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(s
 		if rec.Primary == "" && op.s.first == "" {
 			why = a.instance(op).NotFirst()
 		}
-		op.hold.view.behind.Is(why)
+		op.hold.view.behind.Is(cmp.Or(why, a.outdone(rec, op)))
 		return err
 	}
 	n, known := replicated.Find(a.cfg.Cluster, rec.Primary)
@@ -486,7 +495,7 @@ func (a *Agent) check(ctx context.Context, op operation, c session, status map[s
 		}
 	}
 	if first != "" {
-		why = fmt.Sprintf("transactions were written on this server that the primary lacks, as by an account with ALL on *.*; a copy discards them, and leaves their binary log in %s.kept.*; %s", op.s.data, why)
+		why = fmt.Sprintf("transactions were written on this server that the primary lacks, while it was the primary or by an account with ALL on *.*; a copy discards them, and leaves their binary log in %s.kept.*; %s", op.s.data, why)
 	}
 	op.hold.view.ownLog.Set(ctx, first)
 	op.hold.view.stray(why, false)
@@ -499,7 +508,7 @@ func (a *Agent) merit(rec Record, op operation) string {
 	switch {
 	case op.hold.view.astray() != "" || op.hold.lockedOut():
 		return ""
-	case a.void(rec, op) != "":
+	case a.void(rec, op) != "" || a.outdone(rec, op) != "":
 		return ""
 	case rec.Primary == op.Node:
 		return "900"

@@ -1,0 +1,66 @@
+package mariadb
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+)
+
+// fetch takes what this replica lacks from another one. A server connects again by itself after an
+// error that may pass, and ends its receiving thread after any other.
+func (a *Agent) fetch(ctx context.Context, op operation, c session, from other) error {
+	if err := a.attach(ctx, op, c, from.Node); err != nil {
+		return err
+	}
+	return c.reachBy(ctx, from.at, func(status map[string]string) error {
+		received, err := parsePosition(status["Gtid_IO_Pos"])
+		if err == nil && !received.Covers(from.at) && status["Slave_IO_Running"] == "No" && status["Last_IO_Errno"] != "0" {
+			return fmt.Errorf("the replication has ended: %s", ioError(status))
+		}
+		return replicated.Pause(ctx, 5*time.Millisecond)
+	})
+}
+
+// rival is the server to which a replica has left the promotion.
+type rival struct {
+	run     string
+	primary string // the record's at that time
+}
+
+// giveWay leaves the promotion to a replica that has all of this one's transactions, and more that can
+// not be fetched. The cluster restarts an instance whose promotion has failed. It must not be chosen again
+// then, nor stay in the record, where a run that has ended keeps every replica from being promoted.
+//
+// Invariant: a run leaves the record only if another one there has all that it has confirmed. Transactions
+// that were written on that other server say nothing of this.
+func (a *Agent) giveWay(ctx context.Context, op operation, rec Record, to other) {
+	op.hold.view.gaveWay.Store(&rival{to.run, rec.Primary})
+	own := a.own(op)
+	if !slices.Contains(rec.With, own) || !slices.Contains(rec.With, to.run) {
+		return
+	}
+	c, err := op.s.remote(ctx, to.Node)
+	if err != nil {
+		return
+	}
+	defer c.close()
+	if at, err := c.value(ctx, "SELECT @@GLOBAL.gtid_binlog_pos"); err != nil || endsWithOwn(at, to.Name) {
+		return
+	}
+	rec.With = slices.DeleteFunc(slices.Clone(rec.With), func(r string) bool { return r == own })
+	if err := a.write(ctx, op.s, rec); err != nil {
+		op.log.Info("the other replica may have to wait for the last primary", "error", err)
+	}
+}
+
+// outdone is why this replica leaves the promotion to another one, or "". That ends with the other's server, or the next primary.
+func (a *Agent) outdone(rec Record, op operation) string {
+	r := op.hold.view.gaveWay.Load()
+	if r == nil || r.primary != rec.Primary || !slices.Contains(a.runs(op), r.run) {
+		return ""
+	}
+	return fmt.Sprintf("it is not promoted, as %s has transactions that it could not fetch", nodeOf(r.run))
+}
