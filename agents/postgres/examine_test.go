@@ -63,6 +63,9 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 		{"ssl = on\n", "", `ssl_cert_file: could not open file`},
 		{"shared_preload_libraries = 'plpgsql, absent'\n", "", "absent is not installed"},
 		{"wal_level = minimal\n", "", "allows no replication"},
+		{"hba_file = '/absent/hba'\n", "", "hba_file: there is no /absent/hba"},
+		{"unix_socket_directories = '/tmp, /absent'\n", "", "there is no /absent"},
+		{"unix_socket_directories = ''\n", "", "unix_socket_directories is empty"},
 	} {
 		w.file(config, settings+c.settings)
 		w.file(hba, rules+c.rules)
@@ -70,6 +73,8 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 	}
 	w.file(config, settings+"recovery_target_time = '2020-01-01 00:00:00+00'\n")
 	w.says("n2", agents.Monitor, agents.Degraded, "recovery_target_time is set")
+	w.file(config, settings+"port = 5433\n")
+	w.says("n2", agents.Monitor, agents.Degraded, "port = 5433 waits for a restart, and the server runs on "+w.port, "crm resource restart db")
 	w.file(config, settings)
 	w.file(hba, rules+"hostssl all other 10.0.0.0/8 scram-sha-256\n") // never matches, and does no harm
 	w.code("n2", agents.OK)

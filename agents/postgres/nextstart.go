@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 
@@ -28,11 +29,11 @@ func (a *Agent) nextStart(ctx context.Context, op operation, c session) string {
 	if err != nil {
 		return ""
 	}
-	files := map[string]string{"listen_addresses": "localhost", "ssl_cert_file": "server.crt", "ssl_key_file": "server.key"}
+	files := map[string]string{"listen_addresses": "localhost", "port": "5432", "ssl_cert_file": "server.crt", "ssl_key_file": "server.key"}
 	for _, row := range rows {
 		files[row[0]] = row[1]
 	}
-	why := cmp.Or(c.hbaError(ctx), c.tlsError(ctx, op.s.data, files), c.missingLibrary(ctx, files), openFolder(op.s.data), tooMuchMemory(files["shared_buffers"]))
+	why := cmp.Or(c.hbaError(ctx), c.tlsError(ctx, op.s.data, files), c.missingLibrary(ctx, files), missingPlace(files), openFolder(op.s.data), tooMuchMemory(files["shared_buffers"]))
 	if why == "" && strings.EqualFold(files["wal_level"], "minimal") {
 		why = "wal_level = minimal allows no replication"
 	}
@@ -46,6 +47,38 @@ func (a *Agent) nextStart(ctx context.Context, op operation, c session) string {
 	}
 	if address, needed := a.instance(op).Address(); needed && !replicated.OnlyLoopback(address) && replicated.OnlyLoopback(files["listen_addresses"]) {
 		return "after its next start nobody could connect to this server: write listen_addresses = '*' into " + op.s.configFile()
+	}
+	if folders, set := files["unix_socket_directories"]; set && strings.TrimSpace(folders) == "" {
+		return "unix_socket_directories is empty, and the agent logs in through a socket: until that is corrected the server " + agents.CannotRestart
+	}
+	return c.pendingPort(ctx, op, files["port"])
+}
+
+// pendingPort describes a port that the next start would change, or is "". Each server looks for the others
+// at its own port, and a switch restarts only one of them.
+func (c session) pendingPort(ctx context.Context, op operation, next string) string {
+	row, err := c.row(ctx, 1, "SELECT current_setting('port')")
+	port, unreadable := strconv.Atoi(strings.TrimSpace(next))
+	if err != nil || unreadable != nil || strconv.Itoa(port) == row[0] {
+		return ""
+	}
+	return fmt.Sprintf("port = %d waits for a restart, and the server runs on %s; servers on different ports do not replicate: "+
+		"undo the change, or make it on every node and run crm resource restart %s", port, row[0], op.s.name)
+}
+
+// missingPlace names a setting whose file or folder a start needs and does not find. A reload does not look at these.
+func missingPlace(files map[string]string) string {
+	for _, setting := range []string{"hba_file", "data_directory", "unix_socket_directories"} {
+		paths := []string{files[setting]}
+		if setting == "unix_socket_directories" {
+			paths = strings.Split(files[setting], ",")
+		}
+		for _, path := range paths {
+			path = strings.Trim(path, `" `)
+			if _, err := os.Stat(path); filepath.IsAbs(path) && errors.Is(err, os.ErrNotExist) {
+				return fmt.Sprintf("%s: there is no %s", setting, path)
+			}
+		}
 	}
 	return ""
 }
