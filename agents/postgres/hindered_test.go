@@ -15,14 +15,7 @@ import (
 // disk that is nearly full. Each time the other one takes its place, and at last that of the primary.
 func TestAHinderedReplicaIsPassedOver(t *testing.T) {
 	w := newTown(t)
-	data := filepath.Join(w.dir, "n2", "data")
-	if err := syscall.Mount("tmpfs", data, "tmpfs", 0, "size=200m"); err != nil {
-		t.Skipf("left out: needs to mount a tmpfs: %v", err)
-	}
-	t.Cleanup(func() { _ = syscall.Unmount(data, syscall.MNT_DETACH) })
-	if o, err := ownerOf(w.user); err != nil || o.Own(data) != nil {
-		t.Fatalf("%s is not given to %s", data, w.user)
-	}
+	data := w.smallDisk("n2")
 	only := func(node string) {
 		t.Helper()
 		w.await(node+" may take over", func(r Record) bool { return slices.Equal(r.May, []string{node}) })

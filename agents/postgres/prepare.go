@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -13,7 +12,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
-	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 type job = replicated.Job
@@ -215,7 +213,7 @@ func (a *Agent) prepare(ctx context.Context, op operation, j *job) error {
 			if done || err != nil {
 				return err
 			}
-			if tries >= 50 { // as a replica of nobody it does no harm
+			if tries >= 50 && noRoom(op.s.data) == "" { // as a replica of nobody it does no harm
 				return nil
 			}
 		} else if done, err := a.fill(ctx, op, j, rec); done || err != nil {
@@ -303,6 +301,10 @@ func (a *Agent) rejoin(ctx context.Context, op operation, j *job, rec Record, c 
 	if op.s.returns == Manual {
 		return true, fmt.Errorf("the data went another way than that of %s: rewind it with pg_rewind, or move the folder's content away to have a copy made", n.Name)
 	}
+	if full := noRoom(op.s.data); full != "" { // a rewind that breaks off leaves the data unusable
+		j.Now(true, "%s: the data is kept as it is, and is rewound when there is room", full)
+		return false, nil
+	}
 	j.Now(true, "the data is being rewound to that of %s", n.Name)
 	err = a.rewind(ctx, op, n, c)
 	if err == nil || ctx.Err() != nil {
@@ -377,45 +379,6 @@ func (c session) forked(ctx context.Context, latest, from uint64) (position, err
 
 // copier is the name under which copies are made.
 const copier = "holdfast_copy"
-
-// rewind runs pg_rewind, which needs data that was shut down in order: after a crash the
-// server recovers first, with nobody connected.
-func (a *Agent) rewind(ctx context.Context, op operation, n Node, c control) error {
-	o, err := ownerOf(op.s.user)
-	if err != nil {
-		return err
-	}
-	if _, err := a.order(op.s, orders{waits: ""}); err != nil { // for the recovery, which waits for nobody
-		return err
-	}
-	if err := forgetOld(op.s.data); err != nil {
-		return err
-	}
-	if err := os.Remove(filepath.Join(op.s.data, "standby.signal")); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	if !strings.HasPrefix(c.state, "shut down") {
-		if _, err := o.Tell(ctx, op.s.program("postgres"), "--single", "-F", "-D", op.s.data, "-c", "config_file="+a.ownConfig(op.s), "template1"); err != nil {
-			return err
-		}
-	}
-	source := op.s.following(copier, n.Address, a.port(op.s)) + " dbname=postgres"
-	if err := markRewind(op.s.data); err != nil {
-		return err
-	}
-	restore := keepSettings(op.s.data, o, alteredFile, "postgresql.conf", "pg_hba.conf", "pg_ident.conf")
-	out, err := o.Tell(ctx, op.s.program("pg_rewind"), "--target-pgdata="+op.s.data, "--no-ensure-shutdown", "--source-server="+source)
-	brokeOff := rewindBrokeOff(out, err)
-	if err = errors.Join(err, restore()); !brokeOff {
-		err = errors.Join(err, unmarkRewind(op.s.data))
-	}
-	if err != nil {
-		return err
-	}
-	op.hold.view.found()
-	op.log.Info("the data was rewound", "to", n.Name, "said", plain.LastLines(out, 1))
-	return nil
-}
 
 // copyFrom replaces the data by a copy of the primary's.
 func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) error {

@@ -32,7 +32,11 @@ func unmarkRewind(data string) error { return replicated.RemoveIfThere(rewindMar
 // changed. It changes nothing before it has named the checkpoint that it rewinds from.
 func rewindBrokeOff(output string, err error) bool {
 	var exit *exec.ExitError
-	return errors.As(err, &exit) && (!exit.Exited() || strings.Contains(output, "rewinding from last common checkpoint"))
+	return errors.As(err, &exit) && (!exit.Exited() || rewindBegan(output))
+}
+
+func rewindBegan(output string) bool {
+	return strings.Contains(output, "rewinding from last common checkpoint")
 }
 
 // errHalfRewound is the failure of a start on a marked folder.

@@ -314,6 +314,9 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 	if silence < 3*time.Second || op.hold.view.lost() {
 		return nil
 	}
+	if noRoom(op.s.data) != "" { // it can not even fetch a timeline's history, so its silence says nothing of the data
+		return nil
+	}
 	if conflict.pid != "" && len(rec.May) == 0 {
 		if _, _, err := a.primary(ctx, op, rec); err == nil {
 			c.resolve(ctx, op, conflict, "the primary has no other replica")
@@ -343,6 +346,8 @@ func (a *Agent) merit(ctx context.Context, op operation, c session, rec Record) 
 	case void != "":
 		return "", nil
 	case rec.allows(op.Node) && op.hold.view.Deaf.String() != "": // only if no other may
+		return "700", nil
+	case rec.Primary == op.Node && a.betterOff(op, rec):
 		return "700", nil
 	case rec.Primary == op.Node:
 		return "900", nil

@@ -1,0 +1,78 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+)
+
+// rewind runs pg_rewind, which needs data that was shut down in order: after a crash the
+// server recovers first, with nobody connected.
+func (a *Agent) rewind(ctx context.Context, op operation, n Node, c control) error {
+	o, err := ownerOf(op.s.user)
+	if err != nil {
+		return err
+	}
+	if _, err := a.order(op.s, orders{waits: ""}); err != nil { // for the recovery, which waits for nobody
+		return err
+	}
+	if err := errors.Join(forgetOld(op.s.data), replicated.RemoveIfThere(filepath.Join(op.s.data, "standby.signal"))); err != nil {
+		return err
+	}
+	if !strings.HasPrefix(c.state, "shut down") {
+		if err := a.recoverAlone(ctx, op, o); err != nil {
+			return err
+		}
+	}
+	if err := markRewind(op.s.data); err != nil {
+		return err
+	}
+	restore := keepSettings(op.s.data, o, alteredFile, "postgresql.conf", "pg_hba.conf", "pg_ident.conf")
+	out, err := a.runRewind(ctx, op, o, n)
+	unusable := rewindBrokeOff(out, err)
+	if err == nil && !rewindBegan(out) && op.hold.view.lost() && !c.wasPrimary() {
+		out, err = a.rewindTorn(ctx, op, o, n)
+		unusable = err != nil
+	}
+	if err = errors.Join(err, restore()); !unusable {
+		err = errors.Join(err, unmarkRewind(op.s.data))
+	}
+	if err != nil {
+		return err
+	}
+	op.hold.view.found()
+	op.log.Info("the data was rewound", "to", n.Name, "said", plain.LastLines(out, 1))
+	return nil
+}
+
+// rewindTorn is for a replica whose log goes beyond the primary's fork, and in which pg_rewind finds nothing to
+// undo. Its log ends in the first part of a record, as when the last primary had no room for the next segment,
+// and it would ask for the rest for ever. A recovery closes that log with a checkpoint, which pg_rewind does undo.
+//
+// Invariant: data with that checkpoint is started only after a rewind that has removed it.
+func (a *Agent) rewindTorn(ctx context.Context, op operation, o owner, n Node) (string, error) {
+	if err := a.recoverAlone(ctx, op, o); err != nil {
+		return "", err
+	}
+	out, err := a.runRewind(ctx, op, o, n)
+	if err == nil && !rewindBegan(out) {
+		err = fmt.Errorf("the data went another way than that of %s, and pg_rewind finds nothing to undo", n.Name)
+	}
+	return out, err
+}
+
+// recoverAlone replays the data's own log to its end, and shuts it down as a primary's.
+func (a *Agent) recoverAlone(ctx context.Context, op operation, o owner) error {
+	_, err := o.Tell(ctx, op.s.program("postgres"), "--single", "-F", "-D", op.s.data, "-c", "config_file="+a.ownConfig(op.s), "template1")
+	return err
+}
+
+func (a *Agent) runRewind(ctx context.Context, op operation, o owner, n Node) (output string, err error) {
+	source := op.s.following(copier, n.Address, a.port(op.s)) + " dbname=postgres"
+	return o.Tell(ctx, op.s.program("pg_rewind"), "--target-pgdata="+op.s.data, "--no-ensure-shutdown", "--source-server="+source)
+}
