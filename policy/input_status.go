@@ -57,6 +57,19 @@ func (o *OpRecord) Degraded() bool {
 	return o.Status == OpDone && (o.RC == rcDegraded && o.ExpectedRC != rcPromoted || o.RC == rcDegradedPromote && o.ExpectedRC != rcOK)
 }
 
+// WrongRole says in words that a monitor has found an instance in the other role than it should have,
+// and is empty for any other result. The result code alone reads like good news.
+func (o *OpRecord) WrongRole() string {
+	switch {
+	case o.Status != OpDone && o.Status != OpError || o.Operation != TaskMonitor:
+	case o.ExpectedRC == rcPromoted && (o.RC == rcOK || o.RC == rcDegraded):
+		return "it should be promoted, and is not"
+	case o.ExpectedRC == rcOK && (o.RC == rcPromoted || o.RC == rcDegradedPromote):
+		return "it is promoted, and should not be"
+	}
+	return ""
+}
+
 // Values of OpRecord.Status (the CIB's op-status).
 const (
 	OpPending       = -1

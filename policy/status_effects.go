@@ -72,6 +72,9 @@ func (rd *reading) noteFailure(o *OpRecord) {
 	if o.Status == OpTimeout {
 		text = fmt.Sprintf("%s timed out on %s", opText(o), rd.n.name)
 	}
+	if role := o.WrongRole(); role != "" {
+		text = fmt.Sprintf("%s failed on %s: %s", opText(o), rd.n.name, role)
+	}
 	if o.ExitReason != "" {
 		text += ": " + o.ExitReason
 	}

@@ -57,7 +57,7 @@ func membership(old, now *state.Node) []Event {
 		e.State, e.Text = "member", "node "+now.Name+" has booted again: it was leaving, and went off before that was recorded"
 	case old.Phase == state.PhaseMember && now.Phase == state.PhaseMember && old.Boot != now.Boot: // as after a power failure of all nodes
 		e.State, e.Text = "member", "node "+now.Name+" is back from a crash or power loss: what it ran was interrupted"
-	case old.Phase == state.PhaseMember && now.Phase == state.PhaseLost:
+	case old.Phase == state.PhaseMember && (now.Phase == state.PhaseLost || now.Fenced): // a takeover records loss and fencing at once
 		e.Text = "node " + now.Name + " is lost"
 	case old.Phase == state.PhaseMember && now.Phase == state.PhaseDown:
 		e.Text = "node " + now.Name + " left the cluster"
@@ -207,6 +207,9 @@ func failure(r policy.OpRecord) string {
 	text := fmt.Sprintf("exit code %d, expected %d", r.RC, r.ExpectedRC)
 	if r.Status == policy.OpTimeout {
 		text = "timed out"
+	}
+	if role := r.WrongRole(); role != "" {
+		text += ": " + role
 	}
 	if r.ExitReason != "" {
 		text += " (" + r.ExitReason + ")"

@@ -3,8 +3,10 @@ package api
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -19,7 +21,7 @@ func (b *statusBuilder) keptOn(resource, node string) bool {
 // pauses warns of starts that wait.
 func (b *statusBuilder) pauses() {
 	for _, p := range b.decision.Pauses {
-		if b.keptOn(p.Resource, p.Node) {
+		if b.keptOn(p.Resource, p.Node) && !b.decision.CutsShort(p) {
 			b.warn("%s has failed %d times in a row on %s, and is started again there in %v", p.Resource, p.Failures, p.Node, p.Until.Sub(b.now).Round(time.Second))
 		}
 	}
@@ -64,4 +66,28 @@ func (b *statusBuilder) ofCrashLoops() []Finding {
 		})
 	}
 	return out
+}
+
+// ofFailingPromotions lists the clones without a promoted instance whose promotion is tried where it has
+// failed too often. One is about to be promoted at every moment.
+func (b *statusBuilder) ofFailingPromotions() []Finding {
+	var out []Finding
+	for _, p := range b.decision.Plan.Placement {
+		if p.Role != policy.RolePromoted {
+			continue
+		}
+		name := state.BaseName(p.Resource)
+		nodes := control.TakingTurns(b.state, name, p.Node)
+		if len(nodes) == 0 || slices.ContainsFunc(b.decision.Plan.Current, func(c policy.Placement) bool {
+			return state.BaseName(c.Resource) == name && c.Role == policy.RolePromoted && !c.Failed && c.Pending == ""
+		}) {
+			continue
+		}
+		text := fmt.Sprintf("%s has no promoted instance: its promotion has failed repeatedly on %s, and is tried again", name, strings.Join(nodes, ", "))
+		if len(nodes) > 1 {
+			text += " in turn"
+		}
+		out = append(out, Finding{Kind: FindingCrashLoop, Critical: true, Resource: name, Text: text})
+	}
+	return slices.Compact(out)
 }

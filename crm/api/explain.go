@@ -73,9 +73,15 @@ func (s *Server) explain(st *state.State, d *control.Decision, rsc *policy.Resou
 	x.Actions = slices.DeleteFunc(x.Actions, func(a policy.Action) bool {
 		return slices.ContainsFunc(x.Blocked, func(b policy.Blocked) bool { return b.Resource == a.Resource && b.Node == a.Node && b.Task == a.Task })
 	})
+	control.TellPassedOver(st, x.Actions)
 	for i, n := range x.Nodes {
 		d.TellExposed(n.Why)
 		d.TellExposed(n.Role)
+		if slices.ContainsFunc(d.Plan.Placement, func(p policy.Placement) bool {
+			return p.Node == n.Node && p.Role == policy.RolePromoted && parts[state.BaseName(p.Resource)]
+		}) {
+			continue // it is not passed over
+		}
 		for _, why := range control.PassedOver(st, name, n.Node) {
 			if !slices.Contains(n.Role, why) {
 				x.Nodes[i].Role = append(x.Nodes[i].Role, why)

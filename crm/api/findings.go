@@ -50,7 +50,7 @@ func (b *statusBuilder) judge() {
 		b.warnings = []string{a.String()}
 		all = []Finding{{Kind: FindingQuorum, Critical: true, Text: a.String()}}
 	} else {
-		loops := b.ofCrashLoops()
+		loops := append(b.ofFailingPromotions(), b.ofCrashLoops()...)
 		all = slices.Concat(b.ofCluster(), b.ofNodes(), b.ofFencing(), loops, b.ofVirtualServers(), b.ofResources(), b.ofUnwatched(b.config.Resources))
 		if b.out.Options.Maintenance {
 			all = append(all, Finding{Kind: FindingMaintenance, Text: "the cluster is in maintenance", Since: milli(b.state.Settings.Cluster.At)})

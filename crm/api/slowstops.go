@@ -13,6 +13,9 @@ const slowStop = 10 * time.Second
 // slowStops warns of stops that may time out, while a person can still prevent that: a failed stop
 // can cost the node. It warns of slow notifications too, for which a whole clone waits.
 func (b *statusBuilder) slowStops() {
+	if !b.cluster.Quorum { // no result reaches the log, so what is pending there may be long over
+		return
+	}
 	for _, id := range sortedKeys(b.state.Pending) {
 		op := b.state.Pending[id]
 		began, limit := milli(op.At), time.Duration(op.Action.TimeoutMS)*time.Millisecond

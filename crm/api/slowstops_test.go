@@ -16,7 +16,7 @@ func TestASlowStopIsAWarning(t *testing.T) {
 		"1.1": {Node: "n1", At: began.UnixMilli(), Action: policy.Action{Task: policy.TaskStart, Resource: "db", TimeoutMS: 100_000}},
 	}}
 	for after, want := range map[time.Duration]int{20 * time.Second: 0, 30 * time.Second: 1} {
-		b := &statusBuilder{state: st, now: began.Add(after), out: &Status{Options: Switches{Fencing: true}}}
+		b := &statusBuilder{cluster: Cluster{Quorum: true}, state: st, now: began.Add(after), out: &Status{Options: Switches{Fencing: true}}}
 		if b.slowStops(); len(b.warnings) != want || want > 0 && !strings.Contains(b.warnings[0], "fails at 03:01:40, which can get n1 fenced") {
 			t.Errorf("after %v: %q", after, b.warnings)
 		}

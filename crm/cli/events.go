@@ -65,7 +65,9 @@ func (a *App) tellEvents(cmd *cobra.Command) func(*cobra.Command, []string) erro
 		if err != nil {
 			return err
 		}
+		nothing := "Nothing of that has happened.\n"
 		if c, err := a.API().Cluster(cmd.Context()); err == nil && !c.Quorum {
+			nothing = "Nothing of that is known here.\n"
 			defer a.note("%s has no quorum, and learns of no events until that is back: 'crm status' says what happens now", c.Self)
 		}
 		more := ""
@@ -73,7 +75,7 @@ func (a *App) tellEvents(cmd *cobra.Command) func(*cobra.Command, []string) erro
 			events, more = events[len(events)-limit:], moreEvents(cmd, limit)
 		}
 		if len(events) == 0 && (since != "" || q.Node != "" || q.Resource != "") {
-			return a.show(events, func() string { return "Nothing of that has happened.\n" })
+			return a.show(events, func() string { return nothing })
 		}
 		return a.show(events, func() string { return eventsText(events) + more })
 	}

@@ -126,6 +126,9 @@ func consequences(p *api.Plan) string {
 	for _, m := range p.Moves {
 		fmt.Fprintf(&b, "  %s\n", m)
 	}
+	if again := restarting(p); len(again) > 0 {
+		fmt.Fprintf(&b, "  stops and starts again: %s\n", strings.Join(again, ", "))
+	}
 	if text := blockedText(p.Blocked); text != "" {
 		fmt.Fprintf(&b, "  can not happen: %s\n", text)
 	}

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -93,4 +94,23 @@ func (c *Controller) explain(plan *policy.Plan, ops []state.Operation) {
 			kept[key] = now[key]
 		}
 	}
+}
+
+// tellScore puts first among the reasons of a demotion that the agent has withdrawn or refused the promotion
+// score. That is known only when it is ordered, because the demotion itself changes the score.
+func tellScore(s *state.State, a *policy.Action) {
+	if a.Task != policy.TaskDemote || slices.ContainsFunc(a.Reasons, func(r policy.Reason) bool { return r.Rule != "promotion" }) {
+		return
+	}
+	n, own, common := s.Nodes[a.Node], "master-"+a.HistoryID, "master-"+state.BaseName(a.Resource)
+	why := policy.Reason{Rule: "promotion", Object: a.Resource}
+	switch score := cmp.Or(n.Attributes[own], n.Attributes[common], n.Lasting[own], n.Lasting[common]); {
+	case score == "":
+		why.Text = "its agent gives it no promotion score on " + a.Node
+	case len(a.Reasons) > 0 || strings.HasPrefix(score, "-"):
+		why.Text = "its promotion score on " + a.Node + " is " + score
+	default:
+		return
+	}
+	a.Reasons = append([]policy.Reason{why}, a.Reasons...)
 }

@@ -156,6 +156,7 @@ type Controller struct {
 	decidedWith []string  // nodes that the majority needs
 	progress    *progress // nil: nothing was decided by this leader yet
 	causes      causes
+	losses      losses
 	spared      map[string]bool // notes already logged by tellSpared
 	// since holds the start times of all waits, on this node's clock.
 	since waitTimers
@@ -182,7 +183,7 @@ type Controller struct {
 
 // New makes a controller that follows.
 func New(cfg Config) *Controller {
-	return &Controller{cfg: cfg, state: state.New(), proposed: map[string]bool{}, refused: map[string]refusal{}, since: waitTimers{}, pauses: pauses{}, tries: map[string]int{}, triedIn: map[string]int64{}, triedFor: map[string]int64{}, ranDespite: map[string][]failedStart{}, unledSince: map[string]time.Time{}, releases: releases{}, notifyRepeats: map[string]notifyRepeat{}, together: relations{capacity: true}}
+	return &Controller{cfg: cfg, state: state.New(), proposed: map[string]bool{}, refused: map[string]refusal{}, since: waitTimers{}, pauses: pauses{}, tries: map[string]int{}, triedIn: map[string]int64{}, triedFor: map[string]int64{}, ranDespite: map[string][]failedStart{}, unledSince: map[string]time.Time{}, releases: releases{}, losses: losses{}, notifyRepeats: map[string]notifyRepeat{}, together: relations{capacity: true}}
 }
 
 // Step takes one event and says what to do.
@@ -214,6 +215,7 @@ func (c *Controller) take(now time.Time, ev Event) bool {
 	case Changed:
 		c.pauses.observe(now, c.state, ev.State)
 		c.releases.observe(now, c.state, ev.State)
+		c.losses.observe(now, c.state, ev.State)
 		if c.state.Config.Version != ev.State.Config.Version {
 			c.configuredAt = now
 		}

@@ -47,6 +47,10 @@ func (t *turn) order(d *Decision, moved *search) {
 		batch = append(batch, t.operation(a))
 	}
 	t.c.explain(d.Plan, batch)
+	for i := range batch {
+		t.c.losses.tell(&batch[i].Action, t.now)
+		tellScore(s, &batch[i].Action)
+	}
 	markReturns(s, d.Plan, batch)
 	if len(batch) == 0 {
 		return

@@ -144,7 +144,8 @@ func (t *turn) pausing(d *Decision, a policy.Action) bool {
 	if a.Task != policy.TaskStart || !t.now.Before(until) {
 		return false
 	}
-	if c.pause() > shortPause && t.holdsUpOthers(d, a) {
+	loops := func(node string) bool { return !t.c.pauses[node+" "+historyName(a)].loopsUntil().Before(t.now) }
+	if c.pause() > shortPause && d.holdsUpOthers(a, loops) {
 		until = c.at.Add(shortPause)
 		if t.now.Before(until) {
 			t.wake(until)
@@ -159,14 +160,24 @@ func (t *turn) pausing(d *Decision, a policy.Action) bool {
 	return true
 }
 
+// CutsShort says whether the controller does not wait for the end of a pause; see holdsUpOthers.
+func (d *Decision) CutsShort(p Pause) bool {
+	loops := func(node string) bool {
+		return slices.ContainsFunc(d.CrashLoops, func(l CrashLoop) bool { return l.Resource == p.Resource && l.Node == node })
+	}
+	return slices.ContainsFunc(d.Plan.Actions, func(a policy.Action) bool {
+		return a.Task == policy.TaskStart && a.Node == p.Node && historyName(a) == p.Resource && d.holdsUpOthers(a, loops)
+	})
+}
+
 // holdsUpOthers says whether a start is that of a clone's instance, and something on another node waits
 // for it although another instance is well. A promotion, and what follows the clone, wait for all its
-// starts, so a long pause of one broken replica would delay a failover.
-func (t *turn) holdsUpOthers(d *Decision, start policy.Action) bool {
+// starts, so a long pause of one broken replica would delay a failover. loops says whether the instance on
+// a node is in a crash loop.
+func (d *Decision) holdsUpOthers(start policy.Action, loops func(node string) bool) bool {
 	name := state.BaseName(start.Resource)
 	well := slices.ContainsFunc(d.Plan.Current, func(p policy.Placement) bool {
-		return state.BaseName(p.Resource) == name && p.Node != start.Node && p.Role != policy.RoleStopped && !p.Failed &&
-			t.c.pauses[p.Node+" "+historyName(start)].loopsUntil().Before(t.now)
+		return state.BaseName(p.Resource) == name && p.Node != start.Node && p.Role != policy.RoleStopped && !p.Failed && !loops(p.Node)
 	})
 	if !well {
 		return false

@@ -53,3 +53,21 @@ func TestAReplicaInACrashLoopDelaysNoFailover(t *testing.T) {
 	do(5*time.Second, "standby n1")
 	wantPromoted(t, s, "n2")
 }
+
+func TestNodesTakeTurnsWhenThePromotionHasFailedOnAll(t *testing.T) {
+	for _, mended := range []string{"n1", "n2", "n3"} {
+		s, do := replicas(t)
+		do(40*time.Second, "fail db promote 1", "crash db on n1")
+		steps := []string{"ok db promote"}
+		for _, node := range []string{"n1", "n2", "n3"} {
+			if node != mended {
+				steps = append(steps, "fail db promote 1 on "+node)
+			}
+		}
+		do(30*time.Second, steps...)
+		wantPromoted(t, s, mended)
+		if want := "too often on n1, n2, n3, and it is the turn of " + mended; !strings.Contains(strings.Join(s.trace, "\n"), want) {
+			t.Errorf("no order says %q", want)
+		}
+	}
+}

@@ -126,6 +126,9 @@ func failure(n policy.NodeState, h policy.ResourceHistory, op policy.OpRecord) F
 		RC: op.RC, Status: op.Status, CallID: op.CallID, Reason: op.ExitReason,
 		QueueMS: op.QueueMS, ExecMS: op.ExecMS,
 	}
+	if role := op.WrongRole(); role != "" {
+		f.Reason = strings.TrimSuffix(role+": "+f.Reason, ": ")
+	}
 	if op.LastChange > 0 && op.LastChange < 1<<40 {
 		f.LastChange = time.Unix(op.LastChange, 0).UTC()
 	}

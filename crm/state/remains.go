@@ -128,6 +128,15 @@ func (n *Node) MayRun(instance string) bool {
 	return h != nil && h.mayRun(instance)
 }
 
+// Promoted says whether the last operation of an instance on the node has left or found it promoted.
+func (n *Node) Promoted(instance string) bool {
+	if !n.MayRun(instance) {
+		return false
+	}
+	last, _ := n.History[instance].LastRecord(instance)
+	return leads(last)
+}
+
 // LastFailed says whether the last operation of an instance on the node has failed, monitors that recur aside.
 func (n *Node) LastFailed(instance string) bool {
 	h := n.History[instance]

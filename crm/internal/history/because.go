@@ -1,11 +1,11 @@
 package history
 
 import (
-	"cmp"
 	"maps"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -25,7 +25,9 @@ func reasons(s *state.State, a *policy.Action) string {
 				text = "it was promoted there before its restart"
 			}
 		case r.Rule == "placement" && a.Task == policy.TaskStart && move.Node == "" && awaited(s, a):
-			text = "it had been stopped there to start again"
+			text = "this completes its restart"
+		case r.Rule == "placement" && a.Task == policy.TaskStart && move.Node == "" && banJustEnded(s, a):
+			text = "the ban from " + a.Node + " has run out"
 		case move.Node != "" && (r.Rule == "placement" || r.Rule == "promotion" || r.Rule == "location" && begins(a.Task)), // it outweighs these
 			move.Node != "" && strings.HasSuffix(r.Text, ", which is on "+move.Node):
 			text = strings.TrimSuffix(move.Resource+" is being moved to "+move.Node+" by "+move.By, " by ")
@@ -36,7 +38,7 @@ func reasons(s *state.State, a *policy.Action) string {
 			texts = append(texts, text)
 		}
 	}
-	return strings.Join(append(texts, aboutRole(s, a)...), "; ")
+	return strings.Join(texts, "; ")
 }
 
 // awaited says whether an action's resource was stopped on that node in order to start again.
@@ -45,24 +47,16 @@ func awaited(s *state.State, a *policy.Action) bool {
 	return n != nil && slices.Contains(n.Awaited, state.BaseName(a.Resource))
 }
 
-// aboutRole adds what the engine leaves out of a demotion or promotion: a score by which the agent
-// refuses the role, and the nodes that were passed over.
-func aboutRole(s *state.State, a *policy.Action) (texts []string) {
-	name := state.BaseName(a.Resource)
-	if n := s.Nodes[a.Node]; a.Task == policy.TaskDemote && n != nil {
-		chosen := len(a.Reasons) == 0 || a.Reasons[0].Rule == "promotion" // else the demotion itself may have lowered the score
-		if score := cmp.Or(n.Attributes["master-"+name], n.Lasting["master-"+name]); chosen && strings.HasPrefix(score, "-") {
-			texts = append(texts, "its promotion score on "+a.Node+" is "+score)
-		}
-	}
-	if a.Task == policy.TaskPromote {
-		for _, node := range slices.Sorted(maps.Keys(s.Nodes)) {
-			if node != a.Node && len(control.PassedOver(s, name, node)) > 0 {
-				texts = append(texts, "its promotion has failed too often on "+node)
-			}
-		}
-	}
-	return texts
+// justNow is how long after a change an order counts as its consequence.
+const justNow = 5 * time.Second
+
+// banJustEnded says whether a ban that kept an action's resource from its node has just run out. That
+// is no entry of the log.
+func banJustEnded(s *state.State, a *policy.Action) bool {
+	return slices.ContainsFunc(s.Settings.Rules, func(r state.ManualRule) bool {
+		ago := milli(s.Clock).Sub(time.Unix(r.Expires, 0))
+		return r.Node == a.Node && strings.HasPrefix(r.Score, "-") && ago >= 0 && ago < justNow && control.Related(s, r.Resource)[state.BaseName(a.Resource)]
+	})
 }
 
 // moveBehind is the operator's move that an action serves, if any. The engine sees only a score,
@@ -124,6 +118,8 @@ func because(s *state.State, task string, r policy.Reason) string {
 		return "it waited for " + r.Object + ", which has started"
 	case !begins && r.Text == r.Object+" has to start":
 		return "it needs " + r.Object + ", which has to be started again"
+	case !begins && r.Text == r.Object+" cannot start":
+		return "it needs " + r.Object + ", which could not start at that time"
 	case !begins && r.Text == r.Object+" has to stop":
 		return "it needs " + r.Object + ", which has to stop"
 	}

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -109,10 +110,10 @@ func foundStopped(before, after *state.State) (out []Event) {
 // phaseTurn is for a node whose membership has changed. One that was removed has left.
 func phaseTurn(old, now *state.Node) Turn {
 	switch {
+	case now != nil && (now.Phase == state.PhaseLost || now.Fenced):
+		return Lost
 	case now == nil || now.Phase == state.PhaseDown:
 		return Left
-	case now.Phase == state.PhaseLost:
-		return Lost
 	case old != nil && old.Phase == state.PhaseMember:
 		return Rebooted
 	}
@@ -197,8 +198,8 @@ func operation(before *state.State, e alert.Event) Event {
 			out.Why, out.Ordered = reasons(before, &op.Action), milli(op.At)
 		}
 	}
-	result := resultText(e.RC, e.Status, e.Reason)
-	rec := policy.OpRecord{RC: e.RC, ExpectedRC: e.Expected, Status: e.Status}
+	rec := policy.OpRecord{Operation: e.Task, RC: e.RC, ExpectedRC: e.Expected, Status: e.Status, ExitReason: e.Reason}
+	result := resultText(rec)
 	switch {
 	case rec.Degraded():
 		out.Failed, out.What, out.Why = false, fmt.Sprintf("%s on %s: %s", e.Resource, e.Node, result), ""
@@ -278,13 +279,13 @@ func fenced(f state.FenceRecord) Event {
 	return e
 }
 
-func resultText(rc, status int64, reason string) string {
-	result := agents.Code(rc).String()
-	if status == policy.OpTimeout {
+func resultText(r policy.OpRecord) string {
+	result := cmp.Or(r.WrongRole(), agents.Code(r.RC).String())
+	if r.Status == policy.OpTimeout {
 		result = "timed out"
 	}
-	if reason != "" && reason != result {
-		result += ": " + reason
+	if r.ExitReason != "" && r.ExitReason != result {
+		result += ": " + r.ExitReason
 	}
 	return result
 }

@@ -216,3 +216,36 @@ func TestAStopNamesTheProcessesThatItEnded(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestATakeoverIsToldAsItHappened(t *testing.T) {
+	l := &story{t: t, s: state.New()}
+	for _, node := range []string{"n1", "n2", "n3"} {
+		l.apply(state.Command{Join: &state.Join{Node: node, Boot: 1, Incarnation: 1}})
+	}
+	l.run("n2", policy.Action{Resource: "ip", Task: policy.TaskStart}, policy.OpRecord{})
+	l.run("n2", policy.Action{Resource: "db", Task: policy.TaskPromote}, policy.OpRecord{})
+	l.told()
+	off := fencing.Receipt{Target: "n2", Boot: 1, Action: fencing.Off, Class: fencing.Power}
+	l.apply(state.Command{By: "n1", TakeOver: &state.TakeOver{Reason: "silent", Heard: 1_700_000_001_000, Receipt: off}})
+	if e := l.events[0]; e.Turn != Lost || e.Part != 0 || e.Ran != "db ip" || e.LastHeard.IsZero() {
+		t.Errorf("%+v", e)
+	}
+	want := `node n2 is lost: it was last heard at 22:13:21 UTC; it ran db (promoted), ip
+off of node n2 confirmed: silent
+n1 took over from n2: only these two nodes had a vote at that time`
+	if got := l.told(); got != want {
+		t.Error(got)
+	}
+}
+
+func TestAWrongRoleIsToldInWords(t *testing.T) {
+	for found, want := range map[int64]string{0: "it should be promoted, and is not", 8: "it is promoted, and should not be"} {
+		l := &story{t: t, s: state.New()}
+		l.apply(state.Command{Join: &state.Join{Node: "n1", Boot: 1, Incarnation: 1}})
+		l.told()
+		l.run("n1", policy.Action{Resource: "db", Task: policy.TaskMonitor, IntervalMS: 3000, ExpectedRC: int(8 - found)}, policy.OpRecord{RC: found})
+		if got := l.told(); got != "db failed on n1: "+want {
+			t.Error(got)
+		}
+	}
+}

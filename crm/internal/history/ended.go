@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -26,6 +27,17 @@ func ranThere(n *state.Node, turn Turn) []string {
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+// withRoles marks those of a node's primitives that were promoted there.
+func withRoles(n *state.Node, names []string) []string {
+	out := slices.Clone(names)
+	for instance := range n.History {
+		if i, ran := slices.BinarySearch(names, state.BaseName(instance)); ran && n.Promoted(instance) {
+			out[i] = names[i] + " (promoted)"
+		}
+	}
+	return out
 }
 
 // brokenOff tells of the starts, stops and changes of role that a restarted daemon will never answer.
@@ -63,7 +75,7 @@ func foundRunning(before, after *state.State) (out []Event) {
 }
 
 // failedNotifications tells of those that fail or time out. They leave no record and count as no failure,
-// but their clone waits for them.
+// but their clone waits for them. An agent that has no such action holds nothing up.
 func failedNotifications(before, after *state.State, cmd *state.Command) (out []Event) {
 	var results []state.Result
 	if cmd.Result != nil {
@@ -74,12 +86,13 @@ func failedNotifications(before, after *state.State, cmd *state.Command) (out []
 	}
 	for _, r := range results {
 		op := before.Pending[r.Op]
-		if op == nil || op.Action.Task != policy.TaskNotify || after.Pending[r.Op] != nil || r.Void || r.Record.Status == policy.OpDone && r.Record.RC == 0 {
+		harmless := r.Record.Status == policy.OpDone && (r.Record.RC == 0 || agents.Code(r.Record.RC) == agents.ErrUnsupported)
+		if op == nil || op.Action.Task != policy.TaskNotify || after.Pending[r.Op] != nil || r.Void || harmless {
 			continue
 		}
 		out = append(out, Event{
 			Kind: Resource, By: r.Node, Node: r.Node, Resource: r.Resource, Task: policy.TaskNotify, Failed: true, Ordered: milli(op.At),
-			What: fmt.Sprintf("notification of %s on %s (%s) failed: %s", r.Resource, r.Node, op.Action.Detail, resultText(r.Record.RC, r.Record.Status, r.Record.ExitReason)),
+			What: fmt.Sprintf("notification of %s on %s (%s) failed: %s", r.Resource, r.Node, op.Action.Detail, resultText(r.Record)),
 		})
 	}
 	return out

@@ -28,7 +28,7 @@ func TestWhatEndsWithoutAResult(t *testing.T) {
 		t.Errorf("after the probe: %s", got)
 	}
 	l.apply(state.Command{Lost: &state.Lost{Node: "n1", Boot: 1, Why: "silent"}})
-	if got := l.told(); got != "node n1 is lost: silent; it ran db" {
+	if got := l.told(); got != "node n1 is lost: silent; it ran db (promoted)" {
 		t.Errorf("after the loss: %s", got)
 	}
 }

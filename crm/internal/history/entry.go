@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,12 +24,15 @@ func Entry(before, after *state.State, cmd *state.Command, news []alert.Event) [
 	if cmd == nil {
 		return events
 	}
+	if cmd.TakeOver != nil {
+		takeOver(events, before, cmd)
+	}
 	for i := range events {
 		e := &events[i]
 		explain(e, before, after, cmd)
 		if ran := ranThere(before.Nodes[e.Node], e.Turn); len(ran) > 0 {
 			e.Ran = strings.Join(ran, " ")
-			e.Why = strings.TrimPrefix(e.Why+"; it ran "+plain.Few(ran, namedResources), "; ")
+			e.Why = strings.TrimPrefix(e.Why+"; it ran "+plain.Few(withRoles(before.Nodes[e.Node], ran), namedResources), "; ")
 		}
 	}
 	more := append(reported(before, after, cmd.SetAttribute), failedNotifications(before, after, cmd)...)
@@ -41,6 +45,28 @@ func Entry(before, after *state.State, cmd *state.Command, news []alert.Event) [
 		events = append(events, e)
 	}
 	return events
+}
+
+// takeOver puts the events of a takeover in the order in which they happened: the loss, the fencing, and
+// what followed. They share one entry, since nothing could be written without a majority.
+func takeOver(events []Event, before *state.State, cmd *state.Command) {
+	o, rank := cmd.TakeOver, map[Kind]int{Node: -2, Fencing: -1}
+	slices.SortStableFunc(events, func(a, b Event) int { return cmp.Compare(rank[a.Kind], rank[b.Kind]) })
+	for i := range events {
+		e := &events[i]
+		e.Part = i
+		switch {
+		case e.Turn == Lost && o.Heard != 0:
+			e.Ordered, e.Why = milli(o.Begun), "it was last heard at "+milli(o.Heard).Format("15:04:05 MST")
+		case e.Kind == Change && e.Turn == "":
+			if e.Task = TaskTakeOver; before.Nodes[cmd.By] != nil && len(before.Nodes) > 2 {
+				e.Why = "only these two nodes had a vote at that time"
+			}
+		}
+	}
+	if len(events) > 0 {
+		events[0].LastHeard = milli(o.Heard)
+	}
 }
 
 // milli is the time for Unix milliseconds, and the zero time for 0.
@@ -66,8 +92,7 @@ func explain(e *Event, before, after *state.State, cmd *state.Command) {
 		if before.Nodes[e.Node].Boot == after.Nodes[e.Node].Boot {
 			e.Why = "its machine has not booted meanwhile"
 		}
-	case e.Kind == Fencing && cmd.TakeOver != nil:
-		e.LastHeard = milli(cmd.TakeOver.Heard)
+	case cmd.TakeOver != nil:
 	case e.Kind == Fencing:
 		e.Why = whyFenced(before.Nodes[e.Node], e.Why)
 	case e.Kind == Change && cmd.AddRule != nil && cmd.AddRule.Expires != 0:
@@ -77,7 +102,7 @@ func explain(e *Event, before, after *state.State, cmd *state.Command) {
 		e.Why, e.LastHeard = cmd.Lost.Why, milli(cmd.Lost.Heard)
 	case cmd.FenceBegin != nil:
 		e.Why = "it is being fenced"
-	case cmd.TakeOver != nil, cmd.FenceEnd != nil, cmd.Recovered != nil:
+	case cmd.FenceEnd != nil, cmd.Recovered != nil:
 		e.Why = "it is known to be off"
 	case cmd.Left != nil && before.Nodes[e.Node] != nil:
 		e.Why = plain.OneLine(before.Nodes[e.Node].LeaveReason)
@@ -94,6 +119,8 @@ func whyCleaned(before *state.State, cmd *state.Command) string {
 		return ""
 	case c.Forget:
 		return "automatic: what is known of it there is out of date"
+	case c.Operation == "" && milli(cmd.At).Sub(milli(before.Config.At)).Abs() < justNow:
+		return "automatic: the configuration has changed"
 	case c.Operation == "":
 		return "automatic: its failure has expired, or its configuration has changed"
 	case c.Operation == policy.TaskStart+"_0":

@@ -34,6 +34,9 @@ const (
 	StandbyOff Turn = "standby-off"
 )
 
+// TaskTakeOver is the task of the event by which a node goes on without the one that it has fenced.
+const TaskTakeOver = "take-over"
+
 // Place is where an event stands in the log. Every member finds the same events at the
 // same places, so they tell two copies of one event from two events.
 type Place struct {

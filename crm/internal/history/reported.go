@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -35,6 +36,8 @@ func reported(before, after *state.State, a *state.SetAttribute) []Event {
 		return paths(before, after, a)
 	case state.StraysAttribute:
 		return strays(before.Nodes[a.Node], after.Nodes[a.Node])
+	case state.AsideAttribute:
+		return mountedAside(before.Nodes[a.Node], after.Nodes[a.Node])
 	}
 	return nil
 }
@@ -59,16 +62,32 @@ func paths(before, after *state.State, a *state.SetAttribute) (out []Event) {
 }
 
 // strays tells of copies that run on a node without the cluster's order, and of their end.
-func strays(before, after *state.Node) (out []Event) {
-	tell := func(found, except map[string]string, format string) {
-		for _, name := range slices.Sorted(maps.Keys(found)) {
-			if _, known := except[name]; !known {
-				out = append(out, Event{Kind: Resource, By: after.Name, Node: after.Name, Resource: name, Task: policy.TaskMonitor, What: fmt.Sprintf(format, name, after.Name)})
-			}
+func strays(before, after *state.Node) []Event {
+	was, is := before.Strays(), after.Strays()
+	return append(
+		newIn(after.Name, is, was, func(name string) string { return name + " runs on " + after.Name + " outside the cluster's control" }),
+		newIn(after.Name, was, is, func(name string) string {
+			return name + " no longer runs on " + after.Name + " outside the cluster's control"
+		})...)
+}
+
+// mountedAside tells of disks that somebody has mounted on another directory, and of the end of that.
+func mountedAside(before, after *state.Node) []Event {
+	was, is := before.MountedAside(), after.MountedAside()
+	return append(
+		newIn(after.Name, is, was, func(name string) string { return control.AsideText(name, after.Name, is[name]) }),
+		newIn(after.Name, was, is, func(name string) string {
+			return "the disk of " + name + " is no longer mounted on " + was[name] + " of " + after.Name
+		})...)
+}
+
+// newIn has an event for each resource that is in one report of a node and not in another.
+func newIn(node string, report, other map[string]string, what func(resource string) string) (out []Event) {
+	for _, name := range slices.Sorted(maps.Keys(report)) {
+		if _, known := other[name]; !known {
+			out = append(out, Event{Kind: Resource, By: node, Node: node, Resource: name, Task: policy.TaskMonitor, What: what(name)})
 		}
 	}
-	tell(after.Strays(), before.Strays(), "%s runs on %s outside the cluster's control")
-	tell(before.Strays(), after.Strays(), "%s no longer runs on %s outside the cluster's control")
 	return out
 }
 

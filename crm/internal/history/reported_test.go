@@ -31,6 +31,8 @@ func TestWhatANodeReportsIsKept(t *testing.T) {
 		{UnheardAttribute, "n2 n3", "", "node n1 hears n2 again"},
 		{state.StraysAttribute, "", "web systemctl stop web", "web runs on n1 outside the cluster's control"},
 		{state.StraysAttribute, "web systemctl stop web", "", "web no longer runs on n1 outside the cluster's control"},
+		{state.AsideAttribute, "", "fs /mnt", "the disk of fs is mounted for writing on /mnt of n1, outside the cluster; fs starts nowhere until it is unmounted there"},
+		{state.AsideAttribute, "fs /mnt", "", "the disk of fs is no longer mounted on /mnt of n1"},
 	} {
 		with := func(value string) *state.State {
 			n1 := &state.Node{Name: "n1", Phase: state.PhaseMember, Attributes: map[string]string{x.attribute: value}}

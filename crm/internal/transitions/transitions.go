@@ -35,11 +35,19 @@ func (t Transition) Began() time.Time { return t.Events()[0].At }
 // Ended is the time of the last action.
 func (t Transition) Ended() time.Time { return t.Actions[len(t.Actions)-1].At }
 
+func (t Transition) tookOver() bool {
+	return slices.ContainsFunc(t.Actions, func(e history.Event) bool { return e.Task == history.TaskTakeOver })
+}
+
 // Of divides events, oldest first. Causes that led to no action are left out.
 func Of(events []history.Event) []Transition {
 	out, causes := []Transition{}, []history.Event{}
 	for _, e := range events {
 		if e.Kind == history.Link || e.Kind == history.Change && harmless.MatchString(e.What) {
+			continue
+		}
+		if n := len(out); e.Kind == history.Quorum && n > 0 && len(causes) == 0 && out[n-1].tookOver() && e.At.Sub(out[n-1].Ended()) <= together {
+			out[n-1].Actions = append(out[n-1].Actions, e) // it is what the takeover was for, and no new cause
 			continue
 		}
 		if n := len(causes); n > 0 && (e.At.Sub(causes[n-1].At) > quiet || !isAction(e) && e.At.Sub(causes[n-1].At) > together) {
@@ -69,9 +77,9 @@ func lateFor(causes []history.Event, since time.Time, e history.Event) bool {
 	return changes && e.Kind == history.Resource && isAction(e) && began.Sub(since) > prompt
 }
 
-// isAction includes the standby that a fencing brings for a node that was fenced too often. As a
-// cause it would part the fencing's end, and the recovery, from the loss of the node.
+// isAction includes a takeover, and the standby that a fencing brings for a node that was fenced too often.
+// As a cause either would part the fencing's end, and the recovery, from the loss of the node.
 func isAction(e history.Event) bool {
 	quarantine := e.Turn == history.StandbyOn && strings.Contains(e.What, ": standby, for it was ")
-	return quarantine || e.Kind == history.Fencing || e.Kind == history.Resource && e.Task != policy.TaskMonitor
+	return quarantine || e.Task == history.TaskTakeOver || e.Kind == history.Fencing || e.Kind == history.Resource && e.Task != policy.TaskMonitor
 }

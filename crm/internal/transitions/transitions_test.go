@@ -60,3 +60,11 @@ func TestActionsStandUnderTheirCauses(t *testing.T) {
 		t.Errorf("number:causes+actions are %s, want %s", got, want)
 	}
 }
+
+func TestATakeoverIsOneTransition(t *testing.T) {
+	took := history.Event{Kind: history.Change, Task: history.TaskTakeOver}
+	got := Of([]history.Event{{Kind: history.Node}, {Kind: history.Fencing}, took, {Kind: history.Quorum}, {Kind: history.Resource, Task: "start"}})
+	if len(got) != 1 || len(got[0].Actions) != 4 {
+		t.Errorf("the transitions are %+v", got)
+	}
+}
