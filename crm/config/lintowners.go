@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/netip"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -169,9 +170,27 @@ var likeOurs = map[string]struct {
 func (d *decoder) claims(w fullResource) []claim {
 	owner, _ := d.opt.Agents.(agents.Owner)
 	if out, ok := claimsBy(owner, w); ok {
-		return append(out, commandOf(w)...)
+		return slices.Concat(out, commandOf(w), packagedUnitOf(w))
 	}
-	return uniqueOf(w.spec.String(), w.params, d.metadata[w.spec.String()])
+	return append(uniqueOf(w.spec.String(), w.params, d.metadata[w.spec.String()]), packagedUnitOf(w)...)
+}
+
+// packagedUnits are the units that run the same server as an agent does, if a parameter has the package's value.
+var packagedUnits = map[string]struct{ unit, param, value string }{
+	"ocf:heartbeat:nginx":  {"nginx.service", "configfile", "/etc/nginx/nginx.conf"},
+	"ocf:heartbeat:apache": {"apache2.service", "configfile", "/etc/apache2/apache2.conf"},
+	"ocf:heartbeat:redis":  {"redis-server.service", "config", "/etc/redis/redis.conf"},
+	"ocf:heartbeat:mysql":  {"mariadb.service", "datadir", "/var/lib/mysql"},
+	"holdfast:mariadb":     {"mariadb.service", "data", "/var/lib/mysql"},
+}
+
+// packagedUnitOf is the claim of an agent to such a unit. It only warns: the unit may have been changed.
+func packagedUnitOf(w fullResource) []claim {
+	p, known := packagedUnits[w.spec.String()]
+	if !known || w.partly && w.params[p.param] == "" || path.Clean(cmp.Or(w.params[p.param], p.value)) != p.value {
+		return nil
+	}
+	return []claim{{key: "systemd unit " + p.unit, what: "the server of " + p.unit, param: p.param}}
 }
 
 // commandPrefix begins the claim to a command line.

@@ -112,6 +112,16 @@ func TestOwners(t *testing.T) {
 	}
 }
 
+func TestAnAgentBesideTheUnitOfItsServer(t *testing.T) {
+	for params, warned := range map[string]bool{"": true, `configfile = "/etc/nginx/nginx.conf"`: true, `configfile = "/srv/nginx.conf"`: false} {
+		text := "resource \"systemd\" \"a\" { unit = \"nginx\" }\nresource \"ocf:heartbeat:nginx\" \"b\" { " + params + " }\n"
+		_, found := decodeText(text, Options{Agents: ours(), ToRun: true})
+		if slices.ContainsFunc(found, func(d Diagnostic) bool { return d.Title == "Two owners" && d.Severity != Error }) != warned {
+			t.Errorf("%s: %v", params, found)
+		}
+	}
+}
+
 // TestTheNewOwnerIsTheWrongOne: a document that comes first by its name is no older for that.
 func TestTheNewOwnerIsTheWrongOne(t *testing.T) {
 	in := func(name, text string) Document { return Document{Name: name, Text: []byte(text)} }
