@@ -33,6 +33,8 @@ type Agent struct {
 	tables  tables
 	others  func() []netip.Addr // where the other nodes are reached; nil: not known
 
+	isBackup func(resource string) bool // see StandsBy; nil: never
+
 	home       *os.File // the namespace that it works in; nil: that of the process
 	namespaces namespaces
 	macvlans   sync.Mutex // held while one is made or deleted: those of an interface share its settings
@@ -139,6 +141,11 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 		return agents.Refuse(req, problems)
 	}
 	cfg.resource, cfg.letGo, cfg.released = req.Resource, req.LetGo, req.Released
+	if req.Action == agents.Monitor && req.Interval == 0 {
+		op = func(in *Agent, ctx context.Context, c *claim, cfg config) agents.Result {
+			return a.probe(ctx, in, c, cfg)
+		}
+	}
 	// A netlink call can be stuck behind the kernel's one big lock; it is then
 	// left behind, with the claim's lock, which holds off whatever comes next.
 	what := fmt.Sprintf("%s of %s", req.Action, cfg.ip)

@@ -106,3 +106,26 @@ func TestAwait(t *testing.T) {
 		t.Errorf("beside a rival: %s, and it is taken for a lack: %t", r, r.Lacks)
 	}
 }
+
+// A node that boots without its carrier must not take the address from one that has it.
+func TestABackupSaysThatItsLinkIsDown(t *testing.T) {
+	s := newSegment(t)
+	a := newAgent(t)
+	backup := false
+	a.StandsBy(func(string) bool { return backup })
+	req := request(map[string]string{"ip": "10.77.0.40"})
+	probed := func(when string, want agents.Code) {
+		t.Helper()
+		if r := run(a, req, agents.Monitor); r.Code != want || r.Lacks != (want == agents.ErrInstalled) {
+			t.Errorf("%s: %s", when, r)
+		}
+	}
+	backup = true
+	probed("with the link", agents.NotRunning)
+	s.farLink(netlink.LinkSetDown)
+	probed("without it", agents.ErrInstalled)
+	backup = false
+	probed("while no node has the address", agents.NotRunning)
+	backup, req.Params["link-wait"] = true, "10s"
+	probed("with link-wait", agents.NotRunning)
+}

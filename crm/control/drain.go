@@ -60,9 +60,40 @@ func (c *Controller) hold(d *Decision, draining map[string]bool) {
 			sought[op.Action.Resource], unsure[state.BaseName(op.Action.Resource)] = true, true
 		}
 	}
+	untested := c.untested(d)
 	d.Ready = slices.DeleteFunc(d.Ready, func(a policy.Action) bool {
-		return draining[c.setOf(a)] && !strings.HasPrefix(a.ID, owedPrefix) ||
+		return a.Task == policy.TaskStop && untested[c.setOf(a)] ||
+			draining[c.setOf(a)] && !strings.HasPrefix(a.ID, owedPrefix) ||
 			a.Task == policy.TaskPromote && unsure[state.BaseName(a.Resource)] ||
 			(a.Task == policy.TaskStop || a.Task == policy.TaskStart) && sought[a.Resource] && !strings.Contains(a.Resource, ":")
 	})
+}
+
+// untested returns the sets with an address or virtual server that is to start on a node whose probe of it
+// is due or under way. That probe may find the node without its link or its forwarding, so nothing stops
+// for the move until it has answered.
+func (c *Controller) untested(d *Decision) map[string]bool {
+	type place struct{ resource, node string }
+	probed := map[place]bool{}
+	note := func(a policy.Action, node string) {
+		if (a.Type == "vip" || a.Type == state.VirtualServerType) && a.Task == policy.TaskMonitor && a.IntervalMS == 0 {
+			probed[place{a.Resource, node}] = true
+		}
+	}
+	for _, a := range d.Ready {
+		note(a, a.Node)
+	}
+	for _, op := range c.state.Pending {
+		note(op.Action, op.Node)
+	}
+	if len(probed) == 0 {
+		return nil
+	}
+	sets := map[string]bool{}
+	for _, a := range d.Plan.Actions {
+		if a.Task == policy.TaskStart && probed[place{a.Resource, a.Node}] && c.state.RunsElsewhere(state.BaseName(a.Resource), a.Node) {
+			sets[c.setOf(a)] = true
+		}
+	}
+	return sets
 }

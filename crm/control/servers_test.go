@@ -52,3 +52,26 @@ func TestServersAreHandedOverWithoutAGap(t *testing.T) {
 		}
 	}
 }
+
+func TestNothingStopsForANodeWhoseAddressIsNotProbedYet(t *testing.T) {
+	c, address := cluster(), primitive("address")
+	address.Type = "vip"
+	c.Resources = append(c.Resources, policy.Resource{ID: "front", Kind: policy.Group, Children: []policy.Resource{address, primitive("behind")}})
+	w := three(t, 5, c)
+	from, preferred := w.on("behind"), "n1"
+	if from == preferred {
+		preferred = "n2"
+	}
+	for name, h := range w.hosts {
+		if name == preferred {
+			h.agent.Script("address", agents.Monitor, fake.Answer{Delay: 8 * time.Second, Code: agents.ErrInstalled})
+		}
+	}
+	w.apply(state.Command{By: "root", Cleanup: &state.Cleanup{Resource: "address", Node: preferred, Forget: true}})
+	w.apply(state.Command{By: "root", AddRule: &state.ManualRule{ID: "prefer", Resource: "front", Node: preferred, Score: "5000"}})
+	for range 3 {
+		if w.run(5 * time.Second); w.on("behind") != from {
+			w.fail("the group has left a good node")
+		}
+	}
+}

@@ -157,7 +157,7 @@ func (d *Daemon) publishProblems(ctx context.Context) {
 func cheap(st *state.State, node string) []policy.Action {
 	var out []policy.Action
 	cloned := clonedIn(st.Config.Policy)
-	for a := range policy.Validations(asConfigured(st)) {
+	for a := range policy.Validations(st.AsConfigured(time.Now())) {
 		ours := a.Class == "systemd" || a.Class == agents.BuiltIn && (a.Type == "filesystem" || a.Type == "vip")
 		if a.Node == node && ours && !strings.Contains(a.Resource, ":") && !cloned[a.Resource] {
 			out = append(out, a)
@@ -189,6 +189,9 @@ func (d *Daemon) lookForStray(ctx context.Context, a *policy.Action) {
 	}
 	if d.asides.note(a.Resource, r.Aside) {
 		d.log.Warn("a resource's disk is mounted here outside the cluster", "resource", a.Resource, "on", r.Aside)
+	}
+	if a.Type == "vip" && r.Code == agents.ErrInstalled && r.Lacks {
+		d.probeAgain(ctx, a.Resource)
 	}
 	switch {
 	case r.Code != agents.OK || !countsAsStopped(d.machine.State(), a.Resource, d.name):

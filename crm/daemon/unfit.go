@@ -1,8 +1,10 @@
 package daemon
 
 import (
+	"context"
 	"maps"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -33,7 +35,7 @@ func (u *unfitness) list() []string {
 // follow finds those resources that a node may run when it is not in standby.
 func (u *unfitness) follow(st *state.State, node string) {
 	u.needy = nil
-	for a := range precheck.Possible(asConfigured(st)) {
+	for a := range precheck.Possible(st.AsConfigured(time.Now())) {
 		if a.Node == node && (isVirtualServer(a) || a.Class != "stonith" && len(secretsOf(a)) > 0) {
 			u.needy = append(u.needy, a)
 		}
@@ -67,16 +69,32 @@ func (d *Daemon) lacksFor(a policy.Action) string {
 	return ""
 }
 
-// asConfigured is the engine's input without the operators' standbys, bans and moves.
-func asConfigured(st *state.State) policy.Input {
-	plain := *st
-	plain.Settings.Nodes, plain.Settings.Rules = nil, nil
-	return plain.Input(time.Now(), "", true)
-}
-
 // ruledOut reports whether the configuration keeps a resource off this node.
 func (d *Daemon) ruledOut(resource string) bool {
-	return policy.RuledOut(asConfigured(d.machine.State()))(resource, d.name)
+	return policy.RuledOut(d.machine.State().AsConfigured(time.Now()))(resource, d.name)
+}
+
+// isBackup reports whether this node may have to take an address over from another, with its links as they are.
+func (d *Daemon) isBackup(resource string) bool {
+	st, name := d.machine.State(), state.BaseName(resource)
+	return st.RunsElsewhere(name, d.name) && !d.ruledOut(name) && precheck.FindsItsLinks(st.Config.Policy, name)
+}
+
+// probeAgain has a stopped address probed whose link has gone down since its last probe. The failure keeps it
+// off this node until the link is back. A history with a failure is not dropped for that.
+func (d *Daemon) probeAgain(ctx context.Context, resource string) {
+	st := d.machine.State()
+	if !countsAsStopped(st, resource, d.name) || st.Nodes[d.name].LastFailed(resource) || d.leftAlone(resource) {
+		return
+	}
+	for key := range st.Nodes[d.name].Failures {
+		if strings.HasPrefix(key, resource+"#") {
+			return
+		}
+	}
+	if err := d.proposeOnce(ctx, state.Command{Cleanup: &state.Cleanup{Resource: resource, Node: d.name, Forget: true}}); err != nil {
+		d.log.Debug("an address without its link is not probed again", "resource", resource, "error", err)
+	}
 }
 
 // look asks about those that do not run on the node. Of one that runs or has failed there, its monitor or the

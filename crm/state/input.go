@@ -363,3 +363,10 @@ func AllStopped(s *State) *State {
 	next.Config.Policy = &c
 	return &next
 }
+
+// AsConfigured is the engine's input without the operators' standbys, bans and moves.
+func (s *State) AsConfigured(now time.Time) policy.Input {
+	plain := *s
+	plain.Settings.Nodes, plain.Settings.Rules = nil, nil
+	return plain.Input(now, "", true)
+}

@@ -87,3 +87,14 @@ func throughFirstLink(path string) (string, bool) {
 	}
 	return "", false
 }
+
+// FindsItsLinks reports whether a primitive must find the node's links up, because nothing that starts before
+// it could bring one up: there are only addresses, virtual servers, and cloned processes, which do not wait for it.
+func FindsItsLinks(c *policy.Config, primitive string) bool {
+	return !slices.ContainsFunc(startNeeds(c).before(primitive), func(r *policy.Resource) bool {
+		everywhere := r.Class == agents.BuiltIn && r.Type == "process" && slices.ContainsFunc(c.Resources, func(top policy.Resource) bool {
+			return top.Kind == policy.Clone && state.Descendants(&top)[r.ID]
+		})
+		return !everywhere && mayBring([]*policy.Resource{r}, nil)
+	})
+}
