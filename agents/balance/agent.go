@@ -159,6 +159,19 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 	})
 }
 
+// Damage says, by resource, what somebody has done to the tables that may not be repaired now. It does not wait.
+func (a *Agent) Damage() map[string]string {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	damage := map[string]string{}
+	for name, r := range a.resources {
+		if text := r.unrepaired.Load(); text != nil {
+			damage[name] = *text
+		}
+	}
+	return damage
+}
+
 // Status describes a virtual server that runs on this node.
 func (a *Agent) Status(ctx context.Context, resource string) (Status, error) {
 	for _, r := range a.named(resource) {

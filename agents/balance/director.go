@@ -182,6 +182,8 @@ func (d *director) update(look bool) error {
 		}
 		if d.watch != nil { // without one it is not known yet whether the table is left alone
 			d.dropGuard()
+			text := d.damage(found)
+			d.resource.unrepaired.Store(&text)
 		}
 		d.status, d.status.Damage = st, d.damage(found)
 		return nil
@@ -209,6 +211,7 @@ func (d *director) apply(st Status, want memo, write bool) error {
 	d.cutter.noteChange(d.applied, want.Table, st)
 	d.status, d.applied, d.condition = st, want.Table, table.Intact
 	d.resource.applied.Store(&want.Table)
+	d.resource.unrepaired.Store(nil)
 	d.raiseGuard()
 	if cuts := d.cutter.due(d.someoneServes(st)); len(cuts) > 0 {
 		if err := k.Cut(d.applied, cuts); err != nil {

@@ -27,7 +27,8 @@ type resource struct {
 	resumed  io.Closer     // the guard from Resume, until there is a director
 	stopped  bool          // this daemon has stopped it, so a memo that is left means nothing
 
-	applied atomic.Pointer[table.Table] // the director's, for those who do not hold the lock
+	applied    atomic.Pointer[table.Table] // the director's, for those who do not hold the lock
+	unrepaired atomic.Pointer[string]      // what the director has found and may not repair, for the same; nil: nothing
 }
 
 func (r *resource) acquire(ctx context.Context) error {
@@ -181,6 +182,7 @@ func (r *resource) stop(s Service) agents.Result {
 		d.guard = nil
 	}
 	r.dismiss()
+	r.unrepaired.Store(nil)
 	err := r.remove(last)
 	switch {
 	case errors.Is(err, table.ErrUnavailable): // such a kernel balances nothing

@@ -45,7 +45,7 @@ func (c Cluster) Ailments() []string {
 	if text := c.Disk.fault(); text != "" {
 		out = append(out, text)
 	}
-	return slices.Concat(out, c.stateFault(), c.Unwatched, c.Strays)
+	return slices.Concat(out, c.stateFault(), c.Unwatched, c.Unmended, c.Strays)
 }
 
 // stateFault says that the state folder has gone, if it has.
@@ -62,7 +62,7 @@ const AilmentsAttribute = "holdfast-ailments"
 // ForOthers is that attribute's value: a line for each ailment that the others do not see by
 // themselves. It is in the log, so it has no figures that change all the time.
 func (c Cluster) ForOthers() string {
-	lines := slices.Concat(c.AtBoot, c.Unfit, c.stateFault(), c.Unwatched, c.LostAlerts)
+	lines := slices.Concat(c.AtBoot, c.Unfit, c.stateFault(), c.Unwatched, c.Unmended, c.LostAlerts)
 	if c.Disk.fault() != "" {
 		lines = append(lines, fmt.Sprintf("the disk under %s is nearly full: make room before this node can not follow the cluster any more", c.Disk.Path))
 	}
@@ -139,6 +139,9 @@ func (s *Server) getAllAilments(r *http.Request) (any, error) {
 	}
 	for _, p := range policy.OrderLoops(s.backend.State().Config.Policy) {
 		out = append(out, p.Text)
+	}
+	for _, f := range ofReach(s.backend.State(), time.Now()) {
+		out = append(out, f.Text)
 	}
 	return append(out, degradedInstances(s.backend.State())...), nil
 }

@@ -95,6 +95,7 @@ type Cluster struct {
 	AtBoot []string `json:"at-boot,omitempty"` // warnings of resources that this node starts at boot, by itself
 
 	Unfit      []string `json:"-"` // what this node may have to run and could not, each by [CouldNotRun]
+	Unmended   []string `json:"-"` // the tables of virtual servers that were damaged here in maintenance
 	Unwatched  []string `json:"-"` // a warning that this node's watchdog does not work
 	LostAlerts []string `json:"-"` // warnings of alerts that this node could not deliver
 

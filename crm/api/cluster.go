@@ -1,9 +1,11 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -85,7 +87,7 @@ func (s *Server) strandedByLeaving(ctx context.Context, node string) string {
 		return ""
 	}
 	why, _ := s.unstartable(ctx, f.to, f.before.Plan.Current, f.after.Plan.Placement, f.after.Plan.Actions, f.now)
-	return why
+	return cmp.Or(why, strings.Join(failedTests(f.to, f.moves), "; "))
 }
 
 // postRekey gives this node new keys.

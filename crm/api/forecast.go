@@ -62,6 +62,9 @@ func (s *Server) weigh(ctx context.Context, cmd state.Command, force bool) (*for
 		why, f.doubts = s.unstartable(ctx, f.to, f.before.Plan.Current, f.after.Plan.Placement, f.after.Plan.Actions, f.now)
 	}
 	if why == "" {
+		why = strings.Join(failedTests(f.to, f.moves), "; ")
+	}
+	if why == "" {
 		why = s.awaitReplicas(ctx, f)
 	}
 	if why != "" {

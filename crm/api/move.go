@@ -98,6 +98,9 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 	if why := s.failingMove(r.Context(), f, name, req.Node); why != "" && !req.Force {
 		return nil, errorf(Unsafe, "%s (-F moves it all the same)", why)
 	}
+	if why := failedTests(f.to, f.moves); len(why) > 0 && !req.Force {
+		return nil, errorf(Unsafe, "%s (-F moves it all the same)", strings.Join(why, "; "))
+	}
 	if clone == "" && !req.Force { // of a clone its agents have a say, too, once it has moved
 		if back := s.returns(st, m, after, now); len(back) > 0 {
 			if leader := followsPromoted(st.Config.Policy, name); leader != "" {

@@ -132,6 +132,9 @@ func (s *Server) checkMoves(ctx context.Context, to *state.State, placement []po
 		actions = ofUnchanged(actions, s.backend.State(), to.Config.Policy, now)
 	}
 	why, doubts := s.unstartable(ctx, to, present.Plan.Current, placement, actions, now)
+	if why == "" {
+		why = strings.Join(failedTests(to, movements(present.Plan.Placement, placement)), "; ")
+	}
 	if why != "" && !force {
 		return nil, errorf(Unsafe, "%s (-F does it all the same)", why)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"slices"
 	"strconv"
@@ -154,6 +155,40 @@ func (b *statusBuilder) warnOfAddresses() {
 			b.warn("%s balances %s, which no vip brings, so clients may not reach it; %s has %s", vs.Resource, vs.Address, bringers[i].ID, strings.Join(lb.AddressesOf(bringers[i]), ", "))
 		}
 	}
+}
+
+// ofReach finds what runs well by its agent's word, and may be out of its clients' reach.
+func ofReach(st *state.State, now time.Time) []Finding {
+	return slices.Concat(ofNodeTests(st, now), ofLeftBehind(st))
+}
+
+// ofLeftBehind finds the virtual servers that nothing ties to their address, and that run on another node than it.
+func ofLeftBehind(st *state.State) (out []Finding) {
+	c := st.Config.Policy
+	state.EachResource(c, func(vs *policy.Resource) {
+		address, err := netip.ParseAddr(lb.Params(vs)["address"])
+		if err != nil {
+			return
+		}
+		state.EachResource(c, func(vip *policy.Resource) {
+			if len(vip.Children) > 0 || !slices.Contains(lb.AddressesOf(vip), address.String()) {
+				return
+			}
+			here, there := sortedKeys(st.Instances(vs.ID)), sortedKeys(st.Instances(vip.ID))
+			if len(here) == 1 && len(there) == 1 && here[0] != there[0] && !tied(c, vs.ID, vip.ID) {
+				text := fmt.Sprintf("%s runs on %s and its address %s on %s, so no client reaches it: give it with = [%s]", vs.ID, here[0], address, there[0], vip.ID)
+				out = append(out, Finding{Kind: FindingOther, Critical: true, Text: text, Node: here[0], Resource: vs.ID})
+			}
+		})
+	})
+	return out
+}
+
+// tied reports whether a virtual server is in the group of a vip or runs with it. Such are apart only during a move.
+func tied(c *policy.Config, server, vip string) bool {
+	return slices.ContainsFunc(c.Resources, func(top policy.Resource) bool {
+		return state.Descendants(&top)[vip] && withVirtualServers(c, top.ID)[server]
+	})
 }
 
 // ofVirtualServers finds those that failures have left without a server. Drains alone are an operator's wish.

@@ -141,6 +141,8 @@ func (a *App) setServer(ctx context.Context, resource, server, verb string, req 
 	switch {
 	case err != nil:
 		return err
+	case why != "" && verb == "ready":
+		return exitf(ExitFailure, "%s may still be drained: %s; repeat the command when 'crm lb %s' no longer says so", server, why, resource)
 	case why != "":
 		return exitf(ExitFailure, "%s may get connections as before: %s; repeat the command when 'crm lb %s' no longer says so", server, why, resource)
 	case verb == "ready" && s.State == balance.Failed:

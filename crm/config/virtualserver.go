@@ -90,7 +90,7 @@ func (d *decoder) addressVirtualServers(members []policy.Resource) {
 		switch at, held := place[address]; {
 		case d.opt.NoLints:
 		case own && !held:
-			d.warnf(d.rangeOf(r.ID), "Address not in the group", "no vip in a group with %q has the address %s, so no client may reach it", r.ID, address)
+			d.warnf(d.rangeOf(r.ID), "Address not in the group", "no vip in a group with %q has the address %s, so no client may reach it; if a vip elsewhere has it, add with = [THAT_VIP]", r.ID, address)
 		case held && at < i:
 			d.warnf(d.rangeOf(r.ID), "Address first", "write %q before %q: while a node has the address and does not balance yet, it resets the clients' connections", r.ID, members[at].ID)
 		}

@@ -93,6 +93,7 @@ func (d *Daemon) Cluster() api.Cluster {
 	}
 	c.AtBoot, c.FailureTimeout = d.enabled.list(), time.Duration(d.failureTimeout.Load())
 	c.Unfit, c.LostAlerts = d.unfit.list(), d.lostAlerts.Warnings(time.Now())
+	c.Unmended = d.unmended()
 	if text := d.notWatched(); text != "" {
 		c.Unwatched = []string{text}
 	}

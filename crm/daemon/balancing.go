@@ -2,6 +2,8 @@ package daemon
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
@@ -36,6 +38,15 @@ func (d *Daemon) Directed(ctx context.Context, node, resource string, index uint
 	}
 	defer client.Close()
 	return client.Directed(ctx, resource, index)
+}
+
+// unmended tells of the damaged tables here that no monitor reports and nothing repairs, as in maintenance.
+func (d *Daemon) unmended() (lines []string) {
+	damage := d.agents.balance.Damage()
+	for _, name := range slices.Sorted(maps.Keys(damage)) {
+		lines = append(lines, damage[name]+", so "+name+" does not balance as configured until its maintenance ends")
+	}
+	return lines
 }
 
 // balancedCluster is the cluster as the agent of virtual servers sees it.

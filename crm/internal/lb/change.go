@@ -141,12 +141,26 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 	if len(c.old.Checks) > 0 && len(s.Checks) == 0 {
 		e.Undrained = append(e.Undrained, when+c.id+" has no check any more, so a server that does not answer gets connections too")
 	}
+	if c.old.Sticky && s.Sticky && before.Good > 0 && !maps.Equal(shares(before), shares(after)) {
+		e.Undrained = append(e.Undrained, when+c.id+" is sticky: with this change some clients get another server from their next connection on")
+	}
 	e.overridden(when, c, members)
 	for _, server := range after.Servers {
 		if was := formerly[server.Name]; settings[was].Drained && server.InRotation && (was != server.Name || c.oldID != c.id) {
 			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s is drained as %s of %s, but gets connections as %s of %s: a drain goes by name", when, server.Endpoint(), was, c.oldID, server.Name, c.id))
 		}
 	}
+}
+
+// shares are the weights of the servers that get connections, or will once they have passed their checks.
+func shares(st balance.Status) map[string]int {
+	weights := map[string]int{}
+	for _, server := range st.Servers {
+		if server.InRotation || server.State == balance.Unchecked && server.Weight > 0 {
+			weights[server.Endpoint()] = server.Weight
+		}
+	}
+	return weights
 }
 
 // services are those that run then, with s as that of the named virtual server.

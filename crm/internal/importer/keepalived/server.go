@@ -201,6 +201,10 @@ func (t *translator) scheduling(b *block, s service) (weighted bool) {
 	if bySource || persistence != nil && persistence.word(1) != "0" {
 		b.set("sticky", true, persistence)
 	}
+	if persistence != nil && persistence.word(1) != "0" {
+		t.remark(persistence, "", "%s becomes a hash of the client's address, and no client is remembered: when a server is added, drained, reweighted, fails or returns, "+
+			"some clients get another server with their next connection, also in the middle of a session", persistence.keyword())
+	}
 	switch name {
 	case "", "rr", "wrr", "sh", "mh":
 	case "fo", "ovf":

@@ -1,0 +1,112 @@
+package api
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+const testedFront = `
+options { fencing-enabled = false }
+resource "process" "heard" {
+  command = "/bin/heard"
+  clone {}
+}
+group "front" {
+  prefers = { n1 = 150, n2 = 100 }
+  avoids  = [n3]
+  resource "process" "ip" { command = "/bin/ip" }
+}
+location "front_heard" {
+  resource = front
+  rule {
+    when  = node.attr.heard == "yes"
+    score = 100000
+  }
+}
+`
+
+// withResults is a cluster whose nodes have these results of the test.
+func withResults(t *testing.T, text string, results ...string) (*fakeDaemon, *Client) {
+	t.Helper()
+	f := newFakeDaemon(t, "n1", "n2", "n3")
+	c := serve(t, f)
+	for i, value := range results {
+		f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: "n" + string(rune('1'+i)), Name: "heard", Value: value}})
+	}
+	if _, err := c.Commit(t.Context(), document(text)); err != nil {
+		t.Fatal(err)
+	}
+	return f, c
+}
+
+func findingsOfFront(t *testing.T, c *Client) (texts []string, critical bool) {
+	t.Helper()
+	st, err := c.Status(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range st.Findings {
+		if f.Resource == "front" {
+			texts, critical = append(texts, f.Text), critical || f.Critical
+		}
+	}
+	return texts, critical
+}
+
+func TestNothingIsHandedToANodeThatFailsItsTest(t *testing.T) {
+	weighted := strings.Replace(testedFront, "100000", "60", 1)
+	checked := strings.Replace(weighted, "clone {}", "clone {}\ncheck \"exec\" {\ncommand = \"/bin/true\"\non-fail = \"ignore\"\n}", 1)
+	for name, story := range map[string]struct {
+		text, first string
+		refused     bool
+	}{
+		"the test of the network":      {testedFront, "yes", true},
+		"a script that is reported":    {checked, "yes", true},
+		"a script that may fail":       {weighted, "yes", false},
+		"the director fails that, too": {testedFront, "no", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, c := withResults(t, story.text, story.first, "no")
+			_, standby := c.Node(t.Context(), "n1", "standby", NodeRequest{}, true)
+			_, ban := c.Resource(t.Context(), "front", "ban", ResourceRequest{Node: "n1"}, true)
+			_, move := c.Resource(t.Context(), "front", "move", ResourceRequest{Node: "n2"}, true)
+			next := document(strings.NewReplacer("[n3]", "[n1, n3]", "n1 = 150, ", "").Replace(story.text))
+			next.Base = 1
+			_, apply := c.Commit(t.Context(), next)
+			for i, err := range []error{standby, ban, move, apply} {
+				if refused := err != nil && strings.Contains(err.Error(), "n2 fails the test heard (heard = no)"); refused != story.refused {
+					t.Errorf("command %d: %v", i, err)
+				}
+			}
+		})
+	}
+}
+
+func TestTheHealthGoesByTheTestOfANode(t *testing.T) {
+	_, c := withResults(t, testedFront, "yes", "no", "no")
+	if texts, critical := findingsOfFront(t, c); critical || !slices.Equal(texts, []string{"n2 fails the test heard (heard = no), so front may not serve there after a failover"}) {
+		t.Errorf("a backup fails: %v %q", critical, texts)
+	}
+	if _, err := c.Node(t.Context(), "n1", "standby", NodeRequest{Force: true}, false); err != nil {
+		t.Fatal(err)
+	}
+	if texts, critical := findingsOfFront(t, c); !critical {
+		t.Errorf("the director fails: %q", texts)
+	}
+}
+
+func TestAVirtualServerThatIsLeftBehindIsCritical(t *testing.T) {
+	_, c, text := withBalancer(t, twoServers+"\nprefers = { n1 = 100 }")
+	next := document(text + "resource \"vip\" \"ip\" {\nip = \"10.0.0.100\"\nprefers = { n2 = 100 }\n}\n")
+	next.Base = 1
+	if _, err := c.Commit(t.Context(), next); err != nil {
+		t.Fatal(err)
+	}
+	st, err := c.Status(t.Context())
+	if err != nil || st.Health != Failed || !strings.HasPrefix(st.Reasons[0], "lb runs on n1 and its address 10.0.0.100 on n2") {
+		t.Errorf("%v %+v", err, st.Reasons)
+	}
+}
