@@ -1,9 +1,7 @@
 package api
 
 import (
-	"fmt"
 	"slices"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -41,40 +39,6 @@ func behindFailedFencing(s *state.State, d *control.Decision) map[string]policy.
 func fencingFails(s *state.State, node string) bool {
 	f := s.Fencing[node]
 	return f != nil && f.LastError != ""
-}
-
-// stopsInVain says what a change would stop or demote whose next start or promotion waits for a failed
-// fencing, or is "". to is the state after the change.
-func (s *Server) stopsInVain(to *state.State, now time.Time) string {
-	if !slices.ContainsFunc(sortedKeys(to.Fencing), func(node string) bool { return fencingFails(to, node) }) {
-		return ""
-	}
-	before, err := s.backend.Decision(now)
-	if err != nil {
-		return ""
-	}
-	c := s.backend.Cluster()
-	steps, err := control.Foresee(to, now, c.Leader, c.Quorum, c.NeededNodes()...)
-	if err != nil {
-		return ""
-	}
-	waiting, ended := behindFailedFencing(to, steps[len(steps)-1]), map[string]bool{} // by what would undo it
-	for _, a := range newActions(before, steps, to.Removed) {
-		switch _, waits := waiting[a.ID]; {
-		case waits:
-		case a.Task == policy.TaskStop:
-			ended[policy.TaskStart+" "+a.Resource] = true
-		case a.Task == policy.TaskDemote:
-			ended[policy.TaskPromote+" "+state.BaseName(a.Resource)] = true
-		}
-	}
-	for _, id := range sortedKeys(waiting) {
-		b := waiting[id]
-		if name := state.BaseName(b.Resource); ended[b.Task+" "+b.Resource] || ended[b.Task+" "+name] {
-			return fmt.Sprintf("%s would be interrupted, and could not %s again: %s", name, b.Task, b.Reasons[0].Text)
-		}
-	}
-	return ""
 }
 
 // changesRole says whether a task is worth a line of its own when it is blocked.

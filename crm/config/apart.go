@@ -11,3 +11,12 @@ func Apart(c *policy.Config) func(primitive, other string) bool {
 	}
 	return func(primitive, other string) bool { return !cloned[other] && !ties.place.same(primitive, other) }
 }
+
+// MountPoints returns the directories on which resources mount file systems, by primitive.
+func MountPoints(c *policy.Config) map[string]string {
+	out := map[string]string{}
+	for _, m := range mountsOf(c) {
+		out[m.id] = m.directory
+	}
+	return out
+}

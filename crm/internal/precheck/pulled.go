@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/coreos/go-systemd/v22/unit"
+
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/systemd"
 	"github.com/holdfast-ha/holdfast/crm/config"
@@ -21,15 +23,19 @@ type puller interface {
 	PulledIn(context.Context, agents.Spec, map[string]string) []string
 }
 
-// UnitOwners returns the primitives that are systemd units, by the unit's complete name.
+// UnitOwners returns the primitives that are systemd units, by the unit's complete name. A file system counts
+// as the mount unit of its directory, which systemd makes of a line in fstab too (systemd.mount(5)).
 func UnitOwners(c *policy.Config) map[string]string {
-	owners := map[string]string{}
+	owners, mounts := map[string]string{}, config.MountPoints(c)
+	for _, name := range slices.Sorted(maps.Keys(mounts)) {
+		owners[unit.UnitNamePathEscape(mounts[name])+".mount"] = name
+	}
 	state.EachResource(c, func(r *policy.Resource) {
 		if r.Class != "systemd" {
 			return
 		}
-		if unit, err := systemd.UnitName(r.Type); err == nil {
-			owners[unit] = r.ID
+		if name, err := systemd.UnitName(r.Type); err == nil {
+			owners[name] = r.ID
 		}
 	})
 	return owners
@@ -48,16 +54,16 @@ func (r *Round) pulledApart() (out []Finding) {
 	for _, name := range r.order {
 		nodes := map[string][]string{} // by the unit that is pulled in
 		for node, a := range r.cases[name].Answers {
-			for _, unit := range a.Pulls {
-				if other := owners[unit]; other != "" && apart(name, other) {
-					nodes[unit] = append(nodes[unit], node)
+			for _, pulled := range a.Pulls {
+				if other := owners[pulled]; other != "" && apart(name, other) {
+					nodes[pulled] = append(nodes[pulled], node)
 				}
 			}
 		}
-		for _, unit := range slices.Sorted(maps.Keys(nodes)) {
-			out = append(out, Finding{Weight: Lack, Resource: name, Nodes: slices.Sorted(slices.Values(nodes[unit])), Text: fmt.Sprintf(
-				"its unit also starts %s (Requires=, Wants= or BindsTo=), which is the resource %q, and is not tied to that: put both into one group, %[2]q first, or write an order and a colocation",
-				unit, owners[unit])})
+		for _, pulled := range slices.Sorted(maps.Keys(nodes)) {
+			out = append(out, Finding{Weight: Lack, Resource: name, Nodes: slices.Sorted(slices.Values(nodes[pulled])), Text: fmt.Sprintf(
+				"its unit also starts %s (Requires=, Wants=, BindsTo= or RequiresMountsFor=), which is the resource %q, and is not tied to that: put both into one group, %[2]q first, or write an order and a colocation",
+				pulled, owners[pulled])})
 		}
 	}
 	return out

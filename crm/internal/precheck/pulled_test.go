@@ -12,12 +12,14 @@ import (
 func TestAUnitThatStartsAnotherResource(t *testing.T) {
 	api := policy.Resource{ID: "api", Kind: policy.Primitive, Class: "systemd", Type: "api"}
 	worker := policy.Resource{ID: "worker", Kind: policy.Primitive, Class: "systemd", Type: "worker.service"}
+	disk := policy.Resource{ID: "disk", Kind: policy.Primitive, Class: "holdfast", Type: "filesystem", Params: []policy.NVSet{{Pairs: []policy.Pair{{Name: "directory", Value: "/srv/my-www/"}}}}}
 	for name, c := range map[string]struct {
 		resources []policy.Resource
 		refused   bool
 	}{
 		"apart":       {[]policy.Resource{api, worker}, true},
 		"in a group":  {[]policy.Resource{{ID: "g", Kind: policy.Group, Children: []policy.Resource{api, worker}}}, false},
+		"a mount":     {[]policy.Resource{disk, worker}, true},
 		"cloned":      {[]policy.Resource{{ID: "all", Kind: policy.Clone, Children: []policy.Resource{api}}, worker}, false},
 		"not managed": {[]policy.Resource{worker}, false},
 	} {
@@ -27,7 +29,7 @@ func TestAUnitThatStartsAnotherResource(t *testing.T) {
 		answers := make([]Answer, len(r.Questions["n1"]))
 		for i, q := range r.Questions["n1"] {
 			if q.Resource == "worker" {
-				answers[i].Pulls = []string{"sysinit.target", "api.service"}
+				answers[i].Pulls = []string{"sysinit.target", "api.service", `srv-my\x2dwww.mount`}
 			}
 		}
 		r.Take("n1", answers)
