@@ -173,6 +173,12 @@ func (m *metrics) resources(st *Status) {
 		on(float64(instances[r.ID]), "resource", r.ID, "agent", r.Agent)
 		blocked[r.ID] = truth(len(r.Blocked) > 0 || r.Failed)
 	}
+	// What dies after each start is "Started" at most moments, and has failed all the same.
+	for _, f := range st.Findings {
+		if _, known := blocked[f.Resource]; known && f.Kind == FindingCrashLoop {
+			blocked[f.Resource] = 1
+		}
+	}
 	troubled := m.family("resource_failed", "Whether a resource is not as it should be.")
 	for _, id := range slices.Sorted(maps.Keys(blocked)) {
 		troubled(blocked[id], "resource", id)
