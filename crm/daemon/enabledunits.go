@@ -15,13 +15,14 @@ import (
 )
 
 // A unit that is enabled starts at each boot of its node. The probe then finds two copies, and the
-// one that serves is restarted. So the status warns of such a unit until it is disabled.
+// one that serves is restarted. So the status warns of such a unit until it is disabled. The same
+// goes for a file system in fstab, which two nodes would then have mounted.
 
 // enabledUnits are this node's warnings. Each unit is asked once after a change of the
 // configuration, of the nodes or of what is enabled here, and again for as long as it is enabled.
 type enabledUnits struct {
 	all, due []policy.Action // only runStrays uses these
-	links    string          // see linksStamp
+	links    string          // see linksStamp; and fstab
 
 	mu       sync.Mutex
 	warnings map[string]string // by resource
@@ -35,7 +36,9 @@ func (e *enabledUnits) list() []string {
 
 // askAgain makes the units among some resources due, and forgets all others.
 func (e *enabledUnits) askAgain(all []policy.Action) {
-	e.all = slices.DeleteFunc(slices.Clone(all), func(a policy.Action) bool { return a.Class != "systemd" })
+	e.all = slices.DeleteFunc(slices.Clone(all), func(a policy.Action) bool {
+		return a.Class != "systemd" && (a.Class != agents.BuiltIn || a.Type != "filesystem")
+	})
 	e.due = slices.Clone(e.all)
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -69,7 +72,8 @@ func (d *Daemon) lookForEnabled(ctx context.Context) {
 	if len(e.all) == 0 {
 		return
 	}
-	if now := linksStamp("/etc/systemd/system"); now != e.links {
+	fstab, _ := os.ReadFile("/etc/fstab") // without the file nothing is mounted
+	if now := linksStamp("/etc/systemd/system") + string(fstab); now != e.links {
 		e.links, e.due = now, slices.Clone(e.all)
 	}
 	for range min(strayBatch, len(e.due)) {
@@ -77,9 +81,20 @@ func (d *Daemon) lookForEnabled(ctx context.Context) {
 		e.due = e.due[1:]
 		r, err := d.askAside(ctx, &a, agents.ValidateAll)
 		e.mu.Lock()
-		if delete(e.warnings, a.Resource); err == nil && systemd.StartsAtBoot(r) {
-			e.warnings[a.Resource], e.due = systemd.BootWarning(r), append(e.due, a)
+		if delete(e.warnings, a.Resource); err == nil && bootWarning(a, r) != "" {
+			e.warnings[a.Resource], e.due = bootWarning(a, r), append(e.due, a)
 		}
 		e.mu.Unlock()
 	}
+}
+
+// bootWarning is what the validation of a unit or a file system says about the boot, or "".
+func bootWarning(a policy.Action, r agents.Result) string {
+	switch {
+	case systemd.StartsAtBoot(r):
+		return systemd.BootWarning(r)
+	case a.Class == agents.BuiltIn && r.Status == agents.Done && r.Code == agents.OK:
+		return r.Reason // a line in fstab is all that a valid file system is remarked for
+	}
+	return ""
 }

@@ -206,6 +206,7 @@ func (d *Daemon) askAside(ctx context.Context, a *policy.Action, action agents.A
 	return d.cfg.machine(d.name, d.agents.Lookup).Run(ctx, agents.Request{
 		Resource: a.Resource, Agent: agents.Spec{Class: a.Class, Provider: a.Provider, Type: a.Type},
 		Action: action, Timeout: strayEvery, Params: a.Params, Meta: a.Meta, Node: d.name,
+		Elsewhere: action == agents.ValidateAll, // that another node has it is no objection here
 	})
 }
 

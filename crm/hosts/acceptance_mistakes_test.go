@@ -112,17 +112,19 @@ func (c *cluster) startsByHand() {
 	}
 }
 
-// enablesAtBoot enables the service's unit on one node. The status warns of it until it is disabled.
+// enablesAtBoot enables the service's unit on one node, and puts its disk into fstab. The status warns of both
+// until that is undone.
 func (c *cluster) enablesAtBoot() {
 	c.t.Helper()
-	warns := func(s *api.Status) bool {
-		return slices.ContainsFunc(s.Warnings, func(w string) bool { return strings.HasPrefix(w, "n3: nginx.service is started at boot") })
+	warnings := func(s *api.Status) int {
+		all := strings.Join(s.Warnings, "\n")
+		return strings.Count(all, "n3: nginx.service is started at boot") + strings.Count(all, "n3: /srv/www is mounted at boot")
 	}
-	mustExec(c.t, c.lab, "n3", "systemctl", "enable", "nginx.service")
+	mustExec(c.t, c.lab, "n3", "sh", "-c", "systemctl enable nginx.service && echo /dev/shared /srv/www ext4 defaults 0 0 >/etc/fstab")
 	c.configure("", group())
-	c.await("the status warns", 30*time.Second, warns)
-	mustExec(c.t, c.lab, "n3", "systemctl", "disable", "nginx.service")
-	c.await("the warning ends", 30*time.Second, func(s *api.Status) bool { return !warns(s) })
+	c.await("the status warns", 30*time.Second, func(s *api.Status) bool { return warnings(s) == 2 })
+	mustExec(c.t, c.lab, "n3", "sh", "-c", "systemctl disable nginx.service && : >/etc/fstab")
+	c.await("the warnings end", 30*time.Second, func(s *api.Status) bool { return warnings(s) == 0 })
 }
 
 // make makes a mistake on n1 and returns all that was printed.
