@@ -22,7 +22,11 @@ func (b *statusBuilder) keptOn(resource, node string) bool {
 func (b *statusBuilder) pauses() {
 	for _, p := range b.decision.Pauses {
 		if b.keptOn(p.Resource, p.Node) && !b.decision.CutsShort(p) {
-			b.warn("%s has failed %d times in a row on %s, and is started again there in %v", p.Resource, p.Failures, p.Node, p.Until.Sub(b.now).Round(time.Second))
+			advice := ""
+			if slices.ContainsFunc(b.decision.Plan.Placement, func(at policy.Placement) bool { return at.Resource == p.Resource }) { // it is not cloned
+				advice = "; a lower migration-threshold would make it leave that node"
+			}
+			b.warn("%s has failed %d times in a row on %s, and is started again there in %v%s", p.Resource, p.Failures, p.Node, p.Until.Sub(b.now).Round(time.Second), advice)
 		}
 	}
 }

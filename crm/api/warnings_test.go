@@ -21,6 +21,9 @@ func (o observant) Decision(now time.Time) (*control.Decision, error) {
 	d, err := o.fakeDaemon.Decision(now)
 	if err == nil {
 		d.CrashLoops = o.loops
+		for _, l := range o.loops {
+			d.Pauses = append(d.Pauses, control.Pause{Resource: l.Resource, Node: l.Node, Failures: 29, Until: now.Add(time.Minute)})
+		}
 	}
 	return d, err
 }
@@ -58,6 +61,9 @@ func TestACrashLoopIsNotHealthy(t *testing.T) {
 				wantWords(t, "the warnings", strings.Join(st.Warnings, "\n"), told)
 			} else if strings.Contains(st.Simple(), told) {
 				t.Error(st.Simple())
+			}
+			if all := strings.Join(st.Warnings, "\n"); strings.Contains(all, "a lower migration-threshold") != (x.has == "") {
+				t.Error(all)
 			}
 			wantWords(t, "the metrics", string(st.Metrics()), `holdfast_resource_failed{resource="web"} `+x.failed)
 		})

@@ -37,7 +37,7 @@ func withoutSecrets(line, context string) string {
 var (
 	leadingName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(\s*([\pL_][\pL\pN_-]*)[\s=:]+(?:secret\()?)(.*)$`) })
 	wellFormed  = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`^("?[\w.-]+"?\)|"?(\$\{)?(var|local|each)\.[\w.-]+(\}")?)\s*$`)
+		return regexp.MustCompile(`^("?[\w.-]+"?\)|"?(\$\{)?(var|local|each)\.[\w.-]+(\}")?)\s*((#|//).*)?$`)
 	}) // after "=" or "secret("
 	quotation = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`"[^"]+"`) })
 )

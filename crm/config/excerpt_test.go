@@ -18,6 +18,15 @@ func TestAPasswordIsNotShownForASlipOnItsLine(t *testing.T) {
 	}
 }
 
+func TestTheNameOfASecretIsShown(t *testing.T) {
+	for _, comment := range []string{"", " # stays on the nodes", " // ipmi"} {
+		line, text := `  password = secret("ipmi")`+comment, `no secret "ipmi"`
+		if gotLine, gotText := withoutSlip(line, text); gotLine != line || gotText != text {
+			t.Errorf("%s\n%s", gotLine, gotText)
+		}
+	}
+}
+
 func TestOneSlipIsOneError(t *testing.T) {
 	for line, want := range map[string]string{
 		`command = "/bin/true`:                           "multi-line",

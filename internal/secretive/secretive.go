@@ -26,6 +26,9 @@ var harmless = []string{"file", "path", "script", "url", "_use_empty"}
 // Name reports whether the value of a parameter of that name must not be shown.
 func Name(name string) bool {
 	name = strings.ToLower(name)
+	if name == "pass" || strings.HasSuffix(name, "_pass") { // within a name it is mostly another word
+		return true
+	}
 	return !slices.ContainsFunc(harmless, func(end string) bool { return strings.HasSuffix(name, end) }) && hasWord(name)
 }
 

@@ -10,7 +10,7 @@ import (
 func TestName(t *testing.T) {
 	for _, name := range []string{
 		"password", "passwd", "admin_password", "monpassword", "replication_passwd", "snmp_priv_passwd", "secret", "secret_key", "access_key",
-		"apikey", "api_key", "token", "Token", "community", "hexadecimal_kg", "auth", "OCF_RESKEY_password", "passphrase", "db_pwd",
+		"apikey", "api_key", "token", "Token", "community", "hexadecimal_kg", "auth", "OCF_RESKEY_password", "passphrase", "db_pwd", "pass", "db_pass",
 	} {
 		if !Name(name) {
 			t.Errorf("the value of %s is shown", name)
@@ -18,7 +18,7 @@ func TestName(t *testing.T) {
 	}
 	for _, name := range []string{
 		"", "ip", "user", "username", "login", "passwd_script", "password_script", "keyfile", "key_file", "token_file", "named_keytab_file",
-		"auth_url", "auth-url", "check_passwd_use_empty", "directory", "pcmk_host_map",
+		"auth_url", "auth-url", "check_passwd_use_empty", "directory", "pcmk_host_map", "passive", "bypass",
 	} {
 		if Name(name) {
 			t.Errorf("the value of %s is hidden", name)
