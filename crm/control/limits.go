@@ -21,7 +21,8 @@ import (
 //   - if it is new or changed, and has done nothing yet but fail to start;
 //   - if a node was fenced for the same resource before: a mistake in the configuration
 //     fails on one node after the other;
-//   - if the agent refused the stop for its set-up, while the node has services that do not concern it.
+//   - if the agent refused the stop for its set-up, while the node has services that do not depend on it,
+//     or a person has put it in standby.
 //
 // Invariant: one cause costs one machine, and never the majority. A spared node keeps the
 // failed resource: it is blocked there, so it starts nowhere else, and all else on the node
@@ -130,23 +131,28 @@ func (p *sparing) against(plan *policy.Plan, n *state.Node, f policy.FenceCause)
 	if !f.Refused {
 		return "", ""
 	}
+	const refused = "the agent refused the stop for a fault in its set-up, and "
+	mend := "mend what the agent names, then 'crm resource cleanup " + cause + "'" + byHand
+	if slices.ContainsFunc(plan.Nodes, func(v policy.NodeView) bool { return v.Name == n.Name && v.Standby }) {
+		return refused + "the node is in standby", mend
+	}
 	if other := p.bystander(plan, f); other != "" {
-		return fmt.Sprintf("the agent refused the stop for a fault in its set-up, and a fencing would interrupt %s", other),
-			"mend what the agent names, then 'crm resource cleanup " + cause + "'" + byHand
+		return refused + "a fencing would interrupt " + other, mend + "; it follows once no other service is left there, unless the node is in standby"
 	}
 	return "", ""
 }
 
-// bystander is a healthy service on the node of a failure that is not related to it, or "". Of a clone
+// bystander is a healthy service on the node of a failure that does not depend on it, or "". Of a clone
 // only the promoted role counts: the other instances serve on.
 func (p *sparing) bystander(plan *policy.Plan, f policy.FenceCause) string {
-	related, tops := &relations{}, topsOf(p.c)
+	ties, concerned := dependenceOf(p.c), map[string]bool{}
+	ties.mark(concerned, f.Resource)
 	for _, x := range plan.Current {
-		top := tops[state.BaseName(x.Resource)]
+		top := ties.tops[state.BaseName(x.Resource)]
 		if x.Node != f.Node || x.Failed || x.Role == policy.RoleStopped || top == nil || top.Class == "stonith" {
 			continue
 		}
-		if (top.Kind != policy.Clone || x.Role == policy.RolePromoted) && related.of(p.s, x.Resource) != related.of(p.s, f.Resource) {
+		if (top.Kind != policy.Clone || x.Role == policy.RolePromoted) && !concerned[top.ID] {
 			return top.ID
 		}
 	}

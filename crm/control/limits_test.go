@@ -115,15 +115,18 @@ func TestARealFailedStopIsStillFenced(t *testing.T) {
 // An agent that refuses a stop for its set-up costs no machine on which other services run.
 func TestARefusedStopInterruptsNothingElse(t *testing.T) {
 	for name, c := range map[string]struct {
-		code          agents.Code
-		onFail        string
-		alone, fenced bool
+		code             agents.Code
+		onFail           string
+		alone, fenced    bool
+		follows, standby bool
 	}{
-		"not installed":        {code: agents.ErrInstalled},
-		"not configured":       {code: agents.ErrConfigured},
-		"a real failure":       {code: agents.ErrGeneric, fenced: true},
-		"fencing is asked for": {code: agents.ErrInstalled, onFail: "fence", fenced: true},
-		"nothing else runs":    {code: agents.ErrInstalled, alone: true, fenced: true},
+		"not installed":         {code: agents.ErrInstalled},
+		"not configured":        {code: agents.ErrConfigured},
+		"a real failure":        {code: agents.ErrGeneric, fenced: true},
+		"fencing is asked for":  {code: agents.ErrInstalled, onFail: "fence", fenced: true},
+		"it follows the others": {code: agents.ErrInstalled, follows: true},
+		"in standby":            {code: agents.ErrInstalled, standby: true},
+		"nothing else runs":     {code: agents.ErrInstalled, alone: true, fenced: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			config := cluster()
@@ -134,15 +137,22 @@ func TestARefusedStopInterruptsNothingElse(t *testing.T) {
 				node := map[bool]string{true: "n2", false: "n1"}[c.alone && rsc != "d"]
 				config.Constraints = append(config.Constraints, policy.Constraint{Location: &policy.Location{ID: "at-" + rsc, Resource: rsc, Node: node, Score: "500"}})
 			}
+			for _, with := range map[bool][]string{true: {"g", "c"}}[c.follows] {
+				config.Constraints = append(config.Constraints, policy.Constraint{Colocation: &policy.Colocation{ID: "with-" + with, Resource: "d", With: with, Score: "100"}})
+			}
 			w := three(t, 5, config)
 			w.hosts["n1"].agent.Always("d", agents.Stop, fake.Answer{Code: c.code})
 			w.apply(state.Command{By: "test", AddRule: &state.ManualRule{ID: "ban", Resource: "d", Node: "n1", Score: "-INFINITY"}})
+			w.run(10 * time.Second)
+			if c.standby {
+				w.apply(state.Command{By: "test", SetNode: &state.SetNode{Node: "n1", Standby: &c.standby}})
+			}
 			w.run(time.Minute)
 			if fenced := w.fencedNodes(); (len(fenced) > 0) != c.fenced {
 				w.fail("fenced: %v", fenced)
 			}
 			w.wantRunning("a", "b", "c", "d")
-			if text := w.blockedText(); !c.fenced && (w.on("d") != "n1" || !strings.Contains(text, "a fencing would interrupt")) {
+			if text := w.blockedText(); !c.fenced && (w.on("d") != "n1" || !strings.Contains(text, "the agent refused the stop")) {
 				w.fail("d is on %s:\n%s", w.on("d"), text)
 			}
 		})

@@ -56,6 +56,9 @@ func (d *Decision) arrived(s *state.State, m state.Move) bool {
 	if n := s.Nodes[m.Node]; n != nil && n.Phase != state.PhaseMember {
 		return true // what has recovered elsewhere is not stopped again when that node returns
 	}
+	if slices.ContainsFunc(d.Plan.Nodes, func(n policy.NodeView) bool { return n.Name == m.Node && n.KeptEmpty() }) {
+		return true // nor when it comes online
+	}
 	parts := state.Descendants(state.FindResource(s.Config.Policy, m.Resource))
 	now := instances(d.Plan.Current, parts)
 	there := slices.ContainsFunc(now, func(p policy.Placement) bool { return p.Node == m.Node })

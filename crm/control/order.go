@@ -36,7 +36,7 @@ func (t *turn) order(d *Decision, moved *search) {
 		if n == nil || n.Phase != state.PhaseMember || flight.conflicts(a) || demoted(n, a) || awaitsReprobe(n, a) || !room.has(a) || t.pausing(d, a) || t.repeating(a) {
 			continue
 		}
-		if begins(a.Task) && unsettled[set] {
+		if begins(a.Task) && unsettled(a.Resource) {
 			continue // something that it may depend on is in the middle of a change that is no longer wanted
 		}
 		if (a.Task == policy.TaskStart || a.Task == policy.TaskStop) && behind[deed{a.Task, a.Resource}] || awaitsServers(s, d, a) {
@@ -162,18 +162,18 @@ func changesOnOneNode(task string) bool {
 	return state.Changes(task) && task != policy.TaskMigrateTo && task != policy.TaskMigrateFrom
 }
 
-// unsettled returns the sets of related resources that have an operation in flight which
-// the current decision does not want, a resource marked for a new probe, or one that runs on an
-// unconfirmed member. The state of such a set is uncertain, so nothing in it is started or promoted.
-func (t *turn) unsettled(d *Decision) map[string]bool {
+// unsettled returns a test of whether a resource must not be started or promoted, because what it rests on
+// is uncertain. That is so if it depends on one with an operation in flight which the current decision does
+// not want, or is related to one that is marked for a new probe or runs on an unconfirmed member.
+func (t *turn) unsettled(d *Decision) func(instance string) bool {
 	wanted := map[string]bool{}
 	for _, a := range d.Plan.Actions {
 		wanted[a.ID] = true
 	}
-	out := map[string]bool{}
+	out, behind, ties := map[string]bool{}, map[string]bool{}, t.c.related.dependence(t.c.state)
 	for _, op := range t.c.state.Pending {
 		if !wanted[op.Key] && changesOnOneNode(op.Action.Task) {
-			out[t.c.related.of(t.c.state, op.Action.Resource)] = true
+			ties.mark(behind, op.Action.Resource)
 		}
 	}
 	for _, n := range t.c.state.Nodes {
@@ -189,7 +189,9 @@ func (t *turn) unsettled(d *Decision) map[string]bool {
 			}
 		}
 	}
-	return out
+	return func(instance string) bool {
+		return behind[ties.top(instance)] || out[t.c.related.of(t.c.state, instance)]
+	}
 }
 
 func (t *turn) inFlightOn(node string) int {

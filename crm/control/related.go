@@ -13,9 +13,10 @@ type relations struct {
 	// depends on where the others are.
 	capacity bool
 
-	config  *policy.Config // that was set last
-	removed *state.Remains // the first of those that it was built with
-	parent  map[string]string
+	config   *policy.Config // that was set last
+	removed  *state.Remains // the first of those that it was built with
+	parent   map[string]string
+	directed *dependence // made when it is first needed
 }
 
 // of names the set to which a resource instance belongs, what was removed included.
@@ -32,7 +33,7 @@ func (r *relations) of(s *state.State, instance string) string {
 }
 
 func (r *relations) build(c *policy.Config) {
-	r.parent = map[string]string{}
+	r.parent, r.directed = map[string]string{}, nil
 	var walk func(list []policy.Resource, top string)
 	walk = func(list []policy.Resource, top string) {
 		for i := range list {

@@ -52,3 +52,27 @@ func TestAFollowerWaitsForWhatIsInFlight(t *testing.T) {
 		})
 	}
 }
+
+// The start of a helper that runs with g hangs. g moves at once, and the end of a standby does not bring it back.
+func TestAHangingFollowerHoldsNothingUp(t *testing.T) {
+	w := three(t, 9, cluster())
+	home, next := w.on("a"), cluster()
+	next.Resources = append(next.Resources, primitive("side"))
+	next.Constraints = []policy.Constraint{{Colocation: &policy.Colocation{ID: "with", Resource: "side", With: "g", Score: "INFINITY"}}}
+	w.hosts[home].agent.Script("side", agents.Start, fake.Answer{Delay: 18 * time.Second})
+	w.apply(state.Command{SetConfig: &state.SetConfig{Base: w.s.Config.Version, Policy: next}})
+	w.run(2 * time.Second)
+	target := map[bool]string{true: "n2", false: "n1"}[home == "n1"]
+	w.apply(state.Command{By: "test", StartMove: &state.Move{Resource: "g", Node: target, Until: w.now.Add(time.Hour).Unix()}})
+	w.run(2 * time.Second)
+	if w.on("b") != target {
+		w.fail("g is on %q", w.on("b"))
+	}
+	for _, standby := range []bool{true, false} {
+		w.apply(state.Command{By: "test", SetNode: &state.SetNode{Node: target, Standby: &standby}})
+		w.run(2 * time.Second)
+		if at := w.on("b"); at == "" || at == target {
+			w.fail("standby %v: g is on %q", standby, at)
+		}
+	}
+}

@@ -200,3 +200,28 @@ func TestThePreviewOfACorrectionHasTheStart(t *testing.T) {
 		t.Errorf("after %d decisions: %+v", len(steps), last)
 	}
 }
+
+// The last member of g has just started with new parameters when it has to leave its node. It cannot start on the next one.
+func TestAChangedMemberFailsOverWithItsGroup(t *testing.T) {
+	with := func(port string) *policy.Config {
+		c := cluster()
+		state.FindResource(c, "b").Params = []policy.NVSet{{ID: "b-params", Pairs: []policy.Pair{{Name: "port", Value: port}}}}
+		for i, score := range []string{"30", "20"} {
+			node := fmt.Sprint("n", i+1)
+			c.Constraints = append(c.Constraints, policy.Constraint{Location: &policy.Location{ID: "at-" + node, Resource: "g", Node: node, Score: score}})
+		}
+		return c
+	}
+	w := three(t, 9, with("80"))
+	set := &state.SetConfig{Base: w.s.Config.Version, Policy: with("81")}
+	set.Part(w.s)
+	w.apply(state.Command{SetConfig: set})
+	w.run(5 * time.Second)
+	w.hosts["n2"].agent.Always("b", agents.Start, fake.Answer{Code: agents.ErrInstalled})
+	standby := true
+	w.apply(state.Command{By: "test", SetNode: &state.SetNode{Node: "n1", Standby: &standby}})
+	w.run(10 * time.Second)
+	if w.on("a") != "n3" || w.on("b") != "n3" {
+		w.fail("a is on %q, and b on %q", w.on("a"), w.on("b"))
+	}
+}

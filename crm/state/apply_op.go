@@ -371,7 +371,7 @@ func (t *transition) remember(n *Node, name string, op *Operation, rec policy.Op
 	}
 	n.History[name] = &h
 	if h.Last != nil && ok {
-		t.tried(name, op.Action.Task == policy.TaskStart || op.Action.Task == policy.TaskReload)
+		t.tried(name, n.Name, op.Action.Task == policy.TaskStart || op.Action.Task == policy.TaskReload)
 	}
 	if i := slices.Index(n.Unseen, BaseName(name)); i >= 0 {
 		n.Unseen = slices.Delete(slices.Clone(n.Unseen), i, i+1)
@@ -391,7 +391,7 @@ func (t *transition) writeUncounted(n *Node, name, class, provider, typ string, 
 		rec.ID = lastFailureID(name)
 		n.History[name].Records[rec.ID] = rec
 		t.forgetAnswer(BaseName(name))
-		t.triedInVain(name)
+		t.triedInVain(name, n.Name, rec.Operation)
 	}
 }
 

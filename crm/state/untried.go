@@ -30,6 +30,8 @@ type Untried struct {
 	Changed bool `json:"changed,omitempty"`
 	// Since is when it was changed or began to run, in Unix milliseconds; 0 if it has failed since.
 	Since int64 `json:"since,omitempty"`
+	// Node is where it has started since then, if it has.
+	Node string `json:"node,omitempty"`
 }
 
 // untried finds the new primitives of the next configuration that follow existing resources: at
@@ -159,7 +161,7 @@ func (t *transition) noteUntried(added []Untried) {
 	}
 	seen := map[Untried]bool{}
 	t.s.Untried = slices.DeleteFunc(slices.Concat(added, t.s.Untried), func(u Untried) bool { // a second change begins the trial anew
-		u.Since = 0
+		u.Since, u.Node = 0, ""
 		twice := seen[u]
 		seen[u] = true
 		return twice || all[u.Resource] == nil
@@ -168,18 +170,25 @@ func (t *transition) noteUntried(added []Untried) {
 
 // tried notes that an instance runs, which begins its trial. A changed one may still run with its old
 // parameters, so for it only a start or a reload counts.
-func (t *transition) tried(instance string, begun bool) {
+func (t *transition) tried(instance, node string, begun bool) {
 	t.updateUntried(instance, func(u *Untried) (over bool) {
 		if u.Changed && begun || !u.Changed && u.Since == 0 {
-			u.Since = t.c.At
+			u.Since, u.Node = t.c.At, node
 		}
 		return u.Changed && begun && u.Tied == ""
 	})
 }
 
-// triedInVain notes a failure. A trial that is not over begins anew with the next start.
-func (t *transition) triedInVain(instance string) {
-	t.updateUntried(instance, func(u *Untried) bool { u.Since = 0; return false })
+// triedInVain notes a failure. A trial that is not over begins anew with the next start. It ends if a start fails
+// after the resource has run on another node without a failure: then the fault is this node's.
+func (t *transition) triedInVain(instance, node, task string) {
+	t.updateUntried(instance, func(u *Untried) bool {
+		elsewhere := u.Node != "" && u.Node != node
+		if !elsewhere {
+			u.Since, u.Node = 0, ""
+		}
+		return elsewhere && task == policy.TaskStart
+	})
 }
 
 // updateUntried ends all trials that have lasted long enough, and then updates those of an instance.

@@ -101,9 +101,11 @@ func (t *takeover) attempt() {
 
 // takeoverLevels returns those levels that a takeover may use.
 //
-// Invariant: with fencing switched off, or in maintenance of the cluster, no device is used unless a person orders it.
-func takeoverLevels(s *state.State, target string, all []fencing.Level) ([]fencing.Level, error) {
-	if why := control.FencingSuspended(s); why != "" {
+// Invariant: with fencing switched off, or in maintenance of the cluster, no device is used unless a person orders it,
+// or the log has ordered the fencing of this boot before. That one may be what has cost the majority.
+func takeoverLevels(s *state.State, target string, boot uint64, all []fencing.Level) ([]fencing.Level, error) {
+	ordered := s.Fencing[target] != nil && s.Fencing[target].Boot == boot
+	if why := control.FencingSuspended(s); why != "" && !ordered {
 		return nil, errors.New(why)
 	}
 	levels := fencing.PowerLevels(all)
