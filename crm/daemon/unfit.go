@@ -84,7 +84,7 @@ func (d *Daemon) isBackup(resource string) bool {
 // off this node until the link is back. A history with a failure is not dropped for that.
 func (d *Daemon) probeAgain(ctx context.Context, resource string) {
 	st := d.machine.State()
-	if !countsAsStopped(st, resource, d.name) || st.Nodes[d.name].LastFailed(resource) || d.leftAlone(resource) {
+	if !d.member.View().Quorum || !countsAsStopped(st, resource, d.name) || st.Nodes[d.name].LastFailed(resource) || d.leftAlone(resource) {
 		return
 	}
 	for key := range st.Nodes[d.name].Failures {
