@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/google/nftables"
-
+	"github.com/google/nftables/expr"
 	"github.com/vishvananda/netlink"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -184,6 +184,27 @@ func TestConnectionsOutliveTheirDirector(t *testing.T) {
 	bothFamilies(t, func(t *testing.T, n *network) {
 		_, params := n.three("return", "route")
 		n.client.must(func() error { return netlink.RouteAdd(&netlink.Route{Gw: n.virtual.AsSlice()}) })
+		moves(t, n, params)
+	})
+}
+
+// The directors translate what the servers send to the outside, as their gateway mostly does. A client
+// would reset a packet of its connection that got the director's address.
+func TestConnectionsOutliveADirectorWhoseFirewallMasquerades(t *testing.T) {
+	bothFamilies(t, func(t *testing.T, n *network) {
+		_, params := n.three("return", "route")
+		for _, d := range n.directors {
+			c, err := nftables.New(nftables.WithNetNSFd(int(d.namespace)))
+			must(t, err)
+			firewall := c.AddTable(&nftables.Table{Name: "firewall", Family: nftables.TableFamilyINet})
+			c.AddRule(&nftables.Rule{Table: firewall, Chain: c.AddChain(&nftables.Chain{
+				Name: "out", Table: firewall, Type: nftables.ChainTypeNAT, Hooknum: nftables.ChainHookPostrouting, Priority: nftables.ChainPriorityNATSource,
+			}), Exprs: []expr.Any{
+				&expr.Meta{Key: expr.MetaKeyOIFNAME, Register: 1}, &expr.Cmp{Register: 1, Data: []byte("out\x00")}, &expr.Masq{},
+			}})
+			must(t, c.Flush())
+			t.Cleanup(func() { c.DelTable(firewall); must(t, c.Flush()) })
+		}
 		moves(t, n, params)
 	})
 }

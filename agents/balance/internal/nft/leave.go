@@ -62,13 +62,13 @@ func (k *Kernel) Leave(name string, last table.Table) (follow func(ctx context.C
 // seal adds a table that drops what the servers send on connections which this node does not know.
 func (k *Kernel) seal(name string, t table.Table) (io.Closer, error) {
 	return k.own(fmt.Sprintf("%s%s-%d", leavingPrefix, name, k.left.Add(1)), func(c *nftables.Conn, own *nftables.Table) error {
-		s := newSets(own, t)
+		s, b := newSets(own, t), newBuilder(t)
 		for _, set := range s.servers {
 			if err := c.AddSet(set, nil); err != nil {
 				return err
 			}
 		}
-		addChains(c, own, []chain{hooked("postrouting", nftables.ChainTypeFilter, nftables.ChainHookPostrouting, afterNAT, newBuilder(t).leaks())})
+		addChains(c, own, []chain{hooked("postrouting", nftables.ChainTypeFilter, nftables.ChainHookPostrouting, afterNAT, append(b.leaks(), b.masqueraded()...))})
 		return s.replaceServers(c, t.Targets)
 	})
 }
@@ -93,6 +93,37 @@ func (b builder) leaks() (rules []rule) {
 		}))
 	}
 	return rules
+}
+
+// masqueraded drops the leaks whose source a firewall has translated, as the servers' gateway mostly does
+// for their own way out. Only connection tracking still knows the server then. The same goes for a client's
+// packet on its way to the next director. What a new start on this node has adopted comes from a port of the
+// virtual address, and passes.
+func (b builder) masqueraded() []rule {
+	var adopted, drops []rule
+	server := &expr.Ct{Key: expr.CtKeySRC, Register: unix.NFT_REG_1}
+	drop := &expr.Verdict{Kind: expr.VerdictDrop}
+	for _, l := range b.Listen {
+		if l.Protocol != table.TCP {
+			continue
+		}
+		adopted = append(adopted, b.rule("adopted for", l, b.isProtocol(l), []expr.Any{
+			header(expr.PayloadBaseNetworkHeader, b.source, b.width, unix.NFT_REG_1), equals(b.Address.AsSlice()),
+			header(expr.PayloadBaseTransportHeader, portOffset, 2, unix.NFT_REG_1), within(l), &expr.Verdict{Kind: expr.VerdictAccept},
+		}))
+		unknown := slices.Concat(b.isProtocol(l), isMidstream(), hasBits(expr.CtKeySTATE, expr.CtStateBitNEW), hasBits(expr.CtKeySTATUS, statusSNAT))
+		if len(drops) == 0 {
+			drops = append(drops, b.rule("masqueraded for", l, unknown, []expr.Any{
+				server, &expr.Ct{Key: expr.CtKeyPROTOSRC, Register: b.afterAddress()},
+				&expr.Lookup{SourceRegister: unix.NFT_REG_1, SetName: serversSet}, drop,
+			}))
+		}
+		drops = append(drops, b.rule("masqueraded on the same port for", l, unknown, []expr.Any{
+			&expr.Ct{Key: expr.CtKeyPROTOSRC, Register: unix.NFT_REG_1}, within(l),
+			server, &expr.Lookup{SourceRegister: unix.NFT_REG_1, SetName: serverHostsSet}, drop,
+		}), b.rule("masqueraded client of", l, unknown, b.addressedTo(l), []expr.Any{drop}))
+	}
+	return append(adopted, drops...)
 }
 
 // isForwarded matches a packet whose source is no address of this node.
