@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"maps"
 	"strings"
 	"syscall"
 	"testing"
@@ -17,6 +18,15 @@ func TestAFullPrimaryAndAReplicaThatCanNotCatchUp(t *testing.T) {
 	fill := moveToSmallDisk(t, primary.req.Params["data"])
 	score := func(in *instance) string { return all.Attribute(in.req.Node, "master-"+in.req.Resource) }
 	replicate(t, servers, all)
+
+	// A replica whose password the others refuse is no candidate.
+	for _, c := range [][2]string{{"stale", ""}, {"right", "800"}} {
+		req := behind.req
+		req.Params = maps.Clone(req.Params)
+		req.Params["replication-password"] = c[0]
+		behind.does(t, req, agents.Reload, agents.OK, "")
+		until(t, "the score is "+c[1], func() bool { return score(behind) == c[1] && score(ahead) == "800" })
+	}
 
 	behind.unwatch()
 	behind.sql(t, "STOP SLAVE")

@@ -27,6 +27,8 @@ type view struct {
 	applied atomic.Pointer[position] // how far the data of a replica goes; nil if that is not known
 	gaveWay atomic.Pointer[rival]    // whose transactions the last promotion could not fetch
 
+	refusedBy atomic.Pointer[[]string] // the runs that did not let this node in at the last survey
+
 	replicated.Flaws
 	ownLog replicated.Finding // the first binary log with transactions that the primary lacks
 }

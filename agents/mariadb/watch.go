@@ -228,13 +228,15 @@ func (a *Agent) survey(op operation) {
 		defer op.hold.surveying.Unlock()
 		ctx, cancel := context.WithTimeout(context.Background(), surveyEvery)
 		defer cancel()
-		why := ""
+		why, by := "", []string{}
 		for _, r := range a.runs(op) {
 			n, known := replicated.Find(a.cfg.Cluster, nodeOf(r))
 			if _, err := op.s.ask(ctx, n); known && refused(err) {
 				why = fmt.Sprintf("the server on %s: %s", n.Name, inWords(err))
+				by = append(by, r)
 			}
 		}
+		op.hold.view.refusedBy.Store(&by)
 		op.hold.view.others.Is(why)
 	}()
 }
@@ -515,6 +517,11 @@ func (a *Agent) merit(rec Record, op operation) string {
 	case rec.Primary != "" && replicated.NoRoom(op.s.data) != "": // its promotion would hang
 		return ""
 	case slices.Contains(rec.With, a.own(op)) && a.replaceable(rec, op):
+		// A promotion has to ask the other replicas. It would fail if they refuse this node's password, and
+		// the restart after that would keep all of them from being promoted.
+		if by := op.hold.view.refusedBy.Load(); by != nil && slices.ContainsFunc(*by, func(r string) bool { return slices.Contains(rec.With, r) }) {
+			return ""
+		}
 		if a.instance(op).Closed() != "" {
 			return "600"
 		}
