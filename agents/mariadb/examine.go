@@ -75,13 +75,38 @@ type verdict struct{ options, why string }
 // nextStart describes what would keep a running server from starting again, or from being reached then.
 // Without any it is "". A server reads its option files only when it starts.
 func (a *Agent) nextStart(ctx context.Context, op operation, c session) string {
-	o, err := replicated.OwnerOf(op.s.user)
+	options, why := a.badOptions(ctx, op, c)
+	if address, needed := a.instance(op).Address(); why == "" && options != "" && needed && !replicated.OnlyLoopback(address) && onlyLocal(options) {
+		return "after its next start nobody could connect to this server: set " + op.s.bindEverywhere()
+	}
+	return why
+}
+
+// wouldNotRestart is why the server that runs here would not start again, or "".
+func (a *Agent) wouldNotRestart(ctx context.Context, op operation) string {
+	if pid, _ := a.look(op.s); pid == 0 || op.Action != agents.ValidateAll {
+		return ""
+	}
+	brief, cancel := context.WithTimeout(ctx, replicated.ReachWithin) // a server that hangs needs its restart
+	defer cancel()
+	c, err := a.local(brief, op.s)
 	if err != nil {
 		return ""
 	}
+	defer c.close()
+	_, why := a.badOptions(ctx, op, c)
+	return why
+}
+
+// badOptions reads the option files. why describes an error in them with which the server would not start, or is "".
+func (a *Agent) badOptions(ctx context.Context, op operation, c session) (options, why string) {
+	o, err := replicated.OwnerOf(op.s.user)
+	if err != nil {
+		return "", ""
+	}
 	ctx, cancel := context.WithTimeout(ctx, op.Timeout/4)
 	defer cancel()
-	options, _ := op.s.printDefaults(ctx, o) // the trial names an error in them
+	options, _ = op.s.printDefaults(ctx, o) // the trial names an error in them
 	last := op.hold.verdict.Load()
 	if last == nil || last.options != options || last.why != "" { // a library may have been installed since
 		if why := op.s.tryOptions(ctx, o, c); ctx.Err() == nil {
@@ -90,15 +115,12 @@ func (a *Agent) nextStart(ctx context.Context, op operation, c session) string {
 		}
 	}
 	if last == nil {
-		return ""
+		return "", ""
 	}
-	if why := cmp.Or(last.why, missingPath(ctx, o, last.options)); why != "" {
-		return fmt.Sprintf("%s: until that is corrected, in %s or a file that it includes, the server %s", why, op.s.configFile(), agents.CannotRestart)
+	if why = cmp.Or(last.why, missingPath(ctx, o, last.options)); why != "" {
+		why = fmt.Sprintf("%s: until that is corrected, in %s or a file that it includes, the server %s", why, op.s.configFile(), agents.CannotRestart)
 	}
-	if address, needed := a.instance(op).Address(); needed && !replicated.OnlyLoopback(address) && onlyLocal(last.options) {
-		return "after its next start nobody could connect to this server: set " + op.s.bindEverywhere()
-	}
-	return ""
+	return last.options, why
 }
 
 func (s *settings) printDefaults(ctx context.Context, o replicated.Owner) (string, error) {

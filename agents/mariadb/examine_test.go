@@ -59,6 +59,7 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 		"[mysqld":                      "Wrong group definition",
 	} {
 		configure(sound, lines)
+		sound.does(t, sound.req, agents.ValidateAll, agents.ErrInstalled, says) // before any monitor
 		sound.comesTo(t, sound.req, agents.Degraded, says)
 	}
 	configure(sound, "") // INSTALL reads the file

@@ -272,6 +272,9 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 			}
 		}
 	}
+	if why := a.wouldNotRestart(ctx, op); why != "" {
+		return replicated.Unstartable(why)
+	}
 	options, _ := s.printDefaults(ctx, o) // a start names an error in them
 	return replicated.Remarks(s.unreachable(options), s.filtered(options), a.remarksOnData(ctx, op))
 }

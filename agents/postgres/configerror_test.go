@@ -27,7 +27,7 @@ func TestATypoInTheServersConfiguration(t *testing.T) {
 	invalid := []string{"postgresql.conf:7: ", `"shared_buffers": "256M"`}
 	w.file(path, string(good)+"shared_buffers = 256M\n")
 	w.says("n1", agents.Monitor, agents.DegradedMaster, invalid...)
-	w.says("n1", agents.ValidateAll, agents.OK, invalid...)
+	w.says("n1", agents.ValidateAll, agents.ErrInstalled, invalid...)
 	w.file(path, string(good)+"shared_bufers = 1\n")
 	w.do("n2", agents.Stop)
 	w.await("no replica may", func(r Record) bool { return len(r.May) == 0 })

@@ -69,6 +69,7 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 	} {
 		w.file(config, settings+c.settings)
 		w.file(hba, rules+c.rules)
+		w.says("n2", agents.ValidateAll, agents.ErrInstalled, c.says) // before any monitor
 		w.says("n2", agents.Monitor, agents.Degraded, c.says, "can not start again")
 	}
 	w.file(config, settings+"recovery_target_time = '2020-01-01 00:00:00+00'\n")

@@ -25,20 +25,12 @@ import (
 
 // nextStart describes what would keep a running server from starting again, or from being reached then. Without any it is "".
 func (a *Agent) nextStart(ctx context.Context, op operation, c session) string {
-	rows, err := c.rows(ctx, "SELECT lower(name), setting FROM pg_file_settings WHERE name IS NOT NULL ORDER BY seqno")
+	files, err := c.fileSettings(ctx)
 	if err != nil {
 		return ""
 	}
-	files := map[string]string{"listen_addresses": "localhost", "port": "5432", "ssl_cert_file": "server.crt", "ssl_key_file": "server.key"}
-	for _, row := range rows {
-		files[row[0]] = row[1]
-	}
-	why := cmp.Or(c.hbaError(ctx), c.tlsError(ctx, op.s.data, files), c.missingLibrary(ctx, files), missingPlace(files), openFolder(op.s.data), tooMuchMemory(files["shared_buffers"]))
-	if why == "" && strings.EqualFold(files["wal_level"], "minimal") {
-		why = "wal_level = minimal allows no replication"
-	}
-	if why != "" {
-		return why + ": until that is corrected the server " + agents.CannotRestart
+	if why := c.badFiles(ctx, op.s.data, files); why != "" {
+		return why
 	}
 	for _, name := range []string{"recovery_target", "recovery_target_lsn", "recovery_target_name", "recovery_target_time", "recovery_target_xid"} {
 		if files[name] != "" { // every server starts as a replica
@@ -48,10 +40,52 @@ func (a *Agent) nextStart(ctx context.Context, op operation, c session) string {
 	if address, needed := a.instance(op).Address(); needed && !replicated.OnlyLoopback(address) && replicated.OnlyLoopback(files["listen_addresses"]) {
 		return "after its next start nobody could connect to this server: write listen_addresses = '*' into " + op.s.configFile()
 	}
-	if folders, set := files["unix_socket_directories"]; set && strings.TrimSpace(folders) == "" {
-		return "unix_socket_directories is empty, and the agent logs in through a socket: until that is corrected the server " + agents.CannotRestart
-	}
 	return c.pendingPort(ctx, op, files["port"])
+}
+
+// fileSettings are the settings with which the server would start.
+func (c session) fileSettings(ctx context.Context) (map[string]string, error) {
+	rows, err := c.rows(ctx, "SELECT lower(name), setting FROM pg_file_settings WHERE name IS NOT NULL ORDER BY seqno")
+	files := map[string]string{"listen_addresses": "localhost", "port": "5432", "ssl_cert_file": "server.crt", "ssl_key_file": "server.key"}
+	for _, row := range rows {
+		files[row[0]] = row[1]
+	}
+	return files, err
+}
+
+// badFiles describes a fault with which the server would not start, or is "".
+func (c session) badFiles(ctx context.Context, data string, files map[string]string) string {
+	why := cmp.Or(c.hbaError(ctx), c.tlsError(ctx, data, files), c.missingLibrary(ctx, files), missingPlace(files), openFolder(data), tooMuchMemory(files["shared_buffers"]))
+	switch sockets, set := files["unix_socket_directories"]; {
+	case why != "":
+	case strings.EqualFold(files["wal_level"], "minimal"):
+		why = "wal_level = minimal allows no replication"
+	case set && strings.TrimSpace(sockets) == "":
+		why = "unix_socket_directories is empty, and the agent logs in through a socket"
+	default:
+		return ""
+	}
+	return why + ": until that is corrected the server " + agents.CannotRestart
+}
+
+// badFilesNow is badFiles for a validation. A server that runs with another configuration than the
+// parameters name says nothing of that one.
+func (a *Agent) badFilesNow(ctx context.Context, op operation, r *running) string {
+	if now := op.hold.latest.Load(); now == nil || now.configFile() != op.s.configFile() {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, replicated.ReachWithin) // a server that hangs needs its restart
+	defer cancel()
+	c, err := op.s.local(ctx, r)
+	if err != nil {
+		return ""
+	}
+	defer c.close()
+	files, err := c.fileSettings(ctx)
+	if err != nil {
+		return ""
+	}
+	return c.badFiles(ctx, op.s.data, files)
 }
 
 // pendingPort describes a port that the next start would change, or is "". Each server looks for the others

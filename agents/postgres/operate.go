@@ -311,7 +311,13 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 	if op.Action != agents.ValidateAll || !hasData(s.data) {
 		return replicated.Remarks(s.unreachable())
 	}
-	if why := s.unstartable(ctx, s.configFile()); why != "" { // a start finds that out by itself
+	why := s.unstartable(ctx, s.configFile()) // a start finds that out by itself
+	if r, _ := look(s.data); r != nil {
+		if why = cmp.Or(why, a.badFilesNow(ctx, op, r)); why != "" {
+			return replicated.Unstartable(why)
+		}
+	}
+	if why != "" {
 		return replicated.Remarks(why)
 	}
 	return replicated.Remarks(s.unreachable(), s.slots(ctx), a.unlikeWAL(op), a.unlikePrimary(ctx, op))

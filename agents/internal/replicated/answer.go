@@ -13,15 +13,22 @@ import (
 
 // answer is a result that is no success, or one with a remark.
 type answer struct {
-	code agents.Code
-	text string
+	code    agents.Code
+	text    string
+	lasting bool // see [agents.Result]
 }
 
 func (e answer) Error() string { return e.text }
 
 // Says is an answer in the vocabulary of agents, as an error that [Result] understands.
 func Says(code agents.Code, format string, args ...any) error {
-	return answer{code, fmt.Sprintf(format, args...)}
+	return answer{code: code, text: fmt.Sprintf(format, args...)}
+}
+
+// Unstartable is the result of a validation where a server runs and would not start again. The cluster
+// validates before it restarts anything, so this holds for files that were edited after the last monitor.
+func Unstartable(why string) error {
+	return answer{code: agents.ErrInstalled, text: why, lasting: true}
 }
 
 // Refused says whether an error is more than a remark to something that works.
@@ -37,7 +44,7 @@ func Result(ctx context.Context, err error) agents.Result {
 	case err == nil:
 		return agents.Result{Status: agents.Done}
 	case errors.As(err, &said):
-		return agents.Result{Status: agents.Done, Code: said.code, Reason: said.text}
+		return agents.Result{Status: agents.Done, Code: said.code, Reason: said.text, Lasting: said.lasting}
 	case ctx.Err() != nil:
 		return agents.Result{Status: agents.Cancelled, Code: agents.ErrGeneric, Reason: err.Error()}
 	}
