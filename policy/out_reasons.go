@@ -65,7 +65,7 @@ func (m *model) decidingRules(a *action) (list []Reason) {
 			list = append(list, Reason{Rule: "target-role", Object: r.name, Text: "target-role is " + r.meta["target-role"], Pos: r.cfg.Pos})
 		}
 		if len(list) == 0 && a.task == TaskDemote && r.next == unpromoted {
-			list = append(list, whyAnother(r)...)
+			list = append(m.whyDrawnAway(r, a.node), whyAnother(r)...)
 		}
 		if len(list) == 0 && a.task == TaskStop && len(r.with(opKey{TaskMigrateTo, 0})) == 0 {
 			list = append(list, m.whyMoved(r)...)
@@ -145,6 +145,22 @@ func whyAnother(r *resource) []Reason {
 			list = append(list, Reason{Rule: "promotion", Object: p.id, Text: p.id + " is preferred on " + nodeName(p.assigned)})
 		}
 	})
+	return list
+}
+
+// whyDrawnAway says what keeps those from a node that must be with a promoted instance. They take the role
+// along, whatever its agent's scores are.
+func (m *model) whyDrawnAway(r *resource, n *node) []Reason {
+	var list []Reason
+	for _, c := range m.withThisOf(r.top) {
+		if c.priRole != promoted || c.score < infinity || !c.hasInfluence(nil) || len(whyAnother(r)) == 0 {
+			continue
+		}
+		for _, why := range m.dependentBans(c.dependent, n) {
+			why.Text = c.dependent.id + " must be with it, and " + why.Text
+			list = addReason(list, why)
+		}
+	}
 	return list
 }
 

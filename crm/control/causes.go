@@ -3,6 +3,7 @@ package control
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -97,20 +98,33 @@ func (c *Controller) explain(plan *policy.Plan, ops []state.Operation) {
 }
 
 // tellScore puts first among the reasons of a demotion that the agent has withdrawn or refused the promotion
-// score. That is known only when it is ordered, because the demotion itself changes the score.
+// score, or given another node a higher one. That is known only when it is ordered, because the demotion
+// itself changes the score.
 func tellScore(s *state.State, a *policy.Action) {
 	if a.Task != policy.TaskDemote || slices.ContainsFunc(a.Reasons, func(r policy.Reason) bool { return r.Rule != "promotion" }) {
 		return
 	}
-	n, own, common := s.Nodes[a.Node], "master-"+a.HistoryID, "master-"+state.BaseName(a.Resource)
-	why := policy.Reason{Rule: "promotion", Object: a.Resource}
-	switch score := cmp.Or(n.Attributes[own], n.Attributes[common], n.Lasting[own], n.Lasting[common]); {
-	case score == "":
-		why.Text = "its agent gives it no promotion score on " + a.Node
-	case len(a.Reasons) > 0 || strings.HasPrefix(score, "-"):
-		why.Text = "its promotion score on " + a.Node + " is " + score
-	default:
-		return
+	scoreOn := func(node string) string {
+		n, own, common := s.Nodes[node], "master-"+a.HistoryID, "master-"+state.BaseName(a.Resource)
+		return cmp.Or(n.Attributes[own], n.Attributes[common], n.Lasting[own], n.Lasting[common])
 	}
-	a.Reasons = append([]policy.Reason{why}, a.Reasons...)
+	score := scoreOn(a.Node)
+	text := "its promotion score on " + a.Node + " is " + score
+	switch {
+	case score == "":
+		text = "its agent gives it no promotion score on " + a.Node
+	case !strings.HasPrefix(score, "-"):
+		best := slices.MaxFunc(sortedKeys(s.Nodes), func(x, y string) int { return cmp.Compare(scoreValue(scoreOn(x)), scoreValue(scoreOn(y))) })
+		if len(a.Reasons) == 0 || scoreValue(scoreOn(best)) <= scoreValue(score) {
+			return
+		}
+		text += ", and " + scoreOn(best) + " on " + best
+	}
+	a.Reasons = append([]policy.Reason{{Rule: "promotion", Object: a.Resource, Text: text}}, a.Reasons...)
+}
+
+// scoreValue orders scores. ParseFloat reads INFINITY, too.
+func scoreValue(score string) float64 {
+	value, _ := strconv.ParseFloat(score, 64) // 0 for what is no score
+	return value
 }

@@ -20,30 +20,39 @@ const lossMemory = 10 * time.Minute
 type losses map[deed]loss
 
 type loss struct {
-	node string
-	at   time.Time
+	node, instance string
+	at             time.Time // of the fencing
 }
 
-// observe takes note of new fencings, and forgets what has been ordered since.
+// observe takes note of new fencings, and forgets what has been made up for. It may skip states, and
+// sees old ones again after a restart of the daemon, so it goes by what they say and not by when they come.
 func (l losses) observe(now time.Time, was, is *state.State) {
-	if len(l) > 0 {
-		maps.DeleteFunc(l, func(_ deed, one loss) bool { return now.Sub(one.at) > lossMemory })
-		for _, op := range is.Pending {
-			delete(l, deed{op.Action.Task, state.BaseName(op.Action.Resource)})
-		}
-	}
 	for node, n := range is.Nodes {
 		old := was.Nodes[node]
 		if !n.Fenced || old == nil || old.Fenced {
 			continue
 		}
 		for instance := range old.History {
+			one := loss{node, instance, time.UnixMilli(n.Since)}
 			if old.MayRun(instance) {
-				l[deed{policy.TaskStart, state.BaseName(instance)}] = loss{node, now}
+				l[deed{policy.TaskStart, state.BaseName(instance)}] = one
 			}
 			if old.Promoted(instance) {
-				l[deed{policy.TaskPromote, state.BaseName(instance)}] = loss{node, now}
+				l[deed{policy.TaskPromote, state.BaseName(instance)}] = one
 			}
+		}
+	}
+	maps.DeleteFunc(l, func(d deed, one loss) bool {
+		for _, n := range is.Nodes {
+			if n.Promoted(one.instance) || d.task == policy.TaskStart && n.MayRun(one.instance) {
+				return true
+			}
+		}
+		return now.Sub(one.at) > lossMemory
+	})
+	if len(l) > 0 {
+		for _, op := range is.Pending { // a promotion that fails is tried again for other reasons
+			delete(l, deed{op.Action.Task, state.BaseName(op.Action.Resource)})
 		}
 	}
 }

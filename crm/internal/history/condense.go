@@ -74,6 +74,8 @@ func Condense(events []Event) []Event {
 		switch {
 		case e.Kind == Change && e.Resource == "" && e.Node == "":
 			clear(failures) // of the configuration, perhaps
+		case e.Task == policy.TaskPromote && !e.Failed:
+			clear(failures) // what follows the role is tried on another node, and its failure there is news
 		case !e.Failed:
 			delete(failures, about)
 		case e.Kind == Fencing || e.Kind == Resource && e.Task == policy.TaskStart:
