@@ -24,8 +24,10 @@ func reasons(s *state.State, a *policy.Action) string {
 			if text = ""; a.Task == policy.TaskPromote {
 				text = "it was promoted there before its restart"
 			}
+		case r.Rule == "node-lost" && a.Task == policy.TaskStart && a.HistoryID != a.Resource && strings.Contains(a.Resource, ":"):
+			text = wasNotRunning // instances that are alike swap their numbers: it may never have run on the lost node
 		case r.Rule == "placement" && a.Task == policy.TaskStart && move.Node == "" && awaited(s, a):
-			text = "this completes its restart"
+			text = "it had to stop there, and can run again"
 		case r.Rule == "placement" && a.Task == policy.TaskStart && move.Node == "" && banJustEnded(s, a):
 			text = "the ban from " + a.Node + " has run out"
 		case move.Node != "" && (r.Rule == "placement" || r.Rule == "promotion" || r.Rule == "location" && begins(a.Task)), // it outweighs these
@@ -75,12 +77,14 @@ func begins(task string) bool {
 	return task == policy.TaskStart || task == policy.TaskPromote || task == policy.TaskMigrateFrom
 }
 
+const wasNotRunning = "it is to run, and was not running"
+
 // plainer rewords reasons that speak of scores and instances.
 var plainer = []struct {
 	engine *regexp.Regexp
 	words  string
 }{
-	{regexp.MustCompile(`^no node scores better than (\S+) \(\S+\)$`), "it is to run, and was not running"},
+	{regexp.MustCompile(`^no node scores better than (\S+) \(\S+\)$`), wasNotRunning},
 	{regexp.MustCompile(`^(\S+) scores (\S+), (\S+) (\S+)$`), "$1 is preferred to $3 (score $2 against $4)"},
 	{regexp.MustCompile(`^\S+ is preferred on (\S+)$`), "the promoted role goes to $1"},
 }

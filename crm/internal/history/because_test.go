@@ -25,6 +25,7 @@ func TestReasonsReadWithoutThePlan(t *testing.T) {
 		{"start", "ip", "n2", "placement", "no node scores better than n2 (0)", "it is to run, and was not running"},
 		{"start", "ip", "n3", "placement", "no node scores better than n3 (0)", "the ban from n3 has run out"},
 		{"start", "ip", "n2", "requires", "db has to be promoted", "it waited for the promotion of db"},
+		{"start", "db:1", "n2", "node-lost", "node db is unclean", "it is to run, and was not running"},
 		{"demote", "db:1", "n2", "promotion", "db:0 is preferred on n1", "the promoted role goes to n1"},
 	} {
 		a := &policy.Action{Task: x.task, Resource: x.resource, Node: x.node, Reasons: []policy.Reason{{Rule: x.rule, Object: "db", Text: x.text}}}
