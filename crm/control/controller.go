@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -157,6 +158,7 @@ type Controller struct {
 	progress    *progress // nil: nothing was decided by this leader yet
 	causes      causes
 	losses      losses
+	tookOver    *state.Node     // until the next decision; see takenOver
 	spared      map[string]bool // notes already logged by tellSpared
 	// since holds the start times of all waits, on this node's clock.
 	since waitTimers
@@ -216,6 +218,7 @@ func (c *Controller) take(now time.Time, ev Event) bool {
 		c.pauses.observe(now, c.state, ev.State)
 		c.releases.observe(now, c.state, ev.State)
 		c.losses.observe(now, c.state, ev.State)
+		c.tookOver = cmp.Or(c.takenOver(c.state, ev.State), c.tookOver)
 		if c.state.Config.Version != ev.State.Config.Version {
 			c.configuredAt = now
 		}

@@ -77,6 +77,7 @@ func (c *Controller) carryOn(d *Decision) {
 	if old := c.progress; old != nil {
 		c.inherit(old, next, fresh)
 	}
+	next.owed = append(next.owed, c.owedForTakeover(d)...)
 	c.progress, c.ordered = next, nil
 	merged := c.merge(d, next, fresh)
 	if stuck := c.stuck(merged, next, fresh); len(stuck) > 0 {
