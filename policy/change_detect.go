@@ -90,6 +90,10 @@ func (m *model) checkOperation(r *resource, n *node, o *OpRecord) {
 		m.cancelChanged(r, n, o)
 		return
 	}
+	// A watch's remark on a healthy resource has only the digest of the start, and would turn a reload into a restart.
+	if o.Operation == TaskNoticed && (o.Status == OpDone && o.RC == o.ExpectedRC || o.Degraded()) {
+		return
+	}
 	if o.DigestsOf != "" {
 		earlier := *o
 		earlier.Operation = o.DigestsOf

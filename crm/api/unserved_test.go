@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 const (
@@ -372,5 +373,25 @@ resource "vip" "front" {
 	}
 	if st, err := c.Status(t.Context()); err != nil || !strings.Contains(fmt.Sprint(st.Reasons), warning) {
 		t.Errorf("%v, %v", st.Reasons, err)
+	}
+}
+
+// A table that is put back before the monitor runs, as just after a restart of the daemon, is told by the watch alone.
+func TestARepairDoesNotTurnAReloadIntoARestart(t *testing.T) {
+	f, c, text := withBalancer(t, twoServers+"\nprefers = { n1 = 100 }")
+	n := f.State().Nodes["n1"]
+	h := n.History["lb"]
+	start, _ := h.LastRecord("lb")
+	start.RestartParams, start.RestartDigest = " address", policy.ParameterDigest(h.Last.Params, " address")
+	h.Records[start.ID] = start
+	f.must(t, state.Command{Result: &state.Result{Node: "n1", Incarnation: n.Incarnation, Resource: "lb", Record: policy.OpRecord{TransitionID: start.TransitionID, ExitReason: "it was put back"}}})
+	next := document(strings.Replace(text, "10.0.1.2:80", "10.0.1.3:80", 1))
+	next.Base = 1
+	plan, err := c.Plan(t.Context(), next)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := plan.Text(); strings.Contains(got, "stop lb") || !strings.Contains(got, "reload") {
+		t.Error(got)
 	}
 }
