@@ -36,8 +36,12 @@ director, the command says so and exits with 1; -y accepts its count.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			seconds := int64((length + time.Second - 1) / time.Second)
 			server := app.serverName(cmd.Context(), args[0], args[1])
-			if err := app.setServer(cmd.Context(), args[0], server, "drain", api.ServerRequest{For: seconds}); err != nil || !cmd.Flags().Changed("wait") {
+			if err := app.setServer(cmd.Context(), args[0], server, "drain", api.ServerRequest{For: seconds}); err != nil {
 				return err
+			}
+			if !cmd.Flags().Changed("wait") {
+				app.noteOtherUses(cmd.Context(), args[0], server)
+				return nil
 			}
 			return app.awaitDrained(cmd.Context(), args[0], server)
 		},
@@ -222,12 +226,26 @@ func alsoUsing(all []api.VirtualServer, resource string, s balance.ServerStatus)
 	return commands
 }
 
+const otherUses = "Other virtual servers still use its address. Before you work on it: %s"
+
+// noteOtherUses names the drains that a server needs besides this one. The drain stands whether that is known or not.
+func (a *App) noteOtherUses(ctx context.Context, resource, server string) {
+	all, _ := a.API().VirtualServers(ctx, "")
+	for _, vs := range all {
+		if i := slices.IndexFunc(vs.Servers, func(s balance.ServerStatus) bool { return s.Name == server }); i >= 0 && vs.Resource == resource {
+			if others := alsoUsing(all, resource, vs.Servers[i]); len(others) > 0 {
+				a.note(otherUses, strings.Join(others, ", "))
+			}
+		}
+	}
+}
+
 // drained ends the wait for a server for which no connection is counted. others drain its address elsewhere.
 func (a *App) drained(vs api.VirtualServer, s balance.ServerStatus, server string, drain api.ManualRule, others ...string) error {
 	doubt := drainDoubt(vs, s)
 	if doubt == "" && len(others) > 0 {
 		a.note("no connection of %s is left, and %s %s", vs.Resource, server, drainEnd(drain))
-		a.note("Other virtual servers still use its address. Before you work on it: %s", strings.Join(others, ", "))
+		a.note(otherUses, strings.Join(others, ", "))
 		return nil
 	}
 	if doubt == "" {

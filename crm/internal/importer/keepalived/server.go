@@ -189,6 +189,7 @@ func (t *translator) forwarding(b *block, s service) (method string) {
 	b.setText("method", method, kind)
 	if method == "nat" {
 		b.setText("return", "route")
+		t.remark(&statement{}, "ct status dnat accept", "NAT: connections to the servers pass the firewall's forward chain now, not its input chain. If that drops by default, add to it on each director:")
 	}
 	return method
 }
