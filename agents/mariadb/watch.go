@@ -67,6 +67,9 @@ func (v *server) LastWords() string {
 
 // Trouble is what the watch has found wrong for a while.
 func (v *server) Trouble() string {
+	if v.op.hold.lockedOut() {
+		return "root can not log in at the socket"
+	}
 	seen := &v.op.hold.view
 	return cmp.Or(v.agent.gutted(v.op.s), seen.alone.Lasts(), seen.locked.Lasts(), seen.backlog.String(), seen.behind.Lasts(), seen.halted.Lasts(), seen.others.Lasts(), v.agent.instance(v.op).Unreached(v.op.Node), v.agent.blocked(v.op))
 }
@@ -238,6 +241,11 @@ func (a *Agent) survey(op operation) {
 		}
 		op.hold.view.refusedBy.Store(&by)
 		op.hold.view.others.Is(why)
+		if !op.hold.justRefused() { // the watch's connection outlives root's login, and a promotion needs a new one
+			if c, err := a.local(ctx, op.s); err == nil {
+				c.close()
+			}
+		}
 	}()
 }
 
