@@ -42,6 +42,9 @@ func (b *statusBuilder) replication(resources []policy.Resource) {
 			continue
 		}
 		r := readReplication(b.state, c)
+		if allUnfit(b.state, c.ID, r.Replicas) {
+			r.Replicas, r.Synchronous = nil, false
+		}
 		if slices.ContainsFunc(b.placed[c.ID], func(p policy.Placement) bool { return p.Node == r.Primary && p.Role == policy.RolePromoted }) {
 			b.out.Replication = append(b.out.Replication, r)
 		}
@@ -72,11 +75,20 @@ func (f *forecast) leavesNoPrimary() string {
 		staying := slices.DeleteFunc(slices.Clone(r.Replicas), func(node string) bool {
 			return !slices.ContainsFunc(m.To, func(p policy.Placement) bool { return p.Node == node })
 		})
-		if len(staying) == 0 || c.Type == "mariadb" && len(staying) < len(r.Replicas) { // MariaDB's next primary asks all of them
+		if allUnfit(f.from, c.ID, staying) || c.Type == "mariadb" && len(staying) < len(r.Replicas) { // MariaDB's next primary asks all of them
 			return fmt.Sprintf("%s would have no primary, as no replica may take over from %s now: try again when 'crm status' names a running one under Replication, and otherwise see its warning", c.ID, r.Primary)
 		}
 	}
 	return ""
+}
+
+// allUnfit says whether none of some replicas would be promoted, although they have the commits. A promotion
+// score that is missing may be about to come, unless the agent has also found a fault.
+func allUnfit(st *state.State, resource string, nodes []string) bool {
+	return !slices.ContainsFunc(nodes, func(node string) bool {
+		n := st.Nodes[node]
+		return n == nil || n.Attributes["master-"+resource] != "" || degradedOn(st, resource, node) == ""
+	})
 }
 
 // noTakeover says why no replica of a database may take over and what to do, or is "".

@@ -167,6 +167,22 @@ func TestThePrimaryStaysWhileNoReplicaMayTakeOver(t *testing.T) {
 	}
 }
 
+// The record names a replica, and its agent will not have it promoted.
+func TestThePrimaryStaysWhileItsReplicaIsUnfit(t *testing.T) {
+	f, c, set := withDatabase(t)
+	set("n2", "master-db", "")
+	if _, err := c.Node(t.Context(), "n1", "standby", NodeRequest{}, true); err != nil {
+		t.Errorf("while the score is about to come: %v", err)
+	}
+	f.degrade("n2", "root can not log in")
+	if _, err := c.Node(t.Context(), "n1", "standby", NodeRequest{}, true); kindOf(err) != Unsafe {
+		t.Errorf("standby: %v", err)
+	}
+	if st, err := c.Status(t.Context()); err != nil || len(st.NoTakeover) != 1 || len(st.Replication) != 1 || st.Replication[0].Replicas != nil {
+		t.Errorf("status: %+v, %v", st, err)
+	}
+}
+
 func TestAMoveMakesItsReplicaSynchronous(t *testing.T) {
 	movesToN3(t, "move", ResourceRequest{Node: "n3"})
 	movesToN3(t, "prefer", ResourceRequest{Node: "n3", Score: "INFINITY", For: 600})
