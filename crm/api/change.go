@@ -265,7 +265,8 @@ func (s *Server) plan(from, to *state.State, now time.Time, quorum bool) (*Plan,
 	p.AfterPromotion = s.afterPromotion(p, to, now, quorum)
 	nodes := sortedKeys(to.Nodes)
 	already := before.ExposedAfter(nodes)
-	p.Exposed = slices.DeleteFunc(after.ExposedAfter(nodes), func(n string) bool { return slices.Contains(already, n) })
+	exposed := slices.Compact(slices.Sorted(slices.Values(append(after.ExposedAfter(nodes), leftUnarmed(from, to, now)...))))
+	p.Exposed = slices.DeleteFunc(exposed, func(n string) bool { return slices.Contains(already, n) })
 	return p, nil
 }
 

@@ -201,6 +201,27 @@ func TestAWatchdogThatDoesNotRunProtectsNobody(t *testing.T) {
 	}
 }
 
+func TestAnUnarmedWatchdogIsNoLastDevice(t *testing.T) {
+	f := newFakeDaemon(t, "n1", "n2", "n3")
+	c := serve(t, f)
+	const second = `fence "fence_test" "self" { targets = [n1, n2, n3] }` + "\n"
+	if _, err := c.Commit(t.Context(), document(second+strings.Replace(guarded, "n2]", "n2, n3]", 1))); err != nil {
+		t.Fatal(err)
+	}
+	state.FindResource(f.State().Config.Policy, "self").Type = "watchdog" // which the fake does not list
+	stop, err := c.Resource(t.Context(), "power", "stop", ResourceRequest{}, true)
+	if err != nil || len(stop.Plan.Exposed) != 3 {
+		t.Fatalf("%+v, %v", stop, err)
+	}
+	st := *f.State()
+	st.Config.Policy = &policy.Config{Resources: []policy.Resource{*state.FindResource(st.Config.Policy, "self")}}
+	p, err := suppose(&st, f.Cluster(), []string{"node-fail=n2"}, milli(st.Clock))
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantWords(t, "the notes", strings.Join(p.notes, "\n"), "only its watchdog could fence n2, and that is not armed")
+}
+
 func TestAPlanBlamesNoFileForASetting(t *testing.T) {
 	f, _ := guardedLab(t, "n1", "n2")
 	st := *f.State()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/fencejob"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -206,12 +207,15 @@ func (p *supposition) countVotes() {
 	}
 }
 
-// noteFencing warns that the plan rests on a fencing which has failed when it was last tried.
+// noteFencing warns that the plan rests on a fencing which has failed when it was last tried, or on
+// a watchdog that is not armed.
 func (p *supposition) noteFencing() {
 	for _, node := range p.lost {
 		n := p.state.Nodes[node]
 		if last := lastTrial(p.state, node); n != nil && p.quorum && last.fault != "" && last.at > n.Proven.At && control.FencingEnabled(p.state.Config.Policy) {
 			p.note("fencing of %s failed its last %s (%s): unless that is mended, NOTHING that runs there starts elsewhere", node, last.kind, last.fault)
+		} else if c := p.state.Config.Policy; control.FencingEnabled(c) && restsOnUnarmed(p.state, fencejob.Devices(c), node) {
+			p.note("%s", unarmedText(node))
 		}
 	}
 }

@@ -3,6 +3,7 @@ package api
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -19,14 +20,35 @@ func (b *statusBuilder) unarmed() {
 	}
 	for i := range b.out.Nodes {
 		n := &b.out.Nodes[i]
-		st := b.state.Nodes[n.Name]
-		if st == nil || st.Phase == state.PhaseDown || st.Watchdog.TimeoutMS > 0 || n.Unprotected != "" || !onlyWatchdog(devices, n.Name) {
+		if n.Unprotected != "" || !restsOnUnarmed(b.state, devices, n.Name) {
 			continue
 		}
-		n.Unprotected = fmt.Sprintf("only its watchdog could fence %s, and that is not armed: if it is lost, nothing that it runs starts elsewhere", n.Name)
+		n.Unprotected = unarmedText(n.Name)
 		b.out.Unprotected = append(b.out.Unprotected, n.Unprotected)
 		b.warn("%s", n.Unprotected)
 	}
+}
+
+func unarmedText(node string) string {
+	return fmt.Sprintf("only its watchdog could fence %s, and that is not armed: if it is lost, nothing that it runs starts elsewhere", node)
+}
+
+func restsOnUnarmed(s *state.State, devices []fencing.Device, node string) bool {
+	n := s.Nodes[node]
+	return n != nil && n.Phase != state.PhaseDown && n.Watchdog.TimeoutMS == 0 && onlyWatchdog(devices, node)
+}
+
+// leftUnarmed are the nodes that a change leaves with nothing but a watchdog device which they have
+// already, and which is not armed.
+func leftUnarmed(from, to *state.State, now time.Time) []string {
+	if !slices.ContainsFunc(fencejob.Devices(from.Config.Policy), isWatchdog) {
+		return nil
+	}
+	was, is := fencejob.Devices(from.Effective(now)), fencejob.Devices(to.Effective(now))
+	watchdogs := slices.DeleteFunc(slices.Clone(was), func(d fencing.Device) bool { return !isWatchdog(d) })
+	return slices.DeleteFunc(sortedKeys(to.Nodes), func(node string) bool {
+		return !onlyWatchdog(watchdogs, node) || restsOnUnarmed(from, was, node) || !restsOnUnarmed(to, is, node)
+	})
 }
 
 func isWatchdog(d fencing.Device) bool { return d.Agent == watchdogonly.Name }
