@@ -161,7 +161,7 @@ func (b *statusBuilder) ofFencing() []Finding {
 }
 
 // asideRules are those of reasons that are the cause of a blocked action only if it has no other.
-var asideRules = []string{"standby", "offline", "down-since", control.RuleSpared, control.RuleRetried}
+var asideRules = []string{"standby", "offline", "down-since", control.RuleSpared, control.RuleRetried, control.RuleUntried}
 
 func (b *statusBuilder) ofResources() []Finding {
 	var out []Finding
@@ -172,7 +172,7 @@ func (b *statusBuilder) ofResources() []Finding {
 		for i, why := range x.Reasons {
 			if i == main {
 				text += ": " + why.Text
-			} else if why.Rule == control.RuleSpared || why.Rule == control.RuleRetried {
+			} else if why.Rule == control.RuleSpared || why.Rule == control.RuleRetried || why.Rule == control.RuleUntried {
 				text += "; " + why.Text
 			}
 		}

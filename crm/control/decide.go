@@ -84,6 +84,7 @@ func DecideNeeding(s *state.State, now time.Time, dc string, quorum bool, needed
 	}
 	d.recheckFlapping()
 	tellRemoved(d.Plan, in.Config, s.Removed)
+	tellUntried(d.Plan, s)
 	tellRetried(d.Plan, s)
 	TellPassedOver(s, d.Plan.Actions)
 	return d, nil

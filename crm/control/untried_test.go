@@ -3,6 +3,7 @@ package control
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -223,5 +224,32 @@ func TestAChangedMemberFailsOverWithItsGroup(t *testing.T) {
 	w.run(10 * time.Second)
 	if w.on("a") != "n3" || w.on("b") != "n3" {
 		w.fail("a is on %q, and b on %q", w.on("a"), w.on("b"))
+	}
+}
+
+// A new last member of g dies twice within its first minute. With a threshold of its own it takes g along. With
+// that of the defaults it does not, and the status says why.
+func TestTheThresholdOfANewcomer(t *testing.T) {
+	for _, own := range []bool{true, false} {
+		w := three(t, 9, cluster())
+		home, next, member := w.on("a"), cluster(), primitive("new")
+		if threshold := []policy.NVSet{{ID: "threshold", Pairs: []policy.Pair{{Name: "migration-threshold", Value: "2"}}}}; own {
+			member.Meta = threshold
+		} else {
+			next.ResourceDefaults = append(next.ResourceDefaults, threshold...)
+		}
+		next.Resources[1].Children = append(next.Resources[1].Children, member)
+		set := &state.SetConfig{Base: w.s.Config.Version, Policy: next}
+		set.Part(w.s)
+		w.apply(state.Command{SetConfig: set})
+		for range 2 {
+			w.run(10 * time.Second)
+			w.crash("new")
+		}
+		w.run(10 * time.Second)
+		told := strings.Contains(w.blockedText(), "it has not run for a minute")
+		if moved := w.on("a") != home; moved != own || (w.on("new") != "") != own || told == own {
+			w.fail("own threshold %v: g went from %s to %q; %s", own, home, w.on("a"), w.blockedText())
+		}
 	}
 }

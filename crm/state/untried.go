@@ -14,7 +14,8 @@ import (
 //
 // Invariant: a resource that was added beside an existing one, and has never run for a minute,
 // does not move that one by failing. Nor does a colocated one, or the last of a group, that has not
-// run for a minute with its new parameters.
+// run for a minute with its new parameters. The exception is one that starts, and has a migration-threshold
+// of its own: that says what its later failures are to do.
 
 // trial is how long a new resource must run to count as working. The start of a unit succeeds even
 // if its program ends at once.
@@ -213,18 +214,36 @@ func (s *State) failedUntried() map[string]bool {
 	if len(s.Untried) == 0 {
 		return nil
 	}
-	failing := map[string]bool{}
+	failing, failsToStart := map[string]bool{}, map[string]bool{}
 	for _, n := range s.Nodes {
 		for instance, h := range n.History {
-			if _, hasFailed := h.Records[lastFailureID(instance)]; hasFailed {
-				failing[BaseName(instance)] = true
+			if r, hasFailed := h.Records[lastFailureID(instance)]; hasFailed {
+				name := BaseName(instance)
+				failing[name], failsToStart[name] = true, failsToStart[name] || r.Operation == policy.TaskStart
 			}
 		}
 	}
 	out := map[string]bool{}
 	for _, u := range s.Untried {
-		if u.Tied != "" && failing[u.Resource] {
+		if u.Tied == "" || !failing[u.Resource] {
+			continue
+		}
+		if r := FindResource(s.Config.Policy, u.Resource); failsToStart[u.Resource] || r == nil || metaOf(r, &policy.Config{}, "migration-threshold") == "" {
 			out[u.Tied] = true
+		}
+	}
+	return out
+}
+
+// OnTrial names the primitives whose failures move nothing now because of their trial.
+func (s *State) OnTrial() map[string]bool {
+	tied, out := s.failedUntried(), map[string]bool{}
+	for _, u := range s.Untried {
+		if !tied[u.Tied] {
+			continue
+		}
+		if r := FindResource(s.Config.Policy, u.Tied); r != nil && metaOf(r, &policy.Config{}, "critical") == "" {
+			out[u.Resource] = true
 		}
 	}
 	return out
