@@ -2,6 +2,8 @@ package mariadb
 
 import (
 	"maps"
+	"os"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -16,6 +18,9 @@ func TestAFullPrimaryAndAReplicaThatCanNotCatchUp(t *testing.T) {
 	servers, all := newServers(t, 3)
 	primary, behind, ahead := servers[0], servers[1], servers[2]
 	fill := moveToSmallDisk(t, primary.req.Params["data"])
+	if err := os.Mkdir(filepath.Join(primary.req.Params["data"], "lost+found"), 0o700); err != nil { // root's, as in any mount point
+		t.Fatal(err)
+	}
 	score := func(in *instance) string { return all.Attribute(in.req.Node, "master-"+in.req.Resource) }
 	replicate(t, servers, all)
 

@@ -91,6 +91,7 @@ func (a *Agent) options(s settings, node string, more ...string) []string {
 		// before this: a replica that tries to connect to a dead primary can not be told of the next one at once.
 		"--slave-net-timeout=10",
 		"--plugin-load-add=" + lockPlugin,
+		"--ignore-db-dirs=lost+found", // in a mount point it would pass for a schema that no copy can read; this adds to the configured ones
 	}, more...)
 }
 
