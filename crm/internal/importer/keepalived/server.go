@@ -189,7 +189,8 @@ func (t *translator) forwarding(b *block, s service) (method string) {
 	b.setText("method", method, kind)
 	if method == "nat" {
 		b.setText("return", "route")
-		t.remark(&statement{}, "ct status dnat accept", "NAT: connections to the servers pass the firewall's forward chain now, not its input chain. If that drops by default, add to it on each director:")
+		t.remark(&statement{}, "", "NAT: connections to the servers pass the firewall's forward chain now. Rules in its input chain no longer restrict them, "+
+			`and a forward chain that drops by default must admit both clients and servers: see "Setup" in the manual's page on load balancing`)
 	}
 	return method
 }
