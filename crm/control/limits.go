@@ -21,8 +21,8 @@ import (
 //   - if it is new or changed, and has done nothing yet but fail to start;
 //   - if a node was fenced for the same resource before: a mistake in the configuration
 //     fails on one node after the other;
-//   - if the agent refused the stop for its set-up, while the node has services that do not depend on it,
-//     or a person has put it in standby.
+//   - if the agent refused the stop for its set-up, and the node has had services since that do not
+//     depend on it, or a person has put it in standby.
 //
 // Invariant: one cause costs one machine, and never the majority. A spared node keeps the
 // failed resource: it is blocked there, so it starts nowhere else, and all else on the node
@@ -137,7 +137,10 @@ func (p *sparing) against(plan *policy.Plan, n *state.Node, f policy.FenceCause)
 		return refused + "the node is in standby", mend
 	}
 	if other := p.bystander(plan, f); other != "" {
-		return refused + "a fencing would interrupt " + other, mend + "; it follows once no other service is left there, unless the node is in standby"
+		return refused + "a fencing would interrupt " + other, mend
+	}
+	if other := p.stoppedSince(n, f); other != "" {
+		return refused + other + " ran there when that happened", mend
 	}
 	return "", ""
 }
@@ -153,6 +156,23 @@ func (p *sparing) bystander(plan *policy.Plan, f policy.FenceCause) string {
 			continue
 		}
 		if (top.Kind != policy.Clone || x.Role == policy.RolePromoted) && !concerned[top.ID] {
+			return top.ID
+		}
+	}
+	return ""
+}
+
+// stoppedSince is such a service that was stopped or demoted on the node after the failure, or "". Otherwise its
+// restart or move would set off the fencing that was held back for it.
+func (p *sparing) stoppedSince(n *state.Node, f policy.FenceCause) string {
+	ties, concerned := dependenceOf(p.c), map[string]bool{}
+	ties.mark(concerned, f.Resource)
+	for _, name := range sortedKeys(n.History) {
+		top := ties.tops[state.BaseName(name)]
+		if top == nil || top.Class == "stonith" || concerned[top.ID] {
+			continue
+		}
+		if last, _ := n.History[name].LastRecord(name); ends(last.Operation) && last.LastChange >= f.At {
 			return top.ID
 		}
 	}

@@ -115,16 +115,17 @@ func TestARealFailedStopIsStillFenced(t *testing.T) {
 // An agent that refuses a stop for its set-up costs no machine on which other services run.
 func TestARefusedStopInterruptsNothingElse(t *testing.T) {
 	for name, c := range map[string]struct {
-		code             agents.Code
-		onFail           string
-		alone, fenced    bool
-		follows, standby bool
+		code                      agents.Code
+		onFail                    string
+		alone, fenced             bool
+		follows, standby, restart bool
 	}{
 		"not installed":         {code: agents.ErrInstalled},
 		"not configured":        {code: agents.ErrConfigured},
 		"a real failure":        {code: agents.ErrGeneric, fenced: true},
 		"fencing is asked for":  {code: agents.ErrInstalled, onFail: "fence", fenced: true},
 		"it follows the others": {code: agents.ErrInstalled, follows: true},
+		"the others restart":    {code: agents.ErrInstalled, restart: true},
 		"in standby":            {code: agents.ErrInstalled, standby: true},
 		"nothing else runs":     {code: agents.ErrInstalled, alone: true, fenced: true},
 	} {
@@ -144,6 +145,12 @@ func TestARefusedStopInterruptsNothingElse(t *testing.T) {
 			w.hosts["n1"].agent.Always("d", agents.Stop, fake.Answer{Code: c.code})
 			w.apply(state.Command{By: "test", AddRule: &state.ManualRule{ID: "ban", Resource: "d", Node: "n1", Score: "-INFINITY"}})
 			w.run(10 * time.Second)
+			for _, role := range map[bool][]string{true: {"Stopped", "Started"}}[c.restart] {
+				for _, name := range []string{"g", "c"} {
+					w.apply(state.Command{By: "test", SetResource: &state.SetResource{Resource: name, TargetRole: &role}})
+				}
+				w.run(10 * time.Second)
+			}
 			if c.standby {
 				w.apply(state.Command{By: "test", SetNode: &state.SetNode{Node: "n1", Standby: &c.standby}})
 			}
