@@ -112,16 +112,12 @@ func (b builder) masqueraded() []rule {
 			header(expr.PayloadBaseTransportHeader, portOffset, 2, unix.NFT_REG_1), within(l), &expr.Verdict{Kind: expr.VerdictAccept},
 		}))
 		unknown := slices.Concat(b.isProtocol(l), isMidstream(), hasBits(expr.CtKeySTATE, expr.CtStateBitNEW), hasBits(expr.CtKeySTATUS, statusSNAT))
-		if len(drops) == 0 {
-			drops = append(drops, b.rule("masqueraded for", l, unknown, []expr.Any{
-				server, &expr.Ct{Key: expr.CtKeyPROTOSRC, Register: b.afterAddress()},
-				&expr.Lookup{SourceRegister: unix.NFT_REG_1, SetName: serversSet}, drop,
-			}))
+		if len(drops) == 0 { // a rule for each server: "nft list" aborts on a lookup of this key in a set
+			for _, t := range b.Targets {
+				drops = append(drops, b.rule("masqueraded from "+t.Address.String()+" for", l, unknown, []expr.Any{server, equals(t.Address.Addr().AsSlice()), drop}))
+			}
 		}
-		drops = append(drops, b.rule("masqueraded on the same port for", l, unknown, []expr.Any{
-			&expr.Ct{Key: expr.CtKeyPROTOSRC, Register: unix.NFT_REG_1}, within(l),
-			server, &expr.Lookup{SourceRegister: unix.NFT_REG_1, SetName: serverHostsSet}, drop,
-		}), b.rule("masqueraded client of", l, unknown, b.addressedTo(l), []expr.Any{drop}))
+		drops = append(drops, b.rule("masqueraded client of", l, unknown, b.addressedTo(l), []expr.Any{drop}))
 	}
 	return append(adopted, drops...)
 }
