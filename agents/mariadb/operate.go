@@ -134,8 +134,12 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	if role := op.Meta["role"]; replica && op.Interval > 0 && (role == "Promoted" || role == "Master") {
 		return replicated.Says(agents.OK, "the primary was made read-only, as by SET GLOBAL read_only, so it counts as a replica")
 	}
+	full := replicated.NoRoom(op.s.data)
+	if full != "" && !replica { // further questions may wait behind a commit that waits for room
+		return a.instance(op).Stalled(ctx, full+": clients can not write")
+	}
 	flaw := a.examine(ctx, op, c, !replica)
-	full, others, byHand := replicated.NoRoom(op.s.data), cmp.Or(op.hold.view.others.Lasts(), a.blocked(op)), unlogged(op.s)
+	others, byHand := cmp.Or(op.hold.view.others.Lasts(), a.blocked(op)), unlogged(op.s)
 	if !replica {
 		if err := a.instance(op).Stalled(ctx, a.stalled(ctx, op, c)); err != nil {
 			return err
@@ -187,11 +191,8 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	return nil
 }
 
-// stalled is why a primary takes no writes at all, or "".
+// stalled is why a primary with room on its disk takes no writes at all, or "".
 func (a *Agent) stalled(ctx context.Context, op operation, c session) string {
-	if full := replicated.NoRoom(op.s.data); full != "" {
-		return full + ": clients can not write"
-	}
 	c.noteAlone(ctx, op)
 	if why := op.hold.view.alone.Lasts(); why != "" {
 		return why
