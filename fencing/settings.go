@@ -109,6 +109,11 @@ func (r *reader) hosts(s *Settings) {
 	if err != nil {
 		r.problem("pcmk_host_map: %v", err)
 	}
+	for _, node := range slices.Sorted(maps.Keys(hostMap)) {
+		if first, rest, _ := strings.Cut(hostMap[node], ","); strings.Contains(rest, ":") && !strings.Contains(first, ":") {
+			r.problem("pcmk_host_map: the plug of %s is %q: a semicolon separates nodes, and a comma the plugs of one node", node, hostMap[node])
+		}
+	}
 	s.HostMap = hostMap
 	s.HostList = append(splitNames(r.device.Params["pcmk_host_list"]), r.device.Targets...)
 	s.HostList = slices.AppendSeq(s.HostList, maps.Keys(hostMap))

@@ -14,3 +14,11 @@ func TestUnknownAction(t *testing.T) {
 		}
 	}
 }
+
+func TestAHostMapWithCommas(t *testing.T) {
+	for text, wrong := range map[string]bool{"n1:1,n2:2": true, "n1:1,2;n2:3,4": false, "n1:aa:bb,cc:dd": false} {
+		if _, problems := (Device{Params: map[string]string{"pcmk_host_map": text}}).Settings(); (len(problems) > 0) != wrong {
+			t.Errorf("%s: %v", text, problems)
+		}
+	}
+}

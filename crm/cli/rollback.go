@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -58,6 +59,9 @@ func (a *App) rollback(ctx context.Context, n int64) error {
 		text += " (" + old.Comment + ")"
 	}
 	a.note("Back to %s", text)
+	if n != now.Version && reflect.DeepEqual(old.Documents, now.Documents) { // as after a restore
+		a.note("It has the same text. A rollback changes no settings, such as stops and bans; to go further back, name a version of 'crm history versions'.")
+	}
 	err = a.commit(ctx, api.Candidate{Base: now.Version, Documents: old.Documents, Comment: api.RollbackComment + strconv.FormatInt(n, 10)})
 	if err == nil && a.Output == Text {
 		return a.print("In force again: %s\n", text)

@@ -228,12 +228,15 @@ func TestAChangedMemberFailsOverWithItsGroup(t *testing.T) {
 }
 
 // A new last member of g dies twice within its first minute. With a threshold of its own it takes g along. With
-// that of the defaults it does not, and the status says why.
+// that of the defaults, or if it dies at once, it does not, and the status says why.
 func TestTheThresholdOfANewcomer(t *testing.T) {
-	for _, own := range []bool{true, false} {
+	for _, c := range []struct {
+		own, moves bool
+		lives      time.Duration
+	}{{true, true, 10 * time.Second}, {false, false, 10 * time.Second}, {true, false, 2 * time.Second}} {
 		w := three(t, 9, cluster())
 		home, next, member := w.on("a"), cluster(), primitive("new")
-		if threshold := []policy.NVSet{{ID: "threshold", Pairs: []policy.Pair{{Name: "migration-threshold", Value: "2"}}}}; own {
+		if threshold := []policy.NVSet{{ID: "threshold", Pairs: []policy.Pair{{Name: "migration-threshold", Value: "2"}}}}; c.own {
 			member.Meta = threshold
 		} else {
 			next.ResourceDefaults = append(next.ResourceDefaults, threshold...)
@@ -243,13 +246,13 @@ func TestTheThresholdOfANewcomer(t *testing.T) {
 		set.Part(w.s)
 		w.apply(state.Command{SetConfig: set})
 		for range 2 {
-			w.run(10 * time.Second)
+			w.run(c.lives)
 			w.crash("new")
 		}
 		w.run(10 * time.Second)
 		told := strings.Contains(w.blockedText(), "it has not run for a minute")
-		if moved := w.on("a") != home; moved != own || (w.on("new") != "") != own || told == own {
-			w.fail("own threshold %v: g went from %s to %q; %s", own, home, w.on("a"), w.blockedText())
+		if moved := w.on("a") != home; moved != c.moves || (w.on("new") != "") != c.moves || told == c.moves {
+			w.fail("%+v: g went from %s to %q; %s", c, home, w.on("a"), w.blockedText())
 		}
 	}
 }

@@ -14,12 +14,15 @@ import (
 //
 // Invariant: a resource that was added beside an existing one, and has never run for a minute,
 // does not move that one by failing. Nor does a colocated one, or the last of a group, that has not
-// run for a minute with its new parameters. The exception is one that starts, and has a migration-threshold
-// of its own: that says what its later failures are to do.
+// run for a minute with its new parameters. The exception is one that runs for a while before it fails, and
+// has a migration-threshold of its own: that says what such failures are to do.
 
 // trial is how long a new resource must run to count as working. The start of a unit succeeds even
 // if its program ends at once.
 const trial = time.Minute
+
+// shortLife is how soon a resource ends that has not worked at all, as when its port is taken.
+const shortLife = 5 * time.Second
 
 // Untried is a primitive that has not run yet as it is configured now.
 type Untried struct {
@@ -33,6 +36,8 @@ type Untried struct {
 	Since int64 `json:"since,omitempty"`
 	// Node is where it has started since then, if it has.
 	Node string `json:"node,omitempty"`
+	// Lived says that it had run for more than a moment when it failed last.
+	Lived bool `json:"lived,omitempty"`
 }
 
 // untried finds the new primitives of the next configuration that follow existing resources: at
@@ -162,7 +167,7 @@ func (t *transition) noteUntried(added []Untried) {
 	}
 	seen := map[Untried]bool{}
 	t.s.Untried = slices.DeleteFunc(slices.Concat(added, t.s.Untried), func(u Untried) bool { // a second change begins the trial anew
-		u.Since, u.Node = 0, ""
+		u.Since, u.Node, u.Lived = 0, "", false
 		twice := seen[u]
 		seen[u] = true
 		return twice || all[u.Resource] == nil
@@ -186,6 +191,9 @@ func (t *transition) triedInVain(instance, node, task string) {
 	t.updateUntried(instance, func(u *Untried) bool {
 		elsewhere := u.Node != "" && u.Node != node
 		if !elsewhere {
+			if u.Since != 0 || task == policy.TaskStart { // else the same death is reported again
+				u.Lived = u.Since != 0 && task != policy.TaskStart && t.c.At-u.Since >= shortLife.Milliseconds()
+			}
 			u.Since, u.Node = 0, ""
 		}
 		return elsewhere && task == policy.TaskStart
@@ -214,12 +222,11 @@ func (s *State) failedUntried() map[string]bool {
 	if len(s.Untried) == 0 {
 		return nil
 	}
-	failing, failsToStart := map[string]bool{}, map[string]bool{}
+	failing := map[string]bool{}
 	for _, n := range s.Nodes {
 		for instance, h := range n.History {
-			if r, hasFailed := h.Records[lastFailureID(instance)]; hasFailed {
-				name := BaseName(instance)
-				failing[name], failsToStart[name] = true, failsToStart[name] || r.Operation == policy.TaskStart
+			if _, hasFailed := h.Records[lastFailureID(instance)]; hasFailed {
+				failing[BaseName(instance)] = true
 			}
 		}
 	}
@@ -228,7 +235,7 @@ func (s *State) failedUntried() map[string]bool {
 		if u.Tied == "" || !failing[u.Resource] {
 			continue
 		}
-		if r := FindResource(s.Config.Policy, u.Resource); failsToStart[u.Resource] || r == nil || metaOf(r, &policy.Config{}, "migration-threshold") == "" {
+		if r := FindResource(s.Config.Policy, u.Resource); !u.Lived || r == nil || metaOf(r, &policy.Config{}, "migration-threshold") == "" {
 			out[u.Tied] = true
 		}
 	}
