@@ -38,6 +38,23 @@ func (a *Agent) PulledIn(ctx context.Context, spec agents.Spec, params map[strin
 	return append(down, up...)
 }
 
+// Conflicts returns the units that systemd stops when a resource's unit starts.
+func (a *Agent) Conflicts(ctx context.Context, spec agents.Spec, params map[string]string) []string {
+	name, problems := unitOf(spec, params)
+	if problems != nil {
+		return nil
+	}
+	var own, theirs []string
+	_ = a.do(ctx, func(l *link) error { // its validation tells of an error
+		u, _, err := l.find(ctx, name)
+		if err != nil {
+			return err
+		}
+		return l.getAll(ctx, u.path, []property{{unitIface, "Conflicts", &own}, {unitIface, "ConflictedBy", &theirs}})
+	})
+	return append(own, theirs...)
+}
+
 // pulledIn follows the dependencies of a unit. Those of an active one were started with it.
 func (a *Agent) pulledIn(ctx context.Context, first unit) (down, up []string, err error) {
 	seen := map[string]bool{first.name: true, first.id: true}

@@ -20,3 +20,12 @@ func MountPoints(c *policy.Config) map[string]string {
 	}
 	return out
 }
+
+// NeverTogether returns a test of whether a mandatory colocation keeps two primitives on different nodes.
+func NeverTogether(c *policy.Config) func(a, b string) bool {
+	ties, top := tiesOf(c), map[string]string{}
+	for _, r := range fullResources(c) {
+		top[r.id] = r.top
+	}
+	return func(a, b string) bool { return ties.apart[pairOf(top[a], top[b])] }
+}

@@ -106,7 +106,7 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 		a.Paths = namesOf(r.Absent)
 	}
 	if p, ok := agent.(puller); ok {
-		a.Pulls = p.PulledIn(ctx, q.Agent, params)
+		a.Pulls, a.Conflicts = p.PulledIn(ctx, q.Agent, params), p.Conflicts(ctx, q.Agent, params)
 	}
 	if isolates, found := m.isolates(q.Agent, params); found {
 		return isolates

@@ -16,11 +16,12 @@ import (
 )
 
 // A unit may start the unit of another resource along with itself. Its agent refuses that where the other
-// one does not run, so the two have to be tied together.
+// one does not run, so the two have to be tied together. Two units that stop each other have to be kept apart.
 
-// puller is an agent whose resources start systemd units beside their own.
+// puller is an agent whose resources start or stop systemd units beside their own.
 type puller interface {
 	PulledIn(context.Context, agents.Spec, map[string]string) []string
+	Conflicts(context.Context, agents.Spec, map[string]string) []string
 }
 
 // UnitOwners returns the primitives that are systemd units, by the unit's complete name. A file system counts
@@ -41,8 +42,9 @@ func UnitOwners(c *policy.Config) map[string]string {
 	return owners
 }
 
-// pulledApart finds the units of a change that start one which may run elsewhere.
-func (r *Round) pulledApart() (out []Finding) {
+// entangled finds the units of a change that start a resource which may run elsewhere, or stop one that may run
+// on the same node.
+func (r *Round) entangled() (out []Finding) {
 	if r.after == nil {
 		return nil
 	}
@@ -50,20 +52,28 @@ func (r *Round) pulledApart() (out []Finding) {
 	if len(owners) < 2 {
 		return nil
 	}
-	apart := config.Apart(r.after)
+	never := config.NeverTogether(r.after)
+	return slices.Concat(
+		r.involving(owners, func(a Answer) []string { return a.Pulls }, config.Apart(r.after),
+			"its unit also starts %s (Requires=, Wants=, BindsTo= or RequiresMountsFor=), which is the resource %q, and is not tied to that: put both into one group, %[2]q first, or write an order and a colocation"),
+		r.involving(owners, func(a Answer) []string { return a.Conflicts }, func(a, b string) bool { return !never(a, b) },
+			"its unit and %s, which is the resource %q, stop each other (Conflicts=): keep the two apart by a colocation with the score -INFINITY"))
+}
+
+// involving has a finding for each unit in the answers that belongs to another resource, if the pair is wrong.
+// The format gets the unit and its resource.
+func (r *Round) involving(owners map[string]string, units func(Answer) []string, wrong func(name, other string) bool, format string) (out []Finding) {
 	for _, name := range r.order {
-		nodes := map[string][]string{} // by the unit that is pulled in
+		nodes := map[string][]string{} // by unit
 		for node, a := range r.cases[name].Answers {
-			for _, pulled := range a.Pulls {
-				if other := owners[pulled]; other != "" && apart(name, other) {
-					nodes[pulled] = append(nodes[pulled], node)
+			for _, u := range units(a) {
+				if other := owners[u]; other != "" && other != name && wrong(name, other) {
+					nodes[u] = append(nodes[u], node)
 				}
 			}
 		}
-		for _, pulled := range slices.Sorted(maps.Keys(nodes)) {
-			out = append(out, Finding{Weight: Lack, Resource: name, Nodes: slices.Sorted(slices.Values(nodes[pulled])), Text: fmt.Sprintf(
-				"its unit also starts %s (Requires=, Wants=, BindsTo= or RequiresMountsFor=), which is the resource %q, and is not tied to that: put both into one group, %[2]q first, or write an order and a colocation",
-				pulled, owners[pulled])})
+		for _, u := range slices.Sorted(maps.Keys(nodes)) {
+			out = append(out, Finding{Weight: Lack, Resource: name, Nodes: slices.Compact(slices.Sorted(slices.Values(nodes[u]))), Text: fmt.Sprintf(format, u, owners[u])})
 		}
 	}
 	return out

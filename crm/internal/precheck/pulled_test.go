@@ -38,3 +38,18 @@ func TestAUnitThatStartsAnotherResource(t *testing.T) {
 		}
 	}
 }
+
+func TestUnitsThatStopEachOther(t *testing.T) {
+	for score, refused := range map[string]bool{"INFINITY": true, "-100": true, "-INFINITY": false} {
+		st := state.New()
+		st.Nodes["n1"] = &state.Node{Name: "n1", Phase: state.PhaseMember}
+		r := Changes(st, time.Now(), &policy.Config{}, &policy.Config{
+			Resources:   []policy.Resource{{ID: "a", Kind: policy.Primitive, Class: "systemd", Type: "a"}, {ID: "b", Kind: policy.Primitive, Class: "systemd", Type: "b"}},
+			Constraints: []policy.Constraint{{Colocation: &policy.Colocation{ID: "with", Resource: "b", With: "a", Score: score}}},
+		})
+		r.Take("n1", slices.Repeat([]Answer{{Conflicts: []string{"shutdown.target", "a.service"}}}, len(r.Questions["n1"])))
+		if found := r.Findings(nil); (len(found) == 1 && found[0].Weight == Lack) != refused {
+			t.Errorf("%s: %v", score, found)
+		}
+	}
+}

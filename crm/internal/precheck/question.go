@@ -58,6 +58,9 @@ type Answer struct {
 	// Pulls are the systemd units that the resource's unit starts along with itself.
 	Pulls []string `json:"pulls,omitempty"`
 
+	// Conflicts are those that systemd stops for it.
+	Conflicts []string `json:"conflicts,omitempty"`
+
 	// Devices are the numbers of the devices that were asked for, by name: "253:4". One
 	// that the node does not have is left out.
 	Devices map[string]string `json:"devices,omitempty"`

@@ -191,7 +191,7 @@ func (r *Round) Findings(silent map[string]string) []Finding {
 			}
 		}
 	}
-	out := slices.Concat(Judge(cases), r.disks.findings(), r.pulledApart(), r.failedTrials(), r.failedServers(), r.failedScripts(), r.lacking())
+	out := slices.Concat(Judge(cases), r.disks.findings(), r.entangled(), r.failedTrials(), r.failedServers(), r.failedScripts(), r.lacking())
 	for _, node := range slices.Sorted(maps.Keys(silent)) {
 		if about := r.about(node); len(about) > 0 {
 			out = append(out, Finding{Nodes: []string{node}, Text: "not asked whether it could run " + some(about) + ": " + silent[node]})
