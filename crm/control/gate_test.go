@@ -150,3 +150,20 @@ func TestNoOtherNodeWouldDo(t *testing.T) {
 	}
 	w.wantRunning("a", "b", "d")
 }
+
+// Services leave a node in a cluster without stickiness. The fence device does not take their place.
+func TestAWorkingDeviceStaysWhereItIs(t *testing.T) {
+	c := cluster()
+	c.ResourceDefaults = nil
+	w := newWorld(t, 9, c, "n1", "n2")
+	w.run(20 * time.Second)
+	home := w.on("fence")
+	other := map[string]string{"n1": "n2", "n2": "n1"}[home]
+	for _, name := range []string{"g", "c", "d"} {
+		w.apply(state.Command{By: "test", AddRule: &state.ManualRule{ID: "ban-" + name, Resource: name, Node: other, Score: "-INFINITY"}})
+	}
+	w.run(20 * time.Second)
+	if w.wantRunning("a", "b", "c", "d"); w.on("fence") != home {
+		w.fail("the device went from %s to %q", home, w.on("fence"))
+	}
+}

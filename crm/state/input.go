@@ -24,6 +24,7 @@ func (s *State) Effective(now time.Time) *policy.Config {
 	c.Options = slices.Concat([]policy.NVSet{planToFence}, s.Settings.Cluster.over(c.Options))
 	c.Nodes = s.effectiveNodes()
 	c.Resources = provideUnfencing(c.Resources)
+	c.Resources = stickyDevices(&c)
 	if len(s.Settings.Resources)+len(s.Needs) > 0 {
 		c.Resources = s.overlayResources(c.Resources, s.ResourceSettings())
 	}
