@@ -105,7 +105,7 @@ func (a *Agent) awaitData(ctx context.Context, op operation, j *job) error {
 				return err
 			}
 		}
-		j.Now(true, "%s is in use by %s", op.s.data, who)
+		j.Now(!ending, "%s is in use by %s", op.s.data, who) // a start outwaits a killed process
 		if err := replicated.Pause(ctx, 200*time.Millisecond); err != nil {
 			return err
 		}
