@@ -11,6 +11,7 @@
 //   - A slot says "watched" only while the watchdog counts, and this boot of the
 //     node obeys messages from before that was written. So a message beside it is
 //     obeyed, or the watchdog resets the machine: [sbd.Header.ResetTime] says when.
+//   - Once a slot says "ending", no later process of this boot arms or feeds the watchdog.
 //   - A disk that hangs holds up neither the others nor the watchdog.
 //   - When its context ends, or the process dies, the watchdog goes on counting: the next
 //     daemon has that much time.

@@ -128,3 +128,31 @@ func TestAHangingNodeIsWaitedFor(t *testing.T) {
 		}
 	})
 }
+
+// TestANewDaemonDoesNotProlongTheEnd: the machine does not end when told to, and its daemon is
+// started again just before the watchdog fires.
+func TestANewDaemonDoesNotProlongTheEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disks := format(t, 1, watchdogTimeout)
+		m := boot("n3", 7, disks)
+		defer func() { m.off() }()
+		time.Sleep(work)
+		told := make(chan struct{}, 2)
+		m.mu.Lock()
+		m.stuck = func() bool { told <- struct{}{}; return true }
+		m.mu.Unlock()
+		go func() {
+			<-told
+			m.die()
+			time.Sleep(4900 * time.Millisecond)
+			m.start("n3", 7, disks)
+		}()
+		res, took := ask(t, fencing.Reboot, 7, disks)
+		if how, _ := m.ended(); res.Outcome != fencing.Succeeded || how != "watchdog" {
+			t.Errorf("%+v after %v; the target ended by %q", res, took, how)
+		}
+		if len(told) != 1 {
+			t.Error("the new daemon did not try to end the machine")
+		}
+	})
+}

@@ -57,6 +57,20 @@ func (r *run) gather(ctx context.Context, leave <-chan bool) (time.Duration, []s
 	}
 }
 
+// obeyed returns the message that an earlier process of this boot began to obey, if a slot
+// says "ending". Where the message was cleared since, it is a reset.
+func obeyed(found []selffence.Event) (sbd.Message, bool) {
+	for _, event := range found {
+		if l, ok := event.(selffence.Looked); ok && l.Sight.Said == sbd.Ending {
+			if m := l.Sight.Message; m.Kind == sbd.Off || m.Kind == sbd.Crashdump {
+				return m, true
+			}
+			return sbd.Message{Kind: sbd.Reset}, true
+		}
+	}
+	return sbd.Message{}, false
+}
+
 // agreed is the watchdog's timeout, of disks that all have the same ones.
 func agreed(found map[int]selffence.Looked) (time.Duration, error) {
 	var first sbd.Header

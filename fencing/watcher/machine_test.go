@@ -34,7 +34,7 @@ type machine struct {
 
 // boot starts a node that watches its slots.
 func boot(name string, number uint64, disks []string) *machine {
-	m := &machine{leave: make(chan bool, 1), left: make(chan error, 1)}
+	m := &machine{leave: make(chan bool, 1), left: make(chan error, 2)}
 	m.start(name, number, disks)
 	return m
 }

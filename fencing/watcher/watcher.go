@@ -75,6 +75,13 @@ func Run(ctx context.Context, cfg Config, leave <-chan bool) error {
 	if err != nil || timeout == 0 {
 		return err
 	}
+	if message, ok := obeyed(found); ok {
+		// An earlier process said that the watchdog has had its last feed, and others count on
+		// that. Arming it would feed it again.
+		cfg.Log.Error("this machine was to end before this daemon started, and ends now", "message", message.Kind)
+		r.end(ctx, message)
+		return ctx.Err()
+	}
 	wd, err := cfg.Machine.Arm(cfg.Device, cfg.Virtual, timeout)
 	if err != nil {
 		r.conclude(sbd.Unwatched, 0)
@@ -174,14 +181,18 @@ func (r *run) apply(ctx context.Context, effect selffence.Effect, wd Watchdog) (
 			count = wd.Shorten(lastCount)
 		}
 		r.conclude(sbd.Ending, count)
-		err := r.cfg.Machine.End(x.Message.Kind)
-		if err != nil {
-			r.cfg.Log.Error("ending this machine is left to the watchdog", "error", err)
-		}
-		<-ctx.Done() // it is never fed again
+		r.end(ctx, x.Message)
 		return true, errors.Join(ctx.Err(), wd.Abandon())
 	}
 	return false, nil
+}
+
+// end ends the machine, and returns when ctx ends: the watchdog is never fed again.
+func (r *run) end(ctx context.Context, m sbd.Message) {
+	if err := r.cfg.Machine.End(m.Kind); err != nil {
+		r.cfg.Log.Error("ending this machine is left to the watchdog", "error", err)
+	}
+	<-ctx.Done()
 }
 
 // ask asks the cluster, one question at a time.

@@ -30,7 +30,7 @@ type delivery struct {
 	began   time.Time
 	moved   time.Time // when the target's slot last changed
 	sent    time.Time // since when the message surely ends the target; zero: not yet
-	ended   time.Time // when the target was first seen to have read it
+	ended   time.Time // when the target was last seen to write that it has read it
 	count   time.Duration
 }
 
@@ -100,7 +100,8 @@ func (s *delivery) look(now time.Time, d *diskProgress, v view) {
 		return // keep the last state: a failed read does not remove a written message
 	}
 	beat := v.slot.Beat
-	if d.seen && beat != d.beat {
+	fresh := !d.seen || beat != d.beat
+	if d.seen && fresh {
 		d.changed = true
 		s.moved = now
 	}
@@ -109,7 +110,7 @@ func (s *delivery) look(now time.Time, d *diskProgress, v view) {
 	d.written = written
 	d.seen, d.beat, d.wait = true, beat, v.header.ResetTime(beat.Watchdog)
 	if beat.Boot == s.message.Boot && beat.State == sbd.Ending {
-		if s.ended.IsZero() {
+		if fresh { // a new daemon that did not see the first "ending" has armed the watchdog again
 			s.ended = now
 		}
 		s.count = max(s.count, beat.Watchdog)

@@ -125,3 +125,17 @@ func TestNobodyIsOffWhoseSlotChanges(t *testing.T) {
 		}
 	}
 }
+
+// TestTheWatchdogCountsFromTheLastEnding: a second daemon of the target says "ending" again.
+func TestTheWatchdogCountsFromTheLastEnding(t *testing.T) {
+	now := time.Date(2026, 10, 3, 14, 0, 0, 0, time.UTC)
+	m := sbd.Message{Kind: sbd.Reset, From: "n1", Boot: 7}
+	s := newDelivery("n3", m, 1)
+	for i := range 12 {
+		beat := sbd.Beat{State: sbd.Ending, Watchdog: 5 * time.Second, Boot: 7, Count: uint64(min(i/5, 1))}
+		v := view{header: sbd.DefaultHeader(), slot: sbd.Slot{Node: "n3", Message: m, Beat: beat}}
+		if _, proof, err := s.step(now.Add(time.Duration(i)*time.Second), []view{v}); (proof != "") != (i == 11) || err != nil {
+			t.Errorf("after %d s: %q, %v", i, proof, err)
+		}
+	}
+}
