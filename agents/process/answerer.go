@@ -21,6 +21,8 @@ import (
 type answerer struct {
 	at  netip.AddrPort // over TCP, on this machine
 	pid int            // over a unix socket: the process that called listen (SO_PEERCRED, unix(7))
+
+	remote bool // over TCP, at an address that this machine does not have
 }
 
 func answererOf(c net.Conn) (from answerer) {
@@ -29,6 +31,8 @@ func answererOf(c net.Conn) (from answerer) {
 		to, here := addressOf(c.RemoteAddr()), addressOf(c.LocalAddr())
 		if to.Addr().IsLoopback() || to.Addr() == here.Addr() || isOwn(to.Addr()) {
 			from.at = to
+		} else {
+			from.remote = true
 		}
 	case *net.UnixConn:
 		raw, err := c.SyscallConn()
@@ -116,6 +120,9 @@ func (t *trial) ask(ctx context.Context) error {
 	}
 	if who := t.agent.foreign(from, t.id.pid); who != nil {
 		return who
+	}
+	if from.remote && t.before.answered && age < doubtful { // as the address of a service on another node does
+		return fmt.Errorf("another machine answered there before the start, so it must live for %s", doubtful)
 	}
 	return nil
 }

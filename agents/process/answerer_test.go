@@ -167,3 +167,23 @@ func serve(address, ill string) {
 		}
 	})))
 }
+
+func TestThePidFileOfAnotherProgram(t *testing.T) {
+	r := newRunner(t)
+	req := request("job", "", "sleep 1000")
+	req.Params["pidfile"] = filepath.Join(t.TempDir(), "nginx.pid")
+	for text, warned := range map[string]bool{fmt.Sprintln(os.Getpid()): true, "2147483647\n": false, "0\n": false, "": false} {
+		if err := os.WriteFile(req.Params["pidfile"], []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		got := r.do(req, agents.ValidateAll, "ok")
+		if strings.Contains(got.Reason, fmt.Sprintf("(process %d) now, and the agent overwrites", os.Getpid())) != warned || !warned && got.Reason != "" {
+			t.Errorf("%q: %s", text, got)
+		}
+	}
+	r.do(req, agents.Start, "ok")
+	if got := r.do(req, agents.ValidateAll, "ok"); got.Reason != "" {
+		t.Errorf("its own file is no mistake: %s", got)
+	}
+	r.do(req, agents.Stop, "ok")
+}

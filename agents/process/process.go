@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -84,12 +85,12 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 }
 
 // validate says whether this node has what the settings name, and warns if another process
-// already serves at its address.
+// already serves at its address or has its pid file.
 func (a *Agent) validate(ctx context.Context, req agents.Request, s settings) agents.Result {
 	if _, r := s.plan(req); r.Code != agents.OK {
 		return r
 	}
-	return outcome.Of(agents.OK, "%s", a.occupied(ctx, s, req.Elsewhere))
+	return outcome.Of(agents.OK, "%s", cmp.Or(a.occupied(ctx, s, req.Elsewhere), a.foreignPidfile(s, req.Elsewhere)))
 }
 
 // monitor looks whether the main process lives, and from depth 10 on whether

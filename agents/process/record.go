@@ -3,6 +3,7 @@ package process
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -10,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/google/renameio/v2"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 )
 
 // markVariable is in the environment of every process that this agent starts;
@@ -37,6 +40,28 @@ func (id identity) write(file string) error {
 	}
 	text := fmt.Sprintf("%d\nborn %d\nboot %s\n", id.pid, id.born, id.boot)
 	return renameio.WriteFile(file, []byte(text), 0o644)
+}
+
+// foreignPidfile says whose pid file a start would overwrite; "" if that is no running process's,
+// or if the resource runs, whose command may write the file too.
+func (a *Agent) foreignPidfile(s settings, elsewhere bool) string {
+	if f, err := a.look(s.pidfile, false); err != nil || f.alive || elsewhere {
+		return ""
+	}
+	f, err := os.Open(s.pidfile)
+	if err != nil {
+		return ""
+	}
+	defer f.Close()
+	text, _ := io.ReadAll(io.LimitReader(f, maxRecord)) // an unreadable file names no process
+	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
+	if err != nil {
+		return ""
+	}
+	if _, err := proc.Read(pid); err != nil {
+		return ""
+	}
+	return fmt.Sprintf("parameter pidfile: %s names %s now, and the agent overwrites and removes that file; name another, or none", s.pidfile, nameOf(pid))
 }
 
 // readRecord reads a pid file that write wrote.
