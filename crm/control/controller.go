@@ -148,6 +148,7 @@ type Controller struct {
 	ordered  []*state.Operation // begun since the last decision
 	related  relations
 	together relations // related, also by the nodes' capacity
+	positive relations // related, but not by being kept apart
 
 	// awaits is the index of the last answered proposal. No decision is made on an older
 	// state, which would lack that proposal's effect.
@@ -185,7 +186,7 @@ type Controller struct {
 
 // New makes a controller that follows.
 func New(cfg Config) *Controller {
-	return &Controller{cfg: cfg, state: state.New(), proposed: map[string]bool{}, refused: map[string]refusal{}, since: waitTimers{}, pauses: pauses{}, tries: map[string]int{}, triedIn: map[string]int64{}, triedFor: map[string]int64{}, ranDespite: map[string][]failedStart{}, unledSince: map[string]time.Time{}, releases: releases{}, losses: losses{}, notifyRepeats: map[string]notifyRepeat{}, together: relations{capacity: true}}
+	return &Controller{cfg: cfg, state: state.New(), proposed: map[string]bool{}, refused: map[string]refusal{}, since: waitTimers{}, pauses: pauses{}, tries: map[string]int{}, triedIn: map[string]int64{}, triedFor: map[string]int64{}, ranDespite: map[string][]failedStart{}, unledSince: map[string]time.Time{}, releases: releases{}, losses: losses{}, notifyRepeats: map[string]notifyRepeat{}, together: relations{capacity: true}, positive: relations{positive: true}}
 }
 
 // Step takes one event and says what to do.

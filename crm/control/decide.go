@@ -25,7 +25,7 @@ type Decision struct {
 	Flapping   []Flapping
 	NotEmptied []Spared // failures whose on-fail = standby is not followed
 
-	bans   map[string]policy.Reason // the temporary bans of passOver, leaveFlapping and avoid, by id, with their reasons
+	bans   map[string]policy.Reason // the temporary bans of passOver, displaceNothing, leaveFlapping and avoid, by id, with their reasons
 	missed []policy.Blocked         // actions left out because their node cannot be fenced; see avoid
 
 	devices evidence
@@ -71,6 +71,9 @@ func DecideNeeding(s *state.State, now time.Time, dc string, quorum bool, needed
 		return plan, err
 	}
 	if err := d.passOver(s, again); err != nil {
+		return nil, err
+	}
+	if err := d.displaceNothing(s, again); err != nil {
 		return nil, err
 	}
 	d.Flapping = flapping(s, in.Config, now)

@@ -1,6 +1,8 @@
 package control
 
 import (
+	"strings"
+
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -12,6 +14,8 @@ type relations struct {
 	// capacity ties together what shares the nodes' capacity: where one of them goes
 	// depends on where the others are.
 	capacity bool
+	// positive leaves out the colocations that keep resources apart.
+	positive bool
 
 	config   *policy.Config // that was set last
 	removed  *state.Remains // the first of those that it was built with
@@ -56,6 +60,7 @@ func (r *relations) build(c *policy.Config) {
 	for _, k := range c.Constraints {
 		var names []string
 		switch {
+		case k.Colocation != nil && r.positive && strings.HasPrefix(k.Colocation.Score, "-"):
 		case k.Colocation != nil:
 			names = append(setNames(k.Colocation.Sets), k.Colocation.Resource, k.Colocation.With)
 		case k.Order != nil:

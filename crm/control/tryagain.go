@@ -20,6 +20,7 @@ import (
 // after another would drag its group along, so if a related resource is running, the retry
 // is limited to that node. The exception is a node whose failure is from before the resource last
 // ran: it has not had its turn in this outage. That may be the failure of another member of its group.
+// A resource that is kept apart from a running one is tried on one of the other nodes at a time.
 const (
 	firstTry   = time.Minute // after the last start has failed
 	longestTry = 16 * time.Minute
@@ -93,7 +94,7 @@ func tellRetried(plan *policy.Plan, s *state.State) {
 	if len(plan.Blocked) == 0 {
 		return
 	}
-	retried, related := awaitingRetry(plan, s), &relations{}
+	retried, related := awaitingRetry(plan, s), &relations{positive: true}
 	for i := range plan.Blocked {
 		if b := &plan.Blocked[i]; b.Task == policy.TaskStart && retried[state.BaseName(b.Resource)] != nil {
 			text := fmt.Sprintf("a failed start is also tried again by itself, after %d to %d minutes and after each change of the configuration", firstTry/time.Minute, longestTry/time.Minute)
@@ -168,14 +169,26 @@ func (t *turn) tryOne(d *Decision, name string, all, barring []failedStart) {
 	if t.provenSince(name, last.at) && t.c.triedFor[name] != t.lastProof() {
 		due = t.now
 	}
+	isOld := func(f failedStart) bool { return slices.Contains(t.c.ranDespite[name], f) }
+	if !slices.ContainsFunc(all, func(f failedStart) bool { return !isOld(f) }) {
+		due = t.now // no start has failed in this outage
+	}
 	if t.now.Before(due) {
 		t.wake(due)
 		return
 	}
-	again := &state.Cleanup{Resource: name, Node: tiedTo(d.Plan, t.c.state, &t.c.related, name), Operation: startRecord}
-	old := slices.IndexFunc(barring, func(f failedStart) bool { return slices.Contains(t.c.ranDespite[name], f) })
+	again := &state.Cleanup{Resource: name, Node: tiedTo(d.Plan, t.c.state, &t.c.positive, name), Operation: startRecord}
+	old := slices.IndexFunc(barring, isOld)
 	switch {
 	case again.Node == "":
+		if taken := takenFrom(d.Plan, t.c.state, &t.c.positive, name); len(taken) > 0 {
+			next := slices.MinFunc(all, func(a, b failedStart) int {
+				return cmp.Or(cmp.Compare(taken[a.node], taken[b.node]), cmp.Compare(a.at, b.at))
+			})
+			if again.Node = next.node; taken[next.node] == neverShared {
+				return
+			}
+		}
 	case old >= 0:
 		again.Resource, again.Node = state.BaseName(barring[old].instance), barring[old].node
 	case !slices.ContainsFunc(all, func(f failedStart) bool { return f.node == again.Node }):
@@ -213,4 +226,29 @@ func tiedTo(plan *policy.Plan, s *state.State, related *relations, name string) 
 		}
 	}
 	return ""
+}
+
+// How firmly a node is taken by what a resource is kept apart from.
+const (
+	betterNotShared = 1 + iota
+	neverShared
+)
+
+// takenFrom are the nodes where something runs that is kept apart from a resource, or from what it is tied to.
+func takenFrom(plan *policy.Plan, s *state.State, related *relations, name string) map[string]int {
+	set, firmness := related.of(s, name), map[string]int{}
+	for _, tie := range state.Ties(s.InForce()) {
+		if other := related.of(s, tie.With); tie.Apart && related.of(s, tie.Resource) == set {
+			if firmness[other] = max(firmness[other], betterNotShared); tie.Mandatory {
+				firmness[other] = neverShared
+			}
+		}
+	}
+	taken := map[string]int{}
+	for _, p := range plan.Current {
+		if f := firmness[related.of(s, p.Resource)]; f > 0 && p.Role != policy.RoleStopped {
+			taken[p.Node] = max(taken[p.Node], f)
+		}
+	}
+	return taken
 }

@@ -99,3 +99,24 @@ func TestOldFailedStartsAreTriedInANewOutage(t *testing.T) {
 	w.run(90 * time.Second)
 	w.wantRunning("b")
 }
+
+// A start has failed on all nodes, and then worked on one. When that one leaves, the others are tried without a pause.
+func TestOldFailedStartsDoNotDelayAFailover(t *testing.T) {
+	w := three(t, 5, cluster())
+	answer := func(code agents.Code) {
+		for _, h := range w.hosts {
+			h.agent.Always("b", agents.Start, fake.Answer{Delay: time.Millisecond, Code: code})
+		}
+	}
+	answer(agents.ErrGeneric)
+	w.breakResource(w.hosts[w.on("b")], "b")
+	w.run(15 * time.Second)
+	answer(agents.OK)
+	w.configure(cluster())
+	w.run(5 * time.Second)
+	w.wantRunning("b")
+	standby := true
+	w.apply(state.Command{By: "test", SetNode: &state.SetNode{Node: w.on("b"), Standby: &standby}})
+	w.run(5 * time.Second)
+	w.wantRunning("b")
+}

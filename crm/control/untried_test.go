@@ -24,6 +24,10 @@ func TestAFailingNewcomerMovesNothing(t *testing.T) {
 		"colocated": func(c *policy.Config) {
 			c.Resources, c.Constraints = append(c.Resources, primitive("new")), with("new")
 		},
+		"colocated with another newcomer": func(c *policy.Config) {
+			c.Resources = append(c.Resources, primitive("first"), primitive("new"))
+			c.Constraints = append(with("first"), policy.Constraint{Colocation: &policy.Colocation{ID: "next", Resource: "new", With: "first", Score: "INFINITY"}})
+		},
 		"in a colocated group": func(c *policy.Config) {
 			c.Resources = append(c.Resources, policy.Resource{ID: "h", Kind: policy.Group, Children: []policy.Resource{primitive("first"), primitive("new")}})
 			c.Constraints = with("h")
@@ -47,9 +51,7 @@ func (w *world) failsAfter(how, name string, next *policy.Config, runs time.Dura
 	if runs == 0 {
 		fails()
 	}
-	set := &state.SetConfig{Base: w.s.Config.Version, Policy: next}
-	set.Part(w.s)
-	w.apply(state.Command{SetConfig: set})
+	w.configure(next)
 	w.run(max(runs, 10*time.Second))
 	if runs > 0 {
 		fails()
@@ -214,9 +216,7 @@ func TestAChangedMemberFailsOverWithItsGroup(t *testing.T) {
 		return c
 	}
 	w := three(t, 9, with("80"))
-	set := &state.SetConfig{Base: w.s.Config.Version, Policy: with("81")}
-	set.Part(w.s)
-	w.apply(state.Command{SetConfig: set})
+	w.configure(with("81"))
 	w.run(5 * time.Second)
 	w.hosts["n2"].agent.Always("b", agents.Start, fake.Answer{Code: agents.ErrInstalled})
 	standby := true
@@ -242,9 +242,7 @@ func TestTheThresholdOfANewcomer(t *testing.T) {
 			next.ResourceDefaults = append(next.ResourceDefaults, threshold...)
 		}
 		next.Resources[1].Children = append(next.Resources[1].Children, member)
-		set := &state.SetConfig{Base: w.s.Config.Version, Policy: next}
-		set.Part(w.s)
-		w.apply(state.Command{SetConfig: set})
+		w.configure(next)
 		for range 2 {
 			w.run(c.lives)
 			w.crash("new")
@@ -253,6 +251,97 @@ func TestTheThresholdOfANewcomer(t *testing.T) {
 		told := strings.Contains(w.blockedText(), "it has not run for a minute")
 		if moved := w.on("a") != home; moved != c.moves || (w.on("new") != "") != c.moves || told == c.moves {
 			w.fail("%+v: g went from %s to %q; %s", c, home, w.on("a"), w.blockedText())
+		}
+	}
+}
+
+// configure applies a configuration as the daemon does.
+func (w *world) configure(next *policy.Config) {
+	set := &state.SetConfig{Base: w.s.Config.Version, Policy: next}
+	set.Part(w.s)
+	w.apply(state.Command{SetConfig: set})
+}
+
+// A resource is added by one command and tied to g by the next. If it never starts, g stays, also after a cleanup.
+// If it had run for long before it was tied, it takes g along.
+func TestANewcomerThatIsTiedLater(t *testing.T) {
+	for how, tie := range map[string]func(*policy.Config){
+		"a member": func(c *policy.Config) { c.Resources[1].Children = append(c.Resources[1].Children, primitive("new")) },
+		"in a new group": func(c *policy.Config) {
+			c.Resources[1].ID, c.Resources[1].Children = "h", append(c.Resources[1].Children, primitive("new"))
+		},
+		"colocated": func(c *policy.Config) {
+			c.Resources = append(c.Resources, primitive("new"))
+			c.Constraints = []policy.Constraint{{Colocation: &policy.Colocation{ID: "with", Resource: "new", With: "g", Score: "INFINITY"}}}
+		},
+	} {
+		alone, tied := cluster(), cluster()
+		alone.Resources = append(alone.Resources, primitive("new"))
+		tie(tied)
+
+		w := three(t, 9, cluster())
+		for _, h := range w.hosts {
+			h.agent.Always("new", agents.Start, fake.Answer{Code: agents.ErrGeneric})
+		}
+		w.configure(alone)
+		w.run(10 * time.Second)
+		w.configure(tied)
+		w.run(5 * time.Minute)
+		w.apply(state.Command{By: "test", Cleanup: &state.Cleanup{Resource: "new"}})
+		if w.run(time.Minute); len(w.calls("stop a")) > 0 {
+			w.fail("%s: g was stopped", how)
+		}
+
+		w = three(t, 9, cluster())
+		w.configure(alone)
+		w.run(2 * time.Minute)
+		w.configure(tied)
+		w.run(5 * time.Second)
+		home := w.on("new")
+		w.hosts[home].agent.Always("new", agents.Start, fake.Answer{Code: agents.ErrGeneric})
+		w.crash("new")
+		if w.run(30 * time.Second); w.on("a") == home || w.on("new") != w.on("a") {
+			w.fail("%s: g is on %q, and the tried resource on %q", how, w.on("a"), w.on("new"))
+		}
+	}
+}
+
+// A resource that is kept apart from g starts nowhere. A new one never takes g's node. One that has worked does so
+// once, and no retry does. Both come back by themselves.
+func TestWhatIsKeptApartDisplacesNothing(t *testing.T) {
+	for _, with := range []policy.Colocation{
+		{Resource: "g", With: "new", Score: "-INFINITY"},
+		{Resource: "new", With: "g", Score: "-INFINITY"},
+		{Resource: "g", With: "new", Score: "-1000", Spread: "apart"},
+		{Sets: []policy.ResourceSet{{ID: "set", Resources: []string{"new", "g"}}}, Score: "-INFINITY"},
+	} {
+		for _, worked := range []bool{false, true} {
+			w, next := three(t, 9, cluster()), cluster()
+			with.ID = "apart"
+			next.Resources, next.Constraints = append(next.Resources, primitive("new")), []policy.Constraint{{Colocation: &with}}
+			answer := func(code agents.Code) {
+				for _, h := range w.hosts {
+					h.agent.Always("new", agents.Start, fake.Answer{Delay: time.Millisecond, Code: code})
+				}
+			}
+			if !worked {
+				answer(agents.ErrGeneric)
+			}
+			w.configure(next)
+			stops := 0
+			if w.run(2 * time.Minute); worked {
+				answer(agents.ErrGeneric)
+				w.crash("new")
+				w.run(30 * time.Second)
+				stops = len(w.calls("stop a"))
+			}
+			w.configure(next)
+			if w.run(20 * time.Minute); len(w.calls("stop a")) != stops || w.on("a") == "" {
+				w.fail("%+v, worked %v: g was stopped %d times, and is on %q", with, worked, len(w.calls("stop a")), w.on("a"))
+			}
+			answer(agents.OK)
+			w.run(17 * time.Minute)
+			w.wantRunning("new")
 		}
 	}
 }

@@ -28,7 +28,7 @@ func (s *State) Effective(now time.Time) *policy.Config {
 	if len(s.Settings.Resources)+len(s.Needs) > 0 {
 		c.Resources = s.overlayResources(c.Resources, s.ResourceSettings())
 	}
-	if names := s.failedUntried(); len(names) > 0 {
+	if names := s.failedUntried(false); len(names) > 0 {
 		c.Resources = notCritical(c.Resources, names)
 	}
 	rules := s.manualConstraints(now)

@@ -2,7 +2,6 @@ package state
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/policy"
@@ -12,7 +11,7 @@ import (
 // for one that has worked. A new one mostly fails for a mistake, and would drag a healthy service
 // through all nodes.
 //
-// Invariant: a resource that was added beside an existing one, and has never run for a minute,
+// Invariant: a resource that was added beside an existing one, or tied to it later, and has not run for a minute,
 // does not move that one by failing. Nor does a colocated one, or the last of a group, that has not
 // run for a minute with its new parameters. The exception is one that runs for a while before it fails, and
 // has a migration-threshold of its own: that says what such failures are to do.
@@ -30,6 +29,8 @@ type Untried struct {
 	// Tied is the primitive itself, or the group or clone around it: what is tied to the existing
 	// resource. It is "" in an entry that is only for [State.NeverStarted].
 	Tied string `json:"tied"`
+	// Apart says that the tie keeps the two from one node.
+	Apart bool `json:"apart,omitempty"`
 	// Changed says that it has run, with other parameters.
 	Changed bool `json:"changed,omitempty"`
 	// Since is when it was changed or began to run, in Unix milliseconds; 0 if it has failed since.
@@ -40,56 +41,95 @@ type Untried struct {
 	Lived bool `json:"lived,omitempty"`
 }
 
-// untried finds the new primitives of the next configuration that follow existing resources: at
-// the end of a group, or by a mandatory colocation. It finds the changed ones in such places too.
+// untried finds the primitives that begin to follow existing resources with the next configuration: at
+// the end of a group, or by a colocation. It finds the changed ones in such places too, and
+// the same for what is kept apart from an existing resource.
 func untried(last, next *policy.Config) []Untried {
-	olds, _ := index(last)
-	nexts, _ := index(next)
+	if last == nil {
+		return nil
+	}
+	olds, oldTop := index(last)
+	nexts, nextTop := index(next)
 	replaced := lostFollower(last, nexts)
 	var out []Untried
-	add := func(tied *policy.Resource) {
-		var parts []Untried
-		allNew := true
-		eachResource([]policy.Resource{*tied}, func(r *policy.Resource) {
-			if allNew = allNew && olds[r.ID] == nil; r.Kind == policy.Primitive {
-				parts = append(parts, Untried{Resource: r.ID, Tied: tied.ID})
-			}
-		})
-		if allNew {
-			out = append(out, parts...)
-		}
+	type addition struct {
+		tied          string
+		newTie, apart bool
 	}
-	addChanged := func(tied *policy.Resource) {
+	added := map[addition]bool{} // a spread names each of its resources many times
+	add := func(tied *policy.Resource, newTie, apart bool) {
+		if added[addition{tied.ID, newTie, apart}] {
+			return
+		}
+		added[addition{tied.ID, newTie, apart}] = true
 		eachPrimitive([]policy.Resource{*tied}, func(r, _ *policy.Resource) {
-			if old := olds[r.ID]; old != nil && !sameParams(expanded(old, last), expanded(r, next)) {
-				out = append(out, Untried{Resource: r.ID, Tied: tied.ID, Changed: true})
+			old := olds[r.ID]
+			if changed := old != nil && !sameParams(expanded(old, last), expanded(r, next)); changed || newTie {
+				out = append(out, Untried{Resource: r.ID, Tied: tied.ID, Apart: apart, Changed: changed})
 			}
 		})
 	}
 	eachResource(next.Resources, func(g *policy.Resource) {
-		if g.Kind != policy.Group {
+		first := slices.IndexFunc(g.Children, func(r policy.Resource) bool { return olds[r.ID] != nil })
+		if g.Kind != policy.Group || first < 0 {
 			return
 		}
-		if n := len(g.Children); n > 1 {
-			addChanged(&g.Children[n-1])
-		}
 		end := len(g.Children)
-		for end > 0 && olds[g.Children[end-1].ID] == nil {
+		for oldTop[g.Children[end-1].ID] != oldTop[g.Children[first].ID] {
 			end--
 		}
-		for i := end; end > 0 && !replaced[g.Children[end-1].ID] && i < len(g.Children); i++ {
-			add(&g.Children[i])
+		for i := end; i < len(g.Children); i++ {
+			add(&g.Children[i], !replaced[g.Children[end-1].ID], false)
+		}
+		if end > 1 && end == len(g.Children) {
+			add(&g.Children[end-1], false, false)
 		}
 	})
-	for _, k := range next.Constraints {
-		if c := k.Colocation; c != nil && strings.TrimPrefix(c.Score, "+") == "INFINITY" && olds[c.With] != nil && nexts[c.Resource] != nil {
-			if !replaced[c.With] {
-				add(nexts[c.Resource])
+	before := map[Tie]bool{}
+	for _, tie := range Ties(last) {
+		before[tie] = true
+	}
+	followers := map[string][]*policy.Resource{} // of new resources, by top-level resource
+	for _, tie := range Ties(next) {
+		switch r := nexts[tie.Resource]; {
+		case r == nil:
+		case olds[tie.With] != nil:
+			add(r, !before[tie] && (tie.Apart || !replaced[tie.With]), tie.Apart)
+		case !tie.Apart:
+			followers[nextTop[tie.With]] = append(followers[nextTop[tie.With]], r)
+		}
+	}
+	for i := 0; i < len(out); i++ { // what follows a newcomer would move the existing resource through it
+		if u := out[i]; !u.Apart && !u.Changed {
+			for _, r := range followers[nextTop[u.Tied]] {
+				add(r, true, false)
 			}
-			addChanged(nexts[c.Resource])
 		}
 	}
 	return append(out, untriedForeign(last, next, olds)...)
+}
+
+// creditRuns counts the time for which a resource has run already towards the trial that a new tie begins.
+func (s *State) creditRuns(list []Untried) []Untried {
+	if len(list) == 0 {
+		return list
+	}
+	runs := map[string]Untried{}
+	for _, node := range sortedKeys(s.Nodes) {
+		for instance, h := range s.Nodes[node].History {
+			r, _ := h.LastRecord(instance)
+			since, name := max(r.LastChange*1000, 1), BaseName(instance)
+			if known, ok := runs[name]; h.Last != nil && (!ok || since < known.Since) {
+				runs[name] = Untried{Since: since, Node: node}
+			}
+		}
+	}
+	for i, u := range list {
+		if !u.Changed && u.Tied != "" {
+			list[i].Since, list[i].Node = runs[u.Resource].Since, runs[u.Resource].Node
+		}
+	}
+	return list
 }
 
 // lostFollower names the resources that were followed by one which the next configuration does not have. A
@@ -164,7 +204,9 @@ func (t *transition) noteUntried(added []Untried) {
 		if u.Changed && u.Tied != "" { // a change that needs no restart must not leave it on trial for ever
 			added[i].Since = t.c.At
 		}
+		added[i].Since = min(added[i].Since, t.c.At) // a node's clock may be ahead
 	}
+	added = slices.DeleteFunc(added, t.passed)
 	seen := map[Untried]bool{}
 	t.s.Untried = slices.DeleteFunc(slices.Concat(added, t.s.Untried), func(u Untried) bool { // a second change begins the trial anew
 		u.Since, u.Node, u.Lived = 0, "", false
@@ -207,8 +249,7 @@ func (t *transition) updateUntried(instance string, update func(*Untried) (over 
 	}
 	left, name := make([]Untried, 0, len(t.s.Untried)), BaseName(instance)
 	for _, u := range t.s.Untried {
-		passed := u.Since != 0 && t.c.At-u.Since >= trial.Milliseconds()
-		if !passed && (u.Resource != name || !update(&u)) {
+		if !t.passed(u) && (u.Resource != name || !update(&u)) {
 			left = append(left, u)
 		}
 	}
@@ -217,8 +258,15 @@ func (t *transition) updateUntried(instance string, update func(*Untried) (over 
 	}
 }
 
+func (t *transition) passed(u Untried) bool {
+	return u.Since != 0 && t.c.At-u.Since >= trial.Milliseconds()
+}
+
+// FailingApart names what is kept apart from an existing resource and has failed before its trial was over.
+func (s *State) FailingApart() map[string]bool { return s.failedUntried(true) }
+
 // failedUntried names what is tied to an existing resource and has failed before its trial was over.
-func (s *State) failedUntried() map[string]bool {
+func (s *State) failedUntried(apart bool) map[string]bool {
 	if len(s.Untried) == 0 {
 		return nil
 	}
@@ -232,7 +280,7 @@ func (s *State) failedUntried() map[string]bool {
 	}
 	out := map[string]bool{}
 	for _, u := range s.Untried {
-		if u.Tied == "" || !failing[u.Resource] {
+		if u.Tied == "" || u.Apart != apart || !failing[u.Resource] {
 			continue
 		}
 		if r := FindResource(s.Config.Policy, u.Resource); !u.Lived || r == nil || metaOf(r, &policy.Config{}, "migration-threshold") == "" {
@@ -244,9 +292,9 @@ func (s *State) failedUntried() map[string]bool {
 
 // OnTrial names the primitives whose failures move nothing now because of their trial.
 func (s *State) OnTrial() map[string]bool {
-	tied, out := s.failedUntried(), map[string]bool{}
+	tied, out := s.failedUntried(false), map[string]bool{}
 	for _, u := range s.Untried {
-		if !tied[u.Tied] {
+		if u.Apart || !tied[u.Tied] {
 			continue
 		}
 		if r := FindResource(s.Config.Policy, u.Tied); r != nil && metaOf(r, &policy.Config{}, "critical") == "" {
