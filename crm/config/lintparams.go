@@ -22,11 +22,13 @@ func (d *decoder) lintParams() {
 			}
 		}
 	}
+	refused := d.found.HasErrors() // then a parameter may be missing only because its value was refused
 	for _, w := range fullResources(d.out.Policy) {
 		for _, p := range w.wrong(judge) {
 			at := w.at(p.Parameter)
+			_, given := w.params[p.Parameter]
 			switch {
-			case d.blamed(at):
+			case d.blamed(at), refused && !given && p.Parameter != "":
 			case d.opt.ToRun && !inForce[w.id+" "+p.Text]:
 				d.errorf(d.lineRange(at), "Wrong parameter", "%s", p.Text)
 			default:
