@@ -2,6 +2,8 @@ package executor
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -11,37 +13,50 @@ import (
 
 // A process with a mistyped "ready" never gets ready, and its correction would wait for the whole
 // start timeout. New parameters restart the process anyway, so its start is interrupted and fails,
-// as it would at the timeout. The new parameters clear that failure. Other agents are never
+// as it would at the timeout. The new parameters clear that failure. The same goes for a process
+// that is removed, and for a new one that holds up the recovery of a service. Other agents are never
 // interrupted: they may be in the middle of a recovery.
 
-// startInProgress is a start that new parameters would interrupt.
+// startInProgress is a start that may be interrupted.
 type startInProgress struct {
 	resource string
 	params   []string // as they were configured when it was ordered
 	ctx      context.Context
-	end      context.CancelFunc
+	end      context.CancelCauseFunc
 }
 
 // noteStart remembers the configuration with which a process is about to start. e.mu is held.
 func (e *Executor) noteStart(s *state.State, op *state.Operation) {
 	if op.Action.Task == policy.TaskStart && op.Class == agents.BuiltIn && op.Type == "process" {
-		ctx, end := context.WithCancel(e.ctx)
+		ctx, end := context.WithCancelCause(e.ctx)
 		e.starts[op.ID] = startInProgress{resource: op.Action.HistoryID, params: configuredParams(s, op), ctx: ctx, end: end}
 	}
 }
 
-// endSuperseded interrupts the starts whose parameters have changed, and forgets those that are
+// endSuperseded interrupts the starts that nobody is to wait for, and forgets those that are
 // over. e.mu is held.
 func (e *Executor) endSuperseded(s *state.State) {
 	for id, start := range e.starts {
 		switch op := s.Pending[id]; {
 		case op == nil:
 			delete(e.starts, id)
-			e.enqueue(e.lanes, start.resource, start.end) // an order that became void still runs to its end
+			e.enqueue(e.lanes, start.resource, func() { start.end(nil) }) // an order that became void still runs to its end
+		case s.Changed["config"] > op.Index && isRemoved(s, op):
+			start.end(errors.New("it was removed"))
 		case s.Changed["config"] > op.Index && !slices.Equal(start.params, configuredParams(s, op)):
-			start.end()
+			start.end(errors.New("its parameters have changed"))
+		default:
+			if failed := s.RecoveryHeldBy(op); failed != "" {
+				start.end(fmt.Errorf("the recovery of %s waited for it", failed))
+			}
 		}
 	}
+}
+
+// isRemoved says whether an operation's resource is in force only until it has stopped.
+func isRemoved(s *state.State, op *state.Operation) bool {
+	name := state.BaseName(op.Action.Resource)
+	return len(s.Removed) > 0 && state.FindResource(s.Config.Policy, name) == nil && state.FindResource(s.InForce(), name) != nil
 }
 
 // configuredParams returns the parameters of an operation's resource as they are written.
@@ -68,7 +83,7 @@ func (e *Executor) runOrder(op *state.Operation) (res agents.Result, nameless bo
 	}
 	res, nameless = e.runNamed(start.ctx, op)
 	if start.ctx.Err() != nil && (res.Status != agents.Done || res.Code != agents.OK) {
-		res.Status, res.Code, res.Reason = agents.Done, agents.ErrGeneric, "interrupted, because its parameters have changed"
+		res.Status, res.Code, res.Reason = agents.Done, agents.ErrGeneric, "interrupted, because "+context.Cause(start.ctx).Error()
 	}
 	return res, nameless
 }

@@ -32,3 +32,45 @@ func TestNewParametersInterruptOnlyTheStartOfAProcess(t *testing.T) {
 		})
 	}
 }
+
+// A new process at the end of a group does not get ready.
+func TestNobodyWaitsForTheStartOfANewProcess(t *testing.T) {
+	fails := func(name string) func(*node, func(...string)) {
+		return func(n *node, _ func(...string)) {
+			n.agent.Script(name, agents.Start, fake.Answer{Code: agents.ErrGeneric})
+			n.order(name, policy.TaskStart, 0, 0)
+		}
+	}
+	for name, c := range map[string]struct {
+		event func(n *node, configure func(members ...string))
+		want  []string
+	}{
+		"it is removed":              {func(_ *node, configure func(...string)) { configure("web") }, []string{"side rc 1"}},
+		"the service fails":          {fails("web"), []string{"web rc 1", "side rc 1"}},
+		"an unrelated service fails": {fails("other"), []string{"other rc 1"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n := newNode(t, 1, fake.New(), state.New())
+				configure := func(members ...string) {
+					g := policy.Resource{ID: "g", Kind: policy.Group}
+					for _, id := range members {
+						g.Children = append(g.Children, policy.Resource{ID: id, Kind: policy.Primitive})
+					}
+					set := &state.SetConfig{Base: n.s.Config.Version, Policy: &policy.Config{Resources: []policy.Resource{g, {ID: "other", Kind: policy.Primitive}}}}
+					set.Part(n.s)
+					n.apply(state.Command{SetConfig: set})
+					n.sync()
+				}
+				configure("web")
+				configure("web", "side")
+				n.agent.Script("side", agents.Start, fake.Answer{Delay: 20 * time.Second})
+				start := policy.Action{ID: "start", Task: policy.TaskStart, Resource: "side", HistoryID: "side", Node: "n1", TimeoutMS: 30000}
+				n.apply(state.Command{Begin: &state.Begin{Seen: n.index, Ops: []state.Operation{{Key: "start", Node: "n1", Class: agents.BuiltIn, Type: "process", Action: start}}}})
+				n.sync()
+				c.event(n, configure)
+				n.want(c.want...)
+			})
+		})
+	}
+}

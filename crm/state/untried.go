@@ -2,6 +2,7 @@ package state
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/policy"
@@ -185,6 +186,39 @@ func (s *State) NeverStarted(primitive string, n *Node) bool {
 		found = true
 	}
 	return found && slices.ContainsFunc(s.Untried, func(u Untried) bool { return u.Resource == primitive && u.Tied == "" && u.Since == 0 })
+}
+
+// RecoveryHeldBy names a resource that has failed on the node since the start of one in its trial was ordered,
+// and that comes before it in a group or an order: its restart waits for that start. It is "" if there is none.
+func (s *State) RecoveryHeldBy(start *Operation) string {
+	n, name := s.Nodes[start.Node], BaseName(start.Action.Resource)
+	if n == nil {
+		return ""
+	}
+	var failed []string
+	for key := range n.Failures {
+		instance, _, _ := strings.Cut(key, "#")
+		if h := n.History[instance]; h != nil && h.Records[lastFailureID(instance)].CallID > int64(start.Index) && BaseName(instance) != name {
+			failed = append(failed, BaseName(instance))
+		}
+	}
+	if len(failed) == 0 || !slices.ContainsFunc(s.Untried, func(u Untried) bool { return u.Resource == name && u.Tied != "" && !u.Apart }) {
+		return ""
+	}
+	all, tops := index(s.Config.Policy)
+	before := []*policy.Resource{all[tops[name]]}
+	for _, k := range s.Config.Policy.Constraints {
+		if o := k.Order; o != nil && tops[o.Then] == tops[name] && all[o.First] != nil {
+			before = append(before, all[tops[o.First]])
+		}
+	}
+	slices.Sort(failed)
+	for _, other := range failed {
+		if slices.Contains(before, all[tops[other]]) {
+			return other
+		}
+	}
+	return ""
 }
 
 func sameParams(a, b *policy.Resource) bool {
