@@ -160,13 +160,18 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 }
 
 // Damage says, by resource, what somebody has done to the tables that may not be repaired now. It does not wait.
-func (a *Agent) Damage() map[string]string {
+func (a *Agent) Damage() map[string]string { return a.unrepaired(table.Absent, table.Altered) }
+
+// Removed is the part of [Agent.Damage] that is about tables which are gone.
+func (a *Agent) Removed() map[string]string { return a.unrepaired(table.Absent) }
+
+func (a *Agent) unrepaired(conditions ...table.Condition) map[string]string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	damage := map[string]string{}
 	for name, r := range a.resources {
-		if text := r.unrepaired.Load(); text != nil {
-			damage[name] = *text
+		if h := r.unrepaired.Load(); h != nil && slices.Contains(conditions, h.condition) {
+			damage[name] = h.text
 		}
 	}
 	return damage

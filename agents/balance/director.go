@@ -182,8 +182,7 @@ func (d *director) update(look bool) error {
 		}
 		if d.watch != nil { // without one it is not known yet whether the table is left alone
 			d.dropGuard()
-			text := d.damage(found)
-			d.resource.unrepaired.Store(&text)
+			d.resource.unrepaired.Store(&harm{found, d.damage(found)})
 		}
 		d.status, d.status.Damage = st, d.damage(found)
 		return nil

@@ -28,7 +28,13 @@ type resource struct {
 	stopped  bool          // this daemon has stopped it, so a memo that is left means nothing
 
 	applied    atomic.Pointer[table.Table] // the director's, for those who do not hold the lock
-	unrepaired atomic.Pointer[string]      // what the director has found and may not repair, for the same; nil: nothing
+	unrepaired atomic.Pointer[harm]        // what the director has found and may not repair, for the same; nil: nothing
+}
+
+// harm is what somebody has done to a table.
+type harm struct {
+	condition table.Condition
+	text      string
 }
 
 func (r *resource) acquire(ctx context.Context) error {

@@ -103,6 +103,7 @@ func (s *Server) ask(ctx context.Context, c *Candidate, set config.Set, dec *con
 	}
 	round := precheck.Changes(st, time.Now(), before, dec.Policy)
 	round.TryServers(before, dec.Policy, s.backend.Cluster().addresses())
+	round.AskFirewalls(time.Now(), s.backend.Cluster().addresses())
 	round.Compare(config.Disks(before, s.catalog), config.Disks(dec.Policy, s.catalog))
 	round.AskForAlerts(alerts, dec.Alerts)
 	round.AskForWatchdog(dec.Cluster.Watchdog)

@@ -50,13 +50,15 @@ func (b *statusBuilder) judge() {
 		b.warnings = []string{a.String()}
 		all = []Finding{{Kind: FindingQuorum, Critical: true, Text: a.String()}}
 	} else {
+		stopped := b.ofObjections()
 		loops := append(b.ofFailingPromotions(), b.ofCrashLoops()...)
-		all = slices.Concat(b.ofCluster(), b.ofNodes(), b.ofFencing(), loops, b.ofVirtualServers(), b.ofResources(), b.ofUnwatched(b.config.Resources))
+		all = slices.Concat(b.ofCluster(), b.ofNodes(), b.ofFencing(), loops, b.ofVirtualServers(), stopped, b.ofResources(), b.ofUnwatched(b.config.Resources))
 		if b.out.Options.Maintenance {
 			all = append(all, Finding{Kind: FindingMaintenance, Text: "the cluster is in maintenance", Since: milli(b.state.Settings.Cluster.At)})
 		}
 		for _, text := range b.warnings {
-			if text != b.cluster.Takeover() || b.cluster.Quorum { // ofCluster has that one
+			critical := slices.ContainsFunc(stopped, func(f Finding) bool { return f.Text == text })
+			if !critical && (text != b.cluster.Takeover() || b.cluster.Quorum) { // ofCluster has that one
 				all = append(all, Finding{Kind: FindingOther, Text: text})
 			}
 		}

@@ -276,6 +276,7 @@ func (s *Server) askTargets(ctx context.Context, st *state.State, coming map[str
 	for node, names := range coming {
 		all.Go(func() {
 			round := precheck.Place(st, now, names, node)
+			round.AskFirewalls(now, s.backend.Cluster().addresses())
 			why := s.askAll(ctx, round)[node]
 			mu.Lock()
 			defer mu.Unlock()

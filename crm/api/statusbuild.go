@@ -56,7 +56,7 @@ func (s *Server) status(now time.Time) *Status {
 	b.warnStillOff()
 	b.shutOut()
 	for _, fault := range b.cluster.Ailments() {
-		if slices.Contains(b.cluster.Strays, fault) { // "here" says nothing in a browser
+		if slices.Contains(b.cluster.Strays, fault) || slices.Contains(b.cluster.Unmended, fault) { // "here" says nothing in a browser
 			fault = b.cluster.Self + ": " + fault
 		}
 		b.warn("%s", fault)
@@ -264,6 +264,7 @@ func (b *statusBuilder) fromState(n *Node, st *state.Node) {
 		n.Attributes = maps.Clone(st.Attributes)
 		delete(n.Attributes, AilmentsAttribute) // these are told in words
 		delete(n.Attributes, UnheardAttribute)
+		delete(n.Attributes, ObjectionsAttribute)
 		delete(n.Attributes, history.LinksAttribute)
 		delete(n.Attributes, state.StraysAttribute)
 		delete(n.Attributes, state.AsideAttribute)

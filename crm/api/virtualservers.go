@@ -47,6 +47,9 @@ type VirtualServer struct {
 	Counted bool   `json:"counted"`
 	Silent  string `json:"silent,omitempty"`
 
+	// Faults are what the director's firewall does wrong.
+	Faults []string `json:"faults,omitempty"`
+
 	Settings []ManualRule `json:"settings,omitempty"` // drains and weights
 }
 
@@ -57,6 +60,7 @@ func viewOf(st *state.State, c Cluster, now time.Time) lb.View {
 // virtualServers describes all virtual servers from the log alone.
 func virtualServers(v lb.View) []VirtualServer {
 	var all []VirtualServer
+	objections := objectionsIn(v.State)
 	for _, r := range v.VirtualServers() {
 		s, ok := v.InUse(r)
 		if !ok {
@@ -69,6 +73,11 @@ func virtualServers(v lb.View) []VirtualServer {
 		one.Silent = v.Absence(one.Director)
 		for _, l := range s.Listen {
 			one.Listen = append(one.Listen, l.String())
+		}
+		for _, o := range objections {
+			if o.node == one.Director && slices.Contains(o.Resources, r.ID) {
+				one.Faults = append(one.Faults, o.String())
+			}
 		}
 		all = append(all, one)
 	}
@@ -119,6 +128,11 @@ func serverSettings(v lb.View, resource string) []ManualRule {
 func (b *statusBuilder) virtualServers() {
 	b.out.VirtualServers = virtualServers(viewOf(b.state, b.cluster, b.now))
 	b.warnOfAddresses()
+	for _, o := range objectionsIn(b.state) {
+		if !slices.Contains(b.warnings, o.String()) {
+			b.warn("%s", o)
+		}
+	}
 	for i, vs := range b.out.VirtualServers {
 		b.out.Manual, b.out.VirtualServers[i].Settings = append(b.out.Manual, vs.Settings...), nil
 		if vs.Outdated && slices.ContainsFunc(b.out.Resources, func(r Resource) bool { return unmanagedIn(r, vs.Resource) }) {

@@ -24,19 +24,22 @@ that works. Nothing is switched. Each node is also asked whether it could run wh
 run, as 'crm configure verify' does: secrets and agents that are gone, units that systemd
 starts at boot as well. It tells of links that are down or degraded, of a disk under
 /var/lib/holdfast that is nearly full, and of a database where no replica may take over.
-What is wrong is listed; the exit code is 1 if there is anything.`,
+It names the firewall rules that would stop the clients of a virtual server.
+What is wrong is listed; the exit code is 1 if there is anything. What could not be
+judged, or may be intended, is a note and does not change the exit code.`,
 		Example: "  crm doctor\n  crm doctor -o json",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			findings, err := app.examine(cmd.Context())
+			findings, notes, err := app.examine(cmd.Context())
 			if err != nil {
 				return err
 			}
 			out := struct {
 				OK       bool     `json:"ok"`
 				Findings []string `json:"findings"`
-			}{len(findings) == 0, findings}
-			if err := app.show(out, func() string { return findingsText(findings) }); err != nil || out.OK {
+				Notes    []string `json:"notes,omitempty"`
+			}{len(findings) == 0, findings, notes}
+			if err := app.show(out, func() string { return findingsText(findings) + notesText(notes) }); err != nil || out.OK {
 				return err
 			}
 			return &ExitError{Code: ExitFailure}
@@ -44,37 +47,42 @@ What is wrong is listed; the exit code is 1 if there is anything.`,
 	}
 }
 
-// examine lists what is wrong with the fencing of all nodes, and what they lack.
-func (a *App) examine(ctx context.Context) ([]string, error) {
+// examine lists what is wrong with the fencing of all nodes, and what they lack. Notes need not be faults.
+func (a *App) examine(ctx context.Context) (findings, notes []string, err error) {
 	c, err := a.API().Cluster(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if c.Alone.Refused() {
-		return []string{c.Alone.String()}, nil
+		return []string{c.Alone.String()}, nil, nil
 	}
 	if !c.Quorum { // nobody could be asked
-		return []string{"this node has no quorum: " + c.WithoutQuorum()}, nil
+		return []string{"this node has no quorum: " + c.WithoutQuorum()}, nil, nil
 	}
 	st, err := a.API().Status(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	findings := append(a.examineFencing(ctx, st), st.NoTakeover...)
+	findings = append(a.examineFencing(ctx, st), st.NoTakeover...)
 	ailments, err := a.API().AllAilments(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	findings = append(findings, ailments...)
 	docs, err := a.API().Config(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	v, err := a.API().Validate(ctx, api.Candidate{Documents: api.Documents(docs.Set()), CheckOptions: api.CheckOptions{All: true}})
 	if err != nil {
-		return append(findings, fmt.Sprintf("the nodes could not be asked what they lack: %v", err)), nil
+		return append(findings, fmt.Sprintf("the nodes could not be asked what they lack: %v", err)), nil, nil
 	}
-	return append(findings, lacking(v.Diagnostics)...), nil
+	for _, d := range v.Diagnostics {
+		if precheck.IsDoubt(d) {
+			notes = append(notes, d.Text)
+		}
+	}
+	return append(findings, lacking(v.Diagnostics)...), notes, nil
 }
 
 // lacking is what the nodes say of the configuration in force, and what is an error in it by
@@ -82,7 +90,7 @@ func (a *App) examine(ctx context.Context) ([]string, error) {
 func lacking(found config.Diagnostics) []string {
 	var out []string
 	for _, d := range found {
-		if precheck.FromNodes(d) || d.Severity == config.Error {
+		if precheck.FromNodes(d) && !precheck.IsDoubt(d) || d.Severity == config.Error {
 			out = append(out, d.Text)
 		}
 	}
@@ -121,6 +129,13 @@ func findingsText(findings []string) string {
 		return "Every node can be fenced by every other one, and has what its resources need.\n"
 	}
 	return "  * " + strings.Join(findings, "\n  * ") + "\n"
+}
+
+func notesText(notes []string) (text string) {
+	for _, note := range notes {
+		text += "note: " + note + "\n"
+	}
+	return text
 }
 
 // fenceFindings are what is wrong with the fencing of one node, even where

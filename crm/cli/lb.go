@@ -109,6 +109,9 @@ func virtualServerText(vs api.VirtualServer, now time.Time) string {
 	if vs.Damage != "" {
 		text += "  " + vs.Damage + ", and is left alone\n"
 	}
+	for _, fault := range vs.Faults {
+		text += "  " + fault + "\n"
+	}
 	if vs.Silent != "" {
 		text += "  " + vs.Director + " did not count the connections: " + vs.Silent + "\n"
 		text += "  its kernel may still balance as before: the states, drains and weights above may not be in force\n"

@@ -44,9 +44,30 @@ func (d *Daemon) Directed(ctx context.Context, node, resource string, index uint
 func (d *Daemon) unmended() (lines []string) {
 	damage := d.agents.balance.Damage()
 	for _, name := range slices.Sorted(maps.Keys(damage)) {
-		lines = append(lines, damage[name]+", so "+name+" does not balance as configured until its maintenance ends")
+		lines = append(lines, unmendedText(name, damage[name]))
 	}
 	return lines
+}
+
+func unmendedText(resource, damage string) string {
+	return damage + ", so " + resource + " does not balance as configured until its maintenance ends"
+}
+
+// removedTables are those among them that are gone, which is an outage.
+func (d *Daemon) removedTables() (all []balance.Objection) {
+	damage := d.agents.balance.Removed()
+	for _, name := range slices.Sorted(maps.Keys(damage)) {
+		all = append(all, balance.Objection{Text: unmendedText(name, damage[name]), Stops: []string{name}, Certain: true})
+	}
+	return all
+}
+
+func (d *Daemon) memberAddresses() map[string][]string {
+	addresses := map[string][]string{}
+	for _, m := range d.member.View().Members {
+		addresses[m.Name] = m.Addresses
+	}
+	return addresses
 }
 
 // balancedCluster is the cluster as the agent of virtual servers sees it.
@@ -57,10 +78,7 @@ func (c balancedCluster) view() lb.View { return lb.View{State: c.d.machine.Stat
 // Instances implements balance.Cluster.
 func (c balancedCluster) Instances(clone string) []balance.Server {
 	v := c.view()
-	v.Addresses = map[string][]string{}
-	for _, m := range c.d.member.View().Members {
-		v.Addresses[m.Name] = m.Addresses
-	}
+	v.Addresses = c.d.memberAddresses()
 	return v.Instances(clone)
 }
 

@@ -54,6 +54,7 @@ type Daemon struct {
 	publishing     sync.Mutex // held while these are brought to the log
 	enabled        enabledUnits
 	unfit          unfitness
+	firewall       firewallWatch
 	lostAlerts     dispatch.Losses
 	fenceLock      *os.File
 

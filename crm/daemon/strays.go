@@ -109,6 +109,7 @@ func (d *Daemon) runStrays(ctx context.Context) {
 			disks.follow(d.agents.mounts, all)
 			d.enabled.askAgain(all)
 			d.unfit.follow(st, d.name)
+			d.firewall.follow(st, d.name, d.memberAddresses())
 		}
 		d.asides.keep(names) // a probe may have found one that nobody would look at again
 		for i := range all { // a report ends soon after its copy, however many resources there are
@@ -125,6 +126,7 @@ func (d *Daemon) runStrays(ctx context.Context) {
 		}
 		d.lookForEnabled(ctx)
 		d.unfit.look(st, d.name, d.lacksFor)
+		d.firewall.look()
 		d.publishProblems(ctx)
 	}
 }
@@ -142,6 +144,7 @@ func (d *Daemon) publishProblems(ctx context.Context) {
 	unheard := strings.Join(c.BrokenPaths(d.machine.State(), time.Now()), " ")
 	for name, text := range map[string]string{
 		api.AilmentsAttribute: c.ForOthers(), api.UnheardAttribute: unheard, state.StraysAttribute: d.strays.attribute(), state.AsideAttribute: d.asides.attribute(),
+		api.ObjectionsAttribute: api.ObjectionsText(slices.Concat(d.firewall.list(), d.removedTables())),
 	} {
 		if me.Attributes[name] == text {
 			continue

@@ -85,7 +85,8 @@ func (r *Round) takeCheckLack(node string, q Question, a Answer) {
 // lack is what is wrong on some nodes for a resource or an alert, and draws a warning.
 type lack struct {
 	object, text string
-	ofSeveral    bool // one node alone is no fault
+	heading      string // in place of that of a remark
+	ofSeveral    bool   // one node alone is no fault
 }
 
 func (r *Round) noteLack(node string, l lack) {
@@ -100,7 +101,7 @@ func (r *Round) lacking() (out []Finding) {
 		if l.ofSeveral && len(nodes) < 2 {
 			continue
 		}
-		out = append(out, Finding{Resource: l.object, Nodes: slices.Sorted(slices.Values(nodes)), runs: true, Text: l.text})
+		out = append(out, Finding{Resource: l.object, Nodes: slices.Sorted(slices.Values(nodes)), runs: true, heading: l.heading, Text: l.text})
 	}
 	slices.SortFunc(out, func(a, b Finding) int { return strings.Compare(a.Text, b.Text) })
 	return out

@@ -65,6 +65,9 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 	if q.Agent == hasWatchdog {
 		return lackOfWatchdog(q)
 	}
+	if q.Agent == admitsClients {
+		return judgeFirewall(q)
+	}
 	if q.Agent == hasForAlert {
 		return m.lackForAlert(q)
 	}

@@ -26,7 +26,7 @@ func Place(st *state.State, now time.Time, parts map[string]bool, node string) *
 	return r
 }
 
-// Unchecked tells of the checks that the node which was asked could not make. They keep nothing from starting.
+// Unchecked tells of the checks that the node which was asked could not make, and of its firewall. They keep nothing from starting.
 func (r *Round) Unchecked() (out []string) {
 	for _, f := range r.lacking() {
 		out = append(out, f.String())

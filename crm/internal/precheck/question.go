@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/internal/check"
 )
 
@@ -67,6 +68,9 @@ type Answer struct {
 
 	// Behind says that a replica has not caught up within the time of a [CatchUp] question.
 	Behind bool `json:"behind,omitempty"`
+
+	// Objections are those to the node's firewall.
+	Objections []balance.Objection `json:"objections,omitempty"`
 
 	// Checks are the answers to a [Trial].
 	Checks []check.Answer `json:"checks,omitempty"`

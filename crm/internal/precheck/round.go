@@ -169,6 +169,8 @@ func (r *Round) Take(node string, answers []Answer) {
 			r.takeActiveUnit(node, q, answers[i])
 		case q.Agent == hasWatchdog:
 			r.takeWatchdogLack(node, q, answers[i])
+		case q.Agent == admitsClients:
+			r.takeObjections(node, q, answers[i])
 		case q.Agent == hasForAlert:
 			r.takeAlertLack(node, q, answers[i])
 		default:
@@ -207,7 +209,7 @@ func (r *Round) Findings(silent map[string]string) []Finding {
 func (r *Round) about(node string) []string {
 	names := make([]string, 0, len(r.Questions[node]))
 	for _, q := range r.Questions[node] {
-		if q.Agent != whichDevices && q.Agent != hasForChecks && q.Agent != hasForAlert && q.Agent != hasWatchdog && q.Agent != unitIsActive && (q.Agent != runsChecks || r.cases[q.Resource] == nil) {
+		if q.Agent != whichDevices && q.Agent != hasForChecks && q.Agent != hasForAlert && q.Agent != hasWatchdog && q.Agent != admitsClients && q.Agent != unitIsActive && (q.Agent != runsChecks || r.cases[q.Resource] == nil) {
 			names = append(names, q.Resource)
 		}
 	}

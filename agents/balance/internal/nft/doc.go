@@ -14,5 +14,6 @@
 // So no change of the table affects an established connection. A second table keeps that true when
 // somebody flushes the ruleset; see [Kernel.Guard].
 //
-// Tables of others are never touched.
+// Tables of others are never changed. [Kernel.Ruleset] reads them, and [Ruleset.Trace] tells what they would do
+// with a packet.
 package nft

@@ -20,20 +20,27 @@ type present struct {
 	servers []netip.AddrPort
 }
 
-// read takes several requests, so it begins again if a transaction came in between. With a firewall
-// that never rests, the third reading counts.
 func (k *Kernel) read(name string, want table.Table) (have present, err error) {
-	for attempt := 1; ; attempt++ {
-		before, err := k.generation()
-		if err != nil {
-			return have, err
-		}
-		err = k.transact(func(c *nftables.Conn) (err error) {
+	err = k.steadily(func() error {
+		return k.transact(func(c *nftables.Conn) (err error) {
 			have, err = k.readOnce(c, name, want)
 			return err
 		})
+	})
+	return have, err
+}
+
+// steadily runs a reading that takes several requests, and begins again if a transaction came in between. With
+// a firewall that never rests, the third reading counts.
+func (k *Kernel) steadily(read func() error) error {
+	for attempt := 1; ; attempt++ {
+		before, err := k.generation()
+		if err != nil {
+			return err
+		}
+		err = read()
 		if after, _ := k.generation(); after == before || attempt == 3 {
-			return have, err
+			return err
 		}
 	}
 }

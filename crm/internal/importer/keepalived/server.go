@@ -190,7 +190,7 @@ func (t *translator) forwarding(b *block, s service) (method string) {
 	if method == "nat" {
 		b.setText("return", "route")
 		t.remark(&statement{}, "", "NAT: connections to the servers pass the firewall's forward chain now. Rules in its input chain no longer restrict them, "+
-			`and a forward chain that drops by default must admit both clients and servers: see "Setup" in the manual's page on load balancing`)
+			"and a forward chain that drops by default must admit them: 'crm validate' on a node of the cluster names the rules concerned")
 	}
 	return method
 }

@@ -1,0 +1,36 @@
+package api
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+func TestAFirewallIsCriticalOnlyWhereItStopsClientsNow(t *testing.T) {
+	for name, x := range map[string]struct {
+		onDirector bool
+		stops      []string
+		health     Health
+	}{
+		"the director": {true, []string{"lb"}, Failed}, "a backup": {false, []string{"lb"}, Warning}, "only a takeover": {true, nil, Warning},
+	} {
+		f, c, _ := withBalancer(t, twoServers)
+		node := f.mustPlace(t, "lb")
+		if !x.onDirector {
+			node = map[bool]string{true: "n2", false: "n1"}[node == "n1"]
+		}
+		said := ObjectionsText([]balance.Objection{{Text: "it drops", Resources: []string{"lb"}, Stops: x.stops, Certain: true}})
+		f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: ObjectionsAttribute, Value: said}})
+		st, err := c.Status(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := node + ": it drops"
+		reasons := slices.DeleteFunc(st.Reasons, func(r string) bool { return r != want })
+		if st.Health != x.health || len(reasons) != 1 || !slices.Contains(st.Warnings, want) || slices.Contains(st.VirtualServers[0].Faults, want) != x.onDirector {
+			t.Errorf("%s: %s, %q, %q, %q", name, st.Health, reasons, st.Warnings, st.VirtualServers[0].Faults)
+		}
+	}
+}
