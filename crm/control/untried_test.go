@@ -28,6 +28,10 @@ func TestAFailingNewcomerMovesNothing(t *testing.T) {
 			c.Resources = append(c.Resources, primitive("first"), primitive("new"))
 			c.Constraints = append(with("first"), policy.Constraint{Colocation: &policy.Colocation{ID: "next", Resource: "new", With: "first", Score: "INFINITY"}})
 		},
+		"in a set": func(c *policy.Config) {
+			c.Resources = append(c.Resources, primitive("new"))
+			c.Constraints = []policy.Constraint{{Colocation: &policy.Colocation{ID: "with", Score: "INFINITY", Sets: []policy.ResourceSet{{ID: "set", Resources: []string{"g", "new"}}}}}}
+		},
 		"in a colocated group": func(c *policy.Config) {
 			c.Resources = append(c.Resources, policy.Resource{ID: "h", Kind: policy.Group, Children: []policy.Resource{primitive("first"), primitive("new")}})
 			c.Constraints = with("h")

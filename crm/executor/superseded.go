@@ -13,8 +13,8 @@ import (
 
 // A process with a mistyped "ready" never gets ready, and its correction would wait for the whole
 // start timeout. New parameters restart the process anyway, so its start is interrupted and fails,
-// as it would at the timeout. The new parameters clear that failure. The same goes for a process
-// that is removed, and for a new one that holds up the recovery of a service. Other agents are never
+// as it would at the timeout. The new parameters clear that failure. The start of a process or unit
+// also ends when it is removed, and when it is new and holds up the recovery of a service. Other agents are never
 // interrupted: they may be in the middle of a recovery.
 
 // startInProgress is a start that may be interrupted.
@@ -25,9 +25,9 @@ type startInProgress struct {
 	end      context.CancelCauseFunc
 }
 
-// noteStart remembers the configuration with which a process is about to start. e.mu is held.
+// noteStart remembers the configuration with which a process or unit is about to start. e.mu is held.
 func (e *Executor) noteStart(s *state.State, op *state.Operation) {
-	if op.Action.Task == policy.TaskStart && op.Class == agents.BuiltIn && op.Type == "process" {
+	if op.Action.Task == policy.TaskStart && (isProcess(op) || op.Class == "systemd") {
 		ctx, end := context.WithCancelCause(e.ctx)
 		e.starts[op.ID] = startInProgress{resource: op.Action.HistoryID, params: configuredParams(s, op), ctx: ctx, end: end}
 	}
@@ -43,7 +43,7 @@ func (e *Executor) endSuperseded(s *state.State) {
 			e.enqueue(e.lanes, start.resource, func() { start.end(nil) }) // an order that became void still runs to its end
 		case s.Changed["config"] > op.Index && isRemoved(s, op):
 			start.end(errors.New("it was removed"))
-		case s.Changed["config"] > op.Index && !slices.Equal(start.params, configuredParams(s, op)):
+		case s.Changed["config"] > op.Index && isProcess(op) && !slices.Equal(start.params, configuredParams(s, op)):
 			start.end(errors.New("its parameters have changed"))
 		default:
 			if failed := s.RecoveryHeldBy(op); failed != "" {
@@ -52,6 +52,8 @@ func (e *Executor) endSuperseded(s *state.State) {
 		}
 	}
 }
+
+func isProcess(op *state.Operation) bool { return op.Class == agents.BuiltIn && op.Type == "process" }
 
 // isRemoved says whether an operation's resource is in force only until it has stopped.
 func isRemoved(s *state.State, op *state.Operation) bool {

@@ -43,11 +43,14 @@ func TestNobodyWaitsForTheStartOfANewProcess(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		event func(n *node, configure func(members ...string))
+		class string
 		want  []string
 	}{
-		"it is removed":              {func(_ *node, configure func(...string)) { configure("web") }, []string{"side rc 1"}},
-		"the service fails":          {fails("web"), []string{"web rc 1", "side rc 1"}},
-		"an unrelated service fails": {fails("other"), []string{"other rc 1"}},
+		"it is removed":              {func(_ *node, configure func(...string)) { configure("web") }, agents.BuiltIn, []string{"side rc 1"}},
+		"the service fails":          {fails("web"), agents.BuiltIn, []string{"web rc 1", "side rc 1"}},
+		"a unit":                     {fails("web"), "systemd", []string{"web rc 1", "side rc 1"}},
+		"an agent of others":         {fails("web"), "ocf", []string{"web rc 1"}},
+		"an unrelated service fails": {fails("other"), agents.BuiltIn, []string{"other rc 1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -66,7 +69,7 @@ func TestNobodyWaitsForTheStartOfANewProcess(t *testing.T) {
 				configure("web", "side")
 				n.agent.Script("side", agents.Start, fake.Answer{Delay: 20 * time.Second})
 				start := policy.Action{ID: "start", Task: policy.TaskStart, Resource: "side", HistoryID: "side", Node: "n1", TimeoutMS: 30000}
-				n.apply(state.Command{Begin: &state.Begin{Seen: n.index, Ops: []state.Operation{{Key: "start", Node: "n1", Class: agents.BuiltIn, Type: "process", Action: start}}}})
+				n.apply(state.Command{Begin: &state.Begin{Seen: n.index, Ops: []state.Operation{{Key: "start", Node: "n1", Class: c.class, Type: "process", Action: start}}}})
 				n.sync()
 				c.event(n, configure)
 				n.want(c.want...)

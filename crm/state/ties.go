@@ -13,8 +13,7 @@ type Tie struct {
 	Mandatory      bool
 }
 
-// Ties are those of a configuration's colocations. What is kept apart has one in each direction. Sets
-// count only where they keep resources apart.
+// Ties are those of a configuration's colocations. What is kept apart has one in each direction.
 func Ties(c *policy.Config) []Tie {
 	var out []Tie
 	for _, k := range c.Constraints {
@@ -24,7 +23,7 @@ func Ties(c *policy.Config) []Tie {
 		}
 		apart, mandatory := strings.HasPrefix(with.Score, "-"), strings.TrimLeft(with.Score, "+-") == "INFINITY"
 		if !apart {
-			out = append(out, Tie{with.Resource, with.With, false, mandatory})
+			eachFollower(with, func(r, first string) { out = append(out, Tie{r, first, false, mandatory}) })
 			continue
 		}
 		names := []string{with.Resource, with.With}
@@ -40,4 +39,22 @@ func Ties(c *policy.Config) []Tie {
 		}
 	}
 	return out
+}
+
+// eachFollower calls f for each resource that a colocation places with another one. Within a sequential
+// set that is the one before it; a set is placed with the next set.
+func eachFollower(c *policy.Colocation, f func(resource, with string)) {
+	if len(c.Sets) == 0 {
+		f(c.Resource, c.With)
+	}
+	for i, set := range c.Sets {
+		for j, name := range set.Resources {
+			if j > 0 && !policy.IsFalse(set.Sequential) {
+				f(name, set.Resources[j-1])
+			}
+			for k := 0; i+1 < len(c.Sets) && k < len(c.Sets[i+1].Resources); k++ {
+				f(name, c.Sets[i+1].Resources[k])
+			}
+		}
+	}
 }
