@@ -231,6 +231,47 @@ func TestAChangedMemberFailsOverWithItsGroup(t *testing.T) {
 	}
 }
 
+// g prefers n1, where its follower cannot run. A trial of the follower, which works on another node, does not let g go there.
+func TestATrialDoesNotSendTheOthersWhereItHasFailed(t *testing.T) {
+	with := func(port string) *policy.Config {
+		c, follower := cluster(), primitive("new")
+		follower.Params = []policy.NVSet{{ID: "new-params", Pairs: []policy.Pair{{Name: "port", Value: port}}}}
+		c.Resources = append(c.Resources, follower)
+		c.Constraints = []policy.Constraint{
+			{Colocation: &policy.Colocation{ID: "with", Resource: "new", With: "g", Score: "INFINITY"}},
+			{Location: &policy.Location{ID: "at-n1", Resource: "g", Node: "n1", Score: "100000"}},
+		}
+		return c
+	}
+	for _, changeFirst := range []bool{true, false} {
+		w := three(t, 9, with("80"))
+		standby := func(node string, on bool) {
+			w.apply(state.Command{By: "test", SetNode: &state.SetNode{Node: node, Standby: &on}})
+			w.run(5 * time.Second)
+		}
+		if changeFirst {
+			w.configure(with("81"))
+		}
+		standby("n1", true)
+		w.hosts["n1"].agent.Always("new", agents.Monitor, fake.Answer{Code: agents.ErrInstalled})
+		w.apply(state.Command{By: "test", Cleanup: &state.Cleanup{Resource: "new", Node: "n1", Forget: true}})
+		w.run(5 * time.Second)
+		standby("n1", false)
+		if !changeFirst {
+			w.configure(with("81"))
+			w.run(5 * time.Second)
+		}
+		for round := range 2 {
+			if round == 1 {
+				standby(w.on("a"), true)
+			}
+			if at := w.on("a"); at == "n1" || at == "" || w.on("new") != at {
+				w.fail("change first %v: g is on %q, and its follower on %q", changeFirst, at, w.on("new"))
+			}
+		}
+	}
+}
+
 // A new last member of g dies twice within its first minute. With a threshold of its own it takes g along. With
 // that of the defaults, or if it dies at once, it does not, and the status says why.
 func TestTheThresholdOfANewcomer(t *testing.T) {

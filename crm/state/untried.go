@@ -1,6 +1,7 @@
 package state
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -15,7 +16,8 @@ import (
 // Invariant: a resource that was added beside an existing one, or tied to it later, and has not run for a minute,
 // does not move that one by failing. Nor does a colocated one, or the last of a group, that has not
 // run for a minute with its new parameters. The exception is one that runs for a while before it fails, and
-// has a migration-threshold of its own: that says what such failures are to do.
+// has a migration-threshold of its own: that says what such failures are to do. While it works, a failure on another
+// node keeps the existing one from going there, as at any other time.
 
 // trial is how long a new resource must run to count as working. The start of a unit succeeds even
 // if its program ends at once.
@@ -266,7 +268,8 @@ func (t *transition) tried(instance, node string, begun bool) {
 func (t *transition) triedInVain(instance, node, task string) {
 	t.updateUntried(instance, func(u *Untried) bool {
 		elsewhere := u.Node != "" && u.Node != node
-		if !elsewhere {
+		untested := u.Changed && u.Tied != "" && u.Node == "" && task == policy.TaskMonitor // a probe, before any start with the new parameters
+		if !elsewhere && !untested {
 			if u.Since != 0 || task == policy.TaskStart { // else the same death is reported again
 				u.Lived = u.Since != 0 && task != policy.TaskStart && t.c.At-u.Since >= shortLife.Milliseconds()
 			}
@@ -304,17 +307,17 @@ func (s *State) failedUntried(apart bool) map[string]bool {
 	if len(s.Untried) == 0 {
 		return nil
 	}
-	failing := map[string]bool{}
-	for _, n := range s.Nodes {
+	failedOn := map[string][]string{}
+	for node, n := range s.Nodes {
 		for instance, h := range n.History {
 			if _, hasFailed := h.Records[lastFailureID(instance)]; hasFailed {
-				failing[BaseName(instance)] = true
+				failedOn[BaseName(instance)] = append(failedOn[BaseName(instance)], node)
 			}
 		}
 	}
 	out := map[string]bool{}
 	for _, u := range s.Untried {
-		if u.Tied == "" || u.Apart != apart || !failing[u.Resource] {
+		if u.Tied == "" || u.Apart != apart || failedOn[u.Resource] == nil || !apart && s.failedOnlyElsewhere(u, failedOn[u.Resource]) {
 			continue
 		}
 		if r := FindResource(s.Config.Policy, u.Resource); !u.Lived || r == nil || metaOf(r, &policy.Config{}, "migration-threshold") == "" {
@@ -322,6 +325,29 @@ func (s *State) failedUntried(apart bool) map[string]bool {
 		}
 	}
 	return out
+}
+
+// failedOnlyElsewhere reports whether a resource on trial works so far, and has failed only on nodes where neither it nor
+// what it follows runs. Such failures drive nothing away. They must count, or the others would move there without it.
+func (s *State) failedOnlyElsewhere(u Untried, failedOn []string) bool {
+	if u.Since == 0 && len(s.Instances(u.Resource)) == 0 || slices.Contains(failedOn, u.Node) {
+		return false
+	}
+	all, tops := index(s.Config.Policy)
+	together := Descendants(all[tops[u.Resource]])
+	for _, tie := range Ties(s.Config.Policy) {
+		if !tie.Apart && tops[tie.Resource] == tops[u.Resource] {
+			maps.Copy(together, Descendants(all[tops[tie.With]]))
+		}
+	}
+	for name := range together {
+		for node := range s.Instances(name) {
+			if slices.Contains(failedOn, node) {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // OnTrial names the primitives whose failures move nothing now because of their trial.
