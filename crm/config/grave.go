@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 
+	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -93,6 +94,27 @@ func (d *decoder) lintHopeless(r policy.Resource) {
 			d.errorf(at, hopelessTimeout, "%s; %s has %s now (-F takes it all the same)", text, r.ID, spell(had))
 		}
 		return // it is mostly one default for all
+	}
+}
+
+// lintHopelessFencing warns of a time for fencing that no device can keep, and refuses it where it is new.
+func (d *decoder) lintHopelessFencing() {
+	for _, s := range d.out.Policy.Options {
+		for _, p := range s.Pairs {
+			have, err := fencing.ParseDuration(p.Value)
+			if p.Name != "stonith-timeout" && p.Name != "fencing-timeout" || err != nil || have <= 0 || have >= shortestTimeout {
+				continue
+			}
+			text := fmt.Sprintf("no fence device can be sure to answer within %s: fencing would fail, and no service fail over", spell(have))
+			same := func(set policy.NVSet) bool {
+				return slices.ContainsFunc(set.Pairs, func(q policy.Pair) bool { return q.Name == p.Name && q.Value == p.Value })
+			}
+			if d.opt.ToRun && !d.opt.Force && d.opt.InForce != nil && !slices.ContainsFunc(d.opt.InForce.Options, same) {
+				d.errorf(d.lineRange(p.Pos), hopelessTimeout, "%s (-F takes it all the same)", text)
+			} else {
+				d.warnf(d.lineRange(p.Pos), hopelessTimeout, "%s", text)
+			}
+		}
 	}
 }
 

@@ -38,6 +38,7 @@ func TestATimeoutThatWorksIsNotReplacedByAHopelessOne(t *testing.T) {
 		"defaults \"op\" { timeout = \"100ms\" }\n" + good,
 		fmt.Sprintf(disk, "    timeout = \"20ms\"\n"),
 		good + "resource \"process\" \"new\" {\n  op \"stop\" { timeout = \"20ms\" }\n}\n", // deleting it would cost the node
+		"options { stonith-timeout = \"90ms\" }\n" + good,
 		"defaults \"op\" { timeout = \"900ms\" }\n" + fmt.Sprintf(disk, ""),
 	} {
 		if _, found := decodeText(text, opt); len(found.Errors()) != 1 || found.Errors()[0].Title != hopelessTimeout {

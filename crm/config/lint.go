@@ -99,6 +99,7 @@ func (d *decoder) advise(id, title, format string, args ...any) {
 
 func (d *decoder) lintQuorum() {
 	d.lintIgnoredMajority()
+	d.lintHopelessFencing()
 	if n := len(d.out.Cluster.Members); n == 2 && len(d.out.Fences) == 0 {
 		m := d.out.Cluster.Members[1]
 		d.warnf(d.names.nodes[m.Name], "Two nodes", "the last of two nodes goes on only after a fence device has switched the other one off, and there is none: add a fence block, or a third node")

@@ -41,6 +41,7 @@ func (d *decoder) lintOwners() {
 		var out []objection
 		for _, c := range d.conflicts(config) {
 			certain := c.first.exact && c.second.exact || isDevice(c.second.claim) // what may be lost there does not come back
+			certain = certain || strings.HasPrefix(c.first.claim.key, "systemd unit ") && (c.first.exact || c.second.exact)
 			out = append(out, objection{
 				key: c.first.id + " " + c.second.id + " " + c.first.claim.key, pos: c.second.pos,
 				title: "Two owners", text: c.String(), mild: !certain, forcing: true,
@@ -184,7 +185,7 @@ var packagedUnits = map[string]struct{ unit, param, value string }{
 	"holdfast:mariadb":     {"mariadb.service", "data", "/var/lib/mysql"},
 }
 
-// packagedUnitOf is the claim of an agent to such a unit. It only warns: the unit may have been changed.
+// packagedUnitOf is the claim of an agent to such a unit. It is certain only against the unit itself.
 func packagedUnitOf(w fullResource) []claim {
 	p, known := packagedUnits[w.spec.String()]
 	if !known || w.partly && w.params[p.param] == "" || path.Clean(cmp.Or(w.params[p.param], p.value)) != p.value {

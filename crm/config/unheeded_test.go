@@ -113,10 +113,10 @@ func TestOwners(t *testing.T) {
 }
 
 func TestAnAgentBesideTheUnitOfItsServer(t *testing.T) {
-	for params, warned := range map[string]bool{"": true, `configfile = "/etc/nginx/nginx.conf"`: true, `configfile = "/srv/nginx.conf"`: false} {
+	for params, refused := range map[string]bool{"": true, `configfile = "/etc/nginx/nginx.conf"`: true, `configfile = "/srv/nginx.conf"`: false} {
 		text := "resource \"systemd\" \"a\" { unit = \"nginx\" }\nresource \"ocf:heartbeat:nginx\" \"b\" { " + params + " }\n"
 		_, found := decodeText(text, Options{Agents: ours(), ToRun: true})
-		if slices.ContainsFunc(found, func(d Diagnostic) bool { return d.Title == "Two owners" && d.Severity != Error }) != warned {
+		if slices.ContainsFunc(found, func(d Diagnostic) bool { return d.Title == "Two owners" && d.Severity == Error }) != refused {
 			t.Errorf("%s: %v", params, found)
 		}
 	}
