@@ -222,6 +222,21 @@ func TestAnUnarmedWatchdogIsNoLastDevice(t *testing.T) {
 	wantWords(t, "the notes", strings.Join(p.notes, "\n"), "only its watchdog could fence n2, and that is not armed")
 }
 
+func TestNoFailoverIsPromisedWithoutADevice(t *testing.T) {
+	_, c := guardedLab(t, "n1", "n2", "n3")
+	for targets, blocked := range map[string]bool{"[n1, n2]": false, "[n1]": true} {
+		candidate := document(strings.Replace(guarded, "[n1, n2]", targets, 1))
+		candidate.If = []string{"node-fail=n2"}
+		plan, err := c.Plan(t.Context(), candidate)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(plan.Text(), "it waits for the fencing of n2, which no device can fence") != blocked {
+			t.Errorf("%s: %s", targets, plan.Text())
+		}
+	}
+}
+
 func TestAPlanBlamesNoFileForASetting(t *testing.T) {
 	f, _ := guardedLab(t, "n1", "n2")
 	st := *f.State()

@@ -11,14 +11,14 @@ import (
 // The engine plans as if each fencing succeeded. While one keeps failing, the actions that are
 // ordered after it do not happen, so a plan and a wait list them as blocked.
 
-// behindFailedFencing returns the actions that wait for a fencing that has failed, by their ids.
+// behindFailedFencing returns the actions that wait for a fencing that has failed or has no device, by their ids.
 func behindFailedFencing(s *state.State, d *control.Decision) map[string]policy.Blocked {
-	if len(s.Fencing) == 0 {
+	if !slices.ContainsFunc(d.Plan.Actions, func(a policy.Action) bool { return a.Kind == policy.FenceAction }) {
 		return nil
 	}
 	awaits, out := map[string]string{}, map[string]policy.Blocked{} // the node, by action
 	for _, a := range d.Plan.Actions {                              // predecessors come first
-		if a.Kind == policy.FenceAction && fencingFails(s, a.Node) {
+		if a.Kind == policy.FenceAction && (fencingFails(s, a.Node) || a.Task != policy.TaskOn && !control.HasUsableDevice(s, a.Node)) {
 			awaits[a.ID] = a.Node
 			continue
 		}
@@ -28,8 +28,12 @@ func behindFailedFencing(s *state.State, d *control.Decision) map[string]policy.
 		}
 		node := awaits[a.After[at]]
 		if awaits[a.ID] = node; a.Kind == policy.ResourceAction {
+			why := "which has failed so far"
+			if !fencingFails(s, node) {
+				why = "which no device can fence"
+			}
 			out[a.ID] = policy.Blocked{Resource: a.Resource, Node: a.Node, Task: a.Task, Reasons: []policy.Reason{
-				{Rule: "node-lost", Object: node, Text: "it waits for the fencing of " + node + ", which has failed so far"},
+				{Rule: "node-lost", Object: node, Text: "it waits for the fencing of " + node + ", " + why},
 			}}
 		}
 	}

@@ -10,7 +10,8 @@ import (
 // awaited are the fence devices that a plan starts, and what comes after them.
 type awaited struct {
 	c       *policy.Config
-	doubts  []state.FenceDoubt
+	s       *state.State
+	usable  map[string][]string // see usableDevices, by node
 	plan    *policy.Plan
 	starts  []*policy.Action // of devices
 	ordered bool             // something was made to wait
@@ -19,8 +20,8 @@ type awaited struct {
 
 // awaitedDevices finds the devices that a plan starts. One whose start has to wait for an
 // unprotected action is none of them: both would wait for ever.
-func awaitedDevices(c *policy.Config, doubts []state.FenceDoubt, plan *policy.Plan, unprotected map[string]bool) *awaited {
-	w := &awaited{c: c, doubts: doubts, plan: plan, behind: map[string]bool{}}
+func awaitedDevices(c *policy.Config, s *state.State, plan *policy.Plan, unprotected map[string]bool) *awaited {
+	w := &awaited{c: c, s: s, usable: map[string][]string{}, plan: plan, behind: map[string]bool{}}
 	if len(unprotected) == 0 {
 		return w
 	}
@@ -37,8 +38,13 @@ func awaitedDevices(c *policy.Config, doubts []state.FenceDoubt, plan *policy.Pl
 
 // device is the start of a device that will be able to fence a node, or nil.
 func (w *awaited) device(node string) *policy.Action {
+	usable, known := w.usable[node]
+	if !known {
+		usable, _ = usableDevices(w.c, w.s.Nodes, node)
+		w.usable[node] = usable
+	}
 	for _, a := range w.starts {
-		if r := state.FindResource(w.c, a.Resource); r != nil && protects(r, node, w.doubts) {
+		if slices.Contains(usable, a.Resource) && !doubted(w.s.FenceDoubts, a.Resource, []string{node}) {
 			return a
 		}
 	}

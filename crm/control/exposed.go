@@ -14,6 +14,8 @@ type Exposure struct {
 	Nodes   []string
 	Devices []string // that are for them; none of these works
 	Text    string   // the reason, and what helps
+
+	named bool // some device names the nodes, usable or not
 }
 
 // Exposed returns those of the given nodes that cannot be fenced. It omits a node whose
@@ -62,22 +64,17 @@ func exposed(c *policy.Config, known evidence, plan *policy.Plan, places []polic
 		away[n.Name] = !n.Online
 	}
 	for _, node := range nodes {
-		var able []string
-		for i := range c.Resources {
-			if r := &c.Resources[i]; r.Class == "stonith" && state.CanTarget(r, node) {
-				able = append(able, r.ID)
-			}
-		}
+		able, named := usableDevices(c, known.nodes, node)
 		if slices.ContainsFunc(places, func(p policy.Placement) bool {
 			return works(p) && !away[p.Node] && slices.Contains(able, p.Resource) && !doubted(known.doubts, p.Resource, []string{node}) &&
 				!known.lackedByOthers(p.Resource, node)
 		}) || slices.ContainsFunc(able, func(device string) bool { return known.standsBy(plan, device, node) }) {
 			continue
 		}
-		i := slices.IndexFunc(out, func(e Exposure) bool { return slices.Equal(e.Devices, able) })
+		i := slices.IndexFunc(out, func(e Exposure) bool { return slices.Equal(e.Devices, able) && e.named == named })
 		if i < 0 {
 			i = len(out)
-			out = append(out, Exposure{Devices: able})
+			out = append(out, Exposure{Devices: able, named: named})
 		}
 		out[i].Nodes = append(out[i].Nodes, node)
 	}
@@ -89,6 +86,9 @@ func exposed(c *policy.Config, known evidence, plan *policy.Plan, places []polic
 
 func (e *Exposure) reason(c *policy.Config, plan *policy.Plan, known evidence, places []policy.Placement) string {
 	nodes := strings.Join(e.Nodes, ", ")
+	if len(e.Devices) == 0 && e.named {
+		return fmt.Sprintf("no fence device can fence %s, for the devices or levels are configured wrongly: 'crm fence levels %s' says how", nodes, e.Nodes[0])
+	}
 	if len(e.Devices) == 0 {
 		return fmt.Sprintf("no fence device can fence %s: add a fence block with targets = [%s]", nodes, nodes)
 	}
@@ -120,11 +120,6 @@ func (e *Exposure) reason(c *policy.Config, plan *policy.Plan, known evidence, p
 	}
 	return fmt.Sprintf("no fence device for %s works yet (%s): see 'crm status' for its last failure, then 'crm resource cleanup %s'",
 		nodes, strings.Join(e.Devices, ", "), e.Devices[0])
-}
-
-// protects says whether a device can fence a node, and nothing speaks against that.
-func protects(r *policy.Resource, node string, doubts []state.FenceDoubt) bool {
-	return state.CanTarget(r, node) && !doubted(doubts, r.ID, []string{node})
 }
 
 // doubted says whether a device was found to be wrong for one of some nodes.

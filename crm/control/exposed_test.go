@@ -67,3 +67,47 @@ func TestADeviceThatOnlyItsTargetCanUseDoesNotProtectIt(t *testing.T) {
 	}
 	w.wantRunning("a", "b", "c", "d")
 }
+
+// A device that names a node protects it only if a fencing would use it.
+func TestAnUnusableDeviceProtectsNobody(t *testing.T) {
+	param := func(r *policy.Resource, name, value string) {
+		r.Params[0].Pairs = append(r.Params[0].Pairs, policy.Pair{Name: name, Value: value})
+	}
+	level := func(c *policy.Config, devices ...string) {
+		other, guard := device("other"), device("guard")
+		other.Params[0].Pairs[0].Value, guard.Type = "n1", "heuristics"
+		c.Resources, c.FencingLevels = append(c.Resources, other, guard), []policy.FenceLevel{{ID: "level", Target: "n2", Index: 1, Devices: devices}}
+	}
+	for name, c := range map[string]struct {
+		change  func(*policy.Config)
+		exposed string
+	}{
+		"a map":                     {func(c *policy.Config) { param(&c.Resources[0], "pcmk_host_map", "n1:1;n2:2;n3:3") }, ""},
+		"a map with a typo":         {func(c *policy.Config) { param(&c.Resources[0], "pcmk_host_map", "n1:1;n2;2;n3:3") }, "n1 n2 n3"},
+		"it lists its targets":      {func(c *policy.Config) { param(&c.Resources[0], "pcmk_host_check", "dynamic-list") }, ""},
+		"it has no list":            {func(c *policy.Config) { c.Resources[0].Params = nil }, ""},
+		"a guard before the device": {func(c *policy.Config) { level(c, "guard", "fence") }, ""},
+		"a guard alone":             {func(c *policy.Config) { level(c, "guard") }, "n2"},
+		"another node's device":     {func(c *policy.Config) { level(c, "other") }, "n2"},
+		"an empty level":            {func(c *policy.Config) { level(c) }, "n2"},
+	} {
+		w, next := three(t, 5, cluster()), cluster()
+		c.change(next)
+		w.configure(next)
+		w.run(10 * time.Second)
+		d, err := Decide(w.s, w.now, w.leader, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var nodes []string
+		for _, e := range d.Exposed([]string{"n1", "n2", "n3"}) {
+			if nodes = append(nodes, e.Nodes...); !strings.Contains(e.Text, "'crm fence levels ") {
+				t.Errorf("%s: %s", name, e.Text)
+			}
+		}
+		if got := strings.Join(nodes, " "); got != c.exposed {
+			t.Errorf("%s: exposed are %q", name, got)
+		}
+		w.wantRunning("a", "b", "c", "d")
+	}
+}

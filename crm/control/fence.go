@@ -52,6 +52,9 @@ func (t *turn) fenceOne(d *Decision, a policy.Action) {
 			return
 		}
 		pause := min(max(time.Duration(f.Retry-f.Since)*time.Millisecond, 0), longestRetry)
+		if s.Config.At > f.Since {
+			pause = 0 // the change may have mended the device
+		}
 		if retry := t.c.since.begun(fenceKey(f), t.now).Add(pause); !f.Running && t.now.Before(retry) {
 			t.wake(retry)
 			return

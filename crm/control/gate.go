@@ -47,7 +47,7 @@ func gate(c *policy.Config, s *state.State, plan *policy.Plan, blocked *[]policy
 		}
 		unprotected[a.ID] = why != ""
 	}
-	w, late := awaitedDevices(c, s.FenceDoubts, plan, unprotected), false
+	w, late := awaitedDevices(c, s, plan, unprotected), false
 	for i := range plan.Actions {
 		a := &plan.Actions[i]
 		if !unprotected[a.ID] {
