@@ -237,6 +237,21 @@ func TestNoFailoverIsPromisedWithoutADevice(t *testing.T) {
 	}
 }
 
+func TestAnImaginedFailoverNamesADeviceThatDoesNotWork(t *testing.T) {
+	_, c := guardedLab(t, "n1", "n2", "n3")
+	for _, stopped := range []bool{false, true} {
+		if stopped {
+			if _, err := c.Resource(t.Context(), "power", "stop", ResourceRequest{}, false); err != nil {
+				t.Fatal(err)
+			}
+		}
+		plan, err := c.Plan(t.Context(), Candidate{Unchanged: true, If: []string{"node-fail=n2"}})
+		if err != nil || strings.Contains(strings.Join(plan.Imagined, "\n"), "the fencing of n2 may fail") != stopped {
+			t.Errorf("stopped %v: %+v, %v", stopped, plan, err)
+		}
+	}
+}
+
 func TestAPlanBlamesNoFileForASetting(t *testing.T) {
 	f, _ := guardedLab(t, "n1", "n2")
 	st := *f.State()

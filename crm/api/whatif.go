@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -44,6 +45,13 @@ func (s *Server) whatIf(ctx context.Context, c *Candidate, from, to *state.State
 	}
 	if !c.Unasked {
 		s.countResets(ctx, plan)
+	}
+	for _, node := range imagined.lost {
+		if n := from.Nodes[node]; n != nil && n.Phase == state.PhaseMember && imagined.quorum && to.Config.Version == from.Config.Version && control.HasUsableDevice(from, node) {
+			for _, e := range present.Exposed([]string{node}) {
+				imagined.note("the fencing of %s may fail, and then NOTHING that runs there starts elsewhere: %s", node, e.Text)
+			}
+		}
 	}
 	plan.Imagined, plan.Down = imagined.notes, plan.downAfter(from, present.Plan.Current)
 	if !imagined.quorum {

@@ -125,7 +125,9 @@ func (d *Daemon) runStrays(ctx context.Context) {
 			next++
 		}
 		d.lookForEnabled(ctx)
-		d.unfit.look(st, d.name, d.lacksFor)
+		for _, device := range d.unfit.look(st, d.name, d.lacksFor) {
+			d.probeAgain(ctx, device)
+		}
 		d.firewall.look()
 		d.publishProblems(ctx)
 	}

@@ -17,7 +17,8 @@ import (
 )
 
 // A node that has lost a secret or its forwarding would be found out only in a failover. So each node
-// looks whether it has these for the resources that it may get, and the status warns.
+// looks whether it has these for the resources that it may get, and the status warns. A fence device
+// is probed again instead: its failure tells all nodes whom this one cannot fence, until the secret is there.
 
 // unfitness is what this node lacks for resources.
 type unfitness struct {
@@ -36,7 +37,7 @@ func (u *unfitness) list() []string {
 func (u *unfitness) follow(st *state.State, node string) {
 	u.needy = nil
 	for a := range precheck.Possible(st.AsConfigured(time.Now())) {
-		if a.Node == node && (isVirtualServer(a) || a.Class != "stonith" && len(secretsOf(a)) > 0) {
+		if a.Node == node && (isVirtualServer(a) || len(secretsOf(a)) > 0) {
 			u.needy = append(u.needy, a)
 		}
 	}
@@ -80,8 +81,8 @@ func (d *Daemon) isBackup(resource string) bool {
 	return st.RunsElsewhere(name, d.name) && !d.ruledOut(name) && precheck.FindsItsLinks(st.Config.Policy, name)
 }
 
-// probeAgain has a stopped address probed whose link has gone down since its last probe. The failure keeps it
-// off this node until the link is back. A history with a failure is not dropped for that.
+// probeAgain has a stopped resource probed whose link or secret has gone since its last probe. The failure keeps it
+// off this node until that is back. A history with a failure is not dropped for that.
 func (d *Daemon) probeAgain(ctx context.Context, resource string) {
 	st := d.machine.State()
 	if !d.member.View().Quorum || !countsAsStopped(st, resource, d.name) || st.Nodes[d.name].LastFailed(resource) || d.leftAlone(resource) {
@@ -93,19 +94,21 @@ func (d *Daemon) probeAgain(ctx context.Context, resource string) {
 		}
 	}
 	if err := d.proposeOnce(ctx, state.Command{Cleanup: &state.Cleanup{Resource: resource, Node: d.name, Forget: true}}); err != nil {
-		d.log.Debug("an address without its link is not probed again", "resource", resource, "error", err)
+		d.log.Debug("a resource that lacks something is not probed again", "resource", resource, "error", err)
 	}
 }
 
 // look asks about those that do not run on the node. Of one that runs or has failed there, its monitor or the
-// failure tells.
-func (u *unfitness) look(st *state.State, node string, lacks func(policy.Action) string) {
+// failure tells. It returns the fence devices to probe.
+func (u *unfitness) look(st *state.State, node string, lacks func(policy.Action) string) (devices []string) {
 	byReason := map[string][]string{}
 	for _, a := range u.needy {
 		if !countsAsStopped(st, a.Resource, node) || st.Nodes[node].LastFailed(a.Resource) && !isVirtualServer(a) {
 			continue
 		}
-		if why := lacks(a); why != "" {
+		if why := lacks(a); why != "" && a.Class == "stonith" {
+			devices = append(devices, a.Resource)
+		} else if why != "" {
 			byReason[why] = append(byReason[why], a.Resource)
 		}
 	}
@@ -114,4 +117,5 @@ func (u *unfitness) look(st *state.State, node string, lacks func(policy.Action)
 		lines = append(lines, api.CouldNotRun(byReason[why], why))
 	}
 	u.lines.Store(&lines)
+	return devices
 }

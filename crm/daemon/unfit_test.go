@@ -19,6 +19,10 @@ func TestANodeTellsOfASecretThatHasGone(t *testing.T) {
 	if got := u.list(); len(got) != 1 || !strings.Contains(got[0], `app: this node has no secret "pw"`) {
 		t.Errorf("without it: %q", got)
 	}
+	device := &unfitness{needy: []policy.Action{{Resource: "app", Class: "stonith", Params: u.needy[0].Params}}}
+	if got := device.look(st, "n2", d.lacksFor); len(got) != 1 || len(device.list()) > 0 {
+		t.Errorf("of a fence device: probed are %q, and told is %q", got, device.list())
+	}
 	if err := os.Mkdir(d.cfg.secretsDir(), 0o700); err != nil {
 		t.Fatal(err)
 	}

@@ -116,7 +116,7 @@ func whyCleaned(before *state.State, cmd *state.Command) string {
 	case cmd.Term == 0 && cmd.By == c.Node && c.Operation != "" && before.Nodes[cmd.By] != nil:
 		return "automatic: what it lacked there is back"
 	case cmd.Term == 0 && cmd.By == c.Node && c.Forget && before.Nodes[cmd.By] != nil:
-		return "automatic: a link that it needs there is down"
+		return "automatic: a link or secret that it needs there is gone"
 	case cmd.Term == 0:
 		return ""
 	case c.Forget:
