@@ -11,6 +11,8 @@ MAINTAINER ?= $(shell git log -1 --format='%cn <%ce>')
 SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct)
 # Two test binaries at a time: host-level tests boot machines of their own.
 TESTFLAGS ?= -shuffle=on -timeout 38m
+# The property tests draw the same cases in every run. RAPID_SEED=0 draws new ones.
+export RAPID_SEED ?= 1
 
 .PHONY: build static dist test packages layers unit lint docs race bench sizes failover adopt demo clean
 

@@ -116,3 +116,23 @@ func TestACursorFromBeforeWhatIsKeptIsRefused(t *testing.T) {
 		t.Errorf("from the beginning: %v", got)
 	}
 }
+
+// One of two gaps is filled before anything is written, and the other after a restart.
+func TestGapsThatAreFilledAroundARestart(t *testing.T) {
+	dir := t.TempDir()
+	s := open(t, dir)
+	events := []Event{event(1, 1, 1), event(1, 2, 2), event(1, 3, 3)}
+	s.Note(events[:1])
+	s.Jumped(events[1].Place)
+	s.Jumped(events[2].Place)
+	for i := 1; i < len(events); i++ {
+		if err := s.Fill(s.Gaps()[0], events[i:i+1]); err != nil {
+			t.Fatal(err)
+		}
+		if got, _ := follow(t, s, Cursor{}); len(got) != i+1 {
+			t.Errorf("after %d gaps: %v", i, got)
+		}
+		write(t, s)
+		s = open(t, dir)
+	}
+}

@@ -139,5 +139,9 @@ func (s *Store) fill(g Gap, events []Event, whole bool) error {
 	}
 	s.wakeFollowers()
 	s.mu.Unlock()
-	return s.saveKnown()
+	err := s.saveKnown()
+	s.mu.Lock()
+	s.stale = s.stale || s.written != s.newest // the file does not say yet how far this member has come
+	s.mu.Unlock()
+	return err
 }
