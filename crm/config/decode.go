@@ -88,6 +88,7 @@ func Decode(set Set, opt Options) (*Decoded, Diagnostics) {
 	d.lintParams()
 	d.lintQuotedSecrets()
 	d.lintOwners()
+	d.lintTorn()
 	d.lintServes()
 	d.lintNested()
 	d.lintOnMounts()

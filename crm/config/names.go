@@ -218,7 +218,7 @@ func (d *decoder) checkNode(ref scalar) bool {
 		return true
 	}
 	if ref.literal || d.opt.Former != nil && d.opt.Former(d.reading, name) {
-		d.warnf(rng, UnknownNode, "there is no node named %q; what refers to it has no effect as long as that is so", name)
+		d.warnf(rng, UnknownNode, "there is no node named %q; a rule for that node has no effect, and one for all others holds on every node", name)
 		return true
 	}
 	var known []string
