@@ -80,6 +80,7 @@ type inspection struct {
 
 	anybody  caller            // a client that no rule names
 	callers  []caller          // that one, and those that rules may treat otherwise
+	untried  bool              // the rules name more of them
 	hopeless map[nft.Fate]bool // what has stopped all of them at the port in hand
 }
 
@@ -125,6 +126,7 @@ func (in *inspection) imagineClients() {
 			addresses = slices.Insert(addresses, 0, at.Masked().Addr())
 		}
 	}
+	in.untried = len(addresses) > most
 	for _, a := range addresses[:min(len(addresses), most)] {
 		c := caller{address: netip.AddrPortFrom(a, in.anybody.address.Port()), link: in.anybody.link}
 		if link, found := in.layout.neighbouring(a); found && link != front && !in.layout.together(a, in.Address) {
@@ -240,6 +242,9 @@ func (in *inspection) judge(p passage) {
 	}
 	for _, l := range slices.Concat(in.legs(p), in.takeoverLegs(p)) {
 		if fate := in.rules.Trace(l.Packet); fate.Outcome != nft.Passes {
+			if in.untried && in.hopeless[fate] {
+				fate.Outcome = nft.Unclear
+			}
 			in.found.add(in.site.Resource, fate, l.part, p)
 		}
 	}

@@ -29,6 +29,13 @@ func closed(hook, rules string) string {
 	return chainOf(hook, "drop", "meta l4proto ipv6-icmp accept; iif lo accept; ct state established,related accept; "+rules)
 }
 
+func blockList(n int) (rules string) {
+	for i := range n {
+		rules += fmt.Sprintf("ip saddr 10.0.0.%d tcp sport %d drop; ", 10+i%80, 1+i)
+	}
+	return rules
+}
+
 const byPolicy = `!the policy of the firewall's chain 'inet fw forward' drops the connections of lb to .*:8080: add 'ct status dnat accept' there`
 
 var walls = []wall{
@@ -53,6 +60,8 @@ var walls = []wall{
 	},
 	{name: "limits", rules: closed("forward", "ct state new meter m { ip saddr limit rate over 50/second } drop; limit rate 100/second accept")},
 	{name: "allow list", rules: closed("forward", "meta l4proto tcp ct original proto-dst 80 ip saddr != 10.0.0.9 drop; ct status dnat accept")},
+	{name: "allow list behind a long block list", rules: closed("forward", blockList(300)+"ip saddr 10.0.0.9 tcp dport 8080 accept")},
+	{name: "closed behind a long block list", rules: closed("forward", blockList(300)+"counter"), hangs: true, said: byPolicy},
 	{name: "allow list in a set", rules: closed("forward", "ip saddr { 10.0.0.9, 10.0.0.77 } tcp dport 8080 accept")},
 	{name: "one client may do anything", rules: closed("forward", "ip saddr 10.0.0.9 accept"), said: `\?.* except from some addresses, such as .*9: .*`},
 	{name: "unknown test", rules: closed("forward", "meta length < 2000 accept"), said: `\?the rule with handle \d+ .* could not be judged.*`},

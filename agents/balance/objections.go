@@ -85,6 +85,8 @@ func (o *objection) String() string {
 	}
 	stopped := slices.Concat(o.passages[early], o.passages[untranslated], o.passages[translated], o.passages[following])
 	switch {
+	case o.Chain == "":
+		return "the firewall has too many rules to be judged for " + names
 	case o.Outcome == nft.Unclear:
 		return fmt.Sprintf("%s could not be judged, so it is not known whether the connections of %s pass", cause, names)
 	case o.Outcome == nft.Untracked:

@@ -16,9 +16,10 @@ const firewallEvery = time.Minute
 // firewallWatch keeps the certain objections to this node's firewall, so that the status warns of a reload that
 // stops clients, now or after a failover.
 type firewallWatch struct {
-	sites      []balance.Site // only runStrays uses these three
+	sites      []balance.Site // only runStrays uses these four
 	generation uint32
 	due        time.Time
+	rests      time.Time // until then, after a look that took long
 
 	objections atomic.Pointer[[]balance.Objection]
 }
@@ -30,9 +31,13 @@ func (w *firewallWatch) follow(st *state.State, node string, addresses map[strin
 func (w *firewallWatch) look() {
 	if len(w.sites) == 0 {
 		w.objections.Store(nil)
-	} else if generation := balance.FirewallGeneration(); generation != w.generation || time.Now().After(w.due) {
-		w.generation, w.due = generation, time.Now().Add(firewallEvery)
+		return
+	}
+	now, generation := time.Now(), balance.FirewallGeneration()
+	if now.After(w.rests) && (generation != w.generation || now.After(w.due)) {
+		w.generation, w.due = generation, now.Add(firewallEvery)
 		w.objections.Store(new(slices.DeleteFunc(balance.Firewall(w.sites), func(o balance.Objection) bool { return !o.Certain })))
+		w.rests = now.Add(min(20*time.Since(now), firewallEvery)) // a large block list may change all the time
 	}
 }
 

@@ -115,10 +115,14 @@ func known(data ...byte) octets {
 
 func unknowns(n int) octets {
 	out := make(octets, n)
-	for i := range out {
-		out[i] = unknown
-	}
+	out.forget()
 	return out
+}
+
+func (o octets) forget() {
+	for i := range o {
+		o[i] = unknown
+	}
 }
 
 func word(n uint32) octets        { return known(binary.NativeEndian.AppendUint32(nil, n)...) }

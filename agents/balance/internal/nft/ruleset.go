@@ -19,11 +19,13 @@ const (
 	elementCatchAll = 2  // NFT_SET_ELEM_CATCHALL
 )
 
-// Ruleset is the firewall of a node: the tables for IPv4 and IPv6 that are not ours. Its methods do no I/O.
+// Ruleset is the firewall of a node: the tables for IPv4 and IPv6 that are not ours. Its methods do no I/O, and
+// must not run at the same time.
 type Ruleset struct {
 	hooked []*foreignChain // the filter chains on hooks, by priority
 	marks  bool            // some rule sets the mark of a packet or a connection
 	named  [][]byte        // values in the rules that look at a source address
+	traced int             // how many rules the traces have gone through
 }
 
 type foreignTable struct {
@@ -40,6 +42,7 @@ type foreignChain struct {
 	priority int32
 	drops    bool // by its policy
 	rules    []foreignRule
+	blocks   int // how many of them stop listed sources
 }
 
 func (c *foreignChain) String() string {
@@ -70,6 +73,7 @@ func (s step) value(kind uint16) []byte  { return nested(s.attributes, kind, uni
 
 type foreignSet struct {
 	intervals bool      // an element reaches up to the next one
+	ranges    bool      // instead, elements have their own last keys
 	elements  []element // sorted
 	catchAll  *element
 }
@@ -177,6 +181,7 @@ func (d *dumper) addRule(r *Ruleset, t *foreignTable, data []byte) {
 		return
 	}
 	rule, ofSource := foreignRule{handle: binary.BigEndian.Uint64(handle)}, false
+	var named [][]byte
 	for _, item := range items(nested(data, unix.NFTA_RULE_EXPRESSIONS)) {
 		s := stepOf(item)
 		rule.steps, r.marks = append(rule.steps, s), r.marks || s.setsMark()
@@ -184,10 +189,40 @@ func (d *dumper) addRule(r *Ruleset, t *foreignTable, data []byte) {
 			t.sets[name] = d.set(t, name)
 		}
 		if ofSource = ofSource || s.loadsSource(); ofSource {
-			r.named = append(r.named, t.valuesOf(s)...)
+			named = append(named, t.valuesOf(s)...)
 		}
 	}
 	c.rules = append(c.rules, rule)
+	if ofSource && rule.stopsListed() {
+		const samples = 4 // of a block list, whose entries are all alike
+		if c.blocks++; c.blocks > samples {
+			return
+		}
+		named = named[:min(len(named), samples)]
+	}
+	r.named = append(r.named, named...)
+}
+
+// stopsListed reports whether a rule drops or rejects, and negates nothing.
+func (r foreignRule) stopsListed() (stops bool) {
+	for _, s := range r.steps {
+		switch s.name {
+		case "cmp", "range":
+			if s.number(unix.NFTA_CMP_OP) != unix.NFT_CMP_EQ { // both number it alike
+				return false
+			}
+		case "lookup":
+			if s.number(unix.NFTA_LOOKUP_FLAGS)&unix.NFT_LOOKUP_F_INV != 0 {
+				return false
+			}
+		case "immediate":
+			code := nested(s.attributes, unix.NFTA_IMMEDIATE_DATA, unix.NFTA_DATA_VERDICT, unix.NFTA_VERDICT_CODE)
+			stops = code != nil && binary.BigEndian.Uint32(code) == verdictDrop
+		case "reject", "target":
+			stops = s.name == "reject" || s.text(unix.NFTA_TARGET_NAME) == "REJECT"
+		}
+	}
+	return stops
 }
 
 func (d *dumper) set(t *foreignTable, name string) *foreignSet {
@@ -207,7 +242,7 @@ func (d *dumper) set(t *foreignTable, name string) *foreignSet {
 			if flags&elementCatchAll != 0 {
 				s.catchAll = &e
 			} else {
-				s.elements = append(s.elements, e)
+				s.elements, s.ranges = append(s.elements, e), s.ranges || e.last != nil
 			}
 		}
 	}
@@ -227,7 +262,7 @@ func (s *foreignSet) find(key []byte) *element {
 	if len(s.elements) == 0 {
 		return s.catchAll
 	}
-	if s.elements[0].last != nil {
+	if s.ranges {
 		for i, e := range s.elements {
 			if e.spans(key) {
 				return &s.elements[i]
@@ -247,7 +282,10 @@ func (s *foreignSet) find(key []byte) *element {
 // spans compares word by word, since each field of a concatenation begins a word. For a field of several words that
 // is exact with single values and prefixes.
 func (e element) spans(key []byte) bool {
-	for i := 0; i+4 <= min(len(key), len(e.last)); i += 4 {
+	if e.last == nil {
+		return bytes.Equal(key, e.key)
+	}
+	for i := 0; i+4 <= min(len(key), len(e.key), len(e.last)); i += 4 {
 		if bytes.Compare(key[i:i+4], e.key[i:i+4]) < 0 || bytes.Compare(key[i:i+4], e.last[i:i+4]) > 0 {
 			return false
 		}

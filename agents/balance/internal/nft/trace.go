@@ -16,6 +16,9 @@ const (
 	registerBytes              = 80
 )
 
+// mostRules bounds the work of all traces in a ruleset to a few seconds.
+const mostRules = 2_000_000
+
 // Outcome is what a firewall does with a packet.
 type Outcome int
 
@@ -30,7 +33,7 @@ const (
 // Fate is an outcome with its cause. The zero value passes.
 type Fate struct {
 	Outcome Outcome
-	Chain   string // with family and table
+	Chain   string // with family and table; "" if the ruleset has had too many traces
 	Handle  uint64 // of the rule; 0: the chain's policy
 }
 
@@ -38,13 +41,16 @@ type Fate struct {
 //
 // Invariant: the outcome is Unclear unless it is the same whatever the unknown values and expressions yield.
 func (r *Ruleset) Trace(p Packet) (fate Fate) {
+	if r.traced > mostRules {
+		return Fate{Outcome: Unclear}
+	}
 	for _, c := range r.hooked {
 		if c.hook != p.Hook || c.table.family != unix.NFPROTO_INET && c.table.family != p.family() {
 			continue
 		}
 		p.untracked = p.Hook == Prerouting && c.priority <= int32(*nftables.ChainPriorityConntrack)
 		p.untranslated = p.Hook == Prerouting && c.priority < int32(*nftables.ChainPriorityNATDest)
-		t := tracer{Packet: &p, table: c.table, marks: r.marks, seen: map[*foreignChain]ways{}}
+		t := tracer{Packet: &p, table: c.table, ruleset: r, seen: map[*foreignChain]ways{}, registers: make(octets, registerBytes)}
 		w := t.chain(c)
 		if w.returns && c.drops {
 			w.stops = Fate{Outcome: Dropped, Chain: c.String()}
@@ -69,9 +75,9 @@ type ways struct {
 
 type tracer struct {
 	*Packet
-	table *foreignTable
-	marks bool
-	seen  map[*foreignChain]ways
+	table   *foreignTable
+	ruleset *Ruleset
+	seen    map[*foreignChain]ways
 
 	registers octets
 	sure      bool // the packet is known to match the rule so far
@@ -118,7 +124,9 @@ func (t *tracer) chain(c *foreignChain) (w ways) {
 
 // rule returns the verdict that a rule has, or may have, for the packet.
 func (t *tracer) rule(rule foreignRule) verdict {
-	t.registers, t.sure = unknowns(registerBytes), true
+	t.registers.forget()
+	t.sure = true
+	t.ruleset.traced++
 	for _, s := range rule.steps {
 		switch s.name {
 		case "immediate":
@@ -264,7 +272,7 @@ func (t *tracer) matches(s step) bool {
 	case "match":
 		return t.extension(s)
 	default:
-		t.registers = unknowns(registerBytes)
+		t.registers.forget()
 		return t.maybe()
 	}
 	return true
@@ -272,7 +280,7 @@ func (t *tracer) matches(s step) bool {
 
 func (t *tracer) fetch(s step) octets {
 	switch {
-	case s.isMark() && !t.marks:
+	case s.isMark() && !t.ruleset.marks:
 		return word(0)
 	case s.name == "payload":
 		return t.header(s.number(unix.NFTA_PAYLOAD_BASE), s.number(unix.NFTA_PAYLOAD_OFFSET), s.number(unix.NFTA_PAYLOAD_LEN))
@@ -305,10 +313,14 @@ func (t *tracer) compares(register, op uint32, with []byte) bool {
 			break
 		}
 	}
-	return map[uint32]bool{
+	holds := [...]bool{
 		unix.NFT_CMP_EQ: order == 0, unix.NFT_CMP_NEQ: order != 0, unix.NFT_CMP_LT: order < 0,
 		unix.NFT_CMP_LTE: order <= 0, unix.NFT_CMP_GT: order > 0, unix.NFT_CMP_GTE: order >= 0,
-	}[op]
+	}
+	if int(op) >= len(holds) {
+		return t.maybe()
+	}
+	return holds[op]
 }
 
 func (t *tracer) contains(s step) bool {
