@@ -119,6 +119,9 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 	}
 	if r.Code == agents.OK {
 		if taken, found := m.taken(ctx, q, params); found {
+			if ip, _ := addressIn(params["ip"]); m.keepalived.addresses[ip] {
+				taken.Reason = "parameter ip: another machine has " + ip + ", which is in the configuration of keepalived; before you apply, run on every node: systemctl disable --now keepalived"
+			}
 			return taken
 		}
 		if lacks, found := lacksTrackedScript(q.Agent, params); found {
