@@ -60,6 +60,7 @@ func (a *App) maintenanceOn(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	a.tellNotes(change)
 	return a.changed(ctx, change)
 }
 
