@@ -16,8 +16,9 @@ import (
 // Invariant: an objection is certain only if no client gets through that the rules name, and none that they do not.
 // An allow list is no fault.
 
-// Firewall says what this node's firewall would do wrong if the node were the director of these virtual servers.
-func Firewall(sites []Site) []Objection {
+// Firewall says what this node's firewall would do wrong if the node were the director of these virtual servers, and
+// what it does wrong to the peers.
+func Firewall(sites []Site, peers ...Peer) []Objection {
 	k := &nft.Kernel{}
 	if len(sites) == 0 || k.Available() != nil {
 		return nil
@@ -30,7 +31,7 @@ func Firewall(sites []Site) []Objection {
 	if err != nil {
 		return []Objection{{Text: "the firewall could not be judged: " + err.Error()}}
 	}
-	return append(judgeFirewall(rules, l, sites), legacyTables()...)
+	return slices.Concat(shutOut(rules, l, peers), judgeFirewall(rules, l, sites), legacyTables())
 }
 
 // FirewallGeneration changes whenever the ruleset of nftables does.

@@ -214,6 +214,25 @@ func TestARemedyKeepsAnAllowListInForce(t *testing.T) {
 	}
 }
 
+func TestAFirewallThatShutsOutPeersIsNamed(t *testing.T) {
+	needsProgram(t, "nft")
+	newNetwork(t, false)
+	defer run(t, "nft", "delete table inet fw")
+	peer := Peer{Own: netip.MustParseAddrPort("10.0.0.1:7413"), Remote: netip.MustParseAddrPort("10.0.0.2:7413")}
+	for _, step := range [][2]string{{"udp dport 7413 accept", "add 'ip daddr 10.0.0.1 tcp dport 7413 accept' there"}, {"ip saddr 10.0.0.2 tcp dport 7413 accept", ""}} {
+		run(t, "nft", "table inet fw {\n"+closed("input", step[0])+"}")
+		said := ""
+		for _, o := range Firewall([]Site{{}}, peer) {
+			if o.OfCluster {
+				said += o.Text
+			}
+		}
+		if !strings.HasSuffix(said, step[1]) || (said == "") != (step[1] == "") {
+			t.Errorf("with %s: %q", step[0], said)
+		}
+	}
+}
+
 func objectionsTo(site Site) string {
 	var lines []string
 	for _, o := range Firewall([]Site{site}) {

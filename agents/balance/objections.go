@@ -17,6 +17,7 @@ type Objection struct {
 	Resources []string `json:"resources,omitempty"`
 	Stops     []string `json:"stops,omitempty"`   // those whose clients hang while this node is the director
 	Certain   bool     `json:"certain,omitempty"` // otherwise it may be intended, or could not be judged
+	OfCluster bool     `json:"-"`                 // it is about a [Peer]
 }
 
 // part is what a packet stands for.
@@ -78,11 +79,17 @@ func (all objections) sentences() (out []Objection) {
 	return out
 }
 
-func (o *objection) String() string {
-	names, cause, where := plain.Few(o.resources, 4), "the policy of the firewall's chain '"+o.Chain+"'", "there"
-	if o.Handle != 0 {
-		cause, where = fmt.Sprintf("the rule with handle %d in 'nft -a list chain %s'", o.Handle, o.Chain), "before it"
+// cause names the rule or policy, and the place for a remedy.
+func (o *objection) cause() (cause, where string) {
+	if o.Handle == 0 {
+		return "the policy of the firewall's chain '" + o.Chain + "'", "there"
 	}
+	return fmt.Sprintf("the rule with handle %d in 'nft -a list chain %s'", o.Handle, o.Chain), "before it"
+}
+
+func (o *objection) String() string {
+	names := plain.Few(o.resources, 4)
+	cause, where := o.cause()
 	stopped := slices.Concat(o.passages[early], o.passages[untranslated], o.passages[translated], o.passages[following])
 	switch {
 	case o.Chain == "":

@@ -45,7 +45,15 @@ func (c Cluster) Ailments() []string {
 	if text := c.Disk.fault(); text != "" {
 		out = append(out, text)
 	}
+	if c.Stalled {
+		out = append(out, c.stall())
+	}
 	return slices.Concat(out, c.stateFault(), c.Unwatched, c.Unmended, c.Strays)
+}
+
+func (c Cluster) stall() string {
+	return c.Self + " has quorum but gets nothing into the cluster's log, so its failures are not recovered and the status may be out of date: " +
+		"see that every node accepts new TCP connections to the cluster's port, and that their disks work"
 }
 
 // stateFault says that the state folder has gone, if it has.

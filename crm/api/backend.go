@@ -90,12 +90,14 @@ type Cluster struct {
 
 	Starting bool `json:"starting,omitempty"` // the daemon has just started, and it is too early to miss a majority
 
+	Stalled bool `json:"stalled,omitempty"` // this node has quorum, and its proposals have got no answer for a while
+
 	StateGone string `json:"-"` // the state folder, if this node's keys or log are no longer in it
 
 	AtBoot []string `json:"at-boot,omitempty"` // warnings of resources that this node starts at boot, by itself
 
 	Unfit      []string `json:"-"` // what this node may have to run and could not, each by [CouldNotRun]
-	Unmended   []string `json:"-"` // the tables of virtual servers that were damaged here in maintenance
+	Unmended   []string `json:"-"` // the tables of virtual servers that were damaged here in maintenance; a firewall that shuts out members
 	Unwatched  []string `json:"-"` // a warning that this node's watchdog does not work
 	LostAlerts []string `json:"-"` // warnings of alerts that this node could not deliver
 

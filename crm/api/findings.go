@@ -50,14 +50,13 @@ func (b *statusBuilder) judge() {
 		b.warnings = []string{a.String()}
 		all = []Finding{{Kind: FindingQuorum, Critical: true, Text: a.String()}}
 	} else {
-		stopped := b.ofObjections()
 		loops := append(b.ofFailingPromotions(), b.ofCrashLoops()...)
-		all = slices.Concat(b.ofCluster(), b.ofNodes(), b.ofFencing(), loops, b.ofVirtualServers(), stopped, b.ofResources(), b.ofUnwatched(b.config.Resources))
+		all = slices.Concat(b.ofCluster(), b.ofNodes(), b.ofFencing(), loops, b.ofVirtualServers(), b.ofObjections(), b.ofResources(), b.ofUnwatched(b.config.Resources))
 		if b.out.Options.Maintenance {
 			all = append(all, Finding{Kind: FindingMaintenance, Text: "the cluster is in maintenance", Since: milli(b.state.Settings.Cluster.At)})
 		}
 		for _, text := range b.warnings {
-			critical := slices.ContainsFunc(stopped, func(f Finding) bool { return f.Text == text })
+			critical := slices.ContainsFunc(all, func(f Finding) bool { return f.Critical && f.Text == text })
 			if !critical && (text != b.cluster.Takeover() || b.cluster.Quorum) { // ofCluster has that one
 				all = append(all, Finding{Kind: FindingOther, Text: text})
 			}
@@ -94,6 +93,9 @@ func (b *statusBuilder) ofCluster() []Finding {
 	var out []Finding
 	for _, d := range b.out.FenceDoubts {
 		out = append(out, Finding{Kind: FindingFencing, Critical: true, Text: d.String(), Node: d.Target, Resource: d.Device, Since: d.At})
+	}
+	if b.cluster.Stalled {
+		out = append(out, Finding{Kind: FindingQuorum, Critical: true, Text: b.cluster.stall(), Node: b.cluster.Self})
 	}
 	if !b.cluster.Quorum {
 		out = append(out, Finding{Kind: FindingQuorum, Critical: true, Text: "no quorum: nothing is started, moved or recovered here"})

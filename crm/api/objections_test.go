@@ -34,3 +34,27 @@ func TestAFirewallIsCriticalOnlyWhereItStopsClientsNow(t *testing.T) {
 		}
 	}
 }
+
+func TestAMaintenanceOfTheDirectorWarnsOfAFlush(t *testing.T) {
+	f, c, _ := withBalancer(t, twoServers)
+	director := f.mustPlace(t, "lb")
+	for _, node := range []string{"n1", "n2"} {
+		change, err := c.Node(t.Context(), node, "maintenance", NodeRequest{}, false)
+		if err != nil || (len(change.Notes) > 0) != (node == director) {
+			t.Errorf("%s: %+v, %v", node, change, err)
+		}
+	}
+}
+
+type stalled struct{ *fakeDaemon }
+
+func (s stalled) Cluster() Cluster {
+	c := s.fakeDaemon.Cluster()
+	c.Stalled = true
+	return c
+}
+
+func TestANodeThatCannotRecordAnythingIsCritical(t *testing.T) {
+	f, _ := withLab(t, "n1", "n2")
+	wantWords(t, "the simple status", statusFrom(t, stalled{f}).Simple(), "CLUSTER CRITICAL", "gets nothing into the cluster's log")
+}

@@ -59,6 +59,10 @@ func (a *App) examine(ctx context.Context) (findings, notes []string, err error)
 	if !c.Quorum { // nobody could be asked
 		return []string{"this node has no quorum: " + c.WithoutQuorum()}, nil, nil
 	}
+	if c.Stalled { // a test of fencing needs the log
+		findings, err = a.API().Ailments(ctx)
+		return findings, nil, err
+	}
 	st, err := a.API().Status(ctx)
 	if err != nil {
 		return nil, nil, err

@@ -55,6 +55,7 @@ type Daemon struct {
 	enabled        enabledUnits
 	unfit          unfitness
 	firewall       firewallWatch
+	stall          stall
 	lostAlerts     dispatch.Losses
 	fenceLock      *os.File
 

@@ -1,6 +1,8 @@
 package daemon
 
 import (
+	"maps"
+	"net/netip"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -16,7 +18,8 @@ const firewallEvery = time.Minute
 // firewallWatch keeps the certain objections to this node's firewall, so that the status warns of a reload that
 // stops clients, now or after a failover.
 type firewallWatch struct {
-	sites      []balance.Site // only runStrays uses these four
+	sites      []balance.Site // only runStrays uses these five
+	peers      []balance.Peer
 	generation uint32
 	due        time.Time
 	rests      time.Time // until then, after a look that took long
@@ -26,6 +29,15 @@ type firewallWatch struct {
 
 func (w *firewallWatch) follow(st *state.State, node string, addresses map[string][]string) {
 	w.sites, w.due = precheck.Sites(st, time.Now(), addresses)[node], time.Time{}
+	w.peers = nil
+	for _, name := range slices.Sorted(maps.Keys(addresses)) {
+		for i := 0; name != node && st.Nodes[name] != nil && i < min(len(addresses[name]), len(addresses[node])); i++ {
+			own, _ := netip.ParseAddrPort(addresses[node][i])
+			if remote, _ := netip.ParseAddrPort(addresses[name][i]); own.IsValid() && remote.IsValid() && own.Addr().Is4() == remote.Addr().Is4() {
+				w.peers = append(w.peers, balance.Peer{Own: own, Remote: remote})
+			}
+		}
+	}
 }
 
 func (w *firewallWatch) look() {
@@ -36,14 +48,15 @@ func (w *firewallWatch) look() {
 	now, generation := time.Now(), balance.FirewallGeneration()
 	if now.After(w.rests) && (generation != w.generation || now.After(w.due)) {
 		w.generation, w.due = generation, now.Add(firewallEvery)
-		w.objections.Store(new(slices.DeleteFunc(balance.Firewall(w.sites), func(o balance.Objection) bool { return !o.Certain })))
+		w.objections.Store(new(slices.DeleteFunc(balance.Firewall(w.sites, w.peers...), func(o balance.Objection) bool { return !o.Certain })))
 		w.rests = now.Add(min(20*time.Since(now), firewallEvery)) // a large block list may change all the time
 	}
 }
 
-func (w *firewallWatch) list() []balance.Objection {
+// list returns the objections about the cluster's own connections, or the others.
+func (w *firewallWatch) list(ofCluster bool) []balance.Objection {
 	if found := w.objections.Load(); found != nil {
-		return *found
+		return slices.DeleteFunc(slices.Clone(*found), func(o balance.Objection) bool { return o.OfCluster != ofCluster })
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ func (d *Daemon) Propose(ctx context.Context, cmd state.Command) (state.Outcome,
 		return state.Outcome{}, err
 	}
 	out, err := d.member.Propose(ctx, data)
-	if err != nil {
+	if d.stall.note(time.Now(), err, ctx.Err()); err != nil {
 		return state.Outcome{}, err
 	}
 	answer, ok := out.Value.(state.Outcome)

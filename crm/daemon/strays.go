@@ -141,14 +141,15 @@ func (d *Daemon) publishProblems(ctx context.Context) {
 	view, c := d.member.View(), d.Cluster()
 	me := d.machine.State().Nodes[d.name]
 	if !view.Quorum || me == nil || me.Phase != state.PhaseMember {
+		d.stall.end() // the status tells of these
 		return
 	}
 	unheard := strings.Join(c.BrokenPaths(d.machine.State(), time.Now()), " ")
 	for name, text := range map[string]string{
 		api.AilmentsAttribute: c.ForOthers(), api.UnheardAttribute: unheard, state.StraysAttribute: d.strays.attribute(), state.AsideAttribute: d.asides.attribute(),
-		api.ObjectionsAttribute: api.ObjectionsText(slices.Concat(d.firewall.list(), d.removedTables())),
+		api.ObjectionsAttribute: api.ObjectionsText(slices.Concat(d.firewall.list(false), d.removedTables())),
 	} {
-		if me.Attributes[name] == text {
+		if me.Attributes[name] == text && !(name == api.AilmentsAttribute && d.stall.suspected()) { // only a proposal shows that a stall is over
 			continue
 		}
 		if err := (databaseCluster{d}).SetAttribute(ctx, d.name, name, text); err != nil {

@@ -1,0 +1,43 @@
+package balance
+
+import (
+	"fmt"
+	"net/netip"
+
+	"github.com/holdfast-ha/holdfast/agents/balance/internal/nft"
+	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
+)
+
+// Peer is another member of the cluster on one link. A firewall that is reloaded without a rule for it keeps the open
+// connections, so the harm comes much later.
+type Peer struct{ Own, Remote netip.AddrPort }
+
+// shutOut finds the chains that stop new connections of peers.
+func shutOut(rules *nft.Ruleset, l layout, peers []Peer) (out []Objection) {
+	var found objections
+	in := inspection{layout: l}
+	for _, peer := range peers {
+		for _, protocol := range []table.Protocol{table.TCP, table.UDP} {
+			p := passage{
+				caller:  caller{address: netip.AddrPortFrom(peer.Remote.Addr(), unnamed(peer.Own.Addr()).Port()), link: l.linkTo(Site{}, peer.Remote.Addr())},
+				listen:  Listen{Protocol: protocol},
+				virtual: peer.Own, server: peer.Own, local: true,
+			}
+			if protocol == table.UDP {
+				p.address = peer.Remote
+			}
+			first := in.opening(p)
+			later := first // both sides send datagrams, so the peer's may count as answers
+			later.New = protocol == table.TCP
+			if fate := rules.Trace(first); fate.Outcome == nft.Dropped && rules.Trace(later).Outcome == nft.Dropped && !l.has(peer.Remote.Addr()) {
+				found.add("", fate, untranslated, p)
+			}
+		}
+	}
+	for _, o := range found {
+		cause, where := o.cause()
+		text := fmt.Sprintf("%s drops new connections of other nodes, so the cluster may cease to work at any time: add %s %s", cause, o.remedies(), where)
+		out = append(out, Objection{Text: text, Certain: true, OfCluster: true})
+	}
+	return out
+}
