@@ -18,9 +18,10 @@ type bond struct {
 func (k *checker) loops() {
 	orders, together := map[string][]bond{}, map[string][]bond{}
 	// A group waits with its first member, and is waited for until its last member has started.
-	firstMember := map[string]string{}
+	firstMember, groupOf := map[string]string{}, map[string]*Resource{}
 	for i := range k.cfg.Resources {
 		addGroupOrder(&k.cfg.Resources[i], orders, firstMember)
+		addGroupPlaces(&k.cfg.Resources[i], together, groupOf)
 	}
 	for _, x := range k.cfg.Constraints {
 		if c := x.Order; c != nil && len(c.Sets) == 0 && (c.Kind == "" || c.Kind == "Mandatory") && (c.Score == "" || strings.TrimPrefix(c.Score, "+") == "INFINITY") {
@@ -30,7 +31,14 @@ func (k *checker) loops() {
 			orders[key] = append(orders[key], bond{c.ID, key, first + " " + c.First, c.Pos})
 		}
 		if c := x.Colocation; c != nil && len(c.Sets) == 0 && c.WithRole == "" && strings.TrimPrefix(c.Score, "+") == "INFINITY" {
-			together[c.Resource] = append(together[c.Resource], bond{c.ID, c.Resource, c.With, c.Pos})
+			of, g := c.Resource, groupOf[c.Resource]
+			if g != nil && g == groupOf[c.With] {
+				continue // the group says so too
+			}
+			if g != nil && g.ID == of {
+				of = g.Children[0].ID
+			}
+			together[of] = append(together[of], bond{c.ID, of, c.With, c.Pos})
 		}
 	}
 	before := len(k.problems)
@@ -54,10 +62,7 @@ func addGroupOrder(r *Resource, orders map[string][]bond, firstMember map[string
 	if r.Kind == Clone && len(r.Children) == 1 {
 		r = &r.Children[0]
 	}
-	unordered := slices.ContainsFunc(r.Meta, func(s NVSet) bool {
-		return slices.ContainsFunc(s.Pairs, func(p Pair) bool { return p.Name == "ordered" && !IsTrue(p.Value) })
-	})
-	if r.Kind != Group || len(r.Children) == 0 || unordered {
+	if r.Kind != Group || len(r.Children) == 0 || turnedOff(r, "ordered") {
 		return
 	}
 	later := TaskStart + " " + r.ID
@@ -67,6 +72,25 @@ func addGroupOrder(r *Resource, orders map[string][]bond, firstMember map[string
 		later = earlier
 	}
 	firstMember[TaskStart+" "+r.ID] = later
+}
+
+// addGroupPlaces adds that each member of a group is placed with the one before it, and the group with its last.
+func addGroupPlaces(g *Resource, together map[string][]bond, groupOf map[string]*Resource) {
+	if g.Kind != Group || len(g.Children) == 0 || turnedOff(g, "collocated") {
+		return
+	}
+	later := g.ID
+	groupOf[g.ID] = g
+	for _, member := range slices.Backward(g.Children) {
+		together[later] = append(together[later], bond{g.ID, later, member.ID, g.Pos})
+		later, groupOf[member.ID] = member.ID, g
+	}
+}
+
+func turnedOff(r *Resource, meta string) bool {
+	return slices.ContainsFunc(r.Meta, func(s NVSet) bool {
+		return slices.ContainsFunc(s.Pairs, func(p Pair) bool { return p.Name == meta && !IsTrue(p.Value) })
+	})
 }
 
 // loop warns of each loop at the constraint that closes it.

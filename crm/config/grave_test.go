@@ -71,3 +71,18 @@ func TestAnOrderAgainstAGroupIsGrave(t *testing.T) {
 		}
 	}
 }
+
+func TestColocationsThatLeadInACircleThroughAGroup(t *testing.T) {
+	dummy := func(id string) policy.Resource {
+		return policy.Resource{ID: id, Kind: policy.Primitive, Class: "ocf", Provider: "heartbeat", Type: "Dummy"}
+	}
+	for pairs, warned := range map[string]bool{"ab": false, "xa bx": false, "ax xb": true, "gx xb": true, "gx xg": true, "bx xg": true} {
+		c := &policy.Config{Resources: []policy.Resource{{ID: "g", Kind: policy.Group, Children: []policy.Resource{dummy("a"), dummy("b")}}, dummy("x")}}
+		for pair := range strings.FieldsSeq(pairs) {
+			c.Constraints = append(c.Constraints, policy.Constraint{Colocation: &policy.Colocation{ID: pair, Resource: pair[:1], With: pair[1:], Score: "INFINITY"}})
+		}
+		if found := Problems(Set{}, policy.Check(c)); strings.Contains(fmt.Sprint(found), "lead in a circle") != warned {
+			t.Errorf("%s: %v", pairs, found)
+		}
+	}
+}

@@ -35,7 +35,7 @@ func (s *State) Effective(now time.Time) *policy.Config {
 	if len(s.Removed) > 0 { // what waits for something to stop is not there yet
 		rules = slices.DeleteFunc(rules, func(r policy.Constraint) bool { return FindResource(&c, r.Location.Resource) == nil })
 	}
-	c.Constraints = slices.Concat(c.Constraints, rules, placeDevices(&c))
+	c.Constraints = slices.Concat(withoutCircles(&c), rules, placeDevices(&c))
 	return &c
 }
 
