@@ -16,6 +16,8 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/fencing/builtin"
+	"github.com/holdfast-ha/holdfast/fencing/builtin/slots"
+	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
 )
 
 // fenceDevice makes a fence device look like a resource: started where a node
@@ -93,7 +95,31 @@ func (f *fenceDevice) validate(ctx context.Context, req agents.Request) agents.R
 		return agents.Result{Status: agents.Done, Code: agents.ErrArgs, Reason: err.Error()}
 	}
 	if req.Meta[precheck.ReplacesDevice] == "true" {
-		return f.check(ctx, req, false)
+		if res := f.check(ctx, req, false); res.Code != agents.OK {
+			return res
+		}
+		return f.askPlug(ctx, req)
+	}
+	return agents.Result{Status: agents.Done}
+}
+
+// askPlug asks for the status of the plug that a host map gives this node: a device that answers may
+// have no such plug. Only of a power switch does the status not depend on the device being in use.
+func (f *fenceDevice) askPlug(ctx context.Context, req agents.Request) agents.Result {
+	dev := fencing.Device{Name: req.Resource, Agent: req.Agent.Type, Params: req.Params}
+	settings, _ := dev.Settings()
+	arg, plug, _ := dev.Plug(req.Node)
+	if settings.HostMap[req.Node] == "" || arg == "" || fencing.LetsIn(dev.Agent) || slices.Contains([]string{slots.Name, "fence_sbd", watchdogonly.Name}, dev.Agent) {
+		return agents.Result{Status: agents.Done}
+	}
+	action := settings.Calls[fencing.Status].Action
+	if m, err := f.run.Metadata(ctx, dev.Agent); err != nil || action != fencing.Status || !fenceMetadata(m).Offers(agents.Action(action)) {
+		return agents.Result{Status: agents.Done}
+	}
+	params := dev.AgentParams()
+	params[arg] = plug
+	if out := f.run.Run(ctx, agent.Request{Agent: dev.Agent, Action: action, Params: params, Timeout: req.Timeout}); out.Outcome == fencing.Failure {
+		return agents.Result{Status: agents.Done, Code: agents.ErrGeneric, Reason: fmt.Sprintf("parameter pcmk_host_map: no status of plug %s: %s", plug, out.Reason)}
 	}
 	return agents.Result{Status: agents.Done}
 }
