@@ -44,6 +44,12 @@ func TestAMaintenanceOfTheDirectorWarnsOfAFlush(t *testing.T) {
 			t.Errorf("%s: %+v, %v", node, change, err)
 		}
 	}
+	for resource, notes := range map[string]int{"app": 0, "lb": 1} {
+		change, err := c.Resource(t.Context(), resource, "unmanage", ResourceRequest{}, false)
+		if err != nil || len(change.Notes) != notes {
+			t.Errorf("%s: %+v, %v", resource, change, err)
+		}
+	}
 }
 
 type stalled struct{ *fakeDaemon }
