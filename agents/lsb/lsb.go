@@ -1,6 +1,7 @@
 package lsb
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -101,6 +102,9 @@ func (a *Agent) answer(ctx context.Context, req agents.Request) agents.Result {
 		return a.run.Exec(ctx, req, path, "start")
 	case agents.Stop:
 		r := a.run.Exec(ctx, req, path, "stop")
+		if r.Status == agents.Done && r.Code == agents.ErrGeneric && a.saysNotRunning(limited, req, path) {
+			return agents.Result{Status: agents.Done} // many scripts fail to stop what has died
+		}
 		if r.Status != agents.Done || r.Code != agents.OK && r.Code != agents.NotRunning {
 			return r
 		}
@@ -109,6 +113,17 @@ func (a *Agent) answer(ctx context.Context, req agents.Request) agents.Result {
 	return agents.Result{
 		Status: agents.NotSupported, Code: agents.ErrUnsupported, Reason: fmt.Sprintf("an init script has no action %q", req.Action),
 	}
+}
+
+// saysNotRunning is whether a script has a status, and that is "not running". A broken script
+// exits with 1 or 2 whatever runs, and one without a status may exit with 3.
+func (a *Agent) saysNotRunning(ctx context.Context, req agents.Request, path string) bool {
+	text, err := os.ReadFile(path)
+	if err != nil || !bytes.Contains(text, []byte("status")) {
+		return false
+	}
+	r := a.run.Exec(ctx, req, path, "status")
+	return r.Status == agents.Done && r.Code == 3
 }
 
 // judge turns the answer to "status" into a monitor's.
