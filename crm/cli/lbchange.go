@@ -257,6 +257,9 @@ func (a *App) drained(vs api.VirtualServer, s balance.ServerStatus, server strin
 	}
 	a.note("no connection to %s is counted, but %s", server, doubt)
 	a.note("To be sure, run 'ss -tn state established' on the server. It stays drained, and %s", drainEnd(drain))
+	if len(others) > 0 {
+		a.note(otherUses, strings.Join(others, ", "))
+	}
 	if a.Yes {
 		return nil
 	}

@@ -117,4 +117,9 @@ func TestADrainGivesNoAllClearWhileAnotherVirtualServerUsesTheServer(t *testing.
 	if err != nil || !strings.Contains(said.String(), "'crm lb drain https ") || strings.Contains(said.String(), "can be worked on") {
 		t.Errorf("%q, %v", said.String(), err)
 	}
+	said.Reset()
+	err = a.drained(api.VirtualServer{Adopts: true}, drained, "app1", api.ManualRule{}, alsoUsing(all, "http", drained)...)
+	if err == nil || !strings.Contains(said.String(), "'crm lb drain https ") {
+		t.Errorf("with an uncertain count: %q, %v", said.String(), err)
+	}
 }
