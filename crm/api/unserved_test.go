@@ -63,6 +63,18 @@ func withBalancer(t *testing.T, servers string, drained ...string) (*fakeDaemon,
 	return f, c, text
 }
 
+func TestARenamedServerLosesItsWeight(t *testing.T) {
+	_, c, text := withBalancer(t, twoServers)
+	if _, err := c.SetServer(t.Context(), "lb", "a", "weight", ServerRequest{Weight: new(int)}); err != nil {
+		t.Fatal(err)
+	}
+	plan, err := c.Plan(t.Context(), document(strings.Replace(text, `"a"`, `"c"`, 1)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantWords(t, "the plan", strings.Join(plan.Undrained, ""), "was given weight 0 as a of lb, but has 1 as c")
+}
+
 func TestAConfigurationThatLeavesNoServer(t *testing.T) {
 	const b, noWeight = `server "b" { address = "10.0.1.2:80" }`, "server \"b\" {\naddress = \"10.0.1.2:80\"\nweight = 0\n}"
 	for name, story := range map[string]struct {

@@ -146,8 +146,13 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 	}
 	e.overridden(when, c, members)
 	for _, server := range after.Servers {
-		if was := formerly[server.Name]; settings[was].Drained && server.InRotation && (was != server.Name || c.oldID != c.id) {
+		switch was := formerly[server.Name]; {
+		case !server.InRotation || was == server.Name && c.oldID == c.id:
+		case settings[was].Drained:
 			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s is drained as %s of %s, but gets connections as %s of %s: a drain goes by name", when, server.Endpoint(), was, c.oldID, server.Name, c.id))
+		case settings[was].Weight != nil && *settings[was].Weight != server.Weight:
+			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s was given weight %d as %s of %s, but has %d as %s of %s: a weight goes by name",
+				when, server.Endpoint(), *settings[was].Weight, was, c.oldID, server.Weight, server.Name, c.id))
 		}
 	}
 }
