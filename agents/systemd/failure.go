@@ -38,7 +38,7 @@ func (s snapshot) failure() string {
 	case "protocol":
 		return "the service broke its start protocol (wrong Type= or missing notification)"
 	case "resources":
-		return "systemd lacked the resources to run it"
+		return "systemd could not prepare it, for lack of a file such as its EnvironmentFile= or of resources"
 	}
 	return "result " + s.Result
 }
