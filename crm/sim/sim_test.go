@@ -17,6 +17,7 @@ var past = []Options{
 	{Seed: 4006770, Nodes: 3, Duration: time.Minute},               // a daemon ended before it heard that a start was refused, so nobody could tell that nothing ran
 	{Seed: 5000584, Nodes: 5, Duration: time.Minute},               // the log heard that a node was switched on, and only then that it was off: it waited for that for ever
 	{Seed: 1006240, Nodes: 3, Duration: time.Minute},               // a database broke where nobody could fence it any more, and its file system kept it there
+	{Seed: 1013750},                       // a half that could not take over followed a leader, and later voted in the name of one who was back
 	{Seed: 401446},                        // a fencing from before a maintenance cost the majority, and nobody took over
 	{Seed: 988},                           // a node booted and was heard just before its device answered, and was switched off for the boot before
 	{Seed: 210067, Nodes: 3, Disks: true}, // a node that was cut off and came back started its services before it was let in

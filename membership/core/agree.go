@@ -335,6 +335,7 @@ func (n *Node) softState() {
 	if leader != 0 {
 		n.standing = 0
 	}
+	n.yieldToLeader()
 	n.notify([]Event{{Kind: LeaderChange, Term: term, Leader: leader}})
 	n.retryAtOnce()
 }

@@ -84,7 +84,17 @@ func (n *Node) dropOffRecords() {
 	}
 }
 
-// abandonTakeover ends a half's takeover that has timed out, because another voter died or
+// yieldToLeader stops answering for a fenced voter once another member leads. That member has a
+// real majority, so some of the other half are back, and its next barrier gives them the right again.
+//
+// Invariant: a member that has followed another leader since it took over never answers for a fenced voter.
+func (n *Node) yieldToLeader() {
+	if n.proxy.half && n.proxy.over == 0 && n.leader != 0 && n.leader != n.self.ID {
+		n.proxy.over, n.proxy.answers = n.term, nil
+	}
+}
+
+// abandonTakeover ends a half's takeover that has yielded or timed out, because another voter died or
 // a majority formed without this member. Raft must forget the answers given for the fenced
 // voter before its real messages are accepted again. So a leader waits until it has stepped
 // down, and a candidate until the next election.

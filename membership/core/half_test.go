@@ -177,3 +177,49 @@ func TestATakeoverThatCannotCommitIsAbandoned(t *testing.T) {
 	w.runUntil((halfLimit+2)*h.cfg.FailureTimeout, "that it follows", func() bool { return h.node.View().Quorum })
 	w.settle()
 }
+
+// behindInItsHalf is a half whose first member has had the other half fenced, and cannot be elected because
+// it lacks an entry of the second.
+func behindInItsHalf(t *testing.T) (w *world, first, second *machine) {
+	w = halves(t, 4)
+	first, second = w.hosts[0], w.hosts[1]
+	w.lead(second.id)
+	for _, h := range w.hosts[2:] {
+		h.losePower(time.Hour)
+	}
+	toFirst := [2]ID{second.id, first.id}
+	w.cut[toFirst] = true
+	second.say("only here")
+	w.runUntil(5*time.Second, "that the leader steps down", func() bool { return second.node.leader == 0 })
+	delete(w.cut, toFirst)
+	w.runUntil(15*time.Second, "the takeover", func() bool { return first.node.proxy.peer != 0 })
+	return w, first, second
+}
+
+func TestTheSurvivorWithTheNewestEntriesTakesOverInTheEnd(t *testing.T) {
+	w, _, second := behindInItsHalf(t)
+	w.runUntil((halfLimit+3)*second.cfg.FailureTimeout, "a leader", func() bool { return second.node.View().Leading })
+	mustWork(w)
+}
+
+// The fenced ones boot and elect the second survivor. When the halves part again, neither is a majority.
+func TestAMemberThatFollowsAnswersForNobody(t *testing.T) {
+	w, first, second := behindInItsHalf(t)
+	for _, h := range w.hosts[2:] {
+		h.start(true)
+	}
+	w.runUntil(10*time.Second, "the second survivor as leader", func() bool { return first.node.leader == second.id })
+	w.run(time.Second)
+	w.power.dead = w.now.Add(20 * time.Second)
+	for _, a := range w.hosts[:2] {
+		for _, b := range w.hosts[2:] {
+			w.cut[[2]ID{a.id, b.id}], w.cut[[2]ID{b.id, a.id}] = true, true
+		}
+	}
+	w.run(10 * time.Second)
+	if l := w.leader(); l != nil {
+		t.Errorf("%s leads half of the voters, and the other half runs", l.self.Name)
+	}
+	clear(w.cut)
+	w.settle()
+}
