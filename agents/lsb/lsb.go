@@ -1,13 +1,13 @@
 package lsb
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -116,15 +116,19 @@ func (a *Agent) answer(ctx context.Context, req agents.Request) agents.Result {
 }
 
 // saysNotRunning is whether a script has a status, and that is "not running". A broken script
-// exits with 1 or 2 whatever runs, and one without a status may exit with 3.
+// exits with 1 or 2 whatever runs. One without a status may exit with 3, as it does for any action
+// that it does not know, so the script must name the action where the shell chooses by it.
 func (a *Agent) saysNotRunning(ctx context.Context, req agents.Request, path string) bool {
 	text, err := os.ReadFile(path)
-	if err != nil || !bytes.Contains(text, []byte("status")) {
+	if err != nil || !statusAction.Match(text) {
 		return false
 	}
 	r := a.run.Exec(ctx, req, path, "status")
 	return r.Status == agents.Done && r.Code == 3
 }
+
+// statusAction matches "status" as a pattern of a case statement, in a comparison with the first argument, or the helper of sysvinit-utils that has one.
+var statusAction = regexp.MustCompile(`(?m)^(?:[^#\n]*(?:\bin|;;)[ \t])?[ \t]*\(?(?:[\w"'-]+[ \t]*\|[ \t]*)*["']?status["']?[ \t]*[|)]|^[^#\n]*\$\{?1\}?"? ==? ["']?status\b|^[^#\n]*/lib/init/init-d-script\b|\A#!.*/init-d-script\b`)
 
 // judge turns the answer to "status" into a monitor's.
 func judge(r agents.Result) agents.Result {
