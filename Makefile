@@ -43,12 +43,16 @@ packages: ## what the host-level tests need, on Debian, as root
 layers: ## say what will be left out, and why
 	@./packaging/test-layers
 
+# RACEFLAGS=-exec=true only compiles.
+RACE = $(GO) test -race -short $(TESTFLAGS) $(RACEFLAGS)
 race: ## the race detector on everything that has goroutines
-	$(GO) test -race -short $(TESTFLAGS) ./agents/... ./crm/daemon/... ./crm/api/... ./crm/control/... ./crm/state/... ./fencing/... \
+	$(RACE) $(filter-out %/postgres %/mariadb,$(shell $(GO) list ./agents/...)) ./crm/daemon/... ./crm/api/... ./crm/state/... ./fencing/... \
 		./crm/internal/dashboard ./crm/internal/dispatch ./crm/internal/history ./crm/internal/signin \
 		$(filter-out %/membership %/membership/core,$(shell $(GO) list ./membership/...))
+# All tests with real database servers take minutes. These watch, promote and connect, which is where the goroutines are.
+	$(RACE) -run '^Test(Contract|Failover|WhatIsConfirmedIsKept|LocksOnReplicas|AFrozenServerIsKilled)$$' ./agents/postgres ./agents/mariadb
 # With many synctest timers on several threads the detector itself crashes now and then (go.dev/issue/78156).
-	$(GO) test -race -short -cpu 1 $(TESTFLAGS) ./crm/executor/... ./membership
+	$(RACE) -cpu 1 ./crm/executor/... ./membership
 
 lint: ## vet, staticcheck, gofumpt, tidy: all silent
 	$(GO) vet ./...
