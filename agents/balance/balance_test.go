@@ -379,7 +379,7 @@ func TestAFlushWhileTheDaemonIsDownIsRepaired(t *testing.T) {
 	lb.expect(agents.Monitor, agents.NotRunning)
 }
 
-func TestNothingIsRepairedInMaintenance(t *testing.T) {
+func TestWhatAPersonDoesToATableInMaintenanceStays(t *testing.T) {
 	n := newNetwork(t, false)
 	_, params := n.three()
 	lb := newNode(t, newCluster(), params).start()
@@ -387,7 +387,7 @@ func TestNothingIsRepairedInMaintenance(t *testing.T) {
 	for what, damage := range map[string]func(){
 		"changed by somebody else": func() { c.FlushSet(&nftables.Set{Table: ours, Name: "slots"}) },
 		"was changed":              func() { c.FlushTable(ours) },
-		"was removed":              c.FlushRuleset,
+		"was removed":              func() { lb.byHand(agents.Stop) },
 	} {
 		lb.leftAlone.Store(true)
 		damage()
@@ -402,6 +402,25 @@ func TestNothingIsRepairedInMaintenance(t *testing.T) {
 			t.Errorf("the table %s, and a connection gives: %v", what, err)
 		}
 		lb.leftAlone.Store(false)
+		lb.expect(agents.Monitor, agents.OK)
+		n.reaches("tcp", 80, "a b c")
+	}
+}
+
+func TestAFlushInMaintenanceLosesNoConnection(t *testing.T) {
+	n := newNetwork(t, false)
+	_, params := n.three()
+	lb := newNode(t, newCluster(), params).start()
+	busy := keepBusy(t, n.connect("tcp", 80, 20))
+	lb.leftAlone.Store(true)
+	for range 2 {
+		flushRuleset(t)
+		if e := lb.event(true); !strings.Contains(e.Reason, "put back") {
+			t.Errorf("the watch says %q", e.Reason)
+		}
+		if lost := busy.losses(); lost > 0 {
+			t.Errorf("%d connections were lost", lost)
+		}
 		lb.expect(agents.Monitor, agents.OK)
 		n.reaches("tcp", 80, "a b c")
 	}

@@ -88,6 +88,16 @@ func (d *director) writeMemo(m memo) {
 	}
 }
 
+// disownMemo makes the memo say that a table which is gone was stopped. A stop by hand runs in a process
+// of its own, and the daemon would otherwise put the table back.
+func (r *resource) disownMemo() {
+	if m := r.readMemo(); m != nil {
+		m.Boot = ""
+		text, _ := json.Marshal(m)                                                           // it was just read from JSON
+		_ = renameio.WriteFile(r.memoPath(), text, 0o600, renameio.WithTempDir(r.agent.dir)) // the removal that follows tells of an error
+	}
+}
+
 func (r *resource) removeMemo() error {
 	if err := os.Remove(r.memoPath()); !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR) {
 		return err

@@ -87,6 +87,14 @@ func (n *node) expect(action agents.Action, code agents.Code) agents.Result {
 	return r
 }
 
+// byHand runs an action in an agent of its own, as 'crm resource debug' does.
+func (n *node) byHand(action agents.Action) {
+	n.t.Helper()
+	other := &node{t: n.t, params: n.params, agent: New(Config{RunDir: n.dir})}
+	defer other.agent.Close()
+	other.expect(action, agents.OK)
+}
+
 func (n *node) start() *node {
 	n.t.Helper()
 	n.expect(agents.Start, agents.OK)

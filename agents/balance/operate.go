@@ -187,6 +187,9 @@ func (r *resource) stop(s Service) agents.Result {
 		defer d.guard.Close() // it keeps connections translated until they are all forgotten
 		d.guard = nil
 	}
+	if r.director == nil {
+		r.disownMemo()
+	}
 	r.dismiss()
 	r.unrepaired.Store(nil)
 	err := r.remove(last)

@@ -36,7 +36,7 @@ func shutOut(rules *nft.Ruleset, l layout, peers []Peer) (out []Objection) {
 	}
 	for _, o := range found {
 		cause, where := o.cause()
-		text := fmt.Sprintf("%s drops new connections of other nodes, so the cluster may cease to work at any time: add %s %s", cause, o.remedies(), where)
+		text := fmt.Sprintf("%s drops new connections of other nodes, so the cluster works only while no other node does the same: add %s %s", cause, o.remedies(), where)
 		out = append(out, Objection{Text: text, Certain: true, OfCluster: true})
 	}
 	return out

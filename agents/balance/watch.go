@@ -14,7 +14,7 @@ type watch struct {
 	events    chan agents.Event
 }
 
-// Watch has the table repaired when somebody else changes it, unless the resource is left alone. It
+// Watch has the table repaired when somebody else changes it, as far as [director.mayRepair] allows. It
 // tells of that, and of changes that the monitor would report. A table that is here when the watch
 // begins, as after a restart of the daemon, is taken over.
 func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.Event)) error {
@@ -34,7 +34,7 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 	r.watch = w
 	if _, runs := r.adopt(s); !runs {
 		r.tell(false, "%s does not run here", r.name)
-	} else if d := r.director; d.condition != table.Intact && !r.mayRepair() {
+	} else if d := r.director; d.condition != table.Intact && !d.mayRepair() {
 		r.tell(false, "%s", d.damage(d.condition))
 	}
 	r.release()
@@ -55,8 +55,20 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 }
 
 // mayRepair is false without a watch, since only the watch knows about maintenance.
-func (r *resource) mayRepair() bool {
-	return r.watch != nil && (r.watch.leftAlone == nil || !r.watch.leftAlone())
+//
+// In maintenance, what a person has changed or stopped stays so. An nftables table that is gone without
+// a stop went with a reload of the firewall, and a maintenance promises that the service keeps running.
+func (d *director) mayRepair() bool {
+	switch {
+	case d.watch == nil:
+		return false
+	case d.watch.leftAlone == nil || !d.watch.leftAlone():
+		return true
+	case d.condition != table.Absent || d.applied.Method != table.NAT:
+		return false
+	}
+	m := d.readMemo()
+	return m != nil && m.ofThisBoot()
 }
 
 // tell sends an event to the watch, if there is one. When many wait, one more changes nothing.

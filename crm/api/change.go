@@ -152,7 +152,7 @@ func (s *Server) change(r *http.Request, cmd state.Command, object, text string)
 		if same {
 			text = unchangedText(st, cmd, text)
 		}
-		return &Change{DryRun: true, Changed: !same, Plan: plan, Object: object, Text: text, Notes: append(notes, unguardedTables(st, cmd)...)}, nil
+		return &Change{DryRun: true, Changed: !same, Plan: plan, Object: object, Text: text, Notes: notes}, nil
 	}
 	notes, err := s.lookFirst(r, cmd)
 	if err != nil {
@@ -162,7 +162,7 @@ func (s *Server) change(r *http.Request, cmd state.Command, object, text string)
 	if err != nil {
 		return nil, err
 	}
-	c.Notes = append(notes, unguardedTables(s.backend.State(), cmd)...)
+	c.Notes = notes
 	return c, nil
 }
 

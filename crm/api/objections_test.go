@@ -35,23 +35,6 @@ func TestAFirewallIsCriticalOnlyWhereItStopsClientsNow(t *testing.T) {
 	}
 }
 
-func TestAMaintenanceOfTheDirectorWarnsOfAFlush(t *testing.T) {
-	f, c, _ := withBalancer(t, twoServers)
-	director := f.mustPlace(t, "lb")
-	for _, node := range []string{"n1", "n2"} {
-		change, err := c.Node(t.Context(), node, "maintenance", NodeRequest{}, false)
-		if err != nil || (len(change.Notes) > 0) != (node == director) {
-			t.Errorf("%s: %+v, %v", node, change, err)
-		}
-	}
-	for resource, notes := range map[string]int{"app": 0, "lb": 1} {
-		change, err := c.Resource(t.Context(), resource, "unmanage", ResourceRequest{}, false)
-		if err != nil || len(change.Notes) != notes {
-			t.Errorf("%s: %+v, %v", resource, change, err)
-		}
-	}
-}
-
 type stalled struct{ *fakeDaemon }
 
 func (s stalled) Cluster() Cluster {

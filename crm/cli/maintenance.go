@@ -60,7 +60,6 @@ func (a *App) maintenanceOn(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	a.tellNotes(change)
 	return a.changed(ctx, change)
 }
 
