@@ -48,7 +48,7 @@ func (c Cluster) Ailments() []string {
 	if c.Stalled {
 		out = append(out, c.stall())
 	}
-	return slices.Concat(out, c.stateFault(), c.Unwatched, c.Unmended, c.Strays)
+	return slices.Concat(out, c.stateFault(), c.Unwatched, c.Unmended, c.ShutOut, c.Strays)
 }
 
 func (c Cluster) stall() string {
@@ -70,7 +70,7 @@ const AilmentsAttribute = "holdfast-ailments"
 // ForOthers is that attribute's value: a line for each ailment that the others do not see by
 // themselves. It is in the log, so it has no figures that change all the time.
 func (c Cluster) ForOthers() string {
-	lines := slices.Concat(c.AtBoot, c.Unfit, c.stateFault(), c.Unwatched, c.Unmended, c.LostAlerts)
+	lines := slices.Concat(c.AtBoot, c.Unfit, c.stateFault(), c.Unwatched, c.Unmended, c.ShutOut, c.LostAlerts)
 	if c.Disk.fault() != "" {
 		lines = append(lines, fmt.Sprintf("the disk under %s is nearly full: make room before this node can not follow the cluster any more", c.Disk.Path))
 	}

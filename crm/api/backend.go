@@ -97,7 +97,8 @@ type Cluster struct {
 	AtBoot []string `json:"at-boot,omitempty"` // warnings of resources that this node starts at boot, by itself
 
 	Unfit      []string `json:"-"` // what this node may have to run and could not, each by [CouldNotRun]
-	Unmended   []string `json:"-"` // the tables of virtual servers that were damaged here in maintenance; a firewall that shuts out members
+	Unmended   []string `json:"-"` // the tables of virtual servers that were damaged here in maintenance
+	ShutOut    []string `json:"-"` // warnings that this node or another accepts no new connections of members
 	Unwatched  []string `json:"-"` // a warning that this node's watchdog does not work
 	LostAlerts []string `json:"-"` // warnings of alerts that this node could not deliver
 

@@ -56,7 +56,7 @@ func (s *Server) status(now time.Time) *Status {
 	b.warnStillOff()
 	b.shutOut()
 	for _, fault := range b.cluster.Ailments() {
-		if slices.Contains(b.cluster.Strays, fault) || slices.Contains(b.cluster.Unmended, fault) { // "here" says nothing in a browser
+		if slices.Contains(slices.Concat(b.cluster.Strays, b.cluster.Unmended, b.cluster.ShutOut), fault) { // "here" says nothing in a browser
 			fault = b.cluster.Self + ": " + fault
 		}
 		b.warn("%s", fault)

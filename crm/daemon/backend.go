@@ -94,9 +94,7 @@ func (d *Daemon) Cluster() api.Cluster {
 	c.AtBoot, c.FailureTimeout = d.enabled.list(), time.Duration(d.failureTimeout.Load())
 	c.Unfit, c.LostAlerts = d.unfit.list(), d.lostAlerts.Warnings(time.Now())
 	c.Unmended, c.Stalled = d.unmended(), v.Quorum && d.stall.lasts(time.Now())
-	for _, o := range d.firewall.list(true) { // not only by the log, which may be stuck for this reason
-		c.Unmended = append(c.Unmended, o.Text)
-	}
+	c.ShutOut = d.shutOut(v)
 	if text := d.notWatched(); text != "" {
 		c.Unwatched = []string{text}
 	}

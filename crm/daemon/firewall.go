@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
 // firewallEvery is how often an unchanged ruleset is judged again: addresses and routes may have changed.
@@ -59,4 +60,20 @@ func (w *firewallWatch) list(ofCluster bool) []balance.Objection {
 		return slices.DeleteFunc(slices.Clone(*found), func(o balance.Objection) bool { return o.OfCluster != ofCluster })
 	}
 	return nil
+}
+
+// shutOut warns of this node's firewall and of those of the peers that have to call back. These warnings do not
+// depend on the log, which may be stuck for this reason.
+func (d *Daemon) shutOut(v core.View) (warnings []string) {
+	for _, o := range d.firewall.list(true) {
+		warnings = append(warnings, o.Text)
+	}
+	shut := d.net.Shut()
+	for _, m := range v.Members {
+		if slices.Contains(shut, m.ID) {
+			warnings = append(warnings, m.Name+" accepts no new TCP connections to the cluster's port, so the cluster works only while this node does: "+
+				"open the port in the firewall of "+m.Name)
+		}
+	}
+	return warnings
 }

@@ -120,11 +120,15 @@ func (n *Net) dispatch(ctx context.Context, link int, conn *tls.Conn, c *tracked
 	if err != nil {
 		return err
 	}
-	if state.NegotiatedProtocol == PeerProtocol {
+	switch state.NegotiatedProtocol {
+	case PeerProtocol:
 		n.receiveMessages(link, conn, c, p)
-		return nil
+	case callbackProtocol:
+		n.calledBack(p, link, conn)
+	default:
+		return n.offer(state.NegotiatedProtocol, conn)
 	}
-	return n.offer(state.NegotiatedProtocol, conn)
+	return nil
 }
 
 func (n *Net) serveJoin(ctx context.Context, conn *tls.Conn) error {

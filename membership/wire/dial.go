@@ -90,7 +90,7 @@ func (n *Net) race(ctx context.Context, p *peer, protocol string, links []int) (
 
 // try is one runner of the race.
 func (n *Net) try(ctx context.Context, p *peer, link int, protocol string, results chan<- attempt) {
-	conn, err := n.dialLink(ctx, p, link, protocol)
+	conn, err := n.dialLink(ctx, p, link, protocol, n.openEitherWay)
 	select {
 	case results <- attempt{conn, link, err}:
 	case <-ctx.Done():
@@ -100,8 +100,15 @@ func (n *Net) try(ctx context.Context, p *peer, link int, protocol string, resul
 	}
 }
 
-// dialLink connects on one link, from this node's address there.
-func (n *Net) dialLink(ctx context.Context, p *peer, link int, protocol string) (_ *tls.Conn, err error) {
+// openDirectly opens a TCP connection on one link, from this node's address there.
+func (n *Net) openDirectly(ctx context.Context, p *peer, link int) (net.Conn, error) {
+	addr, _ := p.addr(link)
+	dialer := net.Dialer{LocalAddr: hostOf(n.links[link].local)}
+	return dialer.DialContext(ctx, "tcp", addr.String())
+}
+
+// dialLink opens a connection on one link and shakes hands.
+func (n *Net) dialLink(ctx context.Context, p *peer, link int, protocol string, open func(context.Context, *peer, int) (net.Conn, error)) (_ *tls.Conn, err error) {
 	ctx, cancel := context.WithTimeout(ctx, n.timing.Dial)
 	defer cancel()
 	addr, _ := p.addr(link)
@@ -110,8 +117,7 @@ func (n *Net) dialLink(ctx context.Context, p *peer, link int, protocol string) 
 			err = fmt.Errorf("link %d, %s: %w", link, addr, identity.ExplainRefusal(err))
 		}
 	}()
-	dialer := net.Dialer{LocalAddr: hostOf(n.links[link].local)}
-	raw, err := dialer.DialContext(ctx, "tcp", addr.String())
+	raw, err := open(ctx, p, link)
 	if err != nil {
 		return nil, err
 	}

@@ -18,7 +18,8 @@
 // dropped when the peer is away or the queue overflows: raft sends again. The
 // stream takes the first link that answers, in the order that [Net.Prefer] gives,
 // leaves a link that stops making progress within a second, and returns to a
-// better one later.
+// better one later. A peer that is heard but accepts no connections is asked to call
+// back (callback.go).
 //
 // Datagrams are sealed with AES-256-GCM under a key that belongs to one pair of
 // nodes, one direction and one run of the sending daemon (datagram.go). Forged,

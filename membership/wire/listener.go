@@ -30,7 +30,7 @@ type Listener struct {
 func (n *Net) Listener(protocol string) net.Listener {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if protocol == PeerProtocol || protocol == identity.JoinProtocol || protocol == "" || n.listeners[protocol] != nil {
+	if protocol == PeerProtocol || protocol == callbackProtocol || protocol == identity.JoinProtocol || protocol == "" || n.listeners[protocol] != nil {
 		panic(fmt.Sprintf("wire: protocol %q is taken", protocol))
 	}
 	l := &Listener{n: n, protocol: protocol, conns: make(chan net.Conn, backlog), done: make(chan struct{})}
@@ -92,7 +92,7 @@ func (l *Listener) shut() {
 func (n *Net) protocols() []string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	out := []string{PeerProtocol}
+	out := []string{PeerProtocol, callbackProtocol}
 	for p := range n.listeners {
 		out = append(out, p)
 	}

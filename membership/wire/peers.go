@@ -2,6 +2,7 @@ package wire
 
 import (
 	"fmt"
+	"net"
 	"net/netip"
 	"slices"
 	"sync/atomic"
@@ -35,6 +36,7 @@ type pair struct {
 	sealer *sealer
 	opener *opener
 	links  [MaxLinks]linkMeter
+	calls  [MaxLinks]callbacks
 
 	// The newest run of the peer that was heard, and when, in nanoseconds since
 	// the Net began.
@@ -172,6 +174,9 @@ func (n *Net) pairWith(self core.ID, info core.Peer) (*pair, error) {
 		return nil, err
 	}
 	p := &pair{sealer: s, opener: &opener{key: key, from: info.ID, to: self, self: markOf(n.salt)}}
+	for link := range p.calls {
+		p.calls[link].arrived = make(chan net.Conn)
+	}
 	n.pairs[id] = p
 	return p, nil
 }

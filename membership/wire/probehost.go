@@ -36,7 +36,7 @@ func (n *Net) ProbeHost(ctx context.Context, to core.ID) string {
 			continue
 		}
 		if n.spawn(func(context.Context) {
-			conn, err := n.dialLink(ctx, p, link, PeerProtocol)
+			conn, err := n.dialLink(ctx, p, link, PeerProtocol, n.openDirectly)
 			if conn != nil {
 				conn.NetConn().Close()
 			}

@@ -111,6 +111,10 @@ func (n *Net) receiveDatagram(link int, source netip.AddrPort, pkt []byte, at ti
 	p.pair.hear(markOf(h.salt), at.Sub(n.began))
 	m.received.Add(1)
 	m.last.Store(at.UnixNano())
+	if string(payload) == callbackRequest {
+		n.callBack(p, link)
+		return
+	}
 	n.handler.Datagram(h.from, h.boot, link, append([]byte(nil), payload...), at)
 }
 
