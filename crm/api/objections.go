@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // ObjectionsAttribute is the attribute in which a node tells what keeps its kernel from balancing as configured.
@@ -38,6 +39,21 @@ func objectionsIn(st *state.State) (all []objection) {
 		}
 	}
 	return all
+}
+
+// droppedAfter says which virtual server would move from a node where it serves to one whose firewall is
+// known to drop its clients, or "".
+func droppedAfter(st *state.State, from, to []policy.Placement) string {
+	all, present := objectionsIn(st), byResource(from)
+	stopping := func(resource, node string) int {
+		return slices.IndexFunc(all, func(o objection) bool { return o.node == node && slices.Contains(o.Stops, resource) })
+	}
+	for _, at := range arrivals(st, from, to) {
+		if i := stopping(at.resource, at.node); i >= 0 && stopping(at.resource, present[at.resource][0].Node) < 0 {
+			return at.resource + " would not serve on " + all[i].String()
+		}
+	}
+	return ""
 }
 
 // ofObjections finds the directors that stop clients now.

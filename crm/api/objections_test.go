@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -32,6 +33,26 @@ func TestAFirewallIsCriticalOnlyWhereItStopsClientsNow(t *testing.T) {
 		if st.Health != x.health || len(reasons) != 1 || !slices.Contains(st.Warnings, want) || slices.Contains(st.VirtualServers[0].Faults, want) != x.onDirector {
 			t.Errorf("%s: %s, %q, %q, %q", name, st.Health, reasons, st.Warnings, st.VirtualServers[0].Faults)
 		}
+	}
+}
+
+func TestAMoveBehindAFirewallThatDropsClientsNeedsForce(t *testing.T) {
+	f, c, _ := withBalancer(t, twoServers)
+	director := f.mustPlace(t, "lb")
+	backup := map[bool]string{true: "n2", false: "n1"}[director == "n1"]
+	drops := func(node string) {
+		said := ObjectionsText([]balance.Objection{{Text: "it drops", Resources: []string{"lb"}, Stops: []string{"lb"}, Certain: true}})
+		f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: ObjectionsAttribute, Value: said}})
+	}
+	drops(backup)
+	_, standby := c.Node(t.Context(), director, "standby", NodeRequest{}, false)
+	_, move := c.Resource(t.Context(), "lb", "move", ResourceRequest{Node: backup}, false)
+	for _, err := range []error{standby, move} {
+		wantWords(t, "the refusal", fmt.Sprint(err), "lb would not serve on "+backup+": it drops", "-F")
+	}
+	drops(director) // nothing gets worse then
+	if _, err := c.Node(t.Context(), director, "standby", NodeRequest{}, false); err != nil {
+		t.Error(err)
 	}
 }
 

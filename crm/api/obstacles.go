@@ -72,7 +72,7 @@ func (s *Server) unstartable(ctx context.Context, st *state.State, from, to []po
 		doubts = append(doubts, fmt.Sprintf("%s would fail to start on %s", name, said))
 	}
 	if why == "" {
-		why = s.barredByFailures(st, from, to, now)
+		why = cmp.Or(s.barredByFailures(st, from, to, now), droppedAfter(st, from, to))
 	}
 	return why, append(doubts, silent...)
 }
