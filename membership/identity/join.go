@@ -110,6 +110,9 @@ func dialPinned(ctx context.Context, addr netip.AddrPort, pin [pinSize]byte) (*t
 	ctx, cancel := context.WithTimeout(ctx, joinConnectTimeout)
 	defer cancel()
 	conn, err := dialer.DialContext(ctx, "tcp", addr.String())
+	if silent := (*net.OpError)(nil); errors.As(err, &silent) && silent.Op == "dial" && silent.Timeout() {
+		return nil, server, fmt.Errorf("connecting: %w (is port %d open in that node's firewall, for TCP and UDP?)", err, addr.Port())
+	}
 	if err != nil {
 		return nil, server, fmt.Errorf("connecting: %w", err)
 	}
