@@ -31,7 +31,7 @@ func Firewall(sites []Site, peers ...Peer) []Objection {
 	if err != nil {
 		return []Objection{{Text: "the firewall could not be judged: " + err.Error()}}
 	}
-	return slices.Concat(shutOut(rules, l, peers), judgeFirewall(rules, l, sites), legacyTables())
+	return slices.Concat(shutOut(rules, l, peers), judgeFirewall(rules, l, sites), droppedChecks(rules, l, sites), legacyTables())
 }
 
 // FirewallGeneration changes whenever the ruleset of nftables does.

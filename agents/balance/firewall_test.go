@@ -233,6 +233,36 @@ func TestAFirewallThatShutsOutPeersIsNamed(t *testing.T) {
 	}
 }
 
+func TestAFirewallThatDropsTheChecksIsNamed(t *testing.T) {
+	needsProgram(t, "nft")
+	bothFamilies(t, func(t *testing.T, n *network) {
+		servers, params := n.three("checks", "tcp")
+		site, last := Site{Resource: "lb", Params: params}, servers[2].addrPort().String()
+		for _, x := range []struct {
+			rules string
+			stops int
+		}{
+			{closed("output", "tcp dport 22 accept"), 1},
+			{chainOf("input", "accept", "tcp sport 8080 drop"), 1},
+			{chainOf("output", "accept", map[bool]string{false: "ip", true: "ip6"}[n.ipv6]+" daddr "+servers[2].Address.String()+" tcp dport 8080 drop"), 0},
+		} {
+			run(t, "nft", "table inet fw {\n"+x.rules+"}")
+			said := objectionsTo(site)
+			m := remedy.FindStringSubmatch(said)
+			if m == nil || !strings.Contains(said, "drops the checks of lb") || !strings.Contains(said, last) || len(Firewall([]Site{site})[0].Stops) != x.stops {
+				t.Fatalf("with %s: %q", x.rules, said)
+			}
+			run(t, "nft", "insert rule "+m[2]+" "+m[3])
+			conn, err := net.DialTimeout("tcp", last, patience)
+			if must(t, err); objectionsTo(site) != "" {
+				t.Errorf("after the remedy for %s: %q", x.rules, objectionsTo(site))
+			}
+			conn.Close()
+			run(t, "nft", "delete table inet fw")
+		}
+	})
+}
+
 func objectionsTo(site Site) string {
 	var lines []string
 	for _, o := range Firewall([]Site{site}) {

@@ -25,7 +25,7 @@ var programs = make(chan struct{}, MaxPrograms)
 
 // Run asks once. If ctx ends first, the answer is Unable.
 func (c Check) Run(ctx context.Context, t Target) Answer {
-	t = c.resolve(t)
+	t = c.Resolve(t)
 	a := Answer{Asked: plain.Line(c.question(t), maxText)}
 	if c.Kind == Exec { // the wait for a turn does not count against the timeout
 		select {
@@ -55,8 +55,8 @@ func (c Check) Run(ctx context.Context, t Target) Answer {
 	return a
 }
 
-// resolve returns the host and port to ask.
-func (c Check) resolve(t Target) Target {
+// Resolve returns the host and port to ask.
+func (c Check) Resolve(t Target) Target {
 	standard := map[Kind]int{HTTP: 80, DNS: 53, SMTP: 25}[c.Kind]
 	if c.tls {
 		standard = 443
