@@ -144,7 +144,7 @@ func (s *Server) failingMove(ctx context.Context, f *forecast, name, node string
 	starts = slices.Concat(starts, arrivals(f.from, running, f.after.Plan.Placement), restarts(f.from, running, f.after.Plan.Actions))
 	at, why, unsure := s.firstObstacle(ctx, f.from, starts, f.now)
 	if f.doubts = unsure; why == "" {
-		return droppedAfter(f.from, running, f.after.Plan.Placement)
+		return s.unservedAfter(ctx, f.from, running, f.after.Plan.Placement, f.now)
 	}
 	if !parts[at.resource] {
 		name = at.resource

@@ -1,10 +1,14 @@
 package api
 
 import (
+	"context"
 	"encoding/json"
 	"slices"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/lb"
+	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -41,19 +45,47 @@ func objectionsIn(st *state.State) (all []objection) {
 	return all
 }
 
-// droppedAfter says which virtual server would move from a node where it serves to one whose firewall is
-// known to drop its clients, or "".
-func droppedAfter(st *state.State, from, to []policy.Placement) string {
+// unservedAfter says which virtual server would move from a node where it serves to one whose firewall is
+// known to drop its clients, or from which no server passes its checks. It is "" if there is none.
+func (s *Server) unservedAfter(ctx context.Context, st *state.State, from, to []policy.Placement, now time.Time) string {
+	ctx, cancel := context.WithTimeout(ctx, askLimit)
+	defer cancel()
 	all, present := objectionsIn(st), byResource(from)
-	stopping := func(resource, node string) int {
-		return slices.IndexFunc(all, func(o objection) bool { return o.node == node && slices.Contains(o.Stops, resource) })
-	}
 	for _, at := range arrivals(st, from, to) {
-		if i := stopping(at.resource, at.node); i >= 0 && stopping(at.resource, present[at.resource][0].Node) < 0 {
+		if lb.Params(state.FindResource(st.Config.Policy, at.resource)) == nil || stopping(all, at.resource, present[at.resource][0].Node) >= 0 {
+			continue
+		}
+		if i := stopping(all, at.resource, at.node); i >= 0 {
 			return at.resource + " would not serve on " + all[i].String()
+		}
+		round := precheck.Arriving(st, now, s.backend.Cluster().addresses(), at.resource, at.node)
+		s.askAll(ctx, round) // no answer is no objection
+		if why := round.NonePasses(); why != "" {
+			return at.resource + " would not serve on " + at.node + ", which reaches no good server: " + discreet(st, []string{why})
 		}
 	}
 	return ""
+}
+
+// refuseUnfit refuses to open nodes to a virtual server that serves elsewhere, if their firewall is known to drop its
+// clients. The move may come much later, as after a tracked script has passed, so no plan is asked.
+func (s *Server) refuseUnfit(nodes []string, concerns func(resource string) bool) error {
+	v := lb.View{State: s.backend.State()}
+	all := objectionsIn(v.State)
+	for _, o := range all {
+		for _, resource := range o.Stops {
+			director := v.Director(resource)
+			if slices.Contains(nodes, o.node) && concerns(resource) && director != "" && stopping(all, resource, director) < 0 {
+				return errorf(Unsafe, "%s may move, and would not serve on %s (-F does it all the same)", resource, o)
+			}
+		}
+	}
+	return nil
+}
+
+// stopping is the index of an objection that stops a virtual server's clients on a node, or -1.
+func stopping(all []objection, resource, node string) int {
+	return slices.IndexFunc(all, func(o objection) bool { return o.node == node && slices.Contains(o.Stops, resource) })
 }
 
 // ofObjections finds the directors that stop clients now.

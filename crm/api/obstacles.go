@@ -72,7 +72,10 @@ func (s *Server) unstartable(ctx context.Context, st *state.State, from, to []po
 		doubts = append(doubts, fmt.Sprintf("%s would fail to start on %s", name, said))
 	}
 	if why == "" {
-		why = cmp.Or(s.barredByFailures(st, from, to, now), droppedAfter(st, from, to))
+		why = s.barredByFailures(st, from, to, now)
+	}
+	if why == "" {
+		why = s.unservedAfter(ctx, st, from, to, now)
 	}
 	return why, append(doubts, silent...)
 }

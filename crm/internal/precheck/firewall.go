@@ -33,15 +33,23 @@ func Sites(st *state.State, now time.Time, addresses map[string][]string) map[st
 	return v.Sites(Possible(st.AsConfigured(now)))
 }
 
-// AskFirewalls asks about the firewall for the virtual servers of the round.
+// AskFirewalls asks about the firewall for the virtual servers of the round. The round of a configuration also
+// asks members that are in standby or banned, for that is when firewalls are worked on.
 func (r *Round) AskFirewalls(now time.Time, addresses map[string][]string) {
 	st := *r.state
 	if r.after != nil {
 		st.Config.Policy, st.Removed = r.after, nil
 	}
+	asked, anywhere := map[string]map[string]bool{}, map[string]bool{}
+	for node, questions := range r.Questions {
+		asked[node] = map[string]bool{}
+		for _, q := range questions {
+			asked[node][state.BaseName(q.Resource)], anywhere[state.BaseName(q.Resource)] = true, true
+		}
+	}
 	for node, sites := range Sites(&st, now, addresses) {
 		sites = slices.DeleteFunc(sites, func(s balance.Site) bool {
-			return !slices.ContainsFunc(r.Questions[node], func(q Question) bool { return state.BaseName(q.Resource) == s.Resource })
+			return !asked[node][s.Resource] && !(r.after != nil && anywhere[s.Resource] && st.Nodes[node] != nil && st.Nodes[node].Phase == state.PhaseMember)
 		})
 		if text, err := json.Marshal(sites); err == nil && len(sites) > 0 {
 			r.Questions[node] = append(r.Questions[node], Question{Resource: sites[0].Resource, Agent: admitsClients, Params: map[string]string{"sites": string(text)}})
