@@ -220,9 +220,8 @@ func (r *reader) duration(name, text string, standard time.Duration) time.Durati
 	return d
 }
 
-// unknown reports pcmk_* names that mean nothing: a typing error there would
-// otherwise silently drop a delay or a host list.
-func (r *reader) unknown() {
+// ownParameters are the pcmk_* names that mean something.
+var ownParameters = func() map[string]bool {
 	known := map[string]bool{}
 	for _, n := range []string{"host_list", "host_map", "host_check", "host_argument", "delay_base", "delay_max", "action_limit"} {
 		known["pcmk_"+n] = true
@@ -232,8 +231,14 @@ func (r *reader) unknown() {
 			known["pcmk_"+string(a)+"_"+n] = true
 		}
 	}
+	return known
+}()
+
+// unknown reports pcmk_* names that mean nothing: a typing error there would
+// otherwise silently drop a delay or a host list.
+func (r *reader) unknown() {
 	for _, name := range slices.Sorted(maps.Keys(r.device.Params)) {
-		if strings.HasPrefix(name, "pcmk_") && !known[name] {
+		if strings.HasPrefix(name, "pcmk_") && !ownParameters[name] {
 			r.problem("%s is not a parameter of fence devices", name)
 		}
 	}

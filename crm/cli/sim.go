@@ -120,7 +120,7 @@ func (a *App) simulateSeeds(ctx context.Context, o sim.Options, seeds uint64, jo
 
 // runSeeds runs seeds in this process, and tells of each.
 func (a *App) runSeeds(ctx context.Context, o sim.Options, seeds uint64, tell func(simSummary)) {
-	defer debug.SetGCPercent(debug.SetGCPercent(800)) // a run's heap is small, and gone after a moment
+	defer debug.SetGCPercent(debug.SetGCPercent(1600)) // a run's heap is small, and gone after a moment
 	for range seeds {
 		r, err := sim.Run(ctx, o)
 		if err != nil {

@@ -196,7 +196,7 @@ func (d *Detector) beats(now time.Time, own Own) []Beat {
 	if own.Unread {
 		h.Settled, h.Row = false, nil
 	}
-	var beats []Beat
+	beats := make([]Beat, 0, len(d.peers))
 	size := 64 // the later ones are about as long as the first
 	for _, p := range d.peers {
 		if !d.talksTo(p) {
