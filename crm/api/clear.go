@@ -3,23 +3,19 @@ package api
 import (
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
 // clear removes the bans, preferences and moves of a resource, or of those the ones that
 // are about a node.
-func (s *Server) clear(r *http.Request, name, node string, force bool) (any, error) {
+func (s *Server) clear(r *http.Request, name, node string) (any, error) {
 	if !dryRun(r) {
 		if err := s.catchUp(r.Context()); err != nil {
 			return nil, err
 		}
 	}
 	set := s.backend.State().Settings
-	if err := s.refuseUnfitAfterBans(name, node); err != nil && !force {
-		return nil, err
-	}
 	var cmds []state.Command
 	for _, rule := range set.Rules {
 		if rule.Resource == name && rule.Node == node {
@@ -52,20 +48,6 @@ func (s *Server) clear(r *http.Request, name, node string, force bool) (any, err
 		}
 	}
 	return s.change(r, cmds[last], name, text)
-}
-
-// refuseUnfitAfterBans is [Server.refuseUnfit] for the nodes whose bans a clear removes.
-func (s *Server) refuseUnfitAfterBans(name, node string) error {
-	st := s.backend.State()
-	var nodes []string
-	for _, rule := range st.Settings.Rules {
-		if rule.Resource == name && (node == "" || rule.Node == node) && strings.HasPrefix(rule.Score, "-") {
-			nodes = append(nodes, rule.Node)
-		}
-	}
-	return s.refuseUnfit(nodes, func(resource string) bool {
-		return resource == name || withVirtualServers(st.Config.Policy, name)[resource]
-	})
 }
 
 func aboutNode(node string) string {

@@ -17,7 +17,7 @@ import (
 // NodeRequest are the arguments of a verb on a node.
 type NodeRequest struct {
 	UntilReboot bool   `json:"until-reboot,omitempty"` // standby
-	Force       bool   `json:"force,omitempty"`        // standby, online: though a service would suffer
+	Force       bool   `json:"force,omitempty"`        // standby: though a degraded instance would be promoted
 	Reason      string `json:"reason,omitempty"`       // fence
 	Off         bool   `json:"off,omitempty"`          // fence: leave it off
 	Typed       string `json:"typed,omitempty"`        // confirm-off: the node's name, as a person typed it
@@ -58,9 +58,6 @@ func (s *Server) changeNode(r *http.Request) (any, error) {
 	case "standby":
 		return s.standby(r, node, req)
 	case "online":
-		if err := s.refuseUnfit(strings.Split(node, ","), func(string) bool { return true }); err != nil && !req.Force {
-			return nil, err
-		}
 		return set(s.leaves("standby", func(n policy.NodeView) bool { return n.Standby }), state.SetNode{Standby: &no, StandbyReboot: &no})
 	case "maintenance":
 		return set(goesTo("maintenance"), state.SetNode{Maintenance: &yes})

@@ -14,7 +14,7 @@ import (
 )
 
 // ObjectionsAttribute is the attribute in which a node tells what keeps its kernel from balancing as configured.
-const ObjectionsAttribute = "holdfast-balancing"
+const ObjectionsAttribute = state.ObjectionsAttribute
 
 // ObjectionsText is that attribute's value.
 func ObjectionsText(all []balance.Objection) string {
@@ -27,7 +27,7 @@ func ObjectionsText(all []balance.Objection) string {
 
 // objection is one that a member has published.
 type objection struct {
-	balance.Objection
+	state.Objection
 	node string
 }
 
@@ -35,11 +35,8 @@ func (o objection) String() string { return o.node + ": " + o.Text }
 
 func objectionsIn(st *state.State) (all []objection) {
 	for _, name := range sortedKeys(st.Nodes) {
-		var own []balance.Objection
-		if n := st.Nodes[name]; n.Phase == state.PhaseMember && json.Unmarshal([]byte(n.Attributes[ObjectionsAttribute]), &own) == nil {
-			for _, o := range own {
-				all = append(all, objection{o, name})
-			}
+		for _, o := range st.Nodes[name].Objections() {
+			all = append(all, objection{o, name})
 		}
 	}
 	return all
@@ -67,31 +64,19 @@ func (s *Server) unservedAfter(ctx context.Context, st *state.State, from, to []
 	return ""
 }
 
-// refuseUnfit refuses to open nodes to a virtual server that serves elsewhere, if their firewall is known to drop its
-// clients. The move may come much later, as after a tracked script has passed, so no plan is asked.
-func (s *Server) refuseUnfit(nodes []string, concerns func(resource string) bool) error {
-	v := lb.View{State: s.backend.State()}
-	all := objectionsIn(v.State)
-	for _, o := range all {
-		for _, resource := range o.Stops {
-			director := v.Director(resource)
-			if slices.Contains(nodes, o.node) && concerns(resource) && director != "" && stopping(all, resource, director) < 0 {
-				return errorf(Unsafe, "%s may move, and would not serve on %s (-F does it all the same)", resource, o)
-			}
-		}
-	}
-	return nil
-}
-
 // stopping is the index of an objection that stops a virtual server's clients on a node, or -1.
 func stopping(all []objection, resource, node string) int {
-	return slices.IndexFunc(all, func(o objection) bool { return o.node == node && slices.Contains(o.Stops, resource) })
+	return slices.IndexFunc(all, func(o objection) bool { return o.stops(resource, node) })
+}
+
+func (o objection) stops(resource, node string) bool {
+	return o.node == node && slices.Contains(o.Stops, resource)
 }
 
 // ofObjections finds the directors that stop clients now.
 func (b *statusBuilder) ofObjections() (out []Finding) {
 	for _, o := range objectionsIn(b.state) {
-		stopped := func(vs VirtualServer) bool { return vs.Director == o.node && slices.Contains(o.Stops, vs.Resource) }
+		stopped := func(vs VirtualServer) bool { return o.stops(vs.Resource, vs.Director) }
 		if i := slices.IndexFunc(b.out.VirtualServers, stopped); i >= 0 {
 			out = append(out, Finding{Kind: FindingOther, Critical: true, Text: o.String(), Node: o.node, Resource: b.out.VirtualServers[i].Resource})
 		}

@@ -50,26 +50,6 @@ func TestAMoveBehindAFirewallThatDropsClientsNeedsForce(t *testing.T) {
 	for _, err := range []error{standby, move} {
 		wantWords(t, "the refusal", fmt.Sprint(err), "lb would not serve on "+backup+": it drops", "-F")
 	}
-	for _, x := range [][2]func(force bool) (*Change, error){{
-		func(bool) (*Change, error) { return c.Node(t.Context(), backup, "standby", NodeRequest{}, false) },
-		func(force bool) (*Change, error) {
-			return c.Node(t.Context(), backup, "online", NodeRequest{Force: force}, false)
-		},
-	}, {
-		func(bool) (*Change, error) {
-			return c.Resource(t.Context(), "lb", "ban", ResourceRequest{Node: backup}, false)
-		},
-		func(force bool) (*Change, error) {
-			return c.Resource(t.Context(), "lb", "clear", ResourceRequest{Force: force}, false)
-		},
-	}} {
-		_, away := x[0](false)
-		_, back := x[1](false)
-		if _, forced := x[1](true); away != nil || forced != nil {
-			t.Fatal(away, forced)
-		}
-		wantWords(t, "the refusal", fmt.Sprint(back), "lb may move, and would not serve on "+backup+": it drops", "-F")
-	}
 	drops(director) // nothing gets worse then
 	if _, err := c.Node(t.Context(), director, "standby", NodeRequest{}, false); err != nil {
 		t.Error(err)

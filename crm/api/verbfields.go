@@ -16,12 +16,11 @@ var (
 		"move":        {"node", "force"},
 		"ban":         {"node", "for", "force"},
 		"prefer":      {"node", "for", "score", "force"},
-		"clear":       {"node", "force"},
+		"clear":       {"node"},
 		"cleanup":     {"node", "operation", "forget"},
 	}
 	nodeFields = verbFields{
-		"maintenance": nil, "ready": nil,
-		"online":      {"force"},
+		"online": nil, "maintenance": nil, "ready": nil,
 		"standby":     {"until-reboot", "force"},
 		"fence":       {"reason", "off", "accept-halt"},
 		"confirm-off": {"typed", "forced", "accept-loss"},

@@ -58,7 +58,6 @@ func (a *App) changeNodes(ctx context.Context, nodes []string, verb string, req 
 		}
 		nodes = []string{c.Self}
 	}
-	req.Force = req.Force || a.Force && verb == "online"
 	nodes, err := a.dropHoldingAttribute(ctx, nodes, verb)
 	if err == nil && len(nodes) > 1 {
 		nodes, err = a.inOneChange(ctx, nodes, verb, req)

@@ -228,6 +228,16 @@ func (b *topLocations) worth(places []policy.Placement, may map[string]policy.Ro
 	return out
 }
 
+// noLess says whether each resource has at least the worth that was wanted.
+func noLess(placed, wanted map[*policy.Resource]int) bool {
+	for top, worth := range wanted {
+		if placed[top] < worth {
+			return false
+		}
+	}
+	return true
+}
+
 // topsOf finds the outermost resource that each resource is a part of.
 func topsOf(c *policy.Config) map[string]*policy.Resource {
 	tops := map[string]*policy.Resource{}

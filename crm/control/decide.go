@@ -25,7 +25,7 @@ type Decision struct {
 	Flapping   []Flapping
 	NotEmptied []Spared // failures whose on-fail = standby is not followed
 
-	bans   map[string]policy.Reason // the temporary bans of passOver, displaceNothing, leaveFlapping and avoid, by id, with their reasons
+	bans   map[string]policy.Reason // the temporary bans, by id, with their reasons
 	missed []policy.Blocked         // actions left out because their node cannot be fenced; see avoid
 
 	devices evidence
@@ -78,6 +78,9 @@ func DecideNeeding(s *state.State, now time.Time, dc string, quorum bool, needed
 	}
 	d.Flapping = flapping(s, in.Config, now)
 	if err := d.leaveFlapping(again); err != nil {
+		return nil, err
+	}
+	if err := d.passUnfitDirectors(s, again); err != nil {
 		return nil, err
 	}
 	d.tellBans()

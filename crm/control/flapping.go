@@ -56,12 +56,7 @@ func (d *Decision) leaveFlapping(again func(*policy.Config) (*policy.Plan, error
 		var placed map[*policy.Resource]int
 		adopted, err := d.tryBans(bans, again, func(plan *policy.Plan) bool {
 			placed = b.worth(plan.Placement, nil)
-			for top, worth := range wanted {
-				if placed[top] < worth {
-					return false
-				}
-			}
-			return true
+			return noLess(placed, wanted)
 		})
 		if adopted || err != nil {
 			return err

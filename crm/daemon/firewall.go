@@ -1,9 +1,11 @@
 package daemon
 
 import (
+	"context"
 	"maps"
 	"net/netip"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // firewallEvery is how often an unchanged ruleset is judged again: addresses and routes may have changed.
@@ -19,7 +22,9 @@ const firewallEvery = time.Minute
 // firewallWatch keeps the certain objections to this node's firewall, so that the status warns of a reload that
 // stops clients, now or after a failover.
 type firewallWatch struct {
-	sites      []balance.Site // only runStrays uses these five
+	mu         sync.Mutex // guards the next six
+	known      uint64     // the configuration and nodes that sites and peers are made of
+	sites      []balance.Site
 	peers      []balance.Peer
 	generation uint32
 	due        time.Time
@@ -29,7 +34,7 @@ type firewallWatch struct {
 }
 
 func (w *firewallWatch) follow(st *state.State, node string, addresses map[string][]string) {
-	w.sites, w.due = precheck.Sites(st, time.Now(), addresses)[node], time.Time{}
+	w.sites, w.due, w.rests = precheck.Sites(st, time.Now(), addresses)[node], time.Time{}, time.Time{}
 	w.peers = nil
 	for _, name := range slices.Sorted(maps.Keys(addresses)) {
 		for i := 0; name != node && st.Nodes[name] != nil && i < min(len(addresses[name]), len(addresses[node])); i++ {
@@ -38,6 +43,31 @@ func (w *firewallWatch) follow(st *state.State, node string, addresses map[strin
 				w.peers = append(w.peers, balance.Peer{Own: own, Remote: remote})
 			}
 		}
+	}
+}
+
+// lookAtFirewall judges the ruleset if it may have changed.
+func (d *Daemon) lookAtFirewall() {
+	w := &d.firewall
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	st := d.machine.State()
+	if changed := max(st.Changed["config"], st.Changed["nodes"]); changed != w.known {
+		w.known = changed
+		w.follow(st, d.name, d.memberAddresses())
+	}
+	w.look()
+}
+
+// publishFirewall brings this node's objections to the log before the result of a virtual server's probe. A preferred
+// node takes its resources back as soon as its probes are in.
+func (d *Daemon) publishFirewall(ctx context.Context, r state.Result) {
+	op := d.machine.State().Pending[r.Op]
+	if op == nil || op.Type != state.VirtualServerType || op.Action.Task != policy.TaskMonitor || op.Action.IntervalMS != 0 {
+		return
+	}
+	if d.lookAtFirewall(); len(d.firewall.list(false)) > 0 {
+		d.publishProblems(ctx)
 	}
 }
 

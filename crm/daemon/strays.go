@@ -109,7 +109,6 @@ func (d *Daemon) runStrays(ctx context.Context) {
 			disks.follow(d.agents.mounts, all)
 			d.enabled.askAgain(all)
 			d.unfit.follow(st, d.name)
-			d.firewall.follow(st, d.name, d.memberAddresses())
 		}
 		d.asides.keep(names) // a probe may have found one that nobody would look at again
 		for i := range all { // a report ends soon after its copy, however many resources there are
@@ -128,7 +127,7 @@ func (d *Daemon) runStrays(ctx context.Context) {
 		for _, device := range d.unfit.look(st, d.name, d.lacksFor) {
 			d.probeAgain(ctx, device)
 		}
-		d.firewall.look()
+		d.lookAtFirewall()
 		d.publishProblems(ctx)
 	}
 }
@@ -147,7 +146,7 @@ func (d *Daemon) publishProblems(ctx context.Context) {
 	unheard := strings.Join(c.BrokenPaths(d.machine.State(), time.Now()), " ")
 	for name, text := range map[string]string{
 		api.AilmentsAttribute: c.ForOthers(), api.UnheardAttribute: unheard, state.StraysAttribute: d.strays.attribute(), state.AsideAttribute: d.asides.attribute(),
-		api.ObjectionsAttribute: api.ObjectionsText(slices.Concat(d.firewall.list(false), d.removedTables())),
+		state.ObjectionsAttribute: api.ObjectionsText(slices.Concat(d.firewall.list(false), d.removedTables())),
 	} {
 		if me.Attributes[name] == text && !(name == api.AilmentsAttribute && d.stall.suspected()) { // only a proposal shows that a stall is over
 			continue

@@ -43,7 +43,7 @@ resource "process" "app" {
   clone {}
 }
 group "front" {
-  prefers = { n1 = 100 }
+  prefers = { n1 = 1000 }
   resource "virtual_server" "lb" {
     listen  = %s
     servers = app
@@ -60,6 +60,12 @@ alert "script" "log" {
   path   = "/usr/local/bin/note-alert"
   select = ["servers"]
 }`
+
+// droppingAtBoot sets a host up as a director whose firewall forwards nothing.
+const droppingAtBoot = `[Service]
+ExecStartPre=+/bin/sh -c "echo 1 >/proc/sys/net/ipv4/ip_forward"
+ExecStartPre=+/usr/sbin/nft "add table inet filter; add chain inet filter forward { type filter hook forward priority 0; policy drop; }"
+`
 
 // heldConnection is a client's open connection through the virtual server.
 type heldConnection struct {
@@ -211,4 +217,27 @@ func TestVirtualServer(t *testing.T) {
 	if history := crm("history"); !strings.Contains(history, "n3 is good again") || !strings.Contains(history, "server n3 drained for 1h") {
 		t.Errorf("the history says:\n%s", history)
 	}
+
+	// The preferred node boots with a firewall that would drop all clients. It gets the group once that is mended.
+	c.must(c.lab.Install("n1", hosts.File{Path: "/etc/systemd/system/holdfast.service.d/firewall.conf", Data: []byte(droppingAtBoot)}))
+	mustExec(t, c.lab, "n1", "sh", "-c", "systemctl daemon-reload && systemctl restart holdfast")
+	warned := func(s *api.Status) bool {
+		return c.whole(s) && slices.ContainsFunc(s.Warnings, func(w string) bool { return strings.Contains(w, "drops the connections of lb") })
+	}
+	director, booted := holder(c.await("the status warns", time.Minute, warned), "address"), c.lab.Init("n1")
+	held = c.hold(3)
+	crm("-y", "node", "online", "n1")
+	c.kill("n1")
+	s = c.await("n1 is back", time.Minute, func(s *api.Status) bool {
+		return c.lab.On("n1") && c.lab.Init("n1") != booted && warned(s) && len(s.FenceLog) > 0
+	})
+	if now := holder(s, "address"); now != director {
+		t.Fatalf("the address went from %s to %s", director, now)
+	}
+	after("the boot of an unfit director", "n2 n3")
+	if why := crm("explain", "front", "n1"); !strings.Contains(why, "lb would not serve on n1") {
+		t.Errorf("the explanation is:\n%s", why)
+	}
+	mustExec(t, c.lab, "n1", "nft", "flush", "ruleset")
+	c.await("the group is back", time.Minute, func(s *api.Status) bool { return holder(s, "address") == "n1" })
 }

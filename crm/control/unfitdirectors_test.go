@@ -1,0 +1,119 @@
+package control
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// drops has a node tell that its firewall drops the clients of a resource, or with "" of none.
+func (w *world) drops(node, rsc string) {
+	text := ""
+	if rsc != "" {
+		text = `[{"text":"it drops","stops":["` + rsc + `"]}]`
+	}
+	w.apply(state.Command{By: node, SetAttribute: &state.SetAttribute{Node: node, Name: state.ObjectionsAttribute, Value: text}})
+	w.run(10 * time.Second)
+}
+
+func (w *world) setStandby(node string, on bool) {
+	w.apply(state.Command{By: "root", SetNode: &state.SetNode{Node: node, Standby: &on}})
+	w.run(10 * time.Second)
+}
+
+// awayFromAnUnfitHome has the group g run elsewhere than on n2, which it prefers and which drops the clients of a.
+func awayFromAnUnfitHome(t *testing.T) (w *world, there string) {
+	w = three(t, 5, preferring("g", "n2"))
+	w.setStandby("n2", true)
+	there = w.on("a")
+	w.drops("n2", "a")
+	if w.setStandby("n2", false); w.on("a") != there || w.on("b") != there {
+		w.fail("a is on %q and b on %q, want %s", w.on("a"), w.on("b"), there)
+	}
+	return w, there
+}
+
+func TestAVirtualServerReturnsOnlyToAMendedFirewall(t *testing.T) {
+	w, _ := awayFromAnUnfitHome(t)
+	d, err := Decide(w.s, w.now, "n1", true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	told := []policy.Reason{{Rule: "location", Object: "firewall-of-n2-drops-a"}}
+	if d.TellExposed(told); !strings.Contains(told[0].Text, "a would not serve on n2: it drops") {
+		t.Errorf("the reason is %+v", told)
+	}
+	if w.drops("n2", ""); w.on("a") != "n2" {
+		w.fail("a is on %q", w.on("a"))
+	}
+}
+
+func TestAVirtualServerAwaitsItsProbeOnThePreferredNode(t *testing.T) {
+	c := preferring("g", "n2")
+	c.Resources[1].Children[0].Type = state.VirtualServerType
+	w := newWorld(t, 5, c, "n1", "n2", "n3")
+	w.run(20 * time.Second)
+	w.setStandby("n2", true)
+	there := w.on("b")
+	w.hosts["n2"].agent.Script("a", agents.Monitor, fake.Answer{Delay: 15 * time.Second, Code: agents.NotRunning})
+	w.apply(state.Command{By: "root", Cleanup: &state.Cleanup{Resource: "a", Node: "n2", Forget: true}})
+	if w.setStandby("n2", false); w.on("b") != there {
+		w.fail("the address is on %q while the probe runs", w.on("b"))
+	}
+	if w.run(15 * time.Second); w.on("b") != "n2" {
+		w.fail("the address is on %q after the probe", w.on("b"))
+	}
+}
+
+func TestAnUnfitDirectorIsTheLastChoice(t *testing.T) {
+	w, there := awayFromAnUnfitHome(t)
+	w.setStandby(there, true)
+	if now := w.on("a"); slices.Contains([]string{"", "n2", there}, now) {
+		w.fail("a is on %q while a fit node is left", now)
+	}
+	if w.setStandby(w.on("a"), true); w.on("a") != "n2" {
+		w.fail("a is on %q while only n2 is left", w.on("a"))
+	}
+}
+
+func TestAForcedMoveReachesAnUnfitDirector(t *testing.T) {
+	for name, move := range map[string]func(until int64) state.Command{
+		"once": func(until int64) state.Command {
+			return state.Command{StartMove: &state.Move{Resource: "g", Node: "n2", Until: until}}
+		},
+		"with a lifetime": func(until int64) state.Command {
+			return state.Command{AddRule: &state.ManualRule{ID: "pin", Resource: "g", Node: "n2", Score: "INFINITY", Expires: until}}
+		},
+	} {
+		w, _ := awayFromAnUnfitHome(t)
+		w.apply(move(w.now.Add(time.Hour).Unix()))
+		if w.run(time.Minute); w.on("a") != "n2" {
+			w.fail("%s: a is on %q", name, w.on("a"))
+		}
+	}
+}
+
+// The firewall may block clients on purpose, so a director stays, and so does what a new virtual server is tied to.
+func TestAFirewallMovesNothingAway(t *testing.T) {
+	c := cluster()
+	c.ResourceDefaults = nil
+	w := three(t, 5, c)
+	there := w.on("a")
+	if w.drops(there, "a"); w.on("a") != there {
+		w.fail("a has left %s", there)
+	}
+	w.drops(there, "port")
+	next := cluster()
+	next.ResourceDefaults, next.Resources = nil, append(next.Resources, primitive("port"))
+	next.Constraints = []policy.Constraint{{Colocation: &policy.Colocation{ID: "tied", Resource: "port", With: "g", Score: "INFINITY"}}}
+	w.apply(state.Command{By: "root", SetConfig: &state.SetConfig{Base: w.s.Config.Version, Policy: next}})
+	if w.run(10 * time.Second); w.on("a") != there || w.on("port") != there {
+		w.fail("a is on %q and port on %q, want %s", w.on("a"), w.on("port"), there)
+	}
+}

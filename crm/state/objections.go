@@ -1,0 +1,22 @@
+package state
+
+import "encoding/json"
+
+// ObjectionsAttribute is the attribute in which a node tells what keeps its kernel from balancing as configured.
+// Its value is a JSON list of [Objection].
+const ObjectionsAttribute = "holdfast-balancing"
+
+// Objection is one such fault.
+type Objection struct {
+	Text      string   `json:"text"`
+	Resources []string `json:"resources,omitempty"` // the virtual servers that it concerns
+	Stops     []string `json:"stops,omitempty"`     // those whose clients hang while this node is the director
+}
+
+// Objections are those that a member has published.
+func (n *Node) Objections() (all []Objection) {
+	if text := n.Attributes[ObjectionsAttribute]; text == "" || n.Phase != PhaseMember || json.Unmarshal([]byte(text), &all) != nil {
+		return nil
+	}
+	return all
+}
