@@ -50,6 +50,13 @@ func TestServersAreHandedOverWithoutAGap(t *testing.T) {
 		if got := [2]bool{awaitsServers(s, d, both[0]), awaitsServers(s, d, both[1])}; got != c.want {
 			t.Errorf("%s: %v", name, got)
 		}
+		logged := both[0]
+		logged.Type = "" // as an action comes out of the log
+		s.Pending = map[string]*state.Operation{"1.0": {Action: logged, Type: state.VirtualServerType}}
+		if got := awaitsServers(s, &Decision{Plan: &policy.Plan{Actions: both[1:]}, Ready: both[1:]}, both[1]); got != c.want[1] {
+			t.Errorf("%s, while the reload runs: %v", name, got)
+		}
+		s.Pending = nil
 	}
 }
 
