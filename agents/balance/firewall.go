@@ -1,6 +1,7 @@
 package balance
 
 import (
+	"iter"
 	"net/netip"
 	"os"
 	"slices"
@@ -51,20 +52,15 @@ func legacyTables() []Objection {
 
 func judgeFirewall(rules *nft.Ruleset, l layout, sites []Site) []Objection {
 	var found objections
-	for _, site := range sites {
-		s, problems := Parse(site.Params)
-		if problems != nil {
-			continue
-		}
-		in := inspection{Service: s, site: site, rules: rules, layout: l, found: &found}
+	for in := range inspections(rules, l, sites, &found) {
 		in.imagineClients()
-		servers := s.Members(site.Instances)
-		if s.Sorry != nil && s.AllFailed != Refuse {
-			servers = append(slices.Clip(servers), *s.Sorry)
+		servers := in.Members(in.site.Instances)
+		if in.Sorry != nil && in.AllFailed != Refuse {
+			servers = append(slices.Clip(servers), *in.Sorry)
 		}
-		for _, listen := range s.Listen {
+		for _, listen := range in.Listen {
 			for _, port := range slices.Compact([]uint16{listen.First, listen.Last}) {
-				in.port(listen, netip.AddrPortFrom(s.Address, port), servers)
+				in.port(listen, netip.AddrPortFrom(in.Address, port), servers)
 			}
 		}
 	}
@@ -83,6 +79,17 @@ type inspection struct {
 	callers  []caller          // that one, and those that rules may treat otherwise
 	untried  bool              // the rules name more of them
 	hopeless map[nft.Fate]bool // what has stopped all of them at the port in hand
+}
+
+// inspections are those of the sites whose parameters are right.
+func inspections(rules *nft.Ruleset, l layout, sites []Site, found *objections) iter.Seq[*inspection] {
+	return func(yield func(*inspection) bool) {
+		for _, site := range sites {
+			if s, problems := Parse(site.Params); problems == nil && !yield(&inspection{Service: s, site: site, rules: rules, layout: l, found: found}) {
+				return
+			}
+		}
+	}
 }
 
 // caller is an imagined client.

@@ -18,15 +18,10 @@ import (
 func droppedChecks(rules *nft.Ruleset, l layout, sites []Site) (out []Objection) {
 	var found objections
 	spared := map[string]bool{} // the virtual servers that keep a server
-	for _, site := range sites {
-		s, problems := Parse(site.Params)
-		if problems != nil {
-			continue
-		}
-		in := inspection{Service: s, site: site, rules: rules, layout: l, found: &found}
-		for _, server := range s.Members(site.Instances) {
-			if s.reaches(server) && in.checksPass(server) {
-				spared[site.Resource] = true
+	for in := range inspections(rules, l, sites, &found) {
+		for _, server := range in.Members(in.site.Instances) {
+			if in.reaches(server) && in.checksPass(server) {
+				spared[in.site.Resource] = true
 			}
 		}
 	}
@@ -47,11 +42,14 @@ func (in *inspection) checksPass(server Server) bool {
 	for _, c := range in.Checks {
 		at := c.Resolve(in.Target(server))
 		host, err := netip.ParseAddr(at.Host)
+		if c.Kind == check.Exec || err != nil || in.isLocal(host) {
+			continue
+		}
 		link := in.layout.linkTo(in.site, host)
 		own := slices.IndexFunc(in.layout.attached, func(a attachment) bool {
 			return a.link == link && a.Addr().Is4() == host.Is4() && !a.Addr().IsLinkLocalUnicast()
 		})
-		if c.Kind == check.Exec || err != nil || in.isLocal(host) || own < 0 {
+		if own < 0 {
 			continue
 		}
 		from, to := netip.AddrPortFrom(in.layout.attached[own].Addr(), unnamed(host).Port()), netip.AddrPortFrom(host, uint16(at.Port))

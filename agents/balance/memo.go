@@ -80,8 +80,8 @@ func (d *director) writeMemo(m memo) {
 		return
 	}
 	d.written = string(text)
-	if err = errors.Join(err, os.MkdirAll(d.agent.dir, 0o700)); err == nil {
-		err = renameio.WriteFile(d.memoPath(), text, 0o600, renameio.WithTempDir(d.agent.dir))
+	if err == nil {
+		err = d.saveMemo(text)
 	}
 	if err != nil {
 		d.agent.log.Warn("cannot save the state of a virtual server for a restart of the daemon", "resource", d.name, "error", err)
@@ -93,9 +93,16 @@ func (d *director) writeMemo(m memo) {
 func (r *resource) disownMemo() {
 	if m := r.readMemo(); m != nil {
 		m.Boot = ""
-		text, _ := json.Marshal(m)                                                           // it was just read from JSON
-		_ = renameio.WriteFile(r.memoPath(), text, 0o600, renameio.WithTempDir(r.agent.dir)) // the removal that follows tells of an error
+		text, _ := json.Marshal(m) // it was just read from JSON
+		_ = r.saveMemo(text)       // the removal that follows tells of an error
 	}
+}
+
+func (r *resource) saveMemo(text []byte) error {
+	if err := os.MkdirAll(r.agent.dir, 0o700); err != nil {
+		return err
+	}
+	return renameio.WriteFile(r.memoPath(), text, 0o600, renameio.WithTempDir(r.agent.dir))
 }
 
 func (r *resource) removeMemo() error {

@@ -98,6 +98,11 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 	if why := s.failingMove(r.Context(), f, name, req.Node); why != "" && !req.Force {
 		return nil, errorf(Unsafe, "%s (-F moves it all the same)", why)
 	}
+	if !req.Force {
+		if why := s.unservedAfter(r.Context(), f.from, f.before.Plan.Current, after.Plan.Placement, now); why != "" {
+			return nil, errorf(Unsafe, "%s (-F moves it all the same)", why)
+		}
+	}
 	if why := failedTests(f.to, f.moves); len(why) > 0 && !req.Force {
 		return nil, errorf(Unsafe, "%s (-F moves it all the same)", strings.Join(why, "; "))
 	}
@@ -144,7 +149,7 @@ func (s *Server) failingMove(ctx context.Context, f *forecast, name, node string
 	starts = slices.Concat(starts, arrivals(f.from, running, f.after.Plan.Placement), restarts(f.from, running, f.after.Plan.Actions))
 	at, why, unsure := s.firstObstacle(ctx, f.from, starts, f.now)
 	if f.doubts = unsure; why == "" {
-		return s.unservedAfter(ctx, f.from, running, f.after.Plan.Placement, f.now)
+		return ""
 	}
 	if !parts[at.resource] {
 		name = at.resource

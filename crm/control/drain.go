@@ -84,7 +84,7 @@ func (c *Controller) untested(d *Decision) map[string]bool {
 		note(a, a.Node)
 	}
 	for _, op := range c.state.Pending {
-		note(op.Action, op.Node)
+		note(ordered(op), op.Node)
 	}
 	if len(probed) == 0 {
 		return nil

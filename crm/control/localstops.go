@@ -51,12 +51,11 @@ func NewLocalStops(s *state.State, self string, all bool) *LocalStops {
 	// its resource, and a stop or demotion in flight may have failed.
 	for _, id := range sortedKeys(s.Pending) {
 		op := s.Pending[id]
-		a := op.Action
+		a := ordered(op)
 		if a.Task == policy.TaskMigrateFrom {
 			a.Task = policy.TaskStart
 		}
 		if op.Node == self && (a.Task == policy.TaskStart || a.Task == policy.TaskPromote) {
-			a.Class, a.Provider, a.Type = op.Class, op.Provider, op.Type
 			l.record(a, true, time.UnixMilli(op.At))
 		}
 	}

@@ -81,6 +81,13 @@ func (t *turn) operation(a policy.Action) state.Operation {
 	}
 }
 
+// ordered is the action of an operation with its agent, which the log keeps beside it.
+func ordered(op *state.Operation) policy.Action {
+	a := op.Action
+	a.Class, a.Provider, a.Type = op.Class, op.Provider, op.Type
+	return a
+}
+
 // tidy carries out what changes the history only.
 func (t *turn) tidy(a policy.Action) {
 	name := historyName(a)

@@ -52,8 +52,7 @@ func awaitsHandover(s *state.State, d *Decision, a policy.Action) bool {
 		return changes && partsOf(s, former)[state.BaseName(a.Resource)]
 	}
 	for _, op := range s.Pending {
-		reload := op.Action
-		if reload.Type = op.Type; leaves(reload) { // the log keeps the type beside the action
+		if leaves(ordered(op)) {
 			return true
 		}
 	}

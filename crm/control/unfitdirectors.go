@@ -12,7 +12,7 @@ import (
 //
 // Invariant: no service is given up or stopped for this. The firewall may be misjudged, or drop only some clients.
 func (d *Decision) passUnfitDirectors(s *state.State, again func(*policy.Config) (*policy.Plan, error)) error {
-	unfit := append(unfitDirectors(s), unprobedDirectors(s, d.Plan)...)
+	unfit := unfitDirectors(s)
 	if len(unfit) == 0 || len(d.exposedNodes()) > 0 {
 		return nil
 	}
@@ -59,21 +59,6 @@ func unfitDirectors(s *state.State) (list []unfitDirector) {
 			for _, resource := range o.Stops {
 				list = append(list, unfitDirector{resource, node, o.Text})
 			}
-		}
-	}
-	return list
-}
-
-// unprobedDirectors are the nodes to which a plan moves a virtual server before they have probed it. They tell of
-// their firewall with that probe, and the stop of the address would not wait for it.
-func unprobedDirectors(s *state.State, plan *policy.Plan) (list []unfitDirector) {
-	for i := range plan.Actions {
-		a := &plan.Actions[i]
-		if a.Task != policy.TaskStart || a.Type != state.VirtualServerType {
-			continue
-		}
-		if n := s.Nodes[a.Node]; n != nil && n.History[a.HistoryID] == nil && s.RunsElsewhere(a.Resource, a.Node) {
-			list = append(list, unfitDirector{a.Resource, a.Node, "it has yet to look at its firewall"})
 		}
 	}
 	return list
