@@ -9,8 +9,8 @@ import "go.etcd.io/raft/v3"
 //
 // A majority is half plus one, so this member answers for exactly one fenced voter. Every
 // decision then needs the real vote and disk of every survivor, and the survivor with the
-// newest entries leads. If that is not the one that did the fencing, it has to wait until
-// halfLimit has ended the other's attempt. Once the fenced voter is removed, the half is a
+// newest entries leads. If that is not the one that did the fencing, it makes its own attempt
+// once halfLimit has ended the other's. When the fenced voter is removed, the half is a
 // majority and the usual rules apply.
 
 // HalfFormat is the log's format from which on a half of more than two voters may
