@@ -60,7 +60,10 @@ func forbidden(n *state.Node, rsc string) bool {
 			return true
 		}
 	}
-	return false
+	return slices.ContainsFunc(partners(rsc), func(part string) bool { // a probe's answer bans the node without such a count
+		h := n.History[part]
+		return h != nil && agents.Code(h.Records[part+"_last_failure_0"].RC) == agents.ErrInstalled
+	})
 }
 
 // checkFenceOrder checks I11: a member is fenced only for a resource that ran there in this boot; and
