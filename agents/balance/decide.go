@@ -58,6 +58,9 @@ type ServerStatus struct {
 
 	// Uncounted says that it may have connections from before the takeover, which are not counted.
 	Uncounted bool `json:"uncounted,omitempty"`
+
+	// Silent says that the director passes TCP connections on to it and sees no answer.
+	Silent bool `json:"silent,omitempty"`
 }
 
 // Decide says which servers get new connections. It is pure, so any node can tell from the log what

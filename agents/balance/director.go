@@ -22,6 +22,8 @@ type director struct {
 	unrecorded chan struct{} // the verdicts may differ from those in the log
 	inherited  atomic.Bool   // the verdicts in the log have been read
 
+	silent atomic.Pointer[[]netip.AddrPort] // the servers that answer no client; see watchAnswers
+
 	service   Service
 	instances []Server
 	settings  map[string]Setting
@@ -64,6 +66,7 @@ func (r *resource) direct(s Service, m memo) *director {
 		d.guard, d.guarded, r.resumed = r.resumed, m.Table.Listen, nil
 	}
 	r.agent.background(d.run)
+	r.agent.background(d.watchAnswers)
 	r.agent.background(func() { d.record(d.ctx) })
 	return d
 }
@@ -81,6 +84,7 @@ func (r *resource) dismiss() {
 		r.resumed = nil
 	}
 	r.applied.Store(nil)
+	r.unserved.Store(nil)
 	r.agent.mu.Lock()
 	defer r.agent.mu.Unlock()
 	delete(r.agent.checks, r.name)

@@ -1,9 +1,11 @@
 package balance
 
 import (
+	"fmt"
 	"iter"
 	"net/netip"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -32,7 +34,8 @@ func Firewall(sites []Site, peers ...Peer) []Objection {
 	if err != nil {
 		return []Objection{{Text: "the firewall could not be judged: " + err.Error()}}
 	}
-	return slices.Concat(shutOut(rules, l, peers), judgeFirewall(rules, l, sites), droppedChecks(rules, l, sites), legacyTables())
+	return slices.Concat(shutOut(rules, l, peers), judgeFirewall(rules, l, sites), droppedChecks(rules, l, sites), legacyTables(),
+		savedTables("/etc/nftables.conf", "/etc/sysconfig/nftables.conf"))
 }
 
 // FirewallGeneration changes whenever the ruleset of nftables does.
@@ -48,6 +51,20 @@ func legacyTables() []Objection {
 		}
 	}
 	return nil
+}
+
+var savedTable = regexp.MustCompile(`(?m)^table inet (holdfast[-.]\S+) \{`)
+
+// savedTables finds this agent's tables in the files that are loaded at boot, as 'nft list ruleset' writes them.
+func savedTables(files ...string) (out []Objection) {
+	for _, file := range files {
+		text, _ := os.ReadFile(file) // a file that is absent has none
+		if m := savedTable.FindSubmatch(text); m != nil {
+			out = append(out, Objection{Certain: true, Text: fmt.Sprintf(
+				"%s has the table %q, so the next boot may fail to load the firewall: delete all tables from it whose names begin with holdfast", file, m[1])})
+		}
+	}
+	return out
 }
 
 func judgeFirewall(rules *nft.Ruleset, l layout, sites []Site) []Objection {

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -229,6 +231,31 @@ func TestAFirewallThatShutsOutPeersIsNamed(t *testing.T) {
 		}
 		if !strings.HasSuffix(said, step[1]) || (said == "") != (step[1] == "") {
 			t.Errorf("with %s: %q", step[0], said)
+		}
+	}
+}
+
+func TestAFirewallThatDropsTheAnswersOfPeersIsNamed(t *testing.T) {
+	needsProgram(t, "nft")
+	newNetwork(t, false)
+	run(t, "nft", "table inet fw {\n"+chainOf("input", "drop", "meta l4proto { tcp, udp } th dport 7413 accept")+"}")
+	defer run(t, "nft", "delete table inet fw")
+	said := Firewall([]Site{{}}, Peer{Own: netip.MustParseAddrPort("10.0.0.1:7413"), Remote: netip.MustParseAddrPort("10.0.0.2:7413")})
+	if len(said) != 1 || !strings.HasSuffix(said[0].Text, "connections to other nodes: add 'ct state established accept' there") {
+		t.Errorf("%+v", said)
+	}
+}
+
+func TestASavedRulesetWithOurTablesIsNamed(t *testing.T) {
+	for text, want := range map[string]int{
+		"table inet filter {\n}\n# table inet holdfast-lb is left out\n":               0,
+		"table inet filter {\n}\ntable inet holdfast-lb {\n}\n":                        1,
+		"table inet holdfast.guard-lb { # progname crm\r\n}\ntable inet holdfast-lb {": 1,
+	} {
+		file := filepath.Join(t.TempDir(), "nftables.conf")
+		must(t, os.WriteFile(file, []byte(text), 0o600))
+		if got := savedTables(file, file+".absent"); len(got) != want {
+			t.Errorf("%q: %+v", text, got)
 		}
 	}
 }

@@ -15,6 +15,7 @@ func (d *director) describe() Status {
 	st.Servers, st.Takeover = slices.Clone(st.Servers), d.takeover(time.Now())
 	for i, s := range st.Servers {
 		st.Servers[i].Uncounted = st.Takeover != nil && hasTarget(d.former, s.addrPort())
+		st.Servers[i].Silent = d.isSilent(s)
 		if answer := d.findings[s.Name].complaint; answer != nil {
 			st.Servers[i].Answer = answer.String()
 		}
@@ -40,11 +41,14 @@ func (d *director) health() agents.Result {
 		}
 	}
 	unforwarded := d.cannotForward()
+	unanswered, _ := d.unanswered()
 	switch {
 	case notFailed < st.Quorum && d.quorate:
 		return outcome.Of(agents.ErrGeneric, "%s, and quorum is %d%s", count, st.Quorum, st.firstFailure())
 	case unforwarded != "":
 		return outcome.Of(agents.Degraded, "%s", unforwarded)
+	case unanswered != "":
+		return outcome.Of(agents.Degraded, "%s", unanswered)
 	case notFailed < st.Quorum:
 		return outcome.Of(agents.Degraded, "%s, and quorum is %d%s", count, st.Quorum, st.firstFailure())
 	case st.Fallback != "":
@@ -90,8 +94,14 @@ func (d *director) monitored() agents.Result {
 func (d *director) noteHealth() {
 	d.quorate = d.quorate || d.status.Good >= d.status.Quorum
 	result := d.health()
+	unanswered, all := d.unanswered()
+	if all {
+		d.unserved.Store(&unanswered)
+	} else {
+		d.unserved.Store(nil)
+	}
 	before := d.told
-	d.told = result.Code.String() + string(d.status.Fallback) + d.cannotForward()
+	d.told = result.Code.String() + string(d.status.Fallback) + d.cannotForward() + unanswered
 	switch {
 	case before == "" || before == d.told:
 	case result.Code == agents.OK:

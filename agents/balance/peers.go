@@ -12,9 +12,9 @@ import (
 // connections, so the harm comes much later.
 type Peer struct{ Own, Remote netip.AddrPort }
 
-// shutOut finds the chains that stop new connections of peers.
+// shutOut finds the chains that stop new connections of peers, or to them.
 func shutOut(rules *nft.Ruleset, l layout, peers []Peer) (out []Objection) {
-	var found objections
+	var found, unanswered objections
 	in := inspection{layout: l}
 	for _, peer := range peers {
 		for _, protocol := range []table.Protocol{table.TCP, table.UDP} {
@@ -32,6 +32,9 @@ func shutOut(rules *nft.Ruleset, l layout, peers []Peer) (out []Objection) {
 			if fate := rules.Trace(first); fate.Outcome == nft.Dropped && rules.Trace(later).Outcome == nft.Dropped && !l.has(peer.Remote.Addr()) {
 				found.add("", fate, untranslated, p)
 			}
+			if fate := rules.Trace(answerOf(peer, first)); protocol == table.TCP && fate.Outcome == nft.Dropped && !l.has(peer.Remote.Addr()) {
+				unanswered.add("", fate, following, p)
+			}
 		}
 	}
 	for _, o := range found {
@@ -39,5 +42,18 @@ func shutOut(rules *nft.Ruleset, l layout, peers []Peer) (out []Objection) {
 		text := fmt.Sprintf("%s drops new connections of other nodes, so the cluster works only while no other node does the same: add %s %s", cause, o.remedies(), where)
 		out = append(out, Objection{Text: text, Certain: true, OfCluster: true})
 	}
+	for _, o := range unanswered {
+		cause, where := o.cause()
+		text := fmt.Sprintf("%s drops the answers to this node's connections to other nodes: add %s %s", cause, o.remedies(), where)
+		out = append(out, Objection{Text: text, Certain: true, OfCluster: true})
+	}
 	return out
+}
+
+// answerOf is the peer's answer to a connection that this node makes. It arrives where the peer's own first packet does.
+func answerOf(peer Peer, first nft.Packet) nft.Packet {
+	from := netip.AddrPortFrom(peer.Own.Addr(), unnamed(peer.Own.Addr()).Port())
+	first.ACK, first.New, first.IsReply = true, false, true
+	first.Original, first.Reply = nft.Ends{From: from, To: peer.Remote}, nft.Ends{From: peer.Remote, To: from}
+	return first
 }

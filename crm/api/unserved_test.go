@@ -75,6 +75,23 @@ func TestARenamedServerLosesItsWeight(t *testing.T) {
 	wantWords(t, "the plan", strings.Join(plan.Undrained, ""), "was given weight 0 as a of lb, but has 1 as c")
 }
 
+func TestAServerThatReturnsDrainedIsTold(t *testing.T) {
+	f, c, text := withBalancer(t, twoServers)
+	if _, err := c.SetServer(t.Context(), "lb", "a", "drain", ServerRequest{}); err != nil {
+		t.Fatal(err)
+	}
+	without := document(strings.NewReplacer(`"a"`, `"c"`, "10.0.1.1:", "10.0.1.3:").Replace(text))
+	without.Base = f.State().Config.Version
+	if _, err := c.Commit(t.Context(), without); err != nil {
+		t.Fatal(err)
+	}
+	plan, err := c.Plan(t.Context(), document(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantWords(t, "the plan", strings.Join(plan.Undrained, ""), "a of lb is still drained", "'crm lb ready lb a'")
+}
+
 func TestAConfigurationThatLeavesNoServer(t *testing.T) {
 	const b, noWeight = `server "b" { address = "10.0.1.2:80" }`, "server \"b\" {\naddress = \"10.0.1.2:80\"\nweight = 0\n}"
 	for name, story := range map[string]struct {

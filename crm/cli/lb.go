@@ -169,6 +169,8 @@ func serverRemark(s balance.ServerStatus, now time.Time) string {
 		return "for " + ago(now.Sub(time.UnixMilli(s.Since))) + ": " + s.Reason
 	case s.State == balance.Failed:
 		return s.Reason
+	case s.Silent:
+		return "its clients get no answer"
 	case s.Answer != "":
 		return "last answer: " + s.Answer
 	}

@@ -62,6 +62,14 @@ func (d *Daemon) removedTables() (all []balance.Objection) {
 	return all
 }
 
+// unanswered are the virtual servers here of which no server answers clients, which is an outage too.
+func (d *Daemon) unanswered() (all []balance.Objection) {
+	for _, name := range slices.Sorted(maps.Keys(d.agents.balance.Unanswered())) {
+		all = append(all, balance.Objection{Text: "no server of " + name + " answers its clients", Stops: []string{name}, Certain: true})
+	}
+	return all
+}
+
 func (d *Daemon) memberAddresses() map[string][]string {
 	addresses := map[string][]string{}
 	for _, m := range d.member.View().Members {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/systemd"
+	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -26,12 +27,25 @@ type enabledUnits struct {
 
 	mu       sync.Mutex
 	warnings map[string]string // by resource
+	rival    string            // of a keepalived
 }
 
 func (e *enabledUnits) list() []string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return slices.Sorted(maps.Values(e.warnings))
+	list := slices.Sorted(maps.Values(e.warnings))
+	if e.rival != "" {
+		list = append(list, e.rival)
+	}
+	return list
+}
+
+// lookForKeepalived finds one that was left enabled, or is started again, with an address among some resources.
+func (e *enabledUnits) lookForKeepalived(all []policy.Action) {
+	rival := precheck.KeepalivedRival("/", all)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.rival = rival
 }
 
 // askAgain makes the units among some resources due, and forgets all others.

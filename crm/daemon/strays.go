@@ -124,6 +124,7 @@ func (d *Daemon) runStrays(ctx context.Context) {
 			next++
 		}
 		d.lookForEnabled(ctx)
+		d.enabled.lookForKeepalived(all)
 		for _, device := range d.unfit.look(st, d.name, d.lacksFor) {
 			d.probeAgain(ctx, device)
 		}
@@ -146,7 +147,7 @@ func (d *Daemon) publishProblems(ctx context.Context) {
 	unheard := strings.Join(c.BrokenPaths(d.machine.State(), time.Now()), " ")
 	for name, text := range map[string]string{
 		api.AilmentsAttribute: c.ForOthers(), api.UnheardAttribute: unheard, state.StraysAttribute: d.strays.attribute(), state.AsideAttribute: d.asides.attribute(),
-		state.ObjectionsAttribute: api.ObjectionsText(slices.Concat(d.firewall.list(false), d.removedTables())),
+		state.ObjectionsAttribute: api.ObjectionsText(slices.Concat(d.firewall.list(false), d.removedTables(), d.unanswered())),
 	} {
 		if me.Attributes[name] == text && !(name == api.AilmentsAttribute && d.stall.suspected()) { // only a proposal shows that a stall is over
 			continue

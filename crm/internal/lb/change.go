@@ -147,6 +147,8 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 	e.overridden(when, c, members)
 	for _, server := range after.Servers {
 		switch was := formerly[server.Name]; {
+		case server.State == balance.Drained && was == "" && s.Clone == "":
+			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s of %s is still drained, and gets no connections until 'crm lb ready %[3]s %[2]s'", when, server.Name, c.id))
 		case !server.InRotation || was == server.Name && c.oldID == c.id:
 		case settings[was].Drained:
 			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s is drained as %s of %s, but gets connections as %s of %s: a drain goes by name", when, server.Endpoint(), was, c.oldID, server.Name, c.id))

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/internal/program"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // trackerEnvironment is that of a process. An imported tracker has ATTRIBUTE and SCRIPT in it.
@@ -102,6 +103,17 @@ func readKeepalived(root string) keepalivedHolds {
 		}
 	}
 	return k
+}
+
+// KeepalivedRival is a warning if a keepalived under root, which is "/", has the address of one of these resources.
+func KeepalivedRival(root string, resources []policy.Action) string {
+	k := readKeepalived(root)
+	for _, a := range resources {
+		if ip, _ := addressIn(a.Params["ip"]); a.Class == vip.Class && a.Type == vip.Type && k.addresses[ip] {
+			return "keepalived runs or starts at boot, and has " + ip + " as " + a.Resource + " does, so two nodes would hold it: systemctl disable --now keepalived"
+		}
+	}
+	return ""
 }
 
 // remarkOn warns if keepalived has the address of a vip, or the script of a tracker. It would hold that

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 func TestKeepalivedWithTheSameAddress(t *testing.T) {
@@ -33,6 +34,10 @@ func TestKeepalivedWithTheSameAddress(t *testing.T) {
 		}
 		if got := readKeepalived(root).remarkOn(vip, map[string]string{"ip": c.ip}); (got != "") != c.warned {
 			t.Errorf("%s: %q", name, got)
+		}
+		address := policy.Action{Resource: "front", Class: vip.Class, Type: vip.Type, Params: map[string]string{"ip": c.ip}}
+		if got := KeepalivedRival(root, []policy.Action{address}); (got != "") != c.warned {
+			t.Errorf("%s, for the status: %q", name, got)
 		}
 		got := readKeepalived(root).remarkOn(agents.Spec{Class: agents.BuiltIn, Type: "process"}, map[string]string{"environment": "ATTRIBUTE=chk"})
 		if (got != "") != (name != "disabled") {

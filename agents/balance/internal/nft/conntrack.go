@@ -20,6 +20,7 @@ type entry struct {
 	protocol        byte
 	original, reply tuple
 	closed          bool // by both ends, or by a reset
+	opening         bool // the first packet of TCP has had no answer
 	status          uint32
 }
 
@@ -88,6 +89,7 @@ func decodeEntry(data []byte) (e entry) {
 	}
 	if state := nested(data, nl.CTA_PROTOINFO, nl.CTA_PROTOINFO_TCP, nl.CTA_PROTOINFO_TCP_STATE); len(state) == 1 {
 		e.closed = state[0] == nl.TCP_CONNTRACK_TIME_WAIT || state[0] == nl.TCP_CONNTRACK_CLOSE
+		e.opening = state[0] == nl.TCP_CONNTRACK_SYN_SENT
 	}
 	return e
 }

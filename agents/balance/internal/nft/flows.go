@@ -89,6 +89,35 @@ func (k *Kernel) Count(t table.Table, other []table.Listen) (table.Census, error
 	return census, err
 }
 
+// Handshakes are the clients of one server's tracked TCP connections.
+type Handshakes struct{ Waiting, Answered []netip.AddrPort }
+
+// Handshakes returns those of each server that has yet to answer a connection, and of some more. While there is no such
+// server, the kernel passes on nothing.
+func (k *Kernel) Handshakes(t table.Table, more []netip.AddrPort) (map[netip.AddrPort]Handshakes, error) {
+	found, family := map[netip.AddrPort]Handshakes{}, newBuilder(t).family
+	for _, server := range more {
+		found[server] = Handshakes{}
+	}
+	err := k.sweep(family, selection{statusDNAT, statusDNAT | statusReplied}, func(e entry) bool {
+		if f, ours := flowOf(t, e); ours && e.opening {
+			found[f.server] = Handshakes{Waiting: append(found[f.server].Waiting, f.client)}
+		}
+		return false
+	})
+	if err != nil || len(found) == 0 {
+		return nil, err
+	}
+	return found, k.sweep(family, selection{statusDNAT | statusReplied, statusDNAT | statusReplied}, func(e entry) bool {
+		f, ours := flowOf(t, e)
+		if h, wanted := found[f.server]; ours && wanted && f.protocol == table.TCP {
+			h.Answered = append(h.Answered, f.client)
+			found[f.server] = h
+		}
+		return false
+	})
+}
+
 // Cut ends the connections of servers that have no slots any more. The next datagram of a UDP
 // client goes to another server, and a TCP client gets a reset.
 func (k *Kernel) Cut(t table.Table, cuts []table.Cut) error {

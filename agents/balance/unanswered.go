@@ -1,0 +1,156 @@
+package balance
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents/balance/internal/nft"
+	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+)
+
+// A server can pass its checks and serve no client: its way back does not lead through the director, or its firewall
+// admits only the checks. Connection tracking shows that, as connections whose first packet gets no answer.
+//
+// Invariant: a server that has answered any connection since is not named. It stays in rotation either way, since
+// only further connections can show that it is mended.
+
+const (
+	unansweredEvery = 3 * time.Second // longer than a first retransmission takes
+	fewestHung      = 3
+)
+
+// clients are the addresses and ports from which connections came.
+type clients map[netip.AddrPort]bool
+
+// suspect is what is known of a server since a connection to it was first seen without an answer.
+type suspect struct {
+	answered clients // the connections that it had answered before
+	old      clients // those that may have met an earlier outage
+	waiting  clients // those without an answer at the last look
+	hung     clients // those that were so at two looks, up to fewestHung
+}
+
+// suspects are by the address and port of a server. They are pure.
+type suspects map[netip.AddrPort]*suspect
+
+// see takes in the tracked connections of the servers that have unanswered ones, or had.
+func (all suspects) see(now map[netip.AddrPort]nft.Handshakes) {
+	for server, s := range all {
+		for _, client := range now[server].Answered {
+			if !s.answered[client] {
+				delete(all, server)
+				break
+			}
+		}
+		if len(now[server].Waiting) == 0 && len(s.hung) < fewestHung {
+			delete(all, server)
+		}
+	}
+	for server, h := range now {
+		s, waiting := all[server], setOf(h.Waiting)
+		if s == nil && len(waiting) == 0 {
+			continue
+		}
+		if s == nil {
+			s = &suspect{answered: setOf(h.Answered), hung: clients{}}
+			if all[server] = s; len(h.Answered) > 0 {
+				s.old = waiting
+			}
+		}
+		for client := range waiting {
+			if s.waiting[client] && !s.old[client] && len(s.hung) < fewestHung {
+				s.hung[client] = true
+			}
+		}
+		s.waiting = waiting
+	}
+}
+
+func setOf(list []netip.AddrPort) clients {
+	set := make(clients, len(list))
+	for _, client := range list {
+		set[client] = true
+	}
+	return set
+}
+
+// silent are the servers that answer no client, sorted.
+func (all suspects) silent() []netip.AddrPort {
+	return slices.DeleteFunc(slices.SortedFunc(maps.Keys(all), netip.AddrPort.Compare), func(server netip.AddrPort) bool { return len(all[server].hung) < fewestHung })
+}
+
+// watchAnswers keeps d.silent up to date. All directors together take at most a hundredth of a core for that,
+// however many connections there are.
+func (d *director) watchAnswers() {
+	all := suspects{}
+	for rest := unansweredEvery; ; {
+		if pause(d.ctx, rest); d.ctx.Err() != nil {
+			return
+		}
+		t := d.resource.applied.Load()
+		if t == nil || t.Method != table.NAT {
+			continue
+		}
+		began := time.Now()
+		now, err := d.agent.nft.Handshakes(*t, slices.Collect(maps.Keys(all)))
+		if rest = max(unansweredEvery, 100*time.Since(began)*time.Duration(d.agent.directors())); err != nil { // 'crm lb' tells of that
+			continue
+		}
+		all.see(now)
+		maps.DeleteFunc(all, func(server netip.AddrPort, _ *suspect) bool {
+			return !slices.ContainsFunc(t.Targets, func(to table.Target) bool { return to.Weight > 0 && t.Serves(to.Address, server) })
+		})
+		if silent, old := all.silent(), d.silent.Load(); old == nil || !slices.Equal(*old, silent) {
+			d.silent.Store(&silent)
+			signal(d.wake)
+		}
+	}
+}
+
+func (a *Agent) directors() int {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return len(a.checks)
+}
+
+// isSilent says whether a server gets connections and answers none.
+func (d *director) isSilent(s ServerStatus) bool {
+	silent := d.silent.Load()
+	return silent != nil && s.InRotation && slices.ContainsFunc(*silent, func(at netip.AddrPort) bool { return d.applied.Serves(s.addrPort(), at) })
+}
+
+// unanswered names such servers and the likely cause, or is "". all says that no other server is in rotation.
+func (d *director) unanswered() (text string, all bool) {
+	var names []string
+	all = true
+	for _, s := range d.status.Servers {
+		if d.isSilent(s) && s.State != Failed {
+			names = append(names, s.Name)
+		} else if s.InRotation {
+			all = false
+		}
+	}
+	if len(names) == 0 {
+		return "", false
+	}
+	cause := "see whether the server runs, and what its firewall admits"
+	if d.service.Return == table.Route {
+		cause = "a server's route to the clients must lead through this group's address, and its firewall must admit them"
+	}
+	return fmt.Sprintf("the clients that go to %s get no answer: %s ('crm lb drain %s %s' takes it out)", plain.Few(names, 4), cause, d.name, names[0]), all
+}
+
+// Unanswered says, by resource, which virtual servers here get no answer from any server. It does not wait.
+func (a *Agent) Unanswered() map[string]string {
+	found := map[string]string{}
+	for _, r := range a.named("") {
+		if text := r.unserved.Load(); text != nil {
+			found[r.name] = *text
+		}
+	}
+	return found
+}

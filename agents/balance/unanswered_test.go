@@ -1,0 +1,71 @@
+package balance
+
+import (
+	"net"
+	"net/netip"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/vishvananda/netlink"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/balance/internal/nft"
+)
+
+func TestWhenAServerCountsAsSilent(t *testing.T) {
+	// A look is "waiting/answered", with a letter for each connection. The answer has a character for each look.
+	for story, want := range map[string]string{
+		"abc/ abc/":                        ".S",
+		"ab/ ab/ ab/":                      "...",
+		"abc/ /abc":                        "..",
+		"abc/x abc/x abc/x":                "...",
+		"a/x abcd/x abcd/x":                "..S",
+		"a/x abcd/xy abcd/xy abcde/xyz":    "....",
+		"abc/ abc/ / / abc/x abc/x":        ".SSS..",
+		"a/x abcd/x abcd/x bcd/ bcd/a / /": "..SS...",
+	} {
+		server, all, got := netip.MustParseAddrPort("10.0.1.1:80"), suspects{}, ""
+		named := func(letters string) (list []netip.AddrPort) {
+			for _, letter := range letters {
+				list = append(list, netip.AddrPortFrom(server.Addr(), uint16(letter)))
+			}
+			return list
+		}
+		for look := range strings.FieldsSeq(story) {
+			waiting, answered, _ := strings.Cut(look, "/")
+			all.see(map[netip.AddrPort]nft.Handshakes{server: {Waiting: named(waiting), Answered: named(answered)}})
+			got += string(".S"[len(all.silent())])
+		}
+		if got != want {
+			t.Errorf("%s: %s, want %s", story, got, want)
+		}
+	}
+}
+
+func TestAServerWithoutAWayBackIsNamed(t *testing.T) {
+	n := newNetwork(t, false)
+	servers, params := n.three("return", "route", "checks", "tcp interval=500ms pass-after=1")
+	params["server"] = list(servers[0])
+	back := &netlink.Route{Gw: n.gateway.AsSlice()}
+	n.servers.must(func() error { return netlink.RouteDel(back) })
+	lb := newNode(t, newCluster(), params).start()
+	lb.await(Good)
+	for range fewestHung {
+		if n.client.do(func() error {
+			_, err := net.DialTimeout("tcp", netip.AddrPortFrom(n.virtual, 80).String(), 50*time.Millisecond)
+			return err
+		}) == nil {
+			t.Fatal("a client got through")
+		}
+	}
+	const want = "the clients that go to a get no answer"
+	eventually(t, "the agent tells of it", func() bool { return strings.Contains(lb.agent.Unanswered()["lb"], want) })
+	if r := lb.expect(agents.Monitor, agents.Degraded); !strings.Contains(r.Reason, want) || !lb.status().Servers[0].Silent {
+		t.Errorf("the monitor says %q of %+v", r.Reason, lb.status())
+	}
+	n.servers.must(func() error { return netlink.RouteAdd(back) })
+	n.reaches("tcp", 80, "a")
+	eventually(t, "that is over", func() bool { return len(lb.agent.Unanswered()) == 0 })
+	lb.expect(agents.Monitor, agents.OK)
+}
