@@ -108,11 +108,25 @@ func (s *Server) ask(ctx context.Context, c *Candidate, set config.Set, dec *con
 	round.AskForAlerts(alerts, dec.Alerts)
 	round.AskForWatchdog(dec.Cluster.Watchdog)
 	silent := s.askAll(ctx, round)
-	found := precheck.Diagnostics(set, dec, round.Findings(silent), precheck.Strictness{Force: c.Force, Lenient: c.restored || c.All})
+	findings := round.Findings(silent)
+	if joining := s.backend.Cluster().joining(st); len(joining) > 0 && len(round.Questions) > 0 {
+		findings = append(findings, precheck.Finding{Nodes: joining, Text: "not asked, because it has yet to join: 'crm status' shows when it is online"})
+	}
+	found := precheck.Diagnostics(set, dec, findings, precheck.Strictness{Force: c.Force, Lenient: c.restored || c.All})
 	if !found.HasErrors() {
 		s.checked.put(questionsOf(c, st))
 	}
 	return found
+}
+
+// joining are the nodes that were admitted, and whose daemon has never joined. A configuration will soon run there.
+func (c Cluster) joining(st *state.State) (names []string) {
+	for _, m := range c.Members {
+		if st.Nodes[m.Name] == nil && !m.Witness && !m.Observer {
+			names = append(names, m.Name)
+		}
+	}
+	return names
 }
 
 // askAll asks the nodes at the same time. It says of those that did not answer why.

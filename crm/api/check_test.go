@@ -266,3 +266,21 @@ func TestANodesOwnAddressIsNoResource(t *testing.T) {
 		}
 	}
 }
+
+type withNewcomer struct{ *fakeDaemon }
+
+func (w withNewcomer) Cluster() Cluster {
+	c := w.fakeDaemon.Cluster()
+	c.Members = append(c.Members, Member{Name: "n4"}, Member{Name: "w", Witness: true})
+	return c
+}
+
+func TestANodeThatHasYetToJoinIsNotPassedOverSilently(t *testing.T) {
+	v, err := serve(t, withNewcomer{newFakeDaemon(t, "n1", "n2", "n3")}).Validate(t.Context(), document(threeNodes))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := said(v.Diagnostics.Warnings()); !strings.HasPrefix(got, "n4: not asked, because it has yet to join") {
+		t.Errorf("it warns of %q", got)
+	}
+}
