@@ -80,7 +80,7 @@ func settingsAdvice(s Service, remote bool, sysctl fs.FS) []string {
 	if why := forwardingOff(s, sysctl); remote && why != "" {
 		advice = append(advice, why)
 	}
-	needs(nat, "net.netfilter.nf_conntrack_tcp_loose", "connections will not outlive a change of director, and clients of a failed server will hang")
+	needs(nat && !s.Adopts(), "net.netfilter.nf_conntrack_tcp_loose", "clients of a failed server will hang") // otherwise see strictTracking
 	needs(!nat, "net.ipv4.vs.expire_nodest_conn", "clients of a failed server will hang instead of getting a reset")
 	const limit = "net.netfilter.nf_conntrack_max"
 	if used, most := number("net.netfilter.nf_conntrack_count"), number(limit); nat && most > 0 && used*5 >= most*4 {

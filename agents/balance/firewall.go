@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/nft"
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // Checks start on the director, and clients' packets pass through it. So a firewall can stop all clients while every
@@ -35,7 +36,7 @@ func Firewall(sites []Site, peers ...Peer) []Objection {
 		return []Objection{{Text: "the firewall could not be judged: " + err.Error()}}
 	}
 	return slices.Concat(shutOut(rules, l, peers), judgeFirewall(rules, l, sites), droppedChecks(rules, l, sites), legacyTables(),
-		savedTables("/etc/nftables.conf", "/etc/sysconfig/nftables.conf"))
+		strictTracking(sites), savedTables("/etc/nftables.conf", "/etc/sysconfig/nftables.conf"))
 }
 
 // FirewallGeneration changes whenever the ruleset of nftables does.
@@ -51,6 +52,24 @@ func legacyTables() []Objection {
 		}
 	}
 	return nil
+}
+
+// strictTracking finds a kernel that tracks no connection from its middle, as a new director must.
+func strictTracking(sites []Site) []Objection {
+	if text, _ := os.ReadFile("/proc/sys/net/netfilter/nf_conntrack_tcp_loose"); strings.TrimSpace(string(text)) != "0" {
+		return nil
+	}
+	var names []string
+	for _, site := range sites {
+		if s, problems := Parse(site.Params); problems == nil && s.Adopts() {
+			names = append(names, site.Resource)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []Objection{{Resources: names, Certain: true, Text: fmt.Sprintf(
+		"running connections of %s hang when this node takes them over: set net.netfilter.nf_conntrack_tcp_loose = 1", plain.Few(names, 4))}}
 }
 
 var savedTable = regexp.MustCompile(`(?m)^table inet (holdfast[-.]\S+) \{`)

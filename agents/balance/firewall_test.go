@@ -246,6 +246,39 @@ func TestAFirewallThatDropsTheAnswersOfPeersIsNamed(t *testing.T) {
 	}
 }
 
+func TestAFirewallThatCutsAPeerOff(t *testing.T) {
+	needsProgram(t, "nft")
+	newNetwork(t, false)
+	link := func(network string) Peer {
+		return Peer{Own: netip.MustParseAddrPort(network + ".1:7413"), Remote: netip.MustParseAddrPort(network + ".2:7413")}
+	}
+	for rules, want := range map[string]bool{
+		closed("input", "tcp dport 22 accept"):                      false, // both send, so the heartbeats count as established
+		chainOf("input", "drop", "udp dport 7413 accept"):           false,
+		chainOf("input", "accept", "ip saddr 10.0.0.0/24 drop"):     false,
+		chainOf("input", "drop", "tcp dport 22 accept"):             true,
+		chainOf("prerouting", "accept", "ip saddr 10.0.0.0/8 drop"): true,
+		chainOf("output", "drop", "tcp dport 22 accept"):            true,
+	} {
+		run(t, "nft", "table inet fw {\n"+rules+"}")
+		if got := CutOff([]Peer{link("10.0.0"), link("10.0.1")}); got != want {
+			t.Errorf("%s: %v", rules, got)
+		}
+		run(t, "nft", "delete table inet fw")
+	}
+}
+
+func TestStrictTrackingIsNamedWhereConnectionsAreTakenOver(t *testing.T) {
+	n := newNetwork(t, false)
+	_, params := n.three("return", "route")
+	newNode(t, newCluster(), params).start() // which loads the tracking
+	n.directors[0].set("netfilter/nf_conntrack_tcp_loose", "0")
+	defer n.directors[0].set("netfilter/nf_conntrack_tcp_loose", "1")
+	if said := objectionsTo(Site{Resource: "lb", Params: params}); !strings.Contains(said, "running connections of lb hang when this node takes them over") {
+		t.Errorf("it says %q", said)
+	}
+}
+
 func TestASavedRulesetWithOurTablesIsNamed(t *testing.T) {
 	for text, want := range map[string]int{
 		"table inet filter {\n}\n# table inet holdfast-lb is left out\n":               0,

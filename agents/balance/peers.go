@@ -3,6 +3,7 @@ package balance
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/nft"
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
@@ -39,7 +40,11 @@ func shutOut(rules *nft.Ruleset, l layout, peers []Peer) (out []Objection) {
 	}
 	for _, o := range found {
 		cause, where := o.cause()
-		text := fmt.Sprintf("%s drops new connections of other nodes, so the cluster works only while no other node does the same: add %s %s", cause, o.remedies(), where)
+		harm := "new connections of other nodes, so the cluster works only while no other node does the same"
+		if slices.ContainsFunc(o.passages[untranslated], func(p passage) bool { return p.listen.Protocol == table.UDP }) {
+			harm = "the heartbeats of other nodes, for which this node is fenced if no other link works"
+		}
+		text := fmt.Sprintf("%s drops %s: add %s %s", cause, harm, o.remedies(), where)
 		out = append(out, Objection{Text: text, Certain: true, OfCluster: true})
 	}
 	for _, o := range unanswered {
@@ -48,6 +53,24 @@ func shutOut(rules *nft.Ruleset, l layout, peers []Peer) (out []Objection) {
 		out = append(out, Objection{Text: text, Certain: true, OfCluster: true})
 	}
 	return out
+}
+
+// CutOff reports whether this node's firewall drops the heartbeats from a peer, or to it, on each of these links.
+func CutOff(links []Peer) bool {
+	rules, err := (&nft.Kernel{}).Ruleset()
+	if err != nil || len(links) == 0 {
+		return false
+	}
+	l, err := readLayout()
+	return err == nil && !slices.ContainsFunc(links, func(peer Peer) bool {
+		link := l.linkTo(Site{}, peer.Remote.Addr())
+		in, out := nft.Ends{From: peer.Remote, To: peer.Own}, nft.Ends{From: peer.Own, To: peer.Remote}
+		heard := nft.Packet{Hook: nft.Input, Protocol: table.UDP, In: link, IsLocal: l.has, Original: in, Reply: out}
+		arriving, sent := heard, heard
+		arriving.Hook = nft.Prerouting
+		sent.Hook, sent.IsReply, sent.In, sent.Out = nft.Output, true, nft.Link{}, link
+		return l.has(peer.Remote.Addr()) || !slices.ContainsFunc([]nft.Packet{arriving, heard, sent}, func(p nft.Packet) bool { return rules.Trace(p).Outcome == nft.Dropped })
+	})
 }
 
 // answerOf is the peer's answer to a connection that this node makes. It arrives where the peer's own first packet does.

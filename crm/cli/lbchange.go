@@ -53,6 +53,7 @@ director, the command says so and exits with 1; -y accepts its count.`,
 func newLBReady(app *App) *cobra.Command {
 	return &cobra.Command{
 		Use:               "ready VIRTUAL-SERVER SERVER",
+		Aliases:           []string{"undrain"},
 		Short:             "End the drain of a server",
 		Example:           "  crm lb ready web_lb app2",
 		Args:              takes(2, 2, "a virtual server and one of its servers"),

@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/fenceloop"
+	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
 // fenceDriver carries out the effects of the fencing loop. Each request has a goroutine,
@@ -42,9 +43,14 @@ func (d *Daemon) runFenceLoop(ctx context.Context) {
 	f := &fenceDriver{Daemon: d, stopped: ctx.Done(), events: make(chan fenceloop.Event, eventBuffer), running: map[fenceloop.ID]fenceRequest{}}
 	loop := fenceloop.New(d.name, rand.Float64)
 	var event fenceloop.Event = fenceloop.Started{Notes: readNotes(d.cfg.StateDir)}
+	var judged core.TakeoverRequest
 	for ctx.Err() == nil { // the loop must not see requests that the shutdown has ended
 		changed := d.machine.changes.wait()
 		in := fenceloop.Input{State: d.machine.State(), View: d.member.View(), Now: time.Now(), FailureTimeout: time.Duration(d.failureTimeout.Load())}
+		if in.View.Fence != judged {
+			judged = in.View.Fence
+			in.CutOff = judged.ID != 0 && d.cutOffFrom(judged.Name)
+		}
 		for _, effect := range loop.Step(in, event) {
 			f.apply(ctx, effect)
 		}

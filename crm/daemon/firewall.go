@@ -37,12 +37,36 @@ func (w *firewallWatch) follow(st *state.State, node string, addresses map[strin
 	w.sites, w.due, w.rests = precheck.Sites(st, time.Now(), addresses)[node], time.Time{}, time.Time{}
 	w.peers = nil
 	for _, name := range slices.Sorted(maps.Keys(addresses)) {
-		for i := 0; name != node && st.Nodes[name] != nil && i < min(len(addresses[name]), len(addresses[node])); i++ {
-			own, _ := netip.ParseAddrPort(addresses[node][i])
-			if remote, _ := netip.ParseAddrPort(addresses[name][i]); own.IsValid() && remote.IsValid() && own.Addr().Is4() == remote.Addr().Is4() {
-				w.peers = append(w.peers, balance.Peer{Own: own, Remote: remote})
-			}
+		if name != node && st.Nodes[name] != nil {
+			w.peers = append(w.peers, linksBetween(addresses[node], addresses[name])...)
 		}
+	}
+}
+
+// linksBetween pairs the addresses of this node and of another.
+func linksBetween(here, there []string) (links []balance.Peer) {
+	for i := range min(len(here), len(there)) {
+		own, _ := netip.ParseAddrPort(here[i])
+		if remote, _ := netip.ParseAddrPort(there[i]); own.IsValid() && remote.IsValid() && own.Addr().Is4() == remote.Addr().Is4() {
+			links = append(links, balance.Peer{Own: own, Remote: remote})
+		}
+	}
+	return links
+}
+
+// cutOffFrom says whether this node's own firewall stops its heartbeats with another. A takeover waits for the
+// answer, so a ruleset that takes long to read counts as innocent.
+func (d *Daemon) cutOffFrom(peer string) bool {
+	addresses, answer := d.memberAddresses(), make(chan bool, 1)
+	d.work.Go(func() { answer <- balance.CutOff(linksBetween(addresses[d.name], addresses[peer])) })
+	select {
+	case cut := <-answer:
+		if cut {
+			d.log.Warn("this node's firewall drops the heartbeats with a peer, so that one may fence first", "peer", peer)
+		}
+		return cut
+	case <-time.After(100 * time.Millisecond):
+		return false
 	}
 }
 

@@ -74,3 +74,17 @@ func TestTwoWithoutAWorkingDevice(t *testing.T) {
 	c.await("both are members", 60*time.Second, c.settled)
 	c.neverTwo()
 }
+
+// The active node would win the race of the fencings, and then serve nobody.
+func TestOfTwoTheOneThatLocksItselfOutLoses(t *testing.T) {
+	c := newCluster(t, 2)
+	c.configure("", group())
+	active := c.awaitOn(time.Now(), 30*time.Second)
+	c.await("both may take over", 40*time.Second, c.readyToTakeOver)
+	reloaded := time.Now()
+	mustExec(t, c.lab, active, "nft", "add table inet filter; add chain inet filter input { type filter hook input priority 0; policy drop; }")
+	next := c.awaitOn(reloaded, 30*time.Second, active)
+	c.fencedFirst(active, reloaded)
+	t.Logf("%s answers after %s", next, ms(time.Since(reloaded)))
+	c.neverTwo()
+}

@@ -14,6 +14,9 @@ type Input struct {
 	State          *state.State
 	View           core.View
 	FailureTimeout time.Duration
+
+	// CutOff says that this node's own firewall stops the heartbeats of the node that View.Fence names.
+	CutOff bool
 }
 
 // Event is the reason for a step.

@@ -39,6 +39,10 @@ func (l *Loop) TakeoverFailure() string {
 // is also the shortest pause between attempts.
 const rebootPoll = 200 * time.Millisecond
 
+// cutOffDelay is added to the race's delay of a node that has cut itself off. Its firewall is likely to stop
+// clients too, so it loses even against a less important node. If both have done that, the usual order holds.
+const cutOffDelay = 4 * time.Second
+
 // followTakeoverRequest replaces the takeover when the request changes. A successful
 // takeover ends the request too, and is not cancelled: it has yet to switch its target on.
 func (l *Loop) followTakeoverRequest() {
@@ -64,6 +68,9 @@ func (t *takeover) start() {
 	var delay time.Duration
 	if r.After == 0 {
 		delay = control.RaceDelay(t.state, l.in.Now, l.self, r.Name, Presence(l.in.View))
+		if l.in.CutOff {
+			delay += cutOffDelay
+		}
 	}
 	l.log(Warn, "fencing the other node, to take over", "target", r.Name, "boot", r.Boot, "reason", r.Reason, "after", delay)
 	t.attemptAfter(delay)
