@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Fault is one thing that goes wrong, or that an operator does, for a while.
@@ -355,6 +356,15 @@ func (w *world) heal() {
 		w.after(wait, func() { w.insist("cleanup", state.Command{Cleanup: &state.Cleanup{Look: true}}) })
 	}
 	w.after(20*time.Second, w.powerOnByHand)
+	w.after(30*time.Second, w.startDeviceByHand)
+}
+
+// startDeviceByHand starts a fence device that the status shows as stopped by an operator. The order to stop it may
+// have waited in a frozen daemon until long after it was taken back.
+func (w *world) startDeviceByHand() {
+	if w.truth.state.Settings.Resources["power"].TargetRole == string(policy.RoleStopped) {
+		w.insist("role", state.Command{SetResource: &state.SetResource{Resource: "power", TargetRole: new("")}})
+	}
 }
 
 // powerOnByHand switches a machine on by hand. The status asks for that when the fence device is

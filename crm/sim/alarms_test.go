@@ -1,0 +1,15 @@
+package sim
+
+import "testing"
+
+// In these runs the cluster does right, and the simulator took it for a violation.
+func TestNoFalseAlarms(t *testing.T) {
+	for story, o := range map[string]Options{
+		"a group moves much later, because a probe has banned its address": {Seed: 1403815, Nodes: 2},
+		"an order to stop the fence device waits in a frozen daemon":       {Seed: 1605259, Nodes: 3},
+	} {
+		if r, err := Run(t.Context(), o); err != nil || r.Violation != nil {
+			t.Errorf("%s: %v, %v", story, err, r.Violation)
+		}
+	}
+}
