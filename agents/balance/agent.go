@@ -46,6 +46,8 @@ type Agent struct {
 	lvs    kernel
 	joined atomic.Pointer[Cluster]
 
+	unasked atomic.Pointer[map[netip.AddrPort]bool] // see Heed
+
 	life context.Context // ends with Close
 	end  context.CancelFunc
 	busy sync.WaitGroup

@@ -89,7 +89,7 @@ func TestVerdictsNeedAnswersInARow(t *testing.T) {
 	s, _ := Parse(with("checks", "tcp fail-after=3 pass-after=2"))
 	rapid.Check(t, func(t *rapid.T) {
 		want := rapid.SampledFrom([]string{"none", "true", "false"}).Draw(t, "verdict")
-		j, p := newJudge(nil, func() {}), &probe{check: s.Checks[0], ifGood: check.Health{Good: true}}
+		j, p := newJudge(nil, new(Agent).ask, func() {}), &probe{check: s.Checks[0], ifGood: check.Health{Good: true}}
 		j.servers["a"] = &subject{probes: map[string]*probe{"": p}}
 		if want != "none" {
 			j.inherit(map[string]Verdict{"a": {Good: want == "true"}})
@@ -135,7 +135,7 @@ func TestWhoseConnectionsAreCut(t *testing.T) {
 
 func TestANodeWhoseCloneHasStoppedReturnsUnchecked(t *testing.T) {
 	s, _ := Parse(with("server", "", "servers", "web", "checks", "tcp"))
-	j := newJudge(map[string]Verdict{"n1": {Why: "refused"}, "n2": {Good: true}, "n3": {Good: true}}, func() {})
+	j := newJudge(map[string]Verdict{"n1": {Why: "refused"}, "n2": {Good: true}, "n3": {Good: true}}, new(Agent).ask, func() {})
 	j.know(map[string]Setting{"n3": {Trouble: "web has failed there"}})
 	j.follow(t.Context(), s, nil)
 	for name, why := range map[string]string{"n1": "refused", "n2": "", "n3": "web has failed there"} {

@@ -54,7 +54,7 @@ func (r *resource) direct(s Service, m memo) *director {
 	d := &director{resource: r, unrecorded: make(chan struct{}, 1), service: s, instances: m.Instances, settings: m.Settings, applied: m.Table}
 	d.started, d.former = m.Started, m.Table.Former
 	d.ctx, d.end = context.WithCancel(r.agent.life)
-	d.judge = newJudge(m.Verdicts, func() { signal(r.wake) })
+	d.judge = newJudge(m.Verdicts, r.agent.ask, func() { signal(r.wake) })
 	d.spared = map[netip.AddrPort]time.Time{}
 	for _, server := range s.Decide(s.Members(m.Instances), nil, m.Verdicts).Servers {
 		if server.State == Failed { // if it is still in the table, it was spared

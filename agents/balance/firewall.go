@@ -1,6 +1,7 @@
 package balance
 
 import (
+	"context"
 	"fmt"
 	"iter"
 	"net/netip"
@@ -43,6 +44,15 @@ func Firewall(sites []Site, peers ...Peer) []Objection {
 func FirewallGeneration() uint32 {
 	n, _ := (&nft.Kernel{}).Generation() // without nftables nothing changes
 	return n
+}
+
+// WatchFirewall calls changed after each change of the ruleset by others, until ctx ends. changed must not block.
+func WatchFirewall(ctx context.Context, changed func()) error {
+	run, err := (&nft.Kernel{}).ForeignEvents(ctx, changed)
+	if err != nil {
+		return err
+	}
+	return run()
 }
 
 func legacyTables() []Objection {

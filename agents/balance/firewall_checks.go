@@ -1,6 +1,7 @@
 package balance
 
 import (
+	"context"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -11,34 +12,61 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
-// Only the director runs checks. A backup whose firewall drops them looks well until it takes over, and then fails
-// every server.
+// A firewall that drops the director's checks says nothing about the servers, and clients take another way through it.
+//
+// Invariant: such a check fails no server. The server keeps its verdict, as when the check cannot be run.
+
+// Heed tells the agent the latest objections to this node's firewall.
+func (a *Agent) Heed(all []Objection) {
+	unasked := map[netip.AddrPort]bool{}
+	for _, o := range all {
+		for _, at := range o.Unasked {
+			unasked[at] = true
+		}
+	}
+	a.unasked.Store(&unasked)
+}
+
+// ask runs a check of a server.
+func (a *Agent) ask(ctx context.Context, c check.Check, server check.Target) check.Answer {
+	answer, unasked := c.Run(ctx, server), a.unasked.Load()
+	if answer.OK || unasked == nil || c.Kind == check.Exec {
+		return answer
+	}
+	at := c.Resolve(server)
+	if host, err := netip.ParseAddr(at.Host); err == nil && (*unasked)[netip.AddrPortFrom(host, uint16(at.Port))] {
+		answer.Unable, answer.Text = true, "this node's firewall drops the check"
+	}
+	return answer
+}
 
 // droppedChecks finds the chains that drop this node's checks of servers on other machines, or their answers.
 func droppedChecks(rules *nft.Ruleset, l layout, sites []Site) (out []Objection) {
 	var found objections
-	spared := map[string]bool{} // the virtual servers that keep a server
 	for in := range inspections(rules, l, sites, &found) {
 		for _, server := range in.Members(in.site.Instances) {
-			if in.reaches(server) && in.checksPass(server) {
-				spared[in.site.Resource] = true
+			if in.reaches(server) {
+				in.traceChecks(server)
 			}
 		}
 	}
 	for _, o := range found {
 		cause, where := o.cause()
-		servers := distinct(slices.Concat(o.passages[untranslated], o.passages[following]), func(p passage) string { return p.server.String() })
-		text := fmt.Sprintf("%s drops the checks of %s to %s, so this node as director fails those servers: add %s %s",
+		dropped := slices.Concat(o.passages[untranslated], o.passages[following])
+		servers := distinct(dropped, func(p passage) string { return p.server.String() })
+		text := fmt.Sprintf("%s drops the checks of %s to %s, so this node as director does not notice when they fail: add %s %s",
 			cause, plain.Few(o.resources, 4), plain.Few(servers, 3), o.remedies(), where)
-		stops := slices.DeleteFunc(o.stops, func(resource string) bool { return spared[resource] })
-		out = append(out, Objection{Text: plain.OneLine(text), Resources: o.resources, Stops: stops, Certain: true})
+		objection := Objection{Text: plain.OneLine(text), Resources: o.resources, Certain: true}
+		for _, p := range dropped {
+			objection.Unasked = append(objection.Unasked, p.server)
+		}
+		out = append(out, objection)
 	}
 	return out
 }
 
-// checksPass notes what drops the checks of one server, and reports whether nothing does.
-func (in *inspection) checksPass(server Server) bool {
-	passes := true
+// traceChecks notes what drops the checks of one server.
+func (in *inspection) traceChecks(server Server) {
 	for _, c := range in.Checks {
 		at := c.Resolve(in.Target(server))
 		host, err := netip.ParseAddr(at.Host)
@@ -66,9 +94,7 @@ func (in *inspection) checksPass(server Server) bool {
 		for _, l := range []leg{{question, untranslated}, {answer, following}} {
 			if fate := in.rules.Trace(l.Packet); fate.Outcome == nft.Dropped {
 				in.found.add(in.site.Resource, fate, l.part, p)
-				passes = false
 			}
 		}
 	}
-	return passes
 }

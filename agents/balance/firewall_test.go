@@ -8,9 +8,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
 )
 
 // A wall is a firewall, with what is to be said of it. In its rules, addresses are those of IPv4, and are
@@ -299,17 +302,17 @@ func TestAFirewallThatDropsTheChecksIsNamed(t *testing.T) {
 		servers, params := n.three("checks", "tcp")
 		site, last := Site{Resource: "lb", Params: params}, servers[2].addrPort().String()
 		for _, x := range []struct {
-			rules string
-			stops int
+			rules   string
+			unasked int
 		}{
-			{closed("output", "tcp dport 22 accept"), 1},
-			{chainOf("input", "accept", "tcp sport 8080 drop"), 1},
-			{chainOf("output", "accept", map[bool]string{false: "ip", true: "ip6"}[n.ipv6]+" daddr "+servers[2].Address.String()+" tcp dport 8080 drop"), 0},
+			{closed("output", "tcp dport 22 accept"), 3},
+			{chainOf("input", "accept", "tcp sport 8080 drop"), 3},
+			{chainOf("output", "accept", map[bool]string{false: "ip", true: "ip6"}[n.ipv6]+" daddr "+servers[2].Address.String()+" tcp dport 8080 drop"), 1},
 		} {
 			run(t, "nft", "table inet fw {\n"+x.rules+"}")
 			said := objectionsTo(site)
 			m := remedy.FindStringSubmatch(said)
-			if m == nil || !strings.Contains(said, "drops the checks of lb") || !strings.Contains(said, last) || len(Firewall([]Site{site})[0].Stops) != x.stops {
+			if m == nil || !strings.Contains(said, "drops the checks of lb") || !strings.Contains(said, last) || len(Firewall([]Site{site})[0].Unasked) != x.unasked {
 				t.Fatalf("with %s: %q", x.rules, said)
 			}
 			run(t, "nft", "insert rule "+m[2]+" "+m[3])
@@ -380,4 +383,23 @@ func run(t *testing.T, program string, args ...string) {
 	if out, err := exec.Command(program, args...).CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v\n%s", program, err, out)
 	}
+}
+
+func TestChecksThatTheFirewallDropsFailNoServer(t *testing.T) {
+	needsProgram(t, "nft")
+	n := newNetwork(t, false)
+	_, params := n.three("checks", "tcp interval=500ms timeout=5s fail-after=1 pass-after=1", "all-failed", "refuse")
+	lb := newNode(t, newCluster(), params).start()
+	lb.await(Good, Good, Good)
+	lb.agent.Heed([]Objection{{Unasked: []netip.AddrPort{netip.AddrPortFrom(n.ip("in", 11), 8080), netip.AddrPortFrom(n.ip("in", 12), 8080)}}})
+	run(t, "nft", "table inet fw {\n"+chainOf("output", "accept", "tcp dport 8080 reject with tcp reset")+"}")
+	defer run(t, "nft", "delete table inet fw")
+	eventually(t, "all were asked", func() bool {
+		return !slices.ContainsFunc(lb.status().Servers, func(s ServerStatus) bool { return s.Answer == "" })
+	})
+	lb.await(Good, Good, Failed)
+	if r := lb.expect(agents.Monitor, agents.Degraded); !strings.Contains(r.Reason, "firewall drops the check") {
+		t.Errorf("the monitor says %q", r.Reason)
+	}
+	n.reaches("tcp", 80, "a b")
 }

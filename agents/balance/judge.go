@@ -14,6 +14,7 @@ import (
 // judge runs the checks of one virtual server and keeps the verdicts.
 type judge struct {
 	changed func() // called when a verdict changes, or an answer may change the decision; it must not block
+	ask     func(context.Context, check.Check, check.Target) check.Answer
 	running sync.WaitGroup
 
 	mu        sync.Mutex
@@ -62,8 +63,8 @@ func (p *probe) take(a check.Answer, asked time.Time) {
 	p.failing = len(p.bad) > 0 && len(p.bad) >= c.FailAfter
 }
 
-func newJudge(verdicts map[string]Verdict, changed func()) *judge {
-	j := &judge{changed: changed, servers: map[string]*subject{}, verdicts: map[string]Verdict{}, proven: map[route]time.Time{}}
+func newJudge(verdicts map[string]Verdict, ask func(context.Context, check.Check, check.Target) check.Answer, changed func()) *judge {
+	j := &judge{ask: ask, changed: changed, servers: map[string]*subject{}, verdicts: map[string]Verdict{}, proven: map[route]time.Time{}}
 	j.passed, j.undecided = map[string]time.Time{}, map[string]bool{}
 	maps.Copy(j.verdicts, verdicts)
 	return j
@@ -154,7 +155,7 @@ func (j *judge) start(ctx context.Context, name, text string, c check.Check, tar
 	server, _ := netip.ParseAddr(target.Host) // it was made of an address
 	p := &probe{check: c, stop: stop, ifGood: check.Health{Good: true}, reach: newReach(routeTo(server), time.Now())}
 	j.running.Go(func() {
-		askRepeatedly(ctx, c, func() check.Answer { return c.Run(ctx, target) }, func(answer check.Answer, asked time.Time) {
+		askRepeatedly(ctx, c, func() check.Answer { return j.ask(ctx, c, target) }, func(answer check.Answer, asked time.Time) {
 			j.mu.Lock()
 			defer j.mu.Unlock()
 			if v, judged := j.verdicts[name]; (!judged || v.Away) && answer.OK != (p.last == nil || p.last.OK) {

@@ -18,6 +18,8 @@ type Objection struct {
 	Stops     []string `json:"stops,omitempty"`   // those whose clients hang while this node is the director
 	Certain   bool     `json:"certain,omitempty"` // otherwise it may be intended, or could not be judged
 	OfCluster bool     `json:"-"`                 // it is about a [Peer]
+
+	Unasked []netip.AddrPort `json:"-"` // the addresses and ports that checks do not reach; see [Agent.Heed]
 }
 
 // part is what a packet stands for.

@@ -30,7 +30,7 @@ func TestKeptServersGetTheirChance(t *testing.T) {
 	} {
 		failAfter, story, _ := strings.Cut(story, " ")
 		s, _ := Parse(with("server", "a=10.0.1.1 b=10.0.1.2 c=10.0.1.3", "checks", "tcp interval=3s pass-after=2 fail-after="+failAfter))
-		d, now := &director{service: s, judge: newJudge(nil, func() {})}, time.Unix(1, 0)
+		d, now := &director{service: s, judge: newJudge(nil, new(Agent).ask, func() {})}, time.Unix(1, 0)
 		for _, server := range s.Servers {
 			d.judge.servers[server.Name] = &subject{probes: map[string]*probe{"": {check: s.Checks[0], ifGood: check.Health{Good: true}}}}
 		}

@@ -56,7 +56,11 @@ func (s *Server) unservedAfter(ctx context.Context, st *state.State, from, to []
 			return at.resource + " would not serve on " + all[i].String()
 		}
 		round := precheck.Arriving(st, now, s.backend.Cluster().addresses(), at.resource, at.node)
+		round.AskFirewallOf(at.node, at.resource, s.backend.Cluster().addresses())
 		s.askAll(ctx, round) // no answer is no objection
+		if why := round.Drops(); why != "" {
+			return at.resource + " would not serve on " + at.node + ": " + why
+		}
 		if why := round.NonePasses(); why != "" {
 			return at.resource + " would not serve on " + at.node + ", which reaches no good server: " + discreet(st, []string{why})
 		}

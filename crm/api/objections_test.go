@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -54,6 +55,18 @@ func TestAMoveBehindAFirewallThatDropsClientsNeedsForce(t *testing.T) {
 	if _, err := c.Node(t.Context(), director, "standby", NodeRequest{}, false); err != nil {
 		t.Error(err)
 	}
+}
+
+func TestAMoveAsksForAFirewallThatWasJustReloaded(t *testing.T) {
+	f, c, _ := withBalancer(t, twoServers)
+	f.says = func(_ string, q precheck.Question) (a precheck.Answer, _ error) {
+		if q.Agent.Type == "firewall" {
+			a.Objections = []balance.Objection{{Text: "it drops", Resources: []string{"lb"}, Stops: []string{"lb"}, Certain: true}}
+		}
+		return a, nil
+	}
+	_, err := c.Node(t.Context(), f.mustPlace(t, "lb"), "standby", NodeRequest{}, false)
+	wantWords(t, "the refusal", fmt.Sprint(err), "lb would not serve on", "it drops", "-F")
 }
 
 type stalled struct{ *fakeDaemon }

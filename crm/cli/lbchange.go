@@ -152,6 +152,8 @@ func (a *App) setServer(ctx context.Context, resource, server, verb string, req 
 		return exitf(ExitFailure, "%s may get connections as before: %s; repeat the command when 'crm lb %s' no longer says so", server, why, resource)
 	case verb == "ready" && s.State == balance.Failed:
 		a.note("note: it gets no connections while it fails its checks: %s", s.Reason)
+	case verb == "ready" && s.Answer != "":
+		a.note("note: its last check did not pass: %s", s.Answer)
 	case verb == "ready" && s.Name != "" && s.Weight == 0:
 		a.note("note: it gets no connections while its weight is 0: see 'crm lb weight'")
 	}

@@ -183,6 +183,7 @@ func (d *Daemon) open(ctx context.Context, member membership.Config) error {
 		Clock: fenceexec.SystemClock{}, Log: d.log.Named("fencing"),
 	})
 	d.agents.databases.Join(databaseCluster{d})
+	d.firewall.wanted = make(chan struct{}, 1)
 	d.agents.vip.Join(d.others)
 	d.agents.vip.StandsBy(d.isBackup)
 	d.agents.mariadb.Join(databaseCluster{d})
@@ -261,7 +262,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 	for _, loop := range []func(context.Context){
 		d.runController, d.runJoin, d.runExecutor, d.runReports, d.runFenceLoop, d.runFenceTests,
 		d.runSettings, d.runRoles, d.runAlerts, d.runNotify, d.runSelfFencing, d.runKeys,
-		d.machine.past.Run, d.runHistory, d.runQuorumNews, d.runLinkNews, d.runStrays, d.joinBalancing, d.announceAfterSplits,
+		d.machine.past.Run, d.runHistory, d.runQuorumNews, d.runLinkNews, d.runStrays, d.runFirewall, d.joinBalancing, d.announceAfterSplits,
 		d.announceAfterDoubts,
 	} {
 		d.work.Go(func() { loop(life) })

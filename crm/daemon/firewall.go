@@ -19,17 +19,22 @@ import (
 // firewallEvery is how often an unchanged ruleset is judged again: addresses and routes may have changed.
 const firewallEvery = time.Minute
 
+// firewallSettles is how long a ruleset may be incomplete while it is being loaded.
+const firewallSettles = 3 * time.Second
+
 // firewallWatch keeps the certain objections to this node's firewall, so that the status warns of a reload that
 // stops clients, now or after a failover.
 type firewallWatch struct {
-	mu         sync.Mutex // guards the next six
+	mu         sync.Mutex // guards the fields down to rests
 	known      uint64     // the configuration and nodes that sites and peers are made of
 	sites      []balance.Site
 	peers      []balance.Peer
 	generation uint32
 	due        time.Time
+	settles    time.Time
 	rests      time.Time // until then, after a look that took long
 
+	wanted     chan struct{} // is nudged while this node may run a virtual server
 	objections atomic.Pointer[[]balance.Objection]
 }
 
@@ -81,6 +86,51 @@ func (d *Daemon) lookAtFirewall() {
 		w.follow(st, d.name, d.memberAddresses())
 	}
 	w.look()
+	d.agents.balance.Heed(w.list(false))
+}
+
+// runFirewall tells the cluster of a reload at once: the operator's next command may bring a virtual server here.
+// Without the kernel's events, runStrays does so within seconds.
+func (d *Daemon) runFirewall(ctx context.Context) {
+	select {
+	case <-d.firewall.wanted: // the subscription would load nf_tables on any node
+	case <-ctx.Done():
+		return
+	}
+	reloaded := make(chan struct{}, 1)
+	d.work.Go(func() {
+		if err := balance.WatchFirewall(ctx, func() { nudge(reloaded) }); err != nil {
+			d.log.Debug("changes of the firewall are only polled", "error", err)
+		}
+	})
+	for {
+		select {
+		case <-reloaded:
+		case <-ctx.Done():
+			return
+		}
+		select {
+		case <-time.After(d.firewall.rest()):
+		case <-ctx.Done():
+			return
+		}
+		d.lookAtFirewall()
+		d.publishProblems(ctx)
+	}
+}
+
+func nudge(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+// rest is how long the next look has to wait.
+func (w *firewallWatch) rest() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return time.Until(w.rests)
 }
 
 // publishFirewall brings this node's objections to the log before the result of a virtual server's probe. A preferred
@@ -100,12 +150,32 @@ func (w *firewallWatch) look() {
 		w.objections.Store(nil)
 		return
 	}
+	nudge(w.wanted)
 	now, generation := time.Now(), balance.FirewallGeneration()
 	if now.After(w.rests) && (generation != w.generation || now.After(w.due)) {
-		w.generation, w.due = generation, now.Add(firewallEvery)
-		w.objections.Store(new(slices.DeleteFunc(balance.Firewall(w.sites, w.peers...), func(o balance.Objection) bool { return !o.Certain })))
+		w.generation = generation
+		w.take(slices.DeleteFunc(balance.Firewall(w.sites, w.peers...), func(o balance.Objection) bool { return !o.Certain }), now)
 		w.rests = now.Add(min(20*time.Since(now), firewallEvery)) // a large block list may change all the time
 	}
+}
+
+// take stores what a look has found.
+//
+// Invariant: an objection that stops clients ends only when a later look has confirmed that. A restart of the
+// firewall empties it first, and a preferred node would take its virtual servers back in that moment.
+func (w *firewallWatch) take(found []balance.Objection, now time.Time) {
+	gone := slices.DeleteFunc(w.list(false), func(old balance.Objection) bool {
+		return len(old.Stops) == 0 || slices.ContainsFunc(found, func(o balance.Objection) bool { return slices.Equal(o.Stops, old.Stops) })
+	})
+	if w.settles.IsZero() {
+		w.settles = now.Add(firewallSettles)
+	}
+	if len(gone) > 0 && now.Before(w.settles) {
+		found, w.due = append(found, gone...), w.settles
+	} else {
+		w.settles, w.due = time.Time{}, now.Add(firewallEvery)
+	}
+	w.objections.Store(&found)
 }
 
 // list returns the objections about the cluster's own connections, or the others.

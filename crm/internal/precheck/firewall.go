@@ -51,11 +51,23 @@ func (r *Round) AskFirewalls(now time.Time, addresses map[string][]string) {
 		sites = slices.DeleteFunc(sites, func(s balance.Site) bool {
 			return !asked[node][s.Resource] && !(r.after != nil && anywhere[s.Resource] && st.Nodes[node] != nil && st.Nodes[node].Phase == state.PhaseMember)
 		})
-		if text, err := json.Marshal(sites); err == nil && len(sites) > 0 {
-			r.Questions[node] = append(r.Questions[node], Question{Resource: sites[0].Resource, Agent: admitsClients, Params: map[string]string{"sites": string(text)}})
-		}
+		r.askFirewall(node, sites)
 	}
 }
+
+func (r *Round) askFirewall(node string, sites []balance.Site) {
+	if text, err := json.Marshal(sites); err == nil && len(sites) > 0 {
+		r.Questions[node] = append(r.Questions[node], Question{Resource: sites[0].Resource, Agent: admitsClients, Params: map[string]string{"sites": string(text)}})
+	}
+}
+
+// AskFirewallOf asks one node about one virtual server. The log may not know yet of a reload just before.
+func (r *Round) AskFirewallOf(node, resource string, addresses map[string][]string) {
+	r.askFirewall(node, slices.DeleteFunc(Sites(r.state, r.now, addresses)[node], func(s balance.Site) bool { return s.Resource != resource }))
+}
+
+// Drops is the first answer that a firewall stops clients, or "".
+func (r *Round) Drops() string { return r.drops }
 
 // judgeFirewall answers such a question.
 func judgeFirewall(q Question) Answer {
@@ -66,6 +78,9 @@ func judgeFirewall(q Question) Answer {
 
 func (r *Round) takeObjections(node string, q Question, a Answer) {
 	for _, o := range a.Objections {
+		if len(o.Stops) > 0 && r.drops == "" {
+			r.drops = o.Text
+		}
 		l := lack{object: q.Resource, text: o.Text}
 		if len(o.Resources) > 0 {
 			l.object = o.Resources[0]

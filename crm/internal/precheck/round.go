@@ -30,6 +30,7 @@ type Round struct {
 	serverTrials []*serverTrial
 	own          map[string]bool // the addresses of nodes and resources
 	scriptTrials []*scriptTrial
+	drops        string
 	lacks        map[lack][]string // the nodes that have said so
 }
 

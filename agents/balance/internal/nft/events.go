@@ -12,6 +12,24 @@ import (
 // ctx ends. That function calls changed with the name of each virtual server whose table changed, or
 // with "" if events were lost.
 func (k *Kernel) Events(ctx context.Context, changed func(name string)) (run func() error, err error) {
+	return k.tableEvents(ctx, func(table string) {
+		if name, ours := strings.CutPrefix(table, Prefix); ours || table == "" {
+			changed(name)
+		}
+	})
+}
+
+// ForeignEvents is [Kernel.Events] for all other tables.
+func (k *Kernel) ForeignEvents(ctx context.Context, changed func()) (run func() error, err error) {
+	return k.tableEvents(ctx, func(table string) {
+		if !strings.HasPrefix(table, Prefix) {
+			changed()
+		}
+	})
+}
+
+// tableEvents reports the names of tables, and "" if events were lost.
+func (k *Kernel) tableEvents(ctx context.Context, changed func(table string)) (run func() error, err error) {
 	c, err := k.dial()
 	if err != nil {
 		return nil, err
@@ -36,8 +54,8 @@ func (k *Kernel) Events(ctx context.Context, changed func(name string)) (run fun
 			last := ""
 			for _, m := range messages {
 				// The first attribute of a table, chain, rule, set or element is the table's name.
-				name, ours := strings.CutPrefix(unix.ByteSliceToString(attribute(m, unix.NFTA_TABLE_NAME)), Prefix)
-				if ours && name != last {
+				name := unix.ByteSliceToString(attribute(m, unix.NFTA_TABLE_NAME))
+				if name != "" && name != last && m.Header.Type&0xff != unix.NFT_MSG_NEWGEN {
 					last = name
 					changed(name)
 				}
