@@ -51,6 +51,8 @@ func (t *truth) interrupts(w *world, op *state.Operation) {
 	}
 }
 
+var hardErrors = []agents.Code{agents.ErrArgs, agents.ErrUnsupported, agents.ErrPermission, agents.ErrInstalled}
+
 // forbidden says whether a service may not stay on a node because part of it has failed
 // there, and nobody has cleaned that up.
 func forbidden(n *state.Node, rsc string) bool {
@@ -60,9 +62,9 @@ func forbidden(n *state.Node, rsc string) bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(partners(rsc), func(part string) bool { // a probe's answer bans the node without such a count
+	return slices.ContainsFunc(partners(rsc), func(part string) bool { // these answers ban the node without such a count
 		h := n.History[part]
-		return h != nil && agents.Code(h.Records[part+"_last_failure_0"].RC) == agents.ErrInstalled
+		return h != nil && slices.Contains(hardErrors, agents.Code(h.Records[part+"_last_failure_0"].RC))
 	})
 }
 
