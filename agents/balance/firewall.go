@@ -25,7 +25,7 @@ import (
 // what it does wrong to the peers.
 func Firewall(sites []Site, peers ...Peer) []Objection {
 	k := &nft.Kernel{}
-	if len(sites) == 0 || k.Available() != nil {
+	if len(sites)+len(peers) == 0 || k.Available() != nil {
 		return nil
 	}
 	rules, err := k.Ruleset()
@@ -98,6 +98,7 @@ func savedTables(files ...string) (out []Objection) {
 
 func judgeFirewall(rules *nft.Ruleset, l layout, sites []Site) []Objection {
 	var found objections
+	serves := map[string]bool{}
 	for in := range inspections(rules, l, sites, &found) {
 		in.imagineClients()
 		servers := in.Members(in.site.Instances)
@@ -109,8 +110,17 @@ func judgeFirewall(rules *nft.Ruleset, l layout, sites []Site) []Objection {
 				in.port(listen, netip.AddrPortFrom(in.Address, port), servers)
 			}
 		}
+		serves[in.site.Resource] = in.serves
 	}
-	return found.sentences()
+	out := found.sentences()
+	for i, o := range out {
+		for _, resource := range o.Stops {
+			if !serves[resource] {
+				out[i].Ends = append(out[i].Ends, resource)
+			}
+		}
+	}
+	return out
 }
 
 // inspection judges the firewall for one virtual server.
@@ -124,6 +134,7 @@ type inspection struct {
 	anybody  caller            // a client that no rule names
 	callers  []caller          // that one, and those that rules may treat otherwise
 	untried  bool              // the rules name more of them
+	serves   bool              // some client may reach some server, other than the sorry one
 	hopeless map[nft.Fate]bool // what has stopped all of them at the port in hand
 }
 
@@ -294,14 +305,17 @@ func (in *inspection) judge(p passage) {
 			p = admitted
 		}
 	}
+	stopped := p.sorry
 	for _, l := range slices.Concat(in.legs(p), in.takeoverLegs(p)) {
 		if fate := in.rules.Trace(l.Packet); fate.Outcome != nft.Passes {
 			if in.untried && in.hopeless[fate] {
 				fate.Outcome = nft.Unclear
 			}
 			in.found.add(in.site.Resource, fate, l.part, p)
+			stopped = stopped || l.part <= following && fate.Outcome != nft.Unclear
 		}
 	}
+	in.serves = in.serves || !stopped
 }
 
 // admitted looks for a client on an allow list, given what has stopped the others. A rule that admits an address to

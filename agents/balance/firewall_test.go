@@ -403,3 +403,20 @@ func TestChecksThatTheFirewallDropsFailNoServer(t *testing.T) {
 	}
 	n.reaches("tcp", 80, "a b")
 }
+
+func TestAFirewallEndsAServiceOnlyIfNoServerIsReached(t *testing.T) {
+	needsProgram(t, "nft")
+	n := newNetwork(t, false)
+	servers, params := n.three()
+	for rules, want := range map[string]int{
+		"tcp dport 22 accept": 1,
+		"ip daddr " + servers[0].Address.String() + " accept": 0,
+		"meta l4proto udp ct status dnat accept":              0,
+	} {
+		run(t, "nft", "table inet fw {\n"+closed("forward", rules)+"}")
+		if said := Firewall([]Site{{Resource: "lb", Params: params}}); len(said) != 1 || len(said[0].Stops) != 1 || len(said[0].Ends) != want {
+			t.Errorf("with %s: %+v", rules, said)
+		}
+		run(t, "nft", "delete table inet fw")
+	}
+}

@@ -16,6 +16,7 @@ type Objection struct {
 	Text      string   `json:"text"`
 	Resources []string `json:"resources,omitempty"`
 	Stops     []string `json:"stops,omitempty"`   // those whose clients hang while this node is the director
+	Ends      []string `json:"ends,omitempty"`    // those of them that serve no client at all here
 	Certain   bool     `json:"certain,omitempty"` // otherwise it may be intended, or could not be judged
 	OfCluster bool     `json:"-"`                 // it is about a [Peer]
 

@@ -10,7 +10,8 @@ import (
 // passUnfitDirectors decides again with virtual servers banned from the nodes whose firewall would drop their
 // clients. A preferred node with a wrong firewall would otherwise take a working service back and end it.
 //
-// Invariant: no service is given up or stopped for this. The firewall may be misjudged, or drop only some clients.
+// Invariant: no service is given up for this, and a director is left only if it serves no client. Its firewall may
+// drop only some, whose loss is less than that of a move.
 func (d *Decision) passUnfitDirectors(s *state.State, again func(*policy.Config) (*policy.Plan, error)) error {
 	unfit := unfitDirectors(s)
 	if len(unfit) == 0 || len(d.exposedNodes()) > 0 {
@@ -18,36 +19,50 @@ func (d *Decision) passUnfitDirectors(s *state.State, again func(*policy.Config)
 	}
 	b := &topLocations{tops: topsOf(d.Input.Config)}
 	var related relations
-	var sets []string
-	seen := map[string]bool{}
 	bans := map[string][]temporaryBan{} // by set: what cannot be helped in one must not keep another from its bans
+	seen, leaves := map[string]bool{}, map[string]bool{}
 	for _, u := range unfit {
-		top := b.top(u.resource)
-		isThere := func(p policy.Placement) bool {
-			return p.Node == u.node && p.Role != policy.RoleStopped && b.top(p.Resource) == top
-		}
-		id := "firewall-of-" + u.node + "-drops-" + u.resource
-		if top == nil || seen[id] || slices.ContainsFunc(d.Plan.Current, isThere) || isSentTo(s, &related, top.ID, u.node) {
+		top, id := b.top(u.resource), "firewall-of-"+u.node+"-drops-"+u.resource
+		if top == nil || seen[id] || isSentTo(s, &related, top.ID, u.node) {
 			continue
 		}
-		seen[id] = true
 		set := related.of(s, top.ID)
-		if bans[set] == nil {
-			sets = append(sets, set)
+		if slices.ContainsFunc(d.Plan.Current, func(p policy.Placement) bool { return isOn(p, u.node) && b.top(p.Resource) == top }) {
+			if !servesNobody(s, d.Plan, u.node, func(resource string) bool { return related.of(s, resource) == set }) {
+				continue
+			}
+			leaves[set] = true
 		}
-		bans[set] = append(bans[set], temporaryBan{
+		seen[id], bans[set] = true, append(bans[set], temporaryBan{
 			policy.Location{ID: id, Resource: top.ID, Node: u.node},
 			policy.Reason{Rule: "firewall", Object: u.resource, Text: u.resource + " would not serve on " + u.node + ": " + u.why},
 		})
 	}
-	for _, set := range sets {
+	for _, set := range sortedKeys(bans) {
 		if _, err := d.tryBans(bans[set], again, func(plan *policy.Plan) bool {
-			return noLess(b.worth(plan.Placement, nil), b.worth(d.Plan.Placement, nil)) && stopsNoMore(d.Plan, plan)
+			return noLess(b.worth(plan.Placement, nil), b.worth(d.Plan.Placement, nil)) && (leaves[set] || stopsNoMore(d.Plan, plan))
 		}); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func isOn(p policy.Placement, node string) bool {
+	return p.Node == node && p.Role != policy.RoleStopped
+}
+
+// servesNobody says whether a node's firewall drops all clients of some resources, and of every virtual server among
+// them that runs there.
+func servesNobody(s *state.State, plan *policy.Plan, node string, among func(resource string) bool) bool {
+	var ended []string
+	for _, o := range s.Nodes[node].Objections() {
+		ended = append(ended, o.Ends...)
+	}
+	return slices.ContainsFunc(ended, among) && !slices.ContainsFunc(plan.Current, func(p policy.Placement) bool {
+		h := s.Nodes[node].History[p.Resource]
+		return isOn(p, node) && h != nil && h.Type == state.VirtualServerType && among(p.Resource) && !slices.Contains(ended, p.Resource)
+	})
 }
 
 // unfitDirector is a node on which a virtual server would lose clients.

@@ -99,8 +99,32 @@ func TestAForcedMoveReachesAnUnfitDirector(t *testing.T) {
 	}
 }
 
-// The firewall may block clients on purpose, so a director stays, and so does what a new virtual server is tied to.
-func TestAFirewallMovesNothingAway(t *testing.T) {
+func TestADirectorThatServesNobodyIsLeft(t *testing.T) {
+	c := preferring("g", "n2")
+	for i := range c.Resources[1].Children {
+		c.Resources[1].Children[i].Type = state.VirtualServerType
+	}
+	w := three(t, 5, c)
+	ends := func(list string, nodes ...string) {
+		for _, node := range nodes {
+			text := `[{"text":"it drops","stops":["a","b"],"ends":[` + list + `]}]`
+			w.apply(state.Command{By: node, SetAttribute: &state.SetAttribute{Node: node, Name: state.ObjectionsAttribute, Value: text}})
+		}
+		w.run(10 * time.Second)
+	}
+	if ends(`"a"`, "n2"); w.on("a") != "n2" {
+		w.fail("the group has left while b serves")
+	}
+	if ends(`"a","b"`, "n1", "n3", "n2"); w.on("a") != "n2" {
+		w.fail("the group is on %q while no node is better", w.on("a"))
+	}
+	if w.drops("n3", ""); w.on("a") != "n3" || w.on("b") != "n3" {
+		w.fail("a is on %q and b on %q while n3 is fit", w.on("a"), w.on("b"))
+	}
+}
+
+// A director that drops only some clients stays, and so does what a new virtual server is tied to.
+func TestAFirewallThatDropsSomeClientsMovesNothingAway(t *testing.T) {
 	c := cluster()
 	c.ResourceDefaults = nil
 	w := three(t, 5, c)

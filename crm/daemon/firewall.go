@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"net/netip"
@@ -31,16 +32,20 @@ type firewallWatch struct {
 	peers      []balance.Peer
 	generation uint32
 	due        time.Time
+	endedSince map[string]time.Time // by virtual server
 	settles    time.Time
 	rests      time.Time // until then, after a look that took long
 
-	wanted     chan struct{} // is nudged while this node may run a virtual server
+	wanted     chan struct{} // is nudged while the cluster has a virtual server
 	objections atomic.Pointer[[]balance.Objection]
 }
 
 func (w *firewallWatch) follow(st *state.State, node string, addresses map[string][]string) {
-	w.sites, w.due, w.rests = precheck.Sites(st, time.Now(), addresses)[node], time.Time{}, time.Time{}
-	w.peers = nil
+	sites := precheck.Sites(st, time.Now(), addresses)
+	w.sites, w.peers, w.due, w.rests = sites[node], nil, time.Time{}, time.Time{}
+	if sites == nil { // the cluster balances nothing; a node without quorum has no sites either, and may be shut out
+		return
+	}
 	for _, name := range slices.Sorted(maps.Keys(addresses)) {
 		if name != node && st.Nodes[name] != nil {
 			w.peers = append(w.peers, linksBetween(addresses[node], addresses[name])...)
@@ -146,7 +151,7 @@ func (d *Daemon) publishFirewall(ctx context.Context, r state.Result) {
 }
 
 func (w *firewallWatch) look() {
-	if len(w.sites) == 0 {
+	if len(w.sites)+len(w.peers) == 0 {
 		w.objections.Store(nil)
 		return
 	}
@@ -171,11 +176,34 @@ func (w *firewallWatch) take(found []balance.Objection, now time.Time) {
 		w.settles = now.Add(firewallSettles)
 	}
 	if len(gone) > 0 && now.Before(w.settles) {
-		found, w.due = append(found, gone...), w.settles
+		for _, o := range gone {
+			o.Ends = nil // clients get through now
+			found = append(found, o)
+		}
+		w.due = w.settles
 	} else {
 		w.settles, w.due = time.Time{}, now.Add(firewallEvery)
 	}
-	w.objections.Store(&found)
+	w.objections.Store(new(w.confirmed(found, now)))
+}
+
+// confirmed leaves a virtual server in the objections' Ends only if it was there some seconds ago too. The director
+// gives it up for that, and a script that loads rule after rule drops all clients for a moment.
+func (w *firewallWatch) confirmed(found []balance.Objection, now time.Time) []balance.Objection {
+	found, since := slices.Clone(found), map[string]time.Time{}
+	for i, o := range found {
+		found[i].Ends = nil
+		for _, resource := range o.Ends {
+			since[resource] = cmp.Or(w.endedSince[resource], now)
+			if sure := since[resource].Add(firewallSettles); !now.Before(sure) {
+				found[i].Ends = append(found[i].Ends, resource)
+			} else if sure.Before(w.due) {
+				w.due = sure
+			}
+		}
+	}
+	w.endedSince = since
+	return found
 }
 
 // list returns the objections about the cluster's own connections, or the others.

@@ -27,3 +27,16 @@ func TestARestartOfAFirewallDoesNotEndItsObjection(t *testing.T) {
 		}
 	}
 }
+
+func TestADirectorGivesUpOnlyIfItsFirewallGoesOnDropping(t *testing.T) {
+	var w firewallWatch
+	drops := []balance.Objection{{Text: "it drops", Stops: []string{"lb"}, Ends: []string{"lb"}}}
+	for second, look := range []struct {
+		found []balance.Objection
+		ends  int
+	}{{drops, 0}, {drops, 0}, {nil, 0}, {drops, 0}, {drops, 0}, {drops, 0}, {drops, 1}, {nil, 0}} {
+		if w.take(look.found, time.Unix(int64(second), 0)); len(w.list(false)[0].Ends) != look.ends {
+			t.Errorf("after %d s: %+v", second, w.list(false))
+		}
+	}
+}

@@ -64,8 +64,10 @@ alert "script" "log" {
 // droppingAtBoot sets a host up as a director whose firewall forwards nothing.
 const droppingAtBoot = `[Service]
 ExecStartPre=+/bin/sh -c "echo 1 >/proc/sys/net/ipv4/ip_forward"
-ExecStartPre=+/usr/sbin/nft "add table inet filter; add chain inet filter forward { type filter hook forward priority 0; policy drop; }"
+ExecStartPre=+/usr/sbin/nft "` + forwardsNothing + `"
 `
+
+const forwardsNothing = "add table inet filter; add chain inet filter forward { type filter hook forward priority 0; policy drop; }"
 
 // heldConnection is a client's open connection through the virtual server.
 type heldConnection struct {
@@ -240,4 +242,6 @@ func TestVirtualServer(t *testing.T) {
 	}
 	mustExec(t, c.lab, "n1", "nft", "flush", "ruleset")
 	c.await("the group is back", time.Minute, func(s *api.Status) bool { return holder(s, "address") == "n1" })
+	mustExec(t, c.lab, "n1", "nft", forwardsNothing)
+	c.await("the director that drops all clients is left", time.Minute, func(s *api.Status) bool { return c.rotation("n2 n3")(s) && holder(s, "address") != "n1" })
 }

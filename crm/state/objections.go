@@ -11,6 +11,7 @@ type Objection struct {
 	Text      string   `json:"text"`
 	Resources []string `json:"resources,omitempty"` // the virtual servers that it concerns
 	Stops     []string `json:"stops,omitempty"`     // those whose clients hang while this node is the director
+	Ends      []string `json:"ends,omitempty"`      // those of them that its firewall has kept from all clients for some seconds
 }
 
 // Objections are those that a member has published.
