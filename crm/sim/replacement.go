@@ -37,7 +37,7 @@ func (w *world) dismiss(h *host) {
 		return
 	}
 	if l.daemon.node.Roster().Named(h.name) == nil {
-		w.after(pickedUp, func() { w.renew(h) })
+		w.pickUp(h)
 		return
 	}
 	if l.daemon.node.Roster().Named(h.name).Role == core.Leaving { // it is on its way
@@ -75,10 +75,20 @@ func (w *world) dismiss(h *host) {
 // pickedUp is how long a removed machine keeps running before it is taken away.
 const pickedUp = 3 * time.Second
 
+// pickUp has a removed machine renewed, once, however many operators have waited for its removal.
+func (w *world) pickUp(h *host) {
+	edition := h.edition
+	w.after(pickedUp, func() {
+		if h.edition == edition {
+			w.renew(h)
+		}
+	})
+}
+
 // awaitLateRemoval waits to see whether an abandoned removal still takes effect.
 func (w *world) awaitLateRemoval(h *host) {
 	if l := w.leader(); l != nil && l.daemon.node.Roster().Named(h.name) == nil {
-		w.after(pickedUp, func() { w.renew(h) })
+		w.pickUp(h)
 		return
 	}
 	w.after(time.Second, func() { w.awaitLateRemoval(h) })
