@@ -1,6 +1,9 @@
 package core
 
-import "fmt"
+import (
+	"fmt"
+	"time"
+)
 
 // Raft assumes that a disk never loses data. A virtual machine reset to a snapshot, or a
 // disk restored from a backup, has lost entries that it acknowledged. So heartbeats carry
@@ -58,6 +61,26 @@ func (n *Node) newest(id ID) uint64 {
 func (n *Node) late(who life) bool {
 	p := n.det.find(who.ID)
 	return p != nil && who.Incarnation < p.incarnation && n.now.Sub(p.heard) < n.cfg.SuspectTimeout
+}
+
+// firstHeard is when an older incarnation than the newest first asked for readmission.
+type firstHeard struct {
+	who life
+	at  time.Time
+}
+
+// mayBeDelayed reports whether the request of an older incarnation may be one that was held up, while the newer one
+// is silent. Taking it for an old disk would shut that one out too, and two voters would then wait for ever.
+// A member that does run on an old disk asks again with every tick, and is refused then.
+func (n *Node) mayBeDelayed(k readmitRequest) bool {
+	id := k.From.ID
+	if k.From.Incarnation >= n.newest(id) || n.lapsed[id].past >= k.From.Incarnation || precedes(k.Eras, n.roster.Eras) {
+		return false
+	}
+	if n.older[id].who != k.From {
+		n.older[id] = firstHeard{k.From, n.now}
+	}
+	return n.now.Sub(n.older[id].at) < n.cfg.Tick
 }
 
 // forgot says what the disk of a member that has started lacks, or "". A machine that was

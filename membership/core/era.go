@@ -122,6 +122,9 @@ func (n *Node) refuseReadmission(k readmitRequest) bool {
 	if why == "" {
 		return false
 	}
+	if n.mayBeDelayed(k) {
+		return true
+	}
 	id, l := k.From.ID, n.noteLapse(k.From, why)
 	voter, _ := inConf(n.conf, id)
 	n.clearPlace(id)

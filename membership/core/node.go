@@ -68,6 +68,7 @@ type Node struct {
 	boots           map[ID]uint64     // in which each member took part in agreement, the newest
 	era             string            // of the log, see era.go
 	disks           map[ID]diskRecord // what the voters' disks held, see disk.go
+	older           map[ID]firstHeard // see mayBeDelayed
 	lapsed          map[ID]lapsed     // members whose log is no longer valid
 	shownAt         time.Time         // when this one last asked another era which is older
 	recovery        recovery
@@ -120,6 +121,7 @@ func New(now time.Time, o Options) (*Node, error) {
 		log: &store{MemoryStorage: raft.NewMemoryStorage()}, roster: &Roster{}, conf: &raftpb.ConfState{},
 		det: NewDetector(o.Config, o.Self.ID, o.Boot, o.Incarnation), behind: map[ID]behind{}, held: map[ID]*raftpb.Message{}, format: cmp.Or(o.Format, Format),
 		boots: map[ID]uint64{}, readmission: readmission{commit: o.Stored.HardState.GetCommit()}, disks: map[ID]diskRecord{}, lapsed: map[ID]lapsed{},
+		older: map[ID]firstHeard{},
 	}
 	if o.Seed != nil {
 		n.roster = o.Seed.Clone()

@@ -2,6 +2,13 @@ package sim
 
 import "testing"
 
+// A frozen daemon reads the request of its peer's earlier start after the heartbeats of a later one.
+func TestADelayedRequestShutsNobodyOut(t *testing.T) {
+	if r, err := Run(t.Context(), Options{Seed: 1420252, Nodes: 2}); err != nil || r.Violation != nil {
+		t.Error(err, r.Violation)
+	}
+}
+
 // In these runs the cluster does right, and the simulator took it for a violation.
 func TestNoFalseAlarms(t *testing.T) {
 	for story, o := range map[string]Options{
