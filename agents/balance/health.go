@@ -94,12 +94,8 @@ func (d *director) monitored() agents.Result {
 func (d *director) noteHealth() {
 	d.quorate = d.quorate || d.status.Good >= d.status.Quorum
 	result := d.health()
-	unanswered, all := d.unanswered()
-	if all {
-		d.unserved.Store(&unanswered)
-	} else {
-		d.unserved.Store(nil)
-	}
+	d.noteSilent()
+	unanswered, _ := d.unanswered()
 	before := d.told
 	d.told = result.Code.String() + string(d.status.Fallback) + d.cannotForward() + unanswered
 	switch {

@@ -30,6 +30,8 @@ type resource struct {
 	applied    atomic.Pointer[table.Table] // the director's, for those who do not hold the lock
 	unrepaired atomic.Pointer[harm]        // what the director has found and may not repair, for the same; nil: nothing
 	unserved   atomic.Pointer[string]      // why no client gets an answer, for the same; nil: some do
+
+	endpointsSilent atomic.Pointer[[]string] // of the servers that answer no client, for the same
 }
 
 // harm is what somebody has done to a table.

@@ -144,6 +144,33 @@ func (d *director) unanswered() (text string, all bool) {
 	return fmt.Sprintf("the clients that go to %s get no answer: %s ('crm lb drain %s %s' takes it out)", plain.Few(names, 4), cause, d.name, names[0]), all
 }
 
+// Silent lists, by resource, the endpoints of the servers that answer no client. It does not wait.
+func (a *Agent) Silent() map[string][]string {
+	found := map[string][]string{}
+	for _, r := range a.named("") {
+		if list := r.endpointsSilent.Load(); list != nil && len(*list) > 0 {
+			found[r.name] = *list
+		}
+	}
+	return found
+}
+
+// noteSilent stores what [Agent.Silent] and [Agent.Unanswered] tell.
+func (d *director) noteSilent() {
+	var endpoints []string
+	for _, s := range d.status.Servers {
+		if d.isSilent(s) {
+			endpoints = append(endpoints, s.Endpoint())
+		}
+	}
+	d.endpointsSilent.Store(&endpoints)
+	if text, all := d.unanswered(); all {
+		d.unserved.Store(&text)
+	} else {
+		d.unserved.Store(nil)
+	}
+}
+
 // Unanswered says, by resource, which virtual servers here get no answer from any server. It does not wait.
 func (a *Agent) Unanswered() map[string]string {
 	found := map[string]string{}

@@ -61,7 +61,7 @@ func TestAServerWithoutAWayBackIsNamed(t *testing.T) {
 	}
 	const want = "the clients that go to a get no answer"
 	eventually(t, "the agent tells of it", func() bool { return strings.Contains(lb.agent.Unanswered()["lb"], want) })
-	if r := lb.expect(agents.Monitor, agents.Degraded); !strings.Contains(r.Reason, want) || !lb.status().Servers[0].Silent {
+	if r := lb.expect(agents.Monitor, agents.Degraded); !strings.Contains(r.Reason, want) || !lb.status().Servers[0].Silent || len(lb.agent.Silent()["lb"]) != 1 {
 		t.Errorf("the monitor says %q of %+v", r.Reason, lb.status())
 	}
 	n.servers.must(func() error { return netlink.RouteAdd(back) })

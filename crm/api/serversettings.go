@@ -50,6 +50,9 @@ func (s *Server) postServer(r *http.Request) (any, error) {
 	if err := refuseLastServer(v, after, set, service, configured); err != nil && !req.Force {
 		return nil, err
 	}
+	if old := v.State.Settings.Servers[set.Resource][set.Server].Drain; set.Drain != nil && set.Drain.On && set.Drain.Until == 0 && old.Holds(v.Now) && old.Until != 0 {
+		effect += ", now without a time limit"
+	}
 	text := fmt.Sprintf("server %s of %s %s", set.Server, set.Resource, effect)
 	if dryRun(r) {
 		return &Change{DryRun: true, Changed: !changesNothing(v.State, cmd, v.Now), Object: set.Resource, Text: text}, nil
@@ -65,6 +68,8 @@ func refuseLastServer(before, after lb.View, set *state.SetServer, inUse, config
 	switch {
 	case loses(inUse):
 		return errorf(Unsafe, "%s is the last server that takes connections for %s; -F takes it out all the same", set.Server, set.Resource)
+	case lb.LeavesOnlySilent(before.Silent(set.Resource), before.Status(set.Resource, inUse), after.Status(set.Resource, inUse)):
+		return errorf(Unsafe, "%s is the last server of %s that answers clients: see 'crm lb %[2]s'; -F takes it out all the same", set.Server, set.Resource)
 	case loses(configured):
 		return errorf(Unsafe, "%s is the last server that takes connections for %s once the change that waits has been made; -F takes it out all the same", set.Server, set.Resource)
 	}

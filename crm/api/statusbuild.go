@@ -265,6 +265,7 @@ func (b *statusBuilder) fromState(n *Node, st *state.Node) {
 		delete(n.Attributes, AilmentsAttribute) // these are told in words
 		delete(n.Attributes, UnheardAttribute)
 		delete(n.Attributes, ObjectionsAttribute)
+		delete(n.Attributes, state.SilentAttribute)
 		delete(n.Attributes, history.LinksAttribute)
 		delete(n.Attributes, state.StraysAttribute)
 		delete(n.Attributes, state.AsideAttribute)

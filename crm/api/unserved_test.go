@@ -92,6 +92,20 @@ func TestAServerThatReturnsDrainedIsTold(t *testing.T) {
 	wantWords(t, "the plan", strings.Join(plan.Undrained, ""), "a of lb is still drained", "'crm lb ready lb a'")
 }
 
+func TestAServerThatAnswersNoClientIsNoLastServer(t *testing.T) {
+	f, c, text := withBalancer(t, twoServers)
+	f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: f.mustPlace(t, "lb"), Name: state.SilentAttribute, Value: "lb 10.0.1.2:80"}})
+	_, err := c.SetServer(t.Context(), "lb", "a", "drain", ServerRequest{})
+	wantWords(t, "the drain", fmt.Sprint(err), "a is the last server of lb that answers clients", "-F")
+	next := document(strings.Replace(text, `address = "10.0.1.1:80"`, "\naddress = \"10.0.1.1:80\"\nweight = 0\n", 1))
+	next.Base = f.State().Config.Version
+	_, err = c.Commit(t.Context(), next)
+	wantWords(t, "the commit", fmt.Sprint(err), "lb would have only servers that answer no client (10.0.1.2:80)", "-F")
+	if _, err := c.SetServer(t.Context(), "lb", "b", "drain", ServerRequest{}); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestAConfigurationThatLeavesNoServer(t *testing.T) {
 	const b, noWeight = `server "b" { address = "10.0.1.2:80" }`, "server \"b\" {\naddress = \"10.0.1.2:80\"\nweight = 0\n}"
 	for name, story := range map[string]struct {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/lb"
 )
 
 // drainPoll is how often a drain that is waited for counts the connections.
@@ -158,6 +159,23 @@ func (a *App) setServer(ctx context.Context, resource, server, verb string, req 
 		a.note("note: it gets no connections while its weight is 0: see 'crm lb weight'")
 	}
 	return nil
+}
+
+// noteResets tells which connections a change ends that lets a virtual server return, when nobody is asked. An error
+// is left to the change itself.
+func (a *App) noteResets(ctx context.Context, try func() (*api.Change, error)) {
+	balances := false
+	if st, err := a.API().StateAsAllowed(ctx); err == nil {
+		balances = len(lb.View{State: st}.VirtualServers()) > 0
+	}
+	if !balances {
+		return
+	}
+	if dry, err := try(); err == nil && dry.Plan != nil {
+		for _, text := range dry.Plan.Resets {
+			a.note("note: %s", text)
+		}
+	}
 }
 
 // notInForce says why the director's kernel may not go by the settings, or is "".

@@ -112,6 +112,8 @@ func (a *App) changeNode(ctx context.Context, node, verb string, req api.NodeReq
 		if err := a.confirmEach(about, plan); err != nil {
 			return err
 		}
+	} else if verb == "online" {
+		a.noteResets(ctx, func() (*api.Change, error) { return a.API().Node(ctx, node, verb, req, true) })
 	}
 	c, err := change(false)
 	if err != nil {

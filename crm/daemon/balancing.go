@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
@@ -68,6 +69,23 @@ func (d *Daemon) unanswered() (all []balance.Objection) {
 		all = append(all, balance.Objection{Text: "no server of " + name + " answers its clients", Stops: []string{name}, Certain: true})
 	}
 	return all
+}
+
+// silentText is the value of [state.SilentAttribute].
+func (d *Daemon) silentText() string {
+	silent := d.agents.balance.Silent()
+	var lines []string
+	for _, name := range slices.Sorted(maps.Keys(silent)) {
+		lines = append(lines, name+" "+strings.Join(silent[name], " "))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// publishSilent brings a change of that value to the log before the monitor's result that tells people of it.
+func (d *Daemon) publishSilent(ctx context.Context) {
+	if me := d.machine.State().Nodes[d.name]; me != nil && me.Attributes[state.SilentAttribute] != d.silentText() {
+		d.publishProblems(ctx)
+	}
 }
 
 func (d *Daemon) memberAddresses() map[string][]string {

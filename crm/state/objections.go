@@ -1,6 +1,9 @@
 package state
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"strings"
+)
 
 // ObjectionsAttribute is the attribute in which a node tells what keeps its kernel from balancing as configured.
 // Its value is a JSON list of [Objection].
@@ -20,4 +23,18 @@ func (n *Node) Objections() (all []Objection) {
 		return nil
 	}
 	return all
+}
+
+// SilentAttribute is the attribute by which a director reports the servers that answer no client. Each line has a
+// virtual server's name and their addresses, with spaces between.
+const SilentAttribute = "holdfast-silent-servers"
+
+// SilentServers are those addresses for one virtual server.
+func (n *Node) SilentServers(resource string) []string {
+	for line := range strings.Lines(n.Attributes[SilentAttribute]) {
+		if addresses, found := strings.CutPrefix(line, resource+" "); found {
+			return strings.Fields(addresses)
+		}
+	}
+	return nil
 }

@@ -78,6 +78,9 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 				e.Adopted = append(e.Adopted, id)
 			}
 		}
+		if gone := c.waysBackGone(); old.Adopts() && s.Adopts() && gone != "" {
+			e.Resets = append(e.Resets, fmt.Sprintf("%s leaves the group of %s: a server whose route to the clients leads there stops serving them, perhaps only at the next move", gone, r.ID))
+		}
 		if text := c.cloneStops(actions); text != "" {
 			e.Resets = append(e.Resets, text)
 		}
@@ -116,6 +119,21 @@ type change struct {
 	old           balance.Service
 }
 
+// waysBackGone lists the addresses, other than the virtual one, that move with the virtual server and that no resource
+// has after the change. It is "" if there are none.
+func (c change) waysBackGone() string {
+	site := balance.Site{Resource: c.oldID}
+	addAllFloating(&site, c.without.State.Config.Policy, c.old.Address)
+	var kept, gone []string
+	state.EachResource(c.with.State.Config.Policy, func(r *policy.Resource) { kept = append(kept, AddressesOf(r)...) })
+	for _, a := range site.Floating {
+		if a != c.old.Address && !slices.Contains(kept, a.String()) {
+			gone = append(gone, a.String())
+		}
+	}
+	return strings.Join(gone, ", ")
+}
+
 // add tells what follows when the virtual server becomes s. Each sentence begins with when.
 func (e *Effects) add(when string, c change, s balance.Service) {
 	settings, verdicts := c.without.Settings(c.oldID), c.old.Assign(c.without.members(c.old), c.without.Verdicts(c.oldID))
@@ -131,6 +149,9 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 	unplaced := c.with.Unmanaged[c.id] && s.Clone != c.old.Clone && s.Clone != "" && len(members) == 0
 	if LosesLastServer(before, after) && !unplaced {
 		e.Unserved = append(e.Unserved, when+unserved(c.id, s, after))
+	}
+	if silent := c.without.Silent(c.oldID); s.Return == c.old.Return && LeavesOnlySilent(silent, before, after) {
+		e.Unserved = append(e.Unserved, fmt.Sprintf("%s%s would have only servers that answer no client (%s)", when, c.id, strings.Join(silent, ", ")))
 	}
 	if text := resets(c.id, c.old, s); text != "" && !c.without.State.HasFirstDirector(c.oldID) {
 		e.Resets = append(e.Resets, when+text)
@@ -325,6 +346,20 @@ func (o Outlook) predecessor(name string, s balance.Service) (id string, old bal
 // or went to failed ones that were kept and now reach none.
 func LosesLastServer(before, after balance.Status) bool {
 	return after.Fallback != "" && (before.Fallback == "" || before.Fallback == balance.Keep && after.Fallback != balance.Keep)
+}
+
+// Silent are the addresses of the servers that answer no client, as the director of a virtual server has told.
+func (v View) Silent(resource string) []string {
+	if n := v.State.Nodes[v.Director(resource)]; n != nil {
+		return n.SilentServers(resource)
+	}
+	return nil
+}
+
+// LeavesOnlySilent reports whether a change takes out the last server that answers clients, and leaves silent ones.
+func LeavesOnlySilent(silent []string, before, after balance.Status) bool {
+	serves := func(s balance.ServerStatus) bool { return s.InRotation && !slices.Contains(silent, s.Endpoint()) }
+	return slices.ContainsFunc(before.Servers, serves) && after.Fallback == "" && !slices.ContainsFunc(after.Servers, serves)
 }
 
 // unserved says why no server takes connections, and what becomes of them.

@@ -2,11 +2,14 @@ package lb
 
 import (
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 func TestWhichChangesResetSilentConnections(t *testing.T) {
@@ -51,6 +54,25 @@ func TestClosedPorts(t *testing.T) {
 		}
 		if got := closedPorts(service("1 tcp:80-89 udp:53"), slices.Values(others)); got != want {
 			t.Errorf("%s: %q, want %q", after, got, want)
+		}
+	}
+}
+
+func TestAWayBackThatGoesIsNamed(t *testing.T) {
+	outlook := func(inner string) Outlook {
+		vip := func(id, ip string) policy.Resource {
+			return policy.Resource{ID: id, Kind: policy.Primitive, Class: "holdfast", Type: "vip", Params: []policy.NVSet{{Pairs: []policy.Pair{{Name: "ip", Value: ip}}}}}
+		}
+		st := state.New()
+		st.Config.Policy = &policy.Config{Resources: []policy.Resource{
+			{ID: "g", Kind: policy.Group, Children: []policy.Resource{{ID: "lb", Kind: policy.Primitive}, vip("outer", "192.0.2.1"), vip("inner", inner)}},
+		}}
+		return Outlook{View: View{State: st}}
+	}
+	for inner, want := range map[string]string{"10.0.1.1": "", "10.0.1.2": "10.0.1.1"} {
+		c := change{outlook("10.0.1.1"), outlook(inner), "lb", "lb", balance.Service{Address: netip.MustParseAddr("192.0.2.1")}}
+		if got := c.waysBackGone(); got != want {
+			t.Errorf("with %s: %q", inner, got)
 		}
 	}
 }

@@ -31,14 +31,19 @@ func (v View) Sites(possible iter.Seq[policy.Action]) map[string][]balance.Site 
 		}
 		site.Instances = v.serversAt(slices.Compact(slices.Sorted(slices.Values(nodes))))
 		virtual, _ := netip.ParseAddr(a.Params["address"])
-		for i := range c.Resources {
-			if top := &c.Resources[i]; state.Descendants(top)[a.Resource] || slices.Contains(AddressesOf(top), virtual.String()) {
-				addFloating(&site, top)
-			}
-		}
+		addAllFloating(&site, c, virtual)
 		sites[a.Node] = append(sites[a.Node], site)
 	}
 	return sites
+}
+
+// addAllFloating adds the addresses of the site's group, and of the one that has its virtual address.
+func addAllFloating(site *balance.Site, c *policy.Config, virtual netip.Addr) {
+	for i := range c.Resources {
+		if top := &c.Resources[i]; state.Descendants(top)[site.Resource] || slices.Contains(AddressesOf(top), virtual.String()) {
+			addFloating(site, top)
+		}
+	}
 }
 
 func addFloating(site *balance.Site, r *policy.Resource) {
