@@ -98,7 +98,7 @@ func savedTables(files ...string) (out []Objection) {
 
 func judgeFirewall(rules *nft.Ruleset, l layout, sites []Site) []Objection {
 	var found objections
-	serves := map[string]bool{}
+	serves, unreached := map[string]bool{}, map[string][]string{}
 	for in := range inspections(rules, l, sites, &found) {
 		in.imagineClients()
 		servers := in.Members(in.site.Instances)
@@ -110,11 +110,19 @@ func judgeFirewall(rules *nft.Ruleset, l layout, sites []Site) []Objection {
 				in.port(listen, netip.AddrPortFrom(in.Address, port), servers)
 			}
 		}
-		serves[in.site.Resource] = in.serves
+		for _, server := range in.Members(in.site.Instances) {
+			if at := server.Endpoint(); !in.reached[server] {
+				unreached[in.site.Resource] = append(unreached[in.site.Resource], at)
+			} else if !slices.Contains(in.site.Idle, at) {
+				serves[in.site.Resource] = true
+			}
+		}
 	}
 	out := found.sentences()
 	for i, o := range out {
+		out[i].Unreached = map[string][]string{}
 		for _, resource := range o.Stops {
+			out[i].Unreached[resource] = unreached[resource]
 			if !serves[resource] {
 				out[i].Ends = append(out[i].Ends, resource)
 			}
@@ -134,7 +142,7 @@ type inspection struct {
 	anybody  caller            // a client that no rule names
 	callers  []caller          // that one, and those that rules may treat otherwise
 	untried  bool              // the rules name more of them
-	serves   bool              // some client may reach some server, other than the sorry one
+	reached  map[Server]bool   // by some client, at some port
 	hopeless map[nft.Fate]bool // what has stopped all of them at the port in hand
 }
 
@@ -142,7 +150,7 @@ type inspection struct {
 func inspections(rules *nft.Ruleset, l layout, sites []Site, found *objections) iter.Seq[*inspection] {
 	return func(yield func(*inspection) bool) {
 		for _, site := range sites {
-			if s, problems := Parse(site.Params); problems == nil && !yield(&inspection{Service: s, site: site, rules: rules, layout: l, found: found}) {
+			if s, problems := Parse(site.Params); problems == nil && !yield(&inspection{Service: s, site: site, rules: rules, layout: l, found: found, reached: map[Server]bool{}}) {
 				return
 			}
 		}
@@ -208,7 +216,10 @@ func (in *inspection) port(listen Listen, virtual netip.AddrPort, servers []Serv
 	direct := passage{caller: in.anybody, listen: listen, virtual: virtual, server: virtual, local: true}
 	in.hopeless = map[nft.Fate]bool{}
 	if in.Method != table.NAT { // IPVS takes packets after the input chain
-		in.judge(direct)
+		passes := in.judge(direct)
+		for _, server := range servers {
+			in.reached[server] = in.reached[server] || passes
+		}
 		return
 	}
 	var all []passage
@@ -222,7 +233,7 @@ func (in *inspection) port(listen Listen, virtual netip.AddrPort, servers []Serv
 		if in.reaches(server) {
 			p.out, p.back = in.layout.linkTo(in.site, server.Address), in.layout.linkFrom(in.site, in.Service, server.Address)
 			all = append(all, p)
-			in.judge(p)
+			in.reached[server] = in.judge(p) || in.reached[server]
 		}
 	}
 	in.bypassed(direct, all)
@@ -298,14 +309,15 @@ func (in *inspection) elsewhere(p passage) nft.Fate {
 	return in.rules.Trace(in.opening(p))
 }
 
-func (in *inspection) judge(p passage) {
+// judge notes what harms a connection, and reports whether it may be made.
+func (in *inspection) judge(p passage) bool {
 	if fate := in.fate(p); fate.Outcome > nft.Unclear && !in.hopeless[fate] {
 		admitted, found := in.admitted(p, fate)
 		if in.hopeless[fate] = !found; found {
 			p = admitted
 		}
 	}
-	stopped := p.sorry
+	stopped := false
 	for _, l := range slices.Concat(in.legs(p), in.takeoverLegs(p)) {
 		if fate := in.rules.Trace(l.Packet); fate.Outcome != nft.Passes {
 			if in.untried && in.hopeless[fate] {
@@ -315,7 +327,7 @@ func (in *inspection) judge(p passage) {
 			stopped = stopped || l.part <= following && fate.Outcome != nft.Unclear
 		}
 	}
-	in.serves = in.serves || !stopped
+	return !stopped
 }
 
 // admitted looks for a client on an allow list, given what has stopped the others. A rule that admits an address to

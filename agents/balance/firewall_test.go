@@ -420,3 +420,17 @@ func TestAFirewallEndsAServiceOnlyIfNoServerIsReached(t *testing.T) {
 		run(t, "nft", "delete table inet fw")
 	}
 }
+
+func TestAFirewallEndsAServiceIfItAdmitsOnlyServersOutOfRotation(t *testing.T) {
+	needsProgram(t, "nft")
+	n := newNetwork(t, false)
+	servers, params := n.three()
+	run(t, "nft", "table inet fw {\n"+closed("forward", "ip daddr "+servers[0].Address.String()+" accept")+"}")
+	defer run(t, "nft", "delete table inet fw")
+	for idle, ends := range []int{1, 0} {
+		said := Firewall([]Site{{Resource: "lb", Params: params, Idle: []string{servers[idle].Endpoint()}}})
+		if len(said) != 1 || len(said[0].Ends) != ends || !slices.Equal(said[0].Unreached["lb"], []string{servers[1].Endpoint(), servers[2].Endpoint()}) {
+			t.Errorf("without server %d: %+v", idle, said)
+		}
+	}
+}

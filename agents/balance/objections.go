@@ -21,6 +21,8 @@ type Objection struct {
 	OfCluster bool     `json:"-"`                 // it is about a [Peer]
 
 	Unasked []netip.AddrPort `json:"-"` // the addresses and ports that checks do not reach; see [Agent.Heed]
+
+	Unreached map[string][]string `json:"-"` // by virtual server in Stops, the endpoints of the servers that no client reaches
 }
 
 // part is what a packet stands for.

@@ -19,6 +19,8 @@ type Site struct {
 	Instances  []Server          `json:"instances,omitempty"`   // the nodes that may run its clone
 	Floating   []netip.Addr      `json:"floating,omitempty"`    // the addresses that move with it
 	VirtualMAC []netip.Addr      `json:"virtual-mac,omitempty"` // those of them that bring a link of their own
+
+	Idle []string `json:"-"` // the endpoints of the servers that are out of rotation, while others are in it
 }
 
 // attachment is an address of this node, with the length of its network.

@@ -74,9 +74,14 @@ func (d *Daemon) unanswered() (all []balance.Objection) {
 // silentText is the value of [state.SilentAttribute].
 func (d *Daemon) silentText() string {
 	silent := d.agents.balance.Silent()
+	for _, o := range d.firewall.list(false) {
+		for name, endpoints := range o.Unreached {
+			silent[name] = slices.Concat(silent[name], endpoints)
+		}
+	}
 	var lines []string
 	for _, name := range slices.Sorted(maps.Keys(silent)) {
-		lines = append(lines, name+" "+strings.Join(silent[name], " "))
+		lines = append(lines, name+" "+strings.Join(slices.Compact(slices.Sorted(slices.Values(silent[name]))), " "))
 	}
 	return strings.Join(lines, "\n")
 }

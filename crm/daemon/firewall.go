@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/lb"
 	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -89,6 +90,12 @@ func (d *Daemon) lookAtFirewall() {
 	if changed := max(st.Changed["config"], st.Changed["nodes"]); changed != w.known {
 		w.known = changed
 		w.follow(st, d.name, d.memberAddresses())
+	}
+	v := lb.View{State: st, Addresses: d.memberAddresses(), Now: time.Now()}
+	for i, site := range w.sites {
+		if idle := v.Idle(site.Resource); !slices.Equal(idle, site.Idle) {
+			w.sites[i].Idle, w.due = idle, time.Time{}
+		}
 	}
 	w.look()
 	d.agents.balance.Heed(w.list(false))

@@ -242,6 +242,16 @@ func TestVirtualServer(t *testing.T) {
 	}
 	mustExec(t, c.lab, "n1", "nft", "flush", "ruleset")
 	c.await("the group is back", time.Minute, func(s *api.Status) bool { return holder(s, "address") == "n1" })
-	mustExec(t, c.lab, "n1", "nft", forwardsNothing)
-	c.await("the director that drops all clients is left", time.Minute, func(s *api.Status) bool { return c.rotation("n2 n3")(s) && holder(s, "address") != "n1" })
+
+	// Its firewall now admits only n2, which is therefore the last server. Without that one the director is left.
+	mustExec(t, c.lab, "n1", "nft", forwardsNothing+"; add rule inet filter forward ip daddr 10.77.0.12 accept; add rule inet filter forward ct state established accept")
+	c.await("the drain of n2 would be refused", time.Minute, func(*api.Status) bool {
+		st, err := c.client("n2").State(t.Context())
+		return err == nil && len(st.Nodes["n1"].SilentServers("lb")) == 1
+	})
+	if out, err := c.lab.Exec(t.Context(), "n2", "crm", "lb", "drain", "lb", "n2"); err == nil || !strings.Contains(out+err.Error(), "that answers clients") {
+		t.Errorf("the last server was drained: %s", out)
+	}
+	crm("-F", "lb", "drain", "lb", "n2")
+	c.await("the director is left", time.Minute, func(s *api.Status) bool { return c.rotation("n3")(s) && holder(s, "address") != "n1" })
 }

@@ -25,8 +25,8 @@ func (n *Node) Objections() (all []Objection) {
 	return all
 }
 
-// SilentAttribute is the attribute by which a director reports the servers that answer no client. Each line has a
-// virtual server's name and their addresses, with spaces between.
+// SilentAttribute is the attribute by which a director reports the servers that answer no client, or that its firewall keeps from all.
+// Each line has a virtual server's name and their addresses, with spaces between.
 const SilentAttribute = "holdfast-silent-servers"
 
 // SilentServers are those addresses for one virtual server.

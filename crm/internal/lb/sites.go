@@ -37,6 +37,24 @@ func (v View) Sites(possible iter.Seq[policy.Action]) map[string][]balance.Site 
 	return sites
 }
 
+// Idle are the endpoints of a virtual server's servers that are out of rotation, while others are in it.
+func (v View) Idle(resource string) (endpoints []string) {
+	s, ok := v.InUse(v.Find(resource))
+	if !ok {
+		return nil
+	}
+	st := v.Status(resource, s)
+	for _, server := range st.Servers {
+		if !server.InRotation {
+			endpoints = append(endpoints, server.Endpoint())
+		}
+	}
+	if len(endpoints) == len(st.Servers) {
+		return nil
+	}
+	return endpoints
+}
+
 // addAllFloating adds the addresses of the site's group, and of the one that has its virtual address.
 func addAllFloating(site *balance.Site, c *policy.Config, virtual netip.Addr) {
 	for i := range c.Resources {
