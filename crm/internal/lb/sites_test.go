@@ -26,7 +26,7 @@ func TestASiteHasTheAddressesOfItsGroupAndTheNodesOfItsClone(t *testing.T) {
 		{Resource: "lb", Node: "n1", Class: agents.BuiltIn, Type: state.VirtualServerType, Params: map[string]string{"address": "10.0.0.100", "servers": "all"}},
 		{Resource: "app:0", Node: "n2"},
 	}))
-	const want = "map[n1:[{lb map[address:10.0.0.100 servers:all] [{n2 10.0.0.2 0 1}] [10.0.0.100 10.0.1.100] [10.0.0.100]}]]"
+	const want = "map[n1:[{lb map[address:10.0.0.100 servers:all] [{n2 10.0.0.2 0 1}] [10.0.0.100 10.0.1.100] [10.0.0.100] []}]]"
 	if got := fmt.Sprint(sites); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
