@@ -197,6 +197,32 @@ func TestAFailedFencingIsRetriedByOtherNodes(t *testing.T) {
 	}
 }
 
+// The configuration comes from a node whose clock is an hour ahead.
+func TestAChangeEndsOnePauseBetweenFencings(t *testing.T) {
+	w := three(t, 5, cluster())
+	w.deaf = true
+	w.killHost("n3")
+	w.run(30 * time.Second)
+	pause := func(meanwhile func()) time.Duration {
+		for w.s.Fencing["n3"].Running {
+			w.run(10 * time.Millisecond)
+		}
+		began := w.now
+		meanwhile()
+		for !w.s.Fencing["n3"].Running {
+			w.run(10 * time.Millisecond)
+		}
+		return w.now.Sub(began)
+	}
+	changed := pause(func() {
+		w.run(10 * time.Millisecond)
+		w.apply(state.Command{At: w.now.Add(time.Hour).UnixMilli(), SetConfig: &state.SetConfig{Base: w.s.Config.Version, Policy: cluster()}})
+	})
+	if next := pause(func() {}); changed > 200*time.Millisecond || next < 900*time.Millisecond {
+		w.fail("the pause with the change is %s, and the next one %s", changed, next)
+	}
+}
+
 // A requested "off" must not become a reboot because the device failed first.
 func TestAFencingKeepsItsActionAndReason(t *testing.T) {
 	w := three(t, 5, cluster())

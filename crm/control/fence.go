@@ -52,10 +52,11 @@ func (t *turn) fenceOne(d *Decision, a policy.Action) {
 			return
 		}
 		pause := min(max(time.Duration(f.Retry-f.Since)*time.Millisecond, 0), longestRetry)
-		if s.Config.At > f.Since {
+		failed := t.c.since.begun(fenceKey(f), t.now)
+		if t.c.configuredAt.After(failed) {
 			pause = 0 // the change may have mended the device
 		}
-		if retry := t.c.since.begun(fenceKey(f), t.now).Add(pause); !f.Running && t.now.Before(retry) {
+		if retry := failed.Add(pause); !f.Running && t.now.Before(retry) {
 			t.wake(retry)
 			return
 		}
