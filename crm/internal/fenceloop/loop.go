@@ -66,6 +66,7 @@ func (l *Loop) Step(in Input, event Event) []Effect {
 func (l *Loop) reconcile() {
 	l.acceptFencings()
 	l.acceptPowerOns()
+	l.acceptUnassigned()
 	l.acceptUnfencing()
 	l.followTakeoverRequest()
 	l.resumeWaits()

@@ -8,12 +8,15 @@ import "github.com/holdfast-ha/holdfast/crm/state"
 //
 // Invariant: writes and removals of one target's note reach the disk in the order in
 // which they were decided.
-type note struct{ state.Fencing }
+type note struct {
+	state.Fencing
+	forNext bool // it is kept only for the next daemon
+}
 
 // writeNote calls then when the write has ended. A failed write does not prevent the
 // fencing, and the note still counts for as long as this daemon runs.
 func (l *Loop) writeNote(f state.Fencing, then func()) {
-	n := &note{f}
+	n := &note{Fencing: f}
 	l.notes[f.Target] = n
 	l.lock(l.files, f.Target, func() {
 		l.request(WriteNote{f}, func(d Done) {

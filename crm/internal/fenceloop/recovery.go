@@ -1,6 +1,8 @@
 package fenceloop
 
 import (
+	"time"
+
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -10,7 +12,7 @@ import (
 // their notes and according to the log.
 func (l *Loop) startRecovery(notes []state.Fencing) {
 	for _, f := range notes {
-		n := &note{f}
+		n := &note{Fencing: f}
 		l.notes[f.Target] = n
 		l.followNote(n, 1)
 	}
@@ -20,7 +22,7 @@ func (l *Loop) startRecovery(notes []state.Fencing) {
 // followNote checks a note at growing intervals until it is removed or replaced. It holds
 // the target's lock during a check, so it never switches on what an attempt is switching off.
 func (l *Loop) followNote(n *note, round int) {
-	if !l.isCurrent(n) {
+	if !l.isCurrent(n) || n.forNext {
 		return
 	}
 	l.sleep(fencejob.Backoff(round), func() {
@@ -38,12 +40,26 @@ func (l *Loop) checkNote(n *note, round int, then func()) {
 	case !l.isCurrent(n):
 	case l.shouldBeOff(n.Target):
 	case fencejob.NoteObsolete(l.in.State, l.in.View, n.Target, round):
-		l.removeNote(n)
+		l.retireNote(n)
 	default:
 		l.powerOnBlindly(n.Fencing, round, then)
 		return
 	}
 	then()
+}
+
+// lateOffLimit is how long a device may take to carry out an "off" that nobody waits for any more.
+const lateOffLimit = time.Minute
+
+// retireNote removes a note that this daemon no longer needs. One of two voters keeps it for a while: a
+// late "off" may still hit the target, and the next daemon would have neither a majority nor the right to take over.
+func (l *Loop) retireNote(n *note) {
+	if l.in.View.Voters() != 2 || !l.isUp(n.Target) {
+		l.removeNote(n)
+		return
+	}
+	n.forNext = true
+	l.sleep(lateOffLimit, func() { l.removeNote(n) })
 }
 
 // followUnfinished switches on the targets of reboots that the log had assigned to an

@@ -157,6 +157,10 @@ func (s *story) change(command string, a args) {
 		next.Index++
 	case "self-fenced":
 		me.Phase, me.Fenced, me.Boot = state.PhaseDown, true, uint64(a.number("boot"))
+	case "no-members":
+		for name, n := range next.Nodes {
+			next.Nodes[name] = &state.Node{Name: name, Phase: state.PhaseLost, Boot: n.Boot, Incarnation: n.Incarnation}
+		}
 	case "not-joined":
 		v.Incarnation++
 	case "running-group":
@@ -171,6 +175,8 @@ func (s *story) change(command string, a args) {
 		v.Right = true
 	case "two-voters":
 		v.Members[2].Voter = false
+	case "n2-lost":
+		v.Members[1].State = core.StateLost
 	case "n3-lost":
 		v.Members[2].State = core.StateLost
 	case "n2-heard":
