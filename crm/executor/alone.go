@@ -47,6 +47,12 @@ func (a *Alone) Voids(op *state.Operation) bool {
 	return false
 }
 
+// VoidsAfterEnd is [Alone.Voids] for a resource whose last operation was such a stop or demotion. A
+// recurring monitor is void too: it would find what was done on purpose, and call it a failure.
+func (a *Alone) VoidsAfterEnd(op *state.Operation) bool {
+	return a.Voids(op) || op.Action.Task == policy.TaskMonitor && op.Action.IntervalMS > 0 && a.precedes(op)
+}
+
 // precedes reports whether an order was given before the log had all results.
 func (a *Alone) precedes(op *state.Operation) bool { return a.Busy() || op.Index <= a.heard }
 
@@ -61,8 +67,8 @@ func (a *Alone) HoldTime(op *state.Operation) time.Duration {
 func (e *Executor) outdated(op *state.Operation) bool {
 	e.mu.Lock()
 	void, quiet := e.alone.Voids(op), e.alone.quiet
-	if a := &op.Action; a.Task == policy.TaskMonitor && a.IntervalMS > 0 && e.endedAlone[a.HistoryID] != "" {
-		void = e.alone.precedes(op) // it would find what was done on purpose, and call it a failure
+	if e.endedAlone[op.Action.HistoryID] != "" {
+		void = e.alone.VoidsAfterEnd(op)
 	}
 	e.mu.Unlock()
 	if void && quiet != nil {

@@ -368,10 +368,10 @@ func (w *world) startDeviceByHand() {
 }
 
 // powerOnByHand switches a machine on by hand. The status asks for that when the fence device is
-// misconfigured and there is no majority to correct it.
+// misconfigured or deleted, and there is no majority to correct it.
 func (w *world) powerOnByHand() {
 	for _, h := range w.hosts {
-		if !h.up && !h.broken && h.gone == nil && w.leader() == nil && w.mistyped() {
+		if !h.up && !h.broken && h.gone == nil && w.leader() == nil && (w.mistyped() || !w.opts.Watchdogs && w.deviceDeleted()) {
 			w.log(h.name, "somebody switches it on")
 			h.start()
 		}

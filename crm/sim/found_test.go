@@ -9,6 +9,18 @@ func TestADelayedRequestShutsNobodyOut(t *testing.T) {
 	}
 }
 
+func TestOneOfTwoSwitchesTheOtherOnAgain(t *testing.T) {
+	for story, seed := range map[string]uint64{
+		"it has taken over while it was to be fenced, and the first power-on fails": 1718304,
+		"the same, and its daemon restarts":                                         1770808,
+		"a late off hits the other node, and this one loses power soon after":       1782320,
+	} {
+		if r, err := Run(t.Context(), Options{Seed: seed, Nodes: 2}); err != nil || r.Violation != nil {
+			t.Errorf("%s: %v, %v", story, err, r.Violation)
+		}
+	}
+}
+
 // In these runs the cluster does right, and the simulator took it for a violation.
 func TestNoFalseAlarms(t *testing.T) {
 	for story, o := range map[string]Options{
@@ -16,6 +28,8 @@ func TestNoFalseAlarms(t *testing.T) {
 		"the same after a monitor's hard error":                            {Seed: 1413392, Nodes: 2},
 		"two operators wait for the removal of one machine":                {Seed: 1418261, Nodes: 2},
 		"an order to stop the fence device waits in a frozen daemon":       {Seed: 1605259, Nodes: 3},
+		"a monitor is ordered for what the node has stopped alone":         {Seed: 1751244, Nodes: 3},
+		"the fence device is deleted while it switches one of two off":     {Seed: 1792328, Nodes: 2},
 	} {
 		if r, err := Run(t.Context(), o); err != nil || r.Violation != nil {
 			t.Errorf("%s: %v, %v", story, err, r.Violation)

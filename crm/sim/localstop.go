@@ -50,6 +50,7 @@ func (d *daemon) endOne(a policy.Action, then func(ok bool)) {
 	was := d.monitored[name]
 	op := d.runsBefore(d.monitored.Before(&state.Operation{Action: a}))
 	d.ends.Begins()
+	d.ended[name] = true
 	d.runAgent(op.Action, func(res agents.Result) {
 		d.h.runs.After(op, res)
 		if was != nil {

@@ -134,3 +134,6 @@ func (w *world) mistyped() bool {
 	}
 	return false
 }
+
+// deviceDeleted says whether the configuration has no fence device.
+func (w *world) deviceDeleted() bool { return len(fencejob.Devices(w.truth.state.Config.Policy)) == 0 }

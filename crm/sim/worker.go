@@ -23,10 +23,11 @@ type worker struct {
 	checks    map[string]func() // per resource, what ends the recurring monitor that runs at this moment
 	adopted   bool
 	ends      executor.Alone
+	ended     map[string]bool // resources whose last operation was a stop or demotion without an order
 }
 
 func newWorker(l executor.Ledger) worker {
-	return worker{ledger: l, lanes: map[string]*lane{}, reports: map[string]*lane{}, monitored: executor.MonitoredResources{}, told: map[string]uint64{}, checks: map[string]func(){}}
+	return worker{ledger: l, lanes: map[string]*lane{}, reports: map[string]*lane{}, monitored: executor.MonitoredResources{}, told: map[string]uint64{}, checks: map[string]func(){}, ended: map[string]bool{}}
 }
 
 // lane does one thing after the other.
@@ -89,10 +90,12 @@ func (d *daemon) carryOut(op *state.Operation, done func()) {
 		done() // it became void while it waited
 		return
 	}
-	if d.ends.Voids(op) && !d.h.w.opts.mutant.runsStaleOrders {
+	void := d.ends.Voids(op) || d.ended[op.Action.HistoryID] && d.ends.VoidsAfterEnd(op)
+	if void && !d.h.w.opts.mutant.runsStaleOrders {
 		d.voidWhenHeard(op, d.clock().Add(d.ends.HoldTime(op)), done)
 		return
 	}
+	delete(d.ended, op.Action.HistoryID)
 	op = d.runsBefore(d.monitored.Before(op))
 	if op.Action.Task == policy.TaskCancel || op.Action.Task == policy.TaskDelete {
 		d.answer(op, executor.Record(agents.Result{Status: agents.Done}))
