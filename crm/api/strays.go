@@ -44,7 +44,24 @@ func describeStray(st *state.State, name, remedy string) string {
 	case !there.RunsWell(name) || changing(st, name):
 		return fmt.Sprintf("%s; it has failed or is being changed on %s, so this may be the only copy that works", here, there.Name)
 	}
-	return fmt.Sprintf("%s runs on %s, and here too, where the cluster did not start it: %s", name, there.Name, remedy)
+	return fmt.Sprintf("%s runs on %s%s%s", name, there.Name, hereToo, remedy)
+}
+
+// hereToo is in the description of a copy beside one that the cluster monitors.
+const hereToo = ", and here too, where the cluster did not start it: "
+
+// ofStrays finds the resources that are known to run twice.
+func (b *statusBuilder) ofStrays() (out []Finding) {
+	for _, node := range sortedKeys(b.state.Nodes) {
+		n := b.state.Nodes[node]
+		found := n.Strays()
+		for _, name := range sortedKeys(found) {
+			if text := describeStray(b.state, name, found[name]); n.Phase == state.PhaseMember && !n.MayRun(name) && strings.Contains(text, hereToo) {
+				out = append(out, Finding{Kind: FindingOther, Critical: true, Text: node + ": " + text, Node: node, Resource: name})
+			}
+		}
+	}
+	return out
 }
 
 // lastKnownOn returns the node on which a primitive may run by the cluster's history, or nil.

@@ -41,6 +41,9 @@ func TestNobodyIsToldToStopWhatMayBeTheOnlyCopy(t *testing.T) {
 		if !strings.Contains(got, want) || strings.Contains(got, "umount") != strings.Contains(want, "umount") {
 			t.Errorf("want %q:\n%s", want, got)
 		}
+		if twice := strings.Contains(want, "here too"); twice && (st.Health != Failed || strings.Count(strings.Join(st.Reasons, "\n"), want) != 1) {
+			t.Errorf("with two copies the health is %s: %q", st.Health, st.Reasons)
+		}
 	}
 }
 
