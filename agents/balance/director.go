@@ -84,8 +84,7 @@ func (r *resource) dismiss() {
 		r.resumed = nil
 	}
 	r.applied.Store(nil)
-	r.unserved.Store(nil)
-	r.endpointsSilent.Store(nil)
+	r.silence.Store(nil)
 	r.agent.mu.Lock()
 	defer r.agent.mu.Unlock()
 	delete(r.agent.checks, r.name)

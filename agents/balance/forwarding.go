@@ -27,8 +27,12 @@ func forwardingOff(s Service, sysctl fs.FS) string {
 	if s.Method != table.NAT {
 		return ""
 	}
+	return familyUnforwarded(s.Address.Is6(), sysctl)
+}
+
+func familyUnforwarded(ipv6 bool, sysctl fs.FS) string {
 	setting, single := "net.ipv4.ip_forward", "net/ipv4/conf/*/forwarding"
-	if s.Address.Is6() {
+	if ipv6 {
 		setting, single = "net.ipv6.conf.all.forwarding", "net/ipv6/conf/*/force_forwarding"
 	}
 	off := func(file string) bool {
@@ -45,6 +49,49 @@ func forwardingOff(s Service, sysctl fs.FS) string {
 		}
 	}
 	return "forwarding is off, so servers on other machines get no connections: set " + setting + " = 1"
+}
+
+// Forwarding says whether this node forwards IPv4, and IPv6. What [Unforwarded] finds changes with it.
+func Forwarding() [2]bool {
+	sysctl := os.DirFS("/proc/sys")
+	return [2]bool{familyUnforwarded(false, sysctl) == "", familyUnforwarded(true, sysctl) == ""}
+}
+
+// Unforwarded says whose clients would hang on this node because it does not forward. The checks pass all the same.
+func Unforwarded(sites []Site) []Objection {
+	return unforwarded(sites, os.DirFS("/proc/sys"), isLocal)
+}
+
+func unforwarded(sites []Site, sysctl fs.FS, local func(netip.Addr) bool) (out []Objection) {
+	for _, site := range sites {
+		s, problems := Parse(site.Params)
+		why := forwardingOff(s, sysctl)
+		if problems != nil || why == "" {
+			continue
+		}
+		var unreached []string
+		serves := false
+		for _, server := range s.Members(site.Instances) {
+			if !local(server.Address) && !slices.Contains(site.Floating, server.Address) {
+				unreached = append(unreached, server.Endpoint())
+			} else if !slices.Contains(site.Idle, server.Endpoint()) {
+				serves = true
+			}
+		}
+		if len(unreached) == 0 {
+			continue
+		}
+		i := slices.IndexFunc(out, func(o Objection) bool { return o.Text == why })
+		if i < 0 {
+			i, out = len(out), append(out, Objection{Text: why, Certain: true, Unreached: map[string][]string{}})
+		}
+		o := &out[i]
+		o.Resources, o.Stops, o.Unreached[site.Resource] = append(o.Resources, site.Resource), append(o.Stops, site.Resource), unreached
+		if !serves {
+			o.Ends = append(o.Ends, site.Resource)
+		}
+	}
+	return out
 }
 
 // cannotForward says why this node cannot pass connections to all of these servers, or "". A server

@@ -2,6 +2,8 @@ package balance
 
 import (
 	"context"
+	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -71,6 +73,33 @@ func TestForwardingOfSingleInterfaces(t *testing.T) {
 		sysctl := fstest.MapFS{"net/ipv4/ip_forward": {Data: []byte("0\n")}, "net/ipv4/conf/" + link + "/forwarding": {Data: []byte("1\n")}}
 		if why := forwardingOff(s, sysctl); (why != "") != off {
 			t.Errorf("on for %s: %q", link, why)
+		}
+	}
+}
+
+func TestWithoutForwardingOnlyServersOnTheDirectorServe(t *testing.T) {
+	off := fstest.MapFS{"net/ipv4/ip_forward": {Data: []byte("0\n")}}
+	a, b := Server{Name: "a", Address: netip.MustParseAddr("10.0.1.1"), Weight: 1}, Server{Name: "b", Address: netip.MustParseAddr("10.0.1.2"), Weight: 1}
+	params := with()
+	delete(params, "server")
+	params["servers"] = "app"
+	for name, x := range map[string]struct {
+		local       []Server
+		idle        []string
+		stops, ends int
+	}{
+		"none is local": {nil, nil, 1, 1}, "one is": {[]Server{a}, nil, 1, 0}, "that one is drained": {[]Server{a}, []string{a.Endpoint()}, 1, 1}, "all are": {[]Server{a, b}, nil, 0, 0},
+	} {
+		sites := []Site{{Resource: "lb", Params: params, Instances: []Server{a, b}, Idle: x.idle}}
+		local := func(at netip.Addr) bool {
+			return slices.ContainsFunc(x.local, func(s Server) bool { return s.Address == at })
+		}
+		found := append(unforwarded(sites, off, local), Objection{})[0]
+		if len(found.Stops) != x.stops || len(found.Ends) != x.ends || len(found.Unreached["lb"]) != 2-len(x.local) {
+			t.Errorf("%s: %+v", name, found)
+		}
+		if found := unforwarded(sites, fstest.MapFS{"net/ipv4/ip_forward": {Data: []byte("1\n")}}, local); found != nil {
+			t.Errorf("%s, with forwarding: %+v", name, found)
 		}
 	}
 }

@@ -94,8 +94,8 @@ func (d *director) monitored() agents.Result {
 func (d *director) noteHealth() {
 	d.quorate = d.quorate || d.status.Good >= d.status.Quorum
 	result := d.health()
-	d.noteSilent()
-	unanswered, _ := d.unanswered()
+	unanswered, all := d.unanswered()
+	d.noteSilent(all)
 	before := d.told
 	d.told = result.Code.String() + string(d.status.Fallback) + d.cannotForward() + unanswered
 	switch {

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
-// Objection is something that a firewall does wrong for virtual servers, with its remedy.
+// Objection is something that a firewall or a setting of the kernel does wrong for virtual servers, with its remedy.
 type Objection struct {
 	Text      string   `json:"text"`
 	Resources []string `json:"resources,omitempty"`

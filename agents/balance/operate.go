@@ -27,11 +27,9 @@ type resource struct {
 	resumed  io.Closer     // the guard from Resume, until there is a director
 	stopped  bool          // this daemon has stopped it, so a memo that is left means nothing
 
-	applied    atomic.Pointer[table.Table] // the director's, for those who do not hold the lock
-	unrepaired atomic.Pointer[harm]        // what the director has found and may not repair, for the same; nil: nothing
-	unserved   atomic.Pointer[string]      // why no client gets an answer, for the same; nil: some do
-
-	endpointsSilent atomic.Pointer[[]string] // of the servers that answer no client, for the same
+	applied    atomic.Pointer[table.Table]   // the director's, for those who do not hold the lock
+	unrepaired atomic.Pointer[harm]          // what the director has found and may not repair, for the same; nil: nothing
+	silence    atomic.Pointer[silentServers] // for the same
 }
 
 // harm is what somebody has done to a table.

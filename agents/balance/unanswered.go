@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"runtime"
 	"slices"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/nft"
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
@@ -95,9 +98,10 @@ func (d *director) watchAnswers() {
 		if t == nil || t.Method != table.NAT {
 			continue
 		}
-		began := time.Now()
-		now, err := d.agent.nft.Handshakes(*t, slices.Collect(maps.Keys(all)))
-		if rest = max(unansweredEvery, 100*time.Since(began)*time.Duration(d.agent.directors())); err != nil { // 'crm lb' tells of that
+		var now map[netip.AddrPort]nft.Handshakes
+		var err error
+		cost := threadTime(func() { now, err = d.agent.nft.Handshakes(*t, slices.Collect(maps.Keys(all))) })
+		if rest = max(unansweredEvery, 100*cost*time.Duration(d.agent.directors())); err != nil { // 'crm lb' tells of that
 			continue
 		}
 		all.see(now)
@@ -144,40 +148,52 @@ func (d *director) unanswered() (text string, all bool) {
 	return fmt.Sprintf("the clients that go to %s get no answer: %s ('crm lb drain %s %s' takes it out)", plain.Few(names, 4), cause, d.name, names[0]), all
 }
 
+// silentServers is what a director has seen of that.
+type silentServers struct {
+	endpoints []string // of the servers that answer no client
+	all       bool     // no other is in rotation
+}
+
+// noteSilent stores what [Agent.Silent] and [Agent.Unanswered] tell.
+func (d *director) noteSilent(all bool) {
+	now := silentServers{all: all}
+	for _, s := range d.status.Servers {
+		if d.isSilent(s) {
+			now.endpoints = append(now.endpoints, s.Endpoint())
+		}
+	}
+	d.silence.Store(&now)
+}
+
 // Silent lists, by resource, the endpoints of the servers that answer no client. It does not wait.
 func (a *Agent) Silent() map[string][]string {
 	found := map[string][]string{}
 	for _, r := range a.named("") {
-		if list := r.endpointsSilent.Load(); list != nil && len(*list) > 0 {
-			found[r.name] = *list
+		if s := r.silence.Load(); s != nil && len(s.endpoints) > 0 {
+			found[r.name] = s.endpoints
 		}
 	}
 	return found
 }
 
-// noteSilent stores what [Agent.Silent] and [Agent.Unanswered] tell.
-func (d *director) noteSilent() {
-	var endpoints []string
-	for _, s := range d.status.Servers {
-		if d.isSilent(s) {
-			endpoints = append(endpoints, s.Endpoint())
-		}
-	}
-	d.endpointsSilent.Store(&endpoints)
-	if text, all := d.unanswered(); all {
-		d.unserved.Store(&text)
-	} else {
-		d.unserved.Store(nil)
-	}
-}
-
-// Unanswered says, by resource, which virtual servers here get no answer from any server. It does not wait.
-func (a *Agent) Unanswered() map[string]string {
-	found := map[string]string{}
+// Unanswered names the virtual servers here that get no answer from any server, sorted. It does not wait.
+func (a *Agent) Unanswered() (names []string) {
 	for _, r := range a.named("") {
-		if text := r.unserved.Load(); text != nil {
-			found[r.name] = *text
+		if s := r.silence.Load(); s != nil && s.all {
+			names = append(names, r.name)
 		}
 	}
-	return found
+	slices.Sort(names)
+	return names
+}
+
+// threadTime is what work costs this thread, however busy the machine is.
+func threadTime(work func()) time.Duration {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	var before, after unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &before) // Linux always has this clock
+	work()
+	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &after)
+	return time.Duration(after.Nano() - before.Nano())
 }

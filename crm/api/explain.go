@@ -102,6 +102,7 @@ func (s *Server) explain(st *state.State, d *control.Decision, rsc *policy.Resou
 	control.TellRemoved(x.Stopped, st.Removed)
 	byWhom(x, out.Settings)
 	out.Fixes = advice.Fixes(d.InputWithoutBans(), x)
+	out.heedObjections(st, withVirtualServers(st.Config.Policy, rsc.ID))
 	return out, nil
 }
 

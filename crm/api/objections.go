@@ -87,3 +87,18 @@ func (b *statusBuilder) ofObjections() (out []Finding) {
 	}
 	return out
 }
+
+// heedObjections tells of a director that stops the clients of these resources now, and advises no move to a node
+// that would: that move is refused.
+func (x *Explanation) heedObjections(st *state.State, parts map[string]bool) {
+	for _, o := range objectionsIn(st) {
+		i := slices.IndexFunc(o.Stops, func(resource string) bool { return parts[resource] })
+		switch {
+		case i < 0:
+		case runsOn(st, o.Stops[i], o.node):
+			x.Caveats = append(x.Caveats, o.Stops[i]+" loses clients on "+o.String())
+		case len(x.Fixes[o.node]) > 0:
+			x.Fixes[o.node] = slices.Insert(x.Fixes[o.node], 0, "first mend "+o.String())
+		}
+	}
+}

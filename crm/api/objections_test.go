@@ -69,6 +69,27 @@ func TestAMoveAsksForAFirewallThatWasJustReloaded(t *testing.T) {
 	wantWords(t, "the refusal", fmt.Sprint(err), "lb would not serve on", "it drops", "-F")
 }
 
+func TestAnExplanationKnowsTheFirewalls(t *testing.T) {
+	f, c, _ := withBalancer(t, twoServers)
+	director := f.mustPlace(t, "lb")
+	backup := map[bool]string{true: "n2", false: "n1"}[director == "n1"]
+	for _, node := range []string{director, backup} {
+		said := ObjectionsText([]balance.Objection{{Text: "it drops", Resources: []string{"lb"}, Stops: []string{"lb"}, Certain: true}})
+		f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: ObjectionsAttribute, Value: said}})
+	}
+	x, err := c.Explain(t.Context(), "lb", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantWords(t, "the explanation", x.Text(), "lb loses clients on "+director+": it drops", "lb would not serve on "+backup+": it drops")
+
+	f.must(t, state.Command{SetNode: &state.SetNode{Node: backup, Standby: new(true)}})
+	if x, err = c.Explain(t.Context(), "lb", ""); err != nil {
+		t.Fatal(err)
+	}
+	wantWords(t, "the explanation", x.Text(), "first mend "+backup+": it drops")
+}
+
 type stalled struct{ *fakeDaemon }
 
 func (s stalled) Cluster() Cluster {

@@ -47,7 +47,7 @@ type VirtualServer struct {
 	Counted bool   `json:"counted"`
 	Silent  string `json:"silent,omitempty"`
 
-	// Faults are what the director's firewall does wrong.
+	// Faults are what the director's firewall or forwarding does wrong.
 	Faults []string `json:"faults,omitempty"`
 
 	Settings []ManualRule `json:"settings,omitempty"` // drains and weights
@@ -68,7 +68,7 @@ func virtualServers(v lb.View) []VirtualServer {
 		}
 		one := VirtualServer{
 			Resource: r.ID, Address: s.Address.String(), Method: string(s.Method), Clone: s.Clone, Director: v.LastDirector(r.ID),
-			Status: v.Status(r.ID, s), Checks: len(s.Checks), Adopts: s.Adopts(), Settings: serverSettings(v, r.ID), Outdated: v.Outdated(r), Deleted: v.Deleted(r.ID),
+			Status: v.WithSilent(r.ID, v.Status(r.ID, s)), Checks: len(s.Checks), Adopts: s.Adopts(), Settings: serverSettings(v, r.ID), Outdated: v.Outdated(r), Deleted: v.Deleted(r.ID),
 		}
 		one.Silent = v.Absence(one.Director)
 		for _, l := range s.Listen {
@@ -129,7 +129,8 @@ func (b *statusBuilder) virtualServers() {
 	b.out.VirtualServers = virtualServers(viewOf(b.state, b.cluster, b.now))
 	b.warnOfAddresses()
 	for _, o := range objectionsIn(b.state) {
-		if !slices.Contains(b.warnings, o.String()) {
+		told := len(o.Resources) > 0 && unfitFor(b.state.Nodes[o.node], o.Resources[0]) == o.Text
+		if !told && !slices.Contains(b.warnings, o.String()) {
 			b.warn("%s", o)
 		}
 	}
@@ -244,7 +245,7 @@ func (s *Server) getVirtualServers(r *http.Request) (any, error) {
 				if status, err := s.backend.Directed(ctx, vs.Director, vs.Resource, st.Index); err != nil {
 					vs.Silent = whySilent(err)
 				} else {
-					vs.Status, vs.Counted = v.Counted(vs.Resource, *status), true
+					vs.Status, vs.Counted = v.WithSilent(vs.Resource, v.Counted(vs.Resource, *status)), true
 				}
 			})
 		}

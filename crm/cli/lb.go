@@ -150,6 +150,9 @@ func serversSummary(st balance.Status) string {
 	if st.Quorum > 0 {
 		text += fmt.Sprintf(" (needs %d)", st.Quorum)
 	}
+	if silent := slices.DeleteFunc(slices.Clone(st.Servers), func(s balance.ServerStatus) bool { return !s.Silent }); len(silent) > 0 {
+		text += fmt.Sprintf(", but the clients of %d get no answer", len(silent))
+	}
 	return text
 }
 

@@ -17,6 +17,13 @@ func TestADamagedTableShowsInTheFirstLine(t *testing.T) {
 	}
 }
 
+func TestServersThatNoClientReachesShowInTheFirstLine(t *testing.T) {
+	vs := api.VirtualServer{Director: "n1", Status: balance.Status{Good: 3, Servers: []balance.ServerStatus{{Silent: true}, {}, {Silent: true}}}}
+	if first, _, _ := strings.Cut(virtualServerText(vs, time.Now()), "\n"); !strings.HasSuffix(first, "3 of 3 servers good, but the clients of 2 get no answer") {
+		t.Error(first)
+	}
+}
+
 func TestHowADrainEnds(t *testing.T) {
 	drain := api.ManualRule{Undo: "crm lb ready web_lb app2"}
 	if got := drainEnd(drain); got != "returns with 'crm lb ready web_lb app2'" {

@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // joinBalancing hands the cluster to the agent of virtual servers once this daemon is a member.
@@ -65,7 +67,7 @@ func (d *Daemon) removedTables() (all []balance.Objection) {
 
 // unanswered are the virtual servers here of which no server answers clients, which is an outage too.
 func (d *Daemon) unanswered() (all []balance.Objection) {
-	for _, name := range slices.Sorted(maps.Keys(d.agents.balance.Unanswered())) {
+	for _, name := range d.agents.balance.Unanswered() {
 		all = append(all, balance.Objection{Text: "no server of " + name + " answers its clients", Stops: []string{name}, Certain: true})
 	}
 	return all
@@ -86,9 +88,20 @@ func (d *Daemon) silentText() string {
 	return strings.Join(lines, "\n")
 }
 
-// publishSilent brings a change of that value to the log before the monitor's result that tells people of it.
-func (d *Daemon) publishSilent(ctx context.Context) {
-	if me := d.machine.State().Nodes[d.name]; me != nil && me.Attributes[state.SilentAttribute] != d.silentText() {
+// objectionsText is the value of [state.ObjectionsAttribute].
+func (d *Daemon) objectionsText() string {
+	return api.ObjectionsText(slices.Concat(d.firewall.list(false), d.removedTables(), d.unanswered()))
+}
+
+// publishBalancing brings changes of both values to the log before the result of a virtual server's monitor. A preferred
+// node takes its resources back as soon as its probes are in, and people act on what a monitor tells.
+func (d *Daemon) publishBalancing(ctx context.Context, r state.Result) {
+	st := d.machine.State()
+	me := st.Nodes[d.name]
+	if me == nil || r.Record.Operation != policy.TaskMonitor || lb.Params(lb.View{State: st}.Find(state.BaseName(r.Resource))) == nil {
+		return
+	}
+	if d.lookAtFirewall(); me.Attributes[state.ObjectionsAttribute] != d.objectionsText() || me.Attributes[state.SilentAttribute] != d.silentText() {
 		d.publishProblems(ctx)
 	}
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
-	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // firewallEvery is how often an unchanged ruleset is judged again: addresses and routes may have changed.
@@ -24,14 +23,15 @@ const firewallEvery = time.Minute
 // firewallSettles is how long a ruleset may be incomplete while it is being loaded.
 const firewallSettles = 3 * time.Second
 
-// firewallWatch keeps the certain objections to this node's firewall, so that the status warns of a reload that
-// stops clients, now or after a failover.
+// firewallWatch keeps the certain objections to this node's firewall and forwarding, so that the status warns of a
+// reload that stops clients, now or after a failover.
 type firewallWatch struct {
 	mu         sync.Mutex // guards the fields down to rests
 	known      uint64     // the configuration and nodes that sites and peers are made of
 	sites      []balance.Site
 	peers      []balance.Peer
 	generation uint32
+	forwarding [2]bool
 	due        time.Time
 	endedSince map[string]time.Time // by virtual server
 	settles    time.Time
@@ -145,28 +145,17 @@ func (w *firewallWatch) rest() time.Duration {
 	return time.Until(w.rests)
 }
 
-// publishFirewall brings this node's objections to the log before the result of a virtual server's probe. A preferred
-// node takes its resources back as soon as its probes are in.
-func (d *Daemon) publishFirewall(ctx context.Context, r state.Result) {
-	op := d.machine.State().Pending[r.Op]
-	if op == nil || op.Type != state.VirtualServerType || op.Action.Task != policy.TaskMonitor || op.Action.IntervalMS != 0 {
-		return
-	}
-	if d.lookAtFirewall(); len(d.firewall.list(false)) > 0 {
-		d.publishProblems(ctx)
-	}
-}
-
 func (w *firewallWatch) look() {
 	if len(w.sites)+len(w.peers) == 0 {
 		w.objections.Store(nil)
 		return
 	}
 	nudge(w.wanted)
-	now, generation := time.Now(), balance.FirewallGeneration()
-	if now.After(w.rests) && (generation != w.generation || now.After(w.due)) {
-		w.generation = generation
-		w.take(slices.DeleteFunc(balance.Firewall(w.sites, w.peers...), func(o balance.Objection) bool { return !o.Certain }), now)
+	now, generation, forwarding := time.Now(), balance.FirewallGeneration(), balance.Forwarding()
+	if now.After(w.rests) && (generation != w.generation || forwarding != w.forwarding || now.After(w.due)) {
+		w.generation, w.forwarding = generation, forwarding
+		found := append(balance.Firewall(w.sites, w.peers...), balance.Unforwarded(w.sites)...)
+		w.take(slices.DeleteFunc(found, func(o balance.Objection) bool { return !o.Certain }), now)
 		w.rests = now.Add(min(20*time.Since(now), firewallEvery)) // a large block list may change all the time
 	}
 }

@@ -122,10 +122,7 @@ func (d *Daemon) lockedOutMember(roster *core.Roster) error {
 }
 
 func (d *Daemon) useOtherKeys() {
-	select {
-	case d.otherKeys <- struct{}{}:
-	default:
-	}
+	nudge(d.otherKeys)
 }
 
 // runKeys finds out which keys are in force, if there are two pairs.

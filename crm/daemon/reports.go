@@ -27,8 +27,7 @@ func (d *Daemon) report(ctx context.Context, r state.Result) (uint64, error) {
 	if err := d.publishAside(ctx, r.Resource); err != nil {
 		return 0, err
 	}
-	d.publishFirewall(ctx, r)
-	d.publishSilent(ctx)
+	d.publishBalancing(ctx, r)
 	if together := (state.Command{Results: &state.Results{r}}); together.TooNew(d.member.View().Format) != nil {
 		return d.proposeResults(ctx, state.Command{Result: &r})
 	}

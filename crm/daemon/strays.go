@@ -147,7 +147,7 @@ func (d *Daemon) publishProblems(ctx context.Context) {
 	unheard := strings.Join(c.BrokenPaths(d.machine.State(), time.Now()), " ")
 	for name, text := range map[string]string{
 		api.AilmentsAttribute: c.ForOthers(), api.UnheardAttribute: unheard, state.StraysAttribute: d.strays.attribute(), state.AsideAttribute: d.asides.attribute(),
-		state.ObjectionsAttribute: api.ObjectionsText(slices.Concat(d.firewall.list(false), d.removedTables(), d.unanswered())),
+		state.ObjectionsAttribute: d.objectionsText(),
 		state.SilentAttribute:     d.silentText(),
 	} {
 		if me.Attributes[name] == text && !(name == api.AilmentsAttribute && d.stall.suspected()) { // only a proposal shows that a stall is over

@@ -243,6 +243,19 @@ func TestVirtualServer(t *testing.T) {
 	mustExec(t, c.lab, "n1", "nft", "flush", "ruleset")
 	c.await("the group is back", time.Minute, func(s *api.Status) bool { return holder(s, "address") == "n1" })
 
+	forward := func(value string) {
+		c.must(hosts.Inside(c.lab.Init("n1"), func() error { return os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte(value), 0) }))
+	}
+	forward("0")
+	c.await("a director without forwarding is left", time.Minute, func(s *api.Status) bool {
+		return c.rotation("n2 n3")(s) && holder(s, "address") != "n1" && holder(s, "address") != ""
+	})
+	if status := crm("status"); strings.Count(status, "forwarding is off") != 1 {
+		t.Errorf("the status does not say it once:\n%s", status)
+	}
+	forward("1")
+	c.await("the group is back again", time.Minute, func(s *api.Status) bool { return holder(s, "address") == "n1" })
+
 	// Its firewall now admits only n2, which is therefore the last server. Without that one the director is left.
 	mustExec(t, c.lab, "n1", "nft", forwardsNothing+"; add rule inet filter forward ip daddr 10.77.0.12 accept; add rule inet filter forward ct state established accept")
 	c.await("the drain of n2 would be refused", time.Minute, func(*api.Status) bool {

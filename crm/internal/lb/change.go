@@ -356,6 +356,16 @@ func (v View) Silent(resource string) []string {
 	return nil
 }
 
+// WithSilent marks those of them that are in rotation.
+func (v View) WithSilent(resource string, st balance.Status) balance.Status {
+	silent := v.Silent(resource)
+	st.Servers = slices.Clone(st.Servers)
+	for i, s := range st.Servers {
+		st.Servers[i].Silent = s.Silent || s.InRotation && slices.Contains(silent, s.Endpoint())
+	}
+	return st
+}
+
 // LeavesOnlySilent reports whether a change takes out the last server that answers clients, and leaves silent ones.
 func LeavesOnlySilent(silent []string, before, after balance.Status) bool {
 	serves := func(s balance.ServerStatus) bool { return s.InRotation && !slices.Contains(silent, s.Endpoint()) }
