@@ -56,6 +56,9 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 	losesDevice := slices.ContainsFunc(before.Resources, func(d policy.Resource) bool {
 		return d.Class == "stonith" && state.FindResource(after, d.ID) == nil
 	})
+	for _, device := range reliedOn(before, after) {
+		inForce[device] = true
+	}
 	var dependent *needs
 	unchanged := map[string]bool{} // on some node, which has no reason to be asked
 	for a := range Possible(input(after)) {

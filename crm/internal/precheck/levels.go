@@ -1,0 +1,34 @@
+package precheck
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// reliedOn names the new fence devices that take the place of those in force by a topology: its
+// target is left without a level of known devices. No device is removed for that.
+func reliedOn(before, after *policy.Config) (devices []string) {
+	if !slices.ContainsFunc(before.Resources, func(r policy.Resource) bool { return r.Class == "stonith" }) {
+		return nil
+	}
+	targetOf := func(l policy.FenceLevel) [4]string {
+		return [...]string{l.Target, l.TargetPattern, l.TargetAttribute, l.TargetValue}
+	}
+	added := func(l policy.FenceLevel) []string {
+		return slices.DeleteFunc(slices.Clone(l.Devices), func(device string) bool { return state.FindResource(before, device) != nil })
+	}
+	covered := map[[4]string]bool{}
+	for _, l := range after.FencingLevels {
+		if len(l.Devices) > 0 && len(added(l)) == 0 {
+			covered[targetOf(l)] = true
+		}
+	}
+	for _, l := range after.FencingLevels {
+		if !covered[targetOf(l)] {
+			devices = append(devices, added(l)...)
+		}
+	}
+	return devices
+}
