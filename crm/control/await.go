@@ -2,6 +2,7 @@ package control
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -9,9 +10,7 @@ import (
 
 // awaited are the fence devices that a plan starts, and what comes after them.
 type awaited struct {
-	c       *policy.Config
 	s       *state.State
-	usable  map[string][]string // see usableDevices, by node
 	plan    *policy.Plan
 	starts  []*policy.Action // of devices
 	ordered bool             // something was made to wait
@@ -20,8 +19,8 @@ type awaited struct {
 
 // awaitedDevices finds the devices that a plan starts. One whose start has to wait for an
 // unprotected action is none of them: both would wait for ever.
-func awaitedDevices(c *policy.Config, s *state.State, plan *policy.Plan, unprotected map[string]bool) *awaited {
-	w := &awaited{c: c, s: s, usable: map[string][]string{}, plan: plan, behind: map[string]bool{}}
+func awaitedDevices(s *state.State, plan *policy.Plan, unprotected map[string]bool) *awaited {
+	w := &awaited{s: s, plan: plan, behind: map[string]bool{}}
 	if len(unprotected) == 0 {
 		return w
 	}
@@ -29,42 +28,34 @@ func awaitedDevices(c *policy.Config, s *state.State, plan *policy.Plan, unprote
 	for i := range plan.Actions { // predecessors come first
 		a := &plan.Actions[i]
 		stuck[a.ID] = unprotected[a.ID] || slices.ContainsFunc(a.After, func(id string) bool { return stuck[id] })
-		if a.Kind == policy.ResourceAction && a.Task == policy.TaskStart && a.Class == "stonith" && !stuck[a.ID] {
+		if startsDevice(a) && !stuck[a.ID] {
 			w.starts = append(w.starts, a)
 		}
 	}
 	return w
 }
 
-// device is the start of a device that will be able to fence a node, or nil.
-func (w *awaited) device(node string) *policy.Action {
-	usable, known := w.usable[node]
-	if !known {
-		usable, _ = usableDevices(w.c, w.s.Nodes, node)
-		w.usable[node] = usable
-	}
-	for _, a := range w.starts {
-		if slices.Contains(usable, a.Resource) && !doubted(w.s.FenceDoubts, a.Resource, []string{node}) {
-			return a
-		}
-	}
-	return nil
+func startsDevice(a *policy.Action) bool {
+	return a.Kind == policy.ResourceAction && a.Task == policy.TaskStart && a.Class == "stonith"
 }
 
-// await lets an action wait for a device, if there is one to wait for. If that fails, the
-// next decision finds another one, or none.
-func (w *awaited) await(a *policy.Action) bool {
-	start := w.device(home(a))
-	if start == nil {
+// await lets an action wait for the devices that its node lacks, if the plan starts them. If that
+// fails, the next decision finds others, or none.
+func (w *awaited) await(a *policy.Action, node *Exposure) bool {
+	var devices, ids []string
+	for _, start := range node.mendedBy(w.starts, w.s.FenceDoubts) {
+		devices, ids = append(devices, start.Resource), append(ids, start.ID)
+	}
+	if len(devices) == 0 {
 		return false
 	}
 	w.ordered = true
 	if !w.follows(a) { // else that is said already
 		a.Reasons = append(slices.Clip(a.Reasons), policy.Reason{
-			Rule: "unprotected", Object: start.Resource, Text: "as soon as " + start.Resource + " could fence " + home(a),
+			Rule: "unprotected", Object: devices[0], Text: "as soon as " + strings.Join(devices, " and ") + " could fence " + home(a),
 		})
 	}
-	a.After = append(slices.Clip(a.After), start.ID)
+	a.After = append(slices.Clip(a.After), ids...)
 	w.behind[a.ID] = true
 	return true
 }

@@ -12,22 +12,49 @@ import (
 // Exposure is a set of nodes that nobody could fence, for one reason.
 type Exposure struct {
 	Nodes   []string
-	Devices []string // that are for them; none of these works
+	Devices []string // that are for them and do not work
 	Text    string   // the reason, and what helps
 
-	named bool // some device names the nodes, usable or not
+	named   bool       // some device names the nodes, usable or not
+	missing [][]string // Devices, by level
+	partly  bool       // a level has other devices, which work
+}
+
+// mendedBy returns the first of some starts of devices that complete a level, or nil.
+func (e *Exposure) mendedBy(starts []*policy.Action, doubts []state.FenceDoubt) []*policy.Action {
+	started := map[string]*policy.Action{}
+	for _, a := range starts {
+		if doubted(doubts, a.Resource, e.Nodes) {
+			continue
+		}
+		started[a.Resource] = a
+		for _, level := range e.missing {
+			needed := make([]*policy.Action, len(level))
+			for i, device := range level {
+				needed[i] = started[device]
+			}
+			if !slices.Contains(needed, nil) {
+				return needed
+			}
+		}
+	}
+	return nil
 }
 
 // Exposed returns those of the given nodes that cannot be fenced. It omits a node whose
-// fence device is about to start.
+// missing fence devices are about to start.
 func (d *Decision) Exposed(nodes []string) []Exposure {
 	if !FencingEnabled(d.Input.Config) {
 		return nil
 	}
 	return slices.DeleteFunc(exposed(d.Input.Config, d.evidence(), d.Plan, d.Plan.Current, nodes), func(e Exposure) bool {
-		return slices.ContainsFunc(d.Plan.Actions, func(a policy.Action) bool {
-			return a.Kind == policy.ResourceAction && a.Task == policy.TaskStart && slices.Contains(e.Devices, a.Resource) && !doubted(d.Doubts, a.Resource, e.Nodes)
-		})
+		var starts []*policy.Action
+		for i := range d.Plan.Actions {
+			if a := &d.Plan.Actions[i]; startsDevice(a) {
+				starts = append(starts, a)
+			}
+		}
+		return e.mendedBy(starts, d.Doubts) != nil
 	})
 }
 
@@ -64,17 +91,30 @@ func exposed(c *policy.Config, known evidence, plan *policy.Plan, places []polic
 		away[n.Name] = !n.Online
 	}
 	for _, node := range nodes {
-		able, named := usableDevices(c, known.nodes, node)
-		if slices.ContainsFunc(places, func(p policy.Placement) bool {
-			return works(p) && !away[p.Node] && slices.Contains(able, p.Resource) && !doubted(known.doubts, p.Resource, []string{node}) &&
-				!known.lackedByOthers(p.Resource, node)
-		}) || slices.ContainsFunc(able, func(device string) bool { return known.standsBy(plan, device, node) }) {
+		protects := func(device string) bool {
+			return slices.ContainsFunc(places, func(p policy.Placement) bool { return p.Resource == device && works(p) && !away[p.Node] }) &&
+				!doubted(known.doubts, device, []string{node}) && !known.lackedByOthers(device, node) || known.standsBy(plan, device, node)
+		}
+		levels, named := usableLevels(c, known.nodes, node)
+		found := Exposure{named: named}
+		for _, level := range levels {
+			missing := slices.DeleteFunc(slices.Clone(level), protects)
+			found.missing, found.partly = append(found.missing, missing), found.partly || len(missing) < len(level)
+			for _, device := range missing {
+				if !slices.Contains(found.Devices, device) {
+					found.Devices = append(found.Devices, device)
+				}
+			}
+		}
+		if slices.ContainsFunc(found.missing, func(level []string) bool { return len(level) == 0 }) {
 			continue
 		}
-		i := slices.IndexFunc(out, func(e Exposure) bool { return slices.Equal(e.Devices, able) && e.named == named })
+		i := slices.IndexFunc(out, func(e Exposure) bool {
+			return slices.EqualFunc(e.missing, found.missing, slices.Equal) && e.named == named && e.partly == found.partly
+		})
 		if i < 0 {
 			i = len(out)
-			out = append(out, Exposure{Devices: able, named: named})
+			out = append(out, found)
 		}
 		out[i].Nodes = append(out[i].Nodes, node)
 	}
@@ -92,33 +132,37 @@ func (e *Exposure) reason(c *policy.Config, plan *policy.Plan, known evidence, p
 	if len(e.Devices) == 0 {
 		return fmt.Sprintf("no fence device can fence %s: add a fence block with targets = [%s]", nodes, nodes)
 	}
+	none := "no fence device"
+	if e.partly {
+		none = "no complete fence level"
+	}
 	for _, d := range known.doubts {
 		if slices.Contains(e.Nodes, d.Target) && slices.Contains(e.Devices, d.Device) {
-			return fmt.Sprintf("no fence device protects %s, for %s was wrong: mend it, then 'crm fence test %s --shoot'", nodes, d.Device, d.Target)
+			return none + fmt.Sprintf(" protects %s, for %s was wrong: mend it, then 'crm fence test %s --shoot'", nodes, d.Device, d.Target)
 		}
 	}
 	for _, device := range e.Devices {
 		if known.lackedByOthers(device, e.Nodes[0]) {
-			return fmt.Sprintf("no fence device protects %s, for every other node lacks the secret or agent of %s: see 'crm status' for their failures", nodes, device)
+			return none + fmt.Sprintf(" protects %s, for every other node lacks the secret or agent of %s: see 'crm status' for their failures", nodes, device)
 		}
 	}
 	for _, p := range places {
 		if p.Disabled && slices.Contains(e.Devices, p.Resource) {
-			return fmt.Sprintf("no fence device for %s works, for %s is stopped: 'crm resource start %s'", nodes, p.Resource, p.Resource)
+			return none + fmt.Sprintf(" for %s works, for %s is stopped: 'crm resource start %s'", nodes, p.Resource, p.Resource)
 		}
 	}
 	if idle := allAre(plan, func(n policy.NodeView) bool { return n.Standby }); idle != "" {
-		return fmt.Sprintf("no fence device for %s runs, for all nodes are in standby: 'crm node online %s'", nodes, idle)
+		return none + fmt.Sprintf(" for %s runs, for all nodes are in standby: 'crm node online %s'", nodes, idle)
 	}
 	if why := e.leftAlone(c, plan, places); why != "" {
-		return fmt.Sprintf("no fence device for %s runs, for %s", nodes, why)
+		return none + fmt.Sprintf(" for %s runs, for %s", nodes, why)
 	}
 	if !slices.ContainsFunc(e.Devices, func(device string) bool { return known.hasFailed(device) || !hasNoNode(plan, device) }) {
-		return fmt.Sprintf("no fence device for %s is known to work, for %s may run on none of the available nodes: "+
+		return none + fmt.Sprintf(" for %s is known to work, for %s may run on none of the available nodes: "+
 			"test it from another node ('crm fence test %s'), bring a node online where it may run, or lift its ban until it has started once",
 			nodes, e.Devices[0], e.Nodes[0])
 	}
-	return fmt.Sprintf("no fence device for %s works yet (%s): see 'crm status' for its last failure, then 'crm resource cleanup %s'",
+	return none + fmt.Sprintf(" for %s works yet (%s): see 'crm status' for its last failure, then 'crm resource cleanup %s'",
 		nodes, strings.Join(e.Devices, ", "), e.Devices[0])
 }
 

@@ -111,3 +111,40 @@ func TestAnUnusableDeviceProtectsNobody(t *testing.T) {
 		w.wantRunning("a", "b", "c", "d")
 	}
 }
+
+// A machine with two power supplies is off only when both are.
+func TestALevelProtectsOnlyWithAllItsDevices(t *testing.T) {
+	for name, x := range map[string]struct {
+		levels  [][]string
+		code    agents.Code // of the second device's start
+		exposed bool
+	}{
+		"both work":                     {[][]string{{"fence", "second"}}, agents.OK, false},
+		"one fails":                     {[][]string{{"fence", "second"}}, agents.ErrGeneric, true},
+		"another level does without it": {[][]string{{"fence", "second"}, {"fence"}}, agents.ErrGeneric, false},
+	} {
+		c := cluster()
+		c.Resources = append(c.Resources, device("second"))
+		for i, devices := range x.levels {
+			c.FencingLevels = append(c.FencingLevels, policy.FenceLevel{Target: "n2", Index: i + 1, Devices: devices})
+		}
+		w := newWorld(t, 5, c, "n1", "n2", "n3")
+		for _, h := range w.hosts {
+			h.agent.Always("second", agents.Start, fake.Answer{Delay: 2 * time.Second, Code: x.code})
+		}
+		used := false
+		for range 120 {
+			w.run(100 * time.Millisecond)
+			used = used || slices.ContainsFunc([]string{"a", "b", "c", "d"}, func(r string) bool { return w.hosts["n2"].agent.State(r) != fake.Stopped })
+		}
+		d, err := Decide(w.s, w.now, w.leader, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		why := d.Unprotected("n2")
+		if used == x.exposed || (why != "") != x.exposed || x.exposed && !strings.HasPrefix(why, "no complete fence level for n2 works yet (second)") || d.Unprotected("n1") != "" {
+			t.Errorf("%s: n2 was used: %v; %q", name, used, why)
+		}
+		w.wantRunning("a", "b", "c", "d")
+	}
+}

@@ -11,8 +11,8 @@ import (
 // gate holds back what must not begin on a node that nobody could fence.
 //
 // Invariant: a resource that needs fencing (the default for everything but fence devices)
-// starts on a node only while at least one fence device that can fence this node works,
-// which is known once its start or monitor has succeeded, and was not found to be wrong for
+// starts on a node only while all devices of one level that can fence this node work,
+// which is known once their start or monitor has succeeded, and were not found to be wrong for
 // it ([state.FenceDoubt]). Otherwise, when the node is lost, its resources could never be
 // recovered safely. The option fencing-enabled=false switches this off, for laboratories.
 //
@@ -30,7 +30,7 @@ func gate(c *policy.Config, s *state.State, plan *policy.Plan, blocked *[]policy
 	if !FencingEnabled(c) {
 		return held
 	}
-	protected := map[string]string{}
+	exposures := map[string][]Exposure{} // by node: one, or none
 	unprotected := map[string]bool{}
 	devices := lasting(plan)
 	for _, a := range plan.Actions {
@@ -38,29 +38,26 @@ func gate(c *policy.Config, s *state.State, plan *policy.Plan, blocked *[]policy
 			continue
 		}
 		node := home(&a)
-		why, known := protected[node]
-		if !known {
-			for _, e := range exposed(c, evidenceOf(s), plan, devices, []string{node}) {
-				why = e.Text
-			}
-			protected[node] = why
+		if _, known := exposures[node]; !known {
+			exposures[node] = exposed(c, evidenceOf(s), plan, devices, []string{node})
 		}
-		unprotected[a.ID] = why != ""
+		unprotected[a.ID] = len(exposures[node]) > 0
 	}
-	w, late := awaitedDevices(c, s, plan, unprotected), false
+	w, late := awaitedDevices(s, plan, unprotected), false
 	for i := range plan.Actions {
 		a := &plan.Actions[i]
 		if !unprotected[a.ID] {
 			w.follows(a)
 			continue
 		}
-		if late = true; w.await(a) {
+		e := &exposures[home(a)][0]
+		if late = true; w.await(a, e) {
 			continue
 		}
 		held[a.ID] = true
 		*blocked = append(*blocked, policy.Blocked{
 			Resource: a.Resource, Node: a.Node, Task: a.Task,
-			Reasons: []policy.Reason{{Rule: "unprotected", Object: home(a), Text: protected[home(a)]}},
+			Reasons: []policy.Reason{{Rule: "unprotected", Object: home(a), Text: e.Text}},
 		})
 	}
 	if late {

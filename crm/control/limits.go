@@ -125,7 +125,7 @@ func (p *sparing) against(plan *policy.Plan, n *state.Node, f policy.FenceCause)
 	if needed {
 		return "there is no majority without it", mended + byHand
 	}
-	if usable, _ := usableDevices(p.c, p.s.Nodes, n.Name); len(usable) == 0 {
+	if usable, _ := usableLevels(p.c, p.s.Nodes, n.Name); len(usable) == 0 {
 		return "no fence device can fence it", mended
 	}
 	if !f.Refused {

@@ -14,9 +14,9 @@ import (
 //
 // Invariant: a device counts for a node only if the planner of fencings would use it.
 
-// usableDevices returns the devices that a fencing of a node would use if all of them worked, and
-// whether any device names the node at all.
-func usableDevices(c *policy.Config, nodes map[string]*state.Node, node string) (usable []string, named bool) {
+// usableLevels returns the devices that a fencing of a node would use if all of them worked, level by
+// level, and whether any device names the node at all. A fencing needs all devices of one level.
+func usableLevels(c *policy.Config, nodes map[string]*state.Node, node string) (usable [][]string, named bool) {
 	asked := policy.Config{Options: c.Options}
 	var naming []string
 	for i := range c.Resources {
@@ -46,15 +46,18 @@ func usableDevices(c *policy.Config, nodes map[string]*state.Node, node string) 
 	}
 	attributes := fencejob.Attributes(&state.State{Config: state.Config{Policy: c}, Nodes: nodes}, node)
 	levels, _ := fencing.Plan(node, devices, fencejob.Topologies(c), attributes, fencing.Reboot)
-	return slices.DeleteFunc(naming, func(device string) bool {
-		return !slices.ContainsFunc(levels, func(l fencing.Level) bool {
-			return slices.ContainsFunc(l.Steps, func(s fencing.Step) bool { return s.Device == device && s.Class != fencing.Guard })
-		})
-	}), true
+	for _, l := range levels {
+		if needed := slices.DeleteFunc(slices.Clone(naming), func(device string) bool {
+			return !slices.ContainsFunc(l.Steps, func(s fencing.Step) bool { return s.Device == device && s.Class != fencing.Guard })
+		}); len(needed) > 0 {
+			usable = append(usable, needed)
+		}
+	}
+	return usable, true
 }
 
 // HasUsableDevice says whether the configuration has a device that a fencing of a node would use.
 func HasUsableDevice(s *state.State, node string) bool {
-	usable, _ := usableDevices(s.Config.Policy, s.Nodes, node)
+	usable, _ := usableLevels(s.Config.Policy, s.Nodes, node)
 	return len(usable) > 0
 }
