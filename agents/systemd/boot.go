@@ -60,7 +60,7 @@ func (a *Agent) warnings(ctx context.Context, name string, managed map[string]bo
 	if w := a.tangled(ctx, u); w != "" {
 		warnings = append(warnings, w)
 	}
-	if w := atBoot(name, file); w != "" {
+	if w := a.atBoot(ctx, name, file, wantedBy); w != "" {
 		warnings = append(warnings, w)
 		wantedBy = nil // that is how it is enabled
 	}
@@ -81,11 +81,27 @@ func (a *Agent) warnings(ctx context.Context, name string, managed map[string]bo
 }
 
 // atBoot warns of a unit that is enabled, as the state of its file says; "" for others.
-func atBoot(name, file string) string {
-	if file != "enabled" && file != "enabled-runtime" {
+// A generator may have linked it to a service, as Debian's does with each PostgreSQL server. No command
+// removes that link, and the unit starts at boot only if that service does.
+func (a *Agent) atBoot(ctx context.Context, name, file string, wantedBy []string) string {
+	if file == "enabled-runtime" && len(wantedBy) == 1 && suffixOf(wantedBy[0]) == ".service" {
+		_ = a.do(ctx, func(l *link) error { // in doubt it is enabled
+			path, err := l.load(ctx, wantedBy[0])
+			if err != nil {
+				return err
+			}
+			return l.getAll(ctx, path, []property{{unitIface, "UnitFileState", &file}})
+		})
+		if file == "disabled" || file == "masked" {
+			return ""
+		}
+		return fmt.Sprintf("%s%s by %s, outside the cluster; run: systemctl disable %[3]s", name, startedAtBoot, wantedBy[0])
+	}
+	command := map[string]string{"enabled": "disable", "enabled-runtime": "disable --runtime"}[file]
+	if command == "" {
 		return ""
 	}
-	return fmt.Sprintf("%s%s (%s), outside the cluster; run: systemctl disable %s", name, startedAtBoot, file, name)
+	return fmt.Sprintf("%s%s (%s), outside the cluster; run: systemctl %s %[1]s", name, startedAtBoot, file, command)
 }
 
 const startedAtBoot = " is started at boot"

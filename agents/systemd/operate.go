@@ -24,7 +24,7 @@ func (a *Agent) start(ctx context.Context, name string) agents.Result {
 			return lost(ctx, "start of "+name, err)
 		}
 		if s.up() && !mainGone(s) {
-			return outcome.OK()
+			return a.started(ctx, u, s)
 		}
 		if err := unusable(u, s); err != nil {
 			return refused(err)
@@ -46,13 +46,20 @@ func (a *Agent) start(ctx context.Context, name string) agents.Result {
 		return a.gaveUp(ctx, "start", u, err)
 	}
 	if s.up() {
-		return outcome.OK()
+		return a.started(ctx, u, s)
 	}
 	why := notStarted(u, s, result)
 	if s.failure() != "" {
 		why += a.lastWords(ctx, s)
 	}
 	return outcome.Of(agents.ErrGeneric, "%s", why)
+}
+
+// started is the result of a start after which the unit is up. Only a monitor says "degraded".
+func (a *Agent) started(ctx context.Context, u unit, s snapshot) agents.Result {
+	r := a.byParts(ctx, u, s, outcome.OK())
+	r.Code = r.Code.Healthy()
+	return r
 }
 
 // lastWords ends the reason of a failure with what the unit wrote last, if anything.
@@ -81,12 +88,19 @@ func notStarted(u unit, s snapshot, result string) string {
 	return fmt.Sprintf("%s did not start: %s; it is %s", u.name, why, s)
 }
 
-// stop takes the unit down.
+// stop takes the unit down, and its parts.
 func (a *Agent) stop(ctx context.Context, name string) agents.Result {
 	u, now, err := a.find(ctx, name)
 	if err != nil {
 		return lost(ctx, "stop of "+name, err)
 	}
+	if r := a.stopUnit(ctx, u, now); !succeeded(r) {
+		return r
+	}
+	return a.stopParts(ctx, u)
+}
+
+func (a *Agent) stopUnit(ctx context.Context, u unit, now sight) agents.Result {
 	// A job may wait that would bring a stopped unit up, such as a start that was given up
 	// half way. Stopping cancels it.
 	if now.idle() {
@@ -146,7 +160,7 @@ func (a *Agent) monitor(ctx context.Context, name string) agents.Result {
 	case s.up() && mainGone(s):
 		return outcome.Of(agents.NotRunning, "main process %d of %s is gone, though systemd still says %s", s.MainPID, u.name, s)
 	case s.up():
-		return outcome.OK()
+		return a.byParts(ctx, u, s, outcome.OK())
 	case s.Load == "not-found":
 		return refused(unusable(u, s))
 	}
@@ -154,7 +168,7 @@ func (a *Agent) monitor(ctx context.Context, name string) agents.Result {
 	if s.Result == "exit-code" { // a program that gives up says why; one that is killed does not, and is restarted sooner
 		why += a.lastWords(ctx, s)
 	}
-	return agents.Result{Status: agents.Done, Code: agents.NotRunning, Reason: why}
+	return a.byParts(ctx, u, s, agents.Result{Status: agents.Done, Code: agents.NotRunning, Reason: why})
 }
 
 // mainGone says that the main process has ended and systemd did not notice yet.

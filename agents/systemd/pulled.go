@@ -55,17 +55,23 @@ func (a *Agent) Conflicts(ctx context.Context, spec agents.Spec, params map[stri
 	return append(own, theirs...)
 }
 
+// startedBy names the units that systemd starts along with one, sorted.
+func (l *link) startedBy(ctx context.Context, u unit) ([]string, error) {
+	var requires, wants, binds []string
+	err := l.getAll(ctx, u.path, []property{{unitIface, "Requires", &requires}, {unitIface, "Wants", &wants}, {unitIface, "BindsTo", &binds}})
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(requires, wants, binds)))), err
+}
+
 // pulledIn follows the dependencies of a unit. Those of an active one were started with it.
 func (a *Agent) pulledIn(ctx context.Context, first unit) (down, up []string, err error) {
 	seen := map[string]bool{first.name: true, first.id: true}
 	err = a.do(ctx, func(l *link) error {
 		for next := []unit{first}; len(next) > 0; next = next[1:] {
-			var requires, wants, binds []string
-			err := l.getAll(ctx, next[0].path, []property{{unitIface, "Requires", &requires}, {unitIface, "Wants", &wants}, {unitIface, "BindsTo", &binds}})
+			started, err := l.startedBy(ctx, next[0])
 			if err != nil {
 				return err
 			}
-			names := slices.DeleteFunc(slices.Concat(requires, wants, binds), func(name string) bool {
+			names := slices.DeleteFunc(started, func(name string) bool {
 				known := seen[name]
 				seen[name] = true
 				return known

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -42,8 +43,9 @@ func (a *Agent) validate(ctx context.Context, name string) agents.Result {
 		return r
 	}
 	var file string
+	var wantedBy []string
 	var stop stopping
-	wanted := []property{{unitIface, "UnitFileState", &file}}
+	wanted := []property{{unitIface, "UnitFileState", &file}, {unitIface, "WantedBy", &wantedBy}}
 	if suffixOf(u.id) == ".service" {
 		wanted = append(wanted, stop.properties(interfaces[".service"])...)
 	}
@@ -51,11 +53,8 @@ func (a *Agent) validate(ctx context.Context, name string) agents.Result {
 	if err != nil {
 		return lost(ctx, "check of "+name, err)
 	}
-	endless, enabled := stop.endless(name), atBoot(name, file)
-	if endless != "" && enabled != "" {
-		endless += also
-	}
-	return outcome.Of(agents.OK, "%s%s", endless, enabled)
+	warnings := []string{stop.endless(name), a.wrapperWarning(ctx, u), a.atBoot(ctx, name, file, wantedBy)}
+	return outcome.Of(agents.OK, "%s", strings.Join(slices.DeleteFunc(warnings, func(w string) bool { return w == "" }), also))
 }
 
 // program says whether what a service starts is there. systemd finds out at the start only, and
