@@ -78,6 +78,9 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 			return nil, errorf(NotApplicable, "%s can not go to %s while a setting prefers %s with the score INFINITY: 'crm resource clear %[1]s %[3]s' ends that", name, req.Node, pinned)
 		}
 		why := s.whyNot(st, after, name, req.Node, now)
+		if fails := barredByTests(st, control.Related(st, name))[req.Node]; fails != "" {
+			why = fails + "; " + why
+		}
 		if leader := followsPromoted(st.Config.Policy, name); leader != "" && !slices.Contains(homes(st, d.Plan.Current, leader), req.Node) {
 			why += "; " + moveTheRole(leader, req.Node)
 		}

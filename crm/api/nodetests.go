@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,6 +23,7 @@ type nodeTest struct {
 	name, resource string
 	good           string   // the value that the location prefers
 	exempt         []string // nodes that the rule names: it does not go by their results
+	forbids        bool     // the location bans the other nodes, as for a tracked script without a weight
 }
 
 // decisiveScore is one that no usual preference or stickiness stands against.
@@ -53,10 +55,11 @@ func nodeTests(c *policy.Config) (out []nodeTest) {
 			}
 		}
 		for _, t := range tests {
-			if p := processes[t.Attribute]; p != nil && t.Operation == "eq" && score > 0 && cloneOf(c, l.Resource) == "" {
+			forbids := t.Operation == "ne" && l.Rules[0].Score == "-INFINITY"
+			if p := processes[t.Attribute]; p != nil && (t.Operation == "eq" && score > 0 || forbids) && cloneOf(c, l.Resource) == "" {
 				checked := slices.ContainsFunc(p.Operations.List, func(op policy.Op) bool { return op.Check() != "" })
 				if checked || score >= decisiveScore {
-					out = append(out, nodeTest{name: p.ID, resource: l.Resource, good: t.Value, exempt: exempt})
+					out = append(out, nodeTest{name: p.ID, resource: l.Resource, good: t.Value, exempt: exempt, forbids: forbids})
 				}
 			}
 		}
@@ -101,10 +104,39 @@ func failedTests(st *state.State, moves []Movement) (out []string) {
 	return out
 }
 
+// barredByTests has a sentence for each node that a test forbids to one of some resources.
+func barredByTests(st *state.State, resources map[string]bool) map[string]string {
+	out := map[string]string{}
+	for _, t := range nodeTests(st.Config.Policy) {
+		if t.forbids && resources[t.resource] {
+			maps.Copy(out, t.failing(st))
+		}
+	}
+	return out
+}
+
+// withTestsPassed is the state in which no test forbids a node.
+func withTestsPassed(st *state.State, now time.Time) (_ *state.State, err error) {
+	for _, t := range nodeTests(st.Config.Policy) {
+		if !t.forbids {
+			continue
+		}
+		for node := range t.failing(st) {
+			if st, err = imagine(st, state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: t.name, Value: t.good}}, now); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return st, nil
+}
+
 // ofNodeTests finds the nodes that fail the test of a resource that they may run. It is critical where it runs.
 func ofNodeTests(st *state.State, now time.Time) (out []Finding) {
 	var ruledOut func(resource, node string) bool
 	for _, t := range nodeTests(st.Config.Policy) {
+		if t.forbids { // its check tells of that, and the resource leaves by itself
+			continue
+		}
 		failing := t.failing(st)
 		if len(failing) > 0 && ruledOut == nil {
 			ruledOut = policy.RuledOut(st.AsConfigured(now))

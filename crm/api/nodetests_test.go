@@ -59,12 +59,14 @@ func findingsOfFront(t *testing.T, c *Client) (texts []string, critical bool) {
 func TestNothingIsHandedToANodeThatFailsItsTest(t *testing.T) {
 	weighted := strings.Replace(testedFront, "100000", "60", 1)
 	checked := strings.Replace(weighted, "clone {}", "clone {}\ncheck \"exec\" {\ncommand = \"/bin/true\"\non-fail = \"ignore\"\n}", 1)
+	forbidding := strings.NewReplacer(`== "yes"`, `!= "yes"`, "score = 60", "score = -INFINITY").Replace(checked)
 	for name, story := range map[string]struct {
 		text, first string
 		refused     bool
 	}{
 		"the test of the network":      {testedFront, "yes", true},
 		"a script that is reported":    {checked, "yes", true},
+		"a script without a weight":    {forbidding, "yes", true},
 		"a script that may fail":       {weighted, "yes", false},
 		"the director fails that, too": {testedFront, "no", false},
 	} {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -80,7 +81,7 @@ func (s *Server) unstartable(ctx context.Context, st *state.State, from, to []po
 	return why, append(doubts, silent...)
 }
 
-// barredByFailures says what a change leaves without a node only because it has failed on the others,
+// barredByFailures says what a change leaves without a node only because it, or its test, has failed on the others,
 // or "". Those are not asked, because no plan moves it there.
 func (s *Server) barredByFailures(st *state.State, from, to []policy.Placement, now time.Time) string {
 	placed, devices := byResource(to), fenceDevices(st)
@@ -93,7 +94,11 @@ func (s *Server) barredByFailures(st *state.State, from, to []policy.Placement, 
 	if len(ended) == 0 {
 		return ""
 	}
-	cleaned, err := imagine(st, state.Command{Cleanup: &state.Cleanup{}}, now)
+	passed, err := withTestsPassed(st, now)
+	if err != nil {
+		return ""
+	}
+	cleaned, err := imagine(passed, state.Command{Cleanup: &state.Cleanup{}}, now)
 	if err != nil {
 		return ""
 	}
@@ -112,6 +117,9 @@ func (s *Server) barredByFailures(st *state.State, from, to []policy.Placement, 
 		return ""
 	}
 	related, said := control.Related(st, ended[0]), objections{}
+	if barred := barredByTests(st, related); len(barred) > 0 {
+		return fmt.Sprintf("%s would stop, and start on no other node: %s", ended[0], strings.Join(slices.Sorted(maps.Values(barred)), "; "))
+	}
 	for _, f := range render.Failures(st.Input(now, "", true).Status) {
 		if text := f.Resource + " has failed: " + cmp.Or(f.Reason, render.ResultText(f.RC)); related[state.BaseName(f.Resource)] && !slices.Contains(said[text], f.Node) {
 			said[text] = append(said[text], f.Node)

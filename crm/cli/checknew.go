@@ -83,8 +83,8 @@ func (a *App) tellAnswers(ctx context.Context, names []string) {
 			case r.Server != "":
 				a.note("note: no server of %s passes its checks from %s yet (%s: %s). To ask again: crm check %[1]s", r.Resource, r.Node, r.Asked, r.Answer)
 			default:
-				a.note("note: %s does not pass its check yet (%s: %s), and counts as failed unless it does within the check's grace. To ask again: crm check %[1]s",
-					r.Resource, r.Asked, r.Answer)
+				a.note("note: %s does not pass its check yet (on %s, %s: %s), and counts as failed unless it does within the check's grace. To ask again: crm check %[1]s",
+					r.Resource, r.Node, r.Asked, r.Answer)
 			}
 			told[r.Resource] = true
 		}
