@@ -21,6 +21,8 @@ type claim struct {
 	what  string // for people
 	param string // that says so; "" for the agent itself
 	exact bool   // it is certain that there is only one of it
+
+	implied bool // the agent does not say so; see serverOf
 }
 
 // owned is a claim and its owner.
@@ -39,9 +41,14 @@ type conflict struct{ first, second owned }
 func (d *decoder) lintOwners() {
 	d.objectTo(func(config *policy.Config) []objection {
 		var out []objection
+		told := map[[2]string]bool{}
 		for _, c := range d.conflicts(config) {
 			certain := c.first.exact && c.second.exact || isDevice(c.second.claim) // what may be lost there does not come back
-			certain = certain || strings.HasPrefix(c.first.claim.key, "systemd unit ") && (c.first.exact || c.second.exact)
+			pair := [2]string{c.first.id, c.second.id}
+			if c.second.implied && told[pair] {
+				continue
+			}
+			told[pair] = told[pair] || certain
 			out = append(out, objection{
 				key: c.first.id + " " + c.second.id + " " + c.first.claim.key, pos: c.second.pos,
 				title: "Two owners", text: c.String(), mild: !certain, forcing: true,
@@ -171,27 +178,9 @@ var likeOurs = map[string]struct {
 func (d *decoder) claims(w fullResource) []claim {
 	owner, _ := d.opt.Agents.(agents.Owner)
 	if out, ok := claimsBy(owner, w); ok {
-		return slices.Concat(out, commandOf(w), packagedUnitOf(w))
+		return slices.Concat(out, commandOf(w), serverOf(w))
 	}
-	return append(uniqueOf(w.spec.String(), w.params, d.metadata[w.spec.String()]), packagedUnitOf(w)...)
-}
-
-// packagedUnits are the units that run the same server as an agent does, if a parameter has the package's value.
-var packagedUnits = map[string]struct{ unit, param, value string }{
-	"ocf:heartbeat:nginx":  {"nginx.service", "configfile", "/etc/nginx/nginx.conf"},
-	"ocf:heartbeat:apache": {"apache2.service", "configfile", "/etc/apache2/apache2.conf"},
-	"ocf:heartbeat:redis":  {"redis-server.service", "config", "/etc/redis/redis.conf"},
-	"ocf:heartbeat:mysql":  {"mariadb.service", "datadir", "/var/lib/mysql"},
-	"holdfast:mariadb":     {"mariadb.service", "data", "/var/lib/mysql"},
-}
-
-// packagedUnitOf is the claim of an agent to such a unit. It is certain only against the unit itself.
-func packagedUnitOf(w fullResource) []claim {
-	p, known := packagedUnits[w.spec.String()]
-	if !known || w.partly && w.params[p.param] == "" || path.Clean(cmp.Or(w.params[p.param], p.value)) != p.value {
-		return nil
-	}
-	return []claim{{key: "systemd unit " + p.unit, what: "the server of " + p.unit, param: p.param}}
+	return append(uniqueOf(w.spec.String(), w.params, d.metadata[w.spec.String()]), serverOf(w)...)
 }
 
 // commandPrefix begins the claim to a command line.

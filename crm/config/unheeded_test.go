@@ -122,6 +122,29 @@ func TestAnAgentBesideTheUnitOfItsServer(t *testing.T) {
 	}
 }
 
+func TestTwoResourcesForOneServer(t *testing.T) {
+	const pgsql = `"ocf:heartbeat:pgsql" NAME { pgdata = "/var/lib/postgresql/15/main" }`
+	for _, x := range []struct {
+		a, b string
+		want int
+	}{
+		{pgsql, pgsql, 1},
+		{pgsql, `"ocf:heartbeat:pgsql" NAME { pgdata = "/var/lib/postgresql/15/other" }`, 0},
+		{pgsql, `"systemd" NAME { unit = "postgresql@15-main.service" }`, 1},
+		{pgsql, `"systemd" NAME { unit = "postgresql@16-main" }`, 0},
+		{`"ocf:heartbeat:mysql" NAME {}`, `"ocf:heartbeat:galera" NAME { datadir = "/var/lib/mysql/" }`, 1},
+		{`"ocf:heartbeat:nginx" NAME {}`, `"ocf:heartbeat:nginx" NAME {}`, 1},
+		{`"systemd" NAME { unit = "nginx" }`, `"systemd:nginx" NAME {}`, 1},
+	} {
+		text := "resource " + strings.Replace(x.a, "NAME", `"a"`, 1) + "\nresource " + strings.Replace(x.b, "NAME", `"b"`, 1) + "\n"
+		_, found := decodeText(text, Options{Agents: ours(), ToRun: true})
+		found = slices.DeleteFunc(found, func(d Diagnostic) bool { return d.Title != "Two owners" || d.Severity != Error })
+		if len(found) != x.want {
+			t.Errorf("%s%v", text, found)
+		}
+	}
+}
+
 // TestTheNewOwnerIsTheWrongOne: a document that comes first by its name is no older for that.
 func TestTheNewOwnerIsTheWrongOne(t *testing.T) {
 	in := func(name, text string) Document { return Document{Name: name, Text: []byte(text)} }

@@ -1,0 +1,58 @@
+package config
+
+import (
+	"cmp"
+	"path"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents"
+)
+
+// Agents of servers find their process by its data folder or its configuration, and most do not mark
+// that parameter as unique (resource-agents 4.12). A package's unit runs the same server as an agent does.
+
+// The beginnings of such claims. The first is that of the built-in database agents.
+const (
+	dataPrefix   = "data folder "
+	serverPrefix = "server of "
+)
+
+// agentServers have the parameter that names the server, with its default on Debian.
+var agentServers = map[string]struct{ prefix, param, value string }{
+	"ocf:heartbeat:nginx":   {serverPrefix, "configfile", "/etc/nginx/nginx.conf"},
+	"ocf:heartbeat:apache":  {serverPrefix, "configfile", "/etc/apache2/apache2.conf"},
+	"ocf:heartbeat:redis":   {serverPrefix, "config", "/etc/redis/redis.conf"},
+	"ocf:heartbeat:mysql":   {dataPrefix, "datadir", "/var/lib/mysql"},
+	"ocf:heartbeat:mariadb": {dataPrefix, "datadir", "/var/lib/mysql"},
+	"ocf:heartbeat:galera":  {dataPrefix, "datadir", "/var/lib/mysql"},
+	"ocf:heartbeat:pgsql":   {dataPrefix, "pgdata", "/var/lib/pgsql/data"},
+}
+
+// unitAgents name, for a unit or init script, the agent whose default is the same server.
+var unitAgents = map[string]string{"nginx": "nginx", "apache2": "apache", "redis-server": "redis", "mariadb": "mysql", "mysql": "mysql"}
+
+// serverOf is the claim of a resource to a well-known server.
+func serverOf(w fullResource) []claim {
+	var key, param string
+	switch s, known := agentServers[w.spec.String()]; {
+	case known && (!w.partly || w.params[s.param] != ""):
+		key, param = s.prefix+path.Clean(cmp.Or(w.params[s.param], s.value)), s.param
+	case w.spec.Class == agents.BuiltIn && w.spec.Type == "systemd":
+		key, param = serverOfUnit(w.params["unit"]), "unit"
+	case w.spec.Class == "systemd", w.spec.Class == "service", w.spec.Class == "lsb":
+		key = serverOfUnit(w.spec.Type)
+	}
+	if key == "" {
+		return nil
+	}
+	return []claim{{key: key, what: "the " + key, param: param, exact: true, implied: true}}
+}
+
+func serverOfUnit(unit string) string {
+	unit = strings.TrimSuffix(unit, ".service")
+	if instance, ok := strings.CutPrefix(unit, "postgresql@"); ok { // VERSION-NAME, see pg_createcluster(1)
+		return dataPrefix + "/var/lib/postgresql/" + strings.Replace(instance, "-", "/", 1)
+	}
+	s := agentServers["ocf:heartbeat:"+unitAgents[unit]]
+	return s.prefix + s.value
+}
