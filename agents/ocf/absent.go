@@ -8,12 +8,14 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
 )
 
-// AbsentPath finds a path among the parameters, defaults included, that does not exist here.
-func AbsentPath(params map[string]string, meta *agents.Metadata) string {
+// AbsentPath finds a path among the parameters, defaults included, that does not exist here. One that
+// the agent's reason names comes first.
+func AbsentPath(params map[string]string, meta *agents.Metadata, reason string) string {
 	values := slices.Collect(maps.Values(params))
 	for _, p := range meta.Parameters {
 		if _, given := params[p.Name]; !given {
@@ -21,7 +23,8 @@ func AbsentPath(params map[string]string, meta *agents.Metadata) string {
 		}
 	}
 	slices.Sort(values)
-	for _, v := range values {
+	named := slices.DeleteFunc(slices.Clone(values), func(v string) bool { return !strings.Contains(reason, v) })
+	for _, v := range append(named, values...) {
 		if filepath.IsAbs(v) {
 			if _, err := os.Stat(v); errors.Is(err, fs.ErrNotExist) {
 				return v
@@ -41,7 +44,7 @@ func (a *Agent) lackOfThisNode(ctx context.Context, req agents.Request, r agents
 	if err != nil {
 		return r
 	}
-	if path := AbsentPath(req.Params, meta); path != "" {
+	if path := AbsentPath(req.Params, meta, r.Reason); path != "" {
 		r.Code, r.Reason = agents.ErrInstalled, r.Reason+" ("+path+" does not exist on this node)"
 	}
 	return r

@@ -136,6 +136,7 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 	if err != nil {
 		return agents.Result{Status: agents.Failed, Code: agents.ErrArgs, Reason: err.Error()}
 	}
+	closeTraces(req)
 	c := a.call(limited, command{path: path, action: string(req.Action), env: env})
 	return a.lackOfThisNode(ctx, req, c.result(ctx, req))
 }

@@ -337,3 +337,20 @@ func TestAMissingFileIsTheLackOfThisNode(t *testing.T) {
 		t.Errorf("without a parameter: %s", r)
 	}
 }
+
+func TestOnlyTheOwnerReadsTraces(t *testing.T) {
+	a, root := toyClass(t, nil)
+	a.Run(t.Context(), toy(t, agents.Monitor, map[string]string{"trace_ra": "1", "trace_dir": root + "/traces"}))
+	if info, err := os.Stat(root + "/traces/toy"); err != nil || info.Mode().Perm() != 0o700 {
+		t.Errorf("%v, %v", info, err)
+	}
+}
+
+func TestTheAbsentPathThatIsNamedComesFirst(t *testing.T) {
+	params := map[string]string{"config": "/no/a.conf", "program": "/no/bin/ctl"}
+	for reason, want := range map[string]string{"no command /no/bin/ctl": "/no/bin/ctl", "no luck": "/no/a.conf"} {
+		if got := ocf.AbsentPath(params, &agents.Metadata{}, reason); got != want {
+			t.Errorf("%s: %s", reason, got)
+		}
+	}
+}

@@ -10,14 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-ha/holdfast/agents/ocf"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/hclindex"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
-
-// traceFolder is where the shell library of the OCF agents writes traces, unless trace_dir says otherwise.
-const traceFolder = "/var/lib/heartbeat/trace_ra"
 
 var (
 	traceable = []string{"monitor", "probe", "start", "stop", "promote", "demote", "migrate_to", "migrate_from", "notify", "reload"}
@@ -38,13 +36,14 @@ func newResourceTrace(app *App) *cobra.Command {
 		Use:   "trace NAME [OPERATION [INTERVAL]] [FOLDER]",
 		Short: "Record each shell command of an OCF agent",
 		Long: `Have an OCF agent that is a shell script record each of its commands, one file a call,
-in ` + traceFolder + `/TYPE on the node where it runs. Without an operation, the
+in ` + ocf.TraceFolder + `/TYPE on the node where it runs. Without an operation, the
 monitors are traced, which restarts nothing. Tracing "start" restarts the resource, and so
 does ending it; the plan says so and asks. It includes stops and demotions, which always
 get the parameters of the start.
 
-It sets the parameter trace_ra of the operations. Traces may hold passwords, and nothing
-removes them: end it with 'crm resource untrace'.`,
+It sets the parameter trace_ra of the operations. Traces hold the resource's passwords and
+secrets. Only root can read them, unless FOLDER/TYPE exists already. Nothing removes them:
+end it with 'crm resource untrace', and delete the files.`,
 		Example: "  crm resource trace db\n  crm resource trace db monitor 10s /var/tmp/traces",
 	})
 }
@@ -109,7 +108,7 @@ func (a *App) trace(ctx context.Context, comment string, r traceRequest) error {
 		return out, nil, err
 	})
 	if err == nil && !r.off {
-		a.note("Traces go to %s on the node where %s runs, until 'crm resource untrace %[2]s'.", path.Join(cmp.Or(r.folder, traceFolder), rsc.Type), r.resource)
+		a.note("Traces go to %s on the node where %s runs, until 'crm resource untrace %[2]s'.", path.Join(cmp.Or(r.folder, ocf.TraceFolder), rsc.Type), r.resource)
 	}
 	return err
 }

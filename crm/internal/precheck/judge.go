@@ -166,8 +166,10 @@ func (c *Case) weigh(a Answer, alone bool) Weight {
 		return Doubt
 	case ours && a.Code == agents.ErrInstalled:
 		return Lack
-	case a.Absent == "" && (a.Code == agents.ErrConfigured || a.Code == agents.ErrInstalled && c.stopsService()):
+	case a.Absent == "" && a.Code == agents.ErrConfigured:
 		return Lack
+	case slices.Contains([]agents.Code{agents.ErrArgs, agents.ErrInstalled, agents.ErrConfigured}, a.Code) && c.stopsService():
+		return Lack // all that it needs is there, so a path that is missing is no excuse
 	}
 	return Doubt
 }

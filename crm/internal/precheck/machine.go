@@ -105,7 +105,7 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 	})
 	a := Answer{Status: r.Status, Code: r.Code, Reason: fenceagent.Hide(hidden, r.Reason), Lasting: r.Lasting, Aside: r.Aside != ""}
 	if r.Code != agents.OK && meta != nil {
-		a.Inner, a.Absent = looksInside(meta), ocf.AbsentPath(params, meta)
+		a.Inner, a.Absent = looksInside(meta), ocf.AbsentPath(params, meta, r.Reason)
 		a.Paths = namesOf(r.Absent)
 	}
 	if p, ok := agent.(puller); ok {
