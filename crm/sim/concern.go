@@ -93,6 +93,9 @@ func (t *truth) checkFenceOrder(w *world, before *state.State, f *state.FenceBeg
 			continue
 		}
 		ran, t.fencedFor[rsc] = true, this
+		if h.unstopped[rsc] == h.boot { // the fencing may have been held back for any time
+			h.blamed = later(h.blamed, w.now.Add(faultGrace))
+		}
 	}
 	switch {
 	case !ran && first != bootOf{}:
@@ -127,6 +130,9 @@ func (h *host) ended(name string, a policy.Action, was fake.State, res agents.Re
 	}
 	if a.Task == policy.TaskStop && !ok && h.ran[name] == h.boot && res.Reason != fake.Refused {
 		h.blamed = later(h.blamed, h.w.now.Add(faultGrace)) // it may run on, so the node has to go
+		h.unstopped[name] = h.boot
+	} else if a.Task == policy.TaskStop {
+		delete(h.unstopped, name)
 	}
 	// A fenced boot stops everything, even below a failed stop: it can not write any more.
 	if lost := h.collapse(); lost != "" && !h.fenced() && a.Task == policy.TaskStop && is == fake.Stopped && was == fake.Started {

@@ -26,6 +26,7 @@ func TestNoFalseAlarms(t *testing.T) {
 	for story, o := range map[string]Options{
 		"a group moves much later, because a probe has banned its address": {Seed: 1403815, Nodes: 2},
 		"the same after a monitor's hard error":                            {Seed: 1413392, Nodes: 2},
+		"the fencing for a failed stop is held back for long":              {Seed: 2025776, Nodes: 2},
 		"two operators wait for the removal of one machine":                {Seed: 1418261, Nodes: 2},
 		"an order to stop the fence device waits in a frozen daemon":       {Seed: 1605259, Nodes: 3},
 		"a monitor is ordered for what the node has stopped alone":         {Seed: 1751244, Nodes: 3},

@@ -48,6 +48,7 @@ type host struct {
 	format     uint64            // of the log that its program knows; 0: ours
 	leaving    bool              // it is to be drained and let go
 	ran        map[string]uint64 // per resource, the last boot in which it was active there
+	unstopped  map[string]uint64 // per resource whose last stop has failed, the boot of that
 	edition    int               // how many machines have had this name before
 }
 
