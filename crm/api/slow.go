@@ -1,29 +1,44 @@
 package api
 
 import (
-	"fmt"
-	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// slowAfter is how long a change of a resource's role may take before the health tells of it. A start that hangs
-// has not failed until its timeout, which is minutes for a database, and nobody is served meanwhile.
-const slowAfter = 30 * time.Second
+// A stop or a notification is slow once it has taken slowStop and a quarter of its timeout. Every operation
+// is slow after slowAtLast: a start that hangs serves nobody, and has not failed until its timeout.
+const (
+	slowStop   = 10 * time.Second
+	slowAtLast = 30 * time.Second
+)
 
-// ofSlow finds such operations among those in flight.
-func ofSlow(pending []Operation, now time.Time) (out []Finding) {
-	tasks := []string{policy.TaskStart, policy.TaskStop, policy.TaskPromote, policy.TaskDemote}
-	for _, op := range pending {
-		if slices.Contains(tasks, op.Task) && now.Sub(op.Since) > slowAfter {
-			name := state.BaseName(op.Resource)
-			out = append(out, Finding{
-				Kind: FindingOther, Node: op.Node, Resource: name, Since: op.Since,
-				Text: fmt.Sprintf("%s of %s on %s has taken more than %s so far", op.Task, name, op.Node, slowAfter),
-			})
-		}
+var mayBeSlow = map[string]string{
+	policy.TaskStop: "stop", policy.TaskNotify: "notification", policy.TaskStart: "start", policy.TaskPromote: "promotion", policy.TaskDemote: "demotion",
+}
+
+// slowOperations warns of those that may time out, while a person can still prevent that: a failed stop
+// can cost the node, and a whole clone waits for a notification.
+func (b *statusBuilder) slowOperations() {
+	if !b.cluster.Quorum { // no result reaches the log, so what is pending there may be long over
+		return
 	}
-	return out
+	for _, id := range sortedKeys(b.state.Pending) {
+		op := b.state.Pending[id]
+		began, limit := milli(op.At), time.Duration(op.Action.TimeoutMS)*time.Millisecond
+		what, slow := mayBeSlow[op.Action.Task], slowAtLast
+		if op.Action.Task == policy.TaskStop || op.Action.Task == policy.TaskNotify {
+			slow = min(slow, max(slowStop, limit/4))
+		}
+		if n := b.state.Nodes[op.Node]; what == "" || n == nil || n.Phase != state.PhaseMember || b.now.Sub(began) < slow {
+			continue
+		}
+		risk := ""
+		if b.out.Options.Fencing && op.Action.Task == policy.TaskStop {
+			risk = ", which can get " + op.Node + " fenced"
+		}
+		b.warn("the %s of %s on %s is under way since %s, and fails at %s%s: 'journalctl -u holdfast' there may tell what it waits for",
+			what, state.BaseName(op.Action.Resource), op.Node, began.Format(clock), began.Add(limit).Format("15:04:05"), risk)
+	}
 }

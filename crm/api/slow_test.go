@@ -1,18 +1,24 @@
 package api
 
 import (
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
-func TestAStartThatHangsIsAFinding(t *testing.T) {
-	now := time.Unix(1_800_000_000, 0)
-	found := ofSlow([]Operation{
-		{Task: "start", Resource: "db:0", Node: "n1", Since: now.Add(-time.Minute)},
-		{Task: "start", Resource: "web", Node: "n1", Since: now.Add(-time.Second)},
-		{Task: "monitor", Resource: "ip", Node: "n1", Since: now.Add(-time.Minute)}, // it may have a start delay
-	}, now)
-	if len(found) != 1 || found[0].Text != "start of db on n1 has taken more than 30s so far" {
-		t.Errorf("%+v", found)
+func TestASlowStopOrStartIsAWarning(t *testing.T) {
+	began := time.Date(2026, 1, 1, 3, 0, 0, 0, time.UTC)
+	st := &state.State{Nodes: map[string]*state.Node{"n1": {Phase: state.PhaseMember}}, Pending: map[string]*state.Operation{
+		"1.0": {Node: "n1", At: began.UnixMilli(), Action: policy.Action{Task: policy.TaskStop, Resource: "disk", TimeoutMS: 100_000}},
+		"1.1": {Node: "n1", At: began.UnixMilli(), Action: policy.Action{Task: policy.TaskStart, Resource: "db", TimeoutMS: 100_000}},
+	}}
+	for after, want := range map[time.Duration]int{20 * time.Second: 0, 25 * time.Second: 1, 30 * time.Second: 2} {
+		b := &statusBuilder{cluster: Cluster{Quorum: true}, state: st, now: began.Add(after), out: &Status{Options: Switches{Fencing: true}}}
+		if b.slowOperations(); len(b.warnings) != want || want > 0 && !strings.Contains(b.warnings[0], "fails at 03:01:40, which can get n1 fenced") {
+			t.Errorf("after %v: %q", after, b.warnings)
+		}
 	}
 }

@@ -38,7 +38,7 @@ func (s *Server) status(now time.Time) *Status {
 	b.asOf()
 	b.awaited()
 	b.operations()
-	b.slowStops()
+	b.slowOperations()
 	b.nodes()
 	b.lastMajority()
 	b.stranded()
