@@ -42,5 +42,5 @@ func (a *Agent) complete(c config) bool {
 		return false
 	}
 	s, err = c.usable(s, t)
-	return err == nil && c.creatable(s) == nil
+	return err == nil && c.creatable(s) == nil && t.writerBelow(c.directory) == nil
 }

@@ -1,6 +1,7 @@
 package filesystem
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,7 +48,7 @@ func (a *Agent) start(ctx context.Context, _ agents.Request, c config) agents.Re
 		return outcome.Of(agents.ErrConfigured, "%v", err)
 	}
 	if s, err = c.usable(s, t); err == nil {
-		err = c.prepare(s)
+		err = cmp.Or(c.prepare(s), t.writerBelow(dir))
 	}
 	if err != nil {
 		r := outcome.Of(agents.ErrInstalled, "%v", err)

@@ -51,6 +51,9 @@ func (a *Agent) validate(_ context.Context, req agents.Request, c config) agents
 		r.Aside = c.writtenAt(t, s)
 		return r
 	}
+	if err := t.writerBelow(c.directory); err != nil {
+		return outcome.Of(agents.ErrGeneric, "%s", strings.Join(append(doubts, err.Error()), "; "))
+	}
 	return outcome.Of(agents.OK, "%s", strings.Join(doubts, "; "))
 }
 

@@ -8,10 +8,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/filesystem"
 	"github.com/holdfast-ha/holdfast/agents/systemd"
 	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -24,10 +27,12 @@ import (
 type enabledUnits struct {
 	all, due []policy.Action // only runStrays uses these
 	links    string          // see linksStamp; and fstab
+	rests    time.Time       // no search for writers until then
 
 	mu       sync.Mutex
 	warnings map[string]string // by resource
 	rival    string            // of a keepalived
+	writers  []string          // below mount points
 }
 
 func (e *enabledUnits) list() []string {
@@ -37,7 +42,28 @@ func (e *enabledUnits) list() []string {
 	if e.rival != "" {
 		list = append(list, e.rival)
 	}
-	return list
+	return append(list, e.writers...)
+}
+
+// lookForWriters finds processes for which a file system could not fail over to this node. That may read
+// the open files of all processes, so it gets a hundredth of the time at most.
+func (e *enabledUnits) lookForWriters() {
+	began := time.Now()
+	if began.Before(e.rests) {
+		return
+	}
+	var found []string
+	for _, a := range e.all {
+		if dir := a.Params["directory"]; a.Class == agents.BuiltIn && filepath.IsAbs(dir) {
+			if err := filesystem.WriterBelow(dir); err != nil {
+				found = append(found, a.Resource+" could not start here: "+plain.OneLine(err.Error()))
+			}
+		}
+	}
+	e.rests = began.Add(100 * time.Since(began))
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.writers = found
 }
 
 // lookForKeepalived finds one that was left enabled, or is started again, with an address among some resources.

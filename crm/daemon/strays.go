@@ -125,6 +125,7 @@ func (d *Daemon) runStrays(ctx context.Context) {
 		}
 		d.lookForEnabled(ctx)
 		d.enabled.lookForKeepalived(all)
+		d.enabled.lookForWriters()
 		for _, device := range d.unfit.look(st, d.name, d.lacksFor) {
 			d.probeAgain(ctx, device)
 		}

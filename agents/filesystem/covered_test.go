@@ -1,0 +1,35 @@
+package filesystem
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/agents"
+)
+
+func TestNothingIsMountedOverAWriter(t *testing.T) {
+	for script, refused := range map[string]bool{
+		"exec 3>>log":                           true,
+		"mkdir db; cd db; echo $$ >server.pid":  true,
+		"mkdir db; cd db; echo 1$$ >server.pid": false,
+		": >page; exec 3<page":                  false,
+		": >page; exec 3>gone; rm gone":         false,
+	} {
+		a, req := New(DefaultConfig()), tmpfs(t)
+		cmd, ended := process(t, "cd "+req.Params["directory"]+"; "+script+"; echo; exec sleep infinity")
+		for _, action := range []agents.Action{agents.ValidateAll, agents.Start} {
+			if r := run(a, req, action); (r.Code != agents.OK) != refused || strings.Contains(r.Reason, "end it first") != refused {
+				t.Errorf("%s: %s: %s", script, action, r)
+			}
+		}
+		if c, _ := a.read(req.Params); refused && a.complete(c) {
+			t.Errorf("%s: the node is to try again", script)
+		}
+		if err := cmd.Process.Kill(); err != nil {
+			t.Fatal(err)
+		}
+		<-ended
+		expectRun(t, a, req, agents.Start, "ok")
+		expectRun(t, a, req, agents.Stop, "ok")
+	}
+}
