@@ -19,7 +19,7 @@ func (t *turn) order(d *Decision, moved *search) {
 	}
 	flight := t.inFlight()
 	unsettled := t.unsettled(d)
-	behind := behindClones(s)
+	behind, early := behindClones(s), earlyMoves(s, d.Plan, &t.c.related)
 	room := t.room()
 	var batch []state.Operation
 	for _, a := range slices.Concat(moved.probes, d.Ready) {
@@ -40,6 +40,9 @@ func (t *turn) order(d *Decision, moved *search) {
 			continue // something that it may depend on is in the middle of a change that is no longer wanted
 		}
 		if (a.Task == policy.TaskStart || a.Task == policy.TaskStop) && behind[deed{a.Task, a.Resource}] || awaitsServers(s, d, a) {
+			continue
+		}
+		if a.Task == policy.TaskStop && early[a.Resource] {
 			continue
 		}
 		room.take(a.Node, a.Class, a.Type)
