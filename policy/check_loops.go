@@ -43,13 +43,42 @@ func (k *checker) loops() {
 	}
 	before := len(k.problems)
 	k.loop(orders, "%s wait for each other: nothing in this loop can start; remove one of them")
+	k.recoveryLoops(orders)
 	for i := range k.problems[before:] {
 		k.problems[before+i].Grave = true
 	}
 	k.loop(together, "%s lead in a circle: which of them decides on the node depends on their order; remove one of them")
 }
 
-// OrderLoops returns the problems of [Check] that are loops of mandatory orders. It is cheap, and
+// recoveryLoops warns of a stop that waits for the start of what it depends on. That one cannot restart: its
+// stop waits for the other's. orders are the mandatory ones, by what waits.
+func (k *checker) recoveryLoops(orders map[string][]bond) {
+	oneWay := map[string]bool{}
+	var awaiting []*Order
+	for _, x := range k.cfg.Constraints {
+		if c := x.Order; c != nil {
+			oneWay[c.ID] = c.Symmetrical != "" && !IsTrue(c.Symmetrical)
+			if either(c.FirstAction, TaskStart) == TaskStart && c.ThenAction == TaskStop && c.Kind != "Serialize" {
+				awaiting = append(awaiting, c)
+			}
+		}
+	}
+	for _, c := range awaiting {
+		reachedBy := map[string]string{}
+		for next := []string{TaskStart + " " + c.Then}; len(next) > 0; next = next[1:] {
+			for _, b := range orders[next[0]] {
+				if _, known := reachedBy[b.on]; !known && !oneWay[b.id] {
+					reachedBy[b.on], next = b.id, append(next, b.on)
+				}
+			}
+		}
+		if other, found := reachedBy[TaskStart+" "+c.First]; found {
+			k.warnf(c.ID, c.Pos, "%s, %s wait for each other when %s has to restart: it would not be recovered; remove one of them", other, c.ID, c.First)
+		}
+	}
+}
+
+// OrderLoops returns the problems of [Check] that are loops of orders. It is cheap, and
 // does not depend on what runs: such a loop shows in a plan only once something in it has to start or stop.
 func OrderLoops(c *Config) []Problem {
 	k := &checker{cfg: c}

@@ -1,0 +1,28 @@
+package policy
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestALoopThatOnlyARecoveryMeets(t *testing.T) {
+	awaits := &Order{ID: "awaits", First: "proxy", Then: "front", ThenAction: TaskStop, Kind: "Optional", Symmetrical: "false"}
+	for name, x := range map[string]struct {
+		after Order
+		loops int
+	}{
+		"the group follows":   {Order{First: "proxy", Then: "front"}, 1},
+		"a member follows":    {Order{First: "proxy", Then: "ip"}, 1},
+		"only when it starts": {Order{First: "proxy", Then: "front", Symmetrical: "false"}, 0},
+		"the other way round": {Order{First: "front", Then: "proxy"}, 0},
+	} {
+		x.after.ID = "after"
+		found := OrderLoops(&Config{
+			Resources:   []Resource{{ID: "proxy", Kind: Primitive}, {ID: "front", Kind: Group, Children: []Resource{{ID: "ip", Kind: Primitive}}}},
+			Constraints: []Constraint{{Order: &x.after}, {Order: awaits}},
+		})
+		if len(found) != x.loops || x.loops > 0 && !strings.HasPrefix(found[0].Text, "after, awaits wait for each other when proxy") {
+			t.Errorf("%s: %v", name, found)
+		}
+	}
+}
