@@ -262,3 +262,18 @@ func TestAPlanBlamesNoFileForASetting(t *testing.T) {
 		t.Errorf("the reasons are %+v", why)
 	}
 }
+
+func TestNothingIsRenamedWhileNoDeviceWorks(t *testing.T) {
+	f, c := guardedLab(t, "n1", "n2")
+	renamed, removed := document(strings.Replace(guarded, `"web"`, `"www"`, 1)), document(strings.Replace(guarded, `resource "process" "web"`, "#", 1))
+	if _, err := c.Plan(t.Context(), renamed); err != nil {
+		t.Fatal(err)
+	}
+	f.must(t, state.Command{SetResource: &state.SetResource{Resource: "power", TargetRole: new("Stopped")}})
+	if _, err := c.Plan(t.Context(), renamed); err == nil || !strings.Contains(err.Error(), "web would stop, and www could not start") {
+		t.Errorf("a new name: %v", err)
+	}
+	if _, err := c.Plan(t.Context(), removed); err != nil {
+		t.Errorf("a removal: %v", err)
+	}
+}

@@ -91,7 +91,7 @@ func (req ServerRequest) fill(set *state.SetServer, verb string, now time.Time) 
 		return "gets no new connections", nil
 	case verb == "ready":
 		set.Drain = &state.ServerDrain{}
-		return "is not drained", nil
+		return "is not drained any more", nil
 	case verb != "weight":
 		return "", errorf(NoSuch, "the verbs for a server are drain, ready and weight, not %q", verb)
 	case req.Weight == nil:

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 
+	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -193,11 +194,19 @@ func (d *decoder) lintTimeouts(r policy.Resource) {
 				continue
 			}
 			if have := d.timeout(r, name); have < def.Timeout && (have <= 0 || have >= shortestTimeout) {
-				d.advise(r.ID, "Short timeout", "%s advises %s for %s, and %q has %s%s; write op %q { timeout = %q }",
-					agentName(described), spell(def.Timeout), name, r.ID, spell(have), consequence(name), name, spell(def.Timeout))
+				d.advise(r.ID, "Short timeout", "%s advises %s for %s, and %q has %s%s; write op %q { timeout = %q }%s",
+					agentName(described), spell(def.Timeout), name, r.ID, spell(have), consequence(name), name, spell(def.Timeout), sooner(described, def))
 			}
 		}
 	}
+}
+
+// sooner is the better advice for a unit that systemd kills only after a very long time.
+func sooner(r policy.Resource, def agents.ActionDef) string {
+	if r.Class != "systemd" || def.Name != "stop" || def.Timeout < 10*time.Minute {
+		return ""
+	}
+	return ", or, since a hang would last that long, shorten the unit's TimeoutStopSec on every node and run 'systemctl daemon-reload'"
 }
 
 func consequence(op string) string {

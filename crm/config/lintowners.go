@@ -115,6 +115,7 @@ func (d *decoder) owners(c *policy.Config) []owned {
 			out = append(out, owned{claim: cl, id: w.id, top: w.top, pos: w.at(cl.param), copied: w.cloned && single})
 		}
 	}
+	out = withAllPostgres(out)
 	for _, disk := range slotDisks(c) {
 		key := devicePrefix + disk.Path
 		out = append(out, owned{claim: claim{key: key, what: "the " + key, exact: true}, id: disk.Resource, top: disk.Top, pos: disk.Pos})

@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -48,10 +49,32 @@ func serverOf(w fullResource) []claim {
 	return []claim{{key: key, what: "the " + key, param: param, exact: true, implied: true}}
 }
 
+// debianPostgres is the claim of postgresql.service, which starts every server below that folder.
+const debianPostgres = dataPrefix + "/var/lib/postgresql"
+
+// withAllPostgres adds that unit's claims to the data folders of other resources.
+func withAllPostgres(all []owned) []owned {
+	i := slices.IndexFunc(all, func(o owned) bool { return o.key == debianPostgres })
+	if i < 0 {
+		return all
+	}
+	unit, added := all[i], map[string]bool{}
+	for _, o := range all {
+		if strings.HasPrefix(o.key, debianPostgres+"/") && !added[o.key] {
+			unit.key, unit.what, added[o.key] = o.key, o.what, true
+			all = append(all, unit)
+		}
+	}
+	return all
+}
+
 func serverOfUnit(unit string) string {
 	unit = strings.TrimSuffix(unit, ".service")
+	if unit == "postgresql" {
+		return debianPostgres
+	}
 	if instance, ok := strings.CutPrefix(unit, "postgresql@"); ok { // VERSION-NAME, see pg_createcluster(1)
-		return dataPrefix + "/var/lib/postgresql/" + strings.Replace(instance, "-", "/", 1)
+		return debianPostgres + "/" + strings.Replace(instance, "-", "/", 1)
 	}
 	s := agentServers["ocf:heartbeat:"+unitAgents[unit]]
 	return s.prefix + s.value

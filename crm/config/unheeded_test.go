@@ -129,6 +129,8 @@ func TestTwoResourcesForOneServer(t *testing.T) {
 		want int
 	}{
 		{pgsql, pgsql, 1},
+		{pgsql, `"systemd" NAME { unit = "postgresql" }`, 1},
+		{`"lsb:postgresql" NAME {}`, pgsql, 1},
 		{pgsql, `"ocf:heartbeat:pgsql" NAME { pgdata = "/var/lib/postgresql/15/other" }`, 0},
 		{pgsql, `"systemd" NAME { unit = "postgresql@15-main.service" }`, 1},
 		{pgsql, `"systemd" NAME { unit = "postgresql@16-main" }`, 0},

@@ -119,7 +119,7 @@ func (f *fenceDevice) askPlug(ctx context.Context, req agents.Request) agents.Re
 	params := dev.AgentParams()
 	params[arg] = plug
 	if out := f.run.Run(ctx, agent.Request{Agent: dev.Agent, Action: action, Params: params, Timeout: req.Timeout}); out.Outcome == fencing.Failure {
-		return agents.Result{Status: agents.Done, Code: agents.ErrGeneric, Reason: fmt.Sprintf("parameter pcmk_host_map: no status of plug %s: %s; the device could not fence %s", plug, out.Reason, req.Node)}
+		return agents.Result{Status: agents.Done, Code: agents.ErrGeneric, Lasting: true, Reason: fmt.Sprintf("parameter pcmk_host_map: no status of plug %s: %s; the device could not fence %s", plug, out.Reason, req.Node)}
 	}
 	return agents.Result{Status: agents.Done}
 }

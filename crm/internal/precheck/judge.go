@@ -120,6 +120,9 @@ func (c *Case) findings() []Finding {
 		if out[i].Weight == Lack && !(hopeless && (all || everywhere)) {
 			out[i].Weight = Doubt
 		}
+		if c.Agent.Class == "stonith" && c.Answers[out[i].Nodes[0]].Lasting { // that other nodes can be fenced does not help this one
+			out[i].Weight = max(out[i].Weight, Lack)
+		}
 		if len(c.Active) > 0 && c.Answers[out[i].Nodes[0]].Aside { // its restart would mount the disk a second time; a first start is held back by the probes
 			out[i].Weight = max(out[i].Weight, Lack)
 		}
@@ -168,7 +171,7 @@ func (c *Case) weigh(a Answer, alone bool) Weight {
 		return Lack
 	case a.Absent == "" && a.Code == agents.ErrConfigured:
 		return Lack
-	case slices.Contains([]agents.Code{agents.ErrArgs, agents.ErrInstalled, agents.ErrConfigured}, a.Code) && c.stopsService():
+	case slices.Contains([]agents.Code{agents.ErrArgs, agents.ErrPermission, agents.ErrInstalled, agents.ErrConfigured}, a.Code) && c.stopsService():
 		return Lack // all that it needs is there, so a path that is missing is no excuse
 	}
 	return Doubt

@@ -82,7 +82,7 @@ func TestABrokenDeviceDoesNotReplaceAWorkingOne(t *testing.T) {
 
 // pgsql has defaults that exist nowhere, and its data only on the node that runs it.
 func TestAnUnrelatedPathExcusesNoChangeOfWhatRuns(t *testing.T) {
-	for _, code := range []agents.Code{agents.ErrArgs, agents.ErrInstalled, agents.ErrConfigured} {
+	for _, code := range []agents.Code{agents.ErrArgs, agents.ErrPermission, agents.ErrInstalled, agents.ErrConfigured} {
 		a := Answer{Status: agents.Done, Code: code, Reason: "no such user", Absent: "/var/lib/pgsql/tmp"}
 		for want, active := range map[Weight]map[string]bool{Lack: {"n1": true}, Doubt: nil} {
 			c := Case{Resource: "pg", Agent: agents.Spec{Class: "ocf", Type: "pgsql"}, Settled: true, Active: active, Answers: map[string]Answer{"n1": a, "n2": a}}
