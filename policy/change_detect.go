@@ -1,5 +1,7 @@
 package policy
 
+import "slices"
+
 // checkDefinitions looks for operations whose definition has changed since they
 // ran, and for history of resources that are gone.
 func (m *model) checkDefinitions() {
@@ -70,11 +72,34 @@ func (m *model) checkDefinition(r *resource, n *node, h *ResourceHistory) {
 	if start < stop {
 		return
 	}
-	for _, o := range ops[max(start, 0):] {
-		if !o.Ended {
+	ops = ops[max(start, 0):]
+	for i, o := range ops {
+		if !o.Ended && !m.keepsMonitor(r, n, ops, i) {
 			m.checkOperation(r, n, o)
 		}
 	}
+}
+
+// keepsMonitor says whether the record of an unmanaged resource's monitor is no reason to order that monitor again.
+// ops begin with the start. The resource is not restarted, so a monitor with new parameters would look for
+// something else than what runs. Nor are its failures cleared, so an old one would differ at every decision.
+func (m *model) keepsMonitor(r *resource, n *node, ops []*OpRecord, i int) bool {
+	o := ops[i]
+	if !m.st.Careful || r.managed || r.maintenance || n.maintenance || o.IntervalMS == 0 || m.findOp(r, o.Operation, o.IntervalMS, false) == nil {
+		return false
+	}
+	if slices.ContainsFunc(ops[i+1:], func(later *OpRecord) bool {
+		return later.Operation == o.Operation && later.IntervalMS == o.IntervalMS && later.CallID > o.CallID
+	}) {
+		return true
+	}
+	if i == 0 || r.failed || ops[0].Digest == RestartAsked || m.addressUnknown(r) {
+		return false
+	}
+	start := *ops[0]
+	start.Operation = either(start.DigestsOf, start.Operation)
+	d := m.compareDigests(r, n, &start)
+	return d == digestChanged || d == digestRestart
 }
 
 // RestartAsked is the digest of an operation whose resource shall be stopped and started

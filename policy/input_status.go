@@ -12,7 +12,8 @@ type Status struct {
 
 	// Careful keeps running what a group or clone depends on, while one of its members cannot stop,
 	// restarts all that is ordered after a promotion when the promoted instance restarts, and forgives
-	// failed promotions and demotions when the parameters change. A CIB is decided without it, as Pacemaker does.
+	// failed promotions and demotions when the parameters change. An unmanaged resource keeps its monitors then.
+	// A CIB is decided without it, as Pacemaker does.
 	Careful bool `json:"careful,omitempty"`
 }
 

@@ -16,6 +16,7 @@ var doings = []string{
 	"crash RES", "crash RES on NODE", "disable TOP", "enable TOP", "enable TOP", "move TOP NODE", "ban TOP NODE", "clear TOP",
 	"cleanup RES", "refresh RES", "set RES color NODE", "set RES port NODE", "fail RES start 1 on NODE", "fail RES stop slow 3", "fail RES start slow 3",
 	"fail RES demote 1 on NODE", "ok RES start", "ok RES stop", "standby NODE", "online NODE", "online NODE", "kill NODE", "boot NODE", "boot NODE",
+	"meta TOP is-managed false", "meta TOP is-managed true", "maintain TOP", "manage TOP",
 }
 
 // TestComesToRest does things at random, each in the middle of what the last one has begun. No
