@@ -1,10 +1,19 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 // A frozen daemon reads the request of its peer's earlier start after the heartbeats of a later one.
 func TestADelayedRequestShutsNobodyOut(t *testing.T) {
 	if r, err := Run(t.Context(), Options{Seed: 1420252, Nodes: 2}); err != nil || r.Violation != nil {
+		t.Error(err, r.Violation)
+	}
+}
+
+func TestANodeIsNotRemovedWhileItFencesTheLastOne(t *testing.T) {
+	if r, err := Run(t.Context(), Options{Seed: 2251004, Nodes: 2, Duration: 30 * time.Second}); err != nil || r.Violation != nil {
 		t.Error(err, r.Violation)
 	}
 }

@@ -198,6 +198,12 @@ func (t *transition) forget(f *Forget) *Refusal {
 	if f.Idle && len(n.Kept) > 0 {
 		return stillRuns(n)
 	}
+	// Without this node the target may be the whole cluster, and nobody would switch it on again.
+	for _, target := range sortedKeys(t.s.Fencing) {
+		if by := t.s.Fencing[target]; f.Idle && !n.Fenced && by.Running && by.Executor == f.Node {
+			return refuse(Conflict, "node %s is fencing %s: it can be removed when that has ended", f.Node, target)
+		}
+	}
 	if t.once("nodes") {
 		t.s.Nodes = clone(t.s.Nodes)
 	}

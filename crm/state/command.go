@@ -168,7 +168,7 @@ type Left struct {
 // Forget removes a node that is down from the state.
 type Forget struct {
 	Node string `json:"node"`
-	// Idle refuses that while resources may still run there (see [Kept]).
+	// Idle refuses that while resources may still run there (see [Kept]), or while it fences another node.
 	Idle bool `json:"idle,omitempty"`
 }
 
