@@ -3,11 +3,9 @@ package api
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
-	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // leavesNoNode says which services a command stops for lack of another node, or is "".
@@ -37,31 +35,6 @@ func (f *forecast) stopsForGood() string {
 		goesOn := len(m.To) > 0 && len(f.before.Exposed([]string{m.To[0].Node}))+len(f.before.NotYetProtected([]string{m.To[0].Node})) == 0
 		if why := f.before.Unprotected(m.From[0].Node); why != "" && !goesOn {
 			return fmt.Sprintf("%s would stop, and start on no node, %s included: %s", m.Resource, m.From[0].Node, why)
-		}
-	}
-	return ""
-}
-
-// renamedInVain says what a configuration removes while nothing that it adds could start, for lack of a fence
-// device; or it is "". A rollback would not bring that back either.
-func (s *Server) renamedInVain(present *control.Decision, to *state.State, now time.Time) string {
-	from, devices := s.backend.State(), fenceDevices(s.backend.State())
-	if !control.FencingEnabled(to.Config.Policy) || len(to.Removed) == 0 || len(present.Exposed(sortedKeys(from.Nodes))) == 0 {
-		return ""
-	}
-	added := ""
-	state.EachResource(to.Config.Policy, func(r *policy.Resource) {
-		if r.Kind == policy.Primitive && r.Class != "stonith" && state.FindResource(from.Config.Policy, r.ID) == nil {
-			added = r.ID
-		}
-	})
-	after, err := s.decide(to, now)
-	if nodes := sortedKeys(to.Nodes); added == "" || err != nil || len(after.ExposedAfter(nodes)) < len(nodes) {
-		return ""
-	}
-	for _, p := range present.Plan.Current {
-		if name := state.BaseName(p.Resource); running(p) && !devices[name] && state.FindResource(to.Config.Policy, name) == nil {
-			return fmt.Sprintf("%s would stop, and %s could not start: %s", name, added, after.Unprotected(p.Node))
 		}
 	}
 	return ""

@@ -144,7 +144,7 @@ func (s *Server) checkMoves(ctx context.Context, to *state.State, placement []po
 	}
 	why, doubts := s.unstartable(ctx, to, present.Plan.Current, placement, actions, now)
 	if why == "" {
-		why = cmp.Or(strings.Join(failedTests(to, movements(present.Plan.Placement, placement)), "; "), s.renamedInVain(present, to, now))
+		why = strings.Join(failedTests(to, movements(present.Plan.Placement, placement)), "; ")
 	}
 	if why != "" && !force {
 		return nil, errorf(Unsafe, "%s (-F does it all the same)", why)

@@ -277,3 +277,28 @@ func TestNothingIsRenamedWhileNoDeviceWorks(t *testing.T) {
 		t.Errorf("a removal: %v", err)
 	}
 }
+
+func TestNothingIsInterruptedWhileNoDeviceWorks(t *testing.T) {
+	const first, second = `resource "process" "first" { command = "/bin/first" }`, `resource "process" "second" { command = "/bin/second" }`
+	f, c := guardedLab(t, "n1", "n2")
+	with := func(lines ...string) Candidate {
+		next := document(guarded + "group \"g\" {\n" + strings.Join(lines, "\n") + "\n}\n")
+		next.Base = f.State().Config.Version
+		return next
+	}
+	if _, err := c.Commit(t.Context(), with(first, second)); err != nil {
+		t.Fatal(err)
+	}
+	f.must(t, state.Command{SetResource: &state.SetResource{Resource: "power", TargetRole: new("Stopped")}})
+	for story, next := range map[string]Candidate{
+		"an earlier member is removed": with(second),
+		"the group avoids its node":    with(first, second, `avoids = ["`+f.on(t, "first")+`"]`),
+	} {
+		if _, err := c.Commit(t.Context(), next); err == nil || !strings.Contains(err.Error(), "could not start again: no fence device") {
+			t.Errorf("%s: %v", story, err)
+		}
+	}
+	if _, err := c.Commit(t.Context(), with(first)); err != nil {
+		t.Errorf("the last member is removed: %v", err)
+	}
+}
