@@ -26,7 +26,7 @@ func Advice(s Service) []string {
 	}
 	for _, server := range servers {
 		routes, err := netlink.RouteGet(server.Address.AsSlice())
-		if errors.Is(err, unix.ENETUNREACH) || errors.Is(err, unix.EHOSTUNREACH) {
+		if isUnreachable(err) {
 			unreachable = append(unreachable, fmt.Sprintf("%s (%s)", server.Name, server.Address))
 		}
 		remote = remote || len(routes) == 0 || routes[0].Type != unix.RTN_LOCAL
@@ -41,6 +41,10 @@ func Advice(s Service) []string {
 		advice = append(advice, `sorry is never used while all-failed is "refuse": remove all-failed`)
 	}
 	return slices.Concat(advice, sharesAdvice(s), settingsAdvice(s, remote, os.DirFS("/proc/sys")))
+}
+
+func isUnreachable(err error) bool {
+	return errors.Is(err, unix.ENETUNREACH) || errors.Is(err, unix.EHOSTUNREACH)
 }
 
 // sharesAdvice names uneven shares that more slots would mend.

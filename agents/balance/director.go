@@ -22,7 +22,8 @@ type director struct {
 	unrecorded chan struct{} // the verdicts may differ from those in the log
 	inherited  atomic.Bool   // the verdicts in the log have been read
 
-	silent atomic.Pointer[[]netip.AddrPort] // the servers that answer no client; see watchAnswers
+	silent   atomic.Pointer[[]netip.AddrPort] // the servers that answer no client; see watchAnswers
+	unrouted atomic.Pointer[netip.Addr]       // a client of those to which this node has no route
 
 	service   Service
 	instances []Server

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/nft"
@@ -17,6 +18,7 @@ import (
 
 // A server can pass its checks and serve no client: its way back does not lead through the director, or its firewall
 // admits only the checks. Connection tracking shows that, as connections whose first packet gets no answer.
+// The director's own lack of a route to the clients has the same effect.
 //
 // Invariant: a server that has answered any connection since is not named. It stays in rotation either way, since
 // only further connections can show that it is mended.
@@ -31,10 +33,11 @@ type clients map[netip.AddrPort]bool
 
 // suspect is what is known of a server since a connection to it was first seen without an answer.
 type suspect struct {
-	answered clients // the connections that it had answered before
-	old      clients // those that may have met an earlier outage
-	waiting  clients // those without an answer at the last look
-	hung     clients // those that were so at two looks, up to fewestHung
+	answered clients    // the connections that it had answered before
+	old      clients    // those that may have met an earlier outage
+	waiting  clients    // those without an answer at the last look
+	hung     clients    // those that were so at two looks, up to fewestHung
+	unrouted netip.Addr // one of them to which the director has no route
 }
 
 // suspects are by the address and port of a server. They are pure.
@@ -69,7 +72,9 @@ func (all suspects) see(now map[netip.AddrPort]nft.Handshakes) {
 				s.hung[client] = true
 			}
 		}
-		s.waiting = waiting
+		if s.waiting = waiting; len(waiting) > 0 {
+			s.unrouted = h.Unrouted
+		}
 	}
 }
 
@@ -100,7 +105,7 @@ func (d *director) watchAnswers() {
 		}
 		var now map[netip.AddrPort]nft.Handshakes
 		var err error
-		cost := threadTime(func() { now, err = d.agent.nft.Handshakes(*t, slices.Collect(maps.Keys(all))) })
+		cost := threadTime(func() { now, err = d.agent.nft.Handshakes(*t, slices.Collect(maps.Keys(all)), noRoute) })
 		if rest = max(unansweredEvery, 100*cost*time.Duration(d.agent.directors())); err != nil { // 'crm lb' tells of that
 			continue
 		}
@@ -109,10 +114,19 @@ func (d *director) watchAnswers() {
 			return !slices.ContainsFunc(t.Targets, func(to table.Target) bool { return to.Weight > 0 && t.Serves(to.Address, server) })
 		})
 		if silent, old := all.silent(), d.silent.Load(); old == nil || !slices.Equal(*old, silent) {
+			d.unrouted.Store(nil)
+			if i := slices.IndexFunc(silent, func(at netip.AddrPort) bool { return all[at].unrouted.IsValid() }); i >= 0 {
+				d.unrouted.Store(new(all[silent[i]].unrouted))
+			}
 			d.silent.Store(&silent)
 			signal(d.wake)
 		}
 	}
+}
+
+func noRoute(to netip.Addr) bool {
+	_, err := netlink.RouteGet(to.AsSlice())
+	return isUnreachable(err)
 }
 
 func (a *Agent) directors() int {
@@ -140,6 +154,9 @@ func (d *director) unanswered() (text string, all bool) {
 	}
 	if len(names) == 0 {
 		return "", false
+	}
+	if client := d.unrouted.Load(); client != nil {
+		return fmt.Sprintf("the clients that go to %s get no answer: this node has no route to the client %s; add one, or give the address routes", plain.Few(names, 4), client), all
 	}
 	cause := "see whether the server runs, and what its firewall admits"
 	if d.service.Return == table.Route {

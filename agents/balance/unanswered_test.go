@@ -69,3 +69,28 @@ func TestAServerWithoutAWayBackIsNamed(t *testing.T) {
 	eventually(t, "that is over", func() bool { return len(lb.agent.Unanswered()) == 0 })
 	lb.expect(agents.Monitor, agents.OK)
 }
+
+func TestADirectorWithoutARouteToTheClientsSaysSo(t *testing.T) {
+	n := newNetwork(t, false)
+	servers, params := n.three("checks", "tcp interval=500ms pass-after=1")
+	params["server"] = list(servers[0])
+	far := netip.MustParseAddr("10.0.5.9")
+	n.client.address(netlink.AddrAdd, "out", far)
+	n.directors[0].set("ipv4/conf/all/rp_filter", "0")
+	n.directors[0].set("ipv4/conf/out/rp_filter", "0")
+	lb := newNode(t, newCluster(), params).start()
+	lb.await(Good)
+	for range fewestHung {
+		if n.client.do(func() error {
+			dialer := net.Dialer{Timeout: 50 * time.Millisecond, LocalAddr: &net.TCPAddr{IP: far.AsSlice()}}
+			_, err := dialer.Dial("tcp", netip.AddrPortFrom(n.virtual, 80).String())
+			return err
+		}) == nil {
+			t.Fatal("a client got through")
+		}
+	}
+	eventually(t, "the agent tells of it", func() bool { return len(lb.agent.Unanswered()) == 1 })
+	if r := lb.expect(agents.Monitor, agents.Degraded); !strings.Contains(r.Reason, "no route to the client 10.0.5.9") {
+		t.Errorf("the monitor says %q", r.Reason)
+	}
+}

@@ -21,6 +21,7 @@ type entry struct {
 	original, reply tuple
 	closed          bool // by both ends, or by a reset
 	opening         bool // the first packet of TCP has had no answer
+	halfOpen        bool // it has, and the client has not confirmed that
 	status          uint32
 }
 
@@ -90,6 +91,7 @@ func decodeEntry(data []byte) (e entry) {
 	if state := nested(data, nl.CTA_PROTOINFO, nl.CTA_PROTOINFO_TCP, nl.CTA_PROTOINFO_TCP_STATE); len(state) == 1 {
 		e.closed = state[0] == nl.TCP_CONNTRACK_TIME_WAIT || state[0] == nl.TCP_CONNTRACK_CLOSE
 		e.opening = state[0] == nl.TCP_CONNTRACK_SYN_SENT
+		e.halfOpen = state[0] == nl.TCP_CONNTRACK_SYN_RECV
 	}
 	return e
 }

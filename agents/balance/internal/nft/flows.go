@@ -90,18 +90,25 @@ func (k *Kernel) Count(t table.Table, other []table.Listen) (table.Census, error
 }
 
 // Handshakes are the clients of one server's tracked TCP connections.
-type Handshakes struct{ Waiting, Answered []netip.AddrPort }
+type Handshakes struct {
+	Waiting, Answered []netip.AddrPort
+	Unrouted          netip.Addr // a client that waits because the director cannot pass the answer on
+}
 
 // Handshakes returns those of each server that has yet to answer a connection, and of some more. While there is no such
-// server, the kernel passes on nothing.
-func (k *Kernel) Handshakes(t table.Table, more []netip.AddrPort) (map[netip.AddrPort]Handshakes, error) {
+// server, the kernel passes on next to nothing. An answer does not count if this machine has no route to its client.
+func (k *Kernel) Handshakes(t table.Table, more []netip.AddrPort, noRoute func(netip.Addr) bool) (map[netip.AddrPort]Handshakes, error) {
 	found, family := map[netip.AddrPort]Handshakes{}, newBuilder(t).family
 	for _, server := range more {
 		found[server] = Handshakes{}
 	}
-	err := k.sweep(family, selection{statusDNAT, statusDNAT | statusReplied}, func(e entry) bool {
-		if f, ours := flowOf(t, e); ours && e.opening {
-			found[f.server] = Handshakes{Waiting: append(found[f.server].Waiting, f.client)}
+	err := k.sweep(family, selection{statusDNAT, statusDNAT | statusAssured}, func(e entry) bool {
+		if f, ours := flowOf(t, e); ours && (e.opening || e.halfOpen && noRoute(f.client.Addr())) {
+			h := found[f.server]
+			if h.Waiting = append(h.Waiting, f.client); e.halfOpen {
+				h.Unrouted = f.client.Addr()
+			}
+			found[f.server] = h
 		}
 		return false
 	})
@@ -110,7 +117,7 @@ func (k *Kernel) Handshakes(t table.Table, more []netip.AddrPort) (map[netip.Add
 	}
 	return found, k.sweep(family, selection{statusDNAT | statusReplied, statusDNAT | statusReplied}, func(e entry) bool {
 		f, ours := flowOf(t, e)
-		if h, wanted := found[f.server]; ours && wanted && f.protocol == table.TCP {
+		if h, wanted := found[f.server]; ours && wanted && f.protocol == table.TCP && !(e.halfOpen && noRoute(f.client.Addr())) {
 			h.Answered = append(h.Answered, f.client)
 			found[f.server] = h
 		}
