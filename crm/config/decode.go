@@ -90,6 +90,7 @@ func Decode(set Set, opt Options) (*Decoded, Diagnostics) {
 	d.lintOwners()
 	d.lintTorn()
 	d.lintServes()
+	d.lintCloneChecks()
 	d.lintNested()
 	d.lintOnMounts()
 	d.lintBoards()

@@ -14,6 +14,8 @@ type fullResource struct {
 	spec    agents.Spec
 	params  map[string]string // as text; without secrets, whose values nobody here knows
 	partly  bool              // some parameters are secret, or depend on rules
+	secret  []string          // the names of the secret ones
+	ruled   bool              // some depend on rules, or are references
 	cloned  bool              // several nodes may run it at the same time
 	written policy.Resource
 }
@@ -53,14 +55,15 @@ func (w *fullResource) read(sets []policy.NVSet) {
 	for name, value := range flat(sets) {
 		text, _, isRef := secretref.Parse(value)
 		if isRef {
-			w.partly = true
+			w.secret = append(w.secret, name)
 			continue
 		}
 		w.params[name] = text
 	}
-	w.partly = w.partly || slices.ContainsFunc(sets, func(s policy.NVSet) bool {
+	w.ruled = slices.ContainsFunc(sets, func(s policy.NVSet) bool {
 		return len(s.Rules) > 0 || s.IDRef != "" || slices.ContainsFunc(s.Pairs, func(p policy.Pair) bool { return p.IDRef != "" })
 	})
+	w.partly = w.ruled || len(w.secret) > 0
 }
 
 // at is where a parameter is written, or else the resource.

@@ -179,7 +179,8 @@ var likeOurs = map[string]struct {
 func (d *decoder) claims(w fullResource) []claim {
 	owner, _ := d.opt.Agents.(agents.Owner)
 	if out, ok := claimsBy(owner, w); ok {
-		return slices.Concat(out, commandOf(w), serverOf(w))
+		told := func(c claim) bool { return slices.ContainsFunc(out, func(own claim) bool { return own.key == c.key }) }
+		return slices.Concat(out, commandOf(w), slices.DeleteFunc(serverOf(w), told))
 	}
 	return append(uniqueOf(w.spec.String(), w.params, d.metadata[w.spec.String()]), serverOf(w)...)
 }

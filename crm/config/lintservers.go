@@ -20,6 +20,7 @@ const (
 
 // agentServers have the parameter that names the server, with its default on Debian.
 var agentServers = map[string]struct{ prefix, param, value string }{
+	"holdfast:mariadb":      {dataPrefix, "data", "/var/lib/mysql"},
 	"ocf:heartbeat:nginx":   {serverPrefix, "configfile", "/etc/nginx/nginx.conf"},
 	"ocf:heartbeat:apache":  {serverPrefix, "configfile", "/etc/apache2/apache2.conf"},
 	"ocf:heartbeat:redis":   {serverPrefix, "config", "/etc/redis/redis.conf"},
@@ -36,7 +37,7 @@ var unitAgents = map[string]string{"nginx": "nginx", "apache2": "apache", "redis
 func serverOf(w fullResource) []claim {
 	var key, param string
 	switch s, known := agentServers[w.spec.String()]; {
-	case known && (!w.partly || w.params[s.param] != ""):
+	case known && (w.params[s.param] != "" || !w.ruled && !slices.Contains(w.secret, s.param)):
 		key, param = s.prefix+path.Clean(cmp.Or(w.params[s.param], s.value)), s.param
 	case w.spec.Class == agents.BuiltIn && w.spec.Type == "systemd":
 		key, param = serverOfUnit(w.params["unit"]), "unit"

@@ -129,6 +129,8 @@ func TestTwoResourcesForOneServer(t *testing.T) {
 		want int
 	}{
 		{pgsql, pgsql, 1},
+		{`"ocf:heartbeat:mysql" NAME { test_passwd = secret("db") }`, `"systemd" NAME { unit = "mariadb" }`, 1},
+		{`"mariadb" NAME { password = secret("db") }`, `"systemd" NAME { unit = "mariadb" }`, 1},
 		{pgsql, `"systemd" NAME { unit = "postgresql" }`, 1},
 		{`"lsb:postgresql" NAME {}`, pgsql, 1},
 		{pgsql, `"ocf:heartbeat:pgsql" NAME { pgdata = "/var/lib/postgresql/15/other" }`, 0},
