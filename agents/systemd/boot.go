@@ -108,7 +108,7 @@ const startedAtBoot = " is started at boot"
 
 // StartsAtBoot reports whether the result of a validate-all warns that the unit is enabled.
 func StartsAtBoot(r agents.Result) bool {
-	return r.Status == agents.Done && r.Code == agents.OK && strings.Contains(r.Reason, startedAtBoot)
+	return succeeded(r) && strings.Contains(r.Reason, startedAtBoot)
 }
 
 // also comes before that warning if there is another one.

@@ -49,7 +49,7 @@ func (s *Server) interruptions(cmd state.Command) []string {
 	if err != nil || !slices.ContainsFunc(plan.Actions, interrupts) { // of an error the change itself tells
 		return nil
 	}
-	return []string{"now that it is in charge again, the cluster " + deeds(plan.Actions)}
+	return append([]string{"now that it is in charge again, the cluster " + deeds(plan.Actions)}, plan.Resets...)
 }
 
 // surveyor returns operations for the wanted resources and nodes, as many as can begin now.

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -60,7 +61,8 @@ func (s *Server) changeNode(r *http.Request) (any, error) {
 	case "online":
 		return set(s.leaves("standby", func(n policy.NodeView) bool { return n.Standby }), state.SetNode{Standby: &no, StandbyReboot: &no})
 	case "maintenance":
-		return set(goesTo("maintenance"), state.SetNode{Maintenance: &yes})
+		answer, err := set(goesTo("maintenance"), state.SetNode{Maintenance: &yes})
+		return withNote(answer, s.staysOn(strings.Split(node, ","))), err
 	case "ready":
 		return set(s.leaves("maintenance", func(n policy.NodeView) bool { return n.Maintenance }), state.SetNode{Maintenance: &no})
 	case "fence":
@@ -69,6 +71,21 @@ func (s *Server) changeNode(r *http.Request) (any, error) {
 		return s.confirmOff(r, node, req)
 	}
 	return nil, errorf(NoSuch, "nobody knows how to %q a node", verb)
+}
+
+// staysOn tells a person who may have meant standby that services stay on some nodes. It is "" if they run none.
+func (s *Server) staysOn(nodes []string) string {
+	d, err := s.backend.Decision(time.Now())
+	if err != nil {
+		return ""
+	}
+	devices := fenceDevices(s.backend.State())
+	for _, p := range d.Plan.Current {
+		if running(p) && !devices[p.Resource] && slices.Contains(nodes, p.Node) {
+			return fmt.Sprintf("services stay on %s, and are not recovered; to move them away before a reboot, use 'crm node standby %[1]s' instead", p.Node)
+		}
+	}
+	return ""
 }
 
 // ofEach says something of each of several nodes, which are separated by commas.

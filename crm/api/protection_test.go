@@ -302,3 +302,18 @@ func TestNothingIsInterruptedWhileNoDeviceWorks(t *testing.T) {
 		t.Errorf("the last member is removed: %v", err)
 	}
 }
+
+func TestAScriptIsToldWhatItLeavesUnguarded(t *testing.T) {
+	f, c := guardedLab(t, "n1", "n2")
+	stop, err := c.Resource(t.Context(), "power", "stop", ResourceRequest{}, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantWords(t, "the stop", strings.Join(stop.Notes, "\n"), "no fence device protects n1, n2")
+	where := f.on(t, "web")
+	maintenance, err := c.Node(t.Context(), where, "maintenance", NodeRequest{}, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantWords(t, "the maintenance", strings.Join(maintenance.Notes, "\n"), "'crm node standby "+where+"'")
+}

@@ -57,13 +57,13 @@ func (s *Server) changeResource(r *http.Request) (any, error) {
 		c.Resource = name
 		return s.change(r, state.Command{SetResource: &c}, name, text)
 	}
-	started, stopped, promoted, unpromoted := "Started", "Stopped", "Promoted", "Unpromoted"
+	started, promoted, unpromoted := "Started", "Promoted", "Unpromoted"
 	yes, no, asConfigured := "true", "false", ""
 	switch verb {
 	case "start":
 		return set(name+" shall run", state.SetResource{TargetRole: startRole(st.Config.Policy, rsc, &started, &asConfigured)})
 	case "stop":
-		return set(name+" shall stop", state.SetResource{TargetRole: &stopped})
+		return s.stop(r, rsc)
 	case "promote":
 		return set(name+" shall be promoted", state.SetResource{TargetRole: &promoted})
 	case "demote":
@@ -87,6 +87,26 @@ func (s *Server) changeResource(r *http.Request) (any, error) {
 		return s.clear(r, name, req.Node)
 	}
 	return nil, errorf(NoSuch, "nobody knows how to %q a resource", verb)
+}
+
+// stop stops a resource. A script is shown no plan, so a note tells it of nodes that lose their last fence device.
+func (s *Server) stop(r *http.Request, rsc *policy.Resource) (any, error) {
+	cmd, exposed := state.Command{SetResource: &state.SetResource{Resource: rsc.ID, TargetRole: new("Stopped")}}, ""
+	if rsc.Class == "stonith" && !dryRun(r) {
+		if plan, err := s.preview(cmd); err == nil { // of an error the change itself tells
+			exposed = plan.ExposedText()
+		}
+	}
+	answer, err := s.change(r, cmd, rsc.ID, rsc.ID+" shall stop")
+	return withNote(answer, exposed), err
+}
+
+// withNote adds a note, unless it is "", to the answer of a command that changes something.
+func withNote(answer any, note string) any {
+	if c, ok := answer.(*Change); ok && c != nil && c.Changed && note != "" {
+		c.Notes = append(c.Notes, note)
+	}
+	return answer
 }
 
 // promotable says whether a resource is, or is part of, what has instances that lead.

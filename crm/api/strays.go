@@ -17,22 +17,23 @@ func DescribeStrays(st *state.State, node string, remedies map[string]string) []
 	var out []string
 	for _, name := range sortedKeys(remedies) {
 		if n := st.Nodes[node]; n != nil && !n.MayRun(name) {
-			out = append(out, describeStray(st, name, remedies[name]))
+			text, _ := describeStray(st, name, remedies[name])
+			out = append(out, text)
 		}
 	}
 	return out
 }
 
-func describeStray(st *state.State, name, remedy string) string {
+func describeStray(st *state.State, name, remedy string) (text string, twice bool) {
 	here := name + " runs here, where the cluster did not start it"
 	there := lastKnownOn(st, name)
 	if there == nil {
-		return here + " and does not monitor it; the cluster runs it nowhere, and probes here before it starts it"
+		return here + " and does not monitor it; the cluster runs it nowhere, and probes here before it starts it", false
 	}
 	maintenance := st.Settings.Nodes[there.Name].Maintenance
 	switch {
 	case there.Phase != state.PhaseMember:
-		return fmt.Sprintf("%s; %s had it last and is away, so this may be the only copy: the cluster takes it over once %s is back or fenced", here, there.Name, there.Name)
+		return fmt.Sprintf("%s; %s had it last and is away, so this may be the only copy: the cluster takes it over once %s is back or fenced", here, there.Name, there.Name), false
 	case maintenance || st.Settings.Cluster.Maintenance || st.Unwatched[name]:
 		end := "ending the maintenance or 'crm resource manage'"
 		if st.Settings.Cluster.Maintenance {
@@ -40,15 +41,12 @@ func describeStray(st *state.State, name, remedy string) string {
 		} else if maintenance {
 			end = "'crm node ready " + there.Name + "'"
 		}
-		return fmt.Sprintf("%s; it is left alone on %s, so this may be the only copy: make sure that it runs only once, then %s lets the cluster take it over", here, there.Name, end)
+		return fmt.Sprintf("%s; it is left alone on %s, so this may be the only copy: make sure that it runs only once, then %s lets the cluster take it over", here, there.Name, end), false
 	case !there.RunsWell(name) || changing(st, name):
-		return fmt.Sprintf("%s; it has failed or is being changed on %s, so this may be the only copy that works", here, there.Name)
+		return fmt.Sprintf("%s; it has failed or is being changed on %s, so this may be the only copy that works", here, there.Name), false
 	}
-	return fmt.Sprintf("%s runs on %s%s%s", name, there.Name, hereToo, remedy)
+	return fmt.Sprintf("%s runs on %s, and here too, where the cluster did not start it: %s", name, there.Name, remedy), true
 }
-
-// hereToo is in the description of a copy beside one that the cluster monitors.
-const hereToo = ", and here too, where the cluster did not start it: "
 
 // ofStrays finds the resources that are known to run twice.
 func (b *statusBuilder) ofStrays() (out []Finding) {
@@ -56,7 +54,7 @@ func (b *statusBuilder) ofStrays() (out []Finding) {
 		n := b.state.Nodes[node]
 		found := n.Strays()
 		for _, name := range sortedKeys(found) {
-			if text := describeStray(b.state, name, found[name]); n.Phase == state.PhaseMember && !n.MayRun(name) && strings.Contains(text, hereToo) {
+			if text, twice := describeStray(b.state, name, found[name]); n.Phase == state.PhaseMember && !n.MayRun(name) && twice {
 				out = append(out, Finding{Kind: FindingOther, Critical: true, Text: node + ": " + text, Node: node, Resource: name})
 			}
 		}
@@ -91,7 +89,8 @@ func secondCopies(st *state.State, resource string) string {
 		found := st.Nodes[node].Strays()
 		for _, name := range sortedKeys(found) {
 			if parts[name] {
-				out = append(out, node+": "+describeStray(st, name, found[name]))
+				text, _ := describeStray(st, name, found[name])
+				out = append(out, node+": "+text)
 			}
 		}
 	}

@@ -20,7 +20,8 @@ import (
 
 // A unit that is enabled starts at each boot of its node. The probe then finds two copies, and the
 // one that serves is restarted. So the status warns of such a unit until it is disabled. The same
-// goes for a file system in fstab, which two nodes would then have mounted.
+// goes for a file system in fstab, which two nodes would then have mounted. A keepalived that is enabled and
+// a process that writes below a mount point are the other things on this node that get in a resource's way.
 
 // enabledUnits are this node's warnings. Each unit is asked once after a change of the
 // configuration, of the nodes or of what is enabled here, and again for as long as it is enabled.
