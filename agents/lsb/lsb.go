@@ -102,6 +102,9 @@ func (a *Agent) answer(ctx context.Context, req agents.Request) agents.Result {
 		return a.run.Exec(ctx, req, path, "start")
 	case agents.Stop:
 		r := a.run.Exec(ctx, req, path, "stop")
+		if isBroken(r) {
+			return broken(r)
+		}
 		if r.Status == agents.Done && r.Code == agents.ErrGeneric && a.saysNotRunning(limited, req, path) {
 			return agents.Result{Status: agents.Done} // many scripts fail to stop what has died
 		}
@@ -130,10 +133,28 @@ func (a *Agent) saysNotRunning(ctx context.Context, req agents.Request, path str
 // statusAction matches "status" as a pattern of a case statement, in a comparison with the first argument, or the helper of sysvinit-utils that has one.
 var statusAction = regexp.MustCompile(`(?m)^(?:[^#\n]*(?:\bin|;;)[ \t])?[ \t]*\(?(?:[\w"'-]+[ \t]*\|[ \t]*)*["']?status["']?[ \t]*[|)]|^[^#\n]*\$\{?1\}?"? ==? ["']?status\b|^[^#\n]*/lib/init/init-d-script\b|\A#!.*/init-d-script\b`)
 
+// shellError matches what dash and bash say when they give a script up: it or a file that it reads in is malformed or missing.
+var shellError = regexp.MustCompile(`(?im)^\S+: (?:line )?\d+: (?:\.: |/etc/\S+: |.*(?:syntax error|unexpected EOF|not set|unbound variable|bad substitution))`)
+
+// isBroken reports whether the shell has ended a script. Its codes for that, 1 and 2, are also those of a dead service.
+//
+// Invariant: such an exit never counts as "not running".
+func isBroken(r agents.Result) bool {
+	return r.Status == agents.Done && (r.Code == 1 || r.Code == 2) && shellError.MatchString(r.Reason+"\n"+r.Output)
+}
+
+func broken(r agents.Result) agents.Result {
+	r.Code, r.Reason = agents.ErrInstalled, "the script is broken: "+r.Reason
+	return r
+}
+
 // judge turns the answer to "status" into a monitor's.
 func judge(r agents.Result) agents.Result {
 	if r.Status != agents.Done {
 		return r
+	}
+	if isBroken(r) {
+		return broken(r)
 	}
 	switch r.Code {
 	case 0:

@@ -156,3 +156,24 @@ func TestService(t *testing.T) {
 		}
 	}
 }
+
+func TestABrokenScriptDoesNotSayThatNothingRuns(t *testing.T) {
+	const broken = "not installed: the script is broken: "
+	s := newScripts(t)
+	for _, shell := range []string{"/bin/sh", "/bin/bash"} {
+		for text, want := range map[string]string{
+			". /etc/holdfast-absent.conf":         broken,
+			`echo 'A="b' >$0.conf; . $0.conf`:     broken,
+			"case $1 in status) exit 0 ;; ) esac": broken,
+			"set -u; echo $NEVER_SET":             broken,
+			"kill -0 4194305":                     "not running",
+			"read pid <$0.pid":                    "not running",
+		} {
+			req := s.add(t, "#!"+shell+" -e\n"+text+"\n")
+			req.Action = agents.Monitor
+			if got := s.Run(t.Context(), req).String(); !strings.HasPrefix(got, want) {
+				t.Errorf("%s with %q: %s, want %s", shell, text, got, want)
+			}
+		}
+	}
+}
