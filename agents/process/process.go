@@ -90,6 +90,11 @@ func (a *Agent) validate(ctx context.Context, req agents.Request, s settings) ag
 	if _, r := s.plan(req); r.Code != agents.OK {
 		return r
 	}
+	if script := absentScript(s.command); script != "" {
+		r := outcome.Of(agents.ErrInstalled, "parameter command: there is no file %s on this node", script)
+		r.Absent = script
+		return r
+	}
 	return outcome.Of(agents.OK, "%s", cmp.Or(a.occupied(ctx, s, req.Elsewhere), a.foreignPidfile(s, req.Elsewhere)))
 }
 
