@@ -93,6 +93,7 @@ func Decode(set Set, opt Options) (*Decoded, Diagnostics) {
 	d.lintCloneChecks()
 	d.lintNested()
 	d.lintOnMounts()
+	d.lintRemovedMounts()
 	d.lintBoards()
 	d.lintPlugs()
 	for key := range d.masked {

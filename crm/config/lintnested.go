@@ -93,6 +93,41 @@ func (d *decoder) lintOnMounts() {
 	})
 }
 
+// lintRemovedMounts warns of a service that stays when the file system before it in its group is removed.
+func (d *decoder) lintRemovedMounts() {
+	if d.opt.InForce == nil {
+		return
+	}
+	d.objectTo(func(c *policy.Config) (out []objection) {
+		kept, services := map[string]bool{}, map[string]policy.Pos{}
+		for _, m := range mountsOf(c) {
+			kept[m.directory], kept[m.id] = true, true
+		}
+		for _, w := range fullResources(c) {
+			if isService(w) && !kept[w.id] {
+				services[w.id] = w.written.Pos
+			}
+		}
+		for _, m := range mountsOf(d.opt.InForce) {
+			if kept[m.directory] || kept[m.id] {
+				continue
+			}
+			later := false
+			for _, r := range primitives(*topResource(d.opt.InForce, m.top)) {
+				if pos, stays := services[r.ID]; later && stays {
+					out = append(out, objection{
+						key: "unmounted " + m.id, pos: pos, title: "Without its file system", mild: true,
+						text: fmt.Sprintf("%q will run without %q, which this change removes: in %s it would read and write the node's own disk", r.ID, m.id, m.directory),
+					})
+					break
+				}
+				later = later || r.ID == m.id
+			}
+		}
+		return out
+	})
+}
+
 // below finds the file system in which a folder lies.
 func below(at map[string]mounted, folder string) (mounted, bool) {
 	for ; path.IsAbs(folder) && folder != "/"; folder = path.Dir(folder) {
