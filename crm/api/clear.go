@@ -9,7 +9,7 @@ import (
 
 // clear removes the bans, preferences and moves of a resource, or of those the ones that
 // are about a node.
-func (s *Server) clear(r *http.Request, name, node string) (any, error) {
+func (s *Server) clear(r *http.Request, name, node string, force bool) (any, error) {
 	if !dryRun(r) {
 		if err := s.catchUp(r.Context()); err != nil {
 			return nil, err
@@ -40,6 +40,9 @@ func (s *Server) clear(r *http.Request, name, node string) (any, error) {
 	}
 	if len(cmds) == 0 {
 		return &Change{Text: "there is no ban, preference or move of " + name + aboutNode(node) + " to remove", Object: name}, nil
+	}
+	if err := s.refuseUnservedReturn(r.Context(), force, cmds...); err != nil {
+		return nil, err
 	}
 	last := len(cmds) - 1
 	for _, cmd := range cmds[:last] {

@@ -66,6 +66,8 @@ func TestWhatHasFailedAndDoesNotServeIsCritical(t *testing.T) {
 		"of one of two instances":   {"monitor", fails, on{n1, n2}, "failing false"},
 		"of the promoted one":       {"monitor", fails, on{{Node: "n1", Role: policy.RolePromoted}, {Node: "n2", Role: policy.RoleUnpromoted}}, "failing true"},
 		"a hung one is stopped":     {"monitor", fails, on{{Node: "n1", Role: policy.RoleStarted, Failed: true}}, "down true"},
+		"it has the address":        {"monitor", fails, on{{Node: "n1", Role: policy.RoleStarted, Failed: true}, n2}, "other true"},
+		"another one has it":        {"monitor", passes, on{n1, {Node: "n2", Role: policy.RoleStarted, Failed: true}}, ""},
 		"a start is tried again":    {"start", nil, on{starting}, "down true"},
 		"it has succeeded":          {"start", nil, on{n2}, ""},
 		"stopped on purpose":        {"start", nil, on{{Role: policy.RoleStopped, Disabled: true}}, ""},
@@ -76,7 +78,11 @@ func TestWhatHasFailedAndDoesNotServeIsCritical(t *testing.T) {
 		"a move, long after":        {"monitor", nil, on{starting}, ""},
 	} {
 		s := &state.State{Nodes: map[string]*state.Node{"n1": {History: map[string]*state.ResourceHistory{"web": {Records: c.records}}}}}
-		b := &statusBuilder{now: now, unusual: s, out: &Status{}, placed: map[string][]policy.Placement{"web": c.placed}}
+		s.Config.Policy = &policy.Config{
+			Resources:   []policy.Resource{{ID: "web"}, {ID: "ip"}},
+			Constraints: []policy.Constraint{{Colocation: &policy.Colocation{Resource: "ip", With: "web", Score: "INFINITY"}}},
+		}
+		b := &statusBuilder{now: now, state: s, unusual: s, out: &Status{}, placed: map[string][]policy.Placement{"web": c.placed, "ip": {n1}}}
 		b.decision = &control.Decision{Plan: &policy.Plan{}}
 		promotable := c.placed[0].Resource == "web:0"
 		if promotable {

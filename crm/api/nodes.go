@@ -18,7 +18,7 @@ import (
 // NodeRequest are the arguments of a verb on a node.
 type NodeRequest struct {
 	UntilReboot bool   `json:"until-reboot,omitempty"` // standby
-	Force       bool   `json:"force,omitempty"`        // standby: though a degraded instance would be promoted
+	Force       bool   `json:"force,omitempty"`        // standby, online: though a service may fail where it goes
 	Reason      string `json:"reason,omitempty"`       // fence
 	Off         bool   `json:"off,omitempty"`          // fence: leave it off
 	Typed       string `json:"typed,omitempty"`        // confirm-off: the node's name, as a person typed it
@@ -59,7 +59,12 @@ func (s *Server) changeNode(r *http.Request) (any, error) {
 	case "standby":
 		return s.standby(r, node, req)
 	case "online":
-		return set(s.leaves("standby", func(n policy.NodeView) bool { return n.Standby }), state.SetNode{Standby: &no, StandbyReboot: &no})
+		online := state.SetNode{Standby: &no, StandbyReboot: &no}
+		online.Node, online.Also, _ = strings.Cut(node, ",")
+		if err := s.refuseUnservedReturn(r.Context(), req.Force, state.Command{SetNode: &online}); err != nil {
+			return nil, err
+		}
+		return set(s.leaves("standby", func(n policy.NodeView) bool { return n.Standby }), online)
 	case "maintenance":
 		answer, err := set(goesTo("maintenance"), state.SetNode{Maintenance: &yes})
 		return withNote(answer, s.staysOn(strings.Split(node, ","))), err

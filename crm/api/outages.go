@@ -13,7 +13,7 @@ import (
 
 // ofOutages finds what has failed and does not serve again, although the cluster may count it as
 // started: its recovery is not over, the restart has not helped, or its on-fail is "ignore".
-// That is critical unless another instance serves. What an earlier finding calls down is left out.
+// That is critical unless another instance serves and nothing is tied to the failed one. What an earlier finding calls down is left out.
 func (b *statusBuilder) ofOutages(earlier []Finding) []Finding {
 	failures := map[string][]Failure{}
 	for _, f := range b.out.Failures {
@@ -53,7 +53,12 @@ func (b *statusBuilder) outagesOf(name string, failures []Failure) []Finding {
 			served = true
 		}
 	}
-	switch {
+	switch held := b.withFailedInstance(name); {
+	case served && !promoted && held != nil:
+		return []Finding{{
+			Kind: FindingOther, Critical: true, Resource: name, Node: held.Node, Since: last.At,
+			Text: name + " has failed on " + held.Node + ", where " + held.Resource + " runs with it",
+		}}
 	case served: // an instance within its grace has a finding as degraded
 		return slices.DeleteFunc(failing, func(f Finding) bool { return strings.HasPrefix(f.Detail, policy.CheckNotPassed) })
 	case len(failing) > 0:
@@ -66,6 +71,28 @@ func (b *statusBuilder) outagesOf(name string, failures []Failure) []Finding {
 			Kind: FindingDown, Critical: true, Resource: name, Node: last.Node, Since: last.At,
 			Text: name + " is down after a failure", Detail: strings.TrimSuffix(last.Result+": "+last.Reason, ": "),
 		}}
+	}
+	return nil
+}
+
+// withFailedInstance finds a single resource that must run with a primitive's clone, and is where that has failed. The
+// clients of such an address reach no other instance.
+func (b *statusBuilder) withFailedInstance(name string) *policy.Placement {
+	c := b.state.Config.Policy
+	for _, failed := range b.placed[name] {
+		if !running(failed) || !failed.Failed {
+			continue
+		}
+		for _, tie := range state.Ties(c) {
+			if !tie.Mandatory || tie.Apart || !state.Descendants(state.FindResource(c, tie.With))[name] {
+				continue
+			}
+			for _, part := range sortedKeys(state.Descendants(state.FindResource(c, tie.Resource))) {
+				if at := b.placed[part]; len(at) == 1 && running(at[0]) && at[0].Node == failed.Node {
+					return &at[0]
+				}
+			}
+		}
 	}
 	return nil
 }

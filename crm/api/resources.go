@@ -20,7 +20,7 @@ type ResourceRequest struct {
 	Operation string `json:"operation,omitempty"` // cleanup: "monitor_10000"
 	Forget    bool   `json:"forget,omitempty"`    // cleanup: probe it again
 	Off       bool   `json:"off,omitempty"`       // maintenance
-	Force     bool   `json:"force,omitempty"`     // move, ban, prefer, restart: though it may fail where it starts
+	Force     bool   `json:"force,omitempty"`     // move, ban, prefer, clear, restart: though it may fail where it starts
 }
 
 // postResource changes what operators want of a resource. The name "-" with the
@@ -84,7 +84,7 @@ func (s *Server) changeResource(r *http.Request) (any, error) {
 	case "ban", "prefer":
 		return s.rule(r, name, verb, req)
 	case "clear":
-		return s.clear(r, name, req.Node)
+		return s.clear(r, name, req.Node, req.Force)
 	}
 	return nil, errorf(NoSuch, "nobody knows how to %q a resource", verb)
 }

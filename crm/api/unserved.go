@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"strings"
 	"time"
 
@@ -26,9 +27,7 @@ func outlook(st *state.State, placement []policy.Placement, c Cluster, now time.
 // unservedBy tells of the virtual servers that a command leaves without a server. It makes no plan
 // in a cluster without a virtual server. A command that cannot be planned has its error elsewhere.
 func (s *Server) unservedBy(cmd state.Command) []string {
-	balances := false
-	state.EachResource(s.backend.State().Config.Policy, func(r *policy.Resource) { balances = balances || lb.Params(r) != nil })
-	if !balances {
+	if !balances(s.backend.State()) {
 		return nil
 	}
 	plan, err := s.preview(cmd)
@@ -52,4 +51,31 @@ func (p *Plan) UnservedError() error {
 		return nil
 	}
 	return errorf(Unsafe, "with this change %s (-F does it all the same)", strings.Join(p.Unserved, "; "))
+}
+
+func balances(st *state.State) (found bool) {
+	state.EachResource(st.Config.Policy, func(r *policy.Resource) { found = found || lb.Params(r) != nil })
+	return found
+}
+
+// refuseUnservedReturn refuses the end of a standby or ban after which a preferred node takes a virtual server back
+// and serves nobody, unless it is forced. Commands that cannot be planned have their error elsewhere.
+func (s *Server) refuseUnservedReturn(ctx context.Context, force bool, cmds ...state.Command) (err error) {
+	st, now, last := s.backend.State(), time.Now(), len(cmds)-1
+	if force || !balances(st) {
+		return nil
+	}
+	for _, cmd := range cmds[:last] {
+		if st, err = imagine(st, cmd, now); err != nil {
+			return nil
+		}
+	}
+	f, err := s.forecast(st, cmds[last], now)
+	if err != nil {
+		return nil
+	}
+	if why := s.unservedAfter(ctx, f.to, f.before.Plan.Placement, f.after.Plan.Placement, now); why != "" {
+		return errorf(Unsafe, "%s (-F does it all the same)", why)
+	}
+	return f.unservedError()
 }

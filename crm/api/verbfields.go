@@ -16,11 +16,12 @@ var (
 		"move":        {"node", "force"},
 		"ban":         {"node", "for", "force"},
 		"prefer":      {"node", "for", "score", "force"},
-		"clear":       {"node"},
+		"clear":       {"node", "force"},
 		"cleanup":     {"node", "operation", "forget"},
 	}
 	nodeFields = verbFields{
-		"online": nil, "maintenance": nil, "ready": nil,
+		"maintenance": nil, "ready": nil,
+		"online":      {"force"},
 		"standby":     {"until-reboot", "force"},
 		"fence":       {"reason", "off", "accept-halt"},
 		"confirm-off": {"typed", "forced", "accept-loss"},

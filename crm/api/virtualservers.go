@@ -199,17 +199,25 @@ func ofLeftBehind(st *state.State) (out []Finding) {
 	return out
 }
 
-// tied reports whether a virtual server is in the group of a vip or runs with it. Such are apart only during a move.
+// tied reports whether a virtual server is in the group of a vip or runs with it. Such are apart only during a move, or if one is left alone.
 func tied(c *policy.Config, server, vip string) bool {
 	return slices.ContainsFunc(c.Resources, func(top policy.Resource) bool {
 		return state.Descendants(&top)[vip] && withVirtualServers(c, top.ID)[server]
 	})
 }
 
-// ofVirtualServers finds those that failures have left without a server. Drains alone are an operator's wish.
+// ofVirtualServers finds those that failures have left without a server, and those that could not follow their address.
+// Drains alone are an operator's wish.
 func (b *statusBuilder) ofVirtualServers() []Finding {
+	if len(b.out.VirtualServers) == 0 {
+		return nil
+	}
 	var out []Finding
+	present := outlook(b.state, b.decision.Plan.Current, Cluster{}, b.decision.At)
 	for _, vs := range b.out.VirtualServers {
+		if text := present.LeftBehind(vs.Resource, vs.Address); text != "" {
+			out = append(out, Finding{Kind: FindingOther, Critical: true, Text: text, Node: vs.Director, Resource: vs.Resource})
+		}
 		failed := slices.ContainsFunc(vs.Servers, func(s balance.ServerStatus) bool { return s.State == balance.Failed })
 		if vs.Director != "" && vs.Fallback != "" && failed {
 			text := vs.Resource + " has no good server: new connections " + vs.Fallback.Effect()

@@ -40,7 +40,7 @@ func (a *App) nodeVerb(verb, short, long string, shows bool) *cobra.Command {
 		Example:           "  crm node " + verb + " n2",
 		ValidArgsFunction: a.completeNodes,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.changeNodes(cmd.Context(), args, verb, api.NodeRequest{}, shows)
+			return a.changeNodes(cmd.Context(), args, verb, api.NodeRequest{Force: a.Force && verb == "online"}, shows)
 		},
 	}
 }
@@ -187,7 +187,7 @@ name it is this node, as for online, maintenance and ready.`,
 			}
 			nodes, on := switched(args)
 			if !on {
-				return app.changeNodes(cmd.Context(), nodes, "online", api.NodeRequest{}, false)
+				return app.changeNodes(cmd.Context(), nodes, "online", api.NodeRequest{Force: app.Force}, false)
 			}
 			req.Force = app.Force
 			return app.changeNodes(cmd.Context(), nodes, "standby", req, true)

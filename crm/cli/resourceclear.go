@@ -26,6 +26,7 @@ Pacemaker are deleted from the configuration.`, false)
 }
 
 func (a *App) clearResources(ctx context.Context, args []string, req api.ResourceRequest) error {
+	req.Force = a.Force
 	names, err := a.takeNode(ctx, args, &req)
 	if err != nil {
 		return err

@@ -65,6 +65,9 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 		}
 		c := change{without, with, id, r.ID, old}
 		e.add("", c, s)
+		if why := with.LeftBehind(r.ID, s.Address.String()); why != "" && without.LeftBehind(id, old.Address.String()) == "" {
+			e.Unserved = append(e.Unserved, why)
+		}
 		stops := func(a policy.Action) bool { return a.Task == policy.TaskStop && a.Resource == id }
 		if stopped := slices.ContainsFunc(actions, stops); stopped && id != r.ID {
 			e.Resets = append(e.Resets, id+" stops and "+r.ID+" starts in its place, which may reset all its connections")
@@ -99,6 +102,21 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 		}
 	}
 	return e
+}
+
+// LeftBehind says that a virtual server and its address are on different nodes because one of them is left alone, or is "".
+func (o Outlook) LeftBehind(id, address string) (why string) {
+	here := o.Nodes[id]
+	state.EachResource(o.State.Config.Policy, func(vip *policy.Resource) {
+		there, held := o.Nodes[vip.ID], id
+		if !o.Unmanaged[id] {
+			held = vip.ID
+		}
+		if o.Unmanaged[held] && len(here) == 1 && len(there) == 1 && here[0] != there[0] && slices.Contains(AddressesOf(vip), address) {
+			why = fmt.Sprintf("%s is on %s and its address %s on %s, so no client reaches it: %s cannot move while it is unmanaged or in maintenance", id, here[0], address, there[0], held)
+		}
+	})
+	return why
 }
 
 // addressStays reports whether a resource has the virtual address, and no action stops it. The node then
