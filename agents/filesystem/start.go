@@ -52,7 +52,7 @@ func (a *Agent) start(ctx context.Context, _ agents.Request, c config) agents.Re
 	}
 	if err != nil {
 		r := outcome.Of(agents.ErrInstalled, "%v", err)
-		r.Lacks = true
+		r.Lacks, r.Aside = true, c.writtenAt(t, s)
 		return r
 	}
 	if err := a.attach(ctx, c, s, t.place(c.directory)); err != nil { // the directory may have come to be just now

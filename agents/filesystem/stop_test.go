@@ -241,6 +241,10 @@ func TestSecondMountIsFound(t *testing.T) {
 	expectRun(t, a, req, agents.Stop, fmt.Sprintf( // asking again makes it no better
 		"error: %s is not mounted on %s any more, but the device is still in use: it is also mounted on %s", device, req.Params["directory"], other))
 	expectRun(t, a, req, agents.Start, fmt.Sprintf("not installed: device %s is mounted on %s already; unmount it there first", device, other))
+	req.Action = agents.Start
+	if r := a.Run(t.Context(), req); r.Aside != other {
+		t.Errorf("the refused start names %q", r.Aside)
+	}
 	if err := unix.Unmount(other, 0); err != nil {
 		t.Fatal(err)
 	}

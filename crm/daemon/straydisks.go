@@ -51,14 +51,15 @@ func (d *Daemon) lookAtDisks(ctx context.Context, disks []policy.Action) {
 	}
 }
 
-// foundAside notes what a probe has found. It is published with the probe's result.
+// foundAside notes what a probe or a refused start has found. It is published with that result.
 func (d *Daemon) foundAside(_ context.Context, resource, directory string) {
 	d.asides.note(resource, directory)
 }
 
 // publishAside fails until the log has this node's note on a resource, if there is one.
 //
-// Invariant: the log has it before the probe's result. A new resource starts as soon as its probes are in.
+// Invariant: the log has it before that result. A new resource starts as soon as its probes are in, and a
+// refused one goes on to the next node.
 func (d *Daemon) publishAside(ctx context.Context, resource string) error {
 	if !d.asides.has(resource) {
 		return nil

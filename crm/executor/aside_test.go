@@ -19,7 +19,13 @@ func (a mountedAside) Run(ctx context.Context, req agents.Request) agents.Result
 	return r
 }
 
-func TestAMountByHandIsToldBeforeTheProbeIsAnswered(t *testing.T) {
+func TestAMountByHandIsToldBeforeTheResult(t *testing.T) {
+	for _, task := range []string{policy.TaskMonitor, policy.TaskStart} {
+		t.Run(task, func(t *testing.T) { toldBeforeTheResult(t, task) })
+	}
+}
+
+func toldBeforeTheResult(t *testing.T, task string) {
 	synctest.Test(t, func(t *testing.T) {
 		agent, release, found := mountedAside{fake.New()}, make(chan struct{}), ""
 		n := newNode(t, 1, agent.Agent, state.New())
@@ -28,7 +34,7 @@ func TestAMountByHandIsToldBeforeTheProbeIsAnswered(t *testing.T) {
 			found = resource + " " + directory
 			<-release
 		}
-		n.order("a", policy.TaskMonitor, 0, 7)
+		n.order("a", task, 0, 7)
 		synctest.Wait()
 		if found != "a /mnt" || len(n.s.Pending) != 1 {
 			t.Errorf("found %q, with %d operations in flight", found, len(n.s.Pending))
@@ -36,7 +42,7 @@ func TestAMountByHandIsToldBeforeTheProbeIsAnswered(t *testing.T) {
 		close(release)
 		synctest.Wait()
 		if len(n.s.Pending) != 0 {
-			t.Error("the probe is not answered")
+			t.Error("there is no result")
 		}
 	})
 }

@@ -26,7 +26,7 @@ type Config struct {
 	// Regained is called when a missing prerequisite that made an operation fail is available
 	// again. operation is, for example, "start_0" or "monitor_10000". May be nil.
 	Regained func(ctx context.Context, resource, operation string)
-	// FoundAside is called when a probe finds the resource's disk mounted on another directory. The
+	// FoundAside is called when a probe or a start finds the resource's disk mounted on another directory. The
 	// probe's result, which may lead to a start elsewhere, is reported after it returns. May be nil.
 	FoundAside func(ctx context.Context, resource, directory string)
 	// Names says whether name servers answer. Nil if nobody needs them.

@@ -27,11 +27,13 @@ type lack struct {
 // runNamed is run, and finds out whether a start has failed while no name server
 // answered, of which its agent knows nothing.
 func (e *Executor) runNamed(ctx context.Context, op *state.Operation) (res agents.Result, nameless bool) {
-	if op.Action.Task != policy.TaskStart {
-		if res = e.run(ctx, op); res.Aside != "" && e.cfg.FoundAside != nil {
+	defer func() {
+		if res.Aside != "" && e.cfg.FoundAside != nil {
 			e.cfg.FoundAside(ctx, op.Action.Resource, res.Aside)
 		}
-		return res, false
+	}()
+	if op.Action.Task != policy.TaskStart {
+		return e.run(ctx, op), false
 	}
 	span := e.cfg.Names.Begin()
 	defer span.End()
