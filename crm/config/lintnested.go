@@ -93,31 +93,33 @@ func (d *decoder) lintOnMounts() {
 	})
 }
 
-// lintRemovedMounts warns of a service that stays when the file system before it in its group is removed.
+// lintRemovedMounts warns of a service that stays when the file system before it in its group is removed, or untied.
 func (d *decoder) lintRemovedMounts() {
 	if d.opt.InForce == nil {
 		return
 	}
+	before := mountsOf(d.opt.InForce)
+	if len(before) == 0 {
+		return
+	}
 	d.objectTo(func(c *policy.Config) (out []objection) {
-		kept, services := map[string]bool{}, map[string]policy.Pos{}
+		mounts, services, ties := map[string][]mounted{}, map[string]policy.Pos{}, tiesOf(c) // mounts by directory and by name
 		for _, m := range mountsOf(c) {
-			kept[m.directory], kept[m.id] = true, true
+			mounts[m.directory], mounts[m.id] = append(mounts[m.directory], m), []mounted{m}
 		}
 		for _, w := range fullResources(c) {
-			if isService(w) && !kept[w.id] {
+			if isService(w) && mounts[w.id] == nil {
 				services[w.id] = w.written.Pos
 			}
 		}
-		for _, m := range mountsOf(d.opt.InForce) {
-			if kept[m.directory] || kept[m.id] {
-				continue
-			}
-			later := false
+		for _, m := range before {
+			later, successors := false, slices.Concat(mounts[m.id], mounts[m.directory])
 			for _, r := range primitives(*topResource(d.opt.InForce, m.top)) {
-				if pos, stays := services[r.ID]; later && stays {
+				carries := func(s mounted) bool { return s.cloned || ties.place.same(r.ID, s.id) }
+				if pos, stays := services[r.ID]; later && stays && !slices.ContainsFunc(successors, carries) {
 					out = append(out, objection{
 						key: "unmounted " + m.id, pos: pos, title: "Without its file system", mild: true,
-						text: fmt.Sprintf("%q will run without %q, which this change removes: in %s it would read and write the node's own disk", r.ID, m.id, m.directory),
+						text: fmt.Sprintf("%q may run without %q after this change: in %s it would read and write the node's own disk", r.ID, m.id, m.directory),
 					})
 					break
 				}

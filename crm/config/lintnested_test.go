@@ -71,9 +71,9 @@ func TestAServiceThatLosesItsFileSystem(t *testing.T) {
 	const disk, service = "resource \"filesystem\" \"fs\" {\ndevice = \"/dev/a\"\ndirectory = \"/srv\"\nfstype = \"ext4\"\n}\n", "resource \"systemd:db\" \"db\" {}\n"
 	group := func(members string) string { return "group \"g\" {\n" + members + "}\n" }
 	old, _ := decodeText(group(disk+service), Options{})
-	for members, want := range map[string]bool{service: true, disk: false, strings.Replace(disk, `"fs"`, `"renamed"`, 1) + service: false} {
+	for members, want := range map[string]bool{service: true, disk + "}\ngroup \"other\" {\n" + service: true, disk: false, strings.Replace(disk, `"fs"`, `"renamed"`, 1) + service: false} {
 		_, found := decodeText(group(members), Options{InForce: old.Policy})
-		if strings.Contains(fmt.Sprint(found), `"db" will run without "fs"`) != want {
+		if strings.Contains(fmt.Sprint(found), `"db" may run without "fs"`) != want {
 			t.Errorf("%s: %v", members, found)
 		}
 	}

@@ -34,10 +34,7 @@ group "postgres" {
     socketdir = "/var/run/postgresql" # the agent wants to know it where the configuration names one, as Debian's does
     # How long recovery may take decides this timeout: measure it once.
     op "start" { timeout = "300s" }
-    op "stop" {
-      timeout = "120s"
-      on-fail = "fence"
-    }
+    op "stop" { timeout = "120s" }
     op "monitor" {
       interval = "10s"
       timeout  = "30s"
