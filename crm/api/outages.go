@@ -53,11 +53,11 @@ func (b *statusBuilder) outagesOf(name string, failures []Failure) []Finding {
 			served = true
 		}
 	}
-	switch held := b.withFailedInstance(name); {
-	case served && !promoted && held != nil:
+	switch held, node := b.withFailedInstance(name); {
+	case served && !promoted && held != "":
 		return []Finding{{
-			Kind: FindingOther, Critical: true, Resource: name, Node: held.Node, Since: last.At,
-			Text: name + " has failed on " + held.Node + ", where " + held.Resource + " runs with it",
+			Kind: FindingOther, Critical: true, Resource: name, Node: node, Since: last.At,
+			Text: name + " has failed on " + node + ", and " + held + " serves nobody until it is recovered",
 		}}
 	case served: // an instance within its grace has a finding as degraded
 		return slices.DeleteFunc(failing, func(f Finding) bool { return strings.HasPrefix(f.Detail, policy.CheckNotPassed) })
@@ -75,9 +75,9 @@ func (b *statusBuilder) outagesOf(name string, failures []Failure) []Finding {
 	return nil
 }
 
-// withFailedInstance finds a single resource that must run with a primitive's clone, and is where that has failed. The
-// clients of such an address reach no other instance.
-func (b *statusBuilder) withFailedInstance(name string) *policy.Placement {
+// withFailedInstance finds a single resource that must run with a primitive's clone, and is where that has failed, or
+// waits for its recovery. The clients of such an address reach no other instance.
+func (b *statusBuilder) withFailedInstance(name string) (resource, node string) {
 	c := b.state.Config.Policy
 	for _, failed := range b.placed[name] {
 		if !running(failed) || !failed.Failed {
@@ -88,13 +88,13 @@ func (b *statusBuilder) withFailedInstance(name string) *policy.Placement {
 				continue
 			}
 			for _, part := range sortedKeys(state.Descendants(state.FindResource(c, tie.Resource))) {
-				if at := b.placed[part]; len(at) == 1 && running(at[0]) && at[0].Node == failed.Node {
-					return &at[0]
+				if at := b.placed[part]; len(at) == 1 && (at[0].Node == failed.Node || !running(at[0]) && !at[0].Disabled) {
+					return part, failed.Node
 				}
 			}
 		}
 	}
-	return nil
+	return "", ""
 }
 
 // recovery is how long after a failure a start counts as its recovery. It includes the stop of what hangs.

@@ -87,10 +87,8 @@ func virtualServers(v lb.View) []VirtualServer {
 // withVirtualServers names a resource, its parts, and the virtual servers that are colocated with one of them.
 func withVirtualServers(c *policy.Config, name string) map[string]bool {
 	parts := state.Descendants(state.FindResource(c, name))
-	for _, k := range c.Constraints {
-		if with := k.Colocation; with != nil && parts[with.With] && !strings.HasPrefix(with.Score, "-") && lb.Params(state.FindResource(c, with.Resource)) != nil {
-			parts[with.Resource] = true
-		}
+	for _, server := range lb.Followers(c, name) {
+		parts[server] = true
 	}
 	return parts
 }

@@ -51,6 +51,18 @@ func Service(r *policy.Resource) (s balance.Service, ok bool) {
 	return s, len(problems) == 0
 }
 
+// Followers are the virtual servers that run with a resource, or with a part of it, and are no part of it.
+func Followers(c *policy.Config, name string) (names []string) {
+	parts := state.Descendants(state.FindResource(c, name))
+	for _, k := range c.Constraints {
+		with := k.Colocation
+		if with != nil && parts[with.With] && !parts[with.Resource] && !strings.HasPrefix(with.Score, "-") && Params(state.FindResource(c, with.Resource)) != nil {
+			parts[with.Resource], names = true, append(names, with.Resource)
+		}
+	}
+	return names
+}
+
 // AddressesOf are those that a resource or its members bring, as a vip does.
 func AddressesOf(r *policy.Resource) (addresses []string) {
 	for _, set := range r.Params {
@@ -128,13 +140,21 @@ func (v View) Outdated(r *policy.Resource) bool {
 	return !reflect.DeepEqual(used, configured)
 }
 
-// Instances are the nodes on which a clone runs, each at its address on the first network.
+// Instances are the nodes on which a clone runs, each at its address on the first network. One that is being
+// stopped after a failure is left out: the stop of a hung one takes long, and it finishes no connection.
 func (v View) Instances(clone string) []balance.Server {
 	r := v.Find(clone)
 	if r == nil {
 		return nil
 	}
-	return v.serversAt(v.State.ServingNodes(r))
+	nodes, parts := v.State.ServingNodes(r), state.Descendants(r)
+	for _, op := range v.State.Pending {
+		instance := op.Action.HistoryID
+		if n := v.State.Nodes[op.Node]; n != nil && op.Action.Task == policy.TaskStop && parts[state.BaseName(instance)] && !n.RunsWell(instance) {
+			nodes = slices.DeleteFunc(nodes, func(node string) bool { return node == op.Node })
+		}
+	}
+	return v.serversAt(nodes)
 }
 
 func (v View) serversAt(nodes []string) (servers []balance.Server) {

@@ -45,3 +45,23 @@ func TestANodeWhoseInstanceHasFailedIsAFailedServer(t *testing.T) {
 		}
 	}
 }
+
+func TestAnInstanceThatIsStoppedForAFailureIsNoServer(t *testing.T) {
+	for rc, want := range map[int64]int{0: 1, 1: 0} {
+		st := state.New()
+		st.Config.Policy = &policy.Config{Resources: []policy.Resource{{ID: "all", Kind: policy.Clone, Children: []policy.Resource{{ID: "app", Kind: policy.Primitive}}}}}
+		st.Nodes["n1"] = &state.Node{Phase: state.PhaseMember, History: map[string]*state.ResourceHistory{"app": {
+			Last: &policy.Action{Task: policy.TaskStart},
+			Records: map[string]policy.OpRecord{
+				"app_last_0":       {Operation: policy.TaskStart, CallID: 1},
+				"app_monitor_1000": {Operation: policy.TaskMonitor, CallID: 2, IntervalMS: 1000, RC: rc},
+			},
+		}}}
+		v := View{State: st, Addresses: map[string][]string{"n1": {"10.0.0.11:7413"}}}
+		before := len(v.Instances("all"))
+		st.Pending = map[string]*state.Operation{"3.0": {Node: "n1", Action: policy.Action{Task: policy.TaskStop, HistoryID: "app"}}}
+		if during := len(v.Instances("all")); before != 1 || during != want {
+			t.Errorf("after a monitor's %d there are %d servers, and %d during the stop", rc, before, during)
+		}
+	}
+}
