@@ -10,7 +10,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/lb"
-	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -36,7 +35,7 @@ func (a *App) withBalancers(ctx context.Context, names []string, verb string) []
 	all := slices.Clone(names)
 	for _, name := range names {
 		for _, server := range lb.Followers(st.Config.Policy, name) {
-			if len(lb.AddressesOf(state.FindResource(st.Config.Policy, name))) > 0 && !slices.Contains(all, server) {
+			if !slices.Contains(all, server) {
 				all = append(all, server)
 			}
 		}
