@@ -46,7 +46,8 @@ func (e *Executor) resume(me *state.Node) {
 		}
 		name := l.Op.Action.HistoryID
 		for record := range l.Failed {
-			if me.Failures[name+"#"+record].Count == 0 {
+			probed := record == "monitor_0" && me.LastFailed(name) // a failed probe has no count
+			if me.Failures[name+"#"+record].Count == 0 && !probed {
 				delete(l.Failed, record)
 			}
 		}

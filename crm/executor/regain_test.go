@@ -131,12 +131,18 @@ func TestALostLinkUsesUpNoThreshold(t *testing.T) {
 // The daemon is restarted while a resource waits for the link: the next one goes on
 // waiting.
 func TestTheNextDaemonGoesOnWaiting(t *testing.T) {
+	for _, task := range []string{policy.TaskStart, policy.TaskMonitor} {
+		t.Run(task, func(t *testing.T) { nextDaemonWaitsAfter(t, task) })
+	}
+}
+
+func nextDaemonWaitsAfter(t *testing.T, task string) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		n, agent := newLinked(t)
 		n.exec.cfg.RunDir = dir
-		agent.Script("a", agents.Start, fake.Answer{Code: agents.ErrGeneric, Reason: "no carrier"})
-		n.order("a", policy.TaskStart, 0, 0)
+		agent.Script("a", agents.Action(task), fake.Answer{Code: agents.ErrGeneric, Reason: "no carrier"})
+		n.order("a", task, 0, 0)
 		synctest.Wait()
 		n.exec.Close()
 		next := newNode(t, 2, agent.Agent, n.s)
@@ -153,7 +159,7 @@ func TestTheNextDaemonGoesOnWaiting(t *testing.T) {
 			t.Error("nobody waits")
 		}
 		synctest.Wait()
-		if got := next.failures("a#start_0"); got != 0 {
+		if got := next.failures("a#start_0"); got != 0 || next.s.Nodes["n1"].LastFailed("a") {
 			t.Errorf("the link is back, and the failure counts %d", got)
 		}
 	})
