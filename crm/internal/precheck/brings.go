@@ -30,6 +30,8 @@ func mayBring(before []*policy.Resource, paths []string) bool {
 		case ours && r.Type == "filesystem", r.Provider == "heartbeat" && r.Type == "Filesystem":
 			dirs := directoriesOf(r)
 			return len(dirs) == 0 || anyInside(paths, dirs) // a template or a default may name the directory
+		case ours && (r.Type == "postgres" || r.Type == "mariadb"):
+			return anyInside(paths, append(directoriesOf(r), "/run", "/var")) // its data and its socket
 		case ours && r.Type == "process", r.Class == "systemd" && !strings.HasSuffix(r.Type, "mount"):
 			return slices.ContainsFunc(paths, func(p string) bool { return !anyInside([]string{p}, systemFolders) })
 		}
@@ -40,7 +42,7 @@ func mayBring(before []*policy.Resource, paths []string) bool {
 func directoriesOf(r *policy.Resource) (dirs []string) {
 	for _, set := range r.Params {
 		for _, p := range set.Pairs {
-			if p.Name == "directory" {
+			if p.Name == "directory" || p.Name == "data" {
 				dirs = append(dirs, filepath.Clean(p.Value))
 			}
 		}
