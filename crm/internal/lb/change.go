@@ -361,8 +361,17 @@ func (o Outlook) predecessor(name string, s balance.Service) (id string, old bal
 }
 
 // LosesLastServer reports whether new connections went to servers that had not failed and no longer do,
-// or went to failed ones that were kept and now reach none.
+// or went to failed ones that were kept and now reach none. Servers that are still waiting for their
+// first verdict do not replace a good one.
 func LosesLastServer(before, after balance.Status) bool {
+	good := func(s balance.ServerStatus) bool { return s.InRotation && s.State == balance.Good }
+	if after.Fallback == "" && slices.ContainsFunc(before.Servers, good) {
+		waiting := map[string]bool{}
+		for _, s := range before.Servers {
+			waiting[s.Endpoint()] = s.State == balance.Unchecked
+		}
+		return !slices.ContainsFunc(after.Servers, func(s balance.ServerStatus) bool { return good(s) || s.InRotation && !waiting[s.Endpoint()] })
+	}
 	return after.Fallback != "" && (before.Fallback == "" || before.Fallback == balance.Keep && after.Fallback != balance.Keep)
 }
 
@@ -395,10 +404,12 @@ func unserved(resource string, s balance.Service, st balance.Status) string {
 	const most = 4
 	var reasons []string
 	for _, server := range st.Servers[:min(len(st.Servers), most)] {
-		switch server.State {
-		case balance.Failed:
+		switch {
+		case server.State == balance.Failed:
 			reasons = append(reasons, server.Name+" has failed")
-		case balance.Drained:
+		case server.State == balance.Unchecked && server.Weight > 0:
+			reasons = append(reasons, server.Name+" has not passed its checks yet")
+		case server.State == balance.Drained:
 			reasons = append(reasons, server.Name+" is drained")
 		default:
 			reasons = append(reasons, server.Name+" has weight 0")
@@ -408,6 +419,9 @@ func unserved(resource string, s balance.Service, st balance.Status) string {
 		reasons = append(reasons, fmt.Sprintf("and %d more", more))
 	} else if len(st.Servers) == 0 {
 		reasons = append(reasons, s.Clone+" runs nowhere")
+	}
+	if st.Fallback == "" {
+		return fmt.Sprintf("%s is left without a server that is known to serve (%s)", resource, strings.Join(reasons, ", "))
 	}
 	return fmt.Sprintf("%s is left without a server that serves (%s): new connections %s", resource, strings.Join(reasons, ", "), st.Fallback.Effect())
 }

@@ -76,3 +76,17 @@ func TestAWayBackThatGoesIsNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUncheckedServerDoesNotReplaceTheLastGoodOne(t *testing.T) {
+	s, _ := balance.Parse(map[string]string{"address": "192.0.2.1", "listen": "tcp:80", "server": "a=10.0.0.1 b=10.0.0.2", "checks": "tcp"})
+	for judged, want := range map[string]bool{"a": true, "a b": false, "": false} {
+		verdicts := map[string]balance.Verdict{}
+		for name := range strings.FieldsSeq(judged) {
+			verdicts[name] = balance.Verdict{Good: true}
+		}
+		drained := map[string]balance.Setting{"a": {Drained: true}}
+		if got := LosesLastServer(s.Decide(s.Servers, nil, verdicts), s.Decide(s.Servers, drained, verdicts)); got != want {
+			t.Errorf("with %q good: %t", judged, got)
+		}
+	}
+}
