@@ -100,6 +100,7 @@ func (s *Server) postRestore(r *http.Request) (any, error) {
 	}
 	cmd.SetConfig.Cluster.ACLs = b.ACLs && config.ACLsEnabled(dec.Policy)
 	restore := state.NewRestoreBackup(saved, *cmd.SetConfig, b.String())
+	restore.KeepReplication(now)
 	if now.InMaintenance() && !now.Settings.Cluster.Maintenance && !saved.InMaintenance() { // by the text, which is replaced
 		restore.Settings.Cluster = state.ClusterSetting{Maintenance: true, By: author(r.Context()), At: time.Now().UnixMilli()}
 	}

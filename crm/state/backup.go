@@ -3,6 +3,7 @@ package state
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -46,9 +47,66 @@ func NewRestoreBackup(s *State, config SetConfig, source string) *RestoreBackup 
 	return r
 }
 
+// withLiveRecords copies a backup's attributes, with the present records of the built-in databases in some configurations.
+//
+// Invariant: a restore does not turn back who is primary and who has all commits, since it does not turn back the data.
+func (s *State) withLiveRecords(saved map[string]string, configs ...*policy.Config) map[string]string {
+	out := maps.Clone(saved)
+	for _, c := range configs {
+		if c == nil {
+			continue
+		}
+		EachResource(c, func(r *policy.Resource) {
+			if r.Class != "holdfast" || r.Type != "postgres" && r.Type != "mariadb" {
+				return
+			}
+			out = clone(out)
+			for name, record := range s.Attributes {
+				if strings.HasPrefix(name, r.Type+"-") { // by the resource's name, and by the identity of its data
+					out[name] = record
+				}
+			}
+		})
+	}
+	return out
+}
+
+// KeepReplication does the same for the agents of other promotable clones that a state has. They keep such facts in
+// attributes that are named after the resource, as in db-data-status, db_REPL_INFO and master-db.
+func (r *RestoreBackup) KeepReplication(now *State) {
+	var ids []string
+	for i := range now.Config.Policy.Resources {
+		top := &now.Config.Policy.Resources[i]
+		promotable := func(set policy.NVSet) bool {
+			return slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == "promotable" && policy.IsTrue(p.Value) })
+		}
+		if slices.ContainsFunc(top.Meta, promotable) {
+			ids = slices.AppendSeq(ids, maps.Keys(Descendants(top)))
+		}
+	}
+	keep := func(saved, live map[string]string) map[string]string {
+		for name, value := range live {
+			if slices.ContainsFunc(ids, func(id string) bool {
+				return strings.HasPrefix(name, id+"-") || strings.HasPrefix(name, id+"_") || name == "master-"+id
+			}) {
+				saved = clone(saved)
+				saved[name] = value
+			}
+		}
+		return saved
+	}
+	r.Attributes = keep(r.Attributes, now.Attributes)
+	for name, n := range now.Nodes {
+		if kept := keep(r.Lasting[name], n.Lasting); len(kept) > 0 {
+			r.Lasting[name] = kept
+		}
+	}
+}
+
 // restore replaces the configuration and everything that lies over it. Attributes of nodes
 // that are not members yet are skipped; the operator is told.
 func (t *transition) restore(r *RestoreBackup) *Refusal {
+	attributes := t.s.withLiveRecords(r.Attributes, t.s.InForce(), r.Config.Policy)
 	if refused := t.setConfig(&r.Config); refused != nil {
 		return refused
 	}
@@ -64,7 +122,7 @@ func (t *transition) restore(r *RestoreBackup) *Refusal {
 	set.Rules = slices.DeleteFunc(slices.Clone(r.Settings.Rules), func(m ManualRule) bool {
 		return m.Expires != 0 && m.Expires < t.c.At/1000 || !t.knownNode(m.Node)
 	})
-	t.s.Settings, t.s.Attributes = set, maps.Clone(r.Attributes)
+	t.s.Settings, t.s.Attributes = set, attributes
 	for _, name := range sortedKeys(t.s.Nodes) {
 		if !maps.Equal(t.s.Nodes[name].Lasting, r.Lasting[name]) {
 			t.node(name).Lasting = maps.Clone(r.Lasting[name])
