@@ -72,3 +72,18 @@ func TestAReturnToADirectorThatWouldNotServeNeedsForce(t *testing.T) {
 		}
 	}
 }
+
+func TestABalancerIsLeftAloneWithItsAddress(t *testing.T) {
+	for hold, release := range map[string]string{"maintenance": "maintenance", "unmanage": "manage"} {
+		f, c := withImportedBalancer(t)
+		_, held := c.Resource(t.Context(), "ip", hold, ResourceRequest{}, false)
+		_, standby := c.Node(t.Context(), "n1", "standby", NodeRequest{}, false)
+		if held != nil || standby != nil || f.mustPlace(t, "lb") != "n1" {
+			t.Fatalf("after %s it has not stayed: %v, %v", hold, held, standby)
+		}
+		_, err := c.Resource(t.Context(), "ip", release, ResourceRequest{Off: release == hold}, false)
+		if err != nil || f.mustPlace(t, "lb") != "n2" || f.mustPlace(t, "ip") != "n2" {
+			t.Errorf("after the end of %s they have not moved: %v", hold, err)
+		}
+	}
+}

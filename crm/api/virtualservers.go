@@ -87,8 +87,10 @@ func virtualServers(v lb.View) []VirtualServer {
 // withVirtualServers names a resource, its parts, and the virtual servers that are colocated with one of them.
 func withVirtualServers(c *policy.Config, name string) map[string]bool {
 	parts := state.Descendants(state.FindResource(c, name))
-	for _, server := range lb.Followers(c, name) {
-		parts[server] = true
+	for _, k := range c.Constraints {
+		if with := k.Colocation; with != nil && parts[with.With] && !strings.HasPrefix(with.Score, "-") && lb.Params(state.FindResource(c, with.Resource)) != nil {
+			parts[with.Resource] = true
+		}
 	}
 	return parts
 }

@@ -12,17 +12,10 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/api"
-	"github.com/holdfast-ha/holdfast/crm/state"
-	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // directedAs is the socket of a daemon that accepts every change, and describes its virtual server as vs.
 func directedAs(t *testing.T, vs api.VirtualServer) string {
-	return answersReadsWith(t, []api.VirtualServer{vs})
-}
-
-// answersReadsWith is the socket of a daemon that accepts every change, and gives one answer to every read.
-func answersReadsWith(t *testing.T, read any) string {
 	t.Helper()
 	socket := filepath.Join(t.TempDir(), "s")
 	l, err := net.Listen("unix", socket)
@@ -32,7 +25,7 @@ func answersReadsWith(t *testing.T, read any) string {
 	server := &httptest.Server{Listener: l, Config: &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var answer any = api.Change{Changed: true, Text: "it is done"}
 		if r.Method == http.MethodGet {
-			answer = read
+			answer = []api.VirtualServer{vs}
 		}
 		w.Header().Set("Content-Type", "application/json")
 		_ = json.NewEncoder(w).Encode(answer)
@@ -71,22 +64,4 @@ func TestOnlyAChangeInForceSucceeds(t *testing.T) {
 		}
 	}
 	all.Wait()
-}
-
-func TestABalancerFollowsItsAddressIntoMaintenance(t *testing.T) {
-	st, a := state.New(), &App{}
-	st.Config.Policy = &policy.Config{
-		Resources: []policy.Resource{
-			{ID: "front", Kind: policy.Group, Children: []policy.Resource{{ID: "ip", Kind: policy.Primitive}}},
-			{ID: "lb", Kind: policy.Primitive, Class: "holdfast", Type: state.VirtualServerType},
-		},
-		Constraints: []policy.Constraint{{Colocation: &policy.Colocation{Resource: "lb", With: "ip", Score: "INFINITY"}}},
-	}
-	a.Socket = answersReadsWith(t, st)
-	for command, want := range map[string]string{"maintenance front": "front lb", "unmanage ip": "ip lb", "manage lb front": "lb front", "stop front": "front"} {
-		words := strings.Fields(command)
-		if got := strings.Join(a.withBalancers(t.Context(), words[1:], words[0]), " "); got != want {
-			t.Errorf("%s is for %s", command, got)
-		}
-	}
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
-	"github.com/holdfast-ha/holdfast/crm/internal/lb"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -17,30 +16,7 @@ import (
 // first, so that a name that does not exist leaves nothing half done. With shows, what else
 // they end is shown and asked about.
 func (a *App) changeResources(ctx context.Context, names []string, verb string, req api.ResourceRequest, shows bool) error {
-	return a.withTags(ctx, names, func(names []string) error {
-		return a.changeEach(ctx, a.withBalancers(ctx, names, verb), verb, req, shows)
-	})
-}
-
-// withBalancers adds the virtual servers of addresses that are to be left alone, or no longer. A standby or a
-// stop of the daemon would otherwise end the balancing, and leave the address behind.
-func (a *App) withBalancers(ctx context.Context, names []string, verb string) []string {
-	if verb != "maintenance" && verb != "manage" && verb != "unmanage" {
-		return names
-	}
-	st, err := a.API().StateAsAllowed(ctx)
-	if err != nil {
-		return names // the change may need fewer rights
-	}
-	all := slices.Clone(names)
-	for _, name := range names {
-		for _, server := range lb.Followers(st.Config.Policy, name) {
-			if !slices.Contains(all, server) {
-				all = append(all, server)
-			}
-		}
-	}
-	return all
+	return a.withTags(ctx, names, func(names []string) error { return a.changeEach(ctx, names, verb, req, shows) })
 }
 
 func (a *App) changeEach(ctx context.Context, names []string, verb string, req api.ResourceRequest, shows bool) error {

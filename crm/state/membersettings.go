@@ -19,12 +19,16 @@ func (s *State) ResourceSettings() map[string]ResourceSetting {
 		return nil
 	}
 	all := maps.Clone(s.Settings.Resources)
+	alone := map[string]ResourceSetting{} // what is left alone, by its own setting or an outer one
 	var walk func(list []policy.Resource, outer ResourceSetting)
 	walk = func(list []policy.Resource, outer ResourceSetting) {
 		for i := range list {
 			r := &list[i]
 			own := all[r.ID]
 			inner := own.within(outer)
+			if policy.IsTrue(inner.Maintenance) || policy.IsFalse(inner.Managed) {
+				alone[r.ID] = ResourceSetting{Maintenance: inner.Maintenance, Managed: inner.Managed}
+			}
 			if outer != (ResourceSetting{}) {
 				// The engine passes on by itself what the member says nothing about.
 				take := func(name string, to *string, value string) {
@@ -45,7 +49,23 @@ func (s *State) ResourceSettings() map[string]ResourceSetting {
 		}
 	}
 	walk(s.Config.Policy.Resources, ResourceSetting{})
+	s.leaveBalancersAlone(all, alone)
 	return all
+}
+
+// leaveBalancersAlone passes maintenance and "unmanage" on to the virtual servers that must run with a resource. A standby
+// would otherwise end the balancing under an address that stays. One setting holds both, so both are released in one step.
+func (s *State) leaveBalancersAlone(all, alone map[string]ResourceSetting) {
+	if len(alone) == 0 {
+		return
+	}
+	for _, tie := range Ties(s.Config.Policy) {
+		if outer, held := alone[tie.With]; held && tie.Mandatory && !tie.Apart {
+			if r := FindResource(s.Config.Policy, tie.Resource); r != nil && r.Class == "holdfast" && r.Type == VirtualServerType {
+				all[r.ID] = all[r.ID].within(outer)
+			}
+		}
+	}
 }
 
 // within is what holds a member back, of its own setting and that of its group or clone.

@@ -51,18 +51,6 @@ func Service(r *policy.Resource) (s balance.Service, ok bool) {
 	return s, len(problems) == 0
 }
 
-// Followers are the virtual servers that run with a resource, or with a part of it, and are no part of it.
-func Followers(c *policy.Config, name string) (names []string) {
-	parts := state.Descendants(state.FindResource(c, name))
-	for _, k := range c.Constraints {
-		with := k.Colocation
-		if with != nil && parts[with.With] && !parts[with.Resource] && !strings.HasPrefix(with.Score, "-") && Params(state.FindResource(c, with.Resource)) != nil {
-			parts[with.Resource], names = true, append(names, with.Resource)
-		}
-	}
-	return names
-}
-
 // AddressesOf are those that a resource or its members bring, as a vip does.
 func AddressesOf(r *policy.Resource) (addresses []string) {
 	for _, set := range r.Params {
