@@ -108,12 +108,22 @@ func (s *Server) postRestore(r *http.Request) (any, error) {
 	doubts := s.doubtsAbout(r.Context(), cmd)
 	change, err := s.change(r, cmd, "", "restored "+b.String())
 	if out, ok := change.(*Change); ok {
-		out.Notes = slices.Concat(out.Notes, doubts, notRestored(saved, now, dec.Policy), endedByRestore(saved, now, time.Now()))
+		out.Notes = slices.Concat(out.Notes, doubts, oldPrimaries(saved, now, dec.Policy), notRestored(saved, now, dec.Policy), endedByRestore(saved, now, time.Now()))
 		if out.Plan != nil {
 			out.Plan.Changes, out.Plan.Diagnostics = config.Diff(s.decodeInForce(), dec), diags
 		}
 	}
 	return change, err
+}
+
+// oldPrimaries warns of databases whose record comes from the backup, as in a new cluster. Their agents trust it.
+func oldPrimaries(saved, now *state.State, c *policy.Config) (notes []string) {
+	state.EachResource(c, func(r *policy.Resource) {
+		if name := r.Type + "-" + r.ID; (r.Type == "postgres" || r.Type == "mariadb") && saved.Attributes[name] != "" && now.Attributes[name] == "" {
+			notes = append(notes, r.ID+" gets its primary from the backup: if another node has been primary since, CONFIRMED COMMITS CAN BE LOST; copy that node's data folder first")
+		}
+	})
+	return notes
 }
 
 // doubtsAbout says which running services a restore would stop in vain. A restore is not refused for
