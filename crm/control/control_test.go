@@ -197,6 +197,17 @@ func TestAFailedFencingIsRetriedByOtherNodes(t *testing.T) {
 	}
 }
 
+func TestANodeWhereTheDeviceFailedFencesLast(t *testing.T) {
+	w := three(t, 5, cluster())
+	w.s.Nodes["n1"].Failures = map[string]state.Failure{"fence#start_0": {Count: 1}}
+	dc := &turn{c: &Controller{state: w.s, cfg: Config{Self: "n1"}}}
+	for i, want := range []string{"n2", "n1", "n2"} {
+		if got := dc.executor(&Decision{Plan: &policy.Plan{}}, "n3", i+1); got != want {
+			t.Errorf("attempt %d is for %s, want %s", i+1, got, want)
+		}
+	}
+}
+
 // The configuration comes from a node whose clock is an hour ahead.
 func TestAChangeEndsOnePauseBetweenFencings(t *testing.T) {
 	w := three(t, 5, cluster())

@@ -167,7 +167,8 @@ func (t *turn) atWork(executor string, incarnation uint64, key sinceKey) bool {
 }
 
 // executor picks the node that runs the fencing: nodes on which a device for the target
-// runs come first, then this node, then the others; each further attempt takes the next.
+// runs come first, then this node, then the others, and last those on which such a device has failed.
+// Each further attempt takes the next.
 func (t *turn) executor(d *Decision, target string, attempt int) string {
 	s := t.c.state
 	var order []string
@@ -183,12 +184,38 @@ func (t *turn) executor(d *Decision, target string, attempt int) string {
 			add(p.Node)
 		}
 	}
-	add(t.c.cfg.Self)
-	for _, name := range sortedKeys(s.Nodes) {
+	rest := append([]string{t.c.cfg.Self}, sortedKeys(s.Nodes)...)
+	for _, name := range rest {
+		if !deviceFailedOn(s, name, target) {
+			add(name)
+		}
+	}
+	for _, name := range rest {
 		add(name)
 	}
 	if len(order) == 0 {
 		return ""
 	}
-	return order[(attempt-1)%len(order)]
+	next := order[(attempt-1)%len(order)]
+	if f := s.Fencing[target]; f != nil && f.Executor == next { // the order has changed since its attempt
+		return order[attempt%len(order)]
+	}
+	return next
+}
+
+// deviceFailedOn reports whether a fence device for a target has failed on a node, as for a missing or wrong secret.
+func deviceFailedOn(s *state.State, node, target string) bool {
+	n := s.Nodes[node]
+	if n == nil {
+		return false
+	}
+	for instance, h := range n.History {
+		if h.Class != "stonith" || !n.LastFailed(instance) && !n.HasFailures(instance) {
+			continue
+		}
+		if r := state.FindResource(s.Config.Policy, state.BaseName(instance)); r != nil && state.CanTarget(r, target) {
+			return true
+		}
+	}
+	return false
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -88,10 +87,8 @@ func (d *Daemon) probeAgain(ctx context.Context, resource string) {
 	if !d.member.View().Quorum || !countsAsStopped(st, resource, d.name) || st.Nodes[d.name].LastFailed(resource) || d.leftAlone(resource) {
 		return
 	}
-	for key := range st.Nodes[d.name].Failures {
-		if strings.HasPrefix(key, resource+"#") {
-			return
-		}
+	if st.Nodes[d.name].HasFailures(resource) {
+		return
 	}
 	if err := d.proposeOnce(ctx, state.Command{Cleanup: &state.Cleanup{Resource: resource, Node: d.name, Forget: true}}); err != nil {
 		d.log.Debug("a resource that lacks something is not probed again", "resource", resource, "error", err)

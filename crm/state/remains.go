@@ -2,6 +2,7 @@ package state
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -145,6 +146,16 @@ func (n *Node) LastFailed(instance string) bool {
 	}
 	last, ok := h.LastRecord(instance)
 	return ok && failed(last)
+}
+
+// HasFailures says whether failures of an instance are counted on the node.
+func (n *Node) HasFailures(instance string) bool {
+	for key := range n.Failures {
+		if strings.HasPrefix(key, instance+"#") {
+			return true
+		}
+	}
+	return false
 }
 
 // RunsElsewhere says whether another node than this one may run a primitive now.
