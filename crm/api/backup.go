@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
@@ -100,7 +101,7 @@ func (s *Server) postRestore(r *http.Request) (any, error) {
 	}
 	cmd.SetConfig.Cluster.ACLs = b.ACLs && config.ACLsEnabled(dec.Policy)
 	restore := state.NewRestoreBackup(saved, *cmd.SetConfig, b.String())
-	restore.KeepReplication(now)
+	omitted := restore.KeepReplication(now)
 	if now.InMaintenance() && !now.Settings.Cluster.Maintenance && !saved.InMaintenance() { // by the text, which is replaced
 		restore.Settings.Cluster = state.ClusterSetting{Maintenance: true, By: author(r.Context()), At: time.Now().UnixMilli()}
 	}
@@ -108,7 +109,7 @@ func (s *Server) postRestore(r *http.Request) (any, error) {
 	doubts := s.doubtsAbout(r.Context(), cmd)
 	change, err := s.change(r, cmd, "", "restored "+b.String())
 	if out, ok := change.(*Change); ok {
-		out.Notes = slices.Concat(out.Notes, doubts, oldPrimaries(saved, now, dec.Policy), notRestored(saved, now, dec.Policy), endedByRestore(saved, now, time.Now()))
+		out.Notes = slices.Concat(out.Notes, doubts, unknownPrimaries(omitted, dec.Policy), notRestored(saved, now, dec.Policy), endedByRestore(saved, now, time.Now()))
 		if out.Plan != nil {
 			out.Plan.Changes, out.Plan.Diagnostics = config.Diff(s.decodeInForce(), dec), diags
 		}
@@ -116,14 +117,18 @@ func (s *Server) postRestore(r *http.Request) (any, error) {
 	return change, err
 }
 
-// oldPrimaries warns of databases whose record comes from the backup, as in a new cluster. Their agents trust it.
-func oldPrimaries(saved, now *state.State, c *policy.Config) (notes []string) {
+// unknownPrimaries tells of the records of replication that only the backup has, as in a new cluster.
+func unknownPrimaries(omitted []string, c *policy.Config) (notes []string) {
+	if len(omitted) == 0 {
+		return nil
+	}
 	state.EachResource(c, func(r *policy.Resource) {
-		if name := r.Type + "-" + r.ID; (r.Type == "postgres" || r.Type == "mariadb") && saved.Attributes[name] != "" && now.Attributes[name] == "" {
-			notes = append(notes, r.ID+" gets its primary from the backup: if another node has been primary since, CONFIRMED COMMITS CAN BE LOST; copy that node's data folder first")
+		if state.IsBuiltInDatabase(r) && slices.Contains(omitted, r.Type+"-"+r.ID) {
+			notes = append(notes, "this cluster does not know the last primary of "+r.ID+`: if several nodes have data, only the one that first = "NODE" names is promoted; `+
+				"name the node that was primary last, or its later commits can be lost")
 		}
 	})
-	return notes
+	return append(notes, "these records of replication are not restored, since the data may be newer: "+strings.Join(omitted, ", "))
 }
 
 // doubtsAbout says which running services a restore would stop in vain. A restore is not refused for

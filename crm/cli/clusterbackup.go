@@ -120,7 +120,7 @@ func settingsText(saved *state.State, nodes []string) string {
 		b.WriteString("  the whole cluster: MAINTENANCE, as when the backup was taken\n")
 	}
 	if names := slices.Sorted(maps.Keys(saved.Attributes)); len(names) > 0 {
-		fmt.Fprintf(&b, "  attributes of the cluster, with their values of that time (records of replication only if the cluster has none): %s\n", strings.Join(names, ", "))
+		fmt.Fprintf(&b, "  attributes of the cluster, with their values of that time (but no records of replication): %s\n", strings.Join(names, ", "))
 	}
 	for _, name := range slices.Sorted(maps.Keys(saved.Settings.Nodes)) {
 		set := saved.Settings.Nodes[name]

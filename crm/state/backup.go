@@ -48,6 +48,7 @@ func NewRestoreBackup(s *State, config SetConfig, source string) *RestoreBackup 
 }
 
 // withLiveRecords copies a backup's attributes, with the present records of the built-in databases in some configurations.
+// These may have changed since [RestoreBackup.KeepReplication] read them.
 //
 // Invariant: a restore does not turn back who is primary and who has all commits, since it does not turn back the data.
 func (s *State) withLiveRecords(saved map[string]string, configs ...*policy.Config) map[string]string {
@@ -57,7 +58,7 @@ func (s *State) withLiveRecords(saved map[string]string, configs ...*policy.Conf
 			continue
 		}
 		EachResource(c, func(r *policy.Resource) {
-			if r.Class != "holdfast" || r.Type != "postgres" && r.Type != "mariadb" {
+			if !IsBuiltInDatabase(r) {
 				return
 			}
 			out = clone(out)
@@ -71,35 +72,64 @@ func (s *State) withLiveRecords(saved map[string]string, configs ...*policy.Conf
 	return out
 }
 
-// KeepReplication does the same for the agents of other promotable clones that a state has. They keep such facts in
-// attributes that are named after the resource, as in db-data-status, db_REPL_INFO and master-db.
-func (r *RestoreBackup) KeepReplication(now *State) {
-	var ids []string
-	for i := range now.Config.Policy.Resources {
-		top := &now.Config.Policy.Resources[i]
-		promotable := func(set policy.NVSet) bool {
-			return slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == "promotable" && policy.IsTrue(p.Value) })
-		}
-		if slices.ContainsFunc(top.Meta, promotable) {
-			ids = slices.AppendSeq(ids, maps.Keys(Descendants(top)))
-		}
-	}
+// KeepReplication replaces what the backup says about replication by what a state says, also where that is nothing,
+// as in a rebuilt cluster. It returns the names of the attributes that are thus left out.
+//
+// Invariant: no agent gets a record from a backup. The data may be newer, and its old primary would discard that.
+func (r *RestoreBackup) KeepReplication(now *State) (omitted []string) {
+	isRecord := recordsOf(now.Config.Policy, r.Config.Policy)
 	keep := func(saved, live map[string]string) map[string]string {
-		for name, value := range live {
-			if slices.ContainsFunc(ids, func(id string) bool {
-				return strings.HasPrefix(name, id+"-") || strings.HasPrefix(name, id+"_") || name == "master-"+id
-			}) {
-				saved = clone(saved)
-				saved[name] = value
+		out := map[string]string{}
+		for name, value := range saved {
+			if !isRecord(name) {
+				out[name] = value
+			} else if live[name] == "" {
+				omitted = append(omitted, name)
 			}
 		}
-		return saved
+		for name, value := range live {
+			if isRecord(name) {
+				out[name] = value
+			}
+		}
+		return out
 	}
 	r.Attributes = keep(r.Attributes, now.Attributes)
 	for name, n := range now.Nodes {
-		if kept := keep(r.Lasting[name], n.Lasting); len(kept) > 0 {
-			r.Lasting[name] = kept
+		if r.Lasting[name] = keep(r.Lasting[name], n.Lasting); len(r.Lasting[name]) == 0 {
+			delete(r.Lasting, name)
 		}
+	}
+	slices.Sort(omitted)
+	return slices.Compact(omitted)
+}
+
+// IsBuiltInDatabase reports whether a resource's agent records its primary in attributes that begin with its type.
+func IsBuiltInDatabase(r *policy.Resource) bool {
+	return r.Class == "holdfast" && (r.Type == "postgres" || r.Type == "mariadb")
+}
+
+// recordsOf recognises the attributes in which the agents of some configurations keep facts of replication. Agents
+// that are not built in name them after the resource, as in db-data-status, db_REPL_INFO and master-db.
+func recordsOf(configs ...*policy.Config) func(name string) bool {
+	var prefixes, scores []string
+	promotable := func(set policy.NVSet) bool {
+		return slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == "promotable" && policy.IsTrue(p.Value) })
+	}
+	for _, c := range configs {
+		for _, top := range c.Resources {
+			EachResource(&policy.Config{Resources: []policy.Resource{top}}, func(r *policy.Resource) {
+				if IsBuiltInDatabase(r) {
+					prefixes = append(prefixes, r.Type+"-")
+				}
+				if slices.ContainsFunc(top.Meta, promotable) {
+					prefixes, scores = append(prefixes, r.ID+"-", r.ID+"_"), append(scores, "master-"+r.ID)
+				}
+			})
+		}
+	}
+	return func(name string) bool {
+		return slices.Contains(scores, name) || slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) })
 	}
 }
 

@@ -24,9 +24,11 @@ func TestARestoreDoesNotTurnReplicationBack(t *testing.T) {
 		}
 		return s
 	}
-	for _, x := range []struct{ saved, live, want string }{{"old", "new", "new"}, {"", "new", "new"}, {"old", "", "old"}} {
+	for _, x := range []struct{ saved, live, want string }{{"old", "new", "new"}, {"", "new", "new"}, {"old", "", ""}} {
 		live, restore := with(x.live), NewRestoreBackup(with(x.saved).Saved(), SetConfig{Policy: c}, "a backup")
-		restore.KeepReplication(live)
+		if omitted := restore.KeepReplication(live); (len(omitted) == 4) != (x.live == "") {
+			t.Errorf("%+v: left out %q", x, omitted)
+		}
 		after := applied(t, live, Command{At: 2, RestoreBackup: restore})
 		got := maps.Clone(after.Attributes)
 		maps.Copy(got, after.Nodes["n1"].Lasting)

@@ -61,6 +61,8 @@ func (i Instance) NotFirst() string {
 		}
 	}
 	switch {
+	case len(filled) > 0 && MemberOf(i.Data) != "":
+		return fmt.Sprintf("an earlier cluster has replicated this data, and this one does not know the last primary: name it with 'crm resource param %s set first NODE'", i.Name)
 	case len(filled) > 0:
 		return fmt.Sprintf("there has been no primary yet, and there is also a database on %s: only one node may have data. "+
 			"Do not empty a folder while its server runs. If the data of %s does not count, %s", strings.Join(filled, ", "), i.Node, i.HowToCopy())

@@ -2,6 +2,8 @@ package replicated
 
 import (
 	"context"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -42,5 +44,15 @@ func TestWhoMayBeFirst(t *testing.T) {
 		if got := instance("n1").NotFirst(); !strings.Contains(got, x.want) || (got == "") != (x.want == "") {
 			t.Errorf("data %v, first %q: %q, want %q", x.data, x.first, got, x.want)
 		}
+	}
+}
+
+func TestARebuiltClusterAsksForTheLastPrimary(t *testing.T) {
+	i := Instance{Cluster: threeNodes{"n2/db-data": withData}, Node: "n1", Name: "db", Data: t.TempDir(), Known: func(system string) string { return system }}
+	if err := os.WriteFile(filepath.Join(i.Data, memberFile), []byte("7\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got := i.NotFirst(); !strings.Contains(got, "crm resource param db set first NODE") {
+		t.Errorf("got %q", got)
 	}
 }
