@@ -10,8 +10,8 @@ import (
 
 var (
 	// credentials matches the usual ways to give a program a password.
-	credentials = model.Pattern(`(?i:(pass(word|wd)?|pwd|secret|token|api[_-]?key)=\S|--(pass(word)?|token|secret)\s+\S|authorization:|://[^/\s:]+:[^/\s]+@)` +
-		`|\b(mysql|mariadb)\w*\b.*\s-p\S|\bredis-cli\b.*\s-a\s|\bcurl\b.*\s(-u|--user)\s*\S+:|\bsshpass\b|\bipmitool\b.*\s-P|\bldap\w+\b.*\s-w` +
+	credentials = model.Pattern(`(?i:(pass(word|wd)?|pwd|secret|token|api[_-]?key)=\S|--(\w+-)?(pass(word)?|token|secret|bearer)\s+\S|(authorization|cookie|api-?key|[-_]token):|://[^/\s:]+:[^/\s]+@)` +
+		`|\b(mysql|mariadb)\w*\b.*\s-p\S|\bredis-cli\b.*\s-a\s|\bcurl\b.*\s(-[a-zA-Z0-9#]*[uUE]|--(proxy-)?user|--cert)\s*\S+:|\bsshpass\b|\bipmitool\b.*\s-P|\bldap\w+\b.*\s-w` +
 		`|\bcheck_(mysql\w*|pgsql|radius)\s(.*\s)?-p\s*\S|\bcheck_ldaps?\s(.*\s)?-P\s*\S|\bcheck_(http|curl)\s(.*\s)?-a\s*\S+:|\bclustercheck\s+\w\S*\s+[^\s|&;<>]`)
 	passwordLine = model.Pattern(`(?i)(auth_pass\s+|password\s*[:=]\s*|^\W*password\s+|^\W*\$\w*pass\w*=)\S.*`)
 	shellSyntax  = model.Pattern("[|&;<>`]|\\$\\(")
