@@ -2,7 +2,8 @@
 
 GO      ?= go
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
-LDFLAGS  = -s -w -X github.com/holdfast-ha/holdfast/crm/cli.Version=$(VERSION)
+# Aligning functions to 16 bytes, as on arm64, makes the binary for amd64 smaller.
+LDFLAGS  = -s -w -funcalign=16 -X github.com/holdfast-ha/holdfast/crm/cli.Version=$(VERSION)
 TOOL     = $(GO) tool -modfile=tools.mod
 # nfpm has a module file of its own, so that only 'make dist' downloads it. It runs here, whatever GOARCH is.
 NFPM     = GOARCH= $(GO) tool -modfile=packaging/nfpm.mod nfpm
