@@ -94,8 +94,8 @@ func (d *decoder) addressVirtualServers(members []policy.Resource) {
 		case held && at < i:
 			d.warnf(d.rangeOf(r.ID), "Address first", "write %q before %q: while a node has the address and does not balance yet, it resets the clients' connections", r.ID, members[at].ID)
 		}
-		if len(addresses) == 1 && !d.opt.NoLints {
-			d.lintWayBack(r, addresses[0])
+		if !d.opt.NoLints {
+			d.lintWayBack(r, addresses)
 		}
 	}
 }
@@ -122,18 +122,26 @@ func (d *decoder) lintLoneVirtualServer(r policy.Resource) {
 	}
 }
 
-// lintWayBack warns of return = "route" in a group whose only address is the one for clients.
-func (d *decoder) lintWayBack(r *policy.Resource, only string) {
+// lintWayBack warns of return = "route" where answers are unlikely to pass the director. addresses are those of the group.
+func (d *decoder) lintWayBack(r *policy.Resource, addresses []string) {
 	way, _ := value(r.Params, "return")
-	if method, _ := value(r.Params, "method"); way == "route" && cmp.Or(method, "nat") == "nat" {
-		d.warnf(d.rangeOf(r.ID), "No way back", `with return = "route" clients hang unless the servers' route to them leads through the director, `+
-			`and the group has no address for that but %s: add a vip as the servers' gateway, or write return = "masquerade"`, only)
+	if method, _ := value(r.Params, "method"); way != "route" || cmp.Or(method, "nat") != "nat" {
+		return
+	}
+	const rule = `with return = "route" clients hang unless the servers' route to them leads through the director, `
+	if clone, ok := value(r.Params, "servers"); ok {
+		d.warnf(d.rangeOf(r.ID), "No way back", rule+`and the nodes that run %q mostly answer them directly: write return = "masquerade"`, clone)
+	} else if len(addresses) == 1 {
+		d.warnf(d.rangeOf(r.ID), "No way back", rule+`and the group has no address for that but %s: add a vip as the servers' gateway, or write return = "masquerade"`, addresses[0])
 	}
 }
 
 // servers writes server blocks as NAME=ADDRESS*WEIGHT, separated by blanks.
 func (d *decoder) servers(blocks []*block) string {
+	const farHeavier = 10
 	var words []string
+	var unweighted *block
+	var heaviest int
 	names, addresses := map[string]int{}, map[string]string{}
 	for _, s := range blocks {
 		if !s.labels("NAME") {
@@ -158,6 +166,12 @@ func (d *decoder) servers(blocks []*block) string {
 			words = append(words, serverWord(name, address, weight))
 		}
 		names[name], addresses[address] = s.TypeRange.Start.Line, name
+		if heaviest = max(heaviest, weight); s.Body.Attributes["weight"] == nil {
+			unweighted = s
+		}
+	}
+	if unweighted != nil && heaviest >= farHeavier && !d.opt.NoLints {
+		d.warnf(unweighted.head(), "No weight", "%q has the default weight 1 beside a weight of %d, and gets few connections; give it a weight", unweighted.label(0), heaviest)
 	}
 	return strings.Join(words, " ")
 }

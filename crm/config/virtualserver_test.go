@@ -27,3 +27,29 @@ func TestTheWayBackNeedsASecondAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestUnlikelyServersDrawAWarning(t *testing.T) {
+	const heavy = "server \"a\" {\naddress = \"10.0.1.11\"\nweight = 100\n}\n"
+	for servers, want := range map[string]string{
+		"servers = app": "answer them directly",
+		heavy + `server "b" { address = "10.0.1.12" }`: "default weight 1",
+	} {
+		_, found := decodeText(fmt.Sprintf(`resource "process" "app" {
+			command = "/bin/app"
+			clone {}
+		}
+		group "g" {
+			resource "virtual_server" "lb" {
+				address = "10.0.0.1"
+				listen  = "tcp:80"
+				return  = "route"
+				%s
+			}
+			resource "vip" "outside" { ip = "10.0.0.1" }
+			resource "vip" "inside" { ip = "10.0.1.1" }
+		}`, servers), Options{})
+		if found.HasErrors() || !strings.Contains(fmt.Sprint(found), want) {
+			t.Errorf("%s: got %v", servers, found)
+		}
+	}
+}

@@ -28,7 +28,8 @@ type Round struct {
 
 	now          time.Time
 	serverTrials []*serverTrial
-	own          map[string]bool // the addresses of nodes and resources
+	sorryTrials  map[string]*sorryTrial // by the name in the question
+	own          map[string]bool        // the addresses of nodes and resources
 	scriptTrials []*scriptTrial
 	drops        string
 	lacks        map[lack][]string // the nodes that have said so

@@ -57,6 +57,9 @@ func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]
 	r.own = ownAddresses(after, addresses)
 	state.EachResource(after, func(res *policy.Resource) {
 		s, ok := lb.Service(res)
+		if ok {
+			r.trySorry(v.Director(res.ID), state.FindResource(before, res.ID), res)
+		}
 		if !ok || len(s.Checks) == 0 || r.serverTrialOf(res.ID) != nil {
 			return
 		}
@@ -122,7 +125,7 @@ func (r *Round) serverTrialOf(resource string) *serverTrial {
 
 // failedServers tells of the virtual servers that have servers which did not pass.
 func (r *Round) failedServers() []Finding {
-	var out []Finding
+	out := r.failedSorryServers()
 	for _, t := range r.serverTrials {
 		verdicts, texts := t.verdicts()
 		if len(texts) == 0 {

@@ -41,6 +41,8 @@ func TestChangedVirtualServersAreTried(t *testing.T) {
 		"a wrong port that no check asks": {changes: params{"checks": apart, "server": "a=10.0.1.1:8081 b=10.0.1.2:8081"}, want: "refused"},
 		"the same on one":                 {changes: params{"checks": apart, "server": "a=10.0.1.1:8080 b=10.0.1.2:8081"}, want: "warned"},
 		"the same with UDP":               {changes: params{"checks": apart, "server": "a=10.0.1.1:8081", "listen": "udp:53"}, want: "tried"},
+		"a wrong sorry server":            {changes: params{"sorry": "10.0.1.3:8081"}, want: "warned"},
+		"a good sorry server":             {changes: params{"sorry": "10.0.1.3:8080"}, want: "tried"},
 		"a good check":                    {changes: params{"checks": "http path=/health interval=1s"}, want: "tried"},
 		"only a weight":                   {changes: params{"server": "b=10.0.1.2:8080*2 a=10.0.1.1:8080"}},
 		"it is stopped":                   {changes: params{"checks": typo}, stopped: true},

@@ -100,6 +100,9 @@ func (r *Round) tryNewChecks(before, after *policy.Config) {
 }
 
 func (r *Round) takeTrial(node string, q Question, a Answer) {
+	if t := r.sorryTrials[q.Resource]; t != nil {
+		t.take(a)
+	}
 	if t := r.serverTrialOf(q.Resource); t != nil {
 		t.answers = a.Checks
 	}
