@@ -54,8 +54,9 @@ type Agent struct {
 
 	mu        sync.Mutex
 	resources map[string]*resource
-	checks    map[string]int // the number of checks of each virtual server that runs
-	listening bool           // to the events of nftables
+	checks    map[string]int  // the number of checks of each virtual server that runs
+	handOvers []chan struct{} // each is closed when what follows a stop has ended
+	listening bool            // to the events of nftables
 }
 
 var (
@@ -102,6 +103,36 @@ func (a *Agent) background(work func()) bool {
 	}
 	a.busy.Go(work)
 	return true
+}
+
+// handOver runs what follows a stop in the background.
+func (a *Agent) handOver(follow func(context.Context)) {
+	done := make(chan struct{})
+	a.mu.Lock()
+	a.handOvers = append(a.handOvers, done)
+	a.mu.Unlock()
+	work := func() {
+		follow(a.life)
+		close(done)
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.handOvers = slices.DeleteFunc(a.handOvers, func(c chan struct{}) bool { return c == done })
+	}
+	if !a.background(work) {
+		work() // at once, since a.life has ended
+	}
+}
+
+// AwaitHandOvers waits, for ten seconds at most, until the clients of stopped virtual servers no longer need this
+// process. The table that keeps them from being reset ends with it.
+func (a *Agent) AwaitHandOvers() {
+	a.mu.Lock()
+	pending := slices.Clone(a.handOvers)
+	a.mu.Unlock()
+	for _, done := range pending {
+		a.log.Info("waiting until the next director has the connections")
+		<-done
+	}
 }
 
 // Check reports the parameters that can never be right.

@@ -214,9 +214,7 @@ func (r *resource) remove(last table.Table) error {
 		return r.agent.lvs.Remove(r.name, last)
 	}
 	follow, err := r.agent.nft.Leave(r.name, last)
-	if !r.agent.background(func() { follow(r.agent.life) }) {
-		follow(r.agent.life) // which has ended
-	}
+	r.agent.handOver(follow)
 	return err
 }
 

@@ -298,7 +298,11 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 func (d *Daemon) close() error {
 	d.exec.Close()
 	d.work.Wait()
-	return errors.Join(d.member.Close(), d.agents.Close(), d.fenceLock.Close())
+	err := d.member.Close()
+	if d.leaving.Load() && d.left() { // a member that is silent for so long would be fenced
+		d.agents.balance.AwaitHandOvers()
+	}
+	return errors.Join(err, d.agents.Close(), d.fenceLock.Close())
 }
 
 // runExecutor hands each new state to the executor.
