@@ -26,6 +26,7 @@ func (d *decoder) lint() {
 	d.lintOutweighedScripts()
 	d.lintClientNetwork()
 	d.lintTrackedServices()
+	d.lintUnorderedAddresses()
 	for _, r := range d.out.Policy.Resources {
 		d.lintResource(r)
 		d.lintLoneVirtualServer(r)
