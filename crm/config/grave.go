@@ -18,6 +18,7 @@ const (
 	fencingDisabled = "Fencing disabled"
 	majorityIgnored = "Majority ignored"
 	hopelessTimeout = "Hopeless timeout"
+	withoutMount    = "Without its file system"
 	endlessWait     = "Endless wait"
 )
 
@@ -25,7 +26,7 @@ const (
 func (ds Diagnostics) Grave() Diagnostics {
 	var out Diagnostics
 	for _, d := range ds {
-		if slices.Contains([]string{fencingDisabled, majorityIgnored, hopelessTimeout, endlessWait}, d.Title) {
+		if slices.Contains([]string{fencingDisabled, majorityIgnored, hopelessTimeout, endlessWait, withoutMount}, d.Title) {
 			out = append(out, d)
 		}
 	}

@@ -27,6 +27,9 @@ func (d *decoder) lint() {
 	d.lintClientNetwork()
 	d.lintTrackedServices()
 	d.lintUnorderedAddresses()
+	d.lintUntiedAddresses()
+	d.lintWriteAddresses()
+	d.lintLateMounts()
 	for _, r := range d.out.Policy.Resources {
 		d.lintResource(r)
 		d.lintLoneVirtualServer(r)

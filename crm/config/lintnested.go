@@ -20,6 +20,7 @@ type mounted struct {
 	id, top   string
 	cloned    bool
 	directory string
+	device    string
 	source    string // the folder that a bind mount shows; "" for others
 	pos       policy.Pos
 }
@@ -93,43 +94,6 @@ func (d *decoder) lintOnMounts() {
 	})
 }
 
-// lintRemovedMounts warns of a service that stays when the file system before it in its group is removed, or untied.
-func (d *decoder) lintRemovedMounts() {
-	if d.opt.InForce == nil {
-		return
-	}
-	before := mountsOf(d.opt.InForce)
-	if len(before) == 0 {
-		return
-	}
-	d.objectTo(func(c *policy.Config) (out []objection) {
-		mounts, services, ties := map[string][]mounted{}, map[string]policy.Pos{}, tiesOf(c) // mounts by directory and by name
-		for _, m := range mountsOf(c) {
-			mounts[m.directory], mounts[m.id] = append(mounts[m.directory], m), []mounted{m}
-		}
-		for _, w := range fullResources(c) {
-			if isService(w) && mounts[w.id] == nil {
-				services[w.id] = w.written.Pos
-			}
-		}
-		for _, m := range before {
-			later, successors := false, slices.Concat(mounts[m.id], mounts[m.directory])
-			for _, r := range primitives(*topResource(d.opt.InForce, m.top)) {
-				carries := func(s mounted) bool { return s.cloned || ties.place.same(r.ID, s.id) }
-				if pos, stays := services[r.ID]; later && stays && !slices.ContainsFunc(successors, carries) {
-					out = append(out, objection{
-						key: "unmounted " + m.id, pos: pos, title: "Without its file system", mild: true,
-						text: fmt.Sprintf("%q may run without %q after this change: in %s it would read and write the node's own disk", r.ID, m.id, m.directory),
-					})
-					break
-				}
-				later = later || r.ID == m.id
-			}
-		}
-		return out
-	})
-}
-
 // below finds the file system in which a folder lies.
 func below(at map[string]mounted, folder string) (mounted, bool) {
 	for ; path.IsAbs(folder) && folder != "/"; folder = path.Dir(folder) {
@@ -161,7 +125,7 @@ func mountsOf(c *policy.Config) []mounted {
 			case "directory":
 				m.directory, m.pos = path.Clean(value), w.at(theirs)
 			case "device":
-				m.source = path.Clean(value)
+				m.source, m.device = path.Clean(value), value
 			case "fstype":
 				binds = binds || slices.Contains([]string{"bind", "rbind", "none"}, value)
 			case "options":
