@@ -36,6 +36,7 @@ type Agent struct {
 	table *mountNotifier
 
 	traces *traces
+	hidden hiddenWriters
 
 	mu     sync.Mutex
 	locks  map[string]chan struct{}

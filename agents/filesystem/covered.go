@@ -43,7 +43,7 @@ func (t table) writerBelow(directory string) error {
 		}
 		theirs, open := look(link)
 		ours, there := look(name)
-		return open && there && ours.Mnt_id == here.Mnt_id && theirs.Ino == ours.Ino && theirs.Dev_major == ours.Dev_major && theirs.Dev_minor == ours.Dev_minor
+		return open && there && ours.Mnt_id == here.Mnt_id && theirs.Ino == ours.Ino && sameDevice(theirs, ours)
 	}
 	for _, pid := range processes() {
 		if how := writes(pid, below); how != "" {
@@ -76,6 +76,10 @@ func writes(pid int, among func(link string) bool) string {
 		}
 	}
 	return ""
+}
+
+func sameDevice(a, b unix.Statx_t) bool {
+	return a.Dev_major == b.Dev_major && a.Dev_minor == b.Dev_minor
 }
 
 func isEmpty(dir string) bool {

@@ -1,8 +1,11 @@
 package filesystem
 
 import (
+	"fmt"
+	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
 )
@@ -32,4 +35,26 @@ func TestNothingIsMountedOverAWriter(t *testing.T) {
 		expectRun(t, a, req, agents.Start, "ok")
 		expectRun(t, a, req, agents.Stop, "ok")
 	}
+}
+
+func TestAWriterUnderTheMountIsNamed(t *testing.T) {
+	a, req := New(DefaultConfig()), tmpfs(t)
+	early, err := os.OpenRoot(req.Params["directory"])
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer early.Close()
+	expectRun(t, a, req, agents.Start, "ok")
+	recurring := req
+	recurring.Interval = time.Second
+	cmd, ended := process(t, fmt.Sprintf("for d in /proc/%d/fd/*; do [ \"$(readlink $d)\" = %s ] && exec 3>$d/log; done; echo; exec sleep infinity", os.Getpid(), req.Params["directory"]))
+	if r := run(a, recurring, agents.Monitor); r.Code != agents.Degraded || !strings.Contains(r.Reason, "underneath") {
+		t.Errorf("with a writer: %s", r)
+	}
+	if err := cmd.Process.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	<-ended
+	expectRun(t, a, recurring, agents.Monitor, "ok")
+	expectRun(t, a, req, agents.Stop, "ok")
 }

@@ -37,6 +37,11 @@ func (a *Agent) monitor(ctx context.Context, req agents.Request, c config) agent
 		return r
 	}
 	a.traces.see(c, s, top)
+	if req.Interval > 0 {
+		if why := a.hidden.find(c.directory, top); why != "" {
+			r = outcome.Of(agents.Degraded, "%s", why)
+		}
+	}
 	check := a.checks(req, c, s, top)
 	if check == nil {
 		return r
@@ -49,7 +54,7 @@ func (a *Agent) monitor(ctx context.Context, req agents.Request, c config) agent
 	if err := check(); err != nil {
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
-	return outcome.OK()
+	return r
 }
 
 // writtenAt is a directory on which the whole disk is mounted for writing, or "".
