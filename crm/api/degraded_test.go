@@ -58,24 +58,25 @@ func TestWhatHasFailedAndDoesNotServeIsCritical(t *testing.T) {
 		placed  on
 		want    string
 	}{
-		"a slow first start":        {"", grace, on{n1}, ""},
-		"a restart that has helped": {"monitor", passes, on{n1}, ""},
-		"one that has not":          {"monitor", grace, on{n1}, "failing true"},
-		"another instance serves":   {"monitor", grace, on{n1, n2}, ""},
-		"an ignored failure":        {"monitor", fails, on{n1}, "failing true"},
-		"of one of two instances":   {"monitor", fails, on{n1, n2}, "failing false"},
-		"of the promoted one":       {"monitor", fails, on{{Node: "n1", Role: policy.RolePromoted}, {Node: "n2", Role: policy.RoleUnpromoted}}, "failing true"},
-		"a hung one is stopped":     {"monitor", fails, on{{Node: "n1", Role: policy.RoleStarted, Failed: true}}, "down true"},
-		"it has the address":        {"monitor", fails, on{{Node: "n1", Role: policy.RoleStarted, Failed: true}, n2}, "other true"},
-		"another one has it":        {"monitor", passes, on{n1, {Node: "n2", Role: policy.RoleStarted, Failed: true}}, ""},
-		"a start is tried again":    {"start", nil, on{starting}, "down true"},
-		"it has succeeded":          {"start", nil, on{n2}, ""},
-		"stopped on purpose":        {"start", nil, on{{Role: policy.RoleStopped, Disabled: true}}, ""},
-		"a start soon after":        {"monitor", nil, on{starting}, "down true"},
-		"no primary yet":            {"monitor", nil, on{{Resource: "web:0", Node: "n1", Role: policy.RoleUnpromoted}}, "down true"},
-		"it is being promoted":      {"monitor", nil, on{{Resource: "web:0", Node: "n1", Role: policy.RolePromoted, Pending: policy.TaskPromote}}, "down true"},
-		"it is promoted":            {"monitor", nil, on{{Resource: "web:0", Node: "n1", Role: policy.RolePromoted}}, ""},
-		"a move, long after":        {"monitor", nil, on{starting}, ""},
+		"a slow first start":           {"", grace, on{n1}, ""},
+		"a restart that has helped":    {"monitor", passes, on{n1}, ""},
+		"one that has not":             {"monitor", grace, on{n1}, "failing true"},
+		"another instance serves":      {"monitor", grace, on{n1, n2}, ""},
+		"an ignored failure":           {"monitor", fails, on{n1}, "failing true"},
+		"of one of two instances":      {"monitor", fails, on{n1, n2}, "failing false"},
+		"of the promoted one":          {"monitor", fails, on{{Node: "n1", Role: policy.RolePromoted}, {Node: "n2", Role: policy.RoleUnpromoted}}, "failing true"},
+		"a hung one is stopped":        {"monitor", fails, on{{Node: "n1", Role: policy.RoleStarted, Failed: true}}, "down true"},
+		"it has the address":           {"monitor", fails, on{{Node: "n1", Role: policy.RoleStarted, Failed: true}, n2}, "other true"},
+		"it has the address, in grace": {"monitor", grace, on{n1, n2}, "other true"},
+		"another one has it":           {"monitor", passes, on{n1, {Node: "n2", Role: policy.RoleStarted, Failed: true}}, ""},
+		"a start is tried again":       {"start", nil, on{starting}, "down true"},
+		"it has succeeded":             {"start", nil, on{n2}, ""},
+		"stopped on purpose":           {"start", nil, on{{Role: policy.RoleStopped, Disabled: true}}, ""},
+		"a start soon after":           {"monitor", nil, on{starting}, "down true"},
+		"no primary yet":               {"monitor", nil, on{{Resource: "web:0", Node: "n1", Role: policy.RoleUnpromoted}}, "down true"},
+		"it is being promoted":         {"monitor", nil, on{{Resource: "web:0", Node: "n1", Role: policy.RolePromoted, Pending: policy.TaskPromote}}, "down true"},
+		"it is promoted":               {"monitor", nil, on{{Resource: "web:0", Node: "n1", Role: policy.RolePromoted}}, ""},
+		"a move, long after":           {"monitor", nil, on{starting}, ""},
 	} {
 		s := &state.State{Nodes: map[string]*state.Node{"n1": {History: map[string]*state.ResourceHistory{"web": {Records: c.records}}}}}
 		s.Config.Policy = &policy.Config{
@@ -83,6 +84,9 @@ func TestWhatHasFailedAndDoesNotServeIsCritical(t *testing.T) {
 			Constraints: []policy.Constraint{{Colocation: &policy.Colocation{Resource: "ip", With: "web", Score: "INFINITY"}}},
 		}
 		b := &statusBuilder{now: now, state: s, unusual: s, out: &Status{}, placed: map[string][]policy.Placement{"web": c.placed, "ip": {n1}}}
+		if story == "another instance serves" || story == "of one of two instances" {
+			b.placed["ip"] = on{n2}
+		}
 		b.decision = &control.Decision{Plan: &policy.Plan{}}
 		promotable := c.placed[0].Resource == "web:0"
 		if promotable {

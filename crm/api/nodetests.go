@@ -90,7 +90,7 @@ func (t nodeTest) failing(st *state.State) map[string]string {
 	return out
 }
 
-// failedTests names the resources that move to a node which fails their test, from one that does not.
+// failedTests names the resources that move to a node which fails their test or their clone's check, from one that does not.
 func failedTests(st *state.State, moves []Movement) (out []string) {
 	for _, t := range nodeTests(st.Config.Policy) {
 		failing, parts := t.failing(st), state.Descendants(state.FindResource(st.Config.Policy, t.resource))
@@ -101,6 +101,9 @@ func failedTests(st *state.State, moves []Movement) (out []string) {
 				break
 			}
 		}
+	}
+	if len(out) == 0 {
+		return toFailingInstances(st, moves)
 	}
 	return out
 }

@@ -53,7 +53,7 @@ func (b *statusBuilder) outagesOf(name string, failures []Failure) []Finding {
 			served = true
 		}
 	}
-	switch held, node := b.withFailedInstance(name); {
+	switch held, node := b.withFailedInstance(name, failing); {
 	case served && !promoted && held != "":
 		return []Finding{{
 			Kind: FindingOther, Critical: true, Resource: name, Node: node, Since: last.At,
@@ -77,10 +77,10 @@ func (b *statusBuilder) outagesOf(name string, failures []Failure) []Finding {
 
 // withFailedInstance finds a single resource that must run with a primitive's clone, and is where that has failed, or
 // waits for its recovery. The clients of such an address reach no other instance.
-func (b *statusBuilder) withFailedInstance(name string) (resource, node string) {
+func (b *statusBuilder) withFailedInstance(name string, failing []Finding) (resource, node string) {
 	c := b.state.Config.Policy
 	for _, failed := range b.placed[name] {
-		if !running(failed) || !failed.Failed {
+		if !running(failed) || !failed.Failed && !slices.ContainsFunc(failing, func(f Finding) bool { return f.Node == failed.Node }) {
 			continue
 		}
 		for _, tie := range state.Ties(c) {
@@ -88,8 +88,8 @@ func (b *statusBuilder) withFailedInstance(name string) (resource, node string) 
 				continue
 			}
 			for _, part := range sortedKeys(state.Descendants(state.FindResource(c, tie.Resource))) {
-				if at := b.placed[part]; len(at) == 1 && (at[0].Node == failed.Node || !running(at[0]) && !at[0].Disabled) {
-					return part, failed.Node
+				if at := b.placed[part]; len(at) == 1 && (at[0].Node == failed.Node || failed.Failed && !running(at[0]) && !at[0].Disabled) {
+					return tie.Resource, failed.Node
 				}
 			}
 		}

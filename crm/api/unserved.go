@@ -58,11 +58,11 @@ func balances(st *state.State) (found bool) {
 	return found
 }
 
-// refuseUnservedReturn refuses the end of a standby or ban after which a preferred node takes a virtual server back
+// refuseUnservedReturn refuses the end of a standby or ban after which a preferred node takes a service back
 // and serves nobody, unless it is forced. Commands that cannot be planned have their error elsewhere.
 func (s *Server) refuseUnservedReturn(ctx context.Context, force bool, cmds ...state.Command) (err error) {
 	st, now, last := s.backend.State(), time.Now(), len(cmds)-1
-	if force || !balances(st) {
+	if force {
 		return nil
 	}
 	for _, cmd := range cmds[:last] {
@@ -76,6 +76,9 @@ func (s *Server) refuseUnservedReturn(ctx context.Context, force bool, cmds ...s
 	}
 	if why := s.unservedAfter(ctx, f.to, f.before.Plan.Placement, f.after.Plan.Placement, now); why != "" {
 		return errorf(Unsafe, "%s (-F does it all the same)", why)
+	}
+	if why := toFailingInstances(f.to, f.moves); len(why) > 0 {
+		return errorf(Unsafe, "%s (-F does it all the same)", strings.Join(why, "; "))
 	}
 	return f.unservedError()
 }

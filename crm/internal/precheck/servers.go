@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
@@ -238,11 +239,27 @@ func Arriving(st *state.State, now time.Time, addresses map[string][]string, res
 func (r *Round) NonePasses() string {
 	for _, t := range r.serverTrials {
 		verdicts, texts := t.verdicts()
-		if !slices.Contains(slices.Collect(maps.Values(verdicts)), balance.Verdict{Good: true}) {
+		if !t.awaitsAddress(r.state.Config.Policy) && !slices.Contains(slices.Collect(maps.Values(verdicts)), balance.Verdict{Good: true}) {
 			return strings.Join(texts, "; ")
 		}
 	}
 	return ""
+}
+
+// awaitsAddress reports whether the node has no route to the servers, and an address of the cluster is in their network.
+func (t *serverTrial) awaitsAddress(c *policy.Config) (found bool) {
+	if !slices.ContainsFunc(t.answers, func(a check.Answer) bool { return strings.Contains(a.Text, syscall.ENETUNREACH.Error()) }) {
+		return false
+	}
+	state.EachResource(c, func(res *policy.Resource) {
+		for _, set := range res.Params {
+			for _, p := range set.Pairs {
+				network, err := netip.ParsePrefix(p.Value)
+				found = found || p.Name == "ip" && err == nil && slices.ContainsFunc(t.members, func(m balance.Server) bool { return network.Contains(m.Address) })
+			}
+		}
+	})
+	return found
 }
 
 // ownAddresses are those of the nodes and of a configuration's resources.

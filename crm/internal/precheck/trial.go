@@ -113,8 +113,8 @@ func (r *Round) takeTrial(node string, q Question, a Answer) {
 	}
 }
 
-// failedTrials tells of the new checks that did not pass. If the change touches resources as
-// well, it may be what makes them pass, so they are only warned of.
+// failedTrials tells of the new checks that did not pass. If the change touches resources other
+// than virtual servers, it may be what makes them pass, so they are only warned of.
 func (r *Round) failedTrials() []Finding {
 	var out []Finding
 	for _, t := range r.trials {
@@ -125,7 +125,7 @@ func (r *Round) failedTrials() []Finding {
 		if t.answer.Unable {
 			f.Text = t.answer.String() + "; " + t.resource + " would go unchecked"
 		}
-		if len(r.cases) == 0 {
+		if !slices.ContainsFunc(r.order, func(name string) bool { return r.cases[name].Agent.Type != state.VirtualServerType }) {
 			f.Weight = Lack
 		}
 		out = append(out, f)
