@@ -61,7 +61,13 @@ func TestValidate(t *testing.T) {
 	h.Add(fake.Unit{Name: "nginx.service", FileState: "enabled"})
 	h.Add(fake.Unit{Name: "web.service", Program: "/bin/sh"})
 	h.Add(fake.Unit{Name: "gone.service", Program: "/usr/sbin/gone"})
+	type file struct {
+		Path     string
+		Optional bool
+	}
+	h.Add(fake.Unit{Name: "env.service", Properties: map[string]any{"EnvironmentFiles": []file{{"/etc/no-extras", true}, {"/run/not-yet", false}, {"/etc/no-settings", false}}}})
 	for unit, want := range map[string]string{
+		"env":           "not installed: unit env.service reads /etc/no-settings, which is not there on this node",
 		"web":           "ok",
 		"nginx.service": "ok: nginx.service is started at boot (enabled), outside the cluster; run: systemctl disable nginx.service",
 		"gone":          "not installed: unit gone.service starts /usr/sbin/gone, which is not there on this node",

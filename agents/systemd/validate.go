@@ -84,6 +84,27 @@ func (a *Agent) program(ctx context.Context, u unit) agents.Result {
 			return r
 		}
 	}
+	return a.environment(ctx, u)
+}
+
+// environment says whether the files are there that a service must read, see EnvironmentFile= in systemd.exec(5). Only
+// those in /etc count: others may be written for each start.
+func (a *Agent) environment(ctx context.Context, u unit) agents.Result {
+	var files [][]any // the path, and whether it is optional
+	err := a.do(ctx, func(l *link) error {
+		return l.getAll(ctx, u.path, []property{{interfaces[".service"], "EnvironmentFiles", &files}})
+	})
+	if err != nil {
+		return outcome.OK() // a start will tell
+	}
+	for _, f := range files {
+		file, _ := f[0].(string)
+		if found, _ := filepath.Glob(file); len(found) == 0 && f[1] == false && strings.HasPrefix(file, "/etc/") {
+			r := outcome.Of(agents.ErrInstalled, "unit %s reads %s, which is not there on this node", u.name, file)
+			r.Absent = file
+			return r
+		}
+	}
 	return outcome.OK()
 }
 
