@@ -95,17 +95,26 @@ func (c config) network(i iface) (netip.Prefix, bool) {
 	return best, ok
 }
 
-// belongs names the interface with the network of the address, where another one is configured
-// without a word on its network.
+// belongs names the interface with the network of the address, where another one is configured.
+// An address that stands alone may be anywhere.
 func (c config) belongs(table []iface) string {
-	if c.iface == "" || c.prefix >= 0 || c.ip.IsLinkLocalUnicast() {
+	if i := indexOf(table, c.iface); c.prefix == c.ip.BitLen() || i >= 0 && table[i].loopback() {
+		return ""
+	}
+	return c.otherHome(table)
+}
+
+// otherHome is the interface with the network of the address, unless the configured one has that too.
+func (c config) otherHome(table []iface) string {
+	c.prefix = -1
+	if c.iface == "" || c.ip.IsLinkLocalUnicast() {
 		return ""
 	}
 	for _, i := range table {
 		if i.name != c.iface {
 			continue
 		}
-		if _, ok := c.network(i); ok || i.loopback() {
+		if _, ok := c.network(i); ok {
 			return ""
 		}
 	}
@@ -117,6 +126,9 @@ func (c config) belongs(table []iface) string {
 }
 
 func (c config) nowhere(table []iface) error {
+	if home := c.otherHome(table); home != "" { // a similar name may be the wrong link
+		return fmt.Errorf("parameter interface: there is no %s on this node (it has %s); did you mean %q?", c.iface, strings.Join(names(table), ", "), home)
+	}
 	if c.iface != "" {
 		return fmt.Errorf("parameter interface: %w", noInterface(table, c.iface))
 	}

@@ -84,7 +84,9 @@ func TestNoAddressCutsTheNodeOff(t *testing.T) {
 		"ip=10.66.0.120/24 interface=svc0", "ip=fd77::9", "ip=192.0.2.1/24 interface=lan0",
 	} {
 		req := request(written(params))
-		expectRun(t, a, req, agents.ValidateAll, "ok")
+		if r := run(a, req, agents.ValidateAll); r.Code != agents.OK {
+			t.Errorf("%s: %s", params, r)
+		}
 		expectRun(t, a, req, agents.Start, "ok")
 		if now := ways(t); now != reached {
 			t.Errorf("%s: the other nodes are reached by %v, and were by %v", params, now, reached)
@@ -129,7 +131,7 @@ func TestNoAddressSwallowsANetwork(t *testing.T) {
 	for params, want := range map[string]string{
 		"ip=10.66.0.9/24 interface=lo": `not installed: parameter interface: with 10.66.0.9/24 on lo the node takes all of 10.66.0.0/24 for its own and can not reach the machines there any more; write interface = "svc0" and prefix = 24, or prefix = 32 to have it on lo alone`,
 		"ip=10.66.0.9/2":               "not installed: parameter prefix: with 10.66.0.9/2 on svc0 the node looks for all of 0.0.0.0/2 there and can not reach the machines there any more; write prefix = 24",
-		"ip=10.66.0.9/32 interface=lo": "ok",
+		"ip=10.66.0.9/32 interface=lo": "ok: parameter interface: the network of 10.66.0.9 is on svc0, where nobody hears that the address has moved",
 		"ip=10.66.0.9/24":              "ok",
 	} {
 		expectRun(t, a, request(written(params)), agents.ValidateAll, want)
@@ -145,7 +147,7 @@ func TestChangeOfARunningAddress(t *testing.T) {
 		"ip=10.77.0.120":                           "ok",
 		"ip=10.77.0.120 interface=lan0":            "ok",
 		"ip=10.77.0.120 interface=svc0":            "not installed: parameter interface: the network of 10.77.0.120 is on lan0 of this node, and nobody would find the address on svc0; leave the parameter out, or write prefix = 32 if that is meant",
-		"ip=10.77.0.120/32 interface=svc0":         "ok",
+		"ip=10.77.0.120/32 interface=svc0":         "ok: parameter interface: the network of 10.77.0.120 is on lan0, where nobody hears that the address has moved",
 		"ip=10.77.0.120 interface=lan1":            `not installed: parameter interface: there is no lan1 on this node (it has lo, lan0, svc1, svc0); did you mean "lan0"?`,
 		"ip=10.77.0.120/24 interface=lo":           "not configured: parameter interface: with 10.77.0.120/24 on lo the node takes all of 10.77.0.0/24 for its own and " + lost + theLan + "lo alone",
 		"ip=10.77.0.120 interface=lan0 label=web0": `ok: parameter label: "web0" does not begin with the interface's name; ifconfig and others expect a label such as "lan0:1"`,

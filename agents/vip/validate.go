@@ -29,15 +29,15 @@ func (a *Agent) validate(_ context.Context, c *claim, cfg config) agents.Result 
 		r.Lasting = true
 		return r
 	}
-	if other := cfg.belongs(table); other != "" {
-		r := outcome.Of(agents.ErrInstalled, "parameter interface: the network of %s is on %s of this node, and nobody would find the address on %s; leave the parameter out, or write prefix = %d if that is meant", cfg.ip, other, cfg.iface, cfg.ip.BitLen())
-		r.Lasting = true
-		return r
-	}
 	if !s.held && s.iface.name != "" {
 		if r := a.isolates(cfg, s.place, table); r.Code != agents.OK {
 			return r
 		}
+	}
+	if other := cfg.belongs(table); other != "" {
+		r := outcome.Of(agents.ErrInstalled, "parameter interface: the network of %s is on %s of this node, and nobody would find the address on %s; leave the parameter out, or write prefix = %d if that is meant", cfg.ip, other, cfg.iface, cfg.ip.BitLen())
+		r.Lasting = true
+		return r
 	}
 	if r := cfg.validateMAC(s); r.Code != agents.OK {
 		return r
@@ -74,6 +74,9 @@ func (c config) doubts(s spot) []string {
 	}
 	if c.label != "" && !strings.HasPrefix(c.label, name) {
 		doubt("parameter label: %q does not begin with the interface's name; ifconfig and others expect a label such as %q", c.label, name+":1")
+	}
+	if home := c.otherHome(s.table); home != "" {
+		doubt("parameter interface: the network of %s is on %s, where nobody hears that the address has moved", c.ip, home)
 	}
 	if s.isNetwork(c.ip) {
 		doubt("parameter ip: %s is the address of the network itself, which older machines do not talk to", c.ip)
