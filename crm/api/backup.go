@@ -124,8 +124,8 @@ func unknownPrimaries(omitted []string, c *policy.Config) (notes []string) {
 	}
 	state.EachResource(c, func(r *policy.Resource) {
 		if state.IsBuiltInDatabase(r) && slices.Contains(omitted, r.Type+"-"+r.ID) {
-			notes = append(notes, "this cluster does not know the last primary of "+r.ID+`: if several nodes have data, only the one that first = "NODE" names is promoted; `+
-				"name the node that was primary last, or its later commits can be lost")
+			notes = append(notes, "this cluster does not know the last primary of "+r.ID+`: only the node that first = "NODE" names is promoted; `+
+				"join all nodes and name the one that was primary last, or its later commits can be lost")
 		}
 	})
 	return append(notes, "these records of replication are not restored, since the data may be newer: "+strings.Join(omitted, ", "))

@@ -11,7 +11,8 @@ import (
 // be down or unreachable, and cloned machines even share the database's identifier. So each node says
 // in an attribute whether its data folder holds a database.
 //
-// Invariant: unless the parameter first names a node, the first primary is the only node with data.
+// Invariant: unless the parameter first names a node, the first primary is the only node with data, and no other
+// cluster has replicated that.
 
 // Values of the attribute NAME-data.
 const (
@@ -49,6 +50,8 @@ func (i Instance) NotFirst() string {
 	}
 	if system := MemberOf(i.Data); system != "" && i.Cluster.Attribute("", i.Known(system)) != "" {
 		return ""
+	} else if system != "" { // a node with newer data may not even have joined yet
+		return fmt.Sprintf("an earlier cluster has replicated this data, and this one does not know the last primary: once all nodes have joined, name it with 'crm resource param %s set first NODE'", i.Name)
 	}
 	var filled, unknown []string
 	for _, n := range i.Cluster.Nodes() {
@@ -61,8 +64,6 @@ func (i Instance) NotFirst() string {
 		}
 	}
 	switch {
-	case len(filled) > 0 && MemberOf(i.Data) != "":
-		return fmt.Sprintf("an earlier cluster has replicated this data, and this one does not know the last primary: name it with 'crm resource param %s set first NODE'", i.Name)
 	case len(filled) > 0:
 		return fmt.Sprintf("there has been no primary yet, and there is also a database on %s: only one node may have data. "+
 			"Do not empty a folder while its server runs. If the data of %s does not count, %s", strings.Join(filled, ", "), i.Node, i.HowToCopy())
