@@ -8,8 +8,10 @@ import (
 )
 
 // A stop or a notification is slow once it has taken slowStop and a quarter of its timeout. Every operation
-// is slow after slowAtLast: a start that hangs serves nobody, and has not failed until its timeout.
+// is slow after slowAtLast: a start that hangs serves nobody, and has not failed until its timeout. A probe, or the stop
+// of a restart, is slow after slowOutage: a cleanup or a new daemon may have forgotten the failure that would tell of the outage.
 const (
+	slowOutage = 5 * time.Second
 	slowStop   = 10 * time.Second
 	slowAtLast = 30 * time.Second
 )
@@ -30,6 +32,11 @@ func (b *statusBuilder) slowOperations() {
 		what, slow := mayBeSlow[op.Action.Task], slowAtLast
 		if op.Action.Task == policy.TaskStop || op.Action.Task == policy.TaskNotify {
 			slow = min(slow, max(slowStop, limit/4))
+		}
+		if op.Action.Task == policy.TaskMonitor && op.Action.IntervalMS == 0 {
+			what, slow = "probe", slowOutage
+		} else if op.Action.Task == policy.TaskStop && op.Returns {
+			slow = slowOutage
 		}
 		if n := b.state.Nodes[op.Node]; what == "" || n == nil || n.Phase != state.PhaseMember || b.now.Sub(began) < slow {
 			continue

@@ -22,3 +22,17 @@ func TestASlowStopOrStartIsAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestAHangingProbeOrRestartIsSoonAWarning(t *testing.T) {
+	began := time.Date(2026, 1, 1, 3, 0, 0, 0, time.UTC)
+	st := &state.State{Nodes: map[string]*state.Node{"n1": {Phase: state.PhaseMember}}, Pending: map[string]*state.Operation{
+		"1.0": {Node: "n1", At: began.UnixMilli(), Returns: true, Action: policy.Action{Task: policy.TaskStop, Resource: "web", TimeoutMS: 100_000}},
+		"1.1": {Node: "n1", At: began.UnixMilli(), Action: policy.Action{Task: policy.TaskMonitor, Resource: "db", TimeoutMS: 100_000}},
+	}}
+	for after, want := range map[time.Duration]int{4 * time.Second: 0, 5 * time.Second: 2} {
+		b := &statusBuilder{cluster: Cluster{Quorum: true}, state: st, now: began.Add(after), out: &Status{}}
+		if b.slowOperations(); len(b.warnings) != want {
+			t.Errorf("after %v: %q", after, b.warnings)
+		}
+	}
+}
