@@ -112,3 +112,16 @@ func TestAVirtualServerThatIsLeftBehindIsCritical(t *testing.T) {
 		t.Errorf("%v %+v", err, st.Reasons)
 	}
 }
+
+func TestTheStopOfAVirtualServerAloneSaysWhatClientsSee(t *testing.T) {
+	_, c, text := withBalancer(t, twoServers)
+	next := document(text + "resource \"vip\" \"ip\" { ip = \"10.0.0.100\" }\n")
+	next.Base = 1
+	if _, err := c.Commit(t.Context(), next); err != nil {
+		t.Fatal(err)
+	}
+	dry, err := c.Resource(t.Context(), "lb", "stop", ResourceRequest{}, true)
+	if err != nil || !strings.Contains(strings.Join(dry.Plan.Resets, ""), "stops while its address stays") {
+		t.Errorf("got %+v, %v", dry, err)
+	}
+}

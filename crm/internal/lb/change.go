@@ -57,6 +57,9 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 	state.EachResource(with.State.Config.Policy, func(r *policy.Resource) {
 		s, ok := with.service(r)
 		if !ok || len(with.Nodes[r.ID]) == 0 {
+			if ok && len(without.Nodes[r.ID]) > 0 && without.addressStays(s, actions) {
+				e.Resets = append(e.Resets, r.ID+" stops while its address stays, which resets its connections and refuses new ones")
+			}
 			return
 		}
 		id, old := without.predecessor(r.ID, s)
