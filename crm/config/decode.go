@@ -94,6 +94,7 @@ func Decode(set Set, opt Options) (*Decoded, Diagnostics) {
 	d.lintNested()
 	d.lintOnMounts()
 	d.lintRemovedMounts()
+	d.lintTrackers()
 	d.lintBoards()
 	d.lintPlugs()
 	for key := range d.masked {

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
@@ -13,7 +14,7 @@ import (
 // A mistyped tracked script fails on all nodes, and the addresses that need it stop. So a script that
 // a change brings is tried, if something runs that would need it.
 //
-// Invariant: a change that only adds or alters trackers is refused if such a script passes on no
+// Invariant: a change that only adds or alters trackers and virtual servers is refused if such a script passes on no
 // node, unless forced.
 
 // longestScript is the timeout, in seconds, beyond which nobody waits for a trial.
@@ -43,9 +44,10 @@ func (r *Round) tryTrackedScripts(before, after *policy.Config, known func(resou
 				continue
 			}
 			env, old := trackerEnvironment(c.Agent, questions[i].Params), trackerEnvironment(c.Agent, known(questions[i].Resource, node))
-			seconds, _ := strconv.ParseFloat(env["TIMEOUT"], 64)
-			script, ok := trackedScript(env, map[string]string{"timeout": env["TIMEOUT"] + "s", "interval": "1m"})
-			if ok && seconds <= longestScript && (env["SCRIPT"] != old["SCRIPT"] || env["RUN_AS"] != old["RUN_AS"]) {
+			timeout := strings.TrimSuffix(env["TIMEOUT"], "s")
+			seconds, _ := strconv.ParseFloat(timeout, 64)
+			script, ok := trackedScript(env, map[string]string{"timeout": timeout + "s", "interval": "1m"})
+			if ok && seconds <= longestScript && (env["SCRIPT"] != old["SCRIPT"] || env["RUN_AS"] != old["RUN_AS"] || env["TIMEOUT"] != old["TIMEOUT"]) {
 				r.Questions[node] = append(questions, Trial(name, check.Text(script), check.Target{}))
 			}
 		}
@@ -83,7 +85,7 @@ func (r *Round) takeScriptTrial(node string, q Question, a Answer) {
 // failedScripts tells of the scripts that failed where their needer runs.
 func (r *Round) failedScripts() (out []Finding) {
 	onlyTrackers := !slices.ContainsFunc(r.order, func(name string) bool {
-		return trackerEnvironment(r.cases[name].Agent, r.cases[name].Params)["ATTRIBUTE"] == ""
+		return trackerEnvironment(r.cases[name].Agent, r.cases[name].Params)["ATTRIBUTE"] == "" && r.cases[name].Agent.Type != state.VirtualServerType
 	})
 	for _, t := range r.scriptTrials {
 		there, answered := t.answers[t.on]

@@ -13,7 +13,7 @@ import (
 // The address runs on n1, and needs the script of chk.
 func TestAChangedTrackedScriptIsTried(t *testing.T) {
 	with := func(environment string) *policy.Config {
-		params := []policy.NVSet{{Pairs: []policy.Pair{{Name: "environment", Value: environment + " ATTRIBUTE=chk TIMEOUT=8"}}}}
+		params := []policy.NVSet{{Pairs: []policy.Pair{{Name: "environment", Value: environment + " ATTRIBUTE=chk TIMEOUT=8s"}}}}
 		fails := policy.Condition{Attribute: &policy.AttributeTest{ID: "c", Attribute: "chk", Operation: "ne", Value: "passes"}}
 		return &policy.Config{
 			Resources: []policy.Resource{
