@@ -105,14 +105,16 @@ func (a *Agent) background(work func()) bool {
 	return true
 }
 
-// handOver runs what follows a stop in the background.
-func (a *Agent) handOver(follow func(context.Context)) {
+// handOver runs what follows a stop in the background. The result ends that early.
+func (a *Agent) handOver(follow func(context.Context)) context.CancelFunc {
+	ctx, end := context.WithCancel(a.life)
 	done := make(chan struct{})
 	a.mu.Lock()
 	a.handOvers = append(a.handOvers, done)
 	a.mu.Unlock()
 	work := func() {
-		follow(a.life)
+		follow(ctx)
+		end()
 		close(done)
 		a.mu.Lock()
 		defer a.mu.Unlock()
@@ -121,6 +123,7 @@ func (a *Agent) handOver(follow func(context.Context)) {
 	if !a.background(work) {
 		work() // at once, since a.life has ended
 	}
+	return end
 }
 
 // AwaitHandOvers waits, for ten seconds at most, until the clients of stopped virtual servers no longer need this
@@ -185,6 +188,9 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 			defer r.release()
 		}
 		result := op(r, s)
+		if req.Action == agents.Start && result.Code == agents.OK && r.unseal != nil {
+			r.unseal()
+		}
 		if req.Action == agents.Monitor && req.Interval == 0 && result.Code == agents.NotRunning && problems == nil {
 			return r.probed(s, result)
 		}

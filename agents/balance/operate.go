@@ -30,6 +30,10 @@ type resource struct {
 	applied    atomic.Pointer[table.Table]   // the director's, for those who do not hold the lock
 	unrepaired atomic.Pointer[harm]          // what the director has found and may not repair, for the same; nil: nothing
 	silence    atomic.Pointer[silentServers] // for the same
+
+	// unseal removes the table that its last stop has left. That would drop what other virtual servers adopt
+	// from the same servers when they return too.
+	unseal func()
 }
 
 // harm is what somebody has done to a table.
@@ -214,7 +218,9 @@ func (r *resource) remove(last table.Table) error {
 		return r.agent.lvs.Remove(r.name, last)
 	}
 	follow, err := r.agent.nft.Leave(r.name, last)
-	r.agent.handOver(follow)
+	if end := r.agent.handOver(follow); last.Return == table.Route {
+		r.unseal = end
+	}
 	return err
 }
 
