@@ -438,3 +438,21 @@ func TestARepairDoesNotTurnAReloadIntoARestart(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestAMoveTellsOfServersThatTwoVirtualServersShare(t *testing.T) {
+	for port, want := range map[string]bool{"80": true, "81": false} {
+		_, c, _ := withBalancer(t, twoServers+`
+  return  = "route"
+  prefers = { n1 = 100 }
+}
+resource "virtual_server" "other" {
+  address = "10.0.0.101"
+  listen  = "tcp:80"
+  return  = "route"
+  server "a" { address = "10.0.1.1:`+port+`" }`)
+		dry, err := c.Node(t.Context(), "n1", "standby", NodeRequest{Force: true}, true)
+		if err != nil || strings.Contains(strings.Join(dry.Plan.Resets, ""), "downloads may hang") != want {
+			t.Errorf("port %s: %+v, %v", port, dry, err)
+		}
+	}
+}

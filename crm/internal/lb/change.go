@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -54,6 +55,7 @@ type Effects struct {
 
 // Compare tells the effects of a change from the outlooks without and with it, and from the actions that it adds.
 func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
+	ways := sync.OnceValue(with.waysTo)
 	state.EachResource(with.State.Config.Policy, func(r *policy.Resource) {
 		s, ok := with.service(r)
 		if !ok || len(with.Nodes[r.ID]) == 0 {
@@ -82,6 +84,9 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 			e.Resets = append(e.Resets, restartResets(id, old, without.members(old), without.Settings(id))...)
 			if old.Adopts() {
 				e.Adopted = append(e.Adopted, id)
+				if text := with.sharedPort(id, s, ways()); text != "" {
+					e.Resets = append(e.Resets, text)
+				}
 			}
 		}
 		if gone := c.waysBackGone(); old.Adopts() && s.Adopts() && gone != "" {
