@@ -109,12 +109,22 @@ func (s *Server) postRestore(r *http.Request) (any, error) {
 	doubts := s.doubtsAbout(r.Context(), cmd)
 	change, err := s.change(r, cmd, "", "restored "+b.String())
 	if out, ok := change.(*Change); ok {
-		out.Notes = slices.Concat(out.Notes, doubts, unknownPrimaries(omitted, dec.Policy), notRestored(saved, now, dec.Policy), endedByRestore(saved, now, time.Now()))
+		out.Notes = slices.Concat(out.Notes, doubts, notJoinedYet(saved, now, b.ID != s.backend.Cluster().ID), unknownPrimaries(omitted, dec.Policy), notRestored(saved, now, dec.Policy), endedByRestore(saved, now, time.Now()))
 		if out.Plan != nil {
 			out.Plan.Changes, out.Plan.Diagnostics = config.Diff(s.decodeInForce(), dec), diags
 		}
 	}
 	return change, err
+}
+
+// notJoinedYet warns of the backup's nodes that a rebuilt cluster lacks. It neither probes nor fences them.
+func notJoinedYet(saved, now *state.State, rebuilt bool) []string {
+	absent := slices.DeleteFunc(sortedKeys(saved.Nodes), func(name string) bool { return now.Nodes[name] != nil })
+	if !rebuilt || len(absent) == 0 {
+		return nil
+	}
+	return []string{"not online in this cluster yet: " + strings.Join(absent, ", ") + ". Resources start as soon as a node is, even if the plan lists none. " +
+		"WHAT STILL RUNS ON THE OTHERS THEN RUNS TWICE: join them first, or switch them off"}
 }
 
 // unknownPrimaries tells of the records of replication that only the backup has, as in a new cluster.

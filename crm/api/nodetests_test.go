@@ -125,3 +125,15 @@ func TestTheStopOfAVirtualServerAloneSaysWhatClientsSee(t *testing.T) {
 		t.Errorf("got %+v, %v", dry, err)
 	}
 }
+
+func TestAStandbyInMaintenanceIsJudgedByWhatFollows(t *testing.T) {
+	for result, refused := range map[string]bool{"yes": false, "no": true} {
+		_, c := withResults(t, testedFront, "yes", result)
+		if _, err := c.Maintenance(t.Context(), MaintenanceRequest{}, false); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := c.Node(t.Context(), "n1", "standby", NodeRequest{}, true); (err != nil) != refused || refused && !strings.Contains(err.Error(), "after the maintenance") {
+			t.Errorf("n2 says %s: %v", result, err)
+		}
+	}
+}

@@ -52,7 +52,7 @@ func newClusterRestore(app *App) *cobra.Command {
 		Long: `Put a backup into force, here or in a new cluster: its configuration takes the place
 of the present one, and so does what was asked of nodes and resources. What changes,
 and what the cluster will do, is shown first. Nodes do not come with a backup: let
-them join before, or restore once more when they have, for their settings.`,
+them join before. What still runs on a node that has not joined would run twice.`,
 		Example: "  crm cluster restore /root/prod.backup\n  gpg -d prod.gpg | crm -y cluster restore -",
 		Args:    takes(1, 1, "a file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
