@@ -21,6 +21,10 @@ func (k *checker) loops() {
 	firstMember, groupOf := map[string]string{}, map[string]*Resource{}
 	for i := range k.cfg.Resources {
 		addGroupOrder(&k.cfg.Resources[i], orders, firstMember)
+		if r := &k.cfg.Resources[i]; r.Kind == Clone { // an instance starts before it is promoted
+			key := TaskPromote + " " + r.ID
+			orders[key] = append(orders[key], bond{r.ID, key, TaskStart + " " + r.ID, r.Pos})
+		}
 		addGroupPlaces(&k.cfg.Resources[i], together, groupOf)
 	}
 	for _, x := range k.cfg.Constraints {

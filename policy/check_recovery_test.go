@@ -26,3 +26,18 @@ func TestALoopThatOnlyARecoveryMeets(t *testing.T) {
 		}
 	}
 }
+
+func TestALoopThroughAPromotion(t *testing.T) {
+	for first, loops := range map[string]int{"ip": 1, "disk": 0} {
+		found := OrderLoops(&Config{
+			Resources: []Resource{{ID: "db", Kind: Clone}, {ID: "ip", Kind: Primitive}, {ID: "disk", Kind: Primitive}},
+			Constraints: []Constraint{
+				{Order: &Order{ID: "a", First: "db", FirstAction: TaskPromote, Then: "ip", ThenAction: TaskStart}},
+				{Order: &Order{ID: "b", First: first, Then: "db"}},
+			},
+		})
+		if len(found) != loops {
+			t.Errorf("after %s: %v", first, found)
+		}
+	}
+}
