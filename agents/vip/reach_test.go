@@ -84,9 +84,11 @@ func TestNoAddressCutsTheNodeOff(t *testing.T) {
 		"ip=10.66.0.120/24 interface=svc0", "ip=fd77::9", "ip=192.0.2.1/24 interface=lan0",
 	} {
 		req := request(written(params))
-		if r := run(a, req, agents.ValidateAll); r.Code != agents.OK {
-			t.Errorf("%s: %s", params, r)
+		want := "ok"
+		if req.Params["ip"] == "10.77.0.120/32" {
+			want = "ok: parameter interface: the network of 10.77.0.120 is on lan0, where nobody hears that the address has moved"
 		}
+		expectRun(t, a, req, agents.ValidateAll, want)
 		expectRun(t, a, req, agents.Start, "ok")
 		if now := ways(t); now != reached {
 			t.Errorf("%s: the other nodes are reached by %v, and were by %v", params, now, reached)

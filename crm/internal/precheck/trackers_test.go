@@ -13,7 +13,7 @@ import (
 // The address runs on n1, and needs the script of chk.
 func TestAChangedTrackedScriptIsTried(t *testing.T) {
 	with := func(environment string) *policy.Config {
-		params := []policy.NVSet{{Pairs: []policy.Pair{{Name: "environment", Value: environment + " ATTRIBUTE=chk TIMEOUT=8s"}}}}
+		params := []policy.NVSet{{Pairs: []policy.Pair{{Name: "environment", Value: "ATTRIBUTE=chk TIMEOUT=8 " + environment}}}}
 		fails := policy.Condition{Attribute: &policy.AttributeTest{ID: "c", Attribute: "chk", Operation: "ne", Value: "passes"}}
 		return &policy.Config{
 			Resources: []policy.Resource{
@@ -25,6 +25,7 @@ func TestAChangedTrackedScriptIsTried(t *testing.T) {
 	}
 	for _, c := range []struct{ before, after, want string }{
 		{"SCRIPT=/bin/true", "SCRIPT=/bin/false", "Can not run: n1, n2: exec /bin/false: exit status 1; ip would leave n1, and run nowhere"},
+		{"SCRIPT=/bin/true", "SCRIPT=/bin/false TIMEOUT=8s", "Can not run: n1, n2: exec /bin/false: exit status 1; ip would leave n1, and run nowhere"},
 		{"SCRIPT=/bin/false", "SCRIPT=/bin/true", ""},
 		{"SCRIPT=/bin/false", "SCRIPT=/bin/false FALL=9", ""},
 	} {
