@@ -49,6 +49,7 @@ func (h *hiddenWriters) find(directory string, top *mountinfo.Info) string {
 
 func hiddenWriter(dir string) string {
 	own, ok := look(filepath.Dir(dir))
+	mounted, _ := look(dir)
 	root, _ := look("/")
 	if !ok {
 		return ""
@@ -59,7 +60,6 @@ func hiddenWriter(dir string) string {
 			return false
 		}
 		theirs, open := look(link)
-		mounted, _ := look(dir)
 		return open && sameDevice(theirs, own) && !sameDevice(theirs, mounted) && !strings.HasSuffix(name, " (deleted)")
 	}
 	for _, pid := range processes() {

@@ -23,14 +23,9 @@ func (d *decoder) lintTrackers() {
 			}
 		}
 		for _, w := range fullResources(c) {
-			words, err := program.Words(w.params["environment"])
-			if err != nil || len(words) == 0 || !strings.Contains(w.params["command"], "/run/holdfast-track-$ATTRIBUTE") {
+			env, err := program.Variables(w.params["environment"])
+			if err != nil || len(env) == 0 || !strings.Contains(w.params["command"], "/run/holdfast-track-$ATTRIBUTE") {
 				continue
-			}
-			env := map[string]string{}
-			for _, word := range words {
-				name, value, _ := strings.Cut(word, "=")
-				env[name] = value
 			}
 			why := trackerFault(env)
 			if env["ATTRIBUTE"] != w.id && (slices.Contains(tested, w.id) || !slices.Contains(tested, env["ATTRIBUTE"])) {

@@ -55,3 +55,14 @@ func Words(line string) ([]string, error) {
 	}
 	return out, nil
 }
+
+// Variables reads [Words] of the form NAME=VALUE. The last one of a name counts.
+func Variables(line string) (map[string]string, error) {
+	words, err := Words(line)
+	variables := map[string]string{}
+	for _, word := range words {
+		name, value, _ := strings.Cut(word, "=")
+		variables[name] = value
+	}
+	return variables, err
+}

@@ -14,14 +14,10 @@ import (
 
 // trackerEnvironment is that of a process. An imported tracker has ATTRIBUTE and SCRIPT in it.
 func trackerEnvironment(agent agents.Spec, params map[string]string) map[string]string {
-	env := map[string]string{}
-	if agent == (agents.Spec{Class: agents.BuiltIn, Type: "process"}) {
-		words, _ := program.Words(params["environment"]) // the agent has read it
-		for _, word := range words {
-			name, value, _ := strings.Cut(word, "=")
-			env[name] = value
-		}
+	if agent != (agents.Spec{Class: agents.BuiltIn, Type: "process"}) {
+		return nil
 	}
+	env, _ := program.Variables(params["environment"]) // the agent has read it
 	return env
 }
 

@@ -59,7 +59,7 @@ func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]
 	state.EachResource(after, func(res *policy.Resource) {
 		s, ok := lb.Service(res)
 		if ok {
-			r.trySorry(v.Director(res.ID), state.FindResource(before, res.ID), res)
+			r.trySorry(v.Director(res.ID), s, state.FindResource(before, res.ID), res)
 		}
 		if !ok || len(s.Checks) == 0 || r.serverTrialOf(res.ID) != nil {
 			return

@@ -17,9 +17,8 @@ import (
 type sorryTrial struct{ finding Finding }
 
 // trySorry asks the director of a virtual server about its sorry server, if that has changed.
-func (r *Round) trySorry(director string, before, after *policy.Resource) {
-	s, ok := lb.Service(after)
-	if !ok || director == "" || s.Sorry == nil || s.Method != "nat" || slices.ContainsFunc(s.Listen, func(l balance.Listen) bool { return l.Protocol != "tcp" }) {
+func (r *Round) trySorry(director string, s balance.Service, before, after *policy.Resource) {
+	if director == "" || s.Sorry == nil || s.Method != "nat" || slices.ContainsFunc(s.Listen, func(l balance.Listen) bool { return l.Protocol != "tcp" }) {
 		return
 	}
 	name := after.ID + "/sorry"
