@@ -97,8 +97,11 @@ func (d *Daemon) objectionsText() string {
 // node takes its resources back as soon as its probes are in, and people act on what a monitor tells.
 func (d *Daemon) publishBalancing(ctx context.Context, r state.Result) {
 	st := d.machine.State()
-	me := st.Nodes[d.name]
-	if me == nil || r.Record.Operation != policy.TaskMonitor || lb.Params(lb.View{State: st}.Find(state.BaseName(r.Resource))) == nil {
+	me, task := st.Nodes[d.name], r.Record.Operation
+	if op := st.Pending[r.Op]; op != nil { // the answer to an order, such as a probe, does not name its task
+		task = op.Action.Task
+	}
+	if me == nil || task != policy.TaskMonitor || lb.Params(lb.View{State: st}.Find(state.BaseName(r.Resource))) == nil {
 		return
 	}
 	if d.lookAtFirewall(); me.Attributes[state.ObjectionsAttribute] != d.objectionsText() || me.Attributes[state.SilentAttribute] != d.silentText() {

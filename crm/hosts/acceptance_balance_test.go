@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -235,6 +236,9 @@ func TestVirtualServer(t *testing.T) {
 	})
 	if now := holder(s, "address"); now != director {
 		t.Fatalf("the address went from %s to %s", director, now)
+	}
+	if journal := mustExec(t, c.lab, "n1", "journalctl", "-b", "-u", "holdfast"); regexp.MustCompile(`action=start .*resource=lb`).MatchString(journal) {
+		t.Fatal("n1 has had the virtual server meanwhile")
 	}
 	after("the boot of an unfit director", "n2 n3")
 	if why := crm("explain", "front", "n1"); !strings.Contains(why, "lb would not serve on n1") {
