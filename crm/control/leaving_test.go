@@ -1,6 +1,7 @@
 package control
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -64,4 +65,29 @@ func TestALeavingNodeWaitsForSlowStops(t *testing.T) {
 		w.fail("%s is %s and keeps %v", leaver, n.Phase, n.Kept)
 	}
 	w.wantRunning("a", "b", "c", "d")
+}
+
+func TestANodeThatIsLostWhileItLeavesIsFenced(t *testing.T) {
+	w := three(t, 6, cluster())
+	leaver := w.on("b")
+	w.cutHost(leaver, time.Minute)
+	w.apply(state.Command{By: leaver, Leave: &state.Leave{Node: leaver, Reason: "the daemon is stopped"}})
+	w.apply(state.Command{By: "root", Cleanup: &state.Cleanup{Node: leaver, Forget: true}})
+	w.apply(state.Command{Lost: &state.Lost{Node: leaver, Boot: w.s.Nodes[leaver].Boot}})
+	if w.run(30 * time.Second); !slices.Contains(w.fencedNodes(), leaver) {
+		w.fail("%s was not fenced, and nobody knows what runs there", leaver)
+	}
+	w.wantRunning("a", "b", "c", "d")
+}
+
+func TestAnEmptyNodeThatIsLostWhileItLeavesIsNotFenced(t *testing.T) {
+	w := three(t, 6, cluster())
+	leaver := w.on("b")
+	w.setStandby(leaver, true)
+	w.killHost(leaver)
+	w.apply(state.Command{By: leaver, Leave: &state.Leave{Node: leaver, Reason: "the daemon is stopped"}})
+	w.apply(state.Command{Lost: &state.Lost{Node: leaver, Boot: w.s.Nodes[leaver].Boot}})
+	if w.run(30 * time.Second); len(w.fencedNodes()) > 0 {
+		w.fail("fenced: %v", w.fencedNodes())
+	}
 }

@@ -175,6 +175,9 @@ func (d *daemon) fatal(err error) {
 	h.w.log(h.name, "the daemon stops: %v", err)
 	if errors.Is(err, core.ErrRemoved) {
 		h.gone = err
+		if n := h.w.truth.state.Nodes[h.name]; n != nil && n.Phase == state.PhaseMember { // it was called back meanwhile, and may have got orders
+			h.blamed = later(h.blamed, h.w.now.Add(faultGrace))
+		}
 		h.endDaemon()
 		return
 	}

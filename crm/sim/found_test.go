@@ -18,6 +18,13 @@ func TestANodeIsNotRemovedWhileItFencesTheLastOne(t *testing.T) {
 	}
 }
 
+// A stop has failed on a node that is shutting down, and an operator cleans that up while the node is being fenced.
+func TestACleanupDoesNotEndTheWaitForAFencing(t *testing.T) {
+	if r, err := Run(t.Context(), Options{Seed: 2510564, Nodes: 2, Witness: true, Duration: 30 * time.Second}); err != nil || r.Violation != nil {
+		t.Error(err, r.Violation)
+	}
+}
+
 func TestOneOfTwoSwitchesTheOtherOnAgain(t *testing.T) {
 	for story, seed := range map[string]uint64{
 		"it has taken over while it was to be fenced, and the first power-on fails": 1718304,
@@ -35,6 +42,8 @@ func TestNoFalseAlarms(t *testing.T) {
 	for story, o := range map[string]Options{
 		"a group moves much later, because a probe has banned its address": {Seed: 1403815, Nodes: 2},
 		"the same after a monitor's hard error":                            {Seed: 1413392, Nodes: 2},
+		"a node is called back while its removal is under way":             {Seed: 2496946, Nodes: 3, Duration: 30 * time.Second},
+		"the same with a slow disk":                                        {Seed: 2512668, Duration: 30 * time.Second},
 		"the fencing for a failed stop is held back for long":              {Seed: 2025776, Nodes: 2},
 		"two operators wait for the removal of one machine":                {Seed: 1418261, Nodes: 2},
 		"an order to stop the fence device waits in a frozen daemon":       {Seed: 1605259, Nodes: 3},

@@ -223,7 +223,7 @@ func (s *State) nodeState(name, devices string, inFlight []*Operation) policy.No
 		ns.InCCM, ns.Online, ns.Join, ns.Expected = &yes, &online, &member, &member
 	}
 	if n != nil {
-		ns.Attributes = n.transientAttributes(devices)
+		ns.Attributes = n.transientAttributes(devices, s.shutsDown(n))
 		ns.History, ns.Interrupted = n.history(inFlight), s.interruptedOn(name)
 		ns.Without = s.Without(name)
 	}
@@ -232,7 +232,7 @@ func (s *State) nodeState(name, devices string, inFlight []*Operation) policy.No
 
 // transientAttributes are the node's attributes that end with its boot, and what the engine
 // wants to know of it. devices are those that must unfence it.
-func (n *Node) transientAttributes(devices string) []policy.NVSet {
+func (n *Node) transientAttributes(devices string, shutsDown bool) []policy.NVSet {
 	set := policy.NVSet{ID: n.Name + "-until-reboot"}
 	add := func(name, value string) { set.Pairs = append(set.Pairs, policy.Pair{Name: name, Value: value}) }
 	for _, name := range sortedKeys(n.Attributes) {
@@ -251,7 +251,7 @@ func (n *Node) transientAttributes(devices string) []policy.NVSet {
 			}
 		}
 	}
-	if n.Leaving {
+	if shutsDown {
 		add("shutdown", strconv.FormatInt(max(n.Since/1000, 1), 10))
 	}
 	for _, key := range sortedKeys(n.Failures) {

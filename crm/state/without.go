@@ -36,6 +36,26 @@ func (s *State) Without(node string) []string {
 	return out
 }
 
+// shutsDown says whether the engine is told that a node is shutting down. It fences such a node only for what its history shows.
+//
+// Invariant: a lost node is spared only if all resources are known to be stopped there. After a cleanup or a
+// restart of the daemon, the history lacks what may still run.
+func (s *State) shutsDown(n *Node) bool {
+	if !n.Leaving || n.Phase != PhaseLost {
+		return n.Leaving
+	}
+	stopped := map[string]bool{}
+	for name, h := range n.History {
+		if !h.stoppedForCertain(name) {
+			return false
+		}
+		stopped[BaseName(name)] = true
+	}
+	all := s.Fencing[n.Name] == nil
+	eachPrimitive(s.InForce().Resources, func(r, _ *policy.Resource) { all = all && stopped[r.ID] })
+	return all
+}
+
 // stoppedForCertain says whether the last word of a history is a stop, or a probe that found nothing.
 func (h *ResourceHistory) stoppedForCertain(name string) bool {
 	return h.Last == nil && len(h.Records) > 0 && !h.mayRun(name) && !h.watched()
