@@ -18,7 +18,7 @@ import (
 type ServerRequest struct {
 	For    int64 `json:"for,omitempty"`    // drain: seconds; 0: until "ready"
 	Weight *int  `json:"weight,omitempty"` // weight; absent: as configured
-	Force  bool  `json:"force,omitempty"`  // also if no server is left for new connections
+	Force  bool  `json:"force,omitempty"`  // also if new connections would reach no server, or one that fails a check
 }
 
 // postServer drains a server, ends that, or sets its weight.
@@ -47,8 +47,13 @@ func (s *Server) postServer(r *http.Request) (any, error) {
 	if after.State, err = imagine(v.State, cmd, v.Now); err != nil {
 		return nil, err
 	}
-	if err := refuseLastServer(v, after, set, service, configured); err != nil && !req.Force {
-		return nil, err
+	if !req.Force {
+		if err := refuseLastServer(v, after, set, service, configured); err != nil {
+			return nil, err
+		}
+		if err := s.tryRotation(r.Context(), v, after, set, service); err != nil {
+			return nil, err
+		}
 	}
 	if old := v.State.Settings.Servers[set.Resource][set.Server].Drain; set.Drain != nil && set.Drain.On && set.Drain.Until == 0 && old.Holds(v.Now) && old.Until != 0 {
 		effect += ", now without a time limit"

@@ -16,7 +16,6 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/internal/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
-	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -298,11 +297,7 @@ func (s *Server) serverTrials(st *state.State, r *policy.Resource) []trial {
 	if !ok || len(service.Checks) == 0 {
 		return nil
 	}
-	t := trial{resource: r.ID, node: cmp.Or(v.Director(r.ID), s.backend.Self()), checks: check.Text(service.Checks...)}
-	for _, server := range v.Members(service) {
-		t.servers, t.targets = append(t.servers, server.Name), append(t.targets, service.Target(server))
-	}
-	return []trial{t}
+	return []trial{serverTrial(r.ID, cmp.Or(v.Director(r.ID), s.backend.Self()), service, v.Members(service))}
 }
 
 // VirtualServers describes the virtual servers in a resource, or all for "".

@@ -1,0 +1,73 @@
+package api
+
+import (
+	"context"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/lb"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/check"
+)
+
+// A verdict lags fail-after intervals behind its server. In a rolling update the server that was just restarted
+// still counts as good, so a command that sends connections to it asks it first.
+
+// fewServers is how many servers are asked at most. More than these do not all fail unnoticed.
+const fewServers = 8
+
+// tryRotation refuses a setting that leaves only servers which fail a check now, or that brings such a server in.
+func (s *Server) tryRotation(ctx context.Context, before, after lb.View, set *state.SetServer, service balance.Service) error {
+	was, is := inRotation(before.Status(set.Resource, service)), inRotation(after.Status(set.Resource, service))
+	meant := func(server balance.Server) bool { return server.Name == set.Server }
+	switch had, at := slices.ContainsFunc(was, meant), slices.IndexFunc(is, meant); {
+	case had && at < 0:
+		if why := s.allFail(ctx, before, set.Resource, service, is); why != "" {
+			return errorf(Unsafe, "without %s, no server of %s passes its checks now (%s); -F takes it out all the same", set.Server, set.Resource, why)
+		}
+	case !had && at >= 0 && len(was) > 0:
+		if why := s.allFail(ctx, before, set.Resource, service, is[at:at+1]); why != "" {
+			return errorf(Unsafe, "%s would get connections, and fails a check now (%s); repeat this when 'crm check %s' passes, or -F lets it in all the same", set.Server, why, set.Resource)
+		}
+	}
+	return nil
+}
+
+// inRotation are the servers that get new connections and have not failed.
+func inRotation(st balance.Status) (servers []balance.Server) {
+	for _, s := range st.Servers {
+		if s.InRotation && s.State != balance.Failed {
+			servers = append(servers, s.Server)
+		}
+	}
+	return servers
+}
+
+// allFail has the director check some servers once. It returns a bad answer if each gives one, or else "".
+func (s *Server) allFail(ctx context.Context, v lb.View, resource string, service balance.Service, servers []balance.Server) (why string) {
+	director := v.Director(resource)
+	if director == "" || v.Absence(director) != "" || len(service.Checks) == 0 || len(servers) == 0 || len(servers) > fewServers {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, checkLimit)
+	defer cancel()
+	failed := map[string]bool{}
+	for _, r := range s.try(ctx, serverTrial(resource, director, service, servers)) {
+		if r.Result == CheckFailed {
+			failed[r.Server], why = true, r.Server+": "+r.Answer
+		}
+	}
+	if len(failed) < len(servers) {
+		return ""
+	}
+	return discreet(v.State, []string{why})
+}
+
+// serverTrial has a node put the checks of a virtual server to some of its servers.
+func serverTrial(resource, node string, service balance.Service, servers []balance.Server) trial {
+	t := trial{resource: resource, node: node, checks: check.Text(service.Checks...)}
+	for _, server := range servers {
+		t.servers, t.targets = append(t.servers, server.Name), append(t.targets, service.Target(server))
+	}
+	return t
+}

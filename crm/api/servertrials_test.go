@@ -1,0 +1,38 @@
+package api
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/check"
+)
+
+func TestAServerThatOnlyCountsAsGoodGetsNoConnections(t *testing.T) {
+	f, c, _ := withBalancer(t, twoServers)
+	verdicts := map[string]state.Verdict{"a": {Good: true}, "b": {Good: true}}
+	f.must(t, state.Command{SetVerdicts: &state.SetVerdicts{Resource: "lb", Node: f.mustPlace(t, "lb"), Verdicts: verdicts}})
+	f.says = func(_ string, q precheck.Question) (a precheck.Answer, err error) {
+		for target := range strings.FieldsSeq(q.Params["targets"]) {
+			a.Checks = append(a.Checks, check.Answer{OK: target != "10.0.1.1:80", Text: "refused"})
+		}
+		return a, nil
+	}
+	for _, step := range []struct {
+		verb, server string
+		force        bool
+		want         string
+	}{
+		{"drain", "b", false, "without b, no server of lb passes its checks now (a: refused)"},
+		{"drain", "a", false, "<nil>"},
+		{"ready", "a", false, "a would get connections, and fails a check now"},
+		{"ready", "a", true, "<nil>"},
+		{"drain", "b", true, "<nil>"},
+		{"ready", "b", false, "<nil>"},
+	} {
+		_, err := c.SetServer(t.Context(), "lb", step.server, step.verb, ServerRequest{Force: step.force})
+		wantWords(t, fmt.Sprint(step), fmt.Sprint(err), step.want)
+	}
+}
