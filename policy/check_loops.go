@@ -27,12 +27,16 @@ func (k *checker) loops() {
 		}
 		addGroupPlaces(&k.cfg.Resources[i], together, groupOf)
 	}
+	var followers []*Colocation
 	for _, x := range k.cfg.Constraints {
 		if c := x.Order; c != nil && len(c.Sets) == 0 && (c.Kind == "" || c.Kind == "Mandatory") && (c.Score == "" || strings.TrimPrefix(c.Score, "+") == "INFINITY") {
 			first, then := either(c.FirstAction, TaskStart), either(c.ThenAction, either(c.FirstAction, TaskStart))
 			key := then + " " + c.Then
 			key = either(firstMember[key], key)
 			orders[key] = append(orders[key], bond{c.ID, key, first + " " + c.First, c.Pos})
+		}
+		if c := x.Colocation; c != nil && (c.WithRole == string(RolePromoted) || c.WithRole == "Master") && c.ResourceRole == "" && strings.TrimPrefix(c.Score, "+") == "INFINITY" {
+			followers = append(followers, c)
 		}
 		if c := x.Colocation; c != nil && len(c.Sets) == 0 && c.WithRole == "" && strings.TrimPrefix(c.Score, "+") == "INFINITY" {
 			of, g := c.Resource, groupOf[c.Resource]
@@ -47,6 +51,9 @@ func (k *checker) loops() {
 	}
 	before := len(k.problems)
 	k.loop(orders, "%s wait for each other: nothing in this loop can start; remove one of them")
+	if len(k.problems) == before {
+		k.promotionLoops(orders, followers)
+	}
 	k.recoveryLoops(orders)
 	for i := range k.problems[before:] {
 		k.problems[before+i].Grave = true
@@ -68,18 +75,34 @@ func (k *checker) recoveryLoops(orders map[string][]bond) {
 		}
 	}
 	for _, c := range awaiting {
-		reachedBy := map[string]string{}
-		for next := []string{TaskStart + " " + c.Then}; len(next) > 0; next = next[1:] {
-			for _, b := range orders[next[0]] {
-				if _, known := reachedBy[b.on]; !known && !oneWay[b.id] {
-					reachedBy[b.on], next = b.id, append(next, b.on)
-				}
-			}
-		}
-		if other, found := reachedBy[TaskStart+" "+c.First]; found {
+		if other, found := awaitedBy(orders, c.Then, oneWay)[TaskStart+" "+c.First]; found {
 			k.warnf(c.ID, c.Pos, "%s, %s wait for each other when %s has to restart: it would not be recovered; remove one of them", other, c.ID, c.First)
 		}
 	}
+}
+
+// promotionLoops warns of a clone that starts after something which runs only beside its promoted instance.
+// Agents mostly ask for a promotion only once they run.
+func (k *checker) promotionLoops(orders map[string][]bond, followers []*Colocation) {
+	for _, c := range followers {
+		if order, found := awaitedBy(orders, c.With, nil)[TaskStart+" "+c.Resource]; found {
+			k.warnf(c.ID, c.Pos, "%s, %s wait for each other at a failover: all of %s stops with %s, which runs only beside a promoted instance; turn the order round",
+				order, c.ID, c.With, c.Resource)
+		}
+	}
+}
+
+// awaitedBy returns what the start of a resource waits for, each with the order that leads there.
+func awaitedBy(orders map[string][]bond, resource string, ignored map[string]bool) map[string]string {
+	reachedBy := map[string]string{}
+	for next := []string{TaskStart + " " + resource}; len(next) > 0; next = next[1:] {
+		for _, b := range orders[next[0]] {
+			if _, known := reachedBy[b.on]; !known && !ignored[b.id] {
+				reachedBy[b.on], next = b.id, append(next, b.on)
+			}
+		}
+	}
+	return reachedBy
 }
 
 // OrderLoops returns the problems of [Check] that are loops of orders. It is cheap, and

@@ -41,3 +41,18 @@ func TestALoopThroughAPromotion(t *testing.T) {
 		}
 	}
 }
+
+func TestACloneThatWaitsForItsPrimarysAddress(t *testing.T) {
+	for then, loops := range map[string]int{TaskStart: 1, TaskPromote: 0} {
+		found := OrderLoops(&Config{
+			Resources: []Resource{{ID: "db", Kind: Clone}, {ID: "ip", Kind: Primitive}},
+			Constraints: []Constraint{
+				{Colocation: &Colocation{ID: "a", Resource: "ip", With: "db", WithRole: "Promoted", Score: "INFINITY"}},
+				{Order: &Order{ID: "b", First: "ip", Then: "db", ThenAction: then}},
+			},
+		})
+		if len(found) != loops {
+			t.Errorf("%s after the address: %v", then, found)
+		}
+	}
+}

@@ -30,6 +30,8 @@ func (d *decoder) lint() {
 	d.lintUntiedAddresses()
 	d.lintWriteAddresses()
 	d.lintLateMounts()
+	d.lintUnfencedStarts()
+	d.lintPrimaries()
 	for _, r := range d.out.Policy.Resources {
 		d.lintResource(r)
 		d.lintLoneVirtualServer(r)
@@ -262,13 +264,14 @@ func spell(v time.Duration) string {
 // sharedFilesystems keep their own order when two machines write.
 var sharedFilesystems = []string{"nfs", "nfs4", "cifs", "ceph", "glusterfs", "gfs2", "ocfs2", "none", "tmpfs", "lustre"}
 
+// writesAlone says whether a resource mounts a file system that only one machine may write.
+func writesAlone(class, agent string, params map[string]string) bool {
+	return (class == "holdfast" && agent == "filesystem" || class == "ocf" && agent == "Filesystem") &&
+		!slices.Contains(sharedFilesystems, params["fstype"]) && !slices.Contains(strings.Split(params["options"], ","), "ro")
+}
+
 func (d *decoder) lintFilesystem(r policy.Resource) {
-	if d.fenced() || !(r.Class == "holdfast" && r.Type == "filesystem" || r.Class == "ocf" && r.Type == "Filesystem") {
-		return
-	}
-	fstype, _ := value(r.Params, "fstype")
-	options, _ := value(r.Params, "options")
-	if slices.Contains(sharedFilesystems, fstype) || slices.Contains(strings.Split(options, ","), "ro") {
+	if d.fenced() || !writesAlone(r.Class, r.Type, flat(r.Params)) {
 		return
 	}
 	d.advise(r.ID, "Data at risk", "%q writes to a disk that two nodes can reach, and nothing fences: mounted twice, the file system is destroyed", r.ID)

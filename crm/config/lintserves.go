@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -32,6 +33,36 @@ func (d *decoder) lintServes() {
 						forcing: true, mild: len(now) == 0,
 					})
 				}
+			}
+		}
+		return out
+	})
+}
+
+// lintPrimaries objects to a built-in database that would have no primary, or several. Its agent starts only replicas.
+func (d *decoder) lintPrimaries() {
+	d.objectTo(func(c *policy.Config) (out []objection) {
+		all := databases(c)
+		if len(all) == 0 {
+			return nil
+		}
+		for _, top := range c.Resources {
+			parts := primitives(top)
+			at := slices.IndexFunc(parts, func(r policy.Resource) bool { return all[r.ID] })
+			if at < 0 {
+				continue
+			}
+			o := objection{key: parts[at].ID, pos: parts[at].Pos, title: "Not one primary", forcing: true}
+			if !truth(top.Meta, "promotable") {
+				o.text = fmt.Sprintf("%q is never promoted, so nobody can write to it: add promotable {}", o.key)
+			}
+			for _, name := range []string{"promoted-max", "master-max"} {
+				if most, set := value(top.Meta, name); set && most != "1" {
+					o.text = fmt.Sprintf("%s = %s: the database %q has one primary", name, most, o.key)
+				}
+			}
+			if o.text != "" {
+				out = append(out, o)
 			}
 		}
 		return out

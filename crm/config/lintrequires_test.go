@@ -1,0 +1,40 @@
+package config
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestADiskWaitsForFencing(t *testing.T) {
+	const early = `meta { requires = "quorum" }`
+	for name, x := range map[string]struct {
+		top, group, own, fstype, want string
+		refused                       bool
+	}{
+		"its own":          {own: early, fstype: "ext4", want: "mounted twice", refused: true},
+		"the group's":      {group: early, fstype: "ext4", want: "mounted twice", refused: true},
+		"the default":      {top: `defaults "resource" { requires = "nothing" }`, fstype: "xfs", want: "mounted twice", refused: true},
+		"overridden":       {group: early, own: `meta { requires = "fencing" }`, fstype: "ext4"},
+		"a network source": {own: early, fstype: "nfs", want: "may then run twice"},
+	} {
+		text := fmt.Sprintf(`%s
+		fence "fence_x" "power" { targets = ["n1"] }
+		group "g" {
+			%s
+			resource "filesystem" "fs" {
+				device    = "/dev/a"
+				directory = "/srv"
+				fstype    = %q
+				%s
+			}
+		}`, x.top, x.group, x.fstype, x.own)
+		_, found := decodeText(text, Options{ToRun: true})
+		if said := fmt.Sprint(found); found.HasErrors() != x.refused || !strings.Contains(said, x.want) || x.want == "" && strings.Contains(said, "twice") {
+			t.Errorf("%s: %v", name, found)
+		}
+		if _, found := decodeText(text, Options{ToRun: true, Force: true}); found.HasErrors() {
+			t.Errorf("%s, forced: %v", name, found)
+		}
+	}
+}
