@@ -259,5 +259,11 @@ func (s *Server) elsewhere(st *state.State, name string, from []string, now time
 			return node, nil
 		}
 	}
+	parts := state.Descendants(state.FindResource(st.Config.Policy, name))
+	for _, held := range d.Gated {
+		if parts[state.BaseName(held.Resource)] {
+			return "", errorf(NotApplicable, "there is no other node for %s: %s", name, held.Reasons[0].Text)
+		}
+	}
 	return "", errorf(NotApplicable, "there is no other node for %s: see 'crm explain %s NODE'", name, name)
 }

@@ -91,6 +91,11 @@ them join before. What still runs on a node that has not joined would run twice.
 	}
 }
 
+func isBackup(text string) bool {
+	rest, object := strings.CutPrefix(strings.TrimSpace(text), "{")
+	return object && strings.HasPrefix(strings.TrimSpace(rest), `"holdfast-backup"`)
+}
+
 func (a *App) readBackup(name string) (*api.Backup, *state.State, error) {
 	var text []byte
 	var err error
@@ -119,8 +124,8 @@ func settingsText(saved *state.State, nodes []string) string {
 	if saved.InMaintenance() {
 		b.WriteString("  the whole cluster: MAINTENANCE, as when the backup was taken\n")
 	}
-	if names := slices.Sorted(maps.Keys(saved.Attributes)); len(names) > 0 {
-		fmt.Fprintf(&b, "  attributes of the cluster, with their values of that time (but no records of replication): %s\n", strings.Join(names, ", "))
+	if names := slices.DeleteFunc(slices.Sorted(maps.Keys(saved.Attributes)), state.RecordsOf(saved.Config.Policy)); len(names) > 0 {
+		fmt.Fprintf(&b, "  attributes of the cluster, with their values of that time: %s\n", strings.Join(names, ", "))
 	}
 	for _, name := range slices.Sorted(maps.Keys(saved.Settings.Nodes)) {
 		set := saved.Settings.Nodes[name]

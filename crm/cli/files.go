@@ -37,6 +37,9 @@ func (a *App) documentsIn(paths []string, texts map[string][]byte) ([]config.Doc
 			return nil, exitf(ExitUsage, "--as names the document of one file: a name without a folder, and no file that holds several documents")
 		}
 		for _, d := range found {
+			if isBackup(string(d.Text)) {
+				return nil, exitf(ExitData, "%s is a backup; put it into force with: crm cluster restore %[1]s", path)
+			}
 			if format := importer.Recognize(d.Text); format.Foreign() {
 				return nil, exitf(ExitData, "%s looks like %s; translate it first: crm import %[1]s > cluster.hcl", path, format)
 			}
