@@ -137,7 +137,12 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 		return agents.Result{Status: agents.Failed, Code: agents.ErrArgs, Reason: err.Error()}
 	}
 	closeTraces(req)
+	limited, end := whileServerLives(limited, req)
+	defer end()
 	c := a.call(limited, command{path: path, action: string(req.Action), env: env})
+	if c.stopped != nil && errors.Is(context.Cause(limited), errNoRedis) {
+		return agents.Result{Status: agents.Done, Code: agents.ErrGeneric, Reason: errNoRedis.Error(), Output: c.output.log()}
+	}
 	return a.lackOfThisNode(ctx, req, c.result(ctx, req))
 }
 

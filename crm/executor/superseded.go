@@ -14,23 +14,29 @@ import (
 // A process with a mistyped "ready" never gets ready, and its correction would wait for the whole
 // start timeout. New parameters restart the process anyway, so its start is interrupted and fails,
 // as it would at the timeout. The new parameters clear that failure. The start of a process or unit
-// also ends when it is removed, and when it is new and holds up the recovery of a service. Other agents are never
+// also ends when it is removed, and when it is new and holds up the recovery of a service. Other agents but redis are never
 // interrupted: they may be in the middle of a recovery.
 
 // startInProgress is a start that may be interrupted.
 type startInProgress struct {
 	resource string
 	params   []string // as they were configured when it was ordered
+	follows  bool     // it is that of a Redis replica with a primary
 	ctx      context.Context
 	end      context.CancelCauseFunc
 }
 
-// noteStart remembers the configuration with which a process or unit is about to start. e.mu is held.
+// noteStart remembers the configuration with which a process, a unit or Redis is about to start. e.mu is held.
 func (e *Executor) noteStart(s *state.State, op *state.Operation) {
-	if op.Action.Task == policy.TaskStart && (isProcess(op) || op.Class == "systemd") {
-		ctx, end := context.WithCancelCause(e.ctx)
-		e.starts[op.ID] = startInProgress{resource: op.Action.HistoryID, params: configuredParams(s, op), ctx: ctx, end: end}
+	if op.Action.Task != policy.TaskStart || !isProcess(op) && op.Class != "systemd" && !isRedis(op) {
+		return
 	}
+	start := startInProgress{resource: op.Action.HistoryID, params: configuredParams(s, op)}
+	if isRedis(op) {
+		start.follows, _ = otherInstances(s, op)
+	}
+	start.ctx, start.end = context.WithCancelCause(e.ctx)
+	e.starts[op.ID] = start
 }
 
 // endSuperseded interrupts the starts that nobody is to wait for, and forgets those that are
@@ -45,6 +51,10 @@ func (e *Executor) endSuperseded(s *state.State) {
 			start.end(errors.New("it was removed"))
 		case s.Changed["config"] > op.Index && isProcess(op) && !slices.Equal(start.params, configuredParams(s, op)):
 			start.end(errors.New("its parameters have changed"))
+		case start.follows:
+			if primary, replica := otherInstances(s, op); !primary && replica {
+				start.end(errors.New("its primary is gone, and the promotion of another replica waited for it"))
+			}
 		default:
 			if failed := s.RecoveryHeldBy(op); failed != "" {
 				start.end(fmt.Errorf("the recovery of %s waited for it", failed))

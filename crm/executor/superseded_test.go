@@ -77,3 +77,25 @@ func TestNobodyWaitsForTheStartOfANewProcess(t *testing.T) {
 		})
 	}
 }
+
+func TestARedisReplicaDoesNotWaitForAPrimaryThatIsGone(t *testing.T) {
+	for other, want := range map[string][]string{policy.TaskStart: {"db:0 rc 1"}, policy.TaskStop: nil} {
+		synctest.Test(t, func(t *testing.T) {
+			s := state.New()
+			for node, task := range map[string]string{"n2": policy.TaskPromote, "n3": other} {
+				records := map[string]policy.OpRecord{"db_last_0": {Operation: task}}
+				s.Nodes[node] = &state.Node{Name: node, Boot: 1, Phase: state.PhaseMember, History: map[string]*state.ResourceHistory{"db": {Records: records}}}
+			}
+			n := newNode(t, 1, fake.New(), s)
+			n.agent.Script("db:0", agents.Start, fake.Answer{Delay: 20 * time.Second})
+			start := policy.Action{ID: "start", Task: policy.TaskStart, Resource: "db:0", HistoryID: "db:0", Node: "n1", TimeoutMS: 30000}
+			n.apply(state.Command{Begin: &state.Begin{Seen: n.index, Ops: []state.Operation{{Key: "start", Node: "n1", Class: "ocf", Type: "redis", Action: start}}}})
+			n.sync()
+			n.sync()
+			n.want()
+			n.apply(state.Command{Join: &state.Join{Node: "n2", Boot: 2, Incarnation: 2}})
+			n.sync()
+			n.want(want...)
+		})
+	}
+}

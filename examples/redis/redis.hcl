@@ -10,7 +10,7 @@
 #
 #   1. Where there is data, while Redis still runs: redis-cli config set appendonly yes
 #      (written into the file alone, that line makes Redis start without its data)
-#   2. systemctl disable --now redis-server
+#   2. systemctl mask --now redis-server
 #   3. at the end of /etc/redis/redis.conf, with the same password on all nodes
 #                              bind * -::*
 #                              requirepass PASSWORD
@@ -34,6 +34,7 @@ variable "address" { default = "192.0.2.104/24" } # where clients write
 
 resource "ocf:heartbeat:redis" "redis" {
   config = var.config
+  rundir = "/run/redis-cluster" # redis-server.service removes /run/redis when it fails
   # After all nodes were off, the last primary comes first: no other one has as much.
   wait_last_known_master = true
 
