@@ -81,9 +81,9 @@ func (s *strays) keep(names map[string]bool) {
 
 // runStrays looks for second copies, a few resources at a time.
 func (d *Daemon) runStrays(ctx context.Context) {
-	var all []policy.Action
-	var known uint64          // the configuration and nodes that all is made of
-	var names map[string]bool // of all
+	var all, allowed []policy.Action // the first includes what may not run here
+	var known uint64                 // the configuration and nodes that all is made of
+	var names map[string]bool        // of all
 	next := 0
 	tick := time.NewTicker(strayEvery)
 	defer tick.Stop()
@@ -100,14 +100,15 @@ func (d *Daemon) runStrays(ctx context.Context) {
 		}
 		st := d.machine.State()
 		if changed := max(st.Changed["config"], st.Changed["nodes"]); changed != known {
-			all, known, next = cheap(st, d.name), changed, 0
+			in := st.AsConfigured(time.Now())
+			allowed, all, known, next = cheap(in, d.name), cheap(anywhere(in), d.name), changed, 0
 			names = map[string]bool{}
 			for _, a := range all {
 				names[a.Resource] = true
 			}
 			d.strays.keep(names)
 			disks.follow(d.agents.mounts, all)
-			d.enabled.askAgain(all)
+			d.enabled.askAgain(allowed)
 			d.unfit.follow(st, d.name)
 		}
 		d.asides.keep(names) // a probe may have found one that nobody would look at again
@@ -162,16 +163,24 @@ func (d *Daemon) publishProblems(ctx context.Context) {
 
 // cheap returns the single-instance resources that are cheap to probe. A node in standby is asked
 // too: that is where people work by hand.
-func cheap(st *state.State, node string) []policy.Action {
+func cheap(in policy.Input, node string) []policy.Action {
 	var out []policy.Action
-	cloned := clonedIn(st.Config.Policy)
-	for a := range policy.Validations(st.AsConfigured(time.Now())) {
+	cloned := clonedIn(in.Config)
+	for a := range policy.Validations(in) {
 		ours := a.Class == "systemd" || a.Class == agents.BuiltIn && (a.Type == "filesystem" || a.Type == "vip")
 		if a.Node == node && ours && !strings.Contains(a.Resource, ":") && !cloned[a.Resource] {
 			out = append(out, a)
 		}
 	}
 	return out
+}
+
+// anywhere is an input in which every node may run everything. People start copies on forbidden nodes too.
+func anywhere(in policy.Input) policy.Input {
+	open := *in.Config
+	open.Constraints, open.Options = nil, nil
+	in.Config = &open
+	return in
 }
 
 // clonedIn returns the resources that are part of a clone.
