@@ -613,3 +613,15 @@ func TestADeviceOnALostNodeProtectsNobody(t *testing.T) {
 		t.Errorf("the device is about to start, and this is said: %v", e)
 	}
 }
+
+func TestAFailedMoveEndsBesideAnUnrelatedStart(t *testing.T) {
+	w := three(t, 1, cluster())
+	slow, to := w.hosts[w.on("d")], w.on("a")
+	slow.agent.Script("d", agents.Start, fake.Answer{Delay: 19 * time.Second})
+	w.breakResource(slow, "d")
+	w.hosts[to].agent.Always("c", agents.Start, fake.Answer{Code: agents.ErrGeneric})
+	w.apply(state.Command{By: "root", StartMove: &state.Move{Resource: "c", Node: to, Until: w.now.Add(time.Hour).Unix()}})
+	if w.run(15 * time.Second); len(w.s.Settings.Moves) > 0 || len(w.s.Pending) == 0 {
+		w.fail("moves: %v; under way: %v", w.s.Settings.Moves, w.s.Pending)
+	}
+}

@@ -22,6 +22,14 @@ func TestAHurriedOperator(t *testing.T) {
 			node := w.on(rsc)
 			w.deaf = true
 			w.hosts[node].agent.Always(rsc, agents.Stop, fake.Answer{Delay: w.millis(0, 5000), Code: agents.ErrGeneric})
+			if seed%3 == 1 { // the resource is on its way to the node instead
+				w.hosts[node].agent.Behave()
+				w.setStandby(node, true)
+				w.apply(state.Command{By: "operator", SetNode: &state.SetNode{Node: node, Standby: new(false)}})
+				w.hosts[node].agent.Always(rsc, agents.Start, fake.Answer{Delay: w.millis(0, 5000), Code: agents.Code(w.rng.IntN(2)), Leaves: new(fake.Started)})
+				w.apply(state.Command{By: "operator", StartMove: &state.Move{Resource: rsc, Node: node, Until: w.now.Add(time.Minute).Unix()}})
+				w.run(w.millis(0, 300))
+			}
 			cutAt := w.rng.IntN(8)
 			for i := range 14 {
 				if i == cutAt {

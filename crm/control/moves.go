@@ -71,5 +71,18 @@ func (d *Decision) arrived(s *state.State, m state.Move) bool {
 		return true // the restart has ended in a failover, and the role is not taken away again
 	}
 	planned := slices.ContainsFunc(instances(d.Plan.Placement, parts), func(p policy.Placement) bool { return p.Node == m.Node })
-	return !d.touches(parts) && len(s.Pending) == 0 && s.Index > 0 && !planned
+	if planned || d.touches(parts) || s.Index == 0 {
+		return false
+	}
+	related := Related(s, m.Resource)
+	for _, op := range s.Pending { // its result may let the resource go there after all, unless that has failed there
+		if related[state.BaseName(op.Action.Resource)] || !failedOn(s.Nodes[m.Node], parts) {
+			return false
+		}
+	}
+	return true
+}
+
+func failedOn(n *state.Node, parts map[string]bool) bool {
+	return n != nil && slices.ContainsFunc(sortedKeys(parts), n.HasFailures)
 }

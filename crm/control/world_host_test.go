@@ -213,6 +213,7 @@ func (w *world) endAlone(h *host, inc uint64, s *state.State) {
 		h.alone = false
 		return
 	}
+	s = NewLocalStops(s, h.name, false).State() // a start in flight counts once
 	actions, err := Isolated(s, w.clock(h), h.name)
 	if err != nil {
 		w.t.Fatal(err)
