@@ -102,6 +102,8 @@ func (s *Server) postRestore(r *http.Request) (any, error) {
 	cmd.SetConfig.Cluster.ACLs = b.ACLs && config.ACLsEnabled(dec.Policy)
 	restore := state.NewRestoreBackup(saved, *cmd.SetConfig, b.String())
 	omitted := restore.KeepReplication(now)
+	attributes := restoredAttributes(restore, saved, now)
+	waiting := restore.AwaitPrimaries(omitted)
 	if now.InMaintenance() && !now.Settings.Cluster.Maintenance && !saved.InMaintenance() { // by the text, which is replaced
 		restore.Settings.Cluster = state.ClusterSetting{Maintenance: true, By: author(r.Context()), At: time.Now().UnixMilli()}
 	}
@@ -109,12 +111,23 @@ func (s *Server) postRestore(r *http.Request) (any, error) {
 	doubts := s.doubtsAbout(r.Context(), cmd)
 	change, err := s.change(r, cmd, "", "restored "+b.String())
 	if out, ok := change.(*Change); ok {
-		out.Notes = slices.Concat(out.Notes, doubts, notJoinedYet(saved, now, b.ID != s.backend.Cluster().ID), unknownPrimaries(omitted, dec.Policy), notRestored(saved, now, dec.Policy), endedByRestore(saved, now, time.Now()))
+		out.Notes = slices.Concat(out.Notes, doubts, attributes, notJoinedYet(saved, now, b.ID != s.backend.Cluster().ID), unknownPrimaries(omitted, waiting, dec.Policy), notRestored(saved, now, dec.Policy), endedByRestore(saved, now, time.Now()))
 		if out.Plan != nil {
 			out.Plan.Changes, out.Plan.Diagnostics = config.Diff(s.decodeInForce(), dec), diags
 		}
 	}
 	return change, err
+}
+
+// restoredAttributes names the attributes of the cluster that a restore sets back.
+func restoredAttributes(restore *state.RestoreBackup, saved, now *state.State) []string {
+	names := slices.DeleteFunc(sortedKeys(saved.Attributes), func(name string) bool {
+		return restore.Attributes[name] == now.Attributes[name] || restore.Config.RenamedAttributes[name] != ""
+	})
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{"these attributes of the cluster get their values of that time: " + strings.Join(names, ", ")}
 }
 
 // notJoinedYet warns of the backup's nodes that a rebuilt cluster lacks. It neither probes nor fences them.
@@ -128,11 +141,15 @@ func notJoinedYet(saved, now *state.State, rebuilt bool) []string {
 }
 
 // unknownPrimaries tells of the records of replication that only the backup has, as in a new cluster.
-func unknownPrimaries(omitted []string, c *policy.Config) (notes []string) {
+func unknownPrimaries(omitted []string, waiting map[string]string, c *policy.Config) (notes []string) {
 	if len(omitted) == 0 {
 		return nil
 	}
 	state.EachResource(c, func(r *policy.Resource) {
+		if name := waiting[r.ID]; name != "" {
+			notes = append(notes, "this cluster does not know the last primary of "+r.ID+": with wait_last_known_master none is promoted until you name it, and without that any node is, "+
+				"with its older data: /run/holdfast/bin/crm_attribute --type crm_config --name "+name+" -v NODE")
+		}
 		if state.IsBuiltInDatabase(r) && slices.Contains(omitted, r.Type+"-"+r.ID) {
 			notes = append(notes, "this cluster does not know the last primary of "+r.ID+`: only the node that first = "NODE" names is promoted; `+
 				"join all nodes and name the one that was primary last, or its later commits can be lost")

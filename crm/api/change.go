@@ -187,6 +187,7 @@ func (s *Server) propose(ctx context.Context, cmd state.Command, object, text st
 	defer cancel()
 	before := s.present(cmd, time.Now())
 	markOnce(ctx, &cmd, object, text)
+	tookEffect := markTurn(ctx, &cmd)
 	out, err := s.backend.Propose(wait, cmd)
 	if err != nil {
 		return nil, err
@@ -194,6 +195,7 @@ func (s *Server) propose(ctx context.Context, cmd state.Command, object, text st
 	if out.Refused != nil {
 		return nil, refusal(out.Refused)
 	}
+	tookEffect()
 	s.before.put(out.Index, before)
 	s.log.Info("changed", "author", cmd.By, "what", text)
 	return &Change{Changed: true, Index: out.Index, Version: out.Version, Text: text, Object: object}, nil

@@ -65,6 +65,9 @@ func (s *Server) weigh(ctx context.Context, cmd state.Command, force bool) (*for
 		why = strings.Join(failedTests(f.to, f.moves), "; ")
 	}
 	if why == "" {
+		why = s.leavesFailingServers(ctx, f)
+	}
+	if why == "" {
 		why = s.unstartableLater(ctx, f)
 	}
 	if why == "" {

@@ -87,3 +87,25 @@ func TestABalancerIsLeftAloneWithItsAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestAStoppedWayBackIsTold(t *testing.T) {
+	f := newFakeDaemon(t, "n1", "n2")
+	c := serve(t, balancing{f})
+	if _, err := c.Commit(t.Context(), document(`options { fencing-enabled = false }
+group "g" {
+  resource "virtual_server" "lb" {
+    address = "10.0.0.100"
+    listen  = "tcp:80"
+    return  = "route"
+    server "a" { address = "10.0.1.1" }
+  }
+  resource "vip" "ip" { ip = "10.0.0.100" }
+  resource "vip" "gateway" { ip = "10.0.1.100" }
+}`)); err != nil {
+		t.Fatal(err)
+	}
+	stop, err := c.Resource(t.Context(), "gateway", "stop", ResourceRequest{}, false)
+	wantWords(t, "the stop", fmt.Sprint(stop, err), "lb runs without gateway")
+	ban, err := c.Resource(t.Context(), "g", "ban", ResourceRequest{Node: f.mustPlace(t, "lb")}, false)
+	wantWords(t, "the ban", fmt.Sprint(ban, err), "lb runs without gateway")
+}

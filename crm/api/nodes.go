@@ -29,7 +29,11 @@ type NodeRequest struct {
 
 // postNode changes what operators want of a node.
 func (s *Server) postNode(r *http.Request) (any, error) {
-	answer, err := s.once(r, s.changeNode)
+	change := s.changeNode
+	if r.PathValue("verb") == "standby" {
+		change = s.inTurn(change)
+	}
+	answer, err := s.once(r, change)
 	return s.tellHeld(r, answer, err)
 }
 

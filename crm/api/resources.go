@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -26,7 +27,11 @@ type ResourceRequest struct {
 // postResource changes what operators want of a resource. The name "-" with the
 // verb cleanup stands for all resources.
 func (s *Server) postResource(r *http.Request) (any, error) {
-	answer, err := s.once(r, s.changeResource)
+	change := s.changeResource
+	if verb := r.PathValue("verb"); verb == "ban" || verb == "prefer" {
+		change = s.inTurn(change)
+	}
+	answer, err := s.once(r, change)
 	return s.tellHeld(r, answer, err)
 }
 
@@ -89,16 +94,20 @@ func (s *Server) changeResource(r *http.Request) (any, error) {
 	return nil, errorf(NoSuch, "nobody knows how to %q a resource", verb)
 }
 
-// stop stops a resource. A script is shown no plan, so a note tells it of nodes that lose their last fence device.
+// stop stops a resource. A script is shown no plan, so a note tells it of nodes that lose their last fence device,
+// and of what the stop of an address does to virtual servers.
 func (s *Server) stop(r *http.Request, rsc *policy.Resource) (any, error) {
-	cmd, exposed := state.Command{SetResource: &state.SetResource{Resource: rsc.ID, TargetRole: new("Stopped")}}, ""
+	cmd, note := state.Command{SetResource: &state.SetResource{Resource: rsc.ID, TargetRole: new("Stopped")}}, ""
+	var f *forecast
 	if rsc.Class == "stonith" && !dryRun(r) {
 		if plan, err := s.preview(cmd); err == nil { // of an error the change itself tells
-			exposed = plan.ExposedText()
+			note = plan.ExposedText()
 		}
+	} else if len(lb.AddressesOf(rsc)) > 0 && len(lb.View{State: s.backend.State()}.VirtualServers()) > 0 && !dryRun(r) {
+		f, _ = s.weigh(r.Context(), cmd, true) // with force nothing is refused
 	}
 	answer, err := s.change(r, cmd, rsc.ID, rsc.ID+" shall stop")
-	return withNote(answer, exposed), err
+	return withNote(f.noted(answer), note), err
 }
 
 // withNote adds a note, unless it is "", to the answer of a command that changes something.

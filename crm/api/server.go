@@ -127,7 +127,7 @@ func (s *Server) table() []route {
 		{"POST /v1/checks/{rsc}", operate.by(namedNeed), s.answer(s.postTrial)},
 		{"GET /v1/virtual-servers", look, s.answer(s.getVirtualServers)},
 		{"GET /v1/virtual-servers/{rsc}/local", look.orMember(), s.answer(s.getDirected)},
-		{"POST /v1/virtual-servers/{rsc}/{server}/{verb}", operate.withDryRun().by(namedNeed), s.answer(s.postServer)},
+		{"POST /v1/virtual-servers/{rsc}/{server}/{verb}", operate.withDryRun().by(namedNeed), s.answer(s.inTurn(s.postServer))},
 		{"GET /v1/ailments", look.orMember(), s.answer(s.getAilments)},
 		{"GET /v1/cluster", look, s.answer(s.getCluster)},
 		{"GET /v1/cluster/ailments", look, s.answer(s.getAllAilments)},

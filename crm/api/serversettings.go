@@ -70,7 +70,10 @@ func refuseLastServer(before, after lb.View, set *state.SetServer, inUse, config
 	loses := func(s balance.Service) bool {
 		return lb.LosesLastServer(before.Status(set.Resource, s), after.Status(set.Resource, s))
 	}
+	unchecked := func(s balance.ServerStatus) bool { return s.State == balance.Unchecked }
 	switch {
+	case loses(inUse) && slices.ContainsFunc(after.Status(set.Resource, inUse).Servers, unchecked):
+		return errorf(Unsafe, "%s is the last server that takes connections for %s until another has passed its checks: repeat this in a moment; -F takes it out all the same", set.Server, set.Resource)
 	case loses(inUse):
 		return errorf(Unsafe, "%s is the last server that takes connections for %s; -F takes it out all the same", set.Server, set.Resource)
 	case lb.LeavesOnlySilent(before.Silent(set.Resource), before.Status(set.Resource, inUse), after.Status(set.Resource, inUse)):

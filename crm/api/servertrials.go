@@ -33,6 +33,26 @@ func (s *Server) tryRotation(ctx context.Context, before, after lb.View, set *st
 	return nil
 }
 
+// leavesFailingServers says that a command stops instances of a clone while all that remain in rotation fail a check, or is "".
+func (s *Server) leavesFailingServers(ctx context.Context, f *forecast) string {
+	v := viewOf(f.from, s.backend.Cluster(), f.now)
+	for _, r := range v.VirtualServers() {
+		service, ok := v.InUse(r)
+		if !ok || service.Clone == "" {
+			continue
+		}
+		was, nodes := inRotation(v.Status(r.ID, service)), activeNodes(f.to, f.after.Plan.Placement, service.Clone)
+		left := slices.DeleteFunc(slices.Clone(was), func(server balance.Server) bool { return !slices.Contains(nodes, server.Name) })
+		if len(left) == len(was) {
+			continue
+		}
+		if why := s.allFail(ctx, v, r.ID, service, left); why != "" {
+			return "no server of " + r.ID + " that would remain passes its checks now: " + why
+		}
+	}
+	return ""
+}
+
 // inRotation are the servers that get new connections and have not failed.
 func inRotation(st balance.Status) (servers []balance.Server) {
 	for _, s := range st.Servers {

@@ -36,3 +36,12 @@ func TestAServerThatOnlyCountsAsGoodGetsNoConnections(t *testing.T) {
 		wantWords(t, fmt.Sprint(step), fmt.Sprint(err), step.want)
 	}
 }
+
+func TestABanAsksTheServersThatRemain(t *testing.T) {
+	f, c, _ := withBalancer(t, "servers = app")
+	f.says = func(string, precheck.Question) (precheck.Answer, error) {
+		return precheck.Answer{Checks: []check.Answer{{Text: "no answer"}}}, nil
+	}
+	_, err := c.Resource(t.Context(), "app", "ban", ResourceRequest{Node: "n1"}, false)
+	wantWords(t, "the refusal", fmt.Sprint(err), "n2: no answer", "-F")
+}

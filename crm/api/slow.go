@@ -49,3 +49,18 @@ func (b *statusBuilder) slowOperations() {
 			what, state.BaseName(op.Action.Resource), op.Node, began.Format(clock), began.Add(limit).Format("15:04:05"), risk)
 	}
 }
+
+// ofHeldPromotions finds the clones that have no promoted instance because a start takes long: a promotion waits for all starts.
+func (b *statusBuilder) ofHeldPromotions() (out []Finding) {
+	told := map[string]bool{}
+	for _, id := range sortedKeys(b.state.Pending) {
+		op := b.state.Pending[id]
+		name := state.BaseName(op.Action.Resource)
+		if op.Action.Task == policy.TaskStart && name != op.Action.Resource && b.now.Sub(milli(op.At)) >= slowStop && !told[name] && b.awaitsPromotion(name) {
+			told[name], out = true, append(out, Finding{
+				Kind: FindingOther, Critical: true, Resource: name, Node: op.Node, Text: name + " has no promoted instance until its start on " + op.Node + " has ended",
+			})
+		}
+	}
+	return out
+}

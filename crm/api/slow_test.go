@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -34,5 +35,19 @@ func TestAHangingProbeOrRestartIsSoonAWarning(t *testing.T) {
 		if b.slowOperations(); len(b.warnings) != want {
 			t.Errorf("after %v: %q", after, b.warnings)
 		}
+	}
+}
+
+func TestAStartThatHoldsUpAPromotionIsCritical(t *testing.T) {
+	began, primary := time.Date(2026, 1, 1, 3, 0, 0, 0, time.UTC), []policy.Placement{{Resource: "db:1", Node: "n2", Role: policy.RolePromoted}}
+	b := &statusBuilder{now: began.Add(slowStop), decision: &control.Decision{Plan: &policy.Plan{Placement: primary}}, state: &state.State{
+		Pending: map[string]*state.Operation{"1.0": {Node: "n1", At: began.UnixMilli(), Action: policy.Action{Task: policy.TaskStart, Resource: "db:0"}}},
+	}}
+	if found := b.ofHeldPromotions(); len(found) != 1 || !found[0].Critical {
+		t.Errorf("without a primary: %+v", found)
+	}
+	b.placed = map[string][]policy.Placement{"db": primary}
+	if found := b.ofHeldPromotions(); len(found) > 0 {
+		t.Errorf("with one: %+v", found)
 	}
 }

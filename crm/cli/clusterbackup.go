@@ -124,9 +124,6 @@ func settingsText(saved *state.State, nodes []string) string {
 	if saved.InMaintenance() {
 		b.WriteString("  the whole cluster: MAINTENANCE, as when the backup was taken\n")
 	}
-	if names := slices.DeleteFunc(slices.Sorted(maps.Keys(saved.Attributes)), state.RecordsOf(saved.Config.Policy)); len(names) > 0 {
-		fmt.Fprintf(&b, "  attributes of the cluster, with their values of that time: %s\n", strings.Join(names, ", "))
-	}
 	for _, name := range slices.Sorted(maps.Keys(saved.Settings.Nodes)) {
 		set := saved.Settings.Nodes[name]
 		for _, s := range []struct {

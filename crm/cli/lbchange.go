@@ -56,11 +56,16 @@ func newLBReady(app *App) *cobra.Command {
 		Use:               "ready VIRTUAL-SERVER SERVER",
 		Aliases:           []string{"undrain"},
 		Short:             "End the drain of a server",
-		Example:           "  crm lb ready web_lb app2",
+		Long:              "End the drain of a server. With --wait the command returns when the server has passed its checks.",
+		Example:           "  crm lb ready web_lb app2\n  crm lb ready web_lb app2 --wait=1min",
 		Args:              takes(2, 2, "a virtual server and one of its servers"),
 		ValidArgsFunction: app.completeServers,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return app.setServer(cmd.Context(), args[0], app.serverName(cmd.Context(), args[0], args[1]), "ready", api.ServerRequest{})
+			server := app.serverName(cmd.Context(), args[0], args[1])
+			if err := app.setServer(cmd.Context(), args[0], server, "ready", api.ServerRequest{}); err != nil || !cmd.Flags().Changed("wait") {
+				return err
+			}
+			return app.awaitGood(cmd.Context(), args[0], server)
 		},
 	}
 }
@@ -153,6 +158,8 @@ func (a *App) setServer(ctx context.Context, resource, server, verb string, req 
 		return exitf(ExitFailure, "%s may get connections as before: %s; repeat the command when 'crm lb %s' no longer says so", server, why, resource)
 	case verb == "ready" && s.State == balance.Failed:
 		a.note("note: it gets no connections while it fails its checks: %s", s.Reason)
+	case verb == "ready" && s.Name == "" && vs.Clone != "":
+		a.note("note: it gets no connections while %s does not run there", vs.Clone)
 	case verb == "ready" && s.Answer != "":
 		a.note("note: its last check did not pass: %s", s.Answer)
 	case verb == "ready" && s.Name != "" && s.Weight == 0:
@@ -321,6 +328,28 @@ func (a *App) awaitDrained(ctx context.Context, resource, server string) error {
 		case <-tick.C:
 		case <-ctx.Done():
 			return exitf(ExitFailure, "interrupted: %s stays drained", server)
+		}
+	}
+}
+
+// awaitGood waits until a server has passed its checks.
+func (a *App) awaitGood(ctx context.Context, resource, server string) error {
+	for began, told := time.Now(), false; ; told = true {
+		vs, s, err := a.server(ctx, resource, server)
+		switch {
+		case err != nil || s.State == balance.Good:
+			return err
+		case vs.Director == "":
+			return exitf(ExitFailure, "%s runs nowhere, so nobody checks %s", resource, server)
+		case a.Wait > 0 && time.Since(began) > time.Duration(a.Wait):
+			return exitf(ExitTimeout, "%s is not good after %s: see 'crm lb %s'", server, time.Duration(a.Wait), resource)
+		case !told:
+			a.note("waiting until %s has passed its checks", server)
+		}
+		select {
+		case <-time.After(drainPoll):
+		case <-ctx.Done():
+			return exitf(ExitFailure, "interrupted: %s is not good yet", server)
 		}
 	}
 }

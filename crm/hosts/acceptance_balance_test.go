@@ -212,7 +212,7 @@ func TestVirtualServer(t *testing.T) {
 	c.await("another node directs", time.Minute, c.rotation("n2"))
 	after("a change of director", "n2")
 	mustExec(t, c.lab, "n3", "rm", "/run/ill")
-	c.await("the server is back", time.Minute, c.rotation("n2 n3"))
+	crm("lb", "ready", "lb", "n3", "--wait=1min")
 	after("the return of the server", "n2 n3")
 	if tables := mustExec(t, c.lab, "n1", "nft", "list", "tables"); strings.Contains(tables, "holdfast-lb") {
 		t.Errorf("the former director keeps %s", tables)

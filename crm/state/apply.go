@@ -66,7 +66,7 @@ func Apply(s *State, e Entry) (*State, Outcome) {
 	}
 	trial := next
 	t := &transition{s: &trial, c: c, out: Outcome{Index: e.Index, Command: c}}
-	if r := t.runOnce(); r != nil {
+	if r := t.runWeighed(); r != nil {
 		return &next, Outcome{Refused: r, Index: e.Index, Version: s.Config.Version}
 	}
 	t.endRemoved()

@@ -37,6 +37,7 @@ func (t *transition) setConfig(c *SetConfig) *Refusal {
 	before := &State{Config: cur, Settings: t.s.Settings}
 	t.endSettings(c.Ends)
 	t.keepHeld(c, before)
+	t.s.Attributes = withRenamed(t.s.Attributes, c.RenamedAttributes)
 	t.noteUntried(c.Untried)
 	t.forgetUnfencingErrors()
 	// From here on every decision made before is out of date for the configuration's

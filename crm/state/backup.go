@@ -77,7 +77,7 @@ func (s *State) withLiveRecords(saved map[string]string, configs ...*policy.Conf
 //
 // Invariant: no agent gets a record from a backup. The data may be newer, and its old primary would discard that.
 func (r *RestoreBackup) KeepReplication(now *State) (omitted []string) {
-	isRecord := RecordsOf(now.Config.Policy, r.Config.Policy)
+	isRecord := recordsOf(now.Config.Policy, r.Config.Policy)
 	keep := func(saved, live map[string]string) map[string]string {
 		out := map[string]string{}
 		for name, value := range saved {
@@ -94,7 +94,7 @@ func (r *RestoreBackup) KeepReplication(now *State) (omitted []string) {
 		}
 		return out
 	}
-	r.Attributes = keep(r.Attributes, now.Attributes)
+	r.Attributes = keep(r.Attributes, withRenamed(now.Attributes, r.Config.RenamedAttributes))
 	for name, n := range now.Nodes {
 		if r.Lasting[name] = keep(r.Lasting[name], n.Lasting); len(r.Lasting[name]) == 0 {
 			delete(r.Lasting, name)
@@ -109,9 +109,9 @@ func IsBuiltInDatabase(r *policy.Resource) bool {
 	return r.Class == "holdfast" && (r.Type == "postgres" || r.Type == "mariadb")
 }
 
-// RecordsOf recognises the attributes in which the agents of some configurations keep facts of replication. Agents
+// recordsOf recognises the attributes in which the agents of some configurations keep facts of replication. Agents
 // that are not built in name them after the resource, as in db-data-status, db_REPL_INFO and master-db.
-func RecordsOf(configs ...*policy.Config) func(name string) bool {
+func recordsOf(configs ...*policy.Config) func(name string) bool {
 	var prefixes, scores []string
 	promotable := func(set policy.NVSet) bool {
 		return slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == "promotable" && policy.IsTrue(p.Value) })

@@ -18,6 +18,8 @@ type Command struct {
 
 	Once *Once `json:"once,omitempty"` // set beside another pointer, for a request with an idempotency key
 
+	Weighed uint64 `json:"weighed,omitempty"` // the index at which it was found harmless; see [State.Overtakes]
+
 	SetConfig    *SetConfig    `json:"set-config,omitempty"`
 	Join         *Join         `json:"join,omitempty"`
 	Lost         *Lost         `json:"lost,omitempty"`
@@ -95,6 +97,9 @@ type SetConfig struct {
 
 	// Renamed are the old names, by the new ones, of resources that an operator has stopped. Part fills it in.
 	Renamed map[string]string `json:"renamed,omitempty"`
+
+	// RenamedAttributes are the same for attributes of the cluster that follow a resource's name. Part fills it in.
+	RenamedAttributes map[string]string `json:"renamed-attributes,omitempty"`
 }
 
 // Join makes a node a member that follows orders. The node proposes it itself,

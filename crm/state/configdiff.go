@@ -21,6 +21,7 @@ import (
 func (c *SetConfig) Part(from *State) {
 	c.Ends, c.Remains, c.Again, c.Unproven = ended(from, c.Policy), nil, timeoutCorrected(from, c.Policy), unproven(from, c.Policy)
 	c.Untried, c.Renamed = from.creditRuns(untried(from.Config.Policy, c.Policy)), renamedWhileHeld(from, c.Policy, c.Ends)
+	c.RenamedAttributes = renamedPrimaries(from, c.Policy, c.Ends)
 	for _, option := range []string{"stop-orphan-resources", "stop-removed-resources"} {
 		if policy.IsFalse(Option(c.Policy, option)) {
 			return // what is removed runs on

@@ -38,7 +38,7 @@ func (c *Command) formatWithoutConfig() uint64 {
 	case c.Results != nil, c.Restart != nil, c.SetCluster != nil, c.SetVerdicts != nil, c.SetServer != nil, c.Survived != nil,
 		c.Join != nil && (c.Join.Remember || c.Join.Crashed),
 		c.FenceTested != nil && (c.FenceTested.Remember || slices.ContainsFunc(c.FenceTested.Answer.Devices, func(d DeviceAnswer) bool { return d.Foreign })),
-		c.Once != nil, c.Regained != nil, c.tellsMore(),
+		c.Once != nil, c.Weighed != 0, c.Regained != nil, c.tellsMore(),
 		c.SetUnwatched != nil,
 		c.SetNode != nil && c.SetNode.Also != "",
 		c.FenceBegin != nil && c.FenceBegin.Manual, c.FenceConfirm != nil && c.FenceConfirm.Manual,
@@ -99,7 +99,7 @@ func (s *Settings) needsFormat8() bool {
 
 // needsFormat8 says whether a configuration has something that withoutFormat8 leaves out.
 func (c *SetConfig) needsFormat8() bool {
-	return c != nil && (len(c.Ends)+len(c.Remains)+len(c.Again)+len(c.Unproven)+len(c.Untried)+len(c.Renamed) > 0 || c.Policy != nil && slices.ContainsFunc(c.Policy.Constraints, inSpread))
+	return c != nil && (len(c.Ends)+len(c.Remains)+len(c.Again)+len(c.Unproven)+len(c.Untried)+len(c.Renamed)+len(c.RenamedAttributes) > 0 || c.Policy != nil && slices.ContainsFunc(c.Policy.Constraints, inSpread))
 }
 
 func inSpread(c policy.Constraint) bool { return c.Colocation != nil && c.Colocation.Spread != "" }
@@ -108,7 +108,7 @@ func inSpread(c policy.Constraint) bool { return c.Colocation != nil && c.Coloca
 // order, and the resources of a spread keep away from each other pair by pair.
 func (c SetConfig) withoutFormat8() SetConfig {
 	c.Ends, c.Remains, c.Again, c.Unproven, c.Untried = nil, nil, nil, nil, nil
-	c.Renamed = nil
+	c.Renamed, c.RenamedAttributes = nil, nil
 	if c.Policy == nil {
 		return c
 	}
@@ -167,6 +167,7 @@ func (c *Command) Fit(inForce uint64) {
 		return
 	}
 	c.tellLess()
+	c.Weighed = 0 // commands that overlap are not judged again, then
 	if c.SetConfig.needsFormat8() {
 		own := c.SetConfig.withoutFormat8()
 		c.SetConfig = &own

@@ -99,8 +99,20 @@ func (r *renamer) references(b *hclsyntax.Block) {
 			r.expression(a.Expr)
 		}
 	}
+	if when := b.Body.Attributes["when"]; when != nil {
+		r.servesAttribute(when.Expr)
+	}
 	for _, inner := range b.Body.Blocks {
 		r.references(inner)
+	}
+}
+
+// servesAttribute follows node.attr.NAME-serves, which a database sets under its own name.
+func (r *renamer) servesAttribute(e hclsyntax.Expression) {
+	for _, v := range e.Variables() {
+		if at := v.SourceRange(); string(at.SliceBytes(r.text)) == "node.attr."+r.old+"-serves" && hclsyntax.ValidIdentifier(r.name) {
+			r.edits = append(r.edits, Replace(at, "node.attr."+r.name+"-serves"))
+		}
 	}
 }
 

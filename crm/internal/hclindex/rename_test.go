@@ -18,6 +18,7 @@ resource "vip" "db2" {
   with    = { NAME = 100 }
   after   = [NAME.promote]
   prefers = [db]
+  rule { when = node.attr.NAME-serves != "yes" }
 }
 
 tag "all" {

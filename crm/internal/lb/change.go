@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"iter"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -92,6 +93,9 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 		if gone := c.waysBackGone(); old.Adopts() && s.Adopts() && gone != "" {
 			e.Resets = append(e.Resets, fmt.Sprintf("%s leaves the group of %s: a server whose route to the clients leads there stops serving them, perhaps only at the next move", gone, r.ID))
 		}
+		if down := c.waysBackStopped(); s.Adopts() && down != "" {
+			e.Resets = append(e.Resets, fmt.Sprintf("%s runs without %s: a server whose route to the clients leads there stops serving them, at the latest after a move", r.ID, down))
+		}
 		if text := c.cloneStops(actions); text != "" {
 			e.Resets = append(e.Resets, text)
 		}
@@ -158,6 +162,23 @@ func (c change) waysBackGone() string {
 		}
 	}
 	return strings.Join(gone, ", ")
+}
+
+// waysBackStopped lists the resources for such addresses that the change stops, or that are stopped while it moves the virtual server.
+func (c change) waysBackStopped() string {
+	if !c.old.Adopts() {
+		return ""
+	}
+	site, moves := balance.Site{Resource: c.id}, !slices.Equal(c.without.Nodes[c.oldID], c.with.Nodes[c.id])
+	addAllFloating(&site, c.with.State.Config.Policy, c.old.Address)
+	var stopped []string
+	state.EachResource(c.with.State.Config.Policy, func(r *policy.Resource) {
+		wayBack := func(a netip.Addr) bool { return a != c.old.Address && slices.Contains(AddressesOf(r), a.String()) }
+		if r.Kind == policy.Primitive && len(c.with.Nodes[r.ID]) == 0 && (moves || len(c.without.Nodes[r.ID]) > 0) && slices.ContainsFunc(site.Floating, wayBack) {
+			stopped = append(stopped, r.ID)
+		}
+	})
+	return strings.Join(stopped, ", ")
 }
 
 // add tells what follows when the virtual server becomes s. Each sentence begins with when.
