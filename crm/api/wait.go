@@ -229,6 +229,9 @@ func (f *follower) mine(op *state.Operation) bool {
 	if !f.concerns(op.Action.Resource) {
 		return false
 	}
+	if op.Action.Task == policy.TaskNotify { // a clone's next actions wait for it, also if it is older
+		return true
+	}
 	return op.Index > f.index || f.parts[state.BaseName(op.Action.Resource)] || f.isAbout(op.Node)
 }
 

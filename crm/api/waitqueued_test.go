@@ -32,3 +32,13 @@ func TestAWaitGoesOnWhileItsActionsAreQueued(t *testing.T) {
 		}
 	}
 }
+
+// 'node online' follows a standby at once, whose last notifications are still under way.
+func TestAWaitOutlastsAnOlderNotification(t *testing.T) {
+	st := state.New()
+	st.Pending["5.0"] = &state.Operation{Index: 5, Node: "n1", Action: policy.Action{Task: policy.TaskNotify, Resource: "db:0"}}
+	f := newFollower(6, "n3", &baseline{scope: func() map[string]bool { return map[string]bool{"db": true} }})
+	if final := f.settled(st, func() *control.Decision { return &control.Decision{Plan: &policy.Plan{}} }, true); final != nil {
+		t.Errorf("%+v", final)
+	}
+}
