@@ -16,7 +16,7 @@ import (
 
 // The agent redis of resource-agents 4.12 does not notice that its server has exited, as after a typo in
 // redis.conf. Its start waits for the pid file until the timeout, and no instance is promoted meanwhile.
-// A server writes that file before it loads its data.
+// A server writes that file before it loads its data (main in Redis's server.c).
 
 // redisPatience is for how many looks in a row, a second apart, a start may be without a server.
 const redisPatience = 15

@@ -92,7 +92,11 @@ func (a *App) writeTemplate(t template, file, name string, vars map[string]strin
 	if file == "" {
 		return a.printAsIs("%s", text)
 	}
-	return a.writeFile(file, []byte(text), 0o644)
+	if err := a.writeFile(file, []byte(text), 0o644); err != nil {
+		return err
+	}
+	a.note("wrote %s: read its top before you apply it", file)
+	return nil
 }
 
 var (
