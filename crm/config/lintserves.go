@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// lintServes objects to a rule that still tests NAME-serves when the database NAME is renamed or removed.
+// lintServes objects to a rule that still tests an attribute of a database when that is renamed or removed.
 // The attribute is not set again, so the resources that the rule places would stop.
 func (d *decoder) lintServes() {
 	if d.opt.InForce == nil {
@@ -26,7 +26,7 @@ func (d *decoder) lintServes() {
 				continue
 			}
 			for _, attr := range policy.TestedAttributes(con.Location.Rules...) {
-				if db, ok := strings.CutSuffix(attr, "-serves"); ok && before[db] && !now[db] {
+				if db := setterOf(attr); before[db] && !now[db] {
 					out = append(out, objection{
 						key: con.Location.ID + " " + attr, pos: con.Location.Pos, title: "Attribute of a removed database",
 						text:    fmt.Sprintf("the attribute %s is set by %q, which this change removes: a renamed database sets it under its new name", attr, db),
@@ -37,6 +37,19 @@ func (d *decoder) lintServes() {
 		}
 		return out
 	})
+}
+
+// setterOf is the name of the database that would set a node attribute, or "".
+func setterOf(attr string) string {
+	for _, suffix := range []string{"-serves", "-detached"} {
+		if db, ok := strings.CutSuffix(attr, suffix); ok {
+			return db
+		}
+	}
+	if db, ok := strings.CutPrefix(attr, "master-"); ok {
+		return db
+	}
+	return ""
 }
 
 // lintPrimaries objects to a built-in database that would have no primary, or several. Its agent starts only replicas.

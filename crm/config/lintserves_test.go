@@ -15,16 +15,16 @@ resource "vip" "readers" { ip = "10.0.0.9" }
 location "where_served" {
   resource = readers
   rule {
-    when  = node.attr.%s-serves != "yes"
+    when  = node.attr.%s != "yes"
     score = "-INFINITY"
   }
 }
 `
-	old, _ := decodeText(fmt.Sprintf(text, "db", "db"), Options{})
-	for attribute, refused := range map[string]bool{"db": true, "pg": false} {
+	old, _ := decodeText(fmt.Sprintf(text, "db", "db-serves"), Options{})
+	for attribute, refused := range map[string]bool{"db-serves": true, "db-detached": true, "master-db": true, "pg-serves": false, "db-site": false} {
 		_, found := decodeText(fmt.Sprintf(text, "pg", attribute), Options{ToRun: true, InForce: old.Policy})
-		if found.HasErrors() != refused || strings.Contains(fmt.Sprint(found), "db-serves is set by") != refused {
-			t.Errorf("with %s-serves: %v", attribute, found)
+		if found.HasErrors() != refused || strings.Contains(fmt.Sprint(found), attribute+" is set by") != refused {
+			t.Errorf("with %s: %v", attribute, found)
 		}
 	}
 }

@@ -30,13 +30,14 @@ func Rename(set config.Set, old, name string) (config.Set, error) {
 	if _, _, err := config.Source(set, old); err != nil {
 		return set, err
 	}
+	attributes := attributesOf(set, old)
 	out, found := set, false
 	for _, d := range set.Documents {
 		entries, err := Of(d.Text)
 		if err != nil {
 			return set, err
 		}
-		r := &renamer{old: old, name: name, text: d.Text}
+		r := &renamer{old: old, name: name, attributes: attributes, text: d.Text}
 		for _, e := range entries {
 			if e.Key == old {
 				if e.Block.Body.Attributes["for_each"] != nil {
@@ -62,9 +63,10 @@ func Rename(set config.Set, old, name string) (config.Set, error) {
 }
 
 type renamer struct {
-	old, name string
-	text      []byte
-	edits     []Edit
+	old, name  string
+	attributes []string // see attributesOf
+	text       []byte
+	edits      []Edit
 }
 
 func (r *renamer) definition(b *hclsyntax.Block) {
@@ -100,18 +102,33 @@ func (r *renamer) references(b *hclsyntax.Block) {
 		}
 	}
 	if when := b.Body.Attributes["when"]; when != nil {
-		r.servesAttribute(when.Expr)
+		r.condition(when.Expr)
 	}
 	for _, inner := range b.Body.Blocks {
 		r.references(inner)
 	}
 }
 
-// servesAttribute follows node.attr.NAME-serves, which a database sets under its own name.
-func (r *renamer) servesAttribute(e hclsyntax.Expression) {
+// attributesOf are the node attributes that an agent sets under a resource's name, with %s for that name.
+func attributesOf(set config.Set, name string) []string {
+	for _, d := range set.Documents {
+		entries, _ := Of(d.Text) // Rename tells of the error
+		for _, e := range entries {
+			if labels := e.Block.Labels; e.Key == name && len(labels) == 2 && slices.Contains([]string{"postgres", "mariadb"}, strings.TrimPrefix(labels[0], "holdfast:")) {
+				return []string{"master-%s", "%s-serves", "%s-detached"}
+			}
+		}
+	}
+	return []string{"master-%s"}
+}
+
+// condition renames those attributes in a rule.
+func (r *renamer) condition(e hclsyntax.Expression) {
 	for _, v := range e.Variables() {
-		if at := v.SourceRange(); string(at.SliceBytes(r.text)) == "node.attr."+r.old+"-serves" && hclsyntax.ValidIdentifier(r.name) {
-			r.edits = append(r.edits, Replace(at, "node.attr."+r.name+"-serves"))
+		for _, pattern := range r.attributes {
+			if at := v.SourceRange(); string(at.SliceBytes(r.text)) == "node.attr."+fmt.Sprintf(pattern, r.old) && hclsyntax.ValidIdentifier(r.name) {
+				r.edits = append(r.edits, Replace(at, "node.attr."+fmt.Sprintf(pattern, r.name)))
+			}
 		}
 	}
 }

@@ -1,6 +1,8 @@
 package hclindex
 
 import (
+	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -18,7 +20,7 @@ resource "vip" "db2" {
   with    = { NAME = 100 }
   after   = [NAME.promote]
   prefers = [db]
-  rule { when = node.attr.NAME-serves != "yes" }
+  rule { when = node.attr.master-NAME != "1" && node.attr.db-serves != "yes" }
 }
 
 tag "all" {
@@ -30,5 +32,19 @@ tag "all" {
 	set, err := Rename(config.NewSet(config.Document{Name: "a.hcl", Text: []byte(before)}), "db", "pg")
 	if got := string(set.Documents[0].Text); err != nil || got != want {
 		t.Errorf("%v\n%s", err, got)
+	}
+}
+
+func TestTheRulesOfATemplateFollowItsDatabase(t *testing.T) {
+	for _, file := range []string{"postgres-replica/postgres.hcl", "mariadb-replica/mariadb.hcl"} {
+		text, err := os.ReadFile("../../../examples/" + file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		set, err := Rename(config.NewSet(config.Document{Name: "a.hcl", Text: text}), "db", "shop")
+		got := strings.Join(regexp.MustCompile(`attr\.\S+`).FindAllString(string(set.Documents[0].Text), -1), " ")
+		if err != nil || got != "attr.master-shop attr.shop-serves attr.shop-detached" {
+			t.Errorf("%s: %s, %v", file, got, err)
+		}
 	}
 }
