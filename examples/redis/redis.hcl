@@ -53,6 +53,20 @@ resource "ocf:heartbeat:redis" "redis" {
     timeout  = "60s"
     role     = "Promoted"
   }
+
+  # With min-replicas-to-write a lone primary refuses writes, and its monitor passes. A restart would not help.
+  check "exec" {
+    role       = "Promoted"
+    on-fail    = "ignore"
+    interval   = "4s"
+    timeout    = "3s"
+    fail-after = 3
+    command    = <<-END
+      sh -c 'export REDISCLI_AUTH="$(sed -n "s/^requirepass  *//p" ${var.config} | tail -1)"
+        redis-cli -s /run/redis-cluster/redis.sock info replication | grep -q min_slaves_good_slaves:0 || exit 0
+        echo no replica follows, so writes are refused; exit 1'
+    END
+  }
 }
 
 # It comes while a replica takes over, not after: until that is primary, it refuses writes.
