@@ -51,7 +51,7 @@ func (b *statusBuilder) judge() {
 		all = []Finding{{Kind: FindingQuorum, Critical: true, Text: a.String()}}
 	} else {
 		loops := append(b.ofFailingPromotions(), b.ofCrashLoops()...)
-		all = slices.Concat(b.ofCluster(), b.ofNodes(), b.ofFencing(), loops, b.ofVirtualServers(), b.ofObjections(), b.ofStrays(), b.ofResources(), b.ofUnwatched(b.config.Resources))
+		all = slices.Concat(b.ofCluster(), b.ofNodes(), b.ofFencing(), loops, b.ofVirtualServers(), b.ofObjections(), ofStrays(b.state), b.ofResources(), b.ofUnwatched(b.config.Resources))
 		if b.out.Options.Maintenance {
 			all = append(all, Finding{Kind: FindingMaintenance, Text: "the cluster is in maintenance", Since: milli(b.state.Settings.Cluster.At)})
 		}

@@ -76,6 +76,7 @@ func (s *Server) weigh(ctx context.Context, cmd state.Command, force bool) (*for
 	if why != "" {
 		return nil, errorf(Unsafe, "%s (-F does it all the same)", why)
 	}
+	f.balancing.Resets = append(f.balancing.Resets, s.unfinishedDrains(ctx, f.after.Plan.Actions)...)
 	return f, nil
 }
 

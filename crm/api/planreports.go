@@ -111,7 +111,10 @@ func noteTested(known map[string][]string, rules ...policy.Rule) {
 // countResets asks the directors that a plan replaces how many connections their successors would lose.
 // One that does not answer leaves the plan as it is.
 func (s *Server) countResets(ctx context.Context, p *Plan) {
-	if p == nil || len(p.adopted) == 0 {
+	if p == nil {
+		return
+	}
+	if p.Resets = append(p.Resets, s.unfinishedDrains(ctx, p.Actions)...); len(p.adopted) == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, directorLimit)

@@ -198,6 +198,9 @@ func (s *Server) cleanup(r *http.Request, name string, req ResourceRequest) (any
 		name = ""
 	}
 	c := &state.Cleanup{Resource: name, Node: req.Node, Operation: req.Operation, Forget: req.Forget, Look: true}
+	if why := findsSecondCopy(s.backend.State(), c); why != "" && !req.Force {
+		return nil, errorf(Unsafe, "%s; do that first, or multiple-active applies, which by default also restarts the copy that serves (-F does it all the same)", why)
+	}
 	if req.Forget && !dryRun(r) {
 		return s.refresh(r, c, text)
 	}

@@ -49,17 +49,28 @@ func describeStray(st *state.State, name, remedy string) (text string, twice boo
 }
 
 // ofStrays finds the resources that are known to run twice.
-func (b *statusBuilder) ofStrays() (out []Finding) {
-	for _, node := range sortedKeys(b.state.Nodes) {
-		n := b.state.Nodes[node]
+func ofStrays(st *state.State) (out []Finding) {
+	for _, node := range sortedKeys(st.Nodes) {
+		n := st.Nodes[node]
 		found := n.Strays()
 		for _, name := range sortedKeys(found) {
-			if text, twice := describeStray(b.state, name, found[name]); n.Phase == state.PhaseMember && !n.MayRun(name) && twice {
+			if text, twice := describeStray(st, name, found[name]); n.Phase == state.PhaseMember && !n.MayRun(name) && twice {
 				out = append(out, Finding{Kind: FindingOther, Critical: true, Text: node + ": " + text, Node: node, Resource: name})
 			}
 		}
 	}
 	return out
+}
+
+// findsSecondCopy describes a copy that the probes of a refresh would find beside the one that serves, or is "".
+func findsSecondCopy(st *state.State, c *state.Cleanup) string {
+	parts := state.Descendants(state.FindResource(st.Config.Policy, c.Resource))
+	for _, f := range ofStrays(st) {
+		if c.Forget && (c.Resource == "" || parts[f.Resource]) && (c.Node == "" || c.Node == f.Node) {
+			return f.Text
+		}
+	}
+	return ""
 }
 
 // lastKnownOn returns the node on which a primitive may run by the cluster's history, or nil.

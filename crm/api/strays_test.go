@@ -64,3 +64,12 @@ func TestAWhatIfPlanNamesReportedCopies(t *testing.T) {
 		t.Errorf("%+v, %v", p, err)
 	}
 }
+
+func TestARefreshIsRefusedWhileThereIsASecondCopy(t *testing.T) {
+	for req, refused := range map[ResourceRequest]bool{{Forget: true}: true, {Forget: true, Force: true}: false, {Forget: true, Node: "n3"}: false, {}: false} {
+		_, c := withStray(t)
+		if _, err := c.Resource(t.Context(), "-", "cleanup", req, true); (err != nil) != refused || refused && !strings.Contains(err.Error(), "umount /srv") {
+			t.Errorf("%+v: %v", req, err)
+		}
+	}
+}

@@ -456,3 +456,13 @@ resource "virtual_server" "other" {
 		}
 	}
 }
+
+func TestAStandbyBelowTheQuorumNeedsForce(t *testing.T) {
+	for quorum, want := range map[string]string{"1": "<nil>", "2": "lb falls below its quorum of 2 servers"} {
+		f, c, _ := withBalancer(t, "servers = app\nquorum = "+quorum)
+		verdicts := map[string]state.Verdict{"n1": {Good: true}, "n2": {Good: true}}
+		f.must(t, state.Command{SetVerdicts: &state.SetVerdicts{Resource: "lb", Node: f.mustPlace(t, "lb"), Verdicts: verdicts}})
+		_, err := c.Node(t.Context(), "n2", "standby", NodeRequest{}, false)
+		wantWords(t, "quorum "+quorum, fmt.Sprint(err), want)
+	}
+}

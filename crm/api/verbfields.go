@@ -17,7 +17,7 @@ var (
 		"ban":         {"node", "for", "force"},
 		"prefer":      {"node", "for", "score", "force"},
 		"clear":       {"node", "force"},
-		"cleanup":     {"node", "operation", "forget"},
+		"cleanup":     {"node", "operation", "forget", "force"},
 	}
 	nodeFields = verbFields{
 		"maintenance": nil, "ready": nil,

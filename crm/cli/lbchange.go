@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"regexp"
 	"slices"
 	"strconv"
@@ -62,10 +63,10 @@ func newLBReady(app *App) *cobra.Command {
 		ValidArgsFunction: app.completeServers,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			server := app.serverName(cmd.Context(), args[0], args[1])
-			if err := app.setServer(cmd.Context(), args[0], server, "ready", api.ServerRequest{}); err != nil || !cmd.Flags().Changed("wait") {
-				return err
+			if cmd.Flags().Changed("wait") {
+				return app.awaitGood(cmd.Context(), args[0], server)
 			}
-			return app.awaitGood(cmd.Context(), args[0], server)
+			return app.setServer(cmd.Context(), args[0], server, "ready", api.ServerRequest{})
 		},
 	}
 }
@@ -156,6 +157,8 @@ func (a *App) setServer(ctx context.Context, resource, server, verb string, req 
 		return exitf(ExitFailure, "%s may still be drained: %s; repeat the command when 'crm lb %s' no longer says so", server, why, resource)
 	case why != "":
 		return exitf(ExitFailure, "%s may get connections as before: %s; repeat the command when 'crm lb %s' no longer says so", server, why, resource)
+	case verb == "drain" && undrainedGood(vs) < vs.Quorum:
+		a.note("note: do NOT STOP the drained servers: %s would fall below its quorum of %d, and fail; lower that first", resource, vs.Quorum)
 	case verb == "ready" && s.State == balance.Failed:
 		a.note("note: it gets no connections while it fails its checks: %s", s.Reason)
 	case verb == "ready" && s.Name == "" && vs.Clone != "":
@@ -166,6 +169,10 @@ func (a *App) setServer(ctx context.Context, resource, server, verb string, req 
 		a.note("note: it gets no connections while its weight is 0: see 'crm lb weight'")
 	}
 	return nil
+}
+
+func undrainedGood(vs api.VirtualServer) int {
+	return len(slices.DeleteFunc(slices.Clone(vs.Servers), func(s balance.ServerStatus) bool { return s.State != balance.Good }))
 }
 
 // noteResets tells which connections a change ends that lets a virtual server return, when nobody is asked. An error
@@ -332,9 +339,17 @@ func (a *App) awaitDrained(ctx context.Context, resource, server string) error {
 	}
 }
 
-// awaitGood waits until a server has passed its checks.
+// awaitGood ends a drain as soon as that is not refused, and waits until the server has passed its checks.
 func (a *App) awaitGood(ctx context.Context, resource, server string) error {
+	drained := true
 	for began, told := time.Now(), false; ; told = true {
+		if drained {
+			err := a.setServer(ctx, resource, server, "ready", api.ServerRequest{})
+			refusal, ok := errors.AsType[*api.Error](err)
+			if drained = ok && refusal.Kind == api.Unsafe; err != nil && !drained {
+				return err
+			}
+		}
 		vs, s, err := a.server(ctx, resource, server)
 		switch {
 		case err != nil || s.State == balance.Good:

@@ -162,6 +162,7 @@ and a deleted one is left running.`,
 				args = []string{"-"}
 			}
 			req.Forget = req.Forget || cmd.CalledAs() == "refresh"
+			req.Force = req.Forget && app.Force
 			return app.changeOnNode(cmd.Context(), args, "cleanup", req)
 		},
 	}

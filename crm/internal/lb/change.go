@@ -196,6 +196,8 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 	unplaced := c.with.Unmanaged[c.id] && s.Clone != c.old.Clone && s.Clone != "" && len(members) == 0
 	if LosesLastServer(before, after) && !unplaced {
 		e.Unserved = append(e.Unserved, when+unserved(c.id, s, after))
+	} else if losesQuorum(before, after) && !unplaced {
+		e.Unserved = append(e.Unserved, fmt.Sprintf("%s%s falls below its quorum of %d servers, so it fails and is recovered like any resource: lower the quorum first", when, c.id, s.Quorum))
 	}
 	if silent := c.without.Silent(c.oldID); s.Return == c.old.Return && LeavesOnlySilent(silent, before, after) {
 		e.Unserved = append(e.Unserved, fmt.Sprintf("%s%s would have only servers that answer no client (%s)", when, c.id, strings.Join(silent, ", ")))
@@ -402,6 +404,12 @@ func LosesLastServer(before, after balance.Status) bool {
 		return !slices.ContainsFunc(after.Servers, func(s balance.ServerStatus) bool { return good(s) || s.InRotation && !waiting[s.Endpoint()] })
 	}
 	return after.Fallback != "" && (before.Fallback == "" || before.Fallback == balance.Keep && after.Fallback != balance.Keep)
+}
+
+// losesQuorum reports whether a director would fail for lack of servers. A quorum that is raised only degrades it.
+func losesQuorum(before, after balance.Status) bool {
+	left := slices.DeleteFunc(slices.Clone(after.Servers), func(s balance.ServerStatus) bool { return s.State == balance.Failed })
+	return before.Good >= before.Quorum && after.Quorum <= before.Quorum && len(left) < after.Quorum
 }
 
 // Silent are the addresses of the servers that answer no client, as the director of a virtual server has told.
