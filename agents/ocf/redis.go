@@ -18,8 +18,8 @@ import (
 // redis.conf. Its start waits for the pid file until the timeout, and no instance is promoted meanwhile.
 // A server writes that file before it loads its data (main in Redis's server.c).
 
-// redisPatience is for how many looks in a row, a second apart, a start may be without a server.
-const redisPatience = 15
+// redisLooks is for how many looks in a row, a second apart, a start may be without a server.
+const redisLooks = 15
 
 var errNoRedis = errors.New("redis-server has exited, or has written no pid file: see its log, or run it with its configuration file by hand to see a wrong line")
 
@@ -31,7 +31,7 @@ func whileServerLives(ctx context.Context, req agents.Request) (context.Context,
 	pidFile := filepath.Join(cmp.Or(req.Params["rundir"], "/var/run/redis"), cmp.Or(req.Params["pidfile_name"], "redis-server.pid"))
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
-		for missed := 0; missed < redisPatience; {
+		for missed := 0; missed < redisLooks; {
 			select {
 			case <-ctx.Done():
 				return

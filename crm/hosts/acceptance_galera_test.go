@@ -68,6 +68,7 @@ func galeraFails(t *testing.T, count int, text string) {
 	for _, name := range c.lab.Hosts() {
 		mustExec(t, c.lab, name, "bash", "-c", here.Replace(prepareGalera))
 	}
+	defer c.showGaleraLogs()
 	mustExec(t, c.lab, "n1", "bash", "-c", beginGalera)
 	if !full() { // the others begin with the same data, and not with a full copy each
 		for _, name := range []string{"n2", "n3"} {
@@ -99,6 +100,17 @@ func galeraFails(t *testing.T, count int, text string) {
 		mustExec(t, c.lab, "n1", "mariadb", "-e", "TRUNCATE shop.written")
 	}
 	c.primaryFails(db)
+}
+
+// showGaleraLogs prints the end of the servers' logs if the test has failed. The agent does not say why a server did not join.
+func (c *cluster) showGaleraLogs() {
+	if !c.t.Failed() {
+		return
+	}
+	for _, name := range c.lab.Hosts() {
+		text, err := c.lab.Exec(c.t.Context(), name, "tail", "-n", "80", "/var/log/mysql/error.log")
+		c.t.Logf("the server's log on %s (%v):\n%s", name, err, text)
+	}
 }
 
 // saying counts the nodes with an attribute, of one value or of any. What a lost one has said stays
