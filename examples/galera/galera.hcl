@@ -32,7 +32,10 @@ variable "copying" { default = "2h" }             # what a full copy of the data
 resource "ocf:heartbeat:galera" "db" {
   wsrep_cluster_address = "gcomm://${var.members}"
 
-  promotable { promoted-max = 3 }
+  promotable {
+    promoted-max = 3
+    ordered      = true # of two that join at once, one may get an incomplete transfer from the other
+  }
   op "start" { timeout = "300s" } # recovery after a crash has to fit in
   op "stop" { timeout = "120s" }
   op "promote" { timeout = var.copying }
