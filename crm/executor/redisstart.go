@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -10,11 +11,11 @@ import (
 func isRedis(op *state.Operation) bool { return op.Class == "ocf" && op.Type == "redis" }
 
 // otherInstances says whether the other nodes have a primary, and a replica, of an operation's resource.
-// Those that have failed since the order do not count.
+// Those that a monitor has found dead since the order do not count.
 func otherInstances(s *state.State, op *state.Operation) (primary, replica bool) {
 	for _, n := range s.Nodes {
 		for instance, h := range n.History {
-			if n.Name == op.Node || state.BaseName(instance) != state.BaseName(op.Action.Resource) || !n.MayRun(instance) || failedAfter(h, op.Index) {
+			if n.Name == op.Node || state.BaseName(instance) != state.BaseName(op.Action.Resource) || !n.MayRun(instance) || diedAfter(h, op.Index) {
 				continue
 			}
 			primary, replica = primary || n.Promoted(instance), replica || !n.Promoted(instance)
@@ -23,9 +24,9 @@ func otherInstances(s *state.State, op *state.Operation) (primary, replica bool)
 	return primary, replica
 }
 
-func failedAfter(h *state.ResourceHistory, index uint64) bool {
+func diedAfter(h *state.ResourceHistory, index uint64) bool {
 	for _, r := range h.Records {
-		if r.CallID > int64(index) && r.IntervalMS > 0 && failedRecord(r) {
+		if r.CallID > int64(index) && r.IntervalMS > 0 && agents.Code(r.RC) == agents.NotRunning {
 			return true
 		}
 	}

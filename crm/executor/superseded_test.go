@@ -99,3 +99,13 @@ func TestARedisReplicaDoesNotWaitForAPrimaryThatIsGone(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyADeadPrimaryIsGone(t *testing.T) {
+	for rc, want := range map[int64]bool{7: false, 8: true, 9: true} { // 9: a check misses the very replica that starts
+		records := map[string]policy.OpRecord{"db_last_0": {Operation: policy.TaskPromote}, "db_monitor_5000": {CallID: 6, IntervalMS: 5000, RC: rc}}
+		s := &state.State{Nodes: map[string]*state.Node{"n2": {Name: "n2", History: map[string]*state.ResourceHistory{"db": {Records: records}}}}}
+		if primary, _ := otherInstances(s, &state.Operation{Index: 5, Node: "n1", Action: policy.Action{Resource: "db:0"}}); primary != want {
+			t.Errorf("after a monitor with %d there is a primary: %v", rc, primary)
+		}
+	}
+}
