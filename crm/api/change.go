@@ -259,7 +259,7 @@ func (s *Server) plan(from, to *state.State, now time.Time, quorum bool) (*Plan,
 	notFromFiles(to, p.Actions)
 	p.Moves = movements(before.Plan.Placement, after.Plan.Placement)
 	p.Doubts = slices.Concat(promotionDoubts(from, p.Moves), promotionsAfterRestart(p.Actions), startDoubts(from, p.Moves),
-		retriedStarts(to, after.Plan, p.Moves), stalledWrites(to, p.Moves), failedTests(to, p.Moves))
+		retriedStarts(to, after.Plan, p.Moves), stalledWrites(to, p.Moves), failedTests(to, p.Moves), unmanagedFollowers(to.Config.Policy, p.Placement, p.Moves))
 	effects := lb.Compare(outlook(from, before.Plan.Placement, c, now), outlook(to, p.Placement, c, now), p.Actions)
 	p.Unserved, p.Undrained, p.Resets, p.Deferred = effects.Unserved, effects.Undrained, effects.Resets, effects.Deferred
 	p.Blocked, p.adopted = blocked(after), effects.Adopted

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -48,7 +49,7 @@ func (s *Server) weigh(ctx context.Context, cmd state.Command, force bool) (*for
 	if err := f.unservedError(); err != nil {
 		return nil, err
 	}
-	why := strings.Join(promotionDoubts(f.from, f.moves), "; ")
+	why := strings.Join(slices.Concat(promotionDoubts(f.from, f.moves), unmanagedFollowers(f.to.Config.Policy, f.after.Plan.Placement, f.moves)), "; ")
 	if why == "" {
 		why = f.leavesNoPrimary()
 	}

@@ -109,3 +109,26 @@ group "g" {
 	ban, err := c.Resource(t.Context(), "g", "ban", ResourceRequest{Node: f.mustPlace(t, "lb")}, false)
 	wantWords(t, "the ban", fmt.Sprint(ban, err), "lb runs without gateway")
 }
+
+func TestAPlanTellsOfTheWayToTheServers(t *testing.T) {
+	const text = `options { fencing-enabled = false }
+group "g" {
+  resource "virtual_server" "lb" {
+    address = "10.0.0.100"
+    listen  = "tcp:80"
+    server "a" { address = "10.0.1.1" }
+  }
+  resource "vip" "gateway" { ip = "10.0.1.100/24" }
+}`
+	c := serve(t, balancing{newFakeDaemon(t, "n1", "n2")})
+	if _, err := c.Commit(t.Context(), document(text)); err != nil {
+		t.Fatal(err)
+	}
+	for address, want := range map[string]string{"10.0.1.100": "NO CLIENT IS SERVED", "10.0.1.101/24": "may reset or hang"} {
+		plan, err := c.Plan(t.Context(), document(strings.Replace(text, "10.0.1.100/24", address, 1)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantWords(t, address, fmt.Sprint(plan.Resets), want)
+	}
+}

@@ -106,7 +106,7 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 			return nil, errorf(Unsafe, "%s (-F moves it all the same)", why)
 		}
 	}
-	if why := failedTests(f.to, f.moves); len(why) > 0 && !req.Force {
+	if why := slices.Concat(failedTests(f.to, f.moves), unmanagedFollowers(st.Config.Policy, after.Plan.Placement, f.moves)); len(why) > 0 && !req.Force {
 		return nil, errorf(Unsafe, "%s (-F moves it all the same)", strings.Join(why, "; "))
 	}
 	if clone == "" && !req.Force { // of a clone its agents have a say, too, once it has moved

@@ -466,3 +466,13 @@ func TestAStandbyBelowTheQuorumNeedsForce(t *testing.T) {
 		wantWords(t, "quorum "+quorum, fmt.Sprint(err), want)
 	}
 }
+
+func TestAPlanTellsOfACloneThatHasYetToListen(t *testing.T) {
+	_, c, text := withBalancer(t, "servers = app")
+	green := strings.Replace(text, "servers = app", "servers = green", 1) + "resource \"process\" \"green\" {\ncommand = \"/bin/green\"\nclone {}\n}\n"
+	plan, err := c.Plan(t.Context(), document(green))
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantWords(t, "the plan", fmt.Sprint(plan.Resets), "refused until it listens", "in an earlier change")
+}

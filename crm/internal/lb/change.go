@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"iter"
 	"maps"
-	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -96,11 +95,14 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 		if down := c.waysBackStopped(); s.Adopts() && down != "" {
 			e.Resets = append(e.Resets, fmt.Sprintf("%s runs without %s: a server whose route to the clients leads there stops serving them, at the latest after a move", r.ID, down))
 		}
+		if text := c.gatewayStops(s, actions, slices.ContainsFunc(actions, stops)); text != "" {
+			e.Resets = append(e.Resets, text)
+		}
 		if text := c.cloneStops(actions); text != "" {
 			e.Resets = append(e.Resets, text)
 		}
-		if old.Clone != "" && s.Clone != "" && old.Clone != s.Clone && len(with.members(old)) == 0 && len(without.Members(s)) == 0 && len(with.members(s)) > 0 {
-			e.Resets = append(e.Resets, fmt.Sprintf("%s has no server from the stop of %s until %s has started; to avoid that, stop %[2]s in a later change", r.ID, old.Clone, s.Clone))
+		if text := c.unstartedClone(s); text != "" {
+			e.Resets = append(e.Resets, text)
 		}
 		edited := !maps.Equal(Params(r), Params(state.FindResource(without.State.Config.Policy, r.ID)))
 		if configured, ok := Service(r); ok && edited && with.Unmanaged[r.ID] && with.Outdated(r) {
@@ -149,36 +151,15 @@ type change struct {
 	old           balance.Service
 }
 
-// waysBackGone lists the addresses, other than the virtual one, that move with the virtual server and that no resource
-// has after the change. It is "" if there are none.
-func (c change) waysBackGone() string {
-	site := balance.Site{Resource: c.oldID}
-	addAllFloating(&site, c.without.State.Config.Policy, c.old.Address)
-	var kept, gone []string
-	state.EachResource(c.with.State.Config.Policy, func(r *policy.Resource) { kept = append(kept, AddressesOf(r)...) })
-	for _, a := range site.Floating {
-		if a != c.old.Address && !slices.Contains(kept, a.String()) {
-			gone = append(gone, a.String())
-		}
-	}
-	return strings.Join(gone, ", ")
-}
-
-// waysBackStopped lists the resources for such addresses that the change stops, or that are stopped while it moves the virtual server.
-func (c change) waysBackStopped() string {
-	if !c.old.Adopts() {
+// unstartedClone says what follows when the servers become those of a clone that has yet to start, or is "".
+func (c change) unstartedClone(s balance.Service) string {
+	switch {
+	case s.Clone == "" || s.Clone == c.old.Clone || len(c.without.Members(s)) > 0 || len(c.with.members(s)) == 0:
 		return ""
+	case c.old.Clone != "" && len(c.with.members(c.old)) == 0:
+		return fmt.Sprintf("%s has no server from the stop of %s until %s has started; to avoid that, start %[3]s in an earlier change", c.id, c.old.Clone, s.Clone)
 	}
-	site, moves := balance.Site{Resource: c.id}, !slices.Equal(c.without.Nodes[c.oldID], c.with.Nodes[c.id])
-	addAllFloating(&site, c.with.State.Config.Policy, c.old.Address)
-	var stopped []string
-	state.EachResource(c.with.State.Config.Policy, func(r *policy.Resource) {
-		wayBack := func(a netip.Addr) bool { return a != c.old.Address && slices.Contains(AddressesOf(r), a.String()) }
-		if r.Kind == policy.Primitive && len(c.with.Nodes[r.ID]) == 0 && (moves || len(c.without.Nodes[r.ID]) > 0) && slices.ContainsFunc(site.Floating, wayBack) {
-			stopped = append(stopped, r.ID)
-		}
-	})
-	return strings.Join(stopped, ", ")
+	return fmt.Sprintf("%s sends all clients to %s as soon as that counts as started, and they are refused until it listens; to avoid that, start %[2]s in an earlier change", c.id, s.Clone)
 }
 
 // add tells what follows when the virtual server becomes s. Each sentence begins with when.
