@@ -43,6 +43,7 @@ type Daemon struct {
 	https   *signin.Server // nil on a node without the authority's key
 
 	takeoverFailure atomic.Pointer[failure] // the latest one
+	fencesAnother   atomic.Bool
 
 	agents         *agentSet
 	exec           *executor.Executor

@@ -54,6 +54,7 @@ func (d *Daemon) runFenceLoop(ctx context.Context) {
 		for _, effect := range loop.Step(in, event) {
 			f.apply(ctx, effect)
 		}
+		d.fencesAnother.Store(loop.Fencing())
 		if why := loop.TakeoverFailure(); why != "" {
 			d.takeoverFailure.Store(&failure{why, in.Now})
 		}

@@ -37,6 +37,10 @@ func (d *Daemon) Leave(ctx context.Context) error {
 		d.leaving.Store(false)
 		return fmt.Errorf("this node still runs what the cluster may not stop (%s), so it stays a member: let the cluster manage that ('crm resource manage', 'crm maintenance off'), or end it by hand, and leave then", keptNames(n))
 	}
+	if d.fencesAnother.Load() {
+		d.leaving.Store(false)
+		return errors.New("this node is fencing another, so it stays a member: leave when that has ended")
+	}
 	out, err := d.Propose(ctx, state.Command{By: d.name, Forget: &state.Forget{Node: d.name, Idle: true}})
 	if err == nil && out.Refused != nil {
 		err = out.Refused

@@ -18,6 +18,12 @@ func TestANodeIsNotRemovedWhileItFencesTheLastOne(t *testing.T) {
 	}
 }
 
+func TestANodeDoesNotLeaveInTheMidstOfItsTakeover(t *testing.T) {
+	if r, err := Run(t.Context(), Options{Seed: 2610270, Nodes: 3, Duration: 30 * time.Second}); err != nil || r.Violation != nil {
+		t.Error(err, r.Violation)
+	}
+}
+
 // A stop has failed on a node that is shutting down, and an operator cleans that up while the node is being fenced.
 func TestACleanupDoesNotEndTheWaitForAFencing(t *testing.T) {
 	if r, err := Run(t.Context(), Options{Seed: 2510564, Nodes: 2, Witness: true, Duration: 30 * time.Second}); err != nil || r.Violation != nil {

@@ -49,7 +49,7 @@ func (w *world) dismiss(h *host) {
 		w.awaitLateRemoval(h)
 		return
 	}
-	if l.daemon.node.CheckRemoval(h.name) != nil { // then it stays
+	if l.daemon.node.CheckRemoval(h.name) != nil || h.daemon != nil && h.daemon.fenceLoop.Fencing() { // then it stays
 		comeBack(w, Fault{}, h, nil)
 		w.awaitLateRemoval(h)
 		return

@@ -38,6 +38,10 @@ func New(self string, random func() float64) *Loop {
 	}
 }
 
+// Fencing says whether this node is fencing another. It must not leave the cluster then: the log does not know of
+// a takeover, and nobody would switch its target on again.
+func (l *Loop) Fencing() bool { return len(l.attempts) > 0 }
+
 // Step handles one event and returns what to do, in order. A driver that is shutting
 // down stops calling Step before it cancels its requests: the loop would take their ends
 // for results, and remove notes that the next daemon needs.
