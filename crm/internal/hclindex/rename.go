@@ -114,7 +114,7 @@ func attributesOf(set config.Set, name string) []string {
 	for _, d := range set.Documents {
 		entries, _ := Of(d.Text) // Rename tells of the error
 		for _, e := range entries {
-			if labels := e.Block.Labels; e.Key == name && len(labels) == 2 && slices.Contains([]string{"postgres", "mariadb"}, strings.TrimPrefix(labels[0], "holdfast:")) {
+			if b := e.Block; e.Key == name && b != nil && len(b.Labels) == 2 && slices.Contains([]string{"postgres", "mariadb"}, strings.TrimPrefix(b.Labels[0], "holdfast:")) {
 				return []string{"master-%s", "%s-serves", "%s-detached"}
 			}
 		}
