@@ -106,6 +106,8 @@ func (b *statusBuilder) noTakeover(c *policy.Resource, r Replication) string {
 	case roles[r.Primary] == "" && !scored:
 		return fmt.Sprintf(`%s has no primary, as the replicas that run may lack what was committed on %s: %s; if that is impossible, see "The only promotable node is gone for good" in the manual`,
 			c.ID, r.Primary, b.bringBack(c.ID, r.Primary))
+	case roles[r.Primary] == policy.RolePromoted && !unmanaged[r.Primary] && len(r.Replicas) > 0 && !slices.ContainsFunc(r.Replicas, func(node string) bool { return !unmanaged[node] }):
+		return fmt.Sprintf("no replica of %s may take over from %s until the maintenance of %s has ended", c.ID, r.Primary, strings.Join(r.Replicas, " or "))
 	case roles[r.Primary] != policy.RolePromoted || len(r.Replicas) > 0:
 		return ""
 	}

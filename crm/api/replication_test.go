@@ -72,6 +72,7 @@ func TestAdviceKnowsMaintenanceAndAutomaticStandby(t *testing.T) {
 		placed: map[string][]policy.Placement{"db": {{Node: "n1", Role: policy.RolePromoted}, {Node: "n2", Role: policy.RoleUnpromoted, Unmanaged: true}}},
 	}
 	b.state.Config.Policy = &policy.Config{Resources: []policy.Resource{*c}}
+	wantWords(t, "the synchronous replica", b.noTakeover(c, Replication{Primary: "n1", Replicas: []string{"n2"}}), "until the maintenance of n2 has ended")
 	if got := b.noTakeover(c, Replication{Primary: "n1"}); !strings.Contains(got, "n2 is in maintenance") {
 		t.Errorf("in maintenance: %q", got)
 	}

@@ -103,13 +103,18 @@ func (f *fenceDevice) validate(ctx context.Context, req agents.Request) agents.R
 	return agents.Result{Status: agents.Done}
 }
 
-// askPlug asks for the status of the plug that a host map gives this node: a device that answers may
-// have no such plug. Only of a power switch does the status not depend on the device being in use.
+// askPlug asks for the status of the plug that a host map gives this node, or of a device's only one: a device that
+// answers may have no such plug. Only of a power switch does the status not depend on the device being in use.
 func (f *fenceDevice) askPlug(ctx context.Context, req agents.Request) agents.Result {
 	dev := fencing.Device{Name: req.Resource, Agent: req.Agent.Type, Params: req.Params}
 	settings, _ := dev.Settings()
-	arg, plug, _ := dev.Plug(req.Node)
-	if settings.HostMap[req.Node] == "" || arg == "" || fencing.LetsIn(dev.Agent) || slices.Contains([]string{slots.Name, "fence_sbd", watchdogonly.Name}, dev.Agent) {
+	target, source := req.Node, "pcmk_host_map"
+	fixed := dev.Params["plug"] != "" && len(settings.HostList) == 1 && !fencing.OneMachine(dev.Agent)
+	if fixed {
+		target, source = settings.HostList[0], "plug"
+	}
+	arg, plug, _ := dev.Plug(target)
+	if settings.HostMap[target] == "" && !fixed || arg == "" || fencing.LetsIn(dev.Agent) || slices.Contains([]string{slots.Name, "fence_sbd", watchdogonly.Name}, dev.Agent) {
 		return agents.Result{Status: agents.Done}
 	}
 	action := settings.Calls[fencing.Status].Action
@@ -119,7 +124,7 @@ func (f *fenceDevice) askPlug(ctx context.Context, req agents.Request) agents.Re
 	params := dev.AgentParams()
 	params[arg] = plug
 	if out := f.run.Run(ctx, agent.Request{Agent: dev.Agent, Action: action, Params: params, Timeout: req.Timeout}); out.Outcome == fencing.Failure {
-		return agents.Result{Status: agents.Done, Code: agents.ErrGeneric, Lasting: true, Reason: fmt.Sprintf("parameter pcmk_host_map: no status of plug %s: %s; the device could not fence %s", plug, out.Reason, req.Node)}
+		return agents.Result{Status: agents.Done, Code: agents.ErrGeneric, Lasting: true, Reason: fmt.Sprintf("parameter %s: no status of plug %s: %s; the device could not fence %s", source, plug, out.Reason, target)}
 	}
 	return agents.Result{Status: agents.Done}
 }
