@@ -73,9 +73,10 @@ func (f *forecast) leavesNoPrimary() string {
 			continue
 		}
 		staying := slices.DeleteFunc(slices.Clone(r.Replicas), func(node string) bool {
-			return f.to.Settings.Nodes[node].Maintenance || !slices.ContainsFunc(m.To, func(p policy.Placement) bool { return p.Node == node })
+			return !slices.ContainsFunc(m.To, func(p policy.Placement) bool { return p.Node == node })
 		})
-		if allUnfit(f.from, c.ID, staying) || c.Type == "mariadb" && len(staying) < len(r.Replicas) { // MariaDB's next primary asks all of them
+		managed := slices.DeleteFunc(slices.Clone(staying), func(node string) bool { return f.to.Settings.Nodes[node].Maintenance })
+		if allUnfit(f.from, c.ID, managed) || c.Type == "mariadb" && len(staying) < len(r.Replicas) { // MariaDB's next primary asks all of them
 			return fmt.Sprintf("%s would have no primary, as no replica may take over from %s now: try again when 'crm status' names a running one under Replication, and otherwise see its warning", c.ID, r.Primary)
 		}
 	}

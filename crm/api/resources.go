@@ -95,7 +95,7 @@ func (s *Server) changeResource(r *http.Request) (any, error) {
 }
 
 // stop stops a resource. A script is shown no plan, so a note tells it of nodes that lose their last fence device,
-// and of what the stop of an address does to virtual servers.
+// and of what the stop does to virtual servers.
 func (s *Server) stop(r *http.Request, rsc *policy.Resource) (any, error) {
 	cmd, note := state.Command{SetResource: &state.SetResource{Resource: rsc.ID, TargetRole: new("Stopped")}}, ""
 	var f *forecast
@@ -103,7 +103,7 @@ func (s *Server) stop(r *http.Request, rsc *policy.Resource) (any, error) {
 		if plan, err := s.preview(cmd); err == nil { // of an error the change itself tells
 			note = plan.ExposedText()
 		}
-	} else if len(lb.AddressesOf(rsc)) > 0 && len(lb.View{State: s.backend.State()}.VirtualServers()) > 0 && !dryRun(r) {
+	} else if len(lb.View{State: s.backend.State()}.VirtualServers()) > 0 && !dryRun(r) {
 		f, _ = s.weigh(r.Context(), cmd, true) // with force nothing is refused
 	}
 	answer, err := s.change(r, cmd, rsc.ID, rsc.ID+" shall stop")

@@ -42,7 +42,7 @@ func (w *diskWatch) follow(agent *filesystem.Agent, all []policy.Action) {
 
 func (d *Daemon) lookAtDisks(ctx context.Context, disks []policy.Action) {
 	for i := range disks {
-		d.lookForStray(ctx, &disks[i])
+		d.lookForStray(ctx, &disks[i], true)
 	}
 	d.publishProblems(ctx)
 	select {

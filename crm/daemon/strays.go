@@ -81,9 +81,10 @@ func (s *strays) keep(names map[string]bool) {
 
 // runStrays looks for second copies, a few resources at a time.
 func (d *Daemon) runStrays(ctx context.Context) {
-	var all, allowed []policy.Action // the first includes what may not run here
-	var known uint64                 // the configuration and nodes that all is made of
-	var names map[string]bool        // of all
+	var all []policy.Action
+	var mayRun int            // so many of all, from its beginning, may run here
+	var known uint64          // the configuration and nodes that all is made of
+	var names map[string]bool // of all
 	next := 0
 	tick := time.NewTicker(strayEvery)
 	defer tick.Stop()
@@ -101,7 +102,8 @@ func (d *Daemon) runStrays(ctx context.Context) {
 		st := d.machine.State()
 		if changed := max(st.Changed["config"], st.Changed["nodes"]); changed != known {
 			in := st.AsConfigured(time.Now())
-			allowed, all, known, next = cheap(in, d.name), cheap(anywhere(in), d.name), changed, 0
+			allowed := cheap(in, d.name)
+			all, mayRun, known, next = slices.Concat(allowed, forbidden(in, d.name, allowed)), len(allowed), changed, 0
 			names = map[string]bool{}
 			for _, a := range all {
 				names[a.Resource] = true
@@ -114,14 +116,14 @@ func (d *Daemon) runStrays(ctx context.Context) {
 		d.asides.keep(names) // a probe may have found one that nobody would look at again
 		for i := range all { // a report ends soon after its copy, however many resources there are
 			if len(all) > strayBatch && (d.strays.has(all[i].Resource) || d.asides.has(all[i].Resource)) {
-				d.lookForStray(ctx, &all[i])
+				d.lookForStray(ctx, &all[i], i < mayRun)
 			}
 		}
 		for range min(strayBatch, len(all)) {
 			if next >= len(all) {
 				next = 0
 			}
-			d.lookForStray(ctx, &all[next])
+			d.lookForStray(ctx, &all[next], next < mayRun)
 			next++
 		}
 		d.lookForEnabled(ctx)
@@ -175,12 +177,16 @@ func cheap(in policy.Input, node string) []policy.Action {
 	return out
 }
 
-// anywhere is an input in which every node may run everything. People start copies on forbidden nodes too.
-func anywhere(in policy.Input) policy.Input {
-	open := *in.Config
+// forbidden returns the units and addresses that are not among the allowed ones: people start copies on such nodes
+// too. Disks are left out, since a device of the same name may be another disk there.
+func forbidden(in policy.Input, node string, allowed []policy.Action) []policy.Action {
+	open, known := *in.Config, map[string]bool{}
 	open.Constraints, open.Options = nil, nil
 	in.Config = &open
-	return in
+	for _, a := range allowed {
+		known[a.Resource] = true
+	}
+	return slices.DeleteFunc(cheap(in, node), func(a policy.Action) bool { return known[a.Resource] || a.Type == "filesystem" })
 }
 
 // clonedIn returns the resources that are part of a clone.
@@ -195,7 +201,7 @@ func clonedIn(c *policy.Config) map[string]bool {
 }
 
 // lookForStray asks whether a resource runs here that the cluster takes to be stopped here.
-func (d *Daemon) lookForStray(ctx context.Context, a *policy.Action) {
+func (d *Daemon) lookForStray(ctx context.Context, a *policy.Action, allowed bool) {
 	if !countsAsStopped(d.machine.State(), a.Resource, d.name) {
 		d.strays.note(a.Resource, "")
 		return
@@ -207,7 +213,7 @@ func (d *Daemon) lookForStray(ctx context.Context, a *policy.Action) {
 	if d.asides.note(a.Resource, r.Aside) {
 		d.log.Warn("a resource's disk is mounted here outside the cluster", "resource", a.Resource, "on", r.Aside)
 	}
-	if a.Type == "vip" && r.Code == agents.ErrInstalled && r.Lacks {
+	if allowed && a.Type == "vip" && r.Code == agents.ErrInstalled && r.Lacks {
 		d.probeAgain(ctx, a.Resource)
 	}
 	switch {

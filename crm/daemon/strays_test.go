@@ -64,11 +64,14 @@ func TestCopiesAreSoughtOnForbiddenNodes(t *testing.T) {
 	st := state.New()
 	st.Nodes["n1"] = &state.Node{Name: "n1", Phase: state.PhaseMember}
 	st.Config.Policy = &policy.Config{
-		Resources:   []policy.Resource{{ID: "web", Kind: policy.Primitive, Class: "systemd", Type: "nginx"}},
+		Resources: []policy.Resource{{ID: "web", Kind: policy.Group, Children: []policy.Resource{
+			{ID: "disk", Kind: policy.Primitive, Class: "holdfast", Type: "filesystem"},
+			{ID: "nginx", Kind: policy.Primitive, Class: "systemd", Type: "nginx"},
+		}}},
 		Constraints: []policy.Constraint{{Location: &policy.Location{ID: "never", Resource: "web", Node: "n1", Score: "-INFINITY"}}},
 	}
 	in := st.AsConfigured(time.Now())
-	if allowed, all := cheap(in, "n1"), cheap(anywhere(in), "n1"); len(allowed) != 0 || len(all) != 1 {
+	if allowed, all := cheap(in, "n1"), forbidden(in, "n1", nil); len(allowed) != 0 || len(all) != 1 || all[0].Resource != "nginx" {
 		t.Errorf("allowed: %v; sought: %v", allowed, all)
 	}
 }
