@@ -357,6 +357,22 @@ func (w *world) heal() {
 	}
 	w.after(20*time.Second, w.powerOnByHand)
 	w.after(30*time.Second, w.startDeviceByHand)
+	w.after(35*time.Second, w.mendDeviceByHand)
+}
+
+// mendDeviceByHand configures the fence device anew if it has lied about every node. Until then no node is
+// protected, nothing starts, and the status asks for that.
+func (w *world) mendDeviceByHand() {
+	if slices.ContainsFunc(w.hosts, func(h *host) bool { return !h.witness && len(w.truth.state.DoubtsAbout(h.name)) == 0 }) {
+		return
+	}
+	w.log("", "somebody mends the fence device")
+	w.concernDevice(0)
+	w.edit(func(c *policy.Config) {
+		if r := find(c, "power"); r != nil {
+			r.Params = append(r.Params, params("mended", "firmware", "2")...)
+		}
+	})
 }
 
 // startDeviceByHand starts a fence device that the status shows as stopped by an operator. The order to stop it may

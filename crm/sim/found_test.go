@@ -55,6 +55,7 @@ func TestNoFalseAlarms(t *testing.T) {
 		"an order to stop the fence device waits in a frozen daemon":       {Seed: 1605259, Nodes: 3},
 		"a monitor is ordered for what the node has stopped alone":         {Seed: 1751244, Nodes: 3},
 		"the fence device is deleted while it switches one of two off":     {Seed: 1792328, Nodes: 2},
+		"the fence device has lied about both nodes, so nothing starts":    {Seed: 2663227, Nodes: 2, Duration: 30 * time.Second},
 	} {
 		if r, err := Run(t.Context(), o); err != nil || r.Violation != nil {
 			t.Errorf("%s: %v, %v", story, err, r.Violation)
