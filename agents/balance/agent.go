@@ -179,6 +179,8 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 	s, problems := Parse(req.Params)
 	if problems != nil {
 		op = func(r *resource, _ Service) agents.Result { return r.refuse(req, problems) }
+	} else if req.Action == agents.Reload || req.Action == reloadAgent {
+		r.awaitNewClone(ctx, s, req.Timeout*3/4)
 	}
 	return limited.Detached(ctx, fmt.Sprintf("%s of %s", req.Action, req.Resource), 500*time.Millisecond, func() agents.Result {
 		if req.Action != agents.ValidateAll {

@@ -55,8 +55,13 @@ func (s *Server) postServer(r *http.Request) (any, error) {
 			return nil, err
 		}
 	}
-	if old := v.State.Settings.Servers[set.Resource][set.Server].Drain; set.Drain != nil && set.Drain.On && set.Drain.Until == 0 && old.Holds(v.Now) && old.Until != 0 {
-		effect += ", now without a time limit"
+	if old := v.State.Settings.Servers[set.Resource][set.Server].Drain; set.Drain != nil && set.Drain.On && old.Holds(v.Now) {
+		switch {
+		case set.Drain.Until == 0 && old.Until != 0:
+			effect += ", now without a time limit"
+		case set.Drain.Until != 0 && old.Until == 0:
+			effect += "; its earlier drain had no time limit, and now ends then too"
+		}
 	}
 	text := fmt.Sprintf("server %s of %s %s", set.Server, set.Resource, effect)
 	if dryRun(r) {

@@ -13,16 +13,17 @@ import (
 type counting struct {
 	balancing
 	connections int
+	removed     []balance.Remnant
 }
 
 func (c counting) Directed(context.Context, string, string, uint64) (*balance.Status, error) {
-	return &balance.Status{Servers: []balance.ServerStatus{{Server: balance.Server{Name: "n2"}, State: balance.Drained, Connections: c.connections}}}, nil
+	return &balance.Status{Removed: c.removed, Servers: []balance.ServerStatus{{Server: balance.Server{Name: "n2"}, State: balance.Drained, Connections: c.connections}}}, nil
 }
 
 func TestABanTellsOfAnUnfinishedDrain(t *testing.T) {
 	for _, connections := range []int{0, 3} {
 		f, _, _ := withBalancer(t, "servers = app", "n2")
-		c := serve(t, counting{balancing{f}, connections})
+		c := serve(t, counting{balancing{f}, connections, nil})
 		for _, dry := range []bool{true, false} {
 			change, err := c.Resource(t.Context(), "app", "ban", ResourceRequest{Node: "n2"}, dry)
 			if err != nil {
@@ -31,6 +32,20 @@ func TestABanTellsOfAnUnfinishedDrain(t *testing.T) {
 			if told := fmt.Sprint(change.Resets, change.Plan); strings.Contains(told, "that lb still has there") != (connections > 0) {
 				t.Errorf("%d connections, dry run %v: %s", connections, dry, told)
 			}
+		}
+	}
+}
+
+func TestABanTellsOfConnectionsToAFormerServer(t *testing.T) {
+	f, _, _ := withBalancer(t, twoServers)
+	c := serve(t, counting{balancing{f}, 0, []balance.Remnant{{Address: "10.0.1.12:8080", Connections: 4}}})
+	for node, want := range map[string]bool{"n1": false, "n2": true} {
+		change, err := c.Resource(t.Context(), "app", "ban", ResourceRequest{Node: node}, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if told := fmt.Sprint(change.Plan.Resets); strings.Contains(told, "'crm lb drain lb 10.0.1.12:8080 --wait'") != want {
+			t.Errorf("%s: %s", node, told)
 		}
 	}
 }

@@ -474,5 +474,5 @@ func TestAPlanTellsOfACloneThatHasYetToListen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantWords(t, "the plan", fmt.Sprint(plan.Resets), "refused until it listens", "in an earlier change")
+	wantWords(t, "the plan", fmt.Sprint(plan.Resets), "until green-clone passes the checks", "in an earlier change")
 }

@@ -31,14 +31,18 @@ func newLBDrain(app *App) *cobra.Command {
 'crm lb ready', or for the time of --for; no apply, restart or change of director ends it.
 With --wait the command returns when the last connection has ended. If the director
 cannot know all connections, as with return = "route" for five days after a change of
-director, the command says so and exits with 1; -y accepts its count.`,
+director, the command says so and exits with 1; -y accepts its count.
+A server that was removed and still has connections goes by its address.`,
 		Example:           "  crm lb drain web_lb app2\n  crm lb drain web_lb app2 --for 30min --wait\n  crm lb drain web_lb app2 --wait=10min",
 		Args:              takes(2, 2, "a virtual server and one of its servers"),
 		ValidArgsFunction: app.completeServers,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			seconds := int64((length + time.Second - 1) / time.Second)
 			server := app.serverName(cmd.Context(), args[0], args[1])
-			if err := app.setServer(cmd.Context(), args[0], server, "drain", api.ServerRequest{For: seconds}); err != nil {
+			err := app.setServer(cmd.Context(), args[0], server, "drain", api.ServerRequest{For: seconds})
+			if refusal, ok := errors.AsType[*api.Error](err); ok && refusal.Kind == api.NoSuch {
+				return app.drainRemoved(cmd.Context(), args[0], server, cmd.Flags().Changed("wait"), err)
+			} else if err != nil {
 				return err
 			}
 			if !cmd.Flags().Changed("wait") {

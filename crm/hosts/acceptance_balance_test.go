@@ -193,6 +193,19 @@ func TestVirtualServer(t *testing.T) {
 	crm("lb", "ready", "lb", "n3")
 	after("the end of the drain", "n2 n3")
 
+	last := c.hold(40)
+	c.configure("", strings.Replace(fmt.Sprintf(balanced, `"tcp:80"`), "servers = app\n    port    = 8080", `server "n2" { address = "10.77.0.12:8080" }`, 1))
+	c.await("n3 is removed", time.Minute, c.rotation("n2"))
+	if out, err := c.lab.Exec(t.Context(), "n2", "crm", "lb", "drain", "lb", "10.77.0.13", "--wait=1s"); !strings.Contains(fmt.Sprint(out, err), "may still have connections") {
+		t.Errorf("the wait for a removed server: %s %v", out, err)
+	}
+	for _, h := range last {
+		h.conn.Close()
+	}
+	c.configure("", fmt.Sprintf(balanced, `"tcp:80"`))
+	c.await("n3 is a server again", time.Minute, c.rotation("n2 n3"))
+	after("a change from a clone to a list and back", "n2 n3")
+
 	mustExec(t, c.lab, "n3", "touch", "/run/ill")
 	s := c.await("the ill server is out", time.Minute, c.rotation("n2"))
 	after("the failure of another server", "n2")

@@ -1,0 +1,67 @@
+package cli
+
+import (
+	"context"
+	"net/netip"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+)
+
+// A server that was removed from the configuration keeps its connections, and has no name any more.
+// 'crm lb drain' takes its address, so that one can wait for them.
+
+// remnantsAt counts the connections to removed servers at IP or IP:PORT.
+func remnantsAt(vs api.VirtualServer, address string) (connections int) {
+	for _, r := range vs.Removed {
+		if at, err := netip.ParseAddrPort(r.Address); r.Address == address || err == nil && at.Addr().String() == address {
+			connections += r.Connections
+		}
+	}
+	return connections
+}
+
+// drainRemoved follows the refusal to drain a server that is not known. If the word is the address of a removed
+// one, there is nothing to set, and only the wait is left.
+func (a *App) drainRemoved(ctx context.Context, resource, word string, wait bool, refusal error) error {
+	vs, _, err := a.server(ctx, resource, "")
+	if err != nil || len(vs.Removed) == 0 {
+		return refusal
+	}
+	if remnantsAt(vs, word) == 0 {
+		a.note("note: a removed server goes by its address, as in 'crm lb drain %s %s --wait'", resource, vs.Removed[0].Address)
+		return refusal
+	}
+	c := &api.Change{Object: resource, Text: word + " was removed from " + resource + ", and gets no new connections"}
+	if err := a.show(c, func() string { return sentence(c.Text) }); err != nil || !wait {
+		return err
+	}
+	return a.awaitRemoved(ctx, resource, word)
+}
+
+// awaitRemoved counts the connections to a removed server until there are none.
+func (a *App) awaitRemoved(ctx context.Context, resource, address string) error {
+	for began, told := time.Now(), -1; ; {
+		vs, _, err := a.server(ctx, resource, "")
+		left := remnantsAt(vs, address)
+		switch {
+		case err != nil:
+			return err
+		case nameAt(vs.Servers, address) != address:
+			return exitf(ExitFailure, "%s is a server of %s again, and is not drained", address, resource)
+		case vs.Director == "" || vs.Counted && left == 0:
+			a.note("no connection of %s to %s is left", resource, address)
+			return nil
+		case a.Wait > 0 && time.Since(began) > time.Duration(a.Wait):
+			return exitf(ExitTimeout, "%s may still have connections after %s: see 'crm lb %s'", address, time.Duration(a.Wait), resource)
+		case vs.Counted && left != told:
+			told = left
+			a.note("%s left", plural(left, "connection"))
+		}
+		select {
+		case <-time.After(drainPoll):
+		case <-ctx.Done():
+			return exitf(ExitFailure, "interrupted: %s may still have connections", address)
+		}
+	}
+}
