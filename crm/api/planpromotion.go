@@ -10,7 +10,7 @@ import (
 
 // afterPromotion names the resources that a plan leaves stopped only for want of a promoted instance.
 // An agent sets its promotion score after its start, so no plan that starts a clone can show its promotion.
-// The decision is therefore made once more, as if each instance that starts had a score.
+// The decision is therefore made once more, as if each instance that starts had a score, and each built-in database served.
 func (s *Server) afterPromotion(p *Plan, to *state.State, now time.Time, quorum bool) []string {
 	placed, scored := byResource(p.Placement), to
 	for _, a := range p.Actions {
@@ -18,9 +18,14 @@ func (s *Server) afterPromotion(p *Plan, to *state.State, now time.Time, quorum 
 		if a.Task != policy.TaskStart || !allUnpromoted(placed[name]) {
 			continue
 		}
-		score := &state.SetAttribute{Node: a.Node, Name: "master-" + name, Value: "1"}
-		if next, err := imagine(scored, state.Command{SetAttribute: score}, now); err == nil {
-			scored = next
+		reports := []state.SetAttribute{{Node: a.Node, Name: "master-" + name, Value: "1"}}
+		if r := state.FindResource(to.Config.Policy, name); r != nil && state.IsBuiltInDatabase(r) {
+			reports = append(reports, state.SetAttribute{Node: a.Node, Name: name + "-serves", Value: "yes"})
+		}
+		for _, report := range reports {
+			if next, err := imagine(scored, state.Command{SetAttribute: &report}, now); err == nil {
+				scored = next
+			}
 		}
 	}
 	if scored == to {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"slices"
 	"testing"
 )
@@ -28,4 +29,37 @@ resource "process" "off" {
 	if !slices.Equal(p.AfterPromotion, []string{"writer"}) {
 		t.Errorf("after the promotion: %q\n%s", p.AfterPromotion, p.Text())
 	}
+}
+
+func TestPlanNamesWhatWaitsForADatabaseToServe(t *testing.T) {
+	p, err := serve(t, withPostgres{newFakeDaemon(t, "n1", "n2")}).Plan(t.Context(), document(`
+options { fencing-enabled = false }
+resource "postgres" "db" {
+  command = "/bin/db"
+  promotable {}
+}
+resource "process" "reader" { command = "/bin/reader" }
+location "served" {
+  resource = reader
+  rule {
+    when  = node.attr.db-serves != "yes"
+    score = "-INFINITY"
+  }
+}
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !slices.Equal(p.AfterPromotion, []string{"reader"}) {
+		t.Errorf("after the promotion: %q\n%s", p.AfterPromotion, p.Text())
+	}
+}
+
+// withPostgres is a daemon whose nodes have that agent.
+type withPostgres struct{ *fakeDaemon }
+
+func (f withPostgres) Agents() AgentSource { return f }
+
+func (f withPostgres) AgentNames(ctx context.Context) []string {
+	return append(f.fakeDaemon.AgentNames(ctx), "holdfast:postgres")
 }
