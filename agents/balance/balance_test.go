@@ -284,6 +284,23 @@ func TestClientsOfADeadServerAreReset(t *testing.T) {
 	})
 }
 
+func TestADrainedServerMayShutDownGracefully(t *testing.T) {
+	n, cluster := newNetwork(t, false), newCluster()
+	servers, params := n.three("checks", strings.Replace(quickCheck, "timeout=1m", "timeout=5s", 1), "listen", "tcp:80", "all-failed", "refuse")
+	lb := newNode(t, cluster, params).start()
+	lb.await(Good, Good, Good)
+	clients := n.connect("tcp", 80, held())
+	cluster.change(func() { cluster.settings = map[string]Setting{"a": {Drained: true}} })
+	servers[0].sick()
+	lb.await(Failed, Good, Good)
+	busy := keepBusy(t, clients)
+	report(t, "a drained server closes its port", busy.losses(), 0)
+	n.reaches("tcp", 80, "b c")
+	servers[0].vanish()
+	eventually(t, "the clients of the silent server are reset", func() bool { return lb.status().Servers[0].Connections == 0 })
+	report(t, "it falls silent", busy.losses(), spread(clients)["a"])
+}
+
 func TestWhenAllFail(t *testing.T) {
 	n, cluster := newNetwork(t, false), newCluster()
 	servers, params := n.three("checks", quickCheck)

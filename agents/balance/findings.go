@@ -13,6 +13,7 @@ type finding struct {
 	outdated  bool          // the verdict is by other checks than the server has now
 	awaited   bool          // a check has yet to answer
 	complaint *check.Answer // the latest answer of a check that did not pass
+	silent    bool          // a check that it fails got no answer at all the last time
 	checked   bool          // it has checks that run
 	failing   time.Time     // see failsAlone; the latest of its checks
 }
@@ -35,6 +36,7 @@ func (j *judge) report() (map[string]Verdict, map[string]finding) {
 			} else if !p.last.OK && f.complaint == nil {
 				f.complaint = p.last
 			}
+			f.silent = f.silent || p.failing && p.last.Silent
 			if since, alone := p.failsAlone(j.passed[text]); alone && since.After(f.failing) {
 				f.failing = since
 			} else if p.failing && !alone {

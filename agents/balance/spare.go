@@ -9,7 +9,7 @@ import (
 )
 
 // spare returns the failed servers whose connections go on: those that only former checks have failed,
-// and some with all-failed = "keep".
+// drained ones that finish, and some with all-failed = "keep".
 //
 // With "keep" a check may be wrong until another server passes it, so only a server that fails alone
 // loses its connections. After all have failed they return one after the other, and the first says
@@ -19,10 +19,10 @@ func (d *director) spare(st Status, now time.Time) []Server {
 	d.spared = map[netip.AddrPort]time.Time{}
 	var servers []Server
 	for _, s := range st.Servers {
-		if s.State == Failed && d.findings[s.Name].outdated {
+		inTable := slices.ContainsFunc(d.applied.Targets, func(t table.Target) bool { return t.Address == s.addrPort() })
+		if s.State == Failed && (d.findings[s.Name].outdated || inTable && d.finishes(s.Name)) {
 			servers = append(servers, s.Server)
 		}
-		inTable := slices.ContainsFunc(d.applied.Targets, func(t table.Target) bool { return t.Address == s.addrPort() })
 		if d.service.AllFailed != Keep || s.State != Failed || !inTable && !s.InRotation {
 			continue
 		}
@@ -41,6 +41,13 @@ func (d *director) spare(st Status, now time.Time) []Server {
 		d.spared[s.addrPort()], servers = since, append(servers, s.Server)
 	}
 	return servers
+}
+
+// finishes reports whether a failed server is drained and still answers. One that shuts down gracefully closes its
+// port or fails its check on purpose, and completes its connections. UDP flows would never leave it.
+func (d *director) finishes(server string) bool {
+	return d.settings[server].Drained && !d.findings[server].silent &&
+		!slices.ContainsFunc(d.service.Listen, func(l Listen) bool { return l.Protocol == table.UDP })
 }
 
 // someoneServes reports whether clients are better off after a reset. It is false while the servers

@@ -326,6 +326,9 @@ func (a *App) awaitDrained(ctx context.Context, resource, server string) error {
 			if err != nil {
 				return err
 			}
+			if s.State == balance.Failed && told > 0 {
+				a.note("note: %s has failed, so its last connections may have been cut: %s", server, s.Reason)
+			}
 			return a.drained(vs, s, server, vs.Settings[drain], alsoUsing(all, resource, s)...)
 		case late && !vs.Counted:
 			return exitf(ExitTimeout, "%s did not count the connections, and %s stays drained: %s", vs.Director, server, vs.Silent)

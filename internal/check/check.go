@@ -72,6 +72,8 @@ type Answer struct {
 	Asked  string        `json:"asked"` // "http://10.0.1.13:8443/health"
 	Text   string        `json:"text"`  // one printable line: "503", "connection refused"
 	Took   time.Duration `json:"took-ns"`
+	// Silent says that nothing came back, not even a refusal. Only the process that has asked knows it.
+	Silent bool `json:"-"`
 }
 
 // String is the question and its answer.

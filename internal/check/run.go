@@ -47,9 +47,9 @@ func (c Check) Run(ctx context.Context, t Target) Answer {
 	case ownFault(err):
 		a.Unable, text = true, cause(err)
 	case a.Took >= c.Timeout:
-		text = "no answer within " + c.Timeout.String()
+		a.Silent, text = true, "no answer within "+c.Timeout.String()
 	default:
-		text = cause(err)
+		a.Silent, text = errors.Is(err, syscall.EHOSTUNREACH) || errors.Is(err, syscall.ENETUNREACH), cause(err)
 	}
 	a.Text = plain.Line(text, maxText)
 	return a
