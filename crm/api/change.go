@@ -260,6 +260,9 @@ func (s *Server) plan(from, to *state.State, now time.Time, quorum bool) (*Plan,
 	p.Moves = movements(before.Plan.Placement, after.Plan.Placement)
 	p.Doubts = slices.Concat(promotionDoubts(from, p.Moves), promotionsAfterRestart(p.Actions), startDoubts(from, p.Moves),
 		retriedStarts(to, after.Plan, p.Moves), stalledWrites(to, p.Moves), failedTests(to, p.Moves), unmanagedFollowers(to.Config.Policy, p.Placement, p.Moves))
+	for _, u := range undercuts(steps[0], p.Actions) {
+		p.Doubts = append(p.Doubts, u.String())
+	}
 	effects := lb.Compare(outlook(from, before.Plan.Placement, c, now), outlook(to, p.Placement, c, now), p.Actions)
 	p.Unserved, p.Undrained, p.Resets, p.Deferred = effects.Unserved, effects.Undrained, effects.Resets, effects.Deferred
 	p.Blocked, p.adopted = blocked(after), effects.Adopted
@@ -294,19 +297,16 @@ func notFromFiles(st *state.State, actions []policy.Action) {
 // other: the next one comes when what was removed has stopped.
 func newActions(before *control.Decision, steps []*control.Decision, removed []state.Remains) []policy.Action {
 	out := []policy.Action{}
-	known := map[string]bool{}
+	known, heldBefore := map[string]bool{}, heldIn(before)
 	for _, a := range before.Plan.Actions {
-		known[a.ID] = true
+		known[a.ID] = !heldBefore(a)
 	}
 	var last []string // stops of what was removed
 	for _, d := range steps {
-		held := map[string]bool{}
-		for _, b := range d.Gated {
-			held[b.Task+" "+b.Resource+" "+b.Node] = true
-		}
+		held := heldIn(d)
 		var stops []string
 		for _, a := range realActions(d.Plan) {
-			if known[a.ID] || held[a.Task+" "+a.Resource+" "+a.Node] {
+			if known[a.ID] || held(a) {
 				continue
 			}
 			known[a.ID] = true
@@ -319,6 +319,15 @@ func newActions(before *control.Decision, steps []*control.Decision, removed []s
 		last = append(last, stops...)
 	}
 	return out
+}
+
+// heldIn tells which actions of a decision are held back.
+func heldIn(d *control.Decision) func(policy.Action) bool {
+	held := map[[3]string]bool{}
+	for _, b := range d.Gated {
+		held[[3]string{b.Task, b.Resource, b.Node}] = true
+	}
+	return func(a policy.Action) bool { return held[[3]string{a.Task, a.Resource, a.Node}] }
 }
 
 // blocked is everything that should happen and can not. A fence device that is banned from the last

@@ -11,8 +11,12 @@ import (
 )
 
 // stopsInVain says what a change would stop or demote whose next start or promotion is held back: by a failed
-// fencing, a disk that is mounted by hand, or the lack of a fence device. Otherwise it is "". to is the state after the change.
+// fencing, a disk that is mounted by hand, or the lack of a fence device, or because it is left alone. Otherwise it is "".
+// to is the state after the change.
 func (s *Server) stopsInVain(to *state.State, now time.Time) string {
+	if why := s.killsUnmanaged(to, now); why != "" {
+		return why
+	}
 	before, err := s.backend.Decision(now)
 	if err != nil {
 		return ""

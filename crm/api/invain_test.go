@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -20,4 +21,35 @@ func TestWhatIsMountedByHandElsewhereIsNotStopped(t *testing.T) {
 			t.Error(err)
 		}
 	}
+}
+
+// Without a fence device a restart is held back. A deletion in the same group would make its stops happen.
+func TestAStopThatWasHeldBackCountsAsNew(t *testing.T) {
+	const spare = `resource "process" "spare" { command = "/bin/spare" }`
+	text := guarded + `group "g" {
+resource "process" "first" { command = "/bin/first" }
+` + spare + `
+resource "process" "last" { command = "/bin/last" }
+}`
+	f, c := guardedLab(t, "n1", "n2")
+	commit := func(text string) error {
+		next := document(text)
+		next.Base = f.State().Config.Version
+		_, err := c.Commit(t.Context(), next)
+		return err
+	}
+	if err := commit(text); err != nil {
+		t.Fatal(err)
+	}
+	f.must(t, state.Command{SetResource: &state.SetResource{Resource: "power", TargetRole: new("Stopped")}})
+	text = strings.Replace(text, "/bin/first", "/bin/changed", 1)
+	if err := commit(text); err != nil {
+		t.Fatal(err)
+	}
+	wantWords(t, "the deletion", fmt.Sprint(commit(strings.Replace(text, spare, "", 1))), "last would be interrupted")
+	dry, err := c.Resource(t.Context(), "power", "start", ResourceRequest{}, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantWords(t, "the start of the device", dry.Plan.Text(), "first", "last")
 }

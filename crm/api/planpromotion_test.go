@@ -1,7 +1,6 @@
 package api
 
 import (
-	"context"
 	"slices"
 	"testing"
 )
@@ -38,7 +37,7 @@ resource "postgres" "db" {
   command = "/bin/db"
   promotable {}
 }
-resource "process" "reader" { command = "/bin/reader" }
+resource "process" "reader" { command = "/bin/read" }
 location "served" {
   resource = reader
   rule {
@@ -53,13 +52,4 @@ location "served" {
 	if !slices.Equal(p.AfterPromotion, []string{"reader"}) {
 		t.Errorf("after the promotion: %q\n%s", p.AfterPromotion, p.Text())
 	}
-}
-
-// withPostgres is a daemon whose nodes have that agent.
-type withPostgres struct{ *fakeDaemon }
-
-func (f withPostgres) Agents() AgentSource { return f }
-
-func (f withPostgres) AgentNames(ctx context.Context) []string {
-	return append(f.fakeDaemon.AgentNames(ctx), "holdfast:postgres")
 }

@@ -116,7 +116,9 @@ type withPostgres struct{ *fakeDaemon }
 
 func (f withPostgres) Agents() AgentSource { return f }
 
-func (withPostgres) AgentNames(context.Context) []string { return []string{"holdfast:postgres"} }
+func (withPostgres) AgentNames(context.Context) []string {
+	return []string{"holdfast:postgres", "holdfast:process"}
+}
 
 // withDatabase has its primary on n1, and the synchronous replica on n2.
 func withDatabase(t *testing.T) (*fakeDaemon, *Client, func(node, name, value string)) {

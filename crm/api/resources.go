@@ -21,7 +21,7 @@ type ResourceRequest struct {
 	Operation string `json:"operation,omitempty"` // cleanup: "monitor_10000"
 	Forget    bool   `json:"forget,omitempty"`    // cleanup: probe it again
 	Off       bool   `json:"off,omitempty"`       // maintenance
-	Force     bool   `json:"force,omitempty"`     // move, ban, prefer, clear, restart: though it may fail where it starts
+	Force     bool   `json:"force,omitempty"`     // move, ban, prefer, clear, restart: though it may fail where it starts; stop: though it ends what is unmanaged
 }
 
 // postResource changes what operators want of a resource. The name "-" with the
@@ -68,7 +68,7 @@ func (s *Server) changeResource(r *http.Request) (any, error) {
 	case "start":
 		return set(name+" shall run", state.SetResource{TargetRole: startRole(st.Config.Policy, rsc, &started, &asConfigured)})
 	case "stop":
-		return s.stop(r, rsc)
+		return s.stop(r, rsc, req.Force)
 	case "promote":
 		return set(name+" shall be promoted", state.SetResource{TargetRole: &promoted})
 	case "demote":
@@ -96,8 +96,13 @@ func (s *Server) changeResource(r *http.Request) (any, error) {
 
 // stop stops a resource. A script is shown no plan, so a note tells it of nodes that lose their last fence device,
 // and of what the stop does to virtual servers.
-func (s *Server) stop(r *http.Request, rsc *policy.Resource) (any, error) {
+func (s *Server) stop(r *http.Request, rsc *policy.Resource, force bool) (any, error) {
 	cmd, note := state.Command{SetResource: &state.SetResource{Resource: rsc.ID, TargetRole: new("Stopped")}}, ""
+	if to, err := imagine(s.backend.State(), cmd, time.Now()); err == nil && !force {
+		if why := s.killsUnmanaged(to, time.Now()); why != "" {
+			return nil, errorf(Unsafe, "%s (-F stops it all the same)", why)
+		}
+	}
 	var f *forecast
 	if rsc.Class == "stonith" && !dryRun(r) {
 		if plan, err := s.preview(cmd); err == nil { // of an error the change itself tells
@@ -161,7 +166,9 @@ func unless(sets []policy.NVSet, name string, differs func(string) bool, loud, q
 
 func (s *Server) noResource(name string) error {
 	text := fmt.Sprintf("there is no resource %s", name)
-	if near := Nearest(name, s.resourceNames()); near != "" {
+	if s.backend.State().Nodes[name] != nil {
+		text += fmt.Sprintf(": that is a node; 'crm resource ban RESOURCE %s' stops a resource there, and 'crm resource clear RESOURCE %[1]s' lets it return", name)
+	} else if near := Nearest(name, s.resourceNames()); near != "" {
 		text += fmt.Sprintf(": did you mean %s?", near)
 	}
 	return errorf(NoSuch, "%s", text)

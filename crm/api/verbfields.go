@@ -10,8 +10,9 @@ import (
 // ignored would widen the request: "stop" with a node would stop all instances of a clone.
 var (
 	resourceFields = verbFields{
-		"start": nil, "stop": nil, "promote": nil, "demote": nil, "manage": nil, "unmanage": nil,
+		"start": nil, "promote": nil, "demote": nil, "manage": nil, "unmanage": nil,
 		"maintenance": {"off"},
+		"stop":        {"force"},
 		"restart":     {"force"},
 		"move":        {"node", "force"},
 		"ban":         {"node", "for", "force"},

@@ -38,7 +38,7 @@ func (a *App) resourceVerb(verb, short, long string, shows bool) *cobra.Command 
 		Args:              takes(1, -1, "a resource"),
 		ValidArgsFunction: a.completeResources,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.changeResources(cmd.Context(), args, verb, api.ResourceRequest{Force: a.Force && verb == "restart"}, shows)
+			return a.changeResources(cmd.Context(), args, verb, api.ResourceRequest{Force: a.Force && (verb == "restart" || verb == "stop")}, shows)
 		},
 	}
 }

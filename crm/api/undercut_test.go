@@ -1,0 +1,77 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// withFilesystem is a daemon that has that agent too, with the parameters of any fake one.
+type withFilesystem struct{ *fakeDaemon }
+
+func (f withFilesystem) Agents() AgentSource { return f }
+
+func (f withFilesystem) AgentNames(ctx context.Context) []string {
+	return append(f.fakeDaemon.AgentNames(ctx), "holdfast:filesystem")
+}
+
+const stacked = `
+options { fencing-enabled = false }
+resource "filesystem" "fs" { command = "any" }
+resource "process" "db" {
+  command = "/bin/db"
+  with    = [fs]
+  after   = [fs]
+}
+resource "process" "app" {
+  command = "/bin/app"
+  with    = [db]
+  after   = [db]
+  # META
+}
+resource "filesystem" "spare" { command = "other" }
+`
+
+func TestNoDiskIsUnmountedUnderWhatIsLeftAlone(t *testing.T) {
+	for _, how := range []string{"maintenance", "unmanage", "meta { is-managed = false }"} {
+		f, text := newFakeDaemon(t, "n1"), stacked
+		c := serve(t, withFilesystem{f})
+		commit := func(text string) error {
+			next := document(text)
+			next.Base = f.State().Config.Version
+			_, err := c.Commit(t.Context(), next)
+			return err
+		}
+		try := func(name, verb string, req ResourceRequest) error {
+			_, err := c.Resource(t.Context(), name, verb, req, false)
+			return err
+		}
+		err := commit(text)
+		if err == nil && strings.HasPrefix(how, "meta") {
+			text = strings.Replace(text, "# META", how, 1)
+			err = commit(text)
+		} else if err == nil {
+			err = try("app", how, ResourceRequest{})
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		for what, err := range map[string]error{
+			"stop":    try("fs", "stop", ResourceRequest{}),
+			"restart": try("fs", "restart", ResourceRequest{}),
+			"rename":  commit(strings.ReplaceAll(text, "fs", "disk")),
+			"change":  commit(strings.ReplaceAll(text, `"any"`, `"new"`)),
+		} {
+			wantWords(t, how+", "+what, fmt.Sprint(err), "fs stops on n1, and app, which needs it", "ends its processes", "-F")
+		}
+		dry, err := c.Resource(t.Context(), "db", "restart", ResourceRequest{}, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantWords(t, how+", the plan", fmt.Sprint(dry.Plan.Doubts), "db stops on n1, and app", "neither stopped nor restarted")
+		if unrelated, forced := try("spare", "stop", ResourceRequest{}), try("fs", "stop", ResourceRequest{Force: true}); unrelated != nil || forced != nil {
+			t.Error(how, unrelated, forced)
+		}
+	}
+}
