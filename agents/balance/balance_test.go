@@ -229,6 +229,31 @@ func TestWaitingClientsAreResetAfterAMoveWithMasquerade(t *testing.T) {
 	})
 }
 
+func TestWaitingClientsOfARemovedServerAreResetAfterAMove(t *testing.T) {
+	bothFamilies(t, func(t *testing.T, n *network) {
+		servers, params := n.three("return", "route")
+		cluster := newCluster()
+		from := newNode(t, cluster, params).start()
+		clients := n.connect("tcp", 80, held())
+		from.reload("server", list(servers[1:]...))
+		to := newNode(t, cluster, from.params)
+		to.agent.nft.Namespace = int(n.directors[1].namespace)
+		n.sink(0)
+		from.expect(agents.Stop, agents.OK)
+		to.expect(agents.Start, agents.OK)
+		n.float(1)
+		for _, c := range clients {
+			if c.server != "a" {
+				continue
+			}
+			if _, err := c.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) { // it sends nothing
+				t.Fatal(err)
+			}
+		}
+		report(t, "a move after a removal", keepBusy(t, clients).losses(), spread(clients)["a"])
+	})
+}
+
 func moves(t *testing.T, n *network, params map[string]string) {
 	cluster := newCluster()
 	nodes := [2]*node{newNode(t, cluster, params), newNode(t, cluster, params)}

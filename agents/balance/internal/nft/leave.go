@@ -29,7 +29,8 @@ var handOver = []time.Duration{500 * time.Millisecond, 1500 * time.Millisecond, 
 //
 // With the way back "route", servers send to this node until the next director has announced the
 // addresses. Forwarded untranslated, such a packet would make the client reset its connection, so it is
-// dropped. With "masquerade" all connections are lost, and clients that only wait are made to notice.
+// dropped. With "masquerade" all connections are lost, and otherwise those that began with it or lead to a
+// removed server. Clients that only wait are made to notice.
 func (k *Kernel) Leave(name string, last table.Table) (follow func(ctx context.Context), err error) {
 	var seal io.Closer
 	if last.Return == table.Route && len(last.Targets) > 0 {
@@ -37,7 +38,8 @@ func (k *Kernel) Leave(name string, last table.Table) (follow func(ctx context.C
 	}
 	var lost []flow
 	err = k.remove(name, last, func(f flow) {
-		if last.Return == table.Masquerade && f.open && f.protocol == table.TCP {
+		known := func(t table.Target) bool { return table.Serves(t.Address, f.server) }
+		if f.open && f.protocol == table.TCP && (last.Return == table.Masquerade || f.masqueraded || !slices.ContainsFunc(last.Targets, known)) {
 			lost = append(lost, f)
 		}
 	})
