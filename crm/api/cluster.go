@@ -114,7 +114,7 @@ func (s *Server) postRemove(r *http.Request) (any, error) {
 	if n := s.backend.State().Nodes[req.Node]; n != nil {
 		known = true
 		if n.Phase != state.PhaseDown {
-			return nil, errorf(NotApplicable, "node %s is not down (%s): run 'crm cluster leave' there, or 'crm node fence %s' if it does not answer", req.Node, n.Phase, req.Node)
+			return nil, errorf(NotApplicable, "node %s is not down (%s): run 'crm cluster leave' there, or 'crm node fence %s' if it does not answer, or 'crm node confirm-off %[1]s' once you have switched it off", req.Node, n.Phase, req.Node)
 		}
 	}
 	if !known {

@@ -77,7 +77,7 @@ func (s *Server) weigh(ctx context.Context, cmd state.Command, force bool) (*for
 	if why != "" {
 		return nil, errorf(Unsafe, "%s (-F does it all the same)", why)
 	}
-	f.balancing.Resets = append(f.balancing.Resets, s.unfinishedDrains(ctx, f.after.Plan.Actions)...)
+	s.countLosses(ctx, f)
 	return f, nil
 }
 

@@ -14,7 +14,7 @@ import (
 // fencing, a disk that is mounted by hand, or the lack of a fence device, or because it is left alone. Otherwise it is "".
 // to is the state after the change.
 func (s *Server) stopsInVain(to *state.State, now time.Time) string {
-	if why := s.killsUnmanaged(to, now); why != "" {
+	if why := s.besideUnmanaged(to, now); why != "" {
 		return why
 	}
 	before, err := s.backend.Decision(now)

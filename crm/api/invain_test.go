@@ -32,12 +32,7 @@ resource "process" "first" { command = "/bin/first" }
 resource "process" "last" { command = "/bin/last" }
 }`
 	f, c := guardedLab(t, "n1", "n2")
-	commit := func(text string) error {
-		next := document(text)
-		next.Base = f.State().Config.Version
-		_, err := c.Commit(t.Context(), next)
-		return err
-	}
+	commit := func(text string) error { return commitText(t, f, c, text) }
 	if err := commit(text); err != nil {
 		t.Fatal(err)
 	}

@@ -136,6 +136,7 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 			return nil, err
 		}
 	}
+	s.countLosses(r.Context(), f)
 	answer, err := s.change(r, cmd, name, text)
 	return f.noted(answer), err
 }

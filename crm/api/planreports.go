@@ -108,21 +108,31 @@ func noteTested(known map[string][]string, rules ...policy.Rule) {
 	}
 }
 
-// countResets asks the directors that a plan replaces how many connections their successors would lose.
-// One that does not answer leaves the plan as it is.
+// countResets adds to a plan the connections that it would end, as the directors count them.
 func (s *Server) countResets(ctx context.Context, p *Plan) {
-	if p == nil {
-		return
+	if p != nil {
+		p.Resets = slices.Concat(p.Resets, s.unfinishedDrains(ctx, p.Actions), s.displaced(ctx, p.adopted))
 	}
-	if p.Resets = append(p.Resets, s.unfinishedDrains(ctx, p.Actions)...); len(p.adopted) == 0 {
-		return
+}
+
+// countLosses does the same for the answer to a command, since a script is shown no plan.
+func (s *Server) countLosses(ctx context.Context, f *forecast) {
+	f.balancing.Resets = slices.Concat(f.balancing.Resets, s.unfinishedDrains(ctx, f.after.Plan.Actions), s.displaced(ctx, f.balancing.Adopted))
+}
+
+// displaced asks the directors of some virtual servers how many connections their successors would lose.
+// One that does not answer adds nothing.
+func (s *Server) displaced(ctx context.Context, resources []string) (texts []string) {
+	if len(resources) == 0 {
+		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, directorLimit)
 	defer cancel()
 	v := viewOf(s.backend.State(), s.backend.Cluster(), time.Now())
-	for _, name := range p.adopted {
+	for _, name := range resources {
 		if st, err := s.backend.Directed(ctx, v.Director(name), name, v.State.Index); err == nil && st.Displaced > 0 {
-			p.Resets = append(p.Resets, fmt.Sprintf("%s would reset %d of its connections now: they are older than a change of its servers or of its way back; 'crm lb %[1]s' counts them", name, st.Displaced))
+			texts = append(texts, fmt.Sprintf("%s would reset %d of its connections now: they are older than a change of its servers or of its way back; 'crm lb %[1]s' counts them", name, st.Displaced))
 		}
 	}
+	return texts
 }

@@ -99,7 +99,7 @@ func (s *Server) changeResource(r *http.Request) (any, error) {
 func (s *Server) stop(r *http.Request, rsc *policy.Resource, force bool) (any, error) {
 	cmd, note := state.Command{SetResource: &state.SetResource{Resource: rsc.ID, TargetRole: new("Stopped")}}, ""
 	if to, err := imagine(s.backend.State(), cmd, time.Now()); err == nil && !force {
-		if why := s.killsUnmanaged(to, time.Now()); why != "" {
+		if why := s.besideUnmanaged(to, time.Now()); why != "" {
 			return nil, errorf(Unsafe, "%s (-F stops it all the same)", why)
 		}
 	}

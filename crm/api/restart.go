@@ -56,8 +56,10 @@ func (s *Server) restart(r *http.Request, name string, force bool) (any, error) 
 		return nil, errorf(Unsafe, "%s would stop, and not start again on %s: %s (-F restarts it all the same)", at.resource, at.node, why)
 	}
 	present := outlook(st, after.Plan.Placement, s.backend.Cluster(), now)
+	f := &forecast{after: after, doubts: unsure, balancing: lb.Compare(present, present, after.Plan.Actions)}
+	s.countLosses(r.Context(), f)
 	answer, err := s.change(r, cmd, name, name+" restarts")
-	return (&forecast{doubts: unsure, balancing: lb.Compare(present, present, after.Plan.Actions)}).noted(answer), err
+	return f.noted(answer), err
 }
 
 // notStartedAgain says what holds a restart back. Accepted, it would come by surprise, as soon as

@@ -76,8 +76,9 @@ func undercuts(d *control.Decision, actions []policy.Action) (out []undercut) {
 
 func runsAlone(p policy.Placement) bool { return p.Unmanaged && active(p) && !p.Failed }
 
-// killsUnmanaged tells of a file system that a change would unmount under such a resource, or is "".
-func (s *Server) killsUnmanaged(to *state.State, now time.Time) string {
+// besideUnmanaged tells of a file system that a change would unmount under such a resource, or of a stop whose
+// start has to wait for one. Otherwise it is "".
+func (s *Server) besideUnmanaged(to *state.State, now time.Time) string {
 	before, err := s.backend.Decision(now)
 	if err != nil || !slices.ContainsFunc(before.Plan.Current, runsAlone) {
 		return ""
@@ -86,9 +87,39 @@ func (s *Server) killsUnmanaged(to *state.State, now time.Time) string {
 	if err != nil {
 		return ""
 	}
-	for _, u := range undercuts(after, newActions(before, []*control.Decision{after}, nil)) {
+	actions := newActions(before, []*control.Decision{after}, nil)
+	for _, u := range undercuts(after, actions) {
 		if u.kills() {
 			return u.String()
+		}
+	}
+	return downMeanwhile(to, after, actions)
+}
+
+// downMeanwhile tells of a resource that some actions stop, and that starts again only when a related one is managed again.
+func downMeanwhile(st *state.State, d *control.Decision, actions []policy.Action) string {
+	down, placed := map[string]bool{}, byResource(d.Plan.Placement)
+	for _, a := range actions {
+		if a.Task == policy.TaskStop && len(placed[state.BaseName(a.Resource)]) == 0 {
+			down[a.Resource] = true
+		}
+	}
+	if len(down) == 0 {
+		return ""
+	}
+	if steps, err := control.Foresee(st, d.At, "", true); err == nil { // what only waits for a removal
+		placed = byResource(steps[len(steps)-1].Plan.Placement)
+	}
+	for _, a := range owed(st, d) {
+		name := state.BaseName(a.Resource)
+		if a.Task != policy.TaskStart || !down[a.Resource] || len(placed[name]) > 0 {
+			continue
+		}
+		related := control.Related(st, name)
+		for _, p := range d.Plan.Current {
+			if other := state.BaseName(p.Resource); runsAlone(p) && related[other] {
+				return fmt.Sprintf("%s would stop, and not start again while %s is unmanaged or in maintenance", name, other)
+			}
 		}
 	}
 	return ""

@@ -37,12 +37,7 @@ func TestNoDiskIsUnmountedUnderWhatIsLeftAlone(t *testing.T) {
 	for _, how := range []string{"maintenance", "unmanage", "meta { is-managed = false }"} {
 		f, text := newFakeDaemon(t, "n1"), stacked
 		c := serve(t, withFilesystem{f})
-		commit := func(text string) error {
-			next := document(text)
-			next.Base = f.State().Config.Version
-			_, err := c.Commit(t.Context(), next)
-			return err
-		}
+		commit := func(text string) error { return commitText(t, f, c, text) }
 		try := func(name, verb string, req ResourceRequest) error {
 			_, err := c.Resource(t.Context(), name, verb, req, false)
 			return err
@@ -74,4 +69,43 @@ func TestNoDiskIsUnmountedUnderWhatIsLeftAlone(t *testing.T) {
 			t.Error(how, unrelated, forced)
 		}
 	}
+}
+
+func TestNothingStopsForAChangeThatHasToWait(t *testing.T) {
+	const text = `options { fencing-enabled = false }
+group "g" {
+  resource "process" "disk" { command = "/bin/old" }
+  resource "process" "db" { command = "/bin/db" }
+  resource "process" "proxy" { command = "/bin/proxy" }
+  resource "process" "address" { command = "/bin/address" }
+}`
+	f := newFakeDaemon(t, "n1", "n2")
+	c := serve(t, f)
+	if err := commitText(t, f, c, text); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := c.Resource(t.Context(), "db", "maintenance", ResourceRequest{}, false); err != nil {
+		t.Fatal(err)
+	}
+	_, standby := c.Node(t.Context(), f.on(t, "db"), "standby", NodeRequest{}, false)
+	for what, err := range map[string]error{
+		"standby": standby,
+		"change":  commitText(t, f, c, strings.Replace(text, "old", "new", 1)),
+		"rename":  commitText(t, f, c, strings.Replace(text, "disk", "fs", 1)),
+	} {
+		wantWords(t, what, fmt.Sprint(err), "would stop, and not start again while db is unmanaged")
+	}
+	if err := commitText(t, f, c, strings.Replace(text, "proxy", "front", 1)); err != nil {
+		t.Error("a change behind it:", err)
+	}
+	if _, err := c.Resource(t.Context(), "address", "stop", ResourceRequest{}, false); err != nil {
+		t.Error("a stop that is meant:", err)
+	}
+}
+
+func commitText(t *testing.T, f *fakeDaemon, c *Client, text string) error {
+	next := document(text)
+	next.Base = f.State().Config.Version
+	_, err := c.Commit(t.Context(), next)
+	return err
 }

@@ -17,7 +17,7 @@ type counting struct {
 }
 
 func (c counting) Directed(context.Context, string, string, uint64) (*balance.Status, error) {
-	return &balance.Status{Removed: c.removed, Servers: []balance.ServerStatus{{Server: balance.Server{Name: "n2"}, State: balance.Drained, Connections: c.connections}}}, nil
+	return &balance.Status{Displaced: c.connections, Removed: c.removed, Servers: []balance.ServerStatus{{Server: balance.Server{Name: "n2"}, State: balance.Drained, Connections: c.connections}}}, nil
 }
 
 func TestABanTellsOfAnUnfinishedDrain(t *testing.T) {
@@ -47,5 +47,22 @@ func TestABanTellsOfConnectionsToAFormerServer(t *testing.T) {
 		if told := fmt.Sprint(change.Plan.Resets); strings.Contains(told, "'crm lb drain lb 10.0.1.12:8080 --wait'") != want {
 			t.Errorf("%s: %s", node, told)
 		}
+	}
+}
+
+func TestAScriptIsToldOfTheConnectionsThatANewDirectorLoses(t *testing.T) {
+	for _, verb := range []string{"ban", "move", "restart"} {
+		f, _, _ := withBalancer(t, twoServers+"\nreturn = \"route\"")
+		req := ResourceRequest{Force: verb == "move"}
+		if at := f.on(t, "lb"); verb == "ban" {
+			req.Node = at
+		} else if verb == "move" {
+			req.Node = map[string]string{"n1": "n2", "n2": "n1"}[at]
+		}
+		change, err := serve(t, counting{balancing{f}, 5, nil}).Resource(t.Context(), "lb", verb, req, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantWords(t, verb, fmt.Sprint(change.Resets), "reset 5 of its connections")
 	}
 }

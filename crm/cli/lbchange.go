@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"regexp"
@@ -359,7 +360,7 @@ func (a *App) awaitGood(ctx context.Context, resource, server string) error {
 		}
 		vs, s, err := a.server(ctx, resource, server)
 		switch {
-		case err != nil || s.State == balance.Good:
+		case err != nil || s.State == balance.Good && !a.failsNow(ctx, vs, server):
 			return err
 		case vs.Director == "":
 			return exitf(ExitFailure, "%s runs nowhere, so nobody checks %s", resource, server)
@@ -374,4 +375,15 @@ func (a *App) awaitGood(ctx context.Context, resource, server string) error {
 			return exitf(ExitFailure, "interrupted: %s is not good yet", server)
 		}
 	}
+}
+
+// failsNow runs the checks once, also those of a clone itself, since a verdict lags behind its server. Checks
+// that cannot be run do not count.
+func (a *App) failsNow(ctx context.Context, vs api.VirtualServer, server string) bool {
+	results, _ := a.API().RunChecks(ctx, vs.Resource)
+	if vs.Clone != "" {
+		own, _ := a.API().RunChecks(ctx, vs.Clone)
+		results = append(results, own...)
+	}
+	return slices.ContainsFunc(results, func(r api.CheckResult) bool { return r.Result == api.CheckFailed && cmp.Or(r.Server, r.Node) == server })
 }

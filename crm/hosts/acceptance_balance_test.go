@@ -207,6 +207,9 @@ func TestVirtualServer(t *testing.T) {
 	after("a change from a clone to a list and back", "n2 n3")
 
 	mustExec(t, c.lab, "n3", "touch", "/run/ill")
+	if out, err := c.lab.Exec(t.Context(), "n2", "crm", "lb", "ready", "lb", "n3", "--wait=1s"); err == nil {
+		t.Errorf("a server that has just fallen ill is ready: %s", out)
+	}
 	s := c.await("the ill server is out", time.Minute, c.rotation("n2"))
 	after("the failure of another server", "n2")
 	if !slices.ContainsFunc(s.Warnings, func(w string) bool {

@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// A mistyped check or port fails all servers of a virtual server at once. So when the checks or the
-// servers of a running one change, its director tries the checks first.
+// A mistyped check or port fails all servers of a virtual server at once. So when the checks, the
+// servers or the weights of a running one change, its director tries the checks first.
 //
 // Invariant: a change is refused, unless forced, if the virtual server has a server for new
 // connections now and would have none that passes. If the change may also mend the servers, or
@@ -75,7 +75,7 @@ func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]
 			return
 		case checks != check.Text(old.Checks...):
 			t.at = placeOf(res, "checks")
-		case moved:
+		case moved, !maps.Equal(weightsOf(s, t.members), weightsOf(old, v.Members(old))):
 			t.at = placeOf(res, "server", "port", "servers")
 		default:
 			return
@@ -95,6 +95,14 @@ func targetsOf(s balance.Service, members []balance.Server) []check.Target {
 		targets = append(targets, s.Target(m))
 	}
 	return targets
+}
+
+func weightsOf(s balance.Service, members []balance.Server) map[check.Target]int {
+	weights := map[check.Target]int{}
+	for _, m := range members {
+		weights[s.Target(m)] = m.Weight
+	}
+	return weights
 }
 
 func setOf(targets []check.Target) map[check.Target]bool {
