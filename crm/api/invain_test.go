@@ -46,5 +46,5 @@ resource "process" "last" { command = "/bin/last" }
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantWords(t, "the start of the device", dry.Plan.Text(), "first", "last")
+	wantWords(t, "the start of the device", fmt.Sprint(dry.Notes), "now restarts last, spare, first")
 }

@@ -66,7 +66,10 @@ func (s *Server) changeResource(r *http.Request) (any, error) {
 	yes, no, asConfigured := "true", "false", ""
 	switch verb {
 	case "start":
-		return set(name+" shall run", state.SetResource{TargetRole: startRole(st.Config.Policy, rsc, &started, &asConfigured)})
+		c := state.SetResource{Resource: name, TargetRole: startRole(st.Config.Policy, rsc, &started, &asConfigured)}
+		note := s.releasedBy(rsc, state.Command{SetResource: &c})
+		answer, err := set(name+" shall run", c)
+		return withNote(answer, note), err
 	case "stop":
 		return s.stop(r, rsc, req.Force)
 	case "promote":
@@ -113,6 +116,18 @@ func (s *Server) stop(r *http.Request, rsc *policy.Resource, force bool) (any, e
 	}
 	answer, err := s.change(r, cmd, rsc.ID, rsc.ID+" shall stop")
 	return withNote(f.noted(answer), note), err
+}
+
+// releasedBy tells of the interruptions that have waited for the start of a fence device, or is "".
+func (s *Server) releasedBy(rsc *policy.Resource, start state.Command) string {
+	if rsc.Class != "stonith" {
+		return ""
+	}
+	plan, err := s.preview(start)
+	if err != nil || !slices.ContainsFunc(plan.Actions, interrupts) {
+		return ""
+	}
+	return "an earlier change has waited for a fence device: the cluster now " + deeds(plan.Actions)
 }
 
 // withNote adds a note, unless it is "", to the answer of a command that changes something.
