@@ -240,7 +240,7 @@ func (s *Server) compare(from, to *state.State, now time.Time, quorum bool) (*Pl
 	return p, err
 }
 
-// plan is compare with the node attributes as they are.
+// plan is compare without the node attributes that starting clones have yet to set.
 func (s *Server) plan(from, to *state.State, now time.Time, quorum bool) (*Plan, error) {
 	c := s.backend.Cluster()
 	before, err := control.DecideNeeding(from, now, c.Leader, c.Quorum, c.NeededNodes()...)
@@ -248,6 +248,11 @@ func (s *Server) plan(from, to *state.State, now time.Time, quorum bool) (*Plan,
 		return nil, errorf(Internal, "no decision on the present state: %v", err)
 	}
 	steps, err := control.Foresee(to, now, c.Leader, quorum, c.NeededNodes()...)
+	if err == nil {
+		if next := withoutEndedReports(to, before.Plan.Placement, steps[len(steps)-1].Plan.Placement, now); next != to {
+			steps, err = control.Foresee(next, now, c.Leader, quorum, c.NeededNodes()...)
+		}
+	}
 	if err != nil {
 		return nil, errorf(Invalid, "no decision on the changed state: %v", err)
 	}

@@ -33,6 +33,11 @@ func (s *Server) forecast(st *state.State, cmd state.Command, now time.Time) (f 
 	if f.after, err = s.decide(f.to, now); err != nil {
 		return nil, err
 	}
+	if next := withoutEndedReports(f.to, f.before.Plan.Placement, f.after.Plan.Placement, now); next != f.to {
+		if f.after, err = s.decide(next, now); err != nil {
+			return nil, err
+		}
+	}
 	f.moves = movements(f.before.Plan.Placement, f.after.Plan.Placement)
 	c := s.backend.Cluster()
 	f.balancing = lb.Compare(outlook(st, f.before.Plan.Placement, c, now), outlook(f.to, f.after.Plan.Placement, c, now), newActions(f.before, []*control.Decision{f.after}, nil))

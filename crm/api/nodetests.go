@@ -91,7 +91,15 @@ func (t nodeTest) failing(st *state.State) map[string]string {
 }
 
 // failedTests names the resources that move to a node which fails their test or their clone's check, from one that does not.
-func failedTests(st *state.State, moves []Movement) (out []string) {
+func failedTests(st *state.State, moves []Movement) []string {
+	if out := toFailingNodes(st, moves); len(out) > 0 {
+		return out
+	}
+	return toFailingInstances(st, moves)
+}
+
+// toFailingNodes is [failedTests] without the checks of clones.
+func toFailingNodes(st *state.State, moves []Movement) (out []string) {
 	for _, t := range nodeTests(st.Config.Policy) {
 		failing, parts := t.failing(st), state.Descendants(state.FindResource(st.Config.Policy, t.resource))
 		fails := func(p policy.Placement) bool { return failing[p.Node] != "" }
@@ -101,9 +109,6 @@ func failedTests(st *state.State, moves []Movement) (out []string) {
 				break
 			}
 		}
-	}
-	if len(out) == 0 {
-		return toFailingInstances(st, moves)
 	}
 	return out
 }

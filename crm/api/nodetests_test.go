@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -135,5 +136,23 @@ func TestAStandbyInMaintenanceIsJudgedByWhatFollows(t *testing.T) {
 		if _, err := c.Node(t.Context(), "n1", "standby", NodeRequest{}, true); (err != nil) != refused || refused && !strings.Contains(err.Error(), "after the maintenance") {
 			t.Errorf("n2 says %s: %v", result, err)
 		}
+	}
+}
+
+func TestTheEndOfATestIsForeseen(t *testing.T) {
+	tracked := strings.Replace(testedFront, "/bin/heard", "/bin/heard --delete", 1)
+	_, c := withResults(t, tracked, "yes", "yes")
+	dry, err := c.Resource(t.Context(), "heard", "ban", ResourceRequest{Node: "n1"}, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantWords(t, "the plan", fmt.Sprint(dry.Plan.Moves), "ip: n1 -> n2")
+
+	f, c := withResults(t, tracked, "no", "yes")
+	untracked, _, _ := strings.Cut(tracked, "location")
+	wantWords(t, "the removal", fmt.Sprint(commitText(t, f, c, untracked)), "front may not serve on n1", "-F")
+	for verb, node := range map[string]string{"ban": "n2", "stop": ""} {
+		_, err := c.Resource(t.Context(), "heard", verb, ResourceRequest{Node: node}, false)
+		wantWords(t, verb, fmt.Sprint(err), "front may not serve on n1", "-F")
 	}
 }

@@ -143,8 +143,8 @@ func (s *Server) checkMoves(ctx context.Context, to *state.State, placement []po
 		actions = ofUnchanged(actions, s.backend.State(), to.Config.Policy, now)
 	}
 	why, doubts := s.unstartable(ctx, to, present.Plan.Current, placement, actions, now)
-	if why == "" {
-		why = strings.Join(failedTests(to, movements(present.Plan.Placement, placement)), "; ")
+	if moves := movements(present.Plan.Placement, placement); why == "" { // also by a test that the change removes
+		why = cmp.Or(strings.Join(failedTests(to, moves), "; "), strings.Join(toFailingNodes(s.backend.State(), moves), "; "))
 	}
 	if why != "" && !force {
 		return nil, errorf(Unsafe, "%s (-F does it all the same)", why)

@@ -63,12 +63,7 @@ func (s *Server) foreseeReports(p *Plan, from, to *state.State, now time.Time, q
 // the node lacks, and that only nodes with an instance have. Each has the highest value of those nodes
 // and of the rules, which is the good one: "passes", "yes", or the most answers to a ping.
 func reportsOf(st *state.State, clone, node string) map[string]string {
-	known := map[string][]string{}
-	for _, k := range st.Config.Policy.Constraints {
-		if k.Location != nil {
-			noteTested(known, k.Location.Rules...)
-		}
-	}
+	known := testedAttributes(st.Config.Policy)
 	if len(known) == 0 {
 		return nil
 	}
@@ -92,7 +87,17 @@ func reportsOf(st *state.State, clone, node string) map[string]string {
 	return out
 }
 
-// noteTested collects the attributes that rules read, with the values that they look for.
+// testedAttributes are those that locations read, with the values that they look for.
+func testedAttributes(c *policy.Config) map[string][]string {
+	known := map[string][]string{}
+	for _, k := range c.Constraints {
+		if k.Location != nil {
+			noteTested(known, k.Location.Rules...)
+		}
+	}
+	return known
+}
+
 func noteTested(known map[string][]string, rules ...policy.Rule) {
 	for _, r := range rules {
 		if name := r.ScoreAttribute; name != "" {

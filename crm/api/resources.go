@@ -21,7 +21,7 @@ type ResourceRequest struct {
 	Operation string `json:"operation,omitempty"` // cleanup: "monitor_10000"
 	Forget    bool   `json:"forget,omitempty"`    // cleanup: probe it again
 	Off       bool   `json:"off,omitempty"`       // maintenance
-	Force     bool   `json:"force,omitempty"`     // move, ban, prefer, clear, restart: though it may fail where it starts; stop: though it ends what is unmanaged
+	Force     bool   `json:"force,omitempty"`     // move, ban, prefer, clear, restart: though it may fail where it starts; stop: though it harms another resource
 }
 
 // postResource changes what operators want of a resource. The name "-" with the
@@ -101,10 +101,8 @@ func (s *Server) changeResource(r *http.Request) (any, error) {
 // and of what the stop does to virtual servers.
 func (s *Server) stop(r *http.Request, rsc *policy.Resource, force bool) (any, error) {
 	cmd, note := state.Command{SetResource: &state.SetResource{Resource: rsc.ID, TargetRole: new("Stopped")}}, ""
-	if to, err := imagine(s.backend.State(), cmd, time.Now()); err == nil && !force {
-		if why := s.besideUnmanaged(to, time.Now()); why != "" {
-			return nil, errorf(Unsafe, "%s (-F stops it all the same)", why)
-		}
+	if why := s.harmOfStop(cmd); why != "" && !force {
+		return nil, errorf(Unsafe, "%s (-F stops it all the same)", why)
 	}
 	var f *forecast
 	if rsc.Class == "stonith" && !dryRun(r) {
@@ -116,6 +114,24 @@ func (s *Server) stop(r *http.Request, rsc *policy.Resource, force bool) (any, e
 	}
 	answer, err := s.change(r, cmd, rsc.ID, rsc.ID+" shall stop")
 	return withNote(f.noted(answer), note), err
+}
+
+// harmOfStop tells of an unmanaged resource that a stop would end, or of one that it would hand to a node which
+// fails its test. Otherwise it is "", also for a command that cannot be planned.
+func (s *Server) harmOfStop(cmd state.Command) string {
+	st, now := s.backend.State(), time.Now()
+	to, err := imagine(st, cmd, now)
+	if err != nil {
+		return ""
+	}
+	if why := s.besideUnmanaged(to, now); why != "" || len(nodeTests(st.Config.Policy)) == 0 {
+		return why
+	}
+	f, err := s.forecast(st, cmd, now)
+	if err != nil {
+		return ""
+	}
+	return strings.Join(failedTests(f.to, f.moves), "; ")
 }
 
 // releasedBy tells of the interruptions that have waited for the start of a fence device, or is "".

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// A mistyped tracked script fails on all nodes, and the addresses that need it stop. So a script that
-// a change brings is tried, if something runs that would need it.
+// A mistyped tracked script fails on all nodes, and the addresses that need it stop. Those that only prefer it
+// may go to a node that does not serve. So a script that a change brings is tried, if something runs that goes by it.
 //
 // Invariant: a change that only adds or alters trackers and virtual servers is refused if such a script passes on no
 // node, unless forced.
@@ -24,6 +24,7 @@ const longestScript = 8
 type scriptTrial struct {
 	tracker, needer string
 	on              string                  // the node that runs the needer
+	weighted        bool                    // the needer only prefers the nodes that pass
 	answers         map[string]check.Answer // by node
 }
 
@@ -35,7 +36,11 @@ func (r *Round) tryTrackedScripts(before, after *policy.Config, known func(resou
 			continue
 		}
 		t := &scriptTrial{tracker: name, answers: map[string]check.Answer{}}
-		if t.needer, t.on = r.runningNeeder(before, after, name); t.needer == "" {
+		if t.needer, t.on = r.runningNeeder(before, after, name, false); t.needer == "" {
+			t.weighted = true
+			t.needer, t.on = r.runningNeeder(before, after, name, true)
+		}
+		if t.needer == "" {
 			continue
 		}
 		for node, questions := range r.Questions {
@@ -56,10 +61,13 @@ func (r *Round) tryTrackedScripts(before, after *policy.Config, known func(resou
 }
 
 // runningNeeder is a resource that runs now, and may run only where the tracker's script passes, with its node.
-func (r *Round) runningNeeder(before, after *policy.Config, tracker string) (resource, node string) {
+// With weighted it is one that prefers such nodes.
+func (r *Round) runningNeeder(before, after *policy.Config, tracker string, weighted bool) (resource, node string) {
+	operation := map[bool]string{false: "ne", true: "eq"}[weighted]
 	needs := func(rule policy.Rule) bool {
-		return rule.Score == "-INFINITY" && slices.ContainsFunc(rule.Conditions, func(c policy.Condition) bool {
-			return c.Attribute != nil && c.Attribute.Attribute == tracker && c.Attribute.Operation == "ne" && c.Attribute.Value == "passes"
+		counts := weighted && !strings.HasPrefix(rule.Score, "-") || !weighted && rule.Score == "-INFINITY"
+		return counts && slices.ContainsFunc(rule.Conditions, func(c policy.Condition) bool {
+			return c.Attribute != nil && c.Attribute.Attribute == tracker && c.Attribute.Operation == operation && c.Attribute.Value == "passes"
 		})
 	}
 	for _, k := range after.Constraints {
@@ -93,12 +101,20 @@ func (r *Round) failedScripts() (out []Finding) {
 			continue
 		}
 		failing := slices.DeleteFunc(slices.Sorted(maps.Keys(t.answers)), func(node string) bool { return t.answers[node].OK })
-		f := Finding{Resource: t.tracker, Parameter: "environment", Nodes: failing, heading: scriptFails, Text: there.String() + "; " + t.needer + " would leave " + t.on}
-		if len(failing) == len(r.places[t.tracker]) {
-			f.Text += ", and run nowhere"
-			if onlyTrackers {
-				f.Weight = Lack
-			}
+		f := Finding{Resource: t.tracker, Parameter: "environment", Nodes: failing, heading: scriptFails, Text: there.String() + "; " + t.needer}
+		nowhere := len(failing) == len(r.places[t.tracker])
+		switch {
+		case t.weighted && nowhere:
+			f.Text += " would run on its preferred node, whether that serves or not"
+		case t.weighted:
+			f.Text += " may leave " + t.on
+		case nowhere:
+			f.Text += " would leave " + t.on + ", and run nowhere"
+		default:
+			f.Text += " would leave " + t.on
+		}
+		if nowhere && onlyTrackers {
+			f.Weight = Lack
 		}
 		out = append(out, f)
 	}

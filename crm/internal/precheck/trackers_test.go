@@ -2,6 +2,7 @@ package precheck
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -15,17 +16,22 @@ func TestAChangedTrackedScriptIsTried(t *testing.T) {
 	with := func(environment string) *policy.Config {
 		params := []policy.NVSet{{Pairs: []policy.Pair{{Name: "environment", Value: "ATTRIBUTE=chk TIMEOUT=8 " + environment}}}}
 		fails := policy.Condition{Attribute: &policy.AttributeTest{ID: "c", Attribute: "chk", Operation: "ne", Value: "passes"}}
+		score := "-INFINITY"
+		if strings.Contains(environment, "WEIGHT") {
+			score, fails.Attribute.Operation = "60", "eq"
+		}
 		return &policy.Config{
 			Resources: []policy.Resource{
 				{ID: "ip", Kind: policy.Primitive, Class: agents.BuiltIn, Type: "vip"},
 				{ID: "all", Kind: policy.Clone, Children: []policy.Resource{{ID: "chk", Kind: policy.Primitive, Class: agents.BuiltIn, Type: "process", Params: params}}},
 			},
-			Constraints: []policy.Constraint{{Location: &policy.Location{ID: "l", Resource: "ip", Rules: []policy.Rule{{ID: "r", Score: "-INFINITY", Conditions: []policy.Condition{fails}}}}}},
+			Constraints: []policy.Constraint{{Location: &policy.Location{ID: "l", Resource: "ip", Rules: []policy.Rule{{ID: "r", Score: score, Conditions: []policy.Condition{fails}}}}}},
 		}
 	}
 	for _, c := range []struct{ before, after, want string }{
 		{"SCRIPT=/bin/true", "SCRIPT=/bin/false", "Can not run: n1, n2: exec /bin/false: exit status 1; ip would leave n1, and run nowhere"},
 		{"SCRIPT=/bin/true", "SCRIPT=/bin/false TIMEOUT=8s", "Can not run: n1, n2: exec /bin/false: exit status 1; ip would leave n1, and run nowhere"},
+		{"SCRIPT=/bin/true WEIGHT=1", "SCRIPT=/bin/false WEIGHT=1", "Can not run: n1, n2: exec /bin/false: exit status 1; ip would run on its preferred node, whether that serves or not"},
 		{"SCRIPT=/bin/false", "SCRIPT=/bin/true", ""},
 		{"SCRIPT=/bin/false", "SCRIPT=/bin/false FALL=9", ""},
 	} {
