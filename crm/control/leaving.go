@@ -47,8 +47,8 @@ func (d *Decision) hasProbes(node string) bool {
 	})
 }
 
-// stuck reports whether a leaving node cannot be drained without an operator: a failure
-// blocks the stop of what runs there, or of what has to stop before it. As long as the plan
+// stuck reports whether a leaving node cannot be drained without an operator: a failure or an
+// unmanaged resource blocks the stop of what runs there, or of what has to stop before it. As long as the plan
 // has anything to do on the node, or anywhere with what belongs to the blocked resources,
 // that may free them.
 func (t *turn) stuck(d *Decision, node string) bool {
@@ -60,6 +60,11 @@ func (t *turn) stuck(d *Decision, node string) bool {
 	for _, b := range d.Plan.Blocked {
 		if b.Node == node && !begins(b.Task) {
 			waits[t.c.related.of(s, b.Resource)] = true
+		}
+	}
+	for _, p := range d.Plan.Current { // the engine lists no blocked stop of what is to run nowhere
+		if p.Node == node && p.Role != policy.RoleStopped && (p.Disabled || p.Orphaned) {
+			waits[t.c.related.of(s, p.Resource)] = true
 		}
 	}
 	for _, a := range d.Ready {

@@ -91,3 +91,26 @@ func TestAnEmptyNodeThatIsLostWhileItLeavesIsNotFenced(t *testing.T) {
 		w.fail("fenced: %v", w.fencedNodes())
 	}
 }
+
+// Whatever operators have left alone and asked to stop, a node that leaves is let go, and is not fenced.
+func TestWhatIsLeftAloneDetainsNoNode(t *testing.T) {
+	var names []string
+	state.EachResource(cluster(), func(r *policy.Resource) { names = append(names, r.ID) })
+	for _, alone := range names {
+		for _, stopped := range names {
+			for how, set := range map[string]state.SetResource{"maintenance": {Maintenance: new("true")}, "unmanaged": {Managed: new("false")}} {
+				w := three(t, 6, cluster())
+				leaver := w.on("b")
+				set.Resource = alone
+				w.apply(state.Command{By: "root", SetResource: &set})
+				w.apply(state.Command{By: "root", SetResource: &state.SetResource{Resource: stopped, TargetRole: new("Stopped")}})
+				w.run(5 * time.Second)
+				w.hosts[leaver].leaving = true
+				w.apply(state.Command{By: leaver, Leave: &state.Leave{Node: leaver, Reason: "the daemon is stopped"}})
+				if w.run(10 * time.Second); w.s.Nodes[leaver].Phase != state.PhaseDown || len(w.fencedNodes()) > 0 {
+					t.Errorf("%s %s, %s stopped: %s is %s", alone, how, stopped, leaver, w.s.Nodes[leaver].Phase)
+				}
+			}
+		}
+	}
+}
