@@ -29,9 +29,7 @@ func withoutEndedReports(st *state.State, current, placed []policy.Placement, no
 		if _, read := tested[name]; !read || !deletesReport(state.FindResource(st.InForce(), name)) {
 			continue
 		}
-		if next, err := imagine(st, state.Command{SetAttribute: &state.SetAttribute{Node: p.Node, Name: name, Delete: true}}, now); err == nil {
-			st = next
-		}
+		st = supposing(st, state.Command{SetAttribute: &state.SetAttribute{Node: p.Node, Name: name, Delete: true}}, now)
 	}
 	return st
 }

@@ -42,9 +42,14 @@ resource "process" "last" { command = "/bin/last" }
 		t.Fatal(err)
 	}
 	wantWords(t, "the deletion", fmt.Sprint(commit(strings.Replace(text, spare, "", 1))), "last would be interrupted")
+	stop, err := c.Resource(t.Context(), "web", "stop", ResourceRequest{}, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantWords(t, "a stop", fmt.Sprint(stop.Notes), "web may not start again")
 	dry, err := c.Resource(t.Context(), "power", "start", ResourceRequest{}, true)
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantWords(t, "the start of the device", fmt.Sprint(dry.Notes), "now restarts last, spare, first")
+	wantWords(t, "the start of the device", fmt.Sprint(dry.Notes), "restarts last, spare, first")
 }

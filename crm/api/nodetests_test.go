@@ -156,3 +156,34 @@ func TestTheEndOfATestIsForeseen(t *testing.T) {
 		wantWords(t, verb, fmt.Sprint(err), "front may not serve on n1", "-F")
 	}
 }
+
+func TestAPreferenceLeavesATestItsSay(t *testing.T) {
+	text := strings.NewReplacer("150", "101", "100000", "2", "clone {}", "clone {}\ncheck \"exec\" {\ncommand = \"/bin/true\"\non-fail = \"ignore\"\n}").Replace(testedFront)
+	f, c := withResults(t, text, "yes", "yes")
+	for _, req := range []ResourceRequest{{Node: "n1"}, {Node: "n2", Score: "100"}, {Node: "n2", Score: "INFINITY", For: 60}} {
+		_, err := c.Resource(t.Context(), "front", "prefer", req, false)
+		wantWords(t, fmt.Sprint(req), fmt.Sprint(err), "would stay on a node that fails the test heard")
+	}
+	plan, err := c.Plan(t.Context(), document(strings.Replace(text, "n2 = 100", "n2 = 200", 1)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantWords(t, "the plan", fmt.Sprint(plan.Diagnostics), "prefers its best node by 99")
+
+	if _, err := c.Resource(t.Context(), "front", "prefer", ResourceRequest{Node: "n2"}, false); err != nil || f.on(t, "ip") != "n2" {
+		t.Fatal("it has not moved:", err)
+	}
+	f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: "n2", Name: "heard", Value: "no"}})
+	if at := f.on(t, "ip"); at != "n1" {
+		t.Error("after the failure it runs on", at)
+	}
+}
+
+func TestAPreferenceWithoutEffectSaysSo(t *testing.T) {
+	_, c := withResults(t, testedFront, "yes", "yes")
+	change, err := c.Resource(t.Context(), "front", "prefer", ResourceRequest{Node: "n2", Score: "10"}, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantWords(t, "the answer", fmt.Sprint(change.Notes), "front stays on n1")
+}

@@ -23,9 +23,7 @@ func (s *Server) afterPromotion(p *Plan, to *state.State, now time.Time, quorum 
 			reports = append(reports, state.SetAttribute{Node: a.Node, Name: name + "-serves", Value: "yes"})
 		}
 		for _, report := range reports {
-			if next, err := imagine(scored, state.Command{SetAttribute: &report}, now); err == nil {
-				scored = next
-			}
+			scored = supposing(scored, state.Command{SetAttribute: &report}, now)
 		}
 	}
 	if scored == to {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -112,8 +113,21 @@ func (s *Server) stop(r *http.Request, rsc *policy.Resource, force bool) (any, e
 	} else if len(lb.View{State: s.backend.State()}.VirtualServers()) > 0 && !dryRun(r) {
 		f, _ = s.weigh(r.Context(), cmd, true) // with force nothing is refused
 	}
+	if rsc.Class != "stonith" {
+		note = s.notStartable(rsc.ID)
+	}
 	answer, err := s.change(r, cmd, rsc.ID, rsc.ID+" shall stop")
 	return withNote(f.noted(answer), note), err
+}
+
+// notStartable says that a resource runs on a node where nothing can start now, or is "".
+func (s *Server) notStartable(name string) string {
+	if d, err := s.backend.Decision(time.Now()); err == nil {
+		if exposed := d.Exposed(s.activeOn(name)); len(exposed) > 0 {
+			return name + " may not start again: " + exposed[0].Text
+		}
+	}
+	return ""
 }
 
 // harmOfStop tells of an unmanaged resource that a stop would end, or of one that it would hand to a node which
@@ -134,9 +148,14 @@ func (s *Server) harmOfStop(cmd state.Command) string {
 	return strings.Join(failedTests(f.to, f.moves), "; ")
 }
 
-// releasedBy tells of the interruptions that have waited for the start of a fence device, or is "".
+// releasedBy tells of the interruptions that have waited for the start of a fence device, or that follow the
+// results of a test. Otherwise it is "".
 func (s *Server) releasedBy(rsc *policy.Resource, start state.Command) string {
-	if rsc.Class != "stonith" {
+	parts := state.Descendants(rsc)
+	tests := slices.ContainsFunc(nodeTests(s.backend.State().Config.Policy), func(t nodeTest) bool { return parts[t.name] && !t.forbids })
+	if tests && len(s.activeOn(rsc.ID)) == 0 {
+		return "what tracks " + rsc.ID + " moves if its results call for that, which may reset connections"
+	} else if rsc.Class != "stonith" {
 		return ""
 	}
 	plan, err := s.preview(start)
@@ -259,7 +278,15 @@ func (s *Server) rule(r *http.Request, name, verb string, req ResourceRequest) (
 	if verb == "prefer" {
 		m.Score, text = req.Score, name+" prefers "+req.Node
 		if m.Score == "" {
-			m.Score = "100"
+			m.Score = strconv.Itoa(defaultPreference)
+		}
+		if !req.Force {
+			fit, err := s.fitPreference(m, req.Score != "")
+			if err != nil {
+				return nil, err
+			} else if fit != m.Score {
+				m.Score, text = fit, text+" with the score "+fit+", so that a failed test still moves it"
+			}
 		}
 	}
 	if req.For < 0 {
@@ -282,7 +309,7 @@ func (s *Server) rule(r *http.Request, name, verb string, req ResourceRequest) (
 	if c, ok := answer.(*Change); ok && err == nil && last && !c.DryRun { // the plan of a dry run shows it
 		c.Notes = append(c.Notes, fmt.Sprintf("this leaves %s no node to run on, so it stops: 'crm resource clear %s %s' takes it back", name, name, req.Node))
 	}
-	return f.noted(answer), err
+	return withNote(f.noted(answer), f.staysElsewhere(m)), err
 }
 
 func (s *Server) activeOn(name string) []string {

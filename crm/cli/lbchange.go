@@ -360,8 +360,11 @@ func (a *App) awaitGood(ctx context.Context, resource, server string) error {
 		}
 		vs, s, err := a.server(ctx, resource, server)
 		switch {
-		case err != nil || s.State == balance.Good && !a.failsNow(ctx, vs, server):
+		case err != nil:
 			return err
+		case s.State == balance.Good && !a.failsNow(ctx, vs, server):
+			a.note("%s is good", server)
+			return nil
 		case vs.Director == "":
 			return exitf(ExitFailure, "%s runs nowhere, so nobody checks %s", resource, server)
 		case a.Wait > 0 && time.Since(began) > time.Duration(a.Wait):

@@ -136,7 +136,7 @@ func newResourceRule(app *App, verb string) *cobra.Command {
 	cmd.Short = "Prefer a node for a resource"
 	cmd.Long = "Prefer a node for a resource, with a score, until it expires or 'crm resource clear'. The rule is listed by 'crm status' until then."
 	cmd.Example = "  crm resource prefer web n1\n  crm resource prefer web n1 --score INFINITY --for 1h"
-	cmd.Flags().StringVar(&req.Score, "score", "100", "how much")
+	cmd.Flags().StringVar(&req.Score, "score", "", "how much (default 100, or less if that would outweigh a tracked script)")
 	return cmd
 }
 

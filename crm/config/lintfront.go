@@ -34,7 +34,7 @@ func (d *decoder) lintHeldBack() {
 			continue
 		}
 		for _, l := range attributeLocations(c, primary) {
-			if slices.ContainsFunc(l.Rules, func(r policy.Rule) bool { return scoreOf(r.Score) > 0 && scoreOf(r.Score) < outweighsAll }) {
+			if slices.ContainsFunc(l.Rules, isWeight) {
 				d.advise(follower.ID, "Stickiness adds up", "the stickiness %s of %q counts for %q too, so the location %q may no longer move that; write meta { resource-stickiness = 0 } here",
 					added, follower.ID, primary.ID, l.ID)
 				break
@@ -43,7 +43,7 @@ func (d *decoder) lintHeldBack() {
 	}
 }
 
-// lintOutweighedScripts warns of a resource whose own stickiness keeps it on a node where its tracked script fails.
+// lintOutweighedScripts warns of a resource whose own stickiness or preference keeps it on a node where its tracked script fails.
 func (d *decoder) lintOutweighedScripts() {
 	c := d.out.Policy
 	trackers := map[string]bool{}
@@ -63,6 +63,10 @@ func (d *decoder) lintOutweighedScripts() {
 		}
 		held := stickinessOf(c, *top)
 		if held <= 0 {
+			if lead, all := leadOf(c, top), weightsOf(c, top); len(l.Rules) == 1 && isWeight(l.Rules[0]) && all <= lead {
+				d.advise(top.ID, "A preference outweighs a script", "%q prefers its best node by %d, so it stays there when it loses the score %s of the location %q; raise that score above %[2]d",
+					top.ID, lead, l.Rules[0].Score, l.ID)
+			}
 			continue
 		}
 		limit := held + leadOf(c, top)
@@ -71,6 +75,20 @@ func (d *decoder) lintOutweighedScripts() {
 				top.ID, held, l.Rules[i].Score, l.ID, limit)
 		}
 	}
+}
+
+func isWeight(r policy.Rule) bool { return scoreOf(r.Score) > 0 && scoreOf(r.Score) < outweighsAll }
+
+// weightsOf adds up what a node can lose by failing all scripts of a resource.
+func weightsOf(c *policy.Config, top *policy.Resource) (sum int) {
+	for _, l := range attributeLocations(c, top) {
+		for _, r := range l.Rules {
+			if isWeight(r) {
+				sum += scoreOf(r.Score)
+			}
+		}
+	}
+	return sum
 }
 
 // leadOf is by how much a resource prefers its best node to the next.

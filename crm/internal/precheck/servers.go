@@ -75,7 +75,7 @@ func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]
 			return
 		case checks != check.Text(old.Checks...):
 			t.at = placeOf(res, "checks")
-		case moved, !maps.Equal(weightsOf(s, t.members), weightsOf(old, v.Members(old))):
+		case moved, !maps.Equal(serverSet(t.members), serverSet(v.Members(old))):
 			t.at = placeOf(res, "server", "port", "servers")
 		default:
 			return
@@ -97,12 +97,13 @@ func targetsOf(s balance.Service, members []balance.Server) []check.Target {
 	return targets
 }
 
-func weightsOf(s balance.Service, members []balance.Server) map[check.Target]int {
-	weights := map[check.Target]int{}
+// serverSet has the names too: a drain ends with its server's name.
+func serverSet(members []balance.Server) map[balance.Server]bool {
+	set := map[balance.Server]bool{}
 	for _, m := range members {
-		weights[s.Target(m)] = m.Weight
+		set[m] = true
 	}
-	return weights
+	return set
 }
 
 func setOf(targets []check.Target) map[check.Target]bool {
