@@ -63,7 +63,7 @@ func (t *turn) stuck(d *Decision, node string) bool {
 		}
 	}
 	for _, p := range d.Plan.Current { // the engine lists no blocked stop of what is to run nowhere
-		if p.Node == node && p.Role != policy.RoleStopped && (p.Disabled || p.Orphaned) {
+		if p.Node == node && p.Role != policy.RoleStopped && !p.Unmanaged {
 			waits[t.c.related.of(s, p.Resource)] = true
 		}
 	}
