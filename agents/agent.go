@@ -139,7 +139,7 @@ type Result struct {
 	Lasting  bool   // what the node lacks is nothing that another resource could bring when it starts
 	Lacks    bool   // it failed for nothing but what the node lacks and may have again, see [Awaiter]
 	Absent   string // of a validation: the file or directory that the node lacks
-	Aside    string // of a validation, a refused start, or a monitor that finds nothing: where this node has the resource's disk mounted for writing instead
+	Aside    string // of a validation, a refused start, or a monitor that finds nothing: where this node has the resource's disk mounted for writing instead, or the program that writes to it
 	Started  time.Time
 	Finished time.Time
 }

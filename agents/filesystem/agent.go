@@ -37,6 +37,7 @@ type Agent struct {
 
 	traces *traces
 	hidden hiddenWriters
+	tools  recentTools
 
 	mu     sync.Mutex
 	locks  map[string]chan struct{}

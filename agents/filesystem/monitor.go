@@ -31,7 +31,7 @@ func (a *Agent) monitor(ctx context.Context, req agents.Request, c config) agent
 		if why := a.leftBehind(c, s, t.place(c.directory)); why != "" {
 			return outcome.Of(agents.ErrGeneric, "%s", why)
 		}
-		r.Aside = c.writtenAt(t, s)
+		r.Aside = c.writtenAt(t, s, a.tools.list)
 	}
 	if r.Code != agents.OK {
 		return r
@@ -57,8 +57,8 @@ func (a *Agent) monitor(ctx context.Context, req agents.Request, c config) agent
 	return r
 }
 
-// writtenAt is a directory on which the whole disk is mounted for writing, or "".
-func (c config) writtenAt(t table, s source) string {
+// writtenAt is a directory on which the whole disk is mounted for writing, or a tool that writes to it, or "".
+func (c config) writtenAt(t table, s source, tools func() []int) string {
 	if s.kind != block || s.err != nil || c.options.subvolume {
 		return ""
 	}
@@ -67,7 +67,7 @@ func (c config) writtenAt(t table, s source) string {
 			return m.Mountpoint
 		}
 	}
-	return ""
+	return toolOn(s.dev, tools())
 }
 
 // judge says what the table means for the file system.

@@ -153,6 +153,9 @@ func (u *unmounting) usersOf(left remains) []string {
 		for _, user := range kernelUsers(u.src.dev) {
 			who = append(who, "it is used "+user)
 		}
+		if tool := toolOn(u.src.dev, runningTools()); tool != "" {
+			who = append(who, "it is used by "+tool)
+		}
 	}
 	if left.doubt != nil {
 		who = append(who, left.doubt.Error())

@@ -53,7 +53,7 @@ func (a *Agent) start(ctx context.Context, _ agents.Request, c config) agents.Re
 	}
 	if err != nil {
 		r := outcome.Of(agents.ErrInstalled, "%v", err)
-		r.Lacks, r.Aside = true, c.writtenAt(t, s)
+		r.Lacks, r.Aside = true, c.writtenAt(t, s, runningTools)
 		return r
 	}
 	if err := a.attach(ctx, c, s, t.place(c.directory)); err != nil { // the directory may have come to be just now
@@ -107,6 +107,9 @@ func (c config) usable(s source, t table) (source, error) {
 	}
 	if other := t.of(s); len(other) > 0 && !c.options.subvolume {
 		return s, fmt.Errorf("device %s is mounted on %s already%s; unmount it there first", c.device, other[0].Mountpoint, alias(other[0].Source, c.device, s.name))
+	}
+	if tool := toolOn(s.dev, runningTools()); tool != "" {
+		return s, fmt.Errorf("device %s is in use by %s; that must end first", c.device, tool)
 	}
 	if s.fstype == "" {
 		found, err := detect(s.name)

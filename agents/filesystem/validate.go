@@ -48,7 +48,7 @@ func (a *Agent) validate(_ context.Context, req agents.Request, c config) agents
 	}
 	if taken != "" {
 		r := outcome.Of(agents.ErrGeneric, "%s", strings.Join(append(doubts, taken), "; "))
-		r.Aside = c.writtenAt(t, s)
+		r.Aside = c.writtenAt(t, s, runningTools)
 		return r
 	}
 	if err := t.writerBelow(c.directory); err != nil {
@@ -159,7 +159,7 @@ func (c config) taken(t table, s source, own []trace, runs bool) string {
 			return "" // it is ours
 		}
 	}
-	if busy, _ := s.held(); busy {
+	if busy, _ := s.held(); busy || toolOn(s.dev, runningTools()) != "" {
 		u := &unmounting{cfg: c, src: s}
 		var left remains
 		if len(t.of(s)) == 0 { // a mount here explains its copies

@@ -139,7 +139,9 @@ func (s *Server) change(r *http.Request, cmd state.Command, object, text string)
 	}
 	if dryRun(r) {
 		notes, err := s.lookForPreview(r, cmd)
-		if err != nil {
+		if err != nil && asError(err).Kind == Unsafe {
+			return nil, err
+		} else if err != nil {
 			notes = []string{"the nodes can not be asked what runs there: " + err.Error()}
 		}
 		plan, err := s.preview(cmd)

@@ -35,6 +35,9 @@ func (s *Server) lookFirst(r *http.Request, cmd state.Command) ([]string, error)
 	if err != nil || wanted == nil {
 		return nil, err
 	}
+	if err := s.refuseDiskWork(r.Context(), wanted); err != nil {
+		return nil, err
+	}
 	notes, err := s.look(r.Context(), cmd.By, wanted, s.survey)
 	if err != nil || dryRun(r) || cmd.SetConfig != nil || cmd.RestoreBackup != nil { // these show a plan
 		return notes, err

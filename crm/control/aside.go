@@ -2,6 +2,7 @@ package control
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -28,7 +29,10 @@ func holdMountedAside(s *state.State, plan *policy.Plan, held map[string]bool, b
 	}
 }
 
-// AsideText tells of such a mount.
+// AsideText tells of such a mount, or of a program such as fsck if dir is no path.
 func AsideText(resource, node, dir string) string {
+	if !strings.HasPrefix(dir, "/") {
+		return fmt.Sprintf("the disk of %s is in use on %s by %s; %[1]s starts nowhere until that has ended", resource, node, dir)
+	}
 	return fmt.Sprintf("the disk of %s is mounted for writing on %s of %s, outside the cluster; %[1]s starts nowhere until it is unmounted there", resource, dir, node)
 }
