@@ -482,12 +482,15 @@ func TestSilentConnectionsOutliveChangesAfterATakeover(t *testing.T) {
 		from.expect(agents.Stop, agents.OK)
 		to.start()
 		n.float(0)
+		if to.status().Takeover.Reshuffled {
+			t.Error("no slot has moved yet")
+		}
 
 		cluster.change(func() { cluster.settings = map[string]Setting{"a": {Drained: true}, "b": {Weight: new(9)}} })
 		before := to.status().Takeover
 		to.restartDaemon()
 		to.expect(agents.Monitor, agents.OK)
-		if after := to.status().Takeover; before == nil || after == nil || *after != *before {
+		if after := to.status().Takeover; before == nil || after == nil || *after != *before || !after.Reshuffled {
 			t.Errorf("the takeover is %v, and %v after a restart of the daemon", before, after)
 		}
 		report(t, "a drain and a weight", keepBusy(t, clients).losses(), 0)

@@ -17,6 +17,9 @@ const trackingTime = 5 * 24 * time.Hour
 type Takeover struct {
 	At    int64 `json:"at"`    // connections that have been silent since then are not counted; Unix milliseconds
 	Until int64 `json:"until"` // when any director would have forgotten them
+
+	// Reshuffled says that slots have moved since then, so that the next director would reset some of those connections.
+	Reshuffled bool `json:"reshuffled,omitempty"`
 }
 
 // Adopts reports whether connections outlive a change of director.
@@ -30,7 +33,7 @@ func (d *director) takeover(now time.Time) *Takeover {
 	if !d.service.Adopts() || len(d.former) == 0 || now.UnixMilli() >= until {
 		return nil
 	}
-	return &Takeover{At: d.started, Until: until}
+	return &Takeover{At: d.started, Until: until, Reshuffled: !slices.Equal(d.former, d.applied.Targets)}
 }
 
 // withFormer adds the targets of the start to a table, so that later drains and weights do not send

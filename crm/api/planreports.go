@@ -135,7 +135,14 @@ func (s *Server) displaced(ctx context.Context, resources []string) (texts []str
 	defer cancel()
 	v := viewOf(s.backend.State(), s.backend.Cluster(), time.Now())
 	for _, name := range resources {
-		if st, err := s.backend.Directed(ctx, v.Director(name), name, v.State.Index); err == nil && st.Displaced > 0 {
+		st, err := s.backend.Directed(ctx, v.Director(name), name, v.State.Index)
+		if err != nil {
+			continue
+		}
+		if t := v.Counted(name, *st).Takeover; t != nil && t.Reshuffled {
+			texts = append(texts, name+" would reset some of the connections that have been silent since its last change of director, if there are any: its servers have changed meanwhile")
+		}
+		if st.Displaced > 0 {
 			texts = append(texts, fmt.Sprintf("%s would reset %d of its connections now: they are older than a change of its servers or of its way back; 'crm lb %[1]s' counts them", name, st.Displaced))
 		}
 	}

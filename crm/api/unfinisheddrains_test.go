@@ -66,3 +66,44 @@ func TestAScriptIsToldOfTheConnectionsThatANewDirectorLoses(t *testing.T) {
 		wantWords(t, verb, fmt.Sprint(change.Resets), "reset 5 of its connections")
 	}
 }
+
+// reshuffled is a daemon whose director has other servers than at its start.
+type reshuffled struct{ balancing }
+
+func (reshuffled) Directed(context.Context, string, string, uint64) (*balance.Status, error) {
+	return &balance.Status{Takeover: &balance.Takeover{Reshuffled: true}}, nil
+}
+
+func TestSilentConnectionsAreToldOfAfterATakeover(t *testing.T) {
+	f, _, text := withBalancer(t, twoServers+"\nreturn = \"route\"")
+	c := serve(t, reshuffled{balancing{f}})
+	for _, tookOver := range []bool{false, true} {
+		plan, err := c.Plan(t.Context(), document(strings.Replace(text, "route", "masquerade", 1)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		change, err := c.Resource(t.Context(), "lb", "restart", ResourceRequest{}, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, told := range [][]string{plan.Resets, change.Resets} {
+			if strings.Contains(fmt.Sprint(told), "have been silent") != tookOver {
+				t.Errorf("after a takeover: %v; %q", tookOver, told)
+			}
+		}
+	}
+}
+
+func TestAMoveWithOtherServersTellsOfResets(t *testing.T) {
+	f, c, text := withBalancer(t, twoServers+"\nreturn = \"route\"")
+	moved := strings.Replace(text, "return =", "avoids = ["+f.on(t, "lb")+"]\nreturn =", 1)
+	for next, want := range map[string]bool{moved: false, strings.Replace(moved, "10.0.1.1:", "10.0.1.3:", 1): true} {
+		plan, err := c.Plan(t.Context(), document(next))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(fmt.Sprint(plan.Resets), "with other servers") != want {
+			t.Errorf("other servers: %v; %q", want, plan.Resets)
+		}
+	}
+}

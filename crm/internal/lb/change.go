@@ -84,6 +84,9 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 			e.Resets = append(e.Resets, restartResets(id, old, without.members(old), without.Settings(id))...)
 			if old.Adopts() {
 				e.Adopted = append(e.Adopted, id)
+				if c.movesSlots(s) {
+					e.Resets = append(e.Resets, id+" stops and starts again with other servers, weights or slots, which resets some of its connections")
+				}
 				if text := with.sharedPort(id, s, ways()); text != "" {
 					e.Resets = append(e.Resets, text)
 				}
@@ -149,6 +152,12 @@ type change struct {
 	without, with Outlook
 	oldID, id     string
 	old           balance.Service
+}
+
+// movesSlots reports whether some clients' slots name another server when the virtual server becomes s.
+func (c change) movesSlots(s balance.Service) bool {
+	return s.Sticky != c.old.Sticky || s.Slots != c.old.Slots ||
+		!maps.Equal(shares(c.old.Decide(c.without.members(c.old), nil, nil)), shares(s.Decide(c.with.members(s), nil, nil)))
 }
 
 // unstartedClone says what follows when the servers become those of a clone that has yet to start, or is "".
@@ -352,7 +361,7 @@ func resets(resource string, old, s balance.Service) string {
 	const which = "that have been silent since its last change of director, if there are any; 'ss -tn' on a server shows its connections"
 	switch {
 	case !old.Adopts():
-	case old.Sticky != s.Sticky || old.Slots != s.Slots:
+	case old.Sticky != s.Sticky || old.Slots != s.Slots || !s.Adopts():
 		return fmt.Sprintf("%s resets connections %s", resource, which)
 	case len(gone) > 0:
 		return fmt.Sprintf("%s resets the connections to %s %s", resource, strings.Join(gone, ", "), which)
