@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
-	"github.com/holdfast-ha/holdfast/crm/internal/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -96,73 +95,6 @@ func (s *Server) changeResource(r *http.Request) (any, error) {
 		return s.clear(r, name, req.Node, req.Force)
 	}
 	return nil, errorf(NoSuch, "nobody knows how to %q a resource", verb)
-}
-
-// stop stops a resource. A script is shown no plan, so a note tells it of nodes that lose their last fence device,
-// and of what the stop does to virtual servers.
-func (s *Server) stop(r *http.Request, rsc *policy.Resource, force bool) (any, error) {
-	cmd, note := state.Command{SetResource: &state.SetResource{Resource: rsc.ID, TargetRole: new("Stopped")}}, ""
-	if why := s.harmOfStop(cmd); why != "" && !force {
-		return nil, errorf(Unsafe, "%s (-F stops it all the same)", why)
-	}
-	var f *forecast
-	if rsc.Class == "stonith" && !dryRun(r) {
-		if plan, err := s.preview(cmd); err == nil { // of an error the change itself tells
-			note = plan.ExposedText()
-		}
-	} else if len(lb.View{State: s.backend.State()}.VirtualServers()) > 0 && !dryRun(r) {
-		f, _ = s.weigh(r.Context(), cmd, true) // with force nothing is refused
-	}
-	if rsc.Class != "stonith" {
-		note = s.notStartable(rsc.ID)
-	}
-	answer, err := s.change(r, cmd, rsc.ID, rsc.ID+" shall stop")
-	return withNote(f.noted(answer), note), err
-}
-
-// notStartable says that a resource runs on a node where nothing can start now, or is "".
-func (s *Server) notStartable(name string) string {
-	if d, err := s.backend.Decision(time.Now()); err == nil {
-		if exposed := d.Exposed(s.activeOn(name)); len(exposed) > 0 {
-			return name + " may not start again: " + exposed[0].Text
-		}
-	}
-	return ""
-}
-
-// harmOfStop tells of an unmanaged resource that a stop would end, or of one that it would hand to a node which
-// fails its test. Otherwise it is "", also for a command that cannot be planned.
-func (s *Server) harmOfStop(cmd state.Command) string {
-	st, now := s.backend.State(), time.Now()
-	to, err := imagine(st, cmd, now)
-	if err != nil {
-		return ""
-	}
-	if why := s.besideUnmanaged(to, now); why != "" || len(nodeTests(st.Config.Policy)) == 0 {
-		return why
-	}
-	f, err := s.forecast(st, cmd, now)
-	if err != nil {
-		return ""
-	}
-	return strings.Join(failedTests(f.to, f.moves), "; ")
-}
-
-// releasedBy tells of the interruptions that have waited for the start of a fence device, or that follow the
-// results of a test. Otherwise it is "".
-func (s *Server) releasedBy(rsc *policy.Resource, start state.Command) string {
-	parts := state.Descendants(rsc)
-	tests := slices.ContainsFunc(nodeTests(s.backend.State().Config.Policy), func(t nodeTest) bool { return parts[t.name] && !t.forbids })
-	if tests && len(s.activeOn(rsc.ID)) == 0 {
-		return "what tracks " + rsc.ID + " moves if its results call for that, which may reset connections"
-	} else if rsc.Class != "stonith" {
-		return ""
-	}
-	plan, err := s.preview(start)
-	if err != nil || !slices.ContainsFunc(plan.Actions, interrupts) {
-		return ""
-	}
-	return "an earlier change has waited for a fence device: the cluster now " + deeds(plan.Actions)
 }
 
 // withNote adds a note, unless it is "", to the answer of a command that changes something.

@@ -30,7 +30,7 @@ func (s *Server) unfinishedDrains(ctx context.Context, actions []policy.Action) 
 			return a.Task != policy.TaskStop || !strings.Contains(a.Resource, ":") || parts[state.BaseName(a.Resource)]
 		})
 		stops := func(server balance.ServerStatus) bool {
-			return !server.InRotation && server.State != balance.Failed && slices.ContainsFunc(actions, func(a policy.Action) bool {
+			return !server.InRotation && slices.ContainsFunc(actions, func(a policy.Action) bool {
 				return a.Task == policy.TaskStop && a.Node == server.Name && parts[state.BaseName(a.Resource)]
 			})
 		}
