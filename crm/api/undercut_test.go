@@ -103,6 +103,31 @@ group "g" {
 	}
 }
 
+func TestTheRenameOfAllMembersWaitsForTheirGroup(t *testing.T) {
+	const text = `options { fencing-enabled = false }
+group "g" {
+  resource "process" "old_db" { command = "/bin/db" }
+  resource "process" "old_app" { command = "/bin/app" }
+}`
+	for begin, end := range map[string]string{"maintenance": "maintenance", "unmanage": "manage"} {
+		f := newFakeDaemon(t, "n1")
+		c := serve(t, f)
+		runs := func(name string) bool { return len(f.State().Instances(name)) > 0 }
+		if err := commitText(t, f, c, text); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := c.Resource(t.Context(), "g", begin, ResourceRequest{}, false); err != nil {
+			t.Fatal(err)
+		}
+		if err := commitText(t, f, c, strings.ReplaceAll(text, "old_", "new_")); err != nil || !runs("old_app") || runs("new_db") {
+			t.Fatal(begin, "has not held the change back:", err)
+		}
+		if _, err := c.Resource(t.Context(), "g", end, ResourceRequest{Off: end == begin}, false); err != nil || runs("old_db") || !runs("new_app") {
+			t.Error("the change has not followed the end of", begin, err)
+		}
+	}
+}
+
 func commitText(t *testing.T, f *fakeDaemon, c *Client, text string) error {
 	next := document(text)
 	next.Base = f.State().Config.Version

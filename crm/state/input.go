@@ -102,7 +102,10 @@ func (s *State) overlayResources(list []policy.Resource, settings map[string]Res
 	list = slices.Clone(list)
 	for i := range list {
 		r := &list[i]
-		if set, ok := settings[r.ID]; ok && !Removing(r) {
+		if set, ok := settings[r.ID]; ok && (!Removing(r) || r.Kind != policy.Primitive && set.leavesAlone()) {
+			if Removing(r) { // a group that stays, and all of whose members are replaced, keeps its maintenance
+				set.TargetRole = ""
+			}
 			r.Meta = over(policy.NVSet{ID: r.ID + "-settings", Pairs: settingPairs(set)}, r.Meta)
 		}
 		r.Utilization = measured(r.ID, s.Needs[r.ID], r.Utilization)
