@@ -1,10 +1,12 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -17,7 +19,7 @@ func (d *Daemon) Leave(ctx context.Context) error {
 		return core.ErrNoQuorum
 	}
 	if slices.ContainsFunc(v.Members, func(m core.MemberView) bool { return m.Name != d.name && !m.Witness }) {
-		if err := d.member.CheckRemoval(ctx, d.name); err != nil { // before anything moves
+		if err := cmp.Or(d.member.CheckRemoval(ctx, d.name), departingVoters(v, d.machine.State(), d.name)); err != nil { // before anything moves
 			return err
 		}
 	}
@@ -41,6 +43,10 @@ func (d *Daemon) Leave(ctx context.Context) error {
 		d.leaving.Store(false)
 		return errors.New("this node is fencing another, so it stays a member: leave when that has ended")
 	}
+	if err := departingVoters(d.member.View(), d.machine.State(), d.name); err != nil {
+		d.leaving.Store(false)
+		return err
+	}
 	out, err := d.Propose(ctx, state.Command{By: d.name, Forget: &state.Forget{Node: d.name, Idle: true}})
 	if err == nil && out.Refused != nil {
 		err = out.Refused
@@ -52,6 +58,30 @@ func (d *Daemon) Leave(ctx context.Context) error {
 		d.leaving.Store(false) // it is still a member: let it join again
 	}
 	return err
+}
+
+// departingVoters refuses a removal after which the majority would need a daemon that is ending or has just ended.
+// The membership counts that one as up until its heartbeats are missed.
+func departingVoters(v core.View, st *state.State, removed string) error {
+	rest, staying := 0, 0
+	var departing []string
+	for _, m := range v.Members {
+		if m.Name == removed && m.Role != core.Voter {
+			return nil
+		} else if m.Name == removed || m.Role != core.Voter {
+			continue
+		}
+		rest++
+		if n := st.Nodes[m.Name]; n != nil && n.Incarnation == m.Incarnation && (n.Leaving || n.Phase == state.PhaseDown) {
+			departing = append(departing, m.Name)
+		} else if m.State == core.Up {
+			staying++
+		}
+	}
+	if len(departing) == 0 || 2*staying > rest {
+		return nil
+	}
+	return fmt.Errorf("without %s the majority would need nodes that are shutting down (%s); %w", removed, strings.Join(departing, ", "), core.ErrVotersDown)
 }
 
 // isLast says whether no other node is a member. A witness is let go then: without
