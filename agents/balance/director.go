@@ -45,6 +45,8 @@ type director struct {
 	// another server passes. It is zero while none does.
 	spared map[netip.AddrPort]time.Time
 
+	finishing map[string]bool // the failed servers that keep their connections for a drain, by name
+
 	quorate bool   // the quorum has been reached since the start
 	ailing  bool   // the last monitor did not find it well
 	told    string // the last health that the watch was told of

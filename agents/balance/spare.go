@@ -17,10 +17,12 @@ import (
 func (d *director) spare(st Status, now time.Time) []Server {
 	before, serves := d.spared, d.someoneServes(st)
 	d.spared = map[netip.AddrPort]time.Time{}
+	finishing := map[string]bool{}
 	var servers []Server
 	for _, s := range st.Servers {
 		inTable := slices.ContainsFunc(d.applied.Targets, func(t table.Target) bool { return t.Address == s.addrPort() })
-		if s.State == Failed && (d.findings[s.Name].outdated || inTable && d.finishes(s.Name)) {
+		finishing[s.Name] = s.State == Failed && inTable && d.finishes(s.Name)
+		if finishing[s.Name] || s.State == Failed && d.findings[s.Name].outdated {
 			servers = append(servers, s.Server)
 		}
 		if d.service.AllFailed != Keep || s.State != Failed || !inTable && !s.InRotation {
@@ -40,13 +42,15 @@ func (d *director) spare(st Status, now time.Time) []Server {
 		}
 		d.spared[s.addrPort()], servers = since, append(servers, s.Server)
 	}
+	d.finishing = finishing
 	return servers
 }
 
 // finishes reports whether a failed server is drained and still answers. One that shuts down gracefully closes its
-// port or fails its check on purpose, and completes its connections. UDP flows would never leave it.
+// port or fails its check on purpose, and completes its connections. The end of the drain does not change that.
+// UDP flows would never leave it.
 func (d *director) finishes(server string) bool {
-	return d.settings[server].Drained && !d.findings[server].silent &&
+	return (d.settings[server].Drained || d.finishing[server]) && !d.findings[server].silent &&
 		!slices.ContainsFunc(d.service.Listen, func(l Listen) bool { return l.Protocol == table.UDP })
 }
 
