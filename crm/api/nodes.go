@@ -158,7 +158,7 @@ func (s *Server) fence(r *http.Request, name string, req NodeRequest) (any, erro
 	if err := canFence(st, name); err != nil {
 		return nil, err
 	}
-	if !req.AcceptHalt && slices.Contains(s.backend.Cluster().NeededNodes(), name) {
+	if c := s.backend.Cluster(); !req.AcceptHalt && (slices.Contains(c.NeededNodes(), name) || c.soonNeeds(st, name)) {
 		return nil, errorf(Unsafe, "without node %s there is no majority: all services would stop until it is back, and nobody could try again if it stays off; wait for the others, or insist with --force", name)
 	}
 	who := author(r.Context())
