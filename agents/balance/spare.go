@@ -20,7 +20,7 @@ func (d *director) spare(st Status, now time.Time) []Server {
 	finishing := map[string]bool{}
 	var servers []Server
 	for _, s := range st.Servers {
-		inTable := slices.ContainsFunc(d.applied.Targets, func(t table.Target) bool { return t.Address == s.addrPort() })
+		inTable := hasTarget(d.applied.Targets, s.addrPort())
 		finishing[s.Name] = s.State == Failed && inTable && d.finishes(s.Name)
 		if finishing[s.Name] || s.State == Failed && d.findings[s.Name].outdated {
 			servers = append(servers, s.Server)

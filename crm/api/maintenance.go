@@ -72,9 +72,7 @@ func withoutMaintenance(st *state.State, now time.Time) *state.State {
 		}
 	}
 	for _, end := range ends {
-		if next, err := imagine(st, end, now); err == nil {
-			st = next
-		}
+		st = supposing(st, end, now)
 	}
 	return st
 }

@@ -15,8 +15,10 @@ import (
 // and of what the stop does to virtual servers.
 func (s *Server) stop(r *http.Request, rsc *policy.Resource, force bool) (any, error) {
 	cmd, note := state.Command{SetResource: &state.SetResource{Resource: rsc.ID, TargetRole: new("Stopped")}}, ""
-	if why := s.harmOfStop(cmd); why != "" && !force {
-		return nil, errorf(Unsafe, "%s (-F stops it all the same)", why)
+	if !force {
+		if why := s.harmOfStop(cmd); why != "" {
+			return nil, errorf(Unsafe, "%s (-F stops it all the same)", why)
+		}
 	}
 	var f *forecast
 	if rsc.Class == "stonith" && !dryRun(r) {
