@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -39,7 +40,7 @@ func (s *Server) clear(r *http.Request, name, node string, force bool) (any, err
 		cmds = append(cmds, state.Command{EndMove: &state.EndMove{Resource: clone, At: m.At}})
 	}
 	if len(cmds) == 0 {
-		return &Change{Text: "there is no ban, preference or move of " + name + aboutNode(node) + " to remove", Object: name}, nil
+		return &Change{Text: "there is no ban, preference or move of " + name + aboutNode(node) + " to remove", Object: name, Notes: relatedRules(s.backend.State(), name, node)}, nil
 	}
 	if err := s.refuseUnservedReturn(r.Context(), force, cmds...); err != nil {
 		return nil, err
@@ -51,6 +52,17 @@ func (s *Server) clear(r *http.Request, name, node string, force bool) (any, err
 		}
 	}
 	return s.change(r, cmds[last], name, text)
+}
+
+// relatedRules names the manual rules of other resources that place this one too, as those of a group's members do.
+func relatedRules(st *state.State, name, node string) (notes []string) {
+	related := control.Related(st, name)
+	for _, rule := range st.Settings.Rules {
+		if note := rule.Resource + " has one: crm resource clear " + rule.Resource; related[rule.Resource] && (node == "" || rule.Node == node) && !slices.Contains(notes, note) {
+			notes = append(notes, note)
+		}
+	}
+	return notes
 }
 
 func aboutNode(node string) string {

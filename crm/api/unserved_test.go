@@ -92,6 +92,30 @@ func TestAServerThatReturnsDrainedIsTold(t *testing.T) {
 	wantWords(t, "the plan", strings.Join(plan.Undrained, ""), "a of lb is still drained", "'crm lb ready lb a'")
 }
 
+func TestAServerThatIsRenamedBackIsToldOfItsDrain(t *testing.T) {
+	f, c, text := withBalancer(t, twoServers, "a")
+	renamed := document(strings.Replace(text, `"a"`, `"c"`, 1))
+	renamed.Base = f.State().Config.Version
+	if _, err := c.Commit(t.Context(), renamed); err != nil {
+		t.Fatal(err)
+	}
+	plan, err := c.Plan(t.Context(), document(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantWords(t, "the plan", strings.Join(plan.Undrained, ""), "a of lb is still drained")
+}
+
+func TestAVirtualAddressLeadsToItsName(t *testing.T) {
+	_, c, _ := withBalancer(t, twoServers)
+	for word, known := range map[string]bool{"10.0.0.100": true, "10.0.0.100:80": true, "10.0.0.100:81": false, "10.0.0.101:80": false} {
+		_, err := c.SetServer(t.Context(), word, "a", "drain", ServerRequest{})
+		if kindOf(err) != NoSuch || strings.HasSuffix(err.Error(), word+": lb") != known {
+			t.Errorf("%s: %v", word, err)
+		}
+	}
+}
+
 func TestAServerThatAnswersNoClientIsNoLastServer(t *testing.T) {
 	f, c, text := withBalancer(t, twoServers)
 	f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: f.mustPlace(t, "lb"), Name: state.SilentAttribute, Value: "lb 10.0.1.2:80"}})
@@ -113,20 +137,21 @@ func TestAConfigurationThatLeavesNoServer(t *testing.T) {
 		edits                    []string
 		unserved, undrained      string
 	}{
-		"the other is removed":        {servers: twoServers, drained: "a", edits: []string{b, ""}, unserved: "(a is drained): new connections are refused"},
-		"the other has no weight":     {servers: twoServers, drained: "a", edits: []string{b, noWeight}, unserved: "(a is drained, b has weight 0)"},
-		"the check is removed":        {servers: twoServers, edits: []string{`check "tcp" {}`, ""}, undrained: "has no check any more"},
-		"a failed one is left":        {servers: twoServers, failed: "a", edits: []string{b, ""}, unserved: "(a has failed): new connections go to those that failed last"},
-		"a failed one is renamed":     {servers: twoServers, failed: "a", edits: []string{b, noWeight, `"a"`, `"c"`}, unserved: "(c has failed, b has weight 0)"},
-		"all is renamed":              {servers: b, edits: []string{b, noWeight, `"lb"`, `"front"`}, unserved: "front is left without"},
-		"the sorry server is left":    {servers: b, edits: []string{b, noWeight + "\nsorry = \"10.0.1.9\""}, unserved: "go to the sorry server"},
-		"the clone is stopped":        {servers: "servers = app", edits: []string{"clone {}", "clone {}\nmeta { target-role = \"Stopped\" }"}, unserved: "runs nowhere"},
-		"the clone avoids the last":   {servers: "servers = app", drained: "n1", edits: []string{"clone {}", "clone {}\navoids = [n2]"}, unserved: "(n1 is drained)"},
-		"one of two is removed":       {servers: twoServers, edits: []string{b, ""}},
-		"a failed one is replaced":    {servers: twoServers, failed: "a", edits: []string{b, "", "10.0.1.1:", "10.0.1.3:"}},
-		"none serves as it is":        {servers: twoServers, drained: "a b", edits: []string{b, ""}},
-		"it is stopped along with it": {servers: b, edits: []string{b, noWeight + "\nmeta { target-role = \"Stopped\" }"}},
-		"a drained one is renamed":    {servers: twoServers, drained: "a", edits: []string{`"a"`, `"c"`}, undrained: "10.0.1.1:80 is drained as a of lb, but gets connections as c"},
+		"the other is removed":         {servers: twoServers, drained: "a", edits: []string{b, ""}, unserved: "(a is drained): new connections are refused"},
+		"the other has no weight":      {servers: twoServers, drained: "a", edits: []string{b, noWeight}, unserved: "(a is drained, b has weight 0)"},
+		"the check is removed":         {servers: twoServers, edits: []string{`check "tcp" {}`, ""}, undrained: "has no check any more"},
+		"a failed one loses its check": {servers: twoServers, failed: "a", edits: []string{`check "tcp" {}`, ""}, undrained: "a of lb fails its checks now"},
+		"a failed one is left":         {servers: twoServers, failed: "a", edits: []string{b, ""}, unserved: "(a has failed): new connections go to those that failed last"},
+		"a failed one is renamed":      {servers: twoServers, failed: "a", edits: []string{b, noWeight, `"a"`, `"c"`}, unserved: "(c has failed, b has weight 0)"},
+		"all is renamed":               {servers: b, edits: []string{b, noWeight, `"lb"`, `"front"`}, unserved: "front is left without"},
+		"the sorry server is left":     {servers: b, edits: []string{b, noWeight + "\nsorry = \"10.0.1.9\""}, unserved: "go to the sorry server"},
+		"the clone is stopped":         {servers: "servers = app", edits: []string{"clone {}", "clone {}\nmeta { target-role = \"Stopped\" }"}, unserved: "runs nowhere"},
+		"the clone avoids the last":    {servers: "servers = app", drained: "n1", edits: []string{"clone {}", "clone {}\navoids = [n2]"}, unserved: "(n1 is drained)"},
+		"one of two is removed":        {servers: twoServers, edits: []string{b, ""}},
+		"a failed one is replaced":     {servers: twoServers, failed: "a", edits: []string{b, "", "10.0.1.1:", "10.0.1.3:"}},
+		"none serves as it is":         {servers: twoServers, drained: "a b", edits: []string{b, ""}},
+		"it is stopped along with it":  {servers: b, edits: []string{b, noWeight + "\nmeta { target-role = \"Stopped\" }"}},
+		"a drained one is renamed":     {servers: twoServers, drained: "a", edits: []string{`"a"`, `"c"`}, undrained: "10.0.1.1:80 is drained as a of lb, but gets connections as c"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f, c, text := withBalancer(t, story.servers, strings.Fields(story.drained)...)

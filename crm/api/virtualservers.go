@@ -263,6 +263,9 @@ func (s *Server) getVirtualServers(r *http.Request) (any, error) {
 
 func (s *Server) noVirtualServer(st *state.State, name string) error {
 	if state.FindResource(st.Config.Policy, name) == nil {
+		if names := (lb.View{State: st}).At(name); len(names) > 0 {
+			return errorf(NoSuch, "a virtual server goes by its name; at %s: %s", name, strings.Join(names, ", "))
+		}
 		return s.noResource(name)
 	}
 	parts := sortedKeys(withVirtualServers(st.Config.Policy, name))

@@ -209,8 +209,10 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 	e.overridden(when, c, members)
 	for _, server := range after.Servers {
 		switch was := formerly[server.Name]; {
-		case server.State == balance.Drained && was == "" && s.Clone == "":
+		case server.State == balance.Drained && !settings[was].Drained && was != server.Name && s.Clone == "":
 			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s of %s is still drained, and gets no connections until 'crm lb ready %[3]s %[2]s'", when, server.Name, c.id))
+		case len(s.Checks) == 0 && server.InRotation && stateOf(before, was) == balance.Failed:
+			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s of %s fails its checks now, and gets connections again", when, server.Name, c.id))
 		case !server.InRotation || was == server.Name && c.oldID == c.id:
 		case settings[was].Drained:
 			e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s is drained as %s of %s, but gets connections as %s of %s: a drain goes by name", when, server.Endpoint(), was, c.oldID, server.Name, c.id))
@@ -219,6 +221,13 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 				when, server.Endpoint(), *settings[was].Weight, was, c.oldID, server.Weight, server.Name, c.id))
 		}
 	}
+}
+
+func stateOf(st balance.Status, server string) (none balance.State) {
+	if i := slices.IndexFunc(st.Servers, func(s balance.ServerStatus) bool { return s.Name == server }); i >= 0 {
+		return st.Servers[i].State
+	}
+	return none
 }
 
 // shares are the weights of the servers that get connections, or will once they have passed their checks.

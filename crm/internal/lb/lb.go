@@ -286,3 +286,15 @@ func (v View) Absence(director string) string {
 	}
 	return "its daemon has ended and left the virtual server running"
 }
+
+// At names the virtual servers that listen at IP or IP:PORT.
+func (v View) At(word string) (names []string) {
+	at, _ := netip.ParseAddrPort(word) // no virtual server has the zero value
+	hasPort := func(l balance.Listen) bool { return l.First <= at.Port() && at.Port() <= l.Last }
+	for _, r := range v.VirtualServers() {
+		if s, ok := Service(r); ok && (s.Address.String() == word || s.Address == at.Addr() && slices.ContainsFunc(s.Listen, hasPort)) {
+			names = append(names, r.ID)
+		}
+	}
+	return names
+}
