@@ -52,6 +52,8 @@ type Plan struct {
 
 	// AfterPromotion are stopped in Placement, and start once a clone that the plan starts is promoted.
 	AfterPromotion []string `json:"after-promotion,omitempty"`
+	// Renamed are the new names, by the old ones, of resources that stop and then start under another name.
+	Renamed map[string]string `json:"renamed,omitempty"`
 	// Doubts name the promotions of degraded instances, and the starts on nodes that lack something, which may fail.
 	Doubts []string `json:"doubts,omitempty"`
 	// Imagined is what imagined events lead to before any action: which nodes are lost, and whether quorum is.
@@ -274,7 +276,7 @@ func (s *Server) plan(from, to *state.State, now time.Time, quorum bool) (*Plan,
 	p.Unserved, p.Undrained, p.Resets, p.Deferred = effects.Unserved, effects.Undrained, effects.Resets, effects.Deferred
 	p.Blocked, p.adopted = blocked(after), effects.Adopted
 	p.awaitFencing(behindFailedFencing(to, after))
-	p.AfterPromotion = s.afterPromotion(p, to, now, quorum)
+	p.AfterPromotion, p.Renamed = s.afterPromotion(p, to, now, quorum), p.renames(from.Config.Policy, to.Config.Policy)
 	nodes := sortedKeys(to.Nodes)
 	already := before.ExposedAfter(nodes)
 	exposed := slices.Compact(slices.Sorted(slices.Values(append(after.ExposedAfter(nodes), leftUnarmed(from, to, now)...))))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // olderLast sorts the warnings last that the documents in force draw as well, unless they
@@ -67,4 +68,24 @@ func endedSettings(from *state.State, change *state.SetConfig, now time.Time) []
 	return slices.DeleteFunc(b.out.Manual, func(m ManualRule) bool {
 		return m.Kind == "node" || !slices.Contains(change.Ends, m.Object) || carried[m.ID]
 	})
+}
+
+// renames finds [Plan.Renamed]. A resource whose start under the new name is held back is none of them.
+func (p *Plan) renames(last, next *policy.Config) map[string]string {
+	if last == next {
+		return nil
+	}
+	starts, stops, renamed := map[string]bool{}, map[string]bool{}, map[string]string{}
+	for _, m := range p.Moves {
+		starts[m.Resource], stops[m.Resource] = len(m.To) > 0, m.Stops()
+	}
+	for _, b := range p.Blocked {
+		delete(starts, state.BaseName(b.Resource))
+	}
+	for name, old := range state.FormerNames(last, next) {
+		if stops[old] && starts[name] {
+			renamed[old] = name
+		}
+	}
+	return renamed
 }

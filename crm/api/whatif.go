@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -95,7 +96,7 @@ func (p *Plan) downAfter(from *state.State, before []policy.Placement) []string 
 	promoted := func(at policy.Placement) bool { return at.Role == policy.RolePromoted }
 	var down []string
 	for name, was := range byResource(serving) {
-		if len(after[name]) > 0 && (!slices.ContainsFunc(was, promoted) || slices.ContainsFunc(after[name], promoted)) {
+		if then := after[cmp.Or(p.Renamed[name], name)]; len(then) > 0 && (!slices.ContainsFunc(was, promoted) || slices.ContainsFunc(then, promoted)) {
 			continue
 		}
 		if r := state.FindResource(from.Config.Policy, name); r != nil && r.Class != "stonith" && !slices.Contains(p.AfterPromotion, name) {

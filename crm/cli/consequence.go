@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -60,6 +61,9 @@ func afterwards(p *api.Plan) []string {
 	if again := restarting(p); len(again) > 0 {
 		out = append(out, "Stops and starts again: "+strings.Join(again, ", "))
 	}
+	if names := renaming(p); len(names) > 0 {
+		out = append(out, "Stops, and starts under a new name: "+strings.Join(names, ", "))
+	}
 	if text := exposedText("With this change", p); text != "" {
 		out = append(out, text)
 	}
@@ -80,9 +84,17 @@ func byWhom(m api.ManualRule) string {
 func stopping(p *api.Plan) []string {
 	var out []string
 	for _, m := range p.Moves {
-		if m.Stops() && !slices.Contains(p.AfterPromotion, m.Resource) {
+		if m.Stops() && !slices.Contains(p.AfterPromotion, m.Resource) && p.Renamed[m.Resource] == "" {
 			out = append(out, m.Resource+" ("+strings.Join(nodesOf(m.From), ", ")+")")
 		}
+	}
+	return out
+}
+
+func renaming(p *api.Plan) []string {
+	var out []string
+	for _, old := range slices.Sorted(maps.Keys(p.Renamed)) {
+		out = append(out, old+" -> "+p.Renamed[old])
 	}
 	return out
 }

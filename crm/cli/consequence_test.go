@@ -60,3 +60,11 @@ func TestGraveWarningsAsk(t *testing.T) {
 		}
 	}
 }
+
+func TestARenameReadsAsARestart(t *testing.T) {
+	at := []policy.Placement{{Node: "n1"}}
+	p := &api.Plan{Moves: []api.Movement{{Resource: "app", From: at}, {Resource: "shop", To: at}}, Renamed: map[string]string{"app": "shop"}}
+	if got := gravely(p); got != "Stops, and starts under a new name: app -> shop" {
+		t.Error(got)
+	}
+}

@@ -45,10 +45,38 @@ func sameButForNames(a *policy.Resource, inA *policy.Config, b *policy.Resource,
 		return false
 	}
 	if a.Kind == policy.Primitive {
-		x, y := identity(a, inA), identity(b, inB)
-		return a.ID == b.ID || x[len(x)-1] == y[len(y)-1]
+		return a.ID == b.ID || callOf(a, inA) == callOf(b, inB)
 	}
 	return slices.EqualFunc(a.Children, b.Children, func(x, y policy.Resource) bool { return sameButForNames(&x, inA, &y, inB) })
+}
+
+// callOf is the agent of a primitive with all its parameters.
+func callOf(r *policy.Resource, c *policy.Config) string {
+	keys := identity(r, c)
+	return keys[len(keys)-1]
+}
+
+// FormerNames returns the old names, by the new ones, of the primitives that keep their agent and parameters under
+// another name. Without parameters nothing says that two are the same service.
+func FormerNames(last, next *policy.Config) map[string]string {
+	only := func(c, other *policy.Config) map[string][]string { // by call
+		common, names := map[string]bool{}, map[string][]string{}
+		EachResource(other, func(r *policy.Resource) { common[r.ID] = true })
+		EachResource(c, func(r *policy.Resource) {
+			if r.Kind == policy.Primitive && !common[r.ID] && (len(r.Params) > 0 || r.Class == "systemd") {
+				call := callOf(r, c)
+				names[call] = append(names[call], r.ID)
+			}
+		})
+		return names
+	}
+	gone, former := only(last, next), map[string]string{}
+	for call, added := range only(next, last) {
+		if len(added) == 1 && len(gone[call]) == 1 {
+			former[added[0]] = gone[call][0]
+		}
+	}
+	return former
 }
 
 // sameMembers reports whether two groups or clones have members of the same names. Only then does a

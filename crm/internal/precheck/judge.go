@@ -25,6 +25,8 @@ type Case struct {
 
 	needs *needs // nil: anything may start before it
 	round *Round // of a change, or nil
+
+	formerly map[string]bool // the nodes on which it runs under a name that the change ends
 }
 
 // Weight says what a finding means for a change.
@@ -98,6 +100,9 @@ func (c *Case) findings() []Finding {
 		if answer.Status == agents.Cancelled {
 			all = all && c.InForce
 			continue
+		}
+		if answer.Code == agents.OK && c.formerly[node] {
+			answer.Reason = "" // its agent takes the running resource for somebody else's
 		}
 		ready := c.Settled && c.Active[node] || answer.Code != agents.OK && c.hasAllOn(node)
 		found := c.judge(answer, c.Alone || ready)

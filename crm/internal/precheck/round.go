@@ -1,6 +1,7 @@
 package precheck
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"maps"
@@ -61,6 +62,7 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 		inForce[device] = true
 	}
 	var dependent *needs
+	former := state.FormerNames(before, after)
 	unchanged := map[string]bool{} // on some node, which has no reason to be asked
 	for a := range Possible(input(after)) {
 		r.places[state.BaseName(a.Resource)] = append(r.places[state.BaseName(a.Resource)], a.Node)
@@ -71,7 +73,7 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 		if dependent == nil {
 			dependent = startNeeds(after)
 		}
-		if st.RunsElsewhere(state.BaseName(a.Resource), a.Node) {
+		if name := state.BaseName(a.Resource); st.RunsElsewhere(cmp.Or(former[name], name), a.Node) {
 			a.Meta = with(a.Meta, runsElsewhere)
 		}
 		if takesOver(a.Params, addresses) {
@@ -89,6 +91,9 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 		c.More, c.InForce = unchanged[name], inForce[name] || losesDevice && c.Agent.Class == "stonith" // it may be that device under a new name
 		c.Active, c.Settled = activeOn(st, name), len(r.cases) == 1
 		c.round = r
+		if old := former[name]; old != "" {
+			c.formerly = activeOn(st, old)
+		}
 	}
 	r.tryNewChecks(before, after)
 	r.TryServers(before, after, nil)
