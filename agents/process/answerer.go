@@ -169,9 +169,9 @@ func (a *Agent) foreign(from answerer, main int) *foreignListener {
 	return s
 }
 
-// occupied says which process serves where a new process is to serve; "" if none does, or
-// the resource itself. Where another node runs it, hosts with one kernel may see that one.
-func (a *Agent) occupied(ctx context.Context, s settings, elsewhere bool) string {
+// readyDoubt says that another process serves where a new one is to serve, or that the running one does
+// not serve there. Otherwise it is "". Where another node runs it, hosts with one kernel may see that one.
+func (a *Agent) readyDoubt(ctx context.Context, s settings, elsewhere bool) string {
 	f, err := a.look(s.pidfile, false)
 	if err != nil || s.ready == "" || elsewhere && !f.alive {
 		return ""
@@ -179,7 +179,9 @@ func (a *Agent) occupied(ctx context.Context, s settings, elsewhere bool) string
 	ctx, cancel := context.WithTimeout(ctx, brief)
 	defer cancel()
 	from, err := askReady(ctx, s.ready, nil)
-	if err != nil {
+	if err != nil && f.alive && ctx.Err() == nil {
+		return fmt.Sprintf("parameter ready: the running process does not pass it (%v); its next start fails unless that changes", err)
+	} else if err != nil {
 		return ""
 	}
 	main := 0

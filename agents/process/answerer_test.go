@@ -92,6 +92,18 @@ func TestADescendantAnswers(t *testing.T) {
 	}
 }
 
+func TestAReadyThatTheRunningProcessDoesNotPass(t *testing.T) {
+	r := newRunner(t)
+	address := reserve(t)
+	req := request("web", "", server(t, address, "/none"))
+	req.Params["ready"] = "tcp://" + address
+	r.started(req)
+	req.Params["ready"] = filepath.Join(r.dir, "mistyped")
+	if got := r.do(req, agents.ValidateAll, "ok"); !strings.Contains(got.Reason, "the running process does not pass it") {
+		t.Error(got)
+	}
+}
+
 // Somebody else has begun to serve there since the start: a container's engine, and all is well.
 func TestAnswersThatBeginAfterTheStart(t *testing.T) {
 	r := newRunner(t)

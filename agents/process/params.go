@@ -74,6 +74,9 @@ func read(values map[string]string, s settings) (settings, []agents.Problem) {
 	}
 	s.killAfter = r.Duration("kill-after", defaultKillAfter)
 	if s.ready = values["ready"]; s.ready != "" {
+		if address, ok := strings.CutPrefix(s.ready, "tcp://"); ok {
+			s.ready = "tcp:" + address
+		}
 		if err := checkReady(s.ready); err != nil {
 			r.Wrong("ready", "%v", err)
 		}
@@ -137,19 +140,29 @@ func checkReady(ready string) error {
 		if err != nil || host == "" || port == "" {
 			return fmt.Errorf("%q is not tcp:HOST:PORT", ready)
 		}
-		if n, err := strconv.Atoi(port); err == nil && (n < 1 || n > 65535) {
-			return fmt.Errorf("%q: %s is not a port from 1 to 65535", ready, port)
-		}
-		return nil
+		return checkEndpoint(ready, host, port)
 	}
 	if strings.HasPrefix(ready, "http://") {
-		if u, err := url.Parse(ready); err != nil || u.Host == "" {
+		u, err := url.Parse(ready)
+		if err != nil || u.Host == "" {
 			return fmt.Errorf("%q is not a URL", ready)
 		}
-		return nil
+		return checkEndpoint(ready, u.Hostname(), u.Port())
 	}
 	if !absolute(ready) {
 		return fmt.Errorf("%q is neither tcp:HOST:PORT, nor http://..., nor an absolute path", ready)
+	}
+	return nil
+}
+
+// checkEndpoint refuses a host or port at which nothing can ever answer.
+func checkEndpoint(ready, host, port string) error {
+	numeric := strings.Count(host, ".") >= 3 && strings.Trim(host, "0123456789.") == ""
+	if strings.ContainsAny(host, "/ ,") || numeric && net.ParseIP(host) == nil {
+		return fmt.Errorf("%q: %q is neither an address nor a host name", ready, host)
+	}
+	if n, err := strconv.Atoi(port); err == nil && (n < 1 || n > 65535) || strings.ContainsAny(port, "/ ") {
+		return fmt.Errorf("%q: %s is not a port from 1 to 65535", ready, port)
 	}
 	return nil
 }

@@ -95,7 +95,7 @@ func (a *Agent) validate(ctx context.Context, req agents.Request, s settings) ag
 		r.Absent = script
 		return r
 	}
-	return outcome.Of(agents.OK, "%s", cmp.Or(a.occupied(ctx, s, req.Elsewhere), a.foreignPidfile(s, req.Elsewhere)))
+	return outcome.Of(agents.OK, "%s", cmp.Or(a.readyDoubt(ctx, s, req.Elsewhere), a.foreignPidfile(s, req.Elsewhere)))
 }
 
 // monitor looks whether the main process lives, and from depth 10 on whether

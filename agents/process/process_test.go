@@ -135,6 +135,10 @@ func TestContract(t *testing.T) {
 			{Names: "ready", Params: map[string]string{"ready": "tcp:80"}},
 			{Names: "ready", Params: map[string]string{"ready": "udp:x:80"}},
 			{Names: "ready", Params: map[string]string{"ready": "http://"}},
+			{Names: "ready", Params: map[string]string{"ready": "http://127.0.0.1:80800/"}},
+			{Names: "ready", Params: map[string]string{"ready": "tcp:127.0.0.300:80"}},
+			{Names: "ready", Params: map[string]string{"ready": "tcp: localhost:80"}},
+			{Names: "ready", Params: map[string]string{"ready": "tcp:localhost:80/health"}},
 			{Names: "user", Params: map[string]string{"user": ":nogroup"}},
 		},
 		Lacks: []contract.Bad{
