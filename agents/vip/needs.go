@@ -39,7 +39,7 @@ func (c config) validateMAC(s spot) agents.Result {
 
 // validateNeeds looks for what the tracked interfaces, routes and rules need of this node. An
 // earlier resource may bring an interface or a network, so the lack of one is not lasting.
-func (c config) validateNeeds(s spot) agents.Result {
+func (c config) validateNeeds(s spot, paths func() []path) agents.Result {
 	for _, name := range c.tracked {
 		if err := c.needInterface(s.table, name); err != nil {
 			return outcome.Of(agents.ErrInstalled, "parameter track-interfaces: %v", err)
@@ -58,7 +58,7 @@ func (c config) validateNeeds(s spot) agents.Result {
 	if err != nil {
 		return outcome.Of(agents.ErrGeneric, "cannot read the kernel's addresses: %v", err)
 	}
-	node := &surroundings{spot: s, cfg: c, addrs: addrs, routes: routes, networks: c.networks(s, routes)}
+	node := &surroundings{spot: s, cfg: c, addrs: addrs, routes: routes, networks: c.networks(s, routes), paths: paths()}
 	for _, entry := range c.routing {
 		switch r := entry.(type) {
 		case route:
@@ -117,11 +117,7 @@ func (c config) networks(s spot, routes []netlink.Route) []connected {
 			if k.LinkIndex != i.index || k.Type != unix.RTN_UNICAST || k.Gw != nil || source.Unmap() == c.ip {
 				continue
 			}
-			network, err := netip.ParsePrefix(k.Dst.String())
-			if err != nil {
-				network = route{family: k.Family}.everywhere()
-			}
-			all = append(all, connected{network, i.name})
+			all = append(all, connected{destination(k), i.name})
 		}
 	}
 	return all
@@ -134,9 +130,10 @@ type surroundings struct {
 	addrs    []netlink.Addr // of both families, which the table is not
 	routes   []netlink.Route
 	networks []connected
+	paths    []path
 }
 
-// take says why the kernel would refuse a route. One without a gateway counts for those after it.
+// take says why the kernel or a start would refuse a route. One without a gateway counts for those after it.
 func (n *surroundings) take(r route) error {
 	if err := n.cfg.needInterface(n.table, r.dev); err != nil {
 		return err
@@ -155,8 +152,36 @@ func (n *surroundings) take(r route) error {
 		return fmt.Errorf("this node has a route there with the metric %d; give it another metric", r.metric)
 	case r.kind == unix.RTN_UNICAST && !r.via.IsValid():
 		n.networks = append(n.networks, connected{cmp.Or(r.to, r.everywhere()), cmp.Or(r.dev, n.iface.name)})
+	default:
+		if i := slices.IndexFunc(n.paths, func(p path) bool { return n.diverts(r, p) }); i >= 0 {
+			return fmt.Errorf("it would divert the traffic to the node at %s; make it narrower", n.paths[i].to)
+		}
 	}
 	return nil
+}
+
+// diverts reports whether a route with a gateway, or one that discards, would certainly take the place of a path.
+// What other tables and rules do is left to the start.
+func (n *surroundings) diverts(r route, p path) bool {
+	to := cmp.Or(r.to, r.everywhere())
+	if r.table != unix.RT_TABLE_MAIN || !to.Contains(p.to) || r.via.IsValid() && p.gateway.Equal(r.via.AsSlice()) {
+		return false
+	}
+	mayWin := func(network netip.Prefix, table, metric int) bool {
+		return network.Contains(p.to) && (table != r.table || network.Bits() > to.Bits() || network == to && metric < r.metric)
+	}
+	return !slices.ContainsFunc(n.routes, func(k netlink.Route) bool { return mayWin(destination(k), k.Table, k.Priority) }) &&
+		!slices.ContainsFunc(n.cfg.routing, func(entry routing) bool {
+			own, ok := entry.(route)
+			return ok && mayWin(cmp.Or(own.to, own.everywhere()), own.table, own.metric)
+		})
+}
+
+func destination(k netlink.Route) netip.Prefix {
+	if network, err := netip.ParsePrefix(k.Dst.String()); err == nil {
+		return network
+	}
+	return route{family: k.Family}.everywhere()
 }
 
 func (n *surroundings) has(ip netip.Addr) bool {

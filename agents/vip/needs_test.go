@@ -19,7 +19,14 @@ func TestValidateForeseesAFailedStart(t *testing.T) {
 		s.check(netlink.RouteAdd(&netlink.Route{Dst: ipNet(netip.MustParsePrefix(to)), LinkIndex: link.Attrs().Index, Scope: netlink.SCOPE_LINK}))
 	}
 	a := newAgent(t)
+	a.Join(func() []netip.Addr { return []netip.Addr{testAddr("10.77.0.2")} })
 	for _, c := range [][3]string{
+		{"routes", "10.77.0.0/24 via 10.77.0.9", "would divert the traffic to the node at 10.77.0.2"},
+		{"routes", "blackhole 10.77.0.0/25", "would divert"},
+		{"routes", "10.77.0.0/24 via 10.77.0.9 metric 5", ""},
+		{"routes", "10.77.0.0/24 via 10.77.0.9 table 7", ""},
+		{"routes", "10.77.0.2/32; 10.77.0.0/25 via 10.77.0.200", ""},
+		{"routes", "default via 10.77.0.9", ""},
 		{"routes", "10.9.0.0/16 via 10.77.9.200", "the gateway 10.77.9.200 is in no network of this node"},
 		{"routes", "10.9.0.0/16 via 10.77.9.200 onlink", ""},
 		{"routes", "10.9.0.0/16 via 10.77.0.2 src 10.78.0.5", ""},

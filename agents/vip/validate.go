@@ -42,7 +42,7 @@ func (a *Agent) validate(_ context.Context, c *claim, cfg config) agents.Result 
 	if r := cfg.validateMAC(s); r.Code != agents.OK {
 		return r
 	}
-	if r := cfg.validateNeeds(s); r.Code != agents.OK {
+	if r := cfg.validateNeeds(s, a.pathsToOthers); r.Code != agents.OK {
 		return r
 	}
 	doubts := cfg.doubts(s)
