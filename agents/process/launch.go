@@ -56,6 +56,8 @@ func (s settings) plan(req agents.Request) (launcher, agents.Result) {
 	}
 	if info, err := os.Stat(s.pidfile); err == nil && !info.Mode().IsRegular() {
 		return launcher{}, outcome.Of(agents.ErrInstalled, "parameter pidfile: %s is not a file; name one that the agent may write", s.pidfile)
+	} else if holdsOtherData(s.pidfile) {
+		return launcher{}, outcome.Of(agents.ErrInstalled, "parameter pidfile: %s holds no process id, and would be overwritten; name another file, or none", s.pidfile)
 	}
 	env := append([]string{
 		"PATH=" + searchPath, "LANG=C", "SHELL=/bin/sh", "HOME=" + who.HomeDir, "USER=" + who.Username, "LOGNAME=" + who.Username,

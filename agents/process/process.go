@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/limited"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
+	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
 // Agent runs processes. Make one with [New].
@@ -94,6 +95,9 @@ func (a *Agent) validate(ctx context.Context, req agents.Request, s settings) ag
 		r := outcome.Of(agents.ErrInstalled, "parameter command: there is no file %s on this node", script)
 		r.Absent = script
 		return r
+	}
+	if word := program.ShellOperator(s.command); word != "" {
+		return outcome.Of(agents.OK, "parameter command: no shell runs it, so the program gets %q as an argument; leave that out, or write sh -c '…'", word)
 	}
 	return outcome.Of(agents.OK, "%s", cmp.Or(a.readyDoubt(ctx, s, req.Elsewhere), a.foreignPidfile(s, req.Elsewhere)))
 }

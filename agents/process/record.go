@@ -48,13 +48,7 @@ func (a *Agent) foreignPidfile(s settings, elsewhere bool) string {
 	if f, err := a.look(s.pidfile, false); err != nil || f.alive || elsewhere {
 		return ""
 	}
-	f, err := os.Open(s.pidfile)
-	if err != nil {
-		return ""
-	}
-	defer f.Close()
-	text, _ := io.ReadAll(io.LimitReader(f, maxRecord)) // an unreadable file names no process
-	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
+	pid, err := strconv.Atoi(strings.TrimSpace(beginning(s.pidfile)))
 	if err != nil {
 		return ""
 	}
@@ -62,6 +56,24 @@ func (a *Agent) foreignPidfile(s settings, elsewhere bool) string {
 		return ""
 	}
 	return fmt.Sprintf("parameter pidfile: %s names %s now, and the agent overwrites and removes that file; name another, or none", s.pidfile, nameOf(pid))
+}
+
+// holdsOtherData reports whether a file is no pid file, by its name and by its content. A start would destroy it.
+// A pid file that a crash has damaged must not hold up a start, so the content alone does not decide.
+func holdsOtherData(file string) bool {
+	first, _, _ := strings.Cut(strings.TrimSpace(beginning(file)), "\n")
+	return !strings.HasSuffix(strings.ToLower(file), "pid") && strings.Trim(first, "0123456789\x00") != ""
+}
+
+// beginning is as much of a file as a record may take, or "" if it cannot be read.
+func beginning(file string) string {
+	f, err := os.Open(file)
+	if err != nil {
+		return ""
+	}
+	defer f.Close()
+	text, _ := io.ReadAll(io.LimitReader(f, maxRecord))
+	return string(text)
 }
 
 // readRecord reads a pid file that write wrote.

@@ -3,6 +3,7 @@ package process_test
 import (
 	"maps"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -18,6 +19,8 @@ func TestValidate(t *testing.T) {
 		{"command", "sleep '1000", "not configured: web: parameter command: a quote ' is not closed"},
 		{"command", "slep 1000", "not installed: parameter command: there is no executable slep on this node"},
 		{"command", "/usr/sbin/no-such-daemon -f", "not installed: parameter command: there is no executable /usr/sbin/no-such-daemon on this node"},
+		{"command", "sleep 1000 >/var/log/web &", `ok: parameter command: no shell runs it, so the program gets ">/var/log/web" as an argument; leave that out, or write sh -c '…'`},
+		{"command", "sh -c 'sleep 1000 >/var/log/web'", "ok"},
 		{"directory", "srv/www", `not configured: web: parameter directory: "srv/www" is not an absolute path: it must begin with a slash`},
 		{"directory", "/srv/none", "not installed: parameter directory: stat /srv/none: no such file or directory"},
 		{"directory", "/etc/passwd", "not installed: parameter directory: /etc/passwd is not a directory"},
@@ -46,6 +49,29 @@ func TestValidate(t *testing.T) {
 	}
 	if left, err := os.ReadDir(r.dir); err != nil || len(left) != 0 {
 		t.Errorf("the checks left %v, %v", left, err)
+	}
+}
+
+func TestAStartOverwritesOnlyPidFiles(t *testing.T) {
+	r := newRunner(t)
+	for _, c := range []struct{ name, text, want string }{
+		{"web.conf", "\nport = 80\n", "not installed: parameter pidfile"},
+		{"web.lock", "4711\n", "ok"},
+		{"web.pid", "damaged", "ok"},
+	} {
+		req := request("web", "", "sleep 1000")
+		file := filepath.Join(r.dir, c.name)
+		if err := os.WriteFile(file, []byte(c.text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		req.Params["pidfile"] = file
+		r.do(req, agents.ValidateAll, c.want)
+		r.do(req, agents.Start, c.want)
+		r.do(req, agents.Stop, "ok")
+		left, _ := os.ReadFile(file)
+		if kept := string(left) == c.text; kept == (c.want == "ok") {
+			t.Errorf("%s is kept: %t", c.name, kept)
+		}
 	}
 }
 

@@ -2,6 +2,7 @@ package program
 
 import (
 	"errors"
+	"slices"
 	"strings"
 )
 
@@ -65,4 +66,19 @@ func Variables(line string) (map[string]string, error) {
 		variables[name] = value
 	}
 	return variables, err
+}
+
+// ShellOperator is the first of some [Words] that was probably meant for a shell, or "".
+func ShellOperator(words []string) string {
+	for _, w := range words {
+		if slices.Contains([]string{"|", "||", "&", "&&", ">", ">>", "2>", "&>", "2>&1"}, w) {
+			return w
+		}
+		for _, redirection := range []string{">/", ">>/", "2>/", "&>/"} {
+			if strings.HasPrefix(w, redirection) && !strings.Contains(w, " ") {
+				return w
+			}
+		}
+	}
+	return ""
 }
