@@ -95,7 +95,7 @@ func (d *decoder) checkKnown(s scalar, name, what string, kinds map[string]value
 			d.unfit(s, s.rng, "Unknown "+what, "there is no %s %q. Did you mean %q?", what, name, near)
 			return
 		}
-		d.warnf(s.rng, "Unknown "+what, "there is no %s %q; it is kept and has no effect", what, name)
+		d.warnf(s.rng, "Unknown "+what, "there is no %s %q; it is kept and has no effect%s", what, name, meantByPart(name, known))
 		return
 	}
 	if s.text == "#default" {
@@ -147,4 +147,14 @@ func (d *decoder) notOneOf(s scalar, name string, words []string) {
 func IsOption(name string) bool {
 	_, known := optionKinds[name]
 	return known
+}
+
+// meantByPart suggests the only known name that has whole words more or less than the given one, or is "".
+func meantByPart(name string, known []string) string {
+	within := func(part, whole string) bool { return strings.Contains("-"+whole+"-", "-"+part+"-") }
+	meant := slices.DeleteFunc(slices.Clone(known), func(k string) bool { return !within(name, k) && !within(k, name) })
+	if len(meant) != 1 {
+		return ""
+	}
+	return ". Did you mean " + strconv.Quote(meant[0]) + "?"
 }
