@@ -62,6 +62,22 @@ func NewLocalStops(s *state.State, self string, all bool) *LocalStops {
 	return l
 }
 
+// IncludeUnprobed counts as running what still awaits its probe, if this boot has started it. The log forgets
+// a resource on a refresh, and when a daemon restarts during its operation. No probe can be ordered any more,
+// and what the resource depends on must not stop under it.
+func (l *LocalStops) IncludeUnprobed(mayRun map[string]bool, now time.Time) {
+	plan, err := policy.Decide(aloneInput(l.state, now, l.self, l.all))
+	if err != nil { // Next returns it
+		return
+	}
+	for _, a := range plan.Actions {
+		if l.local(&a) && a.Task == policy.TaskMonitor && a.IntervalMS == 0 && mayRun[historyID(a)] {
+			a.Task = policy.TaskStart
+			l.record(a, true, now)
+		}
+	}
+}
+
 // State is the private copy of the state, with the results so far.
 func (l *LocalStops) State() *state.State { return l.state }
 

@@ -46,7 +46,7 @@ func (d *Daemon) runFenceLoop(ctx context.Context) {
 	var judged core.TakeoverRequest
 	for ctx.Err() == nil { // the loop must not see requests that the shutdown has ended
 		changed := d.machine.changes.wait()
-		in := fenceloop.Input{State: d.machine.State(), View: d.member.View(), Now: time.Now(), FailureTimeout: time.Duration(d.failureTimeout.Load())}
+		in := fenceloop.Input{State: d.machine.State(), View: d.member.View(), Now: time.Now(), FailureTimeout: time.Duration(d.failureTimeout.Load()), MayRun: d.exec.MayRun}
 		if in.View.Fence != judged {
 			judged = in.View.Fence
 			in.CutOff = judged.ID != 0 && d.cutOffFrom(judged.Name)

@@ -208,6 +208,7 @@ func (d *Daemon) left() bool {
 // consider this node off, so not even unmanaged resources may still run.
 func (d *Daemon) stopAll(ctx context.Context) bool {
 	stops := control.NewLocalStops(d.machine.State(), d.name, true)
+	stops.IncludeUnprobed(d.exec.MayRun(), time.Now())
 	if err := d.endAll(ctx, stops); err != nil {
 		d.log.Error("resources may still run here", "error", err)
 		return false

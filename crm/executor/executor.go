@@ -138,11 +138,7 @@ func (e *Executor) Sync(s *state.State) {
 func (e *Executor) MayRun() map[string]bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	out := make(map[string]bool, len(e.runs))
-	for name := range e.runs {
-		out[name] = true
-	}
-	return out
+	return e.runs.Names()
 }
 
 // owed says whether an order is still in force.

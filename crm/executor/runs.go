@@ -39,6 +39,15 @@ type Run struct {
 	untried bool // nothing was known of it before the start that is under way
 }
 
+// Names is the set of their names.
+func (r Runs) Names() map[string]bool {
+	out := make(map[string]bool, len(r))
+	for name := range r {
+		out[name] = true
+	}
+	return out
+}
+
 // given returns an action's parameters, never nil, since nil means unknown.
 func given(a *policy.Action) map[string]string {
 	if a.Params == nil {

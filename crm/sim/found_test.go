@@ -43,6 +43,26 @@ func TestOneOfTwoSwitchesTheOtherOnAgain(t *testing.T) {
 	}
 }
 
+// A daemon restarts during a stop, and its node loses the majority before it has probed that resource.
+func TestWhatAwaitsItsProbeStopsInOrderWithoutAMajority(t *testing.T) {
+	for _, seed := range []uint64{3096419, 3266340} {
+		if r, err := Run(t.Context(), Options{Seed: seed, Nodes: 3, Duration: 30 * time.Second}); err != nil || r.Violation != nil {
+			t.Error(seed, err, r.Violation)
+		}
+	}
+}
+
+func TestTwoVotersRegainTheirMajority(t *testing.T) {
+	for story, o := range map[string]Options{
+		"a power-on fails for good, and its target crashes and boots again": {Seed: 3016741, Nodes: 2, Duration: 30 * time.Second},
+		"one of them is being removed, and is cut off":                      {Seed: 2886386, Nodes: 3, Duration: 30 * time.Second},
+	} {
+		if r, err := Run(t.Context(), o); err != nil || r.Violation != nil {
+			t.Errorf("%s: %v, %v", story, err, r.Violation)
+		}
+	}
+}
+
 // In these runs the cluster does right, and the simulator took it for a violation.
 func TestNoFalseAlarms(t *testing.T) {
 	for story, o := range map[string]Options{

@@ -44,7 +44,7 @@ func (a *attempt) start() {
 func (a *attempt) prepare(levels []fencing.Level, err error) {
 	l, f := a.loop, a.fencing
 	if a.takeover && err == nil {
-		levels, err = takeoverLevels(a.state, f.Target, f.Boot, levels)
+		levels, err = takeoverLevels(a.state, l.self, f.Target, f.Boot, levels)
 	}
 	if err != nil && (a.job.cancelled || !a.targetRebooted()) {
 		a.fail(err)

@@ -17,6 +17,9 @@ type Input struct {
 
 	// CutOff says that this node's own firewall stops the heartbeats of the node that View.Fence names.
 	CutOff bool
+
+	// MayRun returns the resources that this boot has started, and not stopped since.
+	MayRun func() map[string]bool
 }
 
 // Event is the reason for a step.

@@ -38,7 +38,9 @@ func (l *Loop) checkIsolation() {
 	case l.isolation.timer.Lasts(l.in.Now, !hasMajority(v) && Joined(n, v), s.Index, l.in.FailureTimeout):
 		l.isolation.stopping = true
 		l.log(Warn, "no majority: ending what the no-quorum-policy wants ended", "for", l.in.FailureTimeout)
-		l.stopIsolated(control.NewLocalStops(s, l.self, false))
+		stops := control.NewLocalStops(s, l.self, false)
+		stops.IncludeUnprobed(l.in.MayRun(), l.in.Now)
+		l.stopIsolated(stops)
 	}
 }
 

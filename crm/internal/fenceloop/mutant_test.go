@@ -70,7 +70,8 @@ var mutants = []struct{ rule, file, old, new string }{
 	{"and not reported", "poweron.go", "!j.cancelled", always},
 	{"power-ons have distinct IDs", "poweron.go", `spec.ID += fencing.OpID(fmt.Sprintf(".%d", j.latest))`, skip},
 	{"power-on is retried without a majority", "poweron.go", "pause == 0", always},
-	{"a majority ends the retries", "poweron.go", "if l.in.View.Quorum", "@ && !BROKEN"},
+	{"a majority ends the retries", "poweron.go", "; l.in.View.Quorum", "@ && !BROKEN"},
+	{"a later boot ends the retries", "poweron.go", "target.Boot > w.Boot", "@ && !BROKEN"},
 	{"the report follows the receipt", "poweron.go", "fencejob.Recorded(l.in.State, w.Target, fencingID)", always},
 
 	{"a later attempt's note stays", "note.go", "!l.isCurrent(n)", never},

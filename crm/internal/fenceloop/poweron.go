@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
 // acceptPowerOns starts each power-on that the log assigns to this daemon, once. The log
@@ -62,7 +63,8 @@ func (l *Loop) powerOn(j *job, s *state.State, spec fencing.Spec, then func(stil
 }
 
 // retryPowerOn repeats a failed power-on while there is no majority. No controller can
-// assign it to another node then, and the majority may need the target.
+// assign it to another node then, and the majority may need the target. It ends when the target is
+// heard in a later boot: a takeover that waits for the target's lock keeps that boot from joining.
 func (l *Loop) retryPowerOn(s *state.State, w *state.Waking, retry int, stillOff string, then func(stillOff string)) {
 	pause := fencejob.PowerOnPause(retry, stillOff, l.in.View.Quorum)
 	if pause == 0 {
@@ -70,7 +72,7 @@ func (l *Loop) retryPowerOn(s *state.State, w *state.Waking, retry int, stillOff
 		return
 	}
 	l.sleep(pause, func() {
-		if l.in.View.Quorum {
+		if target := l.in.View.Named(w.Target); l.in.View.Quorum || target.State == core.Up && target.Boot > w.Boot {
 			then(stillOff)
 			return
 		}

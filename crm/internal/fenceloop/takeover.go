@@ -110,7 +110,12 @@ func (t *takeover) attempt() {
 //
 // Invariant: with fencing switched off, or in maintenance of the cluster, no device is used unless a person orders it,
 // or the log has ordered the fencing of this boot before. That one may be what has cost the majority.
-func takeoverLevels(s *state.State, target string, boot uint64, all []fencing.Level) ([]fencing.Level, error) {
+//
+// A node that is being removed uses none either: its daemon may end before it has switched the target on again.
+func takeoverLevels(s *state.State, self, target string, boot uint64, all []fencing.Level) ([]fencing.Level, error) {
+	if s.Nodes[self] == nil {
+		return nil, errors.New("this node is being removed from the cluster, or has not joined it yet")
+	}
 	ordered := s.Fencing[target] != nil && s.Fencing[target].Boot == boot
 	if why := control.FencingSuspended(s); why != "" && !ordered {
 		return nil, errors.New(why)
