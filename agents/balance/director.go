@@ -24,6 +24,9 @@ type director struct {
 
 	silent   atomic.Pointer[[]netip.AddrPort] // the servers that answer no client; see watchAnswers
 	unrouted atomic.Pointer[netip.Addr]       // a client of those to which this node has no route
+	refused  atomic.Bool                      // one of those refuses connections
+
+	unchecked atomic.Pointer[[]netip.AddrPort] // the ports in rotation that no check asks
 
 	service   Service
 	instances []Server
@@ -218,6 +221,7 @@ func (d *director) apply(st Status, want memo, write bool) error {
 	d.status, d.applied, d.condition = st, want.Table, table.Intact
 	d.resource.applied.Store(&want.Table)
 	d.resource.unrepaired.Store(nil)
+	d.noteUnchecked()
 	d.raiseGuard()
 	if cuts := d.cutter.due(d.someoneServes(st)); len(cuts) > 0 {
 		if err := k.Cut(d.applied, cuts); err != nil {

@@ -18,7 +18,7 @@ import (
 
 // A server can pass its checks and serve no client: its way back does not lead through the director, or its firewall
 // admits only the checks. Connection tracking shows that, as connections whose first packet gets no answer.
-// The director's own lack of a route to the clients has the same effect.
+// The director's own lack of a route to the clients has the same effect. So has a closed port that no check asks; see refused.go.
 //
 // Invariant: a server that has answered any connection since is not named. It stays in rotation either way, since
 // only further connections can show that it is mended.
@@ -26,6 +26,7 @@ import (
 const (
 	unansweredEvery = 3 * time.Second // longer than a first retransmission takes
 	fewestHung      = 3
+	fewestRefusals  = 2
 )
 
 // clients are the addresses and ports from which connections came.
@@ -38,13 +39,16 @@ type suspect struct {
 	waiting  clients    // those without an answer at the last look
 	hung     clients    // those that were so at two looks, up to fewestHung
 	unrouted netip.Addr // one of them to which the director has no route
+	refusals int        // looks in a row at which it has refused the director
 }
+
+func (s *suspect) refuses() bool { return s.refusals >= fewestRefusals }
 
 // suspects are by the address and port of a server. They are pure.
 type suspects map[netip.AddrPort]*suspect
 
-// see takes in the tracked connections of the servers that have unanswered ones, or had.
-func (all suspects) see(now map[netip.AddrPort]nft.Handshakes) {
+// see takes in the tracked connections of the servers that have unanswered ones, or had, or have just refused one.
+func (all suspects) see(now map[netip.AddrPort]nft.Handshakes, refused map[netip.AddrPort]bool) {
 	for server, s := range all {
 		for _, client := range now[server].Answered {
 			if !s.answered[client] {
@@ -52,13 +56,13 @@ func (all suspects) see(now map[netip.AddrPort]nft.Handshakes) {
 				break
 			}
 		}
-		if len(now[server].Waiting) == 0 && len(s.hung) < fewestHung {
+		if len(now[server].Waiting) == 0 && len(s.hung) < fewestHung && !refused[server] {
 			delete(all, server)
 		}
 	}
 	for server, h := range now {
 		s, waiting := all[server], setOf(h.Waiting)
-		if s == nil && len(waiting) == 0 {
+		if s == nil && len(waiting) == 0 && !refused[server] {
 			continue
 		}
 		if s == nil {
@@ -66,6 +70,9 @@ func (all suspects) see(now map[netip.AddrPort]nft.Handshakes) {
 			if all[server] = s; len(h.Answered) > 0 {
 				s.old = waiting
 			}
+		}
+		if s.refusals++; !refused[server] {
+			s.refusals = 0
 		}
 		for client := range waiting {
 			if s.waiting[client] && !s.old[client] && len(s.hung) < fewestHung {
@@ -88,7 +95,9 @@ func setOf(list []netip.AddrPort) clients {
 
 // silent are the servers that answer no client, sorted.
 func (all suspects) silent() []netip.AddrPort {
-	return slices.DeleteFunc(slices.SortedFunc(maps.Keys(all), netip.AddrPort.Compare), func(server netip.AddrPort) bool { return len(all[server].hung) < fewestHung })
+	return slices.DeleteFunc(slices.SortedFunc(maps.Keys(all), netip.AddrPort.Compare), func(server netip.AddrPort) bool {
+		return len(all[server].hung) < fewestHung && !all[server].refuses()
+	})
 }
 
 // watchAnswers keeps d.silent up to date. All directors together take at most a hundredth of a core for that,
@@ -103,13 +112,19 @@ func (d *director) watchAnswers() {
 		if t == nil || t.Method != table.NAT {
 			continue
 		}
+		var refused []netip.AddrPort
+		if ports := d.unchecked.Load(); ports != nil {
+			refused = refusing(d.ctx, *ports)
+		}
 		var now map[netip.AddrPort]nft.Handshakes
 		var err error
-		cost := threadTime(func() { now, err = d.agent.nft.Handshakes(*t, slices.Collect(maps.Keys(all)), noRoute) })
+		cost := threadTime(func() {
+			now, err = d.agent.nft.Handshakes(*t, append(slices.Collect(maps.Keys(all)), refused...), noRoute)
+		})
 		if rest = max(unansweredEvery, 100*cost*time.Duration(d.agent.directors())); err != nil { // 'crm lb' tells of that
 			continue
 		}
-		all.see(now)
+		all.see(now, setOf(refused))
 		maps.DeleteFunc(all, func(server netip.AddrPort, _ *suspect) bool {
 			return !slices.ContainsFunc(t.Targets, func(to table.Target) bool { return to.Weight > 0 && t.Serves(to.Address, server) })
 		})
@@ -118,6 +133,7 @@ func (d *director) watchAnswers() {
 			if i := slices.IndexFunc(silent, func(at netip.AddrPort) bool { return all[at].unrouted.IsValid() }); i >= 0 {
 				d.unrouted.Store(new(all[silent[i]].unrouted))
 			}
+			d.refused.Store(slices.ContainsFunc(silent, func(at netip.AddrPort) bool { return all[at].refuses() }))
 			d.silent.Store(&silent)
 			signal(d.wake)
 		}
@@ -159,7 +175,9 @@ func (d *director) unanswered() (text string, all bool) {
 		return fmt.Sprintf("the clients that go to %s get no answer: this node has no route to the client %s; add one, or give the address routes", plain.Few(names, 4), client), all
 	}
 	cause := "see whether the server runs, and what its firewall admits"
-	if d.service.Return == table.Route {
+	if d.refused.Load() {
+		cause = `the server's port refuses connections, and no check asks that port; add a check "tcp"`
+	} else if d.service.Return == table.Route {
 		cause = "a server's route to the clients must lead through this group's address, and its firewall must admit them"
 	}
 	return fmt.Sprintf("the clients that go to %s get no answer: %s ('crm lb drain %s %s' takes it out)", plain.Few(names, 4), cause, d.name, names[0]), all

@@ -15,9 +15,13 @@ import (
 
 func TestWhenAServerCountsAsSilent(t *testing.T) {
 	// A look is "waiting/answered", with a letter for each connection. The answer has a character for each look.
+	// With "!" the server refuses the director.
 	for story, want := range map[string]string{
 		"abc/ abc/":                        ".S",
 		"ab/ ab/ ab/":                      "...",
+		"!/ !/ !/ /":                       ".SS.",
+		"!/ / !/":                          "...",
+		"!/x !/xy !/xyz !/xyz":             "...S",
 		"abc/ /abc":                        "..",
 		"abc/x abc/x abc/x":                "...",
 		"a/x abcd/x abcd/x":                "..S",
@@ -33,8 +37,9 @@ func TestWhenAServerCountsAsSilent(t *testing.T) {
 			return list
 		}
 		for look := range strings.FieldsSeq(story) {
+			look, refused := strings.CutPrefix(look, "!")
 			waiting, answered, _ := strings.Cut(look, "/")
-			all.see(map[netip.AddrPort]nft.Handshakes{server: {Waiting: named(waiting), Answered: named(answered)}})
+			all.see(map[netip.AddrPort]nft.Handshakes{server: {Waiting: named(waiting), Answered: named(answered)}}, map[netip.AddrPort]bool{server: refused})
 			got += string(".S"[len(all.silent())])
 		}
 		if got != want {
@@ -92,5 +97,29 @@ func TestADirectorWithoutARouteToTheClientsSaysSo(t *testing.T) {
 	eventually(t, "the agent tells of it", func() bool { return len(lb.agent.Unanswered()) == 1 })
 	if r := lb.expect(agents.Monitor, agents.Degraded); !strings.Contains(r.Reason, "no route to the client 10.0.5.9") {
 		t.Errorf("the monitor says %q", r.Reason)
+	}
+}
+
+func TestAClosedPortThatNoCheckAsksIsNamed(t *testing.T) {
+	n := newNetwork(t, false)
+	_, params := n.three("checks", "tcp port=8080 interval=500ms pass-after=1")
+	at := netip.AddrPortFrom(n.ip("in", 11), 8081)
+	params["server"] = "a=" + at.String()
+	lb := newNode(t, newCluster(), params).start()
+	lb.await(Good)
+	eventually(t, "the agent tells of it", func() bool { return len(lb.agent.Unanswered()) == 1 })
+	if r := lb.expect(agents.Monitor, agents.Degraded); !strings.Contains(r.Reason, "port refuses connections") {
+		t.Errorf("the monitor says %q", r.Reason)
+	}
+	service := n.servers.listen(at.Addr(), at.Port())
+	eventually(t, "that is over", func() bool { return len(lb.agent.Unanswered()) == 0 })
+	client, err := net.Dial("tcp", at.String())
+	must(t, err)
+	defer client.Close()
+	first, err := service.Accept()
+	must(t, err)
+	defer first.Close()
+	if first.RemoteAddr().String() != client.LocalAddr().String() {
+		t.Error("the service has seen the director's try")
 	}
 }

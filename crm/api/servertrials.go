@@ -85,7 +85,7 @@ func (s *Server) allFail(ctx context.Context, v lb.View, resource string, servic
 
 // serverTrial has a node put the checks of a virtual server to some of its servers.
 func serverTrial(resource, node string, service balance.Service, servers []balance.Server) trial {
-	t := trial{resource: resource, node: node, checks: check.Text(service.Checks...)}
+	t := trial{resource: resource, node: node, checks: check.Text(service.TrialChecks(servers)...)}
 	for _, server := range servers {
 		t.servers, t.targets = append(t.servers, server.Name), append(t.targets, service.Target(server))
 	}

@@ -45,3 +45,22 @@ func TestABanAsksTheServersThatRemain(t *testing.T) {
 	_, err := c.Resource(t.Context(), "app", "ban", ResourceRequest{Node: "n1"}, false)
 	wantWords(t, "the refusal", fmt.Sprint(err), "n2: no answer", "-F")
 }
+
+func TestADrainTriesThePortThatNoCheckAsks(t *testing.T) {
+	f := newFakeDaemon(t, "n1", "n2")
+	c := serve(t, balancing{f})
+	if _, err := c.Commit(t.Context(), document(strings.NewReplacer("SERVERS", twoServers, `check "tcp" {`, `check "tcp" { port = 9000`).Replace(balanced))); err != nil {
+		t.Fatal(err)
+	}
+	verdicts := map[string]state.Verdict{"a": {Good: true}, "b": {Good: true}}
+	f.must(t, state.Command{SetVerdicts: &state.SetVerdicts{Resource: "lb", Node: f.mustPlace(t, "lb"), Verdicts: verdicts}})
+	f.says = func(_ string, q precheck.Question) (a precheck.Answer, err error) {
+		checks, err := check.Parse(q.Params["checks"])
+		for _, one := range checks {
+			a.Checks = append(a.Checks, check.Answer{OK: one.Port == 9000, Text: "refused"})
+		}
+		return a, err
+	}
+	_, err := c.SetServer(t.Context(), "lb", "b", "drain", ServerRequest{})
+	wantWords(t, "the refusal", fmt.Sprint(err), "a: refused")
+}

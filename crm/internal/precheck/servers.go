@@ -32,22 +32,8 @@ type serverTrial struct {
 	service        balance.Service
 	members        []balance.Server
 	serves         bool           // it has a server for new connections now
-	asked          []check.Check  // the service's, and then [connect] if no check asks a new port
+	asked          []check.Check  // the service's, and then a connection if no check asks a new port
 	answers        []check.Answer // by member and then by check
-}
-
-// connect is tried on the servers' own ports if the checks ask others. A mistyped port would fail no check.
-var connect, _ = check.Parse("tcp")
-
-// hasUnaskedPort reports whether TCP connections are passed to a port that no check asks.
-func hasUnaskedPort(s balance.Service, members []balance.Server) bool {
-	if s.Method != "nat" || !slices.ContainsFunc(s.Listen, func(l balance.Listen) bool { return l.Protocol == "tcp" }) ||
-		slices.ContainsFunc(members, func(m balance.Server) bool { return m.Port == 0 }) {
-		return false
-	}
-	return slices.ContainsFunc(members, func(m balance.Server) bool {
-		return !slices.ContainsFunc(s.Checks, func(c check.Check) bool { return c.Kind != check.Exec && (c.Port == 0 || c.Port == int(m.Port)) })
-	})
 }
 
 // TryServers asks the directors about virtual servers whose checks or servers differ between two
@@ -81,8 +67,8 @@ func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]
 			return
 		}
 		t.serves = runs && old.Decide(v.Members(old), v.Settings(res.ID), v.Verdicts(res.ID)).Fallback == ""
-		if t.asked = s.Checks; moved && hasUnaskedPort(s, t.members) {
-			t.asked = slices.Concat(s.Checks, connect)
+		if t.asked = s.Checks; moved {
+			t.asked = s.TrialChecks(t.members)
 		}
 		r.serverTrials = append(r.serverTrials, t)
 		r.Questions[t.node] = append(r.Questions[t.node], Trial(res.ID, check.Text(t.asked...), targets...))

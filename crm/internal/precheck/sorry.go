@@ -29,7 +29,7 @@ func (r *Round) trySorry(director string, s balance.Service, before, after *poli
 		r.sorryTrials = map[string]*sorryTrial{}
 	}
 	r.sorryTrials[name] = &sorryTrial{Finding{Resource: after.ID, Nodes: []string{director}, check: placeOf(after, "sorry")}}
-	r.Questions[director] = append(r.Questions[director], Trial(name, check.Text(connect...), s.Target(*s.Sorry)))
+	r.Questions[director] = append(r.Questions[director], Trial(name, string(check.TCP), s.Target(*s.Sorry)))
 }
 
 func (t *sorryTrial) take(a Answer) {

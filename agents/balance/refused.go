@@ -1,0 +1,103 @@
+package balance
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/netip"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
+	"github.com/holdfast-ha/holdfast/internal/check"
+)
+
+// Where the checks ask a port of their own, a server passes them while its service is down. The kernel drops a
+// refused connection from its tracking at once, so the director tries the service's port itself.
+
+const (
+	portTimeout = time.Second
+	portsAtOnce = 32
+)
+
+// Unchecked returns the TCP port to which a server's clients are passed, and whether no check asks it. Of the
+// ports of a server that has none of its own, that is the first, unless it begins a range.
+func (s Service) Unchecked(server Server) (netip.AddrPort, bool) {
+	tcp := slices.IndexFunc(s.Listen, func(l Listen) bool { return l.Protocol == table.TCP })
+	if s.Method != table.NAT || tcp < 0 || server.Port == 0 && (tcp > 0 || s.Listen[0].First != s.Listen[0].Last) {
+		return netip.AddrPort{}, false
+	}
+	port := s.Target(server).Port
+	asks := func(c check.Check) bool { return c.Kind != check.Exec && (c.Port == 0 || c.Port == port) }
+	return netip.AddrPortFrom(server.Address, uint16(port)), !slices.ContainsFunc(s.Checks, asks)
+}
+
+// TrialChecks are the checks for a single trial of some servers: the service's, and then a connection
+// to their own ports if none asks those.
+func (s Service) TrialChecks(servers []Server) []check.Check {
+	needed := false
+	for _, server := range servers {
+		at, unchecked := s.Unchecked(server)
+		if !at.IsValid() {
+			return s.Checks
+		}
+		needed = needed || unchecked
+	}
+	if !needed {
+		return s.Checks
+	}
+	connect, _ := check.Parse("tcp") // a constant
+	return slices.Concat(s.Checks, connect)
+}
+
+// noteUnchecked tells watchAnswers which ports to try.
+func (d *director) noteUnchecked() {
+	var ports []netip.AddrPort
+	for _, s := range d.status.Servers {
+		if at, unchecked := d.service.Unchecked(s.Server); unchecked && s.InRotation && s.State != Failed {
+			ports = append(ports, at)
+		}
+	}
+	d.unchecked.Store(&ports)
+}
+
+// refusing returns those ports that refuse a connection.
+func refusing(ctx context.Context, ports []netip.AddrPort) (found []netip.AddrPort) {
+	var mu sync.Mutex
+	for some := range slices.Chunk(ports, portsAtOnce) {
+		var tries sync.WaitGroup
+		for _, at := range some {
+			tries.Go(func() {
+				if refuses(ctx, at) {
+					mu.Lock()
+					defer mu.Unlock()
+					found = append(found, at)
+				}
+			})
+		}
+		tries.Wait()
+	}
+	return found
+}
+
+// refuses sends a reset in place of the handshake's last packet, so the service sees no connection: MariaDB blocks a
+// host that keeps connecting without a login. Linux delays that packet when TCP_QUICKACK is off; see tcp(7).
+func refuses(ctx context.Context, at netip.AddrPort) bool {
+	dialer := net.Dialer{Timeout: portTimeout, KeepAlive: -1, Control: func(_, _ string, c syscall.RawConn) error {
+		var err error
+		closed := c.Control(func(fd uintptr) {
+			err = errors.Join(unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_QUICKACK, 0),
+				unix.SetsockoptLinger(int(fd), unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}))
+		})
+		return errors.Join(closed, err)
+	}}
+	conn, err := dialer.DialContext(ctx, "tcp", at.String())
+	if err == nil {
+		conn.Close()
+	}
+	return errors.Is(err, syscall.ECONNREFUSED)
+}
