@@ -150,7 +150,7 @@ func (s *Server) failingMove(ctx context.Context, f *forecast, name, node string
 		starts = append(starts, arrival{part, node})
 	}
 	running := f.before.Plan.Current
-	starts = slices.Concat(starts, arrivals(f.from, running, f.after.Plan.Placement), restarts(f.from, running, f.after.Plan.Actions))
+	starts = slices.Concat(starts, arrivals(running, f.after.Plan.Placement), restarts(f.from, running, f.after.Plan.Actions))
 	at, why, unsure := s.firstObstacle(ctx, f.from, starts, f.now)
 	if f.doubts = unsure; why == "" {
 		return ""

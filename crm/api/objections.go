@@ -48,7 +48,7 @@ func (s *Server) unservedAfter(ctx context.Context, st *state.State, from, to []
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
 	all, present := objectionsIn(st), byResource(from)
-	for _, at := range arrivals(st, from, to) {
+	for _, at := range arrivals(from, to) {
 		if lb.Params(state.FindResource(st.Config.Policy, at.resource)) == nil || stopping(all, at.resource, present[at.resource][0].Node) >= 0 {
 			continue
 		}

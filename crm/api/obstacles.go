@@ -25,6 +25,9 @@ import (
 // askLimit bounds the questions before a standby or a ban, which may be urgent.
 const askLimit = 5 * time.Second
 
+// deviceLimit is the part of it in which a fence device may refuse. Some take longer for any answer.
+const deviceLimit = 2 * time.Second
+
 // firstObstacle asks the nodes about some starts. It returns the first that would fail with what its node
 // says, which is "" if there is none, and sentences about what is not known.
 func (s *Server) firstObstacle(ctx context.Context, st *state.State, starts []arrival, now time.Time) (at arrival, why string, unsure []string) {
@@ -206,7 +209,7 @@ func (s *Server) avoidObstacles(ctx context.Context, st *state.State, from, to [
 	defer cancel()
 	asked, against := map[arrival]bool{}, map[string]objections{}
 	for banned := st; ctx.Err() == nil; {
-		found, unheard := s.askTargets(ctx, st, byNode(append(arrivals(st, from, to), restarts(st, from, actions)...), asked), now)
+		found, unheard := s.askTargets(ctx, st, byNode(append(arrivals(from, to), restarts(st, from, actions)...), asked), now)
 		if silent = append(silent, unheard...); len(found) == 0 {
 			break
 		}
@@ -233,12 +236,11 @@ func (s *Server) avoidObstacles(ctx context.Context, st *state.State, from, to [
 // arrival is a primitive that is to start on a node.
 type arrival struct{ resource, node string }
 
-// arrivals are the running services that one placement has on another node than the other.
-func arrivals(st *state.State, from, to []policy.Placement) []arrival {
+// arrivals are the running services and fence devices that one placement has on another node than the other.
+func arrivals(from, to []policy.Placement) []arrival {
 	var out []arrival
-	devices := fenceDevices(st)
 	for _, m := range movements(from, to) {
-		if len(m.From) == 1 && len(m.To) == 1 && m.From[0].Node != m.To[0].Node && !devices[m.Resource] {
+		if len(m.From) == 1 && len(m.To) == 1 && m.From[0].Node != m.To[0].Node {
 			out = append(out, arrival{m.Resource, m.To[0].Node})
 		}
 	}
@@ -284,7 +286,25 @@ func (s *Server) askTargets(ctx context.Context, st *state.State, coming map[str
 	found = map[arrival][]string{}
 	var mu sync.Mutex
 	var all sync.WaitGroup
+	isDevice := fenceDevices(st)
 	for node, names := range coming {
+		for name := range names {
+			if !isDevice[name] {
+				continue
+			}
+			delete(names, name)
+			all.Go(func() {
+				texts := s.askDevice(ctx, st, arrival{name, node}, now)
+				mu.Lock()
+				defer mu.Unlock()
+				if len(texts) > 0 {
+					found[arrival{name, node}] = texts
+				}
+			})
+		}
+		if len(names) == 0 {
+			continue
+		}
 		all.Go(func() {
 			round := precheck.Place(st, now, names, node)
 			round.AskFirewalls(now, s.backend.Cluster().addresses())
@@ -308,4 +328,16 @@ func (s *Server) askTargets(ctx context.Context, st *state.State, coming map[str
 	}
 	all.Wait()
 	return found, unsure
+}
+
+// askDevice returns why a fence device does not work from a node. It is asked apart from the
+// resources, whose answers must not wait for it.
+func (s *Server) askDevice(ctx context.Context, st *state.State, at arrival, now time.Time) []string {
+	ctx, cancel := context.WithTimeout(ctx, deviceLimit)
+	defer cancel()
+	round := precheck.Place(st, now, map[string]bool{at.resource: true}, at.node)
+	if s.askAll(ctx, round); ctx.Err() != nil {
+		return nil
+	}
+	return round.ObstaclesOf(at.resource)
 }

@@ -90,9 +90,11 @@ func (f *fenceDevice) validate(ctx context.Context, req agents.Request) agents.R
 	if params["plug"]+params["port"] == "" {
 		params["plug"] = req.Node
 	}
-	out := f.run.Run(ctx, agent.Request{Agent: req.Agent.Type, Action: fencing.ValidateAll, Params: params, Timeout: req.Timeout})
-	if err := out.Err(); err != nil {
-		return agents.Result{Status: agents.Done, Code: agents.ErrArgs, Reason: err.Error()}
+	if m, err := f.Metadata(ctx, req.Agent); err != nil || m.Offers(agents.ValidateAll) {
+		out := f.run.Run(ctx, agent.Request{Agent: req.Agent.Type, Action: fencing.ValidateAll, Params: params, Timeout: req.Timeout})
+		if err := out.Err(); err != nil {
+			return agents.Result{Status: agents.Done, Code: agents.ErrArgs, Reason: err.Error()}
+		}
 	}
 	if req.Meta[precheck.ReplacesDevice] == "true" {
 		if res := f.check(ctx, req, false); res.Code != agents.OK {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -22,14 +21,7 @@ import (
 // unfitness is what this node lacks for resources.
 type unfitness struct {
 	needy []policy.Action // virtual servers and users of secrets that it may run; only runStrays uses them
-	lines atomic.Pointer[[]string]
-}
-
-func (u *unfitness) list() []string {
-	if lines := u.lines.Load(); lines != nil {
-		return *lines
-	}
-	return nil
+	sentences
 }
 
 // follow finds those resources that a node may run when it is not in standby.
@@ -113,6 +105,6 @@ func (u *unfitness) look(st *state.State, node string, lacks func(policy.Action)
 	for _, why := range slices.Sorted(maps.Keys(byReason)) {
 		lines = append(lines, api.CouldNotRun(byReason[why], why))
 	}
-	u.lines.Store(&lines)
+	u.Store(&lines)
 	return devices
 }

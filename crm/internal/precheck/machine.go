@@ -93,7 +93,7 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 		}
 	}
 	switch {
-	case err == nil && !meta.Offers(agents.ValidateAll):
+	case err == nil && !meta.Offers(agents.ValidateAll) && q.Meta[ReplacesDevice] != "true":
 		return Answer{}
 	case err != nil && q.Agent.Class == "stonith":
 		return Answer{Status: agents.NotInstalled, Code: agents.ErrInstalled, Reason: err.Error()}

@@ -19,6 +19,9 @@ func Place(st *state.State, now time.Time, parts map[string]bool, node string) *
 			continue
 		}
 		a.Meta = with(with(a.Meta, runsElsewhere), hasAddress)
+		if a.Class == "stonith" {
+			a.Meta = with(a.Meta, ReplacesDevice)
+		}
 		r.add(a, dependent)
 		r.places[state.BaseName(a.Resource)] = []string{node}
 	}
@@ -44,7 +47,7 @@ func (r *Round) ObstaclesOf(name string) []string {
 	for _, a := range r.cases[name].Answers {
 		c := *r.cases[name]
 		for _, f := range c.judge(a, c.Alone) {
-			if f.Weight >= Lack || c.ours() && a.Code == agents.ErrGeneric {
+			if f.Weight >= Lack || (c.ours() || c.Agent.Class == "stonith") && a.Code == agents.ErrGeneric {
 				out = append(out, f.Text)
 			}
 		}

@@ -26,7 +26,7 @@ const runsElsewhere = "runs-elsewhere"
 // resource already, so that another node may hold it.
 const hasAddress = "has-address"
 
-// ReplacesDevice is what the Meta of a question says ("true") when a fence device is to take the place
+// ReplacesDevice is what the Meta of a question says ("true") when a fence device is to move, or to take the place
 // of one in force. It then has to answer, which its agent's validation does not try.
 const ReplacesDevice = "replaces-device"
 
