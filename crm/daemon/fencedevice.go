@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -84,23 +85,35 @@ func (f *fenceDevice) Run(ctx context.Context, req agents.Request) agents.Result
 	return agents.Result{Status: agents.NotSupported, Code: agents.ErrUnsupported, Reason: fmt.Sprintf("a fence device has no action %q", req.Action)}
 }
 
-// validate asks the agent to check its parameters. Most agents need a target for that.
+// validate judges the parameters, and asks a device that has to work from here. Only a device that
+// fails is a generic error: an agent may object to parameters that work.
 func (f *fenceDevice) validate(ctx context.Context, req agents.Request) agents.Result {
+	judged := f.validateParams(ctx, req)
+	if req.Meta[precheck.ReplacesDevice] != "true" {
+		return judged
+	}
+	if res := f.check(ctx, req, false); res.Code != agents.OK {
+		res.Reason = cmp.Or(judged.Reason, res.Reason)
+		return res
+	}
+	if judged.Code != agents.OK {
+		return judged
+	}
+	return f.askPlug(ctx, req)
+}
+
+// validateParams asks the agent to check its parameters, if it can. Most agents need a target for that.
+func (f *fenceDevice) validateParams(ctx context.Context, req agents.Request) agents.Result {
+	if m, err := f.Metadata(ctx, req.Agent); err == nil && !m.Offers(agents.ValidateAll) {
+		return agents.Result{Status: agents.Done}
+	}
 	params := fencing.Device{Name: req.Resource, Agent: req.Agent.Type, Params: req.Params}.AgentParams()
 	if params["plug"]+params["port"] == "" {
 		params["plug"] = req.Node
 	}
-	if m, err := f.Metadata(ctx, req.Agent); err != nil || m.Offers(agents.ValidateAll) {
-		out := f.run.Run(ctx, agent.Request{Agent: req.Agent.Type, Action: fencing.ValidateAll, Params: params, Timeout: req.Timeout})
-		if err := out.Err(); err != nil {
-			return agents.Result{Status: agents.Done, Code: agents.ErrArgs, Reason: err.Error()}
-		}
-	}
-	if req.Meta[precheck.ReplacesDevice] == "true" {
-		if res := f.check(ctx, req, false); res.Code != agents.OK {
-			return res
-		}
-		return f.askPlug(ctx, req)
+	out := f.run.Run(ctx, agent.Request{Agent: req.Agent.Type, Action: fencing.ValidateAll, Params: params, Timeout: req.Timeout})
+	if err := out.Err(); err != nil {
+		return agents.Result{Status: agents.Done, Code: agents.ErrArgs, Reason: err.Error()}
 	}
 	return agents.Result{Status: agents.Done}
 }
