@@ -384,10 +384,13 @@ func (w *world) startDeviceByHand() {
 }
 
 // powerOnByHand switches a machine on by hand. The status asks for that when the fence device is
-// misconfigured or deleted, and there is no majority to correct it.
+// misconfigured or deleted, and there is no majority to correct it. A node that has left cleanly is its
+// operator's to bring back, also if a late "off" has hit it since: the cluster cannot tell that from a shutdown.
 func (w *world) powerOnByHand() {
 	for _, h := range w.hosts {
-		if !h.up && !h.broken && h.gone == nil && w.leader() == nil && (w.mistyped() || !w.opts.Watchdogs && w.deviceDeleted()) {
+		n := w.truth.state.Nodes[h.name]
+		left := w.leader() != nil && n != nil && n.Phase == state.PhaseDown && !n.Fenced
+		if !h.up && !h.broken && h.gone == nil && (left || w.leader() == nil && (w.mistyped() || !w.opts.Watchdogs && w.deviceDeleted())) {
 			w.log(h.name, "somebody switches it on")
 			h.start()
 		}

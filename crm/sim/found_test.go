@@ -70,6 +70,7 @@ func TestNoFalseAlarms(t *testing.T) {
 		"the same after a monitor's hard error":                            {Seed: 1413392, Nodes: 2},
 		"a node is called back while its removal is under way":             {Seed: 2496946, Nodes: 3, Duration: 30 * time.Second},
 		"the same with a slow disk":                                        {Seed: 2512668, Duration: 30 * time.Second},
+		"a late off hits a node that has left, and its fencer is fenced":   {Seed: 3452782, Nodes: 3, Duration: 30 * time.Second},
 		"the fencing for a failed stop is held back for long":              {Seed: 2025776, Nodes: 2},
 		"two operators wait for the removal of one machine":                {Seed: 1418261, Nodes: 2},
 		"an order to stop the fence device waits in a frozen daemon":       {Seed: 1605259, Nodes: 3},
