@@ -16,6 +16,7 @@ import (
 const (
 	metadataLimit = 20 * time.Second
 	metadataAge   = 5 * time.Minute
+	unitAge       = 3 * time.Second // people change a unit's timeouts as advised, and ask again
 )
 
 // AgentSource is a machine that has agents.
@@ -173,7 +174,11 @@ func (c *Catalog) describe(name string, ask func(context.Context) (*agents.Metad
 	c.mu.Lock()
 	known, ok := c.known[name]
 	c.mu.Unlock()
-	if ok && time.Since(known.at) < metadataAge {
+	age := metadataAge
+	if strings.HasPrefix(name, unitAgent+":") {
+		age = unitAge
+	}
+	if ok && time.Since(known.at) < age {
 		return known.meta, nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), metadataLimit)

@@ -152,5 +152,5 @@ func (d *decoder) timeoutInForce(id, name string) time.Duration {
 	if !known {
 		return 0
 	}
-	return timeoutOf(d.opt.InForce, r, name)
+	return Timeout(d.opt.InForce, r, name)
 }

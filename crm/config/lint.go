@@ -232,10 +232,11 @@ func agentSpec(r policy.Resource) string {
 
 // timeout is what one operation of a resource has, defaults included.
 func (d *decoder) timeout(r policy.Resource, name string) time.Duration {
-	return timeoutOf(d.out.Policy, r, name)
+	return Timeout(d.out.Policy, r, name)
 }
 
-func timeoutOf(c *policy.Config, r policy.Resource, name string) time.Duration {
+// Timeout is what a configuration allows for an operation of a resource.
+func Timeout(c *policy.Config, r policy.Resource, name string) time.Duration {
 	for _, op := range opsOf(c, r) {
 		for _, a := range op.Attributes {
 			if op.Name == name && a.Name == "timeout" {

@@ -87,6 +87,7 @@ type lack struct {
 	object, text string
 	heading      string // in place of that of a remark
 	ofSeveral    bool   // one node alone is no fault
+	ofStop       bool   // the advice on timeouts tells of it, unless the nodes differ
 }
 
 func (r *Round) noteLack(node string, l lack) {
@@ -98,7 +99,7 @@ func (r *Round) noteLack(node string, l lack) {
 
 func (r *Round) lacking() (out []Finding) {
 	for l, nodes := range r.lacks {
-		if l.ofSeveral && len(nodes) < 2 {
+		if l.ofSeveral && len(nodes) < 2 || l.ofStop && !r.stopsInTime[l.object] {
 			continue
 		}
 		out = append(out, Finding{Resource: l.object, Nodes: slices.Sorted(slices.Values(nodes)), runs: true, heading: l.heading, Text: l.text})

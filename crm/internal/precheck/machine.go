@@ -62,6 +62,9 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 	if q.Agent == unitIsActive {
 		return activeUnit("/run/systemd/units", q)
 	}
+	if q.Agent == stopsInTime {
+		return m.stopTime(ctx, q)
+	}
 	if q.Agent == hasWatchdog {
 		return lackOfWatchdog(q)
 	}

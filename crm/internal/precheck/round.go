@@ -33,7 +33,9 @@ type Round struct {
 	own          map[string]bool        // the addresses of nodes and resources
 	scriptTrials []*scriptTrial
 	drops        string
-	lacks        map[lack][]string // the nodes that have said so
+	lacks        map[lack][]string                       // the nodes that have said so
+	stopsInTime  map[string]bool                         // the resources whose stop timeout is enough for some node
+	ruledOut     func() func(resource, node string) bool // by the new configuration
 }
 
 // Changes asks about all that is new between two configurations of a cluster: a resource,
@@ -99,6 +101,7 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 	r.TryServers(before, after, nil)
 	r.askForChecks(before, after)
 	r.askForActiveUnits(after)
+	r.askForStopTimes(before, after)
 	r.tryTrackedScripts(before, after, func(resource, node string) map[string]string { return known[place{resource, node}].params })
 	return r
 }
@@ -177,6 +180,8 @@ func (r *Round) Take(node string, answers []Answer) {
 			r.takeCheckLack(node, q, answers[i])
 		case q.Agent == unitIsActive:
 			r.takeActiveUnit(node, q, answers[i])
+		case q.Agent == stopsInTime:
+			r.takeStopTime(node, q, answers[i])
 		case q.Agent == hasWatchdog:
 			r.takeWatchdogLack(node, q, answers[i])
 		case q.Agent == admitsClients:
@@ -217,9 +222,10 @@ func (r *Round) Findings(silent map[string]string) []Finding {
 
 // about names the resources that a node was to be asked about.
 func (r *Round) about(node string) []string {
+	asides := []agents.Spec{whichDevices, hasForChecks, hasForAlert, hasWatchdog, admitsClients, unitIsActive, stopsInTime}
 	names := make([]string, 0, len(r.Questions[node]))
 	for _, q := range r.Questions[node] {
-		if q.Agent != whichDevices && q.Agent != hasForChecks && q.Agent != hasForAlert && q.Agent != hasWatchdog && q.Agent != admitsClients && q.Agent != unitIsActive && (q.Agent != runsChecks || r.cases[q.Resource] == nil) {
+		if !slices.Contains(asides, q.Agent) && (q.Agent != runsChecks || r.cases[q.Resource] == nil) {
 			names = append(names, q.Resource)
 		}
 	}
