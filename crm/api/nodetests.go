@@ -175,3 +175,19 @@ func runsOn(st *state.State, resource, node string) bool {
 	}
 	return false
 }
+
+// stillCounts says that leaving a test alone does not pause it, or is "" for a resource whose attribute no location reads.
+func stillCounts(c *policy.Config, rsc *policy.Resource) string {
+	parts := state.Descendants(rsc)
+	for _, k := range c.Constraints {
+		if k.Location == nil || k.Location.Resource == "" {
+			continue
+		}
+		read := map[string][]string{}
+		noteTested(read, k.Location.Rules...)
+		if slices.ContainsFunc(sortedKeys(read), func(name string) bool { return parts[name] }) {
+			return fmt.Sprintf("%s goes on running, and its results still move or stop %s; 'crm resource maintenance %[2]s on' keeps that in place", rsc.ID, k.Location.Resource)
+		}
+	}
+	return ""
+}

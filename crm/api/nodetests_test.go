@@ -187,3 +187,15 @@ func TestAPreferenceWithoutEffectSaysSo(t *testing.T) {
 	}
 	wantWords(t, "the answer", fmt.Sprint(change.Notes), "front stays on n1")
 }
+
+func TestATestThatIsLeftAloneStillCounts(t *testing.T) {
+	for _, verb := range []string{"maintenance", "unmanage"} {
+		_, c := withResults(t, testedFront, "yes", "yes")
+		for name, noted := range map[string]bool{"heard": true, "front": false} {
+			change, err := c.Resource(t.Context(), name, verb, ResourceRequest{}, false)
+			if err != nil || strings.Contains(fmt.Sprint(change.Notes), "still move or stop front") != noted {
+				t.Errorf("%s %s: %+v, %v", verb, name, change, err)
+			}
+		}
+	}
+}

@@ -80,11 +80,13 @@ func (s *Server) changeResource(r *http.Request) (any, error) {
 		if req.Off {
 			return set(name+" leaves maintenance", state.SetResource{Maintenance: &asConfigured})
 		}
-		return set(name+" goes to maintenance", state.SetResource{Maintenance: &yes})
+		answer, err := set(name+" goes to maintenance", state.SetResource{Maintenance: &yes})
+		return withNote(answer, stillCounts(st.Config.Policy, rsc)), err
 	case "manage":
 		return set(name+" is managed", state.SetResource{Managed: managed(st.Config.Policy, rsc, &yes, &asConfigured)})
 	case "unmanage":
-		return set(name+" is not managed", state.SetResource{Managed: &no})
+		answer, err := set(name+" is not managed", state.SetResource{Managed: &no})
+		return withNote(answer, stillCounts(st.Config.Policy, rsc)), err
 	case "restart":
 		return s.restart(r, name, req.Force)
 	case "move":

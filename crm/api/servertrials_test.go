@@ -64,3 +64,24 @@ func TestADrainTriesThePortThatNoCheckAsks(t *testing.T) {
 	_, err := c.SetServer(t.Context(), "lb", "b", "drain", ServerRequest{})
 	wantWords(t, "the refusal", fmt.Sprint(err), "a: refused")
 }
+
+func TestAResourceServesAServerBlockWithItsNodeAndPort(t *testing.T) {
+	for port, want := range map[string]string{"9000": "app stops on n1, where it serves as a", "9001": "<nil>"} {
+		f := newFakeDaemon(t, "n1", "n2")
+		f.addresses = map[string][]string{"n1": {"10.0.1.11:7413"}, "n2": {"10.0.1.12:7413"}}
+		c := serve(t, balancing{f})
+		servers := `server "a" { address = "10.0.1.11:9000" }` + "\n" + `server "b" { address = "10.0.1.12:9000" }`
+		text := strings.NewReplacer("SERVERS", servers, "clone {}", "clone {}\n"+`check "tcp" { port = `+port+" }").Replace(balanced)
+		if _, err := c.Commit(t.Context(), document(text)); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := c.SetServer(t.Context(), "lb", "b", "drain", ServerRequest{Force: true}); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := c.Resource(t.Context(), "app", "ban", ResourceRequest{Node: "n2"}, false); err != nil {
+			t.Error("the drained server:", err)
+		}
+		_, err := c.Resource(t.Context(), "app", "ban", ResourceRequest{Node: "n1"}, false)
+		wantWords(t, port, fmt.Sprint(err), want)
+	}
+}

@@ -104,6 +104,7 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 		if text := c.cloneStops(actions); text != "" {
 			e.Resets = append(e.Resets, text)
 		}
+		e.ownServers(c, s, actions)
 		if text := c.unstartedClone(s); text != "" {
 			e.Resets = append(e.Resets, text)
 		}

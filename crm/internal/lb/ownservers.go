@@ -1,0 +1,93 @@
+package lb
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// A server block may have the address of a node, where a resource serves it; an import leaves it so. Nothing in
+// the configuration ties the two together, so a resource counts as the server if it names the server's port.
+
+// ownServers tells of such servers whose resource stops.
+func (e *Effects) ownServers(c change, s balance.Service, actions []policy.Action) {
+	if s.Clone != "" {
+		return
+	}
+	members := c.with.members(s)
+	now := s.Decide(members, c.with.Settings(c.id), c.old.Assign(c.without.members(c.old), c.without.Verdicts(c.oldID)))
+	var gone []string
+	left := 0
+	for _, server := range now.Servers {
+		if !server.InRotation || server.State == balance.Failed {
+			continue
+		}
+		node, port := c.without.nodeAt(server.Server), s.Target(server.Server).Port
+		stop := slices.IndexFunc(actions, func(a policy.Action) bool {
+			return a.Task == policy.TaskStop && a.Node == node && node != "" && listensOn(c.without.Find(state.BaseName(a.Resource)), port)
+		})
+		if stop < 0 {
+			left++
+			continue
+		}
+		what := fmt.Sprintf("%s stops on %s", state.BaseName(actions[stop].Resource), node)
+		e.Resets = append(e.Resets, fmt.Sprintf("%s, which ends the connections of %s to %s and refuses new ones until a check notices; 'crm lb drain %[2]s %[3]s --wait' avoids that", what, c.oldID, server.Name))
+		gone = append(gone, what+", where it serves as "+server.Name)
+	}
+	comes := func(server balance.ServerStatus) bool { // by a restart or a move
+		return server.State != balance.Drained && c.with.listens(c.with.nodeAt(server.Server), s.Target(server.Server).Port, actions)
+	}
+	if len(gone) > 0 && left == 0 && !slices.ContainsFunc(now.Servers, comes) {
+		e.Unserved = append(e.Unserved, fmt.Sprintf("%s is left without a server that serves: %s", c.id, strings.Join(gone, "; ")))
+	}
+}
+
+// nodeAt is the node that has a server's address on one of its links, or "".
+func (v View) nodeAt(server balance.Server) string {
+	for node, links := range v.Addresses {
+		for _, text := range links {
+			if at, err := netip.ParseAddrPort(text); err == nil && at.Addr() == server.Address {
+				return node
+			}
+		}
+	}
+	return ""
+}
+
+// listens says whether some actions start a resource for a port on a node.
+func (o Outlook) listens(node string, port int, actions []policy.Action) bool {
+	return node != "" && slices.ContainsFunc(actions, func(a policy.Action) bool {
+		return a.Task == policy.TaskStart && a.Node == node && listensOn(o.Find(state.BaseName(a.Resource)), port)
+	})
+}
+
+// listensOn says whether a service names a port: in a check, in the name of its unit, or in its parameter port or ready.
+// A command does not count, since it may be that of a client or a tracked script.
+func listensOn(r *policy.Resource, port int) bool {
+	if r == nil || Params(r) != nil || r.Type == "vip" {
+		return false
+	}
+	texts := []string{r.Type}
+	for _, set := range r.Params {
+		for _, p := range set.Pairs {
+			if p.Name == "port" || p.Name == "ready" {
+				texts = append(texts, p.Value)
+			}
+		}
+	}
+	for _, op := range r.Operations.List {
+		checks, _ := check.Parse(op.Check()) // the configuration is valid
+		if slices.ContainsFunc(checks, func(c check.Check) bool { return c.Kind != check.Exec && c.Resolve(check.Target{}).Port == port }) {
+			return true
+		}
+	}
+	return slices.Contains(strings.FieldsFunc(strings.Join(texts, " "), func(r rune) bool { return !unicode.IsDigit(r) }), strconv.Itoa(port))
+}
