@@ -207,6 +207,9 @@ func (s *Server) standby(r *http.Request, node string, req NodeRequest) (any, er
 	if c, ok := answer.(*Change); ok && err == nil && stops != "" && !c.DryRun { // the plan of a dry run shows it
 		c.Notes = append(c.Notes, cmp.Or(f.stopsForGood(), stops+": 'crm node online "+strings.ReplaceAll(node, ",", " ")+"' takes that back"))
 	}
+	if c := s.backend.Cluster(); c.Voters > 2 && slices.Contains(c.NeededNodes(), set.Node) { // a reboot often follows
+		answer = withNote(answer, "do not stop or reboot "+set.Node+" yet: while another node is away there is no majority without it, and all services would end")
+	}
 	return f.noted(answer), err
 }
 

@@ -67,7 +67,11 @@ func (s *Server) postServer(r *http.Request) (any, error) {
 	if dryRun(r) {
 		return &Change{DryRun: true, Changed: !changesNothing(v.State, cmd, v.Now), Object: set.Resource, Text: text}, nil
 	}
-	return s.proposeIfNew(r.Context(), cmd, set.Resource, text)
+	answer, err := s.proposeIfNew(r.Context(), cmd, set.Resource, text)
+	if set.Weight != nil && v.State.Settings.Servers[set.Resource][set.Server].Drain.Holds(v.Now) {
+		return withNote(answer, set.Server+" stays drained"), err
+	}
+	return answer, err
 }
 
 // refuseLastServer refuses a setting that leaves no server, now or once a change that waits has been made.

@@ -85,3 +85,9 @@ func TestAResourceServesAServerBlockWithItsNodeAndPort(t *testing.T) {
 		wantWords(t, port, fmt.Sprint(err), want)
 	}
 }
+
+func TestAWeightEndsNoDrain(t *testing.T) {
+	_, c, _ := withBalancer(t, twoServers, "a")
+	change, err := c.SetServer(t.Context(), "lb", "a", "weight", ServerRequest{Weight: new(2)})
+	wantWords(t, "the answer", fmt.Sprint(change, err), "a stays drained")
+}
