@@ -252,7 +252,7 @@ func (c *MonitoredResource) told(rec policy.OpRecord, why string) policy.OpRecor
 // longer promoted.
 func (w MonitoredResources) EndedAlone(was *MonitoredResource, a *policy.Action, res agents.Result, now time.Time) policy.OpRecord {
 	ok := res.Status == agents.Done && res.Code == agents.OK
-	rec := Record(res)
+	rec := Record(notDegraded(res))
 	rec.Operation, rec.TransitionID, rec.LastChange = state.Noticed, int64(was.Basis.Index), now.Unix()
 	switch {
 	case ok && a.Task == policy.TaskDemote:

@@ -128,9 +128,7 @@ func (r Runs) After(op *state.Operation, res agents.Result) policy.OpRecord {
 			delete(r, a.HistoryID) // stopped outside the cluster; the controller trusts this result too
 		}
 	case policy.TaskStop:
-		if res.Code == agents.Degraded || res.Code == agents.DegradedMaster { // a success of monitors: here it says that something still runs
-			res.Code, res.Reason = agents.ErrGeneric, strings.TrimSuffix(res.Code.String()+": "+res.Reason, ": ")
-		}
+		res = notDegraded(res)
 		switch {
 		case ok:
 			delete(r, a.HistoryID)
@@ -146,6 +144,14 @@ func (r Runs) After(op *state.Operation, res agents.Result) policy.OpRecord {
 		}
 	}
 	return Record(res)
+}
+
+// notDegraded makes a failure of "degraded". That is a success of monitors; of a stop it says that something still runs.
+func notDegraded(res agents.Result) agents.Result {
+	if res.Code == agents.Degraded || res.Code == agents.DegradedMaster {
+		res.Code, res.Reason = agents.ErrGeneric, strings.TrimSuffix(res.Code.String()+": "+res.Reason, ": ")
+	}
+	return res
 }
 
 // cannotRunHere records a refused probe as "not installed". "Not configured" would be taken

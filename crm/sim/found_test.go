@@ -52,6 +52,12 @@ func TestWhatAwaitsItsProbeStopsInOrderWithoutAMajority(t *testing.T) {
 	}
 }
 
+func TestAStopWithoutAMajorityThatAnswersDegradedHasFailed(t *testing.T) {
+	if r, err := Run(t.Context(), Options{Seed: 3504914, Watchdogs: true, Duration: 30 * time.Second}); err != nil || r.Violation != nil {
+		t.Error(err, r.Violation)
+	}
+}
+
 func TestTwoVotersRegainTheirMajority(t *testing.T) {
 	for story, o := range map[string]Options{
 		"a power-on fails for good, and its target crashes and boots again": {Seed: 3016741, Nodes: 2, Duration: 30 * time.Second},
