@@ -104,6 +104,7 @@ func (all suspects) silent() []netip.AddrPort {
 // however many connections there are.
 func (d *director) watchAnswers() {
 	all := suspects{}
+	var before *table.Table // at the last look
 	for rest := unansweredEvery; ; {
 		if pause(d.ctx, rest); d.ctx.Err() != nil {
 			return
@@ -125,9 +126,11 @@ func (d *director) watchAnswers() {
 			continue
 		}
 		all.see(now, setOf(refused))
-		maps.DeleteFunc(all, func(server netip.AddrPort, _ *suspect) bool {
-			return !slices.ContainsFunc(t.Targets, func(to table.Target) bool { return to.Weight > 0 && t.Serves(to.Address, server) })
-		})
+		maps.DeleteFunc(all, func(server netip.AddrPort, _ *suspect) bool { return !hasSlots(t, server) })
+		if before != nil {
+			d.forgetAttempts(before, t, now)
+		}
+		before = t
 		if silent, old := all.silent(), d.silent.Load(); old == nil || !slices.Equal(*old, silent) {
 			d.unrouted.Store(nil)
 			if i := slices.IndexFunc(silent, func(at netip.AddrPort) bool { return all[at].unrouted.IsValid() }); i >= 0 {
@@ -137,6 +140,24 @@ func (d *director) watchAnswers() {
 			d.silent.Store(&silent)
 			signal(d.wake)
 		}
+	}
+}
+
+func hasSlots(t *table.Table, server netip.AddrPort) bool {
+	return slices.ContainsFunc(t.Targets, func(to table.Target) bool { return to.Weight > 0 && t.Serves(to.Address, server) })
+}
+
+// forgetAttempts drops the unanswered attempts at servers that were out of rotation at two looks, so none whose answer is
+// on its way. The kernel keeps one for two minutes, and passes a new connection from its port to the same server.
+func (d *director) forgetAttempts(before, t *table.Table, now map[netip.AddrPort]nft.Handshakes) {
+	out := slices.DeleteFunc(slices.Collect(maps.Keys(now)), func(server netip.AddrPort) bool {
+		return len(now[server].Waiting) == 0 || hasSlots(before, server) || hasSlots(t, server)
+	})
+	if len(out) == 0 {
+		return
+	}
+	if err := d.agent.nft.ForgetUnanswered(*t, out); err != nil {
+		d.agent.log.Warn("cannot forget unanswered connections", "resource", d.name, "error", err)
 	}
 }
 

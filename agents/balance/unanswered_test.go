@@ -123,3 +123,25 @@ func TestAClosedPortThatNoCheckAsksIsNamed(t *testing.T) {
 		t.Error("the service has seen the director's try")
 	}
 }
+
+func TestAnUnansweredAttemptDoesNotTieItsPortToARemovedServer(t *testing.T) {
+	n := newNetwork(t, false)
+	servers, params := n.three()
+	params["server"] = "nobody=" + netip.AddrPortFrom(n.ip("in", 99), 8080).String()
+	lb := newNode(t, newCluster(), params).start()
+	connects := func() bool {
+		return n.client.do(func() error {
+			dialer := net.Dialer{Timeout: 200 * time.Millisecond, LocalAddr: &net.TCPAddr{Port: 20000}} // in the client's own namespace
+			conn, err := dialer.Dial("tcp", netip.AddrPortFrom(n.virtual, 80).String())
+			if err != nil {
+				return err
+			}
+			return conn.Close()
+		}) == nil
+	}
+	if connects() {
+		t.Fatal("a client got through")
+	}
+	lb.reload("server", list(servers[0]))
+	eventually(t, "that port reaches the new server", connects)
+}

@@ -125,6 +125,14 @@ func (k *Kernel) Handshakes(t table.Table, more []netip.AddrPort, noRoute func(n
 	})
 }
 
+// ForgetUnanswered deletes the attempts to connect to some servers that have had no answer.
+func (k *Kernel) ForgetUnanswered(t table.Table, servers []netip.AddrPort) error {
+	return k.sweep(newBuilder(t).family, selection{statusDNAT, statusDNAT | statusReplied}, func(e entry) bool {
+		f, ours := flowOf(t, e)
+		return ours && e.opening && slices.Contains(servers, f.server)
+	})
+}
+
 // Cut ends the connections of servers that have no slots any more. The next datagram of a UDP
 // client goes to another server, and a TCP client gets a reset.
 func (k *Kernel) Cut(t table.Table, cuts []table.Cut) error {
