@@ -4,6 +4,8 @@ GO      ?= go
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
 # Aligning functions to 16 bytes, as on arm64, makes the binary for amd64 smaller.
 LDFLAGS  = -s -w -funcalign=16 -X github.com/holdfast-ha/holdfast/crm/cli.Version=$(VERSION)
+# So does less inlining, in packages whose speed no failover depends on.
+GCFLAGS  = $(foreach p,cli internal/adopt internal/importer/... internal/lab,-gcflags=./crm/$(p)=-l)
 TOOL     = $(GO) tool -modfile=tools.mod
 # nfpm has a module file of its own, so that only 'make dist' downloads it. It runs here, whatever GOARCH is.
 NFPM     = GOARCH= $(GO) tool -modfile=packaging/nfpm.mod nfpm
@@ -21,7 +23,7 @@ build: ## the binary for this machine, in bin/
 	$(GO) build -o bin/crm ./crm
 
 static: ## the binary that is shipped: static, stripped
-	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/crm ./crm
+	CGO_ENABLED=0 $(GO) build -trimpath $(GCFLAGS) -ldflags '$(LDFLAGS)' -o bin/crm ./crm
 	@size=$$(stat -c %s bin/crm); echo "static binary: $$((size / 1024 / 1024)) MB"; \
 	if command -v ldd >/dev/null && ldd bin/crm >/dev/null 2>&1; then echo "bin/crm is not static" >&2; exit 1; fi; \
 	if [ $$size -gt $$((40 * 1024 * 1024)) ]; then echo "bin/crm is larger than 40 MB" >&2; exit 1; fi
