@@ -24,9 +24,9 @@ const (
 	portsAtOnce = 32
 )
 
-// Unchecked returns the TCP port to which a server's clients are passed, and whether no check asks it. Of the
+// unaskedPort returns the TCP port to which a server's clients are passed, and whether no check asks it. Of the
 // ports of a server that has none of its own, that is the first, unless it begins a range.
-func (s Service) Unchecked(server Server) (netip.AddrPort, bool) {
+func (s Service) unaskedPort(server Server) (netip.AddrPort, bool) {
 	tcp := slices.IndexFunc(s.Listen, func(l Listen) bool { return l.Protocol == table.TCP })
 	if s.Method != table.NAT || tcp < 0 || server.Port == 0 && (tcp > 0 || s.Listen[0].First != s.Listen[0].Last) {
 		return netip.AddrPort{}, false
@@ -41,7 +41,7 @@ func (s Service) Unchecked(server Server) (netip.AddrPort, bool) {
 func (s Service) TrialChecks(servers []Server) []check.Check {
 	needed := false
 	for _, server := range servers {
-		at, unchecked := s.Unchecked(server)
+		at, unchecked := s.unaskedPort(server)
 		if !at.IsValid() {
 			return s.Checks
 		}
@@ -58,7 +58,7 @@ func (s Service) TrialChecks(servers []Server) []check.Check {
 func (d *director) noteUnchecked() {
 	var ports []netip.AddrPort
 	for _, s := range d.status.Servers {
-		if at, unchecked := d.service.Unchecked(s.Server); unchecked && s.InRotation && s.State != Failed {
+		if at, unchecked := d.service.unaskedPort(s.Server); unchecked && s.InRotation && s.State != Failed {
 			ports = append(ports, at)
 		}
 	}

@@ -101,7 +101,7 @@ func (all suspects) silent() []netip.AddrPort {
 }
 
 // watchAnswers keeps d.silent up to date. All directors together take at most a hundredth of a core for that,
-// however many connections there are.
+// however many connections there are. Trying the ports that no check asks comes on top.
 func (d *director) watchAnswers() {
 	all := suspects{}
 	var before *table.Table // at the last look

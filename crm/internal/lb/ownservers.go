@@ -31,19 +31,17 @@ func (e *Effects) ownServers(c change, s balance.Service, actions []policy.Actio
 			continue
 		}
 		node, port := c.without.nodeAt(server.Server), s.Target(server.Server).Port
-		stop := slices.IndexFunc(actions, func(a policy.Action) bool {
-			return a.Task == policy.TaskStop && a.Node == node && node != "" && listensOn(c.without.Find(state.BaseName(a.Resource)), port)
-		})
-		if stop < 0 {
+		resource := c.without.serving(actions, policy.TaskStop, node, port)
+		if resource == "" {
 			left++
 			continue
 		}
-		what := fmt.Sprintf("%s stops on %s", state.BaseName(actions[stop].Resource), node)
+		what := fmt.Sprintf("%s stops on %s", resource, node)
 		e.Resets = append(e.Resets, fmt.Sprintf("%s, which ends the connections of %s to %s and refuses new ones until a check notices; 'crm lb drain %[2]s %[3]s --wait' avoids that", what, c.oldID, server.Name))
 		gone = append(gone, what+", where it serves as "+server.Name)
 	}
 	comes := func(server balance.ServerStatus) bool { // by a restart or a move
-		return server.State != balance.Drained && c.with.listens(c.with.nodeAt(server.Server), s.Target(server.Server).Port, actions)
+		return server.State != balance.Drained && c.with.serving(actions, policy.TaskStart, c.with.nodeAt(server.Server), s.Target(server.Server).Port) != ""
 	}
 	if len(gone) > 0 && left == 0 && !slices.ContainsFunc(now.Servers, comes) {
 		e.Unserved = append(e.Unserved, fmt.Sprintf("%s is left without a server that serves: %s", c.id, strings.Join(gone, "; ")))
@@ -62,11 +60,17 @@ func (v View) nodeAt(server balance.Server) string {
 	return ""
 }
 
-// listens says whether some actions start a resource for a port on a node.
-func (o Outlook) listens(node string, port int, actions []policy.Action) bool {
-	return node != "" && slices.ContainsFunc(actions, func(a policy.Action) bool {
-		return a.Task == policy.TaskStart && a.Node == node && listensOn(o.Find(state.BaseName(a.Resource)), port)
-	})
+// serving names the resource for a port that some actions start or stop on a node, or is "".
+func (o Outlook) serving(actions []policy.Action, task, node string, port int) string {
+	if node == "" {
+		return ""
+	}
+	for _, a := range actions {
+		if name := state.BaseName(a.Resource); a.Task == task && a.Node == node && listensOn(o.Find(name), port) {
+			return name
+		}
+	}
+	return ""
 }
 
 // listensOn says whether a service names a port: in a check, in the name of its unit, or in its parameter port or ready.
