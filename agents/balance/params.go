@@ -124,7 +124,7 @@ func (r *reader) servers() {
 		if slices.ContainsFunc(r.Servers, func(o Server) bool { return o.Name == name }) {
 			r.Wrong("server", "%s is there twice; remove one, or give it another name", name)
 		} else if twin := r.twin(s); twin != "" {
-			r.Wrong("server", "%s and %s are both %s; list it once, with a higher weight", twin, name, s.Endpoint())
+			r.Wrong("server", "%s and %s are both %s; list it once, with a higher weight, or give each its own port", twin, name, s.Endpoint())
 		} else {
 			r.Servers = append(r.Servers, s)
 		}

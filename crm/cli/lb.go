@@ -76,6 +76,9 @@ func virtualServerText(vs api.VirtualServer, now time.Time) string {
 	text := fmt.Sprintf("%s  %s %s  %s  %s  %s", vs.Resource, vs.Address, strings.Join(vs.Listen, " "), vs.Method, where, summary)
 	rows := [][]string{{"", "SERVER", "ADDRESS", "WEIGHT", "STATE", "CONNECTIONS", ""}}
 	for _, s := range vs.Servers {
+		if vs.Director == "" && s.State == balance.Good {
+			s.State = balance.Unchecked
+		}
 		rows = append(rows, []string{"", s.Name, s.Endpoint(), strconv.Itoa(s.Weight), string(s.State), connectionsText(vs, s), serverRemark(s, now)})
 	}
 	if s := vs.Sorry; s != nil {

@@ -164,6 +164,8 @@ func (a *App) setServer(ctx context.Context, resource, server, verb string, req 
 		return exitf(ExitFailure, "%s may get connections as before: %s; repeat the command when 'crm lb %s' no longer says so", server, why, resource)
 	case verb == "drain" && undrainedGood(vs) < vs.Quorum:
 		a.note("note: do NOT STOP the drained servers: %s would fall below its quorum of %d, and fail; lower that first", resource, vs.Quorum)
+	case req.Weight != nil && *req.Weight == 0 && s.State == balance.Good && s.Connections > 0:
+		a.note("note: it still has %s; before you stop it: 'crm lb drain %s %s --wait'", plural(s.Connections, "connection"), resource, server)
 	case verb == "ready" && s.State == balance.Failed:
 		a.note("note: it gets no connections while it fails its checks: %s", s.Reason)
 	case verb == "ready" && s.Name == "" && vs.Clone != "":
@@ -266,7 +268,7 @@ func alsoUsing(all []api.VirtualServer, resource string, s balance.ServerStatus)
 	return commands
 }
 
-const otherUses = "Other virtual servers still use its address. Before you work on it: %s"
+const otherUses = "Other virtual servers still use its address. Before you work on that machine: %s"
 
 // noteOtherUses names the drains that a server needs besides this one. The drain stands whether that is known or not.
 func (a *App) noteOtherUses(ctx context.Context, resource, server string) {

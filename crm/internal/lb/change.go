@@ -340,7 +340,7 @@ func (e *Effects) overridden(when string, c change, members []balance.Server) {
 func restartResets(resource string, s balance.Service, members []balance.Server, settings map[string]balance.Setting) (texts []string) {
 	var drained, weighted []string
 	for _, m := range members {
-		if set := settings[m.Name]; set.Drained {
+		if set := settings[m.Name]; set.Drained && !set.Stopping {
 			drained = append(drained, m.Name)
 		} else if set.Weight != nil && *set.Weight != m.Weight {
 			weighted = append(weighted, m.Name)
