@@ -65,7 +65,7 @@ type Plan struct {
 	// Undrained name the drained servers that get connections again under another name, and those whose
 	// new weight is overridden by one that was set by hand.
 	Undrained []string `json:"undrained,omitempty"`
-	// Resets say which connections through virtual servers are ended.
+	// Resets say which connections through virtual servers are ended, and where an address loses its tracked service.
 	Resets []string `json:"resets,omitempty"`
 	// Deferred say what of a change waits for the end of a maintenance.
 	Deferred []string `json:"deferred,omitempty"`
@@ -274,6 +274,7 @@ func (s *Server) plan(from, to *state.State, now time.Time, quorum bool) (*Plan,
 	}
 	effects := lb.Compare(outlook(from, before.Plan.Placement, c, now), outlook(to, p.Placement, c, now), p.Actions)
 	p.Unserved, p.Undrained, p.Resets, p.Deferred = effects.Unserved, effects.Undrained, effects.Resets, effects.Deferred
+	p.Resets = append(p.Resets, stopsTested(from, p.Placement, p.Actions, now)...)
 	p.Blocked, p.adopted = blocked(after), effects.Adopted
 	p.awaitFencing(behindFailedFencing(to, after))
 	p.AfterPromotion, p.Renamed = s.afterPromotion(p, to, now, quorum), p.renames(from.Config.Policy, to.Config.Policy)

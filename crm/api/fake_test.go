@@ -291,7 +291,7 @@ func (f *fakeDaemon) AgentMetadata(_ context.Context, spec agents.Spec) (*agents
 	if spec.Type == "vip" {
 		return new(vip.Agent).Metadata(context.Background(), spec)
 	}
-	return &agents.Metadata{Name: spec.Type, Parameters: []agents.Parameter{{Name: "command", Required: true}}}, nil
+	return &agents.Metadata{Name: spec.Type, Parameters: []agents.Parameter{{Name: "command", Required: true}, {Name: "environment"}}}, nil
 }
 
 func (f *fakeDaemon) FenceMetadata(_ context.Context, name string) (*agents.Metadata, error) {

@@ -20,6 +20,7 @@ type forecast struct {
 	moves         []Movement
 	doubts        []string // what the nodes that would take over have said, or that they have not answered
 	balancing     lb.Effects
+	tested        []string // the stops of what a tracked script tests
 }
 
 func (s *Server) forecast(st *state.State, cmd state.Command, now time.Time) (f *forecast, err error) {
@@ -39,8 +40,9 @@ func (s *Server) forecast(st *state.State, cmd state.Command, now time.Time) (f 
 		}
 	}
 	f.moves = movements(f.before.Plan.Placement, f.after.Plan.Placement)
-	c := s.backend.Cluster()
-	f.balancing = lb.Compare(outlook(st, f.before.Plan.Placement, c, now), outlook(f.to, f.after.Plan.Placement, c, now), newActions(f.before, []*control.Decision{f.after}, nil))
+	c, actions := s.backend.Cluster(), newActions(f.before, []*control.Decision{f.after}, nil)
+	f.tested = stopsTested(st, f.after.Plan.Placement, actions, now)
+	f.balancing = lb.Compare(outlook(st, f.before.Plan.Placement, c, now), outlook(f.to, f.after.Plan.Placement, c, now), actions)
 	return f, nil
 }
 
@@ -71,6 +73,9 @@ func (s *Server) weigh(ctx context.Context, cmd state.Command, force bool) (*for
 		why = strings.Join(failedTests(f.to, f.moves), "; ")
 	}
 	if why == "" {
+		why = strings.Join(f.tested, "; ")
+	}
+	if why == "" {
 		why = s.leavesFailingServers(ctx, f)
 	}
 	if why == "" {
@@ -91,7 +96,7 @@ func (f *forecast) noted(answer any) any {
 	if c, ok := answer.(*Change); ok && c != nil && f != nil {
 		c.Notes = append(c.Notes, f.doubts...)
 		if !c.DryRun && c.Changed {
-			c.Resets = f.balancing.Resets
+			c.Resets = slices.Concat(f.balancing.Resets, f.tested)
 		}
 	}
 	return answer

@@ -43,8 +43,12 @@ func objectionsIn(st *state.State) (all []objection) {
 }
 
 // unservedAfter says which virtual server would move from a node where it serves to one whose firewall is
-// known to drop its clients, or from which no server passes its checks. It is "" if there is none.
+// known to drop its clients, or from which no server passes its checks; or which address would move to a service that
+// fails now. It is "" if there is none.
 func (s *Server) unservedAfter(ctx context.Context, st *state.State, from, to []policy.Placement, now time.Time) string {
+	if why := s.failsAfterHandover(ctx, st.Config.Policy, movements(from, to), now); why != "" {
+		return why
+	}
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
 	all, present := objectionsIn(st), byResource(from)

@@ -136,6 +136,15 @@ func (s *Server) knownServer(v lb.View, set *state.SetServer, inUse, configured 
 	if _, left := v.State.Settings.Servers[set.Resource][set.Server]; left || slices.Contains(names, set.Server) {
 		return nil
 	}
+	var at []string
+	for _, server := range inUse.Servers {
+		if server.Address.String() == set.Server {
+			at = append(at, server.Name+" ("+server.Endpoint()+")")
+		}
+	}
+	if len(at) > 1 {
+		return errorf(NoSuch, "%s has several servers at %s; name one of %s", set.Resource, set.Server, strings.Join(at, ", "))
+	}
 	// A name with another number is another server, which may have been removed.
 	if near := Nearest(set.Server, names); near != "" && strings.Trim(near, "0123456789") != strings.Trim(set.Server, "0123456789") {
 		return errorf(NoSuch, "%s has no server %s: did you mean %s?", set.Resource, set.Server, near)

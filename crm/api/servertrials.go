@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -27,7 +28,7 @@ func (s *Server) tryRotation(ctx context.Context, before, after lb.View, set *st
 		}
 	case !had && at >= 0 && len(was) > 0:
 		if why := s.allFail(ctx, before, set.Resource, service, is[at:at+1]); why != "" {
-			return errorf(Unsafe, "%s would get connections, and fails a check now (%s); repeat this when 'crm check %s' passes, or -F lets it in all the same", set.Server, why, set.Resource)
+			return errorf(Unsafe, "%s would get connections, and fails a check now (%s); repeat this when it is mended, or -F lets it in all the same", set.Server, why)
 		}
 	}
 	return nil
@@ -63,18 +64,24 @@ func inRotation(st balance.Status) (servers []balance.Server) {
 	return servers
 }
 
-// allFail has the director check some servers once. It returns a bad answer if each gives one, or else "".
+// allFail has the director check some servers once, and the nodes of a clone check its instances. It returns a bad
+// answer if each server gives one, or else "".
 func (s *Server) allFail(ctx context.Context, v lb.View, resource string, service balance.Service, servers []balance.Server) (why string) {
 	director := v.Director(resource)
-	if director == "" || v.Absence(director) != "" || len(service.Checks) == 0 || len(servers) == 0 || len(servers) > fewServers {
+	if director == "" || v.Absence(director) != "" || len(servers) == 0 || len(servers) > fewServers {
 		return ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, checkLimit)
 	defer cancel()
+	fromDirector := serverTrial(resource, director, service, servers)
+	trials := s.trialsOn(v.State, nil, service.Clone, fromDirector.servers...)
+	if fromDirector.checks != "" {
+		trials = append(trials, fromDirector)
+	}
 	failed := map[string]bool{}
-	for _, r := range s.try(ctx, serverTrial(resource, director, service, servers)) {
-		if r.Result == CheckFailed {
-			failed[r.Server], why = true, r.Server+": "+r.Answer
+	for _, r := range s.tryAll(ctx, trials) {
+		if server := cmp.Or(r.Server, r.Node); r.Result == CheckFailed {
+			failed[server], why = true, server+": "+r.Answer
 		}
 	}
 	if len(failed) < len(servers) {

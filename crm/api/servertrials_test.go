@@ -91,3 +91,22 @@ func TestAWeightEndsNoDrain(t *testing.T) {
 	change, err := c.SetServer(t.Context(), "lb", "a", "weight", ServerRequest{Weight: new(2)})
 	wantWords(t, "the answer", fmt.Sprint(change, err), "a stays drained")
 }
+
+func TestADrainAsksTheCloneOfAVirtualServerWithoutChecks(t *testing.T) {
+	f, c, text := withBalancer(t, "servers = app")
+	if err := commitText(t, f, c, strings.NewReplacer(`check "tcp" {}`, "", "clone {}", "clone {}\ncheck \"http\" {}").Replace(text)); err != nil {
+		t.Fatal(err)
+	}
+	f.failChecks("http", "n2")
+	_, err := c.SetServer(t.Context(), "lb", "n1", "drain", ServerRequest{})
+	wantWords(t, "the refusal", fmt.Sprint(err), "n2: refused")
+	if _, err := c.SetServer(t.Context(), "lb", "n2", "drain", ServerRequest{}); err != nil {
+		t.Error("the failing server:", err)
+	}
+}
+
+func TestAnAddressWithSeveralServersNamesThem(t *testing.T) {
+	_, c, _ := withBalancer(t, strings.Replace(twoServers, "10.0.1.2:80", "10.0.1.1:81", 1))
+	_, err := c.SetServer(t.Context(), "lb", "10.0.1.1", "drain", ServerRequest{})
+	wantWords(t, "the refusal", fmt.Sprint(err), "a (10.0.1.1:80), b (10.0.1.1:81)")
+}

@@ -12,7 +12,7 @@ import (
 )
 
 // stop stops a resource. A script is shown no plan, so a note tells it of nodes that lose their last fence device,
-// and of what the stop does to virtual servers.
+// and of what the stop does to virtual servers and tracked scripts.
 func (s *Server) stop(r *http.Request, rsc *policy.Resource, force bool) (any, error) {
 	cmd, note := state.Command{SetResource: &state.SetResource{Resource: rsc.ID, TargetRole: new("Stopped")}}, ""
 	if !force {
@@ -25,7 +25,7 @@ func (s *Server) stop(r *http.Request, rsc *policy.Resource, force bool) (any, e
 		if plan, err := s.preview(cmd); err == nil { // of an error the change itself tells
 			note = plan.ExposedText()
 		}
-	} else if len(lb.View{State: s.backend.State()}.VirtualServers()) > 0 && !dryRun(r) {
+	} else if st := s.backend.State(); len(lb.View{State: st}.VirtualServers())+len(nodeTests(st.Config.Policy)) > 0 && !dryRun(r) {
 		f, _ = s.weigh(r.Context(), cmd, true) // with force nothing is refused
 	}
 	if rsc.Class != "stonith" {

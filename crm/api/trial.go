@@ -1,9 +1,11 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"net/url"
+	"slices"
 	"sync"
 	"time"
 
@@ -46,10 +48,11 @@ func (s *Server) postTrial(r *http.Request) (any, error) {
 		return nil, s.noResource(name)
 	}
 	var trials []trial
+	scripts := precheck.Scripts(st, time.Now())
 	parts := standsFor(viewOf(st, s.backend.Cluster(), time.Now()), name)
 	state.EachResource(st.Config.Policy, func(part *policy.Resource) {
 		if parts[part.ID] {
-			trials = append(trials, s.resourceTrials(st, part)...)
+			trials = append(trials, s.resourceTrials(st, part, scripts[part.ID])...)
 			trials = append(trials, s.serverTrials(st, part)...)
 		}
 	})
@@ -58,6 +61,11 @@ func (s *Server) postTrial(r *http.Request) (any, error) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), checkLimit)
 	defer cancel()
+	return s.tryAll(ctx, trials), nil
+}
+
+// tryAll puts all questions at the same time.
+func (s *Server) tryAll(ctx context.Context, trials []trial) []CheckResult {
 	results := make([][]CheckResult, len(trials))
 	var asked sync.WaitGroup
 	for i, t := range trials {
@@ -68,11 +76,22 @@ func (s *Server) postTrial(r *http.Request) (any, error) {
 	for _, list := range results {
 		all = append(all, list...)
 	}
-	return all, nil
+	return all
 }
 
-// resourceTrials are the checks of a primitive on each node that runs it, or here if none does.
-func (s *Server) resourceTrials(st *state.State, r *policy.Resource) []trial {
+// trialsOn are the checks of a resource's parts on some members, as far as the parts run there.
+func (s *Server) trialsOn(st *state.State, scripts map[string]map[string]precheck.Script, resource string, nodes ...string) (trials []trial) {
+	for _, name := range sortedKeys(state.Descendants(state.FindResource(st.Config.Policy, resource))) {
+		if len(st.Instances(name)) > 0 {
+			trials = append(trials, s.resourceTrials(st, state.FindResource(st.Config.Policy, name), scripts[name])...)
+		}
+	}
+	return slices.DeleteFunc(trials, func(t trial) bool { return !slices.Contains(nodes, t.node) })
+}
+
+// resourceTrials are the checks of a primitive on each node that runs it, or here if none does. A tracker's
+// script, of which scripts has one for each node, takes the place of the check that reads its stored result.
+func (s *Server) resourceTrials(st *state.State, r *policy.Resource, scripts map[string]precheck.Script) []trial {
 	on := precheck.ChecksOn(st, r)
 	if len(st.Instances(r.ID)) == 0 {
 		for _, op := range r.Operations.List {
@@ -84,7 +103,11 @@ func (s *Server) resourceTrials(st *state.State, r *policy.Resource) []trial {
 	var trials []trial
 	for _, node := range sortedKeys(on) {
 		for _, op := range on[node] {
-			trials = append(trials, trial{resource: r.ID, node: node, checks: op.Check(), servers: []string{""}, targets: []check.Target{{}}})
+			checks := op.Check()
+			if scripts[node].ReportedBy(checks) {
+				checks = cmp.Or(scripts[node].Check(), checks)
+			}
+			trials = append(trials, trial{resource: r.ID, node: node, checks: checks, servers: []string{""}, targets: []check.Target{{}}})
 		}
 	}
 	return trials

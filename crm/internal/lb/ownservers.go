@@ -66,16 +66,16 @@ func (o Outlook) serving(actions []policy.Action, task, node string, port int) s
 		return ""
 	}
 	for _, a := range actions {
-		if name := state.BaseName(a.Resource); a.Task == task && a.Node == node && listensOn(o.Find(name), port) {
+		if name := state.BaseName(a.Resource); a.Task == task && a.Node == node && ListensOn(o.Find(name), port) {
 			return name
 		}
 	}
 	return ""
 }
 
-// listensOn says whether a service names a port: in a check, in the name of its unit, or in its parameter port or ready.
+// ListensOn says whether a service names a port: in a check, in the name of its unit, or in its parameter port or ready.
 // A command does not count, since it may be that of a client or a tracked script.
-func listensOn(r *policy.Resource, port int) bool {
+func ListensOn(r *policy.Resource, port int) bool {
 	if r == nil || Params(r) != nil || r.Type == "vip" {
 		return false
 	}

@@ -3,7 +3,6 @@ package precheck
 import (
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -16,9 +15,6 @@ import (
 //
 // Invariant: a change that only adds or alters trackers and virtual servers is refused if such a script passes on no
 // node, unless forced.
-
-// longestScript is the timeout, in seconds, beyond which nobody waits for a trial.
-const longestScript = 8
 
 // scriptTrial is the new script of an imported tracker.
 type scriptTrial struct {
@@ -49,11 +45,8 @@ func (r *Round) tryTrackedScripts(before, after *policy.Config, known func(resou
 				continue
 			}
 			env, old := trackerEnvironment(c.Agent, questions[i].Params), trackerEnvironment(c.Agent, known(questions[i].Resource, node))
-			timeout := strings.TrimSuffix(env["TIMEOUT"], "s")
-			seconds, _ := strconv.ParseFloat(timeout, 64)
-			script, ok := trackedScript(env, map[string]string{"timeout": timeout + "s", "interval": "1m"})
-			if ok && seconds <= longestScript && (env["SCRIPT"] != old["SCRIPT"] || env["RUN_AS"] != old["RUN_AS"] || env["TIMEOUT"] != old["TIMEOUT"]) {
-				r.Questions[node] = append(questions, Trial(name, check.Text(script), check.Target{}))
+			if script := Script(env).Check(); script != "" && (env["SCRIPT"] != old["SCRIPT"] || env["RUN_AS"] != old["RUN_AS"] || env["TIMEOUT"] != old["TIMEOUT"]) {
+				r.Questions[node] = append(questions, Trial(name, script, check.Target{}))
 			}
 		}
 		r.scriptTrials = append(r.scriptTrials, t)

@@ -1,0 +1,113 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// The stored result of a tracked script or of a clone's check lags behind the service. In a rolling update the node
+// that was just worked on still passes, so a command that hands an address to it runs them once.
+
+// handover is the move of a resource that depends on a test or clone, which runs on both nodes.
+type handover struct{ resource, needs, from, to string }
+
+// handovers are those among some moves.
+func handovers(c *policy.Config, moves []Movement) (out []handover) {
+	if len(moves) == 0 {
+		return nil
+	}
+	add := func(resource, needs string) {
+		parts := state.Descendants(state.FindResource(c, resource))
+		for _, m := range moves {
+			if parts[m.Resource] && len(m.From) == 1 && len(m.To) == 1 && m.From[0].Node != m.To[0].Node {
+				out = append(out, handover{resource, needs, m.From[0].Node, m.To[0].Node})
+				return
+			}
+		}
+	}
+	tests, clones := nodeTests(c), map[string]bool{}
+	for _, top := range c.Resources {
+		clones[top.ID] = top.Kind == policy.Clone
+	}
+	for _, t := range tests {
+		add(t.resource, t.name)
+		delete(clones, cloneOf(c, t.name))
+	}
+	for _, tie := range state.Ties(c) {
+		if clones[tie.With] && !tie.Apart {
+			add(tie.Resource, tie.With)
+		}
+	}
+	return out
+}
+
+// failsAfterHandover says that a resource would go to a node where what it needs fails now, from one where
+// that passes, or is "". Only scripts and checks that are in force are run.
+func (s *Server) failsAfterHandover(ctx context.Context, c *policy.Config, moves []Movement, now time.Time) string {
+	all := handovers(c, moves)
+	if len(all) == 0 {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, checkLimit)
+	defer cancel()
+	st := s.backend.State()
+	scripts, known := precheck.Scripts(st, now), map[arrival][]CheckResult{}
+	failures := func(at arrival) []CheckResult {
+		if _, asked := known[at]; !asked {
+			results := s.tryAll(ctx, s.trialsOn(st, scripts, at.resource, at.node))
+			known[at] = slices.DeleteFunc(results, func(r CheckResult) bool { return r.Result != CheckFailed })
+		}
+		return known[at]
+	}
+	for _, h := range all { // the old node last: leaving a hung service must not wait for its check
+		if there := failures(arrival{h.needs, h.to}); len(there) > 0 && len(failures(arrival{h.needs, h.from})) == 0 {
+			return fmt.Sprintf("%s may not serve on %s: %s fails there now: %s", h.resource, h.to, there[0].Resource, discreet(st, []string{there[0].Answer}))
+		}
+	}
+	return ""
+}
+
+// stopsTested names the managed resources that stay on a node while a service stops there which their tracked script
+// seems to test. They serve nobody until the script has failed often enough. placement is the one after the actions.
+func stopsTested(st *state.State, placement []policy.Placement, actions []policy.Action, now time.Time) (out []string) {
+	c := st.Config.Policy
+	tests := nodeTests(c)
+	if len(tests) == 0 {
+		return nil
+	}
+	scripts := precheck.Scripts(st, now)
+	managed := slices.DeleteFunc(slices.Clone(placement), func(p policy.Placement) bool { return p.Unmanaged })
+	for _, t := range tests {
+		nodes, parts := activeNodes(st, managed, t.resource), withVirtualServers(c, t.resource)
+		for _, a := range actions {
+			name, script := state.BaseName(a.Resource), scripts[t.name][a.Node]
+			if a.Task != policy.TaskStop || !slices.Contains(nodes, a.Node) || script == nil || scripts[name] != nil || parts[name] {
+				continue
+			}
+			if r := state.FindResource(c, name); r != nil && r.Kind == policy.Primitive && script.Tests(r) {
+				out = append(out, testedStop(st, t, name, a.Node, actions))
+			}
+		}
+	}
+	return out
+}
+
+// testedStop advises a move only if the service goes on somewhere.
+func testedStop(st *state.State, t nodeTest, service, node string, actions []policy.Action) string {
+	left := st.Instances(service)
+	for _, a := range actions {
+		if a.Task == policy.TaskStop && state.BaseName(a.Resource) == service {
+			delete(left, a.Node)
+		}
+	}
+	if len(left) == 0 {
+		return fmt.Sprintf("%s stops wherever it runs, and %s seems to test it: %s may serve nobody until it is back", service, t.name, t.resource)
+	}
+	return fmt.Sprintf("%s stops on %s, and %s seems to test it: %s stays there until the script has noticed; to move it first: 'crm resource ban %[4]s %[2]s'", service, node, t.name, t.resource)
+}
