@@ -59,7 +59,7 @@ type ServerStatus struct {
 	// Uncounted says that it may have connections from before the takeover, which are not counted.
 	Uncounted bool `json:"uncounted,omitempty"`
 
-	// Silent says that the director passes TCP connections on to it and sees no answer.
+	// Silent says that the director passes connections on to it and sees no answer.
 	Silent bool `json:"silent,omitempty"`
 }
 

@@ -82,7 +82,7 @@ func (in *inspection) traceChecks(server Server) {
 		}
 		from, to := netip.AddrPortFrom(in.layout.attached[own].Addr(), unnamed(host).Port()), netip.AddrPortFrom(host, uint16(at.Port))
 		p := passage{listen: Listen{Protocol: table.TCP}, virtual: to, server: to}
-		if c.Kind == check.DNS {
+		if c.ByUDP() {
 			p.listen.Protocol = table.UDP
 		}
 		question := nft.Packet{

@@ -137,3 +137,24 @@ func TestAdviceOnUnevenShares(t *testing.T) {
 		}
 	}
 }
+
+func TestATrialAsksThePortsThatNoCheckAsks(t *testing.T) {
+	for _, c := range [][4]string{
+		{"udp:53", "a=10.0.1.1:5300", "http port=8080", "http udp"},
+		{"udp:53 tcp:53", "a=10.0.1.1", "http port=8080", "http tcp udp"},
+		{"udp:53 tcp:53", "a=10.0.1.1", "udp", "udp tcp"},
+		{"udp:53", "a=10.0.1.1", "dns name=example.org", "dns"},
+		{"udp:53", "a=10.0.1.1", "exec command=true", "exec"},
+		{"udp:5000-5010", "a=10.0.1.1", "tcp port=22", "tcp"},
+		{"tcp:80 udp:443", "a=10.0.1.1", "http", "http"},
+	} {
+		s, problems := Parse(map[string]string{"address": "10.0.0.100", "listen": c[0], "server": c[1], "checks": c[2]})
+		var kinds []string
+		for _, one := range s.TrialChecks(s.Servers) {
+			kinds = append(kinds, string(one.Kind))
+		}
+		if got := strings.Join(kinds, " "); got != c[3] || len(problems) > 0 {
+			t.Errorf("%q: got %s, %v", c, got, problems)
+		}
+	}
+}

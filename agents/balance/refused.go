@@ -32,26 +32,51 @@ func (s Service) unaskedPort(server Server) (netip.AddrPort, bool) {
 		return netip.AddrPort{}, false
 	}
 	port := s.Target(server).Port
-	asks := func(c check.Check) bool { return c.Kind != check.Exec && (c.Port == 0 || c.Port == port) }
+	asks := func(c check.Check) bool {
+		return c.Kind != check.Exec && c.Kind != check.UDP && (c.Port == 0 || c.Port == port)
+	}
 	return netip.AddrPortFrom(server.Address, uint16(port)), !slices.ContainsFunc(s.Checks, asks)
 }
 
 // TrialChecks are the checks for a single trial of some servers: the service's, and then a connection
-// to their own ports if none asks those.
+// or an empty datagram to their own ports if none asks those.
 func (s Service) TrialChecks(servers []Server) []check.Check {
-	needed := false
+	var text string
+	if s.lacksTCPCheck(servers) {
+		text = "tcp;"
+	}
+	if s.lacksUDPCheck(servers) {
+		text += "udp one-way=true timeout=500ms"
+	}
+	more, _ := check.Parse(text) // of constants
+	return slices.Concat(s.Checks, more)
+}
+
+func (s Service) lacksTCPCheck(servers []Server) (lacks bool) {
 	for _, server := range servers {
 		at, unchecked := s.unaskedPort(server)
 		if !at.IsValid() {
-			return s.Checks
+			return false
 		}
-		needed = needed || unchecked
+		lacks = lacks || unchecked
 	}
-	if !needed {
-		return s.Checks
+	return lacks
+}
+
+// lacksUDPCheck reports whether the servers get UDP at the ports of their targets, and no check may ask there by UDP.
+func (s Service) lacksUDPCheck(servers []Server) (lacks bool) {
+	for _, server := range servers {
+		port := s.Target(server).Port
+		leads := func(l Listen) bool {
+			return l.Protocol == table.UDP && (server.Port != 0 || l.First == l.Last && int(l.First) == port)
+		}
+		if s.Method != table.NAT || !slices.ContainsFunc(s.Listen, leads) {
+			return false
+		}
+		asks := func(c check.Check) bool { return c.Kind == check.Exec || c.ByUDP() && (c.Port == 0 || c.Port == port) }
+		lacks = lacks || !slices.ContainsFunc(s.Checks, asks)
 	}
-	connect, _ := check.Parse("tcp") // a constant
-	return slices.Concat(s.Checks, connect)
+	return lacks
 }
 
 // noteUnchecked tells watchAnswers which ports to try.

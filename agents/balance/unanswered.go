@@ -20,7 +20,7 @@ import (
 // admits only the checks. Connection tracking shows that, as connections whose first packet gets no answer.
 // The director's own lack of a route to the clients has the same effect. So has a closed port that no check asks; see refused.go.
 //
-// Invariant: a server that has answered any connection since is not named. It stays in rotation either way, since
+// Invariant: a server that has answered any connection of that protocol since is not named. It stays in rotation either way, since
 // only further connections can show that it is mended.
 
 const (
@@ -40,6 +40,14 @@ type suspect struct {
 	hung     clients    // those that were so at two looks, up to fewestHung
 	unrouted netip.Addr // one of them to which the director has no route
 	refusals int        // looks in a row at which it has refused the director
+	udp      bool       // it is about UDP, for which an answer by TCP says nothing
+}
+
+func (s *suspect) clearedBy(h nft.Handshakes) bool {
+	if s.udp {
+		return h.AnswersUDP
+	}
+	return slices.ContainsFunc(h.Answered, func(client netip.AddrPort) bool { return !s.answered[client] })
 }
 
 func (s *suspect) refuses() bool { return s.refusals >= fewestRefusals }
@@ -50,13 +58,7 @@ type suspects map[netip.AddrPort]*suspect
 // see takes in the tracked connections of the servers that have unanswered ones, or had, or have just refused one.
 func (all suspects) see(now map[netip.AddrPort]nft.Handshakes, refused map[netip.AddrPort]bool) {
 	for server, s := range all {
-		for _, client := range now[server].Answered {
-			if !s.answered[client] {
-				delete(all, server)
-				break
-			}
-		}
-		if len(now[server].Waiting) == 0 && len(s.hung) < fewestHung && !refused[server] {
+		if s.clearedBy(now[server]) || len(now[server].Waiting) == 0 && len(s.hung) < fewestHung && !refused[server] {
 			delete(all, server)
 		}
 	}
@@ -66,7 +68,7 @@ func (all suspects) see(now map[netip.AddrPort]nft.Handshakes, refused map[netip
 			continue
 		}
 		if s == nil {
-			s = &suspect{answered: setOf(h.Answered), hung: clients{}}
+			s = &suspect{answered: setOf(h.Answered), hung: clients{}, udp: h.OwesUDP}
 			if all[server] = s; len(h.Answered) > 0 {
 				s.old = waiting
 			}
@@ -200,6 +202,9 @@ func (d *director) unanswered() (text string, all bool) {
 		cause = `the server's port refuses connections, and no check asks that port; add a check "tcp"`
 	} else if d.service.Return == table.Route {
 		cause = "a server's route to the clients must lead through this group's address, and its firewall must admit them"
+	}
+	if slices.ContainsFunc(d.service.Listen, func(l Listen) bool { return l.Protocol == table.UDP }) && !d.refused.Load() {
+		cause += "; with UDP it must answer from the address and port that were asked"
 	}
 	return fmt.Sprintf("the clients that go to %s get no answer: %s ('crm lb drain %s %s' takes it out)", plain.Few(names, 4), cause, d.name, names[0]), all
 }

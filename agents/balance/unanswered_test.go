@@ -145,3 +145,33 @@ func TestAnUnansweredAttemptDoesNotTieItsPortToARemovedServer(t *testing.T) {
 	lb.reload("server", list(servers[0]))
 	eventually(t, "that port reaches the new server", connects)
 }
+
+func TestAServerThatAloneAnswersNoDatagramIsNamed(t *testing.T) {
+	n := newNetwork(t, false)
+	servers, params := n.three("listen", "udp:80")
+	at := netip.AddrPortFrom(n.ip("in", 11), 8081)
+	params["server"] = list(servers[1]) + " mute=" + at.String()
+	var mute net.PacketConn
+	n.servers.must(func() (err error) { mute, err = net.ListenPacket("udp", at.String()); return err })
+	defer mute.Close()
+	lb := newNode(t, newCluster(), params).start()
+	for range 60 {
+		n.client.must(func() error {
+			conn, err := net.Dial("udp", netip.AddrPortFrom(n.virtual, 80).String())
+			if err == nil {
+				t.Cleanup(func() { conn.Close() })
+				_, err = conn.Write([]byte("?"))
+			}
+			return err
+		})
+	}
+	eventually(t, "the agent tells of it", func() bool { return len(lb.agent.Silent()["lb"]) > 0 })
+	if r := lb.expect(agents.Monitor, agents.Degraded); !strings.Contains(r.Reason, "go to mute get no answer") {
+		t.Errorf("the monitor says %q", r.Reason)
+	}
+	_, client, err := mute.ReadFrom(make([]byte, 1))
+	must(t, err)
+	_, err = mute.WriteTo([]byte("!"), client)
+	must(t, err)
+	eventually(t, "that is over", func() bool { return len(lb.agent.Silent()) == 0 })
+}

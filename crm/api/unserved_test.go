@@ -501,3 +501,17 @@ func TestAPlanTellsOfACloneThatHasYetToListen(t *testing.T) {
 	}
 	wantWords(t, "the plan", fmt.Sprint(plan.Resets), "until green-clone passes the checks", "in an earlier change")
 }
+
+func TestAPlanSaysWhyAClonesNodesAreNotEnough(t *testing.T) {
+	_, c, text := withBalancer(t, "servers = app")
+	for edit, want := range map[[2]string]string{
+		{"servers =", "quorum = 3\nservers ="}: "its quorum is 3, and its servers are 2",
+		{"10.0.0.100", "fd00::100"}:            "n1 has the address 10.0.1.11, of another family",
+	} {
+		plan, err := c.Plan(t.Context(), document(strings.Replace(text, edit[0], edit[1], 1)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantWords(t, edit[1], fmt.Sprint(plan.Undrained, plan.Unserved), want)
+	}
+}

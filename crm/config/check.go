@@ -69,7 +69,7 @@ func checkArgumentText(b *block, name string) string {
 			return length.String()
 		}
 		return text
-	case "tls", "insecure":
+	case "tls", "insecure", "hex", "one-way":
 		if b.isTrue(name) {
 			return "true"
 		}
@@ -105,8 +105,8 @@ func (d *decoder) checkOperations(b *block, r *policy.Resource) {
 		switch {
 		case !ok:
 			continue
-		case c.Kind == check.TCP && c.Port == 0:
-			d.errorf(inner.head(), "Missing argument", `a check "tcp" needs a port, for example port = 5432`)
+		case (c.Kind == check.TCP || c.Kind == check.UDP) && c.Port == 0:
+			d.errorf(inner.head(), "Missing argument", "a check %q needs a port, for example port = 5432", c.Kind)
 		case !d.promotable && (role != "" || onFail == "demote"):
 			d.errorf(inner.head(), "Not promotable", "role and on-fail = \"demote\" are for promotable resources, and %q is none", r.ID)
 		case role == "Unpromoted" && onFail == "demote":

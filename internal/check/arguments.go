@@ -24,12 +24,13 @@ type Problem struct {
 
 // Kinds lists the kinds of checks.
 func Kinds() []string {
-	return []string{string(TCP), string(HTTP), string(DNS), string(SMTP), string(Exec)}
+	return []string{string(TCP), string(UDP), string(HTTP), string(DNS), string(SMTP), string(Exec)}
 }
 
 // ArgumentNames lists the arguments that a kind takes.
 func ArgumentNames(kind Kind) []string {
 	own := map[Kind][]string{
+		UDP:  {"send", "expect", "hex", "one-way"},
 		HTTP: {"path", "host", "tls", "ca-file", "insecure", "status", "body"},
 		DNS:  {"name", "type", "expect"},
 		SMTP: {"helo"},
@@ -55,6 +56,8 @@ func New(kind Kind, args map[string]string) (Check, []Problem) {
 	r.place(&c)
 	r.rule(&c)
 	switch kind {
+	case UDP:
+		r.udp(&c)
 	case HTTP:
 		r.http(&c)
 	case DNS:

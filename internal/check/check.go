@@ -11,6 +11,7 @@ type Kind string
 // The kinds of checks.
 const (
 	TCP  Kind = "tcp"
+	UDP  Kind = "udp"
 	HTTP Kind = "http"
 	DNS  Kind = "dns"
 	SMTP Kind = "smtp"
@@ -41,8 +42,11 @@ type Check struct {
 	tls, insecure                   bool
 	status                          []span
 
-	name, record, expect string // dns
+	name, record, expect string // dns; expect also for udp
 	helo                 string // smtp
+
+	send   string // udp
+	oneWay bool
 
 	argv []string // exec
 	user string

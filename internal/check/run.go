@@ -86,6 +86,8 @@ func (c Check) ask(ctx context.Context, t Target) (string, error) {
 		return c.askHTTP(ctx, t)
 	case DNS:
 		return c.askDNS(ctx, t)
+	case UDP:
+		return c.askUDP(ctx, t)
 	case SMTP:
 		return c.askSMTP(ctx, t)
 	case Exec:

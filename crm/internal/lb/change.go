@@ -207,6 +207,9 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 	if c.old.Sticky && s.Sticky && before.Good > 0 && !maps.Equal(shares(before), shares(after)) {
 		e.Undrained = append(e.Undrained, when+c.id+" is sticky: with this change some clients get another server from their next connection on")
 	}
+	if s.Quorum > c.old.Quorum && s.Quorum > len(members) && !unplaced {
+		e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s is degraded: its quorum is %d, and its servers are %d", when, c.id, s.Quorum, len(members)))
+	}
 	e.overridden(when, c, members)
 	for _, server := range after.Servers {
 		switch was := formerly[server.Name]; {
@@ -317,7 +320,11 @@ func (c change) cloneStops(actions []policy.Action) string {
 	case now.Fallback != "" || len(stopping) == 0:
 		return ""
 	case all:
-		return fmt.Sprintf("%s has no server until %s has started again: it stops at once on all nodes that serve, which ends their connections", c.id, c.old.Clone)
+		text := fmt.Sprintf("%s has no server until %s has started again: it stops at once on all nodes that serve, which ends their connections", c.id, c.old.Clone)
+		if now.Quorum > 0 && now.Good >= now.Quorum {
+			text += "; " + c.id + " loses its quorum by that, so it fails and is recovered like any resource"
+		}
+		return text
 	}
 	return fmt.Sprintf("%s stops on %s, which ends the connections of %s there; 'crm lb drain %[3]s %[4]s --wait' lets them finish first", c.old.Clone, strings.Join(stopping, ", "), c.oldID, stopping[0])
 }
@@ -444,6 +451,8 @@ func unserved(resource string, s balance.Service, st balance.Status) string {
 	var reasons []string
 	for _, server := range st.Servers[:min(len(st.Servers), most)] {
 		switch {
+		case server.Address.Is4() != s.Address.Is4():
+			reasons = append(reasons, fmt.Sprintf("%s has the address %s, of another family than %s", server.Name, server.Address, s.Address))
 		case server.State == balance.Failed:
 			reasons = append(reasons, server.Name+" has failed")
 		case server.State == balance.Unchecked && server.Weight > 0:

@@ -40,7 +40,7 @@ func TestChangedVirtualServersAreTried(t *testing.T) {
 		"the good one has no weight":      {changes: params{"server": "a=10.0.1.1:8080*0 b=10.0.1.2:8081"}, want: "refused"},
 		"a wrong port that no check asks": {changes: params{"checks": apart, "server": "a=10.0.1.1:8081 b=10.0.1.2:8081"}, want: "refused"},
 		"the same on one":                 {changes: params{"checks": apart, "server": "a=10.0.1.1:8080 b=10.0.1.2:8081"}, want: "warned"},
-		"the same with UDP":               {changes: params{"checks": apart, "server": "a=10.0.1.1:8081", "listen": "udp:53"}, want: "tried"},
+		"the same with UDP":               {changes: params{"checks": apart, "server": "a=10.0.1.1:8081", "listen": "udp:53"}, want: "refused"},
 		"a wrong sorry server":            {changes: params{"sorry": "10.0.1.3:8081"}, want: "warned"},
 		"a good sorry server":             {changes: params{"sorry": "10.0.1.3:8080"}, want: "tried"},
 		"a good check":                    {changes: params{"checks": "http path=/health interval=1s"}, want: "tried"},

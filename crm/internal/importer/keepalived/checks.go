@@ -18,7 +18,7 @@ var checkers = map[string]struct {
 	retry int
 }{
 	"TCP_CHECK": {check.TCP, 1}, "HTTP_GET": {check.HTTP, 1}, "SSL_GET": {check.HTTP, 1}, "SMTP_CHECK": {check.SMTP, 1},
-	"DNS_CHECK": {check.DNS, 3}, "MISC_CHECK": {check.Exec, 0}, "PING_CHECK": {check.Exec, 1},
+	"DNS_CHECK": {check.DNS, 3}, "MISC_CHECK": {check.Exec, 0}, "PING_CHECK": {check.Exec, 1}, "UDP_CHECK": {check.UDP, 1},
 }
 
 const pingCommand = `/bin/sh -c 'ping -c 1 "$CHECK_ADDRESS"'`
@@ -113,6 +113,8 @@ func (t *translator) question(b *block, c checker, url *statement) {
 		if b.values()["name"] == "." {
 			t.remark(c.statement, `name = "example.org"`, "DNS_CHECK: the answer must hold a record now. Ask a server that does not recurse for a name of its own:")
 		}
+	case "UDP_CHECK":
+		t.udpQuestion(b, c)
 	case "PING_CHECK":
 		b.setText("command", pingCommand)
 	case "MISC_CHECK":

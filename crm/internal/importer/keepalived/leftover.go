@@ -29,7 +29,7 @@ var advice = []struct{ keywords, text, write string }{
 	{"digest", "a check compares no digest. Name a text that the page has", `body = "TEXT"`},
 	{"regex regex_options", "a check looks for a plain text", `body = "TEXT"`},
 	{"track_file vrrp_track_file track_bfd bfd_instance", "write a vrrp_script that asks instead, and import again", ""},
-	{"FILE_CHECK BFD_CHECK UDP_CHECK", "a program can ask instead", `check "exec" { command = "/PATH" }`},
+	{"FILE_CHECK BFD_CHECK", "a program can ask instead", `check "exec" { command = "/PATH" }`},
 	{"alpha", "a server that has no verdict yet gets no connections while another one is good, but does get them while none is", ""},
 	{"misc_dynamic", "any exit code but 0 is a failure now. A script can set weights", "crm lb weight RESOURCE SERVER WEIGHT"},
 	{"inhibit_on_failure sorry_server_inhibit", "the connections of a failed server are reset. For planned work, drain it", "crm lb drain RESOURCE SERVER"},
