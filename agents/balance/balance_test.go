@@ -385,6 +385,22 @@ func TestQuorum(t *testing.T) {
 	}
 }
 
+func TestAMistypedChangeLosesNoQuorum(t *testing.T) {
+	n := newNetwork(t, false)
+	servers, params := n.three("checks", quickCheck, "quorum", "3")
+	lb := newNode(t, newCluster(), params).start()
+	lb.await(Good, Good, Good)
+	lb.reload("checks", "tcp port=9 interval=500ms")
+	lb.await(Failed, Failed, Failed)
+	lb.expect(agents.Monitor, agents.Degraded)
+	lb.reload("checks", quickCheck)
+	lb.await(Good, Good, Good)
+	lb.reload("sticky", "true")
+	servers[2].sick()
+	lb.await(Good, Good, Failed)
+	lb.expect(agents.Monitor, agents.ErrGeneric)
+}
+
 func TestServersOfAClone(t *testing.T) {
 	n, cluster := newNetwork(t, false), newCluster()
 	servers, params := n.three("server", "", "servers", "web", "port", "8080")

@@ -31,6 +31,7 @@ func (d *director) describe() Status {
 // The resource fails when it loses its quorum, not because it lacks it. After the recovery it starts
 // below the quorum, from the verdicts in the log, and is only degraded until it has reached the quorum
 // again. So an outage of the servers costs one restart or move, and the checks keep running.
+// After a reload it has to reach the quorum anew, since no other node would mend a mistyped server or check.
 func (d *director) health() agents.Result {
 	st := d.status
 	count := fmt.Sprintf("%d of %d servers are good", st.Good, len(st.Servers))
@@ -90,9 +91,20 @@ func (d *director) monitored() agents.Result {
 	return result
 }
 
+// hasQuorum reports whether enough servers are good by the present checks.
+func (d *director) hasQuorum() bool {
+	good := d.status.Good
+	for _, s := range d.status.Servers {
+		if s.State != Failed && d.findings[s.Name].outdated && len(d.service.Checks) > 0 {
+			good--
+		}
+	}
+	return good >= d.status.Quorum
+}
+
 // noteHealth has the monitor run when its result would change.
 func (d *director) noteHealth() {
-	d.quorate = d.quorate || d.status.Good >= d.status.Quorum
+	d.quorate = d.quorate || d.hasQuorum()
 	result := d.health()
 	unanswered, all := d.unanswered()
 	d.noteSilent(all)

@@ -159,10 +159,7 @@ func (r *resource) reload(s Service) agents.Result {
 		d.instances = nil
 		defer d.judge.forgetAway()
 	}
-	if s.Quorum > d.service.Quorum { // no server was lost
-		d.quorate = false
-	}
-	d.service = s
+	d.service, d.quorate = s, false
 	if err := d.enforce(); err != nil {
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}

@@ -110,3 +110,12 @@ func TestAnAddressWithSeveralServersNamesThem(t *testing.T) {
 	_, err := c.SetServer(t.Context(), "lb", "10.0.1.1", "drain", ServerRequest{})
 	wantWords(t, "the refusal", fmt.Sprint(err), "a (10.0.1.1:80), b (10.0.1.1:81)")
 }
+
+func TestTheQuorumNeedsAServerBlockThatAResourceServes(t *testing.T) {
+	f, c, text := withBalancer(t, strings.NewReplacer(".1:", ".11:", ".2:", ".12:").Replace(twoServers)+"\nquorum = 2", "b")
+	if err := commitText(t, f, c, strings.NewReplacer(`check "tcp" {}`, "", "clone {}", "clone {}\ncheck \"http\" {}").Replace(text)); err != nil {
+		t.Fatal(err)
+	}
+	_, err := c.Resource(t.Context(), "app", "ban", ResourceRequest{Node: "n2"}, false)
+	wantWords(t, "the refusal", fmt.Sprint(err), "below its quorum of 2 servers, so it fails")
+}

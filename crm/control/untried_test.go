@@ -300,6 +300,20 @@ func TestTheThresholdOfANewcomer(t *testing.T) {
 	}
 }
 
+func TestAVirtualServerThatHasStartedMovesItsGroup(t *testing.T) {
+	w := three(t, 9, cluster())
+	home, next, lb := w.on("a"), cluster(), primitive("new")
+	lb.Class, lb.Provider, lb.Type = agents.BuiltIn, "", state.VirtualServerType
+	lb.Meta = []policy.NVSet{{ID: "threshold", Pairs: []policy.Pair{{Name: "migration-threshold", Value: "1"}}}}
+	next.Resources[1].Children = append(next.Resources[1].Children, lb)
+	w.configure(next)
+	w.run(2 * time.Second)
+	w.crash("new")
+	if w.run(10 * time.Second); w.on("a") == home || w.on("new") == "" {
+		w.fail("g is on %q; %s", w.on("a"), w.blockedText())
+	}
+}
+
 // configure applies a configuration as the daemon does.
 func (w *world) configure(next *policy.Config) {
 	set := &state.SetConfig{Base: w.s.Config.Version, Policy: next}

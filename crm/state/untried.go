@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -264,9 +265,13 @@ func (t *transition) tried(instance, node string, begun bool) {
 }
 
 // triedInVain notes a failure. A trial that is not over begins anew with the next start. It ends if a start fails
-// after the resource has run on another node without a failure: then the fault is this node's.
+// after the resource has run on another node without a failure: then the fault is this node's. It also ends if a running
+// virtual server fails, which a mistake in its parameters would only have degraded.
 func (t *transition) triedInVain(instance, node, task string) {
 	t.updateUntried(instance, func(u *Untried) bool {
+		if r := FindResource(t.s.Config.Policy, u.Resource); u.Node == node && task == policy.TaskMonitor && r != nil && r.Class == agents.BuiltIn && r.Type == VirtualServerType {
+			return true
+		}
 		elsewhere := u.Node != "" && u.Node != node
 		untested := u.Changed && u.Tied != "" && u.Node == "" && task == policy.TaskMonitor // a probe, before any start with the new parameters
 		if !elsewhere && !untested {

@@ -190,7 +190,7 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 	if LosesLastServer(before, after) && !unplaced {
 		e.Unserved = append(e.Unserved, when+unserved(c.id, s, after))
 	} else if losesQuorum(before, after) && !unplaced {
-		e.Unserved = append(e.Unserved, fmt.Sprintf("%s%s falls below its quorum of %d servers, so it fails and is recovered like any resource: lower the quorum first", when, c.id, s.Quorum))
+		e.Unserved = append(e.Unserved, when+belowQuorum(c.id, s, s.Clone != "" && s.Clone == c.old.Clone))
 	}
 	if silent := c.without.Silent(c.oldID); s.Return == c.old.Return && LeavesOnlySilent(silent, before, after) {
 		e.Unserved = append(e.Unserved, fmt.Sprintf("%s%s would have only servers that answer no client (%s)", when, c.id, strings.Join(silent, ", ")))
@@ -415,10 +415,19 @@ func LosesLastServer(before, after balance.Status) bool {
 	return after.Fallback != "" && (before.Fallback == "" || before.Fallback == balance.Keep && after.Fallback != balance.Keep)
 }
 
-// losesQuorum reports whether a director would fail for lack of servers. A quorum that is raised only degrades it.
+// losesQuorum reports whether servers that the quorum needs are gone. A quorum that is raised does not count.
 func losesQuorum(before, after balance.Status) bool {
 	left := slices.DeleteFunc(slices.Clone(after.Servers), func(s balance.ServerStatus) bool { return s.State == balance.Failed })
 	return before.Good >= before.Quorum && after.Quorum <= before.Quorum && len(left) < after.Quorum
+}
+
+// belowQuorum says what follows. Servers that stop fail a virtual server, and a change of its own only degrades it.
+func belowQuorum(resource string, s balance.Service, serversStop bool) string {
+	effect := "is degraded"
+	if serversStop {
+		effect = "fails and is recovered like any resource"
+	}
+	return fmt.Sprintf("%s falls below its quorum of %d servers, so it %s: lower the quorum first", resource, s.Quorum, effect)
 }
 
 // Silent are the addresses of the servers that answer no client, as the director of a virtual server has told.

@@ -45,7 +45,20 @@ func (e *Effects) ownServers(c change, s balance.Service, actions []policy.Actio
 	}
 	if len(gone) > 0 && left == 0 && !slices.ContainsFunc(now.Servers, comes) {
 		e.Unserved = append(e.Unserved, fmt.Sprintf("%s is left without a server that serves: %s", c.id, strings.Join(gone, "; ")))
+	} else if now.Good >= s.Quorum && c.staying(s, now, actions) < s.Quorum {
+		e.Unserved = append(e.Unserved, belowQuorum(c.id, s, true))
 	}
+}
+
+// staying counts the servers, drained ones too, that have not failed and whose resource does not stop for good.
+func (c change) staying(s balance.Service, now balance.Status, actions []policy.Action) (n int) {
+	for _, server := range now.Servers {
+		node, port := c.without.nodeAt(server.Server), s.Target(server.Server).Port
+		if server.State != balance.Failed && (c.without.serving(actions, policy.TaskStop, node, port) == "" || c.with.serving(actions, policy.TaskStart, node, port) != "") {
+			n++
+		}
+	}
+	return n
 }
 
 // nodeAt is the node that has a server's address on one of its links, or "".

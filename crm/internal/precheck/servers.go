@@ -21,8 +21,8 @@ import (
 // servers or the weights of a running one change, its director tries the checks first.
 //
 // Invariant: a change is refused, unless forced, if the virtual server has a server for new
-// connections now and would have none that passes. If the change may also mend the servers, or
-// the way to them, it is a warning.
+// connections now and would have none that passes, or has its quorum and would not.
+// If the change may also mend the servers, or the way to them, it is a warning.
 
 // serverTrial is a changed virtual server whose checks are tried on its director.
 type serverTrial struct {
@@ -32,6 +32,7 @@ type serverTrial struct {
 	service        balance.Service
 	members        []balance.Server
 	serves         bool           // it has a server for new connections now
+	quorate        bool           // it has enough good servers now for its new quorum
 	asked          []check.Check  // the service's, and then a connection if no check asks a new port
 	answers        []check.Answer // by member and then by check
 }
@@ -66,7 +67,10 @@ func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]
 		default:
 			return
 		}
-		t.serves = runs && old.Decide(v.Members(old), v.Settings(res.ID), v.Verdicts(res.ID)).Fallback == ""
+		if runs {
+			now := old.Decide(v.Members(old), v.Settings(res.ID), v.Verdicts(res.ID))
+			t.serves, t.quorate = now.Fallback == "", now.Good >= s.Quorum
+		}
 		if t.asked = s.Checks; moved {
 			t.asked = s.TrialChecks(t.members)
 		}
@@ -129,11 +133,14 @@ func (r *Round) failedServers() []Finding {
 		}
 		f := Finding{Resource: t.resource, Nodes: []string{t.node}, Text: strings.Join(texts, "; "), check: t.at}
 		settings := lb.View{State: r.state, Now: r.now}.Settings(t.resource)
-		if t.service.Decide(t.members, settings, verdicts).Fallback != "" {
-			f.Text += "; no good server would be left for new connections"
-			if t.serves && !slices.ContainsFunc(r.order, func(name string) bool { return r.mayMend(r.cases[name], t) }) {
-				f.Weight = Lack
-			}
+		harms := false
+		if then := t.service.Decide(t.members, settings, verdicts); then.Fallback != "" {
+			f.Text, harms = f.Text+"; no good server would be left for new connections", t.serves
+		} else if then.Good < then.Quorum {
+			f.Text, harms = fmt.Sprintf("%s; it would be below its quorum of %d", f.Text, then.Quorum), t.quorate
+		}
+		if harms && !slices.ContainsFunc(r.order, func(name string) bool { return r.mayMend(r.cases[name], t) }) {
+			f.Weight = Lack
 		}
 		out = append(out, f)
 	}

@@ -37,6 +37,7 @@ func TestChangedVirtualServersAreTried(t *testing.T) {
 		"a wrong path":                    {changes: params{"checks": typo}, want: "refused"},
 		"a wrong port on all":             {changes: params{"server": "a=10.0.1.1:8081 b=10.0.1.2:8081"}, want: "refused"},
 		"a wrong port on one":             {changes: params{"server": "a=10.0.1.1:8080 b=10.0.1.2:8081"}, want: "warned"},
+		"the quorum needs that one":       {changes: params{"server": "a=10.0.1.1:8080 b=10.0.1.2:8081", "quorum": "2"}, want: "refused"},
 		"the good one has no weight":      {changes: params{"server": "a=10.0.1.1:8080*0 b=10.0.1.2:8081"}, want: "refused"},
 		"a wrong port that no check asks": {changes: params{"checks": apart, "server": "a=10.0.1.1:8081 b=10.0.1.2:8081"}, want: "refused"},
 		"the same on one":                 {changes: params{"checks": apart, "server": "a=10.0.1.1:8080 b=10.0.1.2:8081"}, want: "warned"},
