@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -265,13 +264,9 @@ func (t *transition) tried(instance, node string, begun bool) {
 }
 
 // triedInVain notes a failure. A trial that is not over begins anew with the next start. It ends if a start fails
-// after the resource has run on another node without a failure: then the fault is this node's. It also ends if a running
-// virtual server fails, which a mistake in its parameters would only have degraded.
+// after the resource has run on another node without a failure: then the fault is this node's.
 func (t *transition) triedInVain(instance, node, task string) {
 	t.updateUntried(instance, func(u *Untried) bool {
-		if r := FindResource(t.s.Config.Policy, u.Resource); u.Node == node && task == policy.TaskMonitor && r != nil && r.Class == agents.BuiltIn && r.Type == VirtualServerType {
-			return true
-		}
 		elsewhere := u.Node != "" && u.Node != node
 		untested := u.Changed && u.Tied != "" && u.Node == "" && task == policy.TaskMonitor // a probe, before any start with the new parameters
 		if !elsewhere && !untested {
@@ -307,7 +302,8 @@ func (t *transition) passed(u Untried) bool {
 // FailingApart names what is kept apart from an existing resource and has failed before its trial was over.
 func (s *State) FailingApart() map[string]bool { return s.failedUntried(true) }
 
-// failedUntried names what is tied to an existing resource and has failed before its trial was over.
+// failedUntried names what is tied to an existing resource and has failed before its trial was over. The
+// monitor of a virtual server does not count: a mistake in its parameters would only have degraded it.
 func (s *State) failedUntried(apart bool) map[string]bool {
 	if len(s.Untried) == 0 {
 		return nil
@@ -315,7 +311,7 @@ func (s *State) failedUntried(apart bool) map[string]bool {
 	failedOn := map[string][]string{}
 	for node, n := range s.Nodes {
 		for instance, h := range n.History {
-			if _, hasFailed := h.Records[lastFailureID(instance)]; hasFailed {
+			if r, hasFailed := h.Records[lastFailureID(instance)]; hasFailed && (h.Type != VirtualServerType || r.IntervalMS == 0) {
 				failedOn[BaseName(instance)] = append(failedOn[BaseName(instance)], node)
 			}
 		}
