@@ -43,7 +43,7 @@ func objectionsIn(st *state.State) (all []objection) {
 }
 
 // unservedAfter says which virtual server would move from a node where it serves to one whose firewall is
-// known to drop its clients, or from which no server passes its checks; or which address would move to a service that
+// known to drop its clients, or from which too few servers pass their checks; or which address would move to a service that
 // fails now. It is "" if there is none.
 func (s *Server) unservedAfter(ctx context.Context, st *state.State, from, to []policy.Placement, now time.Time) string {
 	if why := s.failsAfterHandover(ctx, st.Config.Policy, movements(from, to), now); why != "" {
@@ -65,8 +65,8 @@ func (s *Server) unservedAfter(ctx context.Context, st *state.State, from, to []
 		if why := round.Drops(); why != "" {
 			return at.resource + " would not serve on " + at.node + ": " + why
 		}
-		if why := round.NonePasses(); why != "" {
-			return at.resource + " would not serve on " + at.node + ", which reaches no good server: " + discreet(st, []string{why})
+		if why := round.TooFewPass(); why != "" {
+			return at.resource + " would not serve on " + at.node + ", which reaches too few good servers: " + discreet(st, []string{why})
 		}
 	}
 	return ""

@@ -119,3 +119,29 @@ func TestTheQuorumNeedsAServerBlockThatAResourceServes(t *testing.T) {
 	_, err := c.Resource(t.Context(), "app", "ban", ResourceRequest{Node: "n2"}, false)
 	wantWords(t, "the refusal", fmt.Sprint(err), "below its quorum of 2 servers, so it fails")
 }
+
+func TestAnAddressChangesInBothPlaces(t *testing.T) {
+	f, c, text := withBalancer(t, twoServers)
+	text += `resource "vip" "ip" { ip = "10.0.0.100" }`
+	for _, step := range [][2]string{
+		{text, "<nil>"},
+		{strings.Replace(text, `100" }`, `101" }`, 1), "lb balances 10.0.0.100, which no vip brings"},
+		{strings.Replace(text, ".100", ".101", 1), "lb balances 10.0.0.101, which no vip brings"},
+		{strings.ReplaceAll(text, ".100", ".101"), "<nil>"},
+	} {
+		wantWords(t, "the change", fmt.Sprint(commitText(t, f, c, step[0])), step[1])
+	}
+}
+
+func TestAllBackupsTryTheChecks(t *testing.T) {
+	f, c, text := withBalancer(t, twoServers+"\nprefers = { n1 = 100 }")
+	f.must(t, state.Command{SetVerdicts: &state.SetVerdicts{Resource: "lb", Node: "n1", Verdicts: map[string]state.Verdict{"a": {Good: true}}}})
+	f.failChecks("tcp", "n2")
+	all := document(text)
+	all.All = true
+	plan, err := c.Plan(t.Context(), all)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantWords(t, "the findings", fmt.Sprint(plan.Diagnostics), "n2: as the director it would reach too few")
+}

@@ -436,6 +436,7 @@ resource "vip" "front" {
 	if plan, err := c.Plan(t.Context(), typo); err != nil || !strings.Contains(fmt.Sprint(plan.Resets), "lb no longer takes connections at 10.0.0.100 tcp:80") {
 		t.Errorf("%+v, %v", plan, err)
 	}
+	typo.Force = true
 	if _, err := c.Commit(t.Context(), typo); err != nil {
 		t.Fatal(err)
 	}
@@ -505,7 +506,7 @@ func TestAPlanTellsOfACloneThatHasYetToListen(t *testing.T) {
 func TestAPlanSaysWhyAClonesNodesAreNotEnough(t *testing.T) {
 	_, c, text := withBalancer(t, "servers = app")
 	for edit, want := range map[[2]string]string{
-		{"servers =", "quorum = 3\nservers ="}: "its quorum is 3, and its servers are 2",
+		{"servers =", "quorum = 3\nservers ="}: "its quorum is 3, and it can reach 2",
 		{"10.0.0.100", "fd00::100"}:            "n1 has the address 10.0.1.11, of another family",
 	} {
 		plan, err := c.Plan(t.Context(), document(strings.Replace(text, edit[0], edit[1], 1)))

@@ -128,7 +128,7 @@ func certificateHint(err error) error {
 	case errors.As(err, &name):
 		return fmt.Errorf("%v; set host to a name of the certificate", name)
 	case errors.As(err, &authority):
-		return errors.New("the certificate's authority is unknown; set ca-file")
+		return errors.New("the certificate's authority is unknown; set ca-file to a file that has it")
 	case errors.As(err, &tls.RecordHeaderError{}):
 		return errors.New("the server does not speak TLS on this port")
 	}

@@ -60,7 +60,7 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 		s, ok := with.service(r)
 		if !ok || len(with.Nodes[r.ID]) == 0 {
 			if ok && len(without.Nodes[r.ID]) > 0 && without.addressStays(s, actions) {
-				e.Resets = append(e.Resets, r.ID+" stops while its address stays, which resets its connections and refuses new ones")
+				e.Resets = append(e.Resets, r.ID+" stops while its address stays, which resets its connections and refuses new ones, unless a service of that node has the port")
 			}
 			return
 		}
@@ -72,6 +72,9 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 		e.add("", c, s)
 		if why := with.LeftBehind(r.ID, s.Address.String()); why != "" && without.LeftBehind(id, old.Address.String()) == "" {
 			e.Unserved = append(e.Unserved, why)
+		}
+		if !with.Unmanaged[r.ID] && without.brings(old) && !with.brings(s) {
+			e.Unserved = append(e.Unserved, fmt.Sprintf("%s balances %s, which no vip brings: change its address and the vip together", r.ID, s.Address))
 		}
 		stops := func(a policy.Action) bool { return a.Task == policy.TaskStop && a.Resource == id }
 		if stopped := slices.ContainsFunc(actions, stops); stopped && id != r.ID {
@@ -135,6 +138,11 @@ func (o Outlook) LeftBehind(id, address string) (why string) {
 		}
 	})
 	return why
+}
+
+// brings reports whether a resource of the configuration has the virtual address.
+func (v View) brings(s balance.Service) bool {
+	return slices.Contains(AddressesOf(&policy.Resource{Children: v.State.Config.Policy.Resources}), s.Address.String())
 }
 
 // addressStays reports whether a resource has the virtual address, and no action stops it. The node then
@@ -207,8 +215,8 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 	if c.old.Sticky && s.Sticky && before.Good > 0 && !maps.Equal(shares(before), shares(after)) {
 		e.Undrained = append(e.Undrained, when+c.id+" is sticky: with this change some clients get another server from their next connection on")
 	}
-	if s.Quorum > c.old.Quorum && s.Quorum > len(members) && !unplaced {
-		e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s is degraded: its quorum is %d, and its servers are %d", when, c.id, s.Quorum, len(members)))
+	if s.Quorum > c.old.Quorum && s.Quorum > notFailed(after) && !unplaced {
+		e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s is degraded: its quorum is %d, and it can reach %d", when, c.id, s.Quorum, notFailed(after)))
 	}
 	e.overridden(when, c, members)
 	for _, server := range after.Servers {
@@ -417,8 +425,11 @@ func LosesLastServer(before, after balance.Status) bool {
 
 // losesQuorum reports whether servers that the quorum needs are gone. A quorum that is raised does not count.
 func losesQuorum(before, after balance.Status) bool {
-	left := slices.DeleteFunc(slices.Clone(after.Servers), func(s balance.ServerStatus) bool { return s.State == balance.Failed })
-	return before.Good >= before.Quorum && after.Quorum <= before.Quorum && len(left) < after.Quorum
+	return before.Good >= before.Quorum && after.Quorum <= before.Quorum && notFailed(after) < after.Quorum
+}
+
+func notFailed(st balance.Status) int {
+	return len(slices.DeleteFunc(slices.Clone(st.Servers), func(s balance.ServerStatus) bool { return s.State == balance.Failed }))
 }
 
 // belowQuorum says what follows. Servers that stop fail a virtual server, and a change of its own only degrades it.

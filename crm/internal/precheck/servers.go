@@ -7,8 +7,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"syscall"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/internal/lb"
@@ -209,59 +207,6 @@ type badServers struct {
 
 func (b *badServers) add(name string, a check.Answer) {
 	b.names, b.first = append(b.names, name), cmp.Or(b.first, a.String())
-}
-
-// Arriving is a round that has a node try a virtual server's checks on the servers that are good now, before it
-// becomes the director. It asks nothing if a server may be on a node of the cluster, where the move can change it, or if an
-// address brings routes.
-func Arriving(st *state.State, now time.Time, addresses map[string][]string, resource, node string) *Round {
-	r := &Round{Questions: map[string][]Question{}, state: st, now: now}
-	v := lb.View{State: st, Addresses: addresses, Now: now}
-	s, ok := lb.Service(state.FindResource(st.Config.Policy, resource))
-	if !ok || len(s.Checks) == 0 || s.Clone != "" {
-		return r
-	}
-	own, routed := ownAddresses(st.Config.Policy, addresses), false
-	state.EachResource(st.Config.Policy, func(res *policy.Resource) {
-		for _, set := range res.Params {
-			routed = routed || slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == "routes" })
-		}
-	})
-	verdicts := v.Verdicts(resource)
-	good := slices.DeleteFunc(slices.Clone(v.Members(s)), func(m balance.Server) bool { return !verdicts[m.Name].Good })
-	if routed || len(good) == 0 || slices.ContainsFunc(good, func(m balance.Server) bool { return own[m.Address.String()] }) {
-		return r
-	}
-	r.serverTrials = []*serverTrial{{resource: resource, node: node, service: s, members: good, asked: s.Checks}}
-	r.Questions[node] = []Question{Trial(resource, check.Text(s.Checks...), targetsOf(s, good)...)}
-	return r
-}
-
-// NonePasses tells of the answers to [Arriving] if every server has failed, and is "" otherwise.
-func (r *Round) NonePasses() string {
-	for _, t := range r.serverTrials {
-		verdicts, texts := t.verdicts()
-		if !t.awaitsAddress(r.state.Config.Policy) && !slices.Contains(slices.Collect(maps.Values(verdicts)), balance.Verdict{Good: true}) {
-			return strings.Join(texts, "; ")
-		}
-	}
-	return ""
-}
-
-// awaitsAddress reports whether the node has no route to the servers, and an address of the cluster is in their network.
-func (t *serverTrial) awaitsAddress(c *policy.Config) (found bool) {
-	if !slices.ContainsFunc(t.answers, func(a check.Answer) bool { return strings.Contains(a.Text, syscall.ENETUNREACH.Error()) }) {
-		return false
-	}
-	state.EachResource(c, func(res *policy.Resource) {
-		for _, set := range res.Params {
-			for _, p := range set.Pairs {
-				network, err := netip.ParsePrefix(p.Value)
-				found = found || p.Name == "ip" && err == nil && slices.ContainsFunc(t.members, func(m balance.Server) bool { return network.Contains(m.Address) })
-			}
-		}
-	})
-	return found
 }
 
 // ownAddresses are those of the nodes and of a configuration's resources.

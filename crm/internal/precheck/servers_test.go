@@ -87,33 +87,38 @@ func TestChangedVirtualServersAreTried(t *testing.T) {
 
 func TestANewDirectorTriesTheGoodServers(t *testing.T) {
 	for name, c := range map[string]struct {
-		second  string
-		answers []check.Answer
-		refused bool
+		second, quorum string
+		answers        []check.Answer
+		refused        bool
 	}{
-		"none passes":       {"10.0.1.2", []check.Answer{{}, {}}, true},
-		"one passes":        {"10.0.1.2", []check.Answer{{}, {OK: true}}, false},
-		"it gave no answer": {"10.0.1.2", []check.Answer{}, false},
-		"one is on a node":  {"10.0.1.9", nil, false},
+		"none passes":            {"10.0.1.2", "0", []check.Answer{{}, {}}, true},
+		"one passes":             {"10.0.1.2", "0", []check.Answer{{}, {OK: true}}, false},
+		"two are needed":         {"10.0.1.2", "2", []check.Answer{{}, {OK: true}}, true},
+		"there is no quorum now": {"10.0.1.2", "3", []check.Answer{{}, {OK: true}}, false},
+		"it gave no answer":      {"10.0.1.2", "0", []check.Answer{}, false},
+		"one is on a node":       {"10.0.1.9", "0", []check.Answer{{}, {}}, true},
+		"one has a vip":          {"10.0.1.50", "0", nil, false},
 	} {
 		set := policy.NVSet{Pairs: []policy.Pair{
 			{Name: "address", Value: "10.0.0.100"},
 			{Name: "listen", Value: "tcp:80"},
 			{Name: "checks", Value: "tcp"},
+			{Name: "quorum", Value: c.quorum},
 			{Name: "server", Value: "a=10.0.1.1 b=" + c.second + " down=10.0.1.3"},
 		}}
 		st := state.New()
 		st.Config.Policy = &policy.Config{Resources: []policy.Resource{
 			{ID: "lb", Kind: policy.Primitive, Class: agents.BuiltIn, Type: state.VirtualServerType, Params: []policy.NVSet{set}},
+			{ID: "ip", Kind: policy.Primitive, Class: agents.BuiltIn, Type: "vip", Params: []policy.NVSet{{Pairs: []policy.Pair{{Name: "ip", Value: "10.0.1.50"}}}}},
 		}}
 		st.Verdicts = map[string]map[string]state.Verdict{"lb": {"a": {Good: true}, "b": {Good: true}, "down": {}}}
 		r := Arriving(st, time.Now(), map[string][]string{"n1": {"10.0.1.9:7000"}}, "lb", "n2")
-		if asked := r.Questions["n2"]; (asked != nil) != (c.answers != nil) || asked != nil && asked[0].Params["targets"] != "10.0.1.1:80 10.0.1.2:80" {
+		if asked := r.Questions["n2"]; (asked != nil) != (c.answers != nil) || asked != nil && asked[0].Params["targets"] != "10.0.1.1:80 "+c.second+":80" {
 			t.Fatalf("%s: %+v", name, asked)
 		} else if asked != nil {
 			r.Take("n2", []Answer{{Checks: c.answers}})
 		}
-		if got := r.NonePasses(); (got != "") != c.refused {
+		if got := r.TooFewPass(); (got != "") != c.refused {
 			t.Errorf("%s: %q", name, got)
 		}
 	}
