@@ -56,6 +56,7 @@ type Agent struct {
 	resources map[string]*resource
 	checks    map[string]int  // the number of checks of each virtual server that runs
 	handOvers []chan struct{} // each is closed when what follows a stop has ended
+	lookouts  []*lookout      // lookForAnswers runs while there is one
 	listening bool            // to the events of nftables
 }
 

@@ -50,7 +50,7 @@ type director struct {
 
 	finishing map[string]bool // the failed servers that keep their connections for a drain, by name
 
-	quorate bool   // the quorum has been reached since the start
+	quorate bool   // the quorum has been reached since the start or the last reload
 	ailing  bool   // the last monitor did not find it well
 	told    string // the last health that the watch was told of
 }
@@ -72,7 +72,7 @@ func (r *resource) direct(s Service, m memo) *director {
 		d.guard, d.guarded, r.resumed = r.resumed, m.Table.Listen, nil
 	}
 	r.agent.background(d.run)
-	r.agent.background(d.watchAnswers)
+	d.watchAnswers()
 	r.agent.background(func() { d.record(d.ctx) })
 	return d
 }

@@ -102,49 +102,6 @@ func (all suspects) silent() []netip.AddrPort {
 	})
 }
 
-// watchAnswers keeps d.silent up to date. All directors together take at most a hundredth of a core for that,
-// however many connections there are. Trying the ports that no check asks comes on top.
-func (d *director) watchAnswers() {
-	all := suspects{}
-	var before *table.Table // at the last look
-	for rest := unansweredEvery; ; {
-		if pause(d.ctx, rest); d.ctx.Err() != nil {
-			return
-		}
-		t := d.resource.applied.Load()
-		if t == nil || t.Method != table.NAT {
-			continue
-		}
-		var refused []netip.AddrPort
-		if ports := d.unchecked.Load(); ports != nil {
-			refused = refusing(d.ctx, *ports)
-		}
-		var now map[netip.AddrPort]nft.Handshakes
-		var err error
-		cost := threadTime(func() {
-			now, err = d.agent.nft.Handshakes(*t, append(slices.Collect(maps.Keys(all)), refused...), noRoute)
-		})
-		if rest = max(unansweredEvery, 100*cost*time.Duration(d.agent.directors())); err != nil { // 'crm lb' tells of that
-			continue
-		}
-		all.see(now, setOf(refused))
-		maps.DeleteFunc(all, func(server netip.AddrPort, _ *suspect) bool { return !hasSlots(t, server) })
-		if before != nil {
-			d.forgetAttempts(before, t, now)
-		}
-		before = t
-		if silent, old := all.silent(), d.silent.Load(); old == nil || !slices.Equal(*old, silent) {
-			d.unrouted.Store(nil)
-			if i := slices.IndexFunc(silent, func(at netip.AddrPort) bool { return all[at].unrouted.IsValid() }); i >= 0 {
-				d.unrouted.Store(new(all[silent[i]].unrouted))
-			}
-			d.refused.Store(slices.ContainsFunc(silent, func(at netip.AddrPort) bool { return all[at].refuses() }))
-			d.silent.Store(&silent)
-			signal(d.wake)
-		}
-	}
-}
-
 func hasSlots(t *table.Table, server netip.AddrPort) bool {
 	return slices.ContainsFunc(t.Targets, func(to table.Target) bool { return to.Weight > 0 && t.Serves(to.Address, server) })
 }
@@ -166,12 +123,6 @@ func (d *director) forgetAttempts(before, t *table.Table, now map[netip.AddrPort
 func noRoute(to netip.Addr) bool {
 	_, err := netlink.RouteGet(to.AsSlice())
 	return isUnreachable(err)
-}
-
-func (a *Agent) directors() int {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return len(a.checks)
 }
 
 // isSilent says whether a server gets connections and answers none.

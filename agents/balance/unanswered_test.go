@@ -175,3 +175,32 @@ func TestAServerThatAloneAnswersNoDatagramIsNamed(t *testing.T) {
 	must(t, err)
 	eventually(t, "that is over", func() bool { return len(lb.agent.Silent()) == 0 })
 }
+
+func TestOneLookTellsVirtualServersApart(t *testing.T) {
+	n := newNetwork(t, false)
+	_, params := n.three()
+	lb := newNode(t, newCluster(), params).start()
+	nobody := netip.AddrPortFrom(n.ip("in", 99), 8080).String()
+	other := request("other", map[string]string{"address": params["address"], "listen": "tcp:81", "server": "nobody=" + nobody})
+	run := func(action agents.Action) {
+		other.Action = action
+		if r := lb.agent.Run(t.Context(), other); r.Code != agents.OK {
+			t.Fatal(r)
+		}
+	}
+	run(agents.Start)
+	defer run(agents.Stop)
+	n.reaches("tcp", 80, "a b c")
+	for range fewestHung {
+		if n.client.do(func() error {
+			_, err := net.DialTimeout("tcp", netip.AddrPortFrom(n.virtual, 81).String(), 50*time.Millisecond)
+			return err
+		}) == nil {
+			t.Fatal("a client got through")
+		}
+	}
+	eventually(t, "the agent tells of it", func() bool { return len(lb.agent.Silent()) > 0 })
+	if got := lb.agent.Silent(); len(got) != 1 || strings.Join(got["other"], " ") != nobody {
+		t.Errorf("got %v", got)
+	}
+}

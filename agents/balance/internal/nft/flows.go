@@ -89,51 +89,6 @@ func (k *Kernel) Count(t table.Table, other []table.Listen) (table.Census, error
 	return census, err
 }
 
-// Handshakes are the clients of one server's tracked connections.
-type Handshakes struct {
-	Waiting, Answered []netip.AddrPort
-	Unrouted          netip.Addr // a client that waits because the director cannot pass the answer on
-
-	// Answered are only those of TCP. These say that some of Waiting are UDP flows, or that it has answered such a flow.
-	OwesUDP, AnswersUDP bool
-}
-
-// Handshakes returns those of each server that has yet to answer a connection, and of some more. While there is no such
-// server, the kernel passes on next to nothing of TCP. An answer does not count if this machine has no route to its client.
-func (k *Kernel) Handshakes(t table.Table, more []netip.AddrPort, noRoute func(netip.Addr) bool) (map[netip.AddrPort]Handshakes, error) {
-	found, family, udp := map[netip.AddrPort]Handshakes{}, newBuilder(t).family, newDatagrams()
-	for _, server := range more {
-		found[server] = Handshakes{}
-	}
-	err := k.sweep(family, selection{statusDNAT, statusDNAT | statusAssured}, func(e entry) bool {
-		if f, ours := flowOf(t, e); ours && (e.opening || e.halfOpen && noRoute(f.client.Addr())) {
-			h := found[f.server]
-			if h.Waiting = append(h.Waiting, f.client); e.halfOpen {
-				h.Unrouted = f.client.Addr()
-			}
-			found[f.server] = h
-		} else if ours && f.protocol == table.UDP && e.status&statusReplied == 0 {
-			udp.unanswered = append(udp.unanswered, f)
-		}
-		return false
-	})
-	if err != nil || len(found)+len(udp.unanswered) == 0 {
-		return nil, err
-	}
-	err = k.sweep(family, selection{statusDNAT | statusReplied, statusDNAT | statusReplied}, func(e entry) bool {
-		f, ours := flowOf(t, e)
-		if ours && f.protocol == table.UDP {
-			udp.answered(f)
-		} else if h, wanted := found[f.server]; ours && wanted && !(e.halfOpen && noRoute(f.client.Addr())) {
-			h.Answered = append(h.Answered, f.client)
-			found[f.server] = h
-		}
-		return false
-	})
-	udp.addTo(found)
-	return found, err
-}
-
 // ForgetUnanswered deletes the attempts to connect to some servers that have had no answer.
 func (k *Kernel) ForgetUnanswered(t table.Table, servers []netip.AddrPort) error {
 	return k.sweep(newBuilder(t).family, selection{statusDNAT, statusDNAT | statusReplied}, func(e entry) bool {
