@@ -236,6 +236,7 @@ func (a *Agent) Status(ctx context.Context, resource string) (Status, error) {
 		census, err := a.kernel(t.Method).Count(t, a.formerPorts(t)) // a large table takes a while, and must not delay changes
 		st.count(t, census.Open)
 		st.countByServer(census.Other)
+		st.markAnswered(t, census.Answered)
 		st.Displaced = census.Displaced
 		return st, err
 	}
@@ -255,6 +256,14 @@ func (st *Status) count(t table.Table, connections map[netip.AddrPort]int) {
 			st.Sorry.Connections += n
 		} else if !known && n > 0 {
 			st.Removed = append(st.Removed, Remnant{actual.String(), n})
+		}
+	}
+}
+
+func (st *Status) markAnswered(t table.Table, answered map[netip.AddrPort]bool) {
+	for actual := range answered {
+		for i, server := range st.Servers {
+			st.Servers[i].Answered = server.Answered || t.Serves(server.addrPort(), actual)
 		}
 	}
 }

@@ -59,6 +59,9 @@ type ServerStatus struct {
 	// Uncounted says that it may have connections from before the takeover, which are not counted.
 	Uncounted bool `json:"uncounted,omitempty"`
 
+	// Answered says that it has answered a connection that the director still tracks. It is known only with "nat".
+	Answered bool `json:"answered,omitempty"`
+
 	// Silent says that the director passes connections on to it and sees no answer.
 	Silent bool `json:"silent,omitempty"`
 }

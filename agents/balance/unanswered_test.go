@@ -169,6 +169,9 @@ func TestAServerThatAloneAnswersNoDatagramIsNamed(t *testing.T) {
 	if r := lb.expect(agents.Monitor, agents.Degraded); !strings.Contains(r.Reason, "go to mute get no answer") {
 		t.Errorf("the monitor says %q", r.Reason)
 	}
+	if st := lb.status(); !st.Servers[0].Answered || st.Servers[1].Answered {
+		t.Errorf("the status is %+v", st)
+	}
 	_, client, err := mute.ReadFrom(make([]byte, 1))
 	must(t, err)
 	_, err = mute.WriteTo([]byte("!"), client)

@@ -47,11 +47,15 @@ func (s *Server) postServer(r *http.Request) (any, error) {
 	if after.State, err = imagine(v.State, cmd, v.Now); err != nil {
 		return nil, err
 	}
+	var doubt string
 	if !req.Force {
 		if err := refuseLastServer(v, after, set, service, configured); err != nil {
 			return nil, err
 		}
 		if err := s.tryRotation(r.Context(), v, after, set, service); err != nil {
+			return nil, err
+		}
+		if doubt, err = s.leavesUnproven(r.Context(), v, after, set, service); err != nil {
 			return nil, err
 		}
 	}
@@ -71,7 +75,7 @@ func (s *Server) postServer(r *http.Request) (any, error) {
 	if set.Weight != nil && v.State.Settings.Servers[set.Resource][set.Server].Drain.Holds(v.Now) {
 		return withNote(answer, set.Server+" stays drained"), err
 	}
-	return answer, err
+	return withNote(answer, doubt), err
 }
 
 // refuseLastServer refuses a setting that leaves no server, now or once a change that waits has been made.

@@ -155,6 +155,7 @@ func (a *App) setServer(ctx context.Context, resource, server, verb string, req 
 	if err := a.show(c, func() string { return sentence(c.Text) }); err != nil {
 		return err
 	}
+	a.tellNotes(c)
 	switch {
 	case err != nil:
 		return err

@@ -218,6 +218,9 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 	if s.Quorum > c.old.Quorum && s.Quorum > notFailed(after) && !unplaced {
 		e.Undrained = append(e.Undrained, fmt.Sprintf("%s%s is degraded: its quorum is %d, and it can reach %d", when, c.id, s.Quorum, notFailed(after)))
 	}
+	if s.Adopts() && len(members) > 0 && (!c.old.Adopts() || onlyNewMachines(before, after)) {
+		e.Undrained = append(e.Undrained, when+c.id+" has only servers whose way back to the clients is untried, and checks do not test it: try it from a client at once")
+	}
 	e.overridden(when, c, members)
 	for _, server := range after.Servers {
 		switch was := formerly[server.Name]; {
@@ -233,6 +236,13 @@ func (e *Effects) add(when string, c change, s balance.Service) {
 				when, server.Endpoint(), *settings[was].Weight, was, c.oldID, server.Weight, server.Name, c.id))
 		}
 	}
+}
+
+// onlyNewMachines reports whether connections go only to addresses that had no server before.
+func onlyNewMachines(before, after balance.Status) bool {
+	return after.Fallback == "" && !slices.ContainsFunc(after.Servers, func(s balance.ServerStatus) bool {
+		return s.InRotation && slices.ContainsFunc(before.Servers, func(o balance.ServerStatus) bool { return o.Address == s.Address })
+	})
 }
 
 func stateOf(st balance.Status, server string) (none balance.State) {

@@ -14,6 +14,7 @@ type flow struct {
 	protocol                table.Protocol
 	client, virtual, server netip.AddrPort
 	open                    bool // not yet closed by both ends
+	answered                bool
 	masqueraded             bool // its server sees another client
 }
 
@@ -21,7 +22,7 @@ func (f flow) translated() bool { return f.server != f.virtual }
 
 // flowOf interprets an entry of connection tracking, and reports whether it concerns the table.
 func flowOf(t table.Table, e entry) (flow, bool) {
-	f := flow{protocol: table.TCP, open: !e.closed}
+	f := flow{protocol: table.TCP, open: !e.closed, answered: e.status&statusReplied != 0}
 	if e.protocol == table.UDP.Number() {
 		f.protocol = table.UDP
 	}
@@ -70,10 +71,13 @@ func (k *Kernel) forgetUntranslated(t table.Table) error {
 
 // Count counts the open connections of a table, and those through other ports of its address, in one pass.
 func (k *Kernel) Count(t table.Table, other []table.Listen) (table.Census, error) {
-	census := table.Census{Open: map[netip.AddrPort]int{}, Other: map[netip.AddrPort]int{}}
+	census := table.Census{Open: map[netip.AddrPort]int{}, Other: map[netip.AddrPort]int{}, Answered: map[netip.AddrPort]bool{}}
 	slots, wide := sync.OnceValue(t.Slots), t
 	wide.Listen = slices.Concat(t.Listen, other)
 	err := k.forget(wide, func(f flow) bool {
+		if f.answered {
+			census.Answered[f.server] = true
+		}
 		switch {
 		case !f.open:
 		case !t.Listens(f.protocol, f.virtual.Port()):

@@ -141,6 +141,7 @@ var ErrTracking = errors.New("cannot go through the tracked connections (module 
 // Census counts open connections, by the address and port at which they reach their server.
 type Census struct {
 	Open      map[netip.AddrPort]int
-	Other     map[netip.AddrPort]int // through other ports of the address
-	Displaced int                    // those of Open that the next director would pass to another server, or from another address
+	Other     map[netip.AddrPort]int  // through other ports of the address
+	Answered  map[netip.AddrPort]bool // the servers that have answered a tracked connection, open or not; only with NAT
+	Displaced int                     // those of Open that the next director would pass to another server, or from another address
 }
