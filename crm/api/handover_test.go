@@ -66,3 +66,9 @@ func TestTheStopOfWhatAScriptTestsIsForeseen(t *testing.T) {
 	change, err := c.Resource(t.Context(), "web", "stop", ResourceRequest{}, false)
 	wantWords(t, "the stop", fmt.Sprint(change, err), "web stops wherever it runs")
 }
+
+func TestTheStopOfAScriptNamesWhatNeedsIt(t *testing.T) {
+	_, c := withResults(t, strings.NewReplacer(`== "yes"`, `!= "yes"`, "100000", "-INFINITY").Replace(trackedFront), "yes", "yes")
+	change, err := c.Resource(t.Context(), "heard", "stop", ResourceRequest{}, false)
+	wantWords(t, "the stop", fmt.Sprint(change, err), "front may run only where this script passes")
+}

@@ -123,9 +123,11 @@ func (s *Server) barredByFailures(st *state.State, from, to []policy.Placement, 
 	if barred := barredByTests(st, related); len(barred) > 0 {
 		return fmt.Sprintf("%s would stop, and start on no other node: %s", ended[0], strings.Join(slices.Sorted(maps.Values(barred)), "; "))
 	}
+	told := map[[2]string]bool{} // one cause on a node may fail many resources
 	for _, f := range render.Failures(st.Input(now, "", true).Status) {
-		if text := f.Resource + " has failed: " + cmp.Or(f.Reason, render.ResultText(f.RC)); related[state.BaseName(f.Resource)] && !slices.Contains(said[text], f.Node) {
-			said[text] = append(said[text], f.Node)
+		reason := cmp.Or(f.Reason, render.ResultText(f.RC))
+		if text, cause := f.Resource+" has failed: "+reason, [2]string{f.Node, reason}; related[state.BaseName(f.Resource)] && !told[cause] {
+			said[text], told[cause] = append(said[text], f.Node), true
 		}
 	}
 	if len(said) == 0 {

@@ -32,7 +32,24 @@ func (s *Server) stop(r *http.Request, rsc *policy.Resource, force bool) (any, e
 		note = s.notStartable(rsc.ID)
 	}
 	answer, err := s.change(r, cmd, rsc.ID, rsc.ID+" shall stop")
-	return withNote(f.noted(answer), note), err
+	return withNote(withNote(f.noted(answer), note), f.stopsWithTest(rsc)), err
+}
+
+// stopsWithTest names what stops because it may run only where a stopped script passes, or is "".
+func (f *forecast) stopsWithTest(stopped *policy.Resource) string {
+	if f == nil {
+		return ""
+	}
+	var names []string
+	for _, t := range nodeTests(f.from.Config.Policy) {
+		if t.forbids && state.Descendants(stopped)[t.name] && len(activeNodes(f.from, f.before.Plan.Placement, t.resource)) > 0 {
+			names = append(names, t.resource)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return strings.Join(names, ", ") + " may run only where this script passes, and stops too: 'crm resource start " + stopped.ID + "' takes that back"
 }
 
 // notStartable says that a resource runs on a node where nothing can start now, or is "".

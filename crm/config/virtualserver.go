@@ -95,7 +95,8 @@ func (d *decoder) addressVirtualServers(members []policy.Resource) {
 			d.warnf(d.rangeOf(r.ID), "Address first", "write %q before %q: while a node has the address and does not balance yet, it resets the clients' connections", r.ID, members[at].ID)
 		}
 		if !d.opt.NoLints {
-			d.lintWayBack(r, addresses)
+			otherFamily := func(a string) bool { return strings.Contains(a, ":") != strings.Contains(address, ":") }
+			d.lintWayBack(r, slices.DeleteFunc(slices.Clone(addresses), otherFamily))
 		}
 	}
 }
@@ -122,7 +123,7 @@ func (d *decoder) lintLoneVirtualServer(r policy.Resource) {
 	}
 }
 
-// lintWayBack warns of return = "route" where answers are unlikely to pass the director. addresses are those of the group.
+// lintWayBack warns of return = "route" where answers are unlikely to pass the director. addresses are those of the group, in its family.
 func (d *decoder) lintWayBack(r *policy.Resource, addresses []string) {
 	way, _ := value(r.Params, "return")
 	if method, _ := value(r.Params, "method"); way != "route" || cmp.Or(method, "nat") != "nat" {

@@ -53,3 +53,21 @@ func TestUnlikelyServersDrawAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAddressOfAnotherFamilyIsNoWayBack(t *testing.T) {
+	for second, warned := range map[string]bool{"10.0.1.1": false, "fd00::1": true} {
+		_, found := decodeText(`group "g" {
+			resource "virtual_server" "lb" {
+				address = "10.0.0.100"
+				listen  = "tcp:80"
+				return  = "route"
+				server "a" { address = "10.0.1.11" }
+			}
+			resource "vip" "first" { ip = "10.0.0.100" }
+			resource "vip" "second" { ip = "`+second+`" }
+		}`, Options{})
+		if strings.Contains(fmt.Sprint(found), "clients hang") != warned {
+			t.Errorf("%s: %v", second, found)
+		}
+	}
+}

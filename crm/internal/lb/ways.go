@@ -12,6 +12,11 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
+// mayLeadBack reports whether an address of the group may be the servers' gateway.
+func (c change) mayLeadBack(a netip.Addr) bool {
+	return a != c.old.Address && a.Is4() == c.old.Address.Is4()
+}
+
 // waysBackGone lists the addresses, other than the virtual one, that move with the virtual server and that no resource
 // has after the change. It is "" if there are none.
 func (c change) waysBackGone() string {
@@ -20,7 +25,7 @@ func (c change) waysBackGone() string {
 	var kept, gone []string
 	state.EachResource(c.with.State.Config.Policy, func(r *policy.Resource) { kept = append(kept, AddressesOf(r)...) })
 	for _, a := range site.Floating {
-		if a != c.old.Address && !slices.Contains(kept, a.String()) {
+		if c.mayLeadBack(a) && !slices.Contains(kept, a.String()) {
 			gone = append(gone, a.String())
 		}
 	}
@@ -36,7 +41,7 @@ func (c change) waysBackStopped() string {
 	addAllFloating(&site, c.with.State.Config.Policy, c.old.Address)
 	var stopped []string
 	state.EachResource(c.with.State.Config.Policy, func(r *policy.Resource) {
-		wayBack := func(a netip.Addr) bool { return a != c.old.Address && slices.Contains(AddressesOf(r), a.String()) }
+		wayBack := func(a netip.Addr) bool { return c.mayLeadBack(a) && slices.Contains(AddressesOf(r), a.String()) }
 		if r.Kind == policy.Primitive && len(c.with.Nodes[r.ID]) == 0 && (moves || len(c.without.Nodes[r.ID]) > 0) && slices.ContainsFunc(site.Floating, wayBack) {
 			stopped = append(stopped, r.ID)
 		}

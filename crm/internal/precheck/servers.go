@@ -53,6 +53,9 @@ func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]
 		old, runs := lb.Service(state.FindResource(before, res.ID))
 		targets, checks := targetsOf(s, t.members), check.Text(s.Checks...)
 		moved := !maps.Equal(setOf(targets), setOf(targetsOf(old, v.Members(old))))
+		newProtocol := slices.ContainsFunc(s.Listen, func(l balance.Listen) bool {
+			return !slices.ContainsFunc(old.Listen, func(o balance.Listen) bool { return o.Protocol == l.Protocol })
+		})
 		switch {
 		case t.node == "" || len(targets) == 0:
 			return
@@ -62,6 +65,8 @@ func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]
 			t.at = placeOf(res, "checks")
 		case moved, !maps.Equal(serverSet(t.members), serverSet(v.Members(old))):
 			t.at = placeOf(res, "server", "port", "servers")
+		case newProtocol:
+			t.at = placeOf(res, "listen")
 		default:
 			return
 		}
@@ -69,7 +74,7 @@ func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]
 			now := old.Decide(v.Members(old), v.Settings(res.ID), v.Verdicts(res.ID))
 			t.serves, t.quorate = now.Fallback == "", now.Good >= s.Quorum
 		}
-		if t.asked = s.Checks; moved {
+		if t.asked = s.Checks; moved || newProtocol {
 			t.asked = s.TrialChecks(t.members)
 		}
 		r.serverTrials = append(r.serverTrials, t)
@@ -195,6 +200,9 @@ func (t *serverTrial) verdicts() (verdicts map[string]balance.Verdict, texts []s
 		if len(b.names) > 0 {
 			texts = append(texts, fmt.Sprintf("%s; %d of %d servers of %s %s: %s", b.first, len(b.names), len(t.members), t.resource, b.effect, some(b.names)))
 		}
+	}
+	if slices.ContainsFunc(t.members, func(m balance.Server) bool { return !verdicts[m.Name].Good && m.Port == 0 && m.Address.Is6() }) {
+		texts = append(texts, "an IPv6 address with a port is written [ADDRESS]:PORT")
 	}
 	return verdicts, texts
 }

@@ -46,6 +46,7 @@ func TestChangedVirtualServersAreTried(t *testing.T) {
 		"a good sorry server":             {changes: params{"sorry": "10.0.1.3:8080"}, want: "tried"},
 		"a good check":                    {changes: params{"checks": "http path=/health interval=1s"}, want: "tried"},
 		"only a weight":                   {changes: params{"server": "b=10.0.1.2:8080*2 a=10.0.1.1:8080"}, want: "tried"},
+		"another protocol":                {changes: params{"listen": "udp:80"}, want: "tried"},
 		"only the order":                  {changes: params{"server": "b=10.0.1.2:8080 a=10.0.1.1:8080"}},
 		"it is stopped":                   {changes: params{"checks": typo}, stopped: true},
 		"no server is good as it is":      {changes: params{"checks": typo}, ill: true, want: "warned"},
