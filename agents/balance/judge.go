@@ -186,13 +186,13 @@ func (j *judge) take(name, text string, a check.Answer, asked time.Time) {
 	j.weigh(name)
 }
 
-// counts is false for a failure that may be due to this node's routes. The kernel is not asked for
+// counts is false for a failure that may be due to this node's routes. The kernel is seldom asked for
 // the route while a check keeps passing. j.mu is held.
 func (j *judge) counts(p *probe, server netip.Addr, a check.Answer, asked time.Time) bool {
-	if a.Unable || a.OK && p.last != nil && p.last.OK {
+	before, now := p.reach.route, time.Now()
+	if a.Unable || a.OK && p.last != nil && p.last.OK && !p.reach.stale(now) {
 		return true
 	}
-	before, now := p.reach.route, time.Now()
 	p.reach.see(routeTo(server), now)
 	if !a.OK {
 		return p.reach.blames(asked, j.proven)

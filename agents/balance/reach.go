@@ -42,6 +42,7 @@ func (r route) direct() bool { return r != route{} && !r.gateway.IsValid() }
 type reach struct {
 	route    route
 	changed  time.Time // when the route was first seen; zero if it was there from the beginning
+	seen     time.Time // when the kernel was last asked
 	deadline time.Time // from then on every failure counts
 }
 
@@ -49,13 +50,19 @@ func newReach(r route, now time.Time) reach { return reach{route: r, deadline: n
 
 // see notes the present route.
 func (r *reach) see(present route, now time.Time) {
-	if present == r.route {
+	if r.seen = now; present == r.route {
 		return
 	}
 	r.route, r.changed = present, now
 	if end := now.Add(changeGrace); end.After(r.deadline) {
 		r.deadline = end
 	}
+}
+
+// stale reports whether to ask for the route although the checks pass. A change that is first seen with a failure
+// excuses that failure, so it has to be seen before: an IPv6 address of the group becomes the route's source.
+func (r *reach) stale(now time.Time) bool {
+	return now.Before(r.deadline) || now.Sub(r.seen) >= changeGrace
 }
 
 // blames reports whether a failed check counts against the server. proven says since when checks

@@ -10,6 +10,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/check"
 )
 
 func TestWhichFailuresCountAgainstAServer(t *testing.T) {
@@ -40,6 +41,22 @@ func TestWhichFailuresCountAgainstAServer(t *testing.T) {
 		}
 		if got := r.blames(at(c.asked), proven); got != c.counts {
 			t.Errorf("%s: counts = %v", name, got)
+		}
+	}
+}
+
+func TestARouteThatChangedWhileChecksPassedExcusesNoFailure(t *testing.T) {
+	server := newNetwork(t, true).ip("in", 11)
+	for _, age := range []time.Duration{0, time.Hour} {
+		old := routeTo(server)
+		old.source = old.source.Next()
+		j, good := newJudge(nil, nil, nil), check.Answer{OK: true}
+		p := &probe{last: &good, reach: newReach(old, time.Now().Add(-age))}
+		for range 2 {
+			j.counts(p, server, good, time.Now())
+		}
+		if !j.counts(p, server, check.Answer{}, time.Now()) {
+			t.Errorf("%v after the start the failure does not count", age)
 		}
 	}
 }
