@@ -48,6 +48,19 @@ func TestWhenAServerCountsAsSilent(t *testing.T) {
 	}
 }
 
+// connectInVain makes as many attempts as name a server, none of which may succeed.
+func (n *network) connectInVain(port uint16) {
+	n.t.Helper()
+	for range fewestHung {
+		if n.client.do(func() error {
+			_, err := net.DialTimeout("tcp", netip.AddrPortFrom(n.virtual, port).String(), 50*time.Millisecond)
+			return err
+		}) == nil {
+			n.t.Fatal("a client got through")
+		}
+	}
+}
+
 func TestAServerWithoutAWayBackIsNamed(t *testing.T) {
 	n := newNetwork(t, false)
 	servers, params := n.three("return", "route", "checks", "tcp interval=500ms pass-after=1")
@@ -56,14 +69,7 @@ func TestAServerWithoutAWayBackIsNamed(t *testing.T) {
 	n.servers.must(func() error { return netlink.RouteDel(back) })
 	lb := newNode(t, newCluster(), params).start()
 	lb.await(Good)
-	for range fewestHung {
-		if n.client.do(func() error {
-			_, err := net.DialTimeout("tcp", netip.AddrPortFrom(n.virtual, 80).String(), 50*time.Millisecond)
-			return err
-		}) == nil {
-			t.Fatal("a client got through")
-		}
-	}
+	n.connectInVain(80)
 	const want = "the clients that go to a get no answer"
 	eventually(t, "the agent tells of it", func() bool { return len(lb.agent.Unanswered()) == 1 })
 	if r := lb.expect(agents.Monitor, agents.Degraded); !strings.Contains(r.Reason, want) || !lb.status().Servers[0].Silent || len(lb.agent.Silent()["lb"]) != 1 {
@@ -194,14 +200,7 @@ func TestOneLookTellsVirtualServersApart(t *testing.T) {
 	run(agents.Start)
 	defer run(agents.Stop)
 	n.reaches("tcp", 80, "a b c")
-	for range fewestHung {
-		if n.client.do(func() error {
-			_, err := net.DialTimeout("tcp", netip.AddrPortFrom(n.virtual, 81).String(), 50*time.Millisecond)
-			return err
-		}) == nil {
-			t.Fatal("a client got through")
-		}
-	}
+	n.connectInVain(81)
 	eventually(t, "the agent tells of it", func() bool { return len(lb.agent.Silent()) > 0 })
 	if got := lb.agent.Silent(); len(got) != 1 || strings.Join(got["other"], " ") != nobody {
 		t.Errorf("got %v", got)

@@ -26,9 +26,7 @@ func Arriving(st *state.State, now time.Time, addresses map[string][]string, res
 	}
 	own, routed := addressesIn(st.Config.Policy), false
 	state.EachResource(st.Config.Policy, func(res *policy.Resource) {
-		for _, set := range res.Params {
-			routed = routed || slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == "routes" })
-		}
+		routed = routed || len(paramValues(res, "routes")) > 0
 	})
 	verdicts := v.Verdicts(resource)
 	good := slices.DeleteFunc(slices.Clone(v.Members(s)), func(m balance.Server) bool { return !verdicts[m.Name].Good })
@@ -58,11 +56,9 @@ func (t *serverTrial) awaitsAddress(c *policy.Config) (found bool) {
 		return false
 	}
 	state.EachResource(c, func(res *policy.Resource) {
-		for _, set := range res.Params {
-			for _, p := range set.Pairs {
-				network, err := netip.ParsePrefix(p.Value)
-				found = found || p.Name == "ip" && err == nil && slices.ContainsFunc(t.members, func(m balance.Server) bool { return network.Contains(m.Address) })
-			}
+		for _, ip := range paramValues(res, "ip") {
+			network, err := netip.ParsePrefix(ip)
+			found = found || err == nil && slices.ContainsFunc(t.members, func(m balance.Server) bool { return network.Contains(m.Address) })
 		}
 	})
 	return found

@@ -43,7 +43,7 @@ func (k *Kernel) Survey(all []*Survey, noRoute func(netip.Addr) bool) error {
 				h.Unrouted = f.client.Addr()
 			}
 			s.Found[f.server] = h
-		} else if f.protocol == table.UDP && e.status&statusReplied == 0 {
+		} else if f.protocol == table.UDP && !f.answered {
 			s.udp.unanswered = append(s.udp.unanswered, f)
 		}
 	})
