@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/sockets"
 )
 
 // answerer is the process at the other end of a connection, as far as the kernel tells.
@@ -137,9 +138,9 @@ type foreignListener struct {
 // left until somebody wants to know.
 func (s *foreignListener) String() string {
 	if s.pid != 0 {
-		return nameOf(s.pid)
+		return sockets.ProcessName(s.pid)
 	}
-	return holderOf(s.sockets)
+	return sockets.Holder(s.sockets)
 }
 
 func (s *foreignListener) Error() string { return s.String() + " answers in its place" }
@@ -149,7 +150,7 @@ func (s *foreignListener) Error() string { return s.String() + " answers in its 
 func (a *Agent) foreign(from answerer, main int) *foreignListener {
 	s := &foreignListener{answerer: from}
 	if from.pid == 0 && from.at.IsValid() {
-		s.sockets = listeners(from.at)
+		s.sockets = sockets.Listening("tcp", from.at.Addr())[from.at.Port()]
 	}
 	if _, err := proc.Read(from.pid); len(s.sockets) == 0 && (from.pid == 0 || err != nil) {
 		return nil
@@ -162,7 +163,7 @@ func (a *Agent) foreign(from answerer, main int) *foreignListener {
 		return nil
 	}
 	for _, pid := range family {
-		if has, known := holds(pid, s.sockets); from.pid == 0 && (has || !known) {
+		if has, known := sockets.Holds(pid, s.sockets); from.pid == 0 && (has || !known) {
 			return nil
 		}
 	}
@@ -192,4 +193,31 @@ func (a *Agent) readyDoubt(ctx context.Context, s settings, elsewhere bool) stri
 		return fmt.Sprintf("parameter ready: %s answers at %s now, and only one of them can; end it first, or take another place", who.String(), s.ready)
 	}
 	return ""
+}
+
+// family is a process with all of its session and all descendants.
+func (a *Agent) family(main int) ([]int, error) {
+	c, err := a.counter.take()
+	if err != nil {
+		return nil, err
+	}
+	children := map[int][]int{}
+	for _, s := range c.all {
+		children[s.Parent] = append(children[s.Parent], s.PID)
+	}
+	all := []int{main}
+	for _, s := range c.sessions[main] {
+		if s.PID != main {
+			all = append(all, s.PID)
+		}
+	}
+	seen := map[int]bool{}
+	for i := 0; i < len(all); i++ {
+		if !seen[all[i]] {
+			seen[all[i]] = true
+			all = append(all, children[all[i]]...)
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all), nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/google/renameio/v2"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/sockets"
 )
 
 // markVariable is in the environment of every process that this agent starts;
@@ -55,7 +56,7 @@ func (a *Agent) foreignPidfile(s settings, elsewhere bool) string {
 	if _, err := proc.Read(pid); err != nil {
 		return ""
 	}
-	return fmt.Sprintf("parameter pidfile: %s names %s now, and the agent overwrites and removes that file; name another, or none", s.pidfile, nameOf(pid))
+	return fmt.Sprintf("parameter pidfile: %s names %s now, and the agent overwrites and removes that file; name another, or none", s.pidfile, sockets.ProcessName(pid))
 }
 
 // holdsOtherData reports whether a file is no pid file, by its name and by its content. A start would destroy it.
