@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net/netip"
 	"regexp"
 	"slices"
 	"strconv"
@@ -123,10 +124,12 @@ func (a *App) serverName(ctx context.Context, resource, word string) string {
 // nameAt is the name of the only server at IP or IP:PORT. A name goes before an address.
 func nameAt(servers []balance.ServerStatus, word string) string {
 	var names []string
+	address, _ := netip.ParseAddr(strings.Trim(word, "[]")) // IPv6 has several spellings
+	endpoint, _ := netip.ParseAddrPort(word)
 	for _, s := range servers {
 		if s.Name == word {
 			return word
-		} else if word == s.Address.String() || word == s.Endpoint() {
+		} else if address.IsValid() && address == s.Address || endpoint.String() == s.Endpoint() {
 			names = append(names, s.Name)
 		}
 	}

@@ -87,8 +87,8 @@ func TestAServerByItsAddress(t *testing.T) {
 	at := func(name, ip string, port uint16) balance.ServerStatus {
 		return balance.ServerStatus{Server: balance.Server{Name: name, Address: netip.MustParseAddr(ip), Port: port}}
 	}
-	servers := []balance.ServerStatus{at("a", "10.0.0.1", 80), at("b", "10.0.0.2", 80), at("c", "10.0.0.2", 81), at("d", "10.0.0.4", 0), at("10.0.0.4", "10.0.0.5", 0)}
-	for word, want := range map[string]string{"10.0.0.1": "a", "10.0.0.2:81": "c", "10.0.0.2": "10.0.0.2", "10.0.0.4": "10.0.0.4", "10.0.0.9": "10.0.0.9"} {
+	servers := []balance.ServerStatus{at("a", "10.0.0.1", 80), at("b", "10.0.0.2", 80), at("c", "10.0.0.2", 81), at("d", "10.0.0.4", 0), at("10.0.0.4", "10.0.0.5", 0), at("e", "fd00::a", 80)}
+	for word, want := range map[string]string{"10.0.0.1": "a", "10.0.0.2:81": "c", "10.0.0.2": "10.0.0.2", "10.0.0.4": "10.0.0.4", "10.0.0.9": "10.0.0.9", "FD00:0::A": "e", "[fd00::0a]:80": "e"} {
 		if got := nameAt(servers, word); got != want {
 			t.Errorf("%s: got %s, want %s", word, got, want)
 		}

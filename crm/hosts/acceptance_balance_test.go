@@ -62,6 +62,15 @@ alert "script" "log" {
   select = ["servers"]
 }`
 
+// mistypedBalancer is a second virtual server, whose server does not listen.
+const mistypedBalancer = `resource "virtual_server" "mistyped" {
+  address = "10.77.0.100"
+  listen  = "tcp:82"
+  with    = [address]
+  server "a" { address = "10.77.0.12:8081" }
+  check "tcp" {}
+}`
+
 // droppingAtBoot sets a host up as a director whose firewall forwards nothing.
 const droppingAtBoot = `[Service]
 ExecStartPre=+/bin/sh -c "echo 1 >/proc/sys/net/ipv4/ip_forward"
@@ -179,6 +188,11 @@ func TestVirtualServer(t *testing.T) {
 	c.configure("", fmt.Sprintf(balanced, `["tcp:80", "tcp:81"]`))
 	c.await("the change is done", time.Minute, c.rotation("n2"))
 	after("an apply", "n2")
+	c.must(c.lab.Install("n2", hosts.File{Path: "/etc/mistyped.hcl", Data: []byte(mistypedBalancer)}))
+	if out := mustExec(t, c.lab, "n2", "sh", "-c", "crm -y configure load update /etc/mistyped.hcl 2>&1"); !strings.Contains(out, "no server of mistyped passes its checks") {
+		t.Errorf("a new virtual server without a good server: %s", out)
+	}
+	c.configure("", fmt.Sprintf(balanced, `["tcp:80", "tcp:81"]`))
 	mustExec(t, c.lab, "n1", "systemctl", "restart", "holdfast")
 	c.await("the next daemon is a member", time.Minute, c.rotation("n2"))
 	after("a restart of the daemon", "n2")
