@@ -33,7 +33,7 @@ func (s Service) unaskedPort(server Server) (netip.AddrPort, bool) {
 	}
 	port := s.Target(server).Port
 	asks := func(c check.Check) bool {
-		return c.Kind != check.Exec && c.Kind != check.UDP && (c.Port == 0 || c.Port == port)
+		return c.Kind != check.Exec && !c.ByUDP() && (c.Port == 0 || c.Port == port)
 	}
 	return netip.AddrPortFrom(server.Address, uint16(port)), !slices.ContainsFunc(s.Checks, asks)
 }

@@ -109,9 +109,6 @@ func (s *Server) ask(ctx context.Context, c *Candidate, set config.Set, dec *con
 	round.AskForWatchdog(dec.Cluster.Watchdog)
 	silent := s.askAll(ctx, round)
 	findings := round.Findings(silent)
-	if c.All {
-		findings = append(findings, s.tryBackups(ctx, st, round.Backups())...)
-	}
 	if joining := s.backend.Cluster().joining(st); len(joining) > 0 && len(round.Questions) > 0 {
 		findings = append(findings, precheck.Finding{Nodes: joining, Text: "not asked, because it has yet to join: 'crm status' shows when it is online"})
 	}

@@ -4,12 +4,9 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/internal/lb"
-	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
 )
@@ -55,28 +52,6 @@ func (s *Server) leavesFailingServers(ctx context.Context, f *forecast) string {
 		}
 	}
 	return ""
-}
-
-// tryBackups has the nodes that may become the director of each virtual server try its checks.
-func (s *Server) tryBackups(ctx context.Context, st *state.State, backups map[string][]string) []precheck.Finding {
-	var all []precheck.Finding
-	for _, resource := range sortedKeys(backups) {
-		for _, node := range backups[resource] {
-			all = append(all, precheck.Finding{Resource: resource, Nodes: []string{node}, Weight: precheck.Lack})
-		}
-	}
-	var asked sync.WaitGroup
-	for i, f := range all {
-		asked.Go(func() {
-			round := precheck.Arriving(st, time.Now(), s.backend.Cluster().addresses(), f.Resource, f.Nodes[0])
-			s.askAll(ctx, round) // a silent node is named by the other questions
-			if why := round.TooFewPass(); why != "" {
-				all[i].Text = "as the director it would reach too few good servers: " + discreet(st, []string{why})
-			}
-		})
-	}
-	asked.Wait()
-	return slices.DeleteFunc(all, func(f precheck.Finding) bool { return f.Text == "" })
 }
 
 // inRotation are the servers that get new connections and have not failed.

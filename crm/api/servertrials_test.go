@@ -139,9 +139,11 @@ func TestAllBackupsTryTheChecks(t *testing.T) {
 	f.failChecks("tcp", "n2")
 	all := document(text)
 	all.All = true
-	plan, err := c.Plan(t.Context(), all)
-	if err != nil {
-		t.Fatal(err)
+	for occasion, candidate := range map[string]Candidate{"doctor": all, "another server": document(strings.Replace(text, "10.0.1.2", "10.0.1.3", 1))} {
+		plan, err := c.Plan(t.Context(), candidate)
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantWords(t, occasion, fmt.Sprint(plan.Diagnostics), "n2: ", "as the director of lb it would lose 2 of 2 servers, which pass from n1: a, b")
 	}
-	wantWords(t, "the findings", fmt.Sprint(plan.Diagnostics), "n2: as the director it would reach too few")
 }

@@ -277,42 +277,6 @@ func (o Outlook) services(id string, s balance.Service) iter.Seq[balance.Service
 	}
 }
 
-// closedPorts lists the ports of a service that none of the others has on its address, or is "".
-func closedPorts(old balance.Service, others iter.Seq[balance.Service]) string {
-	closed := old.Listen
-	for s := range others {
-		if s.Address == old.Address {
-			for _, l := range s.Listen {
-				closed = withoutPorts(closed, l)
-			}
-		}
-		if len(closed) == 0 {
-			return ""
-		}
-	}
-	texts := make([]string, len(closed))
-	for i, l := range closed {
-		texts[i] = l.String()
-	}
-	return strings.Join(texts, ", ")
-}
-
-func withoutPorts(list []balance.Listen, taken balance.Listen) (left []balance.Listen) {
-	for _, l := range list {
-		if l.Protocol != taken.Protocol {
-			left = append(left, l)
-			continue
-		}
-		if l.First < taken.First {
-			left = append(left, balance.Listen{Protocol: l.Protocol, First: l.First, Last: min(l.Last, taken.First-1)})
-		}
-		if l.Last > taken.Last {
-			left = append(left, balance.Listen{Protocol: l.Protocol, First: max(l.First, taken.Last+1), Last: l.Last})
-		}
-	}
-	return left
-}
-
 // cloneStops says what follows when the clone stops on nodes that get connections now, or is "".
 // That it stops for good on all of them is told as unserved.
 func (c change) cloneStops(actions []policy.Action) string {

@@ -32,7 +32,7 @@ const (
 
 // FromNodes says whether a diagnostic is what nodes said.
 func FromNodes(d config.Diagnostic) bool {
-	return slices.Contains([]string{remark, firewallDoubt, checkFails, scriptFails, twiceDisk, twiceUnit, Doubt.String(), Lack.String(), Wrong.String()}, d.Title)
+	return slices.Contains([]string{remark, firewallDoubt, checkFails, scriptFails, portInUse, twiceDisk, twiceUnit, Doubt.String(), Lack.String(), Wrong.String()}, d.Title)
 }
 
 // Diagnostics tells findings at the lines that they are about.

@@ -71,6 +71,9 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 	if q.Agent == admitsClients {
 		return judgeFirewall(q)
 	}
+	if q.Agent == listensOn {
+		return takenPorts(q)
+	}
 	if q.Agent == hasForAlert {
 		return m.lackForAlert(q)
 	}

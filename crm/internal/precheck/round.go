@@ -6,6 +6,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -32,6 +33,7 @@ type Round struct {
 	sorryTrials  map[string]*sorryTrial // by the name in the question
 	own          map[string]bool        // the addresses of nodes and resources
 	scriptTrials []*scriptTrial
+	takenPorts   []Finding
 	drops        string
 	lacks        map[lack][]string                       // the nodes that have said so
 	stopsInTime  map[string]bool                         // the resources whose stop timeout is enough for some node
@@ -100,6 +102,7 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 	r.tryNewChecks(before, after)
 	r.TryServers(before, after, nil)
 	r.askForChecks(before, after)
+	r.askForPorts()
 	r.askForActiveUnits(after)
 	r.askForStopTimes(before, after)
 	r.tryTrackedScripts(before, after, func(resource, node string) map[string]string { return known[place{resource, node}].params })
@@ -186,6 +189,8 @@ func (r *Round) Take(node string, answers []Answer) {
 			r.takeWatchdogLack(node, q, answers[i])
 		case q.Agent == admitsClients:
 			r.takeObjections(node, q, answers[i])
+		case q.Agent == listensOn:
+			r.takePorts(node, q, answers[i])
 		case q.Agent == hasForAlert:
 			r.takeAlertLack(node, q, answers[i])
 		default:
@@ -208,7 +213,7 @@ func (r *Round) Findings(silent map[string]string) []Finding {
 			}
 		}
 	}
-	out := slices.Concat(Judge(cases), r.disks.findings(), r.entangled(), r.failedTrials(), r.failedServers(), r.failedScripts(), r.lacking())
+	out := slices.Concat(Judge(cases), r.disks.findings(), r.entangled(), r.failedTrials(), r.failedServers(), r.failedScripts(), r.takenPorts, r.lacking())
 	for _, node := range slices.Sorted(maps.Keys(silent)) {
 		if about := r.about(node); len(about) > 0 {
 			out = append(out, Finding{Nodes: []string{node}, Text: "not asked whether it could run " + some(about) + ": " + silent[node]})
@@ -222,11 +227,12 @@ func (r *Round) Findings(silent map[string]string) []Finding {
 
 // about names the resources that a node was to be asked about.
 func (r *Round) about(node string) []string {
-	asides := []agents.Spec{whichDevices, hasForChecks, hasForAlert, hasWatchdog, admitsClients, unitIsActive, stopsInTime}
+	asides := []agents.Spec{whichDevices, hasForChecks, hasForAlert, hasWatchdog, admitsClients, unitIsActive, stopsInTime, listensOn}
 	names := make([]string, 0, len(r.Questions[node]))
 	for _, q := range r.Questions[node] {
-		if !slices.Contains(asides, q.Agent) && (q.Agent != runsChecks || r.cases[q.Resource] == nil) {
-			names = append(names, q.Resource)
+		name, _, _ := strings.Cut(q.Resource, "/") // trials of a sorry server or from a backup have a suffix
+		if !slices.Contains(asides, q.Agent) && (q.Agent != runsChecks || r.cases[name] == nil) {
+			names = append(names, name)
 		}
 	}
 	return names

@@ -29,10 +29,11 @@ type serverTrial struct {
 	config         *policy.Config
 	service        balance.Service
 	members        []balance.Server
-	serves         bool           // it has a server for new connections now
-	quorate        bool           // it has enough good servers now for its new quorum
-	asked          []check.Check  // the service's, and then a connection if no check asks a new port
-	answers        []check.Answer // by member and then by check
+	serves         bool                      // it has a server for new connections now
+	quorate        bool                      // it has enough good servers now for its new quorum
+	asked          []check.Check             // the service's, and then a connection if no check asks a new port
+	answers        []check.Answer            // by member and then by check
+	backups        map[string][]check.Answer // the same from the other nodes that may run it
 }
 
 // TryServers asks the directors about virtual servers whose checks or servers differ between two
@@ -79,6 +80,9 @@ func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]
 		}
 		r.serverTrials = append(r.serverTrials, t)
 		r.Questions[t.node] = append(r.Questions[t.node], Trial(res.ID, check.Text(t.asked...), targets...))
+		if moved || checks != check.Text(old.Checks...) {
+			r.tryBackups(t)
+		}
 	})
 }
 
@@ -131,6 +135,7 @@ func (r *Round) failedServers() []Finding {
 	out := r.failedSorryServers()
 	for _, t := range r.serverTrials {
 		verdicts, texts := t.verdicts()
+		out = append(out, t.failedFromBackups(verdicts)...)
 		if len(texts) == 0 {
 			continue
 		}

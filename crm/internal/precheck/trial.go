@@ -106,6 +106,9 @@ func (r *Round) takeTrial(node string, q Question, a Answer) {
 	if t := r.serverTrialOf(q.Resource); t != nil {
 		t.answers = a.Checks
 	}
+	if resource, ok := strings.CutSuffix(q.Resource, fromBackup); ok {
+		r.serverTrialOf(resource).backups[node] = a.Checks
+	}
 	for i, t := range r.trials {
 		if t.node == node && t.resource == q.Resource && t.op.Check() == q.Params["checks"] && len(a.Checks) == 1 {
 			r.trials[i].answer = &a.Checks[0]
