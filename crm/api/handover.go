@@ -75,11 +75,12 @@ func (s *Server) failsAfterHandover(ctx context.Context, c *policy.Config, moves
 
 // stopsTested names the managed resources that stay on a node while a service stops there which their tracked script
 // seems to test. They serve nobody until the script has failed often enough. placement is the one after the actions.
-func stopsTested(st *state.State, placement []policy.Placement, actions []policy.Action, now time.Time) (out []string) {
+// early names those that leave the node, and that the stop of such a service does not wait for.
+func stopsTested(st *state.State, placement []policy.Placement, actions []policy.Action, now time.Time) (out, early []string) {
 	c := st.Config.Policy
 	tests := nodeTests(c)
 	if len(tests) == 0 {
-		return nil
+		return nil, nil
 	}
 	scripts := precheck.Scripts(st, now)
 	managed := slices.DeleteFunc(slices.Clone(placement), func(p policy.Placement) bool { return p.Unmanaged })
@@ -87,15 +88,31 @@ func stopsTested(st *state.State, placement []policy.Placement, actions []policy
 		nodes, parts := activeNodes(st, managed, t.resource), withVirtualServers(c, t.resource)
 		for _, a := range actions {
 			name, script := state.BaseName(a.Resource), scripts[t.name][a.Node]
-			if a.Task != policy.TaskStop || !slices.Contains(nodes, a.Node) || script == nil || scripts[name] != nil || parts[name] {
+			if a.Task != policy.TaskStop || script == nil || scripts[name] != nil || parts[name] {
 				continue
 			}
-			if r := state.FindResource(c, name); r != nil && r.Kind == policy.Primitive && script.Tests(r) {
+			if r := state.FindResource(c, name); r == nil || r.Kind != policy.Primitive || !script.Tests(r) {
+				continue
+			}
+			if slices.Contains(nodes, a.Node) {
 				out = append(out, testedStop(st, t, name, a.Node, actions))
+			} else if len(nodes) > 0 && cloneOf(c, name) != "" && overtakes(a, parts, actions) {
+				early = append(early, fmt.Sprintf(`%s may stop on %s before %s has left, and serves nobody meanwhile; an order with first = %s, then = %[3]s and kind = "Optional" avoids that`, name, a.Node, t.resource, cloneOf(c, name)))
 			}
 		}
 	}
-	return out
+	return out, early
+}
+
+// overtakes reports whether some resources stop on the node of an action, and it waits for none of these stops.
+func overtakes(a policy.Action, resources map[string]bool, actions []policy.Action) bool {
+	behind := map[string]bool{}
+	for _, other := range actions { // predecessors come first
+		if other.Task == policy.TaskStop && other.Node == a.Node && resources[other.Resource] || slices.ContainsFunc(other.After, func(id string) bool { return behind[id] }) {
+			behind[other.ID] = true
+		}
+	}
+	return len(behind) > 0 && !behind[a.ID]
 }
 
 // testedStop advises a move only if the service goes on somewhere.

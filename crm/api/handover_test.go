@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
+	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
 )
 
@@ -71,4 +72,34 @@ func TestTheStopOfAScriptNamesWhatNeedsIt(t *testing.T) {
 	_, c := withResults(t, strings.NewReplacer(`== "yes"`, `!= "yes"`, "100000", "-INFINITY").Replace(trackedFront), "yes", "yes")
 	change, err := c.Resource(t.Context(), "heard", "stop", ResourceRequest{}, false)
 	wantWords(t, "the stop", fmt.Sprint(change, err), "front may run only where this script passes")
+}
+
+func TestAStandbyTellsOfAServiceThatStopsBeforeItsAddress(t *testing.T) {
+	const ordered = "\norder \"web_first\" {\nfirst = web-clone\nthen = front\nkind = \"Optional\"\n}"
+	for _, x := range []struct {
+		more, node string
+		told       bool
+	}{{"", "n1", true}, {"", "n2", false}, {ordered, "n1", false}} {
+		_, c := withResults(t, trackedFront+x.more, "yes", "yes")
+		change, err := c.Node(t.Context(), x.node, "standby", NodeRequest{}, false)
+		if err != nil || strings.Contains(fmt.Sprint(change), "before front has left") != x.told {
+			t.Errorf("%+v: %v, %v", x, change, err)
+		}
+	}
+}
+
+func TestAReturnThatWaitsForAScriptTriesTheServers(t *testing.T) {
+	f, c, text := withBalancer(t, twoServers+"\nprefers = { n1 = 100 }")
+	f.must(t, state.Command{SetNode: &state.SetNode{Node: "n1", Standby: new(true)}})
+	f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: "n2", Name: "heard", Value: "yes"}})
+	tested := strings.NewReplacer("resource = front", "resource = lb", "avoids  = [n3]", "", "options { fencing-enabled = false }", "").Replace(testedFront)
+	if err := commitText(t, f, c, text+tested); err != nil {
+		t.Fatal(err)
+	}
+	f.must(t, state.Command{SetVerdicts: &state.SetVerdicts{Resource: "lb", Node: "n2", Verdicts: map[string]state.Verdict{"a": {Good: true}}}})
+	for failing, want := range map[string]string{"n1": "once heard = yes on n1, lb would not serve on n1", "": "<nil>"} {
+		f.failChecks("tcp", failing)
+		_, err := c.Node(t.Context(), "n1", "online", NodeRequest{}, true)
+		wantWords(t, "the return", fmt.Sprint(err), want)
+	}
 }

@@ -81,6 +81,9 @@ func (s *Server) unstartable(ctx context.Context, st *state.State, from, to []po
 	if why == "" {
 		why = s.unservedAfter(ctx, st, from, to, now)
 	}
+	if why == "" {
+		why = s.unservedOnceReported(ctx, st, to, actions, now)
+	}
 	return why, append(doubts, silent...)
 }
 

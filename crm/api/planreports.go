@@ -34,18 +34,7 @@ func (p *Plan) LaterText() string {
 // foreseeReports completes a plan that starts a clone which sets a node attribute, as a tracked script or
 // a ping does. The attribute is missing until then, so the decision is made once more with it.
 func (s *Server) foreseeReports(p *Plan, from, to *state.State, now time.Time, quorum bool) {
-	later, reported := &Later{}, to
-	for _, a := range p.Actions {
-		if a.Task != policy.TaskStart || !strings.Contains(a.Resource, ":") || promotable(to.Config.Policy, state.BaseName(a.Resource)) {
-			continue
-		}
-		values := reportsOf(reported, state.BaseName(a.Resource), a.Node)
-		for _, name := range sortedKeys(values) {
-			if next, err := imagine(reported, state.Command{SetAttribute: &state.SetAttribute{Node: a.Node, Name: name, Value: values[name]}}, now); err == nil {
-				reported, later.If = next, append(later.If, fmt.Sprintf("%s = %s on %s", name, values[name], a.Node))
-			}
-		}
-	}
+	reported, supposed := withReports(to, p.Actions, now)
 	if reported == to {
 		return
 	}
@@ -53,10 +42,44 @@ func (s *Server) foreseeReports(p *Plan, from, to *state.State, now time.Time, q
 	if err != nil {
 		return // the plan stands without this remark
 	}
-	if later.Moves = movements(p.Placement, then.Placement); len(later.Moves) > 0 {
-		p.Later, p.adopted = later, then.adopted
+	if moves := movements(p.Placement, then.Placement); len(moves) > 0 {
+		p.Later, p.adopted = &Later{If: supposed, Moves: moves}, then.adopted
 		p.Resets = append(p.Resets, slices.DeleteFunc(then.Resets, func(text string) bool { return slices.Contains(p.Resets, text) })...)
 	}
+}
+
+// withReports is a state with the attributes that the clones which some actions start are taken to set. It is to if there are none.
+func withReports(to *state.State, actions []policy.Action, now time.Time) (reported *state.State, supposed []string) {
+	reported = to
+	for _, a := range actions {
+		if a.Task != policy.TaskStart || !strings.Contains(a.Resource, ":") || promotable(to.Config.Policy, state.BaseName(a.Resource)) {
+			continue
+		}
+		values := reportsOf(reported, state.BaseName(a.Resource), a.Node)
+		for _, name := range sortedKeys(values) {
+			if next, err := imagine(reported, state.Command{SetAttribute: &state.SetAttribute{Node: a.Node, Name: name, Value: values[name]}}, now); err == nil {
+				reported, supposed = next, append(supposed, fmt.Sprintf("%s = %s on %s", name, values[name], a.Node))
+			}
+		}
+	}
+	return reported, supposed
+}
+
+// unservedOnceReported is [Server.unservedAfter] for the moves that follow those attributes. placement is the one after the actions.
+func (s *Server) unservedOnceReported(ctx context.Context, to *state.State, placement []policy.Placement, actions []policy.Action, now time.Time) string {
+	reported, supposed := withReports(to, actions, now)
+	if reported == to {
+		return ""
+	}
+	then, err := s.decide(reported, now)
+	if err != nil {
+		return ""
+	}
+	why := s.unservedAfter(ctx, reported, placement, then.Plan.Placement, now)
+	if why == "" {
+		return ""
+	}
+	return "once " + strings.Join(supposed, " and ") + ", " + why
 }
 
 // reportsOf are the attributes that a clone is taken to set on a node: those that a location reads, that

@@ -77,6 +77,9 @@ func (s *Server) refuseUnservedReturn(ctx context.Context, force bool, cmds ...s
 	if why := s.unservedAfter(ctx, f.to, f.before.Plan.Placement, f.after.Plan.Placement, now); why != "" {
 		return errorf(Unsafe, "%s (-F does it all the same)", why)
 	}
+	if why := s.unservedOnceReported(ctx, f.to, f.after.Plan.Placement, f.after.Plan.Actions, now); why != "" {
+		return errorf(Unsafe, "%s (-F does it all the same)", why)
+	}
 	if why := toFailingInstances(f.to, f.moves); len(why) > 0 {
 		return errorf(Unsafe, "%s (-F does it all the same)", strings.Join(why, "; "))
 	}
