@@ -1,9 +1,11 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
@@ -49,25 +51,38 @@ func (s *Server) unservedAfter(ctx context.Context, st *state.State, from, to []
 	if why := s.failsAfterHandover(ctx, st.Config.Policy, movements(from, to), now); why != "" {
 		return why
 	}
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
-	defer cancel()
-	all, present := objectionsIn(st), byResource(from)
-	for _, at := range arrivals(from, to) {
+	all, present, coming := objectionsIn(st), byResource(from), arrivals(from, to)
+	whys := make([]string, len(coming))
+	var asked sync.WaitGroup
+	for n, at := range coming {
 		if lb.Params(state.FindResource(st.Config.Policy, at.resource)) == nil || stopping(all, at.resource, present[at.resource][0].Node) >= 0 {
 			continue
 		}
 		if i := stopping(all, at.resource, at.node); i >= 0 {
-			return at.resource + " would not serve on " + all[i].String()
+			whys[n] = at.resource + " would not serve on " + all[i].String()
+			break
 		}
-		round := precheck.Arriving(st, now, s.backend.Cluster().addresses(), at.resource, at.node)
-		round.AskFirewallOf(at.node, at.resource, s.backend.Cluster().addresses())
-		s.askAll(ctx, round) // no answer is no objection
-		if why := round.Drops(); why != "" {
-			return at.resource + " would not serve on " + at.node + ": " + why
-		}
-		if why := round.TooFewPass(); why != "" {
-			return at.resource + " would not serve on " + at.node + ", which reaches too few good servers: " + discreet(st, []string{why})
-		}
+		asked.Go(func() { whys[n] = s.tryDirector(ctx, st, at, now) })
+	}
+	asked.Wait()
+	return cmp.Or(whys...)
+}
+
+// tryDirector asks a node why it could not direct a virtual server. No answer is no objection.
+//
+// Invariant: the wait outlasts the node's own limit. A node that is cut off from the servers answers only
+// when its checks have timed out.
+func (s *Server) tryDirector(ctx context.Context, st *state.State, at arrival, now time.Time) string {
+	ctx, cancel := context.WithTimeout(ctx, checkLimit)
+	defer cancel()
+	round := precheck.Arriving(st, now, s.backend.Cluster().addresses(), at.resource, at.node)
+	round.AskFirewallOf(at.node, at.resource, s.backend.Cluster().addresses())
+	s.askAll(ctx, round)
+	if why := round.Drops(); why != "" {
+		return at.resource + " would not serve on " + at.node + ": " + why
+	}
+	if why := round.TooFewPass(); why != "" {
+		return at.resource + " would not serve on " + at.node + ", which reaches too few good servers: " + discreet(st, []string{why})
 	}
 	return ""
 }

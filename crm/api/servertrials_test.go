@@ -1,9 +1,11 @@
 package api
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -146,4 +148,22 @@ func TestAllBackupsTryTheChecks(t *testing.T) {
 		}
 		wantWords(t, occasion, fmt.Sprint(plan.Diagnostics), "n2: ", "as the director of lb it would lose 2 of 2 servers, which pass from n1: a, b")
 	}
+}
+
+// slowTrials is a cluster whose nodes take half of their time for a trial, as with a default check that gets no answer.
+type slowTrials struct{ balancing }
+
+func (b slowTrials) Check(ctx context.Context, node string, questions []precheck.Question, limit time.Duration) ([]precheck.Answer, error) {
+	if end, ok := ctx.Deadline(); ok && time.Until(end) < limit/2 && questions[0].Params["targets"] != "" {
+		return nil, context.DeadlineExceeded
+	}
+	return b.balancing.Check(ctx, node, questions, limit)
+}
+
+func TestAHandoverWaitsForChecksThatTimeOut(t *testing.T) {
+	f, _, _ := withBalancer(t, twoServers+"\nprefers = { n1 = 100 }")
+	f.must(t, state.Command{SetVerdicts: &state.SetVerdicts{Resource: "lb", Node: "n1", Verdicts: map[string]state.Verdict{"a": {Good: true}}}})
+	f.failChecks("tcp", "n2")
+	_, err := serve(t, slowTrials{balancing{f}}).Node(t.Context(), "n1", "standby", NodeRequest{}, true)
+	wantWords(t, "the standby", fmt.Sprint(err), "lb would not serve on n2")
 }

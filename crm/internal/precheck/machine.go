@@ -39,6 +39,10 @@ func (m Machine) Answer(ctx context.Context, questions []Question) []Answer {
 	places := make(chan struct{}, atOnce)
 	var asked sync.WaitGroup
 	for i, q := range questions {
+		if q.Agent == runsChecks { // it mostly waits, and a few silent servers must not use up the time of all others
+			asked.Go(func() { answers[i] = tryChecks(ctx, q) })
+			continue
+		}
 		places <- struct{}{}
 		asked.Go(func() {
 			answers[i] = m.answer(ctx, q)
@@ -52,9 +56,6 @@ func (m Machine) Answer(ctx context.Context, questions []Question) []Answer {
 func (m Machine) answer(ctx context.Context, q Question) Answer {
 	if q.Agent == whichDevices {
 		return m.devices(ctx, q.Params)
-	}
-	if q.Agent == runsChecks {
-		return tryChecks(ctx, q)
 	}
 	if q.Agent == hasForChecks {
 		return lackForChecks(q)

@@ -2,7 +2,12 @@ package precheck
 
 import (
 	"maps"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -121,6 +126,29 @@ func TestANewDirectorTriesTheGoodServers(t *testing.T) {
 		}
 		if got := r.TooFewPass(); (got != "") != c.refused {
 			t.Errorf("%s: %q", name, got)
+		}
+	}
+}
+
+func TestTrialsDoNotWaitForEachOther(t *testing.T) {
+	const trials = 3 * atOnce
+	var come atomic.Int32
+	all := make(chan struct{})
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if come.Add(1) == trials {
+			close(all)
+		}
+		select {
+		case <-all:
+		case <-r.Context().Done():
+		}
+	}))
+	defer server.Close()
+	at := server.Listener.Addr().(*net.TCPAddr)
+	q := Trial("lb", "http timeout=20s", check.Target{Host: at.IP.String(), Port: at.Port})
+	for _, a := range (Machine{}).Answer(t.Context(), slices.Repeat([]Question{q}, trials)) {
+		if len(a.Checks) != 1 || !a.Checks[0].OK {
+			t.Fatalf("%+v", a)
 		}
 	}
 }
