@@ -2,6 +2,7 @@ package balance
 
 import (
 	"net/netip"
+	"sync"
 	"time"
 
 	"github.com/vishvananda/netlink"
@@ -22,8 +23,13 @@ type route struct {
 	network         netip.Prefix // around the server, if it is behind a gateway, which may not lead everywhere
 }
 
+// routeTo asks in a goroutine of its own: the library has a buffer of 64 KiB on the stack, which each probe would keep.
 func routeTo(server netip.Addr) route {
-	found, err := netlink.RouteGet(server.AsSlice())
+	var found []netlink.Route
+	var err error
+	var asked sync.WaitGroup
+	asked.Go(func() { found, err = netlink.RouteGet(server.AsSlice()) })
+	asked.Wait()
 	if err != nil || len(found) == 0 {
 		return route{}
 	}
