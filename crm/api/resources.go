@@ -192,6 +192,11 @@ func (s *Server) cleanup(r *http.Request, name string, req ResourceRequest) (any
 	if why := findsSecondCopy(s.backend.State(), c); why != "" && !req.Force {
 		return nil, errorf(Unsafe, "%s; do that first, or multiple-active applies, which by default also restarts the copy that serves (-F does it all the same)", why)
 	}
+	if !req.Force && !req.Forget {
+		if err := s.refuseUnservedCleanup(r.Context(), c); err != nil {
+			return nil, err
+		}
+	}
 	if req.Forget && !dryRun(r) {
 		return s.refresh(r, c, text)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 func TestAServerThatOnlyCountsAsGoodGetsNoConnections(t *testing.T) {
@@ -166,4 +167,20 @@ func TestAHandoverWaitsForChecksThatTimeOut(t *testing.T) {
 	f.failChecks("tcp", "n2")
 	_, err := serve(t, slowTrials{balancing{f}}).Node(t.Context(), "n1", "standby", NodeRequest{}, true)
 	wantWords(t, "the standby", fmt.Sprint(err), "lb would not serve on n2")
+}
+
+func TestACleanupTriesTheDirectorThatReturns(t *testing.T) {
+	f, c, _ := withBalancer(t, twoServers+"\nprefers = { n1 = 100 }")
+	f.mu.Lock()
+	f.broken = map[string]bool{"lb": true}
+	f.step(policy.Action{ID: "start n1", Kind: policy.ResourceAction, Task: policy.TaskStart, Resource: "lb", Node: "n1", Class: "holdfast", Type: state.VirtualServerType})
+	f.broken = nil
+	f.mu.Unlock()
+	f.must(t, state.Command{SetNode: &state.SetNode{Node: "n2", Standby: new(false)}}) // any command lets the cluster recover
+	f.must(t, state.Command{SetVerdicts: &state.SetVerdicts{Resource: "lb", Node: "n2", Verdicts: map[string]state.Verdict{"a": {Good: true}}}})
+	f.failChecks("tcp", "n1")
+	for force, want := range map[bool]string{false: "lb would not serve on n1", true: "<nil>"} {
+		_, err := c.Resource(t.Context(), "lb", "cleanup", ResourceRequest{Force: force}, true)
+		wantWords(t, "the cleanup", fmt.Sprint(err), want)
+	}
 }

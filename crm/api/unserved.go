@@ -74,14 +74,36 @@ func (s *Server) refuseUnservedReturn(ctx context.Context, force bool, cmds ...s
 	if err != nil {
 		return nil
 	}
-	if why := s.unservedAfter(ctx, f.to, f.before.Plan.Placement, f.after.Plan.Placement, now); why != "" {
-		return errorf(Unsafe, "%s (-F does it all the same)", why)
-	}
-	if why := s.unservedOnceReported(ctx, f.to, f.after.Plan.Placement, f.after.Plan.Actions, now); why != "" {
-		return errorf(Unsafe, "%s (-F does it all the same)", why)
+	if err := s.refuseUnservedMoves(ctx, f); err != nil {
+		return err
 	}
 	if why := toFailingInstances(f.to, f.moves); len(why) > 0 {
 		return errorf(Unsafe, "%s (-F does it all the same)", strings.Join(why, "; "))
 	}
 	return f.unservedError()
+}
+
+// refuseUnservedCleanup does the same for a cleanup, in a cluster with virtual servers.
+func (s *Server) refuseUnservedCleanup(ctx context.Context, c *state.Cleanup) error {
+	st := s.backend.State()
+	if !balances(st) {
+		return nil
+	}
+	f, err := s.forecast(st, state.Command{Cleanup: c}, time.Now())
+	if err != nil {
+		return nil
+	}
+	return s.refuseUnservedMoves(ctx, f)
+}
+
+// refuseUnservedMoves tries the nodes that take a service over, at once or when their scripts have reported.
+func (s *Server) refuseUnservedMoves(ctx context.Context, f *forecast) error {
+	why := s.unservedAfter(ctx, f.to, f.before.Plan.Placement, f.after.Plan.Placement, f.now)
+	if why == "" {
+		why = s.unservedOnceReported(ctx, f.to, f.after.Plan.Placement, f.after.Plan.Actions, f.now)
+	}
+	if why == "" {
+		return nil
+	}
+	return errorf(Unsafe, "%s (-F does it all the same)", why)
 }

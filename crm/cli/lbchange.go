@@ -296,6 +296,9 @@ func (a *App) drained(vs api.VirtualServer, s balance.ServerStatus, server strin
 	}
 	if doubt == "" {
 		a.note("no connection is left: %s can be worked on, and %s", server, drainEnd(drain))
+		if vs.Clone != "" && server == vs.Director {
+			a.note("%s is still the director: before a reboot, run 'crm node standby %[1]s'", server)
+		}
 		if vs.Clone != "" {
 			a.note("Stop %s there with 'crm resource ban %[1]s %s', and start it with 'crm resource clear %[1]s %[2]s': stopped by hand, it counts as failed", vs.Clone, server)
 		}

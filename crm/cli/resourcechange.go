@@ -46,7 +46,7 @@ func (a *App) changeEach(ctx context.Context, names []string, verb string, req a
 	}
 	var waiting []*api.Change
 	for i, name := range names {
-		if verb == "clear" && !asks {
+		if (verb == "clear" || verb == "cleanup" && !req.Forget) && !asks {
 			a.noteResets(ctx, func() (*api.Change, error) { return a.API().Resource(ctx, name, verb, req, true) })
 		}
 		c, err := a.changeOf(verb, req.Off, func() (*api.Change, error) { return a.API().Resource(ctx, name, verb, req, false) })
