@@ -274,8 +274,8 @@ func (s *Server) plan(from, to *state.State, now time.Time, quorum bool) (*Plan,
 	}
 	effects := lb.Compare(outlook(from, before.Plan.Placement, c, now), outlook(to, p.Placement, c, now), p.Actions)
 	p.Unserved, p.Undrained, p.Resets, p.Deferred = effects.Unserved, effects.Undrained, effects.Resets, effects.Deferred
-	tested, early := stopsTested(from, p.Placement, p.Actions, now)
-	p.Resets = slices.Concat(p.Resets, tested, early)
+	tested, notes := stopsTested(from, p.Placement, p.Actions, now)
+	p.Resets = slices.Concat(p.Resets, tested, notes)
 	p.Blocked, p.adopted = blocked(after), effects.Adopted
 	p.awaitFencing(behindFailedFencing(to, after))
 	p.AfterPromotion, p.Renamed = s.afterPromotion(p, to, now, quorum), p.renames(from.Config.Policy, to.Config.Policy)

@@ -21,7 +21,7 @@ type forecast struct {
 	doubts        []string // what the nodes that would take over have said, or that they have not answered
 	balancing     lb.Effects
 	tested        []string // the stops of what a tracked script tests
-	early         []string // the same under addresses that are leaving, which is no reason to refuse
+	testedNotes   []string // the same under addresses that are leaving or in maintenance, which is no reason to refuse
 }
 
 func (s *Server) forecast(st *state.State, cmd state.Command, now time.Time) (f *forecast, err error) {
@@ -42,7 +42,7 @@ func (s *Server) forecast(st *state.State, cmd state.Command, now time.Time) (f 
 	}
 	f.moves = movements(f.before.Plan.Placement, f.after.Plan.Placement)
 	c, actions := s.backend.Cluster(), newActions(f.before, []*control.Decision{f.after}, nil)
-	f.tested, f.early = stopsTested(st, f.after.Plan.Placement, actions, now)
+	f.tested, f.testedNotes = stopsTested(st, f.after.Plan.Placement, actions, now)
 	f.balancing = lb.Compare(outlook(st, f.before.Plan.Placement, c, now), outlook(f.to, f.after.Plan.Placement, c, now), actions)
 	return f, nil
 }
@@ -97,7 +97,7 @@ func (f *forecast) noted(answer any) any {
 	if c, ok := answer.(*Change); ok && c != nil && f != nil {
 		c.Notes = append(c.Notes, f.doubts...)
 		if !c.DryRun && c.Changed {
-			c.Resets = slices.Concat(f.balancing.Resets, f.tested, f.early)
+			c.Resets = slices.Concat(f.balancing.Resets, f.tested, f.testedNotes)
 		}
 	}
 	return answer

@@ -75,8 +75,8 @@ func (s *Server) failsAfterHandover(ctx context.Context, c *policy.Config, moves
 
 // stopsTested names the managed resources that stay on a node while a service stops there which their tracked script
 // seems to test. They serve nobody until the script has failed often enough. placement is the one after the actions.
-// early names those that leave the node, and that the stop of such a service does not wait for.
-func stopsTested(st *state.State, placement []policy.Placement, actions []policy.Action, now time.Time) (out, early []string) {
+// notes name those that are left alone there, and those that leave without such a stop waiting for them.
+func stopsTested(st *state.State, placement []policy.Placement, actions []policy.Action, now time.Time) (out, notes []string) {
 	c := st.Config.Policy
 	tests := nodeTests(c)
 	if len(tests) == 0 {
@@ -96,12 +96,14 @@ func stopsTested(st *state.State, placement []policy.Placement, actions []policy
 			}
 			if slices.Contains(nodes, a.Node) {
 				out = append(out, testedStop(st, t, name, a.Node, actions))
+			} else if slices.Contains(activeNodes(st, placement, t.resource), a.Node) {
+				notes = append(notes, fmt.Sprintf("%s stops on %s, and %s seems to test it: %s is unmanaged or in maintenance, so it stays there and may serve nobody", name, a.Node, t.name, t.resource))
 			} else if len(nodes) > 0 && cloneOf(c, name) != "" && overtakes(a, parts, actions) {
-				early = append(early, fmt.Sprintf(`%s may stop on %s before %s has left, and serves nobody meanwhile; an order with first = %s, then = %[3]s and kind = "Optional" avoids that`, name, a.Node, t.resource, cloneOf(c, name)))
+				notes = append(notes, fmt.Sprintf(`%s may stop on %s before %s has left, and serves nobody meanwhile; an order with first = %s, then = %[3]s and kind = "Optional" avoids that`, name, a.Node, t.resource, cloneOf(c, name)))
 			}
 		}
 	}
-	return out, early
+	return out, notes
 }
 
 // overtakes reports whether some resources stop on the node of an action, and it waits for none of these stops.

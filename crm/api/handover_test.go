@@ -103,3 +103,12 @@ func TestAReturnThatWaitsForAScriptTriesTheServers(t *testing.T) {
 		wantWords(t, "the return", fmt.Sprint(err), want)
 	}
 }
+
+func TestAStopUnderAnAddressInMaintenanceIsTold(t *testing.T) {
+	_, c := withResults(t, trackedFront, "yes", "yes")
+	if _, err := c.Resource(t.Context(), "front", "maintenance", ResourceRequest{}, false); err != nil {
+		t.Fatal(err)
+	}
+	change, err := c.Node(t.Context(), "n1", "standby", NodeRequest{}, false)
+	wantWords(t, "the standby", fmt.Sprint(change, err), "web stops on n1", "front is unmanaged or in maintenance, so it stays there")
+}
