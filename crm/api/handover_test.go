@@ -112,3 +112,20 @@ func TestAStopUnderAnAddressInMaintenanceIsTold(t *testing.T) {
 	change, err := c.Node(t.Context(), "n1", "standby", NodeRequest{}, false)
 	wantWords(t, "the standby", fmt.Sprint(change, err), "web stops on n1", "front is unmanaged or in maintenance, so it stays there")
 }
+
+func TestTheStartOfWhatAScriptTestsForeseesTheReturn(t *testing.T) {
+	for service, returns := range map[string]bool{"web": true, "mail": false} {
+		f, c := withResults(t, trackedFront, "no", "yes")
+		f.failChecks("curl", "n1")
+		if _, err := c.Resource(t.Context(), service, "ban", ResourceRequest{Node: "n1"}, false); err != nil {
+			t.Fatal(err)
+		}
+		change, err := c.Resource(t.Context(), service, "clear", ResourceRequest{}, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if later := change.Plan.LaterText(); strings.Contains(later, "once heard = yes on n1: ip: n2 -> n1") != returns {
+			t.Errorf("%s: %q", service, later)
+		}
+	}
+}

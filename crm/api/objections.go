@@ -51,6 +51,11 @@ func (s *Server) unservedAfter(ctx context.Context, st *state.State, from, to []
 	if why := s.failsAfterHandover(ctx, st.Config.Policy, movements(from, to), now); why != "" {
 		return why
 	}
+	return s.unfitDirector(ctx, st, from, to, now)
+}
+
+// unfitDirector is the part of [Server.unservedAfter] that is about virtual servers.
+func (s *Server) unfitDirector(ctx context.Context, st *state.State, from, to []policy.Placement, now time.Time) string {
 	all, present, coming := objectionsIn(st), byResource(from), arrivals(from, to)
 	whys := make([]string, len(coming))
 	var asked sync.WaitGroup

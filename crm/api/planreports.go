@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -48,14 +51,17 @@ func (s *Server) foreseeReports(p *Plan, from, to *state.State, now time.Time, q
 	}
 }
 
-// withReports is a state with the attributes that the clones which some actions start are taken to set. It is to if there are none.
+// withReports is a state with the attributes that the clones which some actions start are taken to set or to mend.
+// It is to if there are none.
 func withReports(to *state.State, actions []policy.Action, now time.Time) (reported *state.State, supposed []string) {
 	reported = to
+	scripts := sync.OnceValue(func() map[string]map[string]precheck.Script { return precheck.Scripts(to, now) })
 	for _, a := range actions {
 		if a.Task != policy.TaskStart || !strings.Contains(a.Resource, ":") || promotable(to.Config.Policy, state.BaseName(a.Resource)) {
 			continue
 		}
-		values := reportsOf(reported, state.BaseName(a.Resource), a.Node)
+		values := mendedBy(reported, a, scripts)
+		maps.Copy(values, reportsOf(reported, state.BaseName(a.Resource), a.Node))
 		for _, name := range sortedKeys(values) {
 			if next, err := imagine(reported, state.Command{SetAttribute: &state.SetAttribute{Node: a.Node, Name: name, Value: values[name]}}, now); err == nil {
 				reported, supposed = next, append(supposed, fmt.Sprintf("%s = %s on %s", name, values[name], a.Node))
@@ -65,7 +71,22 @@ func withReports(to *state.State, actions []policy.Action, now time.Time) (repor
 	return reported, supposed
 }
 
-// unservedOnceReported is [Server.unservedAfter] for the moves that follow those attributes. placement is the one after the actions.
+// mendedBy are the good results of the tracked scripts that fail on the node of a start, and seem to test what starts.
+func mendedBy(st *state.State, start policy.Action, scripts func() map[string]map[string]precheck.Script) map[string]string {
+	out, name := map[string]string{}, state.BaseName(start.Resource)
+	for _, t := range nodeTests(st.Config.Policy) {
+		if t.failing(st)[start.Node] == "" || scripts()[name] != nil {
+			continue
+		}
+		if r := state.FindResource(st.Config.Policy, name); r != nil && scripts()[t.name][start.Node].Tests(r) {
+			out[t.name] = t.good
+		}
+	}
+	return out
+}
+
+// unservedOnceReported is [Server.unfitDirector] for the moves that follow those attributes. placement is the one after the actions.
+// The scripts are not run, since what they test has yet to start.
 func (s *Server) unservedOnceReported(ctx context.Context, to *state.State, placement []policy.Placement, actions []policy.Action, now time.Time) string {
 	reported, supposed := withReports(to, actions, now)
 	if reported == to {
@@ -75,7 +96,7 @@ func (s *Server) unservedOnceReported(ctx context.Context, to *state.State, plac
 	if err != nil {
 		return ""
 	}
-	why := s.unservedAfter(ctx, reported, placement, then.Plan.Placement, now)
+	why := s.unfitDirector(ctx, reported, placement, then.Plan.Placement, now)
 	if why == "" {
 		return ""
 	}
