@@ -94,7 +94,7 @@ func (a *Agent) put(cfg config, p place) (err error) {
 			return err
 		}
 	}
-	return addAddress(p, cfg.ip, cfg.label)
+	return addAddress(p, cfg.ip, cfg.label, cfg.deprecated)
 }
 
 // complete adds what is lacking of the things that go with the address. One that was found

@@ -35,6 +35,7 @@ func TestMistakesInOptionsAreNamed(t *testing.T) {
 		{"namespace", "../x", "is not a name"},
 		{"track-interfaces", "eth0, a/b", "cannot be the name"},
 		{"announce-every", "5ms", "less than 1s"},
+		{"deprecated", "true", "only for IPv6"},
 		{"link-wait", "long", "is not a duration"},
 	} {
 		got := Check(map[string]string{"ip": "10.77.0.5", "interface": "lan0", c[0]: c[1]})
@@ -339,4 +340,20 @@ func TestNamespace(t *testing.T) {
 	expectRun(t, a, req, agents.Stop, "ok")
 	expectRun(t, a, req, agents.Monitor, "not running")
 	expectRun(t, a, request(map[string]string{"ip": "10.77.0.125"}), agents.Start, "ok") // nobody answers for it
+}
+
+func TestADeprecatedAddressIsNoSource(t *testing.T) {
+	s := newSegment(t)
+	a := newAgent(t)
+	for _, deprecated := range []bool{false, true} {
+		req := request(map[string]string{"ip": "fd77::70/128", "interface": "lan0", "deprecated": fmt.Sprint(deprecated)})
+		expectRun(t, a, req, agents.Start, "ok")
+		routes, err := netlink.RouteGet(net.ParseIP("fd77::71"))
+		s.check(err)
+		if source := routes[0].Src.String(); (source == "fd77::70") == deprecated {
+			t.Errorf("deprecated = %v: the source is %s", deprecated, source)
+		}
+		expectRun(t, a, req, agents.Monitor, "ok")
+		expectRun(t, a, req, agents.Stop, "ok")
+	}
 }

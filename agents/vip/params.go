@@ -24,6 +24,7 @@ type config struct {
 	letGo          bool   // by another node of the cluster, a moment ago
 	released       bool   // by the cluster, this very moment
 	checkLink      bool
+	deprecated     bool
 
 	namespace     string           // "": the daemon's
 	mac           net.HardwareAddr // nil: the interface's own
@@ -46,6 +47,9 @@ func parse(values map[string]string) (config, []agents.Problem) {
 	c.parseAddress(&r)
 	c.checkDuplicate = r.Bool("check-duplicate", true)
 	c.checkLink = r.Bool("check-link", true)
+	if c.deprecated = r.Bool("deprecated", false); c.deprecated && c.ip.Is4() {
+		r.Wrong("deprecated", "is only for IPv6 addresses")
+	}
 	switch {
 	case strings.Contains(c.iface, ":"):
 		name, _, _ := strings.Cut(c.iface, ":")
@@ -168,6 +172,10 @@ func metadata() *agents.Metadata {
 			{
 				Name: "check-link", Type: "boolean", Default: "true", Short: "an interface without carrier is a failure",
 				Long: "Start and monitor fail when the interface is down or has no carrier. A start waits for it for a moment first, and the node may have the address again when the link is back.",
+			},
+			{
+				Name: "deprecated", Type: "boolean", Default: "false", Short: "the node's own IPv6 connections avoid this source",
+				Long: "Sets the preferred lifetime to 0 (RFC 6724, rule 3). Clients reach the address as before. The node needs another address in that network.",
 			},
 			{
 				Name: "link-wait", Type: "time", Default: "3s", Short: "how long a start waits for the link",

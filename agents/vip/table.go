@@ -76,7 +76,7 @@ const (
 // no such order. There the flag keeps the kernel from adding a second route, and
 // the first one stays for as long as any address of the network does. A macvlan
 // leaves the route to the interface below it, so that the host's traffic stays there.
-func addAddress(p place, ip netip.Addr, label string) error {
+func addAddress(p place, ip netip.Addr, label string, deprecated bool) error {
 	flags := uint32(0)
 	if ip.Is6() {
 		flags |= unix.IFA_F_NODAD // we have looked for duplicates ourselves
@@ -91,6 +91,10 @@ func addAddress(p place, ip netip.Addr, label string) error {
 	}
 	if label != "" {
 		req.AddData(nl.NewRtAttr(unix.IFA_LABEL, nl.ZeroTerminated(label)))
+	}
+	if deprecated { // valid for ever, and preferred for no time
+		lifetimes := nl.IfaCacheInfo{IfaCacheinfo: unix.IfaCacheinfo{Valid: ^uint32(0)}}
+		req.AddData(nl.NewRtAttr(unix.IFA_CACHEINFO, lifetimes.Serialize()))
 	}
 	req.AddData(nl.NewRtAttr(unix.IFA_FLAGS, nl.Uint32Attr(flags)))
 	req.AddData(nl.NewRtAttr(ifaProto, []byte{protocol}))

@@ -124,6 +124,10 @@ func (t *translator) vip(b *block, in *instance, line *statement) netip.Addr {
 	} else if ip.Is4() {
 		b.setText("label", options["label"])
 	}
+	// keepalived.conf(5): the preferred lifetime of a /128 is 0 by default.
+	if lifetime := options["preferred_lft"]; ip.Is6() && (lifetime == "0" || lifetime == "" && cmp.Or(length, "128") == "128") {
+		b.set("deprecated", true)
+	}
 	if ignore := in.last("dont_track_primary"); ignore != nil && device == own {
 		b.set("check-link", false, ignore)
 	}
@@ -148,7 +152,8 @@ func (t *translator) addressOptions(line *statement) map[string]string {
 			value = line.word(i)
 		}
 		options[name] = value
-		if !slices.Contains([]string{"dev", "label", "use_vmac"}, name) && value != "global" && value != "+" {
+		carried := slices.Contains([]string{"dev", "label", "use_vmac"}, name) || name == "preferred_lft" && (value == "0" || value == "forever")
+		if !carried && value != "global" && value != "+" {
 			lost = append(lost, strings.TrimSpace(name+" "+value))
 		}
 	}
