@@ -49,7 +49,7 @@ func (d *decoder) healthCheck(b *block) (check.Check, bool) {
 			args[name] = text
 		}
 	}
-	if len(d.found) > before {
+	if d.found[before:].HasErrors() {
 		return check.Check{}, false
 	}
 	c, problems := check.New(kind, args)
@@ -65,6 +65,9 @@ func checkArgumentText(b *block, name string) string {
 	switch name {
 	case "interval", "timeout", "grace":
 		text, length := b.duration(name, true)
+		if n, err := strconv.Atoi(text); err == nil && n >= 500 && name != "grace" { // HAProxy's times are in milliseconds
+			b.d.warnf(b.rangeOf(name), "Seconds, not milliseconds", `%s = %d means %s; write "%[2]dms" or "%[2]ds"`, name, n, length)
+		}
 		if same, err := time.ParseDuration(text); text != "" && (err != nil || same != length) {
 			return length.String()
 		}
