@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	fenceagent "github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -109,6 +110,12 @@ func (s *Server) ask(ctx context.Context, c *Candidate, set config.Set, dec *con
 	round.AskForWatchdog(dec.Cluster.Watchdog)
 	silent := s.askAll(ctx, round)
 	findings := round.Findings(silent)
+	if c.All && len(findings) > 0 { // the answer to a check may repeat a value of the configuration in force
+		hidden := config.SensitiveIn(setOf(st.Config.Documents)).All()
+		for i, f := range findings {
+			findings[i].Text = fenceagent.Hide(hidden, f.Text)
+		}
+	}
 	if joining := s.backend.Cluster().joining(st); len(joining) > 0 && len(round.Questions) > 0 {
 		findings = append(findings, precheck.Finding{Nodes: joining, Text: "not asked, because it has yet to join: 'crm status' shows when it is online"})
 	}
