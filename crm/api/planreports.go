@@ -55,12 +55,13 @@ func (s *Server) foreseeReports(p *Plan, from, to *state.State, now time.Time, q
 // It is to if there are none.
 func withReports(to *state.State, actions []policy.Action, now time.Time) (reported *state.State, supposed []string) {
 	reported = to
+	tests := nodeTests(to.Config.Policy)
 	scripts := sync.OnceValue(func() map[string]map[string]precheck.Script { return precheck.Scripts(to, now) })
 	for _, a := range actions {
 		if a.Task != policy.TaskStart || !strings.Contains(a.Resource, ":") || promotable(to.Config.Policy, state.BaseName(a.Resource)) {
 			continue
 		}
-		values := mendedBy(reported, a, scripts)
+		values := mendedBy(reported, a, tests, scripts)
 		maps.Copy(values, reportsOf(reported, state.BaseName(a.Resource), a.Node))
 		for _, name := range sortedKeys(values) {
 			if next, err := imagine(reported, state.Command{SetAttribute: &state.SetAttribute{Node: a.Node, Name: name, Value: values[name]}}, now); err == nil {
@@ -72,9 +73,9 @@ func withReports(to *state.State, actions []policy.Action, now time.Time) (repor
 }
 
 // mendedBy are the good results of the tracked scripts that fail on the node of a start, and seem to test what starts.
-func mendedBy(st *state.State, start policy.Action, scripts func() map[string]map[string]precheck.Script) map[string]string {
+func mendedBy(st *state.State, start policy.Action, tests []nodeTest, scripts func() map[string]map[string]precheck.Script) map[string]string {
 	out, name := map[string]string{}, state.BaseName(start.Resource)
-	for _, t := range nodeTests(st.Config.Policy) {
+	for _, t := range tests {
 		if t.failing(st)[start.Node] == "" || scripts()[name] != nil {
 			continue
 		}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
-	"github.com/holdfast-ha/holdfast/crm/internal/lb"
+	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -36,7 +36,7 @@ func (a *App) startedWithChecks(ctx context.Context, p *api.Plan) (names []strin
 		return nil
 	}
 	state.EachResource(d.Policy, func(r *policy.Resource) {
-		if started[r.ID] && (lb.Params(r)["checks"] != "" || slices.ContainsFunc(r.Operations.List, func(op policy.Op) bool { return op.Check() != "" })) {
+		if started[r.ID] && len(precheck.ChecksOf(r)) > 0 {
 			names = append(names, r.ID)
 		}
 	})

@@ -28,8 +28,8 @@ func lackForChecks(q Question) Answer {
 	return Answer{}
 }
 
-// checksOf are the checks of a resource, or those by which a virtual server judges its servers.
-func checksOf(res *policy.Resource) []check.Check {
+// ChecksOf are the checks of a resource, or those by which a virtual server judges its servers.
+func ChecksOf(res *policy.Resource) []check.Check {
 	if s, ok := lb.Service(res); ok {
 		return s.Checks
 	}
@@ -47,13 +47,13 @@ func checksOf(res *policy.Resource) []check.Check {
 func (r *Round) askForChecks(before, after *policy.Config) {
 	known := map[[2]string]bool{}
 	state.EachResource(before, func(res *policy.Resource) {
-		for _, c := range checksOf(res) {
+		for _, c := range ChecksOf(res) {
 			known[[2]string{res.ID, c.String()}] = r.cases[res.ID] == nil
 		}
 	})
 	mounts := mountPoints(after)
 	state.EachResource(after, func(res *policy.Resource) {
-		checks := slices.DeleteFunc(checksOf(res), func(c check.Check) bool {
+		checks := slices.DeleteFunc(ChecksOf(res), func(c check.Check) bool {
 			return known[[2]string{res.ID, c.String()}] || len(c.Files()) == 0 || anyInside(c.Files(), mounts)
 		})
 		if len(checks) == 0 {

@@ -77,8 +77,9 @@ func takenPorts(q Question) Answer {
 	var s newPorts
 	_ = json.Unmarshal([]byte(q.Params["ports"]), &s) // then there are none
 	var taken []string
+	byProtocol := map[string]map[uint16][]uint64{"tcp": sockets.Listening("tcp", s.Address), "udp": sockets.Listening("udp", s.Address)}
 	for _, l := range s.Ports {
-		listening := sockets.Listening(string(l.Protocol), s.Address)
+		listening := byProtocol[string(l.Protocol)]
 		for _, port := range l.Ports() {
 			if listening[port] != nil && len(taken) < mostPortsNamed && !s.hasLocalServer(port) {
 				taken = append(taken, fmt.Sprintf("%s:%d at %s from %s", l.Protocol, port, s.Address, sockets.Holder(listening[port])))
