@@ -110,8 +110,8 @@ func (s *Server) ask(ctx context.Context, c *Candidate, set config.Set, dec *con
 	round.AskForWatchdog(dec.Cluster.Watchdog)
 	silent := s.askAll(ctx, round)
 	findings := round.Findings(silent)
-	if c.All && len(findings) > 0 { // the answer to a check may repeat a value of the configuration in force
-		hidden := config.SensitiveIn(setOf(st.Config.Documents)).All()
+	if len(findings) > 0 { // an agent, a script or a server may repeat a sensitive value
+		hidden := append(config.SensitiveIn(set).All(), config.SensitiveIn(setOf(st.Config.Documents)).All()...)
 		for i, f := range findings {
 			findings[i].Text = fenceagent.Hide(hidden, f.Text)
 		}

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -282,5 +283,28 @@ func TestANodeThatHasYetToJoinIsNotPassedOverSilently(t *testing.T) {
 	}
 	if got := said(v.Diagnostics.Warnings()); !strings.HasPrefix(got, "n4: not asked, because it has yet to join") {
 		t.Errorf("it warns of %q", got)
+	}
+}
+
+func TestWhatNodesSayOfACandidateHasNoSensitiveValue(t *testing.T) {
+	text := func(value string) string {
+		return `options { fencing-enabled = false }
+variable "key" {
+  default   = "` + value + `"
+  sensitive = true
+}
+resource "process" "web" { command = "/bin/web -k ${var.key}" }`
+	}
+	f, c := withResults(t, text("former-value"))
+	f.says = func(string, precheck.Question) (precheck.Answer, error) {
+		return precheck.Answer{Code: agents.ErrConfigured, Reason: "got future-value, want former-value"}, nil
+	}
+	for _, all := range []bool{false, true} {
+		next := document(text("future-value"))
+		next.All = all
+		verdict, err := c.Validate(t.Context(), next)
+		if said := fmt.Sprint(verdict, err); !strings.Contains(said, ", want ") || strings.Contains(said, "-value") {
+			t.Errorf("all = %t: %s", all, said)
+		}
 	}
 }
