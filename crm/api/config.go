@@ -270,6 +270,7 @@ func (s *Server) postConfig(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	before := s.backend.State()
 	out, err := s.propose(r.Context(), cmd, "", "the configuration")
 	if err != nil && asError(err).Kind == Stale { // the first try of this request may have been under way
 		if same, _ := s.ifUnchanged(r.Context(), cmd, "", ""); same != nil {
@@ -282,6 +283,7 @@ func (s *Server) postConfig(r *http.Request) (any, error) {
 	if out.Notes = append(notes, omitted...); !prunes(r, &c) {
 		out.Notes = append(out.Notes, removedNotes(cmd.SetConfig)...)
 	}
+	out.Notes = append(out.Notes, unorderedServices(before, s.backend.State(), time.Now())...)
 	if nodes := cmd.SetConfig.Unproven; len(nodes) > 0 { // that a device answers says nothing of its plugs
 		out.Notes = append(out.Notes, "the fencing of "+strings.Join(nodes, ", ")+" is not tested with this change: 'crm doctor' does that, and switches nothing off")
 	}

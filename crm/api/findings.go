@@ -64,7 +64,7 @@ func (b *statusBuilder) judge() {
 		for _, f := range loops {
 			b.warnings = append(b.warnings, f.Text)
 		}
-		for _, f := range slices.Concat(ofDegraded(b.unusual), b.ofUnpromoted(), b.ofHeldPromotions(), b.ofPartedFollowers(), b.ofUnmanaged(), ofReach(b.state, b.now)) { // no other part of the status has these
+		for _, f := range slices.Concat(ofDegraded(b.unusual), b.ofUnpromoted(), b.ofHeldPromotions(), b.ofPartedFollowers(), b.ofUnmanaged(), b.ofHeldUnserved(), ofReach(b.state, b.now)) { // no other part of the status has these
 			all, b.warnings = append(all, f), append(b.warnings, f.Text)
 		}
 		for _, f := range b.ofOutages(all) {

@@ -24,6 +24,11 @@ resource "process" "mail" {
   clone {}
 }`
 
+// forbiddingFront tracks its script without a weight.
+var forbiddingFront = strings.NewReplacer(`== "yes"`, `!= "yes"`, "100000", "-INFINITY").Replace(trackedFront)
+
+const webBeforeFront = "\norder \"web_first\" {\nfirst = web-clone\nthen = front\nkind = \"Optional\"\n}"
+
 // failChecks has the checks with a word in them fail on some nodes, and all others pass.
 func (f *fakeDaemon) failChecks(word string, nodes ...string) {
 	f.says = func(node string, q precheck.Question) (a precheck.Answer, err error) {
@@ -69,17 +74,16 @@ func TestTheStopOfWhatAScriptTestsIsForeseen(t *testing.T) {
 }
 
 func TestTheStopOfAScriptNamesWhatNeedsIt(t *testing.T) {
-	_, c := withResults(t, strings.NewReplacer(`== "yes"`, `!= "yes"`, "100000", "-INFINITY").Replace(trackedFront), "yes", "yes")
+	_, c := withResults(t, forbiddingFront, "yes", "yes")
 	change, err := c.Resource(t.Context(), "heard", "stop", ResourceRequest{}, false)
 	wantWords(t, "the stop", fmt.Sprint(change, err), "front may run only where this script passes")
 }
 
 func TestAStandbyTellsOfAServiceThatStopsBeforeItsAddress(t *testing.T) {
-	const ordered = "\norder \"web_first\" {\nfirst = web-clone\nthen = front\nkind = \"Optional\"\n}"
 	for _, x := range []struct {
 		more, node string
 		told       bool
-	}{{"", "n1", true}, {"", "n2", false}, {ordered, "n1", false}} {
+	}{{"", "n1", true}, {"", "n2", false}, {webBeforeFront, "n1", false}} {
 		_, c := withResults(t, trackedFront+x.more, "yes", "yes")
 		change, err := c.Node(t.Context(), x.node, "standby", NodeRequest{}, false)
 		if err != nil || strings.Contains(fmt.Sprint(change), "before front has left") != x.told {
@@ -126,6 +130,22 @@ func TestTheStartOfWhatAScriptTestsForeseesTheReturn(t *testing.T) {
 		}
 		if later := change.Plan.LaterText(); strings.Contains(later, "once heard = yes on n1: ip: n2 -> n1") != returns {
 			t.Errorf("%s: %q", service, later)
+		}
+	}
+}
+
+func TestTheEndOfABanForeseesTheReturnToANodeThatStillFails(t *testing.T) {
+	for node, returns := range map[string]bool{"n1": true, "n3": false} {
+		_, c := withResults(t, trackedFront, "no", "yes", "no")
+		if _, err := c.Resource(t.Context(), "front", "ban", ResourceRequest{Node: node}, false); err != nil {
+			t.Fatal(err)
+		}
+		change, err := c.Resource(t.Context(), "front", "clear", ResourceRequest{}, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if later := change.Plan.LaterText(); strings.Contains(later, "once heard = yes on n1: ip: n2 -> n1") != returns {
+			t.Errorf("%s: %q", node, later)
 		}
 	}
 }

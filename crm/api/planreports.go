@@ -37,7 +37,7 @@ func (p *Plan) LaterText() string {
 // foreseeReports completes a plan that starts a clone which sets a node attribute, as a tracked script or
 // a ping does. The attribute is missing until then, so the decision is made once more with it.
 func (s *Server) foreseeReports(p *Plan, from, to *state.State, now time.Time, quorum bool) {
-	reported, supposed := withReports(to, p.Actions, now)
+	reported, supposed := withReports(from, to, p.Actions, now)
 	if reported == to {
 		return
 	}
@@ -52,11 +52,23 @@ func (s *Server) foreseeReports(p *Plan, from, to *state.State, now time.Time, q
 }
 
 // withReports is a state with the attributes that the clones which some actions start are taken to set or to mend.
-// It is to if there are none.
-func withReports(to *state.State, actions []policy.Action, now time.Time) (reported *state.State, supposed []string) {
+// A node whose ban ends is taken to be mended too, since its tests pass only some runs later. It is to if there are none.
+func withReports(from, to *state.State, actions []policy.Action, now time.Time) (reported *state.State, supposed []string) {
 	reported = to
 	tests := nodeTests(to.Config.Policy)
 	scripts := sync.OnceValue(func() map[string]map[string]precheck.Script { return precheck.Scripts(to, now) })
+	suppose := func(node, name, value string) {
+		if next, err := imagine(reported, state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: name, Value: value}}, now); err == nil {
+			reported, supposed = next, append(supposed, fmt.Sprintf("%s = %s on %s", name, value, node))
+		}
+	}
+	for _, t := range tests {
+		for _, node := range sortedKeys(t.failing(reported)) {
+			if bannedFrom(from, t.resource, node) && !bannedFrom(to, t.resource, node) {
+				suppose(node, t.name, t.good)
+			}
+		}
+	}
 	for _, a := range actions {
 		if a.Task != policy.TaskStart || !strings.Contains(a.Resource, ":") || promotable(to.Config.Policy, state.BaseName(a.Resource)) {
 			continue
@@ -64,12 +76,17 @@ func withReports(to *state.State, actions []policy.Action, now time.Time) (repor
 		values := mendedBy(reported, a, tests, scripts)
 		maps.Copy(values, reportsOf(reported, state.BaseName(a.Resource), a.Node))
 		for _, name := range sortedKeys(values) {
-			if next, err := imagine(reported, state.Command{SetAttribute: &state.SetAttribute{Node: a.Node, Name: name, Value: values[name]}}, now); err == nil {
-				reported, supposed = next, append(supposed, fmt.Sprintf("%s = %s on %s", name, values[name], a.Node))
-			}
+			suppose(a.Node, name, values[name])
 		}
 	}
 	return reported, supposed
+}
+
+// bannedFrom reports whether an operator has banned a part of a resource, or one of its virtual servers, from a node.
+func bannedFrom(st *state.State, resource, node string) bool {
+	return slices.ContainsFunc(st.Settings.Rules, func(r state.ManualRule) bool {
+		return r.Node == node && r.Score == "-INFINITY" && withVirtualServers(st.Config.Policy, resource)[r.Resource]
+	})
 }
 
 // mendedBy are the good results of the tracked scripts that fail on the node of a start, and seem to test what starts.
@@ -89,7 +106,7 @@ func mendedBy(st *state.State, start policy.Action, tests []nodeTest, scripts fu
 // unservedOnceReported is [Server.unfitDirector] for the moves that follow those attributes. placement is the one after the actions.
 // The scripts are not run, since what they test has yet to start.
 func (s *Server) unservedOnceReported(ctx context.Context, to *state.State, placement []policy.Placement, actions []policy.Action, now time.Time) string {
-	reported, supposed := withReports(to, actions, now)
+	reported, supposed := withReports(s.backend.State(), to, actions, now)
 	if reported == to {
 		return ""
 	}

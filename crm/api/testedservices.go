@@ -1,0 +1,90 @@
+package api
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// testedService is a cloned primitive that the tracked script of a resource seems to test. Mostly no constraint
+// ties the two, so the engine does not know that the resource serves nobody without it.
+type testedService struct{ service, script, resource string }
+
+func testedServices(st *state.State, now time.Time) (out []testedService) {
+	c := st.Config.Policy
+	scripts := precheck.Scripts(st, now)
+	for _, t := range nodeTests(c) {
+		state.EachResource(c, func(r *policy.Resource) {
+			if r.Kind != policy.Primitive || scripts[r.ID] != nil {
+				return
+			}
+			for _, script := range scripts[t.name] {
+				if found := (testedService{r.ID, t.name, t.resource}); script.Tests(r) && cloneOf(c, r.ID) != "" && !slices.Contains(out, found) {
+					out = append(out, found)
+				}
+			}
+		})
+	}
+	return out
+}
+
+// unorderedServices advises an order for each tested service that a change leaves without one, unless that was so before.
+func unorderedServices(before, after *state.State, now time.Time) (notes []string) {
+	unordered := func(st *state.State) []testedService {
+		return slices.DeleteFunc(testedServices(st, now), func(t testedService) bool { return t.ordered(st.Config.Policy) })
+	}
+	known := unordered(before)
+	for _, t := range unordered(after) {
+		if !slices.Contains(known, t) {
+			notes = append(notes, fmt.Sprintf(`%s seems to test %s, which a standby or shutdown may stop before %s has left; add an order with first = %[2]s, then = %[3]s and kind = "Optional", and another with then = %[1]s`,
+				t.script, t.service, t.resource))
+		}
+	}
+	return notes
+}
+
+// ordered reports whether an order leads from the service to a part of the resource.
+func (t testedService) ordered(c *policy.Config) bool {
+	first, then := state.Descendants(state.FindResource(c, cloneOf(c, t.service))), withVirtualServers(c, t.resource)
+	return slices.ContainsFunc(c.Constraints, func(k policy.Constraint) bool {
+		return k.Order != nil && first[k.Order.First] && then[k.Order.Then]
+	})
+}
+
+// ofHeldUnserved finds the resources that would leave a node for their tracked script, if they were managed: it
+// forbids the node, or has stopped along with its service. [ofNodeTests] has the scripts with a weight that fail.
+func (b *statusBuilder) ofHeldUnserved() (out []Finding) {
+	st, tests := b.state, nodeTests(b.state.Config.Policy)
+	if len(tests) == 0 {
+		return nil
+	}
+	held := slices.DeleteFunc(slices.Clone(b.decision.Plan.Current), func(p policy.Placement) bool { return !p.Unmanaged })
+	if len(held) == 0 {
+		return nil
+	}
+	add := func(resource, node, why string) {
+		out = append(out, Finding{
+			Kind: FindingOther, Node: node, Resource: resource, Critical: true,
+			Text: fmt.Sprintf("%s is unmanaged or in maintenance on %s, and may not serve: %s", resource, node, why),
+		})
+	}
+	for _, t := range tests {
+		for _, node := range activeNodes(st, held, t.resource) {
+			if why := t.failing(st)[node]; why != "" && t.forbids {
+				add(t.resource, node, why)
+			}
+		}
+	}
+	for _, t := range testedServices(st, b.now) {
+		for _, node := range activeNodes(st, held, t.resource) {
+			if !runsOn(st, t.script, node) && !runsOn(st, t.service, node) {
+				add(t.resource, node, t.service+" does not run there, and "+t.script+" seems to test it")
+			}
+		}
+	}
+	return out
+}
