@@ -90,6 +90,9 @@ func readKeepalived(root string) keepalivedHolds {
 		text, _ := os.ReadFile(file)
 		for line := range strings.Lines(string(text)) {
 			words := append(strings.Fields(line), "", "")
+			if strings.HasPrefix(words[0], "virtual_ipaddress") && words[1] == "{" { // a block on one line
+				words = words[2:]
+			}
 			if ip, ok := addressIn(words[0]); ok {
 				k.addresses[ip] = true
 			}
@@ -119,4 +122,17 @@ func (k keepalivedHolds) remarkOn(agent agents.Spec, params map[string]string) s
 		return "keepalived runs or starts at boot with this configuration too, so two nodes would hold an address; before you apply, run: systemctl disable --now keepalived"
 	}
 	return ""
+}
+
+// explain adds that warning to what an agent has said. A vip that finds its address or virtual MAC on an interface
+// of keepalived advises to take another one, which is wrong then.
+func (k keepalivedHolds) explain(agent agents.Spec, params map[string]string, a Answer) string {
+	remark := k.remarkOn(agent, params)
+	if remark == "" || a.Code == agents.ErrConfigured {
+		return a.Reason
+	}
+	if fact, _, _ := strings.Cut(a.Reason, "; take "); fact != "" {
+		return fact + ". Also: " + remark
+	}
+	return remark
 }

@@ -3,6 +3,7 @@ package precheck
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -19,10 +20,11 @@ func TestKeepalivedWithTheSameAddress(t *testing.T) {
 		"disabled":        {map[string]string{"run/keepalived.pid": "7\n"}, "10.0.0.100", false},
 		"enabled":         {map[string]string{unit: ""}, "10.0.0.100", true},
 		"running":         {map[string]string{"run/keepalived.pid": "7\n", "proc/7/comm": "keepalived\n"}, "10.0.0.100/24", true},
+		"on one line":     {map[string]string{unit: ""}, "10.0.0.101", true},
 		"another address": {map[string]string{unit: ""}, "10.0.0.10", false},
 	} {
 		root := t.TempDir()
-		c.files["etc/keepalived/keepalived.conf"] = "vrrp_script chk {\n}\nvirtual_ipaddress {\n  10.0.0.100/24 dev eth0\n}\n"
+		c.files["etc/keepalived/keepalived.conf"] = "vrrp_script chk {\n}\nvirtual_ipaddress {\n  10.0.0.100/24 dev eth0\n}\nvirtual_ipaddress { 10.0.0.101 }"
 		for path, text := range c.files {
 			path = filepath.Join(root, path)
 			if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -69,5 +71,16 @@ func TestANotifyScriptThatIsMissing(t *testing.T) {
 		if got := remarkOnNotify(agents.Spec{Class: agents.BuiltIn, Type: "process"}, params); got != want {
 			t.Errorf("%s: %q", environment, got)
 		}
+	}
+}
+
+func TestAVirtualMACOfKeepalivedIsNoReasonToTakeAnother(t *testing.T) {
+	k := keepalivedHolds{addresses: map[string]bool{"10.0.0.100": true}}
+	said := Answer{Code: agents.ErrInstalled, Reason: "it is the MAC of this node's vrrp.51; take one that no machine has"}
+	if got := k.explain(vip, map[string]string{"ip": "10.0.0.100/24"}, said); !strings.Contains(got, "vrrp.51. Also: keepalived runs") {
+		t.Errorf("its address: %s", got)
+	}
+	if got := k.explain(vip, map[string]string{"ip": "10.0.0.101"}, said); got != said.Reason {
+		t.Errorf("another address: %s", got)
 	}
 }

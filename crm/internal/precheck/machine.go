@@ -135,8 +135,9 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 			return lacks
 		}
 	}
+	a.Reason = m.keepalived.explain(q.Agent, params, a)
 	if r.Code == agents.OK { // no remark hides another one
-		remarks := []string{a.Reason, remarkOn(q, params), remarkOnBoot("/etc", q.Agent, params), m.keepalived.remarkOn(q.Agent, params), remarkOnNotify(q.Agent, params)}
+		remarks := []string{a.Reason, remarkOn(q, params), remarkOnBoot("/etc", q.Agent, params), remarkOnNotify(q.Agent, params)}
 		a.Reason = strings.Join(slices.DeleteFunc(remarks, func(text string) bool { return text == "" }), ". Also: ")
 	}
 	return a
