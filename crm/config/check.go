@@ -68,6 +68,9 @@ func checkArgumentText(b *block, name string) string {
 		if n, err := strconv.Atoi(text); err == nil && n >= 500 && name != "grace" { // HAProxy's times are in milliseconds
 			b.d.warnf(b.rangeOf(name), "Seconds, not milliseconds", `%s = %d means %s; write "%[2]dms" or "%[2]ds"`, name, n, length)
 		}
+		if name == "timeout" && length > 0 && length < 50*time.Millisecond {
+			b.d.warnf(b.rangeOf(name), "Very short timeout", "with a timeout of %s a healthy service fails whenever it or the node is busy", length)
+		}
 		if same, err := time.ParseDuration(text); text != "" && (err != nil || same != length) {
 			return length.String()
 		}

@@ -22,6 +22,8 @@ func (d *decoder) lint() {
 	d.lintQuorum()
 	d.lintAddresses()
 	d.lintOpposed()
+	d.lintCheckPorts()
+	d.lintServerQuorums()
 	d.lintHeldBack()
 	d.lintOutweighedScripts()
 	d.lintClientNetwork()

@@ -3,6 +3,8 @@ package config
 import (
 	"fmt"
 	"net/netip"
+	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/internal/check"
@@ -39,4 +41,34 @@ func (d *decoder) lintCloneChecks() {
 		}
 		return out
 	})
+}
+
+// readyPort finds the port in the parameter ready: tcp:HOST:PORT or a URL.
+var readyPort = regexp.MustCompile(`^(?:tcp:|https?://)[^/]*:(\d+)(?:/|$)`)
+
+// lintCheckPorts warns of a check without a port on a resource that names another port than the protocol's.
+// If another service answers there, the check passes its trial, and then judges the resource by that service.
+func (d *decoder) lintCheckPorts() {
+	for _, w := range fullResources(d.out.Policy) {
+		own, _ := strconv.Atoi(w.params["port"])
+		if found := readyPort.FindStringSubmatch(w.params["ready"]); found != nil {
+			own, _ = strconv.Atoi(found[1])
+		}
+		if asked := defaultPortBesides(w.written, own); own > 0 && asked > 0 {
+			d.advise(w.id, "Check without a port", "a check of %q asks port %d, which may belong to another service; write port = %d in it, or port = %[2]d if that is meant", w.id, asked, own)
+		}
+	}
+}
+
+// defaultPortBesides is another port that a check of a resource asks by default, or 0.
+func defaultPortBesides(r policy.Resource, port int) int {
+	for _, op := range r.Operations.List {
+		checks, _ := check.Parse(op.Check()) // a wrong one has its error
+		for _, c := range checks {
+			if asked := c.Resolve(check.Target{}).Port; c.Port == 0 && asked != 0 && asked != port {
+				return asked
+			}
+		}
+	}
+	return 0
 }
