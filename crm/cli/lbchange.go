@@ -320,7 +320,7 @@ func (a *App) awaitDrained(ctx context.Context, resource, server string) error {
 	began, told := time.Now(), -1
 	tick := time.NewTicker(drainPoll)
 	defer tick.Stop()
-	for {
+	for first := true; ; first = false {
 		vs, s, err := a.server(ctx, resource, server)
 		drain := slices.IndexFunc(vs.Settings, func(m api.ManualRule) bool { return m.ID == "drain-"+resource+"-"+server })
 		late := a.Wait > 0 && time.Since(began) > time.Duration(a.Wait)
@@ -340,6 +340,11 @@ func (a *App) awaitDrained(ctx context.Context, resource, server string) error {
 				a.note("note: %s has failed, so its last connections may have been cut: %s", server, s.Reason)
 			}
 			return a.drained(vs, s, server, vs.Settings[drain], alsoUsing(all, resource, s)...)
+		}
+		if first { // the wait may time out or be interrupted
+			a.noteOtherUses(ctx, resource, server)
+		}
+		switch {
 		case late && !vs.Counted:
 			return exitf(ExitTimeout, "%s did not count the connections, and %s stays drained: %s", vs.Director, server, vs.Silent)
 		case late:

@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 )
 
-// directedAs is the socket of a daemon that accepts every change, and describes its virtual server as vs.
-func directedAs(t *testing.T, vs api.VirtualServer) string {
+// directedAs is the socket of a daemon that accepts every change, and describes its virtual servers as vs.
+func directedAs(t *testing.T, vs ...api.VirtualServer) string {
 	t.Helper()
 	socket := filepath.Join(t.TempDir(), "s")
 	l, err := net.Listen("unix", socket)
@@ -25,7 +25,7 @@ func directedAs(t *testing.T, vs api.VirtualServer) string {
 	server := &httptest.Server{Listener: l, Config: &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var answer any = api.Change{Changed: true, Text: "it is done"}
 		if r.Method == http.MethodGet {
-			answer = []api.VirtualServer{vs}
+			answer = vs
 		}
 		w.Header().Set("Content-Type", "application/json")
 		_ = json.NewEncoder(w).Encode(answer)
@@ -64,4 +64,19 @@ func TestOnlyAChangeInForceSucceeds(t *testing.T) {
 		}
 	}
 	all.Wait()
+}
+
+func TestADrainThatTimesOutNamesTheOtherVirtualServers(t *testing.T) {
+	using := func(name string) api.VirtualServer {
+		return api.VirtualServer{
+			Resource: name, Director: "n1", Counted: true, Settings: []api.ManualRule{{ID: "drain-http-app1"}},
+			Status: balance.Status{Servers: []balance.ServerStatus{{Server: balance.Server{Name: "app1"}, Connections: 1}}},
+		}
+	}
+	var said strings.Builder
+	a := &App{}
+	a.Socket, a.Err, a.Wait = directedAs(t, using("http"), using("https")), &said, 1
+	if err := a.awaitDrained(t.Context(), "http", "app1"); err == nil || !strings.Contains(said.String(), "'crm lb drain https app1") {
+		t.Errorf("%q, %v", said.String(), err)
+	}
 }
