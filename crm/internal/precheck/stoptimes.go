@@ -75,7 +75,7 @@ func (r *Round) takeStopTime(node string, q Question, a Answer) {
 	case a.Code != agents.OK || a.Status == agents.Cancelled:
 	case a.Reason == "":
 		r.stopsInTime[q.Resource] = true
-	case !r.ruledOut()(q.Resource, node):
+	case !r.ruledOut()(q.Resource, node) && !r.ruledOut()(q.Resource+":0", node): // in a clone, only instances have names
 		r.noteLack(node, lack{object: q.Resource, text: a.Reason, ofStop: true})
 	}
 }

@@ -27,6 +27,10 @@ func TestANodeWhoseUnitStopsMoreSlowlyIsNamed(t *testing.T) {
 	}
 	banned := web("20s")
 	banned.Constraints = []policy.Constraint{{Location: &policy.Location{ID: "l", Resource: "web", Node: "n2", Score: "-INFINITY"}}}
+	cloned := &policy.Config{
+		Resources:   []policy.Resource{{ID: "webs", Kind: policy.Clone, Children: banned.Resources}},
+		Constraints: []policy.Constraint{{Location: &policy.Location{ID: "l", Resource: "webs", Node: "n2", Score: "-INFINITY"}}},
+	}
 	needs := map[string]time.Duration{"n1": 15 * time.Second, "n2": 100 * time.Second}
 	for story, c := range map[string]struct {
 		before, after *policy.Config
@@ -37,6 +41,7 @@ func TestANodeWhoseUnitStopsMoreSlowlyIsNamed(t *testing.T) {
 		"unchanged":                          {web("20s"), web("20s"), ""},
 		"enough":                             {web("20s"), web("100s"), ""},
 		"short for all, as the advice tells": {web("20s"), web("10s"), ""},
+		"a clone that is never there":        {&policy.Config{}, cloned, ""},
 		"never there":                        {&policy.Config{}, banned, ""},
 	} {
 		st := state.New()
