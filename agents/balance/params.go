@@ -216,7 +216,7 @@ func (r *reader) fallback() {
 	} else if err != nil {
 		r.Wrong("sorry", "%v", err)
 	} else if twin := r.twin(s); twin != "" {
-		r.Wrong("sorry", "%s is the server %s already; give another address or port", s.Endpoint(), twin)
+		r.Wrong("sorry", "%s is the server %s already; give another address, or give each its own port, since one without a port stands for all", s.Endpoint(), twin)
 	}
 	r.Sorry = &s
 }
