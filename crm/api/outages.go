@@ -57,7 +57,7 @@ func (b *statusBuilder) outagesOf(name string, failures []Failure) []Finding {
 	case served && !promoted && held != "":
 		return []Finding{{
 			Kind: FindingOther, Critical: true, Resource: name, Node: node, Since: last.At,
-			Text: name + " has failed on " + node + ", and " + held + " serves nobody until it is recovered",
+			Text: name + " has failed on " + node + ", and " + held + " may serve nobody until it is recovered",
 		}}
 	case served: // an instance within its grace has a finding as degraded
 		return slices.DeleteFunc(failing, func(f Finding) bool { return strings.HasPrefix(f.Detail, policy.CheckNotPassed) })

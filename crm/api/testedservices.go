@@ -55,34 +55,21 @@ func (t testedService) ordered(c *policy.Config) bool {
 	})
 }
 
-// ofHeldUnserved finds the resources that would leave a node for their tracked script, if they were managed: it
-// forbids the node, or has stopped along with its service. [ofNodeTests] has the scripts with a weight that fail.
+// ofHeldUnserved finds the resources that are left alone on a node where their tracked script has stopped along
+// with its service, as in a standby. A script that still runs reports the fault itself.
 func (b *statusBuilder) ofHeldUnserved() (out []Finding) {
-	st, tests := b.state, nodeTests(b.state.Config.Policy)
-	if len(tests) == 0 {
+	st, current := b.state, b.decision.Plan.Current
+	if !slices.ContainsFunc(current, func(p policy.Placement) bool { return p.Unmanaged }) {
 		return nil
 	}
-	held := slices.DeleteFunc(slices.Clone(b.decision.Plan.Current), func(p policy.Placement) bool { return !p.Unmanaged })
-	if len(held) == 0 {
-		return nil
-	}
-	add := func(resource, node, why string) {
-		out = append(out, Finding{
-			Kind: FindingOther, Node: node, Resource: resource, Critical: true,
-			Text: fmt.Sprintf("%s is unmanaged or in maintenance on %s, and may not serve: %s", resource, node, why),
-		})
-	}
-	for _, t := range tests {
-		for _, node := range activeNodes(st, held, t.resource) {
-			if why := t.failing(st)[node]; why != "" && t.forbids {
-				add(t.resource, node, why)
-			}
-		}
-	}
+	held := slices.DeleteFunc(slices.Clone(current), func(p policy.Placement) bool { return !p.Unmanaged })
 	for _, t := range testedServices(st, b.now) {
 		for _, node := range activeNodes(st, held, t.resource) {
 			if !runsOn(st, t.script, node) && !runsOn(st, t.service, node) {
-				add(t.resource, node, t.service+" does not run there, and "+t.script+" seems to test it")
+				out = append(out, Finding{
+					Kind: FindingOther, Node: node, Resource: t.resource, Critical: true,
+					Text: fmt.Sprintf("%s is unmanaged or in maintenance on %s, and may not serve: %s does not run there, and %s seems to test it", t.resource, node, t.service, t.script),
+				})
 			}
 		}
 	}

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
 func TestACommitAdvisesAnOrderForATestedServiceOnce(t *testing.T) {
@@ -34,19 +32,6 @@ func TestAnAddressInMaintenanceWithoutItsServiceIsCritical(t *testing.T) {
 		}
 		if texts, critical := findingsOfFront(t, c); critical != want {
 			t.Errorf("with %s in standby: %q", node, texts)
-		}
-	}
-}
-
-func TestAnAddressInMaintenanceOnAForbiddenNodeIsCritical(t *testing.T) {
-	for node, want := range map[string]bool{"n1": true, "n2": false} {
-		f, c := withResults(t, forbiddingFront, "yes", "yes")
-		if _, err := c.Resource(t.Context(), "front", "maintenance", ResourceRequest{}, false); err != nil {
-			t.Fatal(err)
-		}
-		f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: "heard", Value: "no"}})
-		if texts, critical := findingsOfFront(t, c); critical != want {
-			t.Errorf("with %s failing: %q", node, texts)
 		}
 	}
 }
