@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/lb"
 	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -108,12 +109,9 @@ func stopsTested(st *state.State, placement []policy.Placement, actions []policy
 
 // overtakes reports whether some resources stop on the node of an action, and it waits for none of these stops.
 func overtakes(a policy.Action, resources map[string]bool, actions []policy.Action) bool {
-	behind := map[string]bool{}
-	for _, other := range actions { // predecessors come first
-		if other.Task == policy.TaskStop && other.Node == a.Node && resources[other.Resource] || slices.ContainsFunc(other.After, func(id string) bool { return behind[id] }) {
-			behind[other.ID] = true
-		}
-	}
+	behind := lb.Behind(actions, func(other policy.Action) bool {
+		return other.Task == policy.TaskStop && other.Node == a.Node && resources[other.Resource]
+	})
 	return len(behind) > 0 && !behind[a.ID]
 }
 

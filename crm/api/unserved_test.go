@@ -516,3 +516,28 @@ func TestAPlanSaysWhyAClonesNodesAreNotEnough(t *testing.T) {
 		wantWords(t, edit[1], fmt.Sprint(plan.Undrained, plan.Unserved), want)
 	}
 }
+
+func TestAMoveTellsOfAnAddressThatDoesNotWaitForItsVirtualServer(t *testing.T) {
+	const front = "group \"front\" {\nresource \"vip\" \"ip\" { ip = \"10.0.0.100\" }\n}\n"
+	for order, told := range map[string]bool{"": true, "order \"o\" {\nfirst = lb\nthen = front\nkind = \"Optional\"\n}": false} {
+		f, c, text := withBalancer(t, twoServers+"\nreturn = \"route\"")
+		if err := commitText(t, f, c, strings.Replace(text, "return =", "with = [ip]\nreturn =", 1)+front+order); err != nil {
+			t.Fatal(err)
+		}
+		change, err := c.Resource(t.Context(), "front", "ban", ResourceRequest{Node: f.mustPlace(t, "lb")}, false)
+		if err != nil || strings.Contains(fmt.Sprint(change), "not ordered before its address") != told {
+			t.Errorf("with %q: %v, %v", order, change, err)
+		}
+	}
+}
+
+func TestTheRestartOfAGroupInTheRightOrderTellsOfNoReset(t *testing.T) {
+	f, c, text := withBalancer(t, twoServers+"\nreturn = \"route\"")
+	text = strings.Replace(text, `resource "virtual_server"`, "group \"front\" {\nresource \"virtual_server\"", 1)
+	if err := commitText(t, f, c, text+"resource \"vip\" \"ip\" { ip = \"10.0.0.100\" }\n}"); err != nil {
+		t.Fatal(err)
+	}
+	if change, err := c.Resource(t.Context(), "front", "restart", ResourceRequest{}, false); err != nil || len(change.Resets) > 0 {
+		t.Errorf("%v, %v", change, err)
+	}
+}

@@ -87,6 +87,9 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 			e.Resets = append(e.Resets, restartResets(id, old, without.members(old), without.Settings(id))...)
 			if old.Adopts() {
 				e.Adopted = append(e.Adopted, id)
+				if with.addressFirst(id, s, actions) {
+					e.Resets = append(e.Resets, id+" is not ordered before its address, so the connections that send between their starts are reset")
+				}
 				if c.movesSlots(s) {
 					e.Resets = append(e.Resets, id+" stops and starts again with other servers, weights or slots, which resets some of its connections")
 				}
@@ -154,6 +157,29 @@ func (o Outlook) addressStays(s balance.Service, actions []policy.Action) (stays
 		}
 	})
 	return stays
+}
+
+// addressFirst reports whether the virtual address starts without waiting for the start of its virtual server.
+func (o Outlook) addressFirst(id string, s balance.Service, actions []policy.Action) bool {
+	behind := Behind(actions, func(a policy.Action) bool { return a.Task == policy.TaskStart && a.Resource == id })
+	return len(behind) > 0 && slices.ContainsFunc(actions, func(a policy.Action) bool {
+		if a.Task != policy.TaskStart || behind[a.ID] {
+			return false
+		}
+		r := o.Find(a.Resource)
+		return r != nil && r.Kind == policy.Primitive && slices.Contains(AddressesOf(r), s.Address.String())
+	})
+}
+
+// Behind has the IDs of the actions that match, and of all that wait for one of them. Predecessors come first in actions.
+func Behind(actions []policy.Action, match func(policy.Action) bool) map[string]bool {
+	behind := map[string]bool{}
+	for _, a := range actions {
+		if match(a) || slices.ContainsFunc(a.After, func(id string) bool { return behind[id] }) {
+			behind[a.ID] = true
+		}
+	}
+	return behind
 }
 
 // change is that of one virtual server, which is old under the name oldID before it.
