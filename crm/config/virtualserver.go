@@ -220,12 +220,13 @@ func (d *decoder) serverChecks(blocks []*block) string {
 // lintServerQuorums warns of a virtual server that outages of its servers ban from one director after the other, for good.
 func (d *decoder) lintServerQuorums() {
 	c := d.out.Policy
+	thresholds, timeouts := inheritedMeta(c, "migration-threshold"), inheritedMeta(c, "failure-timeout")
 	for _, w := range fullResources(c) {
 		if !isVirtualServer(&w.written) || cmp.Or(w.params["quorum"], "0") == "0" {
 			continue
 		}
-		threshold := scoreOf(inheritedMeta(c, "migration-threshold")[w.id])
-		if threshold > 0 && threshold < scoreOf(infinity) && inheritedMeta(c, "failure-timeout")[w.id] == "" {
+		threshold := scoreOf(thresholds[w.id])
+		if threshold > 0 && threshold < scoreOf(infinity) && timeouts[w.id] == "" {
 			d.advise(w.id, "Quorum without failure-timeout", "with its migration-threshold, outages of the servers ban %q from one node after the other, "+
 				`and then it stays stopped until a cleanup; add failure-timeout = "1min" to its meta block`, w.id)
 		}
