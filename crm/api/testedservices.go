@@ -17,13 +17,17 @@ type testedService struct{ service, script, resource string }
 func testedServices(st *state.State, now time.Time) (out []testedService) {
 	c := st.Config.Policy
 	scripts := precheck.Scripts(st, now)
+	if len(scripts) == 0 {
+		return nil
+	}
+	clones := &policy.Config{Resources: slices.DeleteFunc(slices.Clone(c.Resources), func(r policy.Resource) bool { return r.Kind != policy.Clone })}
 	for _, t := range nodeTests(c) {
-		state.EachResource(c, func(r *policy.Resource) {
+		state.EachResource(clones, func(r *policy.Resource) {
 			if r.Kind != policy.Primitive || scripts[r.ID] != nil {
 				return
 			}
 			for _, script := range scripts[t.name] {
-				if found := (testedService{r.ID, t.name, t.resource}); script.Tests(r) && cloneOf(c, r.ID) != "" && !slices.Contains(out, found) {
+				if found := (testedService{r.ID, t.name, t.resource}); script.Tests(r) && !slices.Contains(out, found) {
 					out = append(out, found)
 				}
 			}
@@ -47,11 +51,12 @@ func unorderedServices(before, after *state.State, now time.Time) (notes []strin
 	return notes
 }
 
-// ordered reports whether an order leads from the service to a part of the resource.
+// ordered reports whether an order ties the service to a part of the resource. Beside one in the other direction,
+// the advised one would make a loop.
 func (t testedService) ordered(c *policy.Config) bool {
-	first, then := state.Descendants(state.FindResource(c, cloneOf(c, t.service))), withVirtualServers(c, t.resource)
+	service, parts := state.Descendants(state.FindResource(c, cloneOf(c, t.service))), withVirtualServers(c, t.resource)
 	return slices.ContainsFunc(c.Constraints, func(k policy.Constraint) bool {
-		return k.Order != nil && first[k.Order.First] && then[k.Order.Then]
+		return k.Order != nil && (service[k.Order.First] && parts[k.Order.Then] || parts[k.Order.First] && service[k.Order.Then])
 	})
 }
 

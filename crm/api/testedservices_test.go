@@ -8,10 +8,11 @@ import (
 
 func TestACommitAdvisesAnOrderForATestedServiceOnce(t *testing.T) {
 	f, c := withResults(t, testedFront, "yes", "yes")
+	reversed := strings.NewReplacer("first =", "then =", "then =", "first =").Replace(webBeforeFront)
 	for i, step := range []struct {
 		more string
 		told bool
-	}{{"", true}, {"\n# another change", false}, {webBeforeFront, false}, {"", true}} {
+	}{{"", true}, {"\n# another change", false}, {webBeforeFront, false}, {reversed, false}, {"", true}} {
 		next := document(trackedFront + step.more)
 		next.Base = f.State().Config.Version
 		change, err := c.Commit(t.Context(), next)
