@@ -54,7 +54,10 @@ func (d *decoder) lintCheckPorts() {
 		if found := readyPort.FindStringSubmatch(w.params["ready"]); found != nil {
 			own, _ = strconv.Atoi(found[1])
 		}
-		if asked := defaultPortBesides(w.written, own); own > 0 && asked > 0 {
+		if own <= 0 {
+			continue
+		}
+		if asked := defaultPortBesides(w.written, own); asked > 0 {
 			d.advise(w.id, "Check without a port", "a check of %q asks port %d, which may belong to another service; write port = %d in it, or port = %[2]d if that is meant", w.id, asked, own)
 		}
 	}
