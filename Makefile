@@ -50,7 +50,7 @@ layers: ## say what will be left out, and why
 RACE = $(GO) test -race -short $(TESTFLAGS) $(RACEFLAGS)
 race: ## the race detector on everything that has goroutines
 	$(RACE) $(filter-out %/postgres %/mariadb,$(shell $(GO) list ./agents/...)) ./crm/daemon/... ./crm/api/... ./crm/state/... ./fencing/... \
-		./crm/internal/dashboard ./crm/internal/dispatch ./crm/internal/history ./crm/internal/signin \
+		./crm/internal/web/dashboard ./crm/internal/observe/dispatch ./crm/internal/observe/history ./crm/internal/web/signin \
 		$(filter-out %/membership %/membership/core,$(shell $(GO) list ./membership/...))
 # All tests with real database servers take minutes. These watch, promote and connect, which is where the goroutines are.
 	$(RACE) -run '^Test(Contract|Failover|WhatIsConfirmedIsKept|LocksOnReplicas|AFrozenServerIsKilled)$$' ./agents/postgres ./agents/mariadb

@@ -43,13 +43,13 @@ var mayNotImport = []struct{ who, what, why string }{
 	{"crm/api", "crm/daemon", "the API asks a Backend, so that it can be tested without one"},
 	{"crm/config", "crm/state", "a language, not a cluster"},
 	{"crm/fencejob", "crm/control", "who is fenced is decided before"},
-	{"crm/internal/fenceloop", "fencing/executor", "the fencing loop decides; its drivers run the devices"},
-	{"crm/internal/fenceloop", "crm/executor", "the fencing loop decides; its drivers stop the resources"},
+	{"crm/internal/node/fenceloop", "fencing/executor", "the fencing loop decides; its drivers run the devices"},
+	{"crm/internal/node/fenceloop", "crm/executor", "the fencing loop decides; its drivers stop the resources"},
 	{"crm/sim", "crm/daemon", "the daemon's loops have goroutines and a clock: the simulator carries out what the pure parts say"},
 }
 
 // pure are the packages whose code takes events and time and returns effects.
-var pure = []string{"policy", "crm/state", "crm/control", "crm/fencejob", "crm/internal/fenceloop", "crm/internal/rights", "membership/core", "fencing", "fencing/selffence", "agents/balance/internal/table"}
+var pure = []string{"policy", "crm/state", "crm/control", "crm/fencejob", "crm/internal/node/fenceloop", "crm/internal/access/rights", "membership/core", "fencing", "fencing/selffence", "agents/balance/internal/table"}
 
 // impure are imports by which time, chance, the machine or other goroutines
 // would enter.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/rights"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/rights"
 )
 
 // Caller is a kind of somebody who asks. What each of them may do stands beside each

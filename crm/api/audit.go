@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/refusals"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/refusals"
 )
 
 // Refusal is a request that a node has refused, perhaps several times.

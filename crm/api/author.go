@@ -7,7 +7,7 @@ import (
 	"net"
 	"os"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/accounts"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/accounts"
 )
 
 type peerKey struct{}

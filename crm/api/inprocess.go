@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/history"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 )
 
 // InProcess makes a client that calls this server within the process, as the person in each

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
-	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 )
 
 // withImportedBalancer has a virtual server that follows an address with a preferred node, as keepalived's does.

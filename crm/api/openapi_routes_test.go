@@ -3,9 +3,9 @@ package api
 import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance"
-	"github.com/holdfast-ha/holdfast/crm/internal/history"
-	"github.com/holdfast-ha/holdfast/crm/internal/precheck"
-	"github.com/holdfast-ha/holdfast/crm/internal/refusals"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/refusals"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/nodelog"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/nodelog"
 )
 
 // reportLimit is how long a member has for its report. All are asked at once.

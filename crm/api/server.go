@@ -14,8 +14,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/accounts"
-	"github.com/holdfast-ha/holdfast/crm/internal/refusals"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/accounts"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/refusals"
 )
 
 // Limits of what a client may ask.

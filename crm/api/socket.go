@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/accounts"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/accounts"
 )
 
 // How many connections users other than root may hold: each of them, and all together. Root is

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
-	"github.com/holdfast-ha/holdfast/crm/internal/accounts"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/accounts"
 )
 
 // accountsLimit is how long a plan waits for the lookups of all its accounts.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/refusals"
-	"github.com/holdfast-ha/holdfast/crm/internal/rights"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/refusals"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/rights"
 )
 
 // WitnessBackend is what the API asks of the daemon of a witness.

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/screen"
+	"github.com/holdfast-ha/holdfast/internal/screen"
 )
 
 // exited ends a command with an exit code. What there was to say has been printed.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/replaced"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/replaced"
 )
 
 // withAdvice adds to the error of a command line what replaces a word of crmsh in it. Only a

@@ -13,7 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/daemon"
-	"github.com/holdfast-ha/holdfast/crm/internal/adopt"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/adopt"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 

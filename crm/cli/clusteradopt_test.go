@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/adopt"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/adopt"
 )
 
 func TestAdoptTakesNoTokenAsAnArgument(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
-	"github.com/holdfast-ha/holdfast/crm/internal/importer"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer"
 )
 
 // newConfigure is "crm configure".

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
-	"github.com/holdfast-ha/holdfast/crm/internal/importer"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer"
 )
 
 // readLoad reads the files of "configure load": those of a Pacemaker cluster, or

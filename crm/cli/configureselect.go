@@ -11,9 +11,9 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/cib"
 	"github.com/holdfast-ha/holdfast/crm/config"
-	"github.com/holdfast-ha/holdfast/crm/internal/hclindex"
-	"github.com/holdfast-ha/holdfast/crm/internal/importer/model"
-	"github.com/holdfast-ha/holdfast/crm/internal/mask"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/hclindex"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/mask"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 

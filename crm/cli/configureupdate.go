@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
-	"github.com/holdfast-ha/holdfast/crm/internal/hclindex"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/hclindex"
 )
 
 // loadUpdate is "load update" for HCL. Only a file with the name of a document, or --as, replaces

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
-	"github.com/holdfast-ha/holdfast/crm/internal/replaced"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/replaced"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 

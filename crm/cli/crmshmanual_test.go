@@ -10,7 +10,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/holdfast-ha/holdfast/crm/crmsh"
-	"github.com/holdfast-ha/holdfast/crm/internal/replaced"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/replaced"
 )
 
 // runManual runs the commands of testdata/crmsh-commands.txt, and checks that each does what the

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
-	"github.com/holdfast-ha/holdfast/crm/internal/dashboard"
-	"github.com/holdfast-ha/holdfast/crm/internal/signin"
+	"github.com/holdfast-ha/holdfast/crm/internal/web/dashboard"
+	"github.com/holdfast-ha/holdfast/crm/internal/web/signin"
 )
 
 // sessionFlags say what a new session is worth.

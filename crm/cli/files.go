@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
-	"github.com/holdfast-ha/holdfast/crm/internal/importer"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 )
 

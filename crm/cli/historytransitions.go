@@ -12,9 +12,9 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
-	"github.com/holdfast-ha/holdfast/crm/internal/history"
-	"github.com/holdfast-ha/holdfast/crm/internal/nodelog"
-	"github.com/holdfast-ha/holdfast/crm/internal/transitions"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/nodelog"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/transitions"
 )
 
 // logMargin is how much of the logs is shown before and after a transition.

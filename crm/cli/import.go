@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/cib"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/daemon"
-	"github.com/holdfast-ha/holdfast/crm/internal/importer"
-	"github.com/holdfast-ha/holdfast/crm/internal/importer/keepalived"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/keepalived"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 

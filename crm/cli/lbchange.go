@@ -15,7 +15,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/api"
-	"github.com/holdfast-ha/holdfast/crm/internal/lb"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 )
 
 // drainPoll is how often a drain that is waited for counts the connections.

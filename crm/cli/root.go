@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/callback"
-	"github.com/holdfast-ha/holdfast/crm/internal/replaced"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/replaced"
 	"github.com/holdfast-ha/holdfast/crm/shell"
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
 )

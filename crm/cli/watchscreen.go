@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
-	"github.com/holdfast-ha/holdfast/crm/internal/screen"
+	"github.com/holdfast-ha/holdfast/internal/screen"
 )
 
 // watch shows the status again on each change: on a terminal in the place of the former

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/screen"
+	"github.com/holdfast-ha/holdfast/internal/screen"
 )
 
 // onTerminal runs something with a terminal of so many columns, and returns what is on it.

@@ -36,6 +36,6 @@
 // It never reads a file, the network or the clock; it never asks an agent
 // anything itself (an AgentCatalog may); and it never resolves a secret:
 // secret("name") stays the reference "secret:name", which text that looks the same
-// is told from (see crm/internal/secretref), and values that must not be shown are
+// is told from (see crm/internal/access/secretref), and values that must not be shown are
 // masked in everything that this package renders.
 package config

@@ -3,7 +3,7 @@ package config
 import (
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 )
 

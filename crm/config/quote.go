@@ -8,7 +8,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"github.com/holdfast-ha/holdfast/crm/config/hclformat"
-	"github.com/holdfast-ha/holdfast/crm/internal/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 )
 
 // quoted writes a text as an HCL string, templates escaped.

@@ -3,7 +3,7 @@ package config
 import (
 	"fmt"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/nearest"
+	"github.com/holdfast-ha/holdfast/internal/nearest"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 

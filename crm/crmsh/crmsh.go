@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
-	"github.com/holdfast-ha/holdfast/crm/internal/importer/crmtext"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/crmtext"
 )
 
 // Command is one kind of line.

@@ -1,7 +1,7 @@
 package crmsh
 
 import (
-	"github.com/holdfast-ha/holdfast/crm/internal/importer/crmtext"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/crmtext"
 )
 
 // Split divides a line into words. Quotes and backslashes work as in a POSIX shell,

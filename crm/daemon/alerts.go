@@ -5,8 +5,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/alert"
 	"github.com/holdfast-ha/holdfast/crm/api"
-	"github.com/holdfast-ha/holdfast/crm/internal/dispatch"
-	"github.com/holdfast-ha/holdfast/crm/internal/trace"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/dispatch"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/trace"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 

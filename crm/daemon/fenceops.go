@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
-	"github.com/holdfast-ha/holdfast/crm/internal/fenceloop"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/fenceloop"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/executor"

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
-	"github.com/holdfast-ha/holdfast/crm/internal/mask"
-	"github.com/holdfast-ha/holdfast/crm/internal/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/mask"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/agent"
 	fenceexec "github.com/holdfast-ha/holdfast/fencing/executor"

@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/nameserver"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/nameserver"
 	"github.com/holdfast-ha/holdfast/membership"
 )
 

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
-	"github.com/holdfast-ha/holdfast/crm/internal/dashboard"
-	"github.com/holdfast-ha/holdfast/crm/internal/signin"
+	"github.com/holdfast-ha/holdfast/crm/internal/web/dashboard"
+	"github.com/holdfast-ha/holdfast/crm/internal/web/signin"
 	"github.com/holdfast-ha/holdfast/membership/wire"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
-	"github.com/holdfast-ha/holdfast/crm/internal/mask"
-	"github.com/holdfast-ha/holdfast/crm/internal/nodelog"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/nodelog"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/mask"
 )
 
 // systemFiles describe the machine in a report.

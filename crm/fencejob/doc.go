@@ -2,5 +2,5 @@
 // it has to carry out, by which devices, and when one is over.
 //
 // It is pure: configuration and state in, answers out. The fencing loop
-// (crm/internal/fenceloop) acts on the answers.
+// (crm/internal/node/fenceloop) acts on the answers.
 package fencejob

@@ -9,8 +9,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
-	"github.com/holdfast-ha/holdfast/crm/internal/browser"
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
+	"github.com/holdfast-ha/holdfast/internal/browser"
 )
 
 // mailer fails until somebody makes its file.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/importer/crmtext"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/crmtext"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 )

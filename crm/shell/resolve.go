@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/nearest"
-	"github.com/holdfast-ha/holdfast/crm/internal/replaced"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/replaced"
+	"github.com/holdfast-ha/holdfast/internal/nearest"
 )
 
 // meaning is what a line stands for.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
-	"github.com/holdfast-ha/holdfast/crm/internal/fenceloop"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/fenceloop"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/reservation"

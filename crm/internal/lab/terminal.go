@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/screen"
+	"github.com/holdfast-ha/holdfast/internal/screen"
 )
 
 // runOnTerminal runs a command on a new terminal of the host that the calling thread

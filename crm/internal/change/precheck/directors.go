@@ -1,0 +1,111 @@
+package precheck
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// Arriving is a round that has a node try a virtual server's checks on the servers that are good now, before it
+// becomes the director. It asks nothing if a server has an address that the cluster moves, or if an
+// address brings routes.
+func Arriving(st *state.State, now time.Time, addresses map[string][]string, resource, node string) *Round {
+	r := &Round{Questions: map[string][]Question{}, state: st, now: now}
+	v := lb.View{State: st, Addresses: addresses, Now: now}
+	s, ok := lb.Service(state.FindResource(st.Config.Policy, resource))
+	if !ok || len(s.Checks) == 0 {
+		return r
+	}
+	verdicts := v.Verdicts(resource)
+	good := slices.DeleteFunc(slices.Clone(v.Members(s)), func(m balance.Server) bool { return !verdicts[m.Name].Good })
+	if len(good) == 0 || needsAddresses(st.Config.Policy, good) {
+		return r
+	}
+	r.serverTrials = []*serverTrial{{resource: resource, node: node, service: s, members: good, asked: s.Checks}}
+	r.Questions[node] = []Question{Trial(resource, check.Text(s.Checks...), targetsOf(s, good)...)}
+	return r
+}
+
+// needsAddresses reports whether a node may reach servers only once it has the addresses of a configuration.
+func needsAddresses(c *policy.Config, servers []balance.Server) bool {
+	own, routed := addressesIn(c), false
+	state.EachResource(c, func(res *policy.Resource) {
+		routed = routed || len(paramValues(res, "routes")) > 0
+	})
+	return routed || slices.ContainsFunc(servers, func(m balance.Server) bool { return own[m.Address.String()] })
+}
+
+// TooFewPass tells of the answers to [Arriving] if every server has failed or the quorum would be lost, and is "" otherwise.
+func (r *Round) TooFewPass() string {
+	for _, t := range r.serverTrials {
+		verdicts, texts := t.verdicts()
+		good, quorum := t.service.Decide(t.members, nil, verdicts).Good, t.service.Quorum
+		if !t.awaitsAddress(r.state.Config.Policy) && (good == 0 || good < quorum && len(t.members) >= quorum) {
+			return strings.Join(texts, "; ")
+		}
+	}
+	return ""
+}
+
+// awaitsAddress reports whether the node has no route to the servers, and an address of the cluster is in their network.
+func (t *serverTrial) awaitsAddress(c *policy.Config) (found bool) {
+	if !slices.ContainsFunc(t.answers, func(a check.Answer) bool { return strings.Contains(a.Text, syscall.ENETUNREACH.Error()) }) {
+		return false
+	}
+	state.EachResource(c, func(res *policy.Resource) {
+		for _, ip := range paramValues(res, "ip") {
+			network, err := netip.ParsePrefix(ip)
+			found = found || err == nil && slices.ContainsFunc(t.members, func(m balance.Server) bool { return network.Contains(m.Address) })
+		}
+	})
+	return found
+}
+
+// fromBackup follows the name of a virtual server in a trial on a node that is not its director.
+const fromBackup = "/backup"
+
+// tryBackups has the other nodes that may run a virtual server make the director's trial too.
+func (r *Round) tryBackups(t *serverTrial) {
+	if needsAddresses(t.config, t.members) {
+		return
+	}
+	t.backups = map[string][]check.Answer{}
+	for _, node := range r.places[t.resource] {
+		if node != t.node {
+			r.Questions[node] = append(r.Questions[node], Trial(t.resource+fromBackup, check.Text(t.asked...), targetsOf(t.service, t.members)...))
+		}
+	}
+}
+
+// failedFromBackups warns of the servers that are good by the director's verdicts and fail from another node.
+// Of a check that cannot be made there, askForChecks tells.
+func (t *serverTrial) failedFromBackups(verdicts map[string]balance.Verdict) (out []Finding) {
+	for _, node := range slices.Sorted(maps.Keys(t.backups)) {
+		there, n := *t, len(t.asked)
+		if there.answers = t.backups[node]; len(there.answers) != n*len(t.members) || there.awaitsAddress(t.config) {
+			continue
+		}
+		var failed badServers
+		for i, m := range t.members {
+			own := there.answers[i*n : (i+1)*n]
+			if bad := slices.IndexFunc(own, func(a check.Answer) bool { return !a.OK && !a.Unable }); bad >= 0 && verdicts[m.Name].Good {
+				failed.add(m.Name, own[bad])
+			}
+		}
+		if len(failed.names) > 0 {
+			text := fmt.Sprintf("%s; as the director of %s it would lose %d of %d servers, which pass from %s: %s", failed.first, t.resource, len(failed.names), len(t.members), t.node, some(failed.names))
+			out = append(out, Finding{Resource: t.resource, Nodes: []string{node}, Text: text, check: t.at})
+		}
+	}
+	return out
+}

@@ -1,0 +1,236 @@
+package precheck
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// A mistyped check or port fails all servers of a virtual server at once. So when the checks, the
+// servers or the weights of a running one change, its director tries the checks first.
+//
+// Invariant: a change is refused, unless forced, if the virtual server has a server for new
+// connections now and would have none that passes, or has its quorum and would not.
+// If the change may also mend the servers, or the way to them, it is a warning.
+
+// serverTrial is a changed virtual server whose checks are tried on its director.
+type serverTrial struct {
+	resource, node string
+	at             policy.Pos // of what has changed
+	config         *policy.Config
+	service        balance.Service
+	members        []balance.Server
+	serves         bool                      // it has a server for new connections now
+	quorate        bool                      // it has enough good servers now for its new quorum
+	asked          []check.Check             // the service's, and then a connection if no check asks a new port
+	answers        []check.Answer            // by member and then by check
+	backups        map[string][]check.Answer // the same from the other nodes that may run it
+}
+
+// TryServers asks the directors about virtual servers whose checks or servers differ between two
+// configurations. addresses are those of the nodes, for servers that are the nodes of a clone; without
+// them such virtual servers are left for a later call. Those that are being asked about already are passed over.
+func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]string) {
+	v := lb.View{State: r.state, Addresses: addresses, Now: r.now}
+	r.own = ownAddresses(after, addresses)
+	state.EachResource(after, func(res *policy.Resource) {
+		s, ok := lb.Service(res)
+		if ok {
+			r.trySorry(v.Director(res.ID), s, state.FindResource(before, res.ID), res)
+		}
+		if !ok || len(s.Checks) == 0 || r.serverTrialOf(res.ID) != nil {
+			return
+		}
+		t := &serverTrial{resource: res.ID, node: v.Director(res.ID), config: after, service: s, members: v.Members(s)}
+		old, runs := lb.Service(state.FindResource(before, res.ID))
+		targets, checks := targetsOf(s, t.members), check.Text(s.Checks...)
+		moved := !maps.Equal(setOf(targets), setOf(targetsOf(old, v.Members(old))))
+		newProtocol := slices.ContainsFunc(s.Listen, func(l balance.Listen) bool {
+			return !slices.ContainsFunc(old.Listen, func(o balance.Listen) bool { return o.Protocol == l.Protocol })
+		})
+		switch {
+		case t.node == "" || len(targets) == 0:
+			return
+		case addresses == nil && (s.Clone != "" || old.Clone != ""):
+			return
+		case checks != check.Text(old.Checks...):
+			t.at = placeOf(res, "checks")
+		case moved, !maps.Equal(serverSet(t.members), serverSet(v.Members(old))):
+			t.at = placeOf(res, "server", "port", "servers")
+		case newProtocol:
+			t.at = placeOf(res, "listen")
+		default:
+			return
+		}
+		if runs {
+			now := old.Decide(v.Members(old), v.Settings(res.ID), v.Verdicts(res.ID))
+			t.serves, t.quorate = now.Fallback == "", now.Good >= s.Quorum
+		}
+		if t.asked = s.Checks; moved || newProtocol {
+			t.asked = s.TrialChecks(t.members)
+		}
+		r.serverTrials = append(r.serverTrials, t)
+		r.Questions[t.node] = append(r.Questions[t.node], Trial(res.ID, check.Text(t.asked...), targets...))
+		if moved || checks != check.Text(old.Checks...) {
+			r.tryBackups(t)
+		}
+	})
+}
+
+func targetsOf(s balance.Service, members []balance.Server) []check.Target {
+	var targets []check.Target
+	for _, m := range members {
+		targets = append(targets, s.Target(m))
+	}
+	return targets
+}
+
+// serverSet has the names too: a drain ends with its server's name.
+func serverSet(members []balance.Server) map[balance.Server]bool {
+	set := map[balance.Server]bool{}
+	for _, m := range members {
+		set[m] = true
+	}
+	return set
+}
+
+func setOf(targets []check.Target) map[check.Target]bool {
+	set := map[check.Target]bool{}
+	for _, t := range targets {
+		set[t] = true
+	}
+	return set
+}
+
+// placeOf is where the first of these parameters that a resource has is written.
+func placeOf(res *policy.Resource, names ...string) policy.Pos {
+	for _, name := range names {
+		for _, set := range res.Params {
+			if i := slices.IndexFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == name }); i >= 0 {
+				return cmp.Or(set.Pairs[i].Pos, res.Pos)
+			}
+		}
+	}
+	return res.Pos
+}
+
+func (r *Round) serverTrialOf(resource string) *serverTrial {
+	if i := slices.IndexFunc(r.serverTrials, func(t *serverTrial) bool { return t.resource == resource }); i >= 0 {
+		return r.serverTrials[i]
+	}
+	return nil
+}
+
+// failedServers tells of the virtual servers that have servers which did not pass.
+func (r *Round) failedServers() []Finding {
+	out := r.failedSorryServers()
+	for _, t := range r.serverTrials {
+		verdicts, texts := t.verdicts()
+		out = append(out, t.failedFromBackups(verdicts)...)
+		if len(texts) == 0 {
+			continue
+		}
+		f := Finding{Resource: t.resource, Nodes: []string{t.node}, Text: strings.Join(texts, "; "), check: t.at}
+		settings := lb.View{State: r.state, Now: r.now}.Settings(t.resource)
+		harms := false
+		if then := t.service.Decide(t.members, settings, verdicts); then.Fallback != "" {
+			f.Text, harms = f.Text+"; no good server would be left for new connections", t.serves
+		} else if then.Good < then.Quorum {
+			f.Text, harms = fmt.Sprintf("%s; it would be below its quorum of %d", f.Text, then.Quorum), t.quorate
+		}
+		if harms && !slices.ContainsFunc(r.order, func(name string) bool { return r.mayMend(r.cases[name], t) }) {
+			f.Weight = Lack
+		}
+		out = append(out, f)
+	}
+	return out
+}
+
+// mayMend says whether a changed resource may make servers pass. One that is no address may do so if they
+// run on the cluster. An address may be a server's, or be in a network or bring a route that the director lacks.
+func (r *Round) mayMend(c *Case, t *serverTrial) bool {
+	if c.Agent.Type == state.VirtualServerType {
+		return false
+	}
+	ip, isAddress := addressIn(c.Params["ip"])
+	if !isAddress {
+		return t.service.Clone != "" || slices.ContainsFunc(t.members, func(m balance.Server) bool { return r.own[m.Address.String()] })
+	}
+	own := netip.MustParseAddr(ip) // addressIn has read it
+	network, err := netip.ParsePrefix(c.Params["ip"])
+	if err != nil {
+		network = netip.PrefixFrom(own, own.BitLen()/2)
+	}
+	return slices.ContainsFunc(t.members, func(m balance.Server) bool {
+		return m.Address == own || r.goesWith(c.Resource, t) && (network.Contains(m.Address) || c.Params["routes"] != "")
+	})
+}
+
+// goesWith says whether a resource is in one group with the virtual server or with its address.
+func (r *Round) goesWith(resource string, t *serverTrial) bool {
+	return slices.ContainsFunc(t.config.Resources, func(top policy.Resource) bool {
+		parts := state.Descendants(&top)
+		return parts[resource] && (parts[t.resource] || addressesIn(&policy.Config{Resources: []policy.Resource{top}})[t.service.Address.String()])
+	})
+}
+
+// verdicts judges each server by its answers, and tells of those that are not good. There are none if the
+// director has not answered.
+func (t *serverTrial) verdicts() (verdicts map[string]balance.Verdict, texts []string) {
+	n := len(t.asked)
+	if len(t.answers) != n*len(t.members) {
+		return nil, nil
+	}
+	failed, closed := badServers{effect: "would not pass"}, badServers{effect: "would pass and serve nobody, since no check asks their port"}
+	verdicts = map[string]balance.Verdict{}
+	for i, m := range t.members {
+		own := t.answers[i*n : (i+1)*n]
+		bad := slices.IndexFunc(own, func(a check.Answer) bool { return !a.OK })
+		if verdicts[m.Name] = (balance.Verdict{Good: bad < 0}); bad >= len(t.service.Checks) {
+			closed.add(m.Name, own[bad])
+		} else if bad >= 0 {
+			failed.add(m.Name, own[bad])
+		}
+	}
+	for _, b := range []badServers{failed, closed} {
+		if len(b.names) > 0 {
+			texts = append(texts, fmt.Sprintf("%s; %d of %d servers of %s %s: %s", b.first, len(b.names), len(t.members), t.resource, b.effect, some(b.names)))
+		}
+	}
+	if slices.ContainsFunc(t.members, func(m balance.Server) bool { return !verdicts[m.Name].Good && m.Port == 0 && m.Address.Is6() }) {
+		texts = append(texts, "an IPv6 address with a port is written [ADDRESS]:PORT")
+	}
+	return verdicts, texts
+}
+
+// badServers are those whose bad answers have the same effect.
+type badServers struct {
+	effect, first string // first is the first of these answers
+	names         []string
+}
+
+func (b *badServers) add(name string, a check.Answer) {
+	b.names, b.first = append(b.names, name), cmp.Or(b.first, a.String())
+}
+
+// ownAddresses are those of the nodes and of a configuration's resources.
+func ownAddresses(c *policy.Config, addresses map[string][]string) map[string]bool {
+	own := addressesIn(c)
+	for _, links := range addresses {
+		for _, text := range links {
+			if at, err := netip.ParseAddrPort(text); err == nil {
+				own[at.Addr().String()] = true
+			}
+		}
+	}
+	return own
+}

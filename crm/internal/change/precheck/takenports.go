@@ -1,0 +1,115 @@
+package precheck
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/sockets"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// The kernel hands a connection to a virtual server before any program of the director sees it. Such a program
+// goes on passing its checks on loopback, so nothing would show that it has lost its clients.
+//
+// Invariant: a change that has a virtual server take a port on which a program serves an address of the cluster
+// is refused, unless forced or the program is one of its servers. If the change may also end that program, it
+// is a warning.
+
+// listensOn stands in a question in place of an agent.
+var listensOn = agents.Spec{Class: "check", Type: "ports"}
+
+// portInUse is the heading of such a finding.
+const portInUse = "The port is in use"
+
+// mostPortsNamed bounds the searches through all processes.
+const mostPortsNamed = 3
+
+// newPorts are those of a virtual server that none balances so far.
+type newPorts struct {
+	Address netip.Addr       `json:"address"`
+	Ports   []balance.Listen `json:"ports"`
+	Servers []balance.Server `json:"servers"`
+}
+
+// askForPorts asks the node that has the address of a virtual server about its new ports.
+func (r *Round) askForPorts() {
+	var inForce []balance.Service
+	holders := map[string][]string{} // by address
+	state.EachResource(r.state.Config.Policy, func(res *policy.Resource) {
+		if s, ok := lb.Service(res); ok {
+			inForce = append(inForce, s)
+		} else if res.Kind == policy.Primitive {
+			for _, address := range lb.AddressesOf(res) {
+				holders[address] = slices.AppendSeq(holders[address], maps.Keys(r.state.Instances(res.ID)))
+			}
+		}
+	})
+	state.EachResource(r.after, func(res *policy.Resource) {
+		s, ok := lb.Service(res)
+		if !ok {
+			return
+		}
+		n := newPorts{Address: s.Address, Ports: lb.OwnPorts(s, slices.Values(inForce)), Servers: s.Servers}
+		if s.Clone != "" {
+			n.Servers = []balance.Server{{Address: s.Address, Port: s.Port}} // the node has that address, and may run an instance
+		}
+		text, err := json.Marshal(n)
+		if err != nil || len(n.Ports) == 0 {
+			return
+		}
+		for _, node := range holders[s.Address.String()] {
+			r.Questions[node] = append(r.Questions[node], Question{Resource: res.ID, Agent: listensOn, Params: map[string]string{"ports": string(text)}})
+		}
+	})
+}
+
+// takenPorts answers such a question with the ports that programs have.
+func takenPorts(q Question) Answer {
+	var s newPorts
+	_ = json.Unmarshal([]byte(q.Params["ports"]), &s) // then there are none
+	var taken []string
+	byProtocol := map[string]map[uint16][]uint64{"tcp": sockets.Listening("tcp", s.Address), "udp": sockets.Listening("udp", s.Address)}
+	for _, l := range s.Ports {
+		listening := byProtocol[string(l.Protocol)]
+		for _, port := range l.Ports() {
+			if listening[port] != nil && len(taken) < mostPortsNamed && !s.hasLocalServer(port) {
+				taken = append(taken, fmt.Sprintf("%s:%d at %s from %s", l.Protocol, port, s.Address, sockets.Holder(listening[port])))
+			}
+		}
+	}
+	return Answer{Reason: strings.Join(taken, ", and ")}
+}
+
+// hasLocalServer reports whether a virtual server passes the connections to a port on to that same port of this machine.
+func (s newPorts) hasLocalServer(port uint16) bool {
+	own, _ := net.InterfaceAddrs() // then no server is local
+	return slices.ContainsFunc(s.Servers, func(server balance.Server) bool {
+		has := func(a net.Addr) bool { return strings.HasPrefix(a.String(), server.Address.String()+"/") }
+		return (server.Port == 0 || server.Port == port) && (server.Address == s.Address || slices.ContainsFunc(own, has))
+	})
+}
+
+func (r *Round) takePorts(node string, q Question, a Answer) {
+	if a.Code != agents.OK || a.Reason == "" { // an older node does not know the question
+		return
+	}
+	f := Finding{
+		Resource: q.Resource, Parameter: "listen", Nodes: []string{node}, heading: portInUse, Weight: Lack,
+		Text: q.Resource + " would take " + a.Reason + ", which then gets no new clients there",
+	}
+	state.EachResource(r.state.Config.Policy, func(res *policy.Resource) {
+		if res.Kind == policy.Primitive && lb.Params(res) == nil && (r.cases[res.ID] != nil || r.places[res.ID] == nil) && activeOn(r.state, res.ID)[node] {
+			f.Weight = Doubt
+		}
+	})
+	r.takenPorts = append(r.takenPorts, f)
+}

@@ -1,0 +1,126 @@
+// Package corosync reads corosync.conf, versions 1 to 3: the cluster's name, its
+// nodes and links, the token timeout and the quorum options.
+package corosync
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/hclindex"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// entry is a section or one of its options.
+type entry struct {
+	name, value string
+	line        int
+	comments    []string
+	children    []*entry
+}
+
+// all lists the entries at a path below this one.
+func (e *entry) all(names ...string) []*entry {
+	if len(names) == 0 {
+		return []*entry{e}
+	}
+	var out []*entry
+	for _, child := range e.children {
+		if child.name == names[0] {
+			out = append(out, child.all(names[1:]...)...)
+		}
+	}
+	return out
+}
+
+// get is the last value of an option, or "".
+func (e *entry) get(name string) string {
+	value := ""
+	for _, option := range e.all(name) {
+		value = option.value
+	}
+	return value
+}
+
+// maxLinks is the number of links that Corosync and Holdfast support.
+const maxLinks = 8
+
+// Read adds what a corosync.conf says to a cluster.
+func Read(c *model.Cluster, file, text string) error {
+	root, err := parse(file, text)
+	if err != nil {
+		return err
+	}
+	for _, section := range slices.Concat(root.all("totem"), root.all("quorum")) {
+		if err := options(c, file, section); err != nil {
+			return err
+		}
+	}
+	nodes := root.all("nodelist", "node")
+	if len(nodes) == 0 {
+		c.At = policy.Pos{File: file}
+		c.Remark("", "there is no nodelist, so no node is described; each node is added when it joins:", "crm cluster join TOKEN")
+	}
+	seen := map[string]int{}
+	for _, n := range nodes {
+		c.At, c.Pending = policy.Pos{File: file, Line: n.line}, n.comments
+		if err := node(c, n, seen); err != nil {
+			return model.ErrorAt(c.At, err)
+		}
+	}
+	for _, link := range root.all("totem", "interface") {
+		number, _ := strconv.Atoi(cmp.Or(link.get("linknumber"), link.get("ringnumber")))
+		if priority, err := strconv.Atoi(link.get("knet_link_priority")); err == nil && number >= 0 && number < len(c.Settings.Networks) {
+			c.Settings.Networks[number].Priority = priority
+		}
+	}
+	return nil
+}
+
+// options reads the totem or quorum section. The comments of options that have no
+// counterpart are dropped with them.
+func options(c *model.Cluster, file string, section *entry) error {
+	c.At, c.Pending = policy.Pos{File: file, Line: section.line}, append(c.Pending, section.comments...)
+	c.Touch(hclindex.Cluster)
+	for _, option := range section.children {
+		c.At.Line, c.Pending = option.line, option.comments
+		if option.name == "device" {
+			c.NeedsWitness("quorum device")
+		} else if err := c.SetCorosync(option.name, option.value); err != nil {
+			return model.ErrorAt(c.At, err)
+		}
+		c.Pending = nil
+	}
+	return nil
+}
+
+func node(c *model.Cluster, n *entry, seen map[string]int) error {
+	var addresses []string
+	for link := range maxLinks {
+		if address := n.get(fmt.Sprintf("ring%d_addr", link)); address != "" {
+			addresses = append(addresses, address)
+		}
+	}
+	if len(addresses) == 0 {
+		return errors.New("this node has no ring0_addr")
+	}
+	name := cmp.Or(n.get("name"), addresses[0])
+	if first, twice := seen[name]; twice {
+		return fmt.Errorf("the node %q is already defined in line %d", name, first)
+	}
+	seen[name] = n.line
+	if votes := n.get("quorum_votes"); votes != "" && votes != "1" {
+		c.NeedsWitness("quorum_votes of " + name)
+	}
+	if _, err := netip.ParseAddr(name); err == nil && n.get("name") == "" {
+		c.Remark(name, "this node has no name, and is left out; with its host name, write:", `node "NAME" { address = ["`+strings.Join(addresses, `", "`)+`"] }`)
+		return nil
+	}
+	c.AddMember(name, addresses)
+	return nil
+}

@@ -1,0 +1,169 @@
+package crmtext
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
+)
+
+// Split divides a line into words and a trailing comment. Quotes and backslashes
+// work as in a POSIX shell. A "#" at the beginning of a word starts the comment,
+// unless a lower-case letter follows, as in the attribute #uname.
+func Split(text string) (words []string, comment string, err error) {
+	var word strings.Builder
+	open, quote, escaped := false, rune(0), false
+	end := func() {
+		if open {
+			words = append(words, word.String())
+		}
+		word.Reset()
+		open = false
+	}
+	for i, c := range text {
+		switch {
+		case escaped:
+			if quote != 0 && c != quote && c != '\\' {
+				word.WriteByte('\\')
+			}
+			word.WriteRune(c)
+			escaped = false
+		case c == '\\' && quote != '\'':
+			escaped, open = true, true
+		case quote != 0 && c == quote:
+			quote = 0
+		case quote != 0:
+			word.WriteRune(c)
+		case c == '"' || c == '\'':
+			quote, open = c, true
+		case unicode.IsSpace(c): // includes the no-break spaces of web pages
+			end()
+		case c == '#' && !open && (i+1 == len(text) || text[i+1] < 'a' || text[i+1] > 'z'):
+			return words, text[i+1:], nil
+		default:
+			word.WriteRune(c)
+			open = true
+			if err := typographic(c, word.String()); err != nil {
+				return nil, "", err
+			}
+		}
+	}
+	if quote != 0 {
+		return nil, "", errors.New("a quote is not closed")
+	}
+	if escaped {
+		return nil, "", errors.New("a backslash at the end of the line quotes nothing")
+	}
+	end()
+	return words, "", nil
+}
+
+// typographic checks the unquoted character c, with which word ends so far.
+func typographic(c rune, word string) error {
+	if c < utf8.RuneSelf || !strings.HasSuffix(word, "="+string(c)) {
+		return nil
+	}
+	return model.CheckQuotes(word)
+}
+
+// line is a statement with its continuation lines joined, or a comment.
+type line struct {
+	number int // counted from 0
+	text   string
+	repair string // what was guessed in joining it, if anything
+}
+
+// Prompt matches the prompt of crmsh in a pasted session.
+var Prompt = model.Pattern(`(?m)^[ \t]*crm\([^)\n]*\)[\w ]*# *`)
+
+var (
+	// clause matches a line that can only continue a statement, even if the
+	// backslash before it has been lost.
+	clause = model.Pattern(`^((params|op|operations|attributes|rule)\s|((meta|utilization)\s+)?[\w-]+=)`)
+
+	brokenStart = model.Pattern(`=\S+ +([\w-]+)$`)
+	brokenRest  = model.Pattern(`^[\w-]+=`)
+
+	// builtInAttribute matches a continuation line that only looks like a comment.
+	builtInAttribute = model.Pattern(`^#(uname|id|kind|is_dc|role|cluster-name|site-name|ra-version|health)\b`)
+)
+
+// joiner joins the lines of statements, and repairs what copying has done to them.
+type joiner struct {
+	out       []line
+	parts     []string // of the statement so far
+	current   line
+	continued bool // its last line ends with a backslash
+}
+
+// lines joins continuation lines. A comment inside a statement comes before it.
+func lines(text string) (out []line, complete bool) {
+	j := &joiner{}
+	for i, raw := range strings.Split(strings.TrimRight(Prompt().ReplaceAllString(text, ""), " \t\n"), "\n") {
+		j.add(i, raw)
+	}
+	j.flush()
+	return j.out, !j.continued
+}
+
+func (j *joiner) flush() {
+	if len(j.parts) > 0 {
+		j.current.text = strings.Join(j.parts, "")
+		j.out = append(j.out, j.current)
+	}
+	j.parts = nil
+}
+
+func (j *joiner) add(number int, raw string) {
+	switch trimmed := strings.TrimSpace(raw); {
+	case trimmed == "":
+		j.continued = false
+		return
+	case trimmed[0] == '#' && (!j.continued || !builtInAttribute().MatchString(trimmed)):
+		if !j.continued {
+			j.flush()
+		}
+		j.out = append(j.out, line{number: number, text: trimmed})
+		return
+	case j.continued && j.beginsStatement(raw):
+		j.flush()
+		j.current = line{number: number, repair: "the line before ends with a backslash, but this one is read as a statement of its own"}
+	case j.continued:
+	case j.endsBrokenWord(raw):
+		name, _, _ := strings.Cut(raw, "=")
+		words := strings.Fields(j.parts[len(j.parts)-1])
+		j.current.repair = fmt.Sprintf("a line ends in the middle of a word, which is read as %q", words[len(words)-1]+name)
+	case len(j.parts) > 0 && clause().MatchString(trimmed):
+		j.parts = append(j.parts, " ")
+	default:
+		j.flush()
+		j.current = line{number: number}
+	}
+	raw, j.continued = strings.CutSuffix(strings.TrimRightFunc(raw, unicode.IsSpace), `\`)
+	j.parts = append(j.parts, raw)
+}
+
+func indentOf(text string) int { return len(text) - len(strings.TrimLeftFunc(text, unicode.IsSpace)) }
+
+// beginsStatement recognises the statement after one whose last line was deleted, so that a
+// backslash is left over: it has a keyword, and is back at the margin after indented lines.
+func (j *joiner) beginsStatement(raw string) bool {
+	words, margin := strings.Fields(raw), indentOf(j.parts[0])
+	_, known := Keyword(words[0])
+	return known && len(words) > 1 && indentOf(raw) == margin && indentOf(j.parts[len(j.parts)-1]) > margin
+}
+
+// endsBrokenWord recognises the rest of NAME=VALUE after a terminal has wrapped a long line
+// within the name.
+func (j *joiner) endsBrokenWord(raw string) bool {
+	const narrowest = 80
+	if len(j.parts) == 0 || len(j.parts[len(j.parts)-1]) < narrowest {
+		return false
+	}
+	start := brokenStart().FindStringSubmatch(j.parts[len(j.parts)-1])
+	return start != nil && !slices.Contains([]string{"params", "meta", "utilization", "attributes", "op_params", "op_meta"}, start[1]) && brokenRest().MatchString(raw)
+}

@@ -1,0 +1,162 @@
+package importer
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/corosync"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/crmtext"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/keepalived"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/pcs"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/script"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// MaxText is the size limit of every format but the CIB, in bytes.
+const MaxText = 8 << 20
+
+// File is one input: UTF-8 text, or a compressed CIB.
+type File struct {
+	Name string
+	Text []byte
+}
+
+// Options adjust an import.
+type Options struct {
+	Native      bool                // use built-in agents where they do the same
+	PreserveIDs bool                // write the ids that nothing refers to
+	Agents      config.AgentCatalog // nil: agents are not asked
+
+	// Variables are the values that a script takes from outside: "VIP", or "1" for
+	// its first argument. Without a cluster, one that is missing can become an HCL variable.
+	Variables map[string]string
+
+	// Existing names the objects of the cluster that the result is added to, which
+	// constraints may refer to. It is nil if there is no cluster to ask.
+	Existing []string
+
+	// Include reads the files that a keepalived.conf includes. If it is nil, each include
+	// gives a remark.
+	Include keepalived.Include
+}
+
+// Remark is something that a person should look at.
+type Remark = model.Remark
+
+// Result is a finished translation.
+type Result struct {
+	Text    []byte
+	Decoded *config.Decoded // what Text means
+
+	Remarks  []Remark // what was changed or left out
+	Findings []Remark // the warnings and errors of Text, at their source lines
+
+	Invalid bool // Text has errors
+	Altered bool // Text does not mean what was read, which is a bug
+}
+
+// Import translates files into one document. CIBs are read first, so that the
+// commands in other files can change what they define.
+func Import(files []File, opt Options) (*Result, error) {
+	if slices.ContainsFunc(files, isKeepalived) {
+		return importKeepalived(files, opt)
+	}
+	r, err := importPacemaker(files, opt)
+	if err != nil && opt.Existing == nil {
+		return withVariables(files, opt, err)
+	}
+	return r, err
+}
+
+func importPacemaker(files []File, opt Options) (*Result, error) {
+	in := newReader(opt)
+	for _, cibs := range []bool{true, false} {
+		for _, f := range files {
+			if isXML(f.Text) != cibs {
+				continue
+			}
+			if err := in.read(f); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if err := cmp.Or(in.crmsh.Resolve(), in.cluster.CheckReferences(opt.Existing)); err != nil {
+		return nil, err
+	}
+	adapt(in.cluster, opt)
+	return write(in.cluster, opt, slices.ContainsFunc(files, func(f File) bool { return !isXML(f.Text) })), nil
+}
+
+func isXML(text []byte) bool { return Compressed(text) || strings.HasPrefix(firstStatement(text), "<") }
+
+// reader passes each file to the package for its format.
+type reader struct {
+	cluster   *model.Cluster
+	crmsh     *crmtext.Reader
+	pcs       *pcs.Reader
+	variables map[string]string
+}
+
+func newReader(opt Options) *reader {
+	c := model.New()
+	in := &reader{cluster: c, variables: opt.Variables, pcs: &pcs.Reader{Cluster: c, Agents: opt.Agents}}
+	in.crmsh = &crmtext.Reader{Cluster: c, XML: func(text string, at policy.Pos) error {
+		return in.readCIB(File{Name: at.File, Text: []byte(strings.Repeat("\n", at.Line-1) + text)})
+	}}
+	return in
+}
+
+// colour matches the escape sequences in output that was captured from a terminal.
+var colour = model.Pattern("\x1b(\\[[0-9;?]*[a-zA-Z]|\\(B)")
+
+var lineEnds = strings.NewReplacer("\r\r\n", "\n", "\r\n", "\n", "\r", "\n", "\n\ufeff", "\n")
+
+func (in *reader) read(f File) error {
+	if isXML(f.Text) {
+		return in.readCIB(f)
+	}
+	if err := withinLimit(f); err != nil {
+		return err
+	}
+	text := strings.TrimRight(lineEnds.Replace(colour().ReplaceAllString(string(f.Text), "")), "\x1a\x00")
+	switch Recognize([]byte(text)) {
+	case Crmsh:
+		return in.crmsh.Read(aroundListing().ReplaceAllString(text, ""), policy.Pos{File: f.Name, Line: 1})
+	case Script:
+		return in.readScript(f.Name, text)
+	case Corosync:
+		return corosync.Read(in.cluster, f.Name, text)
+	case SBD:
+		return in.readSBD(f.Name, text)
+	case HCL:
+		return fmt.Errorf("%s is HCL already, and needs no import: use 'crm apply'", f.Name)
+	}
+	switch first := firstStatement([]byte(text)); {
+	case first == "":
+		return fmt.Errorf("%s: empty: there is nothing to import", f.Name)
+	case strings.HasPrefix(first, "Cluster Name:"), strings.HasPrefix(first, "Resource"):
+		return fmt.Errorf("%s:1: this is a listing of 'pcs config', which is not complete enough to import: use the output of 'pcs cluster cib'", f.Name)
+	}
+	return fmt.Errorf("%s:1: this is not a CIB, crmsh text, a script of pcs or crm commands, a corosync.conf or a keepalived.conf", f.Name)
+}
+
+func withinLimit(f File) error {
+	if len(f.Text) > MaxText {
+		return fmt.Errorf("%s:%d: the file passes %d MiB here, the limit for anything but a CIB", f.Name, 1+bytes.Count(f.Text[:MaxText], []byte("\n")), MaxText>>20)
+	}
+	return nil
+}
+
+// readSBD reads /etc/sysconfig/sbd, which consists of shell assignments. Its
+// comments are the distribution's, and are dropped.
+func (in *reader) readSBD(file, text string) error {
+	values, err := script.Read(model.New(), file, text, nil, func(script.Command) (bool, error) { return false, nil })
+	in.cluster.At = policy.Pos{File: file}
+	in.cluster.SetSBD(model.List(values["SBD_DEVICE"]))
+	return err
+}

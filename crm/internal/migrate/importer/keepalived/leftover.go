@@ -1,0 +1,88 @@
+package keepalived
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
+)
+
+// needless matches the keywords that tune VRRP, IPVS or keepalived's own process.
+var needless = model.Pattern(`^(virtual_router_id|advert_int|authentication|unicast_\w+|mcast_\w+|router_id|lvs_id|version|native_ipv6|debug|accept|` +
+	`vmac_\w+|promote_secondaries|(vrrp_)?(garp|gna)_\w+|(vrrp_)?(lower|higher)_prio_\w+|(vrrp_)?(skip_check_adv_addr|check_unicast_src|down_timer_adverts)|` +
+	`vrrp_(version|mcast_group[46]|iptables|ipsets|startup_delay|min_garp|rx_bufs_\w+)|(vrrp|checker|bfd)_(priority|no_swap|rt_priority|rlimit_rt+ime|cpu_affinity)|` +
+	`(max|min)_auto_priority\w*|\w*process_names?|\w+_rcv_bufs(_force)?|nftables\w*|enable_script_security|script_user|dynamic_interfaces|linkbeat_\w+|use_pid_dir|` +
+	`instance|smtp_connect_timeout|smtp_helo_name|global_tracking|sync_group_tracking_weight|lvs_flush\w*|lvs_sync_daemon\w*|` +
+	`omega|warmup|ha_suspend|nat_mask|delay_loop|delay_before_retry|fast_recovery|http_protocol|\w*log_all_failures|[sm]h-fallback)$`)
+
+// advice is what to do about the keywords that are left out and matter.
+var advice = []struct{ keywords, text, write string }{
+	{"static_ipaddress static_routes static_rules", "what never moves belongs into the node's own network configuration", ""},
+	{"notify_fault notify_deleted notify_master_rx_lower_pri", "there is no such state; a script can be told of failures", `alert "script" "NAME" { path = "/PATH" }`},
+	{
+		"notify_up notify_down quorum_up quorum_down notify_fifo notify_fifo_script vrrp_notify_fifo vrrp_notify_fifo_script lvs_notify_fifo lvs_notify_fifo_script",
+		"an alert can call a script, with CRM_alert_* variables in place of arguments", `alert "script" "NAME" { path = "/PATH" }`,
+	},
+	{"preempt_delay", "the addresses return to the preferred node as soon as it is ready. To keep them where they are, add to the group", "meta { resource-stickiness = 1000 }"},
+	{"vrrp_strict strict_mode no_accept", "packets to the addresses are always accepted; use the firewall if they must not be", ""},
+	{"digest", "a check compares no digest. Name a text that the page has", `body = "TEXT"`},
+	{"regex regex_options", "a check looks for a plain text", `body = "TEXT"`},
+	{"track_file vrrp_track_file track_bfd bfd_instance", "write a vrrp_script that asks instead, and import again", ""},
+	{"FILE_CHECK BFD_CHECK", "a program can ask instead", `check "exec" { command = "/PATH" }`},
+	{"alpha", "a server that has no verdict yet gets no connections while another one is good, but does get them while none is", ""},
+	{"misc_dynamic", "any exit code but 0 is a failure now. A script can set weights", "crm lb weight RESOURCE SERVER WEIGHT"},
+	{"inhibit_on_failure sorry_server_inhibit", "the connections of a failed server are reset. For planned work, drain it", "crm lb drain RESOURCE SERVER"},
+	{"persistence_granularity persistence_engine", "sticky goes by the whole address of the client", ""},
+	{"vrrp_script vrrp_track_process virtual_server_group", "nothing refers to it", ""},
+	{"SSL", "checks accept any certificate and present none. To verify the servers, replace insecure by", `ca-file = "/PATH"`},
+	{"enable_snmp_vrrp enable_snmp_checker enable_snmp_rfc enable_snmp_rfcv2 enable_snmp_rfcv3 enable_traps snmp_socket enable_dbus", "Holdfast has metrics, alerts and an API instead", ""},
+}
+
+// leftovers reports every statement that was not translated: the needless ones in one remark, the
+// others in one for each keyword.
+func (t *translator) leftovers() {
+	var keywords, unneeded []string
+	places := map[string][]*statement{}
+	var visit func([]*statement)
+	visit = func(list []*statement) {
+		for _, s := range list {
+			switch k := s.keyword(); {
+			case s.used:
+				visit(s.children)
+			case needless().MatchString(k):
+				if !slices.Contains(unneeded, k) {
+					unneeded = append(unneeded, k)
+				}
+			default:
+				if places[k] = append(places[k], s); len(places[k]) == 1 {
+					keywords = append(keywords, k)
+				}
+			}
+		}
+	}
+	visit(t.top)
+	for _, k := range keywords {
+		t.leftOut(places[k])
+	}
+	if len(unneeded) > 0 {
+		t.remark(&statement{}, "", "not needed, and left out: %s", strings.Join(unneeded, ", "))
+	}
+}
+
+func (t *translator) leftOut(same []*statement) {
+	what := same[0].keyword()
+	if len(same) > 1 {
+		what += fmt.Sprintf(" (here and %d more)", len(same)-1)
+	}
+	for _, a := range advice {
+		if slices.Contains(strings.Fields(a.keywords), same[0].keyword()) {
+			if a.write != "" {
+				a.text += ":"
+			}
+			t.remark(same[0], a.write, "%s is left out: %s", what, a.text)
+			return
+		}
+	}
+	t.remark(same[0], "", "%s is left out: it has no equivalent, or is no keyword in this place", what)
+}

@@ -1,0 +1,140 @@
+package importer
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/config/hclformat"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/hclindex"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// documentName names the result while it is checked.
+const documentName = "cluster.hcl"
+
+// write encodes a cluster, and checks the text by decoding it again.
+func write(c *model.Cluster, opt Options, reorder bool) *Result {
+	want := c.Decoded()
+	encode := config.Encode
+	if opt.PreserveIDs {
+		encode = config.EncodeWithIDs
+	}
+	text := encode(want, documentName).Text
+	if opt.Agents != nil {
+		text = askAgents(text, c, opt.Agents)
+	}
+	if reorder {
+		// Constraints that are folded into a resource move with it, which can change their order.
+		if r := check(inSourceOrder(text, c), c, want); !r.Altered {
+			return r
+		}
+	}
+	return check(text, c, want)
+}
+
+func decode(text []byte, catalog config.AgentCatalog) (*config.Decoded, config.Diagnostics) {
+	return config.Decode(config.NewSet(config.Document{Name: documentName, Text: text}), config.Options{NoLints: true, Agents: catalog})
+}
+
+func check(text []byte, c *model.Cluster, want *config.Decoded) *Result {
+	r := &Result{Text: withComments(text, c), Remarks: sorted(c.Remarks)}
+	var found config.Diagnostics
+	r.Decoded, found = decode(r.Text, nil)
+	r.Invalid = found.HasErrors()
+	r.Altered = !r.Invalid && !reflect.DeepEqual(config.Canonical(want.Policy), config.Canonical(r.Decoded.Policy))
+	if r.Invalid {
+		found = found.Errors()
+	} else {
+		found = withRefusals(found, r.Decoded.Policy)
+	}
+	entries, _ := hclindex.Of(r.Text) // without entries, the findings have no source line
+	for _, d := range found {
+		e := entryAt(entries, d)
+		explained := d.Title == "Agent not checked" && slices.ContainsFunc(r.Remarks, func(o Remark) bool { return o.Object == e.Name })
+		refused := d.Title == "Unknown resource" && e.Block != nil && classOf(e) == "constraint" && !r.Invalid // withRefusals reports it
+		if !explained && !refused {
+			r.Findings = append(r.Findings, finding(c, e, d))
+		}
+	}
+	r.Findings = sorted(r.Findings)
+	return r
+}
+
+// finding places a diagnostic of the HCL at the source of its object.
+func finding(c *model.Cluster, e hclindex.Entry, d config.Diagnostic) Remark {
+	r := Remark{Pos: originOf(c, e.Key).Pos, Text: "Warning: " + d.Title + ": " + d.Text}
+	if e.Block != nil {
+		r.Object = e.Name
+	}
+	if d.Severity == config.Error {
+		r.Text = "Error: " + d.Title + ": " + d.Text
+	}
+	if last, ok := c.DefinedAt(e.Key); ok && d.Title == config.DuplicateName {
+		r.Pos, r.Text = last, "Error: this name is already defined at "+r.Pos.String()
+	}
+	return r
+}
+
+// entryAt is the innermost object around a diagnostic.
+func entryAt(entries []hclindex.Entry, d config.Diagnostic) hclindex.Entry {
+	for _, e := range slices.Backward(entries) {
+		if e.Range.Start.Line <= d.Start.Line && d.Start.Line <= e.Range.End.Line {
+			return e
+		}
+	}
+	return hclindex.Entry{}
+}
+
+// askAgents compares parameters with the metadata of the agents on this machine.
+// Pacemaker passes on parameters that an agent does not declare, and agents do read
+// some. Such a resource gets a literal label, so that it is accepted as it ran.
+func askAgents(text []byte, c *model.Cluster, catalog config.AgentCatalog) []byte {
+	entries, _ := hclindex.Of(text)
+	_, found := decode(text, catalog)
+	var edits []hclindex.Edit
+	for _, d := range found.Errors() {
+		e := entryAt(entries, d)
+		if e.Block == nil || len(e.Block.Labels) != 2 {
+			continue
+		}
+		c.At = originOf(c, e.Key).Pos
+		label := e.Block.Labels[0]
+		installed := strings.ContainsAny(label, ":@") || strings.HasPrefix(label, "fence_")
+		switch {
+		case d.Title == "Unknown parameter" && installed:
+			edits = append(edits, hclindex.Replace(e.Block.LabelRanges[0], hclformat.Quote("literal:"+label)))
+			what, _, _ := strings.Cut(d.Text, `".`)
+			c.Remark(e.Name, what+`", so its parameters are passed on unchecked; once that is corrected, write:`, fmt.Sprintf("%s %q %q { … }", e.Block.Type, label, e.Name))
+		case d.Title == "Unknown parameter", d.Title == "Missing parameter" && !remarked(c, e.Name, " needs "):
+			c.Remark(e.Name, d.Text, "")
+		}
+	}
+	return hclindex.Apply(text, edits)
+}
+
+func remarked(c *model.Cluster, object, part string) bool {
+	return slices.ContainsFunc(c.Remarks, func(r Remark) bool { return r.Object == object && r.Write != "" && strings.Contains(r.Text, part) })
+}
+
+// sorted orders remarks by their position, and drops repetitions.
+func sorted(remarks []Remark) []Remark {
+	remarks = slices.Clone(remarks)
+	slices.SortStableFunc(remarks, func(a, b Remark) int { return cmp.Or(strings.Compare(a.Pos.File, b.Pos.File), a.Pos.Line-b.Pos.Line) })
+	return slices.Compact(remarks)
+}
+
+// withRefusals adds what the policy engine would refuse. These are warnings here,
+// because other documents may supply what is missing.
+func withRefusals(found config.Diagnostics, cfg *policy.Config) config.Diagnostics {
+	for _, p := range policy.Check(cfg) {
+		if p.Error {
+			found = append(found, config.Diagnostic{Severity: config.Warning, Title: "Not valid on its own", Text: p.Text, Start: config.Point{Line: p.Pos.Line}})
+		}
+	}
+	return found
+}

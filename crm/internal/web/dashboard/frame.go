@@ -1,0 +1,176 @@
+package dashboard
+
+import (
+	"encoding/json"
+	"html/template"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+)
+
+// frame is the overview at one moment, rendered once for all viewers. It is immutable.
+type frame struct {
+	Status  *api.Status
+	Summary summary
+	Tag     string // equal for frames that look the same, on any node
+
+	events []history.Event
+	silent []string          // nodes whose heartbeats have stopped, and that are not lost yet
+	lists  map[string][]part // by the id of their element in the page
+
+	mu      sync.Mutex
+	updates map[updateKey][]byte
+}
+
+// part is one item of a list. The script replaces a part whose version has changed.
+type part struct {
+	key     string
+	version string
+	html    template.HTML
+	data    any
+}
+
+// item is a part before it is rendered.
+type item struct {
+	key  string
+	data any
+}
+
+// headList is the list that every page shows.
+const headList = "health"
+
+// List is the markup of one list.
+func (f *frame) List(name string) template.HTML {
+	var b strings.Builder
+	for _, p := range f.lists[name] {
+		b.WriteString(string(p.html))
+	}
+	return template.HTML(b.String())
+}
+
+// render sets a list. Each item is rendered by the template that has the list's name, unless the
+// frame before has it already.
+func (f *frame) render(name string, items []item, before *frame) {
+	known := map[string]part{}
+	if before != nil {
+		for _, p := range before.lists[name] {
+			known[p.key] = p
+		}
+	}
+	list, seen := make([]part, 0, len(items)), map[string]bool{}
+	for _, it := range items {
+		if seen[it.key] {
+			continue
+		}
+		seen[it.key] = true
+		p, ok := known[it.key]
+		if !ok || !reflect.DeepEqual(p.data, it.data) {
+			p = renderPart(name, it)
+		}
+		list = append(list, p)
+	}
+	f.lists[name] = list
+}
+
+// renderPart adds key and version to the one element that a list's template makes.
+func renderPart(name string, it item) part {
+	html, err := markup(name+"-item", it.data)
+	if err != nil {
+		html = template.HTML("<li>" + template.HTMLEscapeString(err.Error()) + "</li>")
+	}
+	p := part{key: it.key, version: digest(it.key + string(html)), data: it.data}
+	text := strings.TrimSpace(string(html))
+	end := strings.IndexAny(text, " >")
+	p.html = template.HTML(text[:end] + ` data-key="` + digest(it.key) + `" data-version="` + p.version + `"` + text[end:])
+	return p
+}
+
+// seal computes the tag, once all lists are rendered.
+func (f *frame) seal() {
+	var versions []string
+	for _, list := range f.lists {
+		var b strings.Builder
+		for _, p := range list {
+			b.WriteString(p.version)
+		}
+		versions = append(versions, b.String())
+	}
+	slices.Sort(versions)
+	f.Tag = digest(strings.Join(versions, " "))
+}
+
+// update is one line of /ui/live: what turns one frame into the next.
+type update struct {
+	Tag     string                `json:"tag"`
+	Index   uint64                `json:"index"` // of the state
+	Summary summary               `json:"summary"`
+	Lists   map[string]listUpdate `json:"lists,omitempty"`
+}
+
+type listUpdate struct {
+	Order *[]string   `json:"order,omitempty"` // all keys, if they or their order have changed
+	Parts [][3]string `json:"parts,omitempty"` // key, version and markup of what is new or has changed
+}
+
+type updateKey struct {
+	from     string
+	headOnly bool
+}
+
+// updateFrom is the line for a viewer who has another frame, or nil for none. Nearly all viewers
+// have the same one, so the line is kept.
+func (f *frame) updateFrom(old *frame, headOnly bool) []byte {
+	key := updateKey{headOnly: headOnly}
+	if old != nil {
+		key.from = old.Tag
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if line, ok := f.updates[key]; ok {
+		return line
+	}
+	u := update{Tag: f.Tag, Index: f.Status.Index, Summary: f.Summary, Lists: map[string]listUpdate{}}
+	for name, list := range f.lists {
+		if headOnly && name != headList {
+			continue
+		}
+		var was []part
+		if old != nil {
+			was = old.lists[name]
+		}
+		if change := difference(was, list, old == nil); change.Order != nil || change.Parts != nil {
+			u.Lists[name] = change
+		}
+	}
+	var line strings.Builder
+	enc := json.NewEncoder(&line)
+	enc.SetEscapeHTML(false)
+	_ = enc.Encode(u) // strings and numbers can be encoded
+	f.updates[key] = []byte(line.String())
+	return f.updates[key]
+}
+
+func difference(was, is []part, unknown bool) listUpdate {
+	var out listUpdate
+	had := make(map[string]string, len(was))
+	for _, p := range was {
+		had[p.key] = p.version
+	}
+	for _, p := range is {
+		if had[p.key] != p.version {
+			out.Parts = append(out.Parts, [3]string{digest(p.key), p.version, string(p.html)})
+		}
+	}
+	if unknown || !slices.EqualFunc(was, is, func(a, b part) bool { return a.key == b.key }) {
+		order := make([]string, len(is))
+		for i, p := range is {
+			order[i] = digest(p.key)
+		}
+		out.Order = &order
+	}
+	return out
+}

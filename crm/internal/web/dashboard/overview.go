@@ -1,0 +1,210 @@
+package dashboard
+
+import (
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+)
+
+const (
+	// tick is how often the heartbeats are looked at while a page is open.
+	tick = 40 * time.Millisecond
+	// silence is the age of a node's last heartbeat at which the page says so. That is sooner
+	// than the cluster suspects the node, and nothing but the page acts on it.
+	silence = 350 * time.Millisecond
+	// maxAge is how long a status is used although no change was signalled: rules expire, and
+	// disks fill, without one.
+	maxAge = 5 * time.Second
+	// slowReading is more than a viewer should wait for a status.
+	slowReading = 200 * time.Millisecond
+	// eventsRead are searched for the time at which a resource stopped.
+	eventsRead = 200
+)
+
+// overview keeps the current frame. A goroutine renews it while pages are open.
+type overview struct {
+	feed   api.Feed
+	closed chan struct{}
+	work   sync.WaitGroup
+
+	reading sync.Mutex // held while a status is read, which takes long in a large cluster
+	changed <-chan struct{}
+	readAt  time.Time
+	cost    time.Duration // of the last reading
+
+	mu      sync.Mutex
+	frame   *frame
+	renewed chan struct{} // closed when frame is replaced
+	slow    bool          // the last reading was
+	viewers int
+	watched time.Time     // since when there have been viewers
+	stop    chan struct{} // closed when the last viewer goes
+}
+
+func newOverview(f api.Feed) *overview {
+	return &overview{feed: f, closed: make(chan struct{}), renewed: make(chan struct{})}
+}
+
+func (o *overview) close() {
+	o.mu.Lock()
+	if !isClosed(o.closed) {
+		close(o.closed)
+	}
+	o.mu.Unlock()
+	o.work.Wait()
+}
+
+// current is a frame that has all changes up to the call. If reading is slow and other pages keep
+// the frame current, it is the latest one: the stream brings the rest.
+func (o *overview) current() *frame {
+	o.mu.Lock()
+	kept := o.viewers > 0 && o.slow && time.Since(o.watched) > maxAge
+	o.mu.Unlock()
+	if !kept {
+		o.read(false)
+	}
+	o.listen()
+	f, _ := o.latest()
+	return f
+}
+
+func (o *overview) latest() (*frame, <-chan struct{}) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.frame, o.renewed
+}
+
+// read takes a new status if there is one. With spare, reading takes at most a fifth of the time
+// during a storm of changes, and a hundredth without changes.
+func (o *overview) read(spare bool) {
+	o.reading.Lock()
+	defer o.reading.Unlock()
+	age := time.Since(o.readAt)
+	news := o.changed == nil || isClosed(o.changed)
+	if news && spare && age < 4*o.cost || !news && age < max(maxAge, 100*o.cost) {
+		return
+	}
+	begun := time.Now()
+	o.changed = o.feed.Changed()
+	status := o.feed.Status()
+	var events []history.Event
+	if old, _ := o.latest(); old != nil && old.Status.Index == status.Index && news {
+		events = old.events
+	} else {
+		events, _ = o.feed.Events(eventsRead) // the timeline says why the history can not be read
+	}
+	o.mu.Lock()
+	o.publish(newFrame(status, events, silentNodes(o.feed.Cluster(), time.Now()), o.frame))
+	o.readAt = time.Now()
+	o.cost = o.readAt.Sub(begun)
+	o.slow = o.cost > slowReading
+	o.mu.Unlock()
+}
+
+// listen renews the frame if a node has fallen silent, or speaks again.
+func (o *overview) listen() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if silent := silentNodes(o.feed.Cluster(), time.Now()); o.frame != nil && !slices.Equal(silent, o.frame.silent) {
+		o.publish(newFrame(o.frame.Status, o.frame.events, silent, o.frame))
+	}
+}
+
+// publish is called with o.mu held.
+func (o *overview) publish(f *frame) {
+	o.frame = f
+	close(o.renewed)
+	o.renewed = make(chan struct{})
+}
+
+// silentNodes leaves out those that only this node does not hear: what they run is not down.
+func silentNodes(c api.Cluster, now time.Time) []string {
+	var names []string
+	for _, m := range c.Members {
+		late := m.State == "up" && !m.LastHeard.IsZero() && now.Sub(m.LastHeard) > silence
+		if m.Name != c.Self && (late || m.State == "suspect" || m.State == "lost") && !c.LongUnheard(m, now) {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}
+
+// watch keeps the frame current until the returned function is called.
+func (o *overview) watch() (leave func()) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.viewers++; o.viewers == 1 {
+		stop := make(chan struct{})
+		o.stop, o.watched = stop, time.Now()
+		if !isClosed(o.closed) {
+			o.work.Go(func() { o.repeat(stop, func() { o.read(true) }) })
+			o.work.Go(func() { o.repeat(stop, o.listen) })
+		}
+	}
+	return func() {
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		if o.viewers--; o.viewers == 0 {
+			close(o.stop)
+		}
+	}
+}
+
+func (o *overview) repeat(stop <-chan struct{}, step func()) {
+	t := time.NewTicker(tick)
+	defer t.Stop()
+	for {
+		select {
+		case <-t.C:
+			step()
+		case <-stop:
+			return
+		case <-o.closed:
+			return
+		}
+	}
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+// newFrame renders the overview.
+func newFrame(st *api.Status, events []history.Event, silent []string, before *frame) *frame {
+	f := &frame{Status: st, events: events, silent: silent, lists: map[string][]part{}, updates: map[updateKey][]byte{}}
+	nodes := nodeCards(st, silent)
+	rows := resourceRows(st, nodes)
+	notices := noticesOf(st, nodes, rows, events)
+	f.Summary = summarize(st, nodes, rows, notices)
+	f.render(headList, []item{{"health", f.Summary}}, before)
+	f.render("verdict", []item{{"verdict", f.Summary}}, before)
+	f.render("notices", itemsOf(notices[:min(len(notices), maxNotices)], func(n notice) string { return n.Text }), before)
+	f.render("nodes", itemsOf(nodes, func(n nodeCard) string { return n.Name }), before)
+	f.render("resources", itemsOf(rows, func(r resourceRow) string { return r.ID }), before)
+	f.render("settings", itemsOf(settingsOf(st.Manual), func(s setting) string { return s.Kind + s.ID }), before)
+	f.render("incidents", itemsOf(incidentsOf(st, events), func(e eventRow) string { return e.Link + e.What }), before)
+	f.render("events", itemsOf(eventRows(events[max(0, len(events)-8):]), func(e eventRow) string { return e.Link }), before)
+	f.seal()
+	return f
+}
+
+func itemsOf[T any](list []T, key func(T) string) []item {
+	out := make([]item, len(list))
+	for i, v := range list {
+		out[i] = item{key(v), v}
+	}
+	return out
+}
+
+func (d *Dashboard) overviewPage(_ *http.Request, now *frame) (*page, error) {
+	return &page{Title: "Overview", Section: "overview", Template: "overview", Data: now}, nil
+}
