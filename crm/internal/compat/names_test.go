@@ -20,7 +20,13 @@ var notComparable = []string{
 // type. After a rename, keep the old name in the package's deprecated.go. Instead of adding
 // a parameter or an interface method, add a new function or interface.
 func TestReleasedNamesCompile(t *testing.T) {
-	list, err := os.ReadFile("testdata/names/names.go")
+	for _, release := range []string{"284fcca", "3235d6a7"} {
+		t.Run(release, func(t *testing.T) { testNames(t, release) })
+	}
+}
+
+func testNames(t *testing.T, release string) {
+	list, err := os.ReadFile("testdata/" + release + "/names.go")
 	must(t, err)
 	source := string(list)
 	for _, name := range notComparable {
@@ -34,7 +40,7 @@ func TestReleasedNamesCompile(t *testing.T) {
 		must(t, filepath.WalkDir("../../../"+dir, func(_ string, _ fs.DirEntry, err error) error { return err }))
 	}
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-gcflags=-e", file).CombinedOutput(); err != nil {
-		t.Errorf("testdata/names/names.go no longer compiles: %v\n%s", err, out)
+		t.Errorf("testdata/%s/names.go no longer compiles: %v\n%s", release, err, out)
 	}
 }
 

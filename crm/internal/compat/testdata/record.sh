@@ -8,7 +8,7 @@ cd "$1"
 go build -o "$work/crm" ./crm
 
 # Exported names.
-go run "$here/listnames/main.go" | gofmt >"$here/names/names.go"
+go run "$here/listnames/main.go" | gofmt >"$here/284fcca/names.go"
 
 # Commands and flags.
 cp "$here/../../../cli/released_test.go" crm/cli/

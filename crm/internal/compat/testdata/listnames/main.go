@@ -24,6 +24,7 @@ var (
 	imports = map[string]string{} // import path by local name
 
 	unexported = regexp.MustCompile(`\w\.[a-z]`)
+	generated  = regexp.MustCompile(`#rv\d+ `)
 )
 
 func main() {
@@ -59,6 +60,9 @@ func main() {
 }
 
 func localName(p *types.Package) string {
+	if strings.Contains(p.Path(), "/internal/") {
+		return "internal.hidden" // other modules cannot name its types, as if they were unexported
+	}
 	name := p.Name()
 	for imports[name] != "" && imports[name] != p.Path() {
 		name += "_"
@@ -67,7 +71,10 @@ func localName(p *types.Package) string {
 	return name
 }
 
-func typeText(t types.Type) string { return types.TypeString(t, localName) }
+// typeText leaves out the names that the compiler gives to the results of a function with an iterator loop.
+func typeText(t types.Type) string {
+	return generated.ReplaceAllString(types.TypeString(t, localName), "")
+}
 
 // use assigns value to a variable of type t, provided that other packages can name t.
 func use(t types.Type, value string) {
@@ -111,7 +118,9 @@ func useType(name string, t types.Type) {
 		}
 	case *types.Interface: // a new method would break the implementations in other modules
 		if !slices.ContainsFunc(slices.Collect(u.Methods()), func(m *types.Func) bool { return !m.Exported() }) {
-			use(t, typeText(u)+"(nil)")
+			if text := typeText(u); !unexported.MatchString(text) {
+				use(t, text+"(nil)")
+			}
 		}
 	default:
 		if text := typeText(u); !unexported.MatchString(text) {
