@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // digests are the parameters of an operation now, and what was computed of
@@ -43,7 +45,7 @@ func parameterDigest(params map[string]string) string {
 
 func fingerprint(params map[string]string) string {
 	b := append(make([]byte, 0, 512), " <parameters"...) // usually enough, and then not on the heap
-	for _, name := range sortedKeys(params) {
+	for _, name := range mapkeys.Sorted(params) {
 		b = append(b, ' ')
 		b = append(b, name...)
 		b = append(b, `="`...)

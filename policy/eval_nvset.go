@@ -220,13 +220,3 @@ func (m *model) hasRules(kind setKind, sets []NVSet) bool {
 	}
 	return false
 }
-
-// sortedKeys lists the keys of a table in byte order.
-func sortedKeys[V any](table map[string]V) []string {
-	keys := make([]string, 0, len(table))
-	for k := range table {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
-}

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // A fixture is a cluster in a few lines of text, one fact per line:
@@ -383,7 +385,7 @@ func (f *fixture) finish() {
 			s.History = append(s.History, ResourceHistory{ID: id, Class: r.cfg.Class, Provider: r.cfg.Provider, Type: r.cfg.Type, Ops: ops})
 			delete(f.history[s.ID], id)
 		})
-		for _, id := range sortedKeys(f.history[s.ID]) {
+		for _, id := range mapkeys.Sorted(f.history[s.ID]) {
 			s.History = append(s.History, ResourceHistory{ID: id, Class: "ocf", Provider: "test", Type: "Dummy", Ops: f.history[s.ID][id]})
 		}
 	}

@@ -3,6 +3,8 @@ package policy
 import (
 	"slices"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // amounts are how much a node has left, or a resource needs, of each thing in
@@ -38,7 +40,7 @@ func (m *model) fillUtilization(to *amounts, sets []NVSet) {
 	}
 	table := map[string]string{}
 	m.fill(table, utilizationSets, sets, "", &ruleContext{})
-	for _, name := range sortedKeys(table) {
+	for _, name := range mapkeys.Sorted(table) {
 		i := m.amountIndex(strings.ToLower(name))
 		if i >= len(*to) || !(*to)[i].given {
 			v, _ := parseInt(table[name])

@@ -3,6 +3,8 @@ package policy
 import (
 	"fmt"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // failureSum adds up the failures of a resource on a node.
@@ -33,7 +35,7 @@ func (m *model) failureTable(n *node) *failureTable {
 	}
 	t := &failureTable{exact: map[string]*failureSum{}, base: map[string]*failureSum{}}
 	n.failures = t
-	for _, name := range sortedKeys(n.attrs) {
+	for _, name := range mapkeys.Sorted(n.attrs) {
 		value := n.attrs[name]
 		if rest, ok := strings.CutPrefix(name, failCountPrefix); ok {
 			if rsc, ok := failureName(rest); ok {

@@ -1,6 +1,10 @@
 package policy
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+)
 
 // applyHealth turns the health attributes of nodes into location scores.
 func (m *model) applyHealth() {
@@ -12,7 +16,7 @@ func (m *model) applyHealth() {
 		if m.opt.healthStrategy == "progressive" {
 			sum = m.opt.healthBase
 		}
-		for _, name := range sortedKeys(n.attrs) {
+		for _, name := range mapkeys.Sorted(n.attrs) {
 			if strings.HasPrefix(name, "#health") {
 				if v, ok := m.colours.parseScore(n.attrs[name], 0); ok {
 					sum = addScores(sum, v)

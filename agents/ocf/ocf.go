@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/agents/internal/nearest"
+	"github.com/holdfast-ha/holdfast/internal/nearest"
 )
 
 // Config says where agents live and what they are given.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/agents/internal/nearest"
+	"github.com/holdfast-ha/holdfast/internal/nearest"
 )
 
 // Set is the agents that a program has. A nil field is one that it lacks.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -85,10 +86,10 @@ func (b *statusBuilder) ailing() {
 	for _, text := range slices.Concat(b.cluster.AtBoot, b.cluster.Unfit, b.cluster.LostAlerts) {
 		b.warn("%s: %s", b.out.Node, text)
 	}
-	for _, name := range sortedKeys(b.state.Nodes) {
+	for _, name := range mapkeys.Sorted(b.state.Nodes) {
 		n := b.state.Nodes[name]
 		aside := n.MountedAside()
-		for _, rsc := range sortedKeys(aside) {
+		for _, rsc := range mapkeys.Sorted(aside) {
 			b.warn("%s", control.AsideText(rsc, name, aside[rsc]))
 		}
 		if name == b.out.Node || n.Phase != state.PhaseMember {

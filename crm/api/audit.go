@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/refusals"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // Refusal is a request that a node has refused, perhaps several times.
@@ -49,7 +50,7 @@ func (s *Server) noteSession(ctx context.Context, kind string, made *SignIn, has
 		what += "; it may operate " + strings.Join(has.Resources, ", ")
 	}
 	if len(has.Verbs) > 0 {
-		what += "; it may run " + strings.Join(sortedKeys(has.Verbs), ", ")
+		what += "; it may run " + strings.Join(mapkeys.Sorted(has.Verbs), ", ")
 	}
 	s.refusals.Note(Refusal{At: time.Now(), Node: s.self, Who: author(ctx), What: what, Granted: true})
 }

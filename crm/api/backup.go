@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -121,7 +122,7 @@ func (s *Server) postRestore(r *http.Request) (any, error) {
 
 // restoredAttributes names the attributes of the cluster that a restore sets back.
 func restoredAttributes(restore *state.RestoreBackup, saved, now *state.State) []string {
-	names := slices.DeleteFunc(sortedKeys(saved.Attributes), func(name string) bool {
+	names := slices.DeleteFunc(mapkeys.Sorted(saved.Attributes), func(name string) bool {
 		return restore.Attributes[name] == now.Attributes[name] || restore.Config.RenamedAttributes[name] != ""
 	})
 	if len(names) == 0 {
@@ -132,7 +133,7 @@ func restoredAttributes(restore *state.RestoreBackup, saved, now *state.State) [
 
 // notJoinedYet warns of the backup's nodes that a rebuilt cluster lacks. It neither probes nor fences them.
 func notJoinedYet(saved, now *state.State, rebuilt bool) []string {
-	absent := slices.DeleteFunc(sortedKeys(saved.Nodes), func(name string) bool { return now.Nodes[name] != nil })
+	absent := slices.DeleteFunc(mapkeys.Sorted(saved.Nodes), func(name string) bool { return now.Nodes[name] != nil })
 	if !rebuilt || len(absent) == 0 {
 		return nil
 	}
@@ -191,7 +192,7 @@ func endedByRestore(saved, current *state.State, now time.Time) (notes []string)
 func manualRules(s *state.State, now time.Time) []ManualRule {
 	b := statusBuilder{state: s, now: now, out: &Status{}}
 	b.manual()
-	for _, resource := range sortedKeys(s.Settings.Servers) {
+	for _, resource := range mapkeys.Sorted(s.Settings.Servers) {
 		b.out.Manual = append(b.out.Manual, serverSettings(lb.View{State: s, Now: now}, resource)...)
 	}
 	return b.out.Manual
@@ -200,7 +201,7 @@ func manualRules(s *state.State, now time.Time) []ManualRule {
 // notRestored names the nodes whose settings a restore leaves out, because they have not joined yet.
 // A node block in the configuration keeps a node's rules and standby, but not its attributes.
 func notRestored(saved, now *state.State, c *policy.Config) (notes []string) {
-	for _, name := range sortedKeys(saved.Nodes) {
+	for _, name := range mapkeys.Sorted(saved.Nodes) {
 		_, set := saved.Settings.Nodes[name]
 		ruled := slices.ContainsFunc(saved.Settings.Rules, func(r state.ManualRule) bool { return r.Node == name })
 		configured := slices.ContainsFunc(c.Nodes, func(n policy.Node) bool { return n.Name == name })

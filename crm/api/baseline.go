@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -120,7 +121,7 @@ func (s *Server) present(cmd state.Command, now time.Time) *baseline {
 	} else if b := cmd.RestoreBackup; b != nil {
 		removed, base.brought = b.Config.Remains, brought(from.Config.Policy, b.Config.Policy)
 	} else if r := cmd.Restart; r != nil { // the start takes the place of the stop in the history
-		removed = []state.Remains{{Gone: sortedKeys(state.Descendants(state.FindResource(s.backend.State().Config.Policy, r.Resource)))}}
+		removed = []state.Remains{{Gone: mapkeys.Sorted(state.Descendants(state.FindResource(s.backend.State().Config.Policy, r.Resource)))}}
 	}
 	base.leaving = leaving(removed, d.Plan.Current)
 	return base

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
 
@@ -142,7 +143,7 @@ func (s *Server) postCertificate(r *http.Request) (any, error) {
 	}
 	var others []CertificateInfo
 	all := s.backend.State().Certificates
-	for _, key := range sortedKeys(all) {
+	for _, key := range mapkeys.Sorted(all) {
 		if c := certificateInfo(all[key]); c.Name == record.Name && key != record.Key && c.State == "valid" {
 			others = append(others, c)
 		}
@@ -215,7 +216,7 @@ func (s *Server) postRevoke(r *http.Request) (any, error) {
 	}
 	all := s.backend.State().Certificates
 	var keys, named, already []string
-	for _, key := range sortedKeys(all) {
+	for _, key := range mapkeys.Sorted(all) {
 		switch c := all[key]; {
 		case c.Name != req.Certificate && c.ID() != req.Certificate:
 		case c.Revoked != 0:

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -279,7 +280,7 @@ func (s *Server) plan(from, to *state.State, now time.Time, quorum bool) (*Plan,
 	p.Blocked, p.adopted = blocked(after), effects.Adopted
 	p.awaitFencing(behindFailedFencing(to, after))
 	p.AfterPromotion, p.Renamed = s.afterPromotion(p, to, now, quorum), p.renames(from.Config.Policy, to.Config.Policy)
-	nodes := sortedKeys(to.Nodes)
+	nodes := mapkeys.Sorted(to.Nodes)
 	already := before.ExposedAfter(nodes)
 	exposed := slices.Compact(slices.Sorted(slices.Values(append(after.ExposedAfter(nodes), leftUnarmed(from, to, now)...))))
 	p.Exposed = slices.DeleteFunc(exposed, func(n string) bool { return slices.Contains(already, n) })
@@ -383,7 +384,7 @@ func movements(before, after []policy.Placement) []Movement {
 		names[name] = true
 	}
 	out := []Movement{}
-	for _, name := range sortedKeys(names) {
+	for _, name := range mapkeys.Sorted(names) {
 		if !slices.EqualFunc(from[name], to[name], func(a, b policy.Placement) bool { return a.Node == b.Node && a.Role == b.Role }) {
 			out = append(out, Movement{Resource: name, From: from[name], To: to[name]})
 		}

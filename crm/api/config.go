@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -182,7 +183,7 @@ func (s *Server) knownNodes() []string {
 			names[m.Name] = true
 		}
 	}
-	return sortedKeys(names)
+	return mapkeys.Sorted(names)
 }
 
 func (s *Server) postValidate(r *http.Request) (any, error) {

@@ -5,18 +5,19 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // ofDegraded finds what runs and is not as it should be, by its agent's or its check's last word.
 func ofDegraded(st *state.State) []Finding {
 	var out []Finding
-	for _, node := range sortedKeys(st.Nodes) {
+	for _, node := range mapkeys.Sorted(st.Nodes) {
 		n := st.Nodes[node]
 		if n.Phase != state.PhaseMember {
 			continue
 		}
-		for _, name := range sortedKeys(n.History) {
+		for _, name := range mapkeys.Sorted(n.History) {
 			why := whyDegraded(n.History[name])
 			f := Finding{Kind: FindingDegraded, Text: name + " on " + node + " is degraded: " + why, Node: node, Resource: state.BaseName(name)}
 			if strings.HasPrefix(why, policy.CheckNotPassed) {
@@ -64,7 +65,7 @@ func degradedOn(st *state.State, resource, node string) string {
 		return ""
 	}
 	parts := state.Descendants(state.FindResource(st.Config.Policy, resource))
-	for _, name := range sortedKeys(n.History) {
+	for _, name := range mapkeys.Sorted(n.History) {
 		if why := whyDegraded(n.History[name]); why != "" && parts[state.BaseName(name)] {
 			return why
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // In maintenance people unmount a disk, and check it or mount it on another directory. The probe at the end of the
@@ -18,10 +19,10 @@ func (s *Server) refuseDiskWork(ctx context.Context, wanted func(resource, node 
 	st := s.backend.State()
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
-	for _, node := range sortedKeys(st.Nodes) {
+	for _, node := range mapkeys.Sorted(st.Nodes) {
 		n := st.Nodes[node]
 		var questions []precheck.Question
-		for _, name := range sortedKeys(n.History) {
+		for _, name := range mapkeys.Sorted(n.History) {
 			if h := n.History[name]; h.Class == agents.BuiltIn && h.Type == "filesystem" && h.Last != nil && wanted(name, node) {
 				questions = append(questions, precheck.Question{Resource: name, Agent: agents.Spec{Class: h.Class, Type: h.Type}, Params: h.Last.Params, Timeout: askLimit})
 			}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // draftSyncLimit is how long a node tries to catch up before it lists the drafts.
@@ -32,7 +33,7 @@ func (s *Server) getDrafts(r *http.Request) (any, error) {
 	defer cancel()
 	_ = s.backend.Sync(ctx)
 	drafts, out := s.backend.State().Drafts, []state.Draft{}
-	for _, name := range sortedKeys(drafts) {
+	for _, name := range mapkeys.Sorted(drafts) {
 		out = append(out, drafts[name])
 	}
 	return out, nil

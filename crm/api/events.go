@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 const (
@@ -100,7 +101,7 @@ type feed struct {
 
 func (s *Server) newFeed(r *http.Request) (*feed, error) {
 	v := r.URL.Query()
-	for _, name := range sortedKeys(v) {
+	for _, name := range mapkeys.Sorted(v) {
 		if !slices.Contains([]string{"after", "node", "resource"}, name) {
 			return nil, errorf(BadRequest, "unknown query parameter %q: /v1/events takes after, node and resource", name)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -119,7 +120,7 @@ func caveats(st *state.State, c Cluster, x *policy.Explanation, parts map[string
 		return []string{c.Self + " has no quorum. What follows is the last state that it heard of, and the others may have moved on. " + here}
 	}
 	var out []string
-	for _, target := range sortedKeys(st.Fencing) {
+	for _, target := range mapkeys.Sorted(st.Fencing) {
 		if f := st.Fencing[target]; f.LastError != "" && len(x.Actions) > 0 {
 			out = append(out, fmt.Sprintf("Fencing of %s keeps failing (%s). Nothing that may run there starts elsewhere until it succeeds, "+
 				"or until you switch %s off and run 'crm node confirm-off %s'.", target, f.LastError, target, target))

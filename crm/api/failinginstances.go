@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -49,7 +50,7 @@ func whyFailing(n *state.Node, resources map[string]bool) string {
 	if n == nil {
 		return ""
 	}
-	for _, instance := range sortedKeys(n.History) {
+	for _, instance := range mapkeys.Sorted(n.History) {
 		if !resources[state.BaseName(instance)] {
 			continue
 		}
@@ -58,7 +59,7 @@ func whyFailing(n *state.Node, resources map[string]bool) string {
 		for _, r := range h.Records {
 			latest = max(latest, int64(r.CallID))
 		}
-		for _, id := range sortedKeys(h.Records) {
+		for _, id := range mapkeys.Sorted(h.Records) {
 			r := h.Records[id]
 			if current := int64(r.CallID) == latest || !r.Ended && !state.IsLastFailure(id); r.IntervalMS > 0 && current && (failedRecord(r) || inGrace(r)) {
 				return state.BaseName(instance) + " fails there: " + cmp.Or(r.ExitReason, render.ResultText(r.RC))

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -222,7 +223,7 @@ func (f *fakeDaemon) Changed() <-chan struct{} {
 
 func (f *fakeDaemon) Cluster() Cluster {
 	c := Cluster{Name: "lab", ID: "id", Self: "n1", Leader: "n1", Term: 1, Quorum: f.quorum, Starting: f.starting, Alone: f.alone, Format: core.Format, Disk: f.disk}
-	for _, name := range sortedKeys(f.State().Nodes) {
+	for _, name := range mapkeys.Sorted(f.State().Nodes) {
 		c.Members = append(c.Members, Member{Name: name, Voter: true, State: "up", Needed: name == f.needed, Addresses: f.addresses[name]})
 		if m := &c.Members[len(c.Members)-1]; f.silent[name] {
 			m.State, m.LastHeard = "lost", f.heard

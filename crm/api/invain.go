@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -21,7 +22,7 @@ func (s *Server) stopsInVain(to *state.State, now time.Time) string {
 	if err != nil {
 		return ""
 	}
-	from, nodes := s.backend.State(), sortedKeys(to.Nodes)
+	from, nodes := s.backend.State(), mapkeys.Sorted(to.Nodes)
 	mayHold := func(node string) bool { return fencingFails(to, node) || len(to.Nodes[node].MountedAside()) > 0 }
 	if !slices.ContainsFunc(nodes, mayHold) && len(to.Removed) == 0 && len(before.Exposed(nodes)) == 0 {
 		return ""
@@ -47,7 +48,7 @@ func (s *Server) stopsInVain(to *state.State, now time.Time) string {
 		}
 	}
 	held := slices.Clone(after.Gated)
-	for _, id := range sortedKeys(waiting) {
+	for _, id := range mapkeys.Sorted(waiting) {
 		held = append(held, waiting[id])
 	}
 	for _, b := range held {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -14,7 +15,7 @@ import (
 //
 // Invariant: they are not reported as stopped. The operator's next step would be to use their disk elsewhere.
 func (b *statusBuilder) leftRunning() {
-	for _, node := range sortedKeys(b.state.Nodes) {
+	for _, node := range mapkeys.Sorted(b.state.Nodes) {
 		kept := b.state.Nodes[node].Kept
 		if len(kept) == 0 {
 			continue

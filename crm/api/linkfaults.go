@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // LinkFaults are the links to members that are here but not heard over all of their
@@ -102,7 +103,7 @@ func (p brokenPath) String() string {
 // brokenPaths are those of which members have told.
 func brokenPaths(s *state.State) []brokenPath {
 	var out []brokenPath
-	for _, name := range sortedKeys(s.Nodes) {
+	for _, name := range mapkeys.Sorted(s.Nodes) {
 		if n := s.Nodes[name]; n.Phase == state.PhaseMember {
 			for other := range strings.FieldsSeq(n.Attributes[UnheardAttribute]) {
 				out = append(out, brokenPath{name, other})

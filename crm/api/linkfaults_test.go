@@ -3,6 +3,8 @@ package api
 import (
 	"slices"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 func TestLinkFaults(t *testing.T) {
@@ -33,7 +35,7 @@ func TestLinkFaults(t *testing.T) {
 		{"a lost member", map[string][]Link{"n2": {{}, down}}, nil},
 	} {
 		cluster := Cluster{Self: "n1", Members: []Member{{Name: "n1", Links: []Link{up, down}}}}
-		for _, name := range sortedKeys(c.links) {
+		for _, name := range mapkeys.Sorted(c.links) {
 			cluster.Members = append(cluster.Members, Member{Name: name, Links: c.links[name]})
 		}
 		if got := cluster.LinkFaults(); !slices.Equal(got, c.want) {

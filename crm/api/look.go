@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -226,7 +227,7 @@ func (l *looking) awaits(op *state.Operation) bool {
 func (l *looking) silent() []string {
 	st := l.s.backend.State()
 	var out []string
-	for _, node := range sortedKeys(st.Nodes) {
+	for _, node := range mapkeys.Sorted(st.Nodes) {
 		if st.Nodes[node].Phase == state.PhaseLost {
 			out = append(out, fmt.Sprintf("node %s does not answer: what runs there is not known", node))
 			continue

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -45,7 +46,7 @@ func stoppedAround(st *state.State, r *policy.Resource) []ManualRule {
 		related[outer.ID] = true
 	}
 	b := &statusBuilder{state: st, out: &Status{}}
-	for _, name := range sortedKeys(related) {
+	for _, name := range mapkeys.Sorted(related) {
 		if set := st.Settings.Resources[name]; name != r.ID && strings.EqualFold(set.TargetRole, string(policy.RoleStopped)) {
 			b.resourceSetting(name, set)
 		}

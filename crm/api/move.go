@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -146,7 +147,7 @@ func (s *Server) move(r *http.Request, name string, req ResourceRequest) (any, e
 func (s *Server) failingMove(ctx context.Context, f *forecast, name, node string) string {
 	parts := withVirtualServers(f.from.Config.Policy, name)
 	var starts []arrival
-	for _, part := range sortedKeys(parts) {
+	for _, part := range mapkeys.Sorted(parts) {
 		starts = append(starts, arrival{part, node})
 	}
 	running := f.before.Plan.Current

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -150,7 +151,7 @@ func ofNodeTests(st *state.State, now time.Time) (out []Finding) {
 		if len(failing) > 0 && ruledOut == nil {
 			ruledOut = policy.RuledOut(st.AsConfigured(now))
 		}
-		for _, node := range sortedKeys(failing) {
+		for _, node := range mapkeys.Sorted(failing) {
 			f := Finding{Kind: FindingOther, Node: node, Resource: t.resource}
 			switch {
 			case runsOn(st, t.resource, node):
@@ -185,7 +186,7 @@ func stillCounts(c *policy.Config, rsc *policy.Resource) string {
 		}
 		read := map[string][]string{}
 		noteTested(read, k.Location.Rules...)
-		if slices.ContainsFunc(sortedKeys(read), func(name string) bool { return parts[name] }) {
+		if slices.ContainsFunc(mapkeys.Sorted(read), func(name string) bool { return parts[name] }) {
 			return fmt.Sprintf("%s goes on running, and its results still move or stop %s; 'crm resource maintenance %[2]s on' keeps that in place", rsc.ID, k.Location.Resource)
 		}
 	}

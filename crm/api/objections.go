@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -36,7 +37,7 @@ type objection struct {
 func (o objection) String() string { return o.node + ": " + o.Text }
 
 func objectionsIn(st *state.State) (all []objection) {
-	for _, name := range sortedKeys(st.Nodes) {
+	for _, name := range mapkeys.Sorted(st.Nodes) {
 		for _, o := range st.Nodes[name].Objections() {
 			all = append(all, objection{o, name})
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	fenceagent "github.com/holdfast-ha/holdfast/fencing/agent"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -68,7 +69,7 @@ func (s *Server) unstartable(ctx context.Context, st *state.State, from, to []po
 		return "", nil
 	}
 	placed := byResource(to)
-	for _, name := range sortedKeys(against) {
+	for _, name := range mapkeys.Sorted(against) {
 		said := discreet(st, against[name].lines())
 		if why == "" && len(placed[name]) == 0 {
 			why = fmt.Sprintf("%s would stop, and start on no other node: %s", name, said)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -25,7 +26,7 @@ func (b *statusBuilder) ofOutages(earlier []Finding) []Finding {
 		}
 	}
 	var out []Finding
-	for _, name := range sortedKeys(failures) {
+	for _, name := range mapkeys.Sorted(failures) {
 		out = append(out, b.outagesOf(name, failures[name])...)
 	}
 	return out
@@ -87,7 +88,7 @@ func (b *statusBuilder) withFailedInstance(name string, failing []Finding) (reso
 			if !tie.Mandatory || tie.Apart || !state.Descendants(state.FindResource(c, tie.With))[name] {
 				continue
 			}
-			for _, part := range sortedKeys(state.Descendants(state.FindResource(c, tie.Resource))) {
+			for _, part := range mapkeys.Sorted(state.Descendants(state.FindResource(c, tie.Resource))) {
 				if at := b.placed[part]; len(at) == 1 && (at[0].Node == failed.Node || failed.Failed && !running(at[0]) && !at[0].Disabled) {
 					return tie.Resource, failed.Node
 				}
@@ -129,12 +130,12 @@ func (b *statusBuilder) failingOn(name, node string, last Failure) (Finding, boo
 	if n == nil {
 		return f, false
 	}
-	for _, instance := range sortedKeys(n.History) {
+	for _, instance := range mapkeys.Sorted(n.History) {
 		if state.BaseName(instance) != name {
 			continue
 		}
 		records := n.History[instance].Records
-		for _, id := range sortedKeys(records) {
+		for _, id := range mapkeys.Sorted(records) {
 			switch r := records[id]; {
 			case r.IntervalMS == 0 || r.Ended || state.IsLastFailure(id):
 			case failedRecord(r):

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -36,12 +37,12 @@ func (b *statusBuilder) ofPartedFollowers() (out []Finding) {
 	if !slices.ContainsFunc(b.decision.Plan.Current, func(p policy.Placement) bool { return p.Unmanaged }) {
 		return nil
 	}
-	for _, name := range sortedKeys(b.placed) {
+	for _, name := range mapkeys.Sorted(b.placed) {
 		promoted := promotedNodes(b.placed[name])
 		if len(promoted) != 1 {
 			continue
 		}
-		for _, follower := range sortedKeys(followersOfRole(b.state.Config.Policy, name)) {
+		for _, follower := range mapkeys.Sorted(followersOfRole(b.state.Config.Policy, name)) {
 			if at := b.placed[follower]; len(at) == 1 && at[0].Unmanaged && active(at[0]) && at[0].Node != promoted[0] {
 				out = append(out, Finding{
 					Kind: FindingOther, Critical: true, Resource: follower, Node: at[0].Node,

@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -63,7 +64,7 @@ func withReports(from, to *state.State, actions []policy.Action, now time.Time) 
 		}
 	}
 	for _, t := range tests {
-		for _, node := range sortedKeys(t.failing(reported)) {
+		for _, node := range mapkeys.Sorted(t.failing(reported)) {
 			if bannedFrom(from, t.resource, node) && !bannedFrom(to, t.resource, node) {
 				suppose(node, t.name, t.good)
 			}
@@ -75,7 +76,7 @@ func withReports(from, to *state.State, actions []policy.Action, now time.Time) 
 		}
 		values := mendedBy(reported, a, tests, scripts)
 		maps.Copy(values, reportsOf(reported, state.BaseName(a.Resource), a.Node))
-		for _, name := range sortedKeys(values) {
+		for _, name := range mapkeys.Sorted(values) {
 			suppose(a.Node, name, values[name])
 		}
 	}

@@ -3,6 +3,8 @@ package api
 import (
 	"net/http"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // checkQuery refuses a change with a query parameter that its route would ignore. A mistyped
@@ -11,7 +13,7 @@ func checkQuery(r *http.Request, hasDryRun bool) error {
 	if !strings.HasPrefix(r.Pattern, "POST ") {
 		return nil
 	}
-	for _, name := range sortedKeys(r.URL.Query()) {
+	for _, name := range mapkeys.Sorted(r.URL.Query()) {
 		switch name {
 		case "force", "unasked", "all", "prune":
 		case "dry-run":

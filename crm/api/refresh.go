@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -145,7 +146,7 @@ func (x *refreshing) adoptChanged(ctx context.Context) error {
 				}
 			}
 		})
-	for _, key := range sortedKeys(changed) {
+	for _, key := range mapkeys.Sorted(changed) {
 		x.tellChanged(changed[key])
 	}
 	return err
@@ -180,7 +181,7 @@ func formerMarks(was, is map[string]string) []string {
 	for name, value := range is {
 		kept = append(kept, state.Marks(name, value)...)
 	}
-	for _, name := range sortedKeys(was) {
+	for _, name := range mapkeys.Sorted(was) {
 		if slices.ContainsFunc(state.Marks(name, was[name]), func(mark string) bool { return !slices.Contains(kept, mark) }) {
 			out = append(out, "another "+name)
 		}
@@ -191,7 +192,7 @@ func formerMarks(was, is map[string]string) []string {
 // giveUp leaves the removed resources of one set of remains running: all, or none.
 func (x *refreshing) giveUp(ctx context.Context, remains state.Remains) error {
 	var meant, others []string
-	for _, gone := range sortedKeys(remains.On) {
+	for _, gone := range mapkeys.Sorted(remains.On) {
 		named := x.isNamed(gone) || slices.ContainsFunc(x.from.Successors(gone), x.isNamed)
 		if named && !slices.ContainsFunc(remains.On[gone], func(node string) bool { return !x.mayTouch(gone, node) }) {
 			meant = append(meant, gone)
@@ -212,8 +213,8 @@ func (x *refreshing) giveUp(ctx context.Context, remains state.Remains) error {
 	}
 	var ops []state.Operation
 	st := x.s.backend.State()
-	for _, node := range sortedKeys(st.Nodes) {
-		for _, instance := range sortedKeys(st.Nodes[node].History) {
+	for _, node := range mapkeys.Sorted(st.Nodes) {
+		for _, instance := range mapkeys.Sorted(st.Nodes[node].History) {
 			if !isMeant(instance, node) || !st.Nodes[node].MayRun(instance) {
 				continue
 			}

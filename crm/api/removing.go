@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // Removing is what was removed from the configuration and still runs.
@@ -55,7 +56,7 @@ func waitsFor(st *state.State, name string) string {
 				continue
 			}
 			var what []string
-			for _, gone := range sortedKeys(r.On) {
+			for _, gone := range mapkeys.Sorted(r.On) {
 				what = append(what, gone+" on "+strings.Join(r.On[gone], ", "))
 			}
 			return name + " starts when what was removed has stopped: " + strings.Join(what, "; ")

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -113,7 +114,7 @@ func (b *statusBuilder) noTakeover(c *policy.Resource, r Replication) string {
 		return ""
 	}
 	var why []string
-	for _, node := range sortedKeys(b.state.Nodes) {
+	for _, node := range mapkeys.Sorted(b.state.Nodes) {
 		switch {
 		case node == r.Primary:
 		case roles[node] == "":

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -24,7 +25,7 @@ func (s *Server) restart(r *http.Request, name string, force bool) (any, error) 
 	if len(s.activeOn(name)) == 0 {
 		return nil, errorf(NotApplicable, "%s does not run: 'crm resource start %s'", name, name)
 	}
-	for _, node := range sortedKeys(st.Nodes) {
+	for _, node := range mapkeys.Sorted(st.Nodes) {
 		if why := degradedOn(st, name, node); st.Nodes[node].Phase == state.PhaseMember && strings.Contains(why, agents.CannotRestart) {
 			return nil, errorf(NotApplicable, "%s is not restarted, as its last monitor on %s said: %s; try again when 'crm status' no longer warns of that", name, node, why)
 		}

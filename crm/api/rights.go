@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/rights"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -127,13 +128,13 @@ func (s *Server) getAccess(*http.Request) (any, error) {
 	add := func(kind, name string, written, roles []string) {
 		out.Holders = append(out.Holders, Holder{Kind: kind, Roles: written, Rights: rightsIn(table, Person{Name: name, Roles: roles})})
 	}
-	for _, name := range sortedKeys(table.Users) {
+	for _, name := range mapkeys.Sorted(table.Users) {
 		add("user", name, table.Users[name], table.Users[name])
 	}
-	for _, name := range sortedKeys(table.Groups) {
+	for _, name := range mapkeys.Sorted(table.Groups) {
 		add("group", name, table.Groups[name], table.Groups[name])
 	}
-	for _, name := range sortedKeys(table.Roles) {
+	for _, name := range mapkeys.Sorted(table.Roles) {
 		g := table.Roles[name]
 		out.Holders = append(out.Holders, Holder{Kind: "role", Rights: Rights{Name: name, Role: Role(g.Role), Resources: g.Resources, Verbs: g.Verbs}})
 	}

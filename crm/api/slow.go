@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -26,7 +27,7 @@ func (b *statusBuilder) slowOperations() {
 	if !b.cluster.Quorum { // no result reaches the log, so what is pending there may be long over
 		return
 	}
-	for _, id := range sortedKeys(b.state.Pending) {
+	for _, id := range mapkeys.Sorted(b.state.Pending) {
 		op := b.state.Pending[id]
 		began, limit := milli(op.At), time.Duration(op.Action.TimeoutMS)*time.Millisecond
 		what, slow := mayBeSlow[op.Action.Task], slowAtLast
@@ -53,7 +54,7 @@ func (b *statusBuilder) slowOperations() {
 // ofHeldPromotions finds the clones that have no promoted instance because a start takes long: a promotion waits for all starts.
 func (b *statusBuilder) ofHeldPromotions() (out []Finding) {
 	told := map[string]bool{}
-	for _, id := range sortedKeys(b.state.Pending) {
+	for _, id := range mapkeys.Sorted(b.state.Pending) {
 		op := b.state.Pending[id]
 		name := state.BaseName(op.Action.Resource)
 		if op.Action.Task == policy.TaskStart && name != op.Action.Resource && b.now.Sub(milli(op.At)) >= slowStop && !told[name] && b.awaitsPromotion(name) {

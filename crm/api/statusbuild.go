@@ -11,6 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -141,7 +143,7 @@ func (b *statusBuilder) warnStillOff() {
 // exposed warns of members that nobody could fence: after the loss of one of them nothing
 // of what it ran would start elsewhere.
 func (b *statusBuilder) exposed() {
-	members := slices.DeleteFunc(sortedKeys(b.state.Nodes), func(name string) bool { return b.state.Nodes[name].Phase == state.PhaseDown })
+	members := slices.DeleteFunc(mapkeys.Sorted(b.state.Nodes), func(name string) bool { return b.state.Nodes[name].Phase == state.PhaseDown })
 	if b.state.Config.Version == 0 || b.decision.Input.Config == nil {
 		return // that nothing is configured, or decided, is said already
 	}
@@ -165,7 +167,7 @@ func (b *statusBuilder) shutOut() {
 
 func (b *statusBuilder) operations() {
 	flight := map[string]bool{}
-	for _, id := range sortedKeys(b.state.Pending) {
+	for _, id := range mapkeys.Sorted(b.state.Pending) {
 		op := b.state.Pending[id]
 		flight[op.Key] = true
 		b.out.Pending = append(b.out.Pending, operation(op))
@@ -209,7 +211,7 @@ func (b *statusBuilder) nodes() {
 	for name := range members {
 		names[name] = b.state.Nodes[name]
 	}
-	for _, name := range sortedKeys(names) {
+	for _, name := range mapkeys.Sorted(names) {
 		view, ok := views[name]
 		if !ok {
 			view = policy.NodeView{Name: name}
@@ -271,7 +273,7 @@ func (b *statusBuilder) fromState(n *Node, st *state.Node) {
 		delete(n.Attributes, state.AsideAttribute)
 		delete(n.Attributes, StoppingAttribute)
 	}
-	for _, key := range sortedKeys(st.Failures) {
+	for _, key := range mapkeys.Sorted(st.Failures) {
 		rsc, op, _ := strings.Cut(key, "#")
 		f := st.Failures[key]
 		n.FailCounts = append(n.FailCounts, FailCount{Resource: rsc, Operation: op, Count: f.Count, Last: time.Unix(f.Last, 0).UTC(), Reason: f.Reason})
@@ -293,7 +295,7 @@ func (b *statusBuilder) failures() {
 }
 
 func (b *statusBuilder) fencing() {
-	for _, target := range sortedKeys(b.state.Fencing) {
+	for _, target := range mapkeys.Sorted(b.state.Fencing) {
 		f := b.state.Fencing[target]
 		b.out.Fencing = append(b.out.Fencing, Fencing{
 			ID: f.ID, Target: f.Target, Boot: f.Boot, Action: f.Action, Reason: f.Reason, Requested: f.Requested, Executor: f.Executor,
@@ -355,18 +357,11 @@ func (st *Status) Simple() string {
 			starting++
 		}
 	}
-	text := fmt.Sprintf("CLUSTER OK: %s online, %s running", plural(online, "node"), plural(up, "resource instance"))
+	text := fmt.Sprintf("CLUSTER OK: %s online, %s running", plain.Count(online, "node"), plain.Count(up, "resource instance"))
 	if starting > 0 {
 		text += fmt.Sprintf(", %d starting", starting)
 	}
 	return text
-}
-
-func plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 func milli(ms int64) time.Time {
@@ -375,8 +370,6 @@ func milli(ms int64) time.Time {
 	}
 	return time.UnixMilli(ms).UTC()
 }
-
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 // notJoined is for a node that only the configuration knows: it is still to come, or has left.
 func notJoined(name string) string {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -135,7 +136,7 @@ func (b *statusBuilder) manual() {
 			Undo: "crm maintenance off", Author: c.By, At: milli(c.At),
 		})
 	}
-	for _, name := range sortedKeys(set.Nodes) {
+	for _, name := range mapkeys.Sorted(set.Nodes) {
 		n := set.Nodes[name]
 		made := func(setting string) (string, time.Time) {
 			alone := !n.Maintenance || !n.Standby && !n.StandbyReboot
@@ -160,13 +161,13 @@ func (b *statusBuilder) manual() {
 			})
 		}
 	}
-	for _, name := range sortedKeys(set.Resources) {
+	for _, name := range mapkeys.Sorted(set.Resources) {
 		b.resourceSetting(name, set.Resources[name])
 	}
 	for _, r := range set.Rules {
 		b.location(r)
 	}
-	for _, name := range sortedKeys(set.Moves) {
+	for _, name := range mapkeys.Sorted(set.Moves) {
 		m := set.Moves[name]
 		text, expires := name+" is moving to "+m.Node, time.Unix(m.Until, 0).UTC()
 		switch {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -48,13 +49,13 @@ func (b *statusBuilder) behindFencing() {
 	for _, x := range b.out.Stranded {
 		named[state.BaseName(x.Resource)] = true
 	}
-	for _, id := range sortedKeys(waiting) {
+	for _, id := range mapkeys.Sorted(waiting) {
 		if x := waiting[id]; (x.Task == policy.TaskStart || x.Task == policy.TaskPromote) && !named[state.BaseName(x.Resource)] {
 			named[state.BaseName(x.Resource)] = true
 			b.out.Stranded = append(b.out.Stranded, x)
 		}
 	}
-	for _, node := range sortedKeys(b.state.Fencing) {
+	for _, node := range mapkeys.Sorted(b.state.Fencing) {
 		if !fencingFails(b.state, node) {
 			continue
 		}

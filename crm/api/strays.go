@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // DescribeStrays returns a warning for each copy that runs on a node although the cluster did not
@@ -15,7 +16,7 @@ import (
 // runs well. Otherwise this may be the only one.
 func DescribeStrays(st *state.State, node string, remedies map[string]string) []string {
 	var out []string
-	for _, name := range sortedKeys(remedies) {
+	for _, name := range mapkeys.Sorted(remedies) {
 		if n := st.Nodes[node]; n != nil && !n.MayRun(name) {
 			text, _ := describeStray(st, name, remedies[name])
 			out = append(out, text)
@@ -50,10 +51,10 @@ func describeStray(st *state.State, name, remedy string) (text string, twice boo
 
 // ofStrays finds the resources that are known to run twice.
 func ofStrays(st *state.State) (out []Finding) {
-	for _, node := range sortedKeys(st.Nodes) {
+	for _, node := range mapkeys.Sorted(st.Nodes) {
 		n := st.Nodes[node]
 		found := n.Strays()
-		for _, name := range sortedKeys(found) {
+		for _, name := range mapkeys.Sorted(found) {
 			if text, twice := describeStray(st, name, found[name]); n.Phase == state.PhaseMember && !n.MayRun(name) && twice {
 				out = append(out, Finding{Kind: FindingOther, Critical: true, Text: node + ": " + text, Node: node, Resource: name})
 			}
@@ -75,7 +76,7 @@ func findsSecondCopy(st *state.State, c *state.Cleanup) string {
 
 // lastKnownOn returns the node on which a primitive may run by the cluster's history, or nil.
 func lastKnownOn(st *state.State, name string) *state.Node {
-	for _, node := range sortedKeys(st.Nodes) {
+	for _, node := range mapkeys.Sorted(st.Nodes) {
 		if n := st.Nodes[node]; n.MayRun(name) || slices.ContainsFunc(n.Kept, func(k state.Kept) bool { return k.Resource == name }) {
 			return n
 		}
@@ -96,9 +97,9 @@ func changing(st *state.State, name string) bool {
 func secondCopies(st *state.State, resource string) string {
 	parts := state.Descendants(state.FindResource(st.Config.Policy, resource))
 	var out []string
-	for _, node := range sortedKeys(st.Nodes) {
+	for _, node := range mapkeys.Sorted(st.Nodes) {
 		found := st.Nodes[node].Strays()
-		for _, name := range sortedKeys(found) {
+		for _, name := range mapkeys.Sorted(found) {
 			if parts[name] {
 				text, _ := describeStray(st, name, found[name])
 				out = append(out, node+": "+text)
@@ -110,10 +111,10 @@ func secondCopies(st *state.State, resource string) string {
 
 // noteStrays says which starts of a plan may not happen, because the probe before them finds a copy.
 func (p *supposition) noteStrays() {
-	for _, node := range sortedKeys(p.state.Nodes) {
+	for _, node := range mapkeys.Sorted(p.state.Nodes) {
 		if n := p.state.Nodes[node]; n.Phase == state.PhaseMember && len(n.Strays()) > 0 {
 			p.note("%s runs %s, started by hand: instead of starting a second copy, the cluster takes that one over, or stops it first",
-				node, strings.Join(sortedKeys(n.Strays()), ", "))
+				node, strings.Join(mapkeys.Sorted(n.Strays()), ", "))
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -231,7 +232,7 @@ func (p *supposition) resourceFails(name string) error {
 		r = &r.Children[0]
 	}
 	var victim *state.Result
-	for _, node := range sortedKeys(p.state.Nodes) {
+	for _, node := range mapkeys.Sorted(p.state.Nodes) {
 		n := p.state.Nodes[node]
 		for instance, h := range n.History {
 			if state.BaseName(instance) != r.ID || n.Phase != state.PhaseMember || !n.MayRun(instance) {

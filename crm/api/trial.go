@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -81,7 +82,7 @@ func (s *Server) tryAll(ctx context.Context, trials []trial) []CheckResult {
 
 // trialsOn are the checks of a resource's parts on some members, as far as the parts run there.
 func (s *Server) trialsOn(st *state.State, scripts map[string]map[string]precheck.Script, resource string, nodes ...string) (trials []trial) {
-	for _, name := range sortedKeys(state.Descendants(state.FindResource(st.Config.Policy, resource))) {
+	for _, name := range mapkeys.Sorted(state.Descendants(state.FindResource(st.Config.Policy, resource))) {
 		if len(st.Instances(name)) > 0 {
 			trials = append(trials, s.resourceTrials(st, state.FindResource(st.Config.Policy, name), scripts[name])...)
 		}
@@ -101,7 +102,7 @@ func (s *Server) resourceTrials(st *state.State, r *policy.Resource, scripts map
 		}
 	}
 	var trials []trial
-	for _, node := range sortedKeys(on) {
+	for _, node := range mapkeys.Sorted(on) {
 		for _, op := range on[node] {
 			checks := op.Check()
 			if scripts[node].ReportedBy(checks) {

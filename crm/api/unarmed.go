@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // unarmed warns of nodes that only their watchdog could fence, and whose watchdog is not armed.
@@ -46,7 +47,7 @@ func leftUnarmed(from, to *state.State, now time.Time) []string {
 	}
 	was, is := fencejob.Devices(from.Effective(now)), fencejob.Devices(to.Effective(now))
 	watchdogs := slices.DeleteFunc(slices.Clone(was), func(d fencing.Device) bool { return !isWatchdog(d) })
-	return slices.DeleteFunc(sortedKeys(to.Nodes), func(node string) bool {
+	return slices.DeleteFunc(mapkeys.Sorted(to.Nodes), func(node string) bool {
 		return !onlyWatchdog(watchdogs, node) || restsOnUnarmed(from, was, node) || !restsOnUnarmed(to, is, node)
 	})
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -20,7 +21,7 @@ func (f *follower) uncertain(s *state.State, d *control.Decision) []policy.Block
 		name := state.BaseName(id)
 		return (f.parts[name] || f.object == "" && f.scope[name]) && !goesOn(d.Plan.Placement, name)
 	}
-	for _, node := range sortedKeys(s.Nodes) {
+	for _, node := range mapkeys.Sorted(s.Nodes) {
 		n := s.Nodes[node]
 		for _, k := range n.Kept {
 			if ends(k.Resource) {
@@ -32,7 +33,7 @@ func (f *follower) uncertain(s *state.State, d *control.Decision) []policy.Block
 		if n.Phase != state.PhaseLost {
 			continue
 		}
-		for _, id := range sortedKeys(n.History) {
+		for _, id := range mapkeys.Sorted(n.History) {
 			if !n.MayRun(id) || !ends(id) {
 				continue
 			}

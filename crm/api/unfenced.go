@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -71,7 +72,7 @@ func (p *Plan) awaitFencing(waiting map[string]policy.Blocked) {
 func (f *follower) unfenced(s *state.State, d *control.Decision) []policy.Blocked {
 	var out []policy.Blocked
 	waiting := behindFailedFencing(s, d)
-	for _, id := range sortedKeys(waiting) {
+	for _, id := range mapkeys.Sorted(waiting) {
 		if name := state.BaseName(waiting[id].Resource); changesRole(waiting[id].Task) && (f.scope[name] || f.parts[name]) {
 			out = append(out, waiting[id])
 		}

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // The verbs on a resource share one type of body, and so do those on a node. A field that a verb
@@ -47,7 +49,7 @@ func (f verbFields) check(verb string, req any) error {
 	if err := json.Unmarshal(text, &given); err != nil {
 		return err
 	}
-	for _, field := range sortedKeys(given) {
+	for _, field := range mapkeys.Sorted(given) {
 		if !slices.Contains(taken, field) {
 			return errorf(BadRequest, "%s takes no %q, so nothing was done: that field is for %s", verb, field, strings.Join(f.verbsWith(field), ", "))
 		}
@@ -56,5 +58,5 @@ func (f verbFields) check(verb string, req any) error {
 }
 
 func (f verbFields) verbsWith(field string) []string {
-	return slices.DeleteFunc(sortedKeys(f), func(verb string) bool { return !slices.Contains(f[verb], field) })
+	return slices.DeleteFunc(mapkeys.Sorted(f), func(verb string) bool { return !slices.Contains(f[verb], field) })
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -106,7 +107,7 @@ func standsFor(v lb.View, name string) map[string]bool {
 func serverSettings(v lb.View, resource string) []ManualRule {
 	var rules []ManualRule
 	servers := v.State.Settings.Servers[resource]
-	for _, name := range sortedKeys(servers) {
+	for _, name := range mapkeys.Sorted(servers) {
 		if d := servers[name].Drain; d.Holds(v.Now) {
 			rules = append(rules, ManualRule{
 				Kind: "server", ID: "drain-" + resource + "-" + name, Object: resource, Text: fmt.Sprintf("server %s of %s is drained", name, resource),
@@ -188,7 +189,7 @@ func ofLeftBehind(st *state.State) (out []Finding) {
 			if len(vip.Children) > 0 || !slices.Contains(lb.AddressesOf(vip), address.String()) {
 				return
 			}
-			here, there := sortedKeys(st.Instances(vs.ID)), sortedKeys(st.Instances(vip.ID))
+			here, there := mapkeys.Sorted(st.Instances(vs.ID)), mapkeys.Sorted(st.Instances(vip.ID))
 			if len(here) == 1 && len(there) == 1 && here[0] != there[0] && !tied(c, vs.ID, vip.ID) {
 				text := fmt.Sprintf("%s runs on %s and its address %s on %s, so no client reaches it: give it with = [%s]", vs.ID, here[0], address, there[0], vip.ID)
 				out = append(out, Finding{Kind: FindingOther, Critical: true, Text: text, Node: here[0], Resource: vs.ID})
@@ -268,7 +269,7 @@ func (s *Server) noVirtualServer(st *state.State, name string) error {
 		}
 		return s.noResource(name)
 	}
-	parts := sortedKeys(withVirtualServers(st.Config.Policy, name))
+	parts := mapkeys.Sorted(withVirtualServers(st.Config.Policy, name))
 	parts = slices.DeleteFunc(parts, func(part string) bool {
 		return part == name || lb.Params(state.FindResource(st.Config.Policy, part)) == nil
 	})

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -211,7 +212,7 @@ func (f *follower) widen(s *state.State) bool {
 
 func (f *follower) began(s *state.State) []Event {
 	var out []Event
-	for _, id := range sortedKeys(s.Pending) {
+	for _, id := range mapkeys.Sorted(s.Pending) {
 		op := s.Pending[id]
 		key := fmt.Sprintf("op %d %s %s", op.Index, op.Node, op.Action.HistoryID)
 		if f.mine(op) && !f.seen[key] {
@@ -251,7 +252,7 @@ func (f *follower) fencing(s *state.State) []Event {
 			out = append(out, Event{Fence: &n})
 		}
 	}
-	for _, target := range sortedKeys(s.Fencing) {
+	for _, target := range mapkeys.Sorted(s.Fencing) {
 		if x := s.Fencing[target]; x.Running {
 			add(fmt.Sprintf("%s %d", x.ID, x.Attempt), FenceNews{Target: target, Text: fmt.Sprintf("fencing %s (%s) by %s, attempt %d", target, x.Action, x.Executor, x.Attempt)})
 		}
@@ -330,17 +331,17 @@ func (f *follower) final(r Result, s *state.State, held []policy.Blocked) *Final
 // waiting is what is in flight for the change.
 func (f *follower) waiting(s *state.State) []string {
 	var out []string
-	for _, id := range sortedKeys(s.Pending) {
+	for _, id := range mapkeys.Sorted(s.Pending) {
 		if op := s.Pending[id]; f.mine(op) {
 			out = append(out, render.ActionText(op.Action)+" on "+op.Node)
 		}
 	}
-	for _, target := range sortedKeys(s.Fencing) {
+	for _, target := range mapkeys.Sorted(s.Fencing) {
 		if x := s.Fencing[target]; x.Running || x.Requested != "" {
 			out = append(out, "fencing of "+target)
 		}
 	}
-	for _, name := range sortedKeys(s.Nodes) {
+	for _, name := range mapkeys.Sorted(s.Nodes) {
 		if u := s.Nodes[name].Unfencing; u.Running && u.LastError == "" {
 			out = append(out, "letting "+name+" in by its fence devices")
 		}
@@ -406,7 +407,7 @@ func (f *follower) keepsFromEmptying(d *control.Decision, b policy.Blocked) bool
 // older are the operations from before the change that it has to wait for.
 func (f *follower) older(s *state.State) []string {
 	var out []string
-	for _, id := range sortedKeys(s.Pending) {
+	for _, id := range mapkeys.Sorted(s.Pending) {
 		if op := s.Pending[id]; !f.mine(op) && f.concerns(op.Action.Resource) && state.Changes(op.Action.Task) {
 			out = append(out, fmt.Sprintf("%s on %s, which was ordered before this change and times out at %s",
 				render.ActionText(op.Action), op.Node, milli(op.At+op.Action.StartDelayMS+op.Action.TimeoutMS).Format(clock)))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -16,10 +17,10 @@ import (
 func (f *follower) ended(s *state.State) []Event {
 	var out []Event
 	order := map[*Ended]int64{} // when it was ordered
-	for _, node := range sortedKeys(s.Nodes) {
+	for _, node := range mapkeys.Sorted(s.Nodes) {
 		for _, name := range f.changed(s, node) {
 			h := s.Nodes[node].History[name]
-			for _, id := range sortedKeys(h.Records) {
+			for _, id := range mapkeys.Sorted(h.Records) {
 				rec := h.Records[id]
 				key := fmt.Sprintf("done %s %s %d", node, name, rec.CallID)
 				if rec.CallID <= int64(f.index) || f.seen[key] || rec.Status == policy.OpPending {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -40,7 +41,7 @@ func (s *Server) whatIf(ctx context.Context, c *Candidate, from, to *state.State
 		}
 		plan.tellObstacles()
 		plan.Doubts = append(plan.Doubts, silent...)
-		for _, name := range sortedKeys(against) {
+		for _, name := range mapkeys.Sorted(against) {
 			imagined.note("a start of %s would fail on %s", name, discreet(imagined.state, against[name].lines()))
 		}
 	}

@@ -176,13 +176,6 @@ func stamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
 
 func digit(yes bool) int { return map[bool]int{true: 1}[yes] }
 
-func plural(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
-}
-
 // withSeconds limits the time for an answer; without a positive number it is answerLimit.
 func withSeconds(ctx context.Context, seconds int) (context.Context, context.CancelFunc) {
 	if seconds <= 0 {

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // display is what crm_mon shows, and where.
@@ -166,13 +167,13 @@ func (c *call) simpleStatus(ctx context.Context) error {
 		c.line("CLUSTER WARN: %s", strings.Join(problems, ", "))
 		return exited(1)
 	}
-	text := plural(count["Online"], "node") + " online"
+	text := plain.Count(count["Online"], "node") + " online"
 	for _, word := range []string{"Standby", "Maintenance"} {
 		if count[word] > 0 {
-			text += ", " + plural(count[word], strings.ToLower(word)+" node")
+			text += ", " + plain.Count(count[word], strings.ToLower(word)+" node")
 		}
 	}
-	c.line("CLUSTER OK: %s, %s configured", text, plural(len(v.Placement), "resource instance"))
+	c.line("CLUSTER OK: %s, %s configured", text, plain.Count(len(v.Placement), "resource instance"))
 	return nil
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/render"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -98,8 +99,8 @@ func (d display) summary(st *api.Status) block {
 		}
 	}
 	if d.sections["counts"] {
-		b.item(1, "%s configured", plural(len(st.Nodes), "node"))
-		b.item(1, "%s configured%s", plural(len(st.Placement), "resource instance"), heldBack(st))
+		b.item(1, "%s configured", plain.Count(len(st.Nodes), "node"))
+		b.item(1, "%s configured%s", plain.Count(len(st.Placement), "resource instance"), heldBack(st))
 	}
 	if d.sections["maint-mode"] && st.Options.Maintenance {
 		b.lines = append(b.lines, "", "              *** Resource management is DISABLED ***", "  The cluster will not attempt to start, stop or recover services")

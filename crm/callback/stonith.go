@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // stonithCall is what a command line of stonith_admin asks for.
@@ -175,7 +176,7 @@ func (c *call) found(what, how string, names []string) error {
 	for _, n := range names {
 		fmt.Fprintln(c.out, strings.TrimPrefix(n, "stonith:"))
 	}
-	c.line("%s %s", plural(len(names), what), how)
+	c.line("%s %s", plain.Count(len(names), what), how)
 	if len(names) == 0 {
 		return missing{}
 	}
@@ -207,7 +208,7 @@ func (c *call) history(st *api.Status, node string, quiet, all bool) {
 			cmp.Or(f.Executor, "a human"), cmp.Or(f.Requested, stack), map[bool]string{true: "completed", false: "last-successful"}[all], stamp(f.Ended))
 	}
 	if !quiet {
-		c.line("%s found", plural(events, "event"))
+		c.line("%s found", plain.Count(events, "event"))
 	} else if events == 0 {
 		c.line("0")
 	}
@@ -216,7 +217,7 @@ func (c *call) history(st *api.Status, node string, quiet, all bool) {
 		failed += digit(meant(f.Target))
 	}
 	if !all && !quiet && failed > 0 { // scripts take a line on standard output for a success
-		fmt.Fprintf(c.errs, "%s failed or pending: --verbose lists them\n", plural(failed, "fencing"))
+		fmt.Fprintf(c.errs, "%s failed or pending: --verbose lists them\n", plain.Count(failed, "fencing"))
 	}
 }
 

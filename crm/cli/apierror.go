@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
 
@@ -68,6 +69,6 @@ func invalidText(found config.Diagnostics) string {
 	case 1:
 		return "the configuration is invalid: see above"
 	default:
-		return "the configuration is invalid: " + plural(n, "error") + ", see above"
+		return "the configuration is invalid: " + plain.Count(n, "error") + ", see above"
 	}
 }

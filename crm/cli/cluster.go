@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // newCluster is "crm cluster".
@@ -48,7 +49,7 @@ func clusterText(c *api.Cluster, now time.Time) string {
 		leader = "NONE"
 	}
 	fmt.Fprintf(&b, "Cluster %s (%s), seen by %s: %s, DC %s, term %d\n", c.Name, c.ID, c.Self, quorum, leader, c.Term)
-	fmt.Fprintf(&b, "%s, %d needed for a majority\n", plural(c.Voters, "voter"), c.Needed)
+	fmt.Fprintf(&b, "%s, %d needed for a majority\n", plain.Count(c.Voters, "voter"), c.Needed)
 	if off := resting(c); len(off) > 0 {
 		fmt.Fprintf(&b, "counted without %s until it is back and has been well for 10s: the next loss is survived, too\n", strings.Join(off, ", "))
 	}

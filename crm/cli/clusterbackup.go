@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 func newClusterBackup(app *App) *cobra.Command {
@@ -150,9 +151,9 @@ func settingsText(saved *state.State, nodes []string) string {
 		n := len(saved.Nodes[name].Lasting)
 		switch {
 		case n > 0 && slices.Contains(nodes, name):
-			fmt.Fprintf(&b, "  node %s: %s\n", name, plural(n, "attribute"))
+			fmt.Fprintf(&b, "  node %s: %s\n", name, plain.Count(n, "attribute"))
 		case n > 0:
-			fmt.Fprintf(&b, "  left out: %s of node %s, which is no member yet\n", plural(n, "attribute"), name)
+			fmt.Fprintf(&b, "  left out: %s of node %s, which is no member yet\n", plain.Count(n, "attribute"), name)
 		}
 	}
 	return b.String()

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 func newClusterRecover(app *App) *cobra.Command {
@@ -105,7 +106,7 @@ func recoveryText(r *api.Recovery, now time.Time) string {
 		}
 		if m.Last != 0 {
 			log = fmt.Sprintf("entry %d of term %d", m.Last, m.Term)
-			lost = "at least " + plural(int(m.Lost(r)), "change")
+			lost = "at least " + plain.Count(int(m.Lost(r)), "change")
 			if m.Lost(r) == 0 {
 				lost = "nothing that is known here"
 			}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // errNoDraft tells that a command belongs into the shell.
@@ -62,7 +63,7 @@ func (a *App) printVerdict(v *api.Verdict) error {
 	}
 	a.printFindings(v.Diagnostics)
 	if n := len(v.Diagnostics); n > 0 {
-		return a.print("The configuration is valid, with %s.\n", plural(n, "warning"))
+		return a.print("The configuration is valid, with %s.\n", plain.Count(n, "warning"))
 	}
 	return a.print("The configuration is valid.\n")
 }
@@ -240,7 +241,7 @@ func (a *App) noteUnsaved(ctx context.Context) {
 	if err != nil || a.draftInUse() != "" || len(st.Manual) == 0 {
 		return
 	}
-	a.note("note: not saved: %s such as stop, standby and ban; 'crm status' lists them, and 'crm cluster backup' keeps them", plural(len(st.Manual), "setting"))
+	a.note("note: not saved: %s such as stop, standby and ban; 'crm status' lists them, and 'crm cluster backup' keeps them", plain.Count(len(st.Manual), "setting"))
 }
 
 // savedText is the configuration as a file of this name is to hold it. A file is read as the

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 )
 
@@ -29,7 +30,7 @@ func (a *App) merge(ctx context.Context, base, mine, theirs config.Set, drop str
 		}
 		return merged, nil
 	}
-	return merged, exitf(ExitStale, "%s changed here and there: %s takes theirs and drops all of yours; 'commit -F' keeps theirs for these and yours for the rest", plural(len(conflicts), "object"), drop)
+	return merged, exitf(ExitStale, "%s changed here and there: %s takes theirs and drops all of yours; 'commit -F' keeps theirs for these and yours for the rest", plain.Count(len(conflicts), "object"), drop)
 }
 
 // showSides shows what each side has made of the objects that both have changed. It shows

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/crmsh"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/replaced"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // runManual runs the commands of testdata/crmsh-commands.txt, and checks that each does what the
@@ -36,7 +37,7 @@ func runManual(ts *testscript.TestScript, _ bool, _ []string) {
 		ts.Fatalf("these commands do something else:\n%s", strings.Join(wrong, "\n"))
 	}
 	for _, kind := range []string{"works", "otherwise", "replaced"} {
-		_, err := ts.Stdout().Write([]byte(kind + " " + plural(counts[kind], "command") + "\n"))
+		_, err := ts.Stdout().Write([]byte(kind + " " + plain.Count(counts[kind], "command") + "\n"))
 		ts.Check(err)
 	}
 }

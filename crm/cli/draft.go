@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -247,7 +248,7 @@ func (a *App) refreshDraft(ctx context.Context) error { return a.useDraft(ctx, a
 func (a *App) printNews(p *api.Plan) {
 	a.printFindings(p.Diagnostics[:len(p.Diagnostics)-p.Older])
 	if p.Older > 0 {
-		a.note("%s: crm configure verify\n", plural(p.Older, "older warning"))
+		a.note("%s: crm configure verify\n", plain.Count(p.Older, "older warning"))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // HistoryEvent is one line of the history.
@@ -137,7 +138,7 @@ func eventsText(events []HistoryEvent) string {
 			if length > 1 {
 				text = fmt.Sprintf("these %d lines", length)
 			}
-			rows = append(rows, []string{stamp(events[i-1].At), "", fmt.Sprintf("… %s, %s more", text, plural(times-1, "time"))})
+			rows = append(rows, []string{stamp(events[i-1].At), "", fmt.Sprintf("… %s, %s more", text, plain.Count(times-1, "time"))})
 		}
 	}
 	return table(rows)

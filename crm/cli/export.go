@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/cib"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -81,7 +82,7 @@ func (a *App) addPresent(ctx context.Context, doc *cib.Document) error {
 		}
 	}
 	if n := len(st.Settings.Resources) + len(st.Settings.Rules); n > 0 {
-		a.note("note: not part of the configuration, nor of this: %s that operators gave by hand, see 'crm status'", plural(n, "order"))
+		a.note("note: not part of the configuration, nor of this: %s that operators gave by hand, see 'crm status'", plain.Count(n, "order"))
 	}
 	return nil
 }

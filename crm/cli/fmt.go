@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // ExitUnformatted is the exit code of "crm fmt --check" for files that are not
@@ -77,7 +78,7 @@ func (a *App) format(files []string, check, diff bool) error {
 		return err
 	}
 	if check && len(odd) > 0 {
-		return &ExitError{Code: ExitUnformatted, Err: errors.New(plural(len(odd), "file") + " not in canonical form: 'crm fmt' rewrites them")}
+		return &ExitError{Code: ExitUnformatted, Err: errors.New(plain.Count(len(odd), "file") + " not in canonical form: 'crm fmt' rewrites them")}
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/lab"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // newLab is "crm lab".
@@ -72,7 +73,7 @@ func labText(s *lab.Status) string {
 	var b strings.Builder
 	b.WriteString(table(append([][]string{head}, rows...)))
 	if c := s.Cluster; c != nil {
-		b.WriteString("\nCluster " + c.Name + ": " + plural(c.Nodes, "node") + ", " + string(c.Health))
+		b.WriteString("\nCluster " + c.Name + ": " + plain.Count(c.Nodes, "node") + ", " + string(c.Health))
 		if len(c.Reasons) > 0 {
 			b.WriteString(": " + c.Reasons[0])
 		}

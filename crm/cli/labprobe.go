@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 	"github.com/holdfast-ha/holdfast/crm/internal/lab"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 func newLabProbe(app *App, name *string) *cobra.Command {
@@ -84,12 +85,12 @@ func gapText(g lab.Gap) string {
 }
 
 func probeText(r *lab.Report) string {
-	text := fmt.Sprintf("%s gave %s in %.0f s, ", r.Target, plural(r.Answers, "answer"), float64(r.MS)/1000)
+	text := fmt.Sprintf("%s gave %s in %.0f s, ", r.Target, plain.Count(r.Answers, "answer"), float64(r.MS)/1000)
 	switch n := len(r.Gaps); {
 	case r.Answers == 0:
 		return fmt.Sprintf("%s did not answer once in %.0f s (an HTTP error counts as no answer)\n", r.Target, float64(r.MS)/1000)
 	case n == 0 && r.Unanswered > 0:
-		return text + fmt.Sprintf("and was never away, but left %s unanswered\n", plural(r.Unanswered, "question"))
+		return text + fmt.Sprintf("and was never away, but left %s unanswered\n", plain.Count(r.Unanswered, "question"))
 	case n == 0:
 		return text + "and was never away\n"
 	case r.Gaps[n-1].Open:

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/replaced"
 	"github.com/holdfast-ha/holdfast/crm/shell"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // newLB is "crm lb". Without a verb it shows the status.
@@ -92,7 +93,7 @@ func virtualServerText(vs api.VirtualServer, now time.Time) string {
 		text += "  " + uncounted(vs) + "; 'ss -tn' on a server shows all\n"
 	}
 	if vs.Displaced > 0 {
-		text += "  a change of director would reset " + plural(vs.Displaced, "connection") + " from before a change of the servers or of the way back\n"
+		text += "  a change of director would reset " + plain.Count(vs.Displaced, "connection") + " from before a change of the servers or of the way back\n"
 	}
 	for _, set := range vs.Settings {
 		text += "  " + serverSettingText(vs, set, now) + "\n"
@@ -149,7 +150,7 @@ func serversSummary(st balance.Status) string {
 	if st.Damage != "" {
 		return "not balancing as configured"
 	}
-	text := fmt.Sprintf("%d of %s good", st.Good, plural(len(st.Servers), "server"))
+	text := fmt.Sprintf("%d of %s good", st.Good, plain.Count(len(st.Servers), "server"))
 	if st.Quorum > 0 {
 		text += fmt.Sprintf(" (needs %d)", st.Quorum)
 	}

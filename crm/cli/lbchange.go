@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // drainPoll is how often a drain that is waited for counts the connections.
@@ -169,7 +170,7 @@ func (a *App) setServer(ctx context.Context, resource, server, verb string, req 
 	case verb == "drain" && undrainedGood(vs) < vs.Quorum:
 		a.note("note: do NOT STOP the drained servers: %s would fall below its quorum of %d, and fail; lower that first", resource, vs.Quorum)
 	case req.Weight != nil && *req.Weight == 0 && s.State == balance.Good && s.Connections > 0:
-		a.note("note: it still has %s; before you stop it: 'crm lb drain %s %s --wait'", plural(s.Connections, "connection"), resource, server)
+		a.note("note: it still has %s; before you stop it: 'crm lb drain %s %s --wait'", plain.Count(s.Connections, "connection"), resource, server)
 	case verb == "ready" && s.State == balance.Failed:
 		a.note("note: it gets no connections while it fails its checks: %s", s.Reason)
 	case verb == "ready" && s.Name == "" && vs.Clone != "":
@@ -348,10 +349,10 @@ func (a *App) awaitDrained(ctx context.Context, resource, server string) error {
 		case late && !vs.Counted:
 			return exitf(ExitTimeout, "%s did not count the connections, and %s stays drained: %s", vs.Director, server, vs.Silent)
 		case late:
-			return exitf(ExitTimeout, "%s still has %s after %s, and stays drained", server, plural(s.Connections, "connection"), time.Duration(a.Wait))
+			return exitf(ExitTimeout, "%s still has %s after %s, and stays drained", server, plain.Count(s.Connections, "connection"), time.Duration(a.Wait))
 		case vs.Counted && s.Connections != told:
 			told = s.Connections
-			a.note("%s left", plural(told, "connection"))
+			a.note("%s left", plain.Count(told, "connection"))
 		}
 		select {
 		case <-tick.C:

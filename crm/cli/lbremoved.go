@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // A server that was removed from the configuration keeps its connections, and has no name any more.
@@ -56,7 +57,7 @@ func (a *App) awaitRemoved(ctx context.Context, resource, address string) error 
 			return exitf(ExitTimeout, "%s may still have connections after %s: see 'crm lb %s'", address, time.Duration(a.Wait), resource)
 		case vs.Counted && left != told:
 			told = left
-			a.note("%s left", plural(left, "connection"))
+			a.note("%s left", plain.Count(left, "connection"))
 		}
 		select {
 		case <-time.After(drainPoll):

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -117,7 +118,7 @@ func (a *App) verdict(f *api.Final, busy bool, took time.Duration) error {
 	case api.StillWorking:
 		return exitf(ExitTimeout, "not done after %s: %s; it goes on, see 'crm status'", time.Duration(a.Wait), orNothing(f.Waiting))
 	}
-	failed := "accepted, but " + plural(len(f.Failed), "operation") + " failed: "
+	failed := "accepted, but " + plain.Count(len(f.Failed), "operation") + " failed: "
 	if a.Output == Text {
 		return exitf(ExitFailure, "%ssee above", failed) // each has had its line
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // reportSummary is what "crm report" prints.
@@ -103,7 +104,7 @@ func (a *App) report(ctx context.Context, file string, q api.ReportQuery, hidden
 		return err
 	}
 	return a.show(reportSummary{file, c.answered, c.missing}, func() string {
-		return fmt.Sprintf("Wrote %s, with the logs of %s.\n", file, plural(len(c.answered), "node"))
+		return fmt.Sprintf("Wrote %s, with the logs of %s.\n", file, plain.Count(len(c.answered), "node"))
 	})
 }
 

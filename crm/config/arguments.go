@@ -9,6 +9,8 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // text reads an argument of one value; "" when it is not there.
@@ -150,7 +152,7 @@ var roleWords = []string{"Promoted", "Unpromoted", "Started", "Stopped"}
 
 // roleNamed finds a role in any case of letters, as the engine does.
 func roleNamed(text string) (string, bool) {
-	for _, name := range sortedKeys(roles) {
+	for _, name := range mapkeys.Sorted(roles) {
 		if strings.EqualFold(name, text) {
 			return roles[name], true
 		}

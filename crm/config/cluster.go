@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -180,15 +181,8 @@ func (d *decoder) addresses(b *block) []string {
 		}
 	}
 	if have, most := len(list), len(d.out.Cluster.Networks); have > most && d.clusterAt.Filename != "" {
-		d.errorf(a.Expr.Range(), "Too many addresses", "the node has %d addresses, but the cluster has %d network%s; each network takes one address, in order",
-			have, most, plural(most))
+		d.errorf(a.Expr.Range(), "Too many addresses", "the node has %d addresses, but the cluster has %s; each network takes one address, in order",
+			have, plain.Count(most, "network"))
 	}
 	return list
-}
-
-func plural(n int) string {
-	if n == 1 {
-		return ""
-	}
-	return "s"
 }

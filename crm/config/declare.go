@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // declareAll gives every object its name, so that references may come before
@@ -49,7 +51,7 @@ var shapes = map[string][]string{
 }
 
 // BlockTypes lists the kinds of blocks that a document can have.
-func BlockTypes() []string { return append(sortedKeys(shapes), "variable", "locals") }
+func BlockTypes() []string { return append(mapkeys.Sorted(shapes), "variable", "locals") }
 
 // repeatable blocks may have for_each.
 var repeatable = []string{"resource", "group", "fence", "location", "colocation", "order", "ticket"}

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/rights"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -204,7 +205,7 @@ func (w *writer) flat(typ string, values map[string]string, kind setKind) {
 		return
 	}
 	var pairs []policy.Pair
-	for _, name := range sortedKeys(values) {
+	for _, name := range mapkeys.Sorted(values) {
 		pairs = append(pairs, policy.Pair{Name: name, Value: values[name]})
 	}
 	w.open(typ)

@@ -5,13 +5,15 @@ import (
 
 	"github.com/hashicorp/hcl/v2/ext/typeexpr"
 	"github.com/zclconf/go-cty/cty"
+
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // FixVariables writes values into the documents, as the defaults of their variable blocks.
 // A set that is stored must read the same for everyone later, so a caller that commits with
 // values commits the result of this.
 func FixVariables(set Set, values map[string]string) (Set, error) {
-	for _, name := range sortedKeys(values) {
+	for _, name := range mapkeys.Sorted(values) {
 		s, err := open(set)
 		if err != nil {
 			return set, err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -51,7 +52,7 @@ func (d *decoder) lintBoards() {
 // told.
 func (d *decoder) sharedBoards(c *policy.Config) []sharedBoard {
 	var out []sharedBoard
-	first, nodes := map[string]boardOf{}, sortedKeys(d.names.nodes)
+	first, nodes := map[string]boardOf{}, mapkeys.Sorted(d.names.nodes)
 	for _, r := range c.Resources {
 		if r.Class != fenceClass || !d.oneMachine(r.Type) {
 			continue

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // mostPlans bounds how often a device is looked at for a node: a text that is made to
@@ -22,7 +23,7 @@ func (d *decoder) lintPlans() {
 	}
 	devices, levels := d.fenceDevices(), d.fenceLevels()
 	told := map[string]bool{}
-	for _, node := range sortedKeys(d.names.nodes) {
+	for _, node := range mapkeys.Sorted(d.names.nodes) {
 		attrs := map[string]string{}
 		for _, n := range d.out.Policy.Nodes {
 			if n.Name == node {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -76,7 +77,7 @@ func (d *decoder) lintOnMounts() {
 		var out []objection
 		ties := tiesOf(c)
 		for _, r := range fullResources(c) {
-			for _, name := range sortedKeys(r.params) {
+			for _, name := range mapkeys.Sorted(r.params) {
 				file, _, _ := strings.Cut(r.params[name], " ") // of a command, the program
 				m, ok := below(at, path.Clean(file))
 				if !ok || isMount[r.id] || m.cloned || ties.place.same(r.id, m.id) {

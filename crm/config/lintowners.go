@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -151,7 +152,7 @@ func (d *decoder) nodeAddresses() map[string]owned {
 	for _, m := range d.out.Cluster.Members {
 		add(m.Name, m.Addresses)
 	}
-	for _, node := range sortedKeys(d.opt.NodeAddresses) {
+	for _, node := range mapkeys.Sorted(d.opt.NodeAddresses) {
 		add(node, d.opt.NodeAddresses[node])
 	}
 	return out

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -22,7 +23,7 @@ func (d *decoder) lintPlugs() {
 			}
 			f := fenceOf(r, nil)
 			plugs, at := plugsOf(f), switchOf(f)
-			for _, node := range sortedKeys(plugs) {
+			for _, node := range mapkeys.Sorted(plugs) {
 				plug, which := plugs[node], ""
 				owner := cmp.Or(owners[[2]string{at, plug}], node)
 				if _, named := d.names.nodes[plug]; named && plug != node {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -320,7 +321,7 @@ func (l *listing) alerts() {
 }
 
 func (l *listing) flat(o *object, prefix string, m map[string]string) {
-	for _, name := range sortedKeys(m) {
+	for _, name := range mapkeys.Sorted(m) {
 		if strings.HasSuffix(prefix, "params") {
 			l.param(o, prefix, name, m[name])
 			continue

@@ -1,15 +1,12 @@
 package config
 
 import (
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/policy"
 )
-
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 // constraint lists one constraint.
 func (l *listing) constraint(c policy.Constraint) {

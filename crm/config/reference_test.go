@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/internal/golden"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // The readers are the schema, so these tests learn what a block takes by giving the decoder a
@@ -50,7 +51,7 @@ func referenceParagraphs(t *testing.T) []string {
 	err := template.Must(source.ParseFiles(source.Name())).Execute(&b, map[string]any{
 		"IdleOptions": idle, "AbsentQuorum": quorum, "AbsentBlocks": absentBlocks, "AbsentAgents": absentAgents,
 		"Agents": builtin, "Reserved": reservedInResource, "Operations": opNames, "Events": eventKinds, "Checks": check.Kinds(),
-		"Functions": sortedKeys(functions()), "Subjects": sortedKeys(subjects), "Comparisons": sortedKeys(typed),
+		"Functions": mapkeys.Sorted(functions()), "Subjects": mapkeys.Sorted(subjects), "Comparisons": mapkeys.Sorted(typed),
 		"Dates": dateForms, "Lengths": lengthNames, "DateFields": specNames, "InsteadOfBundles": InsteadOfBundles,
 		"MaxNetworks": maxNetworks, "FenceTimeout": fencing.DefaultTimeout.Seconds(), "Control": control.DefaultConfig(""),
 	})
@@ -178,7 +179,7 @@ func TestReferenceAgreesWithEachBlock(t *testing.T) {
 		for _, place := range table.places {
 			described = append(described, describedAt[adds[place]]...)
 			describedAt[place] = described
-			known = slices.Concat(known, namesAt(place), sortedKeys(sets[place]))
+			known = slices.Concat(known, namesAt(place), mapkeys.Sorted(sets[place]))
 			if sets[place] != nil {
 				described = append(described, "rule {}", "nvpair {}") // described once, under "Sets of values"
 			}
@@ -191,7 +192,7 @@ func TestReferenceAgreesWithEachBlock(t *testing.T) {
 		}
 	}
 	if len(sets) > 0 {
-		t.Errorf("reference.tmpl has no table for %q", sortedKeys(sets))
+		t.Errorf("reference.tmpl has no table for %q", mapkeys.Sorted(sets))
 	}
 }
 
@@ -212,7 +213,7 @@ func TestReferenceNamesAllThatIsRead(t *testing.T) {
 			}
 		}
 	}
-	read := slices.Concat(reservedInResource, sortedKeys(opKinds))
+	read := slices.Concat(reservedInResource, mapkeys.Sorted(opKinds))
 	call := regexp.MustCompile(`\.(?:attr|texts?|scalarOf|required|optional|duration|score|boolean|isTrue|integer|word|role|nodes|members|one|blocks)\("([\w-]+)"`)
 	files, _ := filepath.Glob("*.go")
 	for _, file := range files {

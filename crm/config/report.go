@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -105,7 +106,7 @@ func steady(detail string) string {
 	if !ok || !closed {
 		return detail
 	}
-	return prefix + name + "\"." + didYouMean(name, sortedKeys(functions()))
+	return prefix + name + "\"." + didYouMean(name, mapkeys.Sorted(functions()))
 }
 
 // finish sorts, and says how much was left out.

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // TestWhatIsInForceStaysOpen: a cluster that was given a bundle or a ticket by an earlier
@@ -77,7 +79,7 @@ func TestEachOptionDoesSomethingOrSaysSo(t *testing.T) {
 	}
 	// The engine reads these for Pacemaker's clusters. No state of ours makes a difference to it.
 	onlyForCIBs := []string{"startup-fencing", "node-pending-timeout", "fence-remote-without-quorum", "shutdown-lock", "shutdown-lock-limit"}
-	for _, name := range sortedKeys(optionKinds) {
+	for _, name := range mapkeys.Sorted(optionKinds) {
 		read := strings.Contains(code.String(), fmt.Sprintf("%q", name)) && !slices.Contains(onlyForCIBs, name)
 		idle := insteadOf(name) != ""
 		if name == "enable-acl" || slices.Contains(notes, name) {

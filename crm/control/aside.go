@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -13,7 +14,7 @@ import (
 //
 // Invariant: a disk is not mounted while a node reports that it writes to it.
 func holdMountedAside(s *state.State, plan *policy.Plan, held map[string]bool, blocked *[]policy.Blocked) {
-	for _, node := range sortedKeys(s.Nodes) {
+	for _, node := range mapkeys.Sorted(s.Nodes) {
 		aside := s.Nodes[node].MountedAside()
 		if len(aside) == 0 {
 			continue

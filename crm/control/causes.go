@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -114,7 +115,7 @@ func tellScore(s *state.State, a *policy.Action) {
 	case score == "":
 		text = "its agent gives it no promotion score on " + a.Node
 	case !strings.HasPrefix(score, "-"):
-		best := slices.MaxFunc(sortedKeys(s.Nodes), func(x, y string) int { return cmp.Compare(scoreValue(scoreOn(x)), scoreValue(scoreOn(y))) })
+		best := slices.MaxFunc(mapkeys.Sorted(s.Nodes), func(x, y string) int { return cmp.Compare(scoreValue(scoreOn(x)), scoreValue(scoreOn(y))) })
 		if len(a.Reasons) == 0 || scoreValue(scoreOn(best)) <= scoreValue(score) {
 			return
 		}

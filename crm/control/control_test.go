@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -50,7 +51,7 @@ func three(t *testing.T, seed uint64, c *policy.Config) *world {
 
 // on is where a resource runs in truth.
 func (w *world) on(rsc string) string {
-	for _, name := range sortedKeys(w.hosts) {
+	for _, name := range mapkeys.Sorted(w.hosts) {
 		if h := w.hosts[name]; h.up && h.agent.State(rsc) == fake.Started {
 			return name
 		}
@@ -74,7 +75,7 @@ func TestAClusterStartsItsResources(t *testing.T) {
 		w.fail("the group is apart: a on %s, b on %s", w.on("a"), w.on("b"))
 	}
 	if len(w.s.Pending) != 0 {
-		w.fail("still in flight: %v", sortedKeys(w.s.Pending))
+		w.fail("still in flight: %v", mapkeys.Sorted(w.s.Pending))
 	}
 	index := w.index
 	w.run(5 * time.Minute)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // Config tunes a controller.
@@ -287,7 +288,7 @@ func (c *Controller) act(now time.Time) []Effect {
 // same.
 func (c *Controller) decide(now time.Time) (*Decision, error) {
 	var needed []string
-	for _, name := range sortedKeys(c.members) {
+	for _, name := range mapkeys.Sorted(c.members) {
 		if c.members[name].Needed {
 			needed = append(needed, name)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -146,7 +147,7 @@ func (c *Controller) begun(co *course) map[string]bool {
 func distinct(follows map[string]*course) []*course {
 	var out []*course
 	seen := map[*course]bool{}
-	for _, set := range sortedKeys(follows) {
+	for _, set := range mapkeys.Sorted(follows) {
 		if co := follows[set]; !seen[co] {
 			seen[co] = true
 			out = append(out, co)
@@ -338,7 +339,7 @@ func (c *Controller) stuck(d *Decision, p *progress, fresh *course) []string {
 			moves[set] = true
 		}
 	}
-	for _, set := range sortedKeys(p.follows) {
+	for _, set := range mapkeys.Sorted(p.follows) {
 		if p.follows[set] != fresh && !moves[set] {
 			out = append(out, set)
 		}

@@ -187,15 +187,3 @@ func (d *Decision) touches(parts map[string]bool) bool {
 		return a.Kind == policy.ResourceAction && a.Task != policy.TaskMonitor && parts[state.BaseName(a.Resource)]
 	})
 }
-
-func sortedKeys[V any](m map[string]V) []string {
-	if len(m) == 0 {
-		return nil
-	}
-	keys := make([]string, 0, len(m)) // this runs for every entry of the log
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
-}

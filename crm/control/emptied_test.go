@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -36,7 +37,7 @@ func TestAMistakeDoesNotEmptyEveryNode(t *testing.T) {
 		}
 		for range 4 {
 			w.run(10 * time.Second)
-			for _, name := range sortedKeys(w.hosts) {
+			for _, name := range mapkeys.Sorted(w.hosts) {
 				if h := w.hosts[name]; h.agent.State("app") == fake.Started {
 					h.agent.Set("app", fake.Stopped)
 					found := w.s.Nodes[name].History["app"].Records["app_monitor_10000"]

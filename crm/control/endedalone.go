@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -15,12 +16,12 @@ import (
 // has been recovered, that failure is cleared so that it neither counts towards
 // migration-threshold nor needs a manual cleanup.
 func (t *turn) forgetEndedAlone() {
-	for _, node := range sortedKeys(t.c.state.Nodes) {
+	for _, node := range mapkeys.Sorted(t.c.state.Nodes) {
 		n := t.c.state.Nodes[node]
 		if n.Phase != state.PhaseMember {
 			continue
 		}
-		for _, key := range sortedKeys(n.Failures) {
+		for _, key := range mapkeys.Sorted(n.Failures) {
 			f := n.Failures[key]
 			if f.Reason != state.StoppedAlone && f.Reason != state.DemotedAlone {
 				continue

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -42,7 +43,7 @@ func (d *Decision) StandsBy(resource string) bool {
 func (e evidence) hasFailed(device string) bool {
 	for _, n := range e.nodes {
 		for name, h := range n.History {
-			if state.BaseName(name) == device && slices.ContainsFunc(sortedKeys(h.Records), state.IsLastFailure) {
+			if state.BaseName(name) == device && slices.ContainsFunc(mapkeys.Sorted(h.Records), state.IsLastFailure) {
 				return true
 			}
 		}

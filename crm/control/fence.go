@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -32,7 +33,7 @@ func (t *turn) fence(d *Decision) {
 			Reasons: []policy.Reason{{Text: f.Reason}},
 		}
 	}
-	for _, target := range sortedKeys(asked) {
+	for _, target := range mapkeys.Sorted(asked) {
 		t.fenceOne(d, asked[target])
 	}
 }
@@ -184,7 +185,7 @@ func (t *turn) executor(d *Decision, target string, attempt int) string {
 			add(p.Node)
 		}
 	}
-	rest := append([]string{t.c.cfg.Self}, sortedKeys(s.Nodes)...)
+	rest := append([]string{t.c.cfg.Self}, mapkeys.Sorted(s.Nodes)...)
 	for _, name := range rest {
 		if !deviceFailedOn(s, name, target) {
 			add(name)

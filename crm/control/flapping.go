@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -18,9 +19,9 @@ type Flapping struct {
 // flapping lists what counts as flapping at a time, on members and for resources that exist.
 func flapping(s *state.State, c *policy.Config, now time.Time) []Flapping {
 	var list []Flapping
-	for _, node := range sortedKeys(s.Nodes) {
+	for _, node := range mapkeys.Sorted(s.Nodes) {
 		n := s.Nodes[node]
-		for _, name := range sortedKeys(n.Flaps) {
+		for _, name := range mapkeys.Sorted(n.Flaps) {
 			if f := n.Flaps[name]; n.Phase == state.PhaseMember && now.Before(f.Until()) {
 				list = append(list, Flapping{name, node, f})
 			}

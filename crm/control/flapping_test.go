@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -13,7 +14,7 @@ func (w *world) flap(rsc string) {
 	node := w.on(rsc)
 	w.breakResource(w.hosts[node], rsc)
 	w.run(15 * time.Second)
-	for _, key := range sortedKeys(w.s.Nodes[node].Failures) {
+	for _, key := range mapkeys.Sorted(w.s.Nodes[node].Failures) {
 		w.apply(state.Command{By: node, Cleanup: &state.Cleanup{Resource: rsc, Node: node, Operation: key[len(rsc)+1:], Regained: true}})
 	}
 	w.run(5 * time.Second)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -34,7 +35,7 @@ func kept(plan *policy.Plan, c *policy.Config, node string) []state.Kept {
 // a second promotion is held.
 func holdKept(s *state.State, plan *policy.Plan, held map[string]bool, blocked *[]policy.Blocked) {
 	where := map[string]string{}
-	for _, name := range sortedKeys(s.Nodes) {
+	for _, name := range mapkeys.Sorted(s.Nodes) {
 		for _, k := range s.Nodes[name].Kept {
 			if k.Promoted {
 				where[policy.TaskPromote+" "+state.BaseName(k.Resource)] = name
@@ -88,7 +89,7 @@ func holdForUnseen(c *policy.Config, s *state.State, plan *policy.Plan, held map
 	}
 	var related relations
 	probing := map[string]string{} // by set; with half of the answers, any of its resources may seem unable to run
-	for _, name := range sortedKeys(left) {
+	for _, name := range mapkeys.Sorted(left) {
 		if add(name, left[name]); unseen[name] {
 			probing[related.of(s, name)] = left[name]
 		}
@@ -143,7 +144,7 @@ func holdCancels(plan *policy.Plan, left map[string]string, held map[string]bool
 // whose node has joined again. Of a clone on a node that is down only a promoted instance counts.
 func unseenOn(s *state.State, plan *policy.Plan) (left map[string]string, unseen map[string]bool) {
 	left, unseen = map[string]string{}, map[string]bool{}
-	for _, node := range sortedKeys(s.Nodes) {
+	for _, node := range mapkeys.Sorted(s.Nodes) {
 		n := s.Nodes[node]
 		for _, k := range n.Kept {
 			if name := state.BaseName(k.Resource); k.Promoted || name == k.Resource {

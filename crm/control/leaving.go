@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -14,7 +15,7 @@ import (
 // Invariant: what a node leaves running counts as running there (see [holdKept]), so
 // nothing is active twice because somebody did not want to wait.
 func (t *turn) finishLeaving(d *Decision, moved *search) {
-	for _, name := range sortedKeys(t.c.state.Nodes) {
+	for _, name := range mapkeys.Sorted(t.c.state.Nodes) {
 		n := t.c.state.Nodes[name]
 		if n.Phase != state.PhaseMember || !n.Leaving || t.inFlightOn(name) > 0 || d.hasProbes(name) || moved.nodes[name] || !d.drained(name) && !t.stuck(d, name) {
 			continue

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -68,8 +69,8 @@ func (p *sparing) spare(plan *policy.Plan) []Spared {
 			may[f.Node] = append(may[f.Node], f)
 		}
 	}
-	first := p.first(plan, sortedKeys(may))
-	for _, node := range sortedKeys(may) {
+	first := p.first(plan, mapkeys.Sorted(may))
+	for _, node := range mapkeys.Sorted(may) {
 		for _, f := range may[node] {
 			if node != first {
 				out = append(out, Spared{Resource: f.Resource, Node: node, Why: "node " + first + " comes first", WayOut: "it follows when that is back"})
@@ -167,7 +168,7 @@ func (p *sparing) bystander(plan *policy.Plan, f policy.FenceCause) string {
 func (p *sparing) stoppedSince(n *state.Node, f policy.FenceCause) string {
 	ties, concerned := dependenceOf(p.c), map[string]bool{}
 	ties.mark(concerned, f.Resource)
-	for _, name := range sortedKeys(n.History) {
+	for _, name := range mapkeys.Sorted(n.History) {
 		top := ties.tops[state.BaseName(name)]
 		if top == nil || top.Class == "stonith" || concerned[top.ID] {
 			continue

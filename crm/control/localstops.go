@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -49,7 +50,7 @@ func NewLocalStops(s *state.State, self string, all bool) *LocalStops {
 	l.state = &private
 	// The result of an operation in flight never arrives. It may have started or promoted
 	// its resource, and a stop or demotion in flight may have failed.
-	for _, id := range sortedKeys(s.Pending) {
+	for _, id := range mapkeys.Sorted(s.Pending) {
 		op := s.Pending[id]
 		a := ordered(op)
 		if a.Task == policy.TaskMigrateFrom {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -14,7 +15,7 @@ import (
 func (t *turn) reprobe() {
 	flight := t.inFlight()
 	var batch []state.Operation
-	for _, node := range sortedKeys(t.c.state.Nodes) {
+	for _, node := range mapkeys.Sorted(t.c.state.Nodes) {
 		n := t.c.state.Nodes[node]
 		for _, name := range slices.Sorted(toReprobe(n)) {
 			if a := probeOf(n.History[name], name, node); !flight.conflicts(a) {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // markLost proposes Lost for each member that the failure detector reports as gone.
@@ -13,7 +14,7 @@ func (t *turn) markLost() {
 	if c.members == nil {
 		return // no report from the detector yet
 	}
-	for _, name := range sortedKeys(c.state.Nodes) {
+	for _, name := range mapkeys.Sorted(c.state.Nodes) {
 		n := c.state.Nodes[name]
 		if n.Phase != state.PhaseMember || name == c.cfg.Self {
 			continue
@@ -85,7 +86,7 @@ func (t *turn) afterwards(key sinceKey, limit time.Duration, why string) string 
 
 // expireOperations gives up on answers that are overdue.
 func (t *turn) expireOperations() {
-	for _, id := range sortedKeys(t.c.state.Pending) {
+	for _, id := range mapkeys.Sorted(t.c.state.Pending) {
 		op := t.c.state.Pending[id]
 		limit := time.Duration(op.Deadline-op.At) * time.Millisecond
 		deadline := t.c.since.begun(opKey(id), t.now).Add(limit)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -14,7 +15,7 @@ import (
 // Invariant: a hold, and the move of a restart, end when the instance fails. The agents then say who has the best data.
 func (t *turn) endMoves(d *Decision) {
 	s := t.c.state
-	for _, name := range sortedKeys(s.Settings.Moves) {
+	for _, name := range mapkeys.Sorted(s.Settings.Moves) {
 		m := s.Settings.Moves[name]
 		parts := state.Descendants(state.FindResource(s.Config.Policy, name))
 		here := func(is func(policy.Placement) bool) bool {
@@ -84,5 +85,5 @@ func (d *Decision) arrived(s *state.State, m state.Move) bool {
 }
 
 func failedOn(n *state.Node, parts map[string]bool) bool {
-	return n != nil && slices.ContainsFunc(sortedKeys(parts), n.HasFailures)
+	return n != nil && slices.ContainsFunc(mapkeys.Sorted(parts), n.HasFailures)
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -63,7 +64,7 @@ func eachMark(plan *policy.Plan, f func(a *policy.Action, mark string)) {
 		if a.Kind != policy.ResourceAction || a.Task != policy.TaskStart {
 			continue
 		}
-		for _, name := range sortedKeys(a.Params) {
+		for _, name := range mapkeys.Sorted(a.Params) {
 			for _, mark := range state.Marks(name, a.Params[name]) {
 				f(a, mark)
 			}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -61,7 +62,7 @@ func (d *Decision) passOver(s *state.State, again func(*policy.Config) (*policy.
 
 // failingPromotion are the nodes where the promotion of a primitive has failed too often, by name.
 func failingPromotion(s *state.State, primitive string) []string {
-	return slices.DeleteFunc(sortedKeys(s.Nodes), func(node string) bool { return failedPromotions(s.Nodes[node], primitive).Count < promotionTries })
+	return slices.DeleteFunc(mapkeys.Sorted(s.Nodes), func(node string) bool { return failedPromotions(s.Nodes[node], primitive).Count < promotionTries })
 }
 
 // nextTurn returns some nodes without those whose turn it is: all whose failures are old, or else the one
@@ -126,7 +127,7 @@ func TellPassedOver(s *state.State, actions []policy.Action) {
 // PassedOver says why the parts of a resource are not promoted on a node while another node can be.
 func PassedOver(s *state.State, resource, node string) []policy.Reason {
 	var out []policy.Reason
-	for _, name := range sortedKeys(state.Descendants(state.FindResource(s.Config.Policy, resource))) {
+	for _, name := range mapkeys.Sorted(state.Descendants(state.FindResource(s.Config.Policy, resource))) {
 		if count := failedPromotions(s.Nodes[node], name).Count; count >= promotionTries {
 			out = append(out, passedOver(name, node, count))
 		}

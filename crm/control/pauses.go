@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -106,7 +107,7 @@ type Pause struct {
 // them, whether it leads or not.
 func (c *Controller) Pauses(now time.Time) []Pause {
 	var list []Pause
-	for _, key := range sortedKeys(c.pauses) {
+	for _, key := range mapkeys.Sorted(c.pauses) {
 		if one := c.pauses[key]; now.Before(one.at.Add(one.pause())) {
 			node, name, _ := strings.Cut(key, " ")
 			list = append(list, Pause{Resource: name, Node: node, Failures: one.row, Until: one.at.Add(one.pause())})
@@ -126,7 +127,7 @@ type CrashLoop struct {
 // CrashLoops are those that go on, as this node has seen the failures.
 func (c *Controller) CrashLoops(now time.Time) []CrashLoop {
 	var list []CrashLoop
-	for _, key := range sortedKeys(c.pauses) {
+	for _, key := range mapkeys.Sorted(c.pauses) {
 		one := c.pauses[key]
 		if until := one.loopsUntil(); now.Before(until) {
 			node, name, _ := strings.Cut(key, " ")

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // powerOnLimit is how many executors try to switch a fenced node on. A device that
@@ -16,7 +17,7 @@ const powerOnLimit = 10
 // is gone or has failed. One that is heard booting needs no further help: its join
 // ends the matter.
 func (t *turn) assignPowerOn(d *Decision) {
-	for _, target := range sortedKeys(t.c.state.Waking) {
+	for _, target := range mapkeys.Sorted(t.c.state.Waking) {
 		w := t.c.state.Waking[target]
 		if m := t.c.members[target]; m.Boot > w.Boot && !m.Lost || w.Attempt >= powerOnLimit {
 			continue

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // testPause lies between two tests that the cluster begins by itself: the
@@ -28,7 +29,7 @@ func (t *turn) testFencing() {
 		}
 	}
 	target, due := "", time.Time{}
-	for _, name := range sortedKeys(s.Nodes) {
+	for _, name := range mapkeys.Sorted(s.Nodes) {
 		n := s.Nodes[name]
 		if n.Phase != state.PhaseMember || len(s.Nodes) < 2 {
 			continue

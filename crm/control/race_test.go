@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -90,7 +91,7 @@ func two(t *testing.T, c *policy.Config, runs map[string]string) *state.State {
 	for _, n := range []string{"n1", "n2"} {
 		apply(state.Command{Join: &state.Join{Node: n, Boot: 1, Incarnation: 1}})
 	}
-	for _, rsc := range sortedKeys(runs) {
+	for _, rsc := range mapkeys.Sorted(runs) {
 		a := policy.Action{ID: rsc, Kind: policy.ResourceAction, Task: policy.TaskStart, Resource: rsc, HistoryID: rsc, Node: runs[rsc]}
 		op := state.Operation{Key: rsc, Node: runs[rsc], Incarnation: 1, Action: a, Class: "holdfast", Type: "fake"}
 		out := apply(state.Command{Begin: &state.Begin{Seen: s.Index, Ops: []state.Operation{op}}})

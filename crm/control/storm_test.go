@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -46,14 +47,14 @@ func (w *world) storm() {
 	w.run(4 * time.Minute)
 	w.apply(state.Command{By: "test", Cleanup: &state.Cleanup{}})
 	w.run(2 * time.Minute)
-	for _, name := range sortedKeys(w.s.Nodes) {
+	for _, name := range mapkeys.Sorted(w.s.Nodes) {
 		if n := w.s.Nodes[name]; n.Phase != state.PhaseMember {
 			w.fail("%s is %s when the storm is over", name, n.Phase)
 		}
 	}
 	w.wantRunning("a", "b", "c", "d")
 	if len(w.s.Pending)+len(w.s.Fencing) > 0 {
-		w.fail("still in flight: %v, fencing of %v", sortedKeys(w.s.Pending), sortedKeys(w.s.Fencing))
+		w.fail("still in flight: %v, fencing of %v", mapkeys.Sorted(w.s.Pending), mapkeys.Sorted(w.s.Fencing))
 	}
 	index := w.index
 	w.run(time.Minute)
@@ -124,7 +125,7 @@ func (w *world) operate(victim, rsc string) {
 
 // calm takes back what operators asked for, and boots what is off.
 func (w *world) calm() {
-	for _, name := range sortedKeys(w.hosts) {
+	for _, name := range mapkeys.Sorted(w.hosts) {
 		if h := w.hosts[name]; h.up {
 			h.agent.Behave()
 		} else {
@@ -133,7 +134,7 @@ func (w *world) calm() {
 	}
 	w.run(time.Minute) // until there is somebody to ask
 	off, asConfigured := false, ""
-	for _, name := range sortedKeys(w.hosts) {
+	for _, name := range mapkeys.Sorted(w.hosts) {
 		w.apply(state.Command{By: "test", SetNode: &state.SetNode{Node: name, Standby: &off}})
 		w.apply(state.Command{By: "test", Leave: &state.Leave{Node: name, Cancel: true}})
 	}
@@ -141,7 +142,7 @@ func (w *world) calm() {
 		w.apply(state.Command{By: "test", SetResource: &state.SetResource{Resource: rsc, Managed: &asConfigured}})
 	}
 	w.apply(state.Command{By: "test", ClearRules: &state.ClearRules{}})
-	for _, name := range sortedKeys(w.s.Settings.Moves) {
+	for _, name := range mapkeys.Sorted(w.s.Settings.Moves) {
 		w.apply(state.Command{By: "test", ClearRules: &state.ClearRules{Resource: name}})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -15,7 +16,7 @@ import (
 // in flight in a later one.
 func endedSince(was, is *state.State, ordered []*state.Operation) []ended {
 	var ops []*state.Operation
-	for _, id := range sortedKeys(was.Pending) {
+	for _, id := range mapkeys.Sorted(was.Pending) {
 		ops = append(ops, was.Pending[id])
 	}
 	var out []ended
@@ -82,7 +83,7 @@ func (c *Controller) surprises(old *progress, over []ended) map[string]bool {
 		if !isResource || at <= was.Index {
 			continue
 		}
-		for _, node := range sortedKeys(is.Nodes) {
+		for _, node := range mapkeys.Sorted(is.Nodes) {
 			before, after := was.Nodes[node], is.Nodes[node]
 			if old.fencedAsPlanned(before, after) {
 				continue

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -36,9 +37,9 @@ func Survey(s *state.State, now time.Time, dc string, wanted func(resource, node
 // probesFor returns a probe for each wanted resource and member, whatever is known of it there.
 func probesFor(s *state.State, now time.Time, dc string, wanted func(resource, node string) bool) ([]policy.Action, error) {
 	var out []policy.Action
-	for _, node := range sortedKeys(s.Nodes) {
+	for _, node := range mapkeys.Sorted(s.Nodes) {
 		n := s.Nodes[node]
-		for _, name := range sortedKeys(n.History) {
+		for _, name := range mapkeys.Sorted(n.History) {
 			if h := n.History[name]; n.Phase == state.PhaseMember && h.Last != nil && h.Class != "stonith" && wanted(name, node) {
 				out = append(out, probeOf(h, name, node))
 			}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -42,7 +43,7 @@ func (t *turn) tryAgain(d *Decision) {
 		}
 	}
 	waiting := awaitingRetry(d.Plan, t.c.state)
-	for _, name := range sortedKeys(waiting) {
+	for _, name := range mapkeys.Sorted(waiting) {
 		t.tryOne(d, name, waiting[name], barred[name])
 	}
 }
@@ -56,7 +57,7 @@ type failedStart struct {
 // failedStarts are those on members, by resource.
 func failedStarts(s *state.State) map[string][]failedStart {
 	out := map[string][]failedStart{}
-	for _, node := range sortedKeys(s.Nodes) {
+	for _, node := range mapkeys.Sorted(s.Nodes) {
 		n := s.Nodes[node]
 		for key, f := range n.Failures {
 			if instance, op, _ := strings.Cut(key, "#"); n.Phase == state.PhaseMember && op == startRecord {

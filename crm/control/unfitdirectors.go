@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -38,7 +39,7 @@ func (d *Decision) passUnfitDirectors(s *state.State, again func(*policy.Config)
 			policy.Reason{Rule: "firewall", Object: u.resource, Text: u.resource + " would not serve on " + u.node + ": " + u.why},
 		})
 	}
-	for _, set := range sortedKeys(bans) {
+	for _, set := range mapkeys.Sorted(bans) {
 		if _, err := d.tryBans(bans[set], again, func(plan *policy.Plan) bool {
 			return noLess(b.worth(plan.Placement, nil), b.worth(d.Plan.Placement, nil)) && (leaves[set] || stopsNoMore(d.Plan, plan))
 		}); err != nil {
@@ -69,7 +70,7 @@ func servesNobody(s *state.State, plan *policy.Plan, node string, among func(res
 type unfitDirector struct{ resource, node, why string }
 
 func unfitDirectors(s *state.State) (list []unfitDirector) {
-	for _, node := range sortedKeys(s.Nodes) {
+	for _, node := range mapkeys.Sorted(s.Nodes) {
 		for _, o := range s.Nodes[node].Objections() {
 			for _, resource := range o.Stops {
 				list = append(list, unfitDirector{resource, node, o.Text})

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 const suspendVoteTag = "rest "
@@ -19,7 +20,7 @@ func (t *turn) suspendVotes() {
 	if c.state.Config.Cluster.KeepVotes {
 		return
 	}
-	for _, name := range sortedKeys(c.state.Nodes) {
+	for _, name := range mapkeys.Sorted(c.state.Nodes) {
 		n, m := c.state.Nodes[name], c.members[name]
 		if n.Phase != state.PhaseDown || !n.Fenced || !m.Votes || !m.Lost || m.Returning { // a returning daemon would have no vote until its next start
 			continue

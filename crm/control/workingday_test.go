@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -104,10 +105,10 @@ func (w *world) work() {
 func (w *world) takeAllBack() {
 	w.configure(stack("", ""))
 	w.apply(state.Command{SetCluster: &state.SetCluster{Maintenance: new(false)}})
-	for _, node := range sortedKeys(w.hosts) {
+	for _, node := range mapkeys.Sorted(w.hosts) {
 		w.setMaintenance(node, false)
 	}
-	for _, name := range sortedKeys(w.s.Settings.Resources) {
+	for _, name := range mapkeys.Sorted(w.s.Settings.Resources) {
 		w.apply(state.Command{SetResource: &state.SetResource{Resource: name, TargetRole: new(""), Maintenance: new(""), Managed: new("")}})
 	}
 	w.calm()

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -57,7 +58,7 @@ func (w *world) syncHost(h *host, s *state.State) {
 	if n == nil || n.Phase != state.PhaseMember || n.Incarnation != h.inc {
 		return
 	}
-	for _, id := range sortedKeys(s.Pending) {
+	for _, id := range mapkeys.Sorted(s.Pending) {
 		op := s.Pending[id]
 		if op.Node == h.name && op.Incarnation == h.inc && !h.begun[id] {
 			h.begun[id] = true
@@ -72,7 +73,7 @@ func (w *world) syncHost(h *host, s *state.State) {
 
 // adopt looks after what an earlier daemon left running.
 func (w *world) adopt(h *host, n *state.Node) {
-	for _, rsc := range sortedKeys(n.History) {
+	for _, rsc := range mapkeys.Sorted(n.History) {
 		last := n.History[rsc].Records[rsc+"_last_0"]
 		if n.History[rsc].Last == nil || last.Status != policy.OpDone || h.basis[rsc] != 0 {
 			continue

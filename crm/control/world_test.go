@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -138,7 +139,7 @@ func (w *world) checkNeverTwo() {
 	w.t.Helper()
 	for _, rsc := range []string{"a", "b", "c", "d"} {
 		var active []string
-		for _, name := range sortedKeys(w.hosts) {
+		for _, name := range mapkeys.Sorted(w.hosts) {
 			if h := w.hosts[name]; h.up && !h.unplugged && h.agent.State(rsc) != fake.Stopped {
 				active = append(active, name)
 			}
@@ -181,7 +182,7 @@ func (w *world) apply(c state.Command) state.Outcome {
 	}
 	w.log("log %d: %s: %s", w.index, data[:min(len(data), 200)], verdict)
 	s := w.s
-	for _, name := range sortedKeys(w.hosts) {
+	for _, name := range mapkeys.Sorted(w.hosts) {
 		h := w.hosts[name]
 		if h.up && !h.cut {
 			w.after(time.Millisecond, func() { w.hear(h, s) })
@@ -197,7 +198,7 @@ func (w *world) hear(h *host, s *state.State) {
 	}
 	h.seen = s
 	w.syncHost(h, s)
-	for _, target := range sortedKeys(s.Fencing) {
+	for _, target := range mapkeys.Sorted(s.Fencing) {
 		f := s.Fencing[target]
 		key := fmt.Sprintf("%s/%d", f.ID, f.Attempt)
 		if f.Executor == h.name && f.Incarnation == h.inc && f.Running && !h.begun[key] {
@@ -369,7 +370,7 @@ func (w *world) elect() {
 		return
 	}
 	var able []string
-	for _, name := range sortedKeys(w.hosts) {
+	for _, name := range mapkeys.Sorted(w.hosts) {
 		if h := w.hosts[name]; h.up && !h.cut {
 			able = append(able, name)
 		}
@@ -403,7 +404,7 @@ func (w *world) lookAround() {
 			here++
 		}
 	}
-	for _, name := range sortedKeys(w.hosts) {
+	for _, name := range mapkeys.Sorted(w.hosts) {
 		h := w.hosts[name]
 		silent := !h.up || h.cut
 		seen[name] = Presence{

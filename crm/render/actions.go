@@ -22,7 +22,7 @@ func Actions(w io.Writer, plan *policy.Plan) error {
 	} else {
 		b.WriteString("Would run, in this order:\n")
 		writeRows(b, rows)
-		fmt.Fprintf(b, "%s.\n", plural(len(rows), "action"))
+		fmt.Fprintf(b, "%s.\n", plain.Count(len(rows), "action"))
 	}
 	if len(plan.Blocked) > 0 {
 		b.WriteString("\nCannot happen:\n")

@@ -3,6 +3,8 @@ package render
 import (
 	"fmt"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // timeFormat is how moments are shown: sortable, with their zone.
@@ -28,7 +30,7 @@ func (d *display) summary() {
 		}
 		d.item(text)
 	}
-	d.item(plural(len(d.Nodes), "node") + " configured")
+	d.item(plain.Count(len(d.Nodes), "node") + " configured")
 	d.item(d.instances())
 	if s.NoFencing {
 		d.item(d.bad("Fencing is DISABLED: data is not protected"))
@@ -60,7 +62,7 @@ func (d *display) instances() string {
 			blocked++
 		}
 	}
-	text := plural(d.lookup.instanceCount(), "resource instance") + " configured"
+	text := plain.Count(d.lookup.instanceCount(), "resource instance") + " configured"
 	switch {
 	case disabled > 0 && blocked > 0:
 		text += fmt.Sprintf(" (%d DISABLED, %d BLOCKED from further action due to failure)", disabled, blocked)
@@ -81,13 +83,6 @@ func (d *display) notices(s *Summary) {
 		d.out.WriteString("\n    *** Resource management is DISABLED ***\n" +
 			"  The cluster will keep all resources stopped\n")
 	}
-}
-
-func plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 func moment(t time.Time) string {

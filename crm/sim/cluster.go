@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -157,7 +158,7 @@ func (w *world) missing() string {
 		}
 	}
 	if len(s.Pending)+len(s.Fencing) > 0 {
-		return fmt.Sprintf("there is still in flight: %v, fencing of %v", sortedKeys(s.Pending), sortedKeys(s.Fencing))
+		return fmt.Sprintf("there is still in flight: %v, fencing of %v", mapkeys.Sorted(s.Pending), mapkeys.Sorted(s.Fencing))
 	}
 	return ""
 }

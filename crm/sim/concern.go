@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -79,7 +80,7 @@ func (t *truth) checkFenceOrder(w *world, before *state.State, f *state.FenceBeg
 	h, this := w.host(f.Target), bootOf{f.Target, n.Boot}
 	ran, first := false, bootOf{}
 	failed := slices.Clone(f.Causes) // a person may have cleaned them up meanwhile
-	for _, rsc := range sortedKeys(n.History) {
+	for _, rsc := range mapkeys.Sorted(n.History) {
 		if n.History[rsc].Records[rsc+"_last_failure_0"].Operation == policy.TaskStop && !slices.Contains(failed, rsc) {
 			failed = append(failed, rsc)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -206,7 +207,7 @@ func stopDevice(w *world, _ Fault, _ *host) func() {
 // frequent crashes would justify almost any fencing.
 func drawEveryday(rng *rand.Rand, nodes int, during time.Duration, faults []Fault) []Fault {
 	var bag []string
-	for _, name := range sortedKeys(everydayFaults) {
+	for _, name := range mapkeys.Sorted(everydayFaults) {
 		for range everydayFaults[name].weight {
 			bag = append(bag, name)
 		}

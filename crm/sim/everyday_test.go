@@ -7,13 +7,14 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // TestEachDeedAlone: a cluster in which nothing else is wrong bears each of them on every
 // node, one after the other. Only what can not be stopped, or heard, costs a machine.
 func TestEachDeedAlone(t *testing.T) {
-	for _, name := range sortedKeys(everydayFaults) {
+	for _, name := range mapkeys.Sorted(everydayFaults) {
 		t.Run(name, func(t *testing.T) {
 			o := Options{Seed: 1, Nodes: 3, Duration: 90 * time.Second}
 			whats := everydayFaults[name].whats

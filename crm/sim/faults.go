@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -286,7 +287,7 @@ func (w *world) otherwise(c state.Command) bool {
 // drawFaults lets chance choose what goes wrong, so that all is over in time.
 func drawFaults(rng *rand.Rand, nodes int, during time.Duration) []Fault {
 	var bag []string
-	for _, name := range sortedKeys(kinds) {
+	for _, name := range mapkeys.Sorted(kinds) {
 		for range kinds[name].weight {
 			bag = append(bag, name)
 		}

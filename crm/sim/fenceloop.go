@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/reservation"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -26,7 +27,7 @@ func newFenceDriver(h *host) fenceDriver {
 
 func (d *daemon) startFenceLoop() {
 	var notes []state.Fencing
-	for _, target := range sortedKeys(d.h.notes) {
+	for _, target := range mapkeys.Sorted(d.h.notes) {
 		notes = append(notes, d.h.notes[target])
 	}
 	d.stepFencing(fenceloop.Started{Notes: notes})

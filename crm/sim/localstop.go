@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -65,7 +66,7 @@ func (d *daemon) endOne(a policy.Action, then func(ok bool)) {
 // allStops are the stops of all monitored resources, in the reverse order of their starts.
 func (d *daemon) allStops() []policy.Action {
 	var started []*state.Operation
-	for _, name := range sortedKeys(d.monitored) {
+	for _, name := range mapkeys.Sorted(d.monitored) {
 		started = append(started, d.monitored[name].Basis)
 	}
 	slices.SortStableFunc(started, func(a, b *state.Operation) int { return cmp.Or(cmp.Compare(b.Index, a.Index), cmp.Compare(b.ID, a.ID)) })

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -162,7 +163,7 @@ func (t *truth) recovers(w *world, s *state.State, op *state.Operation) {
 	if op.Action.Task != policy.TaskStart || !slices.Contains(t.single, op.Action.HistoryID) {
 		return
 	}
-	for _, name := range sortedKeys(s.Nodes) {
+	for _, name := range mapkeys.Sorted(s.Nodes) {
 		n := s.Nodes[name]
 		h := n.History[op.Action.HistoryID]
 		if name != op.Node && n.Phase == state.PhaseLost && h != nil && executor.Running(op.Action.HistoryID, h) {
@@ -195,16 +196,4 @@ func (t *truth) checkFencing(w *world, s *fenceOp, target *host, seen uint64) {
 	if target.boot > s.Fencing.Boot && seen > s.Fencing.Boot && !w.opts.Disks {
 		w.violate("I9", "%s shoots %s in boot %d for boot %d, though it has heard boot %d", s.d.h.name, target.name, target.boot, s.Fencing.Boot, seen)
 	}
-}
-
-func sortedKeys[K interface{ ~string | ~int64 }, V any](m map[K]V) []K {
-	if len(m) == 0 {
-		return nil
-	}
-	keys := make([]K, 0, len(m)) // this runs for every entry of the log
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
 }

@@ -1,6 +1,9 @@
 package state
 
-import "github.com/holdfast-ha/holdfast/policy"
+import (
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/policy"
+)
 
 // Accomplished returns the state as if what is under way on members, and then the given actions, had succeeded
 // in order. It is used for previews only.
@@ -9,7 +12,7 @@ func Accomplished(s *State, actions []policy.Action) *State {
 	t := &transition{s: &next, c: &Command{At: s.Clock}}
 	var begun []policy.Action
 	next.Pending = clone(s.Pending)
-	for _, id := range sortedKeys(s.Pending) {
+	for _, id := range mapkeys.Sorted(s.Pending) {
 		if op := s.Pending[id]; Changes(op.Action.Task) && s.Nodes[op.Node] != nil && s.Nodes[op.Node].Phase == PhaseMember {
 			begun = append(begun, op.Action)
 			delete(next.Pending, id)

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // Entry is one committed entry of the log.
@@ -276,21 +278,9 @@ func bounded[T any](list []T, limit int, item T) []T {
 
 // dropPending voids the operations that an executor of a node still owes.
 func (t *transition) dropPending(node string) {
-	for _, id := range sortedKeys(t.s.Pending) {
+	for _, id := range mapkeys.Sorted(t.s.Pending) {
 		if t.s.Pending[id].Node == node {
 			delete(t.pending(), id)
 		}
 	}
-}
-
-func sortedKeys[V any](m map[string]V) []string {
-	if len(m) == 0 {
-		return nil
-	}
-	keys := make([]string, 0, len(m)) // this runs for every entry of the log
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
 }

@@ -3,6 +3,8 @@ package state
 import (
 	"slices"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // join makes a node a member.
@@ -126,7 +128,7 @@ func (t *transition) left(l *Left) *Refusal {
 			return refuse(Conflict, "node %s still has operation %s in flight", l.Node, op.Key)
 		}
 	}
-	for _, topic := range sortedKeys(t.s.Changed) {
+	for _, topic := range mapkeys.Sorted(t.s.Changed) {
 		if l.Seen != 0 && t.s.Changed[topic] > l.Seen {
 			return refuse(Stale, "leave of %s: found empty at index %d, but %s changed at %d", l.Node, l.Seen, topic, t.s.Changed[topic])
 		}
@@ -199,7 +201,7 @@ func (t *transition) forget(f *Forget) *Refusal {
 		return stillRuns(n)
 	}
 	// Without this node the target may be the whole cluster, and nobody would switch it on again.
-	for _, target := range sortedKeys(t.s.Fencing) {
+	for _, target := range mapkeys.Sorted(t.s.Fencing) {
 		if by := t.s.Fencing[target]; f.Idle && !n.Fenced && by.Running && by.Executor == f.Node {
 			return refuse(Conflict, "node %s is fencing %s: it can be removed when that has ended", f.Node, target)
 		}
@@ -223,7 +225,7 @@ func (t *transition) forget(f *Forget) *Refusal {
 // flight when the daemon ended: nobody can say how far it got, so they are
 // probed again, and nothing of them starts anywhere before that has answered.
 func (t *transition) forgetUncertain(n *Node) {
-	for _, id := range sortedKeys(t.s.Pending) {
+	for _, id := range mapkeys.Sorted(t.s.Pending) {
 		op := t.s.Pending[id]
 		if op.Node == n.Name && Changes(op.Action.Task) {
 			delete(n.History, op.Action.HistoryID)

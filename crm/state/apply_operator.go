@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -322,14 +323,14 @@ func (t *transition) cleanup(c *Cleanup) *Refusal {
 	members := Descendants(FindResource(t.s.Config.Policy, c.Resource))
 	meant := func(rsc string) bool { return c.Resource == "" || rsc == c.Resource || members[BaseName(rsc)] }
 	did := false
-	for _, name := range sortedKeys(t.s.Nodes) {
+	for _, name := range mapkeys.Sorted(t.s.Nodes) {
 		if c.Node != "" && name != c.Node {
 			continue
 		}
 		if c.Look {
 			t.forgetFlaps(name, meant)
 		}
-		for _, rsc := range sortedKeys(t.s.Nodes[name].History) {
+		for _, rsc := range mapkeys.Sorted(t.s.Nodes[name].History) {
 			if meant(rsc) {
 				did = t.cleanOne(name, rsc, c) || did
 			}

@@ -3,6 +3,7 @@ package state
 import (
 	"cmp"
 
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -15,8 +16,8 @@ func (t *transition) restart(c *Restart) *Refusal {
 		return refuse(NoSuch, "there is no resource %s", c.Resource)
 	}
 	parts, found := Descendants(r), false
-	for _, node := range sortedKeys(t.s.Nodes) {
-		for _, name := range sortedKeys(t.s.Nodes[node].History) {
+	for _, node := range mapkeys.Sorted(t.s.Nodes) {
+		for _, name := range mapkeys.Sorted(t.s.Nodes[node].History) {
 			if parts[BaseName(name)] {
 				found = t.restartOne(node, name) || found
 			}
@@ -41,8 +42,8 @@ const returnLimit = 3600
 // It reports whether there is such a move now.
 func (t *transition) keepPromotedRole(parts map[string]bool) (kept bool) {
 	home, promoted := "", ""
-	for _, node := range sortedKeys(t.s.Nodes) {
-		for _, name := range sortedKeys(t.s.Nodes[node].History) {
+	for _, node := range mapkeys.Sorted(t.s.Nodes) {
+		for _, name := range mapkeys.Sorted(t.s.Nodes[node].History) {
 			last, _ := t.s.Nodes[node].History[name].LastRecord(name)
 			if !parts[BaseName(name)] || !leads(last) {
 				continue

@@ -1,5 +1,7 @@
 package state
 
+import "github.com/holdfast-ha/holdfast/internal/mapkeys"
+
 // Unfencing is the progress of giving a node the access that fabric fencing removes, such
 // as a disk reservation or a switch port. It belongs to one boot.
 type Unfencing struct {
@@ -68,12 +70,12 @@ func (t *transition) unfence(c *Unfence) *Refusal {
 	case t.s.Changed["config"] > c.Seen || n.Joined > c.Seen:
 		return refuse(Stale, "letting node %s in was decided at index %d, and the configuration changed, or the node joined, since", c.Node, c.Seen)
 	}
-	for _, id := range sortedKeys(t.s.Pending) {
+	for _, id := range mapkeys.Sorted(t.s.Pending) {
 		if op := t.s.Pending[id]; op.Node == c.Node && Changes(op.Action.Task) {
 			return refuse(Conflict, "node %s can not be let in while operation %s is in flight there", c.Node, op.Key)
 		}
 	}
-	for _, name := range sortedKeys(n.History) {
+	for _, name := range mapkeys.Sorted(n.History) {
 		if at := t.s.Changed["rsc:"+name]; at > c.Seen {
 			return refuse(Stale, "letting node %s in was decided at index %d, and %s changed at %d", c.Node, c.Seen, name, at)
 		}
@@ -135,7 +137,7 @@ func (t *transition) cutOff(node string) {
 
 // forgetUnfencingErrors ends the errors of devices that a change has removed or corrected.
 func (t *transition) forgetUnfencingErrors() {
-	for _, name := range sortedKeys(t.s.Nodes) {
+	for _, name := range mapkeys.Sorted(t.s.Nodes) {
 		if u := t.s.Nodes[name].Unfencing; u.LastError != "" && u.Devices != forNode(unfencers(t.s.Config.Policy), name) {
 			t.node(name).Unfencing.LastError = ""
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -153,7 +154,7 @@ func (t *transition) restore(r *RestoreBackup) *Refusal {
 		return m.Expires != 0 && m.Expires < t.c.At/1000 || !t.knownNode(m.Node)
 	})
 	t.s.Settings, t.s.Attributes = set, attributes
-	for _, name := range sortedKeys(t.s.Nodes) {
+	for _, name := range mapkeys.Sorted(t.s.Nodes) {
 		if !maps.Equal(t.s.Nodes[name].Lasting, r.Lasting[name]) {
 			t.node(name).Lasting = maps.Clone(r.Lasting[name])
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -40,7 +41,7 @@ func CauseOf(c *policy.Config, resource string) string {
 // Away is a node other than the named one that was lost or fenced and is not back, or nil.
 // One that left in good order is not away.
 func (s *State) Away(but string) *Node {
-	for _, name := range sortedKeys(s.Nodes) {
+	for _, name := range mapkeys.Sorted(s.Nodes) {
 		n := s.Nodes[name]
 		if name != but && (n.Phase == PhaseLost || n.Fenced || s.Fencing[name] != nil) {
 			return n
@@ -72,7 +73,7 @@ func (t *transition) noteCauses(f *FenceBegin) {
 	}
 	causes := slices.Clone(f.Causes)
 	history := t.s.Nodes[f.Target].History
-	for _, name := range sortedKeys(history) {
+	for _, name := range mapkeys.Sorted(history) {
 		last, _ := history[name].LastRecord(name)
 		if last.Operation != policy.TaskStop || !failed(last) || last.NeverRan {
 			continue

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -168,7 +169,7 @@ func (p *configDiff) unite(a, b string) {
 // join finds what belongs together.
 func (p *configDiff) join() {
 	p.ties = p.tied()
-	for _, name := range sortedKeys(p.oldTop) {
+	for _, name := range mapkeys.Sorted(p.oldTop) {
 		if top, still := p.nextTop[name]; still {
 			p.unite(before+p.oldTop[name], after+top)
 		}

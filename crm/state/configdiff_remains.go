@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -37,7 +38,7 @@ func (p *configDiff) remains() []Remains {
 		p.addNewcomers(&out[n])
 		out[n].Constraints = p.earlier(&out[n])
 	}
-	for _, id := range sortedKeys(p.later) {
+	for _, id := range mapkeys.Sorted(p.later) {
 		n := at[p.find(before+p.later[id])]
 		out[n].Later = append(out[n].Later, id)
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // Limits of people's credentials, which every member keeps in memory and in each snapshot.
@@ -102,7 +104,7 @@ func (t *transition) revokeCertificates(r *RevokeCertificates) *Refusal {
 // restoreCertificates adds the certificates of a backup that the cluster does not know. A
 // revocation holds, whichever side has it.
 func (t *transition) restoreCertificates(saved map[string]Certificate) {
-	for _, key := range sortedKeys(saved) {
+	for _, key := range mapkeys.Sorted(saved) {
 		c := saved[key]
 		if now, known := t.s.Certificates[key]; c.Key == key && c.Expires >= t.c.At && (!known || now.Revoked == 0 && c.Revoked != 0) {
 			t.putCertificate(c)

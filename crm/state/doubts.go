@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -75,7 +76,7 @@ func (t *transition) crossed(f *Fencing, e *FenceEnd) string {
 			return r.Target
 		}
 	}
-	for _, name := range sortedKeys(t.s.Fencing) {
+	for _, name := range mapkeys.Sorted(t.s.Fencing) {
 		if name != f.Target && t.s.Fencing[name].Requested == "" {
 			return name
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -64,7 +65,7 @@ type Former struct {
 // last start although they are no longer configured with it.
 func (s *State) FormerOwners(c *policy.Config, wanted map[string]bool) map[string][]Former {
 	out := map[string][]Former{}
-	for _, node := range sortedKeys(s.Nodes) {
+	for _, node := range mapkeys.Sorted(s.Nodes) {
 		n := s.Nodes[node]
 		if n.Phase == PhaseDown {
 			continue
@@ -78,7 +79,7 @@ func (s *State) FormerOwners(c *policy.Config, wanted map[string]bool) map[strin
 		slices.Sort(instances)
 		for _, instance := range instances {
 			h := n.History[instance]
-			for _, name := range sortedKeys(h.Last.Params) {
+			for _, name := range mapkeys.Sorted(h.Last.Params) {
 				for _, mark := range Marks(name, h.Last.Params[name]) {
 					if !wanted[mark] || !h.mayRun(instance) || speaksOf(c, BaseName(instance), mark) {
 						continue

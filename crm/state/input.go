@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -66,7 +67,7 @@ func (c ClusterSetting) over(options []policy.NVSet) []policy.NVSet {
 // effectiveNodes are the configured nodes and those that only joined.
 func (s *State) effectiveNodes() []policy.Node {
 	nodes := slices.Clone(s.Config.Policy.Nodes)
-	for _, name := range sortedKeys(s.Nodes) {
+	for _, name := range mapkeys.Sorted(s.Nodes) {
 		if !slices.ContainsFunc(nodes, func(n policy.Node) bool { return n.Name == name }) {
 			nodes = append(nodes, policy.Node{ID: name, Name: name})
 		}
@@ -74,7 +75,7 @@ func (s *State) effectiveNodes() []policy.Node {
 	for i := range nodes {
 		if n := s.Nodes[nodes[i].Name]; n != nil && len(n.Lasting) > 0 {
 			set := policy.NVSet{ID: n.Name + "-lasting"}
-			for _, name := range sortedKeys(n.Lasting) {
+			for _, name := range mapkeys.Sorted(n.Lasting) {
 				set.Pairs = append(set.Pairs, policy.Pair{Name: name, Value: n.Lasting[name]})
 			}
 			nodes[i].Attributes = over(set, nodes[i].Attributes)
@@ -137,7 +138,7 @@ func (s *State) manualConstraints(now time.Time) []policy.Constraint {
 			out = append(out, policy.Constraint{Location: &policy.Location{ID: r.ID, Resource: r.Resource, Node: r.Node, Score: r.Score}})
 		}
 	}
-	for _, name := range sortedKeys(s.Settings.Moves) {
+	for _, name := range mapkeys.Sorted(s.Settings.Moves) {
 		m := s.Settings.Moves[name]
 		l := &policy.Location{ID: "move-" + name, Resource: name, Node: m.Node, Score: "INFINITY"}
 		if m.Holds {
@@ -186,7 +187,7 @@ func (s *State) NextExpiry(now time.Time) time.Time {
 // Status converts the state to the policy engine's status.
 func (s *State) Status(dc string, quorum bool) *policy.Status {
 	st := &policy.Status{Quorum: quorum, DC: s.nodeID(dc), Careful: true}
-	names := sortedKeys(s.Nodes)
+	names := mapkeys.Sorted(s.Nodes)
 	for _, n := range s.Config.Policy.Nodes {
 		if s.Nodes[n.Name] == nil {
 			names = append(names, n.Name)
@@ -238,7 +239,7 @@ func (s *State) nodeState(name, devices string, inFlight []*Operation) policy.No
 func (n *Node) transientAttributes(devices string, shutsDown bool) []policy.NVSet {
 	set := policy.NVSet{ID: n.Name + "-until-reboot"}
 	add := func(name, value string) { set.Pairs = append(set.Pairs, policy.Pair{Name: name, Value: value}) }
-	for _, name := range sortedKeys(n.Attributes) {
+	for _, name := range mapkeys.Sorted(n.Attributes) {
 		add(name, n.Attributes[name])
 	}
 	if devices != "" || n.Unfencing.Attempt > 0 {
@@ -257,7 +258,7 @@ func (n *Node) transientAttributes(devices string, shutsDown bool) []policy.NVSe
 	if shutsDown {
 		add("shutdown", strconv.FormatInt(max(n.Since/1000, 1), 10))
 	}
-	for _, key := range sortedKeys(n.Failures) {
+	for _, key := range mapkeys.Sorted(n.Failures) {
 		f := n.Failures[key]
 		count := strconv.FormatInt(f.Count, 10)
 		if f.Count >= infinity {
@@ -323,7 +324,7 @@ func (h *ResourceHistory) appendRecords(ops []policy.OpRecord) []policy.OpRecord
 			return append(ops, rec)
 		}
 	}
-	for _, id := range sortedKeys(h.Records) {
+	for _, id := range mapkeys.Sorted(h.Records) {
 		ops = append(ops, h.Records[id])
 	}
 	return ops
@@ -333,7 +334,7 @@ func (h *ResourceHistory) appendRecords(ops []policy.OpRecord) []policy.OpRecord
 // resource together.
 func (s *State) inFlight() map[string][]*Operation {
 	byNode := map[string][]*Operation{}
-	for _, id := range sortedKeys(s.Pending) {
+	for _, id := range mapkeys.Sorted(s.Pending) {
 		if op := s.Pending[id]; Changes(op.Action.Task) && op.Action.Task != policy.TaskDelete {
 			byNode[op.Node] = append(byNode[op.Node], op)
 		}

@@ -3,6 +3,7 @@ package state
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -39,7 +40,7 @@ func renamedPrimaries(from *State, next *policy.Config, ends []string) (renamed 
 
 // withRenamed returns the attributes with some under new names.
 func withRenamed(attributes, renamed map[string]string) map[string]string {
-	for _, name := range sortedKeys(renamed) {
+	for _, name := range mapkeys.Sorted(renamed) {
 		if value := attributes[renamed[name]]; value != "" {
 			attributes = clone(attributes)
 			attributes[name] = value

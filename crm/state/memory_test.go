@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -120,7 +121,7 @@ func TestAMigrationLeavesItsTrace(t *testing.T) {
 	ids := func(want string) {
 		t.Helper()
 		var got []string
-		for _, id := range sortedKeys(h.s.Nodes["n1"].History["a"].Records) {
+		for _, id := range mapkeys.Sorted(h.s.Nodes["n1"].History["a"].Records) {
 			got = append(got, strings.TrimPrefix(id, "a_")+"="+h.s.Nodes["n1"].History["a"].Records[id].Operation)
 		}
 		if text := strings.Join(got, " "); text != want {

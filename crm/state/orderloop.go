@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -110,7 +111,7 @@ func (g startOrder) loop() []orderedBy {
 		seen[at] = done
 		return nil
 	}
-	for _, at := range sortedKeys(g) {
+	for _, at := range mapkeys.Sorted(g) {
 		if seen[at] == 0 {
 			if all := follow(at); all != nil {
 				return all

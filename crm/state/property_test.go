@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -45,7 +46,7 @@ func anyCommand(t *rapid.T, s *State) Command {
 		c.Begin = &Begin{Seen: s.Index - min(s.Index, uint64(rapid.IntRange(0, 2).Draw(t, "behind"))), Ops: []Operation{op}}
 	case 5, 6, 7:
 		r := &Result{Node: node, Incarnation: incarnation, Resource: rsc, Record: policy.OpRecord{RC: int64(rapid.SampledFrom([]int{0, 0, 1, 7}).Draw(t, "rc"))}}
-		for _, id := range sortedKeys(s.Pending) {
+		for _, id := range mapkeys.Sorted(s.Pending) {
 			if s.Pending[id].Node == node {
 				r.Op, r.Resource = id, s.Pending[id].Action.HistoryID
 			}
@@ -144,7 +145,7 @@ func anyCommand(t *rapid.T, s *State) Command {
 // resultsOf answers some of what is in flight, and something that is not.
 func resultsOf(t *rapid.T, s *State) Results {
 	list := Results{{Op: "void", Node: "n1", Incarnation: 1, Resource: "a"}}
-	for _, id := range sortedKeys(s.Pending) {
+	for _, id := range mapkeys.Sorted(s.Pending) {
 		op := s.Pending[id]
 		if n := s.Nodes[op.Node]; n != nil && rapid.Bool().Draw(t, "answered") {
 			rc := rapid.SampledFrom([]int64{0, 0, 1, 7}).Draw(t, "rc of "+id)

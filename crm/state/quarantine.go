@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // A node that is fenced this often within this time is kept empty until a person
@@ -35,7 +37,7 @@ func (t *transition) quarantine(node string) {
 
 // endQuarantines takes nodes out of quarantine when no other node can run resources.
 func (t *transition) endQuarantines() {
-	for _, name := range sortedKeys(t.s.Settings.Nodes) {
+	for _, name := range mapkeys.Sorted(t.s.Settings.Nodes) {
 		set := t.s.Settings.Nodes[name]
 		if set.Quarantine == "" || t.servedWithout("") {
 			continue

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -175,8 +176,8 @@ func (s *State) RunsElsewhere(primitive, node string) bool {
 
 // forgetRemoved drops what the nodes know of removed primitives.
 func (t *transition) forgetRemoved(gone []string) {
-	for _, node := range sortedKeys(t.s.Nodes) {
-		for _, instance := range sortedKeys(t.s.Nodes[node].History) {
+	for _, node := range mapkeys.Sorted(t.s.Nodes) {
+		for _, instance := range mapkeys.Sorted(t.s.Nodes[node].History) {
 			if slices.Contains(gone, BaseName(instance)) {
 				t.dropHistory(t.node(node), instance)
 			}

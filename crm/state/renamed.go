@@ -3,6 +3,7 @@ package state
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -109,7 +110,7 @@ func (t *transition) keepHeld(c *SetConfig, from *State) {
 		return
 	}
 	t.s.Settings.Resources = clone(t.s.Settings.Resources)
-	for _, name := range sortedKeys(c.Renamed) {
+	for _, name := range mapkeys.Sorted(c.Renamed) {
 		if kept := c.Carried(from, name); kept.stops() || kept.leavesAlone() {
 			t.s.Settings.Resources[name] = kept
 			t.audit("resource %s keeps what was set by hand under the name %s", name, c.Renamed[name])

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -143,7 +144,7 @@ func (s *State) ServingNodes(r *policy.Resource) []string {
 		}
 	})
 	var nodes []string
-	for _, node := range sortedKeys(count) {
+	for _, node := range mapkeys.Sorted(count) {
 		if count[node] == parts {
 			nodes = append(nodes, node)
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -180,7 +181,7 @@ func TestARestartedDaemonIsANewExecutorInTheSameLife(t *testing.T) {
 	}
 	a := h.s.Nodes["n1"].History["a"]
 	if _, ok := a.Records["a_last_0"]; !ok || len(a.Records) != 1 {
-		t.Fatalf("want the start and no recurring monitor, have %v", sortedKeys(a.Records))
+		t.Fatalf("want the start and no recurring monitor, have %v", mapkeys.Sorted(a.Records))
 	}
 	if h.s.Nodes["n1"].History["b"] != nil {
 		t.Fatal("b was being started: nobody knows how far that got, and yet its history is there")

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -77,7 +78,7 @@ func (n *Node) Lacks(name string) bool {
 // OthersAtWork are the nodes that could fence this one: none can confirm its own fencing.
 func (s *State) OthersAtWork(name string) []string {
 	var out []string
-	for _, other := range sortedKeys(s.Nodes) {
+	for _, other := range mapkeys.Sorted(s.Nodes) {
 		if other != name && s.Nodes[other].Phase == PhaseMember {
 			out = append(out, other)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -118,7 +119,7 @@ func (s *State) creditRuns(list []Untried) []Untried {
 		return list
 	}
 	runs := map[string]Untried{}
-	for _, node := range sortedKeys(s.Nodes) {
+	for _, node := range mapkeys.Sorted(s.Nodes) {
 		for instance, h := range s.Nodes[node].History {
 			r, _ := h.LastRecord(instance)
 			since, name := max(r.LastChange*1000, 1), BaseName(instance)

@@ -3,6 +3,7 @@ package state
 import (
 	"strconv"
 
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -40,7 +41,7 @@ func measured(name string, amounts map[string]string, configured []policy.NVSet)
 		return configured
 	}
 	set := policy.NVSet{ID: name + "-measured"}
-	for _, what := range sortedKeys(amounts) {
+	for _, what := range mapkeys.Sorted(amounts) {
 		set.Pairs = append(set.Pairs, policy.Pair{Name: what, Value: amounts[what]})
 	}
 	return over(set, configured)

@@ -3,6 +3,7 @@ package state
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -25,7 +26,7 @@ func (t *transition) whereabouts() *whereabouts {
 			w.busy[onNode{BaseName(op.Action.Resource), op.Node}] = true
 		}
 	}
-	for _, name := range sortedKeys(t.s.Nodes) {
+	for _, name := range mapkeys.Sorted(t.s.Nodes) {
 		n := t.s.Nodes[name]
 		numbered := map[string][]string{}
 		for instance := range n.History {

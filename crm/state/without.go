@@ -3,6 +3,7 @@ package state
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -20,7 +21,7 @@ func (s *State) Without(node string) []string {
 	}
 	var out []string
 	strays := n.Strays()
-	for _, name := range sortedKeys(n.History) {
+	for _, name := range mapkeys.Sorted(n.History) {
 		if BaseName(name) != name || !n.History[name].stoppedForCertain(name) {
 			continue
 		}

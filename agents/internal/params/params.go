@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/agents/internal/nearest"
+	"github.com/holdfast-ha/holdfast/internal/nearest"
 )
 
 // Reader reads one set of parameters.

@@ -27,7 +27,7 @@ var files embed.FS
 // templates are parsed for the first page, not at the start of every command.
 var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
-		"link": link, "line": line, "plural": plural, "join": strings.Join,
+		"link": link, "line": line, "plural": plain.Count, "join": strings.Join,
 		"iso":   func(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") },
 		"clock": func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") },
 	}).ParseFS(files, "templates/*.html"))
@@ -131,11 +131,4 @@ func link(name string, pairs ...string) string {
 		}
 	}
 	return strings.TrimSuffix("/ui/"+name+"?"+q.Encode(), "?")
-}
-
-func plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return strconv.Itoa(n) + " " + noun + "s"
 }

@@ -58,7 +58,7 @@ func summarize(st *api.Status, nodes []nodeCard, rows []resourceRow, notices []n
 			online++
 		}
 	}
-	s.Counts = fmt.Sprintf("%d of %s online · %d of %s running", online, plural(len(st.Nodes), "node"), running, plural(primitives, "resource"))
+	s.Counts = fmt.Sprintf("%d of %s online · %d of %s running", online, plain.Count(len(st.Nodes), "node"), running, plain.Count(primitives, "resource"))
 	if len(unwatched) > 0 {
 		s.Counts += fmt.Sprintf(" · %d not watched", len(unwatched))
 	}
@@ -95,7 +95,7 @@ func (s *summary) judge(down, changing, unwatched, stopped []string, notices []n
 	case len(unwatched) > 0: // whether they run is not known
 		s.Tone, s.Word, s.Headline = warning, "Warning", "Not watched: "+plain.Few(unwatched, 3)
 	case len(notices) > 0:
-		s.Tone, s.Word, s.Headline = warning, "Warning", none+" · "+plural(len(notices), "warning")
+		s.Tone, s.Word, s.Headline = warning, "Warning", none+" · "+plain.Count(len(notices), "warning")
 	default:
 		s.Tone, s.Word, s.Headline = good, "OK", well
 	}

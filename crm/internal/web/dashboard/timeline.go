@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -155,9 +156,9 @@ func (t *timeline) chart(events []history.Event, step time.Duration) {
 		}
 		b := bar{X: 10 * i, Height: 8 + (barHeight-8)*n/most, Tone: busy, Link: t.until(last[i])}
 		b.Y = barHeight - b.Height
-		b.Title = t.From.Add(time.Duration(i)*step).UTC().Format("2006-01-02 15:04 UTC") + ": " + plural(n, "event")
+		b.Title = t.From.Add(time.Duration(i)*step).UTC().Format("2006-01-02 15:04 UTC") + ": " + plain.Count(n, "event")
 		if failures[i] > 0 {
-			b.Tone, b.Title = bad, b.Title+", "+plural(failures[i], "failure")
+			b.Tone, b.Title = bad, b.Title+", "+plain.Count(failures[i], "failure")
 		}
 		t.Bars = append(t.Bars, b)
 	}
