@@ -1,4 +1,4 @@
-package main
+package house
 
 import (
 	"go/ast"
@@ -13,7 +13,10 @@ import (
 	"testing"
 )
 
-const module = "github.com/holdfast-ha/holdfast/"
+const (
+	module = "github.com/holdfast-ha/holdfast/"
+	root   = "../.."
+)
 
 // mayNotImport lists the forbidden imports, each with its reason.
 var mayNotImport = []struct{ who, what, why string }{
@@ -73,7 +76,7 @@ type file struct {
 func sources(t *testing.T) []file {
 	t.Helper()
 	var files []file
-	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
@@ -86,7 +89,7 @@ func sources(t *testing.T) []file {
 		if err != nil {
 			return err
 		}
-		rel := filepath.ToSlash(strings.TrimPrefix(path, "../"))
+		rel := filepath.ToSlash(strings.TrimPrefix(path, root+"/"))
 		files = append(files, file{path: rel, dir: filepath.ToSlash(filepath.Dir(rel)), ast: parsed})
 		return nil
 	})
@@ -157,7 +160,7 @@ func TestEveryPackageTellsItsStory(t *testing.T) {
 		if !told[dir] {
 			t.Errorf("package %s has no package comment", dir)
 		}
-		if _, err := os.Stat(filepath.Join("..", dir, "doc.go")); err != nil && count[dir] > 3 {
+		if _, err := os.Stat(filepath.Join(root, dir, "doc.go")); err != nil && count[dir] > 3 {
 			t.Errorf("package %s has %d files and no doc.go", dir, count[dir])
 		}
 	}

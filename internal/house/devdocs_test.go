@@ -1,31 +1,49 @@
-package main
+package house
 
 import (
+	"go/doc"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/internal/golden"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // repositoryFile reads a file by its path from the root of the repository.
 func repositoryFile(t *testing.T, path string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("..", path))
+	text, err := os.ReadFile(filepath.Join(root, path))
 	if err != nil {
 		t.Fatal(err)
 	}
 	return string(text)
 }
 
-func TestDevDocsListEveryPackage(t *testing.T) {
-	page, seen := repositoryFile(t, "docs/dev/architecture.md"), map[string]bool{}
+// TestReferenceOfPackages writes the list of packages from the first sentence of each package comment.
+func TestReferenceOfPackages(t *testing.T) {
+	rows := map[string]string{}
 	for _, f := range sources(t) {
-		if !seen[f.dir] && !strings.Contains(page, "\n| `"+f.dir+"` | ") {
-			t.Errorf("docs/dev/architecture.md needs a row for the package %s", f.dir)
+		if f.ast.Doc == nil {
+			continue
 		}
-		seen[f.dir] = true
+		words := strings.Fields(new(doc.Package).Synopsis(f.ast.Doc.Text()))
+		if len(words) > 2 && (words[0] == "Package" || words[0] == "Command") {
+			words = words[2:]
+		}
+		if slices.Contains(pure, f.dir) {
+			words = append(words, "Pure.")
+		}
+		rows[f.dir] = strings.Join(words, " ")
 	}
+	page := "# Packages\n\n`make docs` writes this page from the package comments. [Architecture](architecture.md) says how the packages fit together.\n\n| Package | It |\n|---|---|\n"
+	for _, dir := range mapkeys.Sorted(rows) {
+		page += "| `" + dir + "` | " + rows[dir] + " |\n"
+	}
+	golden.File(t, filepath.Join(root, "docs/dev/packages.md"), page)
 }
 
 func TestDevDocsListEveryDependency(t *testing.T) {
@@ -43,15 +61,15 @@ func TestDevDocsListEveryDependency(t *testing.T) {
 
 // TestDevDocsNameExistingFiles keeps the recipes and the paths through the code true when files move.
 func TestDevDocsNameExistingFiles(t *testing.T) {
-	pages, err := filepath.Glob("../docs/dev/*.md")
+	pages, err := filepath.Glob(root + "/docs/dev/*.md")
 	if err != nil || len(pages) == 0 {
 		t.Fatalf("no pages in docs/dev (error: %v)", err)
 	}
 	path := regexp.MustCompile("`((?:agents|bench|crm|fencing|internal|membership|policy)/[a-z0-9_/.-]+)`")
 	for _, page := range append(pages, "CONTRIBUTING.md") {
-		page = strings.TrimPrefix(page, "../")
+		page = strings.TrimPrefix(page, root+"/")
 		for _, m := range path.FindAllStringSubmatch(repositoryFile(t, page), -1) {
-			if _, err := os.Stat(filepath.Join("..", m[1])); err != nil {
+			if _, err := os.Stat(filepath.Join(root, m[1])); err != nil {
 				t.Errorf("%s names %s, which does not exist", page, m[1])
 			}
 		}
