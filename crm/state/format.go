@@ -73,10 +73,15 @@ func (c *Command) formatWithoutConfig() uint64 {
 
 // format returns the log format that a configuration needs, whether it is applied or restored.
 func (c *SetConfig) format() uint64 {
-	switch {
-	case c == nil:
+	if c == nil {
 		return 1
-	case c.needsFormat8(), c.Cluster.HealthPort != 0, c.Cluster.ACLs, c.Cluster.NoRemoteAccess, len(c.Cluster.RemoteNames) > 0, c.usesFormat8Agent():
+	}
+	return max(c.formatWithoutAgents(), agentsFormat(c.Policy))
+}
+
+func (c *SetConfig) formatWithoutAgents() uint64 {
+	switch {
+	case c.needsFormat8(), c.Cluster.HealthPort != 0, c.Cluster.ACLs, c.Cluster.NoRemoteAccess, len(c.Cluster.RemoteNames) > 0:
 		return 8
 	case len(c.Cluster.Priorities) > 0:
 		return 7
@@ -123,32 +128,6 @@ func (c SetConfig) withoutFormat8() SetConfig {
 	}
 	c.Policy = &own
 	return c
-}
-
-// usesFormat8Agent says whether a resource needs an agent, or a part of one, that older programs lack.
-func (c *SetConfig) usesFormat8Agent() bool {
-	if c.Policy == nil {
-		return false
-	}
-	found := false
-	look := func(r *policy.Resource) { found = found || needsFormat8Agent(expanded(r, c.Policy)) }
-	eachResource(c.Policy.Resources, look)
-	eachResource(c.Policy.Templates, look)
-	return found
-}
-
-// format8AddressParams are the parameters of vip that older programs would ignore.
-var format8AddressParams = []string{"routes", "rules", "mac", "namespace", "track-interfaces", "link-wait", "announce-every"}
-
-// needsFormat8Agent is true of what older programs could not probe or stop, or would run in another
-// way: their engine stops a promotable clone of a built-in agent, and takes a health check for a
-// plain monitor.
-func needsFormat8Agent(r *policy.Resource) bool {
-	given := func(name string) bool { _, ok := param(r, name); return ok }
-	builtIn := r.Class == "holdfast"
-	return r.Class == "lsb" || r.Class == "service" || r.Class != "ocf" && policy.Promotable(r.Class, r.Type) ||
-		builtIn && r.Type == VirtualServerType || builtIn && r.Type == "vip" && slices.ContainsFunc(format8AddressParams, given) ||
-		slices.ContainsFunc(r.Operations.List, func(op policy.Op) bool { return op.Check() != "" })
 }
 
 // TooNew says why a command may not be proposed yet, or nil. inForce is the log's

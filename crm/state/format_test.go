@@ -121,7 +121,7 @@ func TestNewFieldsAreOmittedWhenEmpty(t *testing.T) {
 func TestNewAgentsNeedANewFormat(t *testing.T) {
 	for agent, refused := range map[string]bool{
 		"lsb:nginx": true, "service:nginx": true, "holdfast:postgres": true, "holdfast:mariadb": true, "holdfast:vip": false, "ocf:pgsql": false,
-		"holdfast:virtual_server": true, "holdfast:vip ip": false, "holdfast:vip routes": true, "ocf:IPaddr2 mac": false, "systemd:nginx check": true,
+		"holdfast:track": true, "holdfast:virtual_server": true, "holdfast:vip ip": false, "holdfast:vip routes": true, "ocf:IPaddr2 mac": false, "systemd:nginx check": true,
 	} {
 		class, name, _ := strings.Cut(agent, ":")
 		name, with, _ := strings.Cut(name, " ")
