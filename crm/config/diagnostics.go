@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -38,6 +39,37 @@ type Diagnostic struct {
 	End      Point    `json:"end,omitzero"`      // just behind the last character
 	Context  string   `json:"context,omitempty"` // the block around it: `resource "vip" "web_ip"`
 	Source   string   `json:"source,omitempty"`  // the line of Start
+
+	Code     finding.Code  `json:"code,omitempty"`     // stable, unlike Title and Text: see 'crm explain CODE'
+	Level    finding.Level `json:"level,omitempty"`    // finer than Severity
+	Resource string        `json:"resource,omitempty"` // what it is about
+	Node     string        `json:"node,omitempty"`     //
+	Object   string        `json:"object,omitempty"`   // another thing that it is about: a parameter, an option, a document
+}
+
+// Diagnose makes a diagnostic of a finding, under a title. [Locate] adds the source line.
+// If the finding needs -F, the text says so.
+func Diagnose(title string, f finding.Finding) Diagnostic {
+	d := Diagnostic{
+		Severity: Warning, Title: title, Text: f.Text, File: f.At.File, Start: Point{Line: f.At.Line},
+		Code: f.Code, Level: f.Level, Resource: f.Resource, Node: f.Node, Object: f.Object,
+	}
+	if f.Level.Refuses() {
+		d.Severity = Error
+	}
+	if f.Level == finding.NeedsForce {
+		d.Text += " (-F takes it all the same)"
+	}
+	return d
+}
+
+// Finding is the diagnostic without its title and source line.
+func (d Diagnostic) Finding() finding.Finding {
+	level := finding.Warn
+	if d.Severity == Error {
+		level = finding.Refuse
+	}
+	return finding.Finding{Code: d.Code, Level: cmp.Or(d.Level, level), Resource: d.Resource, Node: d.Node, Object: d.Object, At: d.Pos(), Text: d.Text}
 }
 
 // Pos is the position as policy names it.

@@ -45,7 +45,7 @@ func Locate(set Set, found Diagnostics) Diagnostics {
 		r.files[doc.Name] = f
 	}
 	for _, d := range found {
-		r.add(d.Severity, r.lineRange(d.Pos()), d.Title, d.Text)
+		r.keep(d, r.lineRange(d.Pos()))
 	}
 	return r.finish()
 }

@@ -36,14 +36,17 @@ func (r *report) warnf(rng hcl.Range, title, format string, args ...any) {
 	r.add(Warning, rng, title, fmt.Sprintf(format, args...))
 }
 
-// add keeps what was found. Errors and warnings are bounded apart: what refuses a
-// configuration is not lost behind advice, and advice never refuses one.
 func (r *report) add(sev Severity, rng hcl.Range, title, text string) {
-	d := Diagnostic{
-		Severity: sev, Title: title, Text: text, File: rng.Filename,
-		Start: Point{Line: rng.Start.Line, Column: rng.Start.Column, Byte: rng.Start.Byte},
-		End:   Point{Line: rng.End.Line, Column: rng.End.Column, Byte: rng.End.Byte},
-	}
+	r.keep(Diagnostic{Severity: sev, Title: title, Text: text}, rng)
+}
+
+// keep records a diagnostic at a place. Errors and warnings are bounded apart, so that
+// many warnings cannot hide an error.
+func (r *report) keep(d Diagnostic, rng hcl.Range) {
+	sev, text := d.Severity, d.Text
+	d.File = rng.Filename
+	d.Start = Point{Line: rng.Start.Line, Column: rng.Start.Column, Byte: rng.Start.Byte}
+	d.End = Point{Line: rng.End.Line, Column: rng.End.Column, Byte: rng.End.Byte}
 	f, line := r.files[rng.Filename], ""
 	if f != nil {
 		if line = lineAt(f.text, rng.Start.Byte); sev == Error {
