@@ -21,16 +21,16 @@ func earlyMoves(s *state.State, plan *policy.Plan, related *relations) map[strin
 		!slices.ContainsFunc(c.Resources, func(r policy.Resource) bool { return r.Kind == policy.Clone }) {
 		return nil
 	}
-	b := &topLocations{tops: topsOf(c)}
+	b := topsOf(c)
 	starting, stopping := changingInstances(s, plan, b)
 	if len(starting) == 0 {
 		return nil
 	}
 	type route struct{ set, from, to string }
-	runs, failed, from := map[topLocation]bool{}, map[route]bool{}, map[string]string{}
+	runs, failed, from := map[instanceAt]bool{}, map[route]bool{}, map[string]string{}
 	for _, p := range plan.Current {
 		if p.Role != policy.RoleStopped {
-			runs[topLocation{b.top(p.Resource), p.Node}], from[p.Resource] = true, p.Node
+			runs[instanceAt{b.of(p.Resource), p.Node}], from[p.Resource] = true, p.Node
 		}
 		if p.Failed {
 			failed[route{set: related.of(s, p.Resource), from: p.Node}] = true
@@ -39,18 +39,18 @@ func earlyMoves(s *state.State, plan *policy.Plan, related *relations) map[strin
 	needs := map[*policy.Resource][]*policy.Resource{}
 	for _, k := range c.Constraints {
 		if x := k.Colocation; x != nil && !strings.HasPrefix(x.Score, "-") && (x.WithRole == "" || x.WithRole == string(policy.RoleStarted)) {
-			needs[b.top(x.Resource)] = append(needs[b.top(x.Resource)], b.top(x.With))
+			needs[b.of(x.Resource)] = append(needs[b.of(x.Resource)], b.of(x.With))
 		}
 	}
 	routes, early := map[string]route{}, map[route]bool{}
 	for _, p := range plan.Placement {
-		top, r := b.top(p.Resource), route{related.of(s, p.Resource), from[p.Resource], p.Node}
+		top, r := b.of(p.Resource), route{related.of(s, p.Resource), from[p.Resource], p.Node}
 		if top == nil || top.Kind == policy.Clone || p.Role == policy.RoleStopped || r.from == r.to || failed[route{set: r.set, from: r.from}] {
 			continue
 		}
 		routes[p.Resource] = r
 		early[r] = early[r] || slices.ContainsFunc(needs[top], func(clone *policy.Resource) bool {
-			return starting[topLocation{clone, r.to}] && runs[topLocation{clone, r.from}] && !stopping[topLocation{clone, r.from}]
+			return starting[instanceAt{clone, r.to}] && runs[instanceAt{clone, r.from}] && !stopping[instanceAt{clone, r.from}]
 		})
 	}
 	held := map[string]bool{}
@@ -61,15 +61,15 @@ func earlyMoves(s *state.State, plan *policy.Plan, related *relations) map[strin
 }
 
 // changingInstances says where clones start without waiting for any stop, and where they stop.
-func changingInstances(s *state.State, plan *policy.Plan, b *topLocations) (starting, stopping map[topLocation]bool) {
-	starting, stopping = map[topLocation]bool{}, map[topLocation]bool{}
+func changingInstances(s *state.State, plan *policy.Plan, b topIndex) (starting, stopping map[instanceAt]bool) {
+	starting, stopping = map[instanceAt]bool{}, map[instanceAt]bool{}
 	note := func(a *policy.Action, node string, free bool) {
-		switch top := b.top(a.Resource); {
+		switch top := b.of(a.Resource); {
 		case top == nil || top.Kind != policy.Clone || a.Kind != policy.ResourceAction:
 		case a.Task == policy.TaskStart && free:
-			starting[topLocation{top, node}] = true
+			starting[instanceAt{top, node}] = true
 		case a.Task == policy.TaskStop:
-			stopping[topLocation{top, node}] = true
+			stopping[instanceAt{top, node}] = true
 		}
 	}
 	for _, op := range s.Pending {
@@ -83,4 +83,10 @@ func changingInstances(s *state.State, plan *policy.Plan, b *topLocations) (star
 		note(a, a.Node, !behind[a.ID])
 	}
 	return starting, stopping
+}
+
+// instanceAt is a top-level resource on a node.
+type instanceAt struct {
+	top  *policy.Resource
+	node string
 }

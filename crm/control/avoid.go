@@ -37,7 +37,7 @@ func (d *Decision) avoid(s *state.State, again func(*policy.Config) (*policy.Pla
 		}
 		d.tellBans()
 		d.missed = b.missed(first.Gated, d.Plan)
-		d.ready(s)
+		findReady(d, s)
 	}
 	return nil
 }
@@ -238,9 +238,15 @@ func noLess(placed, wanted map[*policy.Resource]int) bool {
 	return true
 }
 
-// topsOf finds the outermost resource that each resource is a part of.
-func topsOf(c *policy.Config) map[string]*policy.Resource {
-	tops := map[string]*policy.Resource{}
+// topIndex has the outermost resource that each resource is a part of.
+type topIndex map[string]*policy.Resource
+
+// of returns the outermost resource around an instance, or nil.
+func (t topIndex) of(instance string) *policy.Resource { return t[state.BaseName(instance)] }
+
+// topsOf indexes a configuration.
+func topsOf(c *policy.Config) topIndex {
+	tops := topIndex{}
 	for i := range c.Resources {
 		for part := range state.Descendants(&c.Resources[i]) {
 			tops[part] = &c.Resources[i]

@@ -250,7 +250,7 @@ func (c *Controller) merge(d *Decision, p *progress, fresh *course) *Decision {
 	plan.Actions = append(plan.Actions, p.owed...)
 	plan.Actions = append(plan.Actions, accessFor(c.state, plan.Actions, courses)...)
 	plan.Placement = c.placements(p, courses)
-	merged.ready(c.state)
+	findReady(&merged, c.state)
 	return &merged
 }
 

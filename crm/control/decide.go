@@ -84,7 +84,7 @@ func DecideNeeding(s *state.State, now time.Time, dc string, quorum bool, needed
 		return nil, err
 	}
 	d.tellBans()
-	d.ready(s)
+	findReady(d, s)
 	if err := d.avoid(s, again); err != nil {
 		return nil, err
 	}
@@ -121,8 +121,8 @@ func (d *Decision) tryBans(bans []temporaryBan, again func(*policy.Config) (*pol
 	return true, nil
 }
 
-// ready finds what of the plan may begin now.
-func (d *Decision) ready(s *state.State) {
+// findReady finds what of the plan may begin now.
+func findReady(d *Decision, s *state.State) {
 	stopBeforeClearing(s, d.Plan)
 	d.Ready, d.Gated = nil, slices.Clone(d.missed)
 	held := gate(d.Input.Config, s, d.Plan, &d.Gated)
@@ -182,7 +182,7 @@ func instances(list []policy.Placement, parts map[string]bool) []policy.Placemen
 	return all
 }
 
-func (d *Decision) touches(parts map[string]bool) bool {
+func touches(d *Decision, parts map[string]bool) bool {
 	return slices.ContainsFunc(d.Plan.Actions, func(a policy.Action) bool {
 		return a.Kind == policy.ResourceAction && a.Task != policy.TaskMonitor && parts[state.BaseName(a.Resource)]
 	})

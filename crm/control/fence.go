@@ -79,7 +79,7 @@ func (t *turn) fenceOne(d *Decision, a policy.Action) {
 	}
 	begin := &state.FenceBegin{
 		Target: a.Node, Boot: n.Boot, Action: a.Task, Reason: reasons(a.Reasons), Executor: executor,
-		Attempt: attempt, DelayMS: a.FenceDelayMS, Seen: s.Index, Causes: d.causes(a.Node),
+		Attempt: attempt, DelayMS: a.FenceDelayMS, Seen: s.Index, Causes: fenceCauses(d, a.Node),
 		Left: n.Phase == state.PhaseDown,
 	}
 	begin.Fell = t.executorLost(s.Fencing[a.Node])

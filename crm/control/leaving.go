@@ -17,7 +17,7 @@ import (
 func (t *turn) finishLeaving(d *Decision, moved *search) {
 	for _, name := range mapkeys.Sorted(t.c.state.Nodes) {
 		n := t.c.state.Nodes[name]
-		if n.Phase != state.PhaseMember || !n.Leaving || t.inFlightOn(name) > 0 || d.hasProbes(name) || moved.nodes[name] || !d.drained(name) && !t.stuck(d, name) {
+		if n.Phase != state.PhaseMember || !n.Leaving || t.inFlightOn(name) > 0 || hasProbes(d, name) || moved.nodes[name] || !drained(d, name) && !t.stuck(d, name) {
 			continue
 		}
 		left := &state.Left{Node: name, Boot: n.Boot, Seen: t.c.state.Index, Kept: kept(d.Plan, t.c.state.InForce(), name)}
@@ -34,7 +34,7 @@ func (t *turn) finishLeaving(d *Decision, moved *search) {
 }
 
 // drained says whether the plan lets a node go.
-func (d *Decision) drained(node string) bool {
+func drained(d *Decision, node string) bool {
 	return slices.ContainsFunc(d.Ready, func(a policy.Action) bool {
 		return a.Kind == policy.NodeAction && a.Task == policy.TaskShutdown && a.Node == node
 	})
@@ -42,7 +42,7 @@ func (d *Decision) drained(node string) bool {
 
 // hasProbes reports whether the plan still has probes for a node. An unprobed resource may be
 // running there.
-func (d *Decision) hasProbes(node string) bool {
+func hasProbes(d *Decision, node string) bool {
 	return slices.ContainsFunc(d.Plan.Actions, func(a policy.Action) bool {
 		return a.Kind == policy.ResourceAction && a.Task == policy.TaskMonitor && a.IntervalMS == 0 && a.Node == node
 	})

@@ -235,8 +235,8 @@ func (x Spared) String() string {
 	return fmt.Sprintf("node %s is not fenced for that: %s (%s)", x.Node, x.Why, x.WayOut)
 }
 
-// causes are the failures for which alone a node is fenced.
-func (d *Decision) causes(node string) []string {
+// fenceCauses are the failures for which alone a node is fenced.
+func fenceCauses(d *Decision, node string) []string {
 	var out []string
 	for _, f := range d.Plan.FenceCauses {
 		if cause := state.CauseOf(d.Input.Config, f.Resource); f.Node == node && !slices.Contains(out, cause) {

@@ -28,10 +28,10 @@ func (t *turn) endMoves(d *Decision) {
 		case m.Holds && here(func(p policy.Placement) bool { return p.Unmanaged }):
 			continue // nothing moves in maintenance, with or without it
 		case (m.Holds || m.Returns) && here(func(p policy.Placement) bool { return p.Failed }), !m.Holds && m.Until <= t.now.Unix():
-		case !d.arrived(s, m):
+		case !arrived(d, s, m):
 			continue
 		default:
-			end.Holds = slices.Contains(promotedOn(d.Plan.Placement, parts), m.Node) && d.losesRoleWithout(m, parts)
+			end.Holds = slices.Contains(promotedOn(d.Plan.Placement, parts), m.Node) && losesRoleWithout(d, m, parts)
 		}
 		if !m.Holds || !end.Holds {
 			t.propose(fmt.Sprintf("move-end %s %d", name, m.At), state.Command{EndMove: end})
@@ -40,7 +40,7 @@ func (t *turn) endMoves(d *Decision) {
 }
 
 // losesRoleWithout says whether another node would get the promoted role that a move has brought to its own.
-func (d *Decision) losesRoleWithout(m state.Move, parts map[string]bool) bool {
+func losesRoleWithout(d *Decision, m state.Move, parts map[string]bool) bool {
 	in, config := d.Input, *d.Input.Config
 	config.Constraints = slices.DeleteFunc(slices.Clone(config.Constraints), func(c policy.Constraint) bool {
 		return c.Location != nil && c.Location.ID == "move-"+m.Resource
@@ -53,7 +53,7 @@ func (d *Decision) losesRoleWithout(m state.Move, parts map[string]bool) bool {
 // arrived says whether a moved resource is where it was moved to, or can not go
 // there at all; either way the move is over. Of a clone one instance moves, and of one that
 // has a promoted instance that one.
-func (d *Decision) arrived(s *state.State, m state.Move) bool {
+func arrived(d *Decision, s *state.State, m state.Move) bool {
 	if n := s.Nodes[m.Node]; n != nil && n.Phase != state.PhaseMember {
 		return true // what has recovered elsewhere is not stopped again when that node returns
 	}
@@ -66,13 +66,13 @@ func (d *Decision) arrived(s *state.State, m state.Move) bool {
 	elsewhere := slices.ContainsFunc(now, func(p policy.Placement) bool { return p.Node != m.Node && state.BaseName(p.Resource) == p.Resource })
 	if there && !elsewhere {
 		// What depends on it has no stickiness until it runs again, and could draw it back.
-		return !d.touches(Related(s, m.Resource))
+		return !touches(d, Related(s, m.Resource))
 	}
 	if (m.Returns || m.Holds) && !there && slices.ContainsFunc(now, func(p policy.Placement) bool { return p.Role == policy.RolePromoted }) {
 		return true // the restart has ended in a failover, and the role is not taken away again
 	}
 	planned := slices.ContainsFunc(instances(d.Plan.Placement, parts), func(p policy.Placement) bool { return p.Node == m.Node })
-	if planned || d.touches(parts) || s.Index == 0 {
+	if planned || touches(d, parts) || s.Index == 0 {
 		return false
 	}
 	related := Related(s, m.Resource)

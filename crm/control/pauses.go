@@ -146,7 +146,7 @@ func (t *turn) pausing(d *Decision, a policy.Action) bool {
 		return false
 	}
 	loops := func(node string) bool { return !t.c.pauses[node+" "+historyName(a)].loopsUntil().Before(t.now) }
-	if c.pause() > shortPause && d.holdsUpOthers(a, loops) {
+	if c.pause() > shortPause && holdsUpOthers(d, a, loops) {
 		until = c.at.Add(shortPause)
 		if t.now.Before(until) {
 			t.wake(until)
@@ -167,7 +167,7 @@ func (d *Decision) CutsShort(p Pause) bool {
 		return slices.ContainsFunc(d.CrashLoops, func(l CrashLoop) bool { return l.Resource == p.Resource && l.Node == node })
 	}
 	return slices.ContainsFunc(d.Plan.Actions, func(a policy.Action) bool {
-		return a.Task == policy.TaskStart && a.Node == p.Node && historyName(a) == p.Resource && d.holdsUpOthers(a, loops)
+		return a.Task == policy.TaskStart && a.Node == p.Node && historyName(a) == p.Resource && holdsUpOthers(d, a, loops)
 	})
 }
 
@@ -175,7 +175,7 @@ func (d *Decision) CutsShort(p Pause) bool {
 // for it although another instance is well. A promotion, and what follows the clone, wait for all its
 // starts, so a long pause of one broken replica would delay a failover. loops says whether the instance on
 // a node is in a crash loop.
-func (d *Decision) holdsUpOthers(start policy.Action, loops func(node string) bool) bool {
+func holdsUpOthers(d *Decision, start policy.Action, loops func(node string) bool) bool {
 	name := state.BaseName(start.Resource)
 	well := slices.ContainsFunc(d.Plan.Current, func(p policy.Placement) bool {
 		return state.BaseName(p.Resource) == name && p.Node != start.Node && p.Role != policy.RoleStopped && !p.Failed && !loops(p.Node)
