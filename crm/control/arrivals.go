@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -15,13 +16,13 @@ import (
 // Invariant: only a move of what works waits, and only for a start that waits for no stop.
 
 // earlyMoves returns the primitives that would leave a working instance of their clone for one that has yet to start.
-func earlyMoves(s *state.State, plan *policy.Plan, related *relations) map[string]bool {
+func earlyMoves(s *state.State, plan *policy.Plan, related *decide.Relations) map[string]bool {
 	c := s.Config.Policy
 	if !slices.ContainsFunc(plan.Actions, func(a policy.Action) bool { return a.Task == policy.TaskStop }) ||
 		!slices.ContainsFunc(c.Resources, func(r policy.Resource) bool { return r.Kind == policy.Clone }) {
 		return nil
 	}
-	b := topsOf(c)
+	b := decide.TopsOf(c)
 	starting, stopping := changingInstances(s, plan, b)
 	if len(starting) == 0 {
 		return nil
@@ -30,21 +31,21 @@ func earlyMoves(s *state.State, plan *policy.Plan, related *relations) map[strin
 	runs, failed, from := map[instanceAt]bool{}, map[route]bool{}, map[string]string{}
 	for _, p := range plan.Current {
 		if p.Role != policy.RoleStopped {
-			runs[instanceAt{b.of(p.Resource), p.Node}], from[p.Resource] = true, p.Node
+			runs[instanceAt{b.Of(p.Resource), p.Node}], from[p.Resource] = true, p.Node
 		}
 		if p.Failed {
-			failed[route{set: related.of(s, p.Resource), from: p.Node}] = true
+			failed[route{set: related.Of(s, p.Resource), from: p.Node}] = true
 		}
 	}
 	needs := map[*policy.Resource][]*policy.Resource{}
 	for _, k := range c.Constraints {
 		if x := k.Colocation; x != nil && !strings.HasPrefix(x.Score, "-") && (x.WithRole == "" || x.WithRole == string(policy.RoleStarted)) {
-			needs[b.of(x.Resource)] = append(needs[b.of(x.Resource)], b.of(x.With))
+			needs[b.Of(x.Resource)] = append(needs[b.Of(x.Resource)], b.Of(x.With))
 		}
 	}
 	routes, early := map[string]route{}, map[route]bool{}
 	for _, p := range plan.Placement {
-		top, r := b.of(p.Resource), route{related.of(s, p.Resource), from[p.Resource], p.Node}
+		top, r := b.Of(p.Resource), route{related.Of(s, p.Resource), from[p.Resource], p.Node}
 		if top == nil || top.Kind == policy.Clone || p.Role == policy.RoleStopped || r.from == r.to || failed[route{set: r.set, from: r.from}] {
 			continue
 		}
@@ -61,10 +62,10 @@ func earlyMoves(s *state.State, plan *policy.Plan, related *relations) map[strin
 }
 
 // changingInstances says where clones start without waiting for any stop, and where they stop.
-func changingInstances(s *state.State, plan *policy.Plan, b topIndex) (starting, stopping map[instanceAt]bool) {
+func changingInstances(s *state.State, plan *policy.Plan, b decide.TopIndex) (starting, stopping map[instanceAt]bool) {
 	starting, stopping = map[instanceAt]bool{}, map[instanceAt]bool{}
 	note := func(a *policy.Action, node string, free bool) {
-		switch top := b.of(a.Resource); {
+		switch top := b.Of(a.Resource); {
 		case top == nil || top.Kind != policy.Clone || a.Kind != policy.ResourceAction:
 		case a.Task == policy.TaskStart && free:
 			starting[instanceAt{top, node}] = true

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -42,9 +43,6 @@ func (c cause) on(node string) []policy.Reason {
 func (c cause) follows() bool {
 	return !slices.ContainsFunc(c.reasons, func(r policy.Reason) bool { return r.Rule != "requires" })
 }
-
-// again maps a task to the task that undoes it.
-var again = map[string]string{policy.TaskStop: policy.TaskStart, policy.TaskDemote: policy.TaskPromote}
 
 // causeKey identifies an instance of a clone by its node, because its number changes between decisions.
 func causeKey(task string, a *policy.Action) string {
@@ -92,7 +90,7 @@ func (c *Controller) explain(plan *policy.Plan, ops []state.Operation) {
 		if why := kept[causeKey(a.Task, a)].on(a.Node); len(why) > 0 {
 			a.Reasons = why
 		}
-		if key := causeKey(again[a.Task], a); now[key].reasons != nil && kept[key].reasons == nil {
+		if key := causeKey(decide.Undoes[a.Task], a); now[key].reasons != nil && kept[key].reasons == nil {
 			kept[key] = now[key]
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -119,7 +120,7 @@ func TestWithoutAFenceDeviceNothingProtectedStarts(t *testing.T) {
 		w.fail("protected resources started on %s", on)
 	}
 	w.wantRunning("free")
-	d, err := Decide(w.s, w.now, w.leader, true)
+	d, err := decide.Decide(w.s, w.now, w.leader, true)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -203,7 +204,7 @@ func TestANodeWhereTheDeviceFailedFencesLast(t *testing.T) {
 	w.s.Nodes["n1"].Failures = map[string]state.Failure{"fence#start_0": {Count: 1}}
 	dc := &turn{c: &Controller{state: w.s, cfg: Config{Self: "n1"}}}
 	for i, want := range []string{"n2", "n1", "n2"} {
-		if got := dc.executor(&Decision{Plan: &policy.Plan{}}, "n3", i+1); got != want {
+		if got := dc.executor(&decide.Decision{Plan: &policy.Plan{}}, "n3", i+1); got != want {
 			t.Errorf("attempt %d is for %s, want %s", i+1, got, want)
 		}
 	}
@@ -301,7 +302,7 @@ func TestWhatALeavingNodeKeepsRunningStartsNowhereElse(t *testing.T) {
 	}
 	w.apply(state.Command{By: "test", SetResource: &state.SetResource{Resource: "c", Managed: &asConfigured}})
 	w.run(10 * time.Second) // the world looks that c is not active twice
-	d, err := Decide(w.s, w.now, w.leader, true)
+	d, err := decide.Decide(w.s, w.now, w.leader, true)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -569,7 +570,7 @@ func TestNobodyWaitsForAnUnrelatedFencing(t *testing.T) {
 		dc = "n2"
 	}
 	for range 20 {
-		d, err := Decide(g.s, g.now, dc, true)
+		d, err := decide.Decide(g.s, g.now, dc, true)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -603,11 +604,11 @@ func TestADeviceOnALostNodeProtectsNobody(t *testing.T) {
 		t.Fatalf("power runs elsewhere: %v", g.runs)
 	}
 	g.must(state.Command{Lost: &state.Lost{Node: lost, Boot: 1}})
-	d, err := Decide(g.s, g.now, dc, true)
+	d, err := decide.Decide(g.s, g.now, dc, true)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if e := exposed(d.Input.Config, evidence{}, d.Plan, d.Plan.Current, []string{"n2"}); len(e) == 0 {
+	if Unprotected(d.Input.Config, d.Plan, "n2") == "" {
 		t.Error("n2 counts as protected by a device that a lost node has started")
 	}
 	if e := d.Exposed([]string{"n2"}); len(e) > 0 {

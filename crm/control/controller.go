@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
@@ -92,12 +93,18 @@ type Tick struct{}
 // Together are events that came at the same time: one decision sees them all.
 type Together []Event
 
-func (Lead) event()     {}
-func (Follow) event()   {}
-func (Changed) event()  {}
-func (Members) event()  {}
+func (Lead) event() {}
+
+func (Follow) event() {}
+
+func (Changed) event() {}
+
+func (Members) event() {}
+
 func (Answered) event() {}
-func (Tick) event()     {}
+
+func (Tick) event() {}
+
 func (Together) event() {}
 
 // Effect is something to be done. The types are Propose, SuspendVote, WakeAt, Decided and
@@ -124,16 +131,20 @@ type SuspendVote struct {
 type WakeAt struct{ At time.Time }
 
 // Decided shows the decision that is in force from now on.
-type Decided struct{ Decision *Decision }
+type Decided struct{ Decision *decide.Decision }
 
 // Note is a line for the log: a real event, in words.
 type Note struct{ Text string }
 
-func (Propose) effect()     {}
+func (Propose) effect() {}
+
 func (SuspendVote) effect() {}
-func (WakeAt) effect()      {}
-func (Decided) effect()     {}
-func (Note) effect()        {}
+
+func (WakeAt) effect() {}
+
+func (Decided) effect() {}
+
+func (Note) effect() {}
 
 // Controller is the designated controller of one node. Only the leader's acts.
 type Controller struct {
@@ -147,14 +158,14 @@ type Controller struct {
 	refused  map[string]refusal // by tagSubject: when a refused proposal may be repeated
 	ordering *ordering          // nil: all orders are answered
 	ordered  []*state.Operation // begun since the last decision
-	related  relations
-	together relations // related, also by the nodes' capacity
-	positive relations // related, but not by being kept apart
+	related  decide.Relations
+	together decide.Relations // related, also by the nodes' capacity
+	positive decide.Relations // related, but not by being kept apart
 
 	// awaits is the index of the last answered proposal. No decision is made on an older
 	// state, which would lack that proposal's effect.
 	awaits      uint64
-	decided     *Decision // the latest one, and what it was made on
+	decided     *decide.Decision // the latest one, and what it was made on
 	decidedOn   *state.State
 	decidedWith []string  // nodes that the majority needs
 	progress    *progress // nil: nothing was decided by this leader yet
@@ -175,7 +186,7 @@ type Controller struct {
 	triedIn  map[string]int64
 	triedFor map[string]int64 // for a fence device, the proof of fencing after which it was last tried
 	// ranDespite are the failed starts that a resource already had when it was last seen running.
-	ranDespite map[string][]failedStart
+	ranDespite map[string][]decide.FailedStart
 	// unledSince is since when each clone has had no primary in sight, while a node is in quarantine.
 	unledSince map[string]time.Time
 	// configuredAt is when this node saw the last change of the configuration.
@@ -187,7 +198,7 @@ type Controller struct {
 
 // New makes a controller that follows.
 func New(cfg Config) *Controller {
-	return &Controller{cfg: cfg, state: state.New(), proposed: map[string]bool{}, refused: map[string]refusal{}, since: waitTimers{}, pauses: pauses{}, tries: map[string]int{}, triedIn: map[string]int64{}, triedFor: map[string]int64{}, ranDespite: map[string][]failedStart{}, unledSince: map[string]time.Time{}, releases: releases{}, losses: losses{}, notifyRepeats: map[string]notifyRepeat{}, together: relations{capacity: true}, positive: relations{positive: true}}
+	return &Controller{cfg: cfg, state: state.New(), proposed: map[string]bool{}, refused: map[string]refusal{}, since: waitTimers{}, pauses: pauses{}, tries: map[string]int{}, triedIn: map[string]int64{}, triedFor: map[string]int64{}, ranDespite: map[string][]decide.FailedStart{}, unledSince: map[string]time.Time{}, releases: releases{}, losses: losses{}, notifyRepeats: map[string]notifyRepeat{}, together: decide.Relations{Capacity: true}, positive: decide.Relations{Positive: true}}
 }
 
 // Step takes one event and says what to do.
@@ -286,7 +297,7 @@ func (c *Controller) act(now time.Time) []Effect {
 
 // decide makes a decision, or reuses the last one if its inputs and the second are the
 // same.
-func (c *Controller) decide(now time.Time) (*Decision, error) {
+func (c *Controller) decide(now time.Time) (*decide.Decision, error) {
 	var needed []string
 	for _, name := range mapkeys.Sorted(c.members) {
 		if c.members[name].Needed {
@@ -297,7 +308,7 @@ func (c *Controller) decide(now time.Time) (*Decision, error) {
 		c.decided.At.Truncate(time.Second).Equal(now.Truncate(time.Second)) {
 		return c.decided, nil
 	}
-	d, err := DecideNeeding(c.state, now, c.cfg.Self, true, needed...)
+	d, err := decide.DecideNeeding(c.state, now, c.cfg.Self, true, needed...)
 	if err == nil {
 		c.carryOn(d)
 	}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -36,7 +37,7 @@ func changesIn(p *policy.Plan) map[target][]*policy.Action {
 	out := map[target][]*policy.Action{}
 	for i := range p.Actions {
 		if a := &p.Actions[i]; changesOnOneNode(a.Task) {
-			at := target{a.Node, historyName(*a)}
+			at := target{a.Node, decide.HistoryName(*a)}
 			out[at] = append(out[at], a)
 		}
 	}
@@ -66,7 +67,7 @@ type ended struct {
 //     but by the operations that it ordered itself.
 //   - Whatever it says, a resource is not started or promoted if it is now known to have
 //     that role elsewhere.
-func (c *Controller) carryOn(d *Decision) {
+func (c *Controller) carryOn(d *decide.Decision) {
 	fresh := &course{plan: d.Plan, done: map[string]bool{}, changes: changesIn(d.Plan)}
 	fresh.known = fresh.countedOn(c.state)
 	next := &progress{state: c.state, follows: map[string]*course{}, fences: map[string]bool{}}
@@ -134,7 +135,7 @@ func (c *Controller) inherit(old, next *progress, fresh *course) {
 // event anywhere, the other sets drop the course, because the next decision may place them
 // better.
 func (c *Controller) begun(co *course) map[string]bool {
-	out, flying := map[string]bool{}, inFlightKeys(c.state)
+	out, flying := map[string]bool{}, decide.InFlightKeys(c.state)
 	for _, a := range co.plan.Actions {
 		if a.Kind == policy.ResourceAction && a.Task != policy.TaskMonitor && (co.done[a.ID] || flying[a.ID]) {
 			out[c.setOf(a)] = true
@@ -180,7 +181,7 @@ func (co *course) end(op *state.Operation) {
 	}
 	for i := range co.plan.Actions {
 		a := &co.plan.Actions[i]
-		if a.Task == op.Action.Task && a.Node == op.Node && historyName(*a) == op.Action.HistoryID && a.IntervalMS == op.Action.IntervalMS && a.Detail == op.Action.Detail {
+		if a.Task == op.Action.Task && a.Node == op.Node && decide.HistoryName(*a) == op.Action.HistoryID && a.IntervalMS == op.Action.IntervalMS && a.Detail == op.Action.Detail {
 			co.done[a.ID] = true
 		}
 	}
@@ -220,17 +221,17 @@ func (c *Controller) setOf(a policy.Action) string {
 	if a.Resource == "" || a.Kind == policy.FenceAction || a.Kind == policy.NodeAction {
 		return ""
 	}
-	return c.together.of(c.state, a.Resource)
+	return c.together.Of(c.state, a.Resource)
 }
 
 // merge is a decision in which each set goes on with the course that it follows.
-func (c *Controller) merge(d *Decision, p *progress, fresh *course) *Decision {
+func (c *Controller) merge(d *decide.Decision, p *progress, fresh *course) *decide.Decision {
 	merged := *d
 	plan := *d.Plan
 	merged.Plan, merged.Gated = &plan, nil
 	plan.Actions = slices.Grow([]policy.Action(nil), len(plan.Actions))
 	courses := append([]*course{fresh}, slices.DeleteFunc(distinct(p.follows), func(co *course) bool { return co == fresh })...)
-	waitsFor, flying := c.owing(p), inFlightKeys(c.state)
+	waitsFor, flying := c.owing(p), decide.InFlightKeys(c.state)
 	for _, co := range courses {
 		for _, a := range co.plan.Actions {
 			set := c.setOf(a)
@@ -250,7 +251,7 @@ func (c *Controller) merge(d *Decision, p *progress, fresh *course) *Decision {
 	plan.Actions = append(plan.Actions, p.owed...)
 	plan.Actions = append(plan.Actions, accessFor(c.state, plan.Actions, courses)...)
 	plan.Placement = c.placements(p, courses)
-	findReady(&merged, c.state)
+	decide.FindReady(&merged, c.state)
 	return &merged
 }
 
@@ -293,7 +294,7 @@ func (c *Controller) placements(p *progress, courses []*course) []policy.Placeme
 	var out []policy.Placement
 	for _, co := range courses {
 		for _, x := range co.plan.Placement {
-			if follows := p.follows[c.together.of(c.state, x.Resource)]; follows == co || follows == nil && co == courses[0] {
+			if follows := p.follows[c.together.Of(c.state, x.Resource)]; follows == co || follows == nil && co == courses[0] {
 				out = append(out, x)
 			}
 		}
@@ -305,13 +306,13 @@ func (c *Controller) placements(p *progress, courses []*course) []policy.Placeme
 // stuck returns the sets whose earlier course cannot continue: none of its actions is in
 // flight or ready, or it would start or promote a resource that already has that role
 // elsewhere. These sets switch to the new decision.
-func (c *Controller) stuck(d *Decision, p *progress, fresh *course) []string {
+func (c *Controller) stuck(d *decide.Decision, p *progress, fresh *course) []string {
 	moves := map[string]bool{}
 	var out []string
 	var current map[string][]policy.Placement // by primitive
 	for _, a := range d.Ready {
 		set := c.setOf(a)
-		if moves[set] = true; p.follows[set] == nil || p.follows[set] == fresh || !begins(a.Task) {
+		if moves[set] = true; p.follows[set] == nil || p.follows[set] == fresh || !decide.Begins(a.Task) {
 			continue
 		}
 		if current == nil {
@@ -325,7 +326,7 @@ func (c *Controller) stuck(d *Decision, p *progress, fresh *course) []string {
 			out = append(out, set)
 		}
 	}
-	flying := inFlightKeys(c.state)
+	flying := decide.InFlightKeys(c.state)
 	for _, op := range c.state.Pending {
 		moves[c.setOf(op.Action)] = true
 	}

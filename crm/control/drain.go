@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -48,10 +49,10 @@ func depends(a policy.Action) bool {
 //
 // Invariant: no instance is promoted while its clone is being probed. The engine orders only starts after
 // probes, and a node that has just joined may have a promoted instance.
-func (c *Controller) hold(d *Decision, draining map[string]bool) {
+func (c *Controller) hold(d *decide.Decision, draining map[string]bool) {
 	sought, unsure := map[string]bool{}, map[string]bool{}
 	for _, a := range d.Ready {
-		if isProbe(a) {
+		if decide.IsProbe(a) {
 			unsure[state.BaseName(a.Resource)] = true
 		}
 	}
@@ -72,7 +73,7 @@ func (c *Controller) hold(d *Decision, draining map[string]bool) {
 // untested returns the sets with an address or virtual server that is to start on a node whose probe of it
 // is due or under way. That probe may find the node without its link or its forwarding, so nothing stops
 // for the move until it has answered.
-func (c *Controller) untested(d *Decision) map[string]bool {
+func (c *Controller) untested(d *decide.Decision) map[string]bool {
 	type place struct{ resource, node string }
 	probed := map[place]bool{}
 	note := func(a policy.Action, node string) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -48,7 +49,7 @@ func TestAMistakeDoesNotEmptyEveryNode(t *testing.T) {
 		}
 		w.run(10 * time.Second)
 		w.wantRunning("a", "b", "c", "d")
-		d, err := Decide(w.s, w.now, "n1", true)
+		d, err := decide.Decide(w.s, w.now, "n1", true)
 		if err != nil {
 			t.Fatal(err)
 		}

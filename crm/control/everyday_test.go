@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -34,7 +35,7 @@ func TestNotificationsEndAfterTrouble(t *testing.T) {
 		if w.index != index {
 			w.fail("%s: %d entries in a minute in which nothing happened", name, w.index-index)
 		}
-		d, err := Decide(w.s, w.now, "n1", true)
+		d, err := decide.Decide(w.s, w.now, "n1", true)
 		if err != nil || !slices.ContainsFunc(d.Plan.Current, func(p policy.Placement) bool { return p.Role == policy.RolePromoted }) {
 			w.fail("%s: nobody leads (%v)", name, err)
 		}
@@ -75,7 +76,7 @@ func TestOnFailIsNotForgotten(t *testing.T) {
 			if is := w.on("d"); onFail == "stop" && is != "" || onFail == "standby" && (is == "" || is == on) {
 				w.fail("on-fail=%s, %s: d is on %q", onFail, name, is)
 			}
-			if d, err := Decide(w.s, w.now, "n1", true); onFail == "standby" && (err != nil || slices.ContainsFunc(d.Plan.Current, func(p policy.Placement) bool { return p.Node == on && p.Role != policy.RoleStopped })) {
+			if d, err := decide.Decide(w.s, w.now, "n1", true); onFail == "standby" && (err != nil || slices.ContainsFunc(d.Plan.Current, func(p policy.Placement) bool { return p.Node == on && p.Role != policy.RoleStopped })) {
 				w.fail("%s: %s is not empty: %v, %v", name, on, d.Plan.Current, err)
 			}
 			w.apply(state.Command{By: "test", Cleanup: &state.Cleanup{Resource: "d", Look: true}})

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -36,7 +37,7 @@ func TestWhyNoDeviceRuns(t *testing.T) {
 		for _, cmd := range c.do {
 			g.must(cmd)
 		}
-		d, err := Decide(g.s, g.now.Add(time.Second), "n1", true)
+		d, err := decide.Decide(g.s, g.now.Add(time.Second), "n1", true)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -58,7 +59,7 @@ func TestADeviceThatOnlyItsTargetCanUseDoesNotProtectIt(t *testing.T) {
 		w.apply(state.Command{By: "test", StartMove: &state.Move{Resource: device, Node: name, Until: w.now.Add(5 * time.Second).Unix()}})
 		w.run(10 * time.Second)
 	}
-	d, err := Decide(w.s, w.now, "n1", true)
+	d, err := decide.Decide(w.s, w.now, "n1", true)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +96,7 @@ func TestAnUnusableDeviceProtectsNobody(t *testing.T) {
 		c.change(next)
 		w.configure(next)
 		w.run(10 * time.Second)
-		d, err := Decide(w.s, w.now, w.leader, true)
+		d, err := decide.Decide(w.s, w.now, w.leader, true)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -137,7 +138,7 @@ func TestALevelProtectsOnlyWithAllItsDevices(t *testing.T) {
 			w.run(100 * time.Millisecond)
 			used = used || slices.ContainsFunc([]string{"a", "b", "c", "d"}, func(r string) bool { return w.hosts["n2"].agent.State(r) != fake.Stopped })
 		}
-		d, err := Decide(w.s, w.now, w.leader, true)
+		d, err := decide.Decide(w.s, w.now, w.leader, true)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -20,7 +21,7 @@ const longestRetry = time.Minute
 // first one is gone, and tries again after a failure. A fencing in progress keeps its
 // action and reason: a node fenced on an operator's request is lost as a result, but the
 // loss is not the reason.
-func (t *turn) fence(d *Decision) {
+func (t *turn) fence(d *decide.Decision) {
 	asked := map[string]policy.Action{}
 	for _, a := range d.Ready {
 		if a.Kind == policy.FenceAction && a.Task != policy.TaskOn {
@@ -38,7 +39,7 @@ func (t *turn) fence(d *Decision) {
 	}
 }
 
-func (t *turn) fenceOne(d *Decision, a policy.Action) {
+func (t *turn) fenceOne(d *decide.Decision, a policy.Action) {
 	s := t.c.state
 	n := s.Nodes[a.Node]
 	if n == nil || n.Phase == state.PhaseDown && s.Fencing[a.Node] == nil {
@@ -170,7 +171,7 @@ func (t *turn) atWork(executor string, incarnation uint64, key sinceKey) bool {
 // executor picks the node that runs the fencing: nodes on which a device for the target
 // runs come first, then this node, then the others, and last those on which such a device has failed.
 // Each further attempt takes the next.
-func (t *turn) executor(d *Decision, target string, attempt int) string {
+func (t *turn) executor(d *decide.Decision, target string, attempt int) string {
 	s := t.c.state
 	var order []string
 	add := func(node string) {
@@ -181,7 +182,7 @@ func (t *turn) executor(d *Decision, target string, attempt int) string {
 	}
 	for _, p := range d.Plan.Current {
 		r := state.FindResource(s.Config.Policy, p.Resource)
-		if r != nil && r.Class == "stonith" && works(p) && state.CanTarget(r, target) {
+		if r != nil && r.Class == "stonith" && decide.Works(p) && state.CanTarget(r, target) {
 			add(p.Node)
 		}
 	}
@@ -219,4 +220,28 @@ func deviceFailedOn(s *state.State, node, target string) bool {
 		}
 	}
 	return false
+}
+
+// fenceCauses are the failures for which alone a node is fenced.
+func fenceCauses(d *decide.Decision, node string) []string {
+	var out []string
+	for _, f := range d.Plan.FenceCauses {
+		if cause := state.CauseOf(d.Input.Config, f.Resource); f.Node == node && !slices.Contains(out, cause) {
+			out = append(out, cause)
+		}
+	}
+	return out
+}
+
+// tellSpared writes into the log, once each, what nobody is fenced for.
+func (t *turn) tellSpared(d *decide.Decision) {
+	said := map[string]bool{}
+	for _, x := range d.Spared {
+		text := fmt.Sprintf("%s failed on %s: %s", x.Resource, x.Node, x)
+		said[text] = true
+		if !t.c.spared[text] {
+			t.note("%s", text)
+		}
+	}
+	t.c.spared = said
 }

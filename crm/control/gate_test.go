@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -40,21 +41,17 @@ func TestNothingProtectedStartsWhileADeviceIsTried(t *testing.T) {
 }
 
 // firstPlan is the decision on a configuration for three nodes that have nothing yet.
-func firstPlan(t *testing.T, c *policy.Config) *Decision {
+func firstPlan(t *testing.T, c *policy.Config) *decide.Decision {
 	t.Helper()
 	w := newWorld(t, 1, &policy.Config{}, "n1", "n2", "n3")
 	w.run(5 * time.Second)
 	s := *w.s
 	s.Config.Policy = c
-	d, err := Decide(&s, w.now, w.leader, true)
+	d, err := decide.Decide(&s, w.now, w.leader, true)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return d
-}
-
-func (d *Decision) place(id string) int {
-	return slices.IndexFunc(d.Plan.Actions, func(a policy.Action) bool { return strings.HasPrefix(a.ID, id) })
 }
 
 // The first plan of a cluster is what happens then: services start after the device.
@@ -62,9 +59,9 @@ func TestServicesComeAfterTheDeviceThatTheirPlanStarts(t *testing.T) {
 	c := cluster()
 	slices.Reverse(c.Resources) // the device is the last one
 	d := firstPlan(t, c)
-	device := d.place("fence_start_0")
+	device := place(d, "fence_start_0")
 	for _, rsc := range []string{"a", "b", "c", "d"} {
-		if at := d.place(rsc + "_start_0"); device < 0 || at < device {
+		if at := place(d, rsc+"_start_0"); device < 0 || at < device {
 			t.Errorf("%s starts at %d, the device at %d", rsc, at, device)
 		}
 	}
@@ -74,7 +71,7 @@ func TestServicesComeAfterTheDeviceThatTheirPlanStarts(t *testing.T) {
 	known := map[string]bool{}
 	for _, a := range d.Plan.Actions {
 		for _, id := range a.After {
-			if !known[id] && d.place(id) >= 0 {
+			if !known[id] && place(d, id) >= 0 {
 				t.Errorf("%s comes before %s, which it waits for", a.ID, id)
 			}
 		}
@@ -166,4 +163,9 @@ func TestAWorkingDeviceStaysWhereItIs(t *testing.T) {
 	if w.wantRunning("a", "b", "c", "d"); w.on("fence") != home {
 		w.fail("the device went from %s to %q", home, w.on("fence"))
 	}
+}
+
+// place is the position in the plan of the first action whose id has a prefix, or -1.
+func place(d *Decision, id string) int {
+	return slices.IndexFunc(d.Plan.Actions, func(a policy.Action) bool { return strings.HasPrefix(a.ID, id) })
 }

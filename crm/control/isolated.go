@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -11,7 +12,7 @@ import (
 // Idle reports whether the state shows no resources on a node other than healthy unmanaged
 // ones. With nothing set, those must be stopped too.
 func Idle(s *state.State, now time.Time, node string, nothing bool) bool {
-	d, err := Decide(s, now, node, false)
+	d, err := decide.Decide(s, now, node, false)
 	return err == nil && !slices.ContainsFunc(d.Plan.Current, func(p policy.Placement) bool {
 		return p.Node == node && p.Role != policy.RoleStopped && (nothing || !p.Unmanaged || p.Failed)
 	})

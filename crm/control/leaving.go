@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -14,13 +15,13 @@ import (
 //
 // Invariant: what a node leaves running counts as running there (see [holdKept]), so
 // nothing is active twice because somebody did not want to wait.
-func (t *turn) finishLeaving(d *Decision, moved *search) {
+func (t *turn) finishLeaving(d *decide.Decision, moved *search) {
 	for _, name := range mapkeys.Sorted(t.c.state.Nodes) {
 		n := t.c.state.Nodes[name]
 		if n.Phase != state.PhaseMember || !n.Leaving || t.inFlightOn(name) > 0 || hasProbes(d, name) || moved.nodes[name] || !drained(d, name) && !t.stuck(d, name) {
 			continue
 		}
-		left := &state.Left{Node: name, Boot: n.Boot, Seen: t.c.state.Index, Kept: kept(d.Plan, t.c.state.InForce(), name)}
+		left := &state.Left{Node: name, Boot: n.Boot, Seen: t.c.state.Index, Kept: decide.KeptOn(d.Plan, t.c.state.InForce(), name)}
 		left.Recalls = len(left.Kept) > 0
 		if !t.propose(fmt.Sprintf("left %s %d", name, n.Boot), state.Command{Left: left}) {
 			continue
@@ -34,7 +35,7 @@ func (t *turn) finishLeaving(d *Decision, moved *search) {
 }
 
 // drained says whether the plan lets a node go.
-func drained(d *Decision, node string) bool {
+func drained(d *decide.Decision, node string) bool {
 	return slices.ContainsFunc(d.Ready, func(a policy.Action) bool {
 		return a.Kind == policy.NodeAction && a.Task == policy.TaskShutdown && a.Node == node
 	})
@@ -42,7 +43,7 @@ func drained(d *Decision, node string) bool {
 
 // hasProbes reports whether the plan still has probes for a node. An unprobed resource may be
 // running there.
-func hasProbes(d *Decision, node string) bool {
+func hasProbes(d *decide.Decision, node string) bool {
 	return slices.ContainsFunc(d.Plan.Actions, func(a policy.Action) bool {
 		return a.Kind == policy.ResourceAction && a.Task == policy.TaskMonitor && a.IntervalMS == 0 && a.Node == node
 	})
@@ -52,48 +53,31 @@ func hasProbes(d *Decision, node string) bool {
 // unmanaged resource blocks the stop of what runs there, or of what has to stop before it. As long as the plan
 // has anything to do on the node, or anywhere with what belongs to the blocked resources,
 // that may free them.
-func (t *turn) stuck(d *Decision, node string) bool {
+func (t *turn) stuck(d *decide.Decision, node string) bool {
 	if slices.ContainsFunc(d.Plan.Actions, func(a policy.Action) bool { return a.Kind != policy.PseudoAction && a.Node == node }) {
 		return false
 	}
 	s := t.c.state
 	waits := map[string]bool{}
 	for _, b := range d.Plan.Blocked {
-		if b.Node == node && !begins(b.Task) {
-			waits[t.c.related.of(s, b.Resource)] = true
+		if b.Node == node && !decide.Begins(b.Task) {
+			waits[t.c.related.Of(s, b.Resource)] = true
 		}
 	}
 	for _, p := range d.Plan.Current { // the engine lists no blocked stop of what is to run nowhere
 		if p.Node == node && p.Role != policy.RoleStopped && !p.Unmanaged {
-			waits[t.c.related.of(s, p.Resource)] = true
+			waits[t.c.related.Of(s, p.Resource)] = true
 		}
 	}
 	for _, a := range d.Ready {
-		if a.Kind == policy.ResourceAction && waits[t.c.related.of(s, a.Resource)] {
+		if a.Kind == policy.ResourceAction && waits[t.c.related.Of(s, a.Resource)] {
 			return false
 		}
 	}
 	for _, op := range s.Pending {
-		if waits[t.c.related.of(s, op.Action.Resource)] {
+		if waits[t.c.related.Of(s, op.Action.Resource)] {
 			return false
 		}
 	}
 	return len(waits) > 0
-}
-
-// Remaining are the resources that still run on a node that leaves, each with the reason
-// if it can not be stopped. Fence devices are none of them.
-func (d *Decision) Remaining(node string) []string {
-	var out []string
-	for _, k := range kept(d.Plan, d.Input.Config, node) {
-		text := k.Resource
-		for _, b := range d.Plan.Blocked {
-			if b.Resource == k.Resource && b.Node == node && len(b.Reasons) > 0 {
-				text += ", because " + b.Reasons[0].Text
-				break
-			}
-		}
-		out = append(out, text)
-	}
-	return out
 }

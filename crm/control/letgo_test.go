@@ -3,6 +3,7 @@ package control
 import (
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -16,13 +17,13 @@ func TestLetGo(t *testing.T) {
 		return []policy.Constraint{{Location: &policy.Location{ID: "l", Resource: "ip", Node: node, Score: "-INFINITY"}}}
 	}
 	told := func() string {
-		d, err := Decide(g.s, g.now, "n1", true)
+		d, err := decide.Decide(g.s, g.now, "n1", true)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, a := range d.Ready {
 			if a.Task == policy.TaskStart {
-				a.HistoryID = historyName(a)
+				a.HistoryID = decide.HistoryName(a)
 				tellLetGo(g.s, &a, g.now)
 				return a.Meta[state.LetGo]
 			}

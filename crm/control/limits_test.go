@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -42,7 +43,7 @@ func (w *world) spoken() string {
 
 func (w *world) blockedText() string {
 	w.t.Helper()
-	d, err := Decide(w.s, w.now, w.leader, true)
+	d, err := decide.Decide(w.s, w.now, w.leader, true)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -73,7 +74,7 @@ func TestAMistakeCostsOneMachine(t *testing.T) {
 			w.fail("the decision does not say %q:\n%s", want, text)
 		}
 	}
-	d, err := Decide(w.s, w.now.Add(48*time.Hour), w.leader, true)
+	d, err := decide.Decide(w.s, w.now.Add(48*time.Hour), w.leader, true)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -238,7 +239,7 @@ func TestNoMachineForWhatNeverRan(t *testing.T) {
 	w := three(t, 8, cluster())
 	for _, never := range []bool{true, false} {
 		s := withFailedStop(w.s, "d", "n1", never)
-		d, err := Decide(s, w.now, w.leader, true)
+		d, err := decide.Decide(s, w.now, w.leader, true)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -275,7 +276,7 @@ func TestTheEmptiestNodeIsFencedFirst(t *testing.T) {
 		s = withFailedStop(s, "e", node, false)
 	}
 	for _, dc := range []string{"n1", "n2", "n3"} {
-		d, err := Decide(s, w.now, dc, true)
+		d, err := decide.Decide(s, w.now, dc, true)
 		if err != nil {
 			t.Fatal(err)
 		}

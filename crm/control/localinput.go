@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -55,7 +56,7 @@ func (l *LocalStops) tellOfOthers(now time.Time) error {
 	if err != nil {
 		return err
 	}
-	tops, others := topsOf(l.state.InForce()), map[*policy.Resource][]policy.Placement{}
+	tops, others := decide.TopsOf(l.state.InForce()), map[*policy.Resource][]policy.Placement{}
 	for _, p := range whole.Current {
 		if top := tops[state.BaseName(p.Resource)]; p.Node != l.self && p.Node != "" && p.Role != policy.RoleStopped {
 			others[top] = append(others[top], p)

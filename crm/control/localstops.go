@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -159,7 +160,7 @@ func (l *LocalStops) local(a *policy.Action) bool {
 
 // keepOnly turns all actions into pseudo actions, except the given ones and their notifications.
 func (l *LocalStops) keepOnly(ends map[string]bool) {
-	tops := topsOf(l.state.InForce())
+	tops := decide.TopsOf(l.state.InForce())
 	type event struct {
 		clone *policy.Resource
 		task  string

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -47,7 +48,7 @@ func toReprobe(n *state.Node) iter.Seq[string] {
 // resource that a monitor finds stopped counts as failed; one that a probe finds stopped
 // does not.
 func awaitsReprobe(n *state.Node, a policy.Action) bool {
-	h := n.History[historyName(a)]
+	h := n.History[decide.HistoryName(a)]
 	return a.Task == policy.TaskMonitor && h != nil && h.Look && h.Last != nil
 }
 

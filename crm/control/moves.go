@@ -4,16 +4,23 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
+func touches(d *decide.Decision, parts map[string]bool) bool {
+	return slices.ContainsFunc(d.Plan.Actions, func(a policy.Action) bool {
+		return a.Kind == policy.ResourceAction && a.Task != policy.TaskMonitor && parts[state.BaseName(a.Resource)]
+	})
+}
+
 // endMoves ends moves that have arrived or run out. One of a promoted role goes on as a hold for as long
 // as the role would return without it: some agents leave the best score with the former primary.
 //
 // Invariant: a hold, and the move of a restart, end when the instance fails. The agents then say who has the best data.
-func (t *turn) endMoves(d *Decision) {
+func (t *turn) endMoves(d *decide.Decision) {
 	s := t.c.state
 	for _, name := range mapkeys.Sorted(s.Settings.Moves) {
 		m := s.Settings.Moves[name]
@@ -31,7 +38,7 @@ func (t *turn) endMoves(d *Decision) {
 		case !arrived(d, s, m):
 			continue
 		default:
-			end.Holds = slices.Contains(promotedOn(d.Plan.Placement, parts), m.Node) && losesRoleWithout(d, m, parts)
+			end.Holds = slices.Contains(decide.PromotedOn(d.Plan.Placement, parts), m.Node) && losesRoleWithout(d, m, parts)
 		}
 		if !m.Holds || !end.Holds {
 			t.propose(fmt.Sprintf("move-end %s %d", name, m.At), state.Command{EndMove: end})
@@ -40,20 +47,20 @@ func (t *turn) endMoves(d *Decision) {
 }
 
 // losesRoleWithout says whether another node would get the promoted role that a move has brought to its own.
-func losesRoleWithout(d *Decision, m state.Move, parts map[string]bool) bool {
+func losesRoleWithout(d *decide.Decision, m state.Move, parts map[string]bool) bool {
 	in, config := d.Input, *d.Input.Config
 	config.Constraints = slices.DeleteFunc(slices.Clone(config.Constraints), func(c policy.Constraint) bool {
 		return c.Location != nil && c.Location.ID == "move-"+m.Resource
 	})
 	in.Config = &config
 	plan, err := policy.Decide(in)
-	return err == nil && !slices.Contains(promotedOn(plan.Placement, parts), m.Node)
+	return err == nil && !slices.Contains(decide.PromotedOn(plan.Placement, parts), m.Node)
 }
 
 // arrived says whether a moved resource is where it was moved to, or can not go
 // there at all; either way the move is over. Of a clone one instance moves, and of one that
 // has a promoted instance that one.
-func arrived(d *Decision, s *state.State, m state.Move) bool {
+func arrived(d *decide.Decision, s *state.State, m state.Move) bool {
 	if n := s.Nodes[m.Node]; n != nil && n.Phase != state.PhaseMember {
 		return true // what has recovered elsewhere is not stopped again when that node returns
 	}
@@ -61,21 +68,21 @@ func arrived(d *Decision, s *state.State, m state.Move) bool {
 		return true // nor when it comes online
 	}
 	parts := state.Descendants(state.FindResource(s.Config.Policy, m.Resource))
-	now := instances(d.Plan.Current, parts)
+	now := decide.Instances(d.Plan.Current, parts)
 	there := slices.ContainsFunc(now, func(p policy.Placement) bool { return p.Node == m.Node })
 	elsewhere := slices.ContainsFunc(now, func(p policy.Placement) bool { return p.Node != m.Node && state.BaseName(p.Resource) == p.Resource })
 	if there && !elsewhere {
 		// What depends on it has no stickiness until it runs again, and could draw it back.
-		return !touches(d, Related(s, m.Resource))
+		return !touches(d, decide.Related(s, m.Resource))
 	}
 	if (m.Returns || m.Holds) && !there && slices.ContainsFunc(now, func(p policy.Placement) bool { return p.Role == policy.RolePromoted }) {
 		return true // the restart has ended in a failover, and the role is not taken away again
 	}
-	planned := slices.ContainsFunc(instances(d.Plan.Placement, parts), func(p policy.Placement) bool { return p.Node == m.Node })
+	planned := slices.ContainsFunc(decide.Instances(d.Plan.Placement, parts), func(p policy.Placement) bool { return p.Node == m.Node })
 	if planned || touches(d, parts) || s.Index == 0 {
 		return false
 	}
-	related := Related(s, m.Resource)
+	related := decide.Related(s, m.Resource)
 	for _, op := range s.Pending { // its result may let the resource go there after all, unless that has failed there
 		if related[state.BaseName(op.Action.Resource)] || !failedOn(s.Nodes[m.Node], parts) {
 			return false

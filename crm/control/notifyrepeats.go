@@ -4,6 +4,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -54,7 +55,7 @@ func (t *turn) repeating(a policy.Action) bool {
 // not stuck, and the count begins anew: several switchovers in a row must not wait.
 func (t *turn) told(op state.Operation) {
 	name := state.BaseName(op.Action.Resource)
-	if begins(op.Action.Task) || ends(op.Action.Task) {
+	if decide.Begins(op.Action.Task) || decide.Ends(op.Action.Task) {
 		maps.DeleteFunc(t.c.notifyRepeats, func(_ string, e notifyRepeat) bool { return e.resource == name })
 	}
 	if op.Action.Task != policy.TaskNotify {

@@ -7,12 +7,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // order begins every ready operation that is not in flight.
-func (t *turn) order(d *Decision, moved *search) {
+func (t *turn) order(d *decide.Decision, moved *search) {
 	s := t.c.state
 	if t.c.ordering != nil {
 		return
@@ -23,7 +24,7 @@ func (t *turn) order(d *Decision, moved *search) {
 	room := t.room()
 	var batch []state.Operation
 	for _, a := range slices.Concat(moved.probes, d.Ready) {
-		set := t.c.related.of(s, a.Resource)
+		set := t.c.related.Of(s, a.Resource)
 		if a.Kind != policy.ResourceAction || moved.holds(a, set) {
 			continue
 		}
@@ -36,7 +37,7 @@ func (t *turn) order(d *Decision, moved *search) {
 		if n == nil || n.Phase != state.PhaseMember || flight.conflicts(a) || demoted(n, a) || awaitsReprobe(n, a) || !room.has(a) || t.pausing(d, a) || t.repeating(a) {
 			continue
 		}
-		if begins(a.Task) && unsettled(a.Resource) {
+		if decide.Begins(a.Task) && unsettled(a.Resource) {
 			continue // something that it may depend on is in the middle of a change that is no longer wanted
 		}
 		if (a.Task == policy.TaskStart || a.Task == policy.TaskStop) && behind[deed{a.Task, a.Resource}] || awaitsServers(s, d, a) {
@@ -73,7 +74,7 @@ func (t *turn) order(d *Decision, moved *search) {
 
 func (t *turn) operation(a policy.Action) state.Operation {
 	timeout := time.Duration(a.TimeoutMS+a.StartDelayMS) * time.Millisecond
-	a.HistoryID = historyName(a)
+	a.HistoryID = decide.HistoryName(a)
 	class, provider, typ := a.Class, a.Provider, a.Type
 	tellLetGo(t.c.state, &a, t.now)
 	t.c.releases.tell(t.c.state, &a, t.now)
@@ -93,7 +94,7 @@ func ordered(op *state.Operation) policy.Action {
 
 // tidy carries out what changes the history only.
 func (t *turn) tidy(a policy.Action) {
-	name := historyName(a)
+	name := decide.HistoryName(a)
 	if t.propose(fmt.Sprintf("%s %s %s", a.Task, name, a.Node), state.Command{Cleanup: &state.Cleanup{
 		Resource: name, Node: a.Node, Forget: a.Task == policy.TaskLRMDelete,
 	}}) {
@@ -105,7 +106,7 @@ func (t *turn) tidy(a policy.Action) {
 // clone as one primitive on many nodes, and demotes it on all of them while it is promoted
 // on one. Without this check the first node would be asked for ever.
 func demoted(n *state.Node, a policy.Action) bool {
-	h := n.History[historyName(a)]
+	h := n.History[decide.HistoryName(a)]
 	if a.Task != policy.TaskDemote || h == nil {
 		return false
 	}
@@ -118,11 +119,6 @@ func demoted(n *state.Node, a policy.Action) bool {
 		}
 	}
 	return true
-}
-
-// begins says whether a task makes something run.
-func begins(task string) bool {
-	return task == policy.TaskStart || task == policy.TaskPromote || task == policy.TaskMigrateTo || task == policy.TaskMigrateFrom
 }
 
 // inFlightSet is what is in flight, in the two ways in which a new order can collide
@@ -141,22 +137,15 @@ func (t *turn) inFlight() inFlightSet {
 	return f
 }
 
-func historyName(a policy.Action) string {
-	if a.HistoryID != "" {
-		return a.HistoryID
-	}
-	return a.Resource
-}
-
 func (f inFlightSet) add(a policy.Action) {
-	f.here[a.Node+" "+historyName(a)] = true
+	f.here[a.Node+" "+decide.HistoryName(a)] = true
 	if changesOnOneNode(a.Task) || migrates(a.Task) {
 		f.changing[a.Resource] = append(f.changing[a.Resource], a.Node)
 	}
 }
 
 func (f inFlightSet) conflicts(a policy.Action) bool {
-	if f.here[a.Node+" "+historyName(a)] {
+	if f.here[a.Node+" "+decide.HistoryName(a)] {
 		return true
 	}
 	return changesOnOneNode(a.Task) && slices.ContainsFunc(f.changing[a.Resource], func(node string) bool { return node != a.Node })
@@ -175,32 +164,32 @@ func changesOnOneNode(task string) bool {
 // unsettled returns a test of whether a resource must not be started or promoted, because what it rests on
 // is uncertain. That is so if it depends on one with an operation in flight which the current decision does
 // not want, or is related to one that is marked for a new probe or runs on an unconfirmed member.
-func (t *turn) unsettled(d *Decision) func(instance string) bool {
+func (t *turn) unsettled(d *decide.Decision) func(instance string) bool {
 	wanted := map[string]bool{}
 	for _, a := range d.Plan.Actions {
 		wanted[a.ID] = true
 	}
-	out, behind, ties := map[string]bool{}, map[string]bool{}, t.c.related.dependence(t.c.state)
+	out, behind, ties := map[string]bool{}, map[string]bool{}, t.c.related.Dependence(t.c.state)
 	for _, op := range t.c.state.Pending {
 		if !wanted[op.Key] && changesOnOneNode(op.Action.Task) {
-			ties.mark(behind, op.Action.Resource)
+			ties.Mark(behind, op.Action.Resource)
 		}
 	}
 	for _, n := range t.c.state.Nodes {
 		for name := range toReprobe(n) {
-			out[t.c.related.of(t.c.state, name)] = true
+			out[t.c.related.Of(t.c.state, name)] = true
 		}
 		if !t.unconfirmed(n) {
 			continue
 		}
 		for name, h := range n.History {
 			if h.Class != "stonith" && n.MayRun(name) {
-				out[t.c.related.of(t.c.state, name)] = true
+				out[t.c.related.Of(t.c.state, name)] = true
 			}
 		}
 	}
 	return func(instance string) bool {
-		return behind[ties.top(instance)] || out[t.c.related.of(t.c.state, instance)]
+		return behind[ties.Top(instance)] || out[t.c.related.Of(t.c.state, instance)]
 	}
 }
 

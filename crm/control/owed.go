@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -18,7 +19,7 @@ const owedPrefix = "owed "
 // owes returns the post-notifications still due for the sets that abandon a course: those
 // about operations that are done or in flight.
 func (c *Controller) owes(co *course, givenUp func(set string) bool) []policy.Action {
-	flying := inFlightKeys(c.state)
+	flying := decide.InFlightKeys(c.state)
 	var index map[string]int // made when there is something to tell
 	var out []policy.Action
 	for _, a := range co.plan.Actions {
@@ -80,15 +81,15 @@ func (c *Controller) canBeTold(a policy.Action) bool {
 		return false
 	}
 	for _, op := range c.state.Pending {
-		if op.Node == a.Node && op.Action.HistoryID == historyName(a) && op.Action.Task == policy.TaskStart {
+		if op.Node == a.Node && op.Action.HistoryID == decide.HistoryName(a) && op.Action.Task == policy.TaskStart {
 			return true
 		}
 	}
-	h := n.History[historyName(a)]
+	h := n.History[decide.HistoryName(a)]
 	if h == nil {
 		return false
 	}
-	last, _ := h.LastRecord(historyName(a))
+	last, _ := h.LastRecord(decide.HistoryName(a))
 	return last.Operation != policy.TaskStop || last.Status != policy.OpDone || last.RC != 0
 }
 

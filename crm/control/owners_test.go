@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -92,7 +93,7 @@ func TestMoveWaitsForNobody(t *testing.T) {
 		next.Constraints = append(next.Constraints, policy.Constraint{Location: &policy.Location{ID: "l" + name, Resource: name, Node: "n1", Score: "-INFINITY"}})
 	}
 	g.set(&next)
-	d, err := Decide(g.s, g.now, "n1", true)
+	d, err := decide.Decide(g.s, g.now, "n1", true)
 	if err != nil {
 		t.Fatal(err)
 	}

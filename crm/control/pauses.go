@@ -2,10 +2,10 @@ package control
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -94,44 +94,27 @@ func (p pauses) observe(now time.Time, was, is *state.State) {
 	}
 }
 
-// Pause says that something is not started again yet, because it has failed too often
-// in a row.
-type Pause struct {
-	Resource string // its name in the history
-	Node     string
-	Failures int // in a row
-	Until    time.Time
-}
-
 // Pauses are those in force, as this node has seen the failures; every node has seen
 // them, whether it leads or not.
-func (c *Controller) Pauses(now time.Time) []Pause {
-	var list []Pause
+func (c *Controller) Pauses(now time.Time) []decide.Pause {
+	var list []decide.Pause
 	for _, key := range mapkeys.Sorted(c.pauses) {
 		if one := c.pauses[key]; now.Before(one.at.Add(one.pause())) {
 			node, name, _ := strings.Cut(key, " ")
-			list = append(list, Pause{Resource: name, Node: node, Failures: one.row, Until: one.at.Add(one.pause())})
+			list = append(list, decide.Pause{Resource: name, Node: node, Failures: one.row, Until: one.at.Add(one.pause())})
 		}
 	}
 	return list
 }
 
-// CrashLoop says that something has failed soon after each of its last starts on a node.
-type CrashLoop struct {
-	Resource string // its name in the history
-	Node     string
-	Since    time.Time
-	Until    time.Time // it is over then, unless there is another failure
-}
-
 // CrashLoops are those that go on, as this node has seen the failures.
-func (c *Controller) CrashLoops(now time.Time) []CrashLoop {
-	var list []CrashLoop
+func (c *Controller) CrashLoops(now time.Time) []decide.CrashLoop {
+	var list []decide.CrashLoop
 	for _, key := range mapkeys.Sorted(c.pauses) {
 		one := c.pauses[key]
 		if until := one.loopsUntil(); now.Before(until) {
 			node, name, _ := strings.Cut(key, " ")
-			list = append(list, CrashLoop{Resource: name, Node: node, Since: one.since, Until: until})
+			list = append(list, decide.CrashLoop{Resource: name, Node: node, Since: one.since, Until: until})
 		}
 	}
 	return list
@@ -139,14 +122,14 @@ func (c *Controller) CrashLoops(now time.Time) []CrashLoop {
 
 // pausing says whether a start has to wait because the resource has died too often there just
 // now, and has the controller look again when that is over.
-func (t *turn) pausing(d *Decision, a policy.Action) bool {
-	c := t.c.pauses[a.Node+" "+historyName(a)]
+func (t *turn) pausing(d *decide.Decision, a policy.Action) bool {
+	c := t.c.pauses[a.Node+" "+decide.HistoryName(a)]
 	until := c.at.Add(c.pause())
 	if a.Task != policy.TaskStart || !t.now.Before(until) {
 		return false
 	}
-	loops := func(node string) bool { return !t.c.pauses[node+" "+historyName(a)].loopsUntil().Before(t.now) }
-	if c.pause() > shortPause && holdsUpOthers(d, a, loops) {
+	loops := func(node string) bool { return !t.c.pauses[node+" "+decide.HistoryName(a)].loopsUntil().Before(t.now) }
+	if c.pause() > shortPause && decide.HoldsUpOthers(d, a, loops) {
 		until = c.at.Add(shortPause)
 		if t.now.Before(until) {
 			t.wake(until)
@@ -154,43 +137,9 @@ func (t *turn) pausing(d *Decision, a policy.Action) bool {
 		return t.now.Before(until)
 	}
 	t.wake(until)
-	if said := fmt.Sprint(a.Node, " ", historyName(a), " ", c.row); c.pause() > shortPause && t.c.paused != said {
+	if said := fmt.Sprint(a.Node, " ", decide.HistoryName(a), " ", c.row); c.pause() > shortPause && t.c.paused != said {
 		t.c.paused = said
 		t.note("start of %s on %s waits for %v: it has failed %d times in a row", a.Resource, a.Node, c.pause(), c.row)
 	}
 	return true
-}
-
-// CutsShort says whether the controller does not wait for the end of a pause; see holdsUpOthers.
-func (d *Decision) CutsShort(p Pause) bool {
-	loops := func(node string) bool {
-		return slices.ContainsFunc(d.CrashLoops, func(l CrashLoop) bool { return l.Resource == p.Resource && l.Node == node })
-	}
-	return slices.ContainsFunc(d.Plan.Actions, func(a policy.Action) bool {
-		return a.Task == policy.TaskStart && a.Node == p.Node && historyName(a) == p.Resource && holdsUpOthers(d, a, loops)
-	})
-}
-
-// holdsUpOthers says whether a start is that of a clone's instance, and something on another node waits
-// for it although another instance is well. A promotion, and what follows the clone, wait for all its
-// starts, so a long pause of one broken replica would delay a failover. loops says whether the instance on
-// a node is in a crash loop.
-func holdsUpOthers(d *Decision, start policy.Action, loops func(node string) bool) bool {
-	name := state.BaseName(start.Resource)
-	well := slices.ContainsFunc(d.Plan.Current, func(p policy.Placement) bool {
-		return state.BaseName(p.Resource) == name && p.Node != start.Node && p.Role != policy.RoleStopped && !p.Failed && !loops(p.Node)
-	})
-	if !well {
-		return false
-	}
-	waits := map[string]bool{start.ID: true}
-	for _, a := range d.Plan.Actions { // predecessors come first
-		if slices.ContainsFunc(a.After, func(id string) bool { return waits[id] }) {
-			if a.Kind == policy.ResourceAction && begins(a.Task) && a.Node != start.Node {
-				return true
-			}
-			waits[a.ID] = true
-		}
-	}
-	return false
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -81,7 +82,7 @@ func TestPausesAreKnown(t *testing.T) {
 	c.pauses["n2 db:0"] = crashes{row: shortPauses + 3, at: now}
 	c.pauses["n2 first"] = crashes{row: shortPauses + 1, at: now}
 	c.pauses["n3 for-days"] = crashes{row: 100_000, at: now}
-	want := []Pause{
+	want := []decide.Pause{
 		{Resource: "db:0", Node: "n2", Failures: shortPauses + 3, Until: now.Add(8 * time.Second)},
 		{Resource: "first", Node: "n2", Failures: shortPauses + 1, Until: now.Add(2 * time.Second)},
 		{Resource: "for-days", Node: "n3", Failures: 100_000, Until: now.Add(time.Minute)},

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
@@ -16,7 +17,7 @@ const powerOnLimit = 10
 // assignPowerOn hands the second half of a reboot to the next executor when the last one
 // is gone or has failed. One that is heard booting needs no further help: its join
 // ends the matter.
-func (t *turn) assignPowerOn(d *Decision) {
+func (t *turn) assignPowerOn(d *decide.Decision) {
 	for _, target := range mapkeys.Sorted(t.c.state.Waking) {
 		w := t.c.state.Waking[target]
 		if m := t.c.members[target]; m.Boot > w.Boot && !m.Lost || w.Attempt >= powerOnLimit {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -13,7 +14,7 @@ import (
 // endQuarantines takes a node out of the standby that the cluster imposed for repeated
 // fencing, if a resource that runs nowhere, or is promoted nowhere, could run there. An unreliable
 // node is better than none. (If no other node is left at all, package state ends the quarantine.)
-func (t *turn) endQuarantines(d *Decision) {
+func (t *turn) endQuarantines(d *decide.Decision) {
 	s := t.c.state
 	quarantined := map[string]bool{}
 	for name, set := range s.Settings.Nodes {
@@ -42,7 +43,7 @@ func (t *turn) endQuarantines(d *Decision) {
 		set.Standby = false
 		trial.Settings.Nodes[name] = set
 	}
-	with, err := Decide(&trial, t.now, t.c.cfg.Self, true)
+	with, err := decide.Decide(&trial, t.now, t.c.cfg.Self, true)
 	if err != nil {
 		return
 	}
@@ -75,7 +76,7 @@ func (t *turn) endQuarantines(d *Decision) {
 const promotionTime = 30 * time.Second
 
 // unplacedIn returns the primitives that will run nowhere. A fence device needs no node to do its work.
-func unplacedIn(d *Decision) map[string]bool {
+func unplacedIn(d *decide.Decision) map[string]bool {
 	unplaced := map[string]bool{}
 	for _, p := range d.Plan.Placement {
 		if r := state.FindResource(d.Input.Config, state.BaseName(p.Resource)); r == nil || r.Class != "stonith" {
@@ -92,8 +93,8 @@ func unplacedIn(d *Decision) map[string]bool {
 
 // withoutPrimary returns the primitives that will run, and should be promoted somewhere but are not.
 // Whether a node has the data for that, its agent says only when it runs there.
-func withoutPrimary(d *Decision) map[string]bool {
-	unled, tops := map[string]bool{}, topsOf(d.Input.Config)
+func withoutPrimary(d *decide.Decision) map[string]bool {
+	unled, tops := map[string]bool{}, decide.TopsOf(d.Input.Config)
 	for _, p := range d.Plan.Placement {
 		if name := state.BaseName(p.Resource); p.Role == policy.RoleUnpromoted && !p.Unmanaged && !keptUnpromoted(tops[name]) {
 			unled[name] = true

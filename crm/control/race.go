@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -68,7 +69,7 @@ func importance(s *state.State, now time.Time, name, other string) (delay int64,
 	pair := policy.Pair{Name: "priority-fencing-delay", Value: strconv.Itoa(int(headStart / time.Second))}
 	c.Options = append([]policy.NVSet{{ID: "race", Score: "INFINITY", Pairs: []policy.Pair{pair}}}, c.Options...)
 	trial.Config.Policy = &c
-	d, err := Decide(&trial, now, other, true)
+	d, err := decide.Decide(&trial, now, other, true)
 	if err != nil {
 		return 0, 0
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -40,13 +41,13 @@ func TestReleased(t *testing.T) {
 		g.settle(first)
 		g.set(on("n2"))
 		next := func(task string) policy.Action {
-			d, err := Decide(g.s, g.now, "n1", true)
+			d, err := decide.Decide(g.s, g.now, "n1", true)
 			if err != nil {
 				t.Fatal(err)
 			}
 			for _, a := range d.Plan.Actions {
 				if a.Task == task && a.Resource == "ip" {
-					a.HistoryID = historyName(a)
+					a.HistoryID = decide.HistoryName(a)
 					return a
 				}
 			}

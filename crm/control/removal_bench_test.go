@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -58,7 +59,7 @@ func BenchmarkRemoval(b *testing.B) {
 		})
 		b.Run(fmt.Sprintf("decision/%d", count), func(b *testing.B) {
 			for b.Loop() {
-				if _, err := Decide(now(), time.Unix(1e9, 0), "n0", true); err != nil {
+				if _, err := decide.Decide(now(), time.Unix(1e9, 0), "n0", true); err != nil {
 					b.Fatal(err)
 				}
 			}

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -219,7 +220,7 @@ func TestRemovedStopInOrder(t *testing.T) {
 		}
 		g.settle(pick)
 		if len(g.s.Removed) > 0 {
-			d, _ := Decide(g.s, g.now, "n1", true)
+			d, _ := decide.Decide(g.s, g.now, "n1", true)
 			t.Fatalf("%s\nleft: %+v\n%s", d.Plan, g.s.Removed, strings.Join(g.trace, "\n"))
 		}
 		g.mustRun(f.last)

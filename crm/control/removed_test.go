@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -76,7 +77,7 @@ func (g *ground) settle(pick func(n int) int) {
 func (g *ground) steps(pick func(n int) int, limit int) bool {
 	g.t.Helper()
 	for range limit {
-		d, err := Decide(g.s, g.now, "n1", true)
+		d, err := decide.Decide(g.s, g.now, "n1", true)
 		if err != nil {
 			g.t.Fatalf("%v", err)
 		}
@@ -99,7 +100,7 @@ func (g *ground) steps(pick func(n int) int, limit int) bool {
 
 func (g *ground) carryOut(a policy.Action) {
 	g.t.Helper()
-	a.HistoryID = historyName(a)
+	a.HistoryID = decide.HistoryName(a)
 	g.trace = append(g.trace, fmt.Sprintf("%s %s (%s) on %s: %s", a.Task, a.Resource, a.Type, a.Node, reasons(a.Reasons)))
 	here, rc := g.runs[a.Node], int64(0)
 	switch a.Task {
@@ -245,7 +246,7 @@ func TestARemovalMovesNothing(t *testing.T) {
 		}
 		g.trace = nil
 		g.set(configOf([]policy.Constraint{prefers("g", "n1")}, c.next...))
-		plans, err := Foresee(g.s, g.now, "n1", true)
+		plans, err := decide.Foresee(g.s, g.now, "n1", true)
 		if err != nil || plans[len(plans)-1].Plan.Placement[0].Node != "n2" {
 			t.Errorf("%s: planned %+v, %v", what, plans[len(plans)-1].Plan.Placement, err)
 		}
@@ -298,7 +299,7 @@ func TestBalancingIsSaid(t *testing.T) {
 		g.set(c("a", "b"))
 		balances := false
 		for range 20 {
-			d, err := Decide(g.s, g.now, "n1", true)
+			d, err := decide.Decide(g.s, g.now, "n1", true)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -362,11 +363,11 @@ func TestThePreviewOfARemovalDuringAStart(t *testing.T) {
 	set := &state.SetConfig{Base: w.s.Config.Version, Policy: cluster()}
 	set.Part(w.s)
 	w.apply(state.Command{SetConfig: set})
-	steps, err := Foresee(w.s, w.now, w.leader, true)
+	steps, err := decide.Foresee(w.s, w.now, w.leader, true)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if running := instances(steps[len(steps)-1].Plan.Placement, map[string]bool{"first": true, "a": true, "b": true}); len(running) != 2 {
+	if running := decide.Instances(steps[len(steps)-1].Plan.Placement, map[string]bool{"first": true, "a": true, "b": true}); len(running) != 2 {
 		t.Errorf("after %d decisions these run: %+v", len(steps), running)
 	}
 }

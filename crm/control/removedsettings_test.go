@@ -3,6 +3,7 @@ package control
 import (
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -30,7 +31,7 @@ func TestWhatIsRemovedKeepsItsTimeoutAndParameters(t *testing.T) {
 			g.set(configOf(nil))
 			stops := 0
 			for over := false; !over; over = g.steps(first, 1) {
-				d, err := Decide(g.s, g.now, "n1", true)
+				d, err := decide.Decide(g.s, g.now, "n1", true)
 				if err != nil {
 					t.Fatal(err)
 				}

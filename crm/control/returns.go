@@ -3,6 +3,7 @@ package control
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -12,7 +13,7 @@ import (
 //
 // Invariant: the role of a failed instance is not kept for it. Its agents say who has the best data.
 func markReturns(s *state.State, plan *policy.Plan, ops []state.Operation) {
-	if !slices.ContainsFunc(ops, func(op state.Operation) bool { return again[op.Action.Task] != "" }) {
+	if !slices.ContainsFunc(ops, func(op state.Operation) bool { return decide.Undoes[op.Action.Task] != "" }) {
 		return
 	}
 	type step struct{ task, primitive, node string }
@@ -25,7 +26,7 @@ func markReturns(s *state.State, plan *policy.Plan, ops []state.Operation) {
 	for _, b := range plan.Blocked { // a start that has its node only waits for something
 		wanted[step{b.Task, state.BaseName(b.Resource), b.Node}] = true
 	}
-	tops := topsOf(s.InForce())
+	tops := decide.TopsOf(s.InForce())
 	for _, p := range plan.Current {
 		if top := tops[state.BaseName(p.Resource)]; top != nil && p.Failed && p.Role == policy.RolePromoted {
 			failed[top.ID] = true

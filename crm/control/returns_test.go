@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -56,7 +57,7 @@ func TestWhatStopsForARestartComesBack(t *testing.T) {
 		}
 		before := len(w.calls("stop"))
 		w.changeParameter()
-		d, err := Decide(w.s, w.now, w.leader, true)
+		d, err := decide.Decide(w.s, w.now, w.leader, true)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -3,12 +3,13 @@ package control
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // awaitsServers says whether an action waits so that a virtual server is not left without servers.
-func awaitsServers(s *state.State, d *Decision, a policy.Action) bool {
+func awaitsServers(s *state.State, d *decide.Decision, a policy.Action) bool {
 	return awaitsProbes(s, d, a) || len(s.Directed) > 0 && awaitsHandover(s, d, a)
 }
 
@@ -16,12 +17,12 @@ func awaitsServers(s *state.State, d *Decision, a policy.Action) bool {
 // find servers that answer clients already, and a virtual server without a server refuses them.
 //
 // Invariant: once an instance is known to run, no probe holds up a change of director.
-func awaitsProbes(s *state.State, d *Decision, a policy.Action) bool {
+func awaitsProbes(s *state.State, d *decide.Decision, a policy.Action) bool {
 	if a.Task != policy.TaskStart || a.Type != state.VirtualServerType || a.Params["servers"] == "" {
 		return false
 	}
 	parts := state.Descendants(state.FindResource(s.Config.Policy, a.Params["servers"]))
-	if len(instances(d.Plan.Current, parts)) > 0 {
+	if len(decide.Instances(d.Plan.Current, parts)) > 0 {
 		return false
 	}
 	probes := func(x policy.Action) bool {
@@ -43,7 +44,7 @@ func awaitsProbes(s *state.State, d *Decision, a policy.Action) bool {
 
 // awaitsHandover says whether a reload waits for the first instance of its new clone, or the stop of a
 // former clone for that reload.
-func awaitsHandover(s *state.State, d *Decision, a policy.Action) bool {
+func awaitsHandover(s *state.State, d *decide.Decision, a policy.Action) bool {
 	if a.Task != policy.TaskStop {
 		return awaitsClone(s, d, a)
 	}
@@ -64,7 +65,7 @@ func formerClone(s *state.State, a policy.Action) (clone string, changes bool) {
 	if a.Task != policy.TaskReload || a.Type != state.VirtualServerType || s.Nodes[a.Node] == nil {
 		return "", false
 	}
-	h := s.Nodes[a.Node].History[historyName(a)]
+	h := s.Nodes[a.Node].History[decide.HistoryName(a)]
 	if h == nil || h.Last == nil {
 		return "", false
 	}
@@ -81,7 +82,7 @@ func partsOf(s *state.State, name string) map[string]bool {
 }
 
 // awaitsClone says whether an action is a reload to a clone that runs nowhere, and is about to start.
-func awaitsClone(s *state.State, d *Decision, a policy.Action) bool {
+func awaitsClone(s *state.State, d *decide.Decision, a policy.Action) bool {
 	if _, changes := formerClone(s, a); !changes {
 		return false
 	}

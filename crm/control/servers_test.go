@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -46,14 +47,14 @@ func TestServersAreHandedOverWithoutAGap(t *testing.T) {
 			{ID: "reload", Task: policy.TaskReload, Resource: "front", Node: "n1", Type: state.VirtualServerType, Params: map[string]string{"servers": c.to}},
 			{ID: "other", Task: c.task, Resource: "back:0", Node: "n1", After: c.after},
 		}
-		d := &Decision{Plan: &policy.Plan{Actions: both}, Ready: both}
+		d := &decide.Decision{Plan: &policy.Plan{Actions: both}, Ready: both}
 		if got := [2]bool{awaitsServers(s, d, both[0]), awaitsServers(s, d, both[1])}; got != c.want {
 			t.Errorf("%s: %v", name, got)
 		}
 		logged := both[0]
 		logged.Type = "" // as an action comes out of the log
 		s.Pending = map[string]*state.Operation{"1.0": {Action: logged, Type: state.VirtualServerType}}
-		if got := awaitsServers(s, &Decision{Plan: &policy.Plan{Actions: both[1:]}, Ready: both[1:]}, both[1]); got != c.want[1] {
+		if got := awaitsServers(s, &decide.Decision{Plan: &policy.Plan{Actions: both[1:]}, Ready: both[1:]}, both[1]); got != c.want[1] {
 			t.Errorf("%s, while the reload runs: %v", name, got)
 		}
 		s.Pending = nil

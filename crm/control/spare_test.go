@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -98,11 +99,11 @@ func TestWhatHasToStopDoesSo(t *testing.T) {
 func TestServicesRestartAfterTheDeviceThatDoes(t *testing.T) {
 	w := three(t, 3, cluster())
 	w.change("new", "fence", "d")
-	d, err := Decide(w.s, w.now, w.leader, true)
+	d, err := decide.Decide(w.s, w.now, w.leader, true)
 	if err != nil || len(d.Gated) > 0 {
 		t.Fatal(err, d.Gated)
 	}
-	if device, stop, start := d.place("fence_start_0"), d.place("d_stop_0"), d.place("d_start_0"); device < 0 || stop < device || start < stop {
+	if device, stop, start := place(d, "fence_start_0"), place(d, "d_stop_0"), place(d, "d_start_0"); device < 0 || stop < device || start < stop {
 		t.Errorf("the device starts at %d, d stops at %d and starts at %d", device, stop, start)
 	}
 }

@@ -89,7 +89,7 @@ func (c *Controller) surprises(old *progress, over []ended) map[string]bool {
 				continue
 			}
 			if !sameHistory(before, after, name) && (!explained[node+" "+name] || failedSince(after, name, was.Index)) {
-				out[c.together.of(c.state, name)] = true
+				out[c.together.Of(c.state, name)] = true
 			}
 		}
 	}
@@ -166,7 +166,7 @@ func (p *progress) endFencings(is *state.State) {
 func (c *Controller) scoreOf(attr string) string {
 	for _, prefix := range []string{"master-", "promotion-"} {
 		if rsc, ok := strings.CutPrefix(attr, prefix); ok && state.FindResource(c.state.InForce(), state.BaseName(rsc)) != nil {
-			return c.together.of(c.state, rsc)
+			return c.together.Of(c.state, rsc)
 		}
 	}
 	return ""

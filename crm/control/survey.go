@@ -1,9 +1,9 @@
 package control
 
 import (
-	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -55,18 +55,9 @@ func probesFor(s *state.State, now time.Time, dc string, wanted func(resource, n
 		return nil, err
 	}
 	for _, a := range plan.Actions {
-		if isProbe(a) && a.Class != "stonith" && wanted(historyName(a), a.Node) {
+		if decide.IsProbe(a) && a.Class != "stonith" && wanted(decide.HistoryName(a), a.Node) {
 			out = append(out, a)
 		}
 	}
 	return out, nil
-}
-
-// LeavesAlone says whether the cluster takes no action on a resource on a node: the node,
-// the resource or everything is in maintenance, or the resource is not managed.
-func (d *Decision) LeavesAlone(resource, node string) bool {
-	return slices.ContainsFunc(d.Plan.Nodes, func(n policy.NodeView) bool { return n.Name == node && n.Maintenance }) ||
-		slices.ContainsFunc(d.Plan.Current, func(p policy.Placement) bool {
-			return p.Unmanaged && p.Node == node && state.BaseName(p.Resource) == state.BaseName(resource)
-		})
 }

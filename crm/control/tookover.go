@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -33,7 +34,7 @@ func (c *Controller) takenOver(was, is *state.State) *state.Node {
 // owedForTakeover returns those notifications, in their order, once.
 //
 // Invariant: they tell only of the fenced node, and only while it is off.
-func (c *Controller) owedForTakeover(d *Decision) []policy.Action {
+func (c *Controller) owedForTakeover(d *decide.Decision) []policy.Action {
 	if c.tookOver == nil {
 		return nil
 	}
@@ -54,7 +55,7 @@ func (c *Controller) owedForTakeover(d *Decision) []policy.Action {
 	earlier := map[string][]string{} // by set
 	for _, a := range plan.Actions { // predecessors come first
 		_, task, _ := strings.Cut(a.Detail, "-")
-		if a.Kind != policy.ResourceAction || a.Task != policy.TaskNotify || again[task] == "" ||
+		if a.Kind != policy.ResourceAction || a.Task != policy.TaskNotify || decide.Undoes[task] == "" ||
 			strings.TrimSpace(a.Meta["notify_"+task+"_uname"]) != lost.Name || !c.canBeTold(a) {
 			continue
 		}

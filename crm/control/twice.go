@@ -3,6 +3,7 @@ package control
 import (
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -10,7 +11,7 @@ import (
 // keepStopped sets target-role = Stopped on a resource that was active on several nodes
 // with multiple-active = stop_only. Once it has stopped, later decisions could not tell why
 // and would start it. An operator starts it after checking the data.
-func (t *turn) keepStopped(d *Decision) {
+func (t *turn) keepStopped(d *decide.Decision) {
 	for _, name := range d.Plan.KeepStopped {
 		if t.c.state.Settings.Resources[name].TargetRole != "" || t.moving(name) {
 			continue

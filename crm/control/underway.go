@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -18,9 +19,9 @@ import (
 type resourceTask struct{ resource, task string }
 
 // holdFollowers takes those starts and promotions out of d.Ready.
-func holdFollowers(d *Decision, s *state.State) {
+func holdFollowers(d *decide.Decision, s *state.State) {
 	c := d.Input.Config
-	if !slices.ContainsFunc(d.Ready, func(a policy.Action) bool { return begins(a.Task) }) {
+	if !slices.ContainsFunc(d.Ready, func(a policy.Action) bool { return decide.Begins(a.Task) }) {
 		return
 	}
 	flying := underWay(s, d)
@@ -37,7 +38,7 @@ func holdFollowers(d *Decision, s *state.State) {
 	})
 	d.Ready = slices.DeleteFunc(d.Ready, func(a policy.Action) bool {
 		nodes := waits[resourceTask{state.BaseName(a.Resource), a.Task}]
-		return begins(a.Task) && (slices.Contains(nodes, a.Node) || slices.Contains(nodes, everywhere))
+		return decide.Begins(a.Task) && (slices.Contains(nodes, a.Node) || slices.Contains(nodes, everywhere))
 	})
 }
 
@@ -47,7 +48,7 @@ const everywhere = ""
 // underWay are the starts and promotions in flight within groups and clones, under the names of these,
 // with the nodes on which followers wait. Once one instance of a clone is ready, a slow one holds up
 // only its own node.
-func underWay(s *state.State, d *Decision) map[resourceTask][]string {
+func underWay(s *state.State, d *decide.Decision) map[resourceTask][]string {
 	c := d.Input.Config
 	of := map[string][]*state.Operation{}
 	for _, op := range s.Pending {

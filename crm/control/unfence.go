@@ -4,13 +4,14 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // unfence orders members to unfence themselves. Only the controller does so, and only while
 // no resource that needs unfencing runs or changes on the node; see state.Unfence for why.
-func (t *turn) unfence(d *Decision) {
+func (t *turn) unfence(d *decide.Decision) {
 	for _, a := range d.Ready {
 		if a.Kind == policy.FenceAction && a.Task == policy.TaskOn {
 			t.unfenceOne(a)
@@ -43,32 +44,6 @@ func (t *turn) unfenceOne(a policy.Action) {
 	}
 	if t.propose(fmt.Sprintf("unfence %s %d %d", a.Node, n.Boot, u.Attempt+1), cmd) {
 		t.note("node %s lets itself in, attempt %d: %s", a.Node, u.Attempt+1, reasons(a.Reasons))
-	}
-}
-
-// holdUnfencing holds back a node's unfencing while a resource that requires it runs there.
-// A managed resource is about to be stopped. An unmanaged one is reported as blocking, as
-// is a failed unfencing, which is retried.
-func holdUnfencing(s *state.State, plan *policy.Plan, held map[string]bool, blocked *[]policy.Blocked) {
-	for _, a := range plan.Actions {
-		if a.Kind != policy.FenceAction || a.Task != policy.TaskOn {
-			continue
-		}
-		say := func(object, why string) {
-			*blocked = append(*blocked, policy.Blocked{Node: a.Node, Task: a.Task, Reasons: []policy.Reason{{Rule: "unfencing", Object: object, Text: why}}})
-		}
-		if n := s.Nodes[a.Node]; n != nil && n.Unfencing.LastError != "" {
-			say(a.Node, "its fence devices do not let it in: "+n.Unfencing.LastError)
-		}
-		for _, p := range plan.Current {
-			if p.Node != a.Node || p.Role == policy.RoleStopped || !p.Unfencing {
-				continue
-			}
-			held[a.ID] = true
-			if p.Unmanaged {
-				say(p.Resource, p.Resource+" runs there and is not managed: stop it, or let the cluster manage it")
-			}
-		}
 	}
 }
 

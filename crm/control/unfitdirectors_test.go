@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -41,7 +42,7 @@ func awayFromAnUnfitHome(t *testing.T) (w *world, there string) {
 
 func TestAVirtualServerReturnsOnlyToAMendedFirewall(t *testing.T) {
 	w, _ := awayFromAnUnfitHome(t)
-	d, err := Decide(w.s, w.now, "n1", true)
+	d, err := decide.Decide(w.s, w.now, "n1", true)
 	if err != nil {
 		t.Fatal(err)
 	}

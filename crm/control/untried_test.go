@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -198,7 +199,7 @@ func TestThePreviewOfACorrectionHasTheStart(t *testing.T) {
 	w.apply(state.Command{SetConfig: &state.SetConfig{Base: w.s.Config.Version, Policy: with("8o")}})
 	w.run(30 * time.Second)
 	w.apply(state.Command{SetConfig: &state.SetConfig{Base: w.s.Config.Version, Policy: with("81")}})
-	steps, err := Foresee(w.s, w.now, w.leader, true)
+	steps, err := decide.Foresee(w.s, w.now, w.leader, true)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -46,14 +47,10 @@ type search struct {
 
 // holds reports whether an action must wait for the search. Stops and monitors wait too: with
 // half of the answers, a resource that was moved seems to be active twice, or to have failed.
-func (s *search) holds(a policy.Action, set string) bool { return s.sets[set] && !isProbe(a) }
-
-func isProbe(a policy.Action) bool {
-	return a.Kind == policy.ResourceAction && a.Task == policy.TaskMonitor && a.IntervalMS == 0
-}
+func (s *search) holds(a policy.Action, set string) bool { return s.sets[set] && !decide.IsProbe(a) }
 
 // searchMoved finds the probes that are due, and keeps the log's list of unwatched resources.
-func (t *turn) searchMoved(d *Decision) *search {
+func (t *turn) searchMoved(d *decide.Decision) *search {
 	s, old := t.c.state, t.c.distrust
 	next := distrust{state: s, alone: leftAlone(s, d.Plan), vouched: map[string]bool{}}
 	var released, leaving []string
@@ -134,19 +131,19 @@ func leftAlone(s *state.State, plan *policy.Plan) map[string]bool {
 // straysAboutToStart returns the primitives with a reported copy that the plan starts, once the
 // first start of their set has been ready. An earlier probe would find them active twice, and have both
 // copies stopped.
-func (t *turn) straysAboutToStart(d *Decision, strays map[string]map[string]string) []string {
+func (t *turn) straysAboutToStart(d *decide.Decision, strays map[string]map[string]string) []string {
 	if len(strays) == 0 {
 		return nil
 	}
 	s, due := t.c.state, map[string]bool{}
 	for _, a := range d.Ready {
-		if a.Kind == policy.ResourceAction && begins(a.Task) {
-			due[t.c.related.of(s, a.Resource)] = true
+		if a.Kind == policy.ResourceAction && decide.Begins(a.Task) {
+			due[t.c.related.Of(s, a.Resource)] = true
 		}
 	}
 	var out []string
 	for _, a := range d.Plan.Actions {
-		if a.Kind != policy.ResourceAction || !begins(a.Task) || !due[t.c.related.of(s, a.Resource)] && t.c.distrust.strays[a.Resource] == 0 {
+		if a.Kind != policy.ResourceAction || !decide.Begins(a.Task) || !due[t.c.related.Of(s, a.Resource)] && t.c.distrust.strays[a.Resource] == 0 {
 			continue
 		}
 		for _, found := range strays {
@@ -179,8 +176,8 @@ func (t *turn) search(strays map[string]map[string]string) *search {
 	s, x := t.c.state, t.c.distrust
 	out := &search{sets: map[string]bool{}, open: map[string]bool{}, nodes: map[string]bool{}}
 	for _, op := range s.Pending { // the API probes before it ends a maintenance, and the answers come one by one
-		if n := s.Nodes[op.Node]; isProbe(op.Action) && s.Unwatched[state.BaseName(op.Action.HistoryID)] && n != nil && n.Phase == state.PhaseMember {
-			out.sets[t.c.related.of(s, op.Action.Resource)] = true
+		if n := s.Nodes[op.Node]; decide.IsProbe(op.Action) && s.Unwatched[state.BaseName(op.Action.HistoryID)] && n != nil && n.Phase == state.PhaseMember {
+			out.sets[t.c.related.Of(s, op.Action.Resource)] = true
 		}
 	}
 	if len(x.released)+len(x.strays) == 0 && (len(x.leaving) == 0 || len(s.Unwatched)+len(strays) == 0) {
@@ -193,7 +190,7 @@ func (t *turn) search(strays map[string]map[string]string) *search {
 		name := state.BaseName(instance)
 		out.open[name], out.nodes[node] = true, true
 		if x.released[name]+x.strays[name] > 0 {
-			out.sets[t.c.related.of(s, name)] = true
+			out.sets[t.c.related.Of(s, name)] = true
 		}
 	}
 	flight := t.inFlight()
@@ -214,7 +211,7 @@ func (t *turn) search(strays map[string]map[string]string) *search {
 	for _, a := range probes {
 		a.Reasons = []policy.Reason{{Rule: "by-hand", Object: a.Resource, Text: "somebody may have started or stopped it by hand"}}
 		out.probes = append(out.probes, a)
-		owes(historyName(a), a.Node)
+		owes(decide.HistoryName(a), a.Node)
 	}
 	return out
 }

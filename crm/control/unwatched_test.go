@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -152,7 +153,7 @@ func TestThePlanForLosingANodeInMaintenanceIsWhatHappens(t *testing.T) {
 		t.Fatal(err)
 	}
 	lost, _ := state.Apply(w.s, state.Entry{Index: w.index + 1, Term: w.term, Data: data})
-	steps, err := Foresee(lost, w.now, othersThan(node)[0], true)
+	steps, err := decide.Foresee(lost, w.now, othersThan(node)[0], true)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -90,7 +91,7 @@ func (w *world) adopt(h *host, n *state.Node) {
 func (w *world) begin(h *host, a policy.Action, end func(agents.Result)) {
 	boot, inc := h.boot, h.inc
 	req := agents.Request{
-		Resource: historyName(a), Action: agents.Action(a.Task), Timeout: time.Duration(a.TimeoutMS) * time.Millisecond,
+		Resource: decide.HistoryName(a), Action: agents.Action(a.Task), Timeout: time.Duration(a.TimeoutMS) * time.Millisecond,
 		Interval: time.Duration(a.IntervalMS) * time.Millisecond,
 	}
 	run := h.agent.Begin(req, w.now)
@@ -225,11 +226,11 @@ func (w *world) endAlone(h *host, inc uint64, s *state.State) {
 		return
 	}
 	for _, a := range actions {
-		h.enqueue(historyName(a), func(done func()) {
+		h.enqueue(decide.HistoryName(a), func(done func()) {
 			w.begin(h, a, func(res agents.Result) {
 				ok := res.Status == agents.Done && res.Code == agents.OK
 				s = state.Ended(s, h.name, a, ok, w.clock(h).UnixMilli())
-				if rsc := historyName(a); h.basis[rsc] != 0 && rsc != "fence" {
+				if rsc := decide.HistoryName(a); h.basis[rsc] != 0 && rsc != "fence" {
 					rc := int64(7)
 					if !ok {
 						rc = 1

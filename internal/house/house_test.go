@@ -41,6 +41,7 @@ var mayNotImport = []struct{ who, what, why string }{
 	{"crm/state", "membership", "the state machine is fed, it does not know by whom"},
 	{"crm/control", "membership", "the controller is told who is here"},
 	{"crm/control", "agents", "the controller orders, executors run"},
+	{"crm/internal/decide", "crm/control", "a decision follows from the state alone"},
 	{"crm/executor", "crm/control", "an executor carries out and never decides"},
 	{"crm/executor", "membership", "an executor is given its orders and a way to report"},
 	{"crm/api", "crm/daemon", "the API asks a Backend, so that it can be tested without one"},
@@ -52,7 +53,7 @@ var mayNotImport = []struct{ who, what, why string }{
 }
 
 // pure are the packages whose code takes events and time and returns effects.
-var pure = []string{"policy", "crm/state", "crm/control", "crm/fencejob", "crm/internal/node/fenceloop", "crm/internal/access/rights", "membership/core", "fencing", "fencing/selffence", "agents/balance/internal/table"}
+var pure = []string{"policy", "crm/state", "crm/control", "crm/internal/decide", "crm/fencejob", "crm/internal/node/fenceloop", "crm/internal/access/rights", "membership/core", "fencing", "fencing/selffence", "agents/balance/internal/table"}
 
 // impure are imports by which time, chance, the machine or other goroutines
 // would enter.

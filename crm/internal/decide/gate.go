@@ -1,10 +1,12 @@
-package control
+package decide
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -34,7 +36,7 @@ func gate(c *policy.Config, s *state.State, plan *policy.Plan, blocked *[]policy
 	unprotected := map[string]bool{}
 	devices := lasting(plan)
 	for _, a := range plan.Actions {
-		if a.Kind != policy.ResourceAction || !begins(a.Task) || !a.Protected {
+		if a.Kind != policy.ResourceAction || !Begins(a.Task) || !a.Protected {
 			continue
 		}
 		node := home(&a)
@@ -118,14 +120,6 @@ func FencingSuspended(s *state.State) string {
 	return ""
 }
 
-// Unprotected says why no working fence device could fence a node, or "". It does not know
-// what was found against devices.
-//
-// Deprecated: use [Decision.Unprotected].
-func Unprotected(c *policy.Config, plan *policy.Plan, node string) string {
-	return unprotectedNode(c, evidence{}, plan, node)
-}
-
 // Unprotected says why no working fence device could fence a node, or "".
 func (d *Decision) Unprotected(node string) string {
 	if d.Input.Config == nil {
@@ -141,8 +135,85 @@ func unprotectedNode(c *policy.Config, known evidence, plan *policy.Plan, node s
 	return ""
 }
 
-// works says whether a fence device has answered where it is: one that is only being
+// Works says whether a fence device has answered where it is: one that is only being
 // started may be one that never will.
-func works(p policy.Placement) bool {
+func Works(p policy.Placement) bool {
 	return p.Role != policy.RoleStopped && !p.Failed && p.Pending != policy.TaskStart
+}
+
+// holdUnfencing holds back a node's unfencing while a resource that requires it runs there.
+// A managed resource is about to be stopped. An unmanaged one is reported as blocking, as
+// is a failed unfencing, which is retried.
+func holdUnfencing(s *state.State, plan *policy.Plan, held map[string]bool, blocked *[]policy.Blocked) {
+	for _, a := range plan.Actions {
+		if a.Kind != policy.FenceAction || a.Task != policy.TaskOn {
+			continue
+		}
+		say := func(object, why string) {
+			*blocked = append(*blocked, policy.Blocked{Node: a.Node, Task: a.Task, Reasons: []policy.Reason{{Rule: "unfencing", Object: object, Text: why}}})
+		}
+		if n := s.Nodes[a.Node]; n != nil && n.Unfencing.LastError != "" {
+			say(a.Node, "its fence devices do not let it in: "+n.Unfencing.LastError)
+		}
+		for _, p := range plan.Current {
+			if p.Node != a.Node || p.Role == policy.RoleStopped || !p.Unfencing {
+				continue
+			}
+			held[a.ID] = true
+			if p.Unmanaged {
+				say(p.Resource, p.Resource+" runs there and is not managed: stop it, or let the cluster manage it")
+			}
+		}
+	}
+}
+
+// holdMountedAside holds back the start of a file system whose disk somebody has mounted by hand on
+// another directory, which no probe of the resource finds.
+//
+// Invariant: a disk is not mounted while a node reports that it writes to it.
+func holdMountedAside(s *state.State, plan *policy.Plan, held map[string]bool, blocked *[]policy.Blocked) {
+	for _, node := range mapkeys.Sorted(s.Nodes) {
+		aside := s.Nodes[node].MountedAside()
+		if len(aside) == 0 {
+			continue
+		}
+		for _, a := range plan.Actions {
+			if dir := aside[a.Resource]; dir != "" && a.Kind == policy.ResourceAction && a.Task == policy.TaskStart && !held[a.ID] {
+				held[a.ID] = true
+				*blocked = append(*blocked, policy.Blocked{Resource: a.Resource, Node: a.Node, Task: a.Task, Reasons: []policy.Reason{{
+					Rule: "mounted-aside", Object: node, Text: AsideText(a.Resource, node, dir),
+				}}})
+			}
+		}
+	}
+}
+
+// AsideText tells of such a mount, or of a program such as fsck if dir is no path.
+func AsideText(resource, node, dir string) string {
+	if !strings.HasPrefix(dir, "/") {
+		return fmt.Sprintf("the disk of %s is in use on %s by %s; %[1]s starts nowhere until that has ended", resource, node, dir)
+	}
+	return fmt.Sprintf("the disk of %s is mounted for writing on %s of %s, outside the cluster; %[1]s starts nowhere until it is unmounted there", resource, dir, node)
+}
+
+// stopBeforeClearing takes the clearing of a failure out of a plan while the stop after that failure is
+// still to come. The engine clears it when the parameters have changed or the resource was removed; a
+// later decision does so again.
+//
+// Invariant: a start that has failed is stopped. Its record is all that says so: without it the
+// resource is probed with its new parameters, which do not find what the old ones have launched.
+func stopBeforeClearing(s *state.State, plan *policy.Plan) {
+	clears := func(a policy.Action) bool { return a.Task == policy.TaskClearFailCount }
+	if !slices.ContainsFunc(plan.Actions, clears) {
+		return
+	}
+	owed := map[[2]string]bool{}
+	for _, a := range plan.Actions {
+		if n := s.Nodes[a.Node]; a.Kind == policy.ResourceAction && a.Task == policy.TaskStop && n != nil && n.LastFailed(HistoryName(a)) {
+			owed[[2]string{state.BaseName(a.Resource), a.Node}] = true
+		}
+	}
+	plan.Actions = slices.DeleteFunc(slices.Clone(plan.Actions), func(a policy.Action) bool {
+		return clears(a) && owed[[2]string{state.BaseName(a.Resource), a.Node}]
+	})
 }

@@ -1,4 +1,4 @@
-package control
+package decide
 
 import (
 	"slices"
@@ -84,7 +84,7 @@ func DecideNeeding(s *state.State, now time.Time, dc string, quorum bool, needed
 		return nil, err
 	}
 	d.tellBans()
-	findReady(d, s)
+	FindReady(d, s)
 	if err := d.avoid(s, again); err != nil {
 		return nil, err
 	}
@@ -121,26 +121,17 @@ func (d *Decision) tryBans(bans []temporaryBan, again func(*policy.Config) (*pol
 	return true, nil
 }
 
-// findReady finds what of the plan may begin now.
-func findReady(d *Decision, s *state.State) {
+// FindReady finds what of the plan may begin now.
+func FindReady(d *Decision, s *state.State) {
 	stopBeforeClearing(s, d.Plan)
 	d.Ready, d.Gated = nil, slices.Clone(d.missed)
 	held := gate(d.Input.Config, s, d.Plan, &d.Gated)
-	waits := waiting(d.Plan, inFlightKeys(s))
+	waits := waiting(d.Plan, InFlightKeys(s))
 	for i := range d.Plan.Actions {
 		if a := &d.Plan.Actions[i]; a.Kind != policy.PseudoAction && !waits[a.ID] && !held[a.ID] {
 			d.Ready = append(slices.Grow(d.Ready, len(d.Plan.Actions)-i), *a)
 		}
 	}
-}
-
-// inFlightKeys are the ids that operations in flight had in their plans.
-func inFlightKeys(s *state.State) map[string]bool {
-	keys := make(map[string]bool, len(s.Pending))
-	for _, op := range s.Pending {
-		keys[op.Key] = true
-	}
-	return keys
 }
 
 // waiting tells which actions have a real predecessor in the plan. A pseudo action carries
@@ -165,25 +156,11 @@ func waiting(p *policy.Plan, flying map[string]bool) map[string]bool {
 	return waits
 }
 
-// instances are the active ones of some resources, or, where some are promoted, these.
-func instances(list []policy.Placement, parts map[string]bool) []policy.Placement {
-	var all, promoted []policy.Placement
-	for _, p := range list {
-		if !parts[state.BaseName(p.Resource)] || p.Role == policy.RoleStopped {
-			continue
-		}
-		if all = append(all, p); p.Role == policy.RolePromoted {
-			promoted = append(promoted, p)
-		}
-	}
-	if len(promoted) > 0 {
-		return promoted
-	}
-	return all
-}
-
-func touches(d *Decision, parts map[string]bool) bool {
-	return slices.ContainsFunc(d.Plan.Actions, func(a policy.Action) bool {
-		return a.Kind == policy.ResourceAction && a.Task != policy.TaskMonitor && parts[state.BaseName(a.Resource)]
-	})
+// LeavesAlone says whether the cluster takes no action on a resource on a node: the node,
+// the resource or everything is in maintenance, or the resource is not managed.
+func (d *Decision) LeavesAlone(resource, node string) bool {
+	return slices.ContainsFunc(d.Plan.Nodes, func(n policy.NodeView) bool { return n.Name == node && n.Maintenance }) ||
+		slices.ContainsFunc(d.Plan.Current, func(p policy.Placement) bool {
+			return p.Unmanaged && p.Node == node && state.BaseName(p.Resource) == state.BaseName(resource)
+		})
 }

@@ -1,4 +1,4 @@
-package control
+package decide
 
 import (
 	"fmt"
@@ -10,9 +10,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// kept is what still runs on a node that is about to leave: unmanaged resources, and those
+// KeptOn is what still runs on a node that is about to leave: unmanaged resources, and those
 // that could not be stopped. Fence devices do not count.
-func kept(plan *policy.Plan, c *policy.Config, node string) []state.Kept {
+func KeptOn(plan *policy.Plan, c *policy.Config, node string) []state.Kept {
 	var out []state.Kept
 	for _, p := range plan.Current {
 		if p.Node != node || p.Role == policy.RoleStopped {
@@ -47,7 +47,7 @@ func holdKept(s *state.State, plan *policy.Plan, held map[string]bool, blocked *
 		return
 	}
 	for _, a := range plan.Actions {
-		if a.Kind != policy.ResourceAction || !begins(a.Task) {
+		if a.Kind != policy.ResourceAction || !Begins(a.Task) {
 			continue
 		}
 		key := policy.TaskStart + " " + a.Resource
@@ -81,21 +81,21 @@ func holdForUnseen(c *policy.Config, s *state.State, plan *policy.Plan, held map
 	if len(left) == 0 {
 		return
 	}
-	tops, causes := topsOf(c), map[string]string{} // the node behind each resource that seems to start or stop
+	tops, causes := TopsOf(c), map[string]string{} // the node behind each resource that seems to start or stop
 	add := func(name, node string) {
 		if causes[name] = node; tops[name] != nil {
 			causes[tops[name].ID] = node
 		}
 	}
-	var related relations
+	var related Relations
 	probing := map[string]string{} // by set; with half of the answers, any of its resources may seem unable to run
 	for _, name := range mapkeys.Sorted(left) {
 		if add(name, left[name]); unseen[name] {
-			probing[related.of(s, name)] = left[name]
+			probing[related.Of(s, name)] = left[name]
 		}
 	}
 	for name := range tops {
-		if node := probing[related.of(s, name)]; node != "" {
+		if node := probing[related.Of(s, name)]; node != "" {
 			causes[name] = node
 		}
 	}
@@ -111,7 +111,7 @@ func holdForUnseen(c *policy.Config, s *state.State, plan *policy.Plan, held map
 			case a.Kind != policy.ResourceAction || held[a.ID]:
 			case a.Task == policy.TaskPromote:
 				held[a.ID] = unseen[name]
-			case again[a.Task] != "" && len(a.Reasons) > 0 && !slices.ContainsFunc(a.Reasons, otherwise):
+			case Undoes[a.Task] != "" && len(a.Reasons) > 0 && !slices.ContainsFunc(a.Reasons, otherwise):
 				node := causes[state.BaseName(a.Reasons[0].Object)]
 				add(name, node)
 				held[a.ID], more = true, true
@@ -156,7 +156,7 @@ func unseenOn(s *state.State, plan *policy.Plan) (left map[string]string, unseen
 		}
 		probed := map[string]bool{} // without a probe there is nothing to wait for
 		for _, a := range plan.Actions {
-			if isProbe(a) && a.Node == node {
+			if IsProbe(a) && a.Node == node {
 				probed[state.BaseName(a.Resource)] = true
 			}
 		}
@@ -167,4 +167,21 @@ func unseenOn(s *state.State, plan *policy.Plan) (left map[string]string, unseen
 		}
 	}
 	return left, unseen
+}
+
+// Remaining are the resources that still run on a node that leaves, each with the reason
+// if it can not be stopped. Fence devices are none of them.
+func (d *Decision) Remaining(node string) []string {
+	var out []string
+	for _, k := range KeptOn(d.Plan, d.Input.Config, node) {
+		text := k.Resource
+		for _, b := range d.Plan.Blocked {
+			if b.Resource == k.Resource && b.Node == node && len(b.Reasons) > 0 {
+				text += ", because " + b.Reasons[0].Text
+				break
+			}
+		}
+		out = append(out, text)
+	}
+	return out
 }

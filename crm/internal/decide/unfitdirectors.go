@@ -1,4 +1,4 @@
-package control
+package decide
 
 import (
 	"slices"
@@ -18,8 +18,8 @@ func (d *Decision) passUnfitDirectors(s *state.State, again func(*policy.Config)
 	if len(unfit) == 0 || len(d.exposedNodes()) > 0 {
 		return nil
 	}
-	b := &topLocations{tops: topsOf(d.Input.Config)}
-	var related relations
+	b := &topLocations{tops: TopsOf(d.Input.Config)}
+	var related Relations
 	bans := map[string][]temporaryBan{} // by set: what cannot be helped in one must not keep another from its bans
 	seen, leaves := map[string]bool{}, map[string]bool{}
 	for _, u := range unfit {
@@ -27,9 +27,9 @@ func (d *Decision) passUnfitDirectors(s *state.State, again func(*policy.Config)
 		if top == nil || seen[id] || isSentTo(s, &related, top.ID, u.node) {
 			continue
 		}
-		set := related.of(s, top.ID)
+		set := related.Of(s, top.ID)
 		if slices.ContainsFunc(d.Plan.Current, func(p policy.Placement) bool { return isOn(p, u.node) && b.top(p.Resource) == top }) {
-			if !servesNobody(s, d.Plan, u.node, func(resource string) bool { return related.of(s, resource) == set }) {
+			if !servesNobody(s, d.Plan, u.node, func(resource string) bool { return related.Of(s, resource) == set }) {
 				continue
 			}
 			leaves[set] = true
@@ -81,15 +81,15 @@ func unfitDirectors(s *state.State) (list []unfitDirector) {
 }
 
 // isSentTo says whether an operator moves a resource, or one that is tied to it, to a node. Such a move was forced.
-func isSentTo(s *state.State, related *relations, resource, node string) bool {
-	set := related.of(s, resource)
+func isSentTo(s *state.State, related *Relations, resource, node string) bool {
+	set := related.Of(s, resource)
 	for _, m := range s.Settings.Moves {
-		if m.Node == node && related.of(s, m.Resource) == set {
+		if m.Node == node && related.Of(s, m.Resource) == set {
 			return true
 		}
 	}
 	return slices.ContainsFunc(s.Settings.Rules, func(r state.ManualRule) bool {
-		return r.Node == node && r.Expires != 0 && r.Pins(r.Resource) && related.of(s, r.Resource) == set
+		return r.Node == node && r.Expires != 0 && r.Pins(r.Resource) && related.Of(s, r.Resource) == set
 	})
 }
 

@@ -1,4 +1,4 @@
-package control
+package decide
 
 import (
 	"fmt"
@@ -30,7 +30,7 @@ func flapping(s *state.State, c *policy.Config, now time.Time) []Flapping {
 	if len(list) == 0 {
 		return nil
 	}
-	tops := topsOf(c)
+	tops := TopsOf(c)
 	return slices.DeleteFunc(list, func(f Flapping) bool { return tops[f.Resource] == nil })
 }
 
@@ -42,7 +42,7 @@ func (d *Decision) leaveFlapping(again func(*policy.Config) (*policy.Plan, error
 	if len(d.Flapping) == 0 || len(d.exposedNodes()) > 0 {
 		return nil
 	}
-	b := &topLocations{tops: topsOf(d.Input.Config)}
+	b := &topLocations{tops: TopsOf(d.Input.Config)}
 	wanted := b.worth(d.Plan.Placement, nil)
 	list := d.Flapping
 	for range 2 { // all of them; then those that found another node

@@ -1,4 +1,4 @@
-package control
+package decide
 
 import (
 	"slices"
@@ -62,6 +62,6 @@ func tellRemoved(plan *policy.Plan, c *policy.Config, removed []state.Remains) {
 				beside[part] = true
 			}
 		}
-		plan.Blocked = slices.DeleteFunc(plan.Blocked, func(b policy.Blocked) bool { return begins(b.Task) && beside[state.BaseName(b.Resource)] })
+		plan.Blocked = slices.DeleteFunc(plan.Blocked, func(b policy.Blocked) bool { return Begins(b.Task) && beside[state.BaseName(b.Resource)] })
 	}
 }

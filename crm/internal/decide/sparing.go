@@ -1,4 +1,4 @@
-package control
+package decide
 
 import (
 	"cmp"
@@ -150,7 +150,7 @@ func (p *sparing) against(plan *policy.Plan, n *state.Node, f policy.FenceCause)
 // only the promoted role counts: the other instances serve on.
 func (p *sparing) bystander(plan *policy.Plan, f policy.FenceCause) string {
 	ties, concerned := dependenceOf(p.c), map[string]bool{}
-	ties.mark(concerned, f.Resource)
+	ties.Mark(concerned, f.Resource)
 	for _, x := range plan.Current {
 		top := ties.tops[state.BaseName(x.Resource)]
 		if x.Node != f.Node || x.Failed || x.Role == policy.RoleStopped || top == nil || top.Class == "stonith" {
@@ -167,13 +167,13 @@ func (p *sparing) bystander(plan *policy.Plan, f policy.FenceCause) string {
 // restart or move would set off the fencing that was held back for it.
 func (p *sparing) stoppedSince(n *state.Node, f policy.FenceCause) string {
 	ties, concerned := dependenceOf(p.c), map[string]bool{}
-	ties.mark(concerned, f.Resource)
+	ties.Mark(concerned, f.Resource)
 	for _, name := range mapkeys.Sorted(n.History) {
 		top := ties.tops[state.BaseName(name)]
 		if top == nil || top.Class == "stonith" || concerned[top.ID] {
 			continue
 		}
-		if last, _ := n.History[name].LastRecord(name); ends(last.Operation) && last.LastChange >= f.At {
+		if last, _ := n.History[name].LastRecord(name); Ends(last.Operation) && last.LastChange >= f.At {
 			return top.ID
 		}
 	}
@@ -233,28 +233,4 @@ func tell(plan *policy.Plan, spared []Spared) {
 // String says why the node is not fenced, and what to do.
 func (x Spared) String() string {
 	return fmt.Sprintf("node %s is not fenced for that: %s (%s)", x.Node, x.Why, x.WayOut)
-}
-
-// fenceCauses are the failures for which alone a node is fenced.
-func fenceCauses(d *Decision, node string) []string {
-	var out []string
-	for _, f := range d.Plan.FenceCauses {
-		if cause := state.CauseOf(d.Input.Config, f.Resource); f.Node == node && !slices.Contains(out, cause) {
-			out = append(out, cause)
-		}
-	}
-	return out
-}
-
-// tellSpared writes into the log, once each, what nobody is fenced for.
-func (t *turn) tellSpared(d *Decision) {
-	said := map[string]bool{}
-	for _, x := range d.Spared {
-		text := fmt.Sprintf("%s failed on %s: %s", x.Resource, x.Node, x)
-		said[text] = true
-		if !t.c.spared[text] {
-			t.note("%s", text)
-		}
-	}
-	t.c.spared = said
 }

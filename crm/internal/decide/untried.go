@@ -1,4 +1,4 @@
-package control
+package decide
 
 import (
 	"fmt"
@@ -18,7 +18,7 @@ func (d *Decision) displaceNothing(s *state.State, again func(*policy.Config) (*
 	if len(failing) == 0 {
 		return nil
 	}
-	b, ties := &topLocations{tops: topsOf(d.Input.Config)}, state.Ties(d.Input.Config)
+	b, ties := &topLocations{tops: TopsOf(d.Input.Config)}, state.Ties(d.Input.Config)
 	for range len(s.Nodes) {
 		starts, stops := b.nodesOf(d.Plan, policy.TaskStart), b.nodesOf(d.Plan, policy.TaskStop)
 		var bans []temporaryBan

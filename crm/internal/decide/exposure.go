@@ -1,4 +1,4 @@
-package control
+package decide
 
 import (
 	"fmt"
@@ -92,7 +92,7 @@ func exposed(c *policy.Config, known evidence, plan *policy.Plan, places []polic
 	}
 	for _, node := range nodes {
 		protects := func(device string) bool {
-			return slices.ContainsFunc(places, func(p policy.Placement) bool { return p.Resource == device && works(p) && !away[p.Node] }) &&
+			return slices.ContainsFunc(places, func(p policy.Placement) bool { return p.Resource == device && Works(p) && !away[p.Node] }) &&
 				!doubted(known.doubts, device, []string{node}) && !known.lackedByOthers(device, node) || known.standsBy(plan, device, node)
 		}
 		levels, named := usableLevels(c, known.nodes, node)

@@ -1,4 +1,4 @@
-package control
+package decide
 
 import (
 	"cmp"
@@ -34,13 +34,13 @@ func (d *Decision) passOver(s *state.State, again func(*policy.Config) (*policy.
 		}
 	}
 	for _, name := range tried {
-		top, parts := topsOf(d.Input.Config)[name], map[string]bool{name: true}
+		top, parts := TopsOf(d.Input.Config)[name], map[string]bool{name: true}
 		if top == nil {
 			continue
 		}
-		nodes := slices.DeleteFunc(failingPromotion(s, name), func(node string) bool { return slices.Contains(promotedOn(d.Plan.Current, parts), node) })
+		nodes := slices.DeleteFunc(failingPromotion(s, name), func(node string) bool { return slices.Contains(PromotedOn(d.Plan.Current, parts), node) })
 		asMany := func(plan *policy.Plan) bool {
-			return len(promotedOn(plan.Placement, parts)) >= len(promotedOn(d.Plan.Placement, parts))
+			return len(PromotedOn(plan.Placement, parts)) >= len(PromotedOn(d.Plan.Placement, parts))
 		}
 		for ; len(nodes) > 0; nodes = nextTurn(s, name, nodes, d.At) {
 			var bans []temporaryBan
@@ -153,14 +153,4 @@ func failedPromotions(n *state.Node, primitive string) (sum state.Failure) {
 		}
 	}
 	return sum
-}
-
-// promotedOn are the nodes with a healthy promoted instance of some resources.
-func promotedOn(list []policy.Placement, parts map[string]bool) (nodes []string) {
-	for _, p := range instances(list, parts) {
-		if p.Role == policy.RolePromoted && !p.Failed && p.Pending == "" {
-			nodes = append(nodes, p.Node)
-		}
-	}
-	return nodes
 }

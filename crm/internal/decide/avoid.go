@@ -1,4 +1,4 @@
-package control
+package decide
 
 import (
 	"cmp"
@@ -37,7 +37,7 @@ func (d *Decision) avoid(s *state.State, again func(*policy.Config) (*policy.Pla
 		}
 		d.tellBans()
 		d.missed = b.missed(first.Gated, d.Plan)
-		findReady(d, s)
+		FindReady(d, s)
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ type topLocation struct {
 }
 
 func (d *Decision) topLocations() *topLocations {
-	b := &topLocations{tops: topsOf(d.Input.Config), keeps: map[topLocation]policy.Role{}, leaves: map[topLocation]policy.Role{}}
+	b := &topLocations{tops: TopsOf(d.Input.Config), keeps: map[topLocation]policy.Role{}, leaves: map[topLocation]policy.Role{}}
 	for _, p := range d.Plan.Current {
 		if at := (topLocation{b.top(p.Resource), p.Node}); p.Role != policy.RoleStopped && b.keeps[at] != policy.RolePromoted {
 			b.keeps[at] = p.Role
@@ -110,7 +110,7 @@ func (b *topLocations) add(d *Decision) bool {
 	}
 	for _, a := range d.Plan.Actions {
 		top := b.top(a.Resource)
-		if a.Protected && begins(a.Task) && top != nil && top.Kind != policy.Bundle && !slices.Contains(b.begin, top) {
+		if a.Protected && Begins(a.Task) && top != nil && top.Kind != policy.Bundle && !slices.Contains(b.begin, top) {
 			b.begin = append(b.begin, top)
 		}
 	}
@@ -238,19 +238,5 @@ func noLess(placed, wanted map[*policy.Resource]int) bool {
 	return true
 }
 
-// topIndex has the outermost resource that each resource is a part of.
-type topIndex map[string]*policy.Resource
-
-// of returns the outermost resource around an instance, or nil.
-func (t topIndex) of(instance string) *policy.Resource { return t[state.BaseName(instance)] }
-
-// topsOf indexes a configuration.
-func topsOf(c *policy.Config) topIndex {
-	tops := topIndex{}
-	for i := range c.Resources {
-		for part := range state.Descendants(&c.Resources[i]) {
-			tops[part] = &c.Resources[i]
-		}
-	}
-	return tops
-}
+// Of returns the outermost resource around an instance, or nil.
+func (t TopIndex) Of(instance string) *policy.Resource { return t[state.BaseName(instance)] }

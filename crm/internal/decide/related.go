@@ -1,0 +1,218 @@
+package decide
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// TopIndex has the outermost resource that each resource is a part of.
+type TopIndex map[string]*policy.Resource
+
+// TopsOf indexes a configuration.
+func TopsOf(c *policy.Config) TopIndex {
+	tops := TopIndex{}
+	for i := range c.Resources {
+		for part := range state.Descendants(&c.Resources[i]) {
+			tops[part] = &c.Resources[i]
+		}
+	}
+	return tops
+}
+
+// Relations groups resources that can depend on each other: members of one
+// collective, and what constraints tie together. Resources of different groups
+// never wait for each other.
+type Relations struct {
+	// Capacity ties together what shares the nodes' capacity: where one of them goes
+	// depends on where the others are.
+	Capacity bool
+	// Positive leaves out the colocations that keep resources apart.
+	Positive bool
+
+	config   *policy.Config // that was set last
+	removed  *state.Remains // the first of those that it was built with
+	parent   map[string]string
+	directed *dependence // made when it is first needed
+}
+
+// Of names the set to which a resource instance belongs, what was removed included.
+func (r *Relations) Of(s *state.State, instance string) string {
+	var removed *state.Remains
+	if len(s.Removed) > 0 {
+		removed = &s.Removed[0]
+	}
+	if r.config != s.Config.Policy || r.removed != removed {
+		r.config, r.removed = s.Config.Policy, removed
+		r.build(s.InForce())
+	}
+	return r.find(state.BaseName(instance))
+}
+
+func (r *Relations) build(c *policy.Config) {
+	r.parent, r.directed = map[string]string{}, nil
+	var walk func(list []policy.Resource, top string)
+	walk = func(list []policy.Resource, top string) {
+		for i := range list {
+			name := top
+			if name == "" {
+				name = list[i].ID
+			}
+			r.join(name, list[i].ID)
+			walk(list[i].Children, name)
+		}
+	}
+	walk(c.Resources, "")
+	if r.Capacity {
+		r.joinAll(measured(c.Resources), nil)
+	}
+	tags := map[string][]string{}
+	for _, tag := range c.Tags {
+		tags[tag.ID] = tag.Members
+	}
+	for _, k := range c.Constraints {
+		var names []string
+		switch {
+		case k.Colocation != nil && r.Positive && strings.HasPrefix(k.Colocation.Score, "-"):
+		case k.Colocation != nil:
+			names = append(setNames(k.Colocation.Sets), k.Colocation.Resource, k.Colocation.With)
+		case k.Order != nil:
+			names = append(setNames(k.Order.Sets), k.Order.First, k.Order.Then)
+		}
+		r.joinAll(names, tags)
+	}
+}
+
+func setNames(sets []policy.ResourceSet) []string {
+	var names []string
+	for _, s := range sets {
+		names = append(names, s.Resources...)
+	}
+	return names
+}
+
+func (r *Relations) joinAll(names []string, tags map[string][]string) {
+	first := ""
+	for _, name := range names {
+		if name == "" {
+			continue
+		}
+		if first == "" {
+			first = name
+		}
+		r.join(first, name)
+		for _, member := range tags[name] {
+			r.join(first, member)
+		}
+	}
+}
+
+func (r *Relations) find(name string) string {
+	for r.parent[name] != "" && r.parent[name] != name {
+		name = r.parent[name]
+	}
+	return name
+}
+
+func (r *Relations) join(a, b string) {
+	if a, b = r.find(a), r.find(b); a != b {
+		r.parent[b] = a
+	}
+}
+
+// measured are the resources with a utilization.
+func measured(list []policy.Resource) []string {
+	var names []string
+	for i := range list {
+		if len(list[i].Utilization) > 0 {
+			names = append(names, list[i].ID)
+		}
+		names = append(names, measured(list[i].Children)...)
+	}
+	return names
+}
+
+// Related returns the primitives and collectives that a group, clone or constraint ties to a
+// resource, directly or not, and the resource itself.
+func Related(s *state.State, resource string) map[string]bool {
+	var r Relations
+	set := r.Of(s, resource)
+	out := map[string]bool{state.BaseName(resource): true}
+	for name := range r.parent {
+		if r.find(name) == set {
+			out[name] = true
+		}
+	}
+	out[set] = true
+	return out
+}
+
+// dependence says which way related resources depend on each other. A group or clone counts as one. Only a
+// positive colocation and an order of starts and promotions point one way; any other constraint points both ways.
+type dependence struct {
+	tops      map[string]*policy.Resource
+	followers map[string][]string // by top-level resource
+}
+
+func dependenceOf(c *policy.Config) *dependence {
+	d := &dependence{tops: TopsOf(c), followers: map[string][]string{}}
+	tags := map[string][]string{}
+	for _, tag := range c.Tags {
+		tags[tag.ID] = tag.Members
+	}
+	follows := func(then, first string) {
+		for _, a := range append(slices.Clip(tags[first]), first) {
+			for _, b := range append(slices.Clip(tags[then]), then) {
+				d.followers[d.Top(a)] = append(d.followers[d.Top(a)], d.Top(b))
+			}
+		}
+	}
+	forward := func(task string) bool { return task == "" || task == policy.TaskStart || task == policy.TaskPromote }
+	for _, k := range c.Constraints {
+		var names []string
+		switch o, with := k.Order, k.Colocation; {
+		case with != nil && len(with.Sets) == 0 && !strings.HasPrefix(with.Score, "-"):
+			follows(with.Resource, with.With)
+		case o != nil && len(o.Sets) == 0 && o.Kind != "Serialize" && forward(o.FirstAction) && forward(o.ThenAction):
+			follows(o.Then, o.First)
+		case with != nil:
+			names = append(setNames(with.Sets), with.Resource, with.With)
+		case o != nil:
+			names = append(setNames(o.Sets), o.First, o.Then)
+		}
+		names = slices.DeleteFunc(names, func(name string) bool { return name == "" })
+		for _, name := range names {
+			follows(name, names[0])
+			follows(names[0], name)
+		}
+	}
+	return d
+}
+
+// Top is the outermost resource around an instance, or the name itself if it is no resource's.
+func (d *dependence) Top(instance string) string {
+	if top := d.tops[state.BaseName(instance)]; top != nil {
+		return top.ID
+	}
+	return state.BaseName(instance)
+}
+
+// Mark adds to a set the top-level resource of an instance, and all that depend on it, directly or not.
+func (d *dependence) Mark(set map[string]bool, instance string) {
+	for next := []string{d.Top(instance)}; len(next) > 0; next = next[1:] {
+		if !set[next[0]] {
+			set[next[0]] = true
+			next = append(next, d.followers[next[0]]...)
+		}
+	}
+}
+
+// Dependence is that of the configuration in force.
+func (r *Relations) Dependence(s *state.State) *dependence {
+	if r.Of(s, ""); r.directed == nil {
+		r.directed = dependenceOf(s.InForce())
+	}
+	return r.directed
+}
