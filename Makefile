@@ -64,7 +64,7 @@ lint: ## vet, staticcheck, gofumpt, tidy: all silent
 	$(GO) mod tidy -diff
 
 docs: ## rewrite the generated pages in docs/reference
-	$(GO) test ./crm/api ./crm/config ./crm/cli ./internal/house -run '^TestReference' -rewrite
+	$(GO) test ./crm/api ./crm/config ./crm/cli ./crm/internal/codes ./internal/house -run '^TestReference' -rewrite
 
 bench: static ## decisions beside Pacemaker's, where it is installed, and benchmarks with allocations
 	$(GO) run ./bench -crm bin/crm $(BENCHFLAGS)

@@ -1,0 +1,31 @@
+// Package codes gathers the explanations of all findings, for 'crm explain CODE' and the reference.
+package codes
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+)
+
+// tables has one line for each package that makes findings.
+var tables = [][]finding.Explanation{
+	// lint.Codes,
+}
+
+// All are the explanations, sorted by code.
+func All() []finding.Explanation {
+	all := slices.Concat(tables...)
+	slices.SortFunc(all, func(a, b finding.Explanation) int { return cmp.Compare(a.Code, b.Code) })
+	return all
+}
+
+// Explain finds the explanation of a code.
+func Explain(code finding.Code) (finding.Explanation, bool) {
+	for _, x := range slices.Concat(tables...) {
+		if x.Code == code {
+			return x, true
+		}
+	}
+	return finding.Explanation{}, false
+}
