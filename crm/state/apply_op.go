@@ -549,7 +549,7 @@ func (t *transition) dropFailures(n *Node, name, operation string) bool {
 // Option is the plain value of a cluster option: the first one without a rule,
 // highest score first as the engine reads them; "" when it is not set.
 func Option(c *policy.Config, name string) string {
-	best, value := -infinity-1, ""
+	best, value := -1_000_001, "" // below -INFINITY
 	for _, set := range c.Options {
 		if len(set.Rules) > 0 {
 			continue

@@ -12,30 +12,47 @@ import (
 // Part fills in what a configuration change removes, and what must stay in force until the
 // removed resources have stopped. The proposer calls it with the state on which the change
 // is based.
-//
-// A removed resource must stop under its old configuration: after its dependents, before
-// its dependencies, with its own parameters and timeouts. So the whole top-level resources
-// of which something is removed stay as they were, and what is to come in their place
-// waits. Two resources belong together when one is to take the name of the other, or a
-// place in its group, or may be the same thing under another name: a file system must not
-// be mounted anew while it is still mounted.
 func (c *SetConfig) Part(from *State) {
 	c.Ends, c.Remains, c.Again, c.Unproven = ended(from, c.Policy), nil, timeoutCorrected(from, c.Policy), unproven(from, c.Policy)
 	c.Untried, c.Renamed = from.creditRuns(untried(from.Config.Policy, c.Policy)), renamedWhileHeld(from, c.Policy, c.Ends)
 	c.RenamedAttributes = renamedPrimaries(from, c.Policy, c.Ends)
+	for _, r := range removals(from.InForce(), c.Policy) {
+		c.Remains = append(c.Remains, Remains{Gone: r.Gone, Resources: r.Resources, Constraints: r.Constraints, Waits: r.Waits, Later: r.Later})
+	}
+}
+
+// removal is a part of the old configuration that stays in force until what was removed of it has stopped.
+type removal struct {
+	Gone        []string            // primitives that are to stop
+	Resources   []policy.Resource   // their top-level resources, as they were
+	Constraints []policy.Constraint // about these, as they were
+	Waits       []string            // top-level resources of the new configuration that count afterwards
+	Later       []string            // its constraints that count afterwards
+}
+
+// removals compares the configuration in force with the next one.
+//
+// A removed resource must stop under its old configuration: after its dependents, before
+// its dependencies, with its own parameters and timeouts. So each top-level resource that
+// loses a part stays as it was, and what is to take its place waits. Two resources belong
+// together when one takes the name of the other, or a place in its group, or may be the same
+// thing under another name: a file system must not be mounted again while it is still mounted.
+func removals(old, next *policy.Config) []removal {
 	for _, option := range []string{"stop-orphan-resources", "stop-removed-resources"} {
-		if policy.IsFalse(Option(c.Policy, option)) {
-			return // what is removed runs on
+		if policy.IsFalse(Option(next, option)) {
+			return nil // what is removed runs on
 		}
 	}
-	p := newConfigDiff(from.InForce(), c.Policy)
+	p := newConfigDiff(old, next)
 	if len(p.gone) == 0 {
-		return
+		return nil
 	}
 	p.join()
-	for c.Remains = p.remains(); p.contradicts(c.Remains); {
-		c.Remains = p.remains()
+	all := p.remains()
+	for p.contradicts(all) {
+		all = p.remains()
 	}
+	return all
 }
 
 // ended returns the resource names that may have operator settings and that the next
@@ -152,7 +169,7 @@ func metaOf(r *policy.Resource, c *policy.Config, name string) string {
 	return ""
 }
 
-// find and unite keep the sets.
+// find and unite are a union-find over the sets.
 func (p *configDiff) find(x string) string {
 	for p.sets[x] != "" {
 		x = p.sets[x]
@@ -195,7 +212,7 @@ func (p *configDiff) join() {
 	p.joinOrdered()
 }
 
-// earlierForm is a constraint of the configuration in force as it can be kept.
+// earlierForm rewrites a constraint of the old configuration so that it needs no tags, templates or shared sets.
 func (p *configDiff) earlierForm(c policy.Constraint) []policy.Constraint {
 	all := spelledOut(c, p.old, p.olds)
 	for i := range all {
@@ -204,9 +221,8 @@ func (p *configDiff) earlierForm(c policy.Constraint) []policy.Constraint {
 	return all
 }
 
-// joinOrdered keeps those as they were that are ordered against something removed, and
-// are to have other members, or to be part of a clone: an order knows them by their name
-// and members.
+// joinOrdered makes a regrouped or newly cloned resource keep its old form while an order ties it
+// to a removed one. The order knows it only by its old name and members.
 func (p *configDiff) joinOrdered() {
 	for _, c := range p.old.Constraints {
 		if c.Order == nil {

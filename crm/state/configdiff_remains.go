@@ -10,8 +10,8 @@ import (
 )
 
 // remains are the sets in which something is gone, in the order of the old document.
-func (p *configDiff) remains() []Remains {
-	var out []Remains
+func (p *configDiff) remains() []removal {
+	var out []removal
 	at := map[string]int{} // by set
 	eachPrimitive(p.old.Resources, func(r, top *policy.Resource) {
 		set := p.find(before + top.ID)
@@ -20,7 +20,7 @@ func (p *configDiff) remains() []Remains {
 		}
 		if _, known := at[set]; !known {
 			at[set] = len(out)
-			out = append(out, Remains{})
+			out = append(out, removal{})
 		}
 		out[at[set]].Gone = append(out[at[set]].Gone, r.ID)
 	})
@@ -47,7 +47,7 @@ func (p *configDiff) remains() []Remains {
 
 // addNewcomers lets what was not there before wait for what it is tied to: a new
 // database does not start without its file system.
-func (p *configDiff) addNewcomers(r *Remains) {
+func (p *configDiff) addNewcomers(r *removal) {
 	waits := map[string]bool{}
 	for _, name := range r.Waits {
 		waits[name] = true
@@ -102,7 +102,7 @@ func (p *configDiff) isNew(top string) bool {
 // earlier returns the old constraints that stay in force with the remains. A removed
 // resource keeps only its orderings, so resources that are not ordered after it keep
 // running.
-func (p *configDiff) earlier(r *Remains) []policy.Constraint {
+func (p *configDiff) earlier(r *removal) []policy.Constraint {
 	mine := map[string]bool{}
 	for i := range r.Resources {
 		for name := range Descendants(&r.Resources[i]) {
@@ -143,7 +143,7 @@ func (p *configDiff) wholly(r *policy.Resource) bool {
 // contradicts looks for a new ordering that reverses one kept in the remains, which would
 // deadlock. It defers that ordering, or the group that implies it, and reports whether it
 // found one. Remains end one by one, so subsets of them are checked too.
-func (p *configDiff) contradicts(all []Remains) bool {
+func (p *configDiff) contradicts(all []removal) bool {
 	for left := range subsets(len(all)) {
 		if p.holdBack(all, p.startsWith(all, left).loop()) {
 			return true
@@ -173,7 +173,7 @@ func subsets(n int) iter.Seq[func(i int) bool] {
 }
 
 // startsWith returns the start order while some of the remains are left.
-func (p *configDiff) startsWith(all []Remains, left func(i int) bool) startOrder {
+func (p *configDiff) startsWith(all []removal, left func(i int) bool) startOrder {
 	g, waits := startOrder{}, map[string]bool{}
 	for i, r := range all {
 		if !left(i) {
@@ -212,7 +212,7 @@ func (p *configDiff) startsWith(all []Remains, left func(i int) bool) startOrder
 
 // holdBack defers one new constraint or group of an ordering cycle, and reports whether it
 // found one.
-func (p *configDiff) holdBack(all []Remains, circle []orderedBy) bool {
+func (p *configDiff) holdBack(all []removal, circle []orderedBy) bool {
 	old := ""
 	for _, why := range circle {
 		if why.remains > 0 {

@@ -33,8 +33,17 @@ func (s *State) InForce() *policy.Config {
 	if len(s.Removed) == 0 {
 		return s.Config.Policy
 	}
-	next := *s.Config.Policy
-	x := newInterim(s)
+	removed := make([]removal, len(s.Removed))
+	for i, r := range s.Removed {
+		removed[i] = removal{Gone: r.Gone, Resources: r.Resources, Constraints: r.Constraints, Waits: r.Waits, Later: r.Later}
+	}
+	return during(s.Config.Policy, removed)
+}
+
+// during returns the configuration that counts while removals are under way.
+func during(latest *policy.Config, removed []removal) *policy.Config {
+	next := *latest
+	x := newInterim(latest, removed)
 	next.Resources = x.resources(next.Resources)
 	next.Constraints = x.constraints(&next, callable(next.Resources))
 	return &next
@@ -57,18 +66,19 @@ func callable(list []policy.Resource) map[string]string {
 
 // interim puts the remains into the configuration that was set last.
 type interim struct {
-	s     *State
-	set   map[string]*policy.Resource // what was set last, by name
-	gone  map[string]bool
-	waits map[string]int  // top-level resources that wait, and for which of the remains
-	later map[string]bool // constraints that wait
-	held  map[string]bool // what the remains speak of: constraints about it are theirs
+	latest  *policy.Config
+	removed []removal
+	set     map[string]*policy.Resource // what was set last, by name
+	gone    map[string]bool
+	waits   map[string]int  // top-level resources that wait, and for which of the remains
+	later   map[string]bool // constraints that wait
+	held    map[string]bool // what the remains speak of: constraints about it are theirs
 }
 
-func newInterim(s *State) *interim {
-	x := &interim{s: s, set: map[string]*policy.Resource{}, gone: map[string]bool{}, waits: map[string]int{}, later: map[string]bool{}, held: map[string]bool{}}
-	eachResource(s.Config.Policy.Resources, func(r *policy.Resource) { x.set[r.ID] = r })
-	for i, r := range s.Removed {
+func newInterim(latest *policy.Config, removed []removal) *interim {
+	x := &interim{latest: latest, removed: removed, set: map[string]*policy.Resource{}, gone: map[string]bool{}, waits: map[string]int{}, later: map[string]bool{}, held: map[string]bool{}}
+	eachResource(latest.Resources, func(r *policy.Resource) { x.set[r.ID] = r })
+	for i, r := range removed {
 		for _, name := range r.Gone {
 			x.gone[name] = true
 		}
@@ -91,14 +101,14 @@ func newInterim(s *State) *interim {
 // resources puts the remains in the place of what waits for them: the order of the
 // document decides ties.
 func (x *interim) resources(set []policy.Resource) []policy.Resource {
-	out := make([]policy.Resource, 0, len(set)+len(x.s.Removed))
+	out := make([]policy.Resource, 0, len(set)+len(x.removed))
 	placed := map[int]bool{}
 	place := func(i int) {
 		if placed[i] {
 			return
 		}
 		placed[i] = true
-		for _, r := range x.s.Removed[i].Resources {
+		for _, r := range x.removed[i].Resources {
 			out = append(out, x.asBefore(r))
 		}
 	}
@@ -109,7 +119,7 @@ func (x *interim) resources(set []policy.Resource) []policy.Resource {
 			out = append(out, r)
 		}
 	}
-	for i := range x.s.Removed {
+	for i := range x.removed {
 		place(i)
 	}
 	return out
@@ -156,14 +166,14 @@ func (x *interim) constraints(set *policy.Config, there map[string]string) []pol
 			out = append(out, c) // most are about something else
 			continue
 		}
-		for _, one := range spelledOut(c, x.s.Config.Policy, x.set) {
+		for _, one := range spelledOut(c, x.latest, x.set) {
 			if own, ok := about(one, func(name string) bool { return !x.held[name] }); ok {
 				out = append(out, own)
 			}
 		}
 	}
 	known := map[string]bool{} // two of the remains may bring the same
-	for _, r := range x.s.Removed {
+	for _, r := range x.removed {
 		for _, c := range r.Constraints {
 			key := c.ID() + " " + strings.Join(named(c), " ")
 			if own, ok := about(c, func(name string) bool { return there[name] == name }); ok && !known[key] {
