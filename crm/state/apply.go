@@ -263,10 +263,6 @@ func (t *transition) touch(topic string) {
 	t.s.Changed[topic] = t.s.Index
 }
 
-func (t *transition) audit(format string, args ...any) {
-	t.s.Audit = bounded(t.s.Audit, keepAudit, AuditRecord{At: t.c.At, By: t.c.By, What: fmt.Sprintf(format, args...)})
-}
-
 // bounded appends to a copy and drops the oldest beyond limit.
 func bounded[T any](list []T, limit int, item T) []T {
 	list = append(slices.Clip(slices.Clone(list)), item)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -58,7 +59,7 @@ func (s *State) withLiveRecords(saved map[string]string, configs ...*policy.Conf
 		if c == nil {
 			continue
 		}
-		EachResource(c, func(r *policy.Resource) {
+		tree.EachResource(c, func(r *policy.Resource) {
 			if !IsBuiltInDatabase(r) {
 				return
 			}
@@ -119,7 +120,7 @@ func recordsOf(configs ...*policy.Config) func(name string) bool {
 	}
 	for _, c := range configs {
 		for _, top := range c.Resources {
-			EachResource(&policy.Config{Resources: []policy.Resource{top}}, func(r *policy.Resource) {
+			tree.EachResource(&policy.Config{Resources: []policy.Resource{top}}, func(r *policy.Resource) {
 				if IsBuiltInDatabase(r) {
 					prefixes = append(prefixes, r.Type+"-")
 				}

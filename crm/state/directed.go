@@ -3,6 +3,7 @@ package state
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -22,9 +23,9 @@ func (t *transition) noteDirector(op *Operation, rec policy.OpRecord) {
 	if op.Class != "holdfast" || op.Type != VirtualServerType || op.Action.Task != policy.TaskStart || failed(rec) {
 		return
 	}
-	now := Directed{Resource: BaseName(op.Action.HistoryID), Address: op.Action.Params["address"]}
+	now := Directed{Resource: tree.BaseName(op.Action.HistoryID), Address: op.Action.Params["address"]}
 	now.First = !slices.ContainsFunc(t.s.Directed, func(d Directed) bool {
-		return d.Resource == now.Resource || d.Address == now.Address && FindResource(t.s.Config.Policy, d.Resource) == nil
+		return d.Resource == now.Resource || d.Address == now.Address && tree.FindResource(t.s.Config.Policy, d.Resource) == nil
 	})
 	others := slices.DeleteFunc(slices.Clone(t.s.Directed), func(d Directed) bool { return d.Resource == now.Resource })
 	t.s.Directed = bounded(others, keepDirected, now)

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -44,7 +45,7 @@ func (t *transition) countFlap(n *Node, rsc, operation string) {
 	if failure.Count == 0 || operation == policy.TaskStart+"_0" {
 		return
 	}
-	name, at := BaseName(rsc), t.c.At
+	name, at := tree.BaseName(rsc), t.c.At
 	flaps := clone(n.Flaps)
 	maps.DeleteFunc(flaps, func(_ string, f Flap) bool { return !f.goesOn(at) })
 	f, known := flaps[name]

@@ -3,6 +3,7 @@ package state
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -25,7 +26,7 @@ var agentFormats = []agentFormat{
 }
 
 func (a agentFormat) matches(r *policy.Resource) bool {
-	given := func(name string) bool { _, ok := param(r, name); return ok }
+	given := func(name string) bool { _, ok := tree.Param(r, name); return ok }
 	return a.class == r.Class && (a.name == "" || a.name == r.Type) && (a.params == nil || slices.ContainsFunc(a.params, given))
 }
 
@@ -36,7 +37,7 @@ func agentsFormat(c *policy.Config) uint64 {
 		return format
 	}
 	look := func(r *policy.Resource) {
-		r = expanded(r, c)
+		r = tree.Expanded(r, c)
 		for _, a := range agentFormats {
 			if a.matches(r) {
 				format = max(format, a.format)
@@ -47,7 +48,7 @@ func agentsFormat(c *policy.Config) uint64 {
 			format = max(format, 8)
 		}
 	}
-	eachResource(c.Resources, look)
-	eachResource(c.Templates, look)
+	tree.Each(c.Resources, look)
+	tree.Each(c.Templates, look)
 	return format
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/state/internal/reconfig"
+	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -34,7 +36,7 @@ func (s *State) Effective(now time.Time) *policy.Config {
 	}
 	rules := s.manualConstraints(now)
 	if len(s.Removed) > 0 { // what waits for something to stop is not there yet
-		rules = slices.DeleteFunc(rules, func(r policy.Constraint) bool { return FindResource(&c, r.Location.Resource) == nil })
+		rules = slices.DeleteFunc(rules, func(r policy.Constraint) bool { return tree.FindResource(&c, r.Location.Resource) == nil })
 	}
 	c.Constraints = slices.Concat(withoutCircles(&c), rules, placeDevices(&c))
 	return &c
@@ -44,11 +46,11 @@ func (s *State) Effective(now time.Time) *policy.Config {
 // Left to itself it would then manage nothing at all, and not say why. The
 // controller holds back, with a reason, what nobody could fence, and a fencing
 // without a device fails with one.
-var planToFence = policy.NVSet{ID: "plan-to-fence", Score: overlay, Pairs: []policy.Pair{{Name: "have-watchdog", Value: "true"}}}
+var planToFence = policy.NVSet{ID: "plan-to-fence", Score: tree.TopScore, Pairs: []policy.Pair{{Name: "have-watchdog", Value: "true"}}}
 
 // InMaintenance says whether the whole cluster is, by its setting or by the configuration.
 func (s *State) InMaintenance() bool {
-	return s.Settings.Cluster.Maintenance || policy.IsTrue(Option(s.Config.Policy, "maintenance-mode"))
+	return s.Settings.Cluster.Maintenance || policy.IsTrue(tree.Option(s.Config.Policy, "maintenance-mode"))
 }
 
 // over lays the setting of the whole cluster over its options. No score would do: the engine takes a set
@@ -61,7 +63,7 @@ func (c ClusterSetting) over(options []policy.NVSet) []policy.NVSet {
 	for i := range options {
 		options[i].Pairs = slices.DeleteFunc(slices.Clone(options[i].Pairs), func(p policy.Pair) bool { return p.Name == "maintenance-mode" })
 	}
-	return append(options, policy.NVSet{ID: "cluster-settings", Score: overlay, Pairs: []policy.Pair{{Name: "maintenance-mode", Value: "true"}}})
+	return append(options, policy.NVSet{ID: "cluster-settings", Score: tree.TopScore, Pairs: []policy.Pair{{Name: "maintenance-mode", Value: "true"}}})
 }
 
 // effectiveNodes are the configured nodes and those that only joined.
@@ -78,7 +80,7 @@ func (s *State) effectiveNodes() []policy.Node {
 			for _, name := range mapkeys.Sorted(n.Lasting) {
 				set.Pairs = append(set.Pairs, policy.Pair{Name: name, Value: n.Lasting[name]})
 			}
-			nodes[i].Attributes = over(set, nodes[i].Attributes)
+			nodes[i].Attributes = tree.Overlay(set, nodes[i].Attributes)
 		}
 		if n := s.Nodes[nodes[i].Name]; n != nil {
 			nodes[i].Utilization = measured(nodes[i].Name, n.Provides, nodes[i].Utilization)
@@ -94,7 +96,7 @@ func (s *State) effectiveNodes() []policy.Node {
 		if set.Maintenance {
 			pairs = append(pairs, policy.Pair{Name: "maintenance", Value: "true"})
 		}
-		nodes[i].Attributes = over(policy.NVSet{ID: nodes[i].Name + "-settings", Pairs: pairs}, nodes[i].Attributes)
+		nodes[i].Attributes = tree.Overlay(policy.NVSet{ID: nodes[i].Name + "-settings", Pairs: pairs}, nodes[i].Attributes)
 	}
 	return nodes
 }
@@ -103,11 +105,11 @@ func (s *State) overlayResources(list []policy.Resource, settings map[string]Res
 	list = slices.Clone(list)
 	for i := range list {
 		r := &list[i]
-		if set, ok := settings[r.ID]; ok && (!Removing(r) || r.Kind != policy.Primitive && set.leavesAlone()) {
-			if Removing(r) { // a group that stays, and all of whose members are replaced, keeps its maintenance
+		if set, ok := settings[r.ID]; ok && (!reconfig.Removing(r) || r.Kind != policy.Primitive && set.leavesAlone()) {
+			if reconfig.Removing(r) { // a group that stays, and all of whose members are replaced, keeps its maintenance
 				set.TargetRole = ""
 			}
-			r.Meta = over(policy.NVSet{ID: r.ID + "-settings", Pairs: settingPairs(set)}, r.Meta)
+			r.Meta = tree.Overlay(policy.NVSet{ID: r.ID + "-settings", Pairs: settingPairs(set)}, r.Meta)
 		}
 		r.Utilization = measured(r.ID, s.Needs[r.ID], r.Utilization)
 		r.Children = s.overlayResources(r.Children, settings)
@@ -356,17 +358,6 @@ func (o *Operation) pendingRecord() policy.OpRecord {
 		// resource's failures and want it restarted.
 		Digest: o.Action.Digest,
 	}
-}
-
-// AllStopped is the state as if the configuration wanted nothing to run. It is
-// for a node that must end alone; nobody else ever sees it.
-func AllStopped(s *State) *State {
-	next := *s
-	c := *s.Config.Policy
-	stop := policy.NVSet{ID: "stop-all", Score: overlay, Pairs: []policy.Pair{{Name: "stop-all-resources", Value: "true"}, {Name: "no-quorum-policy", Value: "ignore"}}}
-	c.Options = append([]policy.NVSet{stop}, c.Options...)
-	next.Config.Policy = &c
-	return &next
 }
 
 // AsConfigured is the engine's input without the operators' standbys, bans and moves.

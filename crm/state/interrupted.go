@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -24,10 +25,10 @@ func (t *transition) noteInterrupted(removing bool) {
 		return
 	}
 	where, byName := t.whereabouts(), map[string]*policy.Resource{}
-	eachResource(t.s.Config.Policy.Resources, func(r *policy.Resource) { byName[r.ID] = r })
+	tree.Each(t.s.Config.Policy.Resources, func(r *policy.Resource) { byName[r.ID] = r })
 	for _, r := range t.s.Removed {
 		for name := range r.Beside() {
-			for _, part := range partNames(byName[name]) {
+			for _, part := range tree.PartNames(byName[name]) {
 				if on := where.of(part, nil); len(on) == 1 {
 					nodes[part] = on[0]
 				}
@@ -53,7 +54,7 @@ func (t *transition) endInterruption(name, task string) {
 // stickiness however often the cluster decides in between. A start on that node ends the note. A start on
 // another one ends those of all instances: which of them has moved cannot be told.
 func (t *transition) noteAwaited(n *Node, op *Operation, rec policy.OpRecord) {
-	name := BaseName(op.Action.HistoryID)
+	name := tree.BaseName(op.Action.HistoryID)
 	at, noted := slices.BinarySearch(n.Awaited, name)
 	switch task := op.Action.Task; {
 	case task == policy.TaskStop && op.Returns && !noted && !failed(rec):
@@ -71,7 +72,7 @@ func (t *transition) noteAwaited(n *Node, op *Operation, rec policy.OpRecord) {
 // forgetUnconfigured ends the notes of resources that were removed.
 func (t *transition) forgetUnconfigured() {
 	for node := range t.s.Nodes {
-		t.dropAwaited(node, func(name string) bool { return FindResource(t.s.Config.Policy, name) == nil })
+		t.dropAwaited(node, func(name string) bool { return tree.FindResource(t.s.Config.Policy, name) == nil })
 	}
 }
 

@@ -3,6 +3,8 @@ package state
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/state/internal/reconfig"
+	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -23,10 +25,10 @@ func renamedPrimaries(from *State, next *policy.Config, ends []string) (renamed 
 		if from.Attributes[name+lastPrimarySuffix] == "" {
 			continue
 		}
-		old, heir := FindResource(last, name), ""
-		eachPrimitive(next.Resources, func(r, _ *policy.Resource) {
-			if old != nil && r.Type == old.Type && r.Template == old.Template && FindResource(last, r.ID) == nil &&
-				(heir == "" && renamed[r.ID+lastPrimarySuffix] == "" || sameButForNames(old, last, r, next)) {
+		old, heir := tree.FindResource(last, name), ""
+		tree.EachPrimitive(next.Resources, func(r, _ *policy.Resource) {
+			if old != nil && r.Type == old.Type && r.Template == old.Template && tree.FindResource(last, r.ID) == nil &&
+				(heir == "" && renamed[r.ID+lastPrimarySuffix] == "" || reconfig.SameButForNames(old, last, r, next)) {
 				heir = r.ID
 			}
 		})
@@ -53,7 +55,7 @@ func withRenamed(attributes, renamed map[string]string) map[string]string {
 // AwaitPrimaries has each Redis wait for a person whose record is among the omitted ones. It returns their attributes by resource.
 func (r *RestoreBackup) AwaitPrimaries(omitted []string) map[string]string {
 	waiting := map[string]string{}
-	eachPrimitive(r.Config.Policy.Resources, func(rsc, _ *policy.Resource) {
+	tree.EachPrimitive(r.Config.Policy.Resources, func(rsc, _ *policy.Resource) {
 		if name := rsc.ID + lastPrimarySuffix; rsc.Class == "ocf" && rsc.Type == "redis" && slices.Contains(omitted, name) {
 			r.Attributes[name], waiting[rsc.ID] = noPrimary, name
 		}

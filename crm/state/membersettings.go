@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -59,9 +60,9 @@ func (s *State) leaveBalancersAlone(all, alone map[string]ResourceSetting) {
 	if len(alone) == 0 {
 		return
 	}
-	for _, tie := range Ties(s.Config.Policy) {
+	for _, tie := range tree.Ties(s.Config.Policy) {
 		if outer, held := alone[tie.With]; held && tie.Mandatory && !tie.Apart {
-			if r := FindResource(s.Config.Policy, tie.Resource); r != nil && r.Class == "holdfast" && r.Type == VirtualServerType {
+			if r := tree.FindResource(s.Config.Policy, tie.Resource); r != nil && r.Class == "holdfast" && r.Type == VirtualServerType {
 				all[r.ID] = all[r.ID].within(outer)
 			}
 		}
@@ -87,7 +88,7 @@ func (own ResourceSetting) within(outer ResourceSetting) ResourceSetting {
 
 // StoppedByText reports whether a resource's own text or its template has target-role = "Stopped".
 func StoppedByText(c *policy.Config, r *policy.Resource) bool {
-	for _, set := range slices.Concat(r.Meta, expanded(r, c).Meta) { // its own word comes first
+	for _, set := range slices.Concat(r.Meta, tree.Expanded(r, c).Meta) { // its own word comes first
 		for _, p := range set.Pairs {
 			if p.Name == "target-role" {
 				return strings.EqualFold(p.Value, "Stopped")

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -37,7 +38,7 @@ func TestMembersFollowTheSettingsOfTheirCloneOrGroup(t *testing.T) {
 		if c.member != (ResourceSetting{}) {
 			s.Settings.Resources["member"] = c.member
 		}
-		if got := FindResource(s.Effective(time.Unix(1, 0)), "member").Meta[0].Pairs[0].Value; got != c.want {
+		if got := tree.FindResource(s.Effective(time.Unix(1, 0)), "member").Meta[0].Pairs[0].Value; got != c.want {
 			t.Errorf("%+v: got %s", c, got)
 		}
 	}

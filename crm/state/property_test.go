@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -272,7 +273,7 @@ func checkInvariants(t *rapid.T, s *State) {
 func checkKept(t *rapid.T, before, s *State) {
 	for name, n := range s.Nodes {
 		for rsc, h := range n.History {
-			if h.mayRun(rsc) && FindResource(before.InForce(), rsc) != nil && FindResource(s.InForce(), rsc) == nil {
+			if h.mayRun(rsc) && tree.FindResource(before.InForce(), rsc) != nil && tree.FindResource(s.InForce(), rsc) == nil {
 				t.Fatalf("%s may run on %s, and nobody knows any more how it is stopped", rsc, name)
 			}
 		}

@@ -3,6 +3,8 @@ package state
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/state/internal/reconfig"
+	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -42,7 +44,7 @@ func (t *transition) refreshed(n *Node, op *Operation, rec policy.OpRecord) bool
 	}
 	if old := n.History[op.Refresh.InsteadOf]; old != nil && foundRunning(rec) {
 		h := *old
-		h.FoundBy = append(slices.Clip(h.FoundBy), BaseName(op.Action.HistoryID))
+		h.FoundBy = append(slices.Clip(h.FoundBy), tree.BaseName(op.Action.HistoryID))
 		n.History[op.Refresh.InsteadOf] = &h
 	}
 	return false
@@ -53,14 +55,14 @@ func (t *transition) refreshed(n *Node, op *Operation, rec policy.OpRecord) bool
 // beside it, one that runs is something else.
 func (s *State) Successors(gone string) []string {
 	inForce := s.InForce()
-	old := FindResource(inForce, gone)
+	old := tree.FindResource(inForce, gone)
 	if old == nil {
 		return nil
 	}
-	marks := identity(old, inForce)
+	marks := reconfig.Identity(old, inForce)
 	var out []string
-	eachPrimitive(s.Config.Policy.Resources, func(r, _ *policy.Resource) {
-		shares := slices.ContainsFunc(identity(r, s.Config.Policy), func(mark string) bool { return slices.Contains(marks, mark) })
+	tree.EachPrimitive(s.Config.Policy.Resources, func(r, _ *policy.Resource) {
+		shares := slices.ContainsFunc(reconfig.Identity(r, s.Config.Policy), func(mark string) bool { return slices.Contains(marks, mark) })
 		if r.ID == gone || shares && !s.RunsElsewhere(r.ID, "") {
 			out = append(out, r.ID)
 		}

@@ -2,11 +2,26 @@ package state
 
 import (
 	"slices"
-	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/state/internal/reconfig"
+	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
+
+// InForce is the configuration that counts now. That is the one that was set last,
+// but where something was removed that still runs: there, what belongs together stays
+// as it was, with the removed resources stopped, until they have stopped.
+func (s *State) InForce() *policy.Config {
+	if len(s.Removed) == 0 {
+		return s.Config.Policy
+	}
+	removed := make([]reconfig.Removal, len(s.Removed))
+	for i, r := range s.Removed {
+		removed[i] = reconfig.Removal{Gone: r.Gone, Resources: r.Resources, Constraints: r.Constraints, Waits: r.Waits, Later: r.Later}
+	}
+	return reconfig.During(s.Config.Policy, removed)
+}
 
 // Remains are a part of an earlier configuration that stays in force until what was
 // removed of it has stopped (see [SetConfig.Part], which finds them, and [State.InForce]).
@@ -85,7 +100,7 @@ func (s *State) isRemoving(name string) bool {
 func withoutThem(list []policy.Constraint, gone []string) []policy.Constraint {
 	var out []policy.Constraint
 	for _, c := range list {
-		if own, ok := about(c, func(name string) bool { return !slices.Contains(gone, name) }); ok {
+		if own, ok := tree.Restricted(c, func(name string) bool { return !slices.Contains(gone, name) }); ok {
 			out = append(out, own)
 		}
 	}
@@ -111,74 +126,11 @@ func (r *Remains) stillOn(where *whereabouts) map[string][]string {
 	return on
 }
 
-// mayRun is certain only of what was stopped, or was looked for and not found.
-func (h *ResourceHistory) mayRun(name string) bool {
-	last, _ := h.LastRecord(name)
-	switch last.Operation {
-	case policy.TaskStop:
-		return failed(last)
-	case policy.TaskMonitor: // 2 and 5: it could not run there
-		stopped := last.RC == 7 && last.Status == policy.OpDone
-		return !stopped && last.RC != 5 && last.RC != 2 && last.Status != policy.OpNotInstalled
-	}
-	return true
-}
-
-// MayRun says whether an instance may run on the node, by all that is known of it.
-func (n *Node) MayRun(instance string) bool {
-	h := n.History[instance]
-	return h != nil && h.mayRun(instance)
-}
-
-// Promoted says whether the last operation of an instance on the node has left or found it promoted.
-func (n *Node) Promoted(instance string) bool {
-	if !n.MayRun(instance) {
-		return false
-	}
-	last, _ := n.History[instance].LastRecord(instance)
-	return leads(last)
-}
-
-// LastFailed says whether the last operation of an instance on the node has failed, monitors that recur aside.
-func (n *Node) LastFailed(instance string) bool {
-	h := n.History[instance]
-	if h == nil {
-		return false
-	}
-	last, ok := h.LastRecord(instance)
-	return ok && failed(last)
-}
-
-// HasFailures says whether failures of an instance are counted on the node.
-func (n *Node) HasFailures(instance string) bool {
-	for key := range n.Failures {
-		if strings.HasPrefix(key, instance+"#") {
-			return true
-		}
-	}
-	return false
-}
-
-// RunsElsewhere says whether another node than this one may run a primitive now.
-func (s *State) RunsElsewhere(primitive, node string) bool {
-	for name, n := range s.Nodes {
-		if name == node || n.Phase == PhaseDown {
-			continue
-		}
-		for instance, h := range n.History {
-			if BaseName(instance) == primitive && h.mayRun(instance) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 // forgetRemoved drops what the nodes know of removed primitives.
 func (t *transition) forgetRemoved(gone []string) {
 	for _, node := range mapkeys.Sorted(t.s.Nodes) {
 		for _, instance := range mapkeys.Sorted(t.s.Nodes[node].History) {
-			if slices.Contains(gone, BaseName(instance)) {
+			if slices.Contains(gone, tree.BaseName(instance)) {
 				t.dropHistory(t.node(node), instance)
 			}
 		}
@@ -188,7 +140,7 @@ func (t *transition) forgetRemoved(gone []string) {
 // letGo gives up a removed primitive on a node where it could not be stopped, and where
 // the configuration said that this does not matter.
 func (t *transition) letGo(n *Node, op *Operation) {
-	name := BaseName(op.Action.Resource)
+	name := tree.BaseName(op.Action.Resource)
 	for i, r := range t.s.Removed {
 		if !slices.Contains(r.Gone, name) {
 			continue
@@ -205,10 +157,10 @@ func (t *transition) letGo(n *Node, op *Operation) {
 // it: until it has stopped, some of them can not run.
 func (r *Remains) Beside() map[string]bool {
 	out := map[string]bool{}
-	eachResource(r.Resources, func(part *policy.Resource) { out[part.ID] = true })
+	tree.Each(r.Resources, func(part *policy.Resource) { out[part.ID] = true })
 	for _, c := range r.Constraints {
 		if c.Order != nil {
-			for _, name := range named(c) {
+			for _, name := range tree.Named(c) {
 				out[name] = true
 			}
 		}

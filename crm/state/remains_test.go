@@ -5,6 +5,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -31,7 +32,7 @@ func TestRemovedIsKeptWhileItRuns(t *testing.T) {
 	remove(t, h)
 	h.begin(order("stop", "n1", "db", "stop", 0))
 	h.join("n1", 1, 2)
-	if h.s.Nodes["n1"].History["db"] != nil || len(h.s.Removed) != 1 || FindResource(h.s.InForce(), "db") == nil {
+	if h.s.Nodes["n1"].History["db"] != nil || len(h.s.Removed) != 1 || tree.FindResource(h.s.InForce(), "db") == nil {
 		t.Fatalf("db is forgotten, and may run: %+v", h.s.Removed)
 	}
 	h.result(h.begin(order("probe", "n1", "db", "monitor", 7)), "n1", "db", 0)
@@ -176,7 +177,7 @@ func TestRemovedBeforeAnybodyLooked(t *testing.T) {
 		h.must(Command{Left: &Left{Node: "n1", Boot: 1, Kept: []Kept{{Resource: "db"}}, Recalls: true}})
 		h.must(Command{Join: &Join{Node: "n1", Boot: 1, Incarnation: 2, Remember: true}})
 		remove(t, h)
-		if len(h.s.Removed) != 1 || FindResource(h.s.InForce(), "db") == nil {
+		if len(h.s.Removed) != 1 || tree.FindResource(h.s.InForce(), "db") == nil {
 			t.Fatalf("db is forgotten, and runs: %+v", h.s.Removed)
 		}
 		h.result(h.begin(order("probe", "n1", "db", "monitor", 7)), "n1", "db", code)

@@ -4,8 +4,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/internal/mapkeys"
-	"github.com/holdfast-ha/holdfast/policy"
+	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 )
 
 // VirtualServerType is the type of the built-in agent that balances connections.
@@ -70,7 +69,7 @@ type SetServer struct {
 //
 // Invariant: a late report of a former director does not overwrite those of the present one.
 func (t *transition) setVerdicts(c *SetVerdicts) *Refusal {
-	if FindResource(t.s.Config.Policy, c.Resource) == nil && !t.s.isRemoving(c.Resource) {
+	if tree.FindResource(t.s.Config.Policy, c.Resource) == nil && !t.s.isRemoving(c.Resource) {
 		return refuse(NoSuch, "there is no resource %s", c.Resource)
 	}
 	n := t.s.Nodes[c.Node]
@@ -82,7 +81,7 @@ func (t *transition) setVerdicts(c *SetVerdicts) *Refusal {
 }
 
 func (t *transition) setServer(c *SetServer) *Refusal {
-	if FindResource(t.s.Config.Policy, c.Resource) == nil && !t.s.isRemoving(c.Resource) {
+	if tree.FindResource(t.s.Config.Policy, c.Resource) == nil && !t.s.isRemoving(c.Resource) {
 		return refuse(NoSuch, "there is no resource %s", c.Resource)
 	}
 	servers := clone(t.s.Settings.Servers[c.Resource])
@@ -129,25 +128,4 @@ func withEntry[T any](all map[string]map[string]T, resource string, entry map[st
 		delete(all, resource)
 	}
 	return all
-}
-
-// ServingNodes lists the nodes on which all parts of a resource run.
-func (s *State) ServingNodes(r *policy.Resource) []string {
-	count, parts := map[string]int{}, 0
-	eachResource([]policy.Resource{*r}, func(part *policy.Resource) {
-		if part.Kind != policy.Primitive {
-			return
-		}
-		parts++
-		for node := range s.Instances(part.ID) {
-			count[node]++
-		}
-	})
-	var nodes []string
-	for _, node := range mapkeys.Sorted(count) {
-		if count[node] == parts {
-			nodes = append(nodes, node)
-		}
-	}
-	return nodes
 }

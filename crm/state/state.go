@@ -1,9 +1,6 @@
 package state
 
-import (
-	"github.com/holdfast-ha/holdfast/fencing"
-	"github.com/holdfast-ha/holdfast/policy"
-)
+import "github.com/holdfast-ha/holdfast/policy"
 
 // State is everything that the cluster's members agree on.
 type State struct {
@@ -309,90 +306,4 @@ type Move struct {
 
 	// Replaces has the move end the resource's earlier moves with a lifetime. It is not stored.
 	Replaces bool `json:"replaces,omitempty"`
-}
-
-// Operation is an order to the executor of one node.
-//
-// Invariant (an executor never acts on a void order): the order's Incarnation
-// is that of the node's daemon when it was decided, and executors refuse orders
-// of another incarnation, of an index at or below their join, or of a term below
-// the highest they have seen.
-type Operation struct {
-	ID          string        `json:"id"`  // unique for ever: "INDEX.N"
-	Key         string        `json:"key"` // the plan's action id: what is in flight is not ordered twice
-	Index       uint64        `json:"index"`
-	Term        uint64        `json:"term"`
-	Node        string        `json:"node"`
-	Incarnation uint64        `json:"incarnation"`
-	At          int64         `json:"at"`       // ordered, Unix milliseconds
-	Deadline    int64         `json:"deadline"` // when the controller gives up on an answer
-	Action      policy.Action `json:"action"`
-	Class       string        `json:"class"`
-	Provider    string        `json:"provider,omitempty"`
-	Type        string        `json:"type"`
-
-	// Remember says that more stays known than its own result: the last failure, also when the
-	// monitor that found it has ended, and the halves of a live migration. The controller always
-	// sets it; orders of older ones lack it.
-	Remember bool `json:"remember,omitempty"`
-
-	// Returns says of a stop that the resource is to start on this node again, and of a demotion that the
-	// instance restarts and is to be promoted again.
-	Returns bool `json:"returns,omitempty"`
-
-	Refresh *Refresh `json:"refresh,omitempty"`
-}
-
-// Fencing is a fence operation under way.
-type Fencing struct {
-	ID          string `json:"id"`
-	Target      string `json:"target"`
-	Boot        uint64 `json:"boot"`
-	Action      string `json:"action"` // off or reboot
-	Reason      string `json:"reason"`
-	Requested   string `json:"requested,omitempty"` // the requesting operator; empty if the policy decided
-	Manual      bool   `json:"manual,omitempty"`    // see [FenceBegin]
-	Executor    string `json:"executor,omitempty"`
-	Incarnation uint64 `json:"incarnation,omitempty"` // of the executor
-	Attempt     int    `json:"attempt"`
-	Since       int64  `json:"since,omitempty"` // begin or end of this attempt, by the proposer's clock
-	Running     bool   `json:"running"`         // an executor is at it
-	Retry       int64  `json:"retry,omitempty"` // not before, Unix milliseconds
-	Begun       int64  `json:"begun"`
-	DelayMS     int64  `json:"delay-ms,omitempty"`
-	LastError   string `json:"last-error,omitempty"`
-	Fell        []Fell `json:"fell,omitempty"` // earlier executors that were lost during their attempts
-}
-
-// Fell is a node that was to fence another one, and was lost before it had an answer. It may
-// have switched itself off by a device that is not the one of its target.
-type Fell struct {
-	Node string `json:"node"`
-	Boot uint64 `json:"boot"`
-}
-
-// FenceRecord is a fence operation that ended.
-type FenceRecord struct {
-	ID        string           `json:"id"`
-	Target    string           `json:"target"`
-	Boot      uint64           `json:"boot"`
-	Action    string           `json:"action"`
-	Executor  string           `json:"executor,omitempty"`
-	Requested string           `json:"requested,omitempty"`
-	Reason    string           `json:"reason,omitempty"`
-	OK        bool             `json:"ok"`
-	Error     string           `json:"error,omitempty"`
-	Receipt   *fencing.Receipt `json:"receipt,omitempty"`
-	Begun     int64            `json:"begun"`
-	Ended     int64            `json:"ended"`
-	Index     uint64           `json:"index"`
-	Doubts    []fencing.Doubt  `json:"doubts,omitempty"`   // devices that were wrong
-	Survived  bool             `json:"survived,omitempty"` // the boot was confirmed off, and went on running
-}
-
-// AuditRecord says who changed what.
-type AuditRecord struct {
-	At   int64  `json:"at"`
-	By   string `json:"by"`
-	What string `json:"what"`
 }

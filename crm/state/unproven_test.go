@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/crm/state/internal/reconfig"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -43,7 +44,7 @@ func TestMarksOfACommand(t *testing.T) {
 		"/srv/www":  {"/srv/www"},
 		"two words": nil,
 	} {
-		if got := Marks("command", value); !slices.Equal(got, want) {
+		if got := reconfig.Marks("command", value); !slices.Equal(got, want) {
 			t.Errorf("%q: %q, want %q", value, got, want)
 		}
 	}

@@ -1,0 +1,143 @@
+package state
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/state/internal/reconfig"
+	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
+	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// placeDevices are constraints by which fence devices may run on every node of an opt-in
+// cluster (symmetric-cluster = false), in which a resource may only run where a location
+// allows it. A device that no location names would run nowhere and protect nobody, and
+// nothing could start for that reason. Where a location allows one somewhere, it counts alone;
+// bans count in any case.
+func placeDevices(c *policy.Config) []policy.Constraint {
+	if !policy.IsFalse(tree.Option(c, "symmetric-cluster")) {
+		return nil
+	}
+	var out []policy.Constraint
+	for i := range c.Resources {
+		r := &c.Resources[i]
+		if r.Class != "stonith" || slices.ContainsFunc(c.Constraints, func(k policy.Constraint) bool { return locates(c, k, r.ID) }) {
+			continue
+		}
+		for _, n := range c.Nodes {
+			out = append(out, policy.Constraint{Location: &policy.Location{ID: r.ID + "-may-run-on-" + n.Name, Resource: r.ID, Node: n.Name, Score: "0"}})
+		}
+	}
+	return out
+}
+
+// locates says whether a constraint is a location that may allow a resource somewhere: by its
+// name, a tag of it, or a pattern.
+func locates(c *policy.Config, k policy.Constraint, name string) bool {
+	if k.Location == nil || strings.HasPrefix(k.Location.Score, "-") {
+		return false
+	}
+	names := tree.Named(k)
+	if pattern, inverted := strings.CutPrefix(k.Location.Pattern, "!"); k.Location.Pattern != "" {
+		re, err := regexp.CompilePOSIX(pattern)
+		return err != nil || re.MatchString(name) != inverted
+	}
+	return slices.Contains(names, name) ||
+		slices.ContainsFunc(c.Tags, func(t policy.Tag) bool { return slices.Contains(names, t.ID) && slices.Contains(t.Members, name) })
+}
+
+// stickyDevices gives fence devices a stickiness of 1, unless the text gives them one. Without any, a device
+// moves to the node with the least load, which is the one that a failing service is leaving, and the service's
+// start waits for that move.
+func stickyDevices(c *policy.Config) []policy.Resource {
+	list, copied := c.Resources, false
+	for i := range list {
+		if r := &list[i]; r.Class != "stonith" || r.Template != "" || tree.Meta(r, c, "resource-stickiness") != "" {
+			continue
+		}
+		if !copied {
+			list, copied = slices.Clone(list), true
+		}
+		list[i].Meta = append(slices.Clip(list[i].Meta), policy.NVSet{ID: list[i].ID + "-sticky", Pairs: []policy.Pair{{Name: "resource-stickiness", Value: "1"}}})
+	}
+	return list
+}
+
+// CanTarget says whether a fence device may fence a node: its host list or map
+// names the node, or it has neither and finds its targets itself. One that is being
+// removed fences nobody, and neither does one with a single plug for several nodes.
+func CanTarget(r *policy.Resource, node string) bool {
+	if reconfig.Removing(r) || onePlugForMany(r) {
+		return false
+	}
+	list, hasList := tree.Param(r, "pcmk_host_list")
+	hostMap, hasMap := tree.Param(r, "pcmk_host_map")
+	if !hasList && !hasMap {
+		return true
+	}
+	for _, host := range strings.FieldsFunc(list, func(c rune) bool { return c == ' ' || c == ',' || c == ';' || c == '\t' || c == '\n' }) {
+		if strings.EqualFold(host, node) {
+			return true
+		}
+	}
+	for _, pair := range strings.FieldsFunc(hostMap, func(c rune) bool { return c == ' ' || c == ';' || c == '\t' || c == '\n' }) {
+		if host, _, ok := strings.Cut(pair, ":"); ok && strings.EqualFold(host, node) {
+			return true
+		}
+	}
+	return false
+}
+
+func onePlugForMany(r *policy.Resource) bool {
+	plug, _ := tree.Param(r, "plug")
+	port, _ := tree.Param(r, "port")
+	if plug+port == "" {
+		return false
+	}
+	params := map[string]string{"plug": plug, "port": port}
+	for _, name := range []string{"pcmk_host_list", "pcmk_host_map", "pcmk_host_check", "pcmk_host_argument"} {
+		if value, given := tree.Param(r, name); given {
+			params[name] = value
+		}
+	}
+	return fencing.Device{Name: r.ID, Agent: r.Type, Params: params}.FixesOnePlugForMany()
+}
+
+// HasDeviceFor says whether any fence device is configured for a node.
+func (s *State) HasDeviceFor(node string) bool {
+	return slices.ContainsFunc(s.Config.Policy.Resources, func(r policy.Resource) bool { return r.Class == "stonith" && CanTarget(&r, node) })
+}
+
+// OthersAtWork are the nodes that could fence this one: none can confirm its own fencing.
+func (s *State) OthersAtWork(name string) []string {
+	var out []string
+	for _, other := range mapkeys.Sorted(s.Nodes) {
+		if other != name && s.Nodes[other].Phase == PhaseMember {
+			out = append(out, other)
+		}
+	}
+	return out
+}
+
+// fenceDevices are what is written about each fence device, by its name.
+func fenceDevices(c *policy.Config) map[string]map[string]string {
+	out := map[string]map[string]string{}
+	for i := range c.Resources {
+		r := &c.Resources[i]
+		if r.Class != "stonith" {
+			continue
+		}
+		r = tree.Expanded(r, c)
+		said := map[string]string{"agent": r.Type}
+		for _, set := range r.Params {
+			for _, p := range set.Pairs {
+				said["param "+p.Name] = p.Value
+			}
+		}
+		out[r.ID] = said
+	}
+	return out
+}

@@ -1,0 +1,329 @@
+package state
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+)
+
+// join makes a node a member.
+//
+// Invariants:
+//
+//   - A node may not join while a fencing attempt on it runs: the device could switch off
+//     the new boot while the receipt names the old one.
+//   - Rejoining does not cancel a fencing that an operator requested. Joining in a later
+//     boot does, unless an attempt is running.
+//   - A higher boot proves that all earlier ones are over; a lower one, or a lower
+//     incarnation of the same boot, is stale.
+//   - A lost node may come back in the same boot as long as nobody has begun to
+//     fence it: nothing that it ran was recovered elsewhere.
+func (t *transition) join(j *Join) *Refusal {
+	if j.Node == "" || j.Boot == 0 || j.Incarnation == 0 {
+		return refuse(Invalid, "a join needs node, boot and incarnation")
+	}
+	if f := t.s.Fencing[j.Node]; f != nil && (f.Running || f.Requested != "" && j.Boot <= f.Boot) {
+		return refuse(Conflict, "node %s is being fenced (%s): it may join when that has ended", j.Node, f.Reason)
+	}
+	if n := t.s.Nodes[j.Node]; n != nil {
+		if j.Boot < n.Boot || j.Boot == n.Boot && j.Incarnation < n.Incarnation {
+			return refuse(Stale, "node %s joined as boot %d incarnation %d already; this is boot %d incarnation %d",
+				j.Node, n.Boot, n.Incarnation, j.Boot, j.Incarnation)
+		}
+		if n.Phase == PhaseDown && j.Boot == n.Boot && n.Fenced {
+			return refuse(Conflict, "boot %d of node %s was confirmed off: it must boot again before it may join", j.Boot, j.Node)
+		}
+		if n.Phase == PhaseMember && j.Boot == n.Boot && j.Incarnation == n.Incarnation {
+			return nil // a duplicate
+		}
+	}
+	n := t.addNode(j.Node)
+	t.endPowerOn(j.Node)
+	t.forgetUncertain(n)
+	t.dropPending(j.Node)
+	if j.Boot != n.Boot {
+		t.forgetBoot(n)
+		n.Unfencing = Unfencing{}
+		t.endUntilReboot(j.Node)
+	} else {
+		dropRecurring(n, j.Remember) // the new daemon starts them again, and by that looks at each resource
+	}
+	if t.s.Fencing[j.Node] != nil {
+		delete(t.fencings(), j.Node) // between two attempts: there is nobody left to fence
+	}
+	if j.Boot != n.Boot || j.Incarnation != n.Incarnation {
+		n.Watchdog = Watchdog{} // a new daemon must make its own watchdog promise
+	}
+	if n.Phase != PhaseMember {
+		n.Since = t.c.At
+	}
+	n.Phase, n.Boot, n.Incarnation, n.Version = PhaseMember, j.Boot, j.Incarnation, j.Version
+	if j.Remember {
+		for _, k := range n.Kept {
+			n.Unseen = append(slices.Clip(n.Unseen), tree.BaseName(k.Resource))
+		}
+	}
+	n.Joined, n.Leaving, n.LeaveReason, n.Kept = t.s.Index, false, "", nil // what was kept is found by the probes
+	t.touch("nodes")
+	return nil
+}
+
+// lost marks a member as unclean. From here on only a confirmed fencing, a higher boot, or
+// its return before any fencing attempt, makes it clean.
+func (t *transition) lost(l *Lost) *Refusal {
+	n := t.s.Nodes[l.Node]
+	switch {
+	case n == nil:
+		return refuse(NoSuch, "there is no node %s", l.Node)
+	case n.Boot != l.Boot:
+		return refuse(Stale, "node %s is in boot %d, not %d", l.Node, n.Boot, l.Boot)
+	case l.Seen != 0 && n.Joined > l.Seen:
+		return refuse(Stale, "loss of %s: found at index %d, but the node joined at %d", l.Node, l.Seen, n.Joined)
+	case n.Phase != PhaseMember:
+		return nil
+	}
+	n = t.node(l.Node)
+	n.Phase, n.Since = PhaseLost, t.c.At
+	t.touch("nodes")
+	return nil
+}
+
+func (t *transition) leave(l *Leave) *Refusal {
+	n := t.s.Nodes[l.Node]
+	if n == nil {
+		return refuse(NoSuch, "there is no node %s", l.Node)
+	}
+	if n.Phase == PhaseDown {
+		return nil
+	}
+	if n.Leaving == !l.Cancel {
+		return nil
+	}
+	n = t.node(l.Node)
+	n.Leaving, n.LeaveReason = !l.Cancel, l.Reason
+	t.touch("nodes")
+	if l.Cancel {
+		t.audit("node %s stays after all", l.Node)
+	} else {
+		t.audit("node %s leaves: %s", l.Node, l.Reason)
+	}
+	return nil
+}
+
+// left takes a drained node out. It is refused while the node has operations in flight,
+// which could start something on a node believed empty. It is also refused if anything has
+// changed since the node was found empty, because a dropped history does not mean that the
+// resources have stopped. A fencing that was requested but not begun is cancelled.
+func (t *transition) left(l *Left) *Refusal {
+	n := t.s.Nodes[l.Node]
+	switch {
+	case n == nil:
+		return refuse(NoSuch, "there is no node %s", l.Node)
+	case n.Boot != l.Boot || n.Phase != PhaseMember || !n.Leaving:
+		return refuse(Stale, "node %s is not leaving any more", l.Node)
+	}
+	for _, op := range t.s.Pending {
+		if op.Node == l.Node {
+			return refuse(Conflict, "node %s still has operation %s in flight", l.Node, op.Key)
+		}
+	}
+	for _, topic := range mapkeys.Sorted(t.s.Changed) {
+		if l.Seen != 0 && t.s.Changed[topic] > l.Seen {
+			return refuse(Stale, "leave of %s: found empty at index %d, but %s changed at %d", l.Node, l.Seen, topic, t.s.Changed[topic])
+		}
+	}
+	n = t.node(l.Node)
+	said := n.Attributes
+	t.forgetBoot(n)
+	if l.Recalls {
+		n.Attributes = said
+	}
+	n.Phase, n.Since, n.Leaving, n.LeaveReason, n.Kept = PhaseDown, t.c.At, false, "", l.Kept
+	if t.s.Fencing[l.Node] != nil {
+		delete(t.fencings(), l.Node)
+	}
+	t.touch("nodes")
+	return nil
+}
+
+// watched records a node's watchdog promise.
+//
+// Invariant: the state holds the latest promise of the node's current daemon. The others
+// compute from it how long to wait before the node counts as reset.
+func (t *transition) watched(w *Watched) *Refusal {
+	n := t.s.Nodes[w.Node]
+	switch {
+	case n == nil:
+		return refuse(NoSuch, "there is no node %s", w.Node)
+	case w.TimeoutMS < 0:
+		return refuse(Invalid, "a watchdog of %d ms", w.TimeoutMS)
+	case n.Phase != PhaseMember || n.Boot != w.Boot || n.Incarnation != w.Incarnation || w.Count <= n.Watchdog.Count:
+		return refuse(Stale, "the watchdog of node %s: boot %d, daemon %d has said something newer, or is no member", w.Node, n.Boot, n.Incarnation)
+	}
+	t.node(w.Node).Watchdog = Watchdog{TimeoutMS: w.TimeoutMS, Count: w.Count}
+	return nil
+}
+
+// stillRuns refuses to remove a node that has left without stopping everything.
+//
+// Invariant: what a node may still run starts nowhere else until the node is back or was fenced. With
+// the node, that would be forgotten.
+func stillRuns(n *Node) *Refusal {
+	names := make([]string, len(n.Kept))
+	for i, k := range n.Kept {
+		names[i] = k.Resource
+	}
+	return refuse(Conflict, "node %s left without stopping %s, which would run twice if it were removed now: start its daemon again, or have it fenced ('crm node fence %s'), or switch it off and say so ('crm node confirm-off %s')",
+		n.Name, strings.Join(names, ", "), n.Name, n.Name)
+}
+
+// StillRuns is why a node that is down can not be removed yet, or nil.
+func (n *Node) StillRuns() error {
+	if len(n.Kept) == 0 {
+		return nil
+	}
+	return stillRuns(n)
+}
+
+func (t *transition) forget(f *Forget) *Refusal {
+	n := t.s.Nodes[f.Node]
+	if n == nil {
+		return nil
+	}
+	if n.Phase != PhaseDown {
+		return refuse(Conflict, "node %s is %s: stop it first, or fence it", f.Node, n.Phase)
+	}
+	if t.s.Fencing[f.Node] != nil {
+		return refuse(Conflict, "node %s is being fenced: it can be removed when that has ended", f.Node)
+	}
+	if f.Idle && len(n.Kept) > 0 {
+		return stillRuns(n)
+	}
+	// Without this node the target may be the whole cluster, and nobody would switch it on again.
+	for _, target := range mapkeys.Sorted(t.s.Fencing) {
+		if by := t.s.Fencing[target]; f.Idle && !n.Fenced && by.Running && by.Executor == f.Node {
+			return refuse(Conflict, "node %s is fencing %s: it can be removed when that has ended", f.Node, target)
+		}
+	}
+	if t.once("nodes") {
+		t.s.Nodes = clone(t.s.Nodes)
+	}
+	delete(t.s.Nodes, f.Node)
+	t.dropDoubts(func(d FenceDoubt) bool { return d.Target == f.Node })
+	t.endPowerOn(f.Node)
+	if _, ok := t.s.Settings.Nodes[f.Node]; ok {
+		t.s.Settings.Nodes = clone(t.s.Settings.Nodes)
+		delete(t.s.Settings.Nodes, f.Node)
+	}
+	t.touch("nodes")
+	t.audit("node %s removed", f.Node)
+	return nil
+}
+
+// forgetUncertain drops what is known of resources that had an operation in
+// flight when the daemon ended: nobody can say how far it got, so they are
+// probed again, and nothing of them starts anywhere before that has answered.
+func (t *transition) forgetUncertain(n *Node) {
+	for _, id := range mapkeys.Sorted(t.s.Pending) {
+		op := t.s.Pending[id]
+		if op.Node == n.Name && Changes(op.Action.Task) {
+			delete(n.History, op.Action.HistoryID)
+			t.touch("rsc:" + op.Action.HistoryID)
+		}
+	}
+}
+
+// forgetBoot drops what belonged to a boot that is over.
+func (t *transition) forgetBoot(n *Node) {
+	for name := range n.History {
+		t.touch("rsc:" + name)
+	}
+	n.History, n.Attributes, n.Failures = map[string]*ResourceHistory{}, map[string]string{}, map[string]Failure{}
+	n.Fenced, n.Kept, n.Unseen, n.Flaps, n.Watchdog.TimeoutMS = false, nil, nil, nil, 0
+	t.dropPending(n.Name)
+}
+
+func (t *transition) endUntilReboot(node string) {
+	set, ok := t.s.Settings.Nodes[node]
+	if !ok || !set.StandbyReboot {
+		return
+	}
+	set.Standby, set.StandbyReboot, set.Quarantine = false, false, ""
+	t.setting(node, set)
+}
+
+// dropRecurring forgets the recurring monitors of a daemon that is gone.
+func dropRecurring(n *Node, remember bool) {
+	for name, h := range n.History {
+		n.History[name] = h.withoutRecurring(name, remember, func(int64) bool { return true })
+	}
+}
+
+// Join makes a node a member that follows orders. The node proposes it itself,
+// after it has caught up with the log.
+type Join struct {
+	Node        string `json:"node"`
+	Boot        uint64 `json:"boot"`
+	Incarnation uint64 `json:"incarnation"`
+	Version     string `json:"version,omitempty"`
+
+	// Remember says that the last failures stay known: a daemon that restarts on the machine
+	// on which a service has failed changes nothing of that.
+	Remember bool `json:"remember,omitempty"`
+
+	// Crashed says, for the history, that the daemon before this one was killed or has crashed.
+	Crashed bool `json:"crashed,omitempty"`
+}
+
+// Lost says that a member fell silent on all links for the failure timeout. Seen is the
+// state's index on which that was found: a node that joined after it is not meant. 0 skips
+// that check.
+type Lost struct {
+	Node string `json:"node"`
+	Boot uint64 `json:"boot"`
+	Seen uint64 `json:"seen,omitempty"`
+
+	Why   string `json:"why,omitempty"`   // for the history
+	Heard int64  `json:"heard,omitempty"` // its last heartbeat, Unix milliseconds; for the history
+}
+
+// Leave asks that a node be drained so that it can go; Cancel takes it back.
+type Leave struct {
+	Node   string `json:"node"`
+	Cancel bool   `json:"cancel,omitempty"`
+	Reason string `json:"reason,omitempty"`
+}
+
+// Watched is a watchdog promise: the member's watchdog resets it unless a majority keeps
+// confirming its membership. A timeout of 0 withdraws the promise. The node proposes it
+// itself.
+type Watched struct {
+	Node        string `json:"node"`
+	Boot        uint64 `json:"boot"`
+	Incarnation uint64 `json:"incarnation"`
+	Count       uint64 `json:"count"` // grows with each promise of this daemon, since they may arrive out of order
+	TimeoutMS   int64  `json:"timeout-ms"`
+}
+
+// Left says that a leaving node runs nothing any more and may go, or nothing but
+// what the cluster may not stop there (Kept). Seen is the state's index on which
+// that was found; 0 means whatever is true now.
+type Left struct {
+	Node string `json:"node"`
+	Boot uint64 `json:"boot"`
+	Kept []Kept `json:"kept,omitempty"`
+	Seen uint64 `json:"seen,omitempty"`
+
+	// Recalls says that what the agents of Kept have said of the node, such as promotion
+	// scores, counts again when the node is back in the same boot.
+	Recalls bool `json:"recalls,omitempty"`
+}
+
+// Forget removes a node that is down from the state.
+type Forget struct {
+	Node string `json:"node"`
+	// Idle refuses that while resources may still run there (see [Kept]), or while it fences another node.
+	Idle bool `json:"idle,omitempty"`
+}
