@@ -12,10 +12,9 @@ import (
 	"strings"
 
 	"github.com/hashicorp/go-hclog"
+	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"google.golang.org/protobuf/proto"
-
-	"github.com/holdfast-ha/holdfast/membership/storage/wal"
 )
 
 // The etcd log's own repair cuts at the first record that does not fit its
@@ -56,21 +55,22 @@ func segments(dir string) ([]segment, error) {
 }
 
 // audit checks every record of every log file, and repairs a torn tail. It returns the
-// snapshots from which the log can be read: to look for them again would take as long.
-func audit(dir string, logger hclog.Logger) ([]*walpb.Snapshot, error) {
+// snapshots from which the log can be read, and where its records end.
+func audit(dir string, logger hclog.Logger) ([]*walpb.Snapshot, tail, error) {
 	files, err := segments(dir)
 	if err != nil {
-		return nil, err
+		return nil, tail{}, err
 	}
 	crc := uint32(0)
 	said := &meaning{}
+	var newest tail
 	for i, f := range files {
 		if i > 0 && f.seq != files[i-1].seq+1 {
-			return nil, damaged(f.path, fmt.Errorf("file number %d is missing before it", files[i-1].seq+1))
+			return nil, tail{}, damaged(f.path, fmt.Errorf("file number %d is missing before it", files[i-1].seq+1))
 		}
 		b, written, err := readSparse(f.path)
 		if err != nil {
-			return nil, err
+			return nil, tail{}, err
 		}
 		end, err := scan(b, &crc, said)
 		last := i == len(files)-1
@@ -83,10 +83,11 @@ func audit(dir string, logger hclog.Logger) ([]*walpb.Snapshot, error) {
 			err = repair(f.path, b, end, crc, err, logger)
 		}
 		if err != nil {
-			return nil, damaged(f.path, fmt.Errorf("at byte %d: %w", end, err))
+			return nil, tail{}, damaged(f.path, fmt.Errorf("at byte %d: %w", end, err))
 		}
+		newest = tail{f.path, end}
 	}
-	return said.snapshots(), nil
+	return said.snapshots(), newest, nil
 }
 
 // whole marks a record that is complete and yet wrong; it is never a torn one.
@@ -107,7 +108,7 @@ func scan(b []byte, crc *uint32, said *meaning) (int, error) {
 			}
 			*crc = rec.GetCrc()
 		} else {
-			sum := crc32.Update(*crc, castagnoli(), rec.GetData())
+			sum := crc32.Update(*crc, castagnoli, rec.GetData())
 			if sum != rec.GetCrc() {
 				return off, errors.New("checksum mismatch")
 			}
@@ -236,7 +237,7 @@ func complete(b []byte, crc uint32) bool {
 		if err := proto.Unmarshal(b[8:8+length], rec); err != nil || rec.Type == nil || rec.Crc == nil {
 			return false
 		}
-		return rec.GetType() == wal.CrcType || crc32.Update(crc, castagnoli(), rec.GetData()) == rec.GetCrc()
+		return rec.GetType() == wal.CrcType || crc32.Update(crc, castagnoli, rec.GetData()) == rec.GetCrc()
 	}
 	if len(b) < 8 {
 		return false

@@ -13,8 +13,9 @@
 //     it was acknowledged, is zeroed at Open, with a log line.
 //   - Anything else that does not read back as it was written makes Open
 //     refuse, naming the file, the damage and the way out. A log file that is
-//     shorter than it was preallocated is damage: no crash shortens it, and
-//     nothing tells how much is missing.
+//     shorter than it was preallocated is damage, because nothing tells
+//     how much is missing. The exception is an interrupted Open, which has
+//     noted where the records end.
 //   - A damaged newest snapshot is passed over only if the previous one and
 //     the log together reach as far.
 //

@@ -9,12 +9,12 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
+	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-ha/holdfast/membership/core"
-	"github.com/holdfast-ha/holdfast/membership/storage/wal"
 )
 
 // template is a log of three entries, and where its next record would begin.
@@ -110,7 +110,7 @@ func FuzzLogRecord(f *testing.F) {
 	f.Add(int64(wal.MetadataType), metadata)
 	f.Add(int64(wal.CrcType), []byte{})
 	f.Fuzz(func(t *testing.T, kind int64, content []byte) {
-		rec := &walpb.Record{Type: new(kind), Crc: new(crc32.Update(l.crc, castagnoli(), content)), Data: content}
+		rec := &walpb.Record{Type: new(kind), Crc: new(crc32.Update(l.crc, castagnoli, content)), Data: content}
 		b, err := proto.Marshal(rec)
 		if err != nil {
 			t.Fatal(err)
@@ -136,7 +136,7 @@ func FuzzSnapshotFile(f *testing.F) {
 	f.Add(good, false)
 	f.Fuzz(func(t *testing.T, b []byte, sum bool) {
 		if sum { // a right checksum, so that the rest is looked at
-			b = append(binary.LittleEndian.AppendUint32(append([]byte(nil), snapMagic...), crc32.Checksum(b, castagnoli())), b...)
+			b = append(binary.LittleEndian.AppendUint32(append([]byte(nil), snapMagic...), crc32.Checksum(b, castagnoli)), b...)
 		}
 		if err := os.WriteFile(name, b, 0o600); err != nil {
 			t.Fatal(err)

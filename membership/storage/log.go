@@ -6,17 +6,17 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 
 	"github.com/hashicorp/go-hclog"
+	"go.etcd.io/etcd/client/pkg/v3/fileutil"
+	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 
 	"github.com/holdfast-ha/holdfast/membership/core"
-	"github.com/holdfast-ha/holdfast/membership/storage/wal"
 )
 
 // ErrDamaged marks every refusal to open because of what the disk holds.
@@ -96,7 +96,10 @@ func (l *Log) open() (core.Stored, error) {
 	if !Exists(l.dir) {
 		return core.Stored{}, errors.New("there is none; run `crm cluster init` or `crm cluster join` first")
 	}
-	marks, err := audit(logDir(l.dir), l.logger)
+	if err := restoreLength(logDir(l.dir)); err != nil {
+		return core.Stored{}, err
+	}
+	marks, last, err := audit(logDir(l.dir), l.logger)
 	if err != nil {
 		return core.Stored{}, err
 	}
@@ -104,7 +107,7 @@ func (l *Log) open() (core.Stored, error) {
 	if err != nil {
 		return core.Stored{}, err
 	}
-	return l.read(snap)
+	return l.read(snap, last)
 }
 
 // newestSnapshot returns the snapshot to start from, nil for none: the newest
@@ -130,18 +133,18 @@ func (l *Log) newestSnapshot(marks []*walpb.Snapshot) (*raftpb.Snapshot, error) 
 	return nil, firstErr
 }
 
-func (l *Log) read(snap *raftpb.Snapshot) (core.Stored, error) {
+func (l *Log) read(snap *raftpb.Snapshot, end tail) (core.Stored, error) {
 	m := snap.GetMetadata()
 	l.state = &raftpb.HardState{}
 	w, err := wal.Open(zap.NewNop(), logDir(l.dir), &walpb.Snapshot{Index: new(m.GetIndex()), Term: new(m.GetTerm())})
 	if err != nil {
-		if strings.Contains(err.Error(), "locked") {
+		if errors.Is(err, fileutil.ErrLocked) {
 			return core.Stored{}, errors.New("it is in use: another daemon runs on this directory")
 		}
 		return core.Stored{}, damaged(logDir(l.dir), err)
 	}
 	l.wal = w
-	_, hs, entries, err := w.ReadAll()
+	hs, entries, err := readAll(w, end)
 	if err != nil {
 		return core.Stored{}, damaged(logDir(l.dir), fmt.Errorf("behind snapshot %d: %w", m.GetIndex(), err))
 	}
@@ -171,7 +174,7 @@ func dropStale(entries []*raftpb.Entry, term uint64) []*raftpb.Entry {
 }
 
 func damaged(file string, err error) error {
-	if errors.Is(err, syscall.ENOSPC) {
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		return fmt.Errorf("%s: %w; nothing is damaged: make room for one more log file (%d MB) and start again", file, err, segmentBytes>>20)
 	}
 	return fmt.Errorf("%w: %s: %v; %s", ErrDamaged, file, err, rejoin)
@@ -208,10 +211,15 @@ func (l *Log) write(w core.Write) error {
 	if w.HardState != nil {
 		l.state = marked(w.HardState)
 	}
-	// Every batch ends with a state, so that a new segment never lacks one. Save brings
-	// also a bare advance of the commit index to the disk, as rule R0 demands.
+	// Every batch ends with a state, so that a new segment never lacks one.
 	if err := l.wal.Save(l.state, w.Entries); err != nil {
 		return err
+	}
+	// Save always syncs entries, but keeps a bare commit index in memory. Rule R0 needs that on disk too.
+	if len(w.Entries) == 0 {
+		if err := l.wal.Sync(); err != nil {
+			return err
+		}
 	}
 	if w.Snapshot != nil {
 		return l.purge(w.Snapshot.GetMetadata().GetIndex())

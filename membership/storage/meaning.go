@@ -6,11 +6,10 @@ import (
 	"fmt"
 	"slices"
 
+	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
-
-	"github.com/holdfast-ha/holdfast/membership/storage/wal"
 )
 
 // metadata heads every segment.

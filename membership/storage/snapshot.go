@@ -21,8 +21,7 @@ import (
 // raftpb.Snapshot.
 var snapMagic = []byte("HFSNAP1\n")
 
-// castagnoli is made at the first use: few commands need it.
-func castagnoli() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) }
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 func snapName(dir string, index uint64) string {
 	return filepath.Join(snapDir(dir), fmt.Sprintf("%016x.snap", index))
@@ -34,7 +33,7 @@ func writeSnapshot(dir string, s *raftpb.Snapshot) error {
 	if err != nil {
 		return fmt.Errorf("snapshot %d: %w", s.GetMetadata().GetIndex(), err)
 	}
-	b := binary.LittleEndian.AppendUint32(bytes.Clone(snapMagic), crc32.Checksum(body, castagnoli()))
+	b := binary.LittleEndian.AppendUint32(bytes.Clone(snapMagic), crc32.Checksum(body, castagnoli))
 	name := snapName(dir, s.GetMetadata().GetIndex())
 	if err := renameio.WriteFile(name, append(b, body...), 0o600, renameio.WithTempDir(snapDir(dir))); err != nil {
 		return fmt.Errorf("snapshot: %w", err)
@@ -71,7 +70,7 @@ func readSnapshot(dir string, index, term uint64) (*raftpb.Snapshot, error) {
 	if !ok || len(body) < 4 {
 		return nil, damaged(name, errors.New("not a snapshot, or cut short"))
 	}
-	if binary.LittleEndian.Uint32(body) != crc32.Checksum(body[4:], castagnoli()) {
+	if binary.LittleEndian.Uint32(body) != crc32.Checksum(body[4:], castagnoli) {
 		return nil, damaged(name, errors.New("checksum mismatch"))
 	}
 	s := &raftpb.Snapshot{}

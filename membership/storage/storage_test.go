@@ -11,10 +11,10 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
+	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/holdfast-ha/holdfast/membership/core"
-	"github.com/holdfast-ha/holdfast/membership/storage/wal"
 )
 
 // Segments of 64 KiB: the tests copy them many times.
@@ -218,7 +218,7 @@ func TestFlippedBitIsRefused(t *testing.T) {
 			if err := os.WriteFile(file, flipped, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := audit(logDir(dir), hclog.NewNullLogger()); err != nil {
+			if _, _, err := audit(logDir(dir), hclog.NewNullLogger()); err != nil {
 				continue
 			}
 			l, s, err := Open(dir, hclog.NewNullLogger())
@@ -400,6 +400,35 @@ func TestOpenedOnAFullDisk(t *testing.T) {
 	}
 	l, _ := mustOpen(t, dir)
 	l.Close()
+}
+
+// An open that fails after etcd has cut the last file leaves it short. The next open accepts that, but
+// only if the file reaches the noted end, and only once.
+func TestInterruptedOpen(t *testing.T) {
+	dir := fill(t, 4)
+	file, b, end := used(t, dir)
+	leave := func(size int) {
+		t.Helper()
+		if err := errors.Join(os.WriteFile(file, b[:size], 0o600), os.WriteFile(fmt.Sprint(file, endNote, end), nil, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for size := range end {
+		leave(size)
+		refused(t, dir, file)
+	}
+	for _, size := range []int{end, end + 4096, len(b)} {
+		leave(size)
+		l, s := mustOpen(t, dir)
+		l.Close()
+		if _, now, _ := used(t, dir); len(s.Entries) != 4 || !bytes.Equal(now, b) {
+			t.Errorf("cut to %d bytes: %d entries, and a file of %d bytes", size, len(s.Entries), len(now))
+		}
+	}
+	if err := os.Truncate(file, int64(end)); err != nil {
+		t.Fatal(err)
+	}
+	refused(t, dir, file)
 }
 
 // A write that brings nothing but a higher commit index has reached the file when it
