@@ -5,8 +5,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-
-	"github.com/holdfast-ha/holdfast/crm/config/hclformat"
+	"github.com/hashicorp/hcl/v2/hclwrite"
 )
 
 // Format lays a document out in its canonical form: two blanks of indent,
@@ -16,7 +15,7 @@ import (
 func Format(text []byte) []byte {
 	out := text
 	for range 4 { // the layouter needs a second look at a few odd texts
-		next := tidy(hclformat.Format(out))
+		next := tidy(hclwrite.Format(out))
 		if bytes.Equal(next, out) {
 			break
 		}

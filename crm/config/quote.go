@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-	"github.com/zclconf/go-cty/cty"
 
 	"github.com/holdfast-ha/holdfast/crm/config/hclformat"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
@@ -13,7 +12,7 @@ import (
 
 // quoted writes a text as an HCL string, templates escaped.
 func quoted(s string) string {
-	return hclformat.Quote(cty.NormalizeString(strings.ToValidUTF8(s, "\ufffd")))
+	return hclformat.Quote(strings.ToValidUTF8(s, "\ufffd"))
 }
 
 // valueText writes a value as HCL: numbers and booleans bare when they mean
