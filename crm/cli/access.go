@@ -20,7 +20,7 @@ import (
 
 // newAccess is "crm access".
 func newAccess(app *App) *cobra.Command {
-	cmd := app.noun("access", "See who may do what, and who has tried; give out credentials", newAccessWhoami(app), newAccessList(app), newAccessAudit(app))
+	cmd := noun("access", "See who may do what, and who has tried; give out credentials", newAccessWhoami(app), newAccessList(app), newAccessAudit(app))
 	cmd.AddCommand(credentialCommands(app)...)
 	cmd.Long = `See who may do what, and who has tried. The roles are look, operate, configure
 and all; each includes those before it. The configuration gives them to local
@@ -157,7 +157,7 @@ func newAccessAudit(app *App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		tries, err := app.tries(cmd.Context(), p, !*refused)
+		tries, err := auditTries(cmd.Context(), app, p, !*refused)
 		if err != nil {
 			return err
 		}
@@ -166,8 +166,8 @@ func newAccessAudit(app *App) *cobra.Command {
 	return cmd
 }
 
-// tries are the refusals of a period, and perhaps its changes, the oldest first.
-func (a *App) tries(ctx context.Context, p nodelog.Period, changes bool) ([]try, error) {
+// auditTries are the refusals of a period, and perhaps its changes, the oldest first.
+func auditTries(ctx context.Context, a *App, p nodelog.Period, changes bool) ([]try, error) {
 	all, err := a.API().AllRefusals(ctx)
 	if err != nil {
 		return nil, err

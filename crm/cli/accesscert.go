@@ -82,7 +82,7 @@ configure, all, or the name of an acl_role block.
 with its owner, who appends it to the file; name and roles are not taken from the request.`,
 		Example:           "  crm access issue alice --role operate\n  crm access issue bob --role look --browser bob.p12\n  crm access issue deploy --role configure --for 365d --csr deploy.csr",
 		Args:              takes(1, 1, "a name"),
-		ValidArgsFunction: app.completeCertificates,
+		ValidArgsFunction: completeOne(app.offer(certificateNames)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if f.file == "" {
 				f.file = args[0] + ".pem"
@@ -90,7 +90,7 @@ with its owner, who appends it to the file; name and roles are not taken from th
 			if err := f.check(args[0], app.Force); err != nil {
 				return err
 			}
-			out, err := app.issue(cmd.Context(), args[0], f)
+			out, err := issueCertificate(cmd.Context(), app, args[0], f)
 			if err != nil {
 				return err
 			}
@@ -126,7 +126,7 @@ func (f issueFlags) check(name string, replace bool) error {
 	return nil
 }
 
-func (a *App) issue(ctx context.Context, name string, f issueFlags) (*issued, error) {
+func issueCertificate(ctx context.Context, a *App, name string, f issueFlags) (*issued, error) {
 	seconds, err := wholeSeconds(f.lasts)
 	if err != nil {
 		return nil, err
@@ -149,7 +149,7 @@ func (a *App) issue(ctx context.Context, name string, f issueFlags) (*issued, er
 	out, text := &issued{CertificateInfo: cert.CertificateInfo, File: f.file, PKCS12: f.browser}, cert.File(key)
 	if err = a.writeFile(f.file, text, 0o600); err == nil && f.browser != "" {
 		out.Password = rand.Text()
-		err = a.writePKCS12(f.browser, text, out.Password)
+		err = writePKCS12(a, f.browser, text, out.Password)
 	}
 	if err != nil {
 		return nil, exitf(ExitCannotCreate, "%w; the certificate is registered all the same: crm access revoke %s", err, cert.ID)
@@ -183,7 +183,7 @@ func newKeyAndRequest() (request, key []byte, err error) {
 
 // writePKCS12 converts the text of a certificate file. It leaves the authority out: trusting
 // that is a step of its own.
-func (a *App) writePKCS12(path string, file []byte, password string) error {
+func writePKCS12(a *App, path string, file []byte, password string) error {
 	r, err := api.ParseRemote(file)
 	if err != nil {
 		return err
@@ -229,7 +229,7 @@ do the links, sessions and tokens that were made with it. Certificates that it h
 stay valid.`,
 		Example:           "  crm access revoke alice\n  crm access revoke 3f9c01d27ab4",
 		Args:              takes(1, 1, "a name or an id"),
-		ValidArgsFunction: app.completeCertificates,
+		ValidArgsFunction: completeOne(app.offer(certificateNames)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			change, err := app.API().Revoke(cmd.Context(), args[0])
 			if e, ok := errors.AsType[*api.Error](err); ok && e.Kind == api.NoSuch {
@@ -243,17 +243,12 @@ stay valid.`,
 	}
 }
 
-func (a *App) completeCertificates(cmd *cobra.Command, args []string, _ string) (names []string, _ cobra.ShellCompDirective) {
-	if len(args) > 0 {
-		return nil, cobra.ShellCompDirectiveNoFileComp
-	}
-	ctx, cancel := context.WithTimeout(cmd.Context(), time.Second)
-	defer cancel()
+func certificateNames(ctx context.Context, a *App, _ []string) (names []string) {
 	list, _ := a.API().Certificates(ctx) // without an answer there is nothing to offer
 	for _, c := range list {
 		if c.State == "valid" {
 			names = append(names, c.Name)
 		}
 	}
-	return slices.Compact(names), cobra.ShellCompDirectiveNoFileComp
+	return slices.Compact(names)
 }

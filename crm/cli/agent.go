@@ -38,12 +38,12 @@ moves its resources away first. It is what the unit holdfast.service runs.`,
 			if err := absolute(&cfg.StateDir, &cfg.RunDir); err != nil {
 				return err
 			}
-			cfg.Version, cfg.Logger = Version, log
+			cfg.Version, cfg.Logger = app.version, log
 			debug.SetGCPercent(50) // the live heap is a few megabytes: collecting twice as often costs nothing, memory does
 			if cmd.Flags().Changed("socket") || os.Getenv("HOLDFAST_SOCKET") != "" {
 				cfg.Socket = app.Socket
 			}
-			err = daemon.Run(cmd.Context(), cfg, func() { tellReady(log, cfg.SocketPath()) })
+			err = daemon.Run(cmd.Context(), cfg, func() { tellReady(log, cfg.SocketPath(), cfg.Version) })
 			if err != nil {
 				return err
 			}
@@ -82,8 +82,8 @@ func absolute(dirs ...*string) error {
 }
 
 // tellReady says that a daemon answers on its socket.
-func tellReady(log hclog.Logger, socket string) {
-	log.Info("ready", "socket", socket, "version", Version)
+func tellReady(log hclog.Logger, socket, version string) {
+	log.Info("ready", "socket", socket, "version", version)
 	if _, err := sd.SdNotify(false, sd.SdNotifyReady); err != nil {
 		log.Warn("systemd was not told that this daemon is ready", "error", err)
 	}
@@ -136,7 +136,7 @@ func (j journal) Write(p []byte) (int, error) {
 }
 
 // newFenceAgent runs a fence agent that is part of this program.
-func newFenceAgent() *cobra.Command {
+func newFenceAgent(*App) *cobra.Command {
 	return &cobra.Command{
 		Use:                "fence-agent NAME",
 		Short:              "Run a fence agent that is part of this program",

@@ -8,7 +8,7 @@ import (
 
 // newAlert is "crm alert".
 func newAlert(app *App) *cobra.Command {
-	return app.noun("alert", "Test who is told of what happens", newAlertTest(app))
+	return noun("alert", "Test who is told of what happens", newAlertTest(app))
 }
 
 func newAlertTest(app *App) *cobra.Command {

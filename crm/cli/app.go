@@ -83,6 +83,7 @@ type App struct {
 	// Ask puts a question to the person at the terminal; the shell replaces it.
 	Ask func(question string) (string, error)
 
+	version string            // of this program
 	as      string            // --as: the name of the document that is read
 	origins map[string]string // the files that documents were read from, "-" for standard input
 	loads   bool              // the command brings whole texts: "apply" or "configure load"

@@ -9,10 +9,10 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 )
 
-// beside adds what to type to an error about names that are defined twice, where files
+// hintAtCopies adds what to type to an error about names that are defined twice, where files
 // came as new documents beside those in force: a copy with another name, such as
 // cluster.good, was most likely meant to replace the original.
-func (a *App) beside(ctx context.Context, docs []config.Document, err error) error {
+func hintAtCopies(ctx context.Context, a *App, docs []config.Document, err error) error {
 	twice := slices.DeleteFunc(slices.Clone(diagnosticsOf(err)), func(d config.Diagnostic) bool { return d.Title != config.DuplicateName })
 	if len(twice) == 0 {
 		return err

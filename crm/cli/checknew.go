@@ -21,7 +21,7 @@ const comingUp = time.Second
 const mostAsked = 50
 
 // startedWithChecks are the resources that a plan starts and that have health checks.
-func (a *App) startedWithChecks(ctx context.Context, p *api.Plan) (names []string) {
+func startedWithChecks(ctx context.Context, a *App, p *api.Plan) (names []string) {
 	started := map[string]bool{}
 	for _, action := range p.Actions {
 		if action.Task == policy.TaskStart {
@@ -31,7 +31,7 @@ func (a *App) startedWithChecks(ctx context.Context, p *api.Plan) (names []strin
 	if len(started) == 0 {
 		return nil
 	}
-	d, err := a.presentDecoded(ctx)
+	d, err := presentDecoded(ctx, a)
 	if err != nil {
 		return nil
 	}
@@ -45,13 +45,13 @@ func (a *App) startedWithChecks(ctx context.Context, p *api.Plan) (names []strin
 
 // tellFirstAnswers runs the checks of what a change has started. They could not be tried beforehand,
 // and a mistyped one would show only after its grace, as a restart.
-func (a *App) tellFirstAnswers(ctx context.Context, p *api.Plan) {
-	a.tellAnswers(ctx, a.startedWithChecks(ctx, p))
+func tellFirstAnswers(ctx context.Context, a *App, p *api.Plan) {
+	tellAnswers(ctx, a, startedWithChecks(ctx, a, p))
 }
 
 // tellMovedAnswers does so for what a move, a standby or the like has started: a start succeeds also
 // on a node where the service is broken.
-func (a *App) tellMovedAnswers(ctx context.Context, events []*api.Event) {
+func tellMovedAnswers(ctx context.Context, a *App, events []*api.Event) {
 	var names []string
 	for _, e := range events {
 		if x := e.Ended; x != nil && x.OK && x.Task == policy.TaskStart && !slices.Contains(names, state.BaseName(x.Resource)) {
@@ -62,11 +62,11 @@ func (a *App) tellMovedAnswers(ctx context.Context, events []*api.Event) {
 		return
 	}
 	if me, err := a.API().Whoami(ctx); err == nil {
-		a.tellAnswers(ctx, slices.DeleteFunc(names, func(name string) bool { return !me.MayOperate(name) }))
+		tellAnswers(ctx, a, slices.DeleteFunc(names, func(name string) bool { return !me.MayOperate(name) }))
 	}
 }
 
-func (a *App) tellAnswers(ctx context.Context, names []string) {
+func tellAnswers(ctx context.Context, a *App, names []string) {
 	ctx, cancel := context.WithTimeout(ctx, firstAnswerLimit)
 	defer cancel()
 	up, told := time.Now().Add(comingUp), map[string]bool{}

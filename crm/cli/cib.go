@@ -14,7 +14,7 @@ import (
 
 // newCIB is "crm cib": crmsh's shadow configurations, as drafts.
 func newCIB(app *App) *cobra.Command {
-	cmd := app.noun("cib", "Prepare changes in drafts that the cluster keeps",
+	cmd := noun("cib", "Prepare changes in drafts that the cluster keeps",
 		newCIBNew(app), newCIBUse(app), newCIBList(app), newCIBDiff(app), newCIBCommit(app), newCIBReset(app), newCIBDelete(app))
 	cmd.Long = `Prepare changes in drafts. The cluster keeps them, so anybody can go on with one on any
 node, and nothing acts on them. While a draft is in use, 'crm configure' reads and changes
@@ -38,20 +38,20 @@ then uses the draft; changes that are pending in its configure level go into it.
 					return wrongWords(cmd)
 				}
 			}
-			return app.newDraft(cmd.Context(), args[0], slices.Contains(args[1:], "empty"), app.Force || slices.Contains(args[1:], "force"))
+			return newDraft(cmd.Context(), app, args[0], slices.Contains(args[1:], "empty"), app.Force || slices.Contains(args[1:], "force"))
 		},
 	}
 }
 
-func (a *App) newDraft(ctx context.Context, name string, empty, replace bool) error {
-	old, err := a.findDraft(ctx, name)
+func newDraft(ctx context.Context, a *App, name string, empty, replace bool) error {
+	old, err := findDraft(ctx, a, name)
 	switch code, _ := outcome(err); {
 	case err == nil && !replace:
 		return exitf(ExitExists, "the draft %s exists already: replace it with -F", name)
 	case err != nil && code != ExitNoSuchObject:
 		return err
 	}
-	d, err := a.openWorkingCopy(ctx, "")
+	d, err := openWorkingCopy(ctx, a, "")
 	if err != nil {
 		return err
 	}
@@ -66,17 +66,17 @@ func (a *App) newDraft(ctx context.Context, name string, empty, replace bool) er
 	case err != nil:
 		return err
 	case a.inShell:
-		err = a.useDraft(ctx, name)
+		err = useDraft(ctx, a, name)
 	default:
 		a.note("To change it: crm -c %s configure …", name)
 	}
 	if err != nil {
 		return err
 	}
-	return a.tellDraft(change)
+	return tellDraft(a, change)
 }
 
-func (a *App) tellDraft(c *api.Change) error {
+func tellDraft(a *App, c *api.Change) error {
 	return a.show(c, func() string { return sentence(c.Text) })
 }
 
@@ -88,7 +88,7 @@ func newCIBUse(app *App) *cobra.Command {
 force again. For a single command there is 'crm -c NAME', and for a script CIB_shadow=NAME.`,
 		Example:           "  cib use later\n  cib use live",
 		Args:              takes(0, 2, "a draft"),
-		ValidArgsFunction: completeOne(app.completeDrafts),
+		ValidArgsFunction: completeOne(app.offer(draftNames)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name := append(args, state.LiveDraft)[0]
 			switch {
@@ -99,7 +99,7 @@ force again. For a single command there is 'crm -c NAME', and for a script CIB_s
 			case !app.inShell && name != state.LiveDraft:
 				return exitf(ExitUsage, "a choice would end with this command: use 'crm -c %s configure …', or type this in the shell", name)
 			}
-			return app.useDraft(cmd.Context(), name)
+			return useDraft(cmd.Context(), app, name)
 		},
 	}
 }
@@ -143,10 +143,10 @@ func newCIBList(app *App) *cobra.Command {
 }
 
 // onDraft completes a command about the draft that it names, or else the one in use.
-func (a *App) onDraft(cmd *cobra.Command, run func(ctx context.Context, name string) error) *cobra.Command {
+func onDraft(a *App, cmd *cobra.Command, run func(ctx context.Context, name string) error) *cobra.Command {
 	cmd.Example = "  crm cib " + cmd.Use + " later"
 	cmd.Use += " [NAME]"
-	cmd.Args, cmd.ValidArgsFunction = takes(0, 1, "a draft"), completeOne(a.completeDrafts)
+	cmd.Args, cmd.ValidArgsFunction = takes(0, 1, "a draft"), completeOne(a.offer(draftNames))
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		name := append(args, a.draftInUse())[0]
 		switch {
@@ -161,95 +161,92 @@ func (a *App) onDraft(cmd *cobra.Command, run func(ctx context.Context, name str
 }
 
 func newCIBDiff(app *App) *cobra.Command {
-	return app.onDraft(&cobra.Command{
+	return onDraft(app, &cobra.Command{
 		Use:   "diff",
 		Short: "Show what a draft would change",
 		Long:  "Show what a draft would change in the configuration in force. For the actions that would follow: 'crm -c NAME configure plan'.",
 	}, func(ctx context.Context, name string) error {
-		d, err := app.openWorkingCopy(ctx, name)
+		d, err := openWorkingCopy(ctx, app, name)
 		if err != nil {
 			return err
 		}
-		before, err := app.decoded(ctx, d.Base.Set())
+		before, err := decode(ctx, app, d.Base.Set())
 		if err != nil {
 			return err
 		}
-		after, err := app.decoded(ctx, d.Set)
+		after, err := decode(ctx, app, d.Set)
 		if err != nil {
 			return err
 		}
-		return app.showChanges(config.Diff(before, after))
+		return showChanges(app, config.Diff(before, after))
 	})
 }
 
 func newCIBCommit(app *App) *cobra.Command {
-	return app.onDraft(&cobra.Command{
+	return onDraft(app, &cobra.Command{
 		Use:   "commit",
 		Short: "Put the changes of a draft into force",
 		Long: `Put the changes of a draft into force: the plan is shown, and asked about when it does
 something. What others have committed since the draft was made stays. If both changed one
 object, nothing is done; -F keeps their version of it. The draft stays, without changes.`,
 	}, func(ctx context.Context, name string) error {
-		d, err := app.openWorkingCopy(ctx, name)
+		d, err := openWorkingCopy(ctx, app, name)
 		if err != nil {
 			return err
 		}
 		own := *app
 		own.Draft = d
-		if err := own.commitDraft(ctx, "draft "+name); err != nil {
+		if err := commitDraft(ctx, &own, "draft "+name); err != nil {
 			return err
 		}
-		return app.useDraft(ctx, app.draftInUse())
+		return useDraft(ctx, app, app.draftInUse())
 	})
 }
 
 func newCIBReset(app *App) *cobra.Command {
-	return app.onDraft(&cobra.Command{Use: "reset", Short: "Drop the changes of a draft"}, func(ctx context.Context, name string) error {
-		if _, err := app.findDraft(ctx, name); err != nil {
+	return onDraft(app, &cobra.Command{Use: "reset", Short: "Drop the changes of a draft"}, func(ctx context.Context, name string) error {
+		if _, err := findDraft(ctx, app, name); err != nil {
 			return err
 		}
-		live, err := app.openWorkingCopy(ctx, "")
+		live, err := openWorkingCopy(ctx, app, "")
 		if err != nil {
 			return err
 		}
-		return app.changeDraft(ctx, state.SetDraft{Name: name, DraftText: live.text()})
+		return changeDraft(ctx, app, state.SetDraft{Name: name, DraftText: live.text()})
 	})
 }
 
 func newCIBDelete(app *App) *cobra.Command {
-	return app.onDraft(&cobra.Command{Use: "delete", Short: "Delete a draft"}, func(ctx context.Context, name string) error {
+	return onDraft(app, &cobra.Command{Use: "delete", Short: "Delete a draft"}, func(ctx context.Context, name string) error {
 		// Going back to the live cluster unasked would make the next lines of a script change it.
 		if app.inShell && name == app.draftInUse() {
 			return exitf(ExitUsage, "the draft %s is in use: first 'cib use live'", name)
 		}
-		return app.changeDraft(ctx, state.SetDraft{Name: name, Delete: true})
+		return changeDraft(ctx, app, state.SetDraft{Name: name, Delete: true})
 	})
 }
 
 // changeDraft replaces or deletes a draft, whatever it holds.
-func (a *App) changeDraft(ctx context.Context, set state.SetDraft) error {
-	old, err := a.findDraft(ctx, set.Name)
+func changeDraft(ctx context.Context, a *App, set state.SetDraft) error {
+	old, err := findDraft(ctx, a, set.Name)
 	if err != nil {
 		return err
 	}
 	set.Seen = old.Revision
 	change, err := a.API().SetDraft(ctx, set)
 	if err == nil && a.Draft != nil {
-		err = a.refreshDraft(ctx)
+		err = refreshDraft(ctx, a)
 	}
 	if err != nil {
 		return err
 	}
-	return a.tellDraft(change)
+	return tellDraft(a, change)
 }
 
-func (a *App) completeDrafts(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-	ctx, cancel := context.WithTimeout(contextOf(cmd), completionLimit)
-	defer cancel()
+func draftNames(ctx context.Context, a *App, _ []string) (names []string) {
 	drafts, _ := a.API().Drafts(ctx) // without a daemon there are none
-	var names []string
 	for _, d := range drafts {
 		names = append(names, d.Name+"\t"+d.Author)
 	}
-	return matching(names, args, prefix), wordsOnly
+	return names
 }

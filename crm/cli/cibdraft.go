@@ -33,7 +33,7 @@ func (a *App) draftInUse() string {
 
 // takeDraftFlag takes "-c NAME" from before the command. It is no global flag, so that
 // commands can have a -c of their own.
-func (a *App) takeDraftFlag(root *cobra.Command, args []string) ([]string, error) {
+func takeDraftFlag(a *App, root *cobra.Command, args []string) ([]string, error) {
 	for i := 0; i < len(args) && strings.HasPrefix(args[i], "-"); i++ {
 		flag, name, joined := strings.Cut(args[i], "=")
 		if flag != "-c" && flag != "--draft" {
@@ -56,8 +56,8 @@ func (a *App) takeDraftFlag(root *cobra.Command, args []string) ([]string, error
 }
 
 // execute runs a command line, on the draft that is in use if there is one.
-func (a *App) execute(ctx context.Context, root *cobra.Command, args []string) error {
-	args, err := a.takeDraftFlag(root, joinWait(root, args))
+func execute(ctx context.Context, a *App, root *cobra.Command, args []string) error {
+	args, err := takeDraftFlag(a, root, joinWait(root, args))
 	if err != nil {
 		return err
 	}
@@ -67,20 +67,20 @@ func (a *App) execute(ctx context.Context, root *cobra.Command, args []string) e
 		if err := refuseOtherCIB(cmd); err != nil {
 			return err
 		}
-		if err := a.refuseLocalCommand(cmd); err != nil {
+		if err := refuseLocalCommand(a, cmd); err != nil {
 			return err
 		}
-		return a.enterDraft(cmd)
+		return enterDraft(a, cmd)
 	}
 	hadCopy := a.Draft != nil
 	if err := root.ExecuteContext(ctx); err != nil || hadCopy || a.Draft == nil || !a.Draft.Dirty || a.Draft.stored == nil {
 		return err
 	}
-	return a.saveDraft(ctx)
+	return saveDraft(ctx, a)
 }
 
 // enterDraft gives a single configure command a working copy of the draft in use.
-func (a *App) enterDraft(cmd *cobra.Command) (err error) {
+func enterDraft(a *App, cmd *cobra.Command) (err error) {
 	path, name := append(strings.Fields(cmd.CommandPath()), ""), a.draftInUse()
 	switch {
 	case cmd.Flags().Changed("draft") && !cmd.HasParent():
@@ -89,13 +89,13 @@ func (a *App) enterDraft(cmd *cobra.Command) (err error) {
 	case !slices.Contains(besideDrafts, path[1]):
 		return exitf(ExitUsage, "%s is about the live cluster, and the draft %s is in use: change that with 'crm configure', or leave it with 'cib use live'", cmd.CommandPath(), name)
 	case path[1] == "configure" && !cmd.HasSubCommands() && a.Draft == nil:
-		a.Draft, err = a.openWorkingCopy(cmd.Context(), name)
+		a.Draft, err = openWorkingCopy(cmd.Context(), a, name)
 	}
 	return err
 }
 
 // findDraft fails with ExitNoSuchObject if there is none of that name.
-func (a *App) findDraft(ctx context.Context, name string) (state.Draft, error) {
+func findDraft(ctx context.Context, a *App, name string) (state.Draft, error) {
 	drafts, err := a.API().Drafts(ctx)
 	if err != nil {
 		return state.Draft{}, err
@@ -116,11 +116,11 @@ func (a *App) findDraft(ctx context.Context, name string) (state.Draft, error) {
 // openWorkingCopy makes a working copy of a draft, or with "" of the configuration in force.
 // A draft takes in what was committed since it was saved. If that conflicts, it keeps its old
 // base, which has no version, and a commit names the conflicts.
-func (a *App) openWorkingCopy(ctx context.Context, name string) (*Draft, error) {
+func openWorkingCopy(ctx context.Context, a *App, name string) (*Draft, error) {
 	var stored state.Draft
 	if name != "" {
 		var err error
-		if stored, err = a.findDraft(ctx, name); err != nil {
+		if stored, err = findDraft(ctx, a, name); err != nil {
 			return nil, err
 		}
 	}
@@ -147,11 +147,11 @@ func (d *Draft) text() state.DraftText {
 }
 
 // useDraft has the session, and its working copy if it has one, go over to a draft.
-func (a *App) useDraft(ctx context.Context, name string) error {
+func useDraft(ctx context.Context, a *App, name string) error {
 	if name == state.LiveDraft {
 		name = ""
 	}
-	d, err := a.openWorkingCopy(ctx, name)
+	d, err := openWorkingCopy(ctx, a, name)
 	if err != nil {
 		return err
 	}
@@ -166,13 +166,13 @@ func (a *App) useDraft(ctx context.Context, name string) error {
 
 // saveDraft writes the working copy into its draft. Changes that somebody else has saved there
 // meanwhile stay.
-func (a *App) saveDraft(ctx context.Context) error {
+func saveDraft(ctx context.Context, a *App) error {
 	name := a.Draft.stored.name
-	now, err := a.openWorkingCopy(ctx, name)
+	now, err := openWorkingCopy(ctx, a, name)
 	if err != nil {
 		return err
 	}
-	merged, err := a.merge(ctx, a.Draft.stored.set, a.Draft.Set, now.Set, "'refresh'")
+	merged, err := merge(ctx, a, a.Draft.stored.set, a.Draft.Set, now.Set, "'refresh'")
 	if err != nil {
 		return err
 	}
@@ -183,15 +183,15 @@ func (a *App) saveDraft(ctx context.Context) error {
 	}
 	now.stored = &storedDraft{name, change.Index, merged}
 	*a.Draft = *now
-	return a.tellDraft(change)
+	return tellDraft(a, change)
 }
 
 // afterCommit makes the working copy that of the new version. A draft is rewritten too: with its
 // old base, a second commit would bring back what others have removed since the first.
-func (a *App) afterCommit(ctx context.Context) error {
+func afterCommit(ctx context.Context, a *App) error {
 	stored := a.Draft.stored
 	if stored == nil {
-		return a.refreshDraft(ctx)
+		return refreshDraft(ctx, a)
 	}
 	committed := api.Documents(a.Draft.Set)
 	set := state.SetDraft{Name: stored.name, Seen: stored.revision, DraftText: state.DraftText{Base: committed, Documents: committed}}

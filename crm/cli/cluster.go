@@ -15,7 +15,7 @@ import (
 
 // newCluster is "crm cluster".
 func newCluster(app *App) *cobra.Command {
-	cmd := app.noun("cluster", "Make, join, look at and leave a cluster",
+	cmd := noun("cluster", "Make, join, look at and leave a cluster",
 		newClusterInit(app), newClusterJoin(app), newClusterStatus(app), newClusterLinks(app), newClusterToken(app), newClusterLeave(app), newClusterRemove(app), newClusterRekey(app),
 		newClusterRecover(app), newClusterBackup(app), newClusterRestore(app), newClusterAdopt(app))
 	cmd.Example = "  crm cluster init prod\n  echo 1-prod-8f3k… | crm cluster join -"
@@ -143,7 +143,7 @@ func newClusterRemove(app *App) *cobra.Command {
 		Args:              takes(1, 1, "a node"),
 		ValidArgsFunction: app.completeNodes,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := app.knownNode(cmd.Context(), args[0]); err != nil {
+			if err := knownNode(cmd.Context(), app, args[0]); err != nil {
 				return err
 			}
 			if err := app.confirm("Node " + args[0] + " will be no member any more. Continue?"); err != nil {
@@ -153,19 +153,19 @@ func newClusterRemove(app *App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return app.gone(change)
+			return showDeparture(app, change)
 		},
 	}
 }
 
-// gone shows that a node has left, and what it has left behind.
-func (a *App) gone(c *api.Change) error {
+// showDeparture shows that a node has left, and what it has left behind.
+func showDeparture(a *App, c *api.Change) error {
 	return a.show(c, func() string { return sentence(strings.Join(append([]string{c.Text}, c.Notes...), "\n")) })
 }
 
 // knownNode refuses the name of a node that never was, before anybody is asked
 // about it.
-func (a *App) knownNode(ctx context.Context, name string) error {
+func knownNode(ctx context.Context, a *App, name string) error {
 	c, err := a.API().Cluster(ctx)
 	if err != nil {
 		return err

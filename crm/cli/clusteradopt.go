@@ -18,7 +18,7 @@ import (
 )
 
 func newClusterAdopt(app *App) *cobra.Command {
-	node := &adoptedNode{app: app, member: member{stateDir: daemon.DefaultConfig().StateDir}}
+	node := &adoptedNode{app: app, member: member{version: app.version, stateDir: daemon.DefaultConfig().StateDir}}
 	var back, dry bool
 	cmd := &cobra.Command{
 		Use:   "adopt [-|@FILE]",
@@ -45,13 +45,13 @@ Exit codes: 0 this node is done; 107 refused, with the reasons.`,
 			case len(args) > 0 && args[0] != "-" && !strings.HasPrefix(args[0], "@"):
 				return exitf(ExitUsage, "other users can read a token among the arguments: echo TOKEN | crm cluster adopt -")
 			case len(args) > 0:
-				token, _, err := app.joinToken("crm cluster adopt", args)
+				token, _, err := joinToken(app, "crm cluster adopt", args)
 				if err != nil {
 					return err
 				}
 				node.token = &token
 			}
-			return app.clusterAdopt(cmd.Context(), node, back, dry)
+			return clusterAdopt(cmd.Context(), app, node, back, dry)
 		},
 	}
 	f := cmd.Flags()
@@ -62,7 +62,7 @@ Exit codes: 0 this node is done; 107 refused, with the reasons.`,
 	return cmd
 }
 
-func (a *App) clusterAdopt(ctx context.Context, node *adoptedNode, back, dry bool) (err error) {
+func clusterAdopt(ctx context.Context, a *App, node *adoptedNode, back, dry bool) (err error) {
 	if os.Geteuid() != 0 {
 		return exitf(ExitNoPermission, "crm cluster adopt replaces daemons: run it as root")
 	}
@@ -79,7 +79,7 @@ func (a *App) clusterAdopt(ctx context.Context, node *adoptedNode, back, dry boo
 		Dir: filepath.Join(node.stateDir, "adopt"), Command: ownName() + " cluster adopt", DryRun: dry, Force: a.Force,
 		Progress: func(text string) { a.note("%s", plain.OneLine(text)) },
 		Confirm: func(s *adopt.Survey, question string) error {
-			err := a.confirmAdoption(s, question, node.token != nil)
+			err := confirmAdoption(a, s, question, node.token != nil)
 			declined = err != nil
 			return err
 		},
@@ -93,12 +93,12 @@ func (a *App) clusterAdopt(ctx context.Context, node *adoptedNode, back, dry boo
 	case declined:
 		return err
 	case err != nil:
-		return a.adoptionFailed(ctx, out, err, command)
+		return adoptionFailed(ctx, a, out, err, command)
 	}
 	return a.show(out, func() string { return adoptionText(out, command) })
 }
 
-func (a *App) confirmAdoption(s *adopt.Survey, question string, hasToken bool) error {
+func confirmAdoption(a *App, s *adopt.Survey, question string, hasToken bool) error {
 	if hasToken {
 		return exitf(ExitUsage, "no adoption has begun in this cluster: the first node needs no token")
 	}
@@ -109,7 +109,7 @@ func (a *App) confirmAdoption(s *adopt.Survey, question string, hasToken bool) e
 }
 
 // adoptionFailed shows the survey that led to a refusal, and says how to go on after other errors.
-func (a *App) adoptionFailed(ctx context.Context, out *adopt.Result, err error, command string) error {
+func adoptionFailed(ctx context.Context, a *App, out *adopt.Result, err error, command string) error {
 	changes := out != nil && !out.DryRun
 	switch {
 	case ctx.Err() != nil && changes:

@@ -42,7 +42,7 @@ func (n *adoptedNode) Enter(ctx context.Context, cluster, node string, addresses
 		if !n.app.Interactive {
 			return exitf(ExitUsage, "the adoption has begun on another node: run 'crm cluster token' on one that is done, and here: echo TOKEN | %s cluster adopt -", ownName())
 		}
-		token, _, err := n.app.joinToken("crm cluster adopt", nil)
+		token, _, err := joinToken(n.app, "crm cluster adopt", nil)
 		if err != nil {
 			return err
 		}
@@ -55,7 +55,7 @@ func (n *adoptedNode) Enter(ctx context.Context, cluster, node string, addresses
 }
 
 func (n *adoptedNode) Start(ctx context.Context) error {
-	started, err := n.app.startDaemon(ctx, &n.member)
+	started, err := startDaemon(ctx, n.app, &n.member)
 	if err == nil && !started {
 		return exitf(ExitUnavailable, "an adoption needs systemd")
 	}
@@ -66,7 +66,7 @@ func (n *adoptedNode) Start(ctx context.Context) error {
 func (n *adoptedNode) Retire(ctx context.Context) error {
 	const notLoaded = 5 // systemctl's exit code for a unit that was never written
 	out, err := exec.CommandContext(ctx, "systemctl", "stop", packaging.Node).CombinedOutput()
-	if exit := (*exec.ExitError)(nil); err != nil && (!errors.As(err, &exit) || exit.ExitCode() != notLoaded) {
+	if ended, ok := errors.AsType[*exec.ExitError](err); err != nil && (!ok || ended.ExitCode() != notLoaded) {
 		return exitf(ExitUnavailable, "stopping %s: %w: %s", packaging.Node, err, plain.OneLine(string(out)))
 	}
 	member, err := n.Member()

@@ -57,7 +57,7 @@ them join before. What still runs on a node that has not joined would run twice.
 		Example: "  crm cluster restore /root/prod.backup\n  gpg -d prod.gpg | crm -y cluster restore -",
 		Args:    takes(1, 1, "a file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			b, saved, err := app.readBackup(args[0])
+			b, saved, err := readBackup(app, args[0])
 			if err != nil {
 				return err
 			}
@@ -83,7 +83,7 @@ them join before. What still runs on a node that has not joined would run twice.
 			if err != nil {
 				return err
 			}
-			err = app.follow(cmd.Context(), change, true)
+			err = followTolerating(cmd.Context(), app, change, true)
 			if st, unknown := app.API().Status(cmd.Context()); unknown == nil && st.Options.Maintenance {
 				app.note("Warning: the cluster is in maintenance, so nothing is watched, started or fenced: 'crm maintenance off' ends it")
 			}
@@ -97,7 +97,7 @@ func isBackup(text string) bool {
 	return object && strings.HasPrefix(strings.TrimSpace(rest), `"holdfast-backup"`)
 }
 
-func (a *App) readBackup(name string) (*api.Backup, *state.State, error) {
+func readBackup(a *App, name string) (*api.Backup, *state.State, error) {
 	var text []byte
 	var err error
 	if name == "-" {

@@ -20,6 +20,7 @@ import (
 
 // member is what init and join need to know of this machine.
 type member struct {
+	version   string // of this program
 	stateDir  string
 	name      string
 	addresses []string
@@ -89,7 +90,7 @@ func (m *member) writable() error {
 }
 
 func (m *member) place() daemon.Place {
-	return daemon.Place{StateDir: m.stateDir, Node: m.name, Addresses: m.addresses, Version: Version, Observer: m.observer}
+	return daemon.Place{StateDir: m.stateDir, Node: m.name, Addresses: m.addresses, Version: m.version, Observer: m.observer}
 }
 
 // placeCode is the exit code of an error that came from the state folder.
@@ -113,7 +114,7 @@ type Founded struct {
 }
 
 func newClusterInit(app *App) *cobra.Command {
-	m := &member{}
+	m := &member{version: app.version}
 	cmd := &cobra.Command{
 		Use:   "init [NAME]",
 		Short: "Make a new cluster with this machine as its first node",
@@ -126,14 +127,14 @@ systemd runs, and print the command with which each other machine joins.`,
 			if len(args) > 0 {
 				name = args[0]
 			}
-			return app.clusterInit(cmd.Context(), name, m)
+			return clusterInit(cmd.Context(), app, name, m)
 		},
 	}
 	m.flags(cmd)
 	return cmd
 }
 
-func (a *App) clusterInit(ctx context.Context, name string, m *member) error {
+func clusterInit(ctx context.Context, a *App, name string, m *member) error {
 	if err := identity.CheckName("cluster name", name); err != nil {
 		return exitf(ExitUsage, "%w", err)
 	}
@@ -154,7 +155,7 @@ func (a *App) clusterInit(ctx context.Context, name string, m *member) error {
 	}
 	var err error
 	out := &Founded{Cluster: name, Node: m.name, Addresses: m.addresses}
-	if out.Started, err = a.startDaemon(ctx, m); err != nil {
+	if out.Started, err = startDaemon(ctx, a, m); err != nil {
 		return err
 	}
 	if out.Started {

@@ -22,7 +22,7 @@ type Joined struct {
 }
 
 func newClusterJoin(app *App) *cobra.Command {
-	m := &member{}
+	m := &member{version: app.version}
 	cmd := &cobra.Command{
 		Use:   "join [-|@FILE|TOKEN]",
 		Short: "Make this machine a node of a cluster",
@@ -31,11 +31,11 @@ func newClusterJoin(app *App) *cobra.Command {
 ` + tokenHelp,
 		Example: "  echo 1-prod-8f3k… | crm cluster join -\n  crm cluster join @/run/token --name n2 --link eth0,eth1\n  ssh n1 crm cluster token | crm cluster join -",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			token, _, err := app.joinToken("crm cluster join", args)
+			token, _, err := joinToken(app, "crm cluster join", args)
 			if err != nil {
 				return err
 			}
-			return app.clusterJoin(cmd.Context(), token, m)
+			return clusterJoin(cmd.Context(), app, token, m)
 		},
 	}
 	m.flags(cmd)
@@ -43,7 +43,7 @@ func newClusterJoin(app *App) *cobra.Command {
 	return cmd
 }
 
-func (a *App) clusterJoin(ctx context.Context, token identity.Token, m *member) error {
+func clusterJoin(ctx context.Context, a *App, token identity.Token, m *member) error {
 	if err := m.complete(a.Force); err != nil {
 		return err
 	}
@@ -58,7 +58,7 @@ func (a *App) clusterJoin(ctx context.Context, token identity.Token, m *member) 
 	}
 	out := &Joined{Cluster: token.Cluster, Node: m.name}
 	var err error
-	if out.Started, err = a.startDaemon(ctx, m); err != nil {
+	if out.Started, err = startDaemon(ctx, a, m); err != nil {
 		return err
 	}
 	return a.show(out, func() string {

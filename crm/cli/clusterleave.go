@@ -34,13 +34,13 @@ daemon, too. Other members, if there are any, learn of it by 'crm cluster remove
 			c, err := app.API().Cluster(cmd.Context())
 			switch {
 			case err != nil && codeOf(err) == ExitNotConnected:
-				return app.abandon(state, run, err)
+				return abandon(app, state, run, err)
 			case err != nil:
 				return err
 			case !c.Quorum:
-				return app.giveUp(cmd.Context(), c)
+				return giveUp(cmd.Context(), app, c)
 			}
-			return app.leave(cmd.Context(), c)
+			return leaveCluster(cmd.Context(), app, c)
 		},
 	}
 	cmd.Flags().StringVar(&state, "state-dir", stateDir(), "where no daemon runs: its folder of identity and log (HOLDFAST_STATE)")
@@ -48,8 +48,8 @@ daemon, too. Other members, if there are any, learn of it by 'crm cluster remove
 	return cmd
 }
 
-// leave has a majority let this node go.
-func (a *App) leave(ctx context.Context, c *api.Cluster) error {
+// leaveCluster has a majority let this node go.
+func leaveCluster(ctx context.Context, a *App, c *api.Cluster) error {
 	question := fmt.Sprintf("Node %s leaves cluster %s for good. Continue?", c.Self, c.Name)
 	if !slices.ContainsFunc(c.Members, func(m api.Member) bool { return m.Name != c.Self && !m.Witness }) {
 		question = fmt.Sprintf("Node %s is the last one: cluster %s ends, and its configuration with it. Continue?", c.Self, c.Name)
@@ -57,15 +57,15 @@ func (a *App) leave(ctx context.Context, c *api.Cluster) error {
 	if err := a.confirm(question); err != nil {
 		return err
 	}
-	change, err := a.whileItEnds(ctx, c.Self, a.API().Leave)
+	change, err := whileItEnds(ctx, a, c.Self, a.API().Leave)
 	if err != nil {
 		return err
 	}
-	return a.gone(change)
+	return showDeparture(a, change)
 }
 
 // giveUp ends a membership without a majority, by the daemon.
-func (a *App) giveUp(ctx context.Context, c *api.Cluster) error {
+func giveUp(ctx context.Context, a *App, c *api.Cluster) error {
 	if !a.Force {
 		return exitf(ExitNoQuorum, "node %s has no contact with a majority of cluster %s, which would have to let it go: see 'crm cluster status'; if it never got in, or the cluster is gone for good, 'crm cluster leave -F' gives it up", c.Self, c.Name)
 	}
@@ -76,25 +76,25 @@ func (a *App) giveUp(ctx context.Context, c *api.Cluster) error {
 	if ends := servicesOn(st, c.Self); len(ends) > 0 {
 		a.note("Ends here: %s", strings.Join(ends, ", "))
 	}
-	if err := a.confirmGivingUp(c.Self, c.Name); err != nil {
+	if err := confirmGivingUp(a, c.Self, c.Name); err != nil {
 		return err
 	}
-	change, err := a.whileItEnds(ctx, c.Self, a.API().GiveUp)
+	change, err := whileItEnds(ctx, a, c.Self, a.API().GiveUp)
 	if err != nil {
 		return err
 	}
-	return a.gone(change)
+	return showDeparture(a, change)
 }
 
 // confirmGivingUp says what it means that the other members are not told, and asks.
-func (a *App) confirmGivingUp(node, cluster string) error {
+func confirmGivingUp(a *App, node, cluster string) error {
 	a.note("If other nodes of %s are at work, they count %s on and may fence this machine, until one of them is told: crm cluster remove %s", cluster, node, node)
 	return a.confirm(fmt.Sprintf("Node %s gives up cluster %s. Continue?", node, cluster))
 }
 
 // abandon sets the files of a node aside whose daemon does not run. silence is the
 // error of asking it.
-func (a *App) abandon(stateDir, runDir string, silence error) error {
+func abandon(a *App, stateDir, runDir string, silence error) error {
 	stateDir, err := filepath.Abs(stateDir)
 	if err != nil {
 		return exitf(ExitUsage, "%w", err)
@@ -115,7 +115,7 @@ func (a *App) abandon(stateDir, runDir string, silence error) error {
 	if len(left) > 0 {
 		a.note("Goes on running here, and nobody looks after it: %s. To have it stopped, start the daemon first.", strings.Join(left, ", "))
 	}
-	if err := a.confirmGivingUp(id.Node(), id.ClusterName()); err != nil {
+	if err := confirmGivingUp(a, id.Node(), id.ClusterName()); err != nil {
 		return err
 	}
 	if err := daemon.Abandon(stateDir); err != nil {

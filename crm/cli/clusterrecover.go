@@ -39,7 +39,7 @@ off, for together they may still be a majority of the old cluster.`,
 				return err
 			}
 			app.note("%s", recoveryText(r, time.Now()))
-			if off, err = app.whoIsOff(off, r); err != nil {
+			if off, err = whoIsOff(app, off, r); err != nil {
 				return err
 			}
 			if r, err = app.API().Recover(cmd.Context(), api.RecoverRequest{Off: off}, false); err != nil {
@@ -57,7 +57,7 @@ off, for together they may still be a majority of the old cluster.`,
 }
 
 // whoIsOff asks for the names of all that must be off, unless they were given.
-func (a *App) whoIsOff(off []string, r *api.Recovery) ([]string, error) {
+func whoIsOff(a *App, off []string, r *api.Recovery) ([]string, error) {
 	names := r.Names()
 	if len(off) == 0 && len(names) > 0 {
 		if !a.Interactive {

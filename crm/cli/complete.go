@@ -20,6 +20,15 @@ type completer = func(*cobra.Command, []string, string) ([]string, cobra.ShellCo
 
 const wordsOnly = cobra.ShellCompDirectiveNoFileComp
 
+// offer makes a completer of a function that lists the words which can follow args.
+func (a *App) offer(words func(ctx context.Context, a *App, args []string) []string) completer {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		ctx, cancel := context.WithTimeout(contextOf(cmd), completionLimit)
+		defer cancel()
+		return matching(words(ctx, a, args), args, prefix), wordsOnly
+	}
+}
+
 // names asks the daemon for the words that it knows; without one there are none.
 func (a *App) names(cmd *cobra.Command) *api.Names {
 	ctx, cancel := context.WithTimeout(contextOf(cmd), completionLimit)
@@ -74,24 +83,18 @@ func (a *App) completeObjects(cmd *cobra.Command, args []string, prefix string) 
 	return matching(described(all, n.Objects), args, prefix), wordsOnly
 }
 
-// completeAgents offers agents as a line names them: a fence agent with its
-// class, stonith:ipmi.
-func (a *App) completeAgents(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-	ctx, cancel := context.WithTimeout(contextOf(cmd), completionLimit)
-	defer cancel()
-	all, err := a.agents(ctx)
-	if err != nil {
-		return nil, wordsOnly
-	}
-	return matching(all, args, prefix), wordsOnly
+// agentNames are agents as a line names them: a fence agent with its class, stonith:ipmi.
+func agentNames(ctx context.Context, a *App, _ []string) []string {
+	all, _ := listAgents(ctx, a) // without an answer there is nothing to offer
+	return all
 }
 
-// parameters offers NAME= for an agent's parameters, required ones first, with
+// parameterWords offers NAME= for an agent's parameters, required ones first, with
 // help.
-func (a *App) parameters(cmd *cobra.Command, agent string, args []string, prefix string) []string {
+func parameterWords(a *App, cmd *cobra.Command, agent string, args []string, prefix string) []string {
 	ctx, cancel := context.WithTimeout(contextOf(cmd), completionLimit)
 	defer cancel()
-	meta, err := a.agentMetadata(ctx, agent)
+	meta, err := agentMetadata(ctx, a, agent)
 	if err != nil {
 		return nil
 	}

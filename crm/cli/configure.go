@@ -13,7 +13,7 @@ import (
 
 // newConfigure is "crm configure".
 func newConfigure(app *App) *cobra.Command {
-	cmd := app.noun("configure", "Look at and change the configuration",
+	cmd := noun("configure", "Look at and change the configuration",
 		newConfigureShow(app), newConfigureLoad(app), newConfigureSave(app), newConfigureEdit(app), newConfigureDiff(app),
 		newConfigureSet(app), newConfigureUnset(app), newConfigureDelete(app), newConfigureVerify(app), newConfigurePlan(app),
 		newConfigureCommit(app), newConfigureRefresh(app), newConfigureRename(app), newConfigureGetProperty(app),
@@ -33,7 +33,7 @@ related:NAME a resource and its constraints; "changed" what the working copy cha
 "xml" as the first word prints the selection as a Pacemaker CIB. obscure:PATTERN masks
 passwords, and the values of names that match the shell pattern.`,
 		Example:           "  crm configure show\n  crm configure show web db\n  crm configure show type:order\n  crm configure show xml web",
-		ValidArgsFunction: app.completeSelectors,
+		ValidArgsFunction: completeSelectors(app),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := app.API().Config(cmd.Context())
 			if err != nil {
@@ -48,7 +48,7 @@ passwords, and the values of names that match the shell pattern.`,
 			}
 			c.Documents = api.Documents(set)
 			if len(args) > 0 {
-				return app.showSelected(cmd.Context(), set, args)
+				return showSelected(cmd.Context(), app, set, args)
 			}
 			return app.showAsIs(c, func() string { return documentsText(set) })
 		},
@@ -95,32 +95,32 @@ and alerts other than scripts.`,
 				args = args[1:]
 			}
 			app.loads = true
-			foreign, docs, err := app.readLoad(args[1:])
+			foreign, docs, err := readLoad(app, args[1:])
 			if err != nil {
 				return err
 			}
 			if len(foreign) > 0 {
 				opt.Variables = vars
-				return app.loadForeign(cmd.Context(), args[0], comment, foreign, opt)
+				return loadForeign(cmd.Context(), app, args[0], comment, foreign, opt)
 			}
-			return app.beside(cmd.Context(), docs, app.editConfig(cmd.Context(), comment, func(set config.Set) (config.Set, []string, error) {
+			return hintAtCopies(cmd.Context(), app, docs, editConfig(cmd.Context(), app, comment, func(set config.Set) (config.Set, []string, error) {
 				if args[0] == "update" {
-					return app.loadUpdate(cmd.Context(), set, docs, vars)
+					return loadUpdate(cmd.Context(), app, set, docs, vars)
 				}
-				return app.load(set, args[0], docs, vars)
+				return load(app, set, args[0], docs, vars)
 			}))
 		},
 	}
 	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of variable blocks: NAME=VALUE")
 	cmd.Flags().StringVar(&comment, "comment", "", "why, for the history")
 	cmd.Flags().BoolVar(&opt.Native, "native", false, nativeHelp)
-	app.takesName(cmd)
+	takesName(app, cmd)
 	return cmd
 }
 
 // load is loaded for what is to come into force.
-func (a *App) load(set config.Set, how string, docs []config.Document, vars map[string]string) (config.Set, []string, error) {
-	if err := a.notEmpty(set, docs); err != nil {
+func load(a *App, set config.Set, how string, docs []config.Document, vars map[string]string) (config.Set, []string, error) {
+	if err := notEmpty(a, set, docs); err != nil {
 		return set, nil, err
 	}
 	for _, d := range docs {
@@ -129,16 +129,16 @@ func (a *App) load(set config.Set, how string, docs []config.Document, vars map[
 		}
 	}
 	if how == "update" {
-		if err := a.keepsOthers(set, docs); err != nil {
+		if err := keepsOthers(a, set, docs); err != nil {
 			return set, nil, err
 		}
 	}
-	return a.loaded(set, how, docs, vars)
+	return putDocuments(a, set, how, docs, vars)
 }
 
-// loaded puts documents into a set. One that differs by nothing but the end of its last line,
+// putDocuments puts documents into a set. One that differs by nothing but the end of its last line,
 // which a saved file has in any case, stays as it is.
-func (a *App) loaded(set config.Set, how string, docs []config.Document, vars map[string]string) (config.Set, []string, error) {
+func putDocuments(a *App, set config.Set, how string, docs []config.Document, vars map[string]string) (config.Set, []string, error) {
 	docs = slices.Clone(docs)
 	for i, d := range docs {
 		if old, ok := set.Document(d.Name); ok && withEnd(string(old.Text)) == string(d.Text) {

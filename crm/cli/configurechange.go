@@ -25,9 +25,9 @@ leads into a block: "meta.priority", "op.monitor.timeout", "op.monitor.10s.timeo
 "defaults.resource.NAME" or "defaults.op.NAME".`,
 		Example:           "  crm configure set ip.ip 10.0.0.9\n  crm configure set web.meta.priority 10\n  crm configure set options.no-quorum-policy stop",
 		Args:              takes(2, 2, "NAME.PATH and a value"),
-		ValidArgsFunction: app.completeSet,
+		ValidArgsFunction: completeSet(app),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return app.editConfig(cmd.Context(), secretive.Command(append([]string{"set"}, args...)), func(set config.Set) (config.Set, []string, error) {
+			return editConfig(cmd.Context(), app, secretive.Command(append([]string{"set"}, args...)), func(set config.Set) (config.Set, []string, error) {
 				out, err := setValue(set, args[0], args[1])
 				return out, nil, err
 			}, attributesAt(args[0])...)
@@ -42,9 +42,9 @@ func newConfigureUnset(app *App) *cobra.Command {
 		Long:              "Remove one argument of an object. The paths are those of 'crm configure set'.",
 		Example:           "  crm configure unset web.meta.priority\n  crm configure unset options.no-quorum-policy",
 		Args:              takes(1, 1, "NAME.PATH"),
-		ValidArgsFunction: app.completeSet,
+		ValidArgsFunction: completeSet(app),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return app.editConfig(cmd.Context(), "unset "+args[0], func(set config.Set) (config.Set, []string, error) {
+			return editConfig(cmd.Context(), app, "unset "+args[0], func(set config.Set) (config.Set, []string, error) {
 				out, err := unsetValue(set, args[0])
 				return out, nil, err
 			}, attributesAt(args[0])...)
@@ -52,16 +52,18 @@ func newConfigureUnset(app *App) *cobra.Command {
 	}
 }
 
-func (a *App) completeSet(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-	if len(args) > 0 {
-		return nil, wordsOnly
+func completeSet(a *App) completer {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		if len(args) > 0 {
+			return nil, wordsOnly
+		}
+		n := a.names(cmd)
+		var words []string
+		for _, name := range append(append([]string{"options", "defaults.resource", "defaults.op"}, n.Resources...), n.Constraints...) {
+			words = append(words, name+".")
+		}
+		return matching(words, nil, prefix), wordsOnly | cobra.ShellCompDirectiveNoSpace
 	}
-	n := a.names(cmd)
-	var words []string
-	for _, name := range append(append([]string{"options", "defaults.resource", "defaults.op"}, n.Resources...), n.Constraints...) {
-		words = append(words, name+".")
-	}
-	return matching(words, nil, prefix), wordsOnly | cobra.ShellCompDirectiveNoSpace
 }
 
 // objectPath divides "web.meta.priority" into object and path.
@@ -141,8 +143,8 @@ its fencing and its constraints stay.`,
 		Args:              takes(1, -1, "an object"),
 		ValidArgsFunction: app.completeObjects,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return app.editConfig(cmd.Context(), "delete "+strings.Join(args, " "), func(set config.Set) (config.Set, []string, error) {
-				return app.deleteObjects(cmd.Context(), set, args)
+			return editConfig(cmd.Context(), app, "delete "+strings.Join(args, " "), func(set config.Set) (config.Set, []string, error) {
+				return deleteObjects(cmd.Context(), app, set, args)
 			})
 		},
 	}
@@ -150,7 +152,7 @@ its fencing and its constraints stay.`,
 
 // deleteObjects deletes objects. A member of the cluster stays one without its block,
 // so references to it stay too: taken out of a device's targets, it could not be fenced.
-func (a *App) deleteObjects(ctx context.Context, set config.Set, names []string) (config.Set, []string, error) {
+func deleteObjects(ctx context.Context, a *App, set config.Set, names []string) (config.Set, []string, error) {
 	st, err := a.API().Status(ctx)
 	if err != nil {
 		return set, nil, err

@@ -23,7 +23,7 @@ func newConfigureVerify(app *App) *cobra.Command {
 		Example: "  crm configure verify",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			docs, err := app.present(cmd.Context())
+			docs, err := presentSet(cmd.Context(), app)
 			if err != nil {
 				return err
 			}
@@ -31,13 +31,13 @@ func newConfigureVerify(app *App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return app.printVerdict(v)
+			return printVerdict(app, v)
 		},
 	}
 }
 
-// present is the working copy, or the configuration in force.
-func (a *App) present(ctx context.Context) (config.Set, error) {
+// presentSet is the working copy, or the configuration in force.
+func presentSet(ctx context.Context, a *App) (config.Set, error) {
 	if a.Draft != nil {
 		return a.Draft.Set, nil
 	}
@@ -48,7 +48,7 @@ func (a *App) present(ctx context.Context) (config.Set, error) {
 	return c.Set(), nil
 }
 
-func (a *App) printVerdict(v *api.Verdict) error {
+func printVerdict(a *App, v *api.Verdict) error {
 	if a.Output == JSON {
 		if err := a.printJSON(v); err != nil {
 			return err
@@ -75,7 +75,7 @@ func newConfigureDiff(app *App) *cobra.Command {
 		Long:    "Show what files would change in the configuration, object by object; inside of the shell, without files, what the working copy would.",
 		Example: "  crm configure diff web.hcl",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := app.candidate(cmd.Context(), args, false)
+			c, err := candidateOf(cmd.Context(), app, args, false)
 			if err != nil {
 				return err
 			}
@@ -83,30 +83,30 @@ func newConfigureDiff(app *App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return app.showChanges(plan.Changes)
+			return showChanges(app, plan.Changes)
 		},
 	}
-	app.takesName(cmd)
+	takesName(app, cmd)
 	return cmd
 }
 
-func (a *App) showChanges(changes []config.Change) error {
+func showChanges(a *App, changes []config.Change) error {
 	if len(changes) == 0 {
 		return a.show([]config.Change{}, func() string { return "No difference.\n" })
 	}
 	return a.show(changes, func() string { return config.DiffText(changes) })
 }
 
-// candidate is the configuration in force with files put into it, or without
+// candidateOf is the configuration in force with files put into it, or without
 // files the working copy. With prune nothing but the files stays.
-func (a *App) candidate(ctx context.Context, files []string, prune bool) (api.Candidate, error) {
+func candidateOf(ctx context.Context, a *App, files []string, prune bool) (api.Candidate, error) {
 	if len(files) == 0 {
 		if a.Draft == nil {
 			return api.Candidate{}, exitf(ExitUsage, "which files? name them, or - for standard input")
 		}
 		return api.Candidate{Base: a.Draft.Base.Version, Documents: api.Documents(a.Draft.Set)}, nil
 	}
-	docs, err := a.readDocuments(files)
+	docs, err := readDocuments(a, files)
 	if err != nil {
 		return api.Candidate{}, err
 	}
@@ -118,7 +118,7 @@ func (a *App) candidate(ctx context.Context, files []string, prune bool) (api.Ca
 	if prune {
 		how = "replace"
 	}
-	set, _, err := a.loaded(base.Set(), how, docs, nil)
+	set, _, err := putDocuments(a, base.Set(), how, docs, nil)
 	return api.Candidate{Base: base.Version, Documents: api.Documents(set)}, err
 }
 
@@ -146,9 +146,9 @@ the changes go into that (see 'crm cib').`,
 				return errNoDraft("commit")
 			}
 			if app.Draft.stored != nil {
-				return app.saveDraft(cmd.Context())
+				return saveDraft(cmd.Context(), app)
 			}
-			return app.commitDraft(cmd.Context(), comment)
+			return commitDraft(cmd.Context(), app, comment)
 		},
 	}
 	cmd.Flags().StringVar(&comment, "comment", "", "why, for the history")
@@ -157,32 +157,32 @@ the changes go into that (see 'crm cib').`,
 
 // commitDraft commits the working copy; first it is rebased when the base has
 // moved.
-func (a *App) commitDraft(ctx context.Context, comment string) error {
-	return a.redo(ctx, func() error { return a.commitOnNewest(ctx, comment) })
+func commitDraft(ctx context.Context, a *App, comment string) error {
+	return redo(ctx, a, func() error { return commitOnNewest(ctx, a, comment) })
 }
 
-func (a *App) commitOnNewest(ctx context.Context, comment string) error {
+func commitOnNewest(ctx context.Context, a *App, comment string) error {
 	now, err := a.API().Config(ctx)
 	if err != nil {
 		return err
 	}
 	if now.Version != a.Draft.Base.Version {
-		if err := a.rebase(ctx, now); err != nil {
+		if err := rebase(ctx, a, now); err != nil {
 			return err
 		}
 	}
-	return a.commit(ctx, api.Candidate{Base: a.Draft.Base.Version, Documents: api.Documents(a.Draft.Set), Comment: comment}, a.Draft.named...)
+	return commit(ctx, a, api.Candidate{Base: a.Draft.Base.Version, Documents: api.Documents(a.Draft.Set), Comment: comment}, a.Draft.named...)
 }
 
 // rebase puts the working copy on top of a newer version. Objects that both
 // changed stay as they are there, after a question for each.
-func (a *App) rebase(ctx context.Context, now *api.Configuration) error {
+func rebase(ctx context.Context, a *App, now *api.Configuration) error {
 	a.note("Version %d by %s came in between (%s).", now.Version, now.Author, now.Comment)
 	drop := "'refresh'"
 	if a.Draft.stored != nil {
 		drop = "'crm cib reset " + a.Draft.stored.name + "'"
 	}
-	merged, err := a.merge(ctx, a.Draft.Base.Set(), a.Draft.Set, now.Set(), drop)
+	merged, err := merge(ctx, a, a.Draft.Base.Set(), a.Draft.Set, now.Set(), drop)
 	if err != nil {
 		return err
 	}
@@ -207,7 +207,7 @@ func newConfigureRefresh(app *App) *cobra.Command {
 					return err
 				}
 			}
-			return app.refreshDraft(cmd.Context())
+			return refreshDraft(cmd.Context(), app)
 		},
 	}
 }
@@ -221,11 +221,11 @@ func newConfigureSave(app *App) *cobra.Command {
 		Example: "  crm configure save backup.hcl",
 		Args:    takes(1, 1, "a file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			set, err := app.present(cmd.Context())
+			set, err := presentSet(cmd.Context(), app)
 			if err != nil {
 				return err
 			}
-			defer app.noteUnsaved(cmd.Context())
+			defer noteUnsaved(cmd.Context(), app)
 			text := savedText(set, filepath.Base(args[0]))
 			if args[0] == "-" {
 				return app.printAsIs("%s", text)
@@ -236,7 +236,7 @@ func newConfigureSave(app *App) *cobra.Command {
 }
 
 // noteUnsaved tells of the settings, which crmsh would save as attributes and constraints.
-func (a *App) noteUnsaved(ctx context.Context) {
+func noteUnsaved(ctx context.Context, a *App) {
 	st, err := a.API().Status(ctx)
 	if err != nil || a.draftInUse() != "" || len(st.Manual) == 0 {
 		return

@@ -29,20 +29,20 @@ opens again with your text. A line "# ---- NAME.hcl" begins a document.`,
 				return exitf(ExitUsage, "%s needs a terminal: use 'crm configure save FILE', change the file, then 'crm apply FILE'", words[0])
 			}
 			mine := ""
-			err := app.editConfig(cmd.Context(), "edit "+strings.Join(args, " "), func(set config.Set) (out config.Set, notes []string, err error) {
-				out, mine, err = app.editLoop(cmd.Context(), set, args)
+			err := editConfig(cmd.Context(), app, "edit "+strings.Join(args, " "), func(set config.Set) (out config.Set, notes []string, err error) {
+				out, mine, err = editLoop(cmd.Context(), app, set, args)
 				return out, nil, err
 			})
 			if refused := (*api.Error)(nil); mine != "" && errors.As(err, &refused) { // as when somebody else was quicker
-				app.keep(mine)
+				keepText(app, mine)
 			}
 			return err
 		},
 	}
 }
 
-// keep saves a text that the cluster has not taken, for it took work.
-func (a *App) keep(text string) {
+// keepText saves a text that the cluster has not taken, for it took work.
+func keepText(a *App, text string) {
 	f, err := os.CreateTemp("", "crm-edit-*.hcl")
 	if err != nil {
 		return
@@ -69,14 +69,14 @@ var onTerminals = []string{"vi", "vim", "nvim", "vim.tiny", "vim.basic", "nano",
 
 // editLoop opens the editor until what comes back is valid, or is given up. It also returns the text
 // that was changed.
-func (a *App) editLoop(ctx context.Context, set config.Set, names []string) (config.Set, string, error) {
+func editLoop(ctx context.Context, a *App, set config.Set, names []string) (config.Set, string, error) {
 	original, err := editable(set, names)
 	if err != nil {
 		return set, "", err
 	}
 	text := original
 	for {
-		changed, err := a.inEditor(ctx, text)
+		changed, err := inEditor(ctx, a, text)
 		if err != nil || changed == original {
 			return set, "", err
 		}
@@ -165,7 +165,7 @@ func editedBlocks(set config.Set, names []string, text string) (config.Set, erro
 }
 
 // inEditor lets a person change a text.
-func (a *App) inEditor(ctx context.Context, text string) (string, error) {
+func inEditor(ctx context.Context, a *App, text string) (string, error) {
 	dir, err := os.MkdirTemp("", "crm-edit-")
 	if err != nil {
 		return "", exitf(ExitCannotCreate, "%w", err)

@@ -13,7 +13,7 @@ import (
 // keepsProvenDevice refuses to change a fence device that has no node to run on, if a node depends
 // on it. It counts only because it has answered before. Once changed it has not, and no rollback
 // makes up for that: nothing would start on that node until a fence test.
-func (a *App) keepsProvenDevice(ctx context.Context, p *api.Plan) error {
+func keepsProvenDevice(ctx context.Context, a *App, p *api.Plan) error {
 	if len(p.Exposed) == 0 || p.Diagnostics.FencingOff() || a.Force {
 		return nil
 	}

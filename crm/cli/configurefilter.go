@@ -30,15 +30,15 @@ the command fails or prints nothing.`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			// The command stays out of the history: it may hold a password, in any form.
-			return app.editConfig(cmd.Context(), strings.Join(append([]string{"filter"}, args[1:]...), " "), func(set config.Set) (config.Set, []string, error) {
-				out, err := app.filtered(cmd.Context(), set, args[0], args[1:])
+			return editConfig(cmd.Context(), app, strings.Join(append([]string{"filter"}, args[1:]...), " "), func(set config.Set) (config.Set, []string, error) {
+				out, err := filtered(cmd.Context(), app, set, args[0], args[1:])
 				return out, nil, err
 			})
 		},
 	}
 }
 
-func (a *App) filtered(ctx context.Context, set config.Set, command string, names []string) (config.Set, error) {
+func filtered(ctx context.Context, a *App, set config.Set, command string, names []string) (config.Set, error) {
 	text, err := editable(set, names)
 	if err != nil {
 		return set, err
@@ -88,7 +88,7 @@ in use. 'crm rollback' brings the configuration back.`,
 					return exitf(ExitUnsafe, "%s runs on %s: stop all resources first, or erase and stop them with -F", running[0], n.Name)
 				}
 			}
-			return app.editConfig(cmd.Context(), "erase", func(set config.Set) (config.Set, []string, error) { return erased(set), nil, nil })
+			return editConfig(cmd.Context(), app, "erase", func(set config.Set) (config.Set, []string, error) { return erased(set), nil, nil })
 		},
 	}
 }

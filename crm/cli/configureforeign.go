@@ -14,13 +14,13 @@ import (
 
 // readLoad reads the files of "configure load": those of a Pacemaker cluster, or
 // else HCL documents.
-func (a *App) readLoad(paths []string) (foreign []importer.File, docs []config.Document, err error) {
+func readLoad(a *App, paths []string) (foreign []importer.File, docs []config.Document, err error) {
 	texts := map[string][]byte{} // a pipe can be read only once
 	for _, name := range paths {
 		if info, err := os.Stat(name); err == nil && info.IsDir() {
 			continue
 		}
-		f, err := a.readImport(name)
+		f, err := readImport(a, name)
 		switch {
 		case err != nil:
 			return nil, nil, err
@@ -34,7 +34,7 @@ func (a *App) readLoad(paths []string) (foreign []importer.File, docs []config.D
 	}
 	switch len(foreign) {
 	case 0:
-		docs, err = a.documentsIn(paths, texts)
+		docs, err = documentsIn(a, paths, texts)
 	case len(paths):
 	default:
 		err = exitf(ExitData, "%s needs translating, and other files do not: load them separately", foreign[0].Name)
@@ -44,12 +44,12 @@ func (a *App) readLoad(paths []string) (foreign []importer.File, docs []config.D
 
 // loadForeign translates files and loads the result. Like typed lines, new objects go into
 // the document that no applied file replaces, unless --as names another.
-func (a *App) loadForeign(ctx context.Context, how, comment string, files []importer.File, opt importer.Options) error {
+func loadForeign(ctx context.Context, a *App, how, comment string, files []importer.File, opt importer.Options) error {
 	document := cmp.Or(a.as, config.CommandDocument)
 	if filepath.Base(document) != document {
 		return exitf(ExitUsage, "--as names a document: a name without a folder")
 	}
-	d, err := a.presentDecoded(ctx)
+	d, err := presentDecoded(ctx, a)
 	if err != nil {
 		return err
 	}
@@ -61,12 +61,12 @@ func (a *App) loadForeign(ctx context.Context, how, comment string, files []impo
 	if err != nil {
 		return err
 	}
-	a.printRemarks(r.Remarks)
+	printRemarks(a, r.Remarks)
 	if err := usable(r, files[0].Name); err != nil {
-		a.printRemarks(r.Findings)
+		printRemarks(a, r.Findings)
 		return err
 	}
-	return a.editConfig(ctx, comment, func(set config.Set) (config.Set, []string, error) {
+	return editConfig(ctx, a, comment, func(set config.Set) (config.Set, []string, error) {
 		if err := unmasked(set, r.Text); err != nil {
 			return set, nil, err
 		}
@@ -78,6 +78,6 @@ func (a *App) loadForeign(ctx context.Context, how, comment string, files []impo
 		if err != nil {
 			return set, nil, err
 		}
-		return a.load(set, how, replaced.Documents, nil)
+		return load(a, set, how, replaced.Documents, nil)
 	})
 }

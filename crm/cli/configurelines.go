@@ -25,16 +25,16 @@ func crmshCommands(app *App) []*cobra.Command {
 			Hidden:             c.Refused(),
 			DisableFlagParsing: true, // "-inf:" is a score
 			RunE: func(cmd *cobra.Command, args []string) error {
-				words, help, err := globalFlags(cmd, args)
+				words, help, err := takeGlobalFlags(cmd, args)
 				if err != nil {
 					return err
 				}
 				if help {
 					return cmd.Help()
 				}
-				return app.applyLine(cmd.Context(), append([]string{c.Name}, words...))
+				return applyLine(cmd.Context(), app, append([]string{c.Name}, words...))
 			},
-			ValidArgsFunction: app.lineCompleter(c.Name),
+			ValidArgsFunction: lineCompleter(app, c.Name),
 		}
 		if c.Name == "ms" {
 			cmd.Aliases = []string{"master"}
@@ -47,8 +47,8 @@ func crmshCommands(app *App) []*cobra.Command {
 	return out
 }
 
-func (a *App) applyLine(ctx context.Context, words []string) error {
-	return a.editConfig(ctx, secretive.Command(words), func(set config.Set) (config.Set, []string, error) {
+func applyLine(ctx context.Context, a *App, words []string) error {
+	return editConfig(ctx, a, secretive.Command(words), func(set config.Set) (config.Set, []string, error) {
 		out, notes, err := crmsh.Apply(set, words)
 		var exists *crmsh.ExistsError
 		if errors.As(err, &exists) {
@@ -59,11 +59,11 @@ func (a *App) applyLine(ctx context.Context, words []string) error {
 }
 
 // lineCompleter offers what can follow in a configuration line.
-func (a *App) lineCompleter(kind string) completer {
+func lineCompleter(a *App, kind string) completer {
 	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		switch kind {
 		case "primitive", "rsc_template":
-			return a.completePrimitive(cmd, args, prefix)
+			return completePrimitive(a, cmd, args, prefix)
 		case "group", "clone", "ms", "location", "colocation", "order", "tag", "rsc_ticket":
 			if len(args) == 0 {
 				return nil, wordsOnly
@@ -83,12 +83,12 @@ func (a *App) lineCompleter(kind string) completer {
 	}
 }
 
-func (a *App) completePrimitive(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+func completePrimitive(a *App, cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 	switch {
 	case len(args) == 0:
 		return nil, wordsOnly
 	case len(args) == 1:
-		return a.completeAgents(cmd, nil, prefix)
+		return a.offer(agentNames)(cmd, nil, prefix)
 	case slices.Contains(args, "op"):
 		words := []string{"interval=", "timeout=", "on-fail=", "role=", "enabled="}
 		if args[len(args)-1] == "op" {
@@ -99,7 +99,7 @@ func (a *App) completePrimitive(cmd *cobra.Command, args []string, prefix string
 		words := []string{"target-role=", "resource-stickiness=", "migration-threshold=", "failure-timeout=", "is-managed=", "maintenance=", "priority=", "requires=", "op"}
 		return matching(words, args, prefix), wordsOnly | cobra.ShellCompDirectiveNoSpace
 	}
-	words := a.parameters(cmd, agentOfLine(args[1]), args, prefix)
+	words := parameterWords(a, cmd, agentOfLine(args[1]), args, prefix)
 	return append(words, matching([]string{"op", "meta"}, nil, prefix)...), wordsOnly | cobra.ShellCompDirectiveNoSpace
 }
 

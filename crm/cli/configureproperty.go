@@ -59,14 +59,14 @@ The exit code is 105 for an option without a value or default.`,
 			}
 			return matching(names, args, prefix), wordsOnly
 		},
-		RunE: func(cmd *cobra.Command, args []string) error { return app.showOptions(cmd.Context(), args, asBoolean) },
+		RunE: func(cmd *cobra.Command, args []string) error { return showOptions(cmd.Context(), app, args, asBoolean) },
 	}
 	cmd.Flags().BoolVarP(&asBoolean, "true", "t", false, "print true or false, however the value is spelled")
 	return cmd
 }
 
-func (a *App) showOptions(ctx context.Context, names []string, asBoolean bool) error {
-	d, err := a.presentDecoded(ctx)
+func showOptions(ctx context.Context, a *App, names []string, asBoolean bool) error {
+	d, err := presentDecoded(ctx, a)
 	if err != nil {
 		return err
 	}

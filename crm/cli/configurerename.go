@@ -32,7 +32,7 @@ bans and preferences are forgotten.`,
 				}
 				return exitf(ExitUnsafe, "%s is running, and could run twice under two names: crm resource stop %[1]s", old)
 			}
-			return app.editConfig(cmd.Context(), "rename "+old+" "+name, func(set config.Set) (config.Set, []string, error) {
+			return editConfig(cmd.Context(), app, "rename "+old+" "+name, func(set config.Set) (config.Set, []string, error) {
 				if _, _, err := config.Source(set, name); err == nil {
 					return set, nil, exitf(ExitExists, "%q exists already", name)
 				}

@@ -39,8 +39,8 @@ func typeNames() []string {
 	return slices.Compact(names)
 }
 
-// decoded reads documents that the cluster has accepted.
-func (a *App) decoded(ctx context.Context, set config.Set) (*config.Decoded, error) {
+// decode reads documents that the cluster has accepted.
+func decode(ctx context.Context, a *App, set config.Set) (*config.Decoded, error) {
 	names, err := a.API().Names(ctx)
 	if err != nil {
 		return nil, err
@@ -50,12 +50,12 @@ func (a *App) decoded(ctx context.Context, set config.Set) (*config.Decoded, err
 }
 
 // presentDecoded is the working copy, or the configuration in force, decoded.
-func (a *App) presentDecoded(ctx context.Context) (*config.Decoded, error) {
-	set, err := a.present(ctx)
+func presentDecoded(ctx context.Context, a *App) (*config.Decoded, error) {
+	set, err := presentSet(ctx, a)
 	if err != nil {
 		return nil, err
 	}
-	return a.decoded(ctx, set)
+	return decode(ctx, a, set)
 }
 
 // blocksOf lists the objects of a configuration with their text. Constraints that
@@ -121,7 +121,7 @@ func obscured(words []string, set config.Set) (rest []string, _ config.Set, err 
 
 // showSelected is "configure show" with arguments. An object that is called "xml" or
 // "changed" takes precedence over the keyword.
-func (a *App) showSelected(ctx context.Context, set config.Set, words []string) error {
+func showSelected(ctx context.Context, a *App, set config.Set, words []string) error {
 	blocks, asXML := []shownBlock{}, false
 	for i, word := range words {
 		switch b, err := named(set, word); {
@@ -130,23 +130,23 @@ func (a *App) showSelected(ctx context.Context, set config.Set, words []string) 
 		case word == "xml" && i == 0:
 			asXML = true
 		default:
-			more, err := a.selected(ctx, set, word, err)
+			more, err := selectBlocks(ctx, a, set, word, err)
 			if err != nil {
 				return err
 			}
 			blocks = append(blocks, more...)
 		}
 	}
-	defer a.noteSettings(ctx, blocks)
+	defer noteSettings(ctx, a, blocks)
 	if asXML {
-		return a.showXML(ctx, set, blocks, len(words) == 1)
+		return showXML(ctx, a, set, blocks, len(words) == 1)
 	}
-	return a.showBlocks(blocks)
+	return showBlocks(a, blocks)
 }
 
 // noteSettings tells of the settings that override the text of shown resources. crmsh would
 // show them as meta-attributes.
-func (a *App) noteSettings(ctx context.Context, blocks []shownBlock) {
+func noteSettings(ctx context.Context, a *App, blocks []shownBlock) {
 	if a.draftInUse() != "" || len(blocks) == 0 {
 		return
 	}
@@ -177,7 +177,7 @@ func keysIn(blocks []shownBlock) map[string]bool {
 	return keys
 }
 
-func (a *App) showBlocks(blocks []shownBlock) error {
+func showBlocks(a *App, blocks []shownBlock) error {
 	return a.showAsIs(blocks, func() string {
 		var texts []string
 		for _, b := range blocks {
@@ -187,16 +187,16 @@ func (a *App) showBlocks(blocks []shownBlock) error {
 	})
 }
 
-// selected lists the blocks for a selector. If the word is none, it returns notFound.
-func (a *App) selected(ctx context.Context, set config.Set, word string, notFound error) ([]shownBlock, error) {
-	d, err := a.decoded(ctx, set)
+// selectBlocks lists the blocks for a selector. If the word is none, it returns notFound.
+func selectBlocks(ctx context.Context, a *App, set config.Set, word string, notFound error) ([]shownBlock, error) {
+	d, err := decode(ctx, a, set)
 	if err != nil {
 		return nil, err
 	}
 	var keys, kinds []string
 	switch selector, value, _ := strings.Cut(word, ":"); {
 	case word == "changed":
-		return a.changedBlocks(ctx, blocksOf(set, d))
+		return changedBlocks(ctx, a, blocksOf(set, d))
 	case selector == "type":
 		if !slices.Contains(typeNames(), value) {
 			return nil, exitf(ExitUsage, "there is no type %q; there are: %s", value, strings.Join(typeNames(), ", "))
@@ -224,12 +224,12 @@ func (a *App) selected(ctx context.Context, set config.Set, word string, notFoun
 }
 
 // changedBlocks keeps the blocks that the working copy has added or changed.
-func (a *App) changedBlocks(ctx context.Context, blocks []shownBlock) ([]shownBlock, error) {
+func changedBlocks(ctx context.Context, a *App, blocks []shownBlock) ([]shownBlock, error) {
 	if a.Draft == nil {
 		return nil, nil // outside the shell, every change is committed at once
 	}
 	base := a.Draft.Base.Set()
-	d, err := a.decoded(ctx, base)
+	d, err := decode(ctx, a, base)
 	if err != nil {
 		return nil, err
 	}
@@ -239,8 +239,8 @@ func (a *App) changedBlocks(ctx context.Context, blocks []shownBlock) ([]shownBl
 
 // showXML prints a CIB with everything, or with the objects in the given blocks. A
 // member of a group or clone comes with that group or clone.
-func (a *App) showXML(ctx context.Context, set config.Set, blocks []shownBlock, everything bool) error {
-	d, err := a.decoded(ctx, set)
+func showXML(ctx context.Context, a *App, set config.Set, blocks []shownBlock, everything bool) error {
+	d, err := decode(ctx, a, set)
 	if err != nil {
 		return err
 	}
@@ -250,7 +250,7 @@ func (a *App) showXML(ctx context.Context, set config.Set, blocks []shownBlock, 
 	doc := cib.FromDecoded(d)
 	doc.Status = nil
 	if a.Output != JSON {
-		return a.exportXML(d, doc)
+		return exportXML(a, d, doc)
 	}
 	var text strings.Builder
 	if err := doc.ExportWithStatus(&text); err != nil {
@@ -280,16 +280,18 @@ func keepOnly(d *config.Decoded, blocks []shownBlock) {
 	}
 }
 
-func (a *App) completeSelectors(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-	objects, _ := a.completeObjects(cmd, args, prefix)
-	if prefix == "" {
-		return objects, wordsOnly
-	}
-	n, words := a.names(cmd), []string{"xml", "changed"}
-	for i, values := range [][]string{typeNames(), n.Tags, n.Resources} {
-		for _, value := range values {
-			words = append(words, [...]string{"type:", "tag:", "related:"}[i]+value)
+func completeSelectors(a *App) completer {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		objects, _ := a.completeObjects(cmd, args, prefix)
+		if prefix == "" {
+			return objects, wordsOnly
 		}
+		n, words := a.names(cmd), []string{"xml", "changed"}
+		for i, values := range [][]string{typeNames(), n.Tags, n.Resources} {
+			for _, value := range values {
+				words = append(words, [...]string{"type:", "tag:", "related:"}[i]+value)
+			}
+		}
+		return append(objects, matching(words, args, prefix)...), wordsOnly
 	}
-	return append(objects, matching(words, args, prefix)...), wordsOnly
 }

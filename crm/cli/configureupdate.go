@@ -13,25 +13,25 @@ import (
 // loadUpdate is "load update" for HCL. Only a file with the name of a document, or --as, replaces
 // a whole document. Any other text may be a part of what 'configure show' printed, or an older
 // copy, so it changes the objects that it has and removes nothing.
-func (a *App) loadUpdate(ctx context.Context, set config.Set, docs []config.Document, vars map[string]string) (config.Set, []string, error) {
-	present, err := a.decoded(ctx, set)
+func loadUpdate(ctx context.Context, a *App, set config.Set, docs []config.Document, vars map[string]string) (config.Set, []string, error) {
+	present, err := decode(ctx, a, set)
 	if err != nil {
 		return set, nil, err
 	}
 	var named, others []config.Document
 	for _, d := range docs {
-		if _, known := set.Document(d.Name); a.as == d.Name || known && a.isFile(d.Name) {
+		if _, known := set.Document(d.Name); a.as == d.Name || known && isFile(a, d.Name) {
 			named = append(named, d)
 		} else {
 			others = append(others, d)
 		}
 	}
-	if set, _, err = a.load(set, "update", named, nil); err != nil {
+	if set, _, err = load(a, set, "update", named, nil); err != nil {
 		return set, nil, err
 	}
 	base := set // two new files that define one name are an error, and no update of each other
 	for _, d := range others {
-		if set, err = a.updateWith(set, base, present, d); err != nil {
+		if set, err = updateWith(a, set, base, present, d); err != nil {
 			return set, nil, err
 		}
 	}
@@ -40,10 +40,10 @@ func (a *App) loadUpdate(ctx context.Context, set config.Set, docs []config.Docu
 }
 
 // isFile is whether a document has its name from its file, and not from a heading or for want of one.
-func (a *App) isFile(name string) bool { return filepath.Base(a.origins[name]) == name }
+func isFile(a *App, name string) bool { return filepath.Base(a.origins[name]) == name }
 
 // updateWith loads one text that was not named as the replacement of a document.
-func (a *App) updateWith(set, base config.Set, present *config.Decoded, d config.Document) (config.Set, error) {
+func updateWith(a *App, set, base config.Set, present *config.Decoded, d config.Document) (config.Set, error) {
 	if err := unmasked(base, d.Text); err != nil {
 		return set, err
 	}
@@ -57,21 +57,21 @@ func (a *App) updateWith(set, base config.Set, present *config.Decoded, d config
 		if _, readable := objectsIn(d); !readable {
 			return set.With(d), nil // the validation refuses it, and shows the line
 		}
-		if a.nameless(d.Name) && d.Name == inputName && (known || len(bytes.TrimSpace(d.Text)) == 0) {
+		if nameless(a, d.Name) && d.Name == inputName && (known || len(bytes.TrimSpace(d.Text)) == 0) {
 			return set, exitf(ExitData, "%s holds no object, and nothing was changed", source)
 		}
 		if known {
 			return set, nil
 		}
-		set, _, err = a.load(set, "update", []config.Document{d}, nil)
+		set, _, err = load(a, set, "update", []config.Document{d}, nil)
 		return set, err
 	}
 	objects, arguments := f.Shares(base.Without(d.Name))
-	if !objects && (known && f.Covers(old, present) || !known && (!arguments || a.isFile(d.Name))) {
-		set, _, err = a.loaded(set, "update", []config.Document{d}, nil) // as a whole it removes nothing either
+	if !objects && (known && f.Covers(old, present) || !known && (!arguments || isFile(a, d.Name))) {
+		set, _, err = putDocuments(a, set, "update", []config.Document{d}, nil) // as a whole it removes nothing either
 		return set, err
 	}
-	if !a.isFile(d.Name) && (d.Name != inputName || !a.nameless(d.Name)) { // a heading names it
+	if !isFile(a, d.Name) && (d.Name != inputName || !nameless(a, d.Name)) { // a heading names it
 		home = d.Name
 	}
 	if set, err = f.Update(set, present, home); err != nil {

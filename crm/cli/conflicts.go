@@ -13,7 +13,7 @@ import (
 
 // merge puts my changes of base on top of theirs. It shows what both have changed, and then
 // fails without -F. drop is the command that gives my changes up.
-func (a *App) merge(ctx context.Context, base, mine, theirs config.Set, drop string) (config.Set, error) {
+func merge(ctx context.Context, a *App, base, mine, theirs config.Set, drop string) (config.Set, error) {
 	merged, conflicts := config.Rebase(base, mine, theirs)
 	if len(conflicts) == 0 {
 		return merged, nil
@@ -21,7 +21,7 @@ func (a *App) merge(ctx context.Context, base, mine, theirs config.Set, drop str
 	for _, c := range conflicts {
 		a.note("%s in %s was changed on both sides", c.Object, c.Document)
 	}
-	if err := a.showSides(ctx, base, mine, theirs); err != nil {
+	if err := showSides(ctx, a, base, mine, theirs); err != nil {
 		return merged, err
 	}
 	if a.Force {
@@ -35,10 +35,10 @@ func (a *App) merge(ctx context.Context, base, mine, theirs config.Set, drop str
 
 // showSides shows what each side has made of the objects that both have changed. It shows
 // differences and not the texts, which hold passwords.
-func (a *App) showSides(ctx context.Context, base, mine, theirs config.Set) error {
+func showSides(ctx context.Context, a *App, base, mine, theirs config.Set) error {
 	var versions []*config.Decoded
 	for _, set := range []config.Set{base, mine, theirs} {
-		d, err := a.decoded(ctx, set)
+		d, err := decode(ctx, a, set)
 		if err != nil {
 			return err
 		}
@@ -49,7 +49,7 @@ func (a *App) showSides(ctx context.Context, base, mine, theirs config.Set) erro
 		var both []config.Change
 		for _, c := range sides[i] {
 			if slices.ContainsFunc(sides[1-i], func(o config.Change) bool { return o.Kind == c.Kind && o.ID == c.ID }) {
-				a.hideDeclared(ctx, c, versions)
+				hideDeclared(ctx, a, c, versions)
 				both = append(both, c)
 			}
 		}
@@ -62,7 +62,7 @@ func (a *App) showSides(ctx context.Context, base, mine, theirs config.Set) erro
 
 // hideDeclared hides the parameters that the metadata of a resource's agent calls secret, and
 // all of them if there is no metadata.
-func (a *App) hideDeclared(ctx context.Context, c config.Change, versions []*config.Decoded) {
+func hideDeclared(ctx context.Context, a *App, c config.Change, versions []*config.Decoded) {
 	for _, d := range versions {
 		r := state.FindResource(d.Policy, c.ID)
 		if r == nil {

@@ -55,7 +55,7 @@ func TestGraveWarningsAsk(t *testing.T) {
 	} {
 		asked := false
 		app := &App{Interactive: c.person, Ask: func(string) (string, error) { asked = true; return "y", nil }}
-		if err := app.confirmPlan(&c.plan); err != nil || asked != c.asks {
+		if err := confirmPlan(app, &c.plan); err != nil || asked != c.asks {
 			t.Errorf("%s: asked %t, %v", what, asked, err)
 		}
 	}

@@ -41,7 +41,7 @@ func wholeSeconds(d time.Duration) (int64, error) {
 	return int64(d / time.Second), nil
 }
 
-func (a *App) signIn(ctx context.Context, s *sessionFlags, bearer bool) (*api.SignIn, error) {
+func signIn(ctx context.Context, a *App, s *sessionFlags, bearer bool) (*api.SignIn, error) {
 	seconds, err := wholeSeconds(s.lasts)
 	if err != nil {
 		return nil, err
@@ -66,13 +66,13 @@ uses the control socket or --certificate, and the browser needs to trust nothing
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if listen != "" {
-				return app.serveDashboard(cmd.Context(), listen, &session)
+				return serveDashboard(cmd.Context(), app, listen, &session)
 			}
-			in, err := app.signIn(cmd.Context(), &session, false)
+			in, err := signIn(cmd.Context(), app, &session, false)
 			if err != nil {
 				return err
 			}
-			if err := app.printLink(in); err != nil {
+			if err := printLink(app, in); err != nil {
 				return err
 			}
 			if r, err := app.API().Whoami(cmd.Context()); err == nil && session.role == "" && app.Output == Text && len(beyondRole(r)) > 0 {
@@ -87,7 +87,7 @@ uses the control socket or --certificate, and the browser needs to trust nothing
 }
 
 // printLink puts the link alone on the output, unbroken, so that it can be copied or piped.
-func (a *App) printLink(in *api.SignIn) error {
+func printLink(a *App, in *api.SignIn) error {
 	if a.Output == JSON {
 		return a.printJSON(in)
 	}
@@ -113,7 +113,7 @@ func (a *App) printLink(in *api.SignIn) error {
 	return nil
 }
 
-func (a *App) serveDashboard(ctx context.Context, address string, s *sessionFlags) error {
+func serveDashboard(ctx context.Context, a *App, address string, s *sessionFlags) error {
 	at, err := netip.ParseAddrPort(strings.Replace(address, "localhost:", "127.0.0.1:", 1))
 	switch {
 	case err != nil || !at.Addr().IsLoopback():
@@ -140,7 +140,7 @@ func (a *App) serveDashboard(ctx context.Context, address string, s *sessionFlag
 	defer client.Close()
 	server := signin.NewLoopback(l, client.Transport(), s.lasts, dashboard.SignInProblem)
 	link, openUntil, expires := server.SignIn()
-	if err := a.printLink(&api.SignIn{Name: who.Name, Role: who.Role, Links: []string{link}, OpenUntil: openUntil, Expires: expires}); err != nil {
+	if err := printLink(a, &api.SignIn{Name: who.Name, Role: who.Role, Links: []string{link}, OpenUntil: openUntil, Expires: expires}); err != nil {
 		return err
 	}
 	a.note("The pages are served until then, or until you sign out or press Ctrl-C.")
@@ -159,7 +159,7 @@ ends when this node is removed or gets new keys. 'crm access sign-out' ends it e
 		Example: "  crm access token --role look --as grafana --for 30d",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			in, err := app.signIn(cmd.Context(), &session, true)
+			in, err := signIn(cmd.Context(), app, &session, true)
 			switch {
 			case err != nil:
 				return err
@@ -184,7 +184,7 @@ certificate, or what was given with --as. Open pages stop at once. Certificates 
 valid; 'crm access revoke' ends them.`,
 		Example:           "  crm access sign-out\n  crm access sign-out night-shift\n  crm access sign-out --all",
 		Args:              takes(0, 1, "at most one name"),
-		ValidArgsFunction: app.completeCertificates,
+		ValidArgsFunction: completeOne(app.offer(certificateNames)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				req.Name = args[0]

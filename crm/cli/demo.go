@@ -8,7 +8,7 @@ import (
 
 // newDemo is "crm demo".
 func newDemo(app *App) *cobra.Command {
-	cfg := demo.Config{Out: app.Out, Version: Version}
+	cfg := demo.Config{Out: app.Out, Version: app.version}
 	cmd := &cobra.Command{
 		Use:   "demo",
 		Short: "Show a cluster of three nodes, a failure and a failover on this machine",
@@ -31,7 +31,7 @@ a client outside asks; that needs root.`,
 }
 
 // newDemoWeb is the service that the demo runs.
-func newDemoWeb() *cobra.Command {
+func newDemoWeb(*App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "demo-web ADDRESS",
 		Short:   "Run the demo's web server",

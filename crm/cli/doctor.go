@@ -30,7 +30,7 @@ judged, or may be intended, is a note and does not change the exit code.`,
 		Example: "  crm doctor\n  crm doctor -o json",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			findings, notes, err := app.examine(cmd.Context())
+			findings, notes, err := examine(cmd.Context(), app)
 			if err != nil {
 				return err
 			}
@@ -48,7 +48,7 @@ judged, or may be intended, is a note and does not change the exit code.`,
 }
 
 // examine lists what is wrong with the fencing of all nodes, and what they lack. Notes need not be faults.
-func (a *App) examine(ctx context.Context) (findings, notes []string, err error) {
+func examine(ctx context.Context, a *App) (findings, notes []string, err error) {
 	c, err := a.API().Cluster(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -67,7 +67,7 @@ func (a *App) examine(ctx context.Context) (findings, notes []string, err error)
 	if err != nil {
 		return nil, nil, err
 	}
-	findings = append(a.examineFencing(ctx, st), st.NoTakeover...)
+	findings = append(examineFencing(ctx, a, st), st.NoTakeover...)
 	ailments, err := a.API().AllAilments(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -103,7 +103,7 @@ func lacking(found config.Diagnostics) []string {
 
 // examineFencing lists what is wrong with the fencing of all nodes. A device that was stopped may
 // answer well; the cluster relies on it as little as on one that is silent.
-func (a *App) examineFencing(ctx context.Context, st *api.Status) []string {
+func examineFencing(ctx context.Context, a *App, st *api.Status) []string {
 	if !st.Options.Fencing {
 		return []string{"fencing is switched off: set the option fencing-enabled = true"}
 	}

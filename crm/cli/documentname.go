@@ -15,20 +15,20 @@ import (
 const inputName = "cluster.hcl"
 
 // takesName gives a command that reads files the flag that names their document.
-func (a *App) takesName(cmd *cobra.Command) {
+func takesName(a *App, cmd *cobra.Command) {
 	cmd.Flags().StringVar(&a.as, "as", "", "the document whose place the file, or standard input, takes: NAME.hcl")
 }
 
 // nameless is whether a document came from standard input and nobody said its name.
-func (a *App) nameless(name string) bool { return a.as == "" && a.origins[name] == "-" }
+func nameless(a *App, name string) bool { return a.as == "" && a.origins[name] == "-" }
 
 // keepsOthers refuses a nameless text that would take another one's place. It has the name of
 // a document only for want of one. A text that keeps at least half of that document's objects
 // is a new version of it, and may leave out the rest.
-func (a *App) keepsOthers(set config.Set, docs []config.Document) error {
+func keepsOthers(a *App, set config.Set, docs []config.Document) error {
 	old, known := set.Document(inputName)
 	i := slices.IndexFunc(docs, func(d config.Document) bool { return d.Name == inputName })
-	if !known || i < 0 || !a.nameless(inputName) || a.Force {
+	if !known || i < 0 || !nameless(a, inputName) || a.Force {
 		return nil
 	}
 	before, _ := objectsIn(old)

@@ -31,12 +31,12 @@ type edit func(config.Set) (config.Set, []string, error)
 // editConfig changes the working copy, or, where there is none, the
 // configuration in force: then the plan is shown, asked about, and carried out.
 // Settings that override the attributes which the command has named give way.
-func (a *App) editConfig(ctx context.Context, comment string, fn edit, named ...attribute) error {
+func editConfig(ctx context.Context, a *App, comment string, fn edit, named ...attribute) error {
 	if a.Draft != nil {
-		if err := a.editDraft(ctx, fn); err != nil {
+		if err := editDraft(ctx, a, fn); err != nil {
 			return err
 		}
-		return a.nameInDraft(ctx, named)
+		return nameInDraft(ctx, a, named)
 	}
 	base, err := a.API().Config(ctx)
 	if err != nil {
@@ -49,12 +49,12 @@ func (a *App) editConfig(ctx context.Context, comment string, fn edit, named ...
 	for _, n := range notes {
 		a.note("%s", n)
 	}
-	return a.commit(ctx, api.Candidate{Base: base.Version, Documents: api.Documents(set), Comment: comment}, named...)
+	return commit(ctx, a, api.Candidate{Base: base.Version, Documents: api.Documents(set), Comment: comment}, named...)
 }
 
 // editDraft keeps a change only if the result has no new kind of error at its
 // own lines: what is wrong is said where it is typed.
-func (a *App) editDraft(ctx context.Context, fn edit) error {
+func editDraft(ctx context.Context, a *App, fn edit) error {
 	set, notes, err := fn(a.Draft.Set)
 	if err != nil {
 		return editError(err)
@@ -81,9 +81,7 @@ func (a *App) editDraft(ctx context.Context, fn edit) error {
 }
 
 func editError(err error) error {
-	var exit *ExitError
-	var e *api.Error
-	if errors.As(err, &exit) || errors.As(err, &e) {
+	if errors.As(err, new(*ExitError)) || errors.As(err, new(*api.Error)) {
 		return err
 	}
 	if strings.Contains(err.Error(), "no object named") {
@@ -94,7 +92,7 @@ func editError(err error) error {
 
 // commit plans a candidate, shows the plan, asks when it does something, puts
 // it into force and follows it.
-func (a *App) commit(ctx context.Context, c api.Candidate, named ...attribute) error {
+func commit(ctx context.Context, a *App, c api.Candidate, named ...attribute) error {
 	c.Force = a.Force
 	plan, err := a.API().Plan(ctx, c)
 	if err != nil {
@@ -103,46 +101,46 @@ func (a *App) commit(ctx context.Context, c api.Candidate, named ...attribute) e
 	if a.redoes && plan.Base > c.Base { // the plan would undo the other change
 		return errOvertaken
 	}
-	settings, err := a.weighSettings(ctx, c, plan.Changes, named)
+	settings, err := weighSettings(ctx, a, c, plan.Changes, named)
 	if err != nil {
 		return err
 	}
-	if len(plan.Changes) > 0 || len(plan.Actions) > 0 || plan.Base != c.Base || a.differs(ctx, c) {
-		return a.commitPlanned(ctx, c, plan, settings)
+	if len(plan.Changes) > 0 || len(plan.Actions) > 0 || plan.Base != c.Base || differs(ctx, a, c) {
+		return commitPlanned(ctx, a, c, plan, settings)
 	}
 	if a.Draft != nil && len(named) > 0 {
 		a.Draft.named, a.Draft.Dirty = nil, false
 	}
 	if len(settings) > 0 {
-		return a.giveWay(ctx, settings, false)
+		return giveWay(ctx, a, settings, false)
 	}
-	return a.commitSame(ctx, c)
+	return commitSame(ctx, a, c)
 }
 
 // commitSame leaves it to the daemon to say that a candidate is in force: the copy that it was compared
 // with may be out of date, or that of a node without quorum.
-func (a *App) commitSame(ctx context.Context, c api.Candidate) error {
+func commitSame(ctx context.Context, a *App, c api.Candidate) error {
 	change, err := a.API().Commit(ctx, c)
 	if err != nil {
-		return a.overtaken(err)
+		return overtaken(a, err)
 	}
 	if change.Changed {
-		return a.changed(ctx, change)
+		return followChange(ctx, a, change)
 	}
 	return a.show(&api.Change{Version: change.Version, Text: "nothing changes"}, func() string { return "Nothing changes.\n" })
 }
 
 // commitPlanned is commit for a candidate that differs. The settings give way afterwards.
-func (a *App) commitPlanned(ctx context.Context, c api.Candidate, plan *api.Plan, settings []override) error {
+func commitPlanned(ctx context.Context, a *App, c api.Candidate, plan *api.Plan, settings []override) error {
 	if a.Interactive {
-		a.printNews(plan)
+		printNews(a, plan)
 	} else { // cron would mail the count of older warnings after every change
 		a.printFindings(plan.Diagnostics[:len(plan.Diagnostics)-plan.Older])
 	}
 	if err := plan.UnservedError(); err != nil && !a.Force { // before a question whose answer would not count
 		return err
 	}
-	if err := a.keepsProvenDevice(ctx, plan); err != nil {
+	if err := keepsProvenDevice(ctx, a, plan); err != nil {
 		return err
 	}
 	if a.Yes {
@@ -151,32 +149,32 @@ func (a *App) commitPlanned(ctx context.Context, c api.Candidate, plan *api.Plan
 		}
 	} else {
 		a.note("%s", strings.TrimRight(planText(plan), "\n"))
-		if err := a.confirmPlan(plan); err != nil {
+		if err := confirmPlan(a, plan); err != nil {
 			return err
 		}
 	}
 	change, err := a.API().Commit(ctx, c)
 	if err != nil {
-		return a.overtaken(err)
+		return overtaken(a, err)
 	}
-	a.tellNotes(change)
+	tellNotes(a, change)
 	if a.Draft != nil {
-		if err := a.afterCommit(ctx); err != nil {
+		if err := afterCommit(ctx, a); err != nil {
 			return err
 		}
 	}
-	followed := a.changed(ctx, change) // the text is in force, whatever became of its plan
-	if err := cmp.Or(a.giveWay(ctx, settings, true), followed); err != nil || a.NoWait {
+	followed := followChange(ctx, a, change) // the text is in force, whatever became of its plan
+	if err := cmp.Or(giveWay(ctx, a, settings, true), followed); err != nil || a.NoWait {
 		return err
 	}
-	a.tellStillFailed(ctx, plan.Changes)
-	a.tellFirstAnswers(ctx, plan)
+	tellStillFailed(ctx, a, plan.Changes)
+	tellFirstAnswers(ctx, a, plan)
 	return nil
 }
 
 // differs says whether a candidate's text is another one, though it means the
 // same: comments count.
-func (a *App) differs(ctx context.Context, c api.Candidate) bool {
+func differs(ctx context.Context, a *App, c api.Candidate) bool {
 	base, err := a.API().Config(ctx)
 	if err != nil || len(base.Documents) != len(c.Documents) {
 		return true
@@ -190,7 +188,7 @@ func (a *App) differs(ctx context.Context, c api.Candidate) bool {
 	return false
 }
 
-func (a *App) confirmPlan(p *api.Plan) error {
+func confirmPlan(a *App, p *api.Plan) error {
 	grave := len(p.Diagnostics[:len(p.Diagnostics)-p.Older].Grave()) > 0
 	if a.Interactive && slices.ContainsFunc(p.Changes, func(c config.Change) bool { return c.Sign == config.Removed && c.Kind == "cluster" }) {
 		return a.confirm("Without the cluster block its settings, such as failure-timeout, return to their defaults. Commit?") // a CIB has no such block
@@ -210,7 +208,7 @@ func (a *App) confirmPlan(p *api.Plan) error {
 	if len(p.Actions) == 0 && len(p.Exposed) == 0 && (!grave || !a.Interactive) {
 		return nil // a script that set this before goes on working
 	}
-	if !grave && a.monitorsOnly(p) {
+	if !grave && monitorsOnly(a, p) {
 		return nil
 	}
 	if grave {
@@ -234,18 +232,18 @@ func regroupEndsSettings(p *api.Plan) bool {
 
 // monitorsOnly is whether a script may go on without -y: the plan removes nothing, and only begins
 // and ends monitors, as the beginning and the end of maintenance do. What is deferred does not count.
-func (a *App) monitorsOnly(p *api.Plan) bool {
+func monitorsOnly(a *App, p *api.Plan) bool {
 	return !a.Interactive && len(removes(p)) == 0 && len(afterwards(p)) == len(p.Deferred) && !slices.ContainsFunc(p.Actions, func(x policy.Action) bool {
 		recurring := x.Task == policy.TaskMonitor && x.IntervalMS > 0 // what a probe finds may lead to more
 		return x.Kind != policy.PseudoAction && x.Task != policy.TaskCancel && !recurring
 	})
 }
 
-func (a *App) refreshDraft(ctx context.Context) error { return a.useDraft(ctx, a.draftInUse()) }
+func refreshDraft(ctx context.Context, a *App) error { return useDraft(ctx, a, a.draftInUse()) }
 
 // printNews writes what is to be said of what a plan changes. Of all else it says how much
 // there is.
-func (a *App) printNews(p *api.Plan) {
+func printNews(a *App, p *api.Plan) {
 	a.printFindings(p.Diagnostics[:len(p.Diagnostics)-p.Older])
 	if p.Older > 0 {
 		a.note("%s: crm configure verify\n", plain.Count(p.Older, "older warning"))

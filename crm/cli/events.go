@@ -29,12 +29,12 @@ With --limit 0 it shows new events only. With -o json, each line is one object.`
 		Example: "  crm history events --since 3h\n  crm history events --since \"2026-03-01 22:00\" --node n1\n  crm history events --resource web --limit 200",
 		Args:    noArguments,
 	}
-	cmd.RunE = app.tellEvents(cmd)
+	cmd.RunE = tellEvents(app, cmd)
 	return cmd
 }
 
 // tellEvents gives a command the flags that select events, and what answers it.
-func (a *App) tellEvents(cmd *cobra.Command) func(*cobra.Command, []string) error {
+func tellEvents(a *App, cmd *cobra.Command) func(*cobra.Command, []string) error {
 	q, since, follow := api.HistoryQuery{}, "", false
 	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "go on to print each event as it happens, until interrupted")
 	cmd.Flags().IntVar(&q.Limit, "limit", 50, "how many at most; the newest ones")
@@ -56,7 +56,7 @@ func (a *App) tellEvents(cmd *cobra.Command) func(*cobra.Command, []string) erro
 			return exitf(ExitUsage, "--limit: %d is less than nothing", q.Limit)
 		}
 		if follow {
-			return a.followEvents(cmd.Context(), q, q.Limit == 0 && since == "")
+			return followEvents(cmd.Context(), a, q, q.Limit == 0 && since == "")
 		}
 		limit := q.Limit
 		if limit > 0 {

@@ -42,12 +42,12 @@ func TestExamplesWithoutWarnings(t *testing.T) {
 	}
 	for _, file := range files {
 		folder := filepath.Dir(file)
-		docs, err := (&App{}).readDocuments([]string{folder})
+		docs, err := readDocuments(&App{}, []string{folder})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if !slices.ContainsFunc(docs, func(d config.Document) bool { return d.Name == "cluster.hcl" }) {
-			nodes, err := (&App{}).readDocuments([]string{"../../examples/web/cluster.hcl"}) // as such a file says itself
+			nodes, err := readDocuments(&App{}, []string{"../../examples/web/cluster.hcl"}) // as such a file says itself
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -29,7 +29,7 @@ it run there. With --cib the answer is about the cluster of a CIB file.`,
 			if len(args) > 1 {
 				node = args[1]
 			}
-			x, err := app.explain(cmd.Context(), file, now, args[0], node)
+			x, err := explainResource(cmd.Context(), app, file, now, args[0], node)
 			if err != nil {
 				return err
 			}
@@ -41,8 +41,8 @@ it run there. With --cib the answer is about the cluster of a CIB file.`,
 	return cmd
 }
 
-// explain asks the daemon, or decides on a file.
-func (a *App) explain(ctx context.Context, file, now, resource, node string) (*api.Explanation, error) {
+// explainResource asks the daemon, or decides on a file.
+func explainResource(ctx context.Context, a *App, file, now, resource, node string) (*api.Explanation, error) {
 	if file == "" {
 		if now != "" {
 			return nil, exitf(ExitUsage, "--now is for --cib: the cluster has its own time")

@@ -26,7 +26,7 @@ has its nodes and what runs on them, so that 'crm simulate --cib' can go on from
 there.`,
 		Example: "  crm export > cib.xml\n  crm export -o hcl cluster/\n  crm export -o json web.hcl",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			d, err := app.toExport(cmd.Context(), args, vars)
+			d, err := toExport(cmd.Context(), app, args, vars)
 			if err != nil {
 				return err
 			}
@@ -39,11 +39,11 @@ there.`,
 			doc := cib.FromDecoded(d)
 			doc.Status = nil // files say nothing of the present
 			if len(args) == 0 {
-				if err := app.addPresent(cmd.Context(), doc); err != nil {
+				if err := addPresent(cmd.Context(), app, doc); err != nil {
 					return err
 				}
 			}
-			return app.exportXML(d, doc)
+			return exportXML(app, d, doc)
 		},
 	}
 	cmd.Flags().VarP(form, "output", "o", "print the configuration as xml, hcl or json")
@@ -52,7 +52,7 @@ there.`,
 }
 
 // addPresent adds the nodes that need no description, their states, and what runs where.
-func (a *App) addPresent(ctx context.Context, doc *cib.Document) error {
+func addPresent(ctx context.Context, a *App, doc *cib.Document) error {
 	client := a.newClient()
 	defer client.Close()
 	st, err := client.State(ctx)
@@ -88,16 +88,16 @@ func (a *App) addPresent(ctx context.Context, doc *cib.Document) error {
 }
 
 // toExport reads the configuration of files, or the one of the cluster.
-func (a *App) toExport(ctx context.Context, files []string, vars map[string]string) (*config.Decoded, error) {
+func toExport(ctx context.Context, a *App, files []string, vars map[string]string) (*config.Decoded, error) {
 	var set config.Set
 	var err error
 	opt := config.Options{Variables: vars, NoLints: true, ACLsWork: true}
 	if len(files) > 0 {
 		var docs []config.Document
-		docs, err = a.readDocuments(files)
+		docs, err = readDocuments(a, files)
 		set = config.NewSet(docs...)
 	} else {
-		set, err = a.present(ctx)
+		set, err = presentSet(ctx, a)
 		if names, err := a.API().Names(ctx); err == nil {
 			opt.KnownNodes = names.Nodes
 		}

@@ -15,7 +15,7 @@ func newFence(app *App) *cobra.Command {
 	confirm := newNodeConfirmOff(app)
 	confirm.Use = "confirm NODE"
 	confirm.Example = "  crm fence confirm n3"
-	return app.noun("fence", "Test and look at fencing; confirm by hand",
+	return noun("fence", "Test and look at fencing; confirm by hand",
 		newFenceTest(app), newFenceLevels(app), newFenceDevices(app), newFenceHistory(app), newFenceCleanup(app), confirm)
 }
 
@@ -104,7 +104,7 @@ any more. Fencings that succeeded stay in the history.`,
 			if err != nil {
 				return err
 			}
-			return app.changed(cmd.Context(), change)
+			return followChange(cmd.Context(), app, change)
 		},
 	}
 }

@@ -14,7 +14,7 @@ const fenceNews = 10 * time.Second
 
 // tellFencing says, for as long as a fencing is waited for, which node runs it, by which
 // devices, and what they said. The function that it returns ends that.
-func (a *App) tellFencing(ctx context.Context, node string) (end func()) {
+func tellFencing(ctx context.Context, a *App, node string) (end func()) {
 	if a.NoWait || a.Output != Text {
 		return func() {}
 	}

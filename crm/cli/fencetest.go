@@ -31,10 +31,10 @@ What it runs ends at once, so its name must be typed, or given with --typed.`,
 			if typed != "" && !reallyFence {
 				return exitf(ExitUsage, "--typed confirms a real fencing: add --shoot")
 			}
-			if err := app.testFencing(cmd.Context(), args[0]); err != nil || !reallyFence {
+			if err := testFencing(cmd.Context(), app, args[0]); err != nil || !reallyFence {
 				return err
 			}
-			return app.fenceForProof(cmd.Context(), args[0], typed)
+			return fenceForProof(cmd.Context(), app, args[0], typed)
 		},
 	}
 	cmd.Flags().BoolVar(&reallyFence, "shoot", false, "then really fence the node: what it runs ends at once")
@@ -42,7 +42,7 @@ What it runs ends at once, so its name must be typed, or given with --typed.`,
 	return cmd
 }
 
-func (a *App) testFencing(ctx context.Context, node string) error {
+func testFencing(ctx context.Context, a *App, node string) error {
 	test, err := a.API().TestFencing(ctx, node)
 	if err != nil {
 		return err
@@ -57,7 +57,7 @@ func (a *App) testFencing(ctx context.Context, node string) error {
 }
 
 // fenceForProof fences a node for the proof, on its typed name.
-func (a *App) fenceForProof(ctx context.Context, node, typed string) error {
+func fenceForProof(ctx context.Context, a *App, node, typed string) error {
 	if typed == "" {
 		if !a.Interactive {
 			return exitf(ExitUsage, "a real fencing needs the node's name typed again: --typed %s", node)
@@ -71,8 +71,8 @@ func (a *App) fenceForProof(ctx context.Context, node, typed string) error {
 	if typed != node {
 		return exitf(ExitUnsafe, "%q is not the name of node %s: nothing was fenced", typed, node)
 	}
-	end := a.tellFencing(ctx, node)
-	err := a.changeNode(ctx, node, "fence", api.NodeRequest{Reason: "a test of its fencing"}, false)
+	end := tellFencing(ctx, a, node)
+	err := changeNode(ctx, a, node, "fence", api.NodeRequest{Reason: "a test of its fencing"}, false)
 	if end(); err != nil || a.NoWait {
 		return err
 	}

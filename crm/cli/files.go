@@ -20,16 +20,16 @@ const maxDocument = 8 << 20
 
 // readDocuments reads configuration files; folders stand for their *.hcl files,
 // "-" for standard input.
-func (a *App) readDocuments(paths []string) ([]config.Document, error) {
-	return a.documentsIn(paths, nil)
+func readDocuments(a *App, paths []string) ([]config.Document, error) {
+	return documentsIn(a, paths, nil)
 }
 
 // documentsIn is readDocuments with the texts of some paths read already.
-func (a *App) documentsIn(paths []string, texts map[string][]byte) ([]config.Document, error) {
+func documentsIn(a *App, paths []string, texts map[string][]byte) ([]config.Document, error) {
 	var docs []config.Document
 	a.origins = map[string]string{}
 	for _, path := range paths {
-		found, err := a.readPath(path, texts)
+		found, err := readPath(a, path, texts)
 		if err != nil {
 			return nil, err
 		}
@@ -55,7 +55,7 @@ func (a *App) documentsIn(paths []string, texts map[string][]byte) ([]config.Doc
 	return docs, nil
 }
 
-func (a *App) readPath(path string, texts map[string][]byte) ([]config.Document, error) {
+func readPath(a *App, path string, texts map[string][]byte) ([]config.Document, error) {
 	name := cmp.Or(a.as, filepath.Base(path))
 	if path == "-" {
 		name = cmp.Or(a.as, inputName)
@@ -103,7 +103,7 @@ func documentsOf(name string, text []byte) []config.Document {
 
 // notEmpty refuses files without a word in them, as a failed download leaves: in the
 // place of a document, they would remove all that it held. One that is empty already may be.
-func (a *App) notEmpty(set config.Set, docs []config.Document) error {
+func notEmpty(a *App, set config.Set, docs []config.Document) error {
 	for _, d := range docs {
 		old, known := set.Document(d.Name)
 		if blank := len(bytes.TrimSpace(d.Text)) == 0; blank && !a.Force && (!known || len(bytes.TrimSpace(old.Text)) > 0) {

@@ -38,7 +38,7 @@ Exit codes: 0; with --check 3 when a file is not in its canonical form.`,
 				}
 				return app.printAsIs("%s", config.Format(text))
 			}
-			return app.format(args, check, diff)
+			return formatFiles(app, args, check, diff)
 		},
 	}
 	cmd.Flags().BoolVar(&check, "check", false, "change nothing")
@@ -46,7 +46,7 @@ Exit codes: 0; with --check 3 when a file is not in its canonical form.`,
 	return cmd
 }
 
-func (a *App) format(files []string, check, diff bool) error {
+func formatFiles(a *App, files []string, check, diff bool) error {
 	odd := []string{}
 	for _, path := range files {
 		text, err := readFile(path)

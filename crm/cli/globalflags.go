@@ -7,10 +7,10 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// globalFlags takes the global flags out of the words of a command whose flags nobody
+// takeGlobalFlags takes the global flags out of the words of a command whose flags nobody
 // parses: cobra hands it those that stand before its name, too. What is no global flag is a
 // word, such as the score "-inf:".
-func globalFlags(cmd *cobra.Command, args []string) (words []string, help bool, err error) {
+func takeGlobalFlags(cmd *cobra.Command, args []string) (words []string, help bool, err error) {
 	root := cmd.Root()
 	for len(args) > 0 {
 		if args[0] == "-h" || args[0] == "--help" {

@@ -48,7 +48,7 @@ func TestGlobalFlagsOfConfigurationLines(t *testing.T) {
 			t.Fatal(err)
 		}
 		cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-			got, _, err = globalFlags(cmd, args)
+			got, _, err = takeGlobalFlags(cmd, args)
 			return err
 		}
 		root.SetArgs(joinWait(root, args))

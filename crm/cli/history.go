@@ -12,11 +12,11 @@ import (
 
 // newHistory is "crm history".
 func newHistory(app *App) *cobra.Command {
-	cmd := app.noun("history", "See what happened and why, who changed what, and earlier configurations",
+	cmd := noun("history", "See what happened and why, who changed what, and earlier configurations",
 		newHistoryEvents(app), newHistoryVersions(app), newHistoryShow(app), newHistoryDiff(app),
 		newHistoryTransitions(app), newHistoryTransition(app), newHistoryLogs(app),
 		newHistoryOf(app, "resource", app.completeResources), newHistoryOf(app, "node", app.completeNodes))
-	cmd.RunE = app.tellEvents(cmd)
+	cmd.RunE = tellEvents(app, cmd)
 	cmd.Example = "  crm history --since 3h --resource web\n  crm history -f\n  crm history versions\n  crm history diff 41 42"
 	return cmd
 }
@@ -52,7 +52,7 @@ func parseVersion(text string) (int64, error) {
 }
 
 // versionNamed is the configuration with a number, or the "live" one.
-func (a *App) versionNamed(ctx context.Context, text string) (*api.Configuration, error) {
+func versionNamed(ctx context.Context, a *App, text string) (*api.Configuration, error) {
 	if text == "live" {
 		return a.API().Config(ctx)
 	}
@@ -70,7 +70,7 @@ func newHistoryShow(app *App) *cobra.Command {
 		Example: "  crm history show 41",
 		Args:    takes(1, 1, "a version"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := app.versionNamed(cmd.Context(), args[0])
+			c, err := versionNamed(cmd.Context(), app, args[0])
 			if err != nil {
 				return err
 			}
@@ -90,13 +90,13 @@ func newHistoryDiff(app *App) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var decoded []*config.Decoded
 			for _, text := range append(args, "live")[:2] {
-				c, err := app.versionNamed(cmd.Context(), text)
+				c, err := versionNamed(cmd.Context(), app, text)
 				if err != nil {
 					return err
 				}
 				decoded = append(decoded, decodeQuietly(c))
 			}
-			return app.showChanges(config.Diff(decoded[0], decoded[1]))
+			return showChanges(app, config.Diff(decoded[0], decoded[1]))
 		},
 	}
 }

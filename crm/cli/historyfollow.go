@@ -25,7 +25,7 @@ type eventFollower struct {
 
 // followEvents prints the latest events, and then each new one until it is interrupted. After a
 // break it goes on from its cursor, so it neither misses nor repeats an event.
-func (a *App) followEvents(ctx context.Context, q api.HistoryQuery, none bool) error {
+func followEvents(ctx context.Context, a *App, q api.HistoryQuery, none bool) error {
 	f := &eventFollower{app: a, first: q, none: none}
 	for {
 		err := a.API().Events(ctx, api.EventsQuery{After: f.cursor, Node: q.Node, Resource: q.Resource}, func(n *api.News) error { return f.take(ctx, n) })

@@ -54,12 +54,12 @@ They come over the cluster's own connections. A node that does not answer is nam
 		if err != nil {
 			return err
 		}
-		return app.showLogs(cmd.Context(), api.ReportQuery{Period: p, Nodes: args})
+		return showLogs(cmd.Context(), app, api.ReportQuery{Period: p, Nodes: args})
 	}
 	return cmd
 }
 
-func (a *App) showLogs(ctx context.Context, q api.ReportQuery) error {
+func showLogs(ctx context.Context, a *App, q api.ReportQuery) error {
 	reports, err := a.API().Reports(ctx, q)
 	if err != nil {
 		return err

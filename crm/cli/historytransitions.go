@@ -80,7 +80,7 @@ With "log", show what the daemons of all nodes logged meanwhile.`,
 		Example:            "  crm history transition\n  crm history transition 1183\n  crm history transition log 1183",
 		DisableFlagParsing: true, // -1 is a number
 		RunE: func(cmd *cobra.Command, args []string) error {
-			words, help, err := globalFlags(cmd, args)
+			words, help, err := takeGlobalFlags(cmd, args)
 			if err != nil {
 				return err
 			} else if help {
@@ -94,12 +94,12 @@ With "log", show what the daemons of all nodes logged meanwhile.`,
 			if err != nil || len(words) > 1 {
 				return wrongWords(cmd)
 			}
-			return app.showTransition(cmd.Context(), number, logs)
+			return showTransition(cmd.Context(), app, number, logs)
 		},
 	}
 }
 
-func (a *App) showTransition(ctx context.Context, number int64, logs bool) error {
+func showTransition(ctx context.Context, a *App, number int64, logs bool) error {
 	events, err := a.API().History(ctx, api.HistoryQuery{})
 	if err != nil {
 		return err
@@ -114,9 +114,9 @@ func (a *App) showTransition(ctx context.Context, number int64, logs bool) error
 	}
 	t := list[i]
 	if logs {
-		return a.showLogs(ctx, api.ReportQuery{Period: nodelog.Period{Since: t.Began().Add(-logMargin), Until: t.Ended().Add(logMargin)}})
+		return showLogs(ctx, a, api.ReportQuery{Period: nodelog.Period{Since: t.Began().Add(-logMargin), Until: t.Ended().Add(logMargin)}})
 	}
-	changes, err := a.changesIn(ctx, t)
+	changes, err := changesIn(ctx, a, t)
 	if err != nil {
 		return err
 	}
@@ -129,7 +129,7 @@ func (a *App) showTransition(ctx context.Context, number int64, logs bool) error
 }
 
 // changesIn is what the causes of a transition changed in the configuration.
-func (a *App) changesIn(ctx context.Context, t transitions.Transition) ([]config.Change, error) {
+func changesIn(ctx context.Context, a *App, t transitions.Transition) ([]config.Change, error) {
 	if len(t.Causes) == 0 || t.Causes[0].Index == 0 {
 		return nil, nil
 	}

@@ -62,7 +62,7 @@ Exit codes: 0; 65 when a FILE is malformed or of no known kind; 66 when it canno
 be read; 78 when the result has errors that you must correct.`,
 		Example: "  crm import /var/lib/pacemaker/cib/cib.xml /etc/corosync/corosync.conf > cluster.hcl\n  crm import --native setup.sh\n  cibadmin --query | crm import -\n  crm import lb1/keepalived.conf lb2/keepalived.conf > cluster.hcl",
 		Args:    takes(1, -1, "a file"),
-		RunE:    func(_ *cobra.Command, args []string) error { return app.importFiles(args, form.chosen, opt) },
+		RunE:    func(_ *cobra.Command, args []string) error { return importFiles(app, args, form.chosen, opt) },
 	}
 	cmd.Flags().VarP(form, "output", "o", "print the configuration as hcl or json")
 	cmd.Flags().BoolVar(&opt.PreserveIDs, "preserve-ids", false, "keep the ids of sets, pairs, operations and rules that nothing refers to")
@@ -73,10 +73,10 @@ be read; 78 when the result has errors that you must correct.`,
 
 const nativeHelp = "import addresses, file systems and services with the built-in agents"
 
-func (a *App) importFiles(paths []string, form string, opt importer.Options) error {
+func importFiles(a *App, paths []string, form string, opt importer.Options) error {
 	var files []importer.File
 	for _, name := range paths {
-		f, err := a.readImport(name)
+		f, err := readImport(a, name)
 		if err != nil {
 			return err
 		}
@@ -87,7 +87,7 @@ func (a *App) importFiles(paths []string, form string, opt importer.Options) err
 		return err
 	}
 	remarks := slices.Concat(r.Remarks, r.Findings)
-	a.printRemarks(remarks)
+	printRemarks(a, remarks)
 	if form == "json" && !r.Invalid {
 		err = a.printJSON(struct {
 			*config.Decoded
@@ -100,7 +100,7 @@ func (a *App) importFiles(paths []string, form string, opt importer.Options) err
 }
 
 // readImport reads a file as UTF-8, up to the size of the largest CIB.
-func (a *App) readImport(name string) (importer.File, error) {
+func readImport(a *App, name string) (importer.File, error) {
 	in := a.In
 	if name == "-" {
 		name = "standard input"
@@ -162,7 +162,7 @@ func translate(files []importer.File, opt importer.Options) (r *importer.Result,
 	return r, nil
 }
 
-func (a *App) printRemarks(remarks []importer.Remark) {
+func printRemarks(a *App, remarks []importer.Remark) {
 	for _, r := range remarks {
 		a.note("%s", r)
 	}
@@ -180,7 +180,7 @@ func usable(r *importer.Result, source string) error {
 }
 
 // exportXML writes what a CIB can hold of a configuration, and tells what not.
-func (a *App) exportXML(d *config.Decoded, doc *cib.Document) error {
+func exportXML(a *App, d *config.Decoded, doc *cib.Document) error {
 	var out bytes.Buffer
 	if err := doc.ExportWithStatus(&out); err != nil {
 		return exitf(ExitData, "%w", err)

@@ -15,8 +15,8 @@ while the command runs every user of this machine can read its arguments.`
 
 // joinToken finds the token of a join command. Its text comes back without what
 // terminals and mail programs add.
-func (a *App) joinToken(command string, args []string) (identity.Token, string, error) {
-	text, err := a.tokenText(command, args)
+func joinToken(a *App, command string, args []string) (identity.Token, string, error) {
+	text, err := tokenText(a, command, args)
 	if err != nil {
 		return identity.Token{}, "", err
 	}
@@ -28,7 +28,7 @@ func (a *App) joinToken(command string, args []string) (identity.Token, string, 
 	return token, text, nil
 }
 
-func (a *App) tokenText(command string, args []string) (string, error) {
+func tokenText(a *App, command string, args []string) (string, error) {
 	word := strings.Join(args, "")
 	path, isFile := strings.CutPrefix(word, "@")
 	switch {
@@ -41,7 +41,7 @@ func (a *App) tokenText(command string, args []string) (string, error) {
 		a.note("note: other users of this machine can read the token while this runs; next time: echo TOKEN | %s -", command)
 		return word, nil
 	case a.Interactive:
-		return a.askToken()
+		return askToken(a)
 	}
 	text, err := bounded(a.In, "standard input")
 	return string(text), err
@@ -49,7 +49,7 @@ func (a *App) tokenText(command string, args []string) (string, error) {
 
 // askToken reads a token that is pasted into a terminal, where it may come in
 // several lines. An empty line ends what does not become a token.
-func (a *App) askToken() (string, error) {
+func askToken(a *App) (string, error) {
 	question, text := "Token: ", ""
 	for {
 		line, err := a.Ask(question)

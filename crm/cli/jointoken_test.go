@@ -62,7 +62,7 @@ func TestWaysToGiveAToken(t *testing.T) {
 		} {
 			var errs strings.Builder
 			c.app.Err = &errs
-			got, _, err := c.app.joinToken("crm cluster join", c.args)
+			got, _, err := joinToken(c.app, "crm cluster join", c.args)
 			if err != nil || got.ID != made.ID {
 				t.Errorf("%s, by %s: %v, %v", name, way, got, err)
 			}
@@ -87,9 +87,8 @@ func TestNoToken(t *testing.T) {
 		"half of it":              {&App{In: strings.NewReader("1-prod-8f3k")}, []string{"-"}, ExitData},
 	} {
 		c.app.Err = io.Discard
-		_, _, err := c.app.joinToken("crm cluster join", c.args)
-		var exit *ExitError
-		if !errors.As(err, &exit) || exit.Code != c.code {
+		_, _, err := joinToken(c.app, "crm cluster join", c.args)
+		if e, ok := errors.AsType[*ExitError](err); !ok || e.Code != c.code {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

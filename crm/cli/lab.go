@@ -13,7 +13,7 @@ import (
 // newLab is "crm lab".
 func newLab(app *App) *cobra.Command {
 	name := new(string)
-	cmd := app.noun("lab", "Try things on a cluster of whole machines, all on this one",
+	cmd := noun("lab", "Try things on a cluster of whole machines, all on this one",
 		newLabUp(app, name), newLabStatus(app, name), newLabExec(app, name), newLabApply(app, name), newLabCopy(app, name),
 		newLabKill(app, name), newLabBoot(app, name), newLabCut(app, name), newLabHeal(app, name), newLabFencing(app, name),
 		newLabProbe(app, name), newLabForward(app, name), newLabDown(app, name), newLabKeep(app))

@@ -35,11 +35,11 @@ power switch takes their place: the hosts have no management boards.`,
 		Example: "  crm lab apply web.hcl\n  crm lab apply -y cluster/ web.hcl",
 		Args:    takes(1, -1, "files"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			docs, err := app.readDocuments(args)
+			docs, err := readDocuments(app, args)
 			if err != nil {
 				return err
 			}
-			return app.applyInLab(cmd.Context(), *name, docs, files)
+			return applyInLab(cmd.Context(), app, *name, docs, files)
 		},
 	}
 	files.flags(cmd)
@@ -47,7 +47,7 @@ power switch takes their place: the hosts have no management boards.`,
 }
 
 // applyInLab runs 'crm apply' on a node that can change something.
-func (a *App) applyInLab(ctx context.Context, name string, docs []config.Document, files *labFiles) error {
+func applyInLab(ctx context.Context, a *App, name string, docs []config.Document, files *labFiles) error {
 	c, err := lab.NewClient(name)
 	if err != nil {
 		return err
@@ -57,7 +57,7 @@ func (a *App) applyInLab(ctx context.Context, name string, docs []config.Documen
 	if err != nil {
 		return err
 	}
-	command := append([]string{"crm"}, a.globalArguments()...)
+	command := append([]string{"crm"}, globalArguments(a)...)
 	command = append(command, "apply")
 	for _, name := range slices.Sorted(maps.Keys(files.vars)) {
 		command = append(command, "--var", name+"="+files.vars[name])
@@ -74,11 +74,11 @@ func (a *App) applyInLab(ctx context.Context, name string, docs []config.Documen
 		}
 		command = append(command, d.Name)
 	}
-	return a.onLabHost(ctx, name, h.Name, command...)
+	return onLabHost(ctx, a, name, h.Name, command...)
 }
 
 // globalArguments are the flags of the whole tree, as they were said.
-func (a *App) globalArguments() []string {
+func globalArguments(a *App) []string {
 	args := []string{fmt.Sprintf("--output=%s", a.Output)}
 	for _, f := range []struct {
 		name string

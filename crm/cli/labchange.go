@@ -13,7 +13,7 @@ import (
 )
 
 // changeLab does something to hosts of a lab, and says what is so then.
-func (a *App) changeLab(ctx context.Context, name string, change lab.Change) error {
+func changeLab(ctx context.Context, a *App, name string, change lab.Change) error {
 	c, err := lab.NewClient(name)
 	if err != nil {
 		return err
@@ -60,7 +60,7 @@ stays as it is. For a shutdown: crm lab exec HOST -- systemctl poweroff`,
 		Args:              takes(1, -1, "hosts"),
 		ValidArgsFunction: completeLabHosts(name),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return app.changeLab(cmd.Context(), *name, lab.Change{Verb: lab.Kill, Hosts: args})
+			return changeLab(cmd.Context(), app, *name, lab.Change{Verb: lab.Kill, Hosts: args})
 		},
 	}
 }
@@ -73,7 +73,7 @@ func newLabBoot(app *App, name *string) *cobra.Command {
 		Example:           "  crm lab boot n2\n  crm lab boot",
 		ValidArgsFunction: completeLabHosts(name),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return app.changeLab(cmd.Context(), *name, lab.Change{Verb: lab.Boot, Hosts: args})
+			return changeLab(cmd.Context(), app, *name, lab.Change{Verb: lab.Boot, Hosts: args})
 		},
 	}
 }
@@ -93,7 +93,7 @@ switch fails behind them. The fence device is reached all the same.`,
 		ValidArgsFunction: completeLabHosts(name, hosts.Client),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			change.Hosts = args
-			return app.changeLab(cmd.Context(), *name, change)
+			return changeLab(cmd.Context(), app, *name, change)
 		},
 	}
 	wireFlags(cmd, &change, name)
@@ -112,7 +112,7 @@ func newLabHeal(app *App, name *string) *cobra.Command {
 		ValidArgsFunction: completeLabHosts(name, hosts.Client),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			change.Hosts = args
-			return app.changeLab(cmd.Context(), *name, change)
+			return changeLab(cmd.Context(), app, *name, change)
 		},
 	}
 	wireFlags(cmd, &change, name)
@@ -142,7 +142,7 @@ nothing. With "works" it is good again.`,
 			return completeLabHosts(name)(cmd, args[1:], prefix)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return app.changeLab(cmd.Context(), *name, lab.Change{Verb: lab.Fence, Fault: lab.Fault(args[0]), Hosts: args[1:]})
+			return changeLab(cmd.Context(), app, *name, lab.Change{Verb: lab.Fence, Fault: lab.Fault(args[0]), Hosts: args[1:]})
 		},
 	}
 }

@@ -25,7 +25,7 @@ of the cluster and sees only what the network shows.`,
 			if len(command) > 0 && command[0] == "--" {
 				command = command[1:]
 			}
-			return app.onLabHost(cmd.Context(), *name, args[0], command...)
+			return onLabHost(cmd.Context(), app, *name, args[0], command...)
 		},
 	}
 	cmd.Flags().SetInterspersed(false) // what follows the host is the command's
@@ -34,7 +34,7 @@ of the cluster and sees only what the network shows.`,
 }
 
 // onLabHost runs a command on a host with our streams. Its exit code becomes ours.
-func (a *App) onLabHost(ctx context.Context, name, host string, command ...string) error {
+func onLabHost(ctx context.Context, a *App, name, host string, command ...string) error {
 	c, err := lab.NewClient(name)
 	if err != nil {
 		return err

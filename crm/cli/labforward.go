@@ -21,14 +21,14 @@ client host, until Ctrl-C.`,
 		Example: "  crm lab forward 10.77.0.100:80\n  crm lab forward 10.77.0.100:80 --listen 127.0.0.1:8080",
 		Args:    takes(1, 1, "an address"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return app.forwardLab(cmd.Context(), *name, args[0], listen)
+			return forwardLab(cmd.Context(), app, *name, args[0], listen)
 		},
 	}
 	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:0", "address on this machine; with port 0 a free one is chosen")
 	return cmd
 }
 
-func (a *App) forwardLab(ctx context.Context, name, text, listen string) error {
+func forwardLab(ctx context.Context, a *App, name, text, listen string) error {
 	target, _, err := probeTarget(text)
 	if err != nil {
 		return err

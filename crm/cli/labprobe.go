@@ -25,14 +25,14 @@ with http:// it is a page.`,
 		Example: "  crm lab probe 10.77.0.100:80\n  crm lab probe http://10.77.0.100/ --for 30s",
 		Args:    takes(1, 1, "an address"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return app.probeLab(cmd.Context(), *name, args[0], time.Duration(limit))
+			return probeLab(cmd.Context(), app, *name, args[0], time.Duration(limit))
 		},
 	}
 	cmd.Flags().Var(&limit, "for", "how long (default: until Ctrl-C)")
 	return cmd
 }
 
-func (a *App) probeLab(ctx context.Context, name, text string, limit time.Duration) error {
+func probeLab(ctx context.Context, a *App, name, text string, limit time.Duration) error {
 	p := &lab.Probe{}
 	var err error
 	if p.Target, p.HTTP, err = probeTarget(text); err != nil {

@@ -37,7 +37,7 @@ files are applied, as 'crm lab apply' does.`,
 			if err := up.complete(*name); err != nil {
 				return err
 			}
-			return app.upLab(cmd.Context(), &up, args)
+			return upLab(cmd.Context(), app, &up, args)
 		},
 	}
 	f := cmd.Flags()
@@ -51,8 +51,8 @@ files are applied, as 'crm lab apply' does.`,
 }
 
 // upLab boots a lab and applies the files.
-func (a *App) upLab(ctx context.Context, up *labUp, paths []string) error {
-	docs, err := a.readDocuments(paths)
+func upLab(ctx context.Context, a *App, up *labUp, paths []string) error {
+	docs, err := readDocuments(a, paths)
 	if err != nil {
 		return err
 	}
@@ -68,14 +68,18 @@ func (a *App) upLab(ctx context.Context, up *labUp, paths []string) error {
 			a.note("%s", note)
 		}
 	}
-	s, err := lab.Up(ctx, up.options, a.labStep)
+	s, err := lab.Up(ctx, up.options, func(step string) {
+		if a.Output == Text {
+			_ = a.print("%s\n", step) // the lab matters more than a lost line
+		}
+	})
 	if err != nil {
 		return err
 	}
 	if len(docs) > 0 {
 		own := *a
 		own.Yes = true // the lab is new, so there is nothing to disturb
-		return own.applyInLab(ctx, s.Name, docs, &up.files)
+		return applyInLab(ctx, &own, s.Name, docs, &up.files)
 	}
 	return a.show(s, func() string { return labText(s) })
 }
@@ -104,11 +108,4 @@ func (u *labUp) complete(name string) (err error) {
 		u.options.Disks = append(u.options.Disks, d)
 	}
 	return nil
-}
-
-// labStep tells people what happened.
-func (a *App) labStep(step string) {
-	if a.Output == Text {
-		_ = a.print("%s\n", step) // the lab matters more than a lost line
-	}
 }

@@ -20,10 +20,10 @@ import (
 
 // newLB is "crm lb". Without a verb it shows the status.
 func newLB(app *App) *cobra.Command {
-	cmd := app.noun("lb", "Show and steer the servers of virtual servers", newLBStatus(app), newLBDrain(app), newLBReady(app), newLBWeight(app))
-	cmd.Args, cmd.ValidArgsFunction = verbOrVirtualServer, completeOne(app.completeServers)
+	cmd := noun("lb", "Show and steer the servers of virtual servers", newLBStatus(app), newLBDrain(app), newLBReady(app), newLBWeight(app))
+	cmd.Args, cmd.ValidArgsFunction = verbOrVirtualServer, completeOne(app.offer(serverNames))
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		err := app.showVirtualServers(cmd.Context(), cmp.Or(args...))
+		err := showVirtualServers(cmd.Context(), app, cmp.Or(args...))
 		if err != nil && len(args) == 1 && (shell.Nearest(cmd, args[0]) != "" || replaced.By(cmd.CommandPath(), args[0]) != "") {
 			return noArguments(cmd, args)
 		}
@@ -46,14 +46,14 @@ func newLBStatus(app *App) *cobra.Command {
 		Short:             "Show the servers with their state, weight and connections",
 		Example:           "  crm lb status\n  crm lb status web_lb -o json",
 		Args:              takes(0, 1, "a virtual server"),
-		ValidArgsFunction: completeOne(app.completeServers),
+		ValidArgsFunction: completeOne(app.offer(serverNames)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return app.showVirtualServers(cmd.Context(), cmp.Or(args...))
+			return showVirtualServers(cmd.Context(), app, cmp.Or(args...))
 		},
 	}
 }
 
-func (a *App) showVirtualServers(ctx context.Context, name string) error {
+func showVirtualServers(ctx context.Context, a *App, name string) error {
 	all, err := a.API().VirtualServers(ctx, name)
 	if err != nil {
 		return err
@@ -184,15 +184,12 @@ func serverRemark(s balance.ServerStatus, now time.Time) string {
 	return ""
 }
 
-// completeServers completes a virtual server, and then one of its servers.
-func (a *App) completeServers(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-	ctx, cancel := context.WithTimeout(contextOf(cmd), time.Second)
-	defer cancel()
+// serverNames are the virtual servers, and after one of them its servers.
+func serverNames(ctx context.Context, a *App, args []string) (names []string) {
 	st, err := a.API().Status(ctx)
 	if err != nil {
-		return nil, cobra.ShellCompDirectiveNoFileComp
+		return nil
 	}
-	var names []string
 	for _, vs := range st.VirtualServers {
 		if len(args) == 0 {
 			names = append(names, vs.Resource)
@@ -202,5 +199,5 @@ func (a *App) completeServers(cmd *cobra.Command, args []string, prefix string) 
 			}
 		}
 	}
-	return matching(names, nil, prefix), cobra.ShellCompDirectiveNoFileComp
+	return names
 }

@@ -38,21 +38,21 @@ director, the command says so and exits with 1; -y accepts its count.
 A server that was removed and still has connections goes by its address.`,
 		Example:           "  crm lb drain web_lb app2\n  crm lb drain web_lb app2 --for 30min --wait\n  crm lb drain web_lb app2 --wait=10min",
 		Args:              takes(2, 2, "a virtual server and one of its servers"),
-		ValidArgsFunction: app.completeServers,
+		ValidArgsFunction: app.offer(serverNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			seconds := int64((length + time.Second - 1) / time.Second)
-			server := app.serverName(cmd.Context(), args[0], args[1])
-			err := app.setServer(cmd.Context(), args[0], server, "drain", api.ServerRequest{For: seconds})
+			server := serverName(cmd.Context(), app, args[0], args[1])
+			err := setServer(cmd.Context(), app, args[0], server, "drain", api.ServerRequest{For: seconds})
 			if refusal, ok := errors.AsType[*api.Error](err); ok && refusal.Kind == api.NoSuch {
-				return app.drainRemoved(cmd.Context(), args[0], server, cmd.Flags().Changed("wait"), err)
+				return drainRemoved(cmd.Context(), app, args[0], server, cmd.Flags().Changed("wait"), err)
 			} else if err != nil {
 				return err
 			}
 			if !cmd.Flags().Changed("wait") {
-				app.noteOtherUses(cmd.Context(), args[0], server)
+				noteOtherUses(cmd.Context(), app, args[0], server)
 				return nil
 			}
-			return app.awaitDrained(cmd.Context(), args[0], server)
+			return awaitDrained(cmd.Context(), app, args[0], server)
 		},
 	}
 	cmd.Flags().Var(lasting{&length}, "for", "end the drain after this time")
@@ -67,13 +67,13 @@ func newLBReady(app *App) *cobra.Command {
 		Long:              "End the drain of a server. With --wait the command returns when the server has passed its checks.",
 		Example:           "  crm lb ready web_lb app2\n  crm lb ready web_lb app2 --wait=1min",
 		Args:              takes(2, 2, "a virtual server and one of its servers"),
-		ValidArgsFunction: app.completeServers,
+		ValidArgsFunction: app.offer(serverNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			server := app.serverName(cmd.Context(), args[0], args[1])
+			server := serverName(cmd.Context(), app, args[0], args[1])
 			if cmd.Flags().Changed("wait") {
-				return app.awaitGood(cmd.Context(), args[0], server)
+				return awaitGood(cmd.Context(), app, args[0], server)
 			}
-			return app.setServer(cmd.Context(), args[0], server, "ready", api.ServerRequest{})
+			return setServer(cmd.Context(), app, args[0], server, "ready", api.ServerRequest{})
 		},
 	}
 }
@@ -88,7 +88,7 @@ func newLBWeight(app *App) *cobra.Command {
 		Long:              "Override the configured weight of a server, until it is set to 'default'. Open connections go on.",
 		Example:           "  crm lb weight web_lb app1 3\n  crm lb weight web_lb app1 default",
 		Args:              takes(3, 3, "a virtual server, one of its servers and a weight"),
-		ValidArgsFunction: app.completeServers,
+		ValidArgsFunction: app.offer(serverNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var req api.ServerRequest
 			if args[2] != "default" {
@@ -98,7 +98,7 @@ func newLBWeight(app *App) *cobra.Command {
 				}
 				req.Weight = &weight
 			}
-			return app.setServer(cmd.Context(), args[0], app.serverName(cmd.Context(), args[0], args[1]), "weight", req)
+			return setServer(cmd.Context(), app, args[0], serverName(cmd.Context(), app, args[0], args[1]), "weight", req)
 		},
 	}
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
@@ -111,7 +111,7 @@ func newLBWeight(app *App) *cobra.Command {
 }
 
 // serverName lets an address stand for the name of a server. Any other word is left for the daemon to judge.
-func (a *App) serverName(ctx context.Context, resource, word string) string {
+func serverName(ctx context.Context, a *App, resource, word string) string {
 	if !strings.ContainsAny(word, ".:") {
 		return word
 	}
@@ -142,13 +142,13 @@ func nameAt(servers []balance.ServerStatus, word string) string {
 
 // setServer changes a setting, and returns when the director goes by it: whoever drains a server
 // may switch it off next.
-func (a *App) setServer(ctx context.Context, resource, server, verb string, req api.ServerRequest) error {
+func setServer(ctx context.Context, a *App, resource, server, verb string, req api.ServerRequest) error {
 	req.Force = a.Force
 	c, err := a.API().SetServer(ctx, resource, server, verb, req)
 	if err != nil {
 		return err
 	}
-	vs, s, err := a.confirmation(ctx, resource, server)
+	vs, s, err := confirmation(ctx, a, resource, server)
 	why := notInForce(vs)
 	if err != nil {
 		why = "its director could not be asked"
@@ -159,7 +159,7 @@ func (a *App) setServer(ctx context.Context, resource, server, verb string, req 
 	if err := a.show(c, func() string { return sentence(c.Text) }); err != nil {
 		return err
 	}
-	a.tellNotes(c)
+	tellNotes(a, c)
 	switch {
 	case err != nil:
 		return err
@@ -189,7 +189,7 @@ func undrainedGood(vs api.VirtualServer) int {
 
 // noteResets tells which connections a change ends that lets a virtual server return, when nobody is asked. An error
 // is left to the change itself.
-func (a *App) noteResets(ctx context.Context, try func() (*api.Change, error)) {
+func noteResets(ctx context.Context, a *App, try func() (*api.Change, error)) {
 	balances := false
 	if st, err := a.API().StateAsAllowed(ctx); err == nil {
 		balances = len(lb.View{State: st}.VirtualServers()) > 0
@@ -213,9 +213,9 @@ func notInForce(vs api.VirtualServer) string {
 }
 
 // confirmation is like server, but gives a director that is moving or restarting a moment to answer.
-func (a *App) confirmation(ctx context.Context, resource, name string) (api.VirtualServer, balance.ServerStatus, error) {
+func confirmation(ctx context.Context, a *App, resource, name string) (api.VirtualServer, balance.ServerStatus, error) {
 	for began := time.Now(); ; {
-		vs, s, err := a.server(ctx, resource, name)
+		vs, s, err := findServer(ctx, a, resource, name)
 		if err != nil || notInForce(vs) == "" || time.Since(began) >= confirmLimit {
 			return vs, s, err
 		}
@@ -227,8 +227,8 @@ func (a *App) confirmation(ctx context.Context, resource, name string) (api.Virt
 	}
 }
 
-// server asks the director about one server. It is the zero value if the server is none now.
-func (a *App) server(ctx context.Context, resource, name string) (vs api.VirtualServer, s balance.ServerStatus, err error) {
+// findServer asks the director about one server. It is the zero value if the server is none now.
+func findServer(ctx context.Context, a *App, resource, name string) (vs api.VirtualServer, s balance.ServerStatus, err error) {
 	all, err := a.API().VirtualServers(ctx, resource)
 	if err != nil {
 		return vs, s, err
@@ -276,7 +276,7 @@ func alsoUsing(all []api.VirtualServer, resource string, s balance.ServerStatus)
 const otherUses = "Other virtual servers still use its address. Before you work on that machine: %s"
 
 // noteOtherUses names the drains that a server needs besides this one. The drain stands whether that is known or not.
-func (a *App) noteOtherUses(ctx context.Context, resource, server string) {
+func noteOtherUses(ctx context.Context, a *App, resource, server string) {
 	all, _ := a.API().VirtualServers(ctx, "")
 	for _, vs := range all {
 		if i := slices.IndexFunc(vs.Servers, func(s balance.ServerStatus) bool { return s.Name == server }); i >= 0 && vs.Resource == resource {
@@ -287,8 +287,8 @@ func (a *App) noteOtherUses(ctx context.Context, resource, server string) {
 	}
 }
 
-// drained ends the wait for a server for which no connection is counted. others drain its address elsewhere.
-func (a *App) drained(vs api.VirtualServer, s balance.ServerStatus, server string, drain api.ManualRule, others ...string) error {
+// endDrainWait ends the wait for a server for which no connection is counted. others drain its address elsewhere.
+func endDrainWait(a *App, vs api.VirtualServer, s balance.ServerStatus, server string, drain api.ManualRule, others ...string) error {
 	doubt := drainDoubt(vs, s)
 	if doubt == "" && len(others) > 0 {
 		a.note("no connection of %s is left, and %s %s", vs.Resource, server, drainEnd(drain))
@@ -317,12 +317,12 @@ func (a *App) drained(vs api.VirtualServer, s balance.ServerStatus, server strin
 }
 
 // awaitDrained counts a server's connections until there are none.
-func (a *App) awaitDrained(ctx context.Context, resource, server string) error {
+func awaitDrained(ctx context.Context, a *App, resource, server string) error {
 	began, told := time.Now(), -1
 	tick := time.NewTicker(drainPoll)
 	defer tick.Stop()
 	for first := true; ; first = false {
-		vs, s, err := a.server(ctx, resource, server)
+		vs, s, err := findServer(ctx, a, resource, server)
 		drain := slices.IndexFunc(vs.Settings, func(m api.ManualRule) bool { return m.ID == "drain-"+resource+"-"+server })
 		late := a.Wait > 0 && time.Since(began) > time.Duration(a.Wait)
 		switch {
@@ -340,10 +340,10 @@ func (a *App) awaitDrained(ctx context.Context, resource, server string) error {
 			if s.State == balance.Failed && told > 0 {
 				a.note("note: %s has failed, so its last connections may have been cut: %s", server, s.Reason)
 			}
-			return a.drained(vs, s, server, vs.Settings[drain], alsoUsing(all, resource, s)...)
+			return endDrainWait(a, vs, s, server, vs.Settings[drain], alsoUsing(all, resource, s)...)
 		}
 		if first { // the wait may time out or be interrupted
-			a.noteOtherUses(ctx, resource, server)
+			noteOtherUses(ctx, a, resource, server)
 		}
 		switch {
 		case late && !vs.Counted:
@@ -363,21 +363,21 @@ func (a *App) awaitDrained(ctx context.Context, resource, server string) error {
 }
 
 // awaitGood ends a drain as soon as that is not refused, and waits until the server has passed its checks.
-func (a *App) awaitGood(ctx context.Context, resource, server string) error {
+func awaitGood(ctx context.Context, a *App, resource, server string) error {
 	drained := true
 	for began, told := time.Now(), false; ; told = true {
 		if drained {
-			err := a.setServer(ctx, resource, server, "ready", api.ServerRequest{})
+			err := setServer(ctx, a, resource, server, "ready", api.ServerRequest{})
 			refusal, ok := errors.AsType[*api.Error](err)
 			if drained = ok && refusal.Kind == api.Unsafe; err != nil && !drained {
 				return err
 			}
 		}
-		vs, s, err := a.server(ctx, resource, server)
+		vs, s, err := findServer(ctx, a, resource, server)
 		switch {
 		case err != nil:
 			return err
-		case s.State == balance.Good && !a.failsNow(ctx, vs, server):
+		case s.State == balance.Good && !failsNow(ctx, a, vs, server):
 			a.note("%s is good", server)
 			return nil
 		case vs.Director == "":
@@ -397,7 +397,7 @@ func (a *App) awaitGood(ctx context.Context, resource, server string) error {
 
 // failsNow runs the checks once, also those of a clone itself, since a verdict lags behind its server. Checks
 // that cannot be run do not count.
-func (a *App) failsNow(ctx context.Context, vs api.VirtualServer, server string) bool {
+func failsNow(ctx context.Context, a *App, vs api.VirtualServer, server string) bool {
 	results, _ := a.API().RunChecks(ctx, vs.Resource)
 	if vs.Clone != "" {
 		own, _ := a.API().RunChecks(ctx, vs.Clone)

@@ -52,7 +52,7 @@ func TestOnlyAChangeInForceSucceeds(t *testing.T) {
 				var said strings.Builder
 				a := &App{}
 				a.Socket, a.Out, a.Err, a.Yes = socket, &said, &said, true
-				err := a.setServer(t.Context(), "lb", "app1", verb, api.ServerRequest{})
+				err := setServer(t.Context(), a, "lb", "app1", verb, api.ServerRequest{})
 				want := "it is done"
 				if c.why != "" {
 					want = "recorded, but not in force"
@@ -76,7 +76,7 @@ func TestADrainThatTimesOutNamesTheOtherVirtualServers(t *testing.T) {
 	var said strings.Builder
 	a := &App{}
 	a.Socket, a.Err, a.Wait = directedAs(t, using("http"), using("https")), &said, 1
-	if err := a.awaitDrained(t.Context(), "http", "app1"); err == nil || !strings.Contains(said.String(), "'crm lb drain https app1") {
+	if err := awaitDrained(t.Context(), a, "http", "app1"); err == nil || !strings.Contains(said.String(), "'crm lb drain https app1") {
 		t.Errorf("%q, %v", said.String(), err)
 	}
 }

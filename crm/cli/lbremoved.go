@@ -24,8 +24,8 @@ func remnantsAt(vs api.VirtualServer, address string) (connections int) {
 
 // drainRemoved follows the refusal to drain a server that is not known. If the word is the address of a removed
 // one, there is nothing to set, and only the wait is left.
-func (a *App) drainRemoved(ctx context.Context, resource, word string, wait bool, refusal error) error {
-	vs, _, err := a.server(ctx, resource, "")
+func drainRemoved(ctx context.Context, a *App, resource, word string, wait bool, refusal error) error {
+	vs, _, err := findServer(ctx, a, resource, "")
 	if err != nil || len(vs.Removed) == 0 {
 		return refusal
 	}
@@ -37,13 +37,13 @@ func (a *App) drainRemoved(ctx context.Context, resource, word string, wait bool
 	if err := a.show(c, func() string { return sentence(c.Text) }); err != nil || !wait {
 		return err
 	}
-	return a.awaitRemoved(ctx, resource, word)
+	return awaitRemoved(ctx, a, resource, word)
 }
 
 // awaitRemoved counts the connections to a removed server until there are none.
-func (a *App) awaitRemoved(ctx context.Context, resource, address string) error {
+func awaitRemoved(ctx context.Context, a *App, resource, address string) error {
 	for began, told := time.Now(), -1; ; {
-		vs, _, err := a.server(ctx, resource, "")
+		vs, _, err := findServer(ctx, a, resource, "")
 		left := remnantsAt(vs, address)
 		switch {
 		case err != nil:

@@ -67,7 +67,7 @@ func TestNoAllClearForConnectionsThatCannotBeCounted(t *testing.T) {
 			var said strings.Builder
 			a := &App{}
 			a.Err, a.Yes = &said, yes
-			err := a.drained(c.vs, c.server, "app1", api.ManualRule{})
+			err := endDrainWait(a, c.vs, c.server, "app1", api.ManualRule{})
 			if sure := c.doubt == ""; !strings.Contains(said.String(), c.doubt) || strings.Contains(said.String(), "can be worked on") != sure || (err == nil) != (sure || yes) {
 				t.Errorf("%+v, -y %v: %q, %v", c.vs, yes, said.String(), err)
 			}
@@ -120,12 +120,12 @@ func TestADrainGivesNoAllClearWhileAnotherVirtualServerUsesTheServer(t *testing.
 	var said strings.Builder
 	a := &App{}
 	a.Err = &said
-	err := a.drained(all[0], drained, "app1", api.ManualRule{}, alsoUsing(all, "http", drained)...)
+	err := endDrainWait(a, all[0], drained, "app1", api.ManualRule{}, alsoUsing(all, "http", drained)...)
 	if err != nil || !strings.Contains(said.String(), "'crm lb drain https ") || strings.Contains(said.String(), "can be worked on") {
 		t.Errorf("%q, %v", said.String(), err)
 	}
 	said.Reset()
-	err = a.drained(api.VirtualServer{Adopts: true}, drained, "app1", api.ManualRule{}, alsoUsing(all, "http", drained)...)
+	err = endDrainWait(a, api.VirtualServer{Adopts: true}, drained, "app1", api.ManualRule{}, alsoUsing(all, "http", drained)...)
 	if err == nil || !strings.Contains(said.String(), "'crm lb drain https ") {
 		t.Errorf("with an uncertain count: %q, %v", said.String(), err)
 	}

@@ -16,7 +16,7 @@ const leavePause = 3 * time.Second
 
 // whileItEnds lets a node leave, which may take minutes where a service does not stop, and tells
 // what it waits for whenever that changes.
-func (a *App) whileItEnds(ctx context.Context, node string, leave func(context.Context) (*api.Change, error)) (*api.Change, error) {
+func whileItEnds(ctx context.Context, a *App, node string, leave func(context.Context) (*api.Change, error)) (*api.Change, error) {
 	watching, end := context.WithCancel(ctx)
 	told := make(chan struct{})
 	go func() {

@@ -10,20 +10,20 @@ import (
 const lookNews = time.Second
 
 // changeOf is a change of a node or a resource, tried or made.
-func (a *App) changeOf(verb string, off bool, change func() (*api.Change, error)) (*api.Change, error) {
+func changeOf(a *App, verb string, off bool, change func() (*api.Change, error)) (*api.Change, error) {
 	if verb == "cleanup" || verb == "ready" || verb == "manage" || verb == "maintenance" && off {
-		return a.looked(change)
+		return afterProbing(a, change)
 	}
 	c, err := change()
 	if err == nil {
-		a.tellNotes(c)
+		tellNotes(a, c)
 	}
 	return c, err
 }
 
-// looked makes a change that ends a maintenance, or a refresh: the nodes are asked first what runs there.
+// afterProbing makes a change that ends a maintenance, or a refresh: the nodes are asked first what runs there.
 // It says so if that takes a while, and then which nodes have not answered.
-func (a *App) looked(change func() (*api.Change, error)) (*api.Change, error) {
+func afterProbing(a *App, change func() (*api.Change, error)) (*api.Change, error) {
 	answered, over := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(over)
@@ -39,12 +39,12 @@ func (a *App) looked(change func() (*api.Change, error)) (*api.Change, error) {
 	close(answered)
 	<-over
 	if err == nil {
-		a.tellNotes(c)
+		tellNotes(a, c)
 	}
 	return c, err
 }
 
-func (a *App) tellNotes(c *api.Change) {
+func tellNotes(a *App, c *api.Change) {
 	for _, text := range c.Notes {
 		a.note("note: %s", text)
 	}

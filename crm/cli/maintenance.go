@@ -33,25 +33,25 @@ With a resource it is 'crm resource maintenance'.`,
 				return err
 			}
 			if len(args) > 1 {
-				return app.resourceMaintenance(cmd.Context(), args[1], on)
+				return resourceMaintenance(cmd.Context(), app, args[1], on)
 			}
 			if on {
-				return app.maintenanceOn(cmd.Context())
+				return maintenanceOn(cmd.Context(), app)
 			}
-			return app.maintenanceOff(cmd.Context())
+			return maintenanceOff(cmd.Context(), app)
 		},
 	}
 }
 
 const maintenanceOption = "maintenance-mode"
 
-func (a *App) maintenanceOn(ctx context.Context) error {
+func maintenanceOn(ctx context.Context, a *App) error {
 	c, err := a.API().Cluster(ctx)
 	if err != nil {
 		return err
 	}
 	if (&state.Command{SetCluster: &state.SetCluster{}}).TooNew(c.Format) != nil { // in the midst of an upgrade
-		return a.editConfig(ctx, "maintenance on", func(set config.Set) (config.Set, []string, error) {
+		return editConfig(ctx, a, "maintenance on", func(set config.Set) (config.Set, []string, error) {
 			out, err := config.SetOption(set, maintenanceOption, "true")
 			return out, nil, err
 		})
@@ -60,29 +60,29 @@ func (a *App) maintenanceOn(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return a.changed(ctx, change)
+	return followChange(ctx, a, change)
 }
 
 // maintenanceOff ends the setting, and takes the option out of the text where an earlier
 // version, or somebody, has written it.
-func (a *App) maintenanceOff(ctx context.Context) error {
+func maintenanceOff(ctx context.Context, a *App) error {
 	st, err := a.API().Status(ctx)
 	if err != nil {
 		return err
 	}
 	isSet := slices.ContainsFunc(st.Manual, func(m api.ManualRule) bool { return m.Kind == "cluster" })
-	defer a.tellStillLeftAlone(st)
+	defer tellStillLeftAlone(a, st)
 	if st.Options.Maintenance {
-		inText, err := a.forgetMaintenanceOption(ctx)
+		inText, err := forgetMaintenanceOption(ctx, a)
 		if err != nil || inText && !isSet {
 			return err
 		}
 	}
-	return a.endMaintenance(ctx, isSet)
+	return endMaintenance(ctx, a, isSet)
 }
 
 // tellStillLeftAlone names the maintenances of nodes and resources, which that of the cluster does not end.
-func (a *App) tellStillLeftAlone(st *api.Status) {
+func tellStillLeftAlone(a *App, st *api.Status) {
 	for _, m := range st.Manual {
 		if strings.HasPrefix(m.Undo, "crm resource maintenance ") || strings.HasPrefix(m.Undo, "crm node ready ") {
 			a.note("note: still in force: %s%s: %s", m.Text, byWhom(m), m.Undo)
@@ -91,29 +91,29 @@ func (a *App) tellStillLeftAlone(st *api.Status) {
 }
 
 // endMaintenance ends the setting of the cluster. If there is one, what follows is asked about.
-func (a *App) endMaintenance(ctx context.Context, isSet bool) error {
+func endMaintenance(ctx context.Context, a *App, isSet bool) error {
 	req := api.MaintenanceRequest{Off: true}
 	if isSet && !a.Yes {
-		dry, err := a.looked(func() (*api.Change, error) { return a.API().Maintenance(ctx, req, true) })
+		dry, err := afterProbing(a, func() (*api.Change, error) { return a.API().Maintenance(ctx, req, true) })
 		if err != nil {
 			return err
 		}
-		if len(dry.Plan.Actions) > 0 && !a.monitorsOnly(dry.Plan) {
+		if len(dry.Plan.Actions) > 0 && !monitorsOnly(a, dry.Plan) {
 			a.note("%s", strings.TrimRight(planText(dry.Plan), "\n"))
 			if err := a.confirm("Continue?"); err != nil {
 				return err
 			}
 		}
 	}
-	change, err := a.looked(func() (*api.Change, error) { return a.API().Maintenance(ctx, req, false) })
+	change, err := afterProbing(a, func() (*api.Change, error) { return a.API().Maintenance(ctx, req, false) })
 	if err != nil {
 		return err
 	}
-	return a.changed(ctx, change)
+	return followChange(ctx, a, change)
 }
 
 // forgetMaintenanceOption deletes the option from the text, and says whether it was there.
-func (a *App) forgetMaintenanceOption(ctx context.Context) (bool, error) {
+func forgetMaintenanceOption(ctx context.Context, a *App) (bool, error) {
 	forget := func(set config.Set) (config.Set, []string, error) {
 		out, err := config.DeleteOption(set, maintenanceOption)
 		return out, nil, err
@@ -128,7 +128,7 @@ func (a *App) forgetMaintenanceOption(ctx context.Context) (bool, error) {
 	if !written && a.Draft == nil {
 		return false, nil
 	}
-	docs, err := a.present(ctx)
+	docs, err := presentSet(ctx, a)
 	if err != nil {
 		return false, err
 	}
@@ -139,12 +139,12 @@ func (a *App) forgetMaintenanceOption(ctx context.Context) (bool, error) {
 	if documentsText(without) == documentsText(docs) {
 		return false, nil
 	}
-	return true, a.editConfig(ctx, "maintenance off", forget)
+	return true, editConfig(ctx, a, "maintenance off", forget)
 }
 
 // resourceMaintenance begins or ends the maintenance of a resource. Where the text has begun it,
 // the meta-attribute is taken out, and a setting ends with it.
-func (a *App) resourceMaintenance(ctx context.Context, name string, on bool) error {
+func resourceMaintenance(ctx context.Context, a *App, name string, on bool) error {
 	st, err := a.API().StateAsAllowed(ctx)
 	if err != nil {
 		return err
@@ -161,9 +161,9 @@ func (a *App) resourceMaintenance(ctx context.Context, name string, on bool) err
 		}
 	}
 	if on || len(written) == 0 {
-		return a.changeResources(ctx, names, "maintenance", api.ResourceRequest{Off: !on}, !on)
+		return changeResources(ctx, a, names, "maintenance", api.ResourceRequest{Off: !on}, !on)
 	}
-	return a.editConfig(ctx, "unset "+strings.Join(written, ".meta.maintenance ")+".meta.maintenance", func(set config.Set) (config.Set, []string, error) {
+	return editConfig(ctx, a, "unset "+strings.Join(written, ".meta.maintenance ")+".meta.maintenance", func(set config.Set) (config.Set, []string, error) {
 		for _, name := range written {
 			out, err := unsetValue(set, name+".meta.maintenance")
 			if err == nil && documentsText(out) == documentsText(set) {

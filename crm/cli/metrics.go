@@ -26,7 +26,7 @@ is a process of its own, so that nothing that scrapes can touch the daemon.`,
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if address != "" {
-				return app.serveMetrics(cmd.Context(), address)
+				return serveMetrics(cmd.Context(), app, address)
 			}
 			st, err := measured(cmd.Context(), app.API())
 			if err != nil {
@@ -39,7 +39,7 @@ is a process of its own, so that nothing that scrapes can touch the daemon.`,
 	return cmd
 }
 
-func (a *App) serveMetrics(ctx context.Context, address string) error {
+func serveMetrics(ctx context.Context, a *App, address string) error {
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", address)
 	if err != nil {
 		return exitf(ExitUnavailable, "%w", err)

@@ -63,7 +63,7 @@ with its name (db_address in db.hcl), and a second database needs --name.`,
 			if i < 0 {
 				return exitf(ExitNoSuchObject, "there is no template %q: 'crm new' lists them", args[0])
 			}
-			return app.writeTemplate(all[i], strings.Join(args[1:], ""), name, vars)
+			return writeTemplate(app, all[i], strings.Join(args[1:], ""), name, vars)
 		},
 	}
 	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of the template: NAME=VALUE")
@@ -73,7 +73,7 @@ with its name (db_address in db.hcl), and a second database needs --name.`,
 }
 
 // writeTemplate writes a template to a file, or without one to standard output.
-func (a *App) writeTemplate(t template, file, name string, vars map[string]string) error {
+func writeTemplate(a *App, t template, file, name string, vars map[string]string) error {
 	stem := strings.TrimSuffix(path.Base(cmp.Or(file, name, t.Name)), ".hcl")
 	for _, v := range t.Variables { // it may be called as in the file
 		if value, given := vars[variablePrefix(stem)+v.Name]; given && !slices.ContainsFunc(t.Variables, func(o variable) bool { return o.Name == variablePrefix(stem)+v.Name }) {

@@ -15,13 +15,13 @@ import (
 
 // newNode is "crm node".
 func newNode(app *App) *cobra.Command {
-	return app.noun("node", "Drain, return, fence and look at nodes",
+	return noun("node", "Drain, return, fence and look at nodes",
 		newNodeStatus(app), newNodeStandby(app), newNodeFence(app), newNodeConfirmOff(app),
-		release(app.nodeVerb("online", "Let a node run resources again", `Let a node run resources again. What moved away comes back only if its stickiness
+		release(nodeVerb(app, "online", "Let a node run resources again", `Let a node run resources again. What moved away comes back only if its stickiness
 is lower than its preference. A node that was fenced three times within an hour is
 put into standby by the cluster, and waits there for this command.`, false)),
 		newNodeMaintenance(app), newNodeValue(app, "attribute"), newNodeValue(app, "utilization"), newNodeValue(app, "status-attr"),
-		app.nodeVerb("ready", "Take a node back into the cluster's care", `Take a node back into the cluster's care. All nodes are asked first what runs there, so
+		nodeVerb(app, "ready", "Take a node back into the cluster's care", `Take a node back into the cluster's care. All nodes are asked first what runs there, so
 that what was moved by hand stays where it is, and what would happen then is shown.`, true),
 	)
 }
@@ -34,20 +34,20 @@ func release(online *cobra.Command) *cobra.Command {
 }
 
 // nodeVerb is a change of one node that has no arguments of its own.
-func (a *App) nodeVerb(verb, short, long string, shows bool) *cobra.Command {
+func nodeVerb(a *App, verb, short, long string, shows bool) *cobra.Command {
 	return &cobra.Command{
 		Use: verb + " [NODE…]", Short: short, Long: long,
 		Example:           "  crm node " + verb + " n2",
 		ValidArgsFunction: a.completeNodes,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.changeNodes(cmd.Context(), args, verb, api.NodeRequest{Force: a.Force && verb == "online"}, shows)
+			return changeNodes(cmd.Context(), a, args, verb, api.NodeRequest{Force: a.Force && verb == "online"}, shows)
 		},
 	}
 }
 
 // changeNodes carries a verb out on all nodes in one change, so that nothing moves to a node that the
 // same command empties. As in crmsh, no node means this one.
-func (a *App) changeNodes(ctx context.Context, nodes []string, verb string, req api.NodeRequest, shows bool) error {
+func changeNodes(ctx context.Context, a *App, nodes []string, verb string, req api.NodeRequest, shows bool) error {
 	if len(nodes) == 0 && a.isRemote() {
 		return exitf(ExitUsage, "name the node: over the network there is no local one")
 	}
@@ -58,15 +58,15 @@ func (a *App) changeNodes(ctx context.Context, nodes []string, verb string, req 
 		}
 		nodes = []string{c.Self}
 	}
-	nodes, err := a.dropHoldingAttribute(ctx, nodes, verb)
+	nodes, err := dropHoldingAttribute(ctx, a, nodes, verb)
 	if err == nil && len(nodes) > 1 {
-		nodes, err = a.inOneChange(ctx, nodes, verb, req)
+		nodes, err = inOneChange(ctx, a, nodes, verb, req)
 	}
 	if err != nil {
 		return err
 	}
 	for _, node := range nodes {
-		if err := a.changeNode(ctx, node, verb, req, shows); err != nil {
+		if err := changeNode(ctx, a, node, verb, req, shows); err != nil {
 			return err
 		}
 	}
@@ -75,7 +75,7 @@ func (a *App) changeNodes(ctx context.Context, nodes []string, verb string, req 
 
 // inOneChange names several nodes as one. In the midst of an upgrade they stay several, and all of
 // them are tried before anything is done.
-func (a *App) inOneChange(ctx context.Context, nodes []string, verb string, req api.NodeRequest) ([]string, error) {
+func inOneChange(ctx context.Context, a *App, nodes []string, verb string, req api.NodeRequest) ([]string, error) {
 	c, err := a.API().Cluster(ctx)
 	if err != nil {
 		return nil, err
@@ -93,9 +93,9 @@ func (a *App) inOneChange(ctx context.Context, nodes []string, verb string, req 
 
 // changeNode carries a verb out. With shows, what it leads to is shown first,
 // and asked about when services are moved or end.
-func (a *App) changeNode(ctx context.Context, node, verb string, req api.NodeRequest, shows bool) error {
+func changeNode(ctx context.Context, a *App, node, verb string, req api.NodeRequest, shows bool) error {
 	change := func(dry bool) (*api.Change, error) {
-		return a.changeOf(verb, false, func() (*api.Change, error) { return a.API().Node(ctx, node, verb, req, dry) })
+		return changeOf(a, verb, false, func() (*api.Change, error) { return a.API().Node(ctx, node, verb, req, dry) })
 	}
 	if !a.Yes && (shows || verb == "online" && a.Interactive) {
 		dry, err := change(true)
@@ -109,17 +109,17 @@ func (a *App) changeNode(ctx context.Context, node, verb string, req api.NodeReq
 		case verb == "ready" && a.Interactive && len(plan.Moves) == 0:
 			about = resumption
 		}
-		if err := a.confirmEach(about, plan); err != nil {
+		if err := confirmEach(a, about, plan); err != nil {
 			return err
 		}
 	} else if verb == "online" {
-		a.noteResets(ctx, func() (*api.Change, error) { return a.API().Node(ctx, node, verb, req, true) })
+		noteResets(ctx, a, func() (*api.Change, error) { return a.API().Node(ctx, node, verb, req, true) })
 	}
 	c, err := change(false)
 	if err != nil {
 		return err
 	}
-	return a.changed(ctx, c)
+	return followChange(ctx, a, c)
 }
 
 // consequences lists what a plan moves and ends.
@@ -147,7 +147,7 @@ func consequences(p *api.Plan) string {
 }
 
 func newNodeMaintenance(app *App) *cobra.Command {
-	cmd := app.nodeVerb("maintenance", "Leave a node alone: nothing is started, stopped or recovered there", `Leave a node alone: its resources keep running, and nothing is started, stopped, watched
+	cmd := nodeVerb(app, "maintenance", "Leave a node alone: nothing is started, stopped or recovered there", `Leave a node alone: its resources keep running, and nothing is started, stopped, watched
 or recovered there until 'crm node ready', or 'crm node maintenance NODE off'. A node that the
 others do not hear any more is fenced all the same: before work on its network, 'crm maintenance
 on' leaves the whole cluster alone.`, false)
@@ -155,9 +155,9 @@ on' leaves the whole cluster alone.`, false)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		nodes, on := switched(args)
 		if !on {
-			return app.changeNodes(cmd.Context(), nodes, "ready", api.NodeRequest{}, true)
+			return changeNodes(cmd.Context(), app, nodes, "ready", api.NodeRequest{}, true)
 		}
-		return app.changeNodes(cmd.Context(), nodes, "maintenance", api.NodeRequest{}, false)
+		return changeNodes(cmd.Context(), app, nodes, "maintenance", api.NodeRequest{}, false)
 	}
 	return cmd
 }
@@ -187,10 +187,10 @@ name it is this node, as for online, maintenance and ready.`,
 			}
 			nodes, on := switched(args)
 			if !on {
-				return app.changeNodes(cmd.Context(), nodes, "online", api.NodeRequest{Force: app.Force}, false)
+				return changeNodes(cmd.Context(), app, nodes, "online", api.NodeRequest{Force: app.Force}, false)
 			}
 			req.Force = app.Force
-			return app.changeNodes(cmd.Context(), nodes, "standby", req, true)
+			return changeNodes(cmd.Context(), app, nodes, "standby", req, true)
 		},
 	}
 	cmd.Flags().BoolVar(&req.UntilReboot, "until-reboot", false, "only until the node boots")
@@ -210,12 +210,12 @@ until it is back; --force does it all the same.`,
 		Args:              takes(1, 1, "a node"),
 		ValidArgsFunction: completeOne(app.completeNodes),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := app.confirmFence(cmd.Context(), args[0], req.Off); err != nil {
+			if err := confirmFence(cmd.Context(), app, args[0], req.Off); err != nil {
 				return err
 			}
 			req.AcceptHalt = app.Force
-			defer app.tellFencing(cmd.Context(), args[0])()
-			return app.changeNode(cmd.Context(), args[0], "fence", req, false)
+			defer tellFencing(cmd.Context(), app, args[0])()
+			return changeNode(cmd.Context(), app, args[0], "fence", req, false)
 		},
 	}
 	cmd.Flags().BoolVar(&req.Off, "off", false, "leave it off")
@@ -224,8 +224,8 @@ until it is back; --force does it all the same.`,
 }
 
 // confirmFence says what a fencing would end, and asks.
-func (a *App) confirmFence(ctx context.Context, node string, off bool) error {
-	if err := a.knownNode(ctx, node); err != nil {
+func confirmFence(ctx context.Context, a *App, node string, off bool) error {
+	if err := knownNode(ctx, a, node); err != nil {
 		return err
 	}
 	st, err := a.API().Status(ctx)
@@ -289,7 +289,7 @@ what it has.`,
 			}
 			typed = strings.TrimSpace(answer)
 		}
-		return app.changeNode(cmd.Context(), args[0], "confirm-off", api.NodeRequest{Typed: typed, Forced: *forced, AcceptLoss: *loss}, false)
+		return changeNode(cmd.Context(), app, args[0], "confirm-off", api.NodeRequest{Typed: typed, Forced: *forced, AcceptLoss: *loss}, false)
 	}
 	return cmd
 }

@@ -27,40 +27,40 @@ func newNodeValue(app *App, word string) *cobra.Command {
 		return api.Attribute{Node: v.Object, Name: v.Name, Lasting: word == "attribute", Utilization: word == "utilization"}
 	}
 	get := func(ctx context.Context, v namedValue) (*string, error) {
-		if on := "on"; app.switchedOn(ctx, word, v) {
+		if on := "on"; switchedOn(ctx, app, word, v) {
 			return &on, nil
 		}
-		return app.attributeValue(ctx, which(v))
+		return attributeValue(ctx, app, which(v))
 	}
 	change := func(ctx context.Context, v namedValue) error {
-		if err := app.knownNode(ctx, v.Object); err != nil {
+		if err := knownNode(ctx, app, v.Object); err != nil {
 			return err
 		}
 		if about.kind == "" {
-			return app.setTransient(ctx, v)
+			return setTransient(ctx, app, v)
 		}
-		if err := app.editValue(ctx, about.kind, v, "node "+hclformat.Quote(v.Object)+" {\n}\n"); err != nil {
+		if err := editValue(ctx, app, about.kind, v, "node "+hclformat.Quote(v.Object)+" {\n}\n"); err != nil {
 			return err
 		}
-		if err := app.dropOverride(ctx, which(v), v.Value); err != nil && codeOf(err) != ExitNoSuchObject { // it may not have joined yet
+		if err := dropOverride(ctx, app, which(v), v.Value); err != nil && codeOf(err) != ExitNoSuchObject { // it may not have joined yet
 			return err
 		}
 		return nil
 	}
-	return app.valueCommand(&cobra.Command{
+	return valueCommand(app, &cobra.Command{
 		Use:     word + " NODE",
 		Short:   "Show, set or delete " + about.what + " of a node",
 		Long:    "Show, set or delete " + about.what + " of a node. " + about.effect + "\n\"show\" exits with 105 if the value is not set.",
 		Example: fmt.Sprintf("  crm node %s n1 set %s\n  crm node %[1]s n1 show %[3]s", word, about.example, strings.Fields(about.example)[0]),
 		ValidArgsFunction: completeVerb(app.completeNodes, func(cmd *cobra.Command, node string) []string {
-			return pairNames(app.nodeSets(cmd.Context(), node, about.kind))
+			return pairNames(nodeSets(cmd.Context(), app, node, about.kind))
 		}),
 	}, get, change)
 }
 
 // switchedOn reports whether "node standby" or "node maintenance" has set what the attribute of
 // that name stands for. A standby until the next boot is also a transient attribute.
-func (a *App) switchedOn(ctx context.Context, word string, v namedValue) bool {
+func switchedOn(ctx context.Context, a *App, word string, v namedValue) bool {
 	if word == "utilization" || v.Name != "standby" && v.Name != "maintenance" {
 		return false
 	}
@@ -75,17 +75,17 @@ func (a *App) switchedOn(ctx context.Context, word string, v namedValue) bool {
 	return set.StandbyReboot || set.Standby && word == "attribute"
 }
 
-func (a *App) setTransient(ctx context.Context, v namedValue) error {
+func setTransient(ctx context.Context, a *App, v namedValue) error {
 	c, err := a.API().SetAttribute(ctx, api.Attribute{Node: v.Object, Name: v.Name, Value: v.Value})
 	if err != nil {
 		return err
 	}
-	return a.changed(ctx, c)
+	return followChange(ctx, a, c)
 }
 
 // nodeSets are the configured sets of a node, or nil if they cannot be had.
-func (a *App) nodeSets(ctx context.Context, node, kind string) []policy.NVSet {
-	d, err := a.presentDecoded(ctx)
+func nodeSets(ctx context.Context, a *App, node, kind string) []policy.NVSet {
+	d, err := presentDecoded(ctx, a)
 	if err != nil {
 		return nil
 	}
@@ -99,17 +99,17 @@ func (a *App) nodeSets(ctx context.Context, node, kind string) []policy.NVSet {
 
 // dropHoldingAttribute does "online" or "ready" for nodes that have the attribute standby or
 // maintenance, as imported configurations often do. It returns the nodes that still need the verb.
-func (a *App) dropHoldingAttribute(ctx context.Context, nodes []string, verb string) ([]string, error) {
+func dropHoldingAttribute(ctx context.Context, a *App, nodes []string, verb string) ([]string, error) {
 	name := map[string]string{"online": "standby", "ready": "maintenance"}[verb]
 	has := func(node string) bool {
-		value, _ := a.attributeValue(ctx, api.Attribute{Node: node, Name: name, Lasting: true}) // the verb reports what is wrong
+		value, _ := attributeValue(ctx, a, api.Attribute{Node: node, Name: name, Lasting: true}) // the verb reports what is wrong
 		return value != nil && policy.IsTrue(*value)
 	}
 	if name == "" || !slices.ContainsFunc(nodes, has) {
 		return nodes, nil
 	}
 	for _, node := range nodes {
-		if err := a.knownNode(ctx, node); err != nil {
+		if err := knownNode(ctx, a, node); err != nil {
 			return nil, err
 		}
 	}
@@ -124,14 +124,14 @@ func (a *App) dropHoldingAttribute(ctx context.Context, nodes []string, verb str
 		if own.Out = a.Out; a.Output == JSON && len(rest)+len(nodes[i+1:]) > 0 { // there is only one result
 			own.Out = io.Discard
 		}
-		if _, written := model.Value(a.nodeSets(ctx, node, "attributes"), name); !written {
+		if _, written := model.Value(nodeSets(ctx, a, node, "attributes"), name); !written {
 			rest = append(rest, node)
-		} else if err := own.editValue(ctx, "attributes", namedValue{Object: node, Name: name}, ""); err != nil { // it ends a setting too
+		} else if err := editValue(ctx, &own, "attributes", namedValue{Object: node, Name: name}, ""); err != nil { // it ends a setting too
 			return nil, err
 		} else {
 			a.note("note: the attribute %s of %s is taken out of the configuration; a file that has it brings it back", name, node)
 		}
-		if err := a.dropOverride(ctx, api.Attribute{Node: node, Name: name, Lasting: true}, nil); err != nil && codeOf(err) != ExitNoSuchObject {
+		if err := dropOverride(ctx, a, api.Attribute{Node: node, Name: name, Lasting: true}, nil); err != nil && codeOf(err) != ExitNoSuchObject {
 			return nil, err
 		}
 		if has(node) {

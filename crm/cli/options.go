@@ -142,7 +142,7 @@ func (a *App) prefer(name, value string) error {
 
 // newOptions is "crm options".
 func newOptions(app *App) *cobra.Command {
-	cmd := app.noun("options", "Set your own preferences for this program", newOptionsShow(app), &cobra.Command{
+	cmd := noun("options", "Set your own preferences for this program", newOptionsShow(app), &cobra.Command{
 		Use: "set NAME VALUE", Short: "Set a preference", Example: "  crm options set editor nano", Args: takes(2, 2, "a name and a value"),
 		RunE: func(_ *cobra.Command, args []string) error { return app.prefer(args[0], args[1]) },
 	}, &cobra.Command{

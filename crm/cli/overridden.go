@@ -88,13 +88,13 @@ func attributesOfLine(words []string) []attribute {
 	return named
 }
 
-// overrides lists the settings that differ from a text.
-func (a *App) overrides(ctx context.Context, set config.Set) ([]override, error) {
+// listOverrides lists the settings that differ from a text.
+func listOverrides(ctx context.Context, a *App, set config.Set) ([]override, error) {
 	st, err := a.API().State(ctx)
 	if err != nil || !st.Settings.Cluster.Maintenance && len(st.Settings.Nodes)+len(st.Settings.Resources)+len(st.Attributes) == 0 {
 		return nil, err
 	}
-	d, err := a.decoded(ctx, set)
+	d, err := decode(ctx, a, set)
 	if err != nil {
 		return nil, err
 	}
@@ -162,14 +162,14 @@ func nodeOverrides(c *policy.Config, node string, set state.NodeSetting) []overr
 
 // weighSettings returns the settings that override attributes which were named, and tells of
 // those that override other values which the change is about.
-func (a *App) weighSettings(ctx context.Context, c api.Candidate, changes []config.Change, named []attribute) ([]override, error) {
+func weighSettings(ctx context.Context, a *App, c api.Candidate, changes []config.Change, named []attribute) ([]override, error) {
 	mentions := func(d state.Document) bool {
 		return slices.ContainsFunc([]string{"target-role", "is-managed", "maintenance", "standby"}, func(w string) bool { return strings.Contains(d.Text, w) })
 	}
 	if len(named) == 0 && !slices.ContainsFunc(c.Documents, mentions) {
 		return nil, nil
 	}
-	all, err := a.overrides(ctx, (&api.Configuration{Documents: c.Documents}).Set())
+	all, err := listOverrides(ctx, a, (&api.Configuration{Documents: c.Documents}).Set())
 	var giveWay []override
 	for _, o := range all {
 		touched := slices.ContainsFunc(changes, func(c config.Change) bool { return c.ID == o.object || o.kind == "options" && c.Kind == o.kind })
@@ -186,12 +186,12 @@ func (a *App) weighSettings(ctx context.Context, c api.Candidate, changes []conf
 
 // nameInDraft has the commit of the working copy change the settings that override attributes.
 // A draft on the cluster keeps only text, so its commit tells of them.
-func (a *App) nameInDraft(ctx context.Context, named []attribute) error {
+func nameInDraft(ctx context.Context, a *App, named []attribute) error {
 	if len(named) == 0 || a.Draft.stored != nil {
 		return nil
 	}
 	a.Draft.named = append(a.Draft.named, named...)
-	all, err := a.overrides(ctx, a.Draft.Set)
+	all, err := listOverrides(ctx, a, a.Draft.Set)
 	for _, o := range all {
 		if slices.Contains(named, o.attribute) {
 			a.Draft.Dirty = true
@@ -203,7 +203,7 @@ func (a *App) nameInDraft(ctx context.Context, named []attribute) error {
 
 // giveWay makes settings say what the text says, with the questions of their own commands.
 // printed says that the command has printed a result: as JSON there is only one.
-func (a *App) giveWay(ctx context.Context, list []override, printed bool) error {
+func giveWay(ctx context.Context, a *App, list []override, printed bool) error {
 	own := *a
 	own.Draft = nil
 	for i, o := range list {
@@ -221,11 +221,11 @@ func (a *App) giveWay(ctx context.Context, list []override, printed bool) error 
 		var err error
 		switch o.kind {
 		case "options":
-			err = own.endMaintenance(ctx, true)
+			err = endMaintenance(ctx, &own, true)
 		case "node":
-			err = own.changeNode(ctx, o.object, o.verb, api.NodeRequest{}, false)
+			err = changeNode(ctx, &own, o.object, o.verb, api.NodeRequest{}, false)
 		default:
-			err = own.changeResources(ctx, []string{o.object}, o.verb, api.ResourceRequest{Off: o.off}, o.off || o.verb != "start" && o.verb != "unmanage")
+			err = changeResources(ctx, &own, []string{o.object}, o.verb, api.ResourceRequest{Off: o.off}, o.off || o.verb != "start" && o.verb != "unmanage")
 		}
 		if err != nil {
 			return err

@@ -27,7 +27,7 @@ Nothing is carried out.
 Exit codes with --detailed-exitcode: 0 nothing to do, 1 error, 2 something to do.`,
 		Example: "  crm plan web.hcl\n  crm plan --if node-fail=n2\n  crm plan web.hcl --if node-standby=n1 --detailed-exitcode",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			err := app.plan(cmd.Context(), args, suppose, vars, prune, detailed)
+			err := showPlan(cmd.Context(), app, args, suppose, vars, prune, detailed)
 			if code, _ := outcome(err); detailed && code != ExitOK && code != ExitChanges {
 				return &ExitError{Code: ExitFailure, Err: err}
 			}
@@ -38,27 +38,27 @@ Exit codes with --detailed-exitcode: 0 nothing to do, 1 error, 2 something to do
 	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 when there is something to do")
 	cmd.Flags().BoolVar(&prune, "prune", false, "as if documents that are not among the files were removed")
 	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of variable blocks: NAME=VALUE")
-	app.takesName(cmd)
+	takesName(app, cmd)
 	return cmd
 }
 
-func (a *App) plan(ctx context.Context, files, suppose []string, vars map[string]string, prune, detailed bool) error {
+func showPlan(ctx context.Context, a *App, files, suppose []string, vars map[string]string, prune, detailed bool) error {
 	c := api.Candidate{Unchanged: true}
 	if len(files) > 0 || a.Draft != nil || len(suppose) == 0 {
 		var err error
-		if c, err = a.candidate(ctx, files, prune); err != nil {
+		if c, err = candidateOf(ctx, a, files, prune); err != nil {
 			return err
 		}
 	}
 	c.If, c.Variables, c.Force = suppose, vars, a.Force
 	p, err := a.API().Plan(ctx, c)
 	if err != nil {
-		return a.beside(ctx, (&api.Configuration{Documents: c.Documents}).Set().Documents, err)
+		return hintAtCopies(ctx, a, (&api.Configuration{Documents: c.Documents}).Set().Documents, err)
 	}
 	if a.Output == JSON {
 		err = a.printPlan(p)
 	} else {
-		a.printNews(p)
+		printNews(a, p)
 		err = a.print("%s", planText(p))
 	}
 	if err != nil {
@@ -86,7 +86,7 @@ granted, stopped, moved and restarted is said.`,
 		Example: "  crm apply web.hcl\n  crm apply cluster/ --prune -y\n  crm apply --as web.hcl - <new.hcl",
 		Args:    takes(1, -1, "files"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			docs, err := app.readDocuments(args)
+			docs, err := readDocuments(app, args)
 			if err != nil {
 				return err
 			}
@@ -95,15 +95,15 @@ granted, stopped, moved and restarted is said.`,
 				how = "replace"
 			}
 			app.loads = true
-			return app.beside(cmd.Context(), docs, app.editConfig(cmd.Context(), comment, func(set config.Set) (config.Set, []string, error) {
-				return app.load(set, how, docs, vars)
+			return hintAtCopies(cmd.Context(), app, docs, editConfig(cmd.Context(), app, comment, func(set config.Set) (config.Set, []string, error) {
+				return load(app, set, how, docs, vars)
 			}))
 		},
 	}
 	cmd.Flags().BoolVar(&prune, "prune", false, "remove documents that are not among the files")
 	cmd.Flags().StringVar(&comment, "comment", "", "why, for the history")
 	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of variable blocks: NAME=VALUE")
-	app.takesName(cmd)
+	takesName(app, cmd)
 	return cmd
 }
 
@@ -124,28 +124,28 @@ Exit codes: 0 valid, 78 invalid.`,
 		Example: "  crm validate web.hcl\n  crm validate --alone cluster/",
 		Args:    takes(1, -1, "files"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			docs, err := app.readDocuments(args)
+			docs, err := readDocuments(app, args)
 			if err != nil {
 				return err
 			}
-			v, err := app.validate(cmd.Context(), docs, vars, alone)
+			v, err := validate(cmd.Context(), app, docs, vars, alone)
 			if err != nil {
 				return err
 			}
-			return app.beside(cmd.Context(), docs, app.printVerdict(v))
+			return hintAtCopies(cmd.Context(), app, docs, printVerdict(app, v))
 		},
 	}
 	cmd.Flags().BoolVar(&alone, "alone", false, "without the cluster of this machine")
 	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of variable blocks: NAME=VALUE")
-	app.takesName(cmd)
+	takesName(app, cmd)
 	return cmd
 }
 
-func (a *App) validate(ctx context.Context, docs []config.Document, vars map[string]string, alone bool) (*api.Verdict, error) {
+func validate(ctx context.Context, a *App, docs []config.Document, vars map[string]string, alone bool) (*api.Verdict, error) {
 	if !alone {
 		base, err := a.API().Config(ctx)
 		if err == nil {
-			set, _, err := a.loaded(base.Set(), "update", docs, nil)
+			set, _, err := putDocuments(a, base.Set(), "update", docs, nil)
 			if err != nil {
 				return nil, err
 			}
@@ -156,5 +156,5 @@ func (a *App) validate(ctx context.Context, docs []config.Document, vars map[str
 		}
 		a.note("no daemon answers here")
 	}
-	return a.validateAlone(ctx, config.NewSet(docs...), vars)
+	return validateAlone(ctx, a, config.NewSet(docs...), vars)
 }

@@ -11,13 +11,15 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// changed prints an accepted change and follows it until it has had its effect,
+// followChange prints an accepted change and follows it until it has had its effect,
 // unless --no-wait.
-func (a *App) changed(ctx context.Context, c *api.Change) error { return a.follow(ctx, c, false) }
+func followChange(ctx context.Context, a *App, c *api.Change) error {
+	return followTolerating(ctx, a, c, false)
+}
 
-// follow is changed; with tolerant it is no failure that something can not
+// followTolerating is changed; with tolerant it is no failure that something can not
 // happen now.
-func (a *App) follow(ctx context.Context, c *api.Change, tolerant bool) error {
+func followTolerating(ctx context.Context, a *App, c *api.Change, tolerant bool) error {
 	held := len(c.Held) > 0 && !c.Partly
 	if tolerant = tolerant || c.Partly; c.Partly {
 		defer a.note("note: only A PART of this takes effect now: %s", strings.Join(c.Held, "; "))
@@ -60,8 +62,8 @@ func (a *App) follow(ctx context.Context, c *api.Change, tolerant bool) error {
 		a.note("note: %s", blockedText(final.Blocked))
 		return nil
 	}
-	if err = a.verdict(final, len(events) > 1, time.Since(begun)); err == nil && c.Object != "" { // a commit asks by its plan
-		a.tellMovedAnswers(ctx, events)
+	if err = tellVerdict(a, final, len(events) > 1, time.Since(begun)); err == nil && c.Object != "" { // a commit asks by its plan
+		tellMovedAnswers(ctx, a, events)
 	}
 	return err
 }
@@ -105,8 +107,8 @@ func eventLine(e *api.Event) string {
 	return ""
 }
 
-// verdict prints the end of a wait; anything but success is an error.
-func (a *App) verdict(f *api.Final, busy bool, took time.Duration) error {
+// tellVerdict prints the end of a wait; anything but success is an error.
+func tellVerdict(a *App, f *api.Final, busy bool, took time.Duration) error {
 	switch f.Result {
 	case api.Done:
 		if busy && a.Output == Text {

@@ -17,7 +17,7 @@ import (
 
 // newRA is "crm ra".
 func newRA(app *App) *cobra.Command {
-	return app.noun("ra", "Look at the agents of this node", newRAList(app), newRAInfo(app), newRAClasses(app))
+	return noun("ra", "Look at the agents of this node", newRAList(app), newRAInfo(app), newRAClasses(app))
 }
 
 func newRAList(app *App) *cobra.Command {
@@ -27,7 +27,7 @@ func newRAList(app *App) *cobra.Command {
 		Example: "  crm ra list\n  crm ra list ocf:heartbeat\n  crm ra list stonith",
 		Args:    takes(0, 2, "at most a class and a provider"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			all, err := app.agents(cmd.Context())
+			all, err := listAgents(cmd.Context(), app)
 			if err != nil {
 				return err
 			}
@@ -56,7 +56,7 @@ func newRAClasses(app *App) *cobra.Command {
 		Example: "  crm ra classes",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			all, err := app.agents(cmd.Context())
+			all, err := listAgents(cmd.Context(), app)
 			if err != nil {
 				return err
 			}
@@ -82,12 +82,12 @@ func newRAInfo(app *App) *cobra.Command {
 		Short:             "Describe an agent: parameters, actions, timeouts",
 		Example:           "  crm ra info vip\n  crm ra info ocf:heartbeat:IPaddr2\n  crm ra info stonith:fence_ipmilan",
 		Args:              takes(1, 1, "an agent"),
-		ValidArgsFunction: completeOne(app.completeAgents),
+		ValidArgsFunction: completeOne(app.offer(agentNames)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			meta, err := app.agentMetadata(cmd.Context(), agentOfLine(args[0]))
+			meta, err := agentMetadata(cmd.Context(), app, agentOfLine(args[0]))
 			for _, prefix := range []string{"ocf:heartbeat:", "ocf:pacemaker:"} { // crmsh leaves these out
 				if err != nil && !strings.Contains(args[0], ":") {
-					if found, missing := app.agentMetadata(cmd.Context(), prefix+args[0]); missing == nil {
+					if found, missing := agentMetadata(cmd.Context(), app, prefix+args[0]); missing == nil {
 						meta, err = found, nil
 					}
 				}
@@ -100,9 +100,9 @@ func newRAInfo(app *App) *cobra.Command {
 	}
 }
 
-// agents lists the agents of this machine, as its daemon sees them, or without
+// listAgents lists the agents of this machine, as its daemon sees them, or without
 // one: a person looks at them before there is a cluster.
-func (a *App) agents(ctx context.Context) ([]string, error) {
+func listAgents(ctx context.Context, a *App) ([]string, error) {
 	all, err := a.API().Agents(ctx)
 	if codeOf(err) != ExitNotConnected {
 		return all, err
@@ -115,7 +115,7 @@ func (a *App) agents(ctx context.Context) ([]string, error) {
 }
 
 // agentMetadata describes an agent of this machine.
-func (a *App) agentMetadata(ctx context.Context, name string) (*agents.Metadata, error) {
+func agentMetadata(ctx context.Context, a *App, name string) (*agents.Metadata, error) {
 	meta, err := a.API().Agent(ctx, name)
 	if codeOf(err) != ExitNotConnected {
 		return meta, err

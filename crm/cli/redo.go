@@ -22,7 +22,7 @@ var errOvertaken = errors.New("another change came first")
 
 // redo runs a change that reads the version in force and commits, again if another came between. It
 // does so only where nobody is asked: an answer counts for the plan that was shown.
-func (a *App) redo(ctx context.Context, change func() error) error {
+func redo(ctx context.Context, a *App, change func() error) error {
 	defer func(was bool) { a.redoes = was }(a.redoes)
 	for try := 1; ; try++ {
 		a.redoes = a.Yes && try < redoLimit
@@ -38,7 +38,7 @@ func (a *App) redo(ctx context.Context, change func() error) error {
 }
 
 // overtaken marks the refusal of a commit that is to be made anew.
-func (a *App) overtaken(err error) error {
+func overtaken(a *App, err error) error {
 	if e, ok := errors.AsType[*api.Error](err); ok && a.redoes && e.Kind == api.Stale {
 		return errOvertaken
 	}

@@ -16,11 +16,11 @@ func TestRedo(t *testing.T) {
 	}{{true, 0, 1, false}, {true, 3, 4, false}, {true, 100, redoLimit, true}, {false, 1, 1, true}} {
 		synctest.Test(t, func(t *testing.T) {
 			app, tries, stale := &App{Yes: c.yes}, 0, &api.Error{Kind: api.Stale}
-			err := app.redo(t.Context(), func() error {
+			err := redo(t.Context(), app, func() error {
 				if tries++; tries > c.refusals {
 					return nil
 				}
-				return app.overtaken(stale)
+				return overtaken(app, stale)
 			})
 			if tries != c.tries || errors.Is(err, stale) != c.fails || app.redoes {
 				t.Errorf("%+v: %d tries, %v", c, tries, err)

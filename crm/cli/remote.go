@@ -87,7 +87,7 @@ var localCommands = []string{
 	"demo", "lab", "resource debug", "sbd", "witness",
 }
 
-func (a *App) refuseLocalCommand(cmd *cobra.Command) error {
+func refuseLocalCommand(a *App, cmd *cobra.Command) error {
 	path := strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" ") + " "
 	if a.isRemote() && slices.ContainsFunc(localCommands, func(c string) bool { return strings.HasPrefix(path, c+" ") }) {
 		return exitf(ExitUsage, "%s acts on the machine that it runs on: run it there, without --server, --certificate, HOLDFAST_SERVER and HOLDFAST_CERTIFICATE", cmd.CommandPath())

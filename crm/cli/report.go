@@ -57,7 +57,7 @@ pass it on.`,
 			return err
 		}
 		file := append(args, "holdfast-report-"+time.Now().UTC().Format("20060102-150405"))[0]
-		return app.report(cmd.Context(), file, api.ReportQuery{Period: p, Nodes: strings.Fields(strings.Join(nodes, " "))}, patterns)
+		return writeReport(cmd.Context(), app, file, api.ReportQuery{Period: p, Nodes: strings.Fields(strings.Join(nodes, " "))}, patterns)
 	}
 	return cmd
 }
@@ -74,7 +74,7 @@ func namePatterns(given []string) (out []string, err error) {
 	return out, nil
 }
 
-func (a *App) report(ctx context.Context, file string, q api.ReportQuery, hidden []string) error {
+func writeReport(ctx context.Context, a *App, file string, q api.ReportQuery, hidden []string) error {
 	if info, err := os.Stat(file); file != "-" && !strings.HasSuffix(file, "gz") && (err != nil || info.Mode().IsRegular() || info.IsDir()) {
 		file = strings.TrimRight(file, "/") + ".tar.gz"
 	}

@@ -36,7 +36,7 @@ func (c *collector) collect(ctx context.Context, hidden []string) error {
 	switch {
 	case codeOf(err) == ExitNotConnected && len(c.query.Nodes) == 0 && !c.app.isRemote():
 		c.mask, c.missing = mask.New(hidden...), []string{"no daemon answers here, so the report has this machine's part only, masked by names alone"}
-		reports = []api.NodeReport{localReport(ctx, c.query)}
+		reports = []api.NodeReport{localReport(ctx, c.query, c.app.version)}
 	case err != nil:
 		return err
 	default:
@@ -52,13 +52,13 @@ func (c *collector) collect(ctx context.Context, hidden []string) error {
 		until = c.query.Until
 	}
 	c.text("summary.txt", fmt.Sprintf("Holdfast %s\nPeriod: %s to %s\nNodes: %s\n%s",
-		Version, stamp(c.query.Since), stamp(until), strings.Join(c.answered, " "), withEnd(strings.Join(c.missing, "\n"))))
+		c.app.version, stamp(c.query.Since), stamp(until), strings.Join(c.answered, " "), withEnd(strings.Join(c.missing, "\n"))))
 	return ctx.Err()
 }
 
-func localReport(ctx context.Context, q api.ReportQuery) api.NodeReport {
+func localReport(ctx context.Context, q api.ReportQuery, version string) api.NodeReport {
 	cfg := daemon.DefaultConfig()
-	cfg.StateDir, cfg.Version = stateDir(), Version
+	cfg.StateDir, cfg.Version = stateDir(), version
 	r := daemon.ReportHere(ctx, cfg, q.Period)
 	r.Node, _ = os.Hostname() // a machine without a name gets no folder
 	return *r

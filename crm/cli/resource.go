@@ -16,29 +16,29 @@ import (
 
 // newResource is "crm resource".
 func newResource(app *App) *cobra.Command {
-	return app.noun("resource", "Start, stop, move and look at resources",
+	return noun("resource", "Start, stop, move and look at resources",
 		newResourceStatus(app), newResourceStop(app), newResourceMove(app), newResourceRule(app, "ban"), newResourceRule(app, "prefer"),
 		newResourceCleanup(app), newResourceMaintenance(app),
-		app.resourceVerb("start", "Let a resource run", "Let a resource run: takes back an earlier stop.", false),
-		app.resourceVerb("restart", "Stop a resource and start it again", "Stop a resource, and what depends on it, and start it again where it is.", true),
-		app.resourceVerb("promote", "Promote a promotable clone", "Promote as many instances of a promotable clone as it is configured for.", false),
-		app.resourceVerb("demote", "Keep a promotable clone unpromoted", "Demote all instances of a promotable clone and keep them so until 'crm resource promote'.", true),
+		resourceVerb(app, "start", "Let a resource run", "Let a resource run: takes back an earlier stop.", false),
+		resourceVerb(app, "restart", "Stop a resource and start it again", "Stop a resource, and what depends on it, and start it again where it is.", true),
+		resourceVerb(app, "promote", "Promote a promotable clone", "Promote as many instances of a promotable clone as it is configured for.", false),
+		resourceVerb(app, "demote", "Keep a promotable clone unpromoted", "Demote all instances of a promotable clone and keep them so until 'crm resource promote'.", true),
 		newResourceClear(app), newResourceTrace(app), newResourceUntrace(app), newResourceDebug(app), newResourceFailcount(app), newResourceConstraints(app), newResourceScores(app),
 		newResourceValue(app, "param"), newResourceValue(app, "meta"), newResourceValue(app, "utilization"),
-		app.resourceVerb("manage", "Let the cluster act on a resource again", "Let the cluster act on a resource again, after 'unmanage'. All nodes are asked first whether it runs there.", false),
-		app.resourceVerb("unmanage", "Watch a resource, but do not act on it", "Watch a resource, but neither start, stop nor recover it.", false),
+		resourceVerb(app, "manage", "Let the cluster act on a resource again", "Let the cluster act on a resource again, after 'unmanage'. All nodes are asked first whether it runs there.", false),
+		resourceVerb(app, "unmanage", "Watch a resource, but do not act on it", "Watch a resource, but neither start, stop nor recover it.", false),
 	)
 }
 
 // resourceVerb is a change of resources that has no arguments of its own.
-func (a *App) resourceVerb(verb, short, long string, shows bool) *cobra.Command {
+func resourceVerb(a *App, verb, short, long string, shows bool) *cobra.Command {
 	return &cobra.Command{
 		Use: verb + " NAME…", Short: short, Long: long,
 		Example:           "  crm resource " + verb + " web",
 		Args:              takes(1, -1, "a resource"),
 		ValidArgsFunction: a.completeResources,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.changeResources(cmd.Context(), args, verb, api.ResourceRequest{Force: a.Force && (verb == "restart" || verb == "stop")}, shows)
+			return changeResources(cmd.Context(), a, args, verb, api.ResourceRequest{Force: a.Force && (verb == "restart" || verb == "stop")}, shows)
 		},
 	}
 }
@@ -56,12 +56,12 @@ refuses instead.`,
 		ValidArgsFunction: app.completeResources,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if safe {
-				refuse := func(names []string) error { return app.refuseOthers(cmd.Context(), names) }
-				if err := app.withTags(cmd.Context(), args, refuse); err != nil {
+				refuse := func(names []string) error { return refuseOthers(cmd.Context(), app, names) }
+				if err := withTags(cmd.Context(), app, args, refuse); err != nil {
 					return err
 				}
 			}
-			return app.changeResources(cmd.Context(), args, "stop", api.ResourceRequest{}, true)
+			return changeResources(cmd.Context(), app, args, "stop", api.ResourceRequest{}, true)
 		},
 	}
 	cmd.Flags().BoolVar(&safe, "safe", false, "refuse when anything else would stop or move")
@@ -84,7 +84,7 @@ for the node with the score INFINITY, or without a node a ban from where it is.`
 		Args:              takes(1, 3, "a resource and, optionally, a node and a lifetime"),
 		ValidArgsFunction: app.completeResourceThenNode,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			args, seconds, err := app.takeLifetime(cmd.Context(), args)
+			args, seconds, err := takeLifetime(cmd.Context(), app, args)
 			if err != nil {
 				return err
 			}
@@ -93,9 +93,9 @@ for the node with the score INFINITY, or without a node a ban from where it is.`
 				req.Node = args[1]
 			}
 			if seconds > 0 {
-				return app.moveFor(cmd.Context(), args[0], req)
+				return moveFor(cmd.Context(), app, args[0], req)
 			}
-			return app.changeResources(cmd.Context(), args[:1], "move", req, true)
+			return changeResources(cmd.Context(), app, args[:1], "move", req, true)
 		},
 	}
 }
@@ -123,7 +123,7 @@ func newResourceRule(app *App, verb string) *cobra.Command {
 				}
 				req.For = max(int64(d.Seconds()), 1)
 			}
-			return app.changeResources(cmd.Context(), args[:1], verb, req, true)
+			return changeResources(cmd.Context(), app, args[:1], verb, req, true)
 		},
 	}
 	cmd.Flags().StringVar(&lasts, "for", "", "how long, for example 2h; without it until 'crm resource clear'")
@@ -163,7 +163,7 @@ and a deleted one is left running.`,
 			}
 			req.Forget = req.Forget || cmd.CalledAs() == "refresh"
 			req.Force = req.Forget && app.Force
-			return app.changeOnNode(cmd.Context(), args, "cleanup", req)
+			return changeOnNode(cmd.Context(), app, args, "cleanup", req)
 		},
 	}
 	cmd.Flags().StringVar(&req.Node, "node", "", "on this node only")
@@ -185,7 +185,7 @@ func newResourceMaintenance(app *App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return app.resourceMaintenance(cmd.Context(), args[0], on)
+			return resourceMaintenance(cmd.Context(), app, args[0], on)
 		},
 	}
 }
@@ -222,15 +222,15 @@ table: "resource web is running on: n1" or "resource web is NOT running".
 			if len(args) == 0 {
 				return app.show(st.Resources, func() string { return resourcesText(st.Resources, st.Nodes...) })
 			}
-			return app.withTags(cmd.Context(), args, func(names []string) error {
-				return app.showResources(st, names, cmd.CalledAs() != "list")
+			return withTags(cmd.Context(), app, args, func(names []string) error {
+				return showResources(app, st, names, cmd.CalledAs() != "list")
 			})
 		},
 	}
 }
 
 // showResources prints the table of named resources, and with sentences the lines of crmsh below it.
-func (a *App) showResources(st *api.Status, names []string, sentences bool) error {
+func showResources(a *App, st *api.Status, names []string, sentences bool) error {
 	var list []api.Resource
 	for _, name := range names {
 		r := findResource(st.Resources, name)

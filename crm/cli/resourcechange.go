@@ -15,29 +15,29 @@ import (
 // changeResources carries a verb out on one resource after the other. All of them are tried
 // first, so that a name that does not exist leaves nothing half done. With shows, what else
 // they end is shown and asked about.
-func (a *App) changeResources(ctx context.Context, names []string, verb string, req api.ResourceRequest, shows bool) error {
-	return a.withTags(ctx, names, func(names []string) error { return a.changeEach(ctx, names, verb, req, shows) })
+func changeResources(ctx context.Context, a *App, names []string, verb string, req api.ResourceRequest, shows bool) error {
+	return withTags(ctx, a, names, func(names []string) error { return changeEach(ctx, a, names, verb, req, shows) })
 }
 
-func (a *App) changeEach(ctx context.Context, names []string, verb string, req api.ResourceRequest, shows bool) error {
+func changeEach(ctx context.Context, a *App, names []string, verb string, req api.ResourceRequest, shows bool) error {
 	resumes := verb == "manage" || verb == "maintenance" && req.Off
 	releases := a.Interactive && (verb == "cleanup" || verb == "clear" || resumes)
 	asks := (shows || releases) && !a.Yes
 	if asks || len(names) > 1 {
-		plans, err := a.tryResources(api.Strictly(ctx), names, verb, req)
+		plans, err := tryResources(api.Strictly(ctx), a, names, verb, req)
 		if err != nil {
 			return err
 		}
 		if asks {
 			switch {
 			case a.Interactive && evicts(verb, req):
-				err = a.confirmEach(eviction, plans...)
+				err = confirmEach(a, eviction, plans...)
 			case releases && resumes && slices.ContainsFunc(plans, interruptsServices):
-				err = a.confirmEach(resumption, plans...)
+				err = confirmEach(a, resumption, plans...)
 			case !shows:
-				err = a.confirmEach(homecoming, plans...)
+				err = confirmEach(a, homecoming, plans...)
 			default:
-				err = a.confirmOthers(ctx, names, plans, a.Interactive && verb == "move")
+				err = confirmOthers(ctx, a, names, plans, a.Interactive && verb == "move")
 			}
 			if err != nil {
 				return err
@@ -47,19 +47,19 @@ func (a *App) changeEach(ctx context.Context, names []string, verb string, req a
 	var waiting []*api.Change
 	for i, name := range names {
 		if (verb == "clear" || verb == "cleanup" && !req.Forget) && !asks {
-			a.noteResets(ctx, func() (*api.Change, error) { return a.API().Resource(ctx, name, verb, req, true) })
+			noteResets(ctx, a, func() (*api.Change, error) { return a.API().Resource(ctx, name, verb, req, true) })
 		}
-		c, err := a.changeOf(verb, req.Off, func() (*api.Change, error) { return a.API().Resource(ctx, name, verb, req, false) })
+		c, err := changeOf(a, verb, req.Off, func() (*api.Change, error) { return a.API().Resource(ctx, name, verb, req, false) })
 		if err != nil {
 			return err
 		}
 		if verb == "start" {
-			if err := a.tellStopped(ctx, c, names); err != nil {
+			if err := tellStopped(ctx, a, c, names); err != nil {
 				return err
 			}
 		}
 		// That it may now run nowhere was shown, and is what a ban asks for.
-		err = a.follow(ctx, c, verb == "ban")
+		err = followTolerating(ctx, a, c, verb == "ban")
 		if held := new(heldBack); verb == "start" && i < len(names)-1 && errors.As(err, &held) {
 			waiting = append(waiting, c) // perhaps for the next one
 			continue
@@ -73,7 +73,7 @@ func (a *App) changeEach(ctx context.Context, names []string, verb string, req a
 		if err != nil {
 			return err
 		}
-		if err := a.verdict(final, false, 0); err != nil {
+		if err := tellVerdict(a, final, false, 0); err != nil {
 			return err
 		}
 	}
@@ -81,10 +81,10 @@ func (a *App) changeEach(ctx context.Context, names []string, verb string, req a
 }
 
 // tryResources says what a verb would do to each resource.
-func (a *App) tryResources(ctx context.Context, names []string, verb string, req api.ResourceRequest) ([]*api.Plan, error) {
+func tryResources(ctx context.Context, a *App, names []string, verb string, req api.ResourceRequest) ([]*api.Plan, error) {
 	var plans []*api.Plan
 	for _, name := range names {
-		dry, err := a.changeOf(verb, req.Off, func() (*api.Change, error) { return a.API().Resource(ctx, name, verb, req, true) })
+		dry, err := changeOf(a, verb, req.Off, func() (*api.Change, error) { return a.API().Resource(ctx, name, verb, req, true) })
 		if err != nil {
 			return nil, err
 		}
@@ -95,8 +95,8 @@ func (a *App) tryResources(ctx context.Context, names []string, verb string, req
 
 // confirmOthers asks if plans touch more than the resources that they are about, and with
 // doubts also if they may not end as asked.
-func (a *App) confirmOthers(ctx context.Context, names []string, plans []*api.Plan, doubts bool) error {
-	others, err := a.others(ctx, names, plans)
+func confirmOthers(ctx context.Context, a *App, names []string, plans []*api.Plan, doubts bool) error {
+	others, err := othersAffected(ctx, a, names, plans)
 	if err != nil {
 		return err
 	}
@@ -134,7 +134,7 @@ func evicts(verb string, req api.ResourceRequest) bool {
 type concern func(*api.Plan) string
 
 // confirmEach asks about each plan that gives rise to a concern.
-func (a *App) confirmEach(about concern, plans ...*api.Plan) error {
+func confirmEach(a *App, about concern, plans ...*api.Plan) error {
 	for _, p := range plans {
 		if text := about(p); text != "" {
 			a.note("%s", text)
@@ -189,12 +189,12 @@ func interruptsServices(p *api.Plan) bool {
 }
 
 // refuseOthers refuses to stop resources if anything else would stop or move.
-func (a *App) refuseOthers(ctx context.Context, names []string) error {
-	plans, err := a.tryResources(ctx, names, "stop", api.ResourceRequest{})
+func refuseOthers(ctx context.Context, a *App, names []string) error {
+	plans, err := tryResources(ctx, a, names, "stop", api.ResourceRequest{})
 	if err != nil {
 		return err
 	}
-	others, err := a.others(ctx, names, plans)
+	others, err := othersAffected(ctx, a, names, plans)
 	if err != nil {
 		return err
 	}
@@ -204,8 +204,8 @@ func (a *App) refuseOthers(ctx context.Context, names []string) error {
 	return nil
 }
 
-// others are the movements of plans that are not about the resources themselves.
-func (a *App) others(ctx context.Context, names []string, plans []*api.Plan) ([]string, error) {
+// othersAffected are the movements of plans that are not about the resources themselves.
+func othersAffected(ctx context.Context, a *App, names []string, plans []*api.Plan) ([]string, error) {
 	st, err := a.API().Status(ctx)
 	if err != nil {
 		return nil, err
@@ -255,7 +255,7 @@ func parts(list []api.Resource, names []string) map[string]bool {
 // tellStopped names the members of a resource that is started which somebody has stopped by
 // themselves. If it is the resource's group or clone that was stopped, nothing starts. That is no error:
 // a script may start the group next.
-func (a *App) tellStopped(ctx context.Context, c *api.Change, named []string) error {
+func tellStopped(ctx context.Context, a *App, c *api.Change, named []string) error {
 	stopped := slices.DeleteFunc(slices.Clone(c.StillStopped), func(m api.ManualRule) bool { return slices.Contains(named, m.Object) })
 	if len(stopped) == 0 {
 		return nil
@@ -276,7 +276,7 @@ func (a *App) tellStopped(ctx context.Context, c *api.Change, named []string) er
 
 // takeNode reads "RESOURCE… [NODE]", as crmsh has it, and returns the resources. A last
 // word that names both a resource and a node means the resource.
-func (a *App) takeNode(ctx context.Context, args []string, req *api.ResourceRequest) ([]string, error) {
+func takeNode(ctx context.Context, a *App, args []string, req *api.ResourceRequest) ([]string, error) {
 	if last := len(args) - 1; last > 0 && req.Node == "" {
 		st, err := a.API().Status(ctx)
 		if err != nil {
@@ -290,12 +290,12 @@ func (a *App) takeNode(ctx context.Context, args []string, req *api.ResourceRequ
 }
 
 // changeOnNode is changeResources for "RESOURCE… [NODE]".
-func (a *App) changeOnNode(ctx context.Context, args []string, verb string, req api.ResourceRequest) error {
-	names, err := a.takeNode(ctx, args, &req)
+func changeOnNode(ctx context.Context, a *App, args []string, verb string, req api.ResourceRequest) error {
+	names, err := takeNode(ctx, a, args, &req)
 	if err != nil {
 		return err
 	}
-	return a.changeResources(ctx, names, verb, req, false)
+	return changeResources(ctx, a, names, verb, req, false)
 }
 
 // deviceMoves reports whether a move only gives a fence device another node to

@@ -15,30 +15,30 @@ import (
 
 func newResourceClear(app *App) *cobra.Command {
 	req := api.ResourceRequest{}
-	cmd := app.resourceVerb("clear", "Remove the bans, preferences and moves of a resource",
+	cmd := resourceVerb(app, "clear", "Remove the bans, preferences and moves of a resource",
 		`Remove what 'move', 'ban' and 'prefer' left for a resource; with --node, what is
 about that node. The constraints cli-ban-… and cli-prefer-… that came from
 Pacemaker are deleted from the configuration.`, false)
 	cmd.Aliases = []string{"unmove", "unmigrate", "unban"} // as crmsh calls it
 	cmd.Flags().StringVar(&req.Node, "node", "", "only what is about this node")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error { return app.clearResources(cmd.Context(), args, req) }
+	cmd.RunE = func(cmd *cobra.Command, args []string) error { return clearResources(cmd.Context(), app, args, req) }
 	return cmd
 }
 
-func (a *App) clearResources(ctx context.Context, args []string, req api.ResourceRequest) error {
+func clearResources(ctx context.Context, a *App, args []string, req api.ResourceRequest) error {
 	req.Force = a.Force
-	names, err := a.takeNode(ctx, args, &req)
+	names, err := takeNode(ctx, a, args, &req)
 	if err != nil {
 		return err
 	}
 	st, err := a.API().StateAsAllowed(ctx)
 	if err != nil {
-		return a.changeResources(ctx, names, "clear", req, false) // it may need fewer rights
+		return changeResources(ctx, a, names, "clear", req, false) // it may need fewer rights
 	}
 	names = state.ExpandTags(st.Config.Policy, names)
 	left := leftByPacemaker(st.Config.Policy, names, req.Node)
 	if len(left) == 0 {
-		return a.changeResources(ctx, names, "clear", req, false)
+		return changeResources(ctx, a, names, "clear", req, false)
 	}
 	// Without a setting there is nothing to say but what happens to the text.
 	names = slices.DeleteFunc(names, func(name string) bool {
@@ -46,12 +46,12 @@ func (a *App) clearResources(ctx context.Context, args []string, req api.Resourc
 		ruled := slices.ContainsFunc(st.Settings.Rules, func(r state.ManualRule) bool { return r.Resource == name })
 		return !moving && !ruled && state.FindResource(st.Config.Policy, name) != nil
 	})
-	if err := a.changeResources(ctx, names, "clear", req, false); err != nil {
+	if err := changeResources(ctx, a, names, "clear", req, false); err != nil {
 		return err
 	}
 	defer func(yes bool) { a.Yes = yes }(a.Yes)
 	a.Yes = true // 'clear' asks nothing
-	return a.editConfig(ctx, "delete "+strings.Join(left, " "), func(set config.Set) (config.Set, []string, error) {
+	return editConfig(ctx, a, "delete "+strings.Join(left, " "), func(set config.Set) (config.Set, []string, error) {
 		out, notes, err := config.DeleteObjects(set, left)
 		return out, append(notes, "Deleted from the configuration: "+strings.Join(left, ", ")+"."), err
 	})

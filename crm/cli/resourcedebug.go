@@ -58,14 +58,14 @@ node; -F does it all the same, and can ruin data.`,
 			return nil, wordsOnly
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return app.debug(cmd, args[0], args[1], timeout)
+			return debugAgent(app, cmd, args[0], args[1], timeout)
 		},
 	}
 	cmd.Flags().Var(lasting{&timeout}, "timeout", "how long the agent may take (default: what it advises)")
 	return cmd
 }
 
-func (a *App) debug(cmd *cobra.Command, action, name string, timeout time.Duration) error {
+func debugAgent(a *App, cmd *cobra.Command, action, name string, timeout time.Duration) error {
 	if !slices.Contains(debugActions, action) {
 		return exitf(ExitUsage, "no agent is asked to %q by hand: the actions are %s", action, strings.Join(debugActions, ", "))
 	}

@@ -36,9 +36,9 @@ each. A count cannot be raised by hand: 'crm resource ban' keeps a resource off 
 			w := model.Words(args)
 			switch name, verb, node, value := w.Next(), cmp.Or(w.Next(), "show"), w.Next(), w.Next(); {
 			case verb == "show" && value == "":
-				return app.showFailCounts(cmd.Context(), name, strings.Fields(node))
+				return showFailCounts(cmd.Context(), app, name, strings.Fields(node))
 			case verb == "delete" && value == "", verb == "set" && value == "0":
-				return app.changeResources(cmd.Context(), args[:1], "cleanup", api.ResourceRequest{Node: node}, false)
+				return changeResources(cmd.Context(), app, args[:1], "cleanup", api.ResourceRequest{Node: node}, false)
 			case verb == "set" && value != "":
 				return exitf(ExitUsage, "a fail count can only be set to 0; to keep the resource off the node: crm resource ban %s %s", name, node)
 			}
@@ -47,7 +47,7 @@ each. A count cannot be raised by hand: 'crm resource ban' keeps a resource off 
 	}
 }
 
-func (a *App) showFailCounts(ctx context.Context, name string, only []string) error {
+func showFailCounts(ctx context.Context, a *App, name string, only []string) error {
 	st, err := a.API().Status(ctx)
 	if err != nil {
 		return err

@@ -9,7 +9,7 @@ import (
 
 // takeLifetime takes crmsh's lifetime, such as PT30S, from the end of "NAME [NODE] [LIFETIME]".
 // Where a node could stand, only this form counts as one, unless a node has that name.
-func (a *App) takeLifetime(ctx context.Context, args []string) (rest []string, seconds int64, err error) {
+func takeLifetime(ctx context.Context, a *App, args []string) (rest []string, seconds int64, err error) {
 	last := len(args) - 1
 	d, err := parseDuration(args[last])
 	switch {
@@ -32,9 +32,9 @@ func (a *App) takeLifetime(ctx context.Context, args []string) (rest []string, s
 // moveFor is a move with a lifetime: a preference for the node with the score INFINITY, or without
 // a node a ban from where the resource is. It ends the preferences of earlier such moves, which
 // would hold the resource as strongly.
-func (a *App) moveFor(ctx context.Context, name string, req api.ResourceRequest) error {
+func moveFor(ctx context.Context, a *App, name string, req api.ResourceRequest) error {
 	if req.Node == "" {
-		return a.changeResources(ctx, []string{name}, "ban", req, true)
+		return changeResources(ctx, a, []string{name}, "ban", req, true)
 	}
 	st, err := a.API().StateAsAllowed(ctx)
 	if err != nil {
@@ -50,16 +50,16 @@ func (a *App) moveFor(ctx context.Context, name string, req api.ResourceRequest)
 		}
 	}
 	if !held { // a preference is accepted for a node that the resource cannot go to, and a move is not
-		if _, err := a.tryResources(ctx, []string{name}, "move", api.ResourceRequest{Node: req.Node, Force: true}); err != nil {
+		if _, err := tryResources(ctx, a, []string{name}, "move", api.ResourceRequest{Node: req.Node, Force: true}); err != nil {
 			return err
 		}
 	}
 	req.Score = "INFINITY"
-	if err := a.changeResources(ctx, []string{name}, "prefer", req, true); err != nil {
+	if err := changeResources(ctx, a, []string{name}, "prefer", req, true); err != nil {
 		return err
 	}
 	for _, node := range earlier {
-		if err := a.changeResources(ctx, []string{name}, "clear", api.ResourceRequest{Node: node}, true); err != nil {
+		if err := changeResources(ctx, a, []string{name}, "clear", api.ResourceRequest{Node: node}, true); err != nil {
 			return err
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 // withTags runs a command on resources. If a name is unknown, it runs it again with each tag
 // replaced by its resources. do must check all names before it changes anything.
-func (a *App) withTags(ctx context.Context, names []string, do func(names []string) error) error {
+func withTags(ctx context.Context, a *App, names []string, do func(names []string) error) error {
 	err := do(names)
 	if code, _ := outcome(err); code != ExitNoSuchObject {
 		return err

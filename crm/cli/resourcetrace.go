@@ -32,7 +32,7 @@ type traceRequest struct {
 }
 
 func newResourceTrace(app *App) *cobra.Command {
-	return app.traceCommand(false, &cobra.Command{
+	return traceCommand(app, false, &cobra.Command{
 		Use:   "trace NAME [OPERATION [INTERVAL]] [FOLDER]",
 		Short: "Record each shell command of an OCF agent",
 		Long: `Have an OCF agent that is a shell script record each of its commands, one file a call,
@@ -49,14 +49,14 @@ end it with 'crm resource untrace', and delete the files.`,
 }
 
 func newResourceUntrace(app *App) *cobra.Command {
-	return app.traceCommand(true, &cobra.Command{
+	return traceCommand(app, true, &cobra.Command{
 		Use:     "untrace NAME [OPERATION [INTERVAL]]",
 		Short:   "End the tracing of an agent; its files stay",
 		Example: "  crm resource untrace db",
 	})
 }
 
-func (a *App) traceCommand(off bool, cmd *cobra.Command) *cobra.Command {
+func traceCommand(a *App, off bool, cmd *cobra.Command) *cobra.Command {
 	cmd.Args = takes(1, 4, "a resource and, optionally, an operation")
 	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) == 1 {
@@ -82,13 +82,13 @@ func (a *App) traceCommand(off bool, cmd *cobra.Command) *cobra.Command {
 		case r.folder != "" && !plainFolder.MatchString(r.folder):
 			return exitf(ExitUsage, "the folder %q must be an absolute path of letters, digits, dots, dashes and underscores", r.folder)
 		}
-		return a.trace(cmd.Context(), cmd.Name()+" "+strings.Join(args, " "), r)
+		return traceAgent(cmd.Context(), a, cmd.Name()+" "+strings.Join(args, " "), r)
 	}
 	return cmd
 }
 
-func (a *App) trace(ctx context.Context, comment string, r traceRequest) error {
-	d, err := a.presentDecoded(ctx)
+func traceAgent(ctx context.Context, a *App, comment string, r traceRequest) error {
+	d, err := presentDecoded(ctx, a)
 	if err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (a *App) trace(ctx context.Context, comment string, r traceRequest) error {
 	case rsc.Class != "ocf" && !r.off:
 		return exitf(ExitNotApplicable, "only OCF agents can be traced; for %s see 'crm history logs', or run its agent with 'crm resource debug'", r.resource)
 	}
-	err = a.editConfig(ctx, comment, func(set config.Set) (config.Set, []string, error) {
+	err = editConfig(ctx, a, comment, func(set config.Set) (config.Set, []string, error) {
 		out, err := r.apply(set)
 		return out, nil, err
 	})

@@ -26,29 +26,29 @@ func newResourceValue(app *App, word string) *cobra.Command {
 	}
 	get := func(ctx context.Context, v namedValue) (*string, error) {
 		if word == "utilization" {
-			return app.attributeValue(ctx, measured(v))
+			return attributeValue(ctx, app, measured(v))
 		}
 		if word == "meta" {
-			if value := app.settingOf(ctx, v); value != "" {
+			if value := settingOf(ctx, app, v); value != "" {
 				return &value, nil
 			}
 		}
-		sets, err := app.resourceSets(ctx, v.Object, about.kind)
+		sets, err := resourceSets(ctx, app, v.Object, about.kind)
 		if value, ok := model.Value(sets, v.Name); ok {
 			return &value, nil
 		}
 		return nil, err
 	}
 	change := func(ctx context.Context, v namedValue) error {
-		if _, err := app.resourceSets(ctx, v.Object, about.kind); err != nil {
+		if _, err := resourceSets(ctx, app, v.Object, about.kind); err != nil {
 			return err
 		}
-		if err := app.editValue(ctx, about.kind, v, ""); err != nil || word != "utilization" {
+		if err := editValue(ctx, app, about.kind, v, ""); err != nil || word != "utilization" {
 			return err
 		}
-		return app.dropOverride(ctx, measured(v), v.Value)
+		return dropOverride(ctx, app, measured(v), v.Value)
 	}
-	return app.valueCommand(&cobra.Command{
+	return valueCommand(app, &cobra.Command{
 		Use:   word + " RESOURCE",
 		Short: "Show, set or delete " + about.what + " of a resource",
 		Long: "Show, set or delete " + about.what + ` of a resource. A change edits the configuration,
@@ -56,14 +56,14 @@ as 'crm configure set' does. "show" exits with 105 if the resource itself has no
 It also finds what 'stop', 'unmanage' and 'maintenance' have set.`,
 		Example: fmt.Sprintf("  crm resource %s web set %s\n  crm resource %[1]s web show %[3]s", word, about.example, strings.Fields(about.example)[0]),
 		ValidArgsFunction: completeVerb(app.completeResources, func(cmd *cobra.Command, name string) []string {
-			sets, _ := app.resourceSets(cmd.Context(), name, about.kind)
+			sets, _ := resourceSets(cmd.Context(), app, name, about.kind)
 			return pairNames(sets)
 		}),
 	}, get, change)
 }
 
-func (a *App) resourceSets(ctx context.Context, name, kind string) ([]policy.NVSet, error) {
-	d, err := a.presentDecoded(ctx)
+func resourceSets(ctx context.Context, a *App, name, kind string) ([]policy.NVSet, error) {
+	d, err := presentDecoded(ctx, a)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func (a *App) resourceSets(ctx context.Context, name, kind string) ([]policy.NVS
 }
 
 // settingOf is the value that a command such as "resource stop" has given a meta-attribute, or "".
-func (a *App) settingOf(ctx context.Context, v namedValue) string {
+func settingOf(ctx context.Context, a *App, v namedValue) string {
 	if a.Draft != nil || !slices.Contains([]string{"target-role", "is-managed", "maintenance"}, v.Name) {
 		return ""
 	}

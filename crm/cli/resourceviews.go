@@ -23,18 +23,18 @@ rules that 'ban' and 'prefer' have made.`,
 		Args:              takes(1, 1, "a resource"),
 		ValidArgsFunction: completeOne(app.completeResources),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			set, err := app.present(cmd.Context())
+			set, err := presentSet(cmd.Context(), app)
 			if err != nil {
 				return err
 			}
-			blocks, err := app.selected(cmd.Context(), set, "related:"+args[0], nil)
+			blocks, err := selectBlocks(cmd.Context(), app, set, "related:"+args[0], nil)
 			if err != nil {
 				return err
 			}
 			if blocks = slices.DeleteFunc(blocks, func(b shownBlock) bool { return b.key == args[0] }); len(blocks) == 0 {
 				app.note("No constraint applies to %s.", args[0])
 			}
-			return app.showBlocks(blocks)
+			return showBlocks(app, blocks)
 		},
 	}
 }
@@ -94,7 +94,7 @@ func newResourceScores(app *App) *cobra.Command {
 		ValidArgsFunction: app.completeResources,
 		RunE: func(cmd *cobra.Command, names []string) error {
 			if len(names) == 0 {
-				d, err := app.presentDecoded(cmd.Context())
+				d, err := presentDecoded(cmd.Context(), app)
 				if err != nil {
 					return err
 				}

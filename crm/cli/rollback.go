@@ -30,13 +30,13 @@ asked about when it does something. 'crm history versions' lists them all.`,
 					return err
 				}
 			}
-			return app.rollback(cmd.Context(), n)
+			return rollback(cmd.Context(), app, n)
 		},
 	}
 }
 
 // rollback puts version n into force, or with 0 the one before.
-func (a *App) rollback(ctx context.Context, n int64) error {
+func rollback(ctx context.Context, a *App, n int64) error {
 	now, err := a.API().Config(ctx)
 	if err != nil {
 		return err
@@ -62,7 +62,7 @@ func (a *App) rollback(ctx context.Context, n int64) error {
 	if n != now.Version && reflect.DeepEqual(old.Documents, now.Documents) { // as after a restore
 		a.note("It has the same text. A rollback changes no settings, such as stops and bans; to go further back, name a version of 'crm history versions'.")
 	}
-	err = a.commit(ctx, api.Candidate{Base: now.Version, Documents: old.Documents, Comment: api.RollbackComment + strconv.FormatInt(n, 10)})
+	err = commit(ctx, a, api.Candidate{Base: now.Version, Documents: old.Documents, Comment: api.RollbackComment + strconv.FormatInt(n, 10)})
 	if err == nil && a.Output == Text {
 		return a.print("In force again: %s\n", text)
 	}

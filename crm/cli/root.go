@@ -37,17 +37,20 @@ func Main(args []string, in io.Reader, out, errs io.Writer) int {
 	if len(args) > 0 {
 		args = args[1:]
 	}
-	return int(app.Run(ctx, args))
+	return int(runLine(ctx, app, args))
 }
 
 // Run runs one command line and prints what went wrong.
-func (a *App) Run(ctx context.Context, args []string) ExitCode {
+func (a *App) Run(ctx context.Context, args []string) ExitCode { return runLine(ctx, a, args) }
+
+// runLine runs one command line and prints what went wrong.
+func runLine(ctx context.Context, a *App, args []string) ExitCode {
 	if args == nil {
 		args = []string{} // for cobra nil means os.Args
 	}
 	a.usePreferences()
 	root := rootFor(a, args)
-	if err := a.execute(ctx, root, args); err != nil {
+	if err := execute(ctx, a, root, args); err != nil {
 		return a.fail(ctx, args, withAdvice(root, args, err))
 	}
 	return ExitOK
@@ -73,12 +76,12 @@ func commands() []command {
 		{"configure", newConfigure},
 		{"dashboard", newDashboard},
 		{"demo", newDemo},
-		{"demo-web", func(*App) *cobra.Command { return newDemoWeb() }},
+		{"demo-web", newDemoWeb},
 		{"doctor", newDoctor},
 		{"explain", newExplain},
 		{"export", newExport},
 		{"fence", newFence},
-		{"fence-agent", func(*App) *cobra.Command { return newFenceAgent() }},
+		{"fence-agent", newFenceAgent},
 		{"fmt", newFmt},
 		{"history", newHistory},
 		{"import", newImport},
@@ -122,6 +125,7 @@ func rootFor(app *App, args []string) *cobra.Command {
 func newRoot(app *App) *cobra.Command { return newTree(app, commands()...) }
 
 func newTree(app *App, list ...command) *cobra.Command {
+	app.version = Version
 	shell := &shellFlags{}
 	root := &cobra.Command{
 		Use:   "crm",
@@ -130,7 +134,7 @@ func newTree(app *App, list ...command) *cobra.Command {
 command is a shell with the same commands in levels; lines from a pipe are commands, too.`,
 		Example:       "  crm status\n  crm resource move web n2\n  crm -f lines.txt\n  crm configure < lines.txt",
 		Args:          noArguments,
-		RunE:          func(cmd *cobra.Command, _ []string) error { return app.runRoot(cmd, shell) },
+		RunE:          func(cmd *cobra.Command, _ []string) error { return runRoot(app, cmd, shell) },
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	}
@@ -146,7 +150,11 @@ command is a shell with the same commands in levels; lines from a pipe are comma
 	root.Flags().StringP("draft", "c", "", "before the command: work on this draft (see: crm cib --help)")
 	root.Flags().BoolVar(&shell.goOn, "keep-going", false, "with -f: go on after a line that failed")
 	for _, c := range list {
-		root.AddCommand(c.build(app))
+		cmd := c.build(app)
+		if cmd.RunE == nil {
+			cmd.RunE = func(cmd *cobra.Command, _ []string) error { return runLevel(app, cmd) }
+		}
+		root.AddCommand(cmd)
 	}
 	return root
 }
@@ -192,12 +200,9 @@ func noArguments(cmd *cobra.Command, args []string) error {
 	return exitf(ExitUsage, "%s has no command %q (%s)", cmd.CommandPath(), args[0], hint)
 }
 
-// noun is a command that only holds others.
-func (a *App) noun(use, short string, commands ...*cobra.Command) *cobra.Command {
-	cmd := &cobra.Command{
-		Use: use, Short: short, Args: noArguments,
-		RunE: func(cmd *cobra.Command, _ []string) error { return a.runLevel(cmd) },
-	}
+// noun is a command that only holds others. The tree makes it a level of the shell.
+func noun(use, short string, commands ...*cobra.Command) *cobra.Command {
+	cmd := &cobra.Command{Use: use, Short: short, Args: noArguments}
 	cmd.AddCommand(commands...)
 	return cmd
 }

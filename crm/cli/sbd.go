@@ -16,7 +16,7 @@ const diskLimit = 5 * time.Second
 
 // newSBD is "crm sbd".
 func newSBD(app *App) *cobra.Command {
-	return app.noun("sbd", "Look at and prepare disks with message slots (SBD)", newSBDList(app), newSBDMessage(app), newSBDCreate(app))
+	return noun("sbd", "Look at and prepare disks with message slots (SBD)", newSBDList(app), newSBDMessage(app), newSBDCreate(app))
 }
 
 // sbdDisk is what is on one disk.
@@ -186,7 +186,7 @@ refused without -F.`,
 		if err != nil {
 			return exitf(ExitNoInput, "%w", err)
 		}
-		uses, err := app.usesOf(cmd.Context(), set)
+		uses, err := usesOf(cmd.Context(), app, set)
 		if err != nil {
 			return err
 		}

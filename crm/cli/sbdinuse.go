@@ -12,8 +12,8 @@ import (
 )
 
 // usesOf says for each disk that serves another purpose what it holds and which resource has it.
-func (a *App) usesOf(ctx context.Context, set sbd.Set) ([]string, error) {
-	configured := a.configuredDisks(ctx)
+func usesOf(ctx context.Context, a *App, set sbd.Set) ([]string, error) {
+	configured := configuredDisks(ctx, a)
 	var out []string
 	for _, d := range set {
 		head, tail, err := d.Ends(filesystem.EndLength)
@@ -40,8 +40,8 @@ func (a *App) usesOf(ctx context.Context, set sbd.Set) ([]string, error) {
 }
 
 // configuredDisks are the disks of the resources. Disks are also prepared before there is a cluster.
-func (a *App) configuredDisks(ctx context.Context) []config.Disk {
-	d, err := a.presentDecoded(ctx)
+func configuredDisks(ctx context.Context, a *App) []config.Disk {
+	d, err := presentDecoded(ctx, a)
 	if err != nil && codeOf(err) != ExitNotConnected {
 		a.note("warning: it is not known which disks the resources have: %v", err)
 	}

@@ -26,16 +26,16 @@ type shellFlags struct {
 
 // runRoot is crm without a command: a batch file, the shell on a terminal, the lines of
 // standard input, or the help where there are none.
-func (a *App) runRoot(cmd *cobra.Command, f *shellFlags) error {
+func runRoot(a *App, cmd *cobra.Command, f *shellFlags) error {
 	switch {
 	case f.file != "":
-		return a.runFile(cmd.Context(), f)
+		return runFile(cmd.Context(), a, f)
 	case a.Interactive && a.Terminal && !a.inShell:
-		return a.runShell(cmd.Context())
+		return runShell(cmd.Context(), a)
 	case !a.Interactive && !a.inShell:
 		lines := bufio.NewReader(a.In)
 		if _, err := lines.Peek(1); err == nil {
-			return a.batch(cmd.Context(), lines, f.goOn)
+			return runBatch(cmd.Context(), a, lines, f.goOn)
 		}
 	}
 	return cmd.Help()
@@ -43,43 +43,43 @@ func (a *App) runRoot(cmd *cobra.Command, f *shellFlags) error {
 
 // runLevel is the name of a level alone: the shell in that level, or the lines of standard
 // input.
-func (a *App) runLevel(cmd *cobra.Command) error {
+func runLevel(a *App, cmd *cobra.Command) error {
 	level := strings.Fields(cmd.CommandPath())[1:]
 	switch {
 	case a.inShell:
 	case a.Interactive && a.Terminal:
-		return a.runShell(cmd.Context(), level...)
+		return runShell(cmd.Context(), a, level...)
 	case !a.Interactive:
 		text, err := bounded(a.In, "standard input")
 		if err != nil {
 			return err
 		}
 		if len(bytes.TrimSpace(text)) > 0 {
-			return a.batch(cmd.Context(), bytes.NewReader(asWritten(text)), false, level...)
+			return runBatch(cmd.Context(), a, bytes.NewReader(asWritten(text)), false, level...)
 		}
 	}
 	return cmd.Help()
 }
 
-func (a *App) runFile(ctx context.Context, f *shellFlags) error {
+func runFile(ctx context.Context, a *App, f *shellFlags) error {
 	if f.file == "-" {
-		return a.batch(ctx, a.In, f.goOn)
+		return runBatch(ctx, a, a.In, f.goOn)
 	}
 	text, err := readFile(f.file)
 	if err != nil {
 		return err
 	}
-	return a.batch(ctx, bytes.NewReader(asWritten(text)), f.goOn)
+	return runBatch(ctx, a, bytes.NewReader(asWritten(text)), f.goOn)
 }
 
-func (a *App) session() *shell.Session {
+func newSession(a *App) *shell.Session {
 	a.inShell = true
 	return &shell.Session{Host: &shellHost{app: a}, Out: prose(a.Out), Err: prose(a.Err)}
 }
 
-func (a *App) batch(ctx context.Context, in interface{ Read([]byte) (int, error) }, goOn bool, level ...string) error {
+func runBatch(ctx context.Context, a *App, in interface{ Read([]byte) (int, error) }, goOn bool, level ...string) error {
 	a.inBatch = true
-	s := a.session()
+	s := newSession(a)
 	if code := s.Enter(ctx, level...); code != 0 {
 		return &ExitError{Code: ExitCode(code)}
 	}
@@ -94,7 +94,7 @@ func (a *App) batch(ctx context.Context, in interface{ Read([]byte) (int, error)
 }
 
 // runShell talks to the person at the terminal.
-func (a *App) runShell(ctx context.Context, level ...string) error {
+func runShell(ctx context.Context, a *App, level ...string) error {
 	ctx = context.WithoutCancel(ctx) // Ctrl-C ends a command, not the shell
 	line := liner.NewLiner()
 	defer line.Close()
@@ -109,7 +109,7 @@ func (a *App) runShell(ctx context.Context, level ...string) error {
 		}
 	}()
 	a.Ask = line.Prompt
-	s := a.session()
+	s := newSession(a)
 	if code := s.Enter(ctx, level...); code != 0 {
 		return &ExitError{Code: ExitCode(code)}
 	}
@@ -144,7 +144,7 @@ func (h *shellHost) Run(ctx context.Context, args []string) int {
 	if len(args) > 0 && args[0] != "configure" && args[0] != "cib" {
 		own.Draft = nil // 'maintenance on' means now, whatever level it is typed in
 	}
-	return int(own.Run(ctx, args))
+	return int(runLine(ctx, &own, args))
 }
 
 // Complete asks cobra's own completion.
@@ -152,7 +152,7 @@ func (h *shellHost) Complete(ctx context.Context, args []string) []string {
 	var out, errs bytes.Buffer
 	own := *h.app
 	own.Out, own.Err, own.In = &out, &errs, strings.NewReader("")
-	if own.Run(ctx, append([]string{cobra.ShellCompNoDescRequestCmd}, args...)) != ExitOK {
+	if runLine(ctx, &own, append([]string{cobra.ShellCompNoDescRequestCmd}, args...)) != ExitOK {
 		return nil
 	}
 	var words []string
@@ -183,7 +183,7 @@ func (h *shellHost) Where(ctx context.Context) string {
 // OpenDraft begins a working copy. Without a daemon the level has none, and
 // only its help works.
 func (h *shellHost) OpenDraft(ctx context.Context) error {
-	d, err := h.app.openWorkingCopy(ctx, h.app.draftInUse())
+	d, err := openWorkingCopy(ctx, h.app, h.app.draftInUse())
 	if err != nil {
 		if codeOf(err) == ExitNotConnected {
 			h.app.note("no daemon answers here: only help works in this level")

@@ -52,7 +52,7 @@ Nothing outside of this process is touched.`,
 					o.Trace = app.Err
 				}
 			}
-			return app.simulateSeeds(cmd.Context(), o, seeds, jobs)
+			return simulateSeeds(cmd.Context(), app, o, seeds, jobs)
 		},
 	}
 	f := cmd.Flags()
@@ -80,7 +80,7 @@ type simSummary struct {
 	Interrupted bool         `json:"interrupted,omitempty"`
 }
 
-func (a *App) simulateSeeds(ctx context.Context, o sim.Options, seeds uint64, jobs int) error {
+func simulateSeeds(ctx context.Context, a *App, o sim.Options, seeds uint64, jobs int) error {
 	begun, told := time.Now(), time.Now()
 	s := simSummary{Start: o.Seed, Failed: []sim.Result{}}
 	tell := func(batch simSummary) {
@@ -101,7 +101,7 @@ func (a *App) simulateSeeds(ctx context.Context, o sim.Options, seeds uint64, jo
 			return err
 		}
 	} else {
-		a.runSeeds(ctx, o, seeds, tell)
+		runSeeds(ctx, a, o, seeds, tell)
 	}
 	slices.SortFunc(s.Failed, func(a, b sim.Result) int { return cmp.Compare(a.Seed, b.Seed) })
 	s.Interrupted = s.Interrupted || s.Seeds < seeds
@@ -119,7 +119,7 @@ func (a *App) simulateSeeds(ctx context.Context, o sim.Options, seeds uint64, jo
 }
 
 // runSeeds runs seeds in this process, and tells of each.
-func (a *App) runSeeds(ctx context.Context, o sim.Options, seeds uint64, tell func(simSummary)) {
+func runSeeds(ctx context.Context, a *App, o sim.Options, seeds uint64, tell func(simSummary)) {
 	defer debug.SetGCPercent(debug.SetGCPercent(1600)) // a run's heap is small, and gone after a moment
 	for range seeds {
 		r, err := sim.Run(ctx, o)

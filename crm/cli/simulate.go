@@ -45,12 +45,12 @@ With --if the cluster is first imagined to be different; it may be repeated:
 				return err
 			}
 			if dot != "" || svg != "" {
-				return errors.Join(app.writeGraph(dot, s.plan, render.Dot), app.writeGraph(svg, s.plan, render.SVG))
+				return errors.Join(writeGraph(app, dot, s.plan, render.Dot), writeGraph(app, svg, s.plan, render.SVG))
 			}
 			if app.Output == JSON {
 				return app.printPlan(s.plan)
 			}
-			return app.printSimulation(s)
+			return printSimulation(app, s)
 		},
 	}
 	cmd.Flags().StringVar(&file, "cib", "", "the CIB to read, \"-\" for standard input (required)")
@@ -103,7 +103,7 @@ func simulate(app *App, file, now string, events []string) (*simulation, error) 
 }
 
 // writeGraph writes the graph of a plan to a file, or to standard output.
-func (a *App) writeGraph(file string, plan *policy.Plan, write func(io.Writer, *policy.Plan) error) error {
+func writeGraph(a *App, file string, plan *policy.Plan, write func(io.Writer, *policy.Plan) error) error {
 	switch file {
 	case "":
 		return nil

@@ -12,9 +12,9 @@ import (
 
 // printSimulation writes a simulated decision for people: the present, the
 // problems, what would run, and how the cluster would look then.
-func (a *App) printSimulation(s *simulation) error {
+func printSimulation(a *App, s *simulation) error {
 	b := bufio.NewWriterSize(prose(a.Out), 32<<10)
-	err := a.writeSimulation(b, s)
+	err := writeSimulation(a, b, s)
 	if err == nil {
 		err = b.Flush()
 	}
@@ -24,7 +24,7 @@ func (a *App) printSimulation(s *simulation) error {
 	return nil
 }
 
-func (a *App) writeSimulation(b *bufio.Writer, s *simulation) error {
+func writeSimulation(a *App, b *bufio.Writer, s *simulation) error {
 	doc, plan := s.doc, s.plan
 	view := render.View{
 		Config:    doc.Config,

@@ -17,29 +17,29 @@ import (
 // startDaemon starts the node's unit and waits until the daemon has a quorum. Where
 // systemd does not run or the machine has other folders than the usual ones, the
 // person is told how to start it.
-func (a *App) startDaemon(ctx context.Context, m *member) (bool, error) {
+func startDaemon(ctx context.Context, a *App, m *member) (bool, error) {
 	if m.noStart || m.stateDir != daemon.DefaultConfig().StateDir || !startsUnits() {
 		return false, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*socketWait)
 	defer cancel()
-	if err := a.startUnit(ctx, packaging.Node); err != nil {
+	if err := startUnit(ctx, a, packaging.Node); err != nil {
 		return false, err
 	}
-	return true, a.awaitQuorum(ctx)
+	return true, awaitQuorum(ctx, a)
 }
 
 // startsUnits says whether this process can have systemd start something.
 func startsUnits() bool { return os.Geteuid() == 0 && sdutil.IsRunningSystemd() }
 
 // startUnit enables and starts one of our units, and waits until it is ready.
-func (a *App) startUnit(ctx context.Context, unit string) error {
+func startUnit(ctx context.Context, a *App, unit string) error {
 	conn, err := systemd.NewSystemConnectionContext(ctx)
 	if err != nil {
 		return exitf(ExitUnavailable, "asking systemd to start %s: %w", unit, err)
 	}
 	defer conn.Close()
-	if err := a.installUnit(ctx, conn, unit); err != nil {
+	if err := installUnit(ctx, a, conn, unit); err != nil {
 		return err
 	}
 	done := make(chan string, 1)
@@ -58,7 +58,7 @@ func (a *App) startUnit(ctx context.Context, unit string) error {
 }
 
 // installUnit writes the unit file when the machine has none, and enables it.
-func (a *App) installUnit(ctx context.Context, conn *systemd.Conn, unit string) error {
+func installUnit(ctx context.Context, a *App, conn *systemd.Conn, unit string) error {
 	program, err := os.Executable()
 	if err != nil {
 		return exitf(ExitUnavailable, "this program's own path: %w", err)
@@ -82,7 +82,7 @@ func (a *App) installUnit(ctx context.Context, conn *systemd.Conn, unit string) 
 }
 
 // awaitQuorum waits until the daemon answers and knows a leader.
-func (a *App) awaitQuorum(ctx context.Context) error {
+func awaitQuorum(ctx context.Context, a *App) error {
 	limit, cancel := context.WithTimeout(ctx, socketWait)
 	defer cancel()
 	tick := time.NewTicker(50 * time.Millisecond)

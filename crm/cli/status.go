@@ -37,16 +37,16 @@ resources or nodes limit it to them. Words: ` + strings.Join(wordList(), ", ") +
 Exit codes: 0; 102 when no daemon answers; with "simple" 0 (OK), 1 (WARNING) or
 2 (CRITICAL), as monitoring systems want it.`,
 		Example:           "  crm status\n  crm status bynode failcounts\n  crm status web\n  crm status simple\n  crm status --watch",
-		ValidArgsFunction: app.completeStatus,
+		ValidArgsFunction: completeStatus(app),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			v, err := newStatusView(args)
 			if err != nil {
 				return err
 			}
 			if watch {
-				return app.watch(cmd.Context(), v)
+				return watchStatus(cmd.Context(), app, v)
 			}
-			return app.status(cmd.Context(), v)
+			return showStatus(cmd.Context(), app, v)
 		},
 	}
 	cmd.Flags().BoolVar(&watch, "watch", false, "show it again on each change, until interrupted")
@@ -62,13 +62,15 @@ func wordList() []string {
 	return out
 }
 
-func (a *App) completeStatus(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-	var words []string
-	for _, w := range wordList() {
-		words = append(words, w+"\t"+statusWords[w])
+func completeStatus(a *App) completer {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		var words []string
+		for _, w := range wordList() {
+			words = append(words, w+"\t"+statusWords[w])
+		}
+		n := a.names(cmd)
+		return matching(slices.Concat(words, described(n.Resources, n.Objects), n.Nodes), args, prefix), wordsOnly
 	}
-	n := a.names(cmd)
-	return matching(slices.Concat(words, described(n.Resources, n.Objects), n.Nodes), args, prefix), wordsOnly
 }
 
 // statusView is what a status shall show.
@@ -98,7 +100,7 @@ func newStatusView(args []string) (*statusView, error) {
 
 func (v *statusView) has(word string) bool { return v.words["full"] || v.words[word] }
 
-func (a *App) status(ctx context.Context, v *statusView) error {
+func showStatus(ctx context.Context, a *App, v *statusView) error {
 	st, err := a.API().Status(ctx)
 	if err != nil {
 		if v.words["simple"] {
@@ -108,10 +110,10 @@ func (a *App) status(ctx context.Context, v *statusView) error {
 		return err
 	}
 	if v.words["simple"] {
-		return a.simpleStatus(st)
+		return simpleStatus(a, st)
 	}
 	if len(v.names) > 0 {
-		return a.statusOf(st, v.names)
+		return statusOf(a, st, v.names)
 	}
 	if a.Output == JSON {
 		return a.printJSON(st)
@@ -123,7 +125,7 @@ func (a *App) status(ctx context.Context, v *statusView) error {
 	return a.print("%s", text)
 }
 
-func (a *App) simpleStatus(st *api.Status) error {
+func simpleStatus(a *App, st *api.Status) error {
 	out := struct {
 		Health  api.Health `json:"health"`
 		Reasons []string   `json:"reasons"`
@@ -138,7 +140,7 @@ func (a *App) simpleStatus(st *api.Status) error {
 }
 
 // statusOf is about some resources and nodes only.
-func (a *App) statusOf(st *api.Status, names []string) error {
+func statusOf(a *App, st *api.Status, names []string) error {
 	var out struct {
 		Nodes     []api.Node     `json:"nodes,omitempty"`
 		Resources []api.Resource `json:"resources,omitempty"`

@@ -12,7 +12,7 @@ import (
 // tellStillFailed names what stays stopped beside a change that has gone well, because it
 // has failed before. An operator who corrects the one mistake that a group failed for sees
 // it start only as far as the next member that gave up meanwhile.
-func (a *App) tellStillFailed(ctx context.Context, changes []config.Change) {
+func tellStillFailed(ctx context.Context, a *App, changes []config.Change) {
 	st, err := a.API().Status(ctx)
 	if err != nil {
 		return // the change is made all the same

@@ -29,9 +29,9 @@ itself.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch {
 			case retire:
-				return app.retireUnits()
+				return retireUnits(app)
 			case idle:
-				return app.requireIdle(cmd.Context())
+				return requireIdle(cmd.Context(), app)
 			}
 			unit := packaging.Node
 			if witness {
@@ -65,7 +65,7 @@ itself.`,
 }
 
 // retireUnits lets the units of the package take effect.
-func (a *App) retireUnits() error {
+func retireUnits(a *App) error {
 	for _, unit := range []string{packaging.Node, packaging.Witness} {
 		if _, err := os.Stat(filepath.Join(packaging.UnitDir, unit)); err != nil {
 			return exitf(ExitNotApplicable, "no package has a unit to take its place: %w", err)
@@ -83,7 +83,7 @@ func (a *App) retireUnits() error {
 }
 
 // requireIdle fails if resources run on this node, with a daemon or after it has ended.
-func (a *App) requireIdle(ctx context.Context) error {
+func requireIdle(ctx context.Context, a *App) error {
 	var running []string
 	st, err := a.API().Status(ctx)
 	if err == nil {

@@ -21,7 +21,7 @@ const aloneLimit = 20 * time.Second
 
 // validateAlone checks a configuration without a cluster, and says what nobody could be
 // asked.
-func (a *App) validateAlone(ctx context.Context, set config.Set, vars map[string]string) (verdict *api.Verdict, err error) {
+func validateAlone(ctx context.Context, a *App, set config.Set, vars map[string]string) (verdict *api.Verdict, err error) {
 	local, err := daemon.Agents(daemon.DefaultConfig())
 	if err != nil {
 		return nil, err

@@ -22,7 +22,7 @@ type namedValue struct {
 
 // valueCommand completes a command of the form "OBJECT show|set|delete NAME [VALUE]".
 // change gets a nil value for "delete".
-func (a *App) valueCommand(cmd *cobra.Command, get func(context.Context, namedValue) (*string, error), change func(context.Context, namedValue) error) *cobra.Command {
+func valueCommand(a *App, cmd *cobra.Command, get func(context.Context, namedValue) (*string, error), change func(context.Context, namedValue) error) *cobra.Command {
 	cmd.Use += " show|set|delete NAME [VALUE]"
 	cmd.DisableFlagParsing = true // a value may begin with a dash
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -30,7 +30,7 @@ func (a *App) valueCommand(cmd *cobra.Command, get func(context.Context, namedVa
 		if i := slices.Index(args, "--"); i >= 0 && i+1 < len(args) {
 			args, literal = args[:i], args[i+1:]
 		}
-		words, help, err := globalFlags(cmd, args)
+		words, help, err := takeGlobalFlags(cmd, args)
 		words = append(words, literal...)
 		switch {
 		case err != nil:
@@ -90,17 +90,17 @@ func pairNames(sets []policy.NVSet) []string {
 
 // editValue sets or removes a value in one kind of set of an object. If the object
 // has no block and blank is one, that is added first.
-func (a *App) editValue(ctx context.Context, kind string, v namedValue, blank string) error {
-	return a.redo(ctx, func() error { return a.editValueOnce(ctx, kind, v, blank) })
+func editValue(ctx context.Context, a *App, kind string, v namedValue, blank string) error {
+	return redo(ctx, a, func() error { return editValueOnce(ctx, a, kind, v, blank) })
 }
 
-func (a *App) editValueOnce(ctx context.Context, kind string, v namedValue, blank string) error {
+func editValueOnce(ctx context.Context, a *App, kind string, v namedValue, blank string) error {
 	where := kind + "." + v.Name
 	comment := "unset " + v.Object + "." + where
 	if v.Value != nil {
 		comment = secretive.Command([]string{"set", v.Object + "." + where, *v.Value})
 	}
-	return a.editConfig(ctx, comment, func(set config.Set) (_ config.Set, _ []string, err error) {
+	return editConfig(ctx, a, comment, func(set config.Set) (_ config.Set, _ []string, err error) {
 		if _, _, missing := config.Source(set, v.Object); missing != nil && blank != "" {
 			if v.Value == nil {
 				return set, nil, nil
@@ -125,7 +125,7 @@ func (a *App) editValueOnce(ctx context.Context, kind string, v namedValue, blan
 
 // dropOverride removes a value that an agent or crm_attribute has set, if it hides
 // the one that was just written into the configuration.
-func (a *App) dropOverride(ctx context.Context, which api.Attribute, want *string) error {
+func dropOverride(ctx context.Context, a *App, which api.Attribute, want *string) error {
 	got, err := a.API().Attribute(ctx, which)
 	if err != nil || got.Value == nil || want != nil && *got.Value == *want {
 		return err
@@ -135,7 +135,7 @@ func (a *App) dropOverride(ctx context.Context, which api.Attribute, want *strin
 	return err
 }
 
-func (a *App) attributeValue(ctx context.Context, which api.Attribute) (*string, error) {
+func attributeValue(ctx context.Context, a *App, which api.Attribute) (*string, error) {
 	got, err := a.API().Attribute(ctx, which)
 	if err != nil {
 		return nil, err

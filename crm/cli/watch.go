@@ -19,7 +19,7 @@ arrows, space, b, g and G scroll as in less.
 
 With -o json each state is one line. The words are those of 'crm status'.`,
 		Example:           "  crm watch\n  crm -o json watch",
-		ValidArgsFunction: app.completeStatus,
+		ValidArgsFunction: completeStatus(app),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			v, err := newStatusView(args)
 			if err != nil {
@@ -28,7 +28,7 @@ With -o json each state is one line. The words are those of 'crm status'.`,
 			if len(v.names) > 0 || v.words["simple"] {
 				return exitf(ExitUsage, "crm watch shows the whole cluster: its words are %v", wordList())
 			}
-			return app.watch(cmd.Context(), v)
+			return watchStatus(cmd.Context(), app, v)
 		},
 	}
 }

@@ -12,13 +12,13 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/screen"
 )
 
-// watch shows the status again on each change: on a terminal in the place of the former
+// watchStatus shows the status again on each change: on a terminal in the place of the former
 // one, else below it.
-func (a *App) watch(ctx context.Context, v *statusView) error {
+func watchStatus(ctx context.Context, a *App, v *statusView) error {
 	in, _ := a.In.(*os.File)
 	out, _ := a.Out.(*os.File)
 	if a.Output == JSON || !a.Interactive || !a.Terminal || os.Getenv("TERM") == "dumb" || in == nil || out == nil {
-		return a.eachState(ctx, func(st *api.Status) error {
+		return eachState(ctx, a, func(st *api.Status) error {
 			if a.Output == JSON {
 				return a.printLine(st)
 			}
@@ -54,7 +54,7 @@ func (a *App) watch(ctx context.Context, v *statusView) error {
 		return err
 	}
 	for err = show(first); err == nil && ctx.Err() == nil; {
-		if err := a.eachState(ctx, show); err != nil && ctx.Err() == nil {
+		if err := eachState(ctx, a, show); err != nil && ctx.Err() == nil {
 			text, _ := watchText(first, v, a.Color)
 			s.Show(fmt.Sprintf("%s: %v\n\nThis was the last state:\n\n%s", stamp(time.Now()), err, text))
 			pause(ctx)
@@ -64,7 +64,7 @@ func (a *App) watch(ctx context.Context, v *statusView) error {
 }
 
 // eachState calls tell with each new state, until ctx is over or the daemon stays away.
-func (a *App) eachState(ctx context.Context, tell func(*api.Status) error) error {
+func eachState(ctx context.Context, a *App, tell func(*api.Status) error) error {
 	index := uint64(0)
 	for ctx.Err() == nil {
 		err := a.API().Watch(ctx, index, func(st *api.Status) error {

@@ -51,7 +51,7 @@ func TestLinesFitTheTerminal(t *testing.T) {
 			}
 			all(newRoot(a))
 			a.ErrColor = false
-			s := a.session()
+			s := newSession(a)
 			if code := s.Line(t.Context(), "help"); code != 0 {
 				t.Errorf("help ends with %d", code)
 			}

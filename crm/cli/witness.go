@@ -20,7 +20,7 @@ const witnessPort = 7414
 
 // newWitness is "crm witness".
 func newWitness(app *App) *cobra.Command {
-	cmd := app.noun("witness", "Let this machine vote in clusters that run elsewhere",
+	cmd := noun("witness", "Let this machine vote in clusters that run elsewhere",
 		newWitnessJoin(app), newWitnessList(app), newWitnessLeave(app), newWitnessRun(app))
 	cmd.Long = `Let this machine vote in clusters that run elsewhere. Two nodes, or four, that lose
 sight of each other need a third place to tell which half goes on. A witness runs no
@@ -31,7 +31,7 @@ of the cluster reach.`
 }
 
 // witnessAPI is the client for this machine's witness.
-func (a *App) witnessAPI(cmd *cobra.Command) *api.Client {
+func witnessAPI(a *App, cmd *cobra.Command) *api.Client {
 	socket := witness.DefaultConfig().SocketPath()
 	if cmd.Flags().Changed("socket") {
 		socket = a.Socket
@@ -59,12 +59,12 @@ the unit holdfast-witness.service runs.`,
 			if err := absolute(&cfg.StateDir, &cfg.RunDir); err != nil {
 				return err
 			}
-			cfg.Version, cfg.Logger = Version, log
+			cfg.Version, cfg.Logger = app.version, log
 			debug.SetGCPercent(50) // as in newAgent
 			if cmd.Flags().Changed("socket") {
 				cfg.Socket = app.Socket
 			}
-			err = witness.Run(cmd.Context(), cfg, func() { tellReady(log, cfg.SocketPath()) })
+			err = witness.Run(cmd.Context(), cfg, func() { tellReady(log, cfg.SocketPath(), cfg.Version) })
 			if err != nil {
 				return err
 			}
@@ -90,7 +90,7 @@ that vote is even.
 
 ` + tokenHelp,
 		Example: "  echo 1-prod-8f3k… | crm witness join -\n  crm witness join @/run/token --name w1 --address 10.9.0.5",
-		RunE:    func(cmd *cobra.Command, args []string) error { return app.witnessJoin(cmd, args, m) },
+		RunE:    func(cmd *cobra.Command, args []string) error { return witnessJoin(app, cmd, args, m) },
 	}
 	f := cmd.Flags()
 	f.StringVar(&m.name, "name", "", "name of this witness in the cluster (default: the host's name)")
@@ -100,8 +100,8 @@ that vote is even.
 	return cmd
 }
 
-func (a *App) witnessJoin(cmd *cobra.Command, args []string, m *member) error {
-	token, text, err := a.joinToken("crm witness join", args)
+func witnessJoin(a *App, cmd *cobra.Command, args []string, m *member) error {
+	token, text, err := joinToken(a, "crm witness join", args)
 	if err != nil {
 		return err
 	}
@@ -114,11 +114,11 @@ func (a *App) witnessJoin(cmd *cobra.Command, args []string, m *member) error {
 	ctx, cancel := context.WithTimeout(cmd.Context(), joinLimit)
 	defer cancel()
 	if !cmd.Flags().Changed("socket") && startsUnits() {
-		if err := a.startUnit(ctx, packaging.Witness); err != nil {
+		if err := startUnit(ctx, a, packaging.Witness); err != nil {
 			return err
 		}
 	}
-	client := a.witnessAPI(cmd)
+	client := witnessAPI(a, cmd)
 	defer client.Close()
 	v, err := client.JoinAsWitness(ctx, api.WitnessJoin{Token: text, Name: m.name, Addresses: m.addresses})
 	if err != nil {
@@ -136,7 +136,7 @@ func newWitnessList(app *App) *cobra.Command {
 		Example: "  crm witness list\n  crm -o json witness list",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			client := app.witnessAPI(cmd)
+			client := witnessAPI(app, cmd)
 			defer client.Close()
 			votes, err := client.Votes(cmd.Context())
 			if err != nil {
@@ -179,12 +179,12 @@ beginning of its id where names are equal. With --force the witness gives up a
 cluster that does not answer any more.`,
 		Example:           "  crm witness leave prod",
 		Args:              takes(1, 1, "a cluster"),
-		ValidArgsFunction: completeOne(app.completeVotes),
+		ValidArgsFunction: completeOne(completeVotes(app)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := app.confirm("Cluster " + args[0] + " loses its witness. Continue?"); err != nil {
 				return err
 			}
-			client := app.witnessAPI(cmd)
+			client := witnessAPI(app, cmd)
 			defer client.Close()
 			change, err := client.EndWitness(cmd.Context(), args[0], app.Force)
 			if err != nil {
@@ -195,18 +195,20 @@ cluster that does not answer any more.`,
 	}
 }
 
-func (a *App) completeVotes(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-	ctx, cancel := context.WithTimeout(contextOf(cmd), completionLimit)
-	defer cancel()
-	client := a.witnessAPI(cmd)
-	defer client.Close()
-	votes, err := client.Votes(ctx)
-	if err != nil {
-		return nil, wordsOnly
+func completeVotes(a *App) completer {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		ctx, cancel := context.WithTimeout(contextOf(cmd), completionLimit)
+		defer cancel()
+		client := witnessAPI(a, cmd)
+		defer client.Close()
+		votes, err := client.Votes(ctx)
+		if err != nil {
+			return nil, wordsOnly
+		}
+		var names []string
+		for _, v := range votes {
+			names = append(names, v.Cluster)
+		}
+		return matching(names, args, prefix), wordsOnly
 	}
-	var names []string
-	for _, v := range votes {
-		names = append(names, v.Cluster)
-	}
-	return matching(names, args, prefix), wordsOnly
 }
