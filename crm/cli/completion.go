@@ -2,17 +2,20 @@ package cli
 
 import (
 	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 )
 
 // newCompletion is "crm completion".
-func newCompletion(app *App) *cobra.Command {
+func newCompletion(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "completion bash|zsh|fish",
 		Short: "Print the completion script for a shell",
 		Long: `Print the completion script for a shell. It asks the daemon for names of nodes,
 resources, agents and their parameters.`,
 		Example:   "  crm completion bash > /etc/bash_completion.d/crm\n  crm completion fish > ~/.config/fish/completions/crm.fish",
-		Args:      takes(1, 1, "a shell: bash, zsh or fish"),
+		Args:      console.Takes(1, 1, "a shell: bash, zsh or fish"),
 		ValidArgs: []string{"bash", "zsh", "fish"},
 		RunE: func(_ *cobra.Command, args []string) error {
 			var err error
@@ -24,10 +27,10 @@ resources, agents and their parameters.`,
 			case "fish":
 				err = root.GenFishCompletion(app.Out, true)
 			default:
-				return exitf(ExitUsage, "there is no completion for %q, only for bash, zsh and fish", args[0])
+				return exit.Errorf(exit.Usage, "there is no completion for %q, only for bash, zsh and fish", args[0])
 			}
 			if err != nil {
-				return exitf(ExitCannotCreate, "%w", err)
+				return exit.Errorf(exit.CannotCreate, "%w", err)
 			}
 			return nil
 		},

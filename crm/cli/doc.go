@@ -1,13 +1,7 @@
-// Package cli is the command tree of crm.
+// Package cli is the program crm: [Main], the table of its commands, the shell on top of them, and the manual page.
 //
-// One file holds one noun, as a function that builds its command from the
-// [App]: newSimulate(app) and so on, listed in newRoot. The same tree serves
-// one-shot use, the shell, completion and manual pages, so nothing in it reads
-// os.Args, writes to os.Stdout or ends the process; [Main] alone turns the
-// outcome into one line on standard error and an exit code.
+// The commands are in the packages under crm/internal/cmd, by what people do with them. A new command is a file
+// there and one row in tree.go.
 //
-//	arguments ──▶ newRoot(app) ──▶ RunE ──▶ nil, or *ExitError{Code, Err}
-//
-// A command prints results on App.Out, in the format that App.Output names, and
-// returns errors instead of printing them.
+//	arguments ──▶ tree ──▶ RunE ──▶ nil, or an error that [Main] turns into one line and an exit code
 package cli

@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 )
 
 // TestGlobalFlagsStandAnywhere: before a command and behind it, however it parses its
@@ -43,18 +46,18 @@ func TestGlobalFlagsOfConfigurationLines(t *testing.T) {
 		args := strings.Fields(line)
 		root := newRoot(app)
 		var got []string
-		cmd, _, err := root.Find(joinWait(root, args))
+		cmd, _, err := root.Find(console.JoinWait(root, args))
 		if err != nil {
 			t.Fatal(err)
 		}
 		cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-			got, _, err = takeGlobalFlags(cmd, args)
+			got, _, err = console.TakeGlobalFlags(cmd, args)
 			return err
 		}
-		root.SetArgs(joinWait(root, args))
+		root.SetArgs(console.JoinWait(root, args))
 		err = root.Execute()
 		if want == "" {
-			if code, _ := outcome(err); code != ExitUsage {
+			if code, _ := exit.Outcome(err); code != ExitUsage {
 				t.Errorf("%s: got %q, %v", line, got, err)
 			}
 			continue

@@ -12,6 +12,26 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
+func TestAdoptTakesNoTokenAsAnArgument(t *testing.T) {
+	for args, want := range map[string]string{"1-prod-8f3k": "echo TOKEN", "--back -": "needs no token"} {
+		var out, errs strings.Builder
+		code := Main(strings.Fields("crm cluster adopt "+args), strings.NewReader(""), &out, &errs)
+		if code != int(ExitUsage) || !strings.Contains(errs.String(), want) || strings.Contains(errs.String(), "8f3k") {
+			t.Errorf("%s: exit code %d, %q", args, code, errs.String())
+		}
+	}
+}
+
+func TestFlagsTakeDurations(t *testing.T) {
+	for _, args := range [][]string{
+		{"cluster", "token", "--ttl", "1d"}, {"cluster", "token", "--ttl", "10"}, {"resource", "ban", "web", "--for", "10"}, {"-w", "1d", "status"},
+	} {
+		if code, _, errs := run(append([]string{"--socket", t.TempDir() + "/none"}, args...)...); code != ExitNotConnected {
+			t.Errorf("%q: code %d, %s", args, code, errs)
+		}
+	}
+}
+
 // run is one command line with what it printed.
 func run(args ...string) (code ExitCode, out, errs string) {
 	var stdout, stderr strings.Builder
@@ -51,23 +71,6 @@ func TestHelpIsNoError(t *testing.T) {
 		code, out, errs := run(strings.Fields(args)...)
 		if code != ExitOK || errs != "" || !strings.Contains(out, "Usage:") {
 			t.Errorf("crm %s: code %d, out %q, errors %q", args, code, out, errs)
-		}
-	}
-}
-
-func TestOutcome(t *testing.T) {
-	for _, c := range []struct {
-		err     error
-		code    ExitCode
-		message string
-	}{
-		{nil, ExitOK, ""},
-		{os.ErrNotExist, ExitFailure, "file does not exist"},
-		{exitf(ExitNoQuorum, "no quorum"), ExitNoQuorum, "no quorum"},
-		{&ExitError{Code: ExitChanges}, ExitChanges, ""},
-	} {
-		if code, message := outcome(c.err); code != c.code || message != c.message {
-			t.Errorf("%v: got %d, %q", c.err, code, message)
 		}
 	}
 }
@@ -123,5 +126,17 @@ func TestSimulateReadsStandardInput(t *testing.T) {
 	_, fromFile, _ := run("simulate", "--cib", "testdata/web.xml", "-o", "json")
 	if status != 0 || errs.String() != "" || strings.ReplaceAll(fromInput.String(), "standard input", "testdata/web.xml") != fromFile {
 		t.Errorf("status %d, errors %q, got %s", status, errs.String(), fromInput.String())
+	}
+}
+
+func TestSimulateKeepsAFileThatExists(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "plan.svg")
+	for i, want := range []ExitCode{ExitOK, ExitExists} {
+		if code, _, errs := run("simulate", "--cib", "testdata/web.xml", "--svg", file); code != want {
+			t.Errorf("time %d: code %d, want %d: %s", i+1, code, want, errs)
+		}
+	}
+	if code, _, errs := run("-F", "simulate", "--cib", "testdata/web.xml", "--svg", file); code != ExitOK {
+		t.Errorf("with -F: code %d, %s", code, errs)
 	}
 }

@@ -6,17 +6,19 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 )
 
 // newMan is "crm man": one manual page for the whole tree.
-func newMan(app *App) *cobra.Command {
+func newMan(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "man",
 		Short:   "Print the manual page crm(8)",
 		Example: "  crm man | man -l -\n  crm man > /usr/local/share/man/man8/crm.8",
-		Args:    noArguments,
+		Args:    console.NoArguments,
 		RunE: func(*cobra.Command, []string) error {
-			return app.printAsIs("%s", manual(newRoot(app)))
+			return app.PrintAsIs("%s", manual(newRoot(app)))
 		},
 	}
 }

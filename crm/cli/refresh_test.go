@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 )
 
 // TestRefreshAsks: what is not committed is dropped only by a yes, or by the line of a file.
@@ -19,7 +21,7 @@ func TestRefreshAsks(t *testing.T) {
 		{"a file", "", true, "no cluster runs"},
 	} {
 		app := testApp()
-		app.Socket, app.Draft, app.Interactive, app.inBatch = t.TempDir()+"/none.sock", &Draft{Dirty: true}, true, c.batch
+		app.Socket, app.Draft, app.Interactive, app.InBatch = t.TempDir()+"/none.sock", &Draft{Dirty: true}, true, c.batch
 		app.Ask = func(question string) (string, error) {
 			if question != "Drop the changes that are not committed? [y/N] " {
 				t.Errorf("%s: the question was %q", c.what, question)
@@ -28,7 +30,7 @@ func TestRefreshAsks(t *testing.T) {
 		}
 		root := newRoot(app)
 		root.SetArgs([]string{"configure", "refresh"})
-		_, err := outcome(root.Execute())
+		_, err := exit.Outcome(root.Execute())
 		if err == "" || !strings.Contains(err, c.want) || !app.Draft.Dirty {
 			t.Errorf("%s: got %q", c.what, err)
 		}

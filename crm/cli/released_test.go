@@ -10,6 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 )
 
 // TestReleasedCommandsAndFlagsExist compares the command tree with that of the first
@@ -19,7 +21,7 @@ func TestReleasedCommandsAndFlagsExist(t *testing.T) {
 	if err != nil || len(released) == 0 {
 		t.Fatalf("no list of the released commands: %v", err)
 	}
-	now := spellings("crm", newRoot(NewApp(nil, io.Discard, io.Discard)))
+	now := spellings("crm", newRoot(console.NewApp(nil, io.Discard, io.Discard)))
 	for line := range strings.Lines(string(released)) {
 		path, flags, _ := strings.Cut(line, ":")
 		if now[path] == nil {

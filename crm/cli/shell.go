@@ -15,6 +15,9 @@ import (
 	"github.com/peterh/liner"
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/configure"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/shell"
 )
 
@@ -26,13 +29,13 @@ type shellFlags struct {
 
 // runRoot is crm without a command: a batch file, the shell on a terminal, the lines of
 // standard input, or the help where there are none.
-func runRoot(a *App, cmd *cobra.Command, f *shellFlags) error {
+func runRoot(a *console.App, cmd *cobra.Command, f *shellFlags) error {
 	switch {
 	case f.file != "":
 		return runFile(cmd.Context(), a, f)
-	case a.Interactive && a.Terminal && !a.inShell:
+	case a.Interactive && a.Terminal && !a.InShell:
 		return runShell(cmd.Context(), a)
-	case !a.Interactive && !a.inShell:
+	case !a.Interactive && !a.InShell:
 		lines := bufio.NewReader(a.In)
 		if _, err := lines.Peek(1); err == nil {
 			return runBatch(cmd.Context(), a, lines, f.goOn)
@@ -43,58 +46,58 @@ func runRoot(a *App, cmd *cobra.Command, f *shellFlags) error {
 
 // runLevel is the name of a level alone: the shell in that level, or the lines of standard
 // input.
-func runLevel(a *App, cmd *cobra.Command) error {
+func runLevel(a *console.App, cmd *cobra.Command) error {
 	level := strings.Fields(cmd.CommandPath())[1:]
 	switch {
-	case a.inShell:
+	case a.InShell:
 	case a.Interactive && a.Terminal:
 		return runShell(cmd.Context(), a, level...)
 	case !a.Interactive:
-		text, err := bounded(a.In, "standard input")
+		text, err := console.Bounded(a.In, "standard input")
 		if err != nil {
 			return err
 		}
 		if len(bytes.TrimSpace(text)) > 0 {
-			return runBatch(cmd.Context(), a, bytes.NewReader(asWritten(text)), false, level...)
+			return runBatch(cmd.Context(), a, bytes.NewReader(console.AsWritten(text)), false, level...)
 		}
 	}
 	return cmd.Help()
 }
 
-func runFile(ctx context.Context, a *App, f *shellFlags) error {
+func runFile(ctx context.Context, a *console.App, f *shellFlags) error {
 	if f.file == "-" {
 		return runBatch(ctx, a, a.In, f.goOn)
 	}
-	text, err := readFile(f.file)
+	text, err := console.ReadFile(f.file)
 	if err != nil {
 		return err
 	}
-	return runBatch(ctx, a, bytes.NewReader(asWritten(text)), f.goOn)
+	return runBatch(ctx, a, bytes.NewReader(console.AsWritten(text)), f.goOn)
 }
 
-func newSession(a *App) *shell.Session {
-	a.inShell = true
-	return &shell.Session{Host: &shellHost{app: a}, Out: prose(a.Out), Err: prose(a.Err)}
+func newSession(a *console.App) *shell.Session {
+	a.InShell = true
+	return &shell.Session{Host: &shellHost{app: a}, Out: console.Prose(a.Out), Err: console.Prose(a.Err)}
 }
 
-func runBatch(ctx context.Context, a *App, in interface{ Read([]byte) (int, error) }, goOn bool, level ...string) error {
-	a.inBatch = true
+func runBatch(ctx context.Context, a *console.App, in interface{ Read([]byte) (int, error) }, goOn bool, level ...string) error {
+	a.InBatch = true
 	s := newSession(a)
 	if code := s.Enter(ctx, level...); code != 0 {
-		return &ExitError{Code: ExitCode(code)}
+		return &exit.Error{Code: exit.Code(code)}
 	}
 	code, err := s.RunBatch(ctx, in, goOn)
 	if err != nil {
-		return exitf(ExitData, "%w", err)
+		return exit.Errorf(exit.Data, "%w", err)
 	}
 	if code != 0 {
-		return &ExitError{Code: ExitCode(code)}
+		return &exit.Error{Code: exit.Code(code)}
 	}
 	return nil
 }
 
 // runShell talks to the person at the terminal.
-func runShell(ctx context.Context, a *App, level ...string) error {
+func runShell(ctx context.Context, a *console.App, level ...string) error {
 	ctx = context.WithoutCancel(ctx) // Ctrl-C ends a command, not the shell
 	line := liner.NewLiner()
 	defer line.Close()
@@ -111,7 +114,7 @@ func runShell(ctx context.Context, a *App, level ...string) error {
 	a.Ask = line.Prompt
 	s := newSession(a)
 	if code := s.Enter(ctx, level...); code != 0 {
-		return &ExitError{Code: ExitCode(code)}
+		return &exit.Error{Code: exit.Code(code)}
 	}
 	s.Run(ctx, line, historyFile())
 	return nil
@@ -130,7 +133,7 @@ func historyFile() string {
 }
 
 // shellHost lets the shell run commands of this program.
-type shellHost struct{ app *App }
+type shellHost struct{ app *console.App }
 
 // Tree is a fresh tree on a copy of the app.
 func (h *shellHost) Tree() *cobra.Command {
@@ -152,7 +155,7 @@ func (h *shellHost) Complete(ctx context.Context, args []string) []string {
 	var out, errs bytes.Buffer
 	own := *h.app
 	own.Out, own.Err, own.In = &out, &errs, strings.NewReader("")
-	if runLine(ctx, &own, append([]string{cobra.ShellCompNoDescRequestCmd}, args...)) != ExitOK {
+	if runLine(ctx, &own, append([]string{cobra.ShellCompNoDescRequestCmd}, args...)) != exit.OK {
 		return nil
 	}
 	var words []string
@@ -177,16 +180,16 @@ func (h *shellHost) Where(ctx context.Context) string {
 	case !c.Quorum:
 		return "no-quorum/" + c.Self
 	}
-	return cmp.Or(h.app.draftInUse(), "live") + "/" + c.Self
+	return cmp.Or(h.app.DraftInUse(), "live") + "/" + c.Self
 }
 
 // OpenDraft begins a working copy. Without a daemon the level has none, and
 // only its help works.
 func (h *shellHost) OpenDraft(ctx context.Context) error {
-	d, err := openWorkingCopy(ctx, h.app, h.app.draftInUse())
+	d, err := configure.OpenWorkingCopy(ctx, h.app, h.app.DraftInUse())
 	if err != nil {
-		if codeOf(err) == ExitNotConnected {
-			h.app.note("no daemon answers here: only help works in this level")
+		if exit.CodeOf(err) == exit.NotConnected {
+			h.app.Note("no daemon answers here: only help works in this level")
 			return nil
 		}
 		return err
@@ -202,7 +205,7 @@ func (h *shellHost) Dirty() bool { return h.app.Draft != nil && h.app.Draft.Dirt
 func (h *shellHost) CloseDraft() { h.app.Draft = nil }
 
 // Confirm asks the person.
-func (h *shellHost) Confirm(question string) error { return h.app.confirm(question) }
+func (h *shellHost) Confirm(question string) error { return h.app.Confirm(question) }
 
 // Fail prints an error.
-func (h *shellHost) Fail(message string) { h.app.printError(message) }
+func (h *shellHost) Fail(message string) { h.app.PrintError(message) }

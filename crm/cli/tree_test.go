@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 )
 
 // everyCommand visits the whole tree.
@@ -15,9 +17,9 @@ func everyCommand(cmd *cobra.Command, visit func(*cobra.Command)) {
 	}
 }
 
-func testApp() *App {
+func testApp() *console.App {
 	var out, errs strings.Builder
-	return NewApp(strings.NewReader(""), &out, &errs)
+	return console.NewApp(strings.NewReader(""), &out, &errs)
 }
 
 func TestEveryCommandHasHelpAndAnExample(t *testing.T) {

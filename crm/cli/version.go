@@ -7,22 +7,24 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 )
 
 // newVersion is "crm version".
-func newVersion(app *App) *cobra.Command {
+func newVersion(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",
 		Short:   "Print the version of this program",
 		Example: "  crm version",
-		Args:    noArguments,
+		Args:    console.NoArguments,
 		RunE: func(*cobra.Command, []string) error {
 			v := struct {
 				Version string `json:"version"`
 				Go      string `json:"go"`
 				System  string `json:"system"`
 			}{Version, runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH}
-			return app.show(v, func() string { return fmt.Sprintf("crm %s (%s, %s)\n", v.Version, v.Go, v.System) })
+			return app.Show(v, func() string { return fmt.Sprintf("crm %s (%s, %s)\n", v.Version, v.Go, v.System) })
 		},
 	}
 }

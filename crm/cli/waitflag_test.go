@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 )
 
 func TestTheTimeOfAWaitMayBeAWordOfItsOwn(t *testing.T) {
@@ -23,7 +25,7 @@ func TestTheTimeOfAWaitMayBeAWordOfItsOwn(t *testing.T) {
 		"":                                    "",
 	} {
 		args := strings.Fields(line)
-		if got := strings.Join(joinWait(newRoot(testApp()), args), " "); got != want {
+		if got := strings.Join(console.JoinWait(newRoot(testApp()), args), " "); got != want {
 			t.Errorf("%q became %q, want %q", line, got, want)
 		}
 	}

@@ -9,11 +9,12 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/internal/screen"
 )
 
 // onTerminal runs something with a terminal of so many columns, and returns what is on it.
-func onTerminal(t *testing.T, columns uint16, do func(*App)) string {
+func onTerminal(t *testing.T, columns uint16, do func(*console.App)) string {
 	t.Helper()
 	ours, theirs, err := screen.NewTerminal()
 	if err != nil {
@@ -28,7 +29,7 @@ func onTerminal(t *testing.T, columns uint16, do func(*App)) string {
 		all, _ := io.ReadAll(ours) // a terminal that nobody has open any more ends with EIO
 		read <- string(all)
 	}()
-	do(NewApp(strings.NewReader(""), theirs, theirs))
+	do(console.NewApp(strings.NewReader(""), theirs, theirs))
 	if err := theirs.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +40,7 @@ func onTerminal(t *testing.T, columns uint16, do func(*App)) string {
 // the shell, an error and a note. Commands to copy stay whole.
 func TestLinesFitTheTerminal(t *testing.T) {
 	for _, columns := range []uint16{33, 80, 100} {
-		text := onTerminal(t, columns, func(a *App) {
+		text := onTerminal(t, columns, func(a *console.App) {
 			var all func(*cobra.Command)
 			all = func(c *cobra.Command) {
 				if err := c.Help(); err != nil {
@@ -55,8 +56,8 @@ func TestLinesFitTheTerminal(t *testing.T) {
 			if code := s.Line(t.Context(), "help"); code != 0 {
 				t.Errorf("help ends with %d", code)
 			}
-			a.printError(strings.Repeat("ресурс 東京都 остановлен ", 9))
-			a.note("%s", strings.Repeat("a failover on this machine ", 9))
+			a.PrintError(strings.Repeat("ресурс 東京都 остановлен ", 9))
+			a.Note("%s", strings.Repeat("a failover on this machine ", 9))
 		})
 		if len(text) < 10_000 {
 			t.Fatalf("only this was written: %q", text)

@@ -1,0 +1,190 @@
+package configure
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+)
+
+// edit is a change of documents. It also says in words what was touched beside
+// its object, if anything.
+type edit func(config.Set) (config.Set, []string, error)
+
+// EditConfig changes the working copy, or, where there is none, the
+// configuration in force: then the plan is shown, asked about, and carried out.
+// Settings that override the attributes which the command has named give way.
+func EditConfig(ctx context.Context, a *console.App, comment string, fn edit, named ...console.Attribute) error {
+	if a.Draft != nil {
+		if err := editDraft(ctx, a, fn); err != nil {
+			return err
+		}
+		return nameInDraft(ctx, a, named)
+	}
+	base, err := a.API().Config(ctx)
+	if err != nil {
+		return err
+	}
+	set, notes, err := fn(base.Set())
+	if err != nil {
+		return EditError(err)
+	}
+	for _, n := range notes {
+		a.Note("%s", n)
+	}
+	return commit(ctx, a, api.Candidate{Base: base.Version, Documents: api.Documents(set), Comment: comment}, named...)
+}
+
+// editDraft keeps a change only if the result has no new kind of error at its
+// own lines: what is wrong is said where it is typed.
+func editDraft(ctx context.Context, a *console.App, fn edit) error {
+	set, notes, err := fn(a.Draft.Set)
+	if err != nil {
+		return EditError(err)
+	}
+	if JoinDocuments(set.Documents) == JoinDocuments(a.Draft.Set.Documents) {
+		if len(notes) == 0 {
+			notes = []string{"Nothing changes."}
+		}
+		a.Note("%s", strings.Join(notes, "\n"))
+		return nil
+	}
+	verdict, err := a.API().Validate(ctx, api.Candidate{Documents: api.Documents(set), CheckOptions: api.CheckOptions{Force: a.Force, Unasked: true}})
+	if err != nil {
+		return err
+	}
+	if !verdict.OK {
+		return &exit.Invalid{Found: verdict.Diagnostics.Errors()}
+	}
+	a.Draft.Set, a.Draft.Dirty = set, true
+	for _, n := range notes {
+		a.Note("%s", n)
+	}
+	return nil
+}
+
+func EditError(err error) error {
+	if errors.As(err, new(*exit.Error)) || errors.As(err, new(*api.Error)) {
+		return err
+	}
+	if strings.Contains(err.Error(), "no object named") {
+		return exit.Errorf(exit.NoSuchObject, "%w", err)
+	}
+	return exit.Errorf(exit.Config, "%w", err)
+}
+
+// commit plans a candidate, shows the plan, asks when it does something, puts
+// it into force and follows it.
+func commit(ctx context.Context, a *console.App, c api.Candidate, named ...console.Attribute) error {
+	c.Force = a.Force
+	plan, err := a.API().Plan(ctx, c)
+	if err != nil {
+		return err
+	}
+	if a.Redoes && plan.Base > c.Base { // the plan would undo the other change
+		return errOvertaken
+	}
+	settings, err := weighSettings(ctx, a, c, plan.Changes, named)
+	if err != nil {
+		return err
+	}
+	if len(plan.Changes) > 0 || len(plan.Actions) > 0 || plan.Base != c.Base || differs(ctx, a, c) {
+		return commitPlanned(ctx, a, c, plan, settings)
+	}
+	if a.Draft != nil && len(named) > 0 {
+		a.Draft.Named, a.Draft.Dirty = nil, false
+	}
+	if len(settings) > 0 {
+		return giveWay(ctx, a, settings, false)
+	}
+	return commitSame(ctx, a, c)
+}
+
+// commitSame leaves it to the daemon to say that a candidate is in force: the copy that it was compared
+// with may be out of date, or that of a node without quorum.
+func commitSame(ctx context.Context, a *console.App, c api.Candidate) error {
+	change, err := a.API().Commit(ctx, c)
+	if err != nil {
+		return overtaken(a, err)
+	}
+	if change.Changed {
+		return submit.Follow(ctx, a, change)
+	}
+	return a.Show(&api.Change{Version: change.Version, Text: "nothing changes"}, func() string { return "Nothing changes.\n" })
+}
+
+// commitPlanned is commit for a candidate that differs. The settings give way afterwards.
+func commitPlanned(ctx context.Context, a *console.App, c api.Candidate, plan *api.Plan, settings []override) error {
+	if a.Interactive {
+		printNews(a, plan)
+	} else { // cron would mail the count of older warnings after every change
+		a.PrintFindings(plan.Diagnostics[:len(plan.Diagnostics)-plan.Older])
+	}
+	if err := plan.UnservedError(); err != nil && !a.Force { // before a question whose answer would not count
+		return err
+	}
+	if err := submit.KeepsProvenDevice(ctx, a, plan); err != nil {
+		return err
+	}
+	if a.Yes {
+		if text := submit.Gravely(plan); text != "" {
+			a.Note("%s", text)
+		}
+	} else {
+		a.Note("%s", strings.TrimRight(submit.PlanText(plan), "\n"))
+		if err := submit.ConfirmPlan(a, plan); err != nil {
+			return err
+		}
+	}
+	change, err := a.API().Commit(ctx, c)
+	if err != nil {
+		return overtaken(a, err)
+	}
+	submit.TellNotes(a, change)
+	if a.Draft != nil {
+		if err := afterCommit(ctx, a); err != nil {
+			return err
+		}
+	}
+	followed := submit.Follow(ctx, a, change) // the text is in force, whatever became of its plan
+	if err := cmp.Or(giveWay(ctx, a, settings, true), followed); err != nil || a.NoWait {
+		return err
+	}
+	tellStillFailed(ctx, a, plan.Changes)
+	tellFirstAnswers(ctx, a, plan)
+	return nil
+}
+
+// differs says whether a candidate's text is another one, though it means the
+// same: comments count.
+func differs(ctx context.Context, a *console.App, c api.Candidate) bool {
+	base, err := a.API().Config(ctx)
+	if err != nil || len(base.Documents) != len(c.Documents) {
+		return true
+	}
+	old := base.Set()
+	for _, d := range c.Documents {
+		if was, ok := old.Document(d.Name); !ok || string(was.Text) != d.Text {
+			return true
+		}
+	}
+	return false
+}
+
+func refreshDraft(ctx context.Context, a *console.App) error { return useDraft(ctx, a, a.DraftInUse()) }
+
+// printNews writes what is to be said of what a plan changes. Of all else it says how much
+// there is.
+func printNews(a *console.App, p *api.Plan) {
+	a.PrintFindings(p.Diagnostics[:len(p.Diagnostics)-p.Older])
+	if p.Older > 0 {
+		a.Note("%s: crm configure verify\n", plain.Count(p.Older, "older warning"))
+	}
+}

@@ -1,0 +1,64 @@
+package configure
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+)
+
+// Configure is "crm configure".
+func Configure(app *console.App) *cobra.Command {
+	cmd := console.Noun("configure", "Look at and change the configuration",
+		newConfigureShow(app), newConfigureLoad(app), newConfigureSave(app), newConfigureEdit(app), newConfigureDiff(app),
+		newConfigureSet(app), newConfigureUnset(app), newConfigureDelete(app), newConfigureVerify(app), newConfigurePlan(app),
+		newConfigureCommit(app), newConfigureRefresh(app), newConfigureRename(app), newConfigureGetProperty(app),
+		newConfigureFilter(app), newConfigureErase(app))
+	cmd.Long = "Look at and change the configuration. As one-shot commands, changes show their plan, ask, and are carried out; inside of the shell they change a working copy, until 'commit'."
+	cmd.AddCommand(crmshCommands(app)...)
+	return cmd
+}
+
+func newConfigureShow(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "show [xml | NAME | type:TYPE | tag:TAG | related:NAME | obscure:PATTERN | changed]…",
+		Short: "Print the configuration, or some documents or blocks of it",
+		Long: `Print the configuration, or some documents or blocks of it. type:TYPE selects the
+blocks of one type, by its name in HCL or in crmsh; tag:TAG the members of a tag;
+related:NAME a resource and its constraints; "changed" what the working copy changes.
+"xml" as the first word prints the selection as a Pacemaker CIB. obscure:PATTERN masks
+passwords, and the values of names that match the shell pattern.`,
+		Example:           "  crm configure show\n  crm configure show web db\n  crm configure show type:order\n  crm configure show xml web",
+		ValidArgsFunction: completeSelectors(app),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := app.API().Config(cmd.Context())
+			if err != nil {
+				return err
+			}
+			set := c.Set()
+			if app.Draft != nil {
+				set = app.Draft.Set
+			}
+			if args, set, err = obscured(args, set); err != nil {
+				return err
+			}
+			c.Documents = api.Documents(set)
+			if len(args) > 0 {
+				return showSelected(cmd.Context(), app, set, args)
+			}
+			return app.ShowAsIs(c, func() string { return DocumentsText(set) })
+		},
+	}
+}
+
+// DocumentsText is all documents, each with its name where there are several.
+func DocumentsText(set config.Set) string {
+	switch len(set.Documents) {
+	case 0:
+		return "# nothing is configured yet\n"
+	case 1:
+		return WithEnd(string(set.Documents[0].Text))
+	}
+	return JoinDocuments(set.Documents)
+}

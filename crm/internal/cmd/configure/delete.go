@@ -1,0 +1,99 @@
+package configure
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/hclindex"
+)
+
+func newConfigureDelete(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "delete NAME…",
+		Short: "Delete objects and what can not be without them",
+		Long: `Delete objects and what can not be without them: constraints about them, their
+places in groups, lists and tags. Members of a group and the group can be named together, in
+any order. What runs is stopped, after what stands on it: that is shown and asked about.
+To keep the members of a group, use 'crm configure ungroup'. A clone that is made within
+its resource leaves that resource. Of a node that is a member, only the block is deleted:
+its fencing and its constraints stay.`,
+		Example:           "  crm configure delete web\n  crm configure delete c1 o1 -y",
+		Args:              console.Takes(1, -1, "an object"),
+		ValidArgsFunction: app.CompleteObjects,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return EditConfig(cmd.Context(), app, "delete "+strings.Join(args, " "), func(set config.Set) (config.Set, []string, error) {
+				return deleteObjects(cmd.Context(), app, set, args)
+			})
+		},
+	}
+}
+
+// deleteObjects deletes objects. A member of the cluster stays one without its block,
+// so references to it stay too: taken out of a device's targets, it could not be fenced.
+func deleteObjects(ctx context.Context, a *console.App, set config.Set, names []string) (config.Set, []string, error) {
+	st, err := a.API().Status(ctx)
+	if err != nil {
+		return set, nil, err
+	}
+	var others, notes []string
+	for _, name := range names {
+		member := slices.ContainsFunc(st.Nodes, func(n api.Node) bool { return n.Name == name && n.Phase != "" })
+		document, text, _ := config.Source(set, name)
+		if entries, _ := hclindex.Of([]byte(text)); !member || len(entries) == 0 || entries[0].Key != hclindex.NodeKey(name) {
+			others = append(others, name)
+			continue
+		}
+		d, _ := set.Document(document)
+		d.Text = bytes.Replace(append([]byte("\n"), d.Text...), []byte("\n"+text), []byte("\n"), 1)[1:]
+		if set = set.With(d); document == config.CommandDocument && len(bytes.TrimSpace(d.Text)) == 0 {
+			set = set.Without(document)
+		}
+		notes = append(notes, fmt.Sprintf("%s is still a member, with its fencing and constraints; to remove it for good: crm cluster remove %[1]s", name))
+	}
+	set, more, err := config.DeleteObjects(set, others)
+	return set, append(notes, more...), err
+}
+
+func newConfigureErase(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "erase",
+		Short: "Remove everything but the cluster block and the nodes",
+		Long: `Remove all resources, fence devices, constraints, options and alerts. The cluster block
+and the nodes stay. It is refused while resources run, unless -F is given or a draft is
+in use. 'crm rollback' brings the configuration back.`,
+		Example: "  crm configure erase",
+		Args:    console.NoArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			st, err := app.API().Status(cmd.Context())
+			if err != nil {
+				return err
+			}
+			for _, n := range st.Nodes {
+				if running := console.ServicesOn(st, n.Name); len(running) > 0 && !app.Force && app.DraftInUse() == "" {
+					return exit.Errorf(exit.Unsafe, "%s runs on %s: stop all resources first, or erase and stop them with -F", running[0], n.Name)
+				}
+			}
+			return EditConfig(cmd.Context(), app, "erase", func(set config.Set) (config.Set, []string, error) { return erased(set), nil, nil })
+		},
+	}
+}
+
+// erased keeps the blocks that describe the machines, and the values that these may use.
+func erased(set config.Set) config.Set {
+	var docs []config.Document
+	for _, d := range set.Documents {
+		if text := hclindex.Only(d.Text, "cluster", "node", "variable", "locals"); len(text) > 0 {
+			docs = append(docs, config.Document{Name: d.Name, Text: text})
+		}
+	}
+	return config.NewSet(docs...)
+}

@@ -1,0 +1,74 @@
+package configure
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/daemon"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// TestExamplesWithoutWarnings: what a new user copies, from the README or the folder
+// examples, draws no warning, also by what the agents advise, and nothing moves when a
+// service is added.
+func TestExamplesWithoutWarnings(t *testing.T) {
+	local, err := daemon.Agents(daemon.DefaultConfig())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := local.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	readme, err := os.ReadFile("../../../../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, text, found := strings.Cut(string(readme), "```hcl\n")
+	text, _, closed := strings.Cut(text, "```\n")
+	if !found || !closed {
+		t.Fatal("the README shows no configuration")
+	}
+	sets := map[string]config.Set{"README": config.NewSet(config.Document{Name: "cluster.hcl", Text: []byte(text)})}
+	files, err := filepath.Glob("../../../../examples/*/*.hcl")
+	if err != nil || len(files) == 0 {
+		t.Fatal("no examples", err)
+	}
+	for _, file := range files {
+		folder := filepath.Dir(file)
+		docs, err := ReadDocuments(&console.App{}, []string{folder})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !slices.ContainsFunc(docs, func(d config.Document) bool { return d.Name == "cluster.hcl" }) {
+			nodes, err := ReadDocuments(&console.App{}, []string{"../../../../examples/web/cluster.hcl"}) // as such a file says itself
+			if err != nil {
+				t.Fatal(err)
+			}
+			docs = append(docs, nodes...)
+		}
+		sets[filepath.Base(folder)] = config.NewSet(docs...)
+	}
+	for name, set := range sets {
+		t.Run(name, func(t *testing.T) {
+			dec, found := config.Decode(set, config.Options{Agents: &agentsHere{Catalog: api.NewCatalog(local)}, ToRun: true})
+			for _, d := range append(found, config.Problems(set, policy.Check(dec.Policy))...) {
+				if name != "demo" || d.Title != "No fencing" { // its nodes are processes of one machine
+					t.Error(d)
+				}
+			}
+			if !slices.ContainsFunc(dec.Policy.ResourceDefaults, func(s policy.NVSet) bool {
+				return slices.ContainsFunc(s.Pairs, func(p policy.Pair) bool { return p.Name == "resource-stickiness" && p.Value != "0" })
+			}) {
+				t.Error("what runs does not stay where it is: there is no default resource-stickiness")
+			}
+		})
+	}
+}

@@ -1,0 +1,213 @@
+package configure
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/cib"
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/daemon"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/keepalived"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// outputForm is the -o of commands that translate configurations.
+type outputForm struct {
+	chosen string
+	forms  []string // the first one is the default
+}
+
+func (f *outputForm) String() string { return f.chosen }
+
+func (f *outputForm) Type() string { return "format" }
+
+func (f *outputForm) Set(text string) error {
+	if !slices.Contains(f.forms, text) {
+		return fmt.Errorf("expected one of %v, not %q", f.forms, text)
+	}
+	f.chosen = text
+	return nil
+}
+
+func newOutputForm(forms ...string) *outputForm { return &outputForm{chosen: forms[0], forms: forms} }
+
+// Import is "crm import".
+func Import(app *console.App) *cobra.Command {
+	form := newOutputForm("hcl", "json")
+	var opt importer.Options
+	cmd := &cobra.Command{
+		Use:   "import FILE…",
+		Short: "Translate the configuration of a Pacemaker cluster or of keepalived",
+		Long: `Translate the files of a Pacemaker cluster into one HCL document, or into JSON.
+Each FILE ("-": standard input) is recognised by its content: a CIB or a part of
+one, crmsh text, a script of pcs or crm commands, corosync.conf, or the settings
+of sbd. No cluster is needed, no script is run, and nothing is changed.
+
+A keepalived.conf is translated too, with the files that it includes. Give those
+of all nodes together, and their priorities become preferences.
+
+Remarks go to standard error: what was replaced or left out, and the line to write
+where you have to decide. What Pacemaker tolerates and Holdfast refuses is kept
+literally, as in timeout = literal("soon"), and draws a warning.
+
+Exit codes: 0; 65 when a FILE is malformed or of no known kind; 66 when it cannot
+be read; 78 when the result has errors that you must correct.`,
+		Example: "  crm import /var/lib/pacemaker/cib/cib.xml /etc/corosync/corosync.conf > cluster.hcl\n  crm import --native setup.sh\n  cibadmin --query | crm import -\n  crm import lb1/keepalived.conf lb2/keepalived.conf > cluster.hcl",
+		Args:    console.Takes(1, -1, "a file"),
+		RunE:    func(_ *cobra.Command, args []string) error { return importFiles(app, args, form.chosen, opt) },
+	}
+	cmd.Flags().VarP(form, "output", "o", "print the configuration as hcl or json")
+	cmd.Flags().BoolVar(&opt.PreserveIDs, "preserve-ids", false, "keep the ids of sets, pairs, operations and rules that nothing refers to")
+	cmd.Flags().StringToStringVar(&opt.Variables, "var", nil, "values that a script takes from outside: NAME=VALUE, or 1=VALUE for $1")
+	cmd.Flags().BoolVar(&opt.Native, "native", false, nativeHelp)
+	return cmd
+}
+
+const nativeHelp = "import addresses, file systems and services with the built-in agents"
+
+func importFiles(a *console.App, paths []string, form string, opt importer.Options) error {
+	var files []importer.File
+	for _, name := range paths {
+		f, err := readImport(a, name)
+		if err != nil {
+			return err
+		}
+		files = append(files, f)
+	}
+	r, err := translate(files, opt)
+	if err != nil {
+		return err
+	}
+	remarks := slices.Concat(r.Remarks, r.Findings)
+	printRemarks(a, remarks)
+	if form == "json" && !r.Invalid {
+		err = a.PrintJSON(struct {
+			*config.Decoded
+			Remarks []importer.Remark `json:"remarks,omitempty"`
+		}{r.Decoded, remarks})
+	} else {
+		err = a.PrintAsIs("%s", r.Text)
+	}
+	return cmp.Or(err, usable(r, strings.Join(paths, ", ")))
+}
+
+// readImport reads a file as UTF-8, up to the size of the largest CIB.
+func readImport(a *console.App, name string) (importer.File, error) {
+	in := a.In
+	if name == "-" {
+		name = "standard input"
+	} else {
+		f, err := os.Open(name)
+		if err != nil {
+			return importer.File{}, console.FileError(err)
+		}
+		defer f.Close()
+		in = f
+	}
+	text, err := io.ReadAll(io.LimitReader(in, cib.MaxSize+1))
+	switch {
+	case err != nil:
+		return importer.File{}, exit.Errorf(exit.Data, "%w", err)
+	case len(text) > cib.MaxSize:
+		return importer.File{}, exit.Errorf(exit.Data, "%s: larger than %d MiB: this is not a cluster's configuration", name, cib.MaxSize>>20)
+	case !importer.Compressed(text):
+		text = console.AsWritten(text)
+	}
+	return importer.File{Name: name, Text: text}, nil
+}
+
+// readIncluded reads the files that a line of keepalived.conf includes.
+func readIncluded(pattern string) (files []keepalived.File, err error) {
+	names, err := filepath.Glob(pattern)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		info, err := os.Stat(name)
+		if err != nil || !info.Mode().IsRegular() {
+			continue
+		}
+		if info.Size() > importer.MaxText {
+			return nil, fmt.Errorf("%s is larger than %d MiB", name, importer.MaxText>>20)
+		}
+		text, err := os.ReadFile(name)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, keepalived.File{Name: name, Text: console.AsWritten(text)})
+	}
+	return files, nil
+}
+
+// translate imports files with the help of this machine's agents.
+func translate(files []importer.File, opt importer.Options) (r *importer.Result, err error) {
+	local, err := daemon.Agents(daemon.DefaultConfig())
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = cmp.Or(err, local.Close()) }()
+	opt.Include = readIncluded
+	opt.Agents = &agentsHere{Catalog: api.NewCatalog(local), root: os.Geteuid() == 0}
+	if r, err = importer.Import(files, opt); err != nil {
+		return nil, exit.Errorf(exit.Data, "%w", err)
+	}
+	return r, nil
+}
+
+func printRemarks(a *console.App, remarks []importer.Remark) {
+	for _, r := range remarks {
+		a.Note("%s", r)
+	}
+}
+
+// usable fails for a translation that must not be loaded.
+func usable(r *importer.Result, source string) error {
+	switch {
+	case r.Invalid:
+		return exit.Errorf(exit.Config, "the configuration of %s cannot be loaded as it is: correct the errors above", source)
+	case r.Altered:
+		return exit.Errorf(exit.Software, "the translation of %s does not read back as the same configuration: please report this with the file", source)
+	}
+	return nil
+}
+
+// exportXML writes what a CIB can hold of a configuration, and tells what not.
+func exportXML(a *console.App, d *config.Decoded, doc *cib.Document) error {
+	var out bytes.Buffer
+	if err := doc.ExportWithStatus(&out); err != nil {
+		return exit.Errorf(exit.Data, "%w", err)
+	}
+	for _, r := range foreign(slices.Concat(d.Policy.Templates, d.Policy.Resources)) {
+		a.Note("%s: the agent %s is a part of Holdfast: Pacemaker cannot run it", r.ID, r.Type)
+	}
+	for _, alert := range d.Alerts {
+		if alert.Kind != "script" {
+			a.Note("%s: alerts of kind %s exist in Holdfast only: left out", alert.Name, alert.Kind)
+		}
+	}
+	return a.PrintAsIs("%s", out.Bytes())
+}
+
+// foreign are the primitives whose agents exist in Holdfast only.
+func foreign(resources []policy.Resource) []policy.Resource {
+	var out []policy.Resource
+	for _, r := range resources {
+		if r.Class == "holdfast" {
+			out = append(out, r)
+		}
+		out = append(out, foreign(r.Children)...)
+	}
+	return out
+}

@@ -1,0 +1,111 @@
+package configure
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
+)
+
+// Plan is "crm plan".
+func Plan(app *console.App) *cobra.Command {
+	var suppose []string
+	var detailed, prune bool
+	vars := map[string]string{}
+	cmd := &cobra.Command{
+		Use:   "plan [FILE…]",
+		Short: "Show what files, or an imagined event, would change and lead to",
+		Long: `Show what configuration files would change, and every action that would follow,
+in order and with its reason; or, with --if, what the cluster would do when
+something happened: node-fail=NODE, node-standby=NODE, node-online=NODE,
+node-maintenance=NODE, link-fail=LINK, link-fail=NODE:LINK, resource-fail=NAME,
+resource-stop=NAME, resource-start=NAME, quorum-lost. Several happen at once.
+Nothing is carried out.
+
+Exit codes with --detailed-exitcode: 0 nothing to do, 1 error, 2 something to do.`,
+		Example: "  crm plan web.hcl\n  crm plan --if node-fail=n2\n  crm plan web.hcl --if node-standby=n1 --detailed-exitcode",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			err := showPlan(cmd.Context(), app, args, suppose, vars, prune, detailed)
+			if code, _ := exit.Outcome(err); detailed && code != exit.OK && code != exit.Changes {
+				return &exit.Error{Code: exit.Failure, Err: err}
+			}
+			return err
+		},
+	}
+	cmd.Flags().StringArrayVar(&suppose, "if", nil, "imagine an event: node-fail=n2")
+	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 when there is something to do")
+	cmd.Flags().BoolVar(&prune, "prune", false, "as if documents that are not among the files were removed")
+	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of variable blocks: NAME=VALUE")
+	takesName(app, cmd)
+	return cmd
+}
+
+func showPlan(ctx context.Context, a *console.App, files, suppose []string, vars map[string]string, prune, detailed bool) error {
+	c := api.Candidate{Unchanged: true}
+	if len(files) > 0 || a.Draft != nil || len(suppose) == 0 {
+		var err error
+		if c, err = candidateOf(ctx, a, files, prune); err != nil {
+			return err
+		}
+	}
+	c.If, c.Variables, c.Force = suppose, vars, a.Force
+	p, err := a.API().Plan(ctx, c)
+	if err != nil {
+		return hintAtCopies(ctx, a, (&api.Configuration{Documents: c.Documents}).Set().Documents, err)
+	}
+	if a.Output == console.JSON {
+		err = a.PrintPlan(p)
+	} else {
+		printNews(a, p)
+		err = a.Print("%s", submit.PlanText(p))
+	}
+	if err != nil {
+		return err
+	}
+	if detailed && (len(p.Actions) > 0 || len(p.Changes) > 0) {
+		return &exit.Error{Code: exit.Changes}
+	}
+	return nil
+}
+
+// Apply is "crm apply".
+func Apply(app *console.App) *cobra.Command {
+	var prune bool
+	var comment string
+	vars := map[string]string{}
+	cmd := &cobra.Command{
+		Use:   "apply FILE…",
+		Short: "Put configuration files into force",
+		Long: `Put configuration files into force: each takes the place of the document of the
+same name, or of the one that --as names. "-" is standard input: without a name it is
+cluster.hcl, unless that would remove most of it. With --prune documents that are
+not among the files are removed. The plan is shown, and asked about when it does something or gives rights; with -y only what is removed,
+granted, stopped, moved and restarted is said.`,
+		Example: "  crm apply web.hcl\n  crm apply cluster/ --prune -y\n  crm apply --as web.hcl - <new.hcl",
+		Args:    console.Takes(1, -1, "files"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			docs, err := ReadDocuments(app, args)
+			if err != nil {
+				return err
+			}
+			how := "update"
+			if prune {
+				how = "replace"
+			}
+			app.Loads = true
+			return hintAtCopies(cmd.Context(), app, docs, EditConfig(cmd.Context(), app, comment, func(set config.Set) (config.Set, []string, error) {
+				return load(app, set, how, docs, vars)
+			}))
+		},
+	}
+	cmd.Flags().BoolVar(&prune, "prune", false, "remove documents that are not among the files")
+	cmd.Flags().StringVar(&comment, "comment", "", "why, for the history")
+	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of variable blocks: NAME=VALUE")
+	takesName(app, cmd)
+	return cmd
+}

@@ -1,0 +1,144 @@
+package configure
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// optionDefaults lists the cluster options that have a default: their names, the one
+// that takes precedence first, and the value. A test compares it with the reference.
+var optionDefaults = [][2]string{
+	{"fencing-enabled stonith-enabled", "true"},
+	{"fencing-action stonith-action", "reboot"},
+	{"fencing-timeout stonith-timeout", "60s"},
+	{"concurrent-fencing", "true"},
+	{"priority-fencing-delay", "0s"},
+	{"no-quorum-policy", "stop"},
+	{"maintenance-mode", "false"},
+	{"stop-all-resources", "false"},
+	{"symmetric-cluster", "true"},
+	{"start-failure-is-fatal", "true"},
+	{"enable-startup-probes", "true"},
+	{"stop-removed-resources stop-orphan-resources", "true"},
+	{"cancel-removed-actions stop-orphan-actions", "true"},
+	{"placement-strategy", "default"},
+	{"node-health-strategy", "none"},
+	{"node-health-base", "0"},
+	{"node-health-green", "0"},
+	{"node-health-yellow", "0"},
+	{"node-health-red", "-INFINITY"},
+	{"enable-acl", "false"},
+}
+
+func newConfigureGetProperty(app *console.App) *cobra.Command {
+	var asBoolean bool
+	cmd := &cobra.Command{
+		Use:     "get_property NAME…",
+		Aliases: []string{"get-property"},
+		Short:   "Print the value of cluster options, or their default",
+		Long: `Print the value of cluster options, one on a line, or their default if they are not
+set. Values behind a rule are not considered. maintenance-mode is also true after
+'crm maintenance on', and what an agent has set counts before the text.
+The exit code is 105 for an option without a value or default.`,
+		Example: "  crm configure get_property no-quorum-policy\n  crm configure get_property --true stonith-enabled",
+		Args:    console.Takes(1, -1, "a cluster option"),
+		ValidArgsFunction: func(_ *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+			var names []string
+			for _, o := range optionDefaults {
+				names = append(names, strings.Fields(o[0])...)
+			}
+			return console.Matching(names, args, prefix), console.WordsOnly
+		},
+		RunE: func(cmd *cobra.Command, args []string) error { return showOptions(cmd.Context(), app, args, asBoolean) },
+	}
+	cmd.Flags().BoolVarP(&asBoolean, "true", "t", false, "print true or false, however the value is spelled")
+	return cmd
+}
+
+func showOptions(ctx context.Context, a *console.App, names []string, asBoolean bool) error {
+	d, err := PresentDecoded(ctx, a)
+	if err != nil {
+		return err
+	}
+	st, err := a.API().Status(ctx)
+	if err != nil {
+		return err
+	}
+	live := map[string]string{}
+	if all, err := a.API().StateAsAllowed(ctx); err == nil && a.Draft == nil {
+		live = all.Attributes
+	}
+	var values []NamedValue
+	var text strings.Builder
+	for _, name := range names {
+		value := optionValue(d.Policy, name)
+		if set, ok := live[name]; ok && agentsProperty(name) {
+			value = set
+		}
+		switch {
+		case value == "":
+			return exit.Errorf(exit.NoSuchObject, "the option %s is not set, and has no default", name)
+		case name == "maintenance-mode" && st.Options.Maintenance:
+			value = "true"
+		case asBoolean:
+			value = strconv.FormatBool(policy.IsTrue(value))
+		}
+		values = append(values, NamedValue{Name: name, Value: &value})
+		text.WriteString(plain.Part(value) + "\n")
+	}
+	return a.Show(values, text.String)
+}
+
+// agentsProperty is whether a name has the form of what agents keep among the cluster options,
+// such as db_REPL_INFO. Names of options have only small letters and hyphens.
+func agentsProperty(name string) bool {
+	return strings.Trim(name, "abcdefghijklmnopqrstuvwxyz-") != ""
+}
+
+// withAgentsProperties gives those of the options that agents keep their present values.
+func withAgentsProperties(c *policy.Config, live map[string]string) {
+	for _, name := range slices.Sorted(maps.Keys(live)) {
+		if !agentsProperty(name) {
+			continue
+		}
+		found := false
+		for _, set := range c.Options {
+			for i, p := range set.Pairs {
+				if p.Name == name {
+					set.Pairs[i].Value, found = live[name], true
+				}
+			}
+		}
+		if !found {
+			c.Options = append(c.Options, policy.NVSet{Pairs: []policy.Pair{{Name: name, Value: live[name]}}})
+		}
+	}
+}
+
+func optionValue(c *policy.Config, name string) string {
+	for _, o := range optionDefaults {
+		if names := strings.Fields(o[0]); slices.Contains(names, name) {
+			return cmp.Or(state.Option(c, names[0]), state.Option(c, names[len(names)-1]), o[1])
+		}
+	}
+	return state.Option(c, name)
+}
+
+// NamedValue is a parameter, attribute or option, as commands show and set it.
+type NamedValue struct {
+	Object string  `json:"object,omitempty"`
+	Name   string  `json:"name"`
+	Value  *string `json:"value"` // nil: not set
+}

@@ -1,0 +1,128 @@
+package configure
+
+import (
+	"bytes"
+	"cmp"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer"
+	"github.com/holdfast-ha/holdfast/internal/secretive"
+)
+
+func isBackup(text string) bool {
+	rest, object := strings.CutPrefix(strings.TrimSpace(text), "{")
+	return object && strings.HasPrefix(strings.TrimSpace(rest), `"holdfast-backup"`)
+}
+
+// ReadDocuments reads configuration files; folders stand for their *.hcl files,
+// "-" for standard input.
+func ReadDocuments(a *console.App, paths []string) ([]config.Document, error) {
+	return documentsIn(a, paths, nil)
+}
+
+// documentsIn is readDocuments with the texts of some paths read already.
+func documentsIn(a *console.App, paths []string, texts map[string][]byte) ([]config.Document, error) {
+	var docs []config.Document
+	a.Origins = map[string]string{}
+	for _, path := range paths {
+		found, err := readPath(a, path, texts)
+		if err != nil {
+			return nil, err
+		}
+		if a.As != "" && (len(paths)*len(found) != 1 || filepath.Base(a.As) != a.As) {
+			return nil, exit.Errorf(exit.Usage, "--as names the document of one file: a name without a folder, and no file that holds several documents")
+		}
+		for _, d := range found {
+			if isBackup(string(d.Text)) {
+				return nil, exit.Errorf(exit.Data, "%s is a backup; put it into force with: crm cluster restore %[1]s", path)
+			}
+			if format := importer.Recognize(d.Text); format.Foreign() {
+				return nil, exit.Errorf(exit.Data, "%s looks like %s; translate it first: crm import %[1]s > cluster.hcl", path, format)
+			}
+			if slices.ContainsFunc(docs, func(o config.Document) bool { return o.Name == d.Name }) {
+				return nil, exit.Errorf(exit.Usage, "two of the files are named %s, and documents are told apart by their names", d.Name)
+			}
+			docs = append(docs, d)
+			if a.Origins[d.Name] == "" {
+				a.Origins[d.Name] = path
+			}
+		}
+	}
+	return docs, nil
+}
+
+func readPath(a *console.App, path string, texts map[string][]byte) ([]config.Document, error) {
+	name := cmp.Or(a.As, filepath.Base(path))
+	if path == "-" {
+		name = cmp.Or(a.As, inputName)
+	}
+	if text, ok := texts[path]; ok {
+		return documentsOf(name, text), nil
+	}
+	if path == "-" {
+		text, err := console.Bounded(a.In, "standard input")
+		return documentsOf(name, console.AsWritten(text)), err
+	}
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, console.FileError(err)
+	}
+	if !info.IsDir() {
+		text, err := console.ReadFile(path)
+		return documentsOf(name, console.AsWritten(text)), err
+	}
+	files, err := filepath.Glob(filepath.Join(path, "*.hcl"))
+	if err != nil || len(files) == 0 {
+		return nil, exit.Errorf(exit.NoInput, "the folder %s has no .hcl files", path)
+	}
+	var docs []config.Document
+	for _, f := range files {
+		text, err := console.ReadFile(f)
+		if err != nil {
+			return nil, err
+		}
+		docs = append(docs, config.Document{Name: cmp.Or(a.As, filepath.Base(f)), Text: console.AsWritten(text)})
+		a.Origins[docs[len(docs)-1].Name] = f
+	}
+	return docs, nil
+}
+
+// documentsOf are the documents that 'configure save' put into a file, or the file itself as
+// one document. A heading that only says the file's own name is a comment in it.
+func documentsOf(name string, text []byte) []config.Document {
+	docs, several := splitDocuments(string(text))
+	if !several || len(docs) == 1 && docs[0].Name == name {
+		return []config.Document{{Name: name, Text: text}}
+	}
+	return docs
+}
+
+// notEmpty refuses files without a word in them, as a failed download leaves: in the
+// place of a document, they would remove all that it held. One that is empty already may be.
+func notEmpty(a *console.App, set config.Set, docs []config.Document) error {
+	for _, d := range docs {
+		old, known := set.Document(d.Name)
+		if blank := len(bytes.TrimSpace(d.Text)) == 0; blank && !a.Force && (!known || len(bytes.TrimSpace(old.Text)) > 0) {
+			return exit.Errorf(exit.Data, "%s is empty, and would remove what the document of that name holds: use 'crm configure delete', or say --force", d.Name)
+		}
+	}
+	return nil
+}
+
+// unmasked refuses a text with the mask that 'show obscure:' and 'crm report' print for a password:
+// it would become the password. A configuration that has such a value already may keep it.
+func unmasked(set config.Set, text []byte) error {
+	mask := []byte(`"` + secretive.Hidden + `"`)
+	at := bytes.Index(text, mask)
+	if at < 0 || slices.ContainsFunc(set.Documents, func(d config.Document) bool { return bytes.Contains(d.Text, mask) }) {
+		return nil
+	}
+	line, _, _ := bytes.Cut(text[bytes.LastIndexByte(text[:at], '\n')+1:at], []byte("="))
+	return exit.Errorf(exit.Data, "the value of %s is the mask %s, as in a report or after 'show obscure:': put the real value back", bytes.TrimSpace(line), mask)
+}

@@ -1,0 +1,110 @@
+package configure
+
+import (
+	"context"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+)
+
+func ParseVersion(text string) (int64, error) {
+	n, err := strconv.ParseInt(text, 10, 64)
+	if err != nil || n < 1 {
+		return 0, exit.Errorf(exit.Usage, "%q is no version number: see 'crm history versions'", text)
+	}
+	return n, nil
+}
+
+// Rollback is "crm rollback".
+func Rollback(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "rollback [VERSION]",
+		Short: "Put an earlier configuration into force again",
+		Long: `Put an earlier configuration into force again. Without a version it is the one before;
+said once more, it goes one further back. It becomes a new version; the plan is shown, and
+asked about when it does something. 'crm history versions' lists them all.`,
+		Example: "  crm rollback\n  crm rollback 41",
+		Args:    console.Takes(0, 1, "at most a version"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			n := int64(0)
+			if len(args) > 0 {
+				var err error
+				if n, err = ParseVersion(args[0]); err != nil {
+					return err
+				}
+			}
+			return rollback(cmd.Context(), app, n)
+		},
+	}
+}
+
+// rollback puts version n into force, or with 0 the one before.
+func rollback(ctx context.Context, a *console.App, n int64) error {
+	now, err := a.API().Config(ctx)
+	if err != nil {
+		return err
+	}
+	if n == 0 {
+		versions, err := a.API().Versions(ctx)
+		if err != nil {
+			return err
+		}
+		if n = versionBefore(versions, now.Version); n == 0 {
+			return noEarlier(versions, now.Version)
+		}
+	}
+	old, err := a.API().Version(ctx, n)
+	if err != nil {
+		return err
+	}
+	text := "version " + strconv.FormatInt(n, 10) + " of " + console.Stamp(old.At)
+	if old.Comment != "" {
+		text += " (" + old.Comment + ")"
+	}
+	a.Note("Back to %s", text)
+	if n != now.Version && reflect.DeepEqual(old.Documents, now.Documents) { // as after a restore
+		a.Note("It has the same text. A rollback changes no settings, such as stops and bans; to go further back, name a version of 'crm history versions'.")
+	}
+	err = commit(ctx, a, api.Candidate{Base: now.Version, Documents: old.Documents, Comment: api.RollbackComment + strconv.FormatInt(n, 10)})
+	if err == nil && a.Output == console.Text {
+		return a.Print("In force again: %s\n", text)
+	}
+	return err
+}
+
+// noEarlier says that nothing is older, and what was in force until a rollback to the oldest one.
+func noEarlier(versions []api.ConfigInfo, now int64) error {
+	for i, v := range versions {
+		if v.Version == now && strings.HasPrefix(v.Comment, api.RollbackComment) && i+1 < len(versions) {
+			return exit.Errorf(exit.NoSuchObject, "version %s is in force again, and there is none before it: 'crm rollback %d' takes that back",
+				strings.TrimPrefix(v.Comment, api.RollbackComment), versions[i+1].Version)
+		}
+	}
+	return exit.Errorf(exit.NoSuchObject, "there is no earlier configuration: see 'crm history versions'")
+}
+
+// versionBefore is the version that was in force before the text of version now was, or 0. A
+// version that a rollback made stands where the one stands that it repeats. versions are those
+// that are kept, the newest first.
+func versionBefore(versions []api.ConfigInfo, now int64) int64 {
+	for _, v := range versions {
+		if v.Version != now {
+			continue
+		}
+		if n, err := strconv.ParseInt(strings.TrimPrefix(v.Comment, api.RollbackComment), 10, 64); err == nil && strings.HasPrefix(v.Comment, api.RollbackComment) && n < now {
+			now = n // it is older, so it comes later in the list
+		}
+	}
+	i := slices.IndexFunc(versions, func(v api.ConfigInfo) bool { return v.Version < now })
+	if i < 0 {
+		return 0
+	}
+	return versions[i].Version
+}

@@ -1,0 +1,144 @@
+package configure
+
+import (
+	"context"
+	"errors"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/daemon"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// Validate is "crm validate".
+func Validate(app *console.App) *cobra.Command {
+	var alone bool
+	vars := map[string]string{}
+	cmd := &cobra.Command{
+		Use:   "validate FILE…",
+		Short: "Check configuration files",
+		Long: `Check configuration files: syntax, references, values, the parameters of agents,
+and what is likely a mistake. With a daemon on this machine, as if they were
+applied to its cluster: each node that may run what is new says whether it could.
+Without one, or with --alone, by themselves: the agents that are part of Holdfast
+look at their parameters, and for root the other agents of this machine do.
+
+Exit codes: 0 valid, 78 invalid.`,
+		Example: "  crm validate web.hcl\n  crm validate --alone cluster/",
+		Args:    console.Takes(1, -1, "files"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			docs, err := ReadDocuments(app, args)
+			if err != nil {
+				return err
+			}
+			v, err := validate(cmd.Context(), app, docs, vars, alone)
+			if err != nil {
+				return err
+			}
+			return hintAtCopies(cmd.Context(), app, docs, printVerdict(app, v))
+		},
+	}
+	cmd.Flags().BoolVar(&alone, "alone", false, "without the cluster of this machine")
+	cmd.Flags().StringToStringVar(&vars, "var", nil, "values of variable blocks: NAME=VALUE")
+	takesName(app, cmd)
+	return cmd
+}
+
+func validate(ctx context.Context, a *console.App, docs []config.Document, vars map[string]string, alone bool) (*api.Verdict, error) {
+	if !alone {
+		base, err := a.API().Config(ctx)
+		if err == nil {
+			set, _, err := putDocuments(a, base.Set(), "update", docs, nil)
+			if err != nil {
+				return nil, err
+			}
+			return a.API().Validate(ctx, api.Candidate{Documents: api.Documents(set), Variables: vars, CheckOptions: api.CheckOptions{Force: a.Force}})
+		}
+		if exit.CodeOf(err) != exit.NotConnected && exit.CodeOf(err) != exit.NoPermission {
+			return nil, err
+		}
+		a.Note("no daemon answers here")
+	}
+	return validateAlone(ctx, a, config.NewSet(docs...), vars)
+}
+
+// aloneLimit is how long this machine's agents have.
+const aloneLimit = 20 * time.Second
+
+// validateAlone checks a configuration without a cluster, and says what nobody could be
+// asked.
+func validateAlone(ctx context.Context, a *console.App, set config.Set, vars map[string]string) (verdict *api.Verdict, err error) {
+	local, err := daemon.Agents(daemon.DefaultConfig())
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, local.Close()) }()
+	here := &agentsHere{Catalog: api.NewCatalog(local), root: os.Geteuid() == 0}
+	dec, found := config.Decode(set, config.Options{Agents: here, Variables: vars, ToRun: true, Force: a.Force})
+	if !found.HasErrors() {
+		found = append(found, config.Problems(set, policy.Check(dec.Policy))...)
+	}
+	if here.root && !found.HasErrors() {
+		ctx, cancel := context.WithTimeout(ctx, aloneLimit)
+		defer cancel()
+		said, err := daemon.CheckHere(ctx, daemon.DefaultConfig(), dec.Policy)
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, precheck.Diagnostics(set, dec, said, precheck.Strictness{Force: a.Force})...)
+	}
+	a.Note("only this machine was asked, and no node")
+	if len(here.unasked) > 0 {
+		a.Note("not checked are the parameters of %s", strings.Join(here.unasked, ", "))
+	}
+	return &api.Verdict{OK: !found.HasErrors(), Diagnostics: found}, nil
+}
+
+// agentsHere are the agents of a machine that may be no node. One that it does not have
+// may be on the nodes, so its parameters are not checked. Programs are run for root only.
+type agentsHere struct {
+	*api.Catalog
+	root    bool
+	unasked []string
+}
+
+// Lookup describes a resource agent.
+func (h *agentsHere) Lookup(spec agents.Spec) (*agents.Metadata, error) {
+	if spec.Class != agents.BuiltIn && !h.root {
+		return h.skip(spec.String())
+	}
+	meta, err := h.Catalog.Lookup(spec)
+	if errors.Is(err, config.ErrUnknownAgent) && spec.Class != agents.BuiltIn {
+		return h.skip(spec.String())
+	}
+	return meta, err
+}
+
+// FenceMetadata describes a fence agent.
+func (h *agentsHere) FenceMetadata(agent string) (*agents.Metadata, error) {
+	if !h.root {
+		return h.skip(agent)
+	}
+	meta, err := h.Catalog.FenceMetadata(agent)
+	if errors.Is(err, config.ErrUnknownAgent) {
+		return h.skip(agent)
+	}
+	return meta, err
+}
+
+func (h *agentsHere) skip(name string) (*agents.Metadata, error) {
+	if !slices.Contains(h.unasked, name) {
+		h.unasked = append(h.unasked, name)
+	}
+	return nil, nil
+}

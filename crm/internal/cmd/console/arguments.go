@@ -1,0 +1,54 @@
+package console
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/replaced"
+	"github.com/holdfast-ha/holdfast/crm/shell"
+)
+
+// NoArguments refuses arguments: for a command with children they are names of
+// commands that do not exist.
+func NoArguments(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	if !cmd.HasAvailableSubCommands() {
+		return exit.Errorf(exit.Usage, "%s takes no arguments, but got %q", cmd.CommandPath(), args[0])
+	}
+	hint := fmt.Sprintf("see: %s --help", cmd.CommandPath())
+	if other := replaced.By(cmd.CommandPath(), args[0]); other != "" {
+		hint = other
+	} else if near := shell.Nearest(cmd, args[0]); near != "" {
+		hint = "did you mean " + near + "?"
+	}
+	return exit.Errorf(exit.Usage, "%s has no command %q (%s)", cmd.CommandPath(), args[0], hint)
+}
+
+// Noun is a command that only holds others. The tree makes it a level of the shell.
+func Noun(use, short string, commands ...*cobra.Command) *cobra.Command {
+	cmd := &cobra.Command{Use: use, Short: short, Args: NoArguments}
+	cmd.AddCommand(commands...)
+	return cmd
+}
+
+// Takes refuses a wrong number of arguments and says what is wanted. most < 0
+// is without limit.
+func Takes(least, most int, what string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		switch {
+		case len(args) < least:
+			return exit.Errorf(exit.Usage, "%s needs %s (see: %s --help)", cmd.CommandPath(), what, cmd.CommandPath())
+		case most >= 0 && len(args) > most:
+			return exit.Errorf(exit.Usage, "%s takes %s, and %q is too much (see: %s --help)", cmd.CommandPath(), what, args[most], cmd.CommandPath())
+		}
+		return nil
+	}
+}
+
+func WrongWords(cmd *cobra.Command) error {
+	return exit.Errorf(exit.Usage, "it is written: %s %s", cmd.Parent().CommandPath(), cmd.Use)
+}

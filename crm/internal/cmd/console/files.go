@@ -1,0 +1,105 @@
+package console
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/google/renameio/v2"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+)
+
+// maxDocument bounds what is read from one file, in bytes.
+const maxDocument = 8 << 20
+
+func ReadFile(path string) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, FileError(err)
+	}
+	defer f.Close()
+	return Bounded(f, path)
+}
+
+func Bounded(in io.Reader, name string) ([]byte, error) {
+	text, err := io.ReadAll(io.LimitReader(in, maxDocument+1))
+	if err != nil {
+		return nil, exit.Errorf(exit.NoInput, "reading %s: %w", name, err)
+	}
+	if len(text) > maxDocument {
+		return nil, exit.Errorf(exit.Data, "%s is larger than %d bytes", name, maxDocument)
+	}
+	return text, nil
+}
+
+func FileError(err error) error {
+	if errors.Is(err, fs.ErrPermission) {
+		return exit.Errorf(exit.NoPermission, "%w", err)
+	}
+	return exit.Errorf(exit.NoInput, "%w", err)
+}
+
+// WriteFile is how every command writes a file that was named on its line. Invariant: what is in
+// an existing file is lost only where the person said -F, and then only for the whole new text.
+// A pipe or a character device, such as /dev/null, has nothing to lose. A disk has.
+func (a *App) WriteFile(path string, text []byte, mode fs.FileMode) error {
+	info, err := os.Stat(path)
+	switch {
+	case err == nil && info.IsDir():
+		return exit.Errorf(exit.CannotCreate, "%s is a folder: name a file in it", path)
+	case err == nil && info.Mode().Type() == fs.ModeDevice && !a.Force:
+		return exit.Errorf(exit.Exists, "%s is a disk: name a file, or overwrite the disk with -F", path)
+	case err == nil && !info.Mode().IsRegular():
+		err = writeInto(path, os.O_WRONLY, text, mode)
+	case err == nil && !a.Force:
+		return exit.Errorf(exit.Exists, "%s exists: replace it with -F", path)
+	case err == nil:
+		if path, err = filepath.EvalSymlinks(path); err == nil {
+			err = replaceFile(path, text, mode)
+		}
+	default:
+		if err = writeInto(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, text, mode); err != nil && !errors.Is(err, fs.ErrExist) {
+			_ = os.Remove(path) // half a file helps nobody, and there was none
+		}
+	}
+	switch {
+	case errors.Is(err, fs.ErrExist): // a symbolic link to nowhere, or somebody was faster
+		return exit.Errorf(exit.Exists, "%s exists: replace it with -F", path)
+	case err != nil:
+		return exit.Errorf(exit.CannotCreate, "%w", err)
+	}
+	return nil
+}
+
+// writeInto writes to what the flags open, down to the disk.
+func writeInto(path string, flags int, text []byte, mode fs.FileMode) error {
+	f, err := os.OpenFile(path, flags, mode)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(text)
+	if flags&os.O_CREATE != 0 {
+		err = errors.Join(err, f.Sync())
+	}
+	if err = errors.Join(err, f.Close()); err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	return nil
+}
+
+// replaceFile puts a whole new file in the place of one, with the mode that a new one has: the old
+// one may have been open to all, and the new one hold secrets.
+func replaceFile(path string, text []byte, mode fs.FileMode) error {
+	f, err := renameio.NewPendingFile(path, renameio.WithTempDir(filepath.Dir(path)), renameio.WithStaticPermissions(mode))
+	if err != nil {
+		return err
+	}
+	if _, err = f.Write(text); err != nil {
+		return errors.Join(err, f.Cleanup())
+	}
+	return errors.Join(f.CloseAtomicallyReplace(), f.Cleanup())
+}

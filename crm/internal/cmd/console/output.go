@@ -1,0 +1,133 @@
+package console
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/internal/screen"
+)
+
+// Format is how results are printed.
+type Format string
+
+// The formats.
+const (
+	Text Format = "text"
+	JSON Format = "json"
+)
+
+// String implements pflag.Value.
+func (f *Format) String() string { return string(*f) }
+
+// Type implements pflag.Value.
+func (f *Format) Type() string { return "format" }
+
+// Set implements pflag.Value.
+func (f *Format) Set(text string) error {
+	switch Format(text) {
+	case Text, JSON:
+		*f = Format(text)
+		return nil
+	}
+	return fmt.Errorf("expected text or json, not %q", text)
+}
+
+// PrintJSON writes a value as indented JSON.
+func (a *App) PrintJSON(value any) error {
+	if err := writeJSON(a.Out, value); err != nil {
+		return exit.Errorf(exit.CannotCreate, "printing the result: %w", err)
+	}
+	return nil
+}
+
+// PrintPlan writes a plan as indented JSON. Its fields have names in snake_case; those that were
+// released with hyphens are there as well, and deprecated.
+func (a *App) PrintPlan(plan any) error {
+	if err := writeJSONAs(a.Out, plan, true); err != nil {
+		return exit.Errorf(exit.CannotCreate, "printing the plan: %w", err)
+	}
+	return nil
+}
+
+// Print writes text for people. On a terminal, lines end between words.
+func (a *App) Print(format string, args ...any) error {
+	return a.printTo(Prose(a.Out), format, args...)
+}
+
+// PrintAsIs writes text that programs read as well, such as a configuration.
+func (a *App) PrintAsIs(format string, args ...any) error { return a.printTo(a.Out, format, args...) }
+
+func (a *App) printTo(out io.Writer, format string, args ...any) error {
+	_, err := fmt.Fprintf(out, format, args...)
+	if p, ok := out.(*screen.Prose); ok && err == nil {
+		err = p.Flush()
+	}
+	if err != nil {
+		return exit.Errorf(exit.CannotCreate, "printing the result: %w", err)
+	}
+	return nil
+}
+
+// Prose is where text for people goes.
+func Prose(out io.Writer) io.Writer {
+	if file, ok := out.(*os.File); ok && isTerminal(file) {
+		return &screen.Prose{Out: file, Columns: func() int { return screen.Columns(file) }}
+	}
+	return out
+}
+
+// Show prints a value as JSON, or as the text that fn makes of it.
+func (a *App) Show(value any, fn func() string) error {
+	if a.Output == JSON {
+		return a.PrintJSON(value)
+	}
+	return a.Print("%s", fn())
+}
+
+// ShowAsIs does the same for text that programs read as well.
+func (a *App) ShowAsIs(value any, fn func() string) error {
+	if a.Output == JSON {
+		return a.PrintJSON(value)
+	}
+	return a.page(fn())
+}
+
+// page shows a long text through the user's pager, if there is one and a terminal.
+func (a *App) page(text string) error {
+	pager := a.preferred["pager"]
+	if pager == "" || !a.Terminal || !a.Interactive {
+		return a.PrintAsIs("%s", text)
+	}
+	run := exec.Command("/bin/sh", "-c", pager) // an interrupt is the pager's own business
+	run.Stdin, run.Stdout, run.Stderr = strings.NewReader(text), a.Out, a.Err
+	if err := run.Run(); err != nil {
+		return fmt.Errorf("the pager %s: %w (choose another one with 'crm options pager')", pager, err)
+	}
+	return nil
+}
+
+// PrintLine writes a value as one line of JSON.
+func (a *App) PrintLine(value any) error {
+	if err := writeLine(a.Out, value); err != nil {
+		return exit.Errorf(exit.CannotCreate, "printing the result: %w", err)
+	}
+	return nil
+}
+
+func writeLine(w io.Writer, value any) error {
+	var text, line bytes.Buffer
+	if err := writeJSON(&text, value); err != nil {
+		return err
+	}
+	if err := json.Compact(&line, text.Bytes()); err != nil {
+		return err
+	}
+	_, err := w.Write(append(line.Bytes(), '\n'))
+	return err
+}

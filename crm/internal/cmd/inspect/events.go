@@ -1,0 +1,135 @@
+package inspect
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+)
+
+func newHistoryEvents(app *console.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "events",
+		Aliases: []string{"log"},
+		Short:   "List what happened and why, oldest first",
+		Long: `List failures, starts, stops, fencings and changes with their reasons, oldest first.
+Every node keeps them for a month. What happened again and again is told once.
+
+With -f, each new event follows on a line of its own, also across a restart of the daemon.
+With --limit 0 it shows new events only. With -o json, each line is one object.`,
+		Example: "  crm history events --since 3h\n  crm history events --since \"2026-03-01 22:00\" --node n1\n  crm history events --resource web --limit 200",
+		Args:    console.NoArguments,
+	}
+	cmd.RunE = tellEvents(app, cmd)
+	return cmd
+}
+
+// tellEvents gives a command the flags that select events, and what answers it.
+func tellEvents(a *console.App, cmd *cobra.Command) func(*cobra.Command, []string) error {
+	q, since, follow := api.HistoryQuery{}, "", false
+	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "go on to print each event as it happens, until interrupted")
+	cmd.Flags().IntVar(&q.Limit, "limit", 50, "how many at most; the newest ones")
+	cmd.Flags().StringVar(&since, "since", "", "how long ago, or since when, in UTC: 3h, 2d, 22:00, \"2026-03-01 22:00\"")
+	cmd.Flags().StringVar(&q.Node, "node", "", "what happened on a node")
+	cmd.Flags().StringVar(&q.Resource, "resource", "", "what happened to a resource")
+	_ = cmd.RegisterFlagCompletionFunc("node", a.CompleteNodes) // fails only for a flag that is not there
+	_ = cmd.RegisterFlagCompletionFunc("resource", a.CompleteResources)
+	return func(cmd *cobra.Command, _ []string) error {
+		q := q
+		var err error
+		if q.Since, err = console.ParseSince(since, time.Now()); err != nil {
+			return exit.Errorf(exit.Usage, "--since: %v", err)
+		}
+		if !q.Since.IsZero() && !cmd.Flags().Changed("limit") {
+			q.Limit = 0
+		}
+		if q.Limit < 0 {
+			return exit.Errorf(exit.Usage, "--limit: %d is less than nothing", q.Limit)
+		}
+		if follow {
+			return followEvents(cmd.Context(), a, q, q.Limit == 0 && since == "")
+		}
+		limit := q.Limit
+		if limit > 0 {
+			q.Limit++ // one more shows whether there is more
+		}
+		events, err := a.API().History(cmd.Context(), q)
+		if err != nil {
+			return err
+		}
+		nothing := "Nothing of that has happened.\n"
+		if c, err := a.API().Cluster(cmd.Context()); err == nil && !c.Quorum {
+			nothing = "Nothing of that is known here.\n"
+			defer a.Note("%s has no quorum, and learns of no events until that is back: 'crm status' says what happens now", c.Self)
+		}
+		more := ""
+		if limit > 0 && len(events) > limit {
+			events, more = events[len(events)-limit:], moreEvents(cmd, limit)
+		}
+		if len(events) == 0 && (since != "" || q.Node != "" || q.Resource != "") {
+			return a.Show(events, func() string { return nothing })
+		}
+		return a.Show(events, func() string { return eventsText(events) + more })
+	}
+}
+
+// moreEvents says that older events were left out, and how to see them.
+func moreEvents(cmd *cobra.Command, limit int) string {
+	command := cmd.CommandPath()
+	for _, name := range []string{"since", "node", "resource"} {
+		if f := cmd.Flags().Lookup(name); f.Changed {
+			value := f.Value.String()
+			if strings.Contains(value, " ") {
+				value = strconv.Quote(value)
+			}
+			command += " --" + name + " " + value
+		}
+	}
+	return fmt.Sprintf("These are the newest %d events, and there are older ones: %s --limit %d\n", limit, command, 4*limit)
+}
+
+func eventsText(events []history.Event) string {
+	if len(events) == 0 {
+		return "Nothing has happened yet.\n"
+	}
+	events = history.Condense(events)
+	var rows [][]string
+	for i := 0; i < len(events); {
+		length, times := repeated(events[i:])
+		for _, e := range events[i : i+length] {
+			rows = append(rows, []string{console.Stamp(e.At), e.Teller(), e.Text()})
+		}
+		if i += length * times; times > 1 {
+			text := "the same"
+			if length > 1 {
+				text = fmt.Sprintf("these %d lines", length)
+			}
+			rows = append(rows, []string{console.Stamp(events[i-1].At), "", fmt.Sprintf("… %s, %s more", text, plain.Count(times-1, "time"))})
+		}
+	}
+	return console.Table(rows)
+}
+
+// repeated finds how often the first events come again at once: a service that crashes,
+// for instance, fails, stops and starts. So many lines tell all of them.
+func repeated(events []history.Event) (length, times int) {
+	const longest, fewest = 12, 3
+	for n := 1; n <= longest; n++ {
+		i := n
+		for i < len(events) && events[i].Alike(events[i-n]) {
+			i++
+		}
+		if i/n >= fewest {
+			return n, i / n
+		}
+	}
+	return 1, 1
+}

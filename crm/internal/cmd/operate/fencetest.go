@@ -1,0 +1,172 @@
+package operate
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
+)
+
+func newFenceTest(app *console.App) *cobra.Command {
+	var reallyFence bool
+	var typed string
+	cmd := &cobra.Command{
+		Use:   "test NODE",
+		Short: "Test whether a node can be fenced, without doing it",
+		Long: `Test whether a node can be fenced: every other member asks each device that it
+would use whether it answers, and for the power of the node's plug. Nothing is
+switched. The last success is kept; 'crm status' warns when it is 30 days old.
+
+With --shoot the node is then really fenced and comes back: the only full proof.
+Fence devices that are swapped are found only so: another node falls silent then.
+What it runs ends at once, so its name must be typed, or given with --typed.`,
+		Example:           "  crm fence test n3\n  crm fence test n3 --shoot",
+		Args:              console.Takes(1, 1, "a node"),
+		ValidArgsFunction: console.CompleteOne(app.CompleteNodes),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if typed != "" && !reallyFence {
+				return exit.Errorf(exit.Usage, "--typed confirms a real fencing: add --shoot")
+			}
+			if err := testFencing(cmd.Context(), app, args[0]); err != nil || !reallyFence {
+				return err
+			}
+			return fenceForProof(cmd.Context(), app, args[0], typed)
+		},
+	}
+	cmd.Flags().BoolVar(&reallyFence, "shoot", false, "then really fence the node: what it runs ends at once")
+	cmd.Flags().StringVar(&typed, "typed", "", "the node's name once more, instead of the question")
+	return cmd
+}
+
+func testFencing(ctx context.Context, a *console.App, node string) error {
+	test, err := a.API().TestFencing(ctx, node)
+	if err != nil {
+		return err
+	}
+	if err := a.Show(test, func() string { return fenceTestText(test) }); err != nil {
+		return err
+	}
+	if !test.OK {
+		return exit.Errorf(exit.Failure, "node %s could not be fenced: mend what is said above, and test again", node)
+	}
+	return nil
+}
+
+// fenceForProof fences a node for the proof, on its typed name.
+func fenceForProof(ctx context.Context, a *console.App, node, typed string) error {
+	if typed == "" {
+		if !a.Interactive {
+			return exit.Errorf(exit.Usage, "a real fencing needs the node's name typed again: --typed %s", node)
+		}
+		answer, err := a.Ask("Node " + node + " will lose its power at once, with all that it runs. Type its name to go on: ")
+		if err != nil {
+			return exit.Errorf(exit.NoInput, "reading the answer: %w", err)
+		}
+		typed = strings.TrimSpace(answer)
+	}
+	if typed != node {
+		return exit.Errorf(exit.Unsafe, "%q is not the name of node %s: nothing was fenced", typed, node)
+	}
+	end := tellFencing(ctx, a, node)
+	err := submit.Node(ctx, a, node, "fence", api.NodeRequest{Reason: "a test of its fencing"}, false)
+	if end(); err != nil || a.NoWait {
+		return err
+	}
+	st, err := a.API().Status(ctx)
+	if err != nil {
+		return err
+	}
+	if i := slices.IndexFunc(st.FenceDoubts, func(d api.FenceDoubt) bool { return d.Target == node }); i >= 0 {
+		return exit.Errorf(exit.Failure, "the test has failed: %s", st.FenceDoubts[i])
+	}
+	return nil
+}
+
+func fenceTestText(t *api.FenceTest) string {
+	rows := [][]string{{"FROM", "LEVEL", "DEVICE", "ASKED FOR", "TOOK", "ANSWER"}}
+	var problems, able, unable []string
+	for _, n := range t.Nodes {
+		for _, d := range n.Devices {
+			asked, answer := d.Action, d.Text
+			if d.Plug != "" {
+				asked += " of " + d.Plug
+			}
+			if !d.OK {
+				answer = "FAILED: " + answer
+			}
+			rows = append(rows, []string{n.Node, fmt.Sprint(d.Level), d.Device, asked, console.Seconds(d.TookMS), answer})
+		}
+		for _, p := range n.Problems {
+			problems = append(problems, fmt.Sprintf("  * %s: %s\n", n.Node, p))
+		}
+		switch {
+		case n.OK:
+			able = append(able, n.Node)
+		case n.Answered:
+			unable = append(unable, n.Node)
+		default:
+			unable = append(unable, n.Node+" (no answer)")
+		}
+	}
+	text := ""
+	if len(rows) > 1 {
+		text = console.Table(rows)
+	}
+	if len(problems) > 0 {
+		text += "Problems:\n" + strings.Join(problems, "")
+	}
+	if len(able) > 0 {
+		text += fmt.Sprintf("Node %s can be fenced by %s.\n", t.Target, strings.Join(able, ", "))
+	}
+	if len(unable) > 0 {
+		text += fmt.Sprintf("Node %s can NOT be fenced by %s.\n", t.Target, strings.Join(unable, ", "))
+	}
+	return text
+}
+
+func newFenceLevels(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "levels NODE",
+		Short: "List the devices that would fence a node, in their order",
+		Long: `List the devices that would fence a node, as the node that answers would use them:
+all of a level, one after the other, and the next level when one of them fails.
+Each device that is in no level says why.`,
+		Example:           "  crm fence levels n3",
+		Args:              console.Takes(1, 1, "a node"),
+		ValidArgsFunction: console.CompleteOne(app.CompleteNodes),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			levels, err := app.API().FenceLevels(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			return app.Show(levels, func() string { return fenceLevelsText(levels) })
+		},
+	}
+}
+
+func fenceLevelsText(f *api.FenceLevels) string {
+	var b strings.Builder
+	if len(f.Levels) == 0 {
+		fmt.Fprintf(&b, "No device can fence %s.\n", f.Target)
+	}
+	for _, l := range f.Levels {
+		fmt.Fprintf(&b, "Level %d:\n", l.Index)
+		for _, d := range l.Devices {
+			fmt.Fprintf(&b, "  * %s\n", d.Text)
+		}
+	}
+	if len(f.Absent) > 0 {
+		b.WriteString("Not used:\n")
+	}
+	for _, why := range f.Absent {
+		fmt.Fprintf(&b, "  * %s\n", why)
+	}
+	return b.String()
+}

@@ -1,0 +1,250 @@
+package operate
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/inspect"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+// Node is "crm node".
+func Node(app *console.App) *cobra.Command {
+	return console.Noun("node", "Drain, return, fence and look at nodes",
+		newNodeStatus(app), newNodeStandby(app), newNodeFence(app), newNodeConfirmOff(app),
+		release(nodeVerb(app, "online", "Let a node run resources again", `Let a node run resources again. What moved away comes back only if its stickiness
+is lower than its preference. A node that was fenced three times within an hour is
+put into standby by the cluster, and waits there for this command.`, false)),
+		newNodeMaintenance(app), newNodeValue(app, "attribute"), newNodeValue(app, "utilization"), newNodeValue(app, "status-attr"),
+		nodeVerb(app, "ready", "Take a node back into the cluster's care", `Take a node back into the cluster's care. All nodes are asked first what runs there, so
+that what was moved by hand stays where it is, and what would happen then is shown.`, true),
+	)
+}
+
+// release is the name under which other cluster managers take a node out of
+// quarantine.
+func release(online *cobra.Command) *cobra.Command {
+	online.Aliases = []string{"release"}
+	return online
+}
+
+// nodeVerb is a change of one node that has no arguments of its own.
+func nodeVerb(a *console.App, verb, short, long string, shows bool) *cobra.Command {
+	return &cobra.Command{
+		Use: verb + " [NODE…]", Short: short, Long: long,
+		Example:           "  crm node " + verb + " n2",
+		ValidArgsFunction: a.CompleteNodes,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return changeNodes(cmd.Context(), a, args, verb, api.NodeRequest{Force: a.Force && verb == "online"}, shows)
+		},
+	}
+}
+
+// changeNodes carries a verb out on all nodes in one change, so that nothing moves to a node that the
+// same command empties. As in crmsh, no node means this one.
+func changeNodes(ctx context.Context, a *console.App, nodes []string, verb string, req api.NodeRequest, shows bool) error {
+	if len(nodes) == 0 && a.IsRemote() {
+		return exit.Errorf(exit.Usage, "name the node: over the network there is no local one")
+	}
+	if len(nodes) == 0 {
+		c, err := a.API().Cluster(ctx)
+		if err != nil {
+			return err
+		}
+		nodes = []string{c.Self}
+	}
+	nodes, err := dropHoldingAttribute(ctx, a, nodes, verb)
+	if err == nil && len(nodes) > 1 {
+		nodes, err = inOneChange(ctx, a, nodes, verb, req)
+	}
+	if err != nil {
+		return err
+	}
+	for _, node := range nodes {
+		if err := submit.Node(ctx, a, node, verb, req, shows); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// inOneChange names several nodes as one. In the midst of an upgrade they stay several, and all of
+// them are tried before anything is done.
+func inOneChange(ctx context.Context, a *console.App, nodes []string, verb string, req api.NodeRequest) ([]string, error) {
+	c, err := a.API().Cluster(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if (&state.Command{SetNode: &state.SetNode{Also: nodes[1]}}).TooNew(c.Format) == nil {
+		return []string{strings.Join(nodes, ",")}, nil
+	}
+	for _, node := range nodes {
+		if _, err := a.API().Node(ctx, node, verb, req, true); err != nil {
+			return nil, err
+		}
+	}
+	return nodes, nil
+}
+
+func newNodeMaintenance(app *console.App) *cobra.Command {
+	cmd := nodeVerb(app, "maintenance", "Leave a node alone: nothing is started, stopped or recovered there", `Leave a node alone: its resources keep running, and nothing is started, stopped, watched
+or recovered there until 'crm node ready', or 'crm node maintenance NODE off'. A node that the
+others do not hear any more is fenced all the same: before work on its network, 'crm maintenance
+on' leaves the whole cluster alone.`, false)
+	cmd.Use = "maintenance [NODE…] [on|off]"
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		nodes, on := switched(args)
+		if !on {
+			return changeNodes(cmd.Context(), app, nodes, "ready", api.NodeRequest{}, true)
+		}
+		return changeNodes(cmd.Context(), app, nodes, "maintenance", api.NodeRequest{}, false)
+	}
+	return cmd
+}
+
+// switched takes "on" or "off" from behind the names of nodes; without either it is on.
+func switched(args []string) (nodes []string, on bool) {
+	last := len(args) - 1
+	if last > 0 && (args[last] == "on" || args[last] == "off") {
+		return args[:last], args[last] == "on"
+	}
+	return args, true
+}
+
+func newNodeStandby(app *console.App) *cobra.Command {
+	req := api.NodeRequest{}
+	cmd := &cobra.Command{
+		Use:   "standby [NODE…] [on|off|reboot|forever]",
+		Short: "Move everything away from a node and keep it empty",
+		Long: `Move everything away from a node and keep it empty, until 'crm node online' or,
+with --until-reboot, its next boot. What moves and what ends is shown first. Without a
+name it is this node, as for online, maintenance and ready.`,
+		Example:           "  crm node standby n2\n  crm node standby n2 --until-reboot -y",
+		ValidArgsFunction: app.CompleteNodes,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if last := len(args) - 1; last >= 0 && (args[last] == "reboot" || args[last] == "forever") { // crmsh's lifetimes
+				args, req.UntilReboot = args[:last], args[last] == "reboot"
+			}
+			nodes, on := switched(args)
+			if !on {
+				return changeNodes(cmd.Context(), app, nodes, "online", api.NodeRequest{Force: app.Force}, false)
+			}
+			req.Force = app.Force
+			return changeNodes(cmd.Context(), app, nodes, "standby", req, true)
+		},
+	}
+	cmd.Flags().BoolVar(&req.UntilReboot, "until-reboot", false, "only until the node boots")
+	return cmd
+}
+
+func newNodeFence(app *console.App) *cobra.Command {
+	req := api.NodeRequest{}
+	cmd := &cobra.Command{
+		Use:   "fence NODE",
+		Short: "Power a node off and on by its fence device",
+		Long: `Power a node off and on by its fence device, without stopping what it runs. A node
+that left can be fenced, too, while services wait because they may still run there.
+Refused where there would be no majority without it, because all services would stop
+until it is back; --force does it all the same.`,
+		Example:           "  crm node fence n3\n  crm node fence n3 --off --reason \"smoke\"",
+		Args:              console.Takes(1, 1, "a node"),
+		ValidArgsFunction: console.CompleteOne(app.CompleteNodes),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := confirmFence(cmd.Context(), app, args[0], req.Off); err != nil {
+				return err
+			}
+			req.AcceptHalt = app.Force
+			defer tellFencing(cmd.Context(), app, args[0])()
+			return submit.Node(cmd.Context(), app, args[0], "fence", req, false)
+		},
+	}
+	cmd.Flags().BoolVar(&req.Off, "off", false, "leave it off")
+	cmd.Flags().StringVar(&req.Reason, "reason", "", "why, for the history")
+	return cmd
+}
+
+// confirmFence says what a fencing would end, and asks.
+func confirmFence(ctx context.Context, a *console.App, node string, off bool) error {
+	if err := console.KnownNode(ctx, a, node); err != nil {
+		return err
+	}
+	st, err := a.API().Status(ctx)
+	if err != nil {
+		return err
+	}
+	if ends := console.ServicesOn(st, node); len(ends) > 0 {
+		a.Note("Runs on %s, and is cut off there: %s", node, strings.Join(ends, ", "))
+	} else {
+		a.Note("No service is known to run on %s.", node)
+	}
+	what := "rebooted"
+	if off {
+		what = "switched off"
+	}
+	return a.Confirm(fmt.Sprintf("Node %s will be %s at once, without stopping what it runs. Continue?", node, what))
+}
+
+func newNodeConfirmOff(app *console.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "confirm-off NODE",
+		Short: "Confirm by your own word that a lost node is off",
+		Long: `Confirm by your own word that a lost node is off, when no fence device can.
+What it ran starts elsewhere at once. If it is not off, two nodes write the same
+data, and both copies are worth nothing. Look at the machine first: its power
+switch, its console. The name must be typed again, or given with --typed.
+
+Of two nodes, the one that is left may wait for the other one, because that one may
+have gone on alone. If it never comes back, --accept-loss lets this node go on with
+what it has.`,
+		Example:           "  crm node confirm-off n3\n  crm node confirm-off n3 --typed n3 -y",
+		Args:              console.Takes(1, 1, "a node"),
+		ValidArgsFunction: console.CompleteOne(app.CompleteNodes),
+	}
+	var typed string
+	loss := cmd.Flags().Bool("accept-loss", false, "of two nodes: go on though the other one may have known more")
+	forced := cmd.Flags().CountP("insist", "i", "confirm though it was heard a moment ago; needed twice")
+	cmd.Flags().StringVar(&typed, "typed", "", "the node's name once more, instead of the question")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if typed == "" {
+			if !app.Interactive {
+				return exit.Errorf(exit.Usage, "this needs the node's name typed again: --typed %s", args[0])
+			}
+			answer, err := app.Ask("Is " + args[0] + " really without power, seen with your own eyes? Type its name to confirm: ")
+			if err != nil {
+				return exit.Errorf(exit.NoInput, "reading the answer: %w", err)
+			}
+			typed = strings.TrimSpace(answer)
+		}
+		return submit.Node(cmd.Context(), app, args[0], "confirm-off", api.NodeRequest{Typed: typed, Forced: *forced, AcceptLoss: *loss}, false)
+	}
+	return cmd
+}
+
+func newNodeStatus(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:               "status [NODE…]",
+		Aliases:           []string{"show", "list"},
+		Short:             "Show the nodes and what each of them runs",
+		Example:           "  crm node status\n  crm node status n1 -o json",
+		Args:              console.Takes(0, -1, "nodes"),
+		ValidArgsFunction: app.CompleteNodes,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			st, err := app.API().Status(cmd.Context())
+			if err != nil {
+				return err
+			}
+			nodes, err := console.PickNodes(st, args)
+			if err != nil {
+				return err
+			}
+			return app.Show(nodes, func() string { return inspect.NodesText(nodes) })
+		},
+	}
+}

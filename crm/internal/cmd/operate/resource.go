@@ -1,0 +1,301 @@
+package operate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/inspect"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// Resource is "crm resource".
+func Resource(app *console.App) *cobra.Command {
+	return console.Noun("resource", "Start, stop, move and look at resources",
+		newResourceStatus(app), newResourceStop(app), newResourceMove(app), newResourceRule(app, "ban"), newResourceRule(app, "prefer"),
+		newResourceCleanup(app), newResourceMaintenance(app),
+		resourceVerb(app, "start", "Let a resource run", "Let a resource run: takes back an earlier stop.", false),
+		resourceVerb(app, "restart", "Stop a resource and start it again", "Stop a resource, and what depends on it, and start it again where it is.", true),
+		resourceVerb(app, "promote", "Promote a promotable clone", "Promote as many instances of a promotable clone as it is configured for.", false),
+		resourceVerb(app, "demote", "Keep a promotable clone unpromoted", "Demote all instances of a promotable clone and keep them so until 'crm resource promote'.", true),
+		newResourceClear(app), newResourceTrace(app), newResourceUntrace(app), newResourceDebug(app), newResourceFailcount(app), newResourceConstraints(app), newResourceScores(app),
+		newResourceValue(app, "param"), newResourceValue(app, "meta"), newResourceValue(app, "utilization"),
+		resourceVerb(app, "manage", "Let the cluster act on a resource again", "Let the cluster act on a resource again, after 'unmanage'. All nodes are asked first whether it runs there.", false),
+		resourceVerb(app, "unmanage", "Watch a resource, but do not act on it", "Watch a resource, but neither start, stop nor recover it.", false),
+	)
+}
+
+// resourceVerb is a change of resources that has no arguments of its own.
+func resourceVerb(a *console.App, verb, short, long string, shows bool) *cobra.Command {
+	return &cobra.Command{
+		Use: verb + " NAME…", Short: short, Long: long,
+		Example:           "  crm resource " + verb + " web",
+		Args:              console.Takes(1, -1, "a resource"),
+		ValidArgsFunction: a.CompleteResources,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return submit.Resources(cmd.Context(), a, args, verb, api.ResourceRequest{Force: a.Force && (verb == "restart" || verb == "stop")}, shows)
+		},
+	}
+}
+
+func newResourceStop(app *console.App) *cobra.Command {
+	var safe bool
+	cmd := &cobra.Command{
+		Use:   "stop NAME…",
+		Short: "Stop a resource and keep it stopped",
+		Long: `Stop a resource and keep it stopped until 'crm resource start'. What depends on
+it and would stop too is listed first, and asked about; with --safe the command
+refuses instead.`,
+		Example:           "  crm resource stop web\n  crm resource stop db --safe",
+		Args:              console.Takes(1, -1, "a resource"),
+		ValidArgsFunction: app.CompleteResources,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if safe {
+				refuse := func(names []string) error { return submit.RefuseOthers(cmd.Context(), app, names) }
+				if err := submit.WithTags(cmd.Context(), app, args, refuse); err != nil {
+					return err
+				}
+			}
+			return submit.Resources(cmd.Context(), app, args, "stop", api.ResourceRequest{}, true)
+		},
+	}
+	cmd.Flags().BoolVar(&safe, "safe", false, "refuse when anything else would stop or move")
+	return cmd
+}
+
+func newResourceMove(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:     "move NAME [NODE] [LIFETIME]",
+		Aliases: []string{"migrate"},
+		Short:   "Move a resource to another node, once",
+		Long: `Move a resource to another node, once: to the one that is named, or to the best
+one where it is not. Of a promotable clone the promoted role moves. No rule is left
+behind; stickiness keeps it there. It is refused, with the reason, when the resource
+can not run there, and when that node says so itself: -F moves it then all the same.
+
+With a lifetime a rule holds it for that long, or until 'crm resource clear': a preference
+for the node with the score INFINITY, or without a node a ban from where it is.`,
+		Example:           "  crm resource move web n2\n  crm resource move web\n  crm resource move web n2 PT30M",
+		Args:              console.Takes(1, 3, "a resource and, optionally, a node and a lifetime"),
+		ValidArgsFunction: app.CompleteResourceThenNode,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			args, seconds, err := takeLifetime(cmd.Context(), app, args)
+			if err != nil {
+				return err
+			}
+			req := api.ResourceRequest{Force: app.Force, For: seconds}
+			if len(args) > 1 {
+				req.Node = args[1]
+			}
+			if seconds > 0 {
+				return moveFor(cmd.Context(), app, args[0], req)
+			}
+			return submit.Resources(cmd.Context(), app, args[:1], "move", req, true)
+		},
+	}
+}
+
+func newResourceRule(app *console.App, verb string) *cobra.Command {
+	req := api.ResourceRequest{}
+	var lasts string
+	cmd := &cobra.Command{
+		Use:               verb + " NAME [NODE] [DURATION]",
+		ValidArgsFunction: app.CompleteResourceThenNode,
+		Args:              console.Takes(1, 3, "a resource, a node and, optionally, a duration"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			req := req
+			req.Force = app.Force
+			if len(args) > 1 {
+				req.Node = args[1]
+			}
+			if len(args) > 2 {
+				lasts = args[2]
+			}
+			if lasts != "" {
+				d, err := console.ParseDuration(lasts)
+				if err != nil {
+					return exit.Errorf(exit.Usage, "%w", err)
+				}
+				req.For = max(int64(d.Seconds()), 1)
+			}
+			return submit.Resources(cmd.Context(), app, args[:1], verb, req, true)
+		},
+	}
+	cmd.Flags().StringVar(&lasts, "for", "", "how long, for example 2h; without it until 'crm resource clear'")
+	if verb == "ban" {
+		cmd.Short = "Keep a resource off a node"
+		cmd.Long = "Keep a resource off a node (without one: the one where it is), until it expires or 'crm resource clear'. The rule is listed by 'crm status' until then."
+		cmd.Example = "  crm resource ban web n3\n  crm resource ban web n3 --for 2h"
+		return cmd
+	}
+	cmd.Short = "Prefer a node for a resource"
+	cmd.Long = "Prefer a node for a resource, with a score, until it expires or 'crm resource clear'. The rule is listed by 'crm status' until then."
+	cmd.Example = "  crm resource prefer web n1\n  crm resource prefer web n1 --score INFINITY --for 1h"
+	cmd.Flags().StringVar(&req.Score, "score", "", "how much (default 100, or less if that would outweigh a tracked script)")
+	return cmd
+}
+
+func newResourceCleanup(app *console.App) *cobra.Command {
+	req := api.ResourceRequest{}
+	cmd := &cobra.Command{
+		Use:     "cleanup [NAME…] [NODE]",
+		Aliases: []string{"refresh"},
+		Short:   "Forget the failures of resources",
+		Long: `Forget the failures of resources (without a name: of all), so that banned nodes
+may be used again. What runs moves back to such a node if it prefers it by more than
+its stickiness; on a terminal you are asked first. With --probe the whole history is
+forgotten and each resource is looked at again.
+
+'refresh' is --probe. In maintenance it also takes over what was done by hand: a
+changed resource that is found running with its new parameters is not restarted,
+and a deleted one is left running.`,
+		Example:           "  crm resource cleanup\n  crm resource cleanup web --node n2",
+		Args:              console.Takes(0, -1, "resources"),
+		ValidArgsFunction: app.CompleteResources,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				args = []string{"-"}
+			}
+			req.Forget = req.Forget || cmd.CalledAs() == "refresh"
+			req.Force = req.Forget && app.Force
+			return changeOnNode(cmd.Context(), app, args, "cleanup", req)
+		},
+	}
+	cmd.Flags().StringVar(&req.Node, "node", "", "on this node only")
+	cmd.Flags().StringVar(&req.Operation, "operation", "", "of this operation only: monitor_10000")
+	cmd.Flags().BoolVar(&req.Forget, "probe", false, "forget everything and look again")
+	return cmd
+}
+
+func newResourceMaintenance(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:               "maintenance NAME [on|off]",
+		Short:             "Leave a resource alone",
+		Long:              "Leave a resource alone: it keeps running, and nothing starts, stops, watches or recovers it, until it is switched off again.",
+		Example:           "  crm resource maintenance web on\n  crm resource maintenance web off",
+		Args:              console.Takes(1, 2, "a resource and on or off"),
+		ValidArgsFunction: app.CompleteResources,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			on, err := onOff(args[1:])
+			if err != nil {
+				return err
+			}
+			return resourceMaintenance(cmd.Context(), app, args[0], on)
+		},
+	}
+}
+
+func onOff(args []string) (bool, error) {
+	if len(args) == 0 {
+		return true, nil
+	}
+	switch strings.ToLower(args[0]) {
+	case "on", "true", "yes":
+		return true, nil
+	case "off", "false", "no":
+		return false, nil
+	}
+	return false, exit.Errorf(exit.Usage, "say on or off, not %q", args[0])
+}
+
+func newResourceStatus(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:     "status [NAME…]",
+		Aliases: []string{"show", "list", "locate"},
+		Short:   "Show where resources are",
+		Long: `Show where resources are. For resources that are named, crmsh's lines follow the
+table: "resource web is running on: n1" or "resource web is NOT running".
+'crm resource list NAME' prints the table alone.`,
+		Example:           "  crm resource status\n  crm resource status web -o json",
+		Args:              console.Takes(0, -1, "resources"),
+		ValidArgsFunction: app.CompleteResources,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			st, err := app.API().Status(cmd.Context())
+			if err != nil {
+				return err
+			}
+			if len(args) == 0 {
+				return app.Show(st.Resources, func() string { return inspect.ResourcesText(st.Resources, st.Nodes...) })
+			}
+			return submit.WithTags(cmd.Context(), app, args, func(names []string) error {
+				return showResources(app, st, names, cmd.CalledAs() != "list")
+			})
+		},
+	}
+}
+
+// showResources prints the table of named resources, and with sentences the lines of crmsh below it.
+func showResources(a *console.App, st *api.Status, names []string, sentences bool) error {
+	var list []api.Resource
+	for _, name := range names {
+		r := console.FindResource(st.Resources, name)
+		if r == nil {
+			return exit.Errorf(exit.NoSuchObject, "there is no resource %s", name)
+		}
+		list = append(list, *r)
+	}
+	return a.Show(list, func() string {
+		text := inspect.ResourcesText(list, st.Nodes...)
+		for _, r := range list {
+			if sentences {
+				text += runningText(r)
+			}
+		}
+		return text
+	})
+}
+
+// runningText says where any part of a resource runs, in the words that scripts written for crmsh look for.
+func runningText(r api.Resource) string {
+	roles := map[string]string{} // by node
+	var walk func(api.Resource)
+	walk = func(r api.Resource) {
+		for _, p := range r.Instances {
+			if p.Node != "" && p.Role != policy.RoleStopped {
+				roles[p.Node] = cmp.Or(roles[p.Node], map[policy.Role]string{policy.RolePromoted: " Promoted"}[p.Role])
+			}
+		}
+		for _, child := range r.Children {
+			walk(child)
+		}
+	}
+	walk(r)
+	text := ""
+	for _, node := range slices.Sorted(maps.Keys(roles)) {
+		text += fmt.Sprintf("resource %s is running on: %s%s\n", r.ID, node, roles[node])
+	}
+	return cmp.Or(text, "resource "+r.ID+" is NOT running\n")
+}
+
+// takeNode reads "RESOURCE… [NODE]", as crmsh has it, and returns the resources. A last
+// word that names both a resource and a node means the resource.
+func takeNode(ctx context.Context, a *console.App, args []string, req *api.ResourceRequest) ([]string, error) {
+	if last := len(args) - 1; last > 0 && req.Node == "" {
+		st, err := a.API().Status(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if _, unknown := console.PickNodes(st, args[last:]); unknown == nil && console.FindResource(st.Resources, args[last]) == nil {
+			args, req.Node = args[:last], args[last]
+		}
+	}
+	return args, nil
+}
+
+// changeOnNode is changeResources for "RESOURCE… [NODE]".
+func changeOnNode(ctx context.Context, a *console.App, args []string, verb string, req api.ResourceRequest) error {
+	names, err := takeNode(ctx, a, args, &req)
+	if err != nil {
+		return err
+	}
+	return submit.Resources(ctx, a, names, verb, req, false)
+}

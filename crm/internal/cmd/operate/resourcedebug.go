@@ -1,0 +1,148 @@
+package operate
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/daemon"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// debugActions are what an agent can be asked by hand. Those that only look are always safe.
+var (
+	looks        = []string{"monitor", "validate-all"}
+	debugActions = append([]string{"start", "stop", "promote", "demote"}, looks...)
+)
+
+// byHand is what came of an agent that was run by hand.
+type byHand struct {
+	Resource string        `json:"resource"`
+	Node     string        `json:"node"`
+	Action   string        `json:"action"`
+	Status   agents.Status `json:"status"`
+	Code     agents.Code   `json:"code"`
+	Reason   string        `json:"reason,omitempty"`
+	Output   string        `json:"output,omitempty"`
+}
+
+func newResourceDebug(app *console.App) *cobra.Command {
+	var timeout time.Duration
+	cmd := &cobra.Command{
+		Use:   "debug ACTION NAME",
+		Short: "Run a resource's agent by hand, and see what it prints",
+		Long: `Run the agent of a resource by hand on this node, past the cluster, with the
+parameters that the cluster would give it, and print all that it says. The exit
+code is the agent's. The actions are ` + strings.Join(debugActions, ", ") + `.
+
+What changes something is refused where the cluster acts on the resource (see
+'crm resource maintenance'), and where the resource runs, or may run, on another
+node; -F does it all the same, and can ruin data.`,
+		Example: "  crm resource debug monitor web\n  crm resource maintenance web && crm resource debug start web",
+		Args:    console.Takes(2, 2, "an action and a resource"),
+		ValidArgsFunction: func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+			switch len(args) {
+			case 0:
+				return console.Matching(debugActions, nil, prefix), console.WordsOnly
+			case 1:
+				return app.CompleteResources(cmd, nil, prefix)
+			}
+			return nil, console.WordsOnly
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return debugAgent(app, cmd, args[0], args[1], timeout)
+		},
+	}
+	cmd.Flags().Var((*console.Duration)(&timeout), "timeout", "how long the agent may take (default: what it advises)")
+	return cmd
+}
+
+func debugAgent(a *console.App, cmd *cobra.Command, action, name string, timeout time.Duration) error {
+	if !slices.Contains(debugActions, action) {
+		return exit.Errorf(exit.Usage, "no agent is asked to %q by hand: the actions are %s", action, strings.Join(debugActions, ", "))
+	}
+	ctx := cmd.Context()
+	st, err := a.API().Status(ctx)
+	if err != nil {
+		return err
+	}
+	all, err := a.API().State(ctx)
+	if err != nil {
+		return err
+	}
+	rsc := state.FindResource(all.Config.Policy, name)
+	switch {
+	case rsc == nil:
+		return exit.Errorf(exit.NoSuchObject, "there is no resource %s", name)
+	case rsc.Kind != policy.Primitive:
+		return exit.Errorf(exit.NotApplicable, "%s has no agent of its own: name a resource inside of it", name)
+	}
+	if why := unsafeByHand(st, action, name); why != "" && !a.Force {
+		return exit.Errorf(exit.Unsafe, "%s of %s was not run: %s; 'crm -F resource debug' runs it all the same", action, name, why)
+	}
+	cfg := daemon.DefaultConfig()
+	cfg.StateDir, cfg.RunDir, cfg.Socket = console.StateDir(), console.RunDir(), a.Socket
+	in := all.Input(time.Now(), st.Cluster.Leader, st.Cluster.Quorum)
+	r, err := daemon.ByHand(ctx, cfg, in, name, st.Node, agents.Action(action), timeout)
+	if err != nil {
+		return exit.Errorf(exit.NotApplicable, "%w", err)
+	}
+	for line := range strings.Lines(r.Output) {
+		if _, err := io.WriteString(a.Err, plain.OneLine(strings.TrimSuffix(line, "\n"))+"\n"); err != nil {
+			return err
+		}
+	}
+	answer := byHand{Resource: name, Node: st.Node, Action: action, Status: r.Status, Code: r.Code, Reason: r.Reason, Output: r.Output}
+	if err := a.Show(answer, func() string { return fmt.Sprintf("%s of %s on %s: %s\n", action, name, st.Node, r) }); err != nil || r.Code == agents.OK && r.Status == agents.Done {
+		return err
+	}
+	return &exit.Error{Code: exit.Code(r.Code)}
+}
+
+// unsafeByHand says why an agent must not be run by hand now, or "". A resource that may run once
+// is never started where another node runs it, or where nobody knows; and what the cluster acts
+// on, it would act against.
+func unsafeByHand(st *api.Status, action, name string) string {
+	if slices.Contains(looks, action) {
+		return ""
+	}
+	here := slices.ContainsFunc(st.Nodes, func(n api.Node) bool { return n.Name == st.Node && n.Maintenance })
+	free := st.Options.Maintenance || here
+	for _, p := range st.Placement {
+		if state.BaseName(p.Resource) != name {
+			continue
+		}
+		free = free || p.Unmanaged
+		elsewhere := p.Node != "" && p.Node != st.Node
+		if elsewhere && (action == "start" && !strings.Contains(p.Resource, ":") && p.Role != policy.RoleStopped || action == "promote" && p.Role == policy.RolePromoted) {
+			if p.Unmanaged {
+				return "it ran on " + p.Node + " when the cluster last looked, and both would write the same data. If you have stopped it there: crm resource refresh " + name
+			}
+			return "it runs on " + p.Node + ", and both would write the same data"
+		}
+	}
+	switch {
+	case !free:
+		return "the cluster acts on it, and would undo this: first 'crm resource maintenance " + name + "'"
+	case action == "stop" || action == "demote":
+		return ""
+	case !st.Cluster.Quorum:
+		return "there is no majority: another node may run it"
+	}
+	for _, n := range st.Nodes {
+		if n.Unclean {
+			return "node " + n.Name + " was not seen to be off, and may run it"
+		}
+	}
+	return ""
+}

@@ -1,0 +1,136 @@
+package operate
+
+import (
+	"context"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/configure"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/secretive"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// valueCommand completes a command of the form "OBJECT show|set|delete NAME [VALUE]".
+// change gets a nil value for "delete".
+func valueCommand(a *console.App, cmd *cobra.Command, get func(context.Context, configure.NamedValue) (*string, error), change func(context.Context, configure.NamedValue) error) *cobra.Command {
+	cmd.Use += " show|set|delete NAME [VALUE]"
+	cmd.DisableFlagParsing = true // a value may begin with a dash
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		var literal []string
+		if i := slices.Index(args, "--"); i >= 0 && i+1 < len(args) {
+			args, literal = args[:i], args[i+1:]
+		}
+		words, help, err := console.TakeGlobalFlags(cmd, args)
+		words = append(words, literal...)
+		switch {
+		case err != nil:
+			return err
+		case help:
+			return cmd.Help()
+		case len(words) == 4 && words[1] == "set":
+			return change(cmd.Context(), configure.NamedValue{words[0], words[2], &words[3]})
+		case len(words) == 3 && words[1] == "delete":
+			return change(cmd.Context(), configure.NamedValue{words[0], words[2], nil})
+		case len(words) != 3 || words[1] != "show":
+			return console.WrongWords(cmd)
+		}
+		v := configure.NamedValue{Object: words[0], Name: words[2]}
+		if v.Value, err = get(cmd.Context(), v); err != nil {
+			return err
+		}
+		if v.Value == nil {
+			return exit.Errorf(exit.NoSuchObject, "%s is not set for %s", v.Name, v.Object)
+		}
+		return a.Show(v, func() string { return plain.Part(*v.Value) + "\n" })
+	}
+	return cmd
+}
+
+// completeVerb offers an object, then show, set and delete, then the words of third.
+func completeVerb(first console.Completer, third func(cmd *cobra.Command, object string) []string) console.Completer {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		switch len(args) {
+		case 0:
+			return first(cmd, nil, prefix)
+		case 1:
+			return console.Matching([]string{"show", "set", "delete"}, nil, prefix), console.WordsOnly
+		case 2:
+			ctx, cancel := context.WithTimeout(console.ContextOf(cmd), console.CompletionLimit)
+			defer cancel()
+			cmd.SetContext(ctx)
+			return console.Matching(third(cmd, args[0]), nil, prefix), console.WordsOnly
+		}
+		return nil, console.WordsOnly
+	}
+}
+
+func pairNames(sets []policy.NVSet) []string {
+	var names []string
+	for _, s := range sets {
+		for _, p := range s.Pairs {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}
+
+// editValue sets or removes a value in one kind of set of an object. If the object
+// has no block and blank is one, that is added first.
+func editValue(ctx context.Context, a *console.App, kind string, v configure.NamedValue, blank string) error {
+	return configure.Redo(ctx, a, func() error { return editValueOnce(ctx, a, kind, v, blank) })
+}
+
+func editValueOnce(ctx context.Context, a *console.App, kind string, v configure.NamedValue, blank string) error {
+	where := kind + "." + v.Name
+	comment := "unset " + v.Object + "." + where
+	if v.Value != nil {
+		comment = secretive.Command([]string{"set", v.Object + "." + where, *v.Value})
+	}
+	return configure.EditConfig(ctx, a, comment, func(set config.Set) (_ config.Set, _ []string, err error) {
+		if _, _, missing := config.Source(set, v.Object); missing != nil && blank != "" {
+			if v.Value == nil {
+				return set, nil, nil
+			}
+			if set, err = config.AddBlock(set, "", blank); err != nil {
+				return set, nil, err
+			}
+		}
+		if kind == "attributes" && (v.Name == "standby" || v.Name == "maintenance") { // a node block may also have these as arguments
+			if set, err = config.DeleteArgument(set, v.Object, v.Name); err != nil {
+				return set, nil, err
+			}
+		}
+		if v.Value == nil {
+			set, err = config.DeleteArgument(set, v.Object, where)
+		} else {
+			set, err = config.SetArgument(set, v.Object, where, *v.Value)
+		}
+		return set, nil, err
+	}, configure.AttributesAt(v.Object+"."+where)...)
+}
+
+// dropOverride removes a value that an agent or crm_attribute has set, if it hides
+// the one that was just written into the configuration.
+func dropOverride(ctx context.Context, a *console.App, which api.Attribute, want *string) error {
+	got, err := a.API().Attribute(ctx, which)
+	if err != nil || got.Value == nil || want != nil && *got.Value == *want {
+		return err
+	}
+	a.Note("The value of %s that was set outside the configuration is removed.", which.Name)
+	_, err = a.API().SetAttribute(ctx, which)
+	return err
+}
+
+func attributeValue(ctx context.Context, a *console.App, which api.Attribute) (*string, error) {
+	got, err := a.API().Attribute(ctx, which)
+	if err != nil {
+		return nil, err
+	}
+	return got.Value, nil
+}

@@ -1,0 +1,256 @@
+package setup
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"software.sslmate.com/src/go-pkcs12"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/membership/identity"
+)
+
+// credentialCommands are the commands of "crm access" for certificates and sessions.
+func credentialCommands(app *console.App) []*cobra.Command {
+	return []*cobra.Command{
+		newAccessCA(app), newAccessIssue(app), newAccessCertificates(app), newAccessRevoke(app), newAccessToken(app), newAccessSignOut(app),
+	}
+}
+
+func newAccessCA(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "ca",
+		Short: "Print the authority that browsers and curl should trust",
+		Long: `Print the certificate of the authority behind the nodes' HTTPS. It is valid only for the
+addresses of the present nodes and for remote-names of the cluster block, so it can not
+vouch for other sites. Import it again when a node or a name was added.`,
+		Example: "  crm access ca > holdfast-ca.pem",
+		Args:    console.NoArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			client := app.NewClient()
+			defer client.Close()
+			a, err := client.Authority(cmd.Context())
+			switch {
+			case err != nil:
+				return err
+			case app.Output == console.JSON:
+				return app.PrintJSON(a)
+			}
+			return app.PrintAsIs("%s", plain.Text(a.Certificate))
+		},
+	}
+}
+
+// issueFlags are those of "crm access issue".
+type issueFlags struct {
+	roles         []string
+	lasts         time.Duration
+	file, request string
+	browser       string // the path of the PKCS #12 file
+}
+
+// issued is what "crm access issue" prints.
+type issued struct {
+	api.CertificateInfo
+	File     string `json:"file"`
+	PKCS12   string `json:"pkcs12,omitempty"`
+	Password string `json:"pkcs12-password,omitempty"`
+}
+
+func newAccessIssue(app *console.App) *cobra.Command {
+	f := issueFlags{lasts: api.DefaultCertificate}
+	cmd := &cobra.Command{
+		Use:   "issue NAME --role ROLE[,ROLE…]",
+		Short: "Make a client certificate",
+		Long: `Make a key and a client certificate, and write them to NAME.pem with the authority and the
+nodes' addresses. That file serves 'crm --certificate' and curl. A role is look, operate,
+configure, all, or the name of an acl_role block.
+
+--browser also writes a PKCS #12 file and prints its password. With --csr the key stays
+with its owner, who appends it to the file; name and roles are not taken from the request.`,
+		Example:           "  crm access issue alice --role operate\n  crm access issue bob --role look --browser bob.p12\n  crm access issue deploy --role configure --for 365d --csr deploy.csr",
+		Args:              console.Takes(1, 1, "a name"),
+		ValidArgsFunction: console.CompleteOne(app.Offer(certificateNames)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if f.file == "" {
+				f.file = args[0] + ".pem"
+			}
+			if err := f.check(args[0], app.Force); err != nil {
+				return err
+			}
+			out, err := issueCertificate(cmd.Context(), app, args[0], f)
+			if err != nil {
+				return err
+			}
+			return app.Show(out, out.text)
+		},
+	}
+	cmd.Flags().StringSliceVar(&f.roles, "role", nil, "what it grants")
+	cmd.Flags().Var((*console.Duration)(&f.lasts), "for", "how long it is valid")
+	cmd.Flags().StringVar(&f.file, "file", "", "write it here instead of to NAME.pem")
+	cmd.Flags().StringVar(&f.request, "csr", "", "sign the key of this certificate request")
+	cmd.Flags().StringVar(&f.browser, "browser", "", "also write this PKCS #12 file, which browsers import")
+	_ = cmd.RegisterFlagCompletionFunc("role", completeRoles) // the flag exists
+	return cmd
+}
+
+// check finds what it can before a certificate is registered.
+func (f issueFlags) check(name string, replace bool) error {
+	switch err := identity.CheckName("name", name); {
+	case err != nil:
+		return exit.Errorf(exit.Usage, "%w", err)
+	case len(f.roles) == 0:
+		return exit.Errorf(exit.Usage, "say what the certificate grants: --role look, operate, configure, all, or the name of an acl_role block")
+	case f.request != "" && f.browser != "":
+		return exit.Errorf(exit.Usage, "--browser needs the key, and with --csr only its owner has that")
+	case f.file == f.browser:
+		return exit.Errorf(exit.Usage, "--browser needs a file of its own")
+	}
+	for _, path := range []string{f.file, f.browser} {
+		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && !replace {
+			return exit.Errorf(exit.Exists, "%s exists: replace it with -F", path)
+		}
+	}
+	return nil
+}
+
+func issueCertificate(ctx context.Context, a *console.App, name string, f issueFlags) (*issued, error) {
+	seconds, err := wholeSeconds(f.lasts)
+	if err != nil {
+		return nil, err
+	}
+	var request, key []byte
+	if f.request == "" {
+		request, key, err = newKeyAndRequest()
+	} else {
+		request, err = console.ReadFile(f.request)
+	}
+	if err != nil {
+		return nil, err
+	}
+	client := a.NewClient()
+	defer client.Close()
+	cert, err := client.IssueCertificate(ctx, api.CertificateRequest{Name: name, Roles: f.roles, For: seconds, Request: string(api.CleanPEM(console.AsWritten(request)))})
+	if err != nil {
+		return nil, err
+	}
+	out, text := &issued{CertificateInfo: cert.CertificateInfo, File: f.file, PKCS12: f.browser}, cert.File(key)
+	if err = a.WriteFile(f.file, text, 0o600); err == nil && f.browser != "" {
+		out.Password = rand.Text()
+		err = writePKCS12(a, f.browser, text, out.Password)
+	}
+	if err != nil {
+		return nil, exit.Errorf(exit.CannotCreate, "%w; the certificate is registered all the same: crm access revoke %s", err, cert.ID)
+	}
+	for _, c := range cert.Others {
+		a.Note("note: the earlier certificate of %s with the role %s stays valid until: crm access revoke %s", c.Name, strings.Join(c.Roles, ", "), c.ID)
+	}
+	return out, nil
+}
+
+func (i *issued) text() string {
+	text := fmt.Sprintf("wrote %s: certificate %s of %s, role %s, valid until %s\n", i.File, i.ID, i.Name, strings.Join(i.Roles, ", "), i.Expires.Local().Format("2006-01-02 15:04 MST"))
+	if i.PKCS12 != "" {
+		text += fmt.Sprintf("wrote %s, with the password %s\n", i.PKCS12, i.Password)
+	}
+	return plain.Text(text)
+}
+
+// newKeyAndRequest returns both as PEM. The key is P-256, which every browser can use.
+func newKeyAndRequest() (request, key []byte, err error) {
+	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return nil, nil, err
+	}
+	if request, err = x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, private); err != nil {
+		return nil, nil, err
+	}
+	key, err = x509.MarshalPKCS8PrivateKey(private)
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: request}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), err
+}
+
+// writePKCS12 converts the text of a certificate file. It leaves the authority out: trusting
+// that is a step of its own.
+func writePKCS12(a *console.App, path string, file []byte, password string) error {
+	r, err := api.ParseRemote(file)
+	if err != nil {
+		return err
+	}
+	data, err := pkcs12.Modern2023.Encode(r.Certificate.PrivateKey, r.Certificate.Leaf, nil, password)
+	if err != nil {
+		return err
+	}
+	return a.WriteFile(path, data, 0o600)
+}
+
+func newAccessCertificates(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:     "certificates",
+		Short:   "List the client certificates",
+		Example: "  crm access certificates",
+		Args:    console.NoArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			list, err := app.API().Certificates(cmd.Context())
+			if err != nil {
+				return err
+			}
+			return app.ShowAsIs(list, func() string {
+				if len(list) == 0 {
+					return "no client certificates: 'crm access issue' makes one\n"
+				}
+				rows := [][]string{{"NAME", "ID", "ROLES", "STATE", "EXPIRES", "ISSUED BY"}}
+				for _, c := range list {
+					rows = append(rows, []string{c.Name, c.ID, strings.Join(c.Roles, ","), c.State, c.Expires.Local().Format("2006-01-02 15:04"), c.Author})
+				}
+				return console.Table(rows)
+			})
+		},
+	}
+}
+
+func newAccessRevoke(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "revoke NAME|ID",
+		Short: "Revoke client certificates",
+		Long: `Revoke the certificate with an id, or all of a name, for good. Its open streams end, and so
+do the links, sessions and tokens that were made with it. Certificates that it has issued
+stay valid.`,
+		Example:           "  crm access revoke alice\n  crm access revoke 3f9c01d27ab4",
+		Args:              console.Takes(1, 1, "a name or an id"),
+		ValidArgsFunction: console.CompleteOne(app.Offer(certificateNames)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			change, err := app.API().Revoke(cmd.Context(), args[0])
+			if e, ok := errors.AsType[*api.Error](err); ok && e.Kind == api.NoSuch {
+				e.Message += "; 'crm access sign-out' ends the links and tokens of a name"
+			}
+			if err != nil {
+				return err
+			}
+			return app.Show(change, func() string { return change.Text + "\n" })
+		},
+	}
+}
+
+func certificateNames(ctx context.Context, a *console.App, _ []string) (names []string) {
+	list, _ := a.API().Certificates(ctx) // without an answer there is nothing to offer
+	for _, c := range list {
+		if c.State == "valid" {
+			names = append(names, c.Name)
+		}
+	}
+	return slices.Compact(names)
+}

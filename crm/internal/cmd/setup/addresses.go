@@ -1,0 +1,194 @@
+package setup
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+)
+
+// addresses are the node's addresses as IP:PORT, one per link: as they were
+// given, or those of the interfaces that were named, or that of the default
+// route's interface.
+func addresses(given, links []string, port int) ([]string, error) {
+	if port < 1 || port > 65535 {
+		return nil, exit.Errorf(exit.Usage, "--port %d is no port", port)
+	}
+	if len(given) > 0 && len(links) > 0 {
+		return nil, exit.Errorf(exit.Usage, "say either --address or --link, not both")
+	}
+	var out []string
+	for _, text := range given {
+		addr, err := parseAddress(text, port)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, addr)
+	}
+	if len(given) > 0 {
+		return out, nil
+	}
+	if len(links) == 0 {
+		link, err := defaultLink()
+		if err != nil {
+			return nil, err
+		}
+		links = []string{link}
+	}
+	for _, name := range links {
+		ip, err := linkAddress(name)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, netip.AddrPortFrom(ip, uint16(port)).String())
+	}
+	return out, nil
+}
+
+func parseAddress(text string, port int) (string, error) {
+	ap, err := netip.ParseAddrPort(text)
+	if err != nil {
+		ip, err := netip.ParseAddr(strings.Trim(text, "[]"))
+		if err != nil {
+			return "", exit.Errorf(exit.Usage, "--address %q is no IP address such as 10.0.0.1 or 10.0.0.1:7413 (names are not looked up)", text)
+		}
+		ap = netip.AddrPortFrom(ip, uint16(port))
+	}
+	if ip := ap.Addr(); ip.IsUnspecified() || ip.IsMulticast() || ap.Port() == 0 {
+		return "", exit.Errorf(exit.Usage, "--address %q is nothing that other machines could reach: name one address of this machine, and a port if it is not %d", text, port)
+	}
+	return ap.String(), nil
+}
+
+// defaultLink is the interface of the default route.
+func defaultLink() (string, error) {
+	f, err := os.Open("/proc/net/route")
+	if err == nil {
+		defer f.Close()
+		for lines := bufio.NewScanner(f); lines.Scan(); {
+			fields := strings.Fields(lines.Text())
+			if len(fields) > 7 && fields[1] == "00000000" {
+				if mask, err := strconv.ParseUint(fields[7], 16, 32); err == nil && mask == 0 {
+					return fields[0], nil
+				}
+			}
+		}
+	}
+	return "", exit.Errorf(exit.Usage, "this machine has no default route to tell its address by: name it with --address IP or --link INTERFACE")
+}
+
+// linkAddress is the first address of an interface that others can reach; IPv4
+// first.
+func linkAddress(name string) (netip.Addr, error) {
+	iface, err := net.InterfaceByName(name)
+	if err != nil {
+		return netip.Addr{}, exit.Errorf(exit.Usage, "network interface %s: %w", name, err)
+	}
+	list, err := iface.Addrs()
+	if err != nil {
+		return netip.Addr{}, exit.Errorf(exit.Unavailable, "addresses of %s: %w", name, err)
+	}
+	var best netip.Addr
+	for _, a := range list {
+		prefix, err := netip.ParsePrefix(a.String())
+		if err != nil || prefix.Addr().IsLinkLocalUnicast() {
+			continue
+		}
+		if !best.IsValid() || best.Is6() && prefix.Addr().Is4() {
+			best = prefix.Addr()
+		}
+	}
+	if !best.IsValid() {
+		return best, exit.Errorf(exit.Usage, "network interface %s has no address that other machines could reach", name)
+	}
+	return best, nil
+}
+
+// haveAddresses refuses addresses that this machine does not have. The daemon binds
+// them all the same, since a link may come up later than it does: a mistyped one would
+// make a node that nobody can reach.
+func haveAddresses(list []string) error {
+	for _, text := range list {
+		ap, err := netip.ParseAddrPort(text)
+		if err != nil {
+			return exit.Errorf(exit.Usage, "%w", err)
+		}
+		if ip := ap.Addr(); !isOwn(ip) {
+			return exit.Errorf(exit.Usage, "%s is no address of this machine, which has %s; -F takes it all the same, for a machine that is prepared elsewhere or a link that is down", ip, ownAddresses())
+		}
+	}
+	return nil
+}
+
+// isOwn says whether this machine has an address. An interface shows it, also while the
+// kernel still looks for a duplicate of an IPv6 address and lets nobody bind it; a bind
+// knows what no interface shows, such as all of 127.0.0.0/8.
+func isOwn(ip netip.Addr) bool {
+	if slices.Contains(interfaceAddresses(), ip.WithZone("").Unmap()) {
+		return true
+	}
+	if bindsAnything(ip) {
+		return ip.IsLoopback()
+	}
+	var config net.ListenConfig
+	socket, err := config.ListenPacket(context.Background(), "udp", netip.AddrPortFrom(ip, 0).String())
+	if err != nil {
+		return !errors.Is(err, unix.EADDRNOTAVAIL) // another error says nothing about the address
+	}
+	_ = socket.Close() // nothing was sent
+	return true
+}
+
+// bindsAnything says whether the kernel lets programs bind addresses that the machine
+// does not have (ip_nonlocal_bind in the kernel's ip-sysctl documentation), as load
+// balancers want it.
+func bindsAnything(ip netip.Addr) bool {
+	family := "ipv6"
+	if ip.Unmap().Is4() {
+		family = "ipv4"
+	}
+	value, err := os.ReadFile("/proc/sys/net/" + family + "/ip_nonlocal_bind")
+	return err == nil && strings.TrimSpace(string(value)) == "1"
+}
+
+func interfaceAddresses() []netip.Addr {
+	list, err := net.InterfaceAddrs()
+	if err != nil {
+		return nil // then a bind is all that can be known
+	}
+	var out []netip.Addr
+	for _, a := range list {
+		if prefix, err := netip.ParsePrefix(a.String()); err == nil {
+			out = append(out, prefix.Addr().Unmap())
+		}
+	}
+	return out
+}
+
+// ownAddresses are the machine's addresses in words: those that others can reach, or
+// else all.
+func ownAddresses() string {
+	var far, all []string
+	for _, ip := range interfaceAddresses() {
+		all = append(all, ip.String())
+		if ip.IsGlobalUnicast() {
+			far = append(far, ip.String())
+		}
+	}
+	switch {
+	case len(far) > 0:
+		return strings.Join(far, ", ")
+	case len(all) > 0:
+		return strings.Join(all, ", ")
+	}
+	return "none"
+}

@@ -1,0 +1,56 @@
+package setup
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+)
+
+// Alert is "crm alert".
+func Alert(app *console.App) *cobra.Command {
+	return console.Noun("alert", "Test who is told of what happens", newAlertTest(app))
+}
+
+func newAlertTest(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "test [ALERT]",
+		Short: "Send a test message to everyone who would be alerted",
+		Long: `Send a test message to the recipients of one alert, or of all, from this node. In
+earnest the node that leads sends, so test it from each node that may.`,
+		Example: "  crm alert test\n  crm alert test pager",
+		Args:    console.Takes(0, 1, "an alert"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			name := ""
+			if len(args) > 0 {
+				name = args[0]
+			}
+			tests, err := app.API().TestAlerts(cmd.Context(), name)
+			if err != nil {
+				return err
+			}
+			if err := app.Show(tests, func() string { return alertTestText(tests) }); err != nil {
+				return err
+			}
+			for _, t := range tests {
+				if t.Error != "" {
+					return exit.Errorf(exit.Failure, "alert %s does not reach everyone", t.Alert)
+				}
+			}
+			return nil
+		},
+	}
+}
+
+func alertTestText(tests []api.AlertTest) string {
+	rows := [][]string{{"ALERT", "KIND", "RECIPIENT", "TOOK", "ANSWER"}}
+	for _, t := range tests {
+		answer := "ok"
+		if t.Error != "" {
+			answer = "FAILED: " + t.Error
+		}
+		rows = append(rows, []string{t.Alert, t.Kind, t.Recipient, console.Seconds(t.TookMS), answer})
+	}
+	return console.Table(rows)
+}

@@ -1,0 +1,182 @@
+package setup
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+)
+
+// Cluster is "crm cluster".
+func Cluster(app *console.App) *cobra.Command {
+	cmd := console.Noun("cluster", "Make, join, look at and leave a cluster",
+		newClusterInit(app), newClusterJoin(app), newClusterStatus(app), newClusterLinks(app), newClusterToken(app), newClusterLeave(app), newClusterRemove(app), newClusterRekey(app),
+		newClusterRecover(app), newClusterBackup(app), newClusterRestore(app), newClusterAdopt(app))
+	cmd.Example = "  crm cluster init prod\n  echo 1-prod-8f3k… | crm cluster join -"
+	return cmd
+}
+
+func newClusterStatus(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:     "status",
+		Short:   "Show the members, their links and the quorum",
+		Example: "  crm cluster status\n  crm -o json cluster status",
+		Args:    console.NoArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := app.API().Cluster(cmd.Context())
+			if err != nil {
+				return err
+			}
+			return app.Show(c, func() string { return clusterText(c, time.Now()) })
+		},
+	}
+}
+
+func clusterText(c *api.Cluster, now time.Time) string {
+	var b strings.Builder
+	quorum := "with quorum"
+	if !c.Quorum {
+		quorum = "WITHOUT quorum"
+	}
+	leader := c.Leader
+	if leader == "" {
+		leader = "NONE"
+	}
+	fmt.Fprintf(&b, "Cluster %s (%s), seen by %s: %s, DC %s, term %d\n", c.Name, c.ID, c.Self, quorum, leader, c.Term)
+	fmt.Fprintf(&b, "%s, %d needed for a majority\n", plain.Count(c.Voters, "voter"), c.Needed)
+	if off := resting(c); len(off) > 0 {
+		fmt.Fprintf(&b, "counted without %s until it is back and has been well for 10s: the next loss is survived, too\n", strings.Join(off, ", "))
+	}
+	switch {
+	case !c.Quorum:
+		fmt.Fprintf(&b, "%s\n", c.WithoutQuorum())
+	case c.Alone != "":
+		fmt.Fprintf(&b, "%s\n", c.Takeover())
+	}
+	b.WriteByte('\n')
+	rows := [][]string{{"MEMBER", "STATE", "VOTE", "BOOT", "ADDRESS", "LINK", "RTT", "HEARD"}}
+	for _, m := range c.Members {
+		vote := "no"
+		if m.Voter {
+			vote = "yes"
+		}
+		switch {
+		case m.Witness:
+			vote += " (witness)"
+		case m.Observer:
+			vote += " (observer)"
+		}
+		heard := ""
+		if m.Name == c.Self {
+			heard = "here"
+		} else if !m.LastHeard.IsZero() {
+			heard = console.Ago(now.Sub(m.LastHeard)) + " ago"
+		}
+		row := []string{m.Name, m.State, vote, fmt.Sprintf("%d.%d", m.Boot, m.Incarnation)}
+		if len(m.Links) == 0 {
+			rows = append(rows, append(row, strings.Join(m.Addresses, ", "), "", "", heard))
+		}
+		for i, l := range m.Links {
+			up := "down"
+			if l.Up {
+				up = "up"
+			}
+			rtt := ""
+			if l.RTT > 0 {
+				rtt = fmt.Sprintf("%.1fms", l.RTT)
+			}
+			if i > 0 {
+				row, heard = []string{"", "", "", ""}, ""
+			}
+			rows = append(rows, append(row, l.Address, up, rtt, heard))
+		}
+	}
+	return b.String() + console.Table(rows)
+}
+
+// resting are the members that are off and do not count for the majority.
+func resting(c *api.Cluster) []string {
+	var names []string
+	for _, m := range c.Members {
+		if m.Rests {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}
+
+func newClusterToken(app *console.App) *cobra.Command {
+	ttl := time.Hour
+	cmd := &cobra.Command{
+		Use:     "token",
+		Short:   "Make a token that lets one machine join",
+		Example: "  crm cluster token\n  crm cluster token --ttl 10m",
+		Args:    console.NoArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			t, err := app.API().Token(cmd.Context(), ttl)
+			if err != nil {
+				return err
+			}
+			if app.Output == console.Text && !app.Terminal {
+				return app.PrintAsIs("%s\n", t.Token)
+			}
+			return app.Show(t, func() string {
+				return fmt.Sprintf("On the new machine, within %s (until %s):\n  %s\n", ttl, console.Stamp(t.Expires), t.Command)
+			})
+		},
+	}
+	cmd.Flags().Var((*console.Duration)(&ttl), "ttl", "how long the token lives, at most 720h")
+	return cmd
+}
+
+func newClusterRemove(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:               "remove NODE",
+		Short:             "Take a node that is down out of the cluster for good",
+		Example:           "  crm cluster remove n3",
+		Args:              console.Takes(1, 1, "a node"),
+		ValidArgsFunction: app.CompleteNodes,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := console.KnownNode(cmd.Context(), app, args[0]); err != nil {
+				return err
+			}
+			if err := app.Confirm("Node " + args[0] + " will be no member any more. Continue?"); err != nil {
+				return err
+			}
+			change, err := app.API().Remove(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			return showDeparture(app, change)
+		},
+	}
+}
+
+// showDeparture shows that a node has left, and what it has left behind.
+func showDeparture(a *console.App, c *api.Change) error {
+	return a.Show(c, func() string { return console.Sentence(strings.Join(append([]string{c.Text}, c.Notes...), "\n")) })
+}
+
+func newClusterRekey(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "rekey",
+		Short: "Give this node new keys",
+		Long: `Give this node new keys and a new certificate, because the old ones may be known to
+somebody or have become old. The daemon begins again with them within a second or two; the
+services go on. Nodes that are off now learn of it when they return.`,
+		Example: "  crm cluster rekey",
+		Args:    console.NoArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			change, err := app.API().Rekey(cmd.Context())
+			if err != nil {
+				return err
+			}
+			return app.Show(change, func() string { return console.Sentence(change.Text) })
+		},
+	}
+}

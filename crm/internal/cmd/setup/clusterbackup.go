@@ -1,0 +1,158 @@
+package setup
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+)
+
+func newClusterBackup(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "backup FILE",
+		Short: "Write what was set in the cluster to a file",
+		Long: `Write what was set in the cluster to a file: the configuration, what was asked of
+nodes and resources, lasting attributes, and who changed what. The file may hold
+secrets, so only its owner can read it. "-" is the standard output. An existing file is
+replaced only with -F.`,
+		Example: "  crm cluster backup /root/prod.backup\n  crm cluster backup - | gpg -e -r ops > prod.gpg",
+		Args:    console.Takes(1, 1, "a file"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			b, err := app.API().Backup(cmd.Context())
+			if err != nil {
+				return err
+			}
+			text, err := json.MarshalIndent(b, "", "  ")
+			if err != nil {
+				return err
+			}
+			text = append(text, '\n')
+			if args[0] == "-" {
+				return app.PrintAsIs("%s", text)
+			}
+			if err := app.WriteFile(args[0], text, 0o600); err != nil {
+				return err
+			}
+			done := api.Change{Index: b.Index, Text: "wrote " + b.String() + " to " + args[0], Object: args[0]}
+			return app.Show(&done, func() string { return console.Sentence(done.Text) })
+		},
+	}
+}
+
+func newClusterRestore(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "restore FILE",
+		Short: "Put a backup into force, here or in a new cluster",
+		Long: `Put a backup into force, here or in a new cluster: its configuration takes the place
+of the present one, and so does what was asked of nodes and resources. What changes,
+and what the cluster will do, is shown first. Nodes do not come with a backup: let
+them join before. What still runs on a node that has not joined would run twice.`,
+		Example: "  crm cluster restore /root/prod.backup\n  gpg -d prod.gpg | crm -y cluster restore -",
+		Args:    console.Takes(1, 1, "a file"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			b, saved, err := readBackup(app, args[0])
+			if err != nil {
+				return err
+			}
+			dry, err := app.API().Restore(cmd.Context(), b, true)
+			if err != nil {
+				return err
+			}
+			if app.Output == console.Text {
+				app.PrintFindings(dry.Plan.Diagnostics)
+			}
+			names, err := app.API().Names(cmd.Context())
+			if err != nil {
+				return err
+			}
+			app.Note("From %s:\n%s%s", b, settingsText(saved, names.Nodes), submit.PlanText(dry.Plan))
+			for _, note := range dry.Notes {
+				app.Note("Warning: %s", note)
+			}
+			if err := app.Confirm("Put it into force?"); err != nil {
+				return err
+			}
+			change, err := app.API().Restore(cmd.Context(), b, false)
+			if err != nil {
+				return err
+			}
+			err = submit.FollowTolerating(cmd.Context(), app, change, true)
+			if st, unknown := app.API().Status(cmd.Context()); unknown == nil && st.Options.Maintenance {
+				app.Note("Warning: the cluster is in maintenance, so nothing is watched, started or fenced: 'crm maintenance off' ends it")
+			}
+			return err
+		},
+	}
+}
+
+func readBackup(a *console.App, name string) (*api.Backup, *state.State, error) {
+	var text []byte
+	var err error
+	if name == "-" {
+		text, err = console.Bounded(a.In, "the standard input")
+	} else {
+		text, err = console.ReadFile(name)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	b := &api.Backup{}
+	if err := json.Unmarshal(text, b); err != nil {
+		return nil, nil, exit.Errorf(exit.Data, "%s is no backup of a cluster, or is damaged: %w", name, err)
+	}
+	saved, err := b.Open()
+	if err != nil {
+		return nil, nil, exit.Errorf(exit.Data, "%s: %w", name, err)
+	}
+	return b, saved, nil
+}
+
+// settingsText lists what lies over the configuration, and what has no place here yet.
+func settingsText(saved *state.State, nodes []string) string {
+	var b strings.Builder
+	if saved.InMaintenance() {
+		b.WriteString("  the whole cluster: MAINTENANCE, as when the backup was taken\n")
+	}
+	for _, name := range slices.Sorted(maps.Keys(saved.Settings.Nodes)) {
+		set := saved.Settings.Nodes[name]
+		for _, s := range []struct {
+			on   bool
+			name string
+		}{{set.Standby, "standby"}, {set.StandbyReboot, "standby until it boots"}, {set.Maintenance, "maintenance"}} {
+			if s.on {
+				fmt.Fprintf(&b, "  node %s: %s\n", name, s.name)
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(saved.Settings.Resources)) {
+		set := saved.Settings.Resources[name]
+		for _, s := range [][2]string{{"target-role", set.TargetRole}, {"maintenance", set.Maintenance}, {"is-managed", set.Managed}} {
+			if s[1] != "" {
+				fmt.Fprintf(&b, "  resource %s: %s=%s\n", name, s[0], s[1])
+			}
+		}
+	}
+	for _, r := range saved.Settings.Rules {
+		fmt.Fprintf(&b, "  rule %s: %s on %s, score %s\n", r.ID, r.Resource, r.Node, r.Score)
+	}
+	for _, name := range slices.Sorted(maps.Keys(saved.Nodes)) {
+		n := len(saved.Nodes[name].Lasting)
+		switch {
+		case n > 0 && slices.Contains(nodes, name):
+			fmt.Fprintf(&b, "  node %s: %s\n", name, plain.Count(n, "attribute"))
+		case n > 0:
+			fmt.Fprintf(&b, "  left out: %s of node %s, which is no member yet\n", plain.Count(n, "attribute"), name)
+		}
+	}
+	return b.String()
+}

@@ -1,0 +1,2 @@
+// Package setup has the commands that make a cluster, run its daemons and give access to it.
+package setup

@@ -1,0 +1,215 @@
+package setup
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/fencing/sbd"
+)
+
+// diskLimit is how long one access to a disk may take.
+const diskLimit = 5 * time.Second
+
+// SBD is "crm sbd".
+func SBD(app *console.App) *cobra.Command {
+	return console.Noun("sbd", "Look at and prepare disks with message slots (SBD)", newSBDList(app), newSBDMessage(app), newSBDCreate(app))
+}
+
+// sbdDisk is what is on one disk.
+type sbdDisk struct {
+	Disk     string         `json:"disk"`
+	Error    string         `json:"error,omitempty"`
+	UUID     string         `json:"uuid,omitempty"`
+	Timeouts map[string]int `json:"timeouts,omitempty"` // seconds
+	Slots    []sbdSlot      `json:"slots,omitempty"`
+}
+
+type sbdSlot struct {
+	Index   int    `json:"index"`
+	Node    string `json:"node,omitempty"`
+	State   string `json:"state,omitempty"` // watched, unwatched or ending
+	Boot    uint64 `json:"boot,omitempty"`  // that the state is of; 0: our daemon never watched it
+	Message string `json:"message,omitempty"`
+	From    string `json:"from,omitempty"`
+	Error   string `json:"error,omitempty"`
+}
+
+func newSBDList(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:     "list DISK…",
+		Short:   "List the slots of disks, and the messages in them",
+		Example: "  crm sbd list /dev/disk/by-id/a /dev/disk/by-id/b",
+		Args:    console.Takes(1, 3, "one to three disks"),
+		RunE: func(_ *cobra.Command, args []string) error {
+			disks, failed := []sbdDisk{}, ""
+			for _, path := range args {
+				d := readSBD(path)
+				disks = append(disks, d)
+				if d.Error != "" {
+					failed = d.Error
+				}
+			}
+			if err := app.Show(disks, func() string { return sbdText(disks) }); err != nil {
+				return err
+			}
+			if failed != "" {
+				return exit.Errorf(exit.NoInput, "%s", failed)
+			}
+			return nil
+		},
+	}
+}
+
+func readSBD(path string) sbdDisk {
+	out := sbdDisk{Disk: path}
+	d, err := sbd.OpenDisk(path, diskLimit)
+	if err != nil {
+		out.Error = err.Error()
+		return out
+	}
+	defer d.Close()
+	h, slots, err := d.Slots()
+	if err != nil {
+		out.Error = err.Error()
+		return out
+	}
+	out.UUID = fmt.Sprintf("%x-%x-%x-%x-%x", h.UUID[:4], h.UUID[4:6], h.UUID[6:8], h.UUID[8:10], h.UUID[10:])
+	out.Timeouts = map[string]int{}
+	for name, t := range map[string]time.Duration{"watchdog": h.Watchdog, "allocate": h.Allocate, "loop": h.Loop, "msgwait": h.MessageWait} {
+		out.Timeouts[name] = int(t / time.Second)
+	}
+	for _, s := range slots {
+		slot := sbdSlot{Index: s.Index, Node: s.Node, Message: s.Message.Kind.String(), From: s.Message.From}
+		if s.Beat.Boot != 0 {
+			slot.State, slot.Boot = s.Beat.State.String(), s.Beat.Boot
+		}
+		if s.Err != nil {
+			slot.Message, slot.Error = "", s.Err.Error()
+		}
+		out.Slots = append(out.Slots, slot)
+	}
+	return out
+}
+
+func sbdText(disks []sbdDisk) string {
+	var b strings.Builder
+	for _, d := range disks {
+		if d.Error != "" {
+			fmt.Fprintf(&b, "%s: can not be used\n", d.Disk)
+			continue
+		}
+		t := d.Timeouts
+		fmt.Fprintf(&b, "%s: watchdog %d s, msgwait %d s, loop %d s\n", d.Disk, t["watchdog"], t["msgwait"], t["loop"])
+		rows := [][]string{{"  SLOT", "NODE", "STATE", "MESSAGE", "FROM"}}
+		for _, s := range d.Slots {
+			message := s.Message
+			if s.Error != "" {
+				message = "UNREADABLE: " + s.Error
+			}
+			state := s.State
+			if state != "" {
+				state = fmt.Sprintf("%s in boot %d", state, s.Boot)
+			}
+			rows = append(rows, []string{fmt.Sprintf("  %d", s.Index), s.Node, state, message, s.From})
+		}
+		b.WriteString(console.Table(rows))
+	}
+	return b.String()
+}
+
+func newSBDMessage(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "message NODE WORD DISK…",
+		Short: "Write a message into a node's slot, on a majority of the disks",
+		Long: `Write a message into a node's slot: test, reset, off, crashdump, exit or clear. It
+is written when a majority of the disks has it. It is obeyed if the node is watched:
+by its daemon, if a fence device "sbd" has these disks, or by the sbd service of its
+distribution. 'crm sbd list' shows the former. A test leaves a line in the log there.`,
+		Example: "  crm sbd message n3 test /dev/disk/by-id/a\n  crm sbd message n3 clear /dev/disk/by-id/a",
+		Args:    console.Takes(3, 5, "a node, a message and one to three disks"),
+		RunE: func(_ *cobra.Command, args []string) error {
+			kind, err := sbd.ParseKind(args[1])
+			if err != nil {
+				return exit.Errorf(exit.Usage, "%w", err)
+			}
+			host, err := os.Hostname()
+			if err != nil {
+				return exit.Errorf(exit.Failure, "this machine's name: %w", err)
+			}
+			if kind != sbd.Test && kind != sbd.Clear {
+				if err := app.Confirm(fmt.Sprintf("Node %s will obey %q at once, and what it runs ends with it. Continue?", args[0], kind)); err != nil {
+					return err
+				}
+			}
+			set, err := sbd.Open(args[2:], diskLimit)
+			if set == nil {
+				return exit.Errorf(exit.Usage, "%w", err)
+			}
+			defer set.Close()
+			if err != nil {
+				app.Note("warning: %v", err)
+			}
+			if err := set.Send(args[0], sbd.Message{Kind: kind, From: host}); err != nil {
+				return exit.Errorf(exit.Unavailable, "%w", err)
+			}
+			return app.Print("%s is in the slot of %s\n", kind, args[0])
+		},
+	}
+}
+
+func newSBDCreate(app *console.App) *cobra.Command {
+	h := sbd.DefaultHeader()
+	cmd := &cobra.Command{
+		Use:   "create DISK…",
+		Short: "Write empty slots over the beginning of disks",
+		Long: `Write a header and 255 empty slots over the beginning of each disk. Everything that
+was there is lost, and no node may be watching it. A disk that holds a file system, a
+partition table, LVM, RAID, LUKS or swap, or is the device of a filesystem resource, is
+refused without -F.`,
+		Example: "  crm sbd create /dev/disk/by-id/a --watchdog 15s",
+		Args:    console.Takes(1, 3, "one to three disks"),
+	}
+	cmd.Flags().Var((*console.Duration)(&h.Watchdog), "watchdog", "a node that reads no majority for this long is reset; msgwait is twice that")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		h.MessageWait = 2 * h.Watchdog
+		if err := h.Validate(); err != nil {
+			return exit.Errorf(exit.Usage, "%w", err)
+		}
+		set, err := sbd.Open(args, diskLimit)
+		if set != nil {
+			defer set.Close()
+		}
+		if err != nil {
+			return exit.Errorf(exit.NoInput, "%w", err)
+		}
+		uses, err := usesOf(cmd.Context(), app, set)
+		if err != nil {
+			return err
+		}
+		if len(uses) > 0 && !app.Force {
+			return exit.Errorf(exit.Unsafe, "%s: slots would destroy what is there, so no disk was written (-F overwrites it all the same)", strings.Join(uses, "; "))
+		}
+		for _, use := range uses {
+			app.Note("warning: %s", use)
+		}
+		if err := app.Confirm("The beginning of " + strings.Join(args, ", ") + " will be overwritten. Continue?"); err != nil {
+			return err
+		}
+		for _, d := range set {
+			if err := d.Initialize(h); err != nil {
+				return exit.Errorf(exit.CannotCreate, "%w", err)
+			}
+			if err := app.Print("%s has empty slots\n", d.Path()); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	return cmd
+}

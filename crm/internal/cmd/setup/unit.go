@@ -1,0 +1,100 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/daemon"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/packaging"
+)
+
+// Unit is "crm unit".
+func Unit(app *console.App) *cobra.Command {
+	var install, witness, retire, idle bool
+	cmd := &cobra.Command{
+		Use:   "unit",
+		Short: "Print or install the systemd unit of a daemon",
+		Long: `Print the systemd unit of the daemon, for this program where it is now. With
+--install it is written to /etc/systemd/system, unless the machine has one. The
+first 'crm cluster init', 'crm cluster join' or 'crm witness join' does that by
+itself.`,
+		Example: "  crm unit\n  crm unit --witness\n  crm unit --install",
+		Args:    console.NoArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			switch {
+			case retire:
+				return retireUnits(app)
+			case idle:
+				return requireIdle(cmd.Context(), app)
+			}
+			unit := packaging.Node
+			if witness {
+				unit = packaging.Witness
+			}
+			program, err := os.Executable()
+			if err != nil {
+				return exit.Errorf(exit.Unavailable, "this program's own path: %w", err)
+			}
+			if !install {
+				return app.PrintAsIs("%s", packaging.UnitHere(unit, program))
+			}
+			wrote, err := packaging.Install("/", unit, program)
+			switch {
+			case errors.Is(err, fs.ErrPermission):
+				return exit.Errorf(exit.NoPermission, "%w: run this as root", err)
+			case err != nil:
+				return exit.Errorf(exit.CannotCreate, "%w", err)
+			case len(wrote) == 0:
+				return exit.Errorf(exit.Exists, "this machine has a unit %s already", unit)
+			}
+			return app.Show(wrote, func() string { return "wrote " + wrote[0] + "; now: systemctl daemon-reload\n" })
+		},
+	}
+	cmd.Flags().BoolVar(&install, "install", false, "write it to /etc/systemd/system")
+	cmd.Flags().BoolVar(&witness, "witness", false, "the unit of a witness, not of a node")
+	cmd.Flags().BoolVar(&retire, "retire", false, "for packages: remove the units that this program wrote earlier")
+	cmd.Flags().BoolVar(&idle, "idle", false, "for packages: fail if resources run on this node")
+	cmd.Flags().Lookup("retire").Hidden, cmd.Flags().Lookup("idle").Hidden = true, true
+	return cmd
+}
+
+// retireUnits lets the units of the package take effect.
+func retireUnits(a *console.App) error {
+	for _, unit := range []string{packaging.Node, packaging.Witness} {
+		if _, err := os.Stat(filepath.Join(packaging.UnitDir, unit)); err != nil {
+			return exit.Errorf(exit.NotApplicable, "no package has a unit to take its place: %w", err)
+		}
+		switch path, err := packaging.Retire("/", unit); {
+		case errors.Is(err, packaging.ErrChanged):
+			a.Note("holdfast: %s was edited, and hides the unit of the package: move your changes into a drop-in, and remove it", path)
+		case err != nil:
+			return exit.Errorf(exit.CannotCreate, "%w", err)
+		case path != "":
+			a.Note("holdfast: removed %s; the package has that unit", path)
+		}
+	}
+	return nil
+}
+
+// requireIdle fails if resources run on this node, with a daemon or after it has ended.
+func requireIdle(ctx context.Context, a *console.App) error {
+	var running []string
+	st, err := a.API().Status(ctx)
+	if err == nil {
+		running = console.ServicesOn(st, st.Node)
+	} else if exit.CodeOf(err) == exit.NotConnected {
+		running, err = daemon.LeftRunning(console.RunDir())
+	}
+	if err == nil && len(running) > 0 {
+		return exit.Errorf(exit.Unsafe, "resources run on this node: %s", strings.Join(running, ", "))
+	}
+	return err
+}

@@ -1,0 +1,216 @@
+package setup
+
+import (
+	"context"
+	"fmt"
+	"runtime/debug"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/witness"
+	"github.com/holdfast-ha/holdfast/membership/identity"
+	"github.com/holdfast-ha/holdfast/packaging"
+)
+
+// witnessPort is another one than a node's: a machine may be both, for different
+// clusters.
+const witnessPort = 7414
+
+// Witness is "crm witness".
+func Witness(app *console.App) *cobra.Command {
+	cmd := console.Noun("witness", "Let this machine vote in clusters that run elsewhere",
+		newWitnessJoin(app), newWitnessList(app), newWitnessLeave(app), newWitnessRun(app))
+	cmd.Long = `Let this machine vote in clusters that run elsewhere. Two nodes, or four, that lose
+sight of each other need a third place to tell which half goes on. A witness runs no
+resources; it needs a few megabytes for each cluster, and an address that all nodes
+of the cluster reach.`
+	cmd.Example = "  echo 1-prod-8f3k… | crm witness join -\n  crm witness list"
+	return cmd
+}
+
+// witnessAPI is the client for this machine's witness.
+func witnessAPI(a *console.App, cmd *cobra.Command) *api.Client {
+	socket := witness.DefaultConfig().SocketPath()
+	if cmd.Flags().Changed("socket") {
+		socket = a.Socket
+	}
+	client := api.NewWitnessClient(socket)
+	client.OnAnswer(a.Readable)
+	return client
+}
+
+func newWitnessRun(app *console.App) *cobra.Command {
+	cfg := witness.DefaultConfig()
+	var level string
+	cmd := &cobra.Command{
+		Use:   "run",
+		Short: "Run the daemon of a witness",
+		Long: `Run the daemon of a witness in the foreground, until SIGTERM or SIGINT. It is what
+the unit holdfast-witness.service runs.`,
+		Example: "  crm witness run\n  crm witness run --state-dir /tmp/w/state --run-dir /tmp/w/run",
+		Args:    console.NoArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			log, err := daemonLog(app.Err, level)
+			if err != nil {
+				return err
+			}
+			if err := absolute(&cfg.StateDir, &cfg.RunDir); err != nil {
+				return err
+			}
+			cfg.Version, cfg.Logger = app.Version, log
+			debug.SetGCPercent(50) // as in newAgent
+			if cmd.Flags().Changed("socket") {
+				cfg.Socket = app.Socket
+			}
+			err = witness.Run(cmd.Context(), cfg, func() { tellReady(log, cfg.SocketPath(), cfg.Version) })
+			if err != nil {
+				return err
+			}
+			log.Info("stopped")
+			return nil
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&cfg.StateDir, "state-dir", cfg.StateDir, "folder of the clusters' identities and logs")
+	f.StringVar(&cfg.RunDir, "run-dir", cfg.RunDir, "folder of socket and marks; it must not outlive a reboot")
+	f.StringVar(&level, "log-level", console.EnvOr("HOLDFAST_LOG", "info"), "trace, debug, info, warn or error (HOLDFAST_LOG)")
+	return cmd
+}
+
+func newWitnessJoin(app *console.App) *cobra.Command {
+	m := &member{stateDir: console.StateDir()}
+	cmd := &cobra.Command{
+		Use:   "join [-|@FILE|TOKEN]",
+		Short: "Make this machine the witness of one more cluster",
+		Long: `Make this machine the witness of a cluster, and start the witness's daemon where
+systemd runs. A cluster has at most one witness. It votes while the number of nodes
+that vote is even.
+
+` + tokenHelp,
+		Example: "  echo 1-prod-8f3k… | crm witness join -\n  crm witness join @/run/token --name w1 --address 10.9.0.5",
+		RunE:    func(cmd *cobra.Command, args []string) error { return witnessJoin(app, cmd, args, m) },
+	}
+	f := cmd.Flags()
+	f.StringVar(&m.name, "name", "", "name of this witness in the cluster (default: the host's name)")
+	f.StringSliceVar(&m.addresses, "address", nil, "address of this witness, IP or IP:PORT, one per network (default: of the default route)")
+	f.StringSliceVar(&m.links, "link", nil, "network interfaces to use, instead of --address: eth0,eth1")
+	f.IntVar(&m.port, "port", witnessPort, "port, where an address has none; all clusters share it")
+	return cmd
+}
+
+func witnessJoin(a *console.App, cmd *cobra.Command, args []string, m *member) error {
+	token, text, err := joinToken(a, "crm witness join", args)
+	if err != nil {
+		return err
+	}
+	if err := m.complete(a.Force); err != nil {
+		return err
+	}
+	if id, err := identity.Load(m.stateDir); err == nil && token.Admits(id) && !a.Force {
+		return exit.Errorf(exit.Unsafe, "this machine is node %s of cluster %s: with it, the cluster would lose two votes at once; take another machine (or say --force)", id.Node(), id.ClusterName())
+	}
+	ctx, cancel := context.WithTimeout(cmd.Context(), joinLimit)
+	defer cancel()
+	if !cmd.Flags().Changed("socket") && startsUnits() {
+		if err := startUnit(ctx, a, packaging.Witness); err != nil {
+			return err
+		}
+	}
+	client := witnessAPI(a, cmd)
+	defer client.Close()
+	v, err := client.JoinAsWitness(ctx, api.WitnessJoin{Token: text, Name: m.name, Addresses: m.addresses})
+	if err != nil {
+		return err
+	}
+	return a.Show(v, func() string {
+		return fmt.Sprintf("This machine is the witness of %q, as %s. It votes while the number of nodes is even.\n", v.Cluster, v.Name)
+	})
+}
+
+func newWitnessList(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:     "list",
+		Short:   "Show the clusters that this machine is a witness of",
+		Example: "  crm witness list\n  crm -o json witness list",
+		Args:    console.NoArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			client := witnessAPI(app, cmd)
+			defer client.Close()
+			votes, err := client.Votes(cmd.Context())
+			if err != nil {
+				return err
+			}
+			return app.Show(votes, func() string { return votesText(votes) })
+		},
+	}
+}
+
+func votesText(votes []api.Vote) string {
+	if len(votes) == 0 {
+		return "This machine is a witness of no cluster yet.\n"
+	}
+	rows := [][]string{{"CLUSTER", "ID", "AS", "NODES UP", "DC", "VOTE", "ADDRESS"}}
+	var problems strings.Builder
+	for _, v := range votes {
+		dc, vote := v.Leader, "no"
+		if !v.Quorum {
+			dc = "NONE"
+		}
+		if v.Votes {
+			vote = "yes"
+		}
+		if v.Problem != "" {
+			vote = "FAILS"
+			fmt.Fprintf(&problems, "\n%s: %s\n", v.Cluster, v.Problem)
+		}
+		rows = append(rows, []string{v.Cluster, v.ID[:min(8, len(v.ID))], v.Name, fmt.Sprintf("%d of %d", v.Up, v.Nodes), dc, vote, strings.Join(v.Addresses, ", ")})
+	}
+	return console.Table(rows) + problems.String()
+}
+
+func newWitnessLeave(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "leave CLUSTER",
+		Short: "Let a cluster go on without this witness",
+		Long: `Let a cluster go on without this witness, for good. CLUSTER is its name, or the
+beginning of its id where names are equal. With --force the witness gives up a
+cluster that does not answer any more.`,
+		Example:           "  crm witness leave prod",
+		Args:              console.Takes(1, 1, "a cluster"),
+		ValidArgsFunction: console.CompleteOne(completeVotes(app)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := app.Confirm("Cluster " + args[0] + " loses its witness. Continue?"); err != nil {
+				return err
+			}
+			client := witnessAPI(app, cmd)
+			defer client.Close()
+			change, err := client.EndWitness(cmd.Context(), args[0], app.Force)
+			if err != nil {
+				return err
+			}
+			return app.Show(change, func() string { return console.Sentence(change.Text) })
+		},
+	}
+}
+
+func completeVotes(a *console.App) console.Completer {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		ctx, cancel := context.WithTimeout(console.ContextOf(cmd), console.CompletionLimit)
+		defer cancel()
+		client := witnessAPI(a, cmd)
+		defer client.Close()
+		votes, err := client.Votes(ctx)
+		if err != nil {
+			return nil, console.WordsOnly
+		}
+		var names []string
+		for _, v := range votes {
+			names = append(names, v.Cluster)
+		}
+		return console.Matching(names, args, prefix), console.WordsOnly
+	}
+}

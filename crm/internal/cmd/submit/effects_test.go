@@ -1,0 +1,78 @@
+package submit
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// TestMoving: what leaves a node for another one is said in one line; what only starts
+// or ends somewhere is no move.
+func TestMoving(t *testing.T) {
+	at := func(places string) (out []policy.Placement) {
+		for _, node := range strings.Fields(places) {
+			node, isPromoted := strings.CutSuffix(node, "*")
+			role := policy.RoleStarted
+			if isPromoted {
+				role = policy.RolePromoted
+			}
+			out = append(out, policy.Placement{Node: node, Role: role})
+		}
+		return out
+	}
+	for _, x := range []struct{ name, from, to, want string }{
+		{"service", "n3", "n2", "service (n3 -> n2)"},
+		{"clone", "n1 n2", "n2 n3", "clone (n1 -> n3)"},
+		{"more", "n1 n2", "n1 n2 n3", ""},
+		{"fewer", "n1 n2", "n1", ""},
+		{"starts", "", "n1", ""},
+		{"ends", "n1", "", ""},
+		{"database", "n1* n2", "n1 n2*", "database Promoted (n1 -> n2)"},
+		{"promoted", "n1 n2", "n1 n2*", ""},
+	} {
+		p := &api.Plan{Moves: []api.Movement{{Resource: x.name, From: at(x.from), To: at(x.to)}}}
+		if got := strings.Join(moving(p), "; "); got != x.want {
+			t.Errorf("%s from %q to %q: %q, want %q", x.name, x.from, x.to, got, x.want)
+		}
+	}
+}
+
+// TestGraveWarningsAsk: a person is asked, and a script that sets this goes on working.
+func TestGraveWarningsAsk(t *testing.T) {
+	off := config.Diagnostic{Severity: config.Warning, Title: "Fencing disabled"}
+	for what, c := range map[string]struct {
+		person bool
+		plan   api.Plan
+		asks   bool
+	}{
+		"a person":               {true, api.Plan{Diagnostics: config.Diagnostics{off}}, true},
+		"a script":               {false, api.Plan{Diagnostics: config.Diagnostics{off}}, false},
+		"it was so before":       {true, api.Plan{Diagnostics: config.Diagnostics{off}, Older: 1}, false},
+		"advice of another kind": {true, api.Plan{Diagnostics: config.Diagnostics{{Severity: config.Warning, Title: "Short timeout"}}}, false},
+	} {
+		asked := false
+		app := &console.App{Interactive: c.person, Ask: func(string) (string, error) { asked = true; return "y", nil }}
+		if err := ConfirmPlan(app, &c.plan); err != nil || asked != c.asks {
+			t.Errorf("%s: asked %t, %v", what, asked, err)
+		}
+	}
+}
+
+func TestARenameReadsAsARestart(t *testing.T) {
+	at := []policy.Placement{{Node: "n1"}}
+	p := &api.Plan{Moves: []api.Movement{{Resource: "app", From: at}, {Resource: "shop", To: at}}, Renamed: map[string]string{"app": "shop"}}
+	if got := Gravely(p); got != "Stops, and starts under a new name: app -> shop" {
+		t.Error(got)
+	}
+}
+
+func TestOnlyAMovingFenceDeviceNeedsNoQuestion(t *testing.T) {
+	all, to := []api.Resource{{ID: "power", Agent: "stonith:ipmi"}, {ID: "web", Agent: "vip"}}, []policy.Placement{{Node: "n2"}}
+	if !deviceMoves(all, "power", to) || deviceMoves(all, "power", nil) || deviceMoves(all, "web", to) {
+		t.Error("a device that moves needs no question; one that stops does, and so does a service that moves")
+	}
+}

@@ -1,0 +1,149 @@
+package try
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/lab"
+)
+
+// changeLab does something to hosts of a lab, and says what is so then.
+func changeLab(ctx context.Context, a *console.App, name string, change lab.Change) error {
+	c, err := lab.NewClient(name)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	s, err := c.Change(ctx, change)
+	if err != nil {
+		return err
+	}
+	return a.Show(s, func() string { return changeText(s, change) })
+}
+
+// changeText says what a change was about, and nothing else of the lab.
+func changeText(s *lab.Status, c lab.Change) string {
+	switch c.Verb {
+	case lab.Cut, lab.Heal:
+		return linesOr(s.Cuts, "nothing is cut")
+	case lab.Fence:
+		return linesOr(s.Fencing, "the fence device works")
+	}
+	var b strings.Builder
+	for _, h := range s.Hosts {
+		if h.Name != hosts.Client && (len(c.Hosts) == 0 || slices.Contains(c.Hosts, h.Name)) {
+			fmt.Fprintf(&b, "%s is %s\n", h.Name, power(h))
+		}
+	}
+	return b.String()
+}
+
+func linesOr(lines []string, none string) string {
+	if len(lines) == 0 {
+		return none + "\n"
+	}
+	return strings.Join(lines, "\n") + "\n"
+}
+
+func newLabKill(app *console.App, name *string) *cobra.Command {
+	return &cobra.Command{
+		Use:   "kill HOST…",
+		Short: "Cut the power of hosts",
+		Long: `Cut the power of hosts: all that runs there ends at once, as in a crash. The disk
+stays as it is. For a shutdown: crm lab exec HOST -- systemctl poweroff`,
+		Example:           "  crm lab kill n2",
+		Args:              console.Takes(1, -1, "hosts"),
+		ValidArgsFunction: completeLabHosts(name),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return changeLab(cmd.Context(), app, *name, lab.Change{Verb: lab.Kill, Hosts: args})
+		},
+	}
+}
+
+func newLabBoot(app *console.App, name *string) *cobra.Command {
+	return &cobra.Command{
+		Use:               "boot [HOST…]",
+		Short:             "Switch hosts on, and wait until they are up",
+		Long:              "Switch hosts on, and wait until they are up: those that are named, or all that are off.",
+		Example:           "  crm lab boot n2\n  crm lab boot",
+		ValidArgsFunction: completeLabHosts(name),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return changeLab(cmd.Context(), app, *name, lab.Change{Verb: lab.Boot, Hosts: args})
+		},
+	}
+}
+
+func newLabCut(app *console.App, name *string) *cobra.Command {
+	change := lab.Change{Verb: lab.Cut}
+	cmd := &cobra.Command{
+		Use:   "cut HOST…",
+		Short: "Let the network drop what goes to and from hosts",
+		Long: `Let the network drop what goes to and from hosts. Their interfaces stay up, as when a
+switch fails behind them. The fence device is reached all the same.`,
+		Example: `  crm lab cut n2
+  crm lab cut n2 --from n3 --link 1
+  crm lab cut n1 --loss 20
+  crm lab cut n1 client --from n2,n3`,
+		Args:              console.Takes(1, -1, "hosts"),
+		ValidArgsFunction: completeLabHosts(name, hosts.Client),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			change.Hosts = args
+			return changeLab(cmd.Context(), app, *name, change)
+		},
+	}
+	wireFlags(cmd, &change, name)
+	cmd.Flags().IntVar(&change.Loss, "loss", 100, "drop so many of a hundred packets, by chance")
+	cmd.Flags().BoolVar(&change.OneWay, "one-way", false, "drop only what the hosts send")
+	return cmd
+}
+
+func newLabHeal(app *console.App, name *string) *cobra.Command {
+	change := lab.Change{Verb: lab.Heal}
+	cmd := &cobra.Command{
+		Use:               "heal [HOST…]",
+		Short:             "Take cuts back",
+		Long:              "Take cuts back: all, or only those between the hosts that are named.",
+		Example:           "  crm lab heal\n  crm lab heal n2 --from n3",
+		ValidArgsFunction: completeLabHosts(name, hosts.Client),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			change.Hosts = args
+			return changeLab(cmd.Context(), app, *name, change)
+		},
+	}
+	wireFlags(cmd, &change, name)
+	return cmd
+}
+
+func wireFlags(cmd *cobra.Command, change *lab.Change, name *string) {
+	cmd.Flags().StringSliceVar(&change.From, "from", nil, "only between them and these hosts")
+	cmd.Flags().IntSliceVar(&change.Links, "link", nil, "only on this link, numbered from 0")
+	// A flag without completion is no reason to fail.
+	_ = cmd.RegisterFlagCompletionFunc("from", completeLabHosts(name, hosts.Client))
+}
+
+func newLabFencing(app *console.App, name *string) *cobra.Command {
+	return &cobra.Command{
+		Use:   "fencing works|refuses|hangs|slow|lies [HOST…]",
+		Short: "Let the fence device misbehave",
+		Long: `Let the fence device misbehave when it is about these hosts, or about any: it refuses,
+hangs, is slow (ten seconds), or lies, which means that it says "done" and does
+nothing. With "works" it is good again.`,
+		Example: "  crm lab fencing refuses n2\n  crm lab fencing works",
+		Args:    console.Takes(1, -1, "works, refuses, hangs, slow or lies"),
+		ValidArgsFunction: func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+			if len(args) == 0 {
+				return console.Matching(lab.Faults(), nil, prefix), console.WordsOnly
+			}
+			return completeLabHosts(name)(cmd, args[1:], prefix)
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return changeLab(cmd.Context(), app, *name, lab.Change{Verb: lab.Fence, Fault: lab.Fault(args[0]), Hosts: args[1:]})
+		},
+	}
+}

@@ -1,0 +1,110 @@
+package try
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/lab"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+)
+
+func newLabProbe(app *console.App, name *string) *cobra.Command {
+	var limit console.WaitTime
+	cmd := &cobra.Command{
+		Use:   "probe ADDRESS:PORT | http://ADDRESS[:PORT]/",
+		Short: "Ask a service every 10 ms, and tell how long it was away for a client",
+		Long: `Ask a service every 10 ms from the client host, and tell how long it was away for a
+client: until Ctrl-C, or for a time. With an address alone an answer is a connection;
+with http:// it is a page.`,
+		Example: "  crm lab probe 10.77.0.100:80\n  crm lab probe http://10.77.0.100/ --for 30s",
+		Args:    console.Takes(1, 1, "an address"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return probeLab(cmd.Context(), app, *name, args[0], time.Duration(limit))
+		},
+	}
+	cmd.Flags().Var(&limit, "for", "how long (default: until Ctrl-C)")
+	return cmd
+}
+
+func probeLab(ctx context.Context, a *console.App, name, text string, limit time.Duration) error {
+	p := &lab.Probe{}
+	var err error
+	if p.Target, p.HTTP, err = probeTarget(text); err != nil {
+		return err
+	}
+	c, err := lab.NewClient(name)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	h, err := c.Host(ctx, hosts.Client)
+	if err != nil {
+		return err
+	}
+	if limit > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, limit)
+		defer cancel()
+	} else if a.Interactive {
+		a.Note("asking %s every 10 ms, until Ctrl-C", p.Target)
+	}
+	if a.Output == console.Text {
+		p.Away = func(g lab.Gap) { _ = a.Print("%s", gapText(g)) } // the report tells of it again
+	}
+	report, err := p.Run(ctx, h.Init)
+	if err != nil {
+		return err
+	}
+	return a.Show(report, func() string { return probeText(report) })
+}
+
+func probeTarget(text string) (target netip.AddrPort, http bool, err error) {
+	rest, http := strings.CutPrefix(text, "http://")
+	rest = strings.TrimSuffix(rest, "/")
+	if ip, err := netip.ParseAddr(rest); err == nil && http {
+		return netip.AddrPortFrom(ip, 80), true, nil
+	}
+	target, err = netip.ParseAddrPort(rest)
+	if err != nil || !target.IsValid() {
+		return target, http, exit.Errorf(exit.Usage, "%q is no address to ask, such as 10.77.0.100:80 or http://10.77.0.100/", text)
+	}
+	return target, http, nil
+}
+
+func gapText(g lab.Gap) string {
+	if g.Open {
+		return fmt.Sprintf("away since %s\n", g.From.Local().Format("15:04:05.000"))
+	}
+	return fmt.Sprintf("away for %.2f s at %s\n", float64(g.MS)/1000, g.From.Local().Format("15:04:05.000"))
+}
+
+func probeText(r *lab.Report) string {
+	text := fmt.Sprintf("%s gave %s in %.0f s, ", r.Target, plain.Count(r.Answers, "answer"), float64(r.MS)/1000)
+	switch n := len(r.Gaps); {
+	case r.Answers == 0:
+		return fmt.Sprintf("%s did not answer once in %.0f s (an HTTP error counts as no answer)\n", r.Target, float64(r.MS)/1000)
+	case n == 0 && r.Unanswered > 0:
+		return text + fmt.Sprintf("and was never away, but left %s unanswered\n", plain.Count(r.Unanswered, "question"))
+	case n == 0:
+		return text + "and was never away\n"
+	case r.Gaps[n-1].Open:
+		return text + "and does not answer now: " + gapText(r.Gaps[n-1])
+	default:
+		return text + fmt.Sprintf("and was away %s, for %.2f s at most\n", times(n), float64(r.Longest)/1000)
+	}
+}
+
+func times(n int) string {
+	if n == 1 {
+		return "once"
+	}
+	return fmt.Sprintf("%d times", n)
+}

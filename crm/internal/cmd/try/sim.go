@@ -1,0 +1,162 @@
+package try
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/sim"
+)
+
+// Sim is "crm sim": the promises, put to the test.
+func Sim(app *console.App) *cobra.Command {
+	o, seeds, trace, jobs := sim.Options{}, uint64(0), false, 0
+	cmd := &cobra.Command{
+		Use:   "sim",
+		Short: "Break simulated clusters at random and check that the promises hold",
+		Long: `Break simulated clusters at random and check that the promises hold: no service
+runs twice, nothing acknowledged is lost, everything comes back by itself, and a
+person's mistake costs no more than what it was made with. The code is the
+daemon's; time, network, disks, machines and people are simulated.
+
+A seed decides everything: the same seed gives the same run, on every machine.
+Nothing outside of this process is touched.`,
+		Example: "  crm sim --seed 7 --trace\n  crm sim --seeds 1000 --start 5000 --nodes 3\n  crm sim --nodes 2 --witness",
+		Args:    console.NoArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			single := cmd.Flags().Changed("seed")
+			switch {
+			case single && cmd.Flags().Changed("seeds"), seeds == 0:
+				return exit.Errorf(exit.Usage, "say either --seed N for one run or --seeds N for many")
+			case trace && !single:
+				return exit.Errorf(exit.Usage, "--trace shows one run: say which with --seed N")
+			case o.Nodes != 0 && (o.Nodes < 2 || o.Nodes > 7):
+				return exit.Errorf(exit.Usage, "--nodes %d: a simulated cluster has 2 to 7 nodes", o.Nodes)
+			case o.Watchdogs && o.Nodes == 2:
+				return exit.Errorf(exit.Usage, "--watchdogs needs three nodes: of two, the one that is left has no majority either")
+			case o.Watchdogs && o.Disks:
+				return exit.Errorf(exit.Usage, "say either --watchdogs or --disks")
+			case single:
+				seeds = 1
+			}
+			if trace {
+				o.Trace = app.Out
+				if app.Output == console.JSON {
+					o.Trace = app.Err
+				}
+			}
+			return simulateSeeds(cmd.Context(), app, o, seeds, jobs)
+		},
+	}
+	f := cmd.Flags()
+	f.Uint64Var(&o.Seed, "seed", 1, "run this seed only")
+	f.Uint64Var(&seeds, "seeds", 100, "run this many seeds")
+	f.Uint64Var(&o.Seed, "start", 1, "begin with this seed")
+	f.IntVar(&o.Nodes, "nodes", 0, "members of each cluster (default: the seed chooses 3 to 5)")
+	o.Duration = 2 * time.Minute
+	f.Var((*console.Duration)(&o.Duration), "duration", "how long things go wrong in each run")
+	f.IntVar(&jobs, "jobs", 0, "run so many clusters at the same time (default: one for each processor)")
+	f.BoolVar(&o.Witness, "witness", false, "one more member only votes")
+	f.BoolVar(&o.Watchdogs, "watchdogs", false, "nodes are fenced by their watchdogs alone")
+	f.BoolVar(&o.Disks, "disks", false, "nodes are fenced by reservations of their shared disks alone, and run on")
+	f.BoolVar(&trace, "trace", false, "show all that happens")
+	return cmd
+}
+
+// simSummary is what "crm sim -o json" prints.
+type simSummary struct {
+	Start       uint64       `json:"start"`
+	Seeds       uint64       `json:"seeds"` // that were run
+	Failed      []sim.Result `json:"failed"`
+	Stats       sim.Stats    `json:"stats"`
+	Seconds     float64      `json:"seconds"`
+	Interrupted bool         `json:"interrupted,omitempty"`
+}
+
+func simulateSeeds(ctx context.Context, a *console.App, o sim.Options, seeds uint64, jobs int) error {
+	begun, told := time.Now(), time.Now()
+	s := simSummary{Start: o.Seed, Failed: []sim.Result{}}
+	tell := func(batch simSummary) {
+		s.Seeds += batch.Seeds
+		s.Stats.Add(batch.Stats)
+		s.Failed = append(s.Failed, batch.Failed...)
+		s.Interrupted = s.Interrupted || batch.Interrupted
+		for _, r := range batch.Failed {
+			a.Note("%s", simStory(r))
+		}
+		if time.Since(told) > 5*time.Second {
+			told = time.Now()
+			a.Note("%d of %d seeds, %d failed", s.Seeds, seeds, len(s.Failed))
+		}
+	}
+	if jobs = cmp.Or(jobs, runtime.GOMAXPROCS(0)); jobs > 1 && seeds > simBatch {
+		if err := spreadSeeds(ctx, o, seeds, jobs, tell); err != nil {
+			return err
+		}
+	} else {
+		runSeeds(ctx, a, o, seeds, tell)
+	}
+	slices.SortFunc(s.Failed, func(a, b sim.Result) int { return cmp.Compare(a.Seed, b.Seed) })
+	s.Interrupted = s.Interrupted || s.Seeds < seeds
+	s.Seconds = time.Since(begun).Seconds()
+	if err := a.Show(s, func() string { return simText(s) }); err != nil {
+		return err
+	}
+	switch {
+	case len(s.Failed) > 0:
+		return exit.Errorf(exit.Software, "%d of %d seeds broke a promise", len(s.Failed), s.Seeds)
+	case s.Interrupted:
+		return exit.Errorf(exit.Failure, "interrupted after %d of %d seeds", s.Seeds, seeds)
+	}
+	return nil
+}
+
+// runSeeds runs seeds in this process, and tells of each.
+func runSeeds(ctx context.Context, a *console.App, o sim.Options, seeds uint64, tell func(simSummary)) {
+	defer debug.SetGCPercent(debug.SetGCPercent(1600)) // a run's heap is small, and gone after a moment
+	for range seeds {
+		r, err := sim.Run(ctx, o)
+		if err != nil {
+			tell(simSummary{Interrupted: true})
+			return
+		}
+		one := simSummary{Seeds: 1, Stats: r.Stats}
+		if r.Violation != nil {
+			a.Note("seed %d, %d nodes: %s\nlooking for a shorter story", r.Seed, r.Nodes, r.Violation)
+			if r, err = sim.Shrink(ctx, o, r); err != nil {
+				a.Note("interrupted: it may be longer than it has to be")
+			}
+			one.Failed = append(one.Failed, r)
+		}
+		tell(one)
+		o.Seed++
+	}
+}
+
+// simStory tells a failed run as a list of what went wrong.
+func simStory(r sim.Result) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "seed %d, %d nodes:\n", r.Seed, r.Nodes)
+	for _, f := range r.Faults {
+		fmt.Fprintf(&b, "  %s\n", f)
+	}
+	fmt.Fprintf(&b, "  -> %s", r.Violation)
+	return b.String()
+}
+
+func simText(s simSummary) string {
+	if s.Seeds == 1 { // the same on every machine, at any speed
+		return fmt.Sprintf("seed %d: %d failed, %s of virtual time\n", s.Start, len(s.Failed), s.Stats.Virtual)
+	}
+	return fmt.Sprintf("%d seeds, %d failed: %s of virtual time in %.1fs\n%d changes acknowledged, %d leaders, %d machines fenced, %d takeovers by one of two, %d services moved\n",
+		s.Seeds, len(s.Failed), s.Stats.Virtual.Round(time.Second), s.Seconds, s.Stats.Acked, s.Stats.Leaders, s.Stats.Fencings, s.Stats.Takeovers, s.Stats.Moves)
+}
