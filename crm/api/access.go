@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/rights"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 )
 
 // Caller is a kind of somebody who asks. What each of them may do stands beside each
@@ -45,7 +46,7 @@ type route struct {
 
 // access says who may use a route. The zero value is open to nobody.
 type access struct {
-	role     Role                     // what a person needs
+	role     apitypes.Role            // what a person needs
 	need     func(*http.Request) need // replaces role where it depends on the request
 	anybody  bool                     // a person needs no role
 	members  bool                     // members that run resources may ask each other
@@ -64,9 +65,9 @@ func (a access) by(f func(*http.Request) need) access { a.need = f; return a }
 // Route is a pattern of a node's API and who may use it.
 type Route struct {
 	Pattern string
-	Callers []Caller // who may use it without an acl block or a credential
-	Role    Role     // what a person needs for its usual request; "": nothing
-	DryRun  bool     // it takes ?dry-run=1
+	Callers []Caller      // who may use it without an acl block or a credential
+	Role    apitypes.Role // what a person needs for its usual request; "": nothing
+	DryRun  bool          // it takes ?dry-run=1
 }
 
 // Routes lists the API of a node.
@@ -108,7 +109,7 @@ func (s *service) allow(r route) http.HandlerFunc {
 			return
 		}
 		p, isPerson := PersonOf(req.Context())
-		if isPerson && !s.rights(p).Has(RoleConfigure) {
+		if isPerson && !s.rights(p).Has(apitypes.RoleConfigure) {
 			w = withoutDigests{w}
 		}
 		if isPerson && n.role != "" && req.Method == http.MethodGet {
@@ -135,7 +136,7 @@ func (s *service) permit(r route, req *http.Request) (need, error) {
 	p, ok := PersonOf(req.Context())
 	if !ok {
 		if who := s.caller(req.Context()); !r.members || who != NodeCaller && who != ObserverCaller {
-			return need{}, errorf(Privilege, "%s is not open to this %s", r.pattern, who)
+			return need{}, apitypes.Errorf(apitypes.Privilege, "%s is not open to this %s", r.pattern, who)
 		}
 		return need{}, nil
 	}
@@ -144,14 +145,14 @@ func (s *service) permit(r route, req *http.Request) (need, error) {
 		return n, nil
 	}
 	// No body is read from a stranger, and none twice from who may do everything.
-	if r.need != nil && has.Role != "" && (req.Method == http.MethodGet || !has.Has(RoleAll)) {
+	if r.need != nil && has.Role != "" && (req.Method == http.MethodGet || !has.Has(apitypes.RoleAll)) {
 		n = r.need(req)
 	}
 	switch {
-	case n.metBy(has) && r.rationed && !has.Has(RoleOperate):
+	case n.metBy(has) && r.rationed && !has.Has(apitypes.RoleOperate):
 		return n, s.rations.take(cmp.Or(p.User, p.Name), time.Now())
 	case n.metBy(has):
-	case n.role == RoleOperate && r.dryRun && dryRun(req) && has.Has(RoleLook) && !slices.Contains(req.Header.Values("Prefer"), strictHandling):
+	case n.role == apitypes.RoleOperate && r.dryRun && dryRun(req) && has.Has(apitypes.RoleLook) && !slices.Contains(req.Header.Values("Prefer"), strictHandling):
 		req.Header.Set("Prefer", RespondAsync) // or lookFirst would order probes
 	default:
 		return n, n.refusal(p, has)
@@ -160,7 +161,7 @@ func (s *service) permit(r route, req *http.Request) (need, error) {
 }
 
 // whileAllowed is a context that ends when a change of the configuration takes a right away.
-func (s *service) whileAllowed(ctx context.Context, p Person, n need) (context.Context, context.CancelFunc) {
+func (s *service) whileAllowed(ctx context.Context, p apitypes.Person, n need) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	if s.changed == nil || n.metBy(rightsIn(rights.Table{}, p)) {
 		return ctx, cancel

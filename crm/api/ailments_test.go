@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -23,7 +24,7 @@ func TestDiskFault(t *testing.T) {
 		{100 << 20, gib, true},
 		{0, gib, true},
 	} {
-		if got := (Disk{Path: "/var/lib/holdfast", Free: c.free, Size: c.size}).fault(); (got != "") != c.bad {
+		if got := (Disk{Path: "/var/lib/holdfast", Free: c.free, Size: c.size}).Fault(); (got != "") != c.bad {
 			t.Errorf("%d of %d MiB: %q", c.free>>20, c.size>>20, got)
 		}
 	}
@@ -76,7 +77,7 @@ func TestAilmentsOfOthers(t *testing.T) {
 // n2 and n3 do not hear each other, and n1 hears both.
 func TestABrokenPathBetweenOthers(t *testing.T) {
 	f, c := withLab(t, "n1", "n2", "n3")
-	now := milli(f.State().Clock).Add(time.Minute)
+	now := lookup.Time(f.State().Clock).Add(time.Minute)
 	atN2 := f.Cluster()
 	atN2.Self, atN2.Members[2].State, atN2.Members[2].LastHeard = "n2", "suspect", now.Add(-time.Second)
 	if said := atN2.BrokenPaths(f.State(), now); said != nil {

@@ -13,6 +13,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -292,7 +293,7 @@ func (f *fakeDaemon) mustPlace(t *testing.T, name string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	nodes := activeNodes(f.State(), d.Plan.Current, name)
+	nodes := lookup.ActiveNodes(f.State(), d.Plan.Current, name)
 	if len(nodes) != 1 {
 		t.Fatalf("%s is on %v", name, nodes)
 	}

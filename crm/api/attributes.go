@@ -5,37 +5,15 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// StoppingAttribute is set by 'pcs cluster stop --all' while it waits for the same command on the other
-// nodes. Its value is the incarnation of the node's daemon.
-const StoppingAttribute = "holdfast-stopping"
-
-// Attribute is an attribute of a node, or of the whole cluster when Node is
-// empty. A lasting one outlives the node's boot.
-type Attribute struct {
-	Node    string  `json:"node,omitempty"`
-	Name    string  `json:"name"`
-	Lasting bool    `json:"lasting,omitempty"`
-	Value   *string `json:"value"` // nil: it is not set
-
-	// Utilization: how much the node has of something, or how much Resource needs of it.
-	Utilization bool   `json:"utilization,omitempty"`
-	Resource    string `json:"resource,omitempty"`
-
-	// DelayMS: a change takes effect after so many milliseconds, unless the value has changed back
-	// by then. Only for what a node keeps until it boots.
-	DelayMS int64 `json:"delay-ms,omitempty"`
-	// Add, instead of Value, is added to the number that an attribute of a node holds.
-	Add *int64 `json:"add,omitempty"`
-}
-
 func (s *Server) getAttribute(r *http.Request) (any, error) {
 	q := r.URL.Query()
-	a := Attribute{
+	a := apitypes.Attribute{
 		Node: q.Get("node"), Name: q.Get("name"), Lasting: q.Get("lasting") != "", Utilization: q.Get("utilization") != "", Resource: q.Get("resource"),
 	}
 	if a.Node != "" {
@@ -59,7 +37,7 @@ func (s *Server) getAttribute(r *http.Request) (any, error) {
 func (s *Server) postAttribute(r *http.Request) (any, error) { return s.once(r, s.changeAttribute) }
 
 func (s *Server) changeAttribute(r *http.Request) (any, error) {
-	var a Attribute
+	var a apitypes.Attribute
 	if err := decode(r, &a); err != nil {
 		return nil, err
 	}
@@ -71,10 +49,10 @@ func (s *Server) changeAttribute(r *http.Request) (any, error) {
 	}
 	delayed := a.DelayMS > 0 && !dryRun(r)
 	if delayed && r.Header.Get(keyHeader) != "" {
-		return nil, errorf(BadRequest, "a delayed change is held by this node alone, so it can not have an %s", keyHeader)
+		return nil, apitypes.Errorf(apitypes.BadRequest, "a delayed change is held by this node alone, so it can not have an %s", keyHeader)
 	}
 	if a.Node != "" && (!delayed || a.Add != nil) {
-		unlock, err := s.delayed.lock(r.Context(), a.key())
+		unlock, err := s.delayed.lock(r.Context(), a.Key())
 		if err != nil {
 			return nil, err
 		}
@@ -91,7 +69,7 @@ func (s *Server) changeAttribute(r *http.Request) (any, error) {
 		return s.postpone(a, s.attributeAuthor(r))
 	}
 	if !dryRun(r) {
-		s.delayed.drop(a.key())
+		s.delayed.drop(a.Key())
 	}
 	answer, err := s.setAttribute(r, a)
 	if err != nil && mayPass(err) && s.mayWait(r, a) { // quorum was lost just now
@@ -107,17 +85,17 @@ const atQuorum = 1
 // mayWait says whether a change of an attribute is accepted without quorum, and written later. Agents set
 // their scores in the very demotions and stops that a loss of quorum causes, and must not fail for that.
 // It holds only for this node's own state: what a node that is cut off says of others is outdated.
-func (s *Server) mayWait(r *http.Request, a Attribute) bool {
+func (s *Server) mayWait(r *http.Request, a apitypes.Attribute) bool {
 	self := s.backend.Self()
 	a.DelayMS = atQuorum
 	return a.Node == self && checkDelay(a) == nil && s.attributeAuthor(r) == self && !dryRun(r) && r.Header.Get(keyHeader) == ""
 }
 
-func (s *Server) setAttribute(r *http.Request, a Attribute) (any, error) {
+func (s *Server) setAttribute(r *http.Request, a apitypes.Attribute) (any, error) {
 	if same, err := s.isSo(r.Context(), a); err != nil {
 		return nil, err
 	} else if same {
-		return &Change{Index: s.backend.State().Index, Text: "nothing changes"}, nil
+		return &apitypes.Change{Index: s.backend.State().Index, Text: "nothing changes"}, nil
 	}
 	cmd, text := attributeCommand(a)
 	cmd.By = s.attributeAuthor(r)
@@ -140,7 +118,7 @@ func (s *Server) attributeAuthor(r *http.Request) string {
 }
 
 // attributeCommand returns the command that sets or removes an attribute, and a sentence about it.
-func attributeCommand(a Attribute) (state.Command, string) {
+func attributeCommand(a apitypes.Attribute) (state.Command, string) {
 	c := &state.SetAttribute{
 		Node: a.Node, Name: a.Name, Lasting: a.Lasting, Delete: a.Value == nil, Utilization: a.Utilization, Resource: a.Resource,
 	}
@@ -156,7 +134,7 @@ func sameValue(a, b *string) bool { return a == nil && b == nil || a != nil && b
 // isSo says whether an attribute is as wanted already. This node may lag behind, and an
 // earlier value may look like the wanted one; so it asks, except where only an agent
 // tells its node's state once more: that must not fail for want of a majority.
-func (s *Server) isSo(ctx context.Context, a Attribute) (bool, error) {
+func (s *Server) isSo(ctx context.Context, a apitypes.Attribute) (bool, error) {
 	same := func() bool { return sameValue(attribute(s.backend.State(), a), a.Value) }
 	if !same() {
 		return false, nil
@@ -171,7 +149,7 @@ func (s *Server) isSo(ctx context.Context, a Attribute) (bool, error) {
 
 // attribute finds a value. Where nobody has set one, that of the configuration
 // counts: an attribute of the node, or an option of the cluster.
-func attribute(st *state.State, a Attribute) *string {
+func attribute(st *state.State, a apitypes.Attribute) *string {
 	if a.Utilization {
 		return utilization(st, a)
 	}
@@ -199,7 +177,7 @@ func attribute(st *state.State, a Attribute) *string {
 }
 
 // utilization finds an amount: as an agent has measured it, or else as configured.
-func utilization(st *state.State, a Attribute) *string {
+func utilization(st *state.State, a apitypes.Attribute) *string {
 	if a.Resource != "" {
 		if value, ok := st.Needs[a.Resource][a.Name]; ok {
 			return &value

@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/accounts"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 )
 
 type peerKey struct{}
@@ -19,7 +20,7 @@ type peer struct {
 
 	// person is nil for a member. It is a function because a directory service may be slow to
 	// give names, connections are accepted one after the other, and an account may lose a group.
-	person func() Person
+	person func() apitypes.Person
 }
 
 // withAuthor notes the caller at the other end of a connection.
@@ -44,7 +45,7 @@ func (s *service) peer(conn net.Conn) peer {
 		if err != nil {
 			return peer{name: "somebody@" + s.self, kind: UnknownCaller}
 		}
-		return peer{kind: localCaller(ids.UID, os.Geteuid()), person: func() Person { return s.localPerson(ids) }}
+		return peer{kind: localCaller(ids.UID, os.Geteuid()), person: func() apitypes.Person { return s.localPerson(ids) }}
 	case *tls.Conn:
 		if certs := c.ConnectionState().PeerCertificates; len(certs) > 0 {
 			return peer{name: certs[0].Subject.CommonName}
@@ -55,11 +56,11 @@ func (s *service) peer(conn net.Conn) peer {
 
 // localPerson names a user at the control socket. Root is how agents call, so its rights
 // wait for no lookup of groups.
-func (s *service) localPerson(ids accounts.IDs) Person {
+func (s *service) localPerson(ids accounts.IDs) apitypes.Person {
 	user := s.accounts.User(ids.UID)
-	p := Person{Name: user + "@" + s.self, User: user}
+	p := apitypes.Person{Name: user + "@" + s.self, User: user}
 	if localCaller(ids.UID, os.Geteuid()) == RootCaller {
-		p.Roles = []string{string(RoleAll)}
+		p.Roles = []string{string(apitypes.RoleAll)}
 	} else {
 		p.Groups = s.accounts.Held(user, ids.Groups)
 	}

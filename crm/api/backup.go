@@ -1,74 +1,19 @@
 package api
 
 import (
-	"bytes"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
-	"encoding/json"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
-	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
-	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
-
-// BackupFormat is the version of a backup's form. A binary reads its own and all earlier
-// ones.
-const BackupFormat = 1
-
-// Backup is what people have set in a cluster, in one file: the configuration, what was
-// asked of nodes and resources, lasting attributes, and the audit.
-type Backup struct {
-	Format  int             `json:"holdfast-backup"`
-	Cluster string          `json:"cluster"`
-	ID      string          `json:"id"`
-	Taken   time.Time       `json:"taken"`
-	Index   uint64          `json:"index"`
-	Sum     string          `json:"sha256"` // of the content without white space
-	Content json.RawMessage `json:"content"`
-
-	ACLs bool `json:"acls,omitempty"` // its acl blocks were enforced
-}
-
-// String says which backup it is.
-func (b *Backup) String() string {
-	return fmt.Sprintf("the backup of cluster %s of %s", plain.OneLine(b.Cluster), b.Taken.Format(time.RFC3339))
-}
-
-func checksum(content []byte) (string, error) {
-	var b bytes.Buffer
-	if err := json.Compact(&b, content); err != nil {
-		return "", err
-	}
-	sum := sha256.Sum256(b.Bytes())
-	return hex.EncodeToString(sum[:]), nil
-}
-
-// Open checks a backup and returns what it holds.
-func (b *Backup) Open() (*state.State, error) {
-	switch {
-	case b.Format == 0:
-		return nil, errorf(BadRequest, "this is no backup of a cluster")
-	case b.Format > BackupFormat:
-		return nil, errorf(BadRequest, "the backup has format %d, and this version reads up to %d: use the newer version that wrote it", b.Format, BackupFormat)
-	}
-	if sum, err := checksum(b.Content); err != nil || sum != b.Sum {
-		return nil, errorf(BadRequest, "the backup is damaged: its checksum does not fit")
-	}
-	s, err := state.Restore(b.Content)
-	if err != nil {
-		return nil, errorf(BadRequest, "the backup can not be used: %v", err)
-	}
-	return s, nil
-}
 
 func (s *Server) getBackup(*http.Request) (any, error) {
 	st, c := s.backend.State(), s.backend.Cluster()
@@ -76,17 +21,17 @@ func (s *Server) getBackup(*http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	sum, err := checksum(content)
+	sum, err := apitypes.Checksum(content)
 	if err != nil {
 		return nil, err
 	}
-	return &Backup{Format: BackupFormat, Cluster: c.Name, ID: c.ID, Taken: time.Now().UTC().Truncate(time.Second), Index: st.Index, Sum: sum, Content: content, ACLs: st.Config.Cluster.ACLs}, nil
+	return &apitypes.Backup{Format: apitypes.BackupFormat, Cluster: c.Name, ID: c.ID, Taken: time.Now().UTC().Truncate(time.Second), Index: st.Index, Sum: sum, Content: content, ACLs: st.Config.Cluster.ACLs}, nil
 }
 
 // postRestore puts a backup into force, in this cluster or in a new one. A dry run says
 // what would change.
 func (s *Server) postRestore(r *http.Request) (any, error) {
-	var b Backup
+	var b apitypes.Backup
 	if err := decode(r, &b); err != nil {
 		return nil, err
 	}
@@ -95,7 +40,7 @@ func (s *Server) postRestore(r *http.Request) (any, error) {
 		return nil, err
 	}
 	now := s.backend.State()
-	c := Candidate{Base: now.Config.Version, Documents: saved.Config.Documents, Comment: "restored from " + b.String(), restored: true}
+	c := apitypes.Candidate{Base: now.Config.Version, Documents: saved.Config.Documents, Comment: "restored from " + b.String(), Restored: true}
 	cmd, dec, diags, err := s.command(r.Context(), &c)
 	if err != nil {
 		return nil, err
@@ -111,7 +56,7 @@ func (s *Server) postRestore(r *http.Request) (any, error) {
 	cmd = state.Command{RestoreBackup: restore}
 	doubts := s.doubtsAbout(r.Context(), cmd)
 	change, err := s.change(r, cmd, "", "restored "+b.String())
-	if out, ok := change.(*Change); ok {
+	if out, ok := change.(*apitypes.Change); ok {
 		out.Notes = slices.Concat(out.Notes, doubts, attributes, notJoinedYet(saved, now, b.ID != s.backend.Cluster().ID), unknownPrimaries(omitted, waiting, dec.Policy), notRestored(saved, now, dec.Policy), endedByRestore(saved, now, time.Now()))
 		if out.Plan != nil {
 			out.Plan.Changes, out.Plan.Diagnostics = config.Diff(s.decodeInForce(), dec), diags
@@ -177,25 +122,15 @@ func (s *Server) doubtsAbout(ctx context.Context, restore state.Command) []strin
 // does not bring them back.
 func endedByRestore(saved, current *state.State, now time.Time) (notes []string) {
 	kept := map[string]bool{}
-	for _, m := range manualRules(saved, now) {
+	for _, m := range health.ManualRules(saved, now) {
 		kept[m.Text] = true
 	}
-	for _, m := range manualRules(current, now) {
+	for _, m := range health.ManualRules(current, now) {
 		if !kept[m.Text] && m.Kind != "move" && m.Kind != "cluster" {
 			notes = append(notes, "the restore ends this setting, and no rollback brings it back: "+m.Text)
 		}
 	}
 	return notes
-}
-
-// manualRules are all settings of a state, as the status lists them.
-func manualRules(s *state.State, now time.Time) []ManualRule {
-	b := statusBuilder{state: s, now: now, out: &Status{}}
-	b.manual()
-	for _, resource := range mapkeys.Sorted(s.Settings.Servers) {
-		b.out.Manual = append(b.out.Manual, serverSettings(lb.View{State: s, Now: now}, resource)...)
-	}
-	return b.out.Manual
 }
 
 // notRestored names the nodes whose settings a restore leaves out, because they have not joined yet.

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -17,10 +19,10 @@ import (
 // baseline is what was going on and blocked before a change, so that a wait for
 // the change is not about older troubles.
 type baseline struct {
-	ready   map[string]bool // ids of actions that were about to begin
-	blocked map[string]bool // blockedKey
-	leaving []Ended         // stops of what was removed or restarts: the state forgets them at once
-	running map[string]bool // by leftKey
+	ready   map[string]bool  // ids of actions that were about to begin
+	blocked map[string]bool  // blockedKey
+	leaving []apitypes.Ended // stops of what was removed or restarts: the state forgets them at once
+	running map[string]bool  // by leftKey
 
 	brought map[string]bool // resources that the change brings, or brings back
 	move    state.Move      // that it asks for, which may be over before anybody waits
@@ -106,12 +108,12 @@ func (s *Server) present(cmd state.Command, now time.Time) *baseline {
 	for _, op := range from.Pending { // if it is wanted again when it has ended, that is a new attempt
 		delete(base.ready, op.Key)
 	}
-	for _, b := range blocked(d) {
+	for _, b := range lookup.Blocked(d) {
 		base.blocked[blockedKey(b)] = true
 	}
 	base.running = map[string]bool{}
 	for _, p := range d.Plan.Current {
-		if active(p) && p.Pending == "" && !p.Failed {
+		if lookup.Active(p) && p.Pending == "" && !p.Failed {
 			base.running[leftKey(p.Node, p.Resource)] = true
 		}
 	}
@@ -149,7 +151,7 @@ func brought(before, after *policy.Config) map[string]bool {
 // the change, and must not decide on the exit code of the command that made it. Nil: it can
 // not be told, and all counts.
 func (s *Server) scopeOf(from *state.State, cmd state.Command, now time.Time) map[string]bool {
-	to, err := imagine(from, cmd, now)
+	to, err := lookup.Imagine(from, cmd, now)
 	if err != nil {
 		return nil
 	}
@@ -171,7 +173,7 @@ func (s *Server) scopeOf(from *state.State, cmd state.Command, now time.Time) ma
 	for _, name := range plan.AfterPromotion {
 		scope[name] = true
 	}
-	for _, m := range slices.Concat(plan.Moves, cmp.Or(plan.Later, &Later{}).Moves) {
+	for _, m := range slices.Concat(plan.Moves, cmp.Or(plan.Later, &apitypes.Later{}).Moves) {
 		scope[state.BaseName(m.Resource)] = true
 	}
 	was, is := blockedKeys(before.Blocked), blockedKeys(plan.Blocked)
@@ -184,18 +186,18 @@ func (s *Server) scopeOf(from *state.State, cmd state.Command, now time.Time) ma
 }
 
 // leaving lists stops, the last member of a group first.
-func leaving(removed []state.Remains, now []policy.Placement) []Ended {
+func leaving(removed []state.Remains, now []policy.Placement) []apitypes.Ended {
 	gone := map[string]bool{}
 	for _, r := range removed {
 		for _, name := range r.Gone {
 			gone[name] = true
 		}
 	}
-	var out []Ended
+	var out []apitypes.Ended
 	for _, p := range now {
 		name := state.BaseName(p.Resource)
-		if active(p) && gone[name] {
-			out = append(out, Ended{Task: policy.TaskStop, Resource: name, Node: p.Node, OK: true, Result: render.ResultText(0)})
+		if lookup.Active(p) && gone[name] {
+			out = append(out, apitypes.Ended{Task: policy.TaskStop, Resource: name, Node: p.Node, OK: true, Result: render.ResultText(0)})
 		}
 	}
 	slices.Reverse(out)

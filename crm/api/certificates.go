@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/membership/identity"
@@ -27,38 +28,6 @@ const (
 	maxCertificate     = 3650 * 24 * time.Hour
 )
 
-// CertificateRequest asks for a client certificate.
-type CertificateRequest struct {
-	Name    string   `json:"name"`
-	Roles   []string `json:"roles"`         // built-in roles and acl_role blocks
-	For     int64    `json:"for,omitempty"` // seconds; 0: 90 days
-	Request string   `json:"request"`       // a PEM certificate request; only its key is used
-}
-
-// CertificateInfo is a client certificate as the cluster knows it.
-type CertificateInfo struct {
-	ID      string    `json:"id"`
-	Name    string    `json:"name"`
-	Roles   []string  `json:"roles"`
-	State   string    `json:"state"` // valid, expired or revoked
-	Expires time.Time `json:"expires"`
-	Author  string    `json:"author"`
-}
-
-// IssuedCertificate is a new client certificate.
-type IssuedCertificate struct {
-	CertificateInfo
-	Certificate string    `json:"certificate"` // PEM
-	Authority   Authority `json:"authority"`
-
-	Others []CertificateInfo `json:"others,omitempty"` // of the same name, which stay valid
-}
-
-// RevokeRequest names certificates.
-type RevokeRequest struct {
-	Certificate string `json:"certificate"` // an id, or a name for all of its certificates
-}
-
 // KeyHash is what the state knows a certificate by, for its SubjectPublicKeyInfo.
 func KeyHash(publicKeyInfo []byte) string {
 	sum := sha256.Sum256(publicKeyInfo)
@@ -66,13 +35,13 @@ func KeyHash(publicKeyInfo []byte) string {
 }
 
 // IssueCertificate has a key signed and registered.
-func (c *Client) IssueCertificate(ctx context.Context, req CertificateRequest) (*IssuedCertificate, error) {
-	return call[IssuedCertificate](ctx, c, http.MethodPost, "access/certificates", req)
+func (c *Client) IssueCertificate(ctx context.Context, req apitypes.CertificateRequest) (*apitypes.IssuedCertificate, error) {
+	return call[apitypes.IssuedCertificate](ctx, c, http.MethodPost, "access/certificates", req)
 }
 
 // Certificates lists the client certificates, by name and expiry.
-func (c *Client) Certificates(ctx context.Context) ([]CertificateInfo, error) {
-	list, err := call[[]CertificateInfo](ctx, c, http.MethodGet, "access/certificates", nil)
+func (c *Client) Certificates(ctx context.Context) ([]apitypes.CertificateInfo, error) {
+	list, err := call[[]apitypes.CertificateInfo](ctx, c, http.MethodGet, "access/certificates", nil)
 	if err != nil {
 		return nil, err
 	}
@@ -80,12 +49,12 @@ func (c *Client) Certificates(ctx context.Context) ([]CertificateInfo, error) {
 }
 
 // Revoke revokes the certificate with an id, or all of a name.
-func (c *Client) Revoke(ctx context.Context, which string) (*Change, error) {
-	return call[Change](ctx, c, http.MethodPost, "access/revoke", RevokeRequest{Certificate: which})
+func (c *Client) Revoke(ctx context.Context, which string) (*apitypes.Change, error) {
+	return call[apitypes.Change](ctx, c, http.MethodPost, "access/revoke", apitypes.RevokeRequest{Certificate: which})
 }
 
-func certificateInfo(c state.Certificate) CertificateInfo {
-	info := CertificateInfo{ID: c.ID(), Name: c.Name, Roles: c.Roles, State: "valid", Expires: time.UnixMilli(c.Expires).UTC(), Author: c.Author}
+func certificateInfo(c state.Certificate) apitypes.CertificateInfo {
+	info := apitypes.CertificateInfo{ID: c.ID(), Name: c.Name, Roles: c.Roles, State: "valid", Expires: time.UnixMilli(c.Expires).UTC(), Author: c.Author}
 	if c.Revoked != 0 {
 		info.State = "revoked"
 	} else if !time.Now().Before(info.Expires) {
@@ -103,11 +72,11 @@ func (s *Server) certificates(ctx context.Context) map[string]state.Certificate 
 }
 
 func (s *Server) getCertificates(r *http.Request) (any, error) {
-	out := []CertificateInfo{}
+	out := []apitypes.CertificateInfo{}
 	for _, c := range s.certificates(r.Context()) {
 		out = append(out, certificateInfo(c))
 	}
-	slices.SortFunc(out, func(a, b CertificateInfo) int {
+	slices.SortFunc(out, func(a, b apitypes.CertificateInfo) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), a.Expires.Compare(b.Expires), cmp.Compare(a.ID, b.ID))
 	})
 	return out, nil
@@ -117,7 +86,7 @@ func (s *Server) postCertificate(r *http.Request) (any, error) {
 	if credentialOf(r.Context()).Session != "" {
 		return nil, errNoMinting
 	}
-	var req CertificateRequest
+	var req apitypes.CertificateRequest
 	if err := decode(r, &req); err != nil {
 		return nil, err
 	}
@@ -141,33 +110,33 @@ func (s *Server) postCertificate(r *http.Request) (any, error) {
 	if _, err := s.propose(r.Context(), state.Command{By: record.Author, AddCertificate: &record}, "", "issued a certificate to "+record.Name); err != nil {
 		return nil, err
 	}
-	var others []CertificateInfo
+	var others []apitypes.CertificateInfo
 	all := s.backend.State().Certificates
 	for _, key := range mapkeys.Sorted(all) {
 		if c := certificateInfo(all[key]); c.Name == record.Name && key != record.Key && c.State == "valid" {
 			others = append(others, c)
 		}
 	}
-	return &IssuedCertificate{
+	return &apitypes.IssuedCertificate{
 		CertificateInfo: certificateInfo(record), Certificate: string(signed), Others: others,
-		Authority: Authority{Certificate: string(authority), Origins: issuer.Origins()},
+		Authority: apitypes.Authority{Certificate: string(authority), Origins: issuer.Origins()},
 	}, nil
 }
 
-func (s *Server) checkCertificateRequest(req CertificateRequest) (record state.Certificate, key any, err error) {
+func (s *Server) checkCertificateRequest(req apitypes.CertificateRequest) (record state.Certificate, key any, err error) {
 	if err := identity.CheckName("name", req.Name); err != nil {
-		return record, nil, errorf(BadRequest, "%v", err)
+		return record, nil, apitypes.Errorf(apitypes.BadRequest, "%v", err)
 	}
 	if req.For < 0 || req.For > int64(maxCertificate/time.Second) {
-		return record, nil, errorf(BadRequest, "a certificate lasts at most ten years")
+		return record, nil, apitypes.Errorf(apitypes.BadRequest, "a certificate lasts at most ten years")
 	}
 	roles := slices.Compact(slices.Sorted(slices.Values(req.Roles)))
 	if len(roles) == 0 || len(roles) > 16 {
-		return record, nil, errorf(BadRequest, "a certificate needs 1 to 16 roles: look, operate, configure, all, or names of acl_role blocks")
+		return record, nil, apitypes.Errorf(apitypes.BadRequest, "a certificate needs 1 to 16 roles: look, operate, configure, all, or names of acl_role blocks")
 	}
 	for _, role := range roles {
-		if !s.RightsOf(Person{Roles: []string{role}}).Has(RoleLook) {
-			return record, nil, errorf(NoSuch, "there is no role %.80q that grants anything: use look, operate, configure, all, or the name of an acl_role block", role)
+		if !s.RightsOf(apitypes.Person{Roles: []string{role}}).Has(apitypes.RoleLook) {
+			return record, nil, apitypes.Errorf(apitypes.NoSuch, "there is no role %.80q that grants anything: use look, operate, configure, all, or the name of an acl_role block", role)
 		}
 	}
 	if key, err = requestedKey(req.Request); err != nil {
@@ -182,14 +151,14 @@ func (s *Server) checkCertificateRequest(req CertificateRequest) (record state.C
 func requestedKey(text string) (any, error) {
 	block, _ := pem.Decode([]byte(text))
 	if block == nil || !strings.HasSuffix(block.Type, "CERTIFICATE REQUEST") {
-		return nil, errorf(BadRequest, "expected a PEM block CERTIFICATE REQUEST, as 'openssl req -new' writes it")
+		return nil, apitypes.Errorf(apitypes.BadRequest, "expected a PEM block CERTIFICATE REQUEST, as 'openssl req -new' writes it")
 	}
 	request, err := x509.ParseCertificateRequest(block.Bytes)
 	if err == nil {
 		err = request.CheckSignature()
 	}
 	if err != nil {
-		return nil, errorf(BadRequest, "the certificate request is damaged: %v", err)
+		return nil, apitypes.Errorf(apitypes.BadRequest, "the certificate request is damaged: %v", err)
 	}
 	usable := false
 	switch key := request.PublicKey.(type) {
@@ -201,13 +170,13 @@ func requestedKey(text string) (any, error) {
 		usable = true
 	}
 	if !usable {
-		return nil, errorf(BadRequest, "the request's key can not be used: take ECDSA P-256, P-384 or P-521, Ed25519, or RSA of 2048 to 8192 bits")
+		return nil, apitypes.Errorf(apitypes.BadRequest, "the request's key can not be used: take ECDSA P-256, P-384 or P-521, Ed25519, or RSA of 2048 to 8192 bits")
 	}
 	return request.PublicKey, nil
 }
 
 func (s *Server) postRevoke(r *http.Request) (any, error) {
-	var req RevokeRequest
+	var req apitypes.RevokeRequest
 	if err := decode(r, &req); err != nil {
 		return nil, err
 	}
@@ -227,10 +196,10 @@ func (s *Server) postRevoke(r *http.Request) (any, error) {
 	}
 	if len(keys) == 0 && len(already) > 0 {
 		st := s.backend.State()
-		return &Change{Index: st.Index, Version: st.Config.Version, Text: "revoked already: " + strings.Join(already, ", ")}, nil
+		return &apitypes.Change{Index: st.Index, Version: st.Config.Version, Text: "revoked already: " + strings.Join(already, ", ")}, nil
 	}
 	if len(keys) == 0 {
-		return nil, errorf(NoSuch, "no certificate has the name or id %.80q: see 'crm access certificates'", req.Certificate)
+		return nil, apitypes.Errorf(apitypes.NoSuch, "no certificate has the name or id %.80q: see 'crm access certificates'", req.Certificate)
 	}
 	cmd := state.Command{By: author(r.Context()), RevokeCertificates: &state.RevokeCertificates{Keys: keys}}
 	return s.propose(r.Context(), cmd, "", "revoked "+strings.Join(named, ", "))

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	fenceagent "github.com/holdfast-ha/holdfast/fencing/agent"
@@ -24,26 +25,7 @@ const (
 	checkSpare = 2 * time.Second
 )
 
-// CheckRequest asks a node whether it could run resources.
-type CheckRequest struct {
-	Questions []precheck.Question `json:"questions"`
-	LimitMS   int64               `json:"limit-ms"` // for all of them
-}
-
-// CheckOptions are how strictly a candidate is checked. They stand in the address, as
-// "?force=yes": a daemon of the first release ignores them.
-type CheckOptions struct {
-	// Force accepts what is refused for its likely harm only, and what no node could run as
-	// things are.
-	Force bool
-	// Unasked leaves the nodes alone. A commit asks them all the same.
-	Unasked bool
-	// All asks them about every resource, and not only about what is new. What they say is
-	// no reason to refuse then.
-	All bool
-}
-
-func (o CheckOptions) query(flags ...string) string {
+func query(o apitypes.CheckOptions, flags ...string) string {
 	q := url.Values{}
 	for _, name := range flags {
 		q.Set(name, "yes")
@@ -59,18 +41,18 @@ func (o CheckOptions) query(flags ...string) string {
 	return "?" + q.Encode()
 }
 
-// read takes a candidate from a request.
-func (c *Candidate) read(r *http.Request) error {
+// readCandidate takes a candidate from a request.
+func readCandidate(c *apitypes.Candidate, r *http.Request) error {
 	q := r.URL.Query()
-	c.CheckOptions = CheckOptions{Force: q.Get("force") != "", Unasked: q.Get("unasked") != "", All: q.Get("all") != ""}
+	c.CheckOptions = apitypes.CheckOptions{Force: q.Get("force") != "", Unasked: q.Get("unasked") != "", All: q.Get("all") != ""}
 	return decode(r, c)
 }
 
 // reading is how a candidate is read: as one that this cluster is to act on. A backup
 // opens with whatever an earlier version took.
-func (s *Server) reading(c *Candidate) config.Options {
+func (s *Server) reading(c *apitypes.Candidate) config.Options {
 	return config.Options{
-		Agents: clusterAgents{s.catalog, s}, KnownNodes: s.knownNodes(), NodeAddresses: s.backend.Cluster().addresses(), ClusterNames: s.clusterNames(), ToRun: !c.restored, InForce: s.backend.State().Config.Policy, Force: c.Force,
+		Agents: clusterAgents{s.catalog, s}, KnownNodes: s.knownNodes(), NodeAddresses: s.backend.Cluster().Addresses(), ClusterNames: s.clusterNames(), ToRun: !c.Restored, InForce: s.backend.State().Config.Policy, Force: c.Force,
 		RolesInForce: func() []config.ACLRole { return s.decodeInForce().Roles },
 	}
 }
@@ -91,7 +73,7 @@ func (s *Server) clusterNames() []string {
 
 // ask has every node that may run them look at the resources that a candidate brings or
 // changes. What cannot run refuses the candidate; a silent node does not.
-func (s *Server) ask(ctx context.Context, c *Candidate, set config.Set, dec *config.Decoded) config.Diagnostics {
+func (s *Server) ask(ctx context.Context, c *apitypes.Candidate, set config.Set, dec *config.Decoded) config.Diagnostics {
 	if c.Unasked {
 		return nil
 	}
@@ -103,37 +85,27 @@ func (s *Server) ask(ctx context.Context, c *Candidate, set config.Set, dec *con
 		before, alerts = &policy.Config{}, func() []config.Alert { return nil }
 	}
 	round := precheck.Changes(st, time.Now(), before, dec.Policy)
-	round.TryServers(before, dec.Policy, s.backend.Cluster().addresses())
-	round.AskFirewalls(time.Now(), s.backend.Cluster().addresses())
+	round.TryServers(before, dec.Policy, s.backend.Cluster().Addresses())
+	round.AskFirewalls(time.Now(), s.backend.Cluster().Addresses())
 	round.Compare(config.Disks(before, s.catalog), config.Disks(dec.Policy, s.catalog))
 	round.AskForAlerts(alerts, dec.Alerts)
 	round.AskForWatchdog(dec.Cluster.Watchdog)
 	silent := s.askAll(ctx, round)
 	findings := round.Findings(silent)
 	if len(findings) > 0 { // an agent, a script or a server may repeat a sensitive value
-		hidden := append(config.SensitiveIn(set).All(), config.SensitiveIn(setOf(st.Config.Documents)).All()...)
+		hidden := append(config.SensitiveIn(set).All(), config.SensitiveIn(apitypes.SetOf(st.Config.Documents)).All()...)
 		for i, f := range findings {
 			findings[i].Text = fenceagent.Hide(hidden, f.Text)
 		}
 	}
-	if joining := s.backend.Cluster().joining(st); len(joining) > 0 && len(round.Questions) > 0 {
+	if joining := s.backend.Cluster().Joining(st); len(joining) > 0 && len(round.Questions) > 0 {
 		findings = append(findings, precheck.Finding{Nodes: joining, Text: "not asked, because it has yet to join: 'crm status' shows when it is online"})
 	}
-	found := precheck.Diagnostics(set, dec, findings, precheck.Strictness{Force: c.Force, Lenient: c.restored || c.All})
+	found := precheck.Diagnostics(set, dec, findings, precheck.Strictness{Force: c.Force, Lenient: c.Restored || c.All})
 	if !found.HasErrors() {
 		s.checked.put(questionsOf(c, st))
 	}
 	return found
-}
-
-// joining are the nodes that were admitted, and whose daemon has never joined. A configuration will soon run there.
-func (c Cluster) joining(st *state.State) (names []string) {
-	for _, m := range c.Members {
-		if st.Nodes[m.Name] == nil && !m.Witness && !m.Observer {
-			names = append(names, m.Name)
-		}
-	}
-	return names
 }
 
 // askAll asks the nodes at the same time. It says of those that did not answer why.
@@ -158,10 +130,10 @@ func (s *Server) askAll(ctx context.Context, round *precheck.Round) (silent map[
 }
 
 func whySilent(err error) string {
-	switch e := asError(err); e.Kind {
-	case NoSuch:
+	switch e := apitypes.AsError(err); e.Kind {
+	case apitypes.NoSuch:
 		return "it runs an older version, which can not be asked"
-	case NotConnected, Timeout:
+	case apitypes.NotConnected, apitypes.Timeout:
 		return "it did not answer in time"
 	default:
 		return e.Message
@@ -170,7 +142,7 @@ func whySilent(err error) string {
 
 // postCheck answers another member, or a person at this node.
 func (s *Server) postCheck(r *http.Request) (any, error) {
-	var req CheckRequest
+	var req apitypes.CheckRequest
 	if err := decode(r, &req); err != nil {
 		return nil, err
 	}
@@ -183,7 +155,7 @@ func (s *Server) postCheck(r *http.Request) (any, error) {
 
 // Check asks the node behind the client whether it could run resources. It has that long.
 func (c *Client) Check(ctx context.Context, questions []precheck.Question, limit time.Duration) ([]precheck.Answer, error) {
-	list, err := call[[]precheck.Answer](ctx, c, http.MethodPost, "check", CheckRequest{Questions: questions, LimitMS: limit.Milliseconds()})
+	list, err := call[[]precheck.Answer](ctx, c, http.MethodPost, "check", apitypes.CheckRequest{Questions: questions, LimitMS: limit.Milliseconds()})
 	if err != nil {
 		return nil, err
 	}
@@ -192,8 +164,8 @@ func (c *Client) Check(ctx context.Context, questions []precheck.Question, limit
 
 // beforeCommit is how a commit is checked, whatever it asks for. What the nodes have said
 // of its plan just now holds.
-func (s *Server) beforeCommit(c *Candidate) CheckOptions {
-	return CheckOptions{Force: c.Force, Unasked: s.checked.has(questionsOf(c, s.backend.State()))}
+func (s *Server) beforeCommit(c *apitypes.Candidate) apitypes.CheckOptions {
+	return apitypes.CheckOptions{Force: c.Force, Unasked: s.checked.has(questionsOf(c, s.backend.State()))}
 }
 
 // checkedFor is how long the nodes' word holds: a plan and the commit behind it ask once.
@@ -207,7 +179,7 @@ type checked struct {
 }
 
 // questionsOf tells candidates apart by all that the nodes' answers depend on.
-func questionsOf(c *Candidate, st *state.State) [sha256.Size]byte {
+func questionsOf(c *apitypes.Candidate, st *state.State) [sha256.Size]byte {
 	text, err := json.Marshal([]any{c.Documents, c.Force, st.Config.Version})
 	if err != nil {
 		return [sha256.Size]byte{} // texts and numbers can always be written

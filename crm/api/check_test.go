@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
@@ -34,7 +35,7 @@ func TestATicketOfAnEarlierVersionStaysOpen(t *testing.T) {
 
 	// As the log of such a program has it.
 	docs := document(ticketed).Documents
-	dec, found := config.Decode(setOf(docs), config.Options{NoLints: true})
+	dec, found := config.Decode(apitypes.SetOf(docs), config.Options{NoLints: true})
 	if found.HasErrors() {
 		t.Fatal(found)
 	}
@@ -129,7 +130,7 @@ func TestTheNodesAreAsked(t *testing.T) {
 c.hcl:4 n1, n2: no secret "db": put it into /var/lib/holdfast/secrets/db`,
 		},
 		"an older node": {
-			silent: map[string]error{"n3": errorf(NoSuch, "there is no POST /v1/check in this API")},
+			silent: map[string]error{"n3": apitypes.Errorf(NoSuch, "there is no POST /v1/check in this API")},
 			warns:  "n3: not asked whether it could run alone: it runs an older version, which can not be asked",
 		},
 	} {

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -35,12 +37,12 @@ func (s *Server) clear(r *http.Request, name, node string, force bool) (any, err
 	} else {
 		text = "the manual rules of " + name + " about " + node + " are removed"
 	}
-	clone := cloneOf(s.backend.State().Config.Policy, name) // the move of a part is that of its clone
+	clone := lookup.CloneOf(s.backend.State().Config.Policy, name) // the move of a part is that of its clone
 	if m, moving := set.Moves[clone]; moving && clone != name && (node == "" || m.Node == node) {
 		cmds = append(cmds, state.Command{EndMove: &state.EndMove{Resource: clone, At: m.At}})
 	}
 	if len(cmds) == 0 {
-		return &Change{Text: "there is no ban, preference or move of " + name + aboutNode(node) + " to remove", Object: name, Notes: relatedRules(s.backend.State(), name, node)}, nil
+		return &apitypes.Change{Text: "there is no ban, preference or move of " + name + aboutNode(node) + " to remove", Object: name, Notes: relatedRules(s.backend.State(), name, node)}, nil
 	}
 	if err := s.refuseUnservedReturn(r.Context(), force, cmds...); err != nil {
 		return nil, err

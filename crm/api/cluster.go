@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -17,30 +19,13 @@ const (
 	maxTokenTTL     = 30 * 24 * time.Hour
 )
 
-// TokenRequest asks for a join token.
-type TokenRequest struct {
-	TTL int64 `json:"ttl,omitempty"` // seconds; 0: one hour
-}
-
-// Token lets one machine join.
-type Token struct {
-	Token   string    `json:"token"`
-	Expires time.Time `json:"expires"`
-	Command string    `json:"command"` // to run on the new machine
-}
-
-// RemoveRequest names the member to remove.
-type RemoveRequest struct {
-	Node string `json:"node"`
-}
-
 func (s *Server) getCluster(*http.Request) (any, error) {
 	c := s.backend.Cluster()
 	return &c, nil
 }
 
 func (s *Server) postToken(r *http.Request) (any, error) {
-	var req TokenRequest
+	var req apitypes.TokenRequest
 	if err := decode(r, &req); err != nil {
 		return nil, err
 	}
@@ -49,7 +34,7 @@ func (s *Server) postToken(r *http.Request) (any, error) {
 		ttl = defaultTokenTTL
 	}
 	if ttl <= 0 || ttl > maxTokenTTL {
-		return nil, errorf(BadRequest, "a token lives between a second and 30 days, not %v", ttl)
+		return nil, apitypes.Errorf(apitypes.BadRequest, "a token lives between a second and 30 days, not %v", ttl)
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), changeLimit)
 	defer cancel()
@@ -58,7 +43,7 @@ func (s *Server) postToken(r *http.Request) (any, error) {
 		return nil, err
 	}
 	s.log.Info("a join token was made", "author", author(r.Context()), "expires", expires)
-	return &Token{Token: token, Expires: expires.UTC(), Command: "echo " + token + " | crm cluster join -"}, nil
+	return &apitypes.Token{Token: token, Expires: expires.UTC(), Command: "echo " + token + " | crm cluster join -"}, nil
 }
 
 // postLeave drains this node and takes it out of the cluster. The answer comes
@@ -70,13 +55,13 @@ func (s *Server) postLeave(r *http.Request) (any, error) {
 	if r.URL.Query().Get("force") != "" {
 		leave, notes = s.backend.GiveUp, nil // of the configuration of the others nothing is known
 	} else if why := s.strandedByLeaving(r.Context(), self); why != "" {
-		return nil, errorf(Unsafe, "%s (to leave all the same, first: crm node standby -F %s)", why, self)
+		return nil, apitypes.Errorf(apitypes.Unsafe, "%s (to leave all the same, first: crm node standby -F %s)", why, self)
 	}
 	if err := leave(r.Context()); err != nil {
 		return nil, err
 	}
 	s.log.Info("this node left the cluster", "author", author(r.Context()))
-	return &Change{Changed: true, Text: "node " + self + " left the cluster", Object: self, Notes: notes}, nil
+	return &apitypes.Change{Changed: true, Text: "node " + self + " left the cluster", Object: self, Notes: notes}, nil
 }
 
 // strandedByLeaving names what runs on a node and could start on none of those that would take over.
@@ -96,16 +81,16 @@ func (s *Server) postRekey(r *http.Request) (any, error) {
 		return nil, err
 	}
 	s.log.Info("this node has new keys", "author", author(r.Context()))
-	return &Change{Changed: true, Text: "node " + s.backend.Self() + " has new keys", Object: s.backend.Self()}, nil
+	return &apitypes.Change{Changed: true, Text: "node " + s.backend.Self() + " has new keys", Object: s.backend.Self()}, nil
 }
 
 func (s *Server) postRemove(r *http.Request) (any, error) {
-	var req RemoveRequest
+	var req apitypes.RemoveRequest
 	if err := decode(r, &req); err != nil {
 		return nil, err
 	}
 	if req.Node == s.backend.Self() {
-		return nil, errorf(NotApplicable, "this is node %s itself: 'crm cluster leave'", req.Node)
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "this is node %s itself: 'crm cluster leave'", req.Node)
 	}
 	known := false
 	for _, m := range s.backend.Cluster().Members {
@@ -114,28 +99,19 @@ func (s *Server) postRemove(r *http.Request) (any, error) {
 	if n := s.backend.State().Nodes[req.Node]; n != nil {
 		known = true
 		if n.Phase != state.PhaseDown {
-			return nil, errorf(NotApplicable, "node %s is not down (%s): run 'crm cluster leave' there, or 'crm node fence %s' if it does not answer, or 'crm node confirm-off %[1]s' once you have switched it off", req.Node, n.Phase, req.Node)
+			return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s is not down (%s): run 'crm cluster leave' there, or 'crm node fence %s' if it does not answer, or 'crm node confirm-off %[1]s' once you have switched it off", req.Node, n.Phase, req.Node)
 		}
 	}
 	if !known {
 		if slices.Contains(s.knownNodes(), req.Node) {
-			return nil, errorf(NoSuch, "%s", notJoined(req.Node))
+			return nil, apitypes.Errorf(apitypes.NoSuch, "%s", health.NotJoined(req.Node))
 		}
-		return nil, errorf(NoSuch, "there is no node %s", req.Node)
+		return nil, apitypes.Errorf(apitypes.NoSuch, "there is no node %s", req.Node)
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), changeLimit)
 	defer cancel()
 	if err := s.backend.RemoveMember(ctx, req.Node); err != nil {
 		return nil, err
 	}
-	return &Change{Changed: true, Text: "node " + req.Node + " is no member any more", Object: req.Node, Notes: s.stillNamed(req.Node)}, nil
-}
-
-// addresses are those of the members, by name.
-func (c Cluster) addresses() map[string][]string {
-	out := map[string][]string{}
-	for _, m := range c.Members {
-		out[m.Name] = m.Addresses
-	}
-	return out
+	return &apitypes.Change{Changed: true, Text: "node " + req.Node + " is no member any more", Object: req.Node, Notes: s.stillNamed(req.Node)}, nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 )
 
 // describeLimit is how long other nodes have to describe an agent.
@@ -15,7 +16,7 @@ const describeLimit = 3 * time.Second
 // clusterAgents are the agents of this node and, where it lacks one, those of the others:
 // not every node has the programs of every service.
 type clusterAgents struct {
-	*Catalog
+	*backend.Catalog
 	s *Server
 }
 

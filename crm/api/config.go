@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -17,67 +19,10 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Configuration is the configuration as text.
-type Configuration struct {
-	ConfigInfo
-	Documents []state.Document `json:"documents"`
-}
-
-// Set is the configuration as package config takes it.
-func (c *Configuration) Set() config.Set { return setOf(c.Documents) }
-
-func setOf(docs []state.Document) config.Set {
-	out := make([]config.Document, len(docs))
-	for i, d := range docs {
-		out[i] = config.Document{Name: d.Name, Text: []byte(d.Text)}
-	}
-	return config.NewSet(out...)
-}
-
-// Documents is a set as the API carries it.
-func Documents(set config.Set) []state.Document {
-	out := make([]state.Document, len(set.Documents))
-	for i, d := range set.Documents {
-		out[i] = state.Document{Name: d.Name, Text: string(d.Text)}
-	}
-	return out
-}
-
-// Candidate is a configuration that somebody has in mind.
-type Candidate struct {
-	// Base is the version that it was made from. A commit is refused when another
-	// one is in force by then. A plan ignores it.
-	Base      int64            `json:"base"`
-	Documents []state.Document `json:"documents"`
-	Comment   string           `json:"comment,omitempty"`
-
-	// Variables are values for variable blocks.
-	Variables map[string]string `json:"variables,omitempty"`
-
-	// If imagines something beside the change, for a plan: "node-fail=n2",
-	// "node-standby=n2", "node-online=n2", "node-maintenance=n2",
-	// "link-fail=1", "link-fail=n2:1", "resource-fail=web", "resource-stop=web",
-	// "resource-start=web", "quorum-lost".
-	If []string `json:"if,omitempty"`
-
-	// Unchanged says that there is no candidate: the plan is about If alone.
-	Unchanged bool `json:"unchanged,omitempty"`
-
-	CheckOptions `json:"-"`
-
-	restored bool // it was in force, and comes from a backup
-}
-
-// Verdict is what validation found.
-type Verdict struct {
-	OK          bool               `json:"ok"`
-	Diagnostics config.Diagnostics `json:"diagnostics,omitempty"`
-}
-
 func (s *Server) getConfig(*http.Request) (any, error) {
 	c := s.backend.State().Config
-	return &Configuration{
-		ConfigInfo: ConfigInfo{Version: c.Version, Author: c.Author, Comment: secretive.Remark(c.Comment), At: milli(c.At)},
+	return &apitypes.Configuration{
+		ConfigInfo: apitypes.ConfigInfo{Version: c.Version, Author: c.Author, Comment: secretive.Remark(c.Comment), At: lookup.Time(c.At)},
 		Documents:  slices.Clone(c.Documents),
 	}, nil
 }
@@ -85,16 +30,16 @@ func (s *Server) getConfig(*http.Request) (any, error) {
 // getVersions lists the versions that are kept, newest first.
 func (s *Server) getVersions(*http.Request) (any, error) {
 	st := s.backend.State()
-	out := []ConfigInfo{}
+	out := []apitypes.ConfigInfo{}
 	if c := st.Config; c.Version > 0 {
-		out = append(out, ConfigInfo{Version: c.Version, Author: c.Author, Comment: secretive.Remark(c.Comment), At: milli(c.At)})
+		out = append(out, apitypes.ConfigInfo{Version: c.Version, Author: c.Author, Comment: secretive.Remark(c.Comment), At: lookup.Time(c.At)})
 	}
 	older, err := olderVersions(s.backend)
 	if err != nil {
 		return nil, err
 	}
 	for _, v := range slices.Backward(older) {
-		out = append(out, ConfigInfo{Version: v.Version, Author: v.Author, Comment: secretive.Remark(v.Comment), At: milli(v.At)})
+		out = append(out, apitypes.ConfigInfo{Version: v.Version, Author: v.Author, Comment: secretive.Remark(v.Comment), At: lookup.Time(v.At)})
 	}
 	return out, nil
 }
@@ -102,7 +47,7 @@ func (s *Server) getVersions(*http.Request) (any, error) {
 func (s *Server) getVersion(r *http.Request) (any, error) {
 	n, err := strconv.ParseInt(r.PathValue("n"), 10, 64)
 	if err != nil {
-		return nil, errorf(BadRequest, "%q is no version number", r.PathValue("n"))
+		return nil, apitypes.Errorf(apitypes.BadRequest, "%q is no version number", r.PathValue("n"))
 	}
 	st := s.backend.State()
 	if n == st.Config.Version {
@@ -114,23 +59,23 @@ func (s *Server) getVersion(r *http.Request) (any, error) {
 	}
 	for _, v := range older {
 		if v.Version == n {
-			return &Configuration{ConfigInfo: ConfigInfo{Version: v.Version, Author: v.Author, Comment: secretive.Remark(v.Comment), At: milli(v.At)}, Documents: v.Documents}, nil
+			return &apitypes.Configuration{ConfigInfo: apitypes.ConfigInfo{Version: v.Version, Author: v.Author, Comment: secretive.Remark(v.Comment), At: lookup.Time(v.At)}, Documents: v.Documents}, nil
 		}
 	}
-	return nil, errorf(NoSuch, "version %d of the configuration is not kept: see 'crm history versions'", n)
+	return nil, apitypes.Errorf(apitypes.NoSuch, "version %d of the configuration is not kept: see 'crm history versions'", n)
 }
 
 // read decodes and checks a candidate. Its diagnostics include what the policy
 // engine says of it. Values of variables become part of the documents, so that
 // what is stored says it all.
-func (s *Server) read(ctx context.Context, c *Candidate) (*config.Decoded, config.Diagnostics, error) {
-	set := setOf(c.Documents)
+func (s *Server) read(ctx context.Context, c *apitypes.Candidate) (*config.Decoded, config.Diagnostics, error) {
+	set := apitypes.SetOf(c.Documents)
 	if len(c.Variables) > 0 {
 		fixed, err := config.FixVariables(set, c.Variables)
 		if err != nil {
-			return nil, nil, errorf(Invalid, "%v", err)
+			return nil, nil, apitypes.Errorf(apitypes.Invalid, "%v", err)
 		}
-		set, c.Documents, c.Variables = fixed, Documents(fixed), nil
+		set, c.Documents, c.Variables = fixed, apitypes.Documents(fixed), nil
 	}
 	dec, diags := s.decode(set, c)
 	if !diags.HasErrors() {
@@ -158,10 +103,10 @@ func (s *Server) otherCluster(set config.Set, dec *config.Decoded) config.Diagno
 
 // problems are what the policy engine says of a candidate. A first loop of orders refuses it, unless it is
 // forced: the services in the loop run on, and none of them is recovered any more.
-func (s *Server) problems(c *Candidate, next *policy.Config) []policy.Problem {
+func (s *Server) problems(c *apitypes.Candidate, next *policy.Config) []policy.Problem {
 	found := policy.Check(withMembers(next, s.knownNodes()))
 	st := s.backend.State()
-	if c.Force || c.restored || c.All || st.Config.Version == 0 || len(policy.OrderLoops(st.Config.Policy)) > 0 {
+	if c.Force || c.Restored || c.All || st.Config.Version == 0 || len(policy.OrderLoops(st.Config.Policy)) > 0 {
 		return found
 	}
 	for i, p := range found {
@@ -187,19 +132,19 @@ func (s *Server) knownNodes() []string {
 }
 
 func (s *Server) postValidate(r *http.Request) (any, error) {
-	var c Candidate
-	if err := c.read(r); err != nil {
+	var c apitypes.Candidate
+	if err := readCandidate(&c, r); err != nil {
 		return nil, err
 	}
 	_, diags, err := s.read(r.Context(), &c)
 	if err != nil {
 		return nil, err
 	}
-	return &Verdict{OK: !diags.HasErrors(), Diagnostics: diags}, nil
+	return &apitypes.Verdict{OK: !diags.HasErrors(), Diagnostics: diags}, nil
 }
 
 // command is the change that a candidate asks for.
-func (s *Server) command(ctx context.Context, c *Candidate) (state.Command, *config.Decoded, config.Diagnostics, error) {
+func (s *Server) command(ctx context.Context, c *apitypes.Candidate) (state.Command, *config.Decoded, config.Diagnostics, error) {
 	now := s.backend.State().Config
 	if err := tooLarge(len(c.Documents), 0, &now); err != nil { // before anything is read
 		return state.Command{}, nil, nil, err
@@ -212,7 +157,7 @@ func (s *Server) command(ctx context.Context, c *Candidate) (state.Command, *con
 		return state.Command{}, nil, nil, err
 	}
 	if err := diags.Err(); err != nil {
-		return state.Command{}, nil, nil, &Error{Kind: Invalid, Message: err.Error(), Diagnostics: diags}
+		return state.Command{}, nil, nil, &apitypes.Error{Kind: apitypes.Invalid, Message: err.Error(), Diagnostics: diags}
 	}
 	cluster := state.Cluster{
 		FailureTimeoutMS: dec.Cluster.FailureTimeout.Milliseconds(), FenceTestMS: dec.Cluster.FenceTest.Milliseconds(),
@@ -238,12 +183,12 @@ func (s *Server) command(ctx context.Context, c *Candidate) (state.Command, *con
 }
 
 func (s *Server) postConfig(r *http.Request) (any, error) {
-	var c Candidate
-	if err := c.read(r); err != nil {
+	var c apitypes.Candidate
+	if err := readCandidate(&c, r); err != nil {
 		return nil, err
 	}
 	if c.Documents == nil {
-		return nil, errorf(BadRequest, `the request has no "documents": to remove the whole configuration, send an empty list with ?prune=1`)
+		return nil, apitypes.Errorf(apitypes.BadRequest, `the request has no "documents": to remove the whole configuration, send an empty list with ?prune=1`)
 	}
 	c.CheckOptions = s.beforeCommit(&c)
 	cmd, _, _, err := s.command(r.Context(), &c)
@@ -273,7 +218,7 @@ func (s *Server) postConfig(r *http.Request) (any, error) {
 	}
 	before := s.backend.State()
 	out, err := s.propose(r.Context(), cmd, "", "the configuration")
-	if err != nil && asError(err).Kind == Stale { // the first try of this request may have been under way
+	if err != nil && apitypes.AsError(err).Kind == apitypes.Stale { // the first try of this request may have been under way
 		if same, _ := s.ifUnchanged(r.Context(), cmd, "", ""); same != nil {
 			return same, nil
 		}
@@ -294,8 +239,8 @@ func (s *Server) postConfig(r *http.Request) (any, error) {
 
 // postPlan says what a candidate would change and do.
 func (s *Server) postPlan(r *http.Request) (any, error) {
-	var c Candidate
-	if err := c.read(r); err != nil {
+	var c apitypes.Candidate
+	if err := readCandidate(&c, r); err != nil {
 		return nil, err
 	}
 	now := time.Now()
@@ -303,7 +248,7 @@ func (s *Server) postPlan(r *http.Request) (any, error) {
 	to := from
 	var changes []config.Change
 	var diags config.Diagnostics
-	var ends []ManualRule
+	var ends []apitypes.ManualRule
 	var deferred []string
 	if !c.Unchanged {
 		c.Base = from.Config.Version
@@ -317,7 +262,7 @@ func (s *Server) postPlan(r *http.Request) (any, error) {
 		if is := s.backend.State(); is.Config.Version == c.Base {
 			from = is
 		}
-		if to, err = imagine(from, cmd, now); err != nil {
+		if to, err = lookup.Imagine(from, cmd, now); err != nil {
 			return nil, err
 		}
 		diags = found

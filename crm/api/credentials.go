@@ -3,13 +3,13 @@ package api
 import (
 	"cmp"
 	"context"
-	"crypto"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
@@ -20,92 +20,41 @@ const (
 	DefaultSession = 12 * time.Hour
 )
 
-// Credential is what a remote caller has shown. A local user has none.
-type Credential struct {
-	Who         string    `json:"who"`                   // whose sessions 'crm access sign-out WHO' ends
-	Session     string    `json:"session,omitempty"`     // "" for a certificate
-	Certificate string    `json:"certificate,omitempty"` // the key of the certificate that it is, or comes from
-	Expires     time.Time `json:"expires"`
-}
-
 type credentialKey struct{}
 
 // WithCredential notes how the person of a context was authenticated.
-func WithCredential(ctx context.Context, c Credential) context.Context {
+func WithCredential(ctx context.Context, c apitypes.Credential) context.Context {
 	return context.WithValue(ctx, credentialKey{}, c)
 }
 
-func credentialOf(ctx context.Context) Credential {
-	c, _ := ctx.Value(credentialKey{}).(Credential)
+func credentialOf(ctx context.Context) apitypes.Credential {
+	c, _ := ctx.Value(credentialKey{}).(apitypes.Credential)
 	return c
 }
 
-// Issuer makes credentials. A Backend that serves HTTPS for people has a method Issuer that
-// returns one.
-type Issuer interface {
-	// Authority is the PEM certificate by which clients verify the nodes.
-	Authority() ([]byte, error)
-	// Origins are the URLs under which people reach the cluster, the best first.
-	Origins() []string
-	// SignLink begins a session, and returns the path and query of the link that leads to it.
-	SignLink(Person, Credential) (string, error)
-	// SignSession begins a session, and returns its bearer token.
-	SignSession(Person, Credential) (string, error)
-	// SignCertificate returns a client certificate as PEM.
-	SignCertificate(name string, key crypto.PublicKey, expires time.Time) ([]byte, error)
-}
-
-func (s *Server) issuer() (Issuer, error) {
-	b, ok := s.backend.(interface{ Issuer() (Issuer, error) })
+func (s *Server) issuer() (apitypes.Issuer, error) {
+	b, ok := s.backend.(interface {
+		Issuer() (apitypes.Issuer, error)
+	})
 	if !ok {
-		return nil, errorf(NotApplicable, "this daemon serves no HTTPS for people")
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "this daemon serves no HTTPS for people")
 	}
 	return b.Issuer()
 }
 
-// Authority is what a client needs to find and verify the nodes.
-type Authority struct {
-	Certificate string   `json:"certificate"` // PEM
-	Origins     []string `json:"origins"`
-}
-
-// LinkRequest asks for a session with the caller's rights.
-type LinkRequest struct {
-	For    int64  `json:"for,omitempty"`    // seconds; 0: 12 hours
-	Role   Role   `json:"role,omitempty"`   // at most this role
-	As     string `json:"as,omitempty"`     // whom it is for; needs the role all
-	Bearer bool   `json:"bearer,omitempty"` // a token instead of links
-}
-
-// SignIn is a new session. Its links and its token are secret.
-type SignIn struct {
-	Name      string    `json:"name"`            // in the audit
-	Role      Role      `json:"role,omitempty"`  // that holds for everything
-	Links     []string  `json:"links,omitempty"` // one for each origin
-	OpenUntil time.Time `json:"open-until,omitzero"`
-	Token     string    `json:"token,omitempty"`
-	Expires   time.Time `json:"expires"`
-}
-
-// SignOutRequest says whose sessions end. Empty: the caller's own.
-type SignOutRequest struct {
-	Name      string `json:"name,omitempty"`
-	Everybody bool   `json:"everybody,omitempty"`
-}
-
 // Authority is the certificate that browsers and curl should trust.
-func (c *Client) Authority(ctx context.Context) (*Authority, error) {
-	return call[Authority](ctx, c, http.MethodGet, "access/authority", nil)
+func (c *Client) Authority(ctx context.Context) (*apitypes.Authority, error) {
+	return call[apitypes.Authority](ctx, c, http.MethodGet, "access/authority", nil)
 }
 
 // SignIn begins a session. It needs no quorum.
-func (c *Client) SignIn(ctx context.Context, req LinkRequest) (*SignIn, error) {
-	return call[SignIn](ctx, c, http.MethodPost, "access/link", req)
+func (c *Client) SignIn(ctx context.Context, req apitypes.LinkRequest) (*apitypes.SignIn, error) {
+	return call[apitypes.SignIn](ctx, c, http.MethodPost, "access/link", req)
 }
 
 // SignOut ends sessions, and the links that lead to them.
-func (c *Client) SignOut(ctx context.Context, req SignOutRequest) (*Change, error) {
-	return call[Change](ctx, c, http.MethodPost, "access/sign-out", req)
+func (c *Client) SignOut(ctx context.Context, req apitypes.SignOutRequest) (*apitypes.Change, error) {
+	return call[apitypes.Change](ctx, c, http.MethodPost, "access/sign-out", req)
 }
 
 func (s *Server) getAuthority(*http.Request) (any, error) {
@@ -117,12 +66,12 @@ func (s *Server) getAuthority(*http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Authority{Certificate: string(text), Origins: issuer.Origins()}, nil
+	return &apitypes.Authority{Certificate: string(text), Origins: issuer.Origins()}, nil
 }
 
 // postLink writes nothing to the log: people must be able to look at a cluster without quorum.
 func (s *Server) postLink(r *http.Request) (any, error) {
-	var req LinkRequest
+	var req apitypes.LinkRequest
 	if err := decode(r, &req); err != nil {
 		return nil, err
 	}
@@ -131,13 +80,13 @@ func (s *Server) postLink(r *http.Request) (any, error) {
 		return nil, err
 	}
 	if s.backend.State().Config.Cluster.NoRemoteAccess {
-		return nil, errorf(NotApplicable, "the cluster block has remote-access = false; 'crm dashboard --listen 127.0.0.1:8413' serves the pages on this machine")
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "the cluster block has remote-access = false; 'crm dashboard --listen 127.0.0.1:8413' serves the pages on this machine")
 	}
 	p, cred, err := s.grant(r.Context(), req)
 	if err != nil {
 		return nil, err
 	}
-	out := &SignIn{Name: p.Name, Role: s.RightsOf(p).Role, Expires: cred.Expires}
+	out := &apitypes.SignIn{Name: p.Name, Role: s.RightsOf(p).Role, Expires: cred.Expires}
 	s.log.Info("a session begins", "for", p.Name, "role", out.Role, "until", cred.Expires)
 	if req.Bearer {
 		if out.Token, err = issuer.SignSession(p, cred); err == nil {
@@ -160,36 +109,36 @@ func (s *Server) postLink(r *http.Request) (any, error) {
 //
 // Invariant: it has no right that its maker lacks, and ends with the maker's certificate. A
 // session makes no other session, so it can not prolong itself.
-func (s *Server) grant(ctx context.Context, req LinkRequest) (Person, Credential, error) {
+func (s *Server) grant(ctx context.Context, req apitypes.LinkRequest) (apitypes.Person, apitypes.Credential, error) {
 	p, _ := PersonOf(ctx)
 	maker, rights := credentialOf(ctx), s.RightsOf(p)
 	switch {
 	case maker.Session != "":
 		return p, maker, errNoMinting
 	case req.For < 0 || req.For > int64(state.MaxSession/time.Second):
-		return p, maker, errorf(BadRequest, "a session lasts at most 30 days; for longer, use a certificate: crm access issue")
+		return p, maker, apitypes.Errorf(apitypes.BadRequest, "a session lasts at most 30 days; for longer, use a certificate: crm access issue")
 	case req.Role != "" && !slices.Contains(builtInRoles, req.Role):
-		return p, maker, errorf(BadRequest, "%.40q is no role for a session: use look, operate, configure or all", req.Role)
-	case !rights.Has(RoleLook):
-		return p, maker, errorf(Privilege, "%s has no role in this cluster, so a session would show nothing", p.Name)
-	case req.As != "" && !rights.Has(RoleAll):
-		return p, maker, errorf(Privilege, "a session in another name needs the role all")
+		return p, maker, apitypes.Errorf(apitypes.BadRequest, "%.40q is no role for a session: use look, operate, configure or all", req.Role)
+	case !rights.Has(apitypes.RoleLook):
+		return p, maker, apitypes.Errorf(apitypes.Privilege, "%s has no role in this cluster, so a session would show nothing", p.Name)
+	case req.As != "" && !rights.Has(apitypes.RoleAll):
+		return p, maker, apitypes.Errorf(apitypes.Privilege, "a session in another name needs the role all")
 	}
 	lasts := cmp.Or(time.Duration(req.For)*time.Second, DefaultSession)
-	cred := Credential{Who: cmp.Or(req.As, sessionOwner(p, maker)), Certificate: maker.Certificate, Expires: time.Now().Add(lasts).Truncate(time.Second)}
+	cred := apitypes.Credential{Who: cmp.Or(req.As, sessionOwner(p, maker)), Certificate: maker.Certificate, Expires: time.Now().Add(lasts).Truncate(time.Second)}
 	if maker.Certificate != "" {
 		cred.Expires = earlier(cred.Expires, maker.Expires)
 	}
 	if req.As == "" {
 		p.Name += " (link)"
 	} else if err := identity.CheckName("name", req.As); err != nil {
-		return p, cred, errorf(BadRequest, "%v", err)
+		return p, cred, apitypes.Errorf(apitypes.BadRequest, "%v", err)
 	} else {
 		p.Name = req.As + " (link from " + p.Name + ")"
 	}
 	p.AtMost = cmp.Or(req.Role, p.AtMost)
 	if p.Groups = s.groupsThatCount(p.Groups); len(p.Groups) > 0 && lasts > maxGroupSession {
-		return p, cred, errorf(BadRequest, "a session with the rights of the group %s lasts at most 24h, because no other node would notice that you left the group while this one is down; "+
+		return p, cred, apitypes.Errorf(apitypes.BadRequest, "a session with the rights of the group %s lasts at most 24h, because no other node would notice that you left the group while this one is down; "+
 			"for longer, ask an administrator for a certificate: crm access issue", p.Groups[0])
 	}
 	return p, cred, nil
@@ -200,19 +149,21 @@ func (s *Server) grant(ctx context.Context, req LinkRequest) (Person, Credential
 const maxGroupSession = 24 * time.Hour
 
 var (
-	builtInRoles = []Role{RoleLook, RoleOperate, RoleConfigure, RoleAll}
-	errNoMinting = errorf(Privilege, "a session can not make links, tokens or certificates: use the control socket or a client certificate")
+	builtInRoles = []apitypes.Role{apitypes.RoleLook, apitypes.RoleOperate, apitypes.RoleConfigure, apitypes.RoleAll}
+	errNoMinting = apitypes.Errorf(apitypes.Privilege, "a session can not make links, tokens or certificates: use the control socket or a client certificate")
 )
 
 // groupsThatCount drops groups that grant nothing. A directory's hundreds would not fit a cookie.
 func (s *Server) groupsThatCount(groups []string) []string {
 	return slices.DeleteFunc(slices.Clone(groups), func(g string) bool {
-		return !s.RightsOf(Person{Groups: []string{g}}).Has(RoleLook)
+		return !s.RightsOf(apitypes.Person{Groups: []string{g}}).Has(apitypes.RoleLook)
 	})
 }
 
 // sessionOwner is the name under which a caller's sessions are ended.
-func sessionOwner(p Person, c Credential) string { return cmp.Or(c.Who, p.User, p.Name) }
+func sessionOwner(p apitypes.Person, c apitypes.Credential) string {
+	return cmp.Or(c.Who, p.User, p.Name)
+}
 
 func earlier(a, b time.Time) time.Time {
 	if b.Before(a) {
@@ -222,7 +173,7 @@ func earlier(a, b time.Time) time.Time {
 }
 
 func (s *Server) postSignOut(r *http.Request) (any, error) {
-	var req SignOutRequest
+	var req apitypes.SignOutRequest
 	if err := decode(r, &req); err != nil {
 		return nil, err
 	}
@@ -236,18 +187,18 @@ func (s *Server) postSignOut(r *http.Request) (any, error) {
 	end, text := &state.EndSessions{Who: who}, "ended the sessions of "+who
 	switch {
 	case req.Everybody && req.Name != "":
-		return nil, errorf(BadRequest, "name one person or everybody, not both")
+		return nil, apitypes.Errorf(apitypes.BadRequest, "name one person or everybody, not both")
 	case len(who) > 256:
-		return nil, errorf(BadRequest, "the name is too long")
+		return nil, apitypes.Errorf(apitypes.BadRequest, "the name is too long")
 	case who == "": // to the log that means everybody
-		return nil, errorf(BadRequest, "%.80q names nobody: give a local user, the name of a certificate, or what was given with --as", req.Name)
-	case !rights.Has(RoleLook):
-		return nil, errorf(Privilege, "%s has no role in this cluster", p.Name)
-	case (req.Everybody || who != own) && !rights.Has(RoleAll):
-		return nil, errorf(Privilege, "ending the sessions of others needs the role all")
+		return nil, apitypes.Errorf(apitypes.BadRequest, "%.80q names nobody: give a local user, the name of a certificate, or what was given with --as", req.Name)
+	case !rights.Has(apitypes.RoleLook):
+		return nil, apitypes.Errorf(apitypes.Privilege, "%s has no role in this cluster", p.Name)
+	case (req.Everybody || who != own) && !rights.Has(apitypes.RoleAll):
+		return nil, apitypes.Errorf(apitypes.Privilege, "ending the sessions of others needs the role all")
 	case req.Everybody:
 		end.Who, text = "", "ended all sessions"
-	case cred.Session != "" && !rights.Has(RoleAll): // it may have been handed to somebody else
+	case cred.Session != "" && !rights.Has(apitypes.RoleAll): // it may have been handed to somebody else
 		end.Session, text = cred.Session, "ended this session"
 	case who != own:
 		text = s.signedOutText(who)

@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"sync"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 )
 
 // Limits of delayed writes.
@@ -20,30 +22,22 @@ const (
 // memory only. The keys of both maps come from [Attribute.key].
 type dampener struct {
 	mu      sync.Mutex
-	pending map[Attribute]*delayedWrite
-	writing map[Attribute]chan struct{} // closed when the write under way has ended
+	pending map[apitypes.Attribute]*delayedWrite
+	writing map[apitypes.Attribute]chan struct{} // closed when the write under way has ended
 	closed  bool
 	work    sync.WaitGroup
 }
 
 // delayedWrite is the latest value of one attribute. Each has one goroutine, which cancel ends.
 type delayedWrite struct {
-	latest Attribute
+	latest apitypes.Attribute
 	by     string
 	boot   uint64 // of the node: a value does not outlive it
 	cancel context.CancelFunc
 }
 
-// key says which attribute a is, without what is to become of it.
-func (a Attribute) key() Attribute {
-	a.Value, a.Add, a.DelayMS = nil, nil, 0
-	return a
-}
-
-func (a Attribute) delay() time.Duration { return time.Duration(a.DelayMS) * time.Millisecond }
-
 // lock keeps the writes of one attribute in order, so that a due value cannot overtake a later one.
-func (d *dampener) lock(ctx context.Context, key Attribute) (unlock func(), err error) {
+func (d *dampener) lock(ctx context.Context, key apitypes.Attribute) (unlock func(), err error) {
 	for {
 		d.mu.Lock()
 		other := d.writing[key]
@@ -59,7 +53,7 @@ func (d *dampener) lock(ctx context.Context, key Attribute) (unlock func(), err 
 	}
 	defer d.mu.Unlock()
 	if d.writing == nil {
-		d.writing = map[Attribute]chan struct{}{}
+		d.writing = map[apitypes.Attribute]chan struct{}{}
 	}
 	ended := make(chan struct{})
 	d.writing[key] = ended
@@ -72,13 +66,13 @@ func (d *dampener) lock(ctx context.Context, key Attribute) (unlock func(), err 
 }
 
 // drop forgets the pending value of an attribute.
-func (d *dampener) drop(key Attribute) {
+func (d *dampener) drop(key apitypes.Attribute) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.dropLocked(key)
 }
 
-func (d *dampener) dropLocked(key Attribute) {
+func (d *dampener) dropLocked(key apitypes.Attribute) {
 	if w := d.pending[key]; w != nil {
 		w.cancel()
 		delete(d.pending, key)
@@ -112,10 +106,10 @@ func (s *Server) bootOf(node string) uint64 {
 }
 
 // latestAttribute is the pending value of an attribute, or else the one in force.
-func (s *Server) latestAttribute(a Attribute) *string {
+func (s *Server) latestAttribute(a apitypes.Attribute) *string {
 	s.delayed.mu.Lock()
 	defer s.delayed.mu.Unlock()
-	if w := s.delayed.pending[a.key()]; w != nil && w.boot == s.bootOf(a.Node) {
+	if w := s.delayed.pending[a.Key()]; w != nil && w.boot == s.bootOf(a.Node) {
 		return w.latest.Value
 	}
 	return attribute(s.backend.State(), a)
@@ -123,32 +117,32 @@ func (s *Server) latestAttribute(a Attribute) *string {
 
 // LatestAttribute is like [Client.Attribute], but also sees a change whose delay is not over, if
 // this daemon holds it.
-func (c *Client) LatestAttribute(ctx context.Context, node, name string) (*Attribute, error) {
+func (c *Client) LatestAttribute(ctx context.Context, node, name string) (*apitypes.Attribute, error) {
 	q := url.Values{"node": {node}, "name": {name}, "latest": {"yes"}}
-	return call[Attribute](ctx, c, http.MethodGet, "attribute?"+q.Encode(), nil)
+	return call[apitypes.Attribute](ctx, c, http.MethodGet, "attribute?"+q.Encode(), nil)
 }
 
-func checkDelay(a Attribute) error {
+func checkDelay(a apitypes.Attribute) error {
 	switch {
 	case a.DelayMS == 0:
 		return nil
 	case a.DelayMS < 0 || a.DelayMS > maxDelay.Milliseconds():
-		return errorf(BadRequest, "a delay is between 0 and %.0f hours", maxDelay.Hours())
+		return apitypes.Errorf(apitypes.BadRequest, "a delay is between 0 and %.0f hours", maxDelay.Hours())
 	case a.Node == "" || a.Name == "" || a.Lasting || a.Utilization || a.Resource != "":
-		return errorf(BadRequest, "a delay needs a node and the name of an attribute that it keeps until it boots")
+		return apitypes.Errorf(apitypes.BadRequest, "a delay needs a node and the name of an attribute that it keeps until it boots")
 	case a.Value != nil && len(a.Name)+len(*a.Value) > maxDelayedSize || len(a.Name) > maxDelayedSize:
-		return errorf(BadRequest, "an attribute with a delay has at most %d bytes", maxDelayedSize)
+		return apitypes.Errorf(apitypes.BadRequest, "an attribute with a delay has at most %d bytes", maxDelayedSize)
 	}
 	return nil
 }
 
 // postpone notes a value. The first change starts the delay; later ones only replace the value.
-func (s *Server) postpone(a Attribute, by string) (*Change, error) {
+func (s *Server) postpone(a apitypes.Attribute, by string) (*apitypes.Change, error) {
 	n, err := s.node(a.Node)
 	if err != nil {
 		return nil, err
 	}
-	d, key := &s.delayed, a.key()
+	d, key := &s.delayed, a.Key()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if w := d.pending[key]; w != nil && w.boot != n.Boot {
@@ -157,27 +151,27 @@ func (s *Server) postpone(a Attribute, by string) (*Change, error) {
 	st := s.backend.State()
 	switch w := d.pending[key]; {
 	case d.closed:
-		return nil, errorf(Unavailable, "the daemon is stopping")
+		return nil, apitypes.Errorf(apitypes.Unavailable, "the daemon is stopping")
 	case w != nil:
 		w.latest, w.by = a, by
 	case d.writing[key] == nil && sameValue(attribute(st, a), a.Value):
-		return &Change{Index: st.Index, Text: "nothing changes"}, nil
+		return &apitypes.Change{Index: st.Index, Text: "nothing changes"}, nil
 	case len(d.pending) >= maxDelayed:
-		return nil, errorf(Unavailable, "%d attributes wait for their delay on this node already: try again later, or without a delay", maxDelayed)
+		return nil, apitypes.Errorf(apitypes.Unavailable, "%d attributes wait for their delay on this node already: try again later, or without a delay", maxDelayed)
 	default:
 		ctx, cancel := context.WithCancel(context.Background())
 		w = &delayedWrite{latest: a, by: by, boot: n.Boot, cancel: cancel}
 		if d.pending == nil {
-			d.pending = map[Attribute]*delayedWrite{}
+			d.pending = map[apitypes.Attribute]*delayedWrite{}
 		}
 		d.pending[key] = w
-		d.work.Go(func() { s.awaitDelay(ctx, key, w, a.delay()) })
+		d.work.Go(func() { s.awaitDelay(ctx, key, w, a.Delay()) })
 	}
 	_, text := attributeCommand(a)
-	return &Change{Changed: true, Index: st.Index, Object: a.Node, Text: text + " after its delay"}, nil
+	return &apitypes.Change{Changed: true, Index: st.Index, Object: a.Node, Text: text + " after its delay"}, nil
 }
 
-func (s *Server) awaitDelay(ctx context.Context, key Attribute, w *delayedWrite, wait time.Duration) {
+func (s *Server) awaitDelay(ctx context.Context, key apitypes.Attribute, w *delayedWrite, wait time.Duration) {
 	for wait > 0 {
 		select {
 		case <-time.After(wait):
@@ -189,7 +183,7 @@ func (s *Server) awaitDelay(ctx context.Context, key Attribute, w *delayedWrite,
 }
 
 // writeDue brings a pending value to the log. It returns when to do so again, or 0 if all is done.
-func (s *Server) writeDue(ctx context.Context, key Attribute, w *delayedWrite) time.Duration {
+func (s *Server) writeDue(ctx context.Context, key apitypes.Attribute, w *delayedWrite) time.Duration {
 	d := &s.delayed
 	unlock, err := d.lock(ctx, key)
 	if err != nil {
@@ -213,13 +207,13 @@ func (s *Server) writeDue(ctx context.Context, key Attribute, w *delayedWrite) t
 		s.log.Warn("a delayed change of an attribute failed", "node", a.Node, "attribute", a.Name, "error", err)
 	}
 	if !sameValue(w.latest.Value, a.Value) { // it changed again during the write
-		return w.latest.delay()
+		return w.latest.Delay()
 	}
 	d.dropLocked(key)
 	return 0
 }
 
-func (s *Server) writeAttribute(ctx context.Context, a Attribute, by string) error {
+func (s *Server) writeAttribute(ctx context.Context, a apitypes.Attribute, by string) error {
 	if same, err := s.isSo(ctx, a); err != nil || same {
 		return err
 	}
@@ -231,6 +225,6 @@ func (s *Server) writeAttribute(ctx context.Context, a Attribute, by string) err
 
 // mayPass says whether the same change may succeed later.
 func mayPass(err error) bool {
-	kind := asError(err).Kind
-	return kind == NoQuorum || kind == Unknown || kind == Timeout || kind == Unavailable
+	kind := apitypes.AsError(err).Kind
+	return kind == apitypes.NoQuorum || kind == apitypes.Unknown || kind == apitypes.Timeout || kind == apitypes.Unavailable
 }

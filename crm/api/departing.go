@@ -1,10 +1,13 @@
 package api
 
-import "github.com/holdfast-ha/holdfast/crm/state"
+import (
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
 
 // soonNeeds reports whether there is no majority without a node once the daemons that are ending, or have just
 // ended, are missed. Until then the membership counts those as up. Of two voters one goes on alone.
-func (c Cluster) soonNeeds(st *state.State, name string) bool {
+func soonNeeds(c apitypes.Cluster, st *state.State, name string) bool {
 	staying, departing, votes := 0, 0, false
 	for _, m := range c.Members {
 		switch n := st.Nodes[m.Name]; {

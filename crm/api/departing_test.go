@@ -14,11 +14,11 @@ func TestANodeIsNeededWhileAnotherShutsDown(t *testing.T) {
 			name := fmt.Sprint("n", i+1)
 			c.Members, st.Nodes[name] = append(c.Members, Member{Name: name, Voter: true, State: "up"}), &state.Node{Phase: state.PhaseMember}
 		}
-		if c.soonNeeds(st, "n2") {
+		if soonNeeds(c, st, "n2") {
 			t.Errorf("one of %d that all stay is needed", voters)
 		}
 		st.Nodes["n3"].Phase = state.PhaseDown
-		if other, itself := c.soonNeeds(st, "n2"), c.soonNeeds(st, "n3"); other != want || itself {
+		if other, itself := soonNeeds(c, st, "n2"), soonNeeds(c, st, "n3"); other != want || itself {
 			t.Errorf("of %d: another is needed: %v; the one that has ended: %v", voters, other, itself)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -33,7 +34,7 @@ func (s *Server) refuseDiskWork(ctx context.Context, wanted func(resource, node 
 		answers, _ := s.backend.Check(ctx, node, questions, askLimit-time.Second)
 		for i, a := range answers {
 			if a.Aside {
-				return errorf(Unsafe, "%s stays left alone, since its recovery would end the work on its disk, or have %s fenced: %s ('crm --no-wait' does not ask)",
+				return apitypes.Errorf(apitypes.Unsafe, "%s stays left alone, since its recovery would end the work on its disk, or have %s fenced: %s ('crm --no-wait' does not ask)",
 					questions[i].Resource, node, discreet(st, []string{a.Reason}))
 			}
 		}

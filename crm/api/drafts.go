@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
@@ -22,8 +23,8 @@ func (c *Client) Drafts(ctx context.Context) ([]state.Draft, error) {
 }
 
 // SetDraft creates, replaces or deletes a draft. The index of the change is its new revision.
-func (c *Client) SetDraft(ctx context.Context, set state.SetDraft) (*Change, error) {
-	return call[Change](ctx, c, http.MethodPost, "drafts", set)
+func (c *Client) SetDraft(ctx context.Context, set state.SetDraft) (*apitypes.Change, error) {
+	return call[apitypes.Change](ctx, c, http.MethodPost, "drafts", set)
 }
 
 // getDrafts includes what was just saved through another node. Without a majority it
@@ -49,7 +50,7 @@ func (s *Server) postDraft(r *http.Request) (any, error) {
 	// A draft over the limits must not get into the log. Only the log judges the revision,
 	// since this node may lag.
 	if refused := state.Rehearse(s.backend.State(), cmd); refused != nil && (refused.Kind == state.Conflict || refused.Kind == state.Invalid) {
-		return nil, refusal(refused)
+		return nil, apitypes.FromRefusal(refused)
 	}
 	text := "saved the draft " + set.Name
 	if set.Delete {

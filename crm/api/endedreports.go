@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/nodetest"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -16,20 +18,20 @@ import (
 // withoutEndedReports is a state without the attributes that a location reads, and whose clone runs on their node in
 // current and not in placed. It is st if there are none.
 func withoutEndedReports(st *state.State, current, placed []policy.Placement, now time.Time) *state.State {
-	tested := testedAttributes(st.Config.Policy)
+	tested := nodetest.TestedAttributes(st.Config.Policy)
 	if len(tested) == 0 {
 		return st
 	}
-	stays := byResource(placed)
+	stays := lookup.ByResource(placed)
 	for _, p := range current {
 		name := state.BaseName(p.Resource)
-		if name == p.Resource || !active(p) || slices.ContainsFunc(stays[name], func(q policy.Placement) bool { return q.Node == p.Node }) {
+		if name == p.Resource || !lookup.Active(p) || slices.ContainsFunc(stays[name], func(q policy.Placement) bool { return q.Node == p.Node }) {
 			continue
 		}
 		if _, read := tested[name]; !read || !deletesReport(state.FindResource(st.InForce(), name)) {
 			continue
 		}
-		st = supposing(st, state.Command{SetAttribute: &state.SetAttribute{Node: p.Node, Name: name, Delete: true}}, now)
+		st = lookup.Supposing(st, state.Command{SetAttribute: &state.SetAttribute{Node: p.Node, Name: name, Delete: true}}, now)
 	}
 	return st
 }

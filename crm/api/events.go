@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
@@ -18,26 +19,6 @@ const (
 	eventsPause = 25 * time.Millisecond // after each write, so that a burst costs a watcher few system calls
 	gapTimeout  = 10 * time.Second      // for the other members to supply what this one has missed
 )
-
-// Notice is what a stream of events says about itself.
-type Notice string
-
-// The notices.
-const (
-	NoticeStart    Notice = "start"     // the first line; its cursor is where the stream begins
-	NoticeAlive    Notice = "alive"     // nothing was sent for 15 s
-	NoticeGap      Notice = "gap"       // this node lacks a part of the history, and goes on after it
-	NoticeNoQuorum Notice = "no-quorum" // this node learns of no events until it has quorum again
-	NoticeQuorum   Notice = "quorum"    // it has quorum again, and what it missed follows
-)
-
-// News is one line of a stream of events: an event or a notice.
-type News struct {
-	Cursor string         `json:"cursor"`           // from where to go on after this line, on any node
-	Event  *history.Event `json:"event,omitempty"`  // what happened, and why
-	Notice Notice         `json:"notice,omitempty"` // set instead of an event
-	Text   string         `json:"text,omitempty"`   // the event with its reason, or the notice, for people
-}
 
 // getEvents streams the events after a cursor, or from now on.
 func (s *Server) getEvents(w http.ResponseWriter, r *http.Request) {
@@ -50,7 +31,7 @@ func (s *Server) getEvents(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodHead {
 		return
 	}
-	f.notice(NoticeStart, "")
+	f.notice(apitypes.NoticeStart, "")
 	alive := time.NewTimer(eventsAlive)
 	defer alive.Stop()
 	for {
@@ -77,7 +58,7 @@ func (s *Server) getEvents(w http.ResponseWriter, r *http.Request) {
 		case <-changed:
 		case <-f.again:
 		case <-alive.C:
-			f.notice(NoticeAlive, "")
+			f.notice(apitypes.NoticeAlive, "")
 		case <-r.Context().Done():
 			return
 		case <-s.ended:
@@ -90,31 +71,31 @@ func (s *Server) getEvents(w http.ResponseWriter, r *http.Request) {
 type feed struct {
 	server *Server
 	past   *history.Store
-	query  HistoryQuery
+	query  apitypes.HistoryQuery
 
 	cursor   history.Cursor
 	cutOff   bool             // the watcher was told that there is no quorum
 	gapSince time.Time        // since when it waits for a gap to be filled
 	again    <-chan time.Time // when to look again, whatever happens
-	lines    []News           // not sent yet
+	lines    []apitypes.News  // not sent yet
 }
 
 func (s *Server) newFeed(r *http.Request) (*feed, error) {
 	v := r.URL.Query()
 	for _, name := range mapkeys.Sorted(v) {
 		if !slices.Contains([]string{"after", "node", "resource"}, name) {
-			return nil, errorf(BadRequest, "unknown query parameter %q: /v1/events takes after, node and resource", name)
+			return nil, apitypes.Errorf(apitypes.BadRequest, "unknown query parameter %q: /v1/events takes after, node and resource", name)
 		}
 	}
-	f := &feed{server: s, past: s.backend.Past(), query: HistoryQuery{Node: v.Get("node"), Resource: v.Get("resource")}}
+	f := &feed{server: s, past: s.backend.Past(), query: apitypes.HistoryQuery{Node: v.Get("node"), Resource: v.Get("resource")}}
 	if f.past == nil {
-		return nil, errorf(NoSuch, "this daemon keeps no history")
+		return nil, apitypes.Errorf(apitypes.NoSuch, "this daemon keeps no history")
 	}
 	f.cursor = f.past.End()
 	if text := cmp.Or(r.Header.Get("Last-Event-ID"), v.Get("after")); text != "" {
 		var ok bool
 		if f.cursor, ok = history.ParseCursor(text); !ok {
-			return nil, errorf(BadRequest, "%.40q is no cursor: use one that /v1/events has sent, or 0 for the oldest event that is kept", text)
+			return nil, apitypes.Errorf(apitypes.BadRequest, "%.40q is no cursor: use one that /v1/events has sent, or 0 for the oldest event that is kept", text)
 		}
 		if err := f.checkCursor(r.Context()); err != nil {
 			return nil, err
@@ -135,21 +116,21 @@ func (f *feed) checkCursor(ctx context.Context) error {
 		wait, cancel := context.WithTimeout(ctx, draftSyncLimit)
 		defer cancel()
 		if backend.Sync(wait) == nil && ahead() {
-			return errorf(BadRequest, "the cursor %v lies after the end of this cluster's log: it comes from another cluster", f.cursor)
+			return apitypes.Errorf(apitypes.BadRequest, "the cursor %v lies after the end of this cluster's log: it comes from another cluster", f.cursor)
 		}
 	}
 	switch _, err := f.past.Next(f.cursor); {
 	case errors.Is(err, history.ErrForgotten):
-		return errorf(Gone, "the cursor %v is older than the history of node %s, which begins at %s: read the status anew, and go on with after=0 or without a cursor",
+		return apitypes.Errorf(apitypes.Gone, "the cursor %v is older than the history of node %s, which begins at %s: read the status anew, and go on with after=0 or without a cursor",
 			f.cursor, backend.Self(), f.past.Begun().Format(time.RFC3339))
 	case err != nil:
-		return errorf(Unavailable, "the history of this node: %v", err)
+		return apitypes.Errorf(apitypes.Unavailable, "the history of this node: %v", err)
 	}
 	return nil
 }
 
-func (f *feed) notice(n Notice, text string) {
-	f.lines = append(f.lines, News{Cursor: f.cursor.String(), Notice: n, Text: text})
+func (f *feed) notice(n apitypes.Notice, text string) {
+	f.lines = append(f.lines, apitypes.News{Cursor: f.cursor.String(), Notice: n, Text: text})
 }
 
 // advance turns the next page of the history into lines, and says whether another may be waiting.
@@ -171,11 +152,11 @@ func (f *feed) add(events []history.Event) {
 	if len(events) == 0 {
 		return
 	}
-	wanted := f.query.selects(f.server.backend.State())
+	wanted := selects(f.query, f.server.backend.State())
 	for _, e := range events {
 		if f.cursor = e.Cursor(); wanted(&e) {
 			e = f.server.teller.Told(e)
-			f.lines = append(f.lines, News{Cursor: f.cursor.String(), Event: &e, Text: e.Text()})
+			f.lines = append(f.lines, apitypes.News{Cursor: f.cursor.String(), Event: &e, Text: e.Text()})
 		}
 	}
 }
@@ -193,7 +174,7 @@ func (f *feed) cross(page history.Page) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	f.notice(NoticeGap, fmt.Sprintf("node %s may lack events of the log entries %d to %d, and goes on after them: another node may have them after the cursor %v",
+	f.notice(apitypes.NoticeGap, fmt.Sprintf("node %s may lack events of the log entries %d to %d, and goes on after them: another node may have them after the cursor %v",
 		f.server.backend.Self(), max(page.Gap.After.Index, f.cursor.Index)+1, page.Gap.Until.Index, f.cursor))
 	f.add(events)
 	f.cursor, f.gapSince = next, time.Time{}
@@ -204,9 +185,9 @@ func (f *feed) tellQuorum() {
 	since := f.past.CutOff()
 	switch self := f.server.backend.Self(); {
 	case !since.IsZero() && !f.cutOff:
-		f.notice(NoticeNoQuorum, "node "+self+" has had no quorum since "+since.UTC().Format("2006-01-02 15:04:05 MST")+": it learns of no events until that is back")
+		f.notice(apitypes.NoticeNoQuorum, "node "+self+" has had no quorum since "+since.UTC().Format("2006-01-02 15:04:05 MST")+": it learns of no events until that is back")
 	case since.IsZero() && f.cutOff:
-		f.notice(NoticeQuorum, "node "+self+" has quorum again")
+		f.notice(apitypes.NoticeQuorum, "node "+self+" has quorum again")
 	}
 	f.cutOff = !since.IsZero()
 }

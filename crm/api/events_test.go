@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/alert"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
@@ -203,7 +204,7 @@ func TestAGapIsWaitedForOrTold(t *testing.T) {
 	if res := fetch(t, c, "GET", "/v1/events?after=0.1.0", ""); res.StatusCode != http.StatusGone {
 		t.Errorf("a cursor from before the first event: %s", res.Status)
 	}
-	if _, err := c.History(t.Context(), HistoryQuery{Whole: true}); asError(err).Kind != Gone {
+	if _, err := c.History(t.Context(), HistoryQuery{Whole: true}); apitypes.AsError(err).Kind != Gone {
 		t.Errorf("a node with a hole offers its history as whole: %v", err)
 	}
 }
@@ -211,8 +212,8 @@ func TestAGapIsWaitedForOrTold(t *testing.T) {
 func TestWrongCursorsAreRefused(t *testing.T) {
 	_, c := recordedLab(t)
 	for _, q := range []EventsQuery{{After: "7"}, {After: "1.2.-1"}, {After: "1.2.0x"}, {After: "9.999.0"}, {Resource: "wbe"}} {
-		err := c.Events(t.Context(), q, func(*News) error { return errorf(Internal, "it was accepted") })
-		if !slices.Contains([]Kind{BadRequest, NoSuch}, asError(err).Kind) {
+		err := c.Events(t.Context(), q, func(*News) error { return apitypes.Errorf(Internal, "it was accepted") })
+		if !slices.Contains([]Kind{BadRequest, NoSuch}, apitypes.AsError(err).Kind) {
 			t.Errorf("%+v: %v", q, err)
 		}
 	}

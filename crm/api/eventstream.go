@@ -8,6 +8,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 )
 
 // writeLimit is how long a client may leave a stream unread.
@@ -31,7 +33,7 @@ func newNewsStream(w http.ResponseWriter, r *http.Request) *newsStream {
 	return s
 }
 
-func (s *newsStream) write(lines []News) error {
+func (s *newsStream) write(lines []apitypes.News) error {
 	for _, n := range lines {
 		data, err := json.Marshal(n)
 		if err != nil {
@@ -53,23 +55,16 @@ func (s *newsStream) write(lines []News) error {
 	return s.control.Flush()
 }
 
-// EventsQuery selects events to follow.
-type EventsQuery struct {
-	After    string // a cursor; "0": from the oldest event that is kept; "": from now on
-	Node     string // where it happened
-	Resource string // and what is in it
-}
-
 // Events calls tell with each event and notice, until ctx or the daemon ends or tell returns an
 // error. To go on after a break, call it again with the last cursor. A daemon that is silent for
 // three times as long as it may be counts as a break.
-func (c *Client) Events(ctx context.Context, q EventsQuery, tell func(*News) error) error {
+func (c *Client) Events(ctx context.Context, q apitypes.EventsQuery, tell func(*apitypes.News) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	silence := time.AfterFunc(3*eventsAlive, cancel)
 	defer silence.Stop()
 	v := url.Values{"after": {q.After}, "node": {q.Node}, "resource": {q.Resource}}
-	return each(ctx, c, "events?"+v.Encode(), func(n *News) error {
+	return each(ctx, c, "events?"+v.Encode(), func(n *apitypes.News) error {
 		silence.Stop() // a slow reader is no silent daemon
 		defer silence.Reset(3 * eventsAlive)
 		return tell(n)

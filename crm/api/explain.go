@@ -9,32 +9,14 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/advice"
 	"github.com/holdfast-ha/holdfast/crm/control"
-	"github.com/holdfast-ha/holdfast/crm/render"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
-	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
-
-// Explanation says why a resource is where it is, and why it is not elsewhere.
-type Explanation struct {
-	*policy.Explanation
-	Fixes    map[string][]string `json:"fixes"` // by node: what would let it run there; "": at all
-	Settings []ManualRule        `json:"manual-rules,omitempty"`
-	Caveats  []string            `json:"caveats,omitempty"` // why what is decided may not be so, or not happen yet
-}
-
-// Text is the explanation for people.
-func (x *Explanation) Text() string {
-	var b strings.Builder
-	for _, text := range x.Caveats {
-		b.WriteString(plain.OneLine(text) + "\n\n")
-	}
-	if err := render.Explanation(&b, x.Explanation, x.Fixes); err != nil {
-		return err.Error() // writing to memory does not fail
-	}
-	return b.String()
-}
 
 // getExplain answers ?resource= and, optionally, ?node=.
 func (s *Server) getExplain(r *http.Request) (any, error) {
@@ -42,27 +24,27 @@ func (s *Server) getExplain(r *http.Request) (any, error) {
 	st, now := s.backend.State(), time.Now()
 	rsc := state.FindResource(st.InForce(), state.BaseName(name))
 	if rsc == nil {
-		if why := waitsFor(st, state.BaseName(name)); why != "" {
-			return nil, errorf(NotApplicable, "%s", why)
+		if why := health.WaitsFor(st, state.BaseName(name)); why != "" {
+			return nil, apitypes.Errorf(apitypes.NotApplicable, "%s", why)
 		}
 		return nil, s.noResource(name)
 	}
 	if node != "" && !slices.Contains(s.knownNodes(), node) {
-		return nil, errorf(NoSuch, "there is no node %s: the cluster knows %s", node, strings.Join(s.knownNodes(), ", "))
+		return nil, apitypes.Errorf(apitypes.NoSuch, "there is no node %s: the cluster knows %s", node, strings.Join(s.knownNodes(), ", "))
 	}
 	d, err := s.backend.Decision(now)
 	if err != nil {
-		return nil, errorf(Internal, "no decision: %v", err)
+		return nil, apitypes.Errorf(apitypes.Internal, "no decision: %v", err)
 	}
 	return s.explain(st, d, rsc, name, node, now)
 }
 
 // explain explains a decision.
-func (s *Server) explain(st *state.State, d *control.Decision, rsc *policy.Resource, name, node string, now time.Time) (*Explanation, error) {
+func (s *Server) explain(st *state.State, d *control.Decision, rsc *policy.Resource, name, node string, now time.Time) (*apitypes.Explanation, error) {
 	in := d.Input
 	x, err := policy.Explain(in, name, node)
 	if err != nil {
-		return nil, errorf(Internal, "no explanation: %v", err)
+		return nil, apitypes.Errorf(apitypes.Internal, "no explanation: %v", err)
 	}
 	parts := state.Descendants(rsc)
 	for _, b := range d.Gated {
@@ -91,9 +73,9 @@ func (s *Server) explain(st *state.State, d *control.Decision, rsc *policy.Resou
 	}
 	d.TellExposed(x.Stopped)
 	unprotected(x, d)
-	out := &Explanation{Explanation: x, Caveats: caveats(st, s.backend.Cluster(), x, parts)}
+	out := &apitypes.Explanation{Explanation: x, Caveats: caveats(st, s.backend.Cluster(), x, parts)}
 	x.Stopped = fromOuter(st, x.Stopped)
-	for _, m := range manualRules(st, now) {
+	for _, m := range health.ManualRules(st, now) {
 		stops := func(r policy.Reason) bool { return r.Object == m.Object && m.ID == settingIDs[r.Rule]+r.Object }
 		if parts[m.Object] || slices.ContainsFunc(x.Stopped, stops) ||
 			m.Kind == "node" && slices.ContainsFunc(x.Nodes, func(n policy.NodeVerdict) bool { return n.Node == m.Object }) {
@@ -103,13 +85,13 @@ func (s *Server) explain(st *state.State, d *control.Decision, rsc *policy.Resou
 	control.TellRemoved(x.Stopped, st.Removed)
 	byWhom(x, out.Settings)
 	out.Fixes = advice.Fixes(d.InputWithoutBans(), x)
-	out.heedObjections(st, withVirtualServers(st.Config.Policy, rsc.ID))
+	heedObjections(out, st, lb.WithVirtualServers(st.Config.Policy, rsc.ID))
 	return out, nil
 }
 
 // caveats says what the engine does not know: that this node's state is out of date, or that a
 // fencing on which the actions wait keeps failing.
-func caveats(st *state.State, c Cluster, x *policy.Explanation, parts map[string]bool) []string {
+func caveats(st *state.State, c apitypes.Cluster, x *policy.Explanation, parts map[string]bool) []string {
 	if !c.Quorum {
 		here := "Nothing of it runs on " + c.Self + " now."
 		for name := range c.MayRun {
@@ -175,7 +157,7 @@ func fromOuter(st *state.State, reasons []policy.Reason) []policy.Reason {
 			add(r)
 			continue
 		}
-		for _, outer := range relatives(st.Config.Policy, member) {
+		for _, outer := range lookup.Relatives(st.Config.Policy, member) {
 			if outer.ID != member.ID && causes(outer.ID) {
 				inherited = true
 				add(policy.Reason{Rule: r.Rule, Object: outer.ID}) // byWhom has the words
@@ -190,7 +172,7 @@ func fromOuter(st *state.State, reasons []policy.Reason) []policy.Reason {
 }
 
 // byWhom tells which reasons are operators' settings, and whose.
-func byWhom(x *policy.Explanation, settings []ManualRule) {
+func byWhom(x *policy.Explanation, settings []apitypes.ManualRule) {
 	tell := func(r *policy.Reason) {
 		for _, m := range settings {
 			switch {
@@ -215,7 +197,7 @@ func byWhom(x *policy.Explanation, settings []ManualRule) {
 	}
 }
 
-func by(m ManualRule) string {
+func by(m apitypes.ManualRule) string {
 	text := ""
 	if m.Author != "" {
 		text += ", by " + m.Author

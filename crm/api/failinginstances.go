@@ -1,13 +1,11 @@
 package api
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/crm/render"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
-	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -15,7 +13,7 @@ import (
 // to such a node as to any other. An operator's command has to object.
 
 // toFailingInstances names the resources that move from a good instance of their clone to one that fails its check or monitor.
-func toFailingInstances(st *state.State, moves []Movement) (out []string) {
+func toFailingInstances(st *state.State, moves []lookup.Movement) (out []string) {
 	c := st.Config.Policy
 	if len(moves) == 0 {
 		return nil
@@ -33,38 +31,14 @@ func toFailingInstances(st *state.State, moves []Movement) (out []string) {
 		}
 		parts := state.Descendants(state.FindResource(c, tie.Resource))
 		for _, m := range moves {
-			if !parts[m.Resource] || len(m.From) != 1 || len(m.To) != 1 || whyFailing(st.Nodes[m.From[0].Node], clone) != "" {
+			if !parts[m.Resource] || len(m.From) != 1 || len(m.To) != 1 || lookup.WhyFailing(st.Nodes[m.From[0].Node], clone) != "" {
 				continue
 			}
-			if why := whyFailing(st.Nodes[m.To[0].Node], clone); why != "" {
+			if why := lookup.WhyFailing(st.Nodes[m.To[0].Node], clone); why != "" {
 				out = append(out, fmt.Sprintf("%s may not serve on %s: %s", tie.Resource, m.To[0].Node, why))
 				break
 			}
 		}
 	}
 	return slices.Compact(out)
-}
-
-// whyFailing tells of one of some resources whose latest check or monitor on a node was bad, or is "".
-func whyFailing(n *state.Node, resources map[string]bool) string {
-	if n == nil {
-		return ""
-	}
-	for _, instance := range mapkeys.Sorted(n.History) {
-		if !resources[state.BaseName(instance)] {
-			continue
-		}
-		h := n.History[instance]
-		var latest int64
-		for _, r := range h.Records {
-			latest = max(latest, int64(r.CallID))
-		}
-		for _, id := range mapkeys.Sorted(h.Records) {
-			r := h.Records[id]
-			if current := int64(r.CallID) == latest || !r.Ended && !state.IsLastFailure(id); r.IntervalMS > 0 && current && (failedRecord(r) || inGrace(r)) {
-				return state.BaseName(instance) + " fails there: " + cmp.Or(r.ExitReason, render.ResultText(r.RC))
-			}
-		}
-	}
-	return ""
 }

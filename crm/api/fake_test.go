@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/agents/vip"
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -73,7 +74,7 @@ func (f *fakeDaemon) Check(_ context.Context, node string, questions []precheck.
 // Describe: n2 has one more agent than the others.
 func (f *fakeDaemon) Describe(_ context.Context, node, agent string) (*agents.Metadata, error) {
 	if node != "n2" || agent != "ocf:heartbeat:OnN2" {
-		return nil, errorf(NoSuch, "this node has no agent %s", agent)
+		return nil, apitypes.Errorf(NoSuch, "this node has no agent %s", agent)
 	}
 	return &agents.Metadata{Name: "OnN2", Parameters: []agents.Parameter{{Name: "port"}}}, nil
 }
@@ -81,7 +82,7 @@ func (f *fakeDaemon) Describe(_ context.Context, node, agent string) (*agents.Me
 // Ailments: n2 has a program that does not know the question.
 func (f *fakeDaemon) Ailments(_ context.Context, node string) ([]string, error) {
 	if node == "n2" {
-		return nil, errorf(NoSuch, "there is no GET /v1/ailments in this API")
+		return nil, apitypes.Errorf(NoSuch, "there is no GET /v1/ailments in this API")
 	}
 	return f.Cluster().Ailments(), nil
 }
@@ -206,7 +207,8 @@ func (f *fakeDaemon) step(a policy.Action) {
 	}})
 }
 
-func (f *fakeDaemon) Self() string    { return "n1" }
+func (f *fakeDaemon) Self() string { return "n1" }
+
 func (f *fakeDaemon) Version() string { return "test" }
 
 func (f *fakeDaemon) State() *state.State {
@@ -268,9 +270,12 @@ func (f *fakeDaemon) Recover(_ context.Context, _ []string, cmd state.Command) e
 }
 
 func (f *fakeDaemon) RemoveMember(context.Context, string) error { return nil }
-func (f *fakeDaemon) Leave(context.Context) error                { return nil }
-func (f *fakeDaemon) GiveUp(context.Context) error               { return nil }
-func (f *fakeDaemon) Heartbeat(string) time.Time                 { return f.heard }
+
+func (f *fakeDaemon) Leave(context.Context) error { return nil }
+
+func (f *fakeDaemon) GiveUp(context.Context) error { return nil }
+
+func (f *fakeDaemon) Heartbeat(string) time.Time { return f.heard }
 
 func (f *fakeDaemon) ProbeHost(_ context.Context, node string) string { return f.answers[node] }
 
@@ -375,5 +380,5 @@ func withLab(t *testing.T, nodes ...string) (*fakeDaemon, *Client) {
 }
 
 func (*fakeDaemon) Directed(context.Context, string, string, uint64) (*balance.Status, error) {
-	return nil, errorf(Timeout, "no answer")
+	return nil, apitypes.Errorf(Timeout, "no answer")
 }

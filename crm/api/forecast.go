@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
@@ -17,7 +20,7 @@ type forecast struct {
 	now           time.Time
 	from, to      *state.State
 	before, after *control.Decision
-	moves         []Movement
+	moves         []lookup.Movement
 	doubts        []string // what the nodes that would take over have said, or that they have not answered
 	balancing     lb.Effects
 	tested        []string // the stops of what a tracked script tests
@@ -27,9 +30,9 @@ type forecast struct {
 func (s *Server) forecast(st *state.State, cmd state.Command, now time.Time) (f *forecast, err error) {
 	f = &forecast{now: now, from: st}
 	if f.before, err = s.backend.Decision(now); err != nil {
-		return nil, errorf(Internal, "no decision: %v", err)
+		return nil, apitypes.Errorf(apitypes.Internal, "no decision: %v", err)
 	}
-	if f.to, err = imagine(st, cmd, now); err != nil {
+	if f.to, err = lookup.Imagine(st, cmd, now); err != nil {
 		return nil, err
 	}
 	if f.after, err = s.decide(f.to, now); err != nil {
@@ -40,10 +43,10 @@ func (s *Server) forecast(st *state.State, cmd state.Command, now time.Time) (f 
 			return nil, err
 		}
 	}
-	f.moves = movements(f.before.Plan.Placement, f.after.Plan.Placement)
+	f.moves = lookup.Movements(f.before.Plan.Placement, f.after.Plan.Placement)
 	c, actions := s.backend.Cluster(), newActions(f.before, []*control.Decision{f.after}, nil)
 	f.tested, f.testedNotes = stopsTested(st, f.after.Plan.Placement, actions, now)
-	f.balancing = lb.Compare(outlook(st, f.before.Plan.Placement, c, now), outlook(f.to, f.after.Plan.Placement, c, now), actions)
+	f.balancing = lb.Compare(health.Outlook(st, f.before.Plan.Placement, c, now), health.Outlook(f.to, f.after.Plan.Placement, c, now), actions)
 	return f, nil
 }
 
@@ -86,7 +89,7 @@ func (s *Server) weigh(ctx context.Context, cmd state.Command, force bool) (*for
 		why = s.awaitReplicas(ctx, f)
 	}
 	if why != "" {
-		return nil, errorf(Unsafe, "%s (-F does it all the same)", why)
+		return nil, apitypes.Errorf(apitypes.Unsafe, "%s (-F does it all the same)", why)
 	}
 	s.countLosses(ctx, f)
 	return f, nil
@@ -94,7 +97,7 @@ func (s *Server) weigh(ctx context.Context, cmd state.Command, force bool) (*for
 
 // noted adds the doubts, and the connections that end, to the answer of the command that was weighed.
 func (f *forecast) noted(answer any) any {
-	if c, ok := answer.(*Change); ok && c != nil && f != nil {
+	if c, ok := answer.(*apitypes.Change); ok && c != nil && f != nil {
 		c.Notes = append(c.Notes, f.doubts...)
 		if !c.DryRun && c.Changed {
 			c.Resets = slices.Concat(f.balancing.Resets, f.tested, f.testedNotes)
@@ -105,5 +108,5 @@ func (f *forecast) noted(answer any) any {
 
 // unservedError refuses a command that takes the last server of a virtual server.
 func (f *forecast) unservedError() error {
-	return (&Plan{Unserved: f.balancing.Unserved}).UnservedError()
+	return (&apitypes.Plan{Unserved: f.balancing.Unserved}).UnservedError()
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -16,9 +17,9 @@ import (
 func anyNode(string, string) bool { return true }
 
 // decode reads a candidate. Earlier configurations are looked at only where a node is unknown.
-func (s *Server) decode(set config.Set, c *Candidate) (*config.Decoded, config.Diagnostics) {
+func (s *Server) decode(set config.Set, c *apitypes.Candidate) (*config.Decoded, config.Diagnostics) {
 	opt := s.reading(c)
-	if c.restored {
+	if c.Restored {
 		opt.Former = anyNode
 	}
 	dec, found := config.Decode(set, opt)
@@ -32,7 +33,7 @@ func (s *Server) decode(set config.Set, c *Candidate) (*config.Decoded, config.D
 
 // decodeInForce reads the configuration in force, which was valid when it was accepted.
 func (s *Server) decodeInForce() *config.Decoded {
-	dec, _ := config.Decode(setOf(s.backend.State().Config.Documents), config.Options{NoLints: true, KnownNodes: s.knownNodes(), Former: anyNode})
+	dec, _ := config.Decode(apitypes.SetOf(s.backend.State().Config.Documents), config.Options{NoLints: true, KnownNodes: s.knownNodes(), Former: anyNode})
 	return dec
 }
 
@@ -70,7 +71,7 @@ func mentions(docs []state.Document, node string) bool {
 // goneNodes are the references of a configuration to nodes that are not there.
 func goneNodes(docs []state.Document, nodes []string) []reference {
 	var out []reference
-	config.Decode(setOf(docs), config.Options{NoLints: true, KnownNodes: nodes, Former: func(object, node string) bool {
+	config.Decode(apitypes.SetOf(docs), config.Options{NoLints: true, KnownNodes: nodes, Former: func(object, node string) bool {
 		out = append(out, reference{object, node})
 		return true
 	}})

@@ -6,8 +6,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/nodetest"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -19,7 +22,7 @@ import (
 type handover struct{ resource, needs, from, to string }
 
 // handovers are those among some moves.
-func handovers(c *policy.Config, moves []Movement) (out []handover) {
+func handovers(c *policy.Config, moves []lookup.Movement) (out []handover) {
 	if len(moves) == 0 {
 		return nil
 	}
@@ -32,13 +35,13 @@ func handovers(c *policy.Config, moves []Movement) (out []handover) {
 			}
 		}
 	}
-	tests, clones := nodeTests(c), map[string]bool{}
+	tests, clones := nodetest.All(c), map[string]bool{}
 	for _, top := range c.Resources {
 		clones[top.ID] = top.Kind == policy.Clone
 	}
 	for _, t := range tests {
-		add(t.resource, t.name)
-		delete(clones, cloneOf(c, t.name))
+		add(t.Resource, t.Name)
+		delete(clones, lookup.CloneOf(c, t.Name))
 	}
 	for _, tie := range state.Ties(c) {
 		if clones[tie.With] && !tie.Apart {
@@ -50,7 +53,7 @@ func handovers(c *policy.Config, moves []Movement) (out []handover) {
 
 // failsAfterHandover says that a resource would go to a node where what it needs fails now, from one where
 // that passes, or is "". Only scripts and checks that are in force are run.
-func (s *Server) failsAfterHandover(ctx context.Context, c *policy.Config, moves []Movement, now time.Time) string {
+func (s *Server) failsAfterHandover(ctx context.Context, c *policy.Config, moves []lookup.Movement, now time.Time) string {
 	all := handovers(c, moves)
 	if len(all) == 0 {
 		return ""
@@ -58,11 +61,11 @@ func (s *Server) failsAfterHandover(ctx context.Context, c *policy.Config, moves
 	ctx, cancel := context.WithTimeout(ctx, checkLimit)
 	defer cancel()
 	st := s.backend.State()
-	scripts, known := precheck.Scripts(st, now), map[arrival][]CheckResult{}
-	failures := func(at arrival) []CheckResult {
+	scripts, known := precheck.Scripts(st, now), map[arrival][]apitypes.CheckResult{}
+	failures := func(at arrival) []apitypes.CheckResult {
 		if _, asked := known[at]; !asked {
 			results := s.tryAll(ctx, s.trialsOn(st, scripts, at.resource, at.node))
-			known[at] = slices.DeleteFunc(results, func(r CheckResult) bool { return r.Result != CheckFailed })
+			known[at] = slices.DeleteFunc(results, func(r apitypes.CheckResult) bool { return r.Result != apitypes.CheckFailed })
 		}
 		return known[at]
 	}
@@ -79,16 +82,16 @@ func (s *Server) failsAfterHandover(ctx context.Context, c *policy.Config, moves
 // notes name those that are left alone there, and those that leave without such a stop waiting for them.
 func stopsTested(st *state.State, placement []policy.Placement, actions []policy.Action, now time.Time) (out, notes []string) {
 	c := st.Config.Policy
-	tests := nodeTests(c)
+	tests := nodetest.All(c)
 	if len(tests) == 0 {
 		return nil, nil
 	}
 	scripts := precheck.Scripts(st, now)
 	managed := slices.DeleteFunc(slices.Clone(placement), func(p policy.Placement) bool { return p.Unmanaged })
 	for _, t := range tests {
-		nodes, parts := activeNodes(st, managed, t.resource), withVirtualServers(c, t.resource)
+		nodes, parts := lookup.ActiveNodes(st, managed, t.Resource), lb.WithVirtualServers(c, t.Resource)
 		for _, a := range actions {
-			name, script := state.BaseName(a.Resource), scripts[t.name][a.Node]
+			name, script := state.BaseName(a.Resource), scripts[t.Name][a.Node]
 			if a.Task != policy.TaskStop || script == nil || scripts[name] != nil || parts[name] {
 				continue
 			}
@@ -97,10 +100,10 @@ func stopsTested(st *state.State, placement []policy.Placement, actions []policy
 			}
 			if slices.Contains(nodes, a.Node) {
 				out = append(out, testedStop(st, t, name, a.Node, actions))
-			} else if slices.Contains(activeNodes(st, placement, t.resource), a.Node) {
-				notes = append(notes, fmt.Sprintf("%s stops on %s, and %s seems to test it: %s is unmanaged or in maintenance, so it stays there and may serve nobody", name, a.Node, t.name, t.resource))
-			} else if len(nodes) > 0 && cloneOf(c, name) != "" && overtakes(a, parts, actions) {
-				notes = append(notes, fmt.Sprintf(`%s may stop on %s before %s has left, and serves nobody meanwhile; an order with first = %s, then = %[3]s and kind = "Optional" avoids that`, name, a.Node, t.resource, cloneOf(c, name)))
+			} else if slices.Contains(lookup.ActiveNodes(st, placement, t.Resource), a.Node) {
+				notes = append(notes, fmt.Sprintf("%s stops on %s, and %s seems to test it: %s is unmanaged or in maintenance, so it stays there and may serve nobody", name, a.Node, t.Name, t.Resource))
+			} else if len(nodes) > 0 && lookup.CloneOf(c, name) != "" && overtakes(a, parts, actions) {
+				notes = append(notes, fmt.Sprintf(`%s may stop on %s before %s has left, and serves nobody meanwhile; an order with first = %s, then = %[3]s and kind = "Optional" avoids that`, name, a.Node, t.Resource, lookup.CloneOf(c, name)))
 			}
 		}
 	}
@@ -116,7 +119,7 @@ func overtakes(a policy.Action, resources map[string]bool, actions []policy.Acti
 }
 
 // testedStop advises a move only if the service goes on somewhere.
-func testedStop(st *state.State, t nodeTest, service, node string, actions []policy.Action) string {
+func testedStop(st *state.State, t nodetest.Test, service, node string, actions []policy.Action) string {
 	left := st.Instances(service)
 	for _, a := range actions {
 		if a.Task == policy.TaskStop && state.BaseName(a.Resource) == service {
@@ -124,7 +127,7 @@ func testedStop(st *state.State, t nodeTest, service, node string, actions []pol
 		}
 	}
 	if len(left) == 0 {
-		return fmt.Sprintf("%s stops wherever it runs, and %s seems to test it: %s may serve nobody until it is back", service, t.name, t.resource)
+		return fmt.Sprintf("%s stops wherever it runs, and %s seems to test it: %s may serve nobody until it is back", service, t.Name, t.Resource)
 	}
-	return fmt.Sprintf("%s stops on %s, and %s seems to test it: %s stays there until the script has noticed; to move it first: 'crm resource ban %[4]s %[2]s'", service, node, t.name, t.resource)
+	return fmt.Sprintf("%s stops on %s, and %s seems to test it: %s stays there until the script has noticed; to move it first: 'crm resource ban %[4]s %[2]s'", service, node, t.Name, t.Resource)
 }

@@ -7,6 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -22,12 +25,12 @@ var actingVerbs = []string{"start", "stop", "promote", "demote", "manage", "rest
 func (s *Server) tellHeld(r *http.Request, answer any, err error) (any, error) {
 	node := r.PathValue("node")
 	name, verb := r.PathValue("rsc"), r.PathValue("verb")
-	switch c, ok := answer.(*Change); {
+	switch c, ok := answer.(*apitypes.Change); {
 	case !ok || err != nil:
 	case c.DryRun:
 		st := s.backend.State()
 		if rsc := state.FindResource(st.Config.Policy, name); rsc != nil && verb == "start" {
-			c.StillStopped = stoppedAround(st, rsc)
+			c.StillStopped = health.StoppedAround(st, rsc)
 		}
 	case slices.Contains(actingVerbs, verb):
 		nodes := strings.Split(node, ",")
@@ -41,7 +44,7 @@ func (s *Server) tellHeld(r *http.Request, answer any, err error) (any, error) {
 		c.Partly = len(c.Held) > 0 && slices.ContainsFunc(nodes, func(node string) bool { return s.managesSome(name, node) })
 		st := s.backend.State()
 		if rsc := state.FindResource(st.Config.Policy, name); rsc != nil && verb == "start" {
-			c.Notes, c.StillStopped = append(c.Notes, stoppedMembers(st, rsc)...), stoppedAround(st, rsc)
+			c.Notes, c.StillStopped = append(c.Notes, stoppedMembers(st, rsc)...), health.StoppedAround(st, rsc)
 		}
 	case verb == "maintenance" && name != "" && !policy.IsTrue(s.backend.State().Settings.Resources[name].Maintenance):
 		// Its own maintenance has ended, but that of its clone, group or a member may go on.
@@ -70,16 +73,16 @@ func (s *Server) held(resource, node string) []string {
 		nodes = []string{node}
 		if d, err := s.backend.Decision(now); err == nil {
 			for _, p := range d.Plan.Current {
-				if p.Node == node && active(p) {
+				if p.Node == node && lookup.Active(p) {
 					parts[state.BaseName(p.Resource)] = true
 				}
 			}
 		}
 	}
 	var out []string
-	for _, m := range manualRules(st, now) {
+	for _, m := range health.ManualRules(st, now) {
 		if m.Kind == "cluster" || m.Kind == "node" && st.Settings.Nodes[m.Object].Maintenance && m.ID == "maintenance-"+m.Object && slices.Contains(nodes, m.Object) ||
-			m.Kind == "resource" && handsOff(st.Settings.Resources[m.Object], m.ID) && touches(st.Config.Policy, m.Object, parts) {
+			m.Kind == "resource" && handsOff(st.Settings.Resources[m.Object], m.ID) && lookup.Touches(st.Config.Policy, m.Object, parts) {
 			out = append(out, fmt.Sprintf("%s%s: '%s' ends it", m.Text, bySince(m), m.Undo))
 		}
 	}
@@ -89,7 +92,7 @@ func (s *Server) held(resource, node string) []string {
 	return append(out, heldByText(st, st.ResourceSettings(), st.Config.Policy.Resources, parts)...)
 }
 
-func bySince(m ManualRule) string {
+func bySince(m apitypes.ManualRule) string {
 	if m.Author == "" {
 		return ""
 	}
@@ -102,28 +105,17 @@ func handsOff(set state.ResourceSetting, id string) bool {
 	return strings.HasPrefix(id, "maintenance-") && policy.IsTrue(set.Maintenance) || strings.HasPrefix(id, "managed-") && !policy.IsTrue(set.Managed)
 }
 
-// touches says whether what is set for a resource counts for any of the parts: they are within
-// it, or it is one of them.
-func touches(c *policy.Config, name string, parts map[string]bool) bool {
-	for part := range state.Descendants(state.FindResource(c, name)) {
-		if parts[part] {
-			return true
-		}
-	}
-	return false
-}
-
 // heldByText finds meta-attributes that do the same, where no setting says otherwise.
 func heldByText(st *state.State, settings map[string]state.ResourceSetting, list []policy.Resource, parts map[string]bool) []string {
 	var out []string
 	for i := range list {
 		r := &list[i]
 		set := settings[r.ID]
-		if touches(st.Config.Policy, r.ID, parts) {
-			if policy.IsTrue(textOf(r, "maintenance")) && set.Maintenance == "" {
+		if lookup.Touches(st.Config.Policy, r.ID, parts) {
+			if policy.IsTrue(lookup.Meta(r, "maintenance")) && set.Maintenance == "" {
 				out = append(out, fmt.Sprintf("the configuration keeps %s in maintenance: 'crm configure unset %s.meta.maintenance' ends it", r.ID, r.ID))
 			}
-			if text := textOf(r, "is-managed"); text != "" && !policy.IsTrue(text) && set.Managed == "" {
+			if text := lookup.Meta(r, "is-managed"); text != "" && !policy.IsTrue(text) && set.Managed == "" {
 				out = append(out, fmt.Sprintf("by the configuration %s is not managed: 'crm resource manage %s' ends it", r.ID, r.ID))
 			}
 		}

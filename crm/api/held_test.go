@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 )
 
 // A change that maintenance holds back says whose maintenance it is, and what ends it.
@@ -20,7 +22,7 @@ func TestMaintenanceIsToldToWhoeverWaitsForAnEffect(t *testing.T) {
 		return change.Held
 	}
 	at := ""
-	for _, p := range byResource(must(f.Decision(time.Now())).Plan.Current)["web"] {
+	for _, p := range lookup.ByResource(must(f.Decision(time.Now())).Plan.Current)["web"] {
 		at = p.Node
 	}
 	node := func(verb string) []string {

@@ -11,64 +11,36 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
-// HistoryQuery selects what of the past is told. The zero value selects all.
-type HistoryQuery struct {
-	Since        time.Time
-	Limit        int           // the newest ones; 0: no limit
-	Node         string        // where it happened
-	Resource     string        // and what is in it
-	After, Until history.Place // of the log
-	Versions     bool          // with the texts of configurations
-	Whole        bool          // refused if this node may lack events between After and Until
-}
-
-func (q HistoryQuery) encode() string {
-	v := url.Values{}
-	set := func(name, text string, is bool) {
-		if is {
-			v.Set(name, text)
-		}
-	}
-	place := func(p history.Place) string { b, _ := json.Marshal(p); return string(b) }
-	set("since", q.Since.UTC().Format(time.RFC3339Nano), !q.Since.IsZero())
-	set("limit", strconv.Itoa(q.Limit), q.Limit > 0)
-	set("node", q.Node, q.Node != "")
-	set("resource", q.Resource, q.Resource != "")
-	set("after", place(q.After), q.After != history.Place{})
-	set("until", place(q.Until), q.Until != history.Place{})
-	set("versions", "true", q.Versions)
-	set("whole", "true", q.Whole)
-	return v.Encode()
-}
-
-func parseHistoryQuery(v url.Values) (HistoryQuery, error) {
-	q := HistoryQuery{Node: v.Get("node"), Resource: v.Get("resource"), Versions: v.Get("versions") == "true", Whole: v.Get("whole") == "true"}
+func parseHistoryQuery(v url.Values) (apitypes.HistoryQuery, error) {
+	q := apitypes.HistoryQuery{Node: v.Get("node"), Resource: v.Get("resource"), Versions: v.Get("versions") == "true", Whole: v.Get("whole") == "true"}
 	var err error
 	if text := v.Get("since"); text != "" {
 		if q.Since, err = time.Parse(time.RFC3339Nano, text); err != nil {
-			return q, errorf(BadRequest, "since=%s is no time such as 2026-03-01T14:00:00Z", text)
+			return q, apitypes.Errorf(apitypes.BadRequest, "since=%s is no time such as 2026-03-01T14:00:00Z", text)
 		}
 	}
 	if text := v.Get("limit"); text != "" {
 		if q.Limit, err = strconv.Atoi(text); err != nil || q.Limit < 0 {
-			return q, errorf(BadRequest, "limit=%s is no number", text)
+			return q, apitypes.Errorf(apitypes.BadRequest, "limit=%s is no number", text)
 		}
 	}
 	for name, place := range map[string]*history.Place{"after": &q.After, "until": &q.Until} {
 		if text := v.Get(name); text != "" && json.Unmarshal([]byte(text), place) != nil {
-			return q, errorf(BadRequest, `%s=%s is no place in the log such as {"term":2,"index":41}`, name, text)
+			return q, apitypes.Errorf(apitypes.BadRequest, `%s=%s is no place in the log such as {"term":2,"index":41}`, name, text)
 		}
 	}
 	return q, nil
 }
 
 // History is what happened, the oldest first.
-func (c *Client) History(ctx context.Context, q HistoryQuery) ([]history.Event, error) {
-	list, err := call[[]history.Event](ctx, c, http.MethodGet, "history?"+q.encode(), nil)
+func (c *Client) History(ctx context.Context, q apitypes.HistoryQuery) ([]history.Event, error) {
+	list, err := call[[]history.Event](ctx, c, http.MethodGet, "history?"+q.Encode(), nil)
 	if err != nil {
 		return nil, err
 	}
@@ -81,13 +53,13 @@ func (s *Server) getHistory(r *http.Request) (any, error) {
 		return nil, err
 	}
 	st, past := s.backend.State(), s.backend.Past()
-	if q.Whole && q.lackedBy(st, past) {
-		return nil, errorf(Gone, "node %s may lack events of that part of the log", s.backend.Self())
+	if q.Whole && lackedBy(q, st, past) {
+		return nil, apitypes.Errorf(apitypes.Gone, "node %s may lack events of that part of the log", s.backend.Self())
 	}
-	which := q.selects(st)
+	which := selects(q, st)
 	events, err := past.Select(history.Query{After: q.After, Until: q.Until, Since: q.Since, Limit: q.Limit, Which: which})
 	if err != nil {
-		return nil, errorf(Unavailable, "the history of this node: %v", err)
+		return nil, apitypes.Errorf(apitypes.Unavailable, "the history of this node: %v", err)
 	}
 	if (q.Limit == 0 || len(events) < q.Limit) && q.After == (history.Place{}) && q.Until == (history.Place{}) {
 		earlier := slices.DeleteFunc(history.Earlier(st, past.Begun()), func(e history.Event) bool { return e.At.Before(q.Since) || !which(&e) })
@@ -114,32 +86,32 @@ func (s *Server) getHistory(r *http.Request) (any, error) {
 
 // lackedBy says whether a node has a gap in the part of the log that is asked for, or has not come so
 // far yet.
-func (q *HistoryQuery) lackedBy(st *state.State, past *history.Store) bool {
+func lackedBy(q apitypes.HistoryQuery, st *state.State, past *history.Store) bool {
 	applied := history.Place{Term: st.Term, Index: st.Index}
 	return applied.Compare(q.Until) < 0 || past.Lacks(history.Gap{After: q.After, Until: cmp.Or(q.Until, applied)})
 }
 
 // knownInHistory refuses names that neither the configuration nor the history knows, where
 // nothing is told of them: that nothing happened would be no answer to a typing error.
-func (s *Server) knownInHistory(q HistoryQuery) error {
+func (s *Server) knownInHistory(q apitypes.HistoryQuery) error {
 	st := s.backend.State()
-	told := func(which HistoryQuery) bool {
-		is := which.selects(st)
+	told := func(which apitypes.HistoryQuery) bool {
+		is := selects(which, st)
 		events, err := s.backend.Past().Select(history.Query{Limit: 1, Which: is})
 		return err != nil || len(events) > 0 || slices.ContainsFunc(history.Earlier(st, time.Time{}), func(e history.Event) bool { return is(&e) })
 	}
-	if q.Resource != "" && state.FindResource(st.Config.Policy, q.Resource) == nil && !told(HistoryQuery{Resource: q.Resource}) {
+	if q.Resource != "" && state.FindResource(st.Config.Policy, q.Resource) == nil && !told(apitypes.HistoryQuery{Resource: q.Resource}) {
 		return s.noResource(q.Resource)
 	}
-	if q.Node != "" && !slices.Contains(s.knownNodes(), q.Node) && !told(HistoryQuery{Node: q.Node}) {
-		return errorf(NoSuch, "there is no node %s: the cluster knows %s", q.Node, strings.Join(s.knownNodes(), ", "))
+	if q.Node != "" && !slices.Contains(s.knownNodes(), q.Node) && !told(apitypes.HistoryQuery{Node: q.Node}) {
+		return apitypes.Errorf(apitypes.NoSuch, "there is no node %s: the cluster knows %s", q.Node, strings.Join(s.knownNodes(), ", "))
 	}
 	return nil
 }
 
 // selects says which events a query asks for: those of a group are those of its members,
 // too.
-func (q *HistoryQuery) selects(st *state.State) func(e *history.Event) bool {
+func selects(q apitypes.HistoryQuery, st *state.State) func(e *history.Event) bool {
 	parts := map[string]bool{q.Resource: true}
 	if r := state.FindResource(st.Config.Policy, q.Resource); r != nil {
 		parts = state.Descendants(r)
@@ -152,11 +124,11 @@ func (q *HistoryQuery) selects(st *state.State) func(e *history.Event) bool {
 
 // olderVersions are the configurations before the present one, the oldest first: the
 // state keeps the last ones, this node's history those of a month.
-func olderVersions(b ExtendedBackend) ([]state.Version, error) {
+func olderVersions(b backend.Extended) ([]state.Version, error) {
 	st := b.State()
 	events, err := b.Past().Select(history.Query{Which: func(e *history.Event) bool { return e.Version != nil }})
 	if err != nil {
-		return nil, errorf(Unavailable, "the history of this node: %v", err)
+		return nil, apitypes.Errorf(apitypes.Unavailable, "the history of this node: %v", err)
 	}
 	known := map[int64]state.Version{}
 	for _, e := range events {

@@ -4,20 +4,22 @@ import (
 	"context"
 	"strconv"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 )
 
 // maxSum bounds a sum as INFINITY bounds a score.
 const maxSum = 1_000_000
 
-func checkAdd(a Attribute) error {
+func checkAdd(a apitypes.Attribute) error {
 	if a.Add != nil && (a.Value != nil || a.Node == "") {
-		return errorf(BadRequest, "add needs a node, and no value")
+		return apitypes.Errorf(apitypes.BadRequest, "add needs a node, and no value")
 	}
 	return nil
 }
 
 // sum is the latest value of an attribute plus a.Add. The caller holds the attribute's lock.
-func (s *Server) sum(ctx context.Context, a Attribute) (string, error) {
+func (s *Server) sum(ctx context.Context, a apitypes.Attribute) (string, error) {
 	wait, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
 	if err := s.backend.Sync(wait); err != nil { // another node may have changed it

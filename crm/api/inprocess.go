@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 )
 
@@ -35,9 +36,11 @@ type recorded struct {
 	status int
 }
 
-func (w *recorded) Header() http.Header    { return w.header }
+func (w *recorded) Header() http.Header { return w.header }
+
 func (w *recorded) WriteHeader(status int) { w.status = status }
-func (w *recorded) Flush()                 {}
+
+func (w *recorded) Flush() {}
 
 // Feed is what a display within the daemon reads once for all its viewers. It checks no rights:
 // the display asks [Server.RightsOf] for each viewer.
@@ -50,10 +53,10 @@ func (s *Server) Feed() Feed { return Feed{s} }
 func (f Feed) Changed() <-chan struct{} { return f.server.backend.Changed() }
 
 // Status is the answer to GET /v1/status.
-func (f Feed) Status() *Status { return f.server.status(time.Now()) }
+func (f Feed) Status() *apitypes.Status { return f.server.status(time.Now()) }
 
 // Cluster is the answer to GET /v1/cluster. It costs far less than a status.
-func (f Feed) Cluster() Cluster { return f.server.backend.Cluster() }
+func (f Feed) Cluster() apitypes.Cluster { return f.server.backend.Cluster() }
 
 // Events are the newest events, the oldest first, without the texts of configurations.
 func (f Feed) Events(limit int) ([]history.Event, error) {
@@ -63,6 +66,3 @@ func (f Feed) Events(limit int) ([]history.Event, error) {
 	}
 	return events, err
 }
-
-// HTTPStatus is the status with which the API sends an error.
-func (e *Error) HTTPStatus() int { return e.Kind.status() }

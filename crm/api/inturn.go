@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -24,7 +25,7 @@ func (s *Server) inTurn(h handler) handler {
 			try := r.WithContext(context.WithValue(r.Context(), turnKey{}, &weighed))
 			try.Body = io.NopCloser(bytes.NewReader(body))
 			answer, err := h(try)
-			if err == nil || asError(err).Kind != Stale || !s.backend.State().Overtakes(weighed) || r.Context().Err() != nil {
+			if err == nil || apitypes.AsError(err).Kind != apitypes.Stale || !s.backend.State().Overtakes(weighed) || r.Context().Err() != nil {
 				return answer, err
 			}
 		}

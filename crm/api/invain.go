@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -23,7 +24,7 @@ func (s *Server) stopsInVain(to *state.State, now time.Time) string {
 		return ""
 	}
 	from, nodes := s.backend.State(), mapkeys.Sorted(to.Nodes)
-	mayHold := func(node string) bool { return fencingFails(to, node) || len(to.Nodes[node].MountedAside()) > 0 }
+	mayHold := func(node string) bool { return lookup.FencingFails(to, node) || len(to.Nodes[node].MountedAside()) > 0 }
 	if !slices.ContainsFunc(nodes, mayHold) && len(to.Removed) == 0 && len(before.Exposed(nodes)) == 0 {
 		return ""
 	}
@@ -33,7 +34,7 @@ func (s *Server) stopsInVain(to *state.State, now time.Time) string {
 		return ""
 	}
 	after, ended := steps[len(steps)-1], map[string]bool{} // by what would undo it
-	waiting := behindFailedFencing(to, after)
+	waiting := lookup.BehindFailedFencing(to, after)
 	removed := map[string]string{} // what stops for good, by its agent
 	for _, a := range newActions(before, steps, to.Removed) {
 		switch _, waits := waiting[a.ID]; {

@@ -5,12 +5,12 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
-	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 )
 
 // leavesNoNode says which services a command stops for lack of another node, or is "".
 func (f *forecast) leavesNoNode() string {
-	devices, ended := fenceDevices(f.from), []string{}
+	devices, ended := lookup.FenceDevices(f.from), []string{}
 	for _, m := range f.moves {
 		if len(m.To) == 0 && !devices[m.Resource] {
 			ended = append(ended, m.Resource)
@@ -27,7 +27,7 @@ func (f *forecast) leavesNoNode() string {
 
 // stopsForGood says which service a command stops that could not even come back to its node, or is "".
 func (f *forecast) stopsForGood() string {
-	devices := fenceDevices(f.from)
+	devices := lookup.FenceDevices(f.from)
 	for _, m := range f.moves {
 		if len(m.From) == 0 || devices[m.Resource] || !control.FencingEnabled(f.before.Input.Config) {
 			continue
@@ -42,13 +42,5 @@ func (f *forecast) stopsForGood() string {
 
 // takesLastNode reports whether a resource has a place on a node without the command, and none at all with it.
 func (f *forecast) takesLastNode(name, node string) bool {
-	return slices.Contains(activeNodes(f.from, f.before.Plan.Placement, name), node) && len(activeNodes(f.from, f.after.Plan.Placement, name)) == 0
-}
-
-func fenceDevices(st *state.State) map[string]bool {
-	devices := map[string]bool{}
-	for _, r := range st.Config.Policy.Resources {
-		devices[r.ID] = r.Class == "stonith"
-	}
-	return devices
+	return slices.Contains(lookup.ActiveNodes(f.from, f.before.Plan.Placement, name), node) && len(lookup.ActiveNodes(f.from, f.after.Plan.Placement, name)) == 0
 }

@@ -10,6 +10,9 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -50,10 +53,10 @@ func (s *Server) lookFirst(r *http.Request, cmd state.Command) ([]string, error)
 // may not wait for the actions.
 func (s *Server) interruptions(cmd state.Command) []string {
 	plan, err := s.preview(cmd)
-	if err != nil || !slices.ContainsFunc(plan.Actions, interrupts) { // of an error the change itself tells
+	if err != nil || !slices.ContainsFunc(plan.Actions, health.Interrupts) { // of an error the change itself tells
 		return nil
 	}
-	return append([]string{"now that it is in charge again, the cluster " + deeds(plan.Actions)}, plan.Resets...)
+	return append([]string{"now that it is in charge again, the cluster " + health.Deeds(plan.Actions)}, plan.Resets...)
 }
 
 // surveyor returns operations for the wanted resources and nodes, as many as can begin now.
@@ -109,7 +112,7 @@ func (s *Server) leftAlone(st *state.State, now time.Time) (leftAlone, error) {
 	c := s.backend.Cluster()
 	d, err := control.DecideNeeding(st, now, c.Leader, c.Quorum, c.NeededNodes()...)
 	if err != nil {
-		return out, errorf(Internal, "no decision: %v", err)
+		return out, apitypes.Errorf(apitypes.Internal, "no decision: %v", err)
 	}
 	for _, n := range d.Plan.Nodes {
 		if n.Maintenance {
@@ -133,7 +136,7 @@ func (s *Server) released(cmd state.Command) (func(resource, node string) bool, 
 	if err != nil || len(was.places)+len(was.nodes) == 0 {
 		return nil, err
 	}
-	to, err := imagine(from, cmd, now)
+	to, err := lookup.Imagine(from, cmd, now)
 	if err != nil {
 		return nil, err
 	}
@@ -184,7 +187,7 @@ func (l *looking) step(ctx context.Context) (bool, error) {
 		return l.wanted(resource, node) && !l.asked[node+" "+resource]
 	})
 	if err != nil {
-		return false, errorf(Internal, "no decision: %v", err)
+		return false, apitypes.Errorf(apitypes.Internal, "no decision: %v", err)
 	}
 	if len(ops) == 0 {
 		return len(l.open) == 0, nil
@@ -199,7 +202,7 @@ func (l *looking) step(ctx context.Context) (bool, error) {
 		_, at, _ := strings.Cut(id, ".")
 		i, err := strconv.Atoi(at)
 		if err != nil || i >= len(ops) {
-			return false, errorf(Internal, "operation %s is none of those that were proposed", id)
+			return false, apitypes.Errorf(apitypes.Internal, "operation %s is none of those that were proposed", id)
 		}
 		l.open[id] = true
 		l.asked[ops[i].Node+" "+ops[i].Action.HistoryID] = true

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -93,7 +94,7 @@ func TestWhatWasMovedByHandStays(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := activeNodes(f.State(), d.Plan.Current, "web"); len(got) != 1 || got[0] != "n2" {
+			if got := lookup.ActiveNodes(f.State(), d.Plan.Current, "web"); len(got) != 1 || got[0] != "n2" {
 				t.Errorf("web runs on %v", got)
 			}
 		})

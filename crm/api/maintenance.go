@@ -7,20 +7,17 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
-
-// MaintenanceRequest is what is wanted of the whole cluster.
-type MaintenanceRequest struct {
-	Off bool `json:"off,omitempty"` // maintenance is over
-}
 
 // postMaintenance is a setting over the configuration's text: applying a file does not end
 // the maintenance in which that is done.
 func (s *Server) postMaintenance(r *http.Request) (any, error) { return s.once(r, s.changeMaintenance) }
 
 func (s *Server) changeMaintenance(r *http.Request) (any, error) {
-	var req MaintenanceRequest
+	var req apitypes.MaintenanceRequest
 	if err := decode(r, &req); err != nil {
 		return nil, err
 	}
@@ -47,7 +44,7 @@ func (s *Server) unstartableLater(ctx context.Context, f *forecast) string {
 		return ""
 	}
 	why, _ := s.unstartable(ctx, to, before.Plan.Placement, after.Plan.Placement, nil, f.now)
-	later := &forecast{now: f.now, from: from, to: to, before: before, after: after, moves: movements(before.Plan.Placement, after.Plan.Placement)}
+	later := &forecast{now: f.now, from: from, to: to, before: before, after: after, moves: lookup.Movements(before.Plan.Placement, after.Plan.Placement)}
 	if why = cmp.Or(why, later.leavesNoPrimary(), strings.Join(failedTests(to, later.moves), "; ")); why == "" {
 		return ""
 	}
@@ -72,7 +69,7 @@ func withoutMaintenance(st *state.State, now time.Time) *state.State {
 		}
 	}
 	for _, end := range ends {
-		st = supposing(st, end, now)
+		st = lookup.Supposing(st, end, now)
 	}
 	return st
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -16,12 +17,12 @@ func wentBack(s *state.State, d *control.Decision, m state.Move) []policy.Blocke
 	if m.Node == "" || m.Returns {
 		return nil
 	}
-	at := homes(s, d.Plan.Current, m.Resource)
+	at := lookup.Homes(s, d.Plan.Current, m.Resource)
 	if len(at) == 0 || slices.Contains(at, m.Node) {
 		return nil
 	}
 	what, task := m.Resource, policy.TaskStart
-	if promotable(s.Config.Policy, m.Resource) {
+	if lookup.Promotable(s.Config.Policy, m.Resource) {
 		what, task = "the role", policy.TaskPromote
 	}
 	why := "the move has ended with " + what + " on " + strings.Join(at, ", ")
@@ -42,7 +43,7 @@ func (s *Server) moveOf(from *state.State, cmd state.Command, now time.Time) sta
 		return state.Move{Resource: m.Resource, Node: m.Node, Returns: m.Returns, At: now.UnixMilli()}
 	}
 	if r := cmd.AddRule; r != nil && r.Expires != 0 && r.Pins(r.Resource) {
-		if d, err := s.decideWith(from, cmd, now); err == nil && slices.Contains(homes(from, d.Plan.Placement, r.Resource), r.Node) {
+		if d, err := s.decideWith(from, cmd, now); err == nil && slices.Contains(lookup.Homes(from, d.Plan.Placement, r.Resource), r.Node) {
 			return state.Move{Resource: r.Resource, Node: r.Node, At: now.UnixMilli()}
 		}
 	}

@@ -9,23 +9,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
-
-// NodeRequest are the arguments of a verb on a node.
-type NodeRequest struct {
-	UntilReboot bool   `json:"until-reboot,omitempty"` // standby
-	Force       bool   `json:"force,omitempty"`        // standby, online: though a service may fail where it goes
-	Reason      string `json:"reason,omitempty"`       // fence
-	Off         bool   `json:"off,omitempty"`          // fence: leave it off
-	Typed       string `json:"typed,omitempty"`        // confirm-off: the node's name, as a person typed it
-	Forced      int    `json:"forced,omitempty"`       // confirm-off: how often the person insisted
-	AcceptLoss  bool   `json:"accept-loss,omitempty"`  // confirm-off, of two nodes: what only the other one knows is lost
-	AcceptHalt  bool   `json:"accept-halt,omitempty"`  // fence: though nothing can be decided until it is back
-}
 
 // postNode changes what operators want of a node.
 func (s *Server) postNode(r *http.Request) (any, error) {
@@ -38,7 +28,7 @@ func (s *Server) postNode(r *http.Request) (any, error) {
 }
 
 func (s *Server) changeNode(r *http.Request) (any, error) {
-	var req NodeRequest
+	var req apitypes.NodeRequest
 	if err := decode(r, &req); err != nil {
 		return nil, err
 	}
@@ -47,7 +37,7 @@ func (s *Server) changeNode(r *http.Request) (any, error) {
 		return nil, err
 	}
 	if slices.Contains(strings.Split(node, ","), "") {
-		return nil, errorf(BadRequest, "a node's name is missing in %q", node)
+		return nil, apitypes.Errorf(apitypes.BadRequest, "a node's name is missing in %q", node)
 	}
 	yes, no := true, false
 	set := func(text func(node string) string, c state.SetNode) (any, error) {
@@ -79,7 +69,7 @@ func (s *Server) changeNode(r *http.Request) (any, error) {
 	case "confirm-off":
 		return s.confirmOff(r, node, req)
 	}
-	return nil, errorf(NoSuch, "nobody knows how to %q a node", verb)
+	return nil, apitypes.Errorf(apitypes.NoSuch, "nobody knows how to %q a node", verb)
 }
 
 // staysOn tells a person who may have meant standby that services stay on some nodes. It is "" if they run none.
@@ -88,9 +78,9 @@ func (s *Server) staysOn(nodes []string) string {
 	if err != nil {
 		return ""
 	}
-	devices := fenceDevices(s.backend.State())
+	devices := lookup.FenceDevices(s.backend.State())
 	for _, p := range d.Plan.Current {
-		if running(p) && !devices[p.Resource] && slices.Contains(nodes, p.Node) {
+		if lookup.Running(p) && !devices[p.Resource] && slices.Contains(nodes, p.Node) {
 			return fmt.Sprintf("services stay on %s, and are not recovered; to move them away before a reboot, use 'crm node standby %[1]s' instead", p.Node)
 		}
 	}
@@ -135,31 +125,31 @@ func (s *Server) node(name string) (*state.Node, error) {
 	if n := s.backend.State().Nodes[name]; n != nil {
 		return n, nil
 	}
-	return nil, errorf(NoSuch, "there is no node %s: the cluster knows %s", name, strings.Join(s.knownNodes(), ", "))
+	return nil, apitypes.Errorf(apitypes.NoSuch, "there is no node %s: the cluster knows %s", name, strings.Join(s.knownNodes(), ", "))
 }
 
 // fence asks for the fencing of a node. The controller picks the executor.
-func (s *Server) fence(r *http.Request, name string, req NodeRequest) (any, error) {
+func (s *Server) fence(r *http.Request, name string, req apitypes.NodeRequest) (any, error) {
 	n, err := s.node(name)
 	if err != nil {
 		return nil, err
 	}
 	st := s.backend.State()
 	if f := st.Fencing[name]; f != nil {
-		return nil, errorf(Exists, "node %s is being fenced already (%s)", name, f.Reason)
+		return nil, apitypes.Errorf(apitypes.Exists, "node %s is being fenced already (%s)", name, f.Reason)
 	}
 	left := n.Phase == state.PhaseDown
-	if left && n.Fenced && slices.ContainsFunc(s.backend.Cluster().Members, func(m Member) bool { return m.Name == name && m.State == "up" && m.Boot == n.Boot }) {
-		return nil, errorf(NotApplicable, "node %s counts as fenced, but still runs: reboot it by hand, and try again when it is online", name)
+	if left && n.Fenced && slices.ContainsFunc(s.backend.Cluster().Members, func(m apitypes.Member) bool { return m.Name == name && m.State == "up" && m.Boot == n.Boot }) {
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s counts as fenced, but still runs: reboot it by hand, and try again when it is online", name)
 	}
 	if left && len(n.Kept) == 0 {
-		return nil, errorf(NotApplicable, "node %s is down: there is nothing to fence; if its machine runs, 'journalctl -u holdfast' there says what it waits for, and a reboot brings it back", name)
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s is down: there is nothing to fence; if its machine runs, 'journalctl -u holdfast' there says what it waits for, and a reboot brings it back", name)
 	}
 	if err := canFence(st, name); err != nil {
 		return nil, err
 	}
-	if c := s.backend.Cluster(); !req.AcceptHalt && (slices.Contains(c.NeededNodes(), name) || c.soonNeeds(st, name)) {
-		return nil, errorf(Unsafe, "without node %s there is no majority: all services would stop until it is back, and nobody could try again if it stays off; wait for the others, or insist with --force", name)
+	if c := s.backend.Cluster(); !req.AcceptHalt && (slices.Contains(c.NeededNodes(), name) || soonNeeds(c, st, name)) {
+		return nil, apitypes.Errorf(apitypes.Unsafe, "without node %s there is no majority: all services would stop until it is back, and nobody could try again if it stays off; wait for the others, or insist with --force", name)
 	}
 	who := author(r.Context())
 	begin := &state.FenceBegin{
@@ -178,16 +168,16 @@ func (s *Server) fence(r *http.Request, name string, req NodeRequest) (any, erro
 // canFence refuses what can not work: nobody to do it, or nothing to do it with.
 func canFence(st *state.State, name string) error {
 	if len(st.OthersAtWork(name)) == 0 {
-		return errorf(NotApplicable, "no other node is here to fence %s, and none can confirm its own end", name)
+		return apitypes.Errorf(apitypes.NotApplicable, "no other node is here to fence %s, and none can confirm its own end", name)
 	}
 	if !st.HasDeviceFor(name) {
-		return errorf(NotApplicable, "no fence device can fence %s: add a fence block with targets = [%s]", name, name)
+		return apitypes.Errorf(apitypes.NotApplicable, "no fence device can fence %s: add a fence block with targets = [%s]", name, name)
 	}
 	return nil
 }
 
 // standby empties a node. It may be the last one, as when a whole cluster is shut down; a note says so.
-func (s *Server) standby(r *http.Request, node string, req NodeRequest) (any, error) {
+func (s *Server) standby(r *http.Request, node string, req apitypes.NodeRequest) (any, error) {
 	yes := true
 	set, text := &state.SetNode{Standby: &yes}, ofEach(node, goesTo("standby"))
 	if req.UntilReboot {
@@ -204,7 +194,7 @@ func (s *Server) standby(r *http.Request, node string, req NodeRequest) (any, er
 		stops = f.leavesNoNode()
 	}
 	answer, err := s.change(r, cmd, node, text)
-	if c, ok := answer.(*Change); ok && err == nil && stops != "" && !c.DryRun { // the plan of a dry run shows it
+	if c, ok := answer.(*apitypes.Change); ok && err == nil && stops != "" && !c.DryRun { // the plan of a dry run shows it
 		c.Notes = append(c.Notes, cmp.Or(f.stopsForGood(), stops+": 'crm node online "+strings.ReplaceAll(node, ",", " ")+"' takes that back"))
 	}
 	if c := s.backend.Cluster(); c.Voters > 2 && slices.Contains(c.NeededNodes(), set.Node) { // a reboot often follows
@@ -215,31 +205,31 @@ func (s *Server) standby(r *http.Request, node string, req NodeRequest) (any, er
 
 // takeOver is confirmOff on one of two nodes: there is no majority to tell, and the
 // confirmation makes this node one.
-func (s *Server) takeOver(r *http.Request, name string, req NodeRequest, c Cluster) (any, error) {
+func (s *Server) takeOver(r *http.Request, name string, req apitypes.NodeRequest, c apitypes.Cluster) (any, error) {
 	if name == c.Self {
-		return nil, errorf(NotApplicable, "this is node %s itself", name)
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "this is node %s itself", name)
 	}
-	if (c.Alone == AloneWaiting || c.Alone == AloneNotYet) && !req.AcceptLoss {
-		return nil, errorf(Unsafe, "node %s may have gone on alone and acknowledged what is missing here: switch it on; if it never comes back: crm node confirm-off %[1]s --accept-loss", name)
+	if (c.Alone == apitypes.AloneWaiting || c.Alone == apitypes.AloneNotYet) && !req.AcceptLoss {
+		return nil, apitypes.Errorf(apitypes.Unsafe, "node %s may have gone on alone and acknowledged what is missing here: switch it on; if it never comes back: crm node confirm-off %[1]s --accept-loss", name)
 	}
 	who := author(r.Context())
 	spec := fencing.Spec{ID: fencing.OpID("manual-" + name), Target: name, Boot: s.newestBoot(name), Action: fencing.Off}
 	word := fencing.ManualConfirm{Who: who, Typed: req.Typed, Forced: req.Forced}
 	receipt, err := fencing.ManualReceipt(spec, word, s.backend.Heartbeat(name), time.Now())
 	if err != nil {
-		return nil, errorf(Unsafe, "%v", err)
+		return nil, apitypes.Errorf(apitypes.Unsafe, "%v", err)
 	}
 	if err := s.silent(r.Context(), name, word); err != nil {
 		return nil, err
 	}
-	done := &Change{Changed: true, Text: "node " + name + " is off, on the word of " + who + ", and node " + c.Self + " goes on alone", Object: name, DryRun: dryRun(r)}
+	done := &apitypes.Change{Changed: true, Text: "node " + name + " is off, on the word of " + who + ", and node " + c.Self + " goes on alone", Object: name, DryRun: dryRun(r)}
 	if done.DryRun {
 		return done, nil
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), changeLimit)
 	defer cancel()
 	if err := s.backend.TakeOver(ctx, receipt, who, req.AcceptLoss); err != nil {
-		return nil, errorf(Unsafe, "node %s does not go on alone: %v", c.Self, err)
+		return nil, apitypes.Errorf(apitypes.Unsafe, "node %s does not go on alone: %v", c.Self, err)
 	}
 	done.Index = s.backend.State().Index
 	return done, nil
@@ -260,7 +250,7 @@ func (s *Server) newestBoot(name string) uint64 {
 }
 
 // confirmOff takes a person's word that a lost node is off.
-func (s *Server) confirmOff(r *http.Request, name string, req NodeRequest) (any, error) {
+func (s *Server) confirmOff(r *http.Request, name string, req apitypes.NodeRequest) (any, error) {
 	n, err := s.node(name)
 	if err != nil {
 		return nil, err
@@ -270,13 +260,13 @@ func (s *Server) confirmOff(r *http.Request, name string, req NodeRequest) (any,
 	}
 	if n.Phase != state.PhaseLost && len(n.Kept) == 0 {
 		if n.Phase == state.PhaseMember && name != s.backend.Self() && !s.backend.Cluster().Quorum {
-			return nil, errorf(NotApplicable, "this node has no quorum, so it cannot record that %s is off: %s", name, s.backend.Cluster().WithoutQuorum())
+			return nil, apitypes.Errorf(apitypes.NotApplicable, "this node has no quorum, so it cannot record that %s is off: %s", name, s.backend.Cluster().WithoutQuorum())
 		}
-		return nil, errorf(NotApplicable, "node %s is not lost (it is: %s), so nothing waits for a confirmation", name, n.Phase)
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s is not lost (it is: %s), so nothing waits for a confirmation", name, n.Phase)
 	}
 	// Invariant: nobody's word makes a machine off that is answering this very request.
 	if name == s.backend.Self() {
-		return nil, errorf(Unsafe, "this is node %s, and it is on: what runs here would be started a second time elsewhere", name)
+		return nil, apitypes.Errorf(apitypes.Unsafe, "this is node %s, and it is on: what runs here would be started a second time elsewhere", name)
 	}
 	who := author(r.Context())
 	spec := fencing.Spec{ID: fencing.OpID("manual-" + name), Target: name, Boot: n.Boot, Action: fencing.Off}
@@ -286,7 +276,7 @@ func (s *Server) confirmOff(r *http.Request, name string, req NodeRequest) (any,
 	word := fencing.ManualConfirm{Who: who, Typed: req.Typed, Forced: req.Forced}
 	receipt, err := fencing.ManualReceipt(spec, word, s.backend.Heartbeat(name), time.Now())
 	if err != nil {
-		return nil, errorf(Unsafe, "%v", err)
+		return nil, apitypes.Errorf(apitypes.Unsafe, "%v", err)
 	}
 	if err := s.silent(r.Context(), name, word); err != nil {
 		return nil, err

@@ -3,6 +3,8 @@ package api
 import (
 	"net/http"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 )
 
 // nowhere answers a request that no route matches. A known path with another method is no-such too, as
@@ -15,9 +17,9 @@ func nowhere(r *http.Request) (any, error) {
 		}
 	}
 	if len(methods) > 0 {
-		return nil, errorf(NoSuch, "there is no %s %s in this API: use %s", r.Method, r.URL.Path, strings.Join(methods, " or "))
+		return nil, apitypes.Errorf(apitypes.NoSuch, "there is no %s %s in this API: use %s", r.Method, r.URL.Path, strings.Join(methods, " or "))
 	}
-	return nil, errorf(NoSuch, "there is no %s %s in this API", r.Method, r.URL.Path)
+	return nil, apitypes.Errorf(apitypes.NoSuch, "there is no %s %s in this API", r.Method, r.URL.Path)
 }
 
 func matches(pattern, path string) bool {

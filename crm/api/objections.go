@@ -3,53 +3,24 @@ package api
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
-	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
-
-// ObjectionsAttribute is the attribute in which a node tells what keeps its kernel from balancing as configured.
-const ObjectionsAttribute = state.ObjectionsAttribute
-
-// ObjectionsText is that attribute's value.
-func ObjectionsText(all []balance.Objection) string {
-	if len(all) == 0 {
-		return ""
-	}
-	text, _ := json.Marshal(all) // it has only strings and booleans
-	return string(text)
-}
-
-// objection is one that a member has published.
-type objection struct {
-	state.Objection
-	node string
-}
-
-func (o objection) String() string { return o.node + ": " + o.Text }
-
-func objectionsIn(st *state.State) (all []objection) {
-	for _, name := range mapkeys.Sorted(st.Nodes) {
-		for _, o := range st.Nodes[name].Objections() {
-			all = append(all, objection{o, name})
-		}
-	}
-	return all
-}
 
 // unservedAfter says which virtual server would move from a node where it serves to one whose firewall is
 // known to drop its clients, or from which too few servers pass their checks; or which address would move to a service that
 // fails now. It is "" if there is none.
 func (s *Server) unservedAfter(ctx context.Context, st *state.State, from, to []policy.Placement, now time.Time) string {
-	if why := s.failsAfterHandover(ctx, st.Config.Policy, movements(from, to), now); why != "" {
+	if why := s.failsAfterHandover(ctx, st.Config.Policy, lookup.Movements(from, to), now); why != "" {
 		return why
 	}
 	return s.unfitDirector(ctx, st, from, to, now)
@@ -57,7 +28,7 @@ func (s *Server) unservedAfter(ctx context.Context, st *state.State, from, to []
 
 // unfitDirector is the part of [Server.unservedAfter] that is about virtual servers.
 func (s *Server) unfitDirector(ctx context.Context, st *state.State, from, to []policy.Placement, now time.Time) string {
-	all, present, coming := objectionsIn(st), byResource(from), arrivals(from, to)
+	all, present, coming := health.ObjectionsIn(st), lookup.ByResource(from), arrivals(from, to)
 	whys := make([]string, len(coming))
 	var asked sync.WaitGroup
 	for n, at := range coming {
@@ -81,8 +52,8 @@ func (s *Server) unfitDirector(ctx context.Context, st *state.State, from, to []
 func (s *Server) tryDirector(ctx context.Context, st *state.State, at arrival, now time.Time) string {
 	ctx, cancel := context.WithTimeout(ctx, checkLimit)
 	defer cancel()
-	round := precheck.Arriving(st, now, s.backend.Cluster().addresses(), at.resource, at.node)
-	round.AskFirewallOf(at.node, at.resource, s.backend.Cluster().addresses())
+	round := precheck.Arriving(st, now, s.backend.Cluster().Addresses(), at.resource, at.node)
+	round.AskFirewallOf(at.node, at.resource, s.backend.Cluster().Addresses())
 	s.askAll(ctx, round)
 	if why := round.Drops(); why != "" {
 		return at.resource + " would not serve on " + at.node + ": " + why
@@ -94,36 +65,21 @@ func (s *Server) tryDirector(ctx context.Context, st *state.State, at arrival, n
 }
 
 // stopping is the index of an objection that stops a virtual server's clients on a node, or -1.
-func stopping(all []objection, resource, node string) int {
-	return slices.IndexFunc(all, func(o objection) bool { return o.stops(resource, node) })
-}
-
-func (o objection) stops(resource, node string) bool {
-	return o.node == node && slices.Contains(o.Stops, resource)
-}
-
-// ofObjections finds the directors that stop clients now.
-func (b *statusBuilder) ofObjections() (out []Finding) {
-	for _, o := range objectionsIn(b.state) {
-		stopped := func(vs VirtualServer) bool { return o.stops(vs.Resource, vs.Director) }
-		if i := slices.IndexFunc(b.out.VirtualServers, stopped); i >= 0 {
-			out = append(out, Finding{Kind: FindingOther, Critical: true, Text: o.String(), Node: o.node, Resource: b.out.VirtualServers[i].Resource})
-		}
-	}
-	return out
+func stopping(all []health.Objection, resource, node string) int {
+	return slices.IndexFunc(all, func(o health.Objection) bool { return o.StopsOn(resource, node) })
 }
 
 // heedObjections tells of a director that stops the clients of these resources now, and advises no move to a node
 // that would: that move is refused.
-func (x *Explanation) heedObjections(st *state.State, parts map[string]bool) {
-	for _, o := range objectionsIn(st) {
+func heedObjections(x *apitypes.Explanation, st *state.State, parts map[string]bool) {
+	for _, o := range health.ObjectionsIn(st) {
 		i := slices.IndexFunc(o.Stops, func(resource string) bool { return parts[resource] })
 		switch {
 		case i < 0:
-		case runsOn(st, o.Stops[i], o.node):
+		case lookup.RunsOn(st, o.Stops[i], o.Node):
 			x.Caveats = append(x.Caveats, o.Stops[i]+" loses clients on "+o.String())
-		case len(x.Fixes[o.node]) > 0:
-			x.Fixes[o.node] = slices.Insert(x.Fixes[o.node], 0, "first mend "+o.String())
+		case len(x.Fixes[o.Node]) > 0:
+			x.Fixes[o.Node] = slices.Insert(x.Fixes[o.Node], 0, "first mend "+o.String())
 		}
 	}
 }

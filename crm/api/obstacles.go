@@ -12,7 +12,10 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/nodetest"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	fenceagent "github.com/holdfast-ha/holdfast/fencing/agent"
@@ -49,7 +52,7 @@ func discreet(st *state.State, texts []string) string {
 	if len(texts) == 0 {
 		return ""
 	}
-	return fenceagent.Hide(config.SensitiveIn(setOf(st.Config.Documents)).All(), strings.Join(texts, "; "))
+	return fenceagent.Hide(config.SensitiveIn(apitypes.SetOf(st.Config.Documents)).All(), strings.Join(texts, "; "))
 }
 
 // unstartable says what a change would stop in vain, or "", and which starts would fail. st is the
@@ -68,7 +71,7 @@ func (s *Server) unstartable(ctx context.Context, st *state.State, from, to []po
 	if err != nil {
 		return "", nil
 	}
-	placed := byResource(to)
+	placed := lookup.ByResource(to)
 	for _, name := range mapkeys.Sorted(against) {
 		said := discreet(st, against[name].lines())
 		if why == "" && len(placed[name]) == 0 {
@@ -91,21 +94,21 @@ func (s *Server) unstartable(ctx context.Context, st *state.State, from, to []po
 // barredByFailures says what a change leaves without a node only because it, or its test, has failed on the others,
 // or "". Those are not asked, because no plan moves it there.
 func (s *Server) barredByFailures(st *state.State, from, to []policy.Placement, now time.Time) string {
-	placed, devices := byResource(to), fenceDevices(st)
+	placed, devices := lookup.ByResource(to), lookup.FenceDevices(st)
 	var ended []string
 	for _, p := range from {
-		if name := state.BaseName(p.Resource); running(p) && !p.Failed && len(placed[name]) == 0 && !devices[name] {
+		if name := state.BaseName(p.Resource); lookup.Running(p) && !p.Failed && len(placed[name]) == 0 && !devices[name] {
 			ended = append(ended, name)
 		}
 	}
 	if len(ended) == 0 {
 		return ""
 	}
-	passed, err := withTestsPassed(st, now)
+	passed, err := nodetest.WithAllPassed(st, now)
 	if err != nil {
 		return ""
 	}
-	cleaned, err := imagine(passed, state.Command{Cleanup: &state.Cleanup{}}, now)
+	cleaned, err := lookup.Imagine(passed, state.Command{Cleanup: &state.Cleanup{}}, now)
 	if err != nil {
 		return ""
 	}
@@ -113,18 +116,18 @@ func (s *Server) barredByFailures(st *state.State, from, to []policy.Placement, 
 	if err != nil {
 		return ""
 	}
-	placed = byResource(without.Plan.Placement)
+	placed = lookup.ByResource(without.Plan.Placement)
 	with, err := s.decide(st, now)
 	if err != nil {
 		return ""
 	}
-	anyway := byResource(with.Plan.Placement) // to may be of a later decision, after the stops of a removal
+	anyway := lookup.ByResource(with.Plan.Placement) // to may be of a later decision, after the stops of a removal
 	ended = slices.DeleteFunc(ended, func(name string) bool { return len(placed[name]) == 0 || len(anyway[name]) > 0 })
 	if len(ended) == 0 {
 		return ""
 	}
 	related, said := control.Related(st, ended[0]), objections{}
-	if barred := barredByTests(st, related); len(barred) > 0 {
+	if barred := nodetest.Barred(st, related); len(barred) > 0 {
 		return fmt.Sprintf("%s would stop, and start on no other node: %s", ended[0], strings.Join(slices.Sorted(maps.Values(barred)), "; "))
 	}
 	told := map[[2]string]bool{} // one cause on a node may fail many resources
@@ -152,11 +155,11 @@ func (s *Server) checkMoves(ctx context.Context, to *state.State, placement []po
 		actions = ofUnchanged(actions, s.backend.State(), to.Config.Policy, now)
 	}
 	why, doubts := s.unstartable(ctx, to, present.Plan.Current, placement, actions, now)
-	if moves := movements(present.Plan.Placement, placement); why == "" { // also by a test that the change removes
+	if moves := lookup.Movements(present.Plan.Placement, placement); why == "" { // also by a test that the change removes
 		why = cmp.Or(strings.Join(failedTests(to, moves), "; "), strings.Join(toFailingNodes(s.backend.State(), moves), "; "))
 	}
 	if why != "" && !force {
-		return nil, errorf(Unsafe, "%s (-F does it all the same)", why)
+		return nil, apitypes.Errorf(apitypes.Unsafe, "%s (-F does it all the same)", why)
 	}
 	return doubts, nil
 }
@@ -173,12 +176,12 @@ func ofUnchanged(actions []policy.Action, st *state.State, next *policy.Config, 
 }
 
 // refuseUnstartable is checkMoves for a commit. One that cannot be planned has its error elsewhere.
-func (s *Server) refuseUnstartable(ctx context.Context, c *Candidate, cmd state.Command) error {
+func (s *Server) refuseUnstartable(ctx context.Context, c *apitypes.Candidate, cmd state.Command) error {
 	st, now := s.backend.State(), time.Now()
 	if c.Force || st.Config.Version == 0 || s.movesChecked.has(questionsOf(c, st)) {
 		return nil
 	}
-	to, err := imagine(st, cmd, now)
+	to, err := lookup.Imagine(st, cmd, now)
 	if err != nil {
 		return nil
 	}
@@ -227,7 +230,7 @@ func (s *Server) avoidObstacles(ctx context.Context, st *state.State, from, to [
 				against[at.resource][text] = append(against[at.resource][text], at.node)
 			}
 			ban := &state.ManualRule{ID: obstacleBan + at.resource + "-" + at.node, Resource: at.resource, Node: at.node, Score: "-INFINITY"}
-			if banned, err = imagine(banned, state.Command{AddRule: ban}, now); err != nil {
+			if banned, err = lookup.Imagine(banned, state.Command{AddRule: ban}, now); err != nil {
 				return nil, nil, err
 			}
 		}
@@ -245,7 +248,7 @@ type arrival struct{ resource, node string }
 // arrivals are the running services and fence devices that one placement has on another node than the other.
 func arrivals(from, to []policy.Placement) []arrival {
 	var out []arrival
-	for _, m := range movements(from, to) {
+	for _, m := range lookup.Movements(from, to) {
 		if len(m.From) == 1 && len(m.To) == 1 && m.From[0].Node != m.To[0].Node {
 			out = append(out, arrival{m.Resource, m.To[0].Node})
 		}
@@ -255,9 +258,9 @@ func arrivals(from, to []policy.Placement) []arrival {
 
 // restarts are the healthy services that some actions start on the node where they run now.
 func restarts(st *state.State, from []policy.Placement, actions []policy.Action) []arrival {
-	healthy, devices := map[arrival]bool{}, fenceDevices(st)
+	healthy, devices := map[arrival]bool{}, lookup.FenceDevices(st)
 	for _, p := range from {
-		if running(p) && !p.Failed && !devices[p.Resource] {
+		if lookup.Running(p) && !p.Failed && !devices[p.Resource] {
 			healthy[arrival{state.BaseName(p.Resource), p.Node}] = true
 		}
 	}
@@ -292,7 +295,7 @@ func (s *Server) askTargets(ctx context.Context, st *state.State, coming map[str
 	found = map[arrival][]string{}
 	var mu sync.Mutex
 	var all sync.WaitGroup
-	isDevice := fenceDevices(st)
+	isDevice := lookup.FenceDevices(st)
 	for node, names := range coming {
 		for name := range names {
 			if !isDevice[name] {
@@ -313,7 +316,7 @@ func (s *Server) askTargets(ctx context.Context, st *state.State, coming map[str
 		}
 		all.Go(func() {
 			round := precheck.Place(st, now, names, node)
-			round.AskFirewalls(now, s.backend.Cluster().addresses())
+			round.AskFirewalls(now, s.backend.Cluster().Addresses())
 			why := s.askAll(ctx, round)[node]
 			mu.Lock()
 			defer mu.Unlock()

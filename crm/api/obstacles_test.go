@@ -6,7 +6,9 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -41,7 +43,7 @@ func TestStandbyAndBanAskTheOtherNodes(t *testing.T) {
 			}
 		}
 		plan, err := c.Plan(t.Context(), Candidate{Unchanged: true, If: []string{"node-standby=n1"}})
-		if err != nil || strings.Contains(plan.Text(), obstacleBan) || (len(plan.Down) > 0) != (len(lacking) == 2) || slices.ContainsFunc(plan.Placement, func(p policy.Placement) bool { return active(p) && slices.Contains(lacking, p.Node) }) {
+		if err != nil || strings.Contains(plan.Text(), obstacleBan) || (len(plan.Down) > 0) != (len(lacking) == 2) || slices.ContainsFunc(plan.Placement, func(p policy.Placement) bool { return lookup.Active(p) && slices.Contains(lacking, p.Node) }) {
 			t.Errorf("missing on %v, what if: %+v, %v", lacking, plan, err)
 		}
 		if _, err := c.Node(t.Context(), "n1", "standby", NodeRequest{Force: true}, true); err != nil {
@@ -112,7 +114,7 @@ func TestNoStandbyTowardsNodesWhereItHasFailed(t *testing.T) {
 func TestAStandbySaysWhoHasNotAnswered(t *testing.T) {
 	f, c := withWeb(t, "", "")
 	f.says = func(string, precheck.Question) (precheck.Answer, error) {
-		return precheck.Answer{}, errorf(Timeout, "too slow")
+		return precheck.Answer{}, apitypes.Errorf(Timeout, "too slow")
 	}
 	for _, dry := range []bool{true, false} {
 		change, err := c.Node(t.Context(), "n1", "standby", NodeRequest{}, dry)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -14,7 +15,7 @@ import (
 //
 // In the first release, root at the control socket removed a document in just this way. That keeps
 // working, and the answer has a note.
-func (s *Server) checkOmitted(r *http.Request, c *Candidate) (notes []string, err error) {
+func (s *Server) checkOmitted(r *http.Request, c *apitypes.Candidate) (notes []string, err error) {
 	now := s.backend.State().Config
 	if prunes(r, c) || c.Base != now.Version { // the last is stale
 		return nil, nil
@@ -35,12 +36,14 @@ func (s *Server) checkOmitted(r *http.Request, c *Candidate) (notes []string, er
 	case s.caller(r.Context()) == RootCaller:
 		return []string{what + ", so all that is defined there is stopped and removed; 'crm rollback' brings it back"}, nil
 	}
-	return nil, errorf(Unsafe, "%s, so all that is defined there would be stopped and removed; nothing was done: "+
+	return nil, apitypes.Errorf(apitypes.Unsafe, "%s, so all that is defined there would be stopped and removed; nothing was done: "+
 		"send all documents of GET /v1/config, or add ?prune=1 if this is meant", what)
 }
 
 // prunes says whether a request knows that it may remove things.
-func prunes(r *http.Request, c *Candidate) bool { return c.Force || r.URL.Query().Get("prune") != "" }
+func prunes(r *http.Request, c *apitypes.Candidate) bool {
+	return c.Force || r.URL.Query().Get("prune") != ""
+}
 
 // blank says whether a text has nothing but white space and lines of comment.
 func blank(text string) bool {

@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/http"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -28,7 +29,7 @@ func (s *Server) once(r *http.Request, h handler) (any, error) {
 		return h(r)
 	}
 	if len(key) > longestKey {
-		return nil, errorf(BadRequest, "an %s has at most %d bytes", keyHeader, longestKey)
+		return nil, apitypes.Errorf(apitypes.BadRequest, "an %s has at most %d bytes", keyHeader, longestKey)
 	}
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
@@ -51,7 +52,7 @@ func (s *Server) once(r *http.Request, h handler) (any, error) {
 
 // unlessDone calls act with a context that marks its change. If a change with that mark was made
 // before, or overtakes this one, it returns that change instead.
-func (s *Server) unlessDone(ctx context.Context, mark state.Once, act func(context.Context) error) (*Change, error) {
+func (s *Server) unlessDone(ctx context.Context, mark state.Once, act func(context.Context) error) (*apitypes.Change, error) {
 	done := func() bool {
 		_, done := s.backend.State().DoneWith(mark.Key)
 		return done
@@ -70,13 +71,13 @@ func (s *Server) unlessDone(ctx context.Context, mark state.Once, act func(conte
 	case !found:
 		return nil, cmp.Or(err, error(errForgotten))
 	case first.Request != mark.Request:
-		return nil, errorf(BadRequest, "this %s was used for another request, and nothing was done: take a new key for each change", keyHeader)
+		return nil, apitypes.Errorf(apitypes.BadRequest, "this %s was used for another request, and nothing was done: take a new key for each change", keyHeader)
 	default:
-		return &Change{Index: first.Index, Version: st.Config.Version, Object: first.Object, Text: first.Text}, nil
+		return &apitypes.Change{Index: first.Index, Version: st.Config.Version, Object: first.Object, Text: first.Text}, nil
 	}
 }
 
-var errForgotten = errorf(Gone, "the cluster no longer knows whether this was carried out, so it is not done now: look at the timeline, and open the plan again if it is still to be done")
+var errForgotten = apitypes.Errorf(apitypes.Gone, "the cluster no longer knows whether this was carried out, so it is not done now: look at the timeline, and open the plan again if it is still to be done")
 
 // Confirmation is a person's consent to one change, given on a page of the dashboard.
 type Confirmation struct {
@@ -89,11 +90,11 @@ type Confirmation struct {
 // given. If the confirmation has made its change already, on any node, Confirm returns that change
 // and nothing more is done. While members with an older program keep the log from carrying keys, it
 // refuses what is not idempotent by itself.
-func (s *Server) Confirm(ctx context.Context, c Confirmation, idempotent bool, act func(context.Context) error) (first *Change, err error) {
+func (s *Server) Confirm(ctx context.Context, c Confirmation, idempotent bool, act func(context.Context) error) (first *apitypes.Change, err error) {
 	mark := state.Once{Key: digest("(confirmation)", c.Key), Request: digest("", c.Request)}
 	if keyed := (state.Command{Once: &mark}); keyed.TooNew(s.backend.Cluster().Format) != nil {
 		if !idempotent {
-			return nil, errorf(NotApplicable, "until all nodes are upgraded, the cluster can not make sure that a page does this only once: use the shell")
+			return nil, apitypes.Errorf(apitypes.NotApplicable, "until all nodes are upgraded, the cluster can not make sure that a page does this only once: use the shell")
 		}
 		return nil, act(ctx)
 	}

@@ -84,7 +84,7 @@ func (s *schemas) structure(t reflect.Type, inbound bool) object {
 		return own
 	}
 	name := t.Name()
-	if pkg := path.Base(t.PkgPath()); pkg != "api" && !strings.EqualFold(pkg, name) {
+	if pkg := path.Base(t.PkgPath()); pkg != "apitypes" && pkg != "lookup" && (pkg == "finding" || !strings.EqualFold(pkg, name)) {
 		name = strings.ToUpper(pkg[:1]) + pkg[1:] + name
 	}
 	if known, ok := s.named[name].(object); ok && known["x-go-type"] != t.String() {

@@ -159,7 +159,7 @@ func responsesOf(s *schemas, text routeText) object {
 	failure := object{"application/json": object{"schema": s.of(reflect.TypeFor[Error](), false)}}
 	out := object{"200": ok, "401": object{"description": "`privilege`: at the cluster's port, the credential is missing, expired or revoked.", "content": failure}}
 	for _, kind := range kinds {
-		status := strconv.Itoa(kind.status())
+		status := strconv.Itoa(kind.Status())
 		before, _ := dig(out, status)["description"].(string)
 		out[status] = object{
 			"description": strings.TrimSpace(fmt.Sprintf("%s `%s`: %s.", before, kind, errorTexts[kind])),

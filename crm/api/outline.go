@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -22,7 +23,7 @@ func (c *Client) StateAsAllowed(ctx context.Context) (*state.State, error) {
 }
 
 func (s *Server) getStateAsAllowed(r *http.Request) (any, error) {
-	if p, _ := PersonOf(r.Context()); s.RightsOf(p).Has(RoleConfigure) {
+	if p, _ := PersonOf(r.Context()); s.RightsOf(p).Has(apitypes.RoleConfigure) {
 		return s.getState(r)
 	}
 	return outline(s.backend.State()), nil

@@ -8,6 +8,9 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/nodetest"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -23,19 +26,19 @@ const defaultPreference = 100
 // outweigh a test, it is the lowest that has the same effect now.
 func (s *Server) fitPreference(m state.ManualRule, named bool) (score string, err error) {
 	st, now := s.backend.State(), time.Now()
-	tests := nodeTests(st.Config.Policy)
+	tests := nodetest.All(st.Config.Policy)
 	if len(tests) == 0 {
 		return m.Score, nil
 	}
 	related := control.Related(st, m.Resource)
-	tests = slices.DeleteFunc(tests, func(t nodeTest) bool { return t.forbids || !related[t.resource] || s.outweighed(st, t, now) })
+	tests = slices.DeleteFunc(tests, func(t nodetest.Test) bool { return t.Forbids || !related[t.Resource] || s.outweighed(st, t, now) })
 	with := func(score string) *state.State {
 		rule := m
 		rule.Score = score
-		return supposing(st, state.Command{AddRule: &rule}, now)
+		return lookup.Supposing(st, state.Command{AddRule: &rule}, now)
 	}
 	first := func(score string) int {
-		return slices.IndexFunc(tests, func(t nodeTest) bool { return s.outweighed(with(score), t, now) })
+		return slices.IndexFunc(tests, func(t nodetest.Test) bool { return s.outweighed(with(score), t, now) })
 	}
 	at := first(m.Score)
 	if at < 0 {
@@ -47,39 +50,31 @@ func (s *Server) fitPreference(m state.ManualRule, named bool) (score string, er
 			return strconv.Itoa(least), nil
 		}
 	}
-	return "", errorf(Unsafe, "with the score %s, %s would stay on a node that fails the test %s: give that a higher score, or change prefers in the configuration (-F does it all the same)",
-		m.Score, tests[at].resource, tests[at].name)
+	return "", apitypes.Errorf(apitypes.Unsafe, "with the score %s, %s would stay on a node that fails the test %s: give that a higher score, or change prefers in the configuration (-F does it all the same)",
+		m.Score, tests[at].Resource, tests[at].Name)
 }
 
 // outweighed reports whether a resource would stay where its test fails, although a node that passes could run it.
-func (s *Server) outweighed(st *state.State, t nodeTest, now time.Time) bool {
-	home := s.homeIn(st, t.resource, now)
-	if home == "" || slices.Contains(t.exempt, home) {
+func (s *Server) outweighed(st *state.State, t nodetest.Test, now time.Time) bool {
+	home := s.homeIn(st, t.Resource, now)
+	if home == "" || slices.Contains(t.Exempt, home) {
 		return false
 	}
-	for node := range st.Instances(t.name) {
-		st = supposing(st, state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: t.name, Value: t.good, Delete: node == home}}, now)
+	for node := range st.Instances(t.Name) {
+		st = lookup.Supposing(st, state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: t.Name, Value: t.Good, Delete: node == home}}, now)
 	}
-	ban := &state.ManualRule{ID: obstacleBan + t.resource, Resource: t.resource, Node: home, Score: "-INFINITY"}
-	return s.homeIn(st, t.resource, now) == home && s.homeIn(supposing(st, state.Command{AddRule: ban}, now), t.resource, now) != ""
+	ban := &state.ManualRule{ID: obstacleBan + t.Resource, Resource: t.Resource, Node: home, Score: "-INFINITY"}
+	return s.homeIn(st, t.Resource, now) == home && s.homeIn(lookup.Supposing(st, state.Command{AddRule: ban}, now), t.Resource, now) != ""
 }
 
 // homeIn is the one node on which a state places a resource, or "".
 func (s *Server) homeIn(st *state.State, resource string, now time.Time) string {
 	if d, err := s.decide(st, now); err == nil {
-		if at := homes(st, d.Plan.Placement, resource); len(at) == 1 {
+		if at := lookup.Homes(st, d.Plan.Placement, resource); len(at) == 1 {
 			return at[0]
 		}
 	}
 	return ""
-}
-
-// supposing is the state after a command, or st if that is refused.
-func supposing(st *state.State, cmd state.Command, now time.Time) *state.State {
-	if next, err := imagine(st, cmd, now); err == nil {
-		return next
-	}
-	return st
 }
 
 // staysElsewhere says that a preference does not take its resource to the node, or is "".
@@ -87,7 +82,7 @@ func (f *forecast) staysElsewhere(m state.ManualRule) string {
 	if f == nil || m.Score[0] == '-' {
 		return ""
 	}
-	if at := homes(f.to, f.after.Plan.Placement, m.Resource); len(at) == 1 && at[0] != m.Node {
+	if at := lookup.Homes(f.to, f.after.Plan.Placement, m.Resource); len(at) == 1 && at[0] != m.Node {
 		return fmt.Sprintf("%s stays on %s for now: 'crm explain %[1]s' shows the scores, and --score gives another", m.Resource, at[0])
 	}
 	return ""

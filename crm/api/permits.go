@@ -1,6 +1,10 @@
 package api
 
-import "net/http"
+import (
+	"net/http"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+)
 
 // Permits makes a client like [Server.InProcess] whose calls do nothing. Each returns the refusal
 // that the person would get for lack of rights, or else an empty answer. The audit does not record them.
@@ -10,8 +14,8 @@ func (s *Server) Permits() *Client {
 		r.rationed = false
 		mux.HandleFunc(r.pattern, func(w http.ResponseWriter, req *http.Request) {
 			if _, err := s.permit(r, req); err != nil {
-				e := asError(err)
-				send(w, e.Kind.status(), e)
+				e := apitypes.AsError(err)
+				send(w, e.Kind.Status(), e)
 				return
 			}
 			send(w, http.StatusOK, struct{}{})

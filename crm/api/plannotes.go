@@ -2,13 +2,14 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -24,7 +25,7 @@ func (s *Server) olderLast(ctx context.Context, found config.Diagnostics, change
 		return string(d.Severity) + " " + d.Title + " " + d.Text + " " + d.Context
 	}
 	known := map[string]bool{}
-	inForce := Candidate{Documents: s.backend.State().Config.Documents, CheckOptions: CheckOptions{Unasked: true}}
+	inForce := apitypes.Candidate{Documents: s.backend.State().Config.Documents, CheckOptions: apitypes.CheckOptions{Unasked: true}}
 	if _, before, err := s.read(ctx, &inForce); err == nil {
 		for _, d := range before {
 			known[key(d)] = true
@@ -42,36 +43,20 @@ func (s *Server) olderLast(ctx context.Context, found config.Diagnostics, change
 	return append(fresh, old...), len(old)
 }
 
-// Grants are the changes by which somebody may get a right. A file that is older than the cluster's
-// copy brings back what was taken away since, and no action in the plan shows that.
-func (p *Plan) Grants() []string {
-	var out []string
-	for _, c := range p.Changes {
-		for _, a := range c.Arguments {
-			if a.Sign != config.Removed && a.Name != "description" && (strings.HasPrefix(c.Kind, "acl_") || c.Kind == "options" && a.Name == "enable-acl") {
-				out = append(out, fmt.Sprintf("%s gets %s = %q", c.ID, a.Name, a.New))
-			}
-		}
-	}
-	return out
-}
-
 // endedSettings are what operators asked of resources that a change ends.
-func endedSettings(from *state.State, change *state.SetConfig, now time.Time) []ManualRule {
-	b := &statusBuilder{state: from, now: now, out: &Status{}}
-	b.manual()
+func endedSettings(from *state.State, change *state.SetConfig, now time.Time) []apitypes.ManualRule {
 	carried := map[string]bool{}
 	for name, old := range change.Renamed {
 		kept := change.Carried(from, name)
 		carried["target-role-"+old], carried["maintenance-"+old], carried["managed-"+old] = kept.TargetRole != "", kept.Maintenance != "", kept.Managed != ""
 	}
-	return slices.DeleteFunc(b.out.Manual, func(m ManualRule) bool {
-		return m.Kind == "node" || !slices.Contains(change.Ends, m.Object) || carried[m.ID]
+	return slices.DeleteFunc(health.ManualRules(from, now), func(m apitypes.ManualRule) bool {
+		return m.Kind == "node" || m.Kind == "server" || !slices.Contains(change.Ends, m.Object) || carried[m.ID]
 	})
 }
 
 // renames finds [Plan.Renamed]. A resource whose start under the new name is held back is none of them.
-func (p *Plan) renames(last, next *policy.Config) map[string]string {
+func renames(p *apitypes.Plan, last, next *policy.Config) map[string]string {
 	if last == next {
 		return nil
 	}

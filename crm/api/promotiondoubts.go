@@ -6,19 +6,22 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // promotionDoubts names the promotions that a change leads to on nodes where the instance is degraded.
 // A change that leaves a healthy promoted instance where it is has none.
-func promotionDoubts(st *state.State, moves []Movement) []string {
+func promotionDoubts(st *state.State, moves []lookup.Movement) []string {
 	var out []string
 	for _, m := range moves {
-		before := promotedNodes(m.From)
-		for _, node := range promotedNodes(m.To) {
-			if why := degradedOn(st, m.Resource, node); why != "" && len(before) > 0 && !slices.Contains(before, node) {
+		before := lookup.PromotedNodes(m.From)
+		for _, node := range lookup.PromotedNodes(m.To) {
+			if why := lookup.DegradedOn(st, m.Resource, node); why != "" && len(before) > 0 && !slices.Contains(before, node) {
 				out = append(out, mayNotPromote(m.Resource, node, why))
 			}
 		}
@@ -37,11 +40,11 @@ func (s *Server) awaitReplicas(ctx context.Context, f *forecast) string {
 	defer cancel()
 	for _, m := range f.moves {
 		c := state.FindResource(f.from.Config.Policy, m.Resource)
-		from, to := promotedNodes(m.From), promotedNodes(m.To)
+		from, to := lookup.PromotedNodes(m.From), lookup.PromotedNodes(m.To)
 		works := slices.ContainsFunc(f.before.Plan.Current, func(p policy.Placement) bool {
 			return state.BaseName(p.Resource) == m.Resource && p.Role == policy.RolePromoted && !p.Failed && slices.Contains(from, p.Node)
 		})
-		if !keepsRecord(c) || !works || len(to) == 0 || slices.Contains(from, to[0]) {
+		if !db.KeepsRecord(c) || !works || len(to) == 0 || slices.Contains(from, to[0]) {
 			continue
 		}
 		answers, err := s.backend.Check(ctx, to[0], []precheck.Question{precheck.CatchUp(c.ID, c.Type, catchUpLimit)}, checkLimit-checkSpare)
@@ -57,7 +60,7 @@ func (s *Server) awaitReplicas(ctx context.Context, f *forecast) string {
 func (s *Server) refuseBehind(ctx context.Context, cmd state.Command, force bool) error {
 	st := s.backend.State()
 	if force || !slices.ContainsFunc(st.Config.Policy.Resources, func(top policy.Resource) bool {
-		return len(top.Children) == 1 && keepsRecord(&top.Children[0])
+		return len(top.Children) == 1 && db.KeepsRecord(&top.Children[0])
 	}) {
 		return nil
 	}
@@ -66,7 +69,7 @@ func (s *Server) refuseBehind(ctx context.Context, cmd state.Command, force bool
 		return nil
 	}
 	if why := s.awaitReplicas(ctx, f); why != "" {
-		return errorf(Unsafe, "%s (-F does it all the same)", why)
+		return apitypes.Errorf(apitypes.Unsafe, "%s (-F does it all the same)", why)
 	}
 	return nil
 }
@@ -90,14 +93,4 @@ func promotionsAfterRestart(actions []policy.Action) []string {
 
 func mayNotPromote(resource, node, why string) string {
 	return fmt.Sprintf("%s was degraded on %s at its last monitor, so its promotion may fail: %s", resource, node, why)
-}
-
-func promotedNodes(list []policy.Placement) []string {
-	var out []string
-	for _, p := range list {
-		if p.Role == policy.RolePromoted {
-			out = append(out, p.Node)
-		}
-	}
-	return out
 }

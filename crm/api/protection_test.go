@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -175,32 +176,6 @@ func (f *fakeDaemon) on(t *testing.T, rsc string) string {
 	return ""
 }
 
-func TestAWatchdogThatDoesNotRunProtectsNobody(t *testing.T) {
-	device := func(agent string) policy.Resource {
-		return policy.Resource{ID: agent, Kind: policy.Primitive, Class: "stonith", Type: agent, Params: []policy.NVSet{{Pairs: []policy.Pair{{Name: "pcmk_host_list", Value: "n1"}}}}}
-	}
-	for what, x := range map[string]struct {
-		devices []policy.Resource
-		armedMS int64
-		exposed bool
-	}{
-		"not armed":             {[]policy.Resource{device("watchdog")}, 0, true},
-		"armed":                 {[]policy.Resource{device("watchdog")}, 5000, false},
-		"beside a power switch": {[]policy.Resource{device("watchdog"), device("ipmi")}, 0, false},
-	} {
-		n := &state.Node{Phase: state.PhaseMember}
-		n.Watchdog.TimeoutMS = x.armedMS
-		b := statusBuilder{
-			state: &state.State{Nodes: map[string]*state.Node{"n1": n, "n2": {}, "n3": {}}},
-			out:   &Status{Nodes: []Node{{NodeView: policy.NodeView{Name: "n1"}}}, Options: Switches{Fencing: true}},
-		}
-		b.state.Config.Policy = &policy.Config{Resources: x.devices}
-		if b.unarmed(); (b.out.Nodes[0].Unprotected != "") != x.exposed {
-			t.Errorf("%s: unprotected is %q", what, b.out.Nodes[0].Unprotected)
-		}
-	}
-}
-
 func TestAnUnarmedWatchdogIsNoLastDevice(t *testing.T) {
 	f := newFakeDaemon(t, "n1", "n2", "n3")
 	c := serve(t, f)
@@ -215,7 +190,7 @@ func TestAnUnarmedWatchdogIsNoLastDevice(t *testing.T) {
 	}
 	st := *f.State()
 	st.Config.Policy = &policy.Config{Resources: []policy.Resource{*state.FindResource(st.Config.Policy, "self")}}
-	p, err := suppose(&st, f.Cluster(), []string{"node-fail=n2"}, milli(st.Clock))
+	p, err := suppose(&st, f.Cluster(), []string{"node-fail=n2"}, lookup.Time(st.Clock))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
@@ -18,13 +19,13 @@ func checkQuery(r *http.Request, hasDryRun bool) error {
 		case "force", "unasked", "all", "prune":
 		case "dry-run":
 			if !hasDryRun {
-				return errorf(BadRequest, "%s has no dry run, and nothing was done; POST /v1/plan previews a configuration", r.Pattern)
+				return apitypes.Errorf(apitypes.BadRequest, "%s has no dry run, and nothing was done; POST /v1/plan previews a configuration", r.Pattern)
 			}
 			if !dryRun(r) {
-				return errorf(BadRequest, "dry-run needs a value, as in ?dry-run=1; nothing was done")
+				return apitypes.Errorf(apitypes.BadRequest, "dry-run needs a value, as in ?dry-run=1; nothing was done")
 			}
 		default:
-			return errorf(BadRequest, "unknown query parameter %q, nothing was done: arguments go into the JSON body, and a dry run is ?dry-run=1", name)
+			return apitypes.Errorf(apitypes.BadRequest, "unknown query parameter %q, nothing was done: arguments go into the JSON body, and a dry run is ?dry-run=1", name)
 		}
 	}
 	return nil

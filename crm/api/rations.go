@@ -3,6 +3,8 @@ package api
 import (
 	"sync"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 )
 
 // rationPerMinute is how often somebody who may only look can use the routes that write to a log.
@@ -22,7 +24,7 @@ func (r *rations) take(who string, now time.Time) error {
 		r.since, r.used = now, map[string]int{}
 	}
 	if r.used[who]++; r.used[who] > rationPerMinute {
-		return errorf(Unavailable, "who may only look can begin or end %d sessions a minute: try again in a minute", rationPerMinute)
+		return apitypes.Errorf(apitypes.Unavailable, "who may only look can begin or end %d sessions a minute: try again in a minute", rationPerMinute)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -42,10 +43,10 @@ func (s *Server) refresh(r *http.Request, c *state.Cleanup, text string) (any, e
 		return nil, err
 	}
 	if st := s.backend.State(); c.Resource != "" && len(x.notes) > 0 && state.FindResource(st.Config.Policy, c.Resource) == nil {
-		return &Change{Changed: true, Index: st.Index, Version: st.Config.Version, Text: c.Resource + " was looked at again", Notes: x.notes}, nil
+		return &apitypes.Change{Changed: true, Index: st.Index, Version: st.Config.Version, Text: c.Resource + " was looked at again", Notes: x.notes}, nil
 	}
 	answer, err := s.change(r, state.Command{Cleanup: c}, c.Resource, text)
-	if change, ok := answer.(*Change); ok && err == nil {
+	if change, ok := answer.(*apitypes.Change); ok && err == nil {
 		change.Notes = append(change.Notes, x.notes...)
 	}
 	return answer, err
@@ -58,7 +59,7 @@ func (x *refreshing) takeOver(ctx context.Context) (err error) {
 		return nil // the cleanup is refused, or forgets everything
 	}
 	if x.now, err = control.DecideNeeding(x.from, time.Now(), cluster.Leader, true, cluster.NeededNodes()...); err != nil {
-		return errorf(Internal, "no decision: %v", err)
+		return apitypes.Errorf(apitypes.Internal, "no decision: %v", err)
 	}
 	x.named = state.Descendants(state.FindResource(x.from.InForce(), x.asked.Resource))
 	maps.Copy(x.named, state.Descendants(state.FindResource(x.from.Config.Policy, x.asked.Resource)))
@@ -271,7 +272,7 @@ func giveUpOrder(n *state.Node, instance string) state.Operation {
 func (x *refreshing) leaveRunning(ctx context.Context, ops []state.Operation) error {
 	st := x.s.backend.State()
 	if st.Config.Version != x.from.Config.Version {
-		return errorf(Stale, "the configuration has changed during the refresh: run it again")
+		return apitypes.Errorf(apitypes.Stale, "the configuration has changed during the refresh: run it again")
 	}
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()

@@ -11,10 +11,9 @@ import (
 	"net/netip"
 	"strconv"
 	"strings"
-)
 
-// serversLine begins the line of a certificate file that lists the nodes. PEM readers skip it.
-const serversLine = "holdfast-servers:"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+)
 
 // defaultPort is the cluster's, where an address names none.
 const defaultPort = "7413"
@@ -24,16 +23,6 @@ type Remote struct {
 	Servers     []string // HOST:PORT, in the order in which they are tried
 	Certificate tls.Certificate
 	Authority   *x509.Certificate
-}
-
-// File is the text of a certificate file: the nodes, the certificate, the authority, and key,
-// which is PEM and may be empty. curl takes it for both --cert and --cacert.
-func (c *IssuedCertificate) File(key []byte) []byte {
-	var servers []string
-	for _, origin := range c.Authority.Origins {
-		servers = append(servers, strings.TrimPrefix(origin, "https://"))
-	}
-	return fmt.Appendf(nil, "%s %s\n%s%s%s", serversLine, strings.Join(servers, ","), c.Certificate, c.Authority.Certificate, key)
 }
 
 // CleanPEM undoes what editors and mail do to PEM text: a byte-order mark, other line ends,
@@ -91,7 +80,7 @@ func ParseRemote(text []byte) (*Remote, error) {
 
 func serversIn(text string) ([]string, error) {
 	for line := range strings.Lines(text) {
-		if list, ok := strings.CutPrefix(strings.ToLower(line), serversLine); ok {
+		if list, ok := strings.CutPrefix(strings.ToLower(line), apitypes.ServersLine); ok {
 			return ParseServers(list)
 		}
 	}

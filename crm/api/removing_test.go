@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-const db = `resource "process" "db" {
+const database = `resource "process" "db" {
     command = "/bin/db"
     op "stop" { timeout = "100s" }
   }`
@@ -16,7 +16,7 @@ const stack = `
 options { fencing-enabled = false }
 group "service" {
   resource "process" "data" { command = "/bin/data" }
-  ` + db + `
+  ` + database + `
   resource "process" "web" { command = "/bin/web" }
 }
 `
@@ -38,7 +38,7 @@ func TestPlanOfARemoval(t *testing.T) {
 	if _, err := c.Commit(t.Context(), document(stack)); err != nil {
 		t.Fatal(err)
 	}
-	without, another := strings.Replace(stack, db, "", 1), strings.Replace(stack, db, `resource "systemd" "db" {
+	without, another := strings.Replace(stack, database, "", 1), strings.Replace(stack, database, `resource "systemd" "db" {
     unit = "db.service"
     command = "x"
   }`, 1)

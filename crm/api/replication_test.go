@@ -4,9 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -28,69 +32,20 @@ func TestStatusNamesTheSynchronousReplica(t *testing.T) {
 			"n3": {Attributes: map[string]string{"db-server": "c"}},
 			"n4": {Attributes: map[string]string{"db-server": "d", "db-detached": "yes"}},
 		}}
-		if got := readReplication(st, c).String(); got != "db: primary on n1, "+x.want {
+		if got := db.ReadReplication(st, c).String(); got != "db: primary on n1, "+x.want {
 			t.Errorf("%s, %s: %s", x.mode, x.record, got)
 		}
-	}
-}
-
-func TestStatusSaysWhyNoReplicaMayTakeOver(t *testing.T) {
-	const primary, replica, none = policy.RolePromoted, policy.RoleUnpromoted, policy.RoleStopped
-	for _, x := range []struct {
-		n1, n2           policy.Role
-		may, score, want string
-	}{
-		{primary, replica, `"n2"`, "800", ""},
-		{primary, replica, "", "", "no replica of db may take over from n1: that on n2 has not caught up"},
-		{primary, none, "", "", "none runs on n2 (bring n2 back)"},
-		{none, replica, "", "", "may lack what was committed on n1: crm node online n1"},
-		{none, replica, `"n2"`, "800", ""}, // a failover is under way
-		{none, none, "", "", ""},
-	} {
-		c := policy.Resource{ID: "db", Class: "holdfast", Type: "postgres"}
-		b := &statusBuilder{
-			state: &state.State{
-				Attributes: map[string]string{"postgres-db": `{"primary":"n1","may":[` + x.may + `]}`},
-				Nodes:      map[string]*state.Node{"n1": {Phase: state.PhaseMember}, "n2": {Attributes: map[string]string{"master-db": x.score}}},
-			},
-			out:    &Status{Nodes: []Node{{NodeView: policy.NodeView{Name: "n1", Standby: true}}}},
-			placed: map[string][]policy.Placement{"db": {{Node: "n1", Role: x.n1}, {Node: "n2", Role: x.n2}}},
-		}
-		b.state.Config.Policy = &policy.Config{Resources: []policy.Resource{c}}
-		b.replication(b.state.Config.Policy.Resources)
-		if got := strings.Join(b.warnings, "\n"); !strings.Contains(got, x.want) || x.want == "" && got != "" {
-			t.Errorf("%+v: %q", x, got)
-		}
-	}
-}
-
-func TestAdviceKnowsMaintenanceAndAutomaticStandby(t *testing.T) {
-	c := &policy.Resource{ID: "db", Type: "mariadb"}
-	b := &statusBuilder{
-		state:  &state.State{Nodes: map[string]*state.Node{"n1": {Phase: state.PhaseMember}, "n2": {Phase: state.PhaseMember}}},
-		out:    &Status{},
-		placed: map[string][]policy.Placement{"db": {{Node: "n1", Role: policy.RolePromoted}, {Node: "n2", Role: policy.RoleUnpromoted, Unmanaged: true}}},
-	}
-	b.state.Config.Policy = &policy.Config{Resources: []policy.Resource{*c}}
-	wantWords(t, "the synchronous replica", b.noTakeover(c, Replication{Primary: "n1", Replicas: []string{"n2"}}), "until the maintenance of n2 has ended")
-	if got := b.noTakeover(c, Replication{Primary: "n1"}); !strings.Contains(got, "n2 is in maintenance") {
-		t.Errorf("in maintenance: %q", got)
-	}
-	b.placed["db"] = b.placed["db"][1:]
-	b.state.Settings.Nodes = map[string]state.NodeSetting{"n1": {Standby: true, Quarantine: "fenced 3 times"}}
-	if got := b.noTakeover(c, Replication{Primary: "n1"}); !strings.Contains(got, "ends by itself") {
-		t.Errorf("in automatic standby: %q", got)
 	}
 }
 
 func TestARefusedMoveNamesWhoMayTakeOver(t *testing.T) {
 	st := &state.State{Attributes: map[string]string{"postgres-db": `{"primary":"n1","may":["n2"]}`}}
 	st.Config.Policy = &policy.Config{Resources: []policy.Resource{{ID: "db-clone", Kind: policy.Clone, Children: []policy.Resource{{ID: "db", Type: "postgres"}}}}}
-	if to2, to3 := whoMayTakeOver(st, "db-clone", "n2"), whoMayTakeOver(st, "db-clone", "n3"); to2 != "" || !strings.HasPrefix(to3, "only n2 may") {
+	if to2, to3 := db.WhoMayTakeOver(st, "db-clone", "n2"), db.WhoMayTakeOver(st, "db-clone", "n3"); to2 != "" || !strings.HasPrefix(to3, "only n2 may") {
 		t.Errorf("to n2: %q; to n3: %q", to2, to3)
 	}
 	st.Attributes["postgres-db"] = `{"primary":"n1"}`
-	if why := whoMayTakeOver(st, "db-clone", "n3"); !strings.Contains(why, "takes some seconds") {
+	if why := db.WhoMayTakeOver(st, "db-clone", "n3"); !strings.Contains(why, "takes some seconds") {
 		t.Errorf("just after a promotion: %q", why)
 	}
 }
@@ -219,7 +174,7 @@ func TestAPrimaryWithoutWritesIsCritical(t *testing.T) {
 	set("n2", "db-stalled", "yes") // from its time as the primary
 	f.degrade("n1", "commits wait")
 	f.degrade("n2", "a flaw")
-	if found := ofDegraded(f.State()); len(found) != 2 || !found[0].Critical || found[1].Critical {
+	if found := slices.DeleteFunc(new(health.Reporter).Status(f, time.Now()).Findings, func(f Finding) bool { return f.Kind != FindingDegraded }); len(found) != 2 || !found[0].Critical || found[1].Critical {
 		t.Errorf("%+v", found)
 	}
 }

@@ -3,26 +3,17 @@ package api
 import (
 	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
-
-// ResourceRequest are the arguments of a verb on a resource.
-type ResourceRequest struct {
-	Node      string `json:"node,omitempty"`      // move, ban, prefer, clear, cleanup
-	For       int64  `json:"for,omitempty"`       // ban, prefer: seconds; 0: until cleared
-	Score     string `json:"score,omitempty"`     // prefer: default 100
-	Operation string `json:"operation,omitempty"` // cleanup: "monitor_10000"
-	Forget    bool   `json:"forget,omitempty"`    // cleanup: probe it again
-	Off       bool   `json:"off,omitempty"`       // maintenance
-	Force     bool   `json:"force,omitempty"`     // move, ban, prefer, clear, restart: though it may fail where it starts; stop: though it harms another resource
-}
 
 // postResource changes what operators want of a resource. The name "-" with the
 // verb cleanup stands for all resources.
@@ -36,7 +27,7 @@ func (s *Server) postResource(r *http.Request) (any, error) {
 }
 
 func (s *Server) changeResource(r *http.Request) (any, error) {
-	var req ResourceRequest
+	var req apitypes.ResourceRequest
 	if err := decode(r, &req); err != nil {
 		return nil, err
 	}
@@ -51,12 +42,12 @@ func (s *Server) changeResource(r *http.Request) (any, error) {
 	rsc := state.FindResource(st.Config.Policy, name)
 	if rsc == nil {
 		if state.FindResource(st.InForce(), name) != nil {
-			return nil, errorf(NotApplicable, "%s was removed from the configuration, and is about to stop", name)
+			return nil, apitypes.Errorf(apitypes.NotApplicable, "%s was removed from the configuration, and is about to stop", name)
 		}
 		return nil, s.noResource(name)
 	}
-	if (verb == "promote" || verb == "demote") && !promotable(st.Config.Policy, name) {
-		return nil, errorf(NotApplicable, "%s is not promotable: only a clone with 'promotable {}' has instances that can be promoted", name)
+	if (verb == "promote" || verb == "demote") && !lookup.Promotable(st.Config.Policy, name) {
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s is not promotable: only a clone with 'promotable {}' has instances that can be promoted", name)
 	}
 	set := func(text string, c state.SetResource) (any, error) {
 		c.Resource = name
@@ -96,35 +87,15 @@ func (s *Server) changeResource(r *http.Request) (any, error) {
 	case "clear":
 		return s.clear(r, name, req.Node, req.Force)
 	}
-	return nil, errorf(NoSuch, "nobody knows how to %q a resource", verb)
+	return nil, apitypes.Errorf(apitypes.NoSuch, "nobody knows how to %q a resource", verb)
 }
 
 // withNote adds a note, unless it is "", to the answer of a command that changes something.
 func withNote(answer any, note string) any {
-	if c, ok := answer.(*Change); ok && c != nil && c.Changed && note != "" {
+	if c, ok := answer.(*apitypes.Change); ok && c != nil && c.Changed && note != "" {
 		c.Notes = append(c.Notes, note)
 	}
 	return answer
-}
-
-// promotable says whether a resource is, or is part of, what has instances that lead.
-func promotable(c *policy.Config, name string) bool {
-	return slices.ContainsFunc(c.Resources, func(top policy.Resource) bool {
-		leads := top.Kind == policy.Bundle || top.Kind == policy.Clone && policy.IsTrue(textOf(&top, "promotable"))
-		return leads && state.Descendants(&top)[name]
-	})
-}
-
-// textOf is a meta-attribute as it stands in the configuration's text, or "".
-func textOf(r *policy.Resource, name string) string {
-	for _, set := range r.Meta {
-		for _, p := range set.Pairs {
-			if p.Name == name {
-				return p.Value
-			}
-		}
-	}
-	return ""
 }
 
 // startRole is the setting that makes a resource run: none if the configuration
@@ -155,7 +126,7 @@ func (s *Server) noResource(name string) error {
 	} else if near := Nearest(name, s.resourceNames()); near != "" {
 		text += fmt.Sprintf(": did you mean %s?", near)
 	}
-	return errorf(NoSuch, "%s", text)
+	return apitypes.Errorf(apitypes.NoSuch, "%s", text)
 }
 
 func (s *Server) resourceNames() []string {
@@ -171,7 +142,7 @@ func (s *Server) resourceNames() []string {
 	return names
 }
 
-func (s *Server) cleanup(r *http.Request, name string, req ResourceRequest) (any, error) {
+func (s *Server) cleanup(r *http.Request, name string, req apitypes.ResourceRequest) (any, error) {
 	where := ""
 	if req.Node != "" {
 		where = " on " + req.Node
@@ -189,8 +160,8 @@ func (s *Server) cleanup(r *http.Request, name string, req ResourceRequest) (any
 		name = ""
 	}
 	c := &state.Cleanup{Resource: name, Node: req.Node, Operation: req.Operation, Forget: req.Forget, Look: true}
-	if why := findsSecondCopy(s.backend.State(), c); why != "" && !req.Force {
-		return nil, errorf(Unsafe, "%s; do that first, or multiple-active applies, which by default also restarts the copy that serves (-F does it all the same)", why)
+	if why := health.FindsSecondCopy(s.backend.State(), c); why != "" && !req.Force {
+		return nil, apitypes.Errorf(apitypes.Unsafe, "%s; do that first, or multiple-active applies, which by default also restarts the copy that serves (-F does it all the same)", why)
 	}
 	if !req.Force && !req.Forget {
 		if err := s.refuseUnservedCleanup(r.Context(), c); err != nil {
@@ -204,11 +175,11 @@ func (s *Server) cleanup(r *http.Request, name string, req ResourceRequest) (any
 }
 
 // rule adds an operator's ban or preference.
-func (s *Server) rule(r *http.Request, name, verb string, req ResourceRequest) (any, error) {
+func (s *Server) rule(r *http.Request, name, verb string, req apitypes.ResourceRequest) (any, error) {
 	if req.Node == "" {
 		where := s.activeOn(name)
 		if len(where) != 1 || verb != "ban" {
-			return nil, errorf(BadRequest, "which node? 'crm resource %s %s NODE'", verb, name)
+			return nil, apitypes.Errorf(apitypes.BadRequest, "which node? 'crm resource %s %s NODE'", verb, name)
 		}
 		req.Node = where[0]
 	}
@@ -229,7 +200,7 @@ func (s *Server) rule(r *http.Request, name, verb string, req ResourceRequest) (
 		}
 	}
 	if req.For < 0 {
-		return nil, errorf(BadRequest, "a rule can not end in the past")
+		return nil, apitypes.Errorf(apitypes.BadRequest, "a rule can not end in the past")
 	}
 	if req.For > 0 {
 		m.Expires = time.Now().Unix() + req.For
@@ -245,7 +216,7 @@ func (s *Server) rule(r *http.Request, name, verb string, req ResourceRequest) (
 	}
 	last := f != nil && f.takesLastNode(name, req.Node)
 	answer, err := s.change(r, cmd, name, text)
-	if c, ok := answer.(*Change); ok && err == nil && last && !c.DryRun { // the plan of a dry run shows it
+	if c, ok := answer.(*apitypes.Change); ok && err == nil && last && !c.DryRun { // the plan of a dry run shows it
 		c.Notes = append(c.Notes, fmt.Sprintf("this leaves %s no node to run on, so it stops: 'crm resource clear %s %s' takes it back", name, name, req.Node))
 	}
 	return withNote(f.noted(answer), f.staysElsewhere(m)), err
@@ -256,24 +227,11 @@ func (s *Server) activeOn(name string) []string {
 	if err != nil {
 		return nil
 	}
-	return activeNodes(s.backend.State(), d.Plan.Current, name)
-}
-
-// activeNodes are the nodes on which any part of a resource is active.
-func activeNodes(st *state.State, list []policy.Placement, name string) []string {
-	parts := state.Descendants(state.FindResource(st.Config.Policy, name))
-	var out []string
-	for _, p := range list {
-		if parts[state.BaseName(p.Resource)] && active(p) && !slices.Contains(out, p.Node) {
-			out = append(out, p.Node)
-		}
-	}
-	slices.Sort(out)
-	return out
+	return lookup.ActiveNodes(s.backend.State(), d.Plan.Current, name)
 }
 
 func (s *Server) decideWith(st *state.State, cmd state.Command, now time.Time) (*control.Decision, error) {
-	next, err := imagine(st, cmd, now)
+	next, err := lookup.Imagine(st, cmd, now)
 	if err != nil {
 		return nil, err
 	}
@@ -284,7 +242,7 @@ func (s *Server) decide(st *state.State, now time.Time) (*control.Decision, erro
 	c := s.backend.Cluster()
 	d, err := control.DecideNeeding(st, now, c.Leader, c.Quorum, c.NeededNodes()...)
 	if err != nil {
-		return nil, errorf(Internal, "no decision: %v", err)
+		return nil, apitypes.Errorf(apitypes.Internal, "no decision: %v", err)
 	}
 	return d, nil
 }

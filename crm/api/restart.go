@@ -9,6 +9,9 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -20,14 +23,14 @@ import (
 func (s *Server) restart(r *http.Request, name string, force bool) (any, error) {
 	st, now := s.backend.State(), time.Now()
 	if !s.backend.Cluster().Quorum {
-		return nil, errorf(NoQuorum, "%s can not be restarted now: this node has no quorum", name)
+		return nil, apitypes.Errorf(apitypes.NoQuorum, "%s can not be restarted now: this node has no quorum", name)
 	}
 	if len(s.activeOn(name)) == 0 {
-		return nil, errorf(NotApplicable, "%s does not run: 'crm resource start %s'", name, name)
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s does not run: 'crm resource start %s'", name, name)
 	}
 	for _, node := range mapkeys.Sorted(st.Nodes) {
-		if why := degradedOn(st, name, node); st.Nodes[node].Phase == state.PhaseMember && strings.Contains(why, agents.CannotRestart) {
-			return nil, errorf(NotApplicable, "%s is not restarted, as its last monitor on %s said: %s; try again when 'crm status' no longer warns of that", name, node, why)
+		if why := lookup.DegradedOn(st, name, node); st.Nodes[node].Phase == state.PhaseMember && strings.Contains(why, agents.CannotRestart) {
+			return nil, apitypes.Errorf(apitypes.NotApplicable, "%s is not restarted, as its last monitor on %s said: %s; try again when 'crm status' no longer warns of that", name, node, why)
 		}
 	}
 	cmd := state.Command{By: author(r.Context()), Restart: &state.Restart{Resource: name}}
@@ -39,24 +42,24 @@ func (s *Server) restart(r *http.Request, name string, force bool) (any, error) 
 		return nil, err
 	}
 	if held := s.held(name, ""); len(held) > 0 {
-		return nil, errorf(NotApplicable, "%s can not be restarted now: %s", name, strings.Join(held, "; "))
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s can not be restarted now: %s", name, strings.Join(held, "; "))
 	}
 	if !stops(after, state.Descendants(state.FindResource(st.Config.Policy, name))) {
-		return nil, errorf(NotApplicable, "%s can not be stopped now: see 'crm explain %s'", name, name)
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s can not be stopped now: see 'crm explain %s'", name, name)
 	}
 	if why := notStartedAgain(after, state.Descendants(state.FindResource(st.Config.Policy, name))); why != "" {
-		return nil, errorf(NotApplicable, "%s would not start again now, so it is not stopped: %s", name, why)
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s would not start again now, so it is not stopped: %s", name, why)
 	}
-	if to, err := imagine(st, cmd, now); err == nil && !force {
+	if to, err := lookup.Imagine(st, cmd, now); err == nil && !force {
 		if why := s.stopsInVain(to, now); why != "" {
-			return nil, errorf(Unsafe, "%s (-F restarts it all the same)", why)
+			return nil, apitypes.Errorf(apitypes.Unsafe, "%s (-F restarts it all the same)", why)
 		}
 	}
 	at, why, unsure := s.firstObstacle(r.Context(), st, restarts(st, after.Plan.Current, after.Plan.Actions), now)
 	if why != "" && !force {
-		return nil, errorf(Unsafe, "%s would stop, and not start again on %s: %s (-F restarts it all the same)", at.resource, at.node, why)
+		return nil, apitypes.Errorf(apitypes.Unsafe, "%s would stop, and not start again on %s: %s (-F restarts it all the same)", at.resource, at.node, why)
 	}
-	present := outlook(st, after.Plan.Placement, s.backend.Cluster(), now)
+	present := health.Outlook(st, after.Plan.Placement, s.backend.Cluster(), now)
 	f := &forecast{after: after, doubts: unsure, balancing: lb.Compare(present, present, after.Plan.Actions)}
 	s.countLosses(r.Context(), f)
 	answer, err := s.change(r, cmd, name, name+" restarts")
@@ -66,7 +69,7 @@ func (s *Server) restart(r *http.Request, name string, force bool) (any, error) 
 // notStartedAgain says what holds a restart back. Accepted, it would come by surprise, as soon as
 // that has ended.
 func notStartedAgain(d *control.Decision, parts map[string]bool) string {
-	for _, b := range blocked(d) {
+	for _, b := range lookup.Blocked(d) {
 		if parts[state.BaseName(b.Resource)] && len(b.Reasons) > 0 {
 			return b.Reasons[0].Text
 		}
@@ -100,10 +103,10 @@ func (s *Server) stopAndStart(r *http.Request, name string) (any, error) {
 	again := state.Command{By: stop.By, SetResource: &state.SetResource{Resource: name, TargetRole: &before}}
 	second, err := s.propose(context.WithoutCancel(ctx), again, name, name+" starts again")
 	if err != nil {
-		return nil, errorf(asError(err).Kind, "%s was stopped, but could not be started again: %v; 'crm resource start %s'", name, err, name)
+		return nil, apitypes.Errorf(apitypes.AsError(err).Kind, "%s was stopped, but could not be started again: %v; 'crm resource start %s'", name, err, name)
 	}
 	if !stoppedAll {
-		return nil, errorf(NotApplicable, "%s could not be stopped: see 'crm status'", name)
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s could not be stopped: see 'crm status'", name)
 	}
 	second.Index, second.Text = first.Index, name+" restarts"
 	return second, nil
@@ -112,8 +115,8 @@ func (s *Server) stopAndStart(r *http.Request, name string) (any, error) {
 // awaitStop says whether the resource has stopped everywhere.
 func (s *Server) awaitStop(ctx context.Context, index uint64, name string) bool {
 	ok := false
-	s.follow(ctx, newFollower(index, name, s.before.get(index)), func(e Event) error {
-		ok = ok || e.Final != nil && e.Final.Result != StillWorking
+	s.follow(ctx, newFollower(index, name, s.before.get(index)), func(e apitypes.Event) error {
+		ok = ok || e.Final != nil && e.Final.Result != apitypes.StillWorking
 		return nil
 	})
 	return ok && len(s.activeOn(name)) == 0

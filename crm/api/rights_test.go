@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -134,7 +135,7 @@ func TestWhoMayLookSeesNoParameter(t *testing.T) {
 	f, s := withACLs(t, withRoles)
 	f.frozen = true // so that operations are pending, and something is being removed
 	commit(t, s, strings.NewReplacer(`"web" { command = "/bin/true"`, `"web" { command = "/bin/true -phunter2"`, `"db"`, `"db2"`, `'db'`, `'db2'`).Replace(withRoles))
-	d, err := f.Decision(milli(f.State().Clock))
+	d, err := f.Decision(lookup.Time(f.State().Clock))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,6 +16,9 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/accounts"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/refusals"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 )
 
 // Limits of what a client may ask.
@@ -30,12 +33,12 @@ const (
 // Server answers requests for one daemon.
 type Server struct {
 	service
-	backend      ExtendedBackend
-	catalog      *Catalog
+	backend      backend.Extended
+	catalog      *backend.Catalog
 	before       baselines
 	checked      checked
 	movesChecked checked // the same for the nodes to which it moves resources
-	unusual      unusual
+	health       health.Reporter
 	delayed      dampener
 	teller       *Teller
 
@@ -45,8 +48,8 @@ type Server struct {
 }
 
 // NewServer makes a server that listens nowhere yet.
-func NewServer(b Backend, log hclog.Logger) *Server {
-	s := &Server{backend: extend(b), catalog: NewCatalog(b.Agents()), teller: NewTeller(b), changing: make(chan struct{}, maxChanges)}
+func NewServer(b backend.Backend, log hclog.Logger) *Server {
+	s := &Server{backend: backend.Extend(b), catalog: backend.NewCatalog(b.Agents()), teller: NewTeller(b), changing: make(chan struct{}, maxChanges)}
 	s.member, s.rights, s.changed = s.kindOfMember, s.RightsOf, b.Changed
 	s.refusals = openRefusals(b, log)
 	s.open(b.Self(), s.table(), log)
@@ -60,9 +63,9 @@ type service struct {
 	http  *http.Server
 	ended chan struct{} // closed by Shutdown: streams end
 
-	member   func(name string) Caller // the kind of caller for a certificate name; nil: no caller has a certificate
-	rights   func(Person) Rights      // what a person may do now
-	changed  func() <-chan struct{}   // closed when rights may have changed; nil: they never do
+	member   func(name string) Caller              // the kind of caller for a certificate name; nil: no caller has a certificate
+	rights   func(apitypes.Person) apitypes.Rights // what a person may do now
+	changed  func() <-chan struct{}                // closed when rights may have changed; nil: they never do
 	refusals *refusals.Book
 	rations  rations
 	accounts accounts.Names
@@ -102,7 +105,7 @@ func (s *service) Shutdown(ctx context.Context) error {
 
 // table is the API of a node, with who may use each route.
 func (s *Server) table() []route {
-	look, operate, configure, all := access{role: RoleLook}, access{role: RoleOperate}, access{role: RoleConfigure}, access{role: RoleAll}
+	look, operate, configure, all := access{role: apitypes.RoleLook}, access{role: apitypes.RoleOperate}, access{role: apitypes.RoleConfigure}, access{role: apitypes.RoleAll}
 	return []route{
 		{"GET /v1/whoami", access{anybody: true}, s.answer(s.getWhoami)},
 		{"GET /v1/access", look, s.answer(s.getAccess)},
@@ -196,7 +199,7 @@ func (s *service) guard(h http.HandlerFunc) http.HandlerFunc {
 		defer func() {
 			if p := recover(); p != nil {
 				s.log.Error("a request of the API failed: this is a bug", "request", r.Method+" "+r.URL.Path, "panic", p, "stack", string(debug.Stack()))
-				send(w, http.StatusInternalServerError, errorf(Internal, "the daemon failed on this request: %v; its log has more", p))
+				send(w, http.StatusInternalServerError, apitypes.Errorf(apitypes.Internal, "the daemon failed on this request: %v; its log has more", p))
 			}
 		}()
 		r.Body = http.MaxBytesReader(w, r.Body, maxBody)
@@ -205,12 +208,12 @@ func (s *service) guard(h http.HandlerFunc) http.HandlerFunc {
 }
 
 func (s *service) fail(w http.ResponseWriter, r *http.Request, err error) {
-	e := asError(err)
+	e := apitypes.AsError(err)
 	s.noteFailure(r, e)
-	if e.Kind == Internal {
+	if e.Kind == apitypes.Internal {
 		s.log.Warn("a request of the API failed", "request", r.Method+" "+r.URL.Path, "author", author(r.Context()), "error", err)
 	}
-	send(w, e.Kind.status(), e)
+	send(w, e.Kind.Status(), e)
 }
 
 func send(w http.ResponseWriter, status int, value any) {
@@ -231,13 +234,13 @@ func decode(r *http.Request, into any) error {
 	case errors.As(err, &wrong):
 		return wrongType(wrong)
 	case err != nil:
-		if e := asError(err); e.Kind != Internal {
+		if e := apitypes.AsError(err); e.Kind != apitypes.Internal {
 			return e
 		}
-		return errorf(BadRequest, "the request: %v", err)
+		return apitypes.Errorf(apitypes.BadRequest, "the request: %v", err)
 	}
 	if d.More() {
-		return errorf(BadRequest, "the request has more than one JSON value")
+		return apitypes.Errorf(apitypes.BadRequest, "the request has more than one JSON value")
 	}
 	return nil
 }

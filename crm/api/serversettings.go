@@ -10,24 +10,20 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
-// ServerRequest are the arguments of a verb on a server of a virtual server.
-type ServerRequest struct {
-	For    int64 `json:"for,omitempty"`    // drain: seconds; 0: until "ready"
-	Weight *int  `json:"weight,omitempty"` // weight; absent: as configured
-	Force  bool  `json:"force,omitempty"`  // also if new connections would reach no server, or one that fails a check
-}
-
 // postServer drains a server, ends that, or sets its weight.
 func (s *Server) postServer(r *http.Request) (any, error) {
-	var req ServerRequest
+	var req apitypes.ServerRequest
 	if err := decode(r, &req); err != nil {
 		return nil, err
 	}
-	v := viewOf(s.backend.State(), s.backend.Cluster(), time.Now())
+	v := health.BalancerView(s.backend.State(), s.backend.Cluster(), time.Now())
 	set := &state.SetServer{Resource: r.PathValue("rsc"), Server: r.PathValue("server")}
 	resource := v.Find(set.Resource)
 	configured, ok := lb.Service(resource)
@@ -38,13 +34,13 @@ func (s *Server) postServer(r *http.Request) (any, error) {
 	if err := s.knownServer(v, set, service, configured); err != nil {
 		return nil, err
 	}
-	effect, err := req.fill(set, r.PathValue("verb"), v.Now)
+	effect, err := fill(req, set, r.PathValue("verb"), v.Now)
 	if err != nil {
 		return nil, err
 	}
 	cmd := state.Command{By: author(r.Context()), SetServer: set}
 	after := v
-	if after.State, err = imagine(v.State, cmd, v.Now); err != nil {
+	if after.State, err = lookup.Imagine(v.State, cmd, v.Now); err != nil {
 		return nil, err
 	}
 	var doubt string
@@ -69,7 +65,7 @@ func (s *Server) postServer(r *http.Request) (any, error) {
 	}
 	text := fmt.Sprintf("server %s of %s %s", set.Server, set.Resource, effect)
 	if dryRun(r) {
-		return &Change{DryRun: true, Changed: !changesNothing(v.State, cmd, v.Now), Object: set.Resource, Text: text}, nil
+		return &apitypes.Change{DryRun: true, Changed: !changesNothing(v.State, cmd, v.Now), Object: set.Resource, Text: text}, nil
 	}
 	answer, err := s.proposeIfNew(r.Context(), cmd, set.Resource, text)
 	if set.Weight != nil && v.State.Settings.Servers[set.Resource][set.Server].Drain.Holds(v.Now) {
@@ -86,23 +82,23 @@ func refuseLastServer(before, after lb.View, set *state.SetServer, inUse, config
 	unchecked := func(s balance.ServerStatus) bool { return s.State == balance.Unchecked }
 	switch {
 	case loses(inUse) && slices.ContainsFunc(after.Status(set.Resource, inUse).Servers, unchecked):
-		return errorf(Unsafe, "%s is the last server that takes connections for %s until another has passed its checks: repeat this in a moment; -F takes it out all the same", set.Server, set.Resource)
+		return apitypes.Errorf(apitypes.Unsafe, "%s is the last server that takes connections for %s until another has passed its checks: repeat this in a moment; -F takes it out all the same", set.Server, set.Resource)
 	case loses(inUse):
-		return errorf(Unsafe, "%s is the last server that takes connections for %s; -F takes it out all the same", set.Server, set.Resource)
+		return apitypes.Errorf(apitypes.Unsafe, "%s is the last server that takes connections for %s; -F takes it out all the same", set.Server, set.Resource)
 	case lb.LeavesOnlySilent(before.Silent(set.Resource), before.Status(set.Resource, inUse), after.Status(set.Resource, inUse)):
-		return errorf(Unsafe, "%s is the last server of %s that answers clients: see 'crm lb %[2]s'; -F takes it out all the same", set.Server, set.Resource)
+		return apitypes.Errorf(apitypes.Unsafe, "%s is the last server of %s that answers clients: see 'crm lb %[2]s'; -F takes it out all the same", set.Server, set.Resource)
 	case loses(configured):
-		return errorf(Unsafe, "%s is the last server that takes connections for %s once the change that waits has been made; -F takes it out all the same", set.Server, set.Resource)
+		return apitypes.Errorf(apitypes.Unsafe, "%s is the last server that takes connections for %s once the change that waits has been made; -F takes it out all the same", set.Server, set.Resource)
 	}
 	return nil
 }
 
 // fill completes the command for a verb, and says what it does.
-func (req ServerRequest) fill(set *state.SetServer, verb string, now time.Time) (string, error) {
+func fill(req apitypes.ServerRequest, set *state.SetServer, verb string, now time.Time) (string, error) {
 	const year = 365 * 24 * 3600
 	switch {
 	case req.For < 0 || req.For > year:
-		return "", errorf(BadRequest, "a drain lasts at most a year, or until it is ended")
+		return "", apitypes.Errorf(apitypes.BadRequest, "a drain lasts at most a year, or until it is ended")
 	case verb == "drain" && req.For > 0:
 		until := now.Add(time.Duration(req.For) * time.Second)
 		set.Drain = &state.ServerDrain{On: true, Until: until.UnixMilli()}
@@ -114,12 +110,12 @@ func (req ServerRequest) fill(set *state.SetServer, verb string, now time.Time) 
 		set.Drain = &state.ServerDrain{}
 		return "is not drained any more", nil
 	case verb != "weight":
-		return "", errorf(NoSuch, "the verbs for a server are drain, ready and weight, not %q", verb)
+		return "", apitypes.Errorf(apitypes.NoSuch, "the verbs for a server are drain, ready and weight, not %q", verb)
 	case req.Weight == nil:
 		set.Weight = &state.ServerWeight{}
 		return "has its configured weight", nil
 	case *req.Weight < 0 || *req.Weight > balance.MaxWeight:
-		return "", errorf(BadRequest, "a weight is a number from 0 to %d", balance.MaxWeight)
+		return "", apitypes.Errorf(apitypes.BadRequest, "a weight is a number from 0 to %d", balance.MaxWeight)
 	}
 	set.Weight = &state.ServerWeight{On: true, Value: *req.Weight}
 	return fmt.Sprintf("has weight %d", *req.Weight), nil
@@ -147,16 +143,16 @@ func (s *Server) knownServer(v lb.View, set *state.SetServer, inUse, configured 
 		}
 	}
 	if len(at) > 1 {
-		return errorf(NoSuch, "%s has several servers at %s; name one of %s", set.Resource, set.Server, strings.Join(at, ", "))
+		return apitypes.Errorf(apitypes.NoSuch, "%s has several servers at %s; name one of %s", set.Resource, set.Server, strings.Join(at, ", "))
 	}
 	// A name with another number is another server, which may have been removed.
 	if near := Nearest(set.Server, names); near != "" && strings.Trim(near, "0123456789") != strings.Trim(set.Server, "0123456789") {
-		return errorf(NoSuch, "%s has no server %s: did you mean %s?", set.Resource, set.Server, near)
+		return apitypes.Errorf(apitypes.NoSuch, "%s has no server %s: did you mean %s?", set.Resource, set.Server, near)
 	}
-	return errorf(NoSuch, "%s has no server %s; it has %s", set.Resource, set.Server, strings.Join(names, ", "))
+	return apitypes.Errorf(apitypes.NoSuch, "%s has no server %s; it has %s", set.Resource, set.Server, strings.Join(names, ", "))
 }
 
 // SetServer carries out the verb drain, ready or weight on a server of a virtual server.
-func (c *Client) SetServer(ctx context.Context, resource, server, verb string, req ServerRequest) (*Change, error) {
-	return call[Change](ctx, c, http.MethodPost, "virtual-servers/"+url.PathEscape(resource)+"/"+url.PathEscape(server)+"/"+verb, req)
+func (c *Client) SetServer(ctx context.Context, resource, server, verb string, req apitypes.ServerRequest) (*apitypes.Change, error) {
+	return call[apitypes.Change](ctx, c, http.MethodPost, "virtual-servers/"+url.PathEscape(resource)+"/"+url.PathEscape(server)+"/"+verb, req)
 }

@@ -6,6 +6,9 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
@@ -19,16 +22,16 @@ const fewServers = 8
 
 // tryRotation refuses a setting that leaves only servers which fail a check now, or that brings such a server in.
 func (s *Server) tryRotation(ctx context.Context, before, after lb.View, set *state.SetServer, service balance.Service) error {
-	was, is := inRotation(before.Status(set.Resource, service)), inRotation(after.Status(set.Resource, service))
+	was, is := lb.InRotation(before.Status(set.Resource, service)), lb.InRotation(after.Status(set.Resource, service))
 	meant := func(server balance.Server) bool { return server.Name == set.Server }
 	switch had, at := slices.ContainsFunc(was, meant), slices.IndexFunc(is, meant); {
 	case had && at < 0:
 		if why := s.allFail(ctx, before, set.Resource, service, is); why != "" {
-			return errorf(Unsafe, "without %s, no server of %s passes its checks now (%s); -F takes it out all the same", set.Server, set.Resource, why)
+			return apitypes.Errorf(apitypes.Unsafe, "without %s, no server of %s passes its checks now (%s); -F takes it out all the same", set.Server, set.Resource, why)
 		}
 	case !had && at >= 0 && len(was) > 0:
 		if why := s.allFail(ctx, before, set.Resource, service, is[at:at+1]); why != "" {
-			return errorf(Unsafe, "%s would get connections, and fails a check now (%s); repeat this when it is mended, or -F lets it in all the same", set.Server, why)
+			return apitypes.Errorf(apitypes.Unsafe, "%s would get connections, and fails a check now (%s); repeat this when it is mended, or -F lets it in all the same", set.Server, why)
 		}
 	}
 	return nil
@@ -36,13 +39,13 @@ func (s *Server) tryRotation(ctx context.Context, before, after lb.View, set *st
 
 // leavesFailingServers says that a command stops instances of a clone while all that remain in rotation fail a check, or is "".
 func (s *Server) leavesFailingServers(ctx context.Context, f *forecast) string {
-	v := viewOf(f.from, s.backend.Cluster(), f.now)
+	v := health.BalancerView(f.from, s.backend.Cluster(), f.now)
 	for _, r := range v.VirtualServers() {
 		service, ok := v.InUse(r)
 		if !ok || service.Clone == "" {
 			continue
 		}
-		was, nodes := inRotation(v.Status(r.ID, service)), activeNodes(f.to, f.after.Plan.Placement, service.Clone)
+		was, nodes := lb.InRotation(v.Status(r.ID, service)), lookup.ActiveNodes(f.to, f.after.Plan.Placement, service.Clone)
 		left := slices.DeleteFunc(slices.Clone(was), func(server balance.Server) bool { return !slices.Contains(nodes, server.Name) })
 		if len(left) == len(was) {
 			continue
@@ -52,16 +55,6 @@ func (s *Server) leavesFailingServers(ctx context.Context, f *forecast) string {
 		}
 	}
 	return ""
-}
-
-// inRotation are the servers that get new connections and have not failed.
-func inRotation(st balance.Status) (servers []balance.Server) {
-	for _, s := range st.Servers {
-		if s.InRotation && s.State != balance.Failed {
-			servers = append(servers, s.Server)
-		}
-	}
-	return servers
 }
 
 // allFail has the director check some servers once, and the nodes of a clone check its instances. It returns a bad
@@ -80,7 +73,7 @@ func (s *Server) allFail(ctx context.Context, v lb.View, resource string, servic
 	}
 	failed := map[string]bool{}
 	for _, r := range s.tryAll(ctx, trials) {
-		if server := cmp.Or(r.Server, r.Node); r.Result == CheckFailed {
+		if server := cmp.Or(r.Server, r.Node); r.Result == apitypes.CheckFailed {
 			failed[server], why = true, server+": "+r.Answer
 		}
 	}

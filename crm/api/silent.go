@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/fencing"
 )
 
@@ -30,9 +31,9 @@ func (s *Server) allSilent(ctx context.Context, others []string) error {
 		return nil
 	}
 	if a := s.backend.Cluster().Alone; a.Refused() {
-		return errorf(Unsafe, "%sNothing was recovered; %s", text, a)
+		return apitypes.Errorf(apitypes.Unsafe, "%sNothing was recovered; %s", text, a)
 	}
-	return errorf(Unsafe, "%sNothing was recovered: switch off what is on, or find out why this node has no majority with it", text)
+	return apitypes.Errorf(apitypes.Unsafe, "%sNothing was recovered: switch off what is on, or find out why this node has no majority with it", text)
 }
 
 // silent refuses a person's word that one node is off while it answers, unless the person
@@ -43,7 +44,7 @@ func (s *Server) silent(ctx context.Context, name string, word fencing.ManualCon
 		return nil
 	}
 	if how := s.backend.ProbeHost(ctx, name); how != "" {
-		return errorf(Unsafe, "%s is on: %s; switch it off first, or start its daemon, which tells the cluster that it has booted; insist twice (--insist --insist) if that can not be its own answer", name, how)
+		return apitypes.Errorf(apitypes.Unsafe, "%s is on: %s; switch it off first, or start its daemon, which tells the cluster that it has booted; insist twice (--insist --insist) if that can not be its own answer", name, how)
 	}
 	return nil
 }

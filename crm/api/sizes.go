@@ -1,6 +1,7 @@
 package api
 
 import (
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -16,10 +17,10 @@ const (
 // may be larger: then it may be changed as long as it does not grow.
 func tooLarge(documents, resources int, now *state.Config) error {
 	if documents > max(maxDocuments, len(now.Documents)) {
-		return errorf(Invalid, "the configuration has %d documents; at most %d are taken: put some together", documents, maxDocuments)
+		return apitypes.Errorf(apitypes.Invalid, "the configuration has %d documents; at most %d are taken: put some together", documents, maxDocuments)
 	}
 	if resources > maxResources && resources > countResources(now.Policy.Resources) {
-		return errorf(Invalid, "the configuration has %d resources; at most %d are taken: divide them among several clusters", resources, maxResources)
+		return apitypes.Errorf(apitypes.Invalid, "the configuration has %d resources; at most %d are taken: divide them among several clusters", resources, maxResources)
 	}
 	return nil
 }

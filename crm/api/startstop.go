@@ -6,7 +6,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/nodetest"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -17,7 +21,7 @@ func (s *Server) stop(r *http.Request, rsc *policy.Resource, force bool) (any, e
 	cmd, note := state.Command{SetResource: &state.SetResource{Resource: rsc.ID, TargetRole: new("Stopped")}}, ""
 	if !force {
 		if why := s.harmOfStop(cmd); why != "" {
-			return nil, errorf(Unsafe, "%s (-F stops it all the same)", why)
+			return nil, apitypes.Errorf(apitypes.Unsafe, "%s (-F stops it all the same)", why)
 		}
 	}
 	var f *forecast
@@ -25,7 +29,7 @@ func (s *Server) stop(r *http.Request, rsc *policy.Resource, force bool) (any, e
 		if plan, err := s.preview(cmd); err == nil { // of an error the change itself tells
 			note = plan.ExposedText()
 		}
-	} else if st := s.backend.State(); len(lb.View{State: st}.VirtualServers())+len(nodeTests(st.Config.Policy)) > 0 && !dryRun(r) {
+	} else if st := s.backend.State(); len(lb.View{State: st}.VirtualServers())+len(nodetest.All(st.Config.Policy)) > 0 && !dryRun(r) {
 		f, _ = s.weigh(r.Context(), cmd, true) // with force nothing is refused
 	}
 	if rsc.Class != "stonith" {
@@ -41,9 +45,9 @@ func (f *forecast) stopsWithTest(stopped *policy.Resource) string {
 		return ""
 	}
 	var names []string
-	for _, t := range nodeTests(f.from.Config.Policy) {
-		if t.forbids && state.Descendants(stopped)[t.name] && len(activeNodes(f.from, f.before.Plan.Placement, t.resource)) > 0 {
-			names = append(names, t.resource)
+	for _, t := range nodetest.All(f.from.Config.Policy) {
+		if t.Forbids && state.Descendants(stopped)[t.Name] && len(lookup.ActiveNodes(f.from, f.before.Plan.Placement, t.Resource)) > 0 {
+			names = append(names, t.Resource)
 		}
 	}
 	if len(names) == 0 {
@@ -66,11 +70,11 @@ func (s *Server) notStartable(name string) string {
 // fails its test. Otherwise it is "", also for a command that cannot be planned.
 func (s *Server) harmOfStop(cmd state.Command) string {
 	st, now := s.backend.State(), time.Now()
-	to, err := imagine(st, cmd, now)
+	to, err := lookup.Imagine(st, cmd, now)
 	if err != nil {
 		return ""
 	}
-	if why := s.besideUnmanaged(to, now); why != "" || len(nodeTests(st.Config.Policy)) == 0 {
+	if why := s.besideUnmanaged(to, now); why != "" || len(nodetest.All(st.Config.Policy)) == 0 {
 		return why
 	}
 	f, err := s.forecast(st, cmd, now)
@@ -84,15 +88,15 @@ func (s *Server) harmOfStop(cmd state.Command) string {
 // results of a test. Otherwise it is "".
 func (s *Server) releasedBy(rsc *policy.Resource, start state.Command) string {
 	parts := state.Descendants(rsc)
-	tests := slices.ContainsFunc(nodeTests(s.backend.State().Config.Policy), func(t nodeTest) bool { return parts[t.name] && !t.forbids })
+	tests := slices.ContainsFunc(nodetest.All(s.backend.State().Config.Policy), func(t nodetest.Test) bool { return parts[t.Name] && !t.Forbids })
 	if tests && len(s.activeOn(rsc.ID)) == 0 {
 		return "what tracks " + rsc.ID + " moves if its results call for that, which may reset connections"
 	} else if rsc.Class != "stonith" {
 		return ""
 	}
 	plan, err := s.preview(start)
-	if err != nil || !slices.ContainsFunc(plan.Actions, interrupts) {
+	if err != nil || !slices.ContainsFunc(plan.Actions, health.Interrupts) {
 		return ""
 	}
-	return "an earlier change has waited for a fence device: the cluster now " + deeds(plan.Actions)
+	return "an earlier change has waited for a fence device: the cluster now " + health.Deeds(plan.Actions)
 }

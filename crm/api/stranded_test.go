@@ -5,9 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
-	"github.com/holdfast-ha/holdfast/fencing"
-	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // A node is lost and can not be fenced. The status names what is away for that, and what stays
@@ -58,45 +57,12 @@ func TestWhatALostNodeKeepsDown(t *testing.T) {
 	}
 }
 
-// The status goes by the latest use of a node's devices, whether a test or a fencing.
-func TestTheLastTrialOfFencingCounts(t *testing.T) {
-	failed := func(at int64) state.FenceRecord { return state.FenceRecord{Target: "n1", Ended: at, Error: "refused"} }
-	ended := func(at int64, class fencing.Class) state.FenceRecord {
-		return state.FenceRecord{Target: "n1", Ended: at, OK: true, Receipt: &fencing.Receipt{Class: class}}
-	}
-	test := func(at int64, ok bool) []state.FenceTest {
-		return []state.FenceTest{{Target: "n1", At: at, Asked: []string{"n2"}, Answers: map[string]state.TestAnswer{"n2": {OK: ok}}}}
-	}
-	for what, c := range map[string]struct {
-		log   []state.FenceRecord
-		tests []state.FenceTest
-		want  string
-	}{
-		"nothing was tried":             {nil, nil, "was never tested"},
-		"a failure after a good test":   {[]state.FenceRecord{failed(2)}, test(1, true), "failed its last attempt"},
-		"and then the node rebooted":    {[]state.FenceRecord{failed(2), ended(3, fencing.Rebooted)}, nil, "failed its last attempt"},
-		"a failed test after a fencing": {[]state.FenceRecord{ended(1, fencing.Power)}, test(2, false), "failed its last test"},
-		"a fencing by earlier devices":  {[]state.FenceRecord{ended(2, fencing.Power)}, test(1, false), "since its devices were changed"},
-	} {
-		b := statusBuilder{
-			state: &state.State{Nodes: map[string]*state.Node{"n1": {}, "n2": {}}, FenceLog: c.log, FenceTests: c.tests},
-			out:   &Status{Nodes: []Node{{NodeView: policy.NodeView{Name: "n1"}}}, Options: Switches{Fencing: true}},
-		}
-		if b.proofs(); len(b.warnings) != 1 || !strings.Contains(b.warnings[0], c.want) {
-			t.Errorf("%s: %q, want %q", what, b.warnings, c.want)
-		}
-		if why := b.out.Nodes[0].Unprotected; (why != "") != strings.HasPrefix(c.want, "failed") {
-			t.Errorf("%s: unprotected is %q", what, why)
-		}
-	}
-}
-
 func TestWhatIfKnowsOfAFailedFenceTest(t *testing.T) {
 	f, _ := guardedLab(t, "n1", "n2", "n3")
 	st := *f.State()
 	st.FenceTests = []state.FenceTest{{Target: "n1", At: st.Clock, Asked: []string{"n2"}, Answers: map[string]state.TestAnswer{"n2": {Problems: []string{"refused"}}}}}
 	for node, told := range map[string]bool{"n1": true, "n2": false} {
-		p, err := suppose(&st, f.Cluster(), []string{"node-fail=" + node}, milli(st.Clock))
+		p, err := suppose(&st, f.Cluster(), []string{"node-fail=" + node}, lookup.Time(st.Clock))
 		if err != nil || strings.Contains(strings.Join(p.notes, "\n"), "failed its last test (n2: refused)") != told {
 			t.Errorf("%s: %q, %v", node, p.notes, err)
 		}

@@ -10,6 +10,9 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -21,7 +24,7 @@ const imaginable = "node-fail=NODE, node-standby=NODE, node-online=NODE, node-ma
 // supposition is a cluster in which imagined events have happened, all at the same moment.
 type supposition struct {
 	state   *state.State
-	cluster Cluster
+	cluster apitypes.Cluster
 	now     time.Time
 
 	quorum bool
@@ -31,7 +34,7 @@ type supposition struct {
 }
 
 // suppose imagines events such as "node-fail=n2" on a state.
-func suppose(s *state.State, c Cluster, events []string, now time.Time) (*supposition, error) {
+func suppose(s *state.State, c apitypes.Cluster, events []string, now time.Time) (*supposition, error) {
 	p := &supposition{state: s, cluster: c, now: now, quorum: c.Quorum, cut: map[string][]int{}}
 	for _, text := range events {
 		if err := p.event(text); err != nil {
@@ -74,11 +77,11 @@ func (p *supposition) event(text string) error {
 	case "resource-start":
 		return p.apply(state.Command{SetResource: &state.SetResource{Resource: object, TargetRole: &started}})
 	}
-	return errorf(BadRequest, "nobody knows how to imagine %q: use %s", text, imaginable)
+	return apitypes.Errorf(apitypes.BadRequest, "nobody knows how to imagine %q: use %s", text, imaginable)
 }
 
 func (p *supposition) apply(cmd state.Command) error {
-	next, err := imagine(p.state, cmd, p.now)
+	next, err := lookup.Imagine(p.state, cmd, p.now)
 	if err == nil {
 		p.state = next
 	}
@@ -91,12 +94,12 @@ func (p *supposition) note(format string, args ...any) {
 
 func (p *supposition) nodeFails(name string) error {
 	n := p.state.Nodes[name]
-	isWitness := func(m Member) bool { return m.Name == name && m.Witness }
+	isWitness := func(m apitypes.Member) bool { return m.Name == name && m.Witness }
 	switch {
 	case slices.Contains(p.lost, name):
 		return nil
 	case n == nil && !slices.ContainsFunc(p.cluster.Members, isWitness):
-		return errorf(NoSuch, "there is no node %s that could fail", name)
+		return apitypes.Errorf(apitypes.NoSuch, "there is no node %s that could fail", name)
 	}
 	p.lost = append(p.lost, name)
 	if n == nil {
@@ -123,7 +126,7 @@ func (p *supposition) linkFails(object string) error {
 		}
 	}
 	if !found {
-		return errorf(NoSuch, "there is no link %s that could fail: write LINK or NODE:LINK, with a number from 'crm cluster links'", object)
+		return apitypes.Errorf(apitypes.NoSuch, "there is no link %s that could fail: write LINK or NODE:LINK, with a number from 'crm cluster links'", object)
 	}
 	return nil
 }
@@ -165,7 +168,7 @@ func (p *supposition) isolate() error {
 }
 
 // hasLink says whether a member has a link that is neither cut nor down already.
-func (p *supposition) hasLink(m Member) bool {
+func (p *supposition) hasLink(m apitypes.Member) bool {
 	for i := range m.Addresses {
 		down := m.Name != p.cluster.Self && i < len(m.Links) && !m.Links[i].Up
 		if !down && !slices.Contains(p.cut[m.Name], i) {
@@ -191,9 +194,9 @@ func (p *supposition) countVotes() {
 			}
 		}
 	}
-	for _, b := range brokenPaths(p.state) { // a node at one end has not counted the other as up anyway
-		if left < up && !slices.Contains(p.lost, b.node) && !slices.Contains(p.lost, b.deafTo) && p.cluster.Self != b.node && p.cluster.Self != b.deafTo {
-			p.note("%s does not hear %s, so only one of them counts", b.node, b.deafTo)
+	for _, b := range health.BrokenPaths(p.state) { // a node at one end has not counted the other as up anyway
+		if left < up && !slices.Contains(p.lost, b.Node) && !slices.Contains(p.lost, b.DeafTo) && p.cluster.Self != b.Node && p.cluster.Self != b.DeafTo {
+			p.note("%s does not hear %s, so only one of them counts", b.Node, b.DeafTo)
 			left--
 			break
 		}
@@ -213,10 +216,10 @@ func (p *supposition) countVotes() {
 func (p *supposition) noteFencing() {
 	for _, node := range p.lost {
 		n := p.state.Nodes[node]
-		if last := lastTrial(p.state, node); n != nil && p.quorum && last.fault != "" && last.at > n.Proven.At && control.FencingEnabled(p.state.Config.Policy) {
-			p.note("fencing of %s failed its last %s (%s): unless that is mended, NOTHING that runs there starts elsewhere", node, last.kind, last.fault)
-		} else if c := p.state.Config.Policy; control.FencingEnabled(c) && restsOnUnarmed(p.state, fencejob.Devices(c), node) {
-			p.note("%s", unarmedText(node))
+		if last := health.LastTrial(p.state, node); n != nil && p.quorum && last.Fault != "" && last.At > n.Proven.At && control.FencingEnabled(p.state.Config.Policy) {
+			p.note("fencing of %s failed its last %s (%s): unless that is mended, NOTHING that runs there starts elsewhere", node, last.Kind, last.Fault)
+		} else if c := p.state.Config.Policy; control.FencingEnabled(c) && health.RestsOnUnarmed(p.state, fencejob.Devices(c), node) {
+			p.note("%s", health.UnarmedText(node))
 		}
 	}
 }
@@ -226,7 +229,7 @@ func (p *supposition) noteFencing() {
 func (p *supposition) resourceFails(name string) error {
 	r := state.FindResource(p.state.Config.Policy, name)
 	if r == nil {
-		return errorf(NoSuch, "there is no resource %s that could fail", name)
+		return apitypes.Errorf(apitypes.NoSuch, "there is no resource %s that could fail", name)
 	}
 	for len(r.Children) > 0 {
 		r = &r.Children[0]

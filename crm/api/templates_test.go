@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/examples"
 )
@@ -53,7 +54,7 @@ resource "postgres" "db" {
 			if err != nil {
 				t.Fatal(err)
 			}
-			at := func(name string) string { return strings.Join(homes(f.State(), d.Plan.Placement, name), " ") }
+			at := func(name string) string { return strings.Join(lookup.Homes(f.State(), d.Plan.Placement, name), " ") }
 			if at("db") != step.primary || at("db_read_ip") != step.readers {
 				t.Errorf("%s, %+v: the primary is on %q, readers are on %q", file, step, at("db"), at("db_read_ip"))
 			}

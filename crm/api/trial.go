@@ -9,29 +9,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
-)
-
-// CheckResult is what came back when a health check was run once.
-type CheckResult struct {
-	Resource string `json:"resource"`
-	Server   string `json:"server,omitempty"` // of a virtual server
-	Node     string `json:"node"`             // which asked
-	Result   string `json:"result"`           // CheckPassed, CheckFailed or CheckNotMade
-	Asked    string `json:"asked"`
-	Answer   string `json:"answer"`
-	TookMS   int64  `json:"took-ms"`
-}
-
-// The results of a health check.
-const (
-	CheckPassed  = "passed"
-	CheckFailed  = "failed"
-	CheckNotMade = "not made" // the question could not be put
 )
 
 // trial is a question to a node, and the results that it fills in.
@@ -50,7 +35,7 @@ func (s *Server) postTrial(r *http.Request) (any, error) {
 	}
 	var trials []trial
 	scripts := precheck.Scripts(st, time.Now())
-	parts := standsFor(viewOf(st, s.backend.Cluster(), time.Now()), name)
+	parts := lb.StandsFor(health.BalancerView(st, s.backend.Cluster(), time.Now()), name)
 	state.EachResource(st.Config.Policy, func(part *policy.Resource) {
 		if parts[part.ID] {
 			trials = append(trials, s.resourceTrials(st, part, scripts[part.ID])...)
@@ -58,7 +43,7 @@ func (s *Server) postTrial(r *http.Request) (any, error) {
 		}
 	})
 	if len(trials) == 0 {
-		return nil, errorf(NotApplicable, `%s has no check; add a block such as check "http" { port = 80 } to the resource`, name)
+		return nil, apitypes.Errorf(apitypes.NotApplicable, `%s has no check; add a block such as check "http" { port = 80 } to the resource`, name)
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), checkLimit)
 	defer cancel()
@@ -66,14 +51,14 @@ func (s *Server) postTrial(r *http.Request) (any, error) {
 }
 
 // tryAll puts all questions at the same time.
-func (s *Server) tryAll(ctx context.Context, trials []trial) []CheckResult {
-	results := make([][]CheckResult, len(trials))
+func (s *Server) tryAll(ctx context.Context, trials []trial) []apitypes.CheckResult {
+	results := make([][]apitypes.CheckResult, len(trials))
 	var asked sync.WaitGroup
 	for i, t := range trials {
 		asked.Go(func() { results[i] = s.try(ctx, t) })
 	}
 	asked.Wait()
-	all := []CheckResult{}
+	all := []apitypes.CheckResult{}
 	for _, list := range results {
 		all = append(all, list...)
 	}
@@ -114,7 +99,7 @@ func (s *Server) resourceTrials(st *state.State, r *policy.Resource, scripts map
 	return trials
 }
 
-func (s *Server) try(ctx context.Context, t trial) []CheckResult {
+func (s *Server) try(ctx context.Context, t trial) []apitypes.CheckResult {
 	question := precheck.Trial(t.resource, t.checks, t.targets...)
 	answers, err := s.backend.Check(ctx, t.node, []precheck.Question{question}, checkLimit-checkSpare)
 	if err != nil || len(answers) != 1 || len(answers[0].Checks) < len(t.servers) {
@@ -122,17 +107,17 @@ func (s *Server) try(ctx context.Context, t trial) []CheckResult {
 		if err != nil {
 			why = whySilent(err)
 		}
-		return []CheckResult{{Resource: t.resource, Node: t.node, Result: CheckNotMade, Asked: "node " + t.node, Answer: why}}
+		return []apitypes.CheckResult{{Resource: t.resource, Node: t.node, Result: apitypes.CheckNotMade, Asked: "node " + t.node, Answer: why}}
 	}
-	var out []CheckResult
+	var out []apitypes.CheckResult
 	for i, a := range answers[0].Checks {
-		result := CheckFailed
+		result := apitypes.CheckFailed
 		if a.OK {
-			result = CheckPassed
+			result = apitypes.CheckPassed
 		} else if a.Unable {
-			result = CheckNotMade
+			result = apitypes.CheckNotMade
 		}
-		out = append(out, CheckResult{
+		out = append(out, apitypes.CheckResult{
 			Resource: t.resource, Server: t.servers[i*len(t.servers)/len(answers[0].Checks)], Node: t.node,
 			Result: result, Asked: a.Asked, Answer: a.Text, TookMS: a.Took.Round(time.Millisecond).Milliseconds(),
 		})
@@ -141,8 +126,8 @@ func (s *Server) try(ctx context.Context, t trial) []CheckResult {
 }
 
 // RunChecks runs the health checks of a resource once.
-func (c *Client) RunChecks(ctx context.Context, resource string) ([]CheckResult, error) {
-	list, err := call[[]CheckResult](ctx, c, http.MethodPost, "checks/"+url.PathEscape(resource), nil)
+func (c *Client) RunChecks(ctx context.Context, resource string) ([]apitypes.CheckResult, error) {
+	list, err := call[[]apitypes.CheckResult](ctx, c, http.MethodPost, "checks/"+url.PathEscape(resource), nil)
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -26,7 +28,7 @@ func (f *follower) uncertain(s *state.State, d *control.Decision) []policy.Block
 		for _, k := range n.Kept {
 			if ends(k.Resource) {
 				out = append(out, policy.Blocked{Task: policy.TaskStop, Resource: k.Resource, Node: node, Reasons: []policy.Reason{{
-					Rule: "kept", Object: node, Text: leftRunningText(node, k.Resource),
+					Rule: "kept", Object: node, Text: health.LeftRunningText(node, k.Resource),
 				}}})
 			}
 		}
@@ -49,5 +51,5 @@ func (f *follower) uncertain(s *state.State, d *control.Decision) []policy.Block
 // goesOn says whether a resource is to run anywhere: then its start waits for the fencing, and
 // says so itself.
 func goesOn(wanted []policy.Placement, name string) bool {
-	return slices.ContainsFunc(wanted, func(p policy.Placement) bool { return active(p) && state.BaseName(p.Resource) == name })
+	return slices.ContainsFunc(wanted, func(p policy.Placement) bool { return lookup.Active(p) && state.BaseName(p.Resource) == name })
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -29,7 +31,7 @@ func (s *Server) catchUp(ctx context.Context) error {
 }
 
 // ifUnchanged returns the answer to a command that would change nothing, and nil otherwise.
-func (s *Server) ifUnchanged(ctx context.Context, cmd state.Command, object, text string) (*Change, error) {
+func (s *Server) ifUnchanged(ctx context.Context, cmd state.Command, object, text string) (*apitypes.Change, error) {
 	if !mayBeSo(cmd) {
 		return nil, nil
 	}
@@ -40,7 +42,7 @@ func (s *Server) ifUnchanged(ctx context.Context, cmd state.Command, object, tex
 	if !changesNothing(st, cmd, now) {
 		return nil, nil
 	}
-	c := &Change{Index: st.Index, Version: st.Config.Version, Object: object, Text: unchangedText(st, cmd, text)}
+	c := &apitypes.Change{Index: st.Index, Version: st.Config.Version, Object: object, Text: unchangedText(st, cmd, text)}
 	if d := cmd.SetDraft; d != nil {
 		c.Index = st.Drafts[d.Name].Revision
 		return c, nil
@@ -83,7 +85,7 @@ func changesNothing(st *state.State, c state.Command, now time.Time) bool {
 	case c.RestoreBackup != nil && !inForce(st, &c.RestoreBackup.Config):
 		return false
 	}
-	after, err := imagine(st, c, now)
+	after, err := lookup.Imagine(st, c, now)
 	return err == nil && sameSettings(st, after) && (c.Cleanup == nil || sameFailures(st, after))
 }
 

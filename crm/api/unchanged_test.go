@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -84,7 +85,7 @@ func TestNothingToDoIsNotSaidOfAStaleCopy(t *testing.T) {
 	}
 	same := document(lab)
 	same.Base = 1
-	if _, err := c.Commit(t.Context(), same); err == nil || asError(err).Kind != Stale {
+	if _, err := c.Commit(t.Context(), same); err == nil || apitypes.AsError(err).Kind != Stale {
 		t.Errorf("the configuration that a lagging node has: %v", err)
 	}
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -52,12 +54,12 @@ func undercuts(d *control.Decision, actions []policy.Action) (out []undercut) {
 	if len(alone) == 0 || len(stops) == 0 {
 		return nil
 	}
-	managed, err := policy.Decide(inCharge(d.Input))
+	managed, err := policy.Decide(health.InCharge(d.Input))
 	if err != nil {
 		return nil
 	}
 	skipped := map[string]policy.Action{} // by action: a stop that will not happen, and that it is or would wait for
-	for _, a := range realActions(managed) {
+	for _, a := range lookup.RealActions(managed) {
 		if a.Task == policy.TaskStop && alone[arrival{a.Resource, a.Node}] {
 			skipped[a.ID] = a
 			continue
@@ -74,7 +76,7 @@ func undercuts(d *control.Decision, actions []policy.Action) (out []undercut) {
 	return out
 }
 
-func runsAlone(p policy.Placement) bool { return p.Unmanaged && active(p) && !p.Failed }
+func runsAlone(p policy.Placement) bool { return p.Unmanaged && lookup.Active(p) && !p.Failed }
 
 // besideUnmanaged tells of a file system that a change would unmount under such a resource, or of a stop whose
 // start has to wait for one. Otherwise it is "".
@@ -98,7 +100,7 @@ func (s *Server) besideUnmanaged(to *state.State, now time.Time) string {
 
 // downMeanwhile tells of a resource that some actions stop, and that starts again only when a related one is managed again.
 func downMeanwhile(st *state.State, d *control.Decision, actions []policy.Action) string {
-	down, placed := map[string]bool{}, byResource(d.Plan.Placement)
+	down, placed := map[string]bool{}, lookup.ByResource(d.Plan.Placement)
 	for _, a := range actions {
 		if a.Task == policy.TaskStop && len(placed[state.BaseName(a.Resource)]) == 0 {
 			down[a.Resource] = true
@@ -108,9 +110,9 @@ func downMeanwhile(st *state.State, d *control.Decision, actions []policy.Action
 		return ""
 	}
 	if steps, err := control.Foresee(st, d.At, "", true); err == nil { // what only waits for a removal
-		placed = byResource(steps[len(steps)-1].Plan.Placement)
+		placed = lookup.ByResource(steps[len(steps)-1].Plan.Placement)
 	}
-	for _, a := range owed(st, d) {
+	for _, a := range health.Owed(st, d) {
 		name := state.BaseName(a.Resource)
 		if a.Task != policy.TaskStart || !down[a.Resource] || len(placed[name]) > 0 {
 			continue

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -19,7 +20,7 @@ import (
 func (s *Server) unfinishedDrains(ctx context.Context, actions []policy.Action) (texts []string) {
 	ctx, cancel := context.WithTimeout(ctx, directorLimit)
 	defer cancel()
-	v := viewOf(s.backend.State(), s.backend.Cluster(), time.Now())
+	v := health.BalancerView(s.backend.State(), s.backend.Cluster(), time.Now())
 	for _, r := range v.VirtualServers() {
 		service, ok := v.InUse(r)
 		if !ok || v.Director(r.ID) == "" {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -17,7 +18,7 @@ import (
 // refused if clients wait at the others. If those have had none, and need a route to them, there is a note.
 func (s *Server) leavesUnproven(ctx context.Context, before, after lb.View, set *state.SetServer, service balance.Service) (note string, refusal error) {
 	var left []string
-	for _, server := range inRotation(after.Status(set.Resource, service)) {
+	for _, server := range lb.InRotation(after.Status(set.Resource, service)) {
 		left = append(left, server.Name)
 	}
 	director := before.Director(set.Resource)
@@ -44,7 +45,7 @@ func (s *Server) leavesUnproven(ctx context.Context, before, after lb.View, set 
 	}
 	switch {
 	case proven && waiting > 0:
-		return "", errorf(Unsafe, "%s is the last server of %s that answers clients: those that went to %s have had no answer; -F takes it out all the same", set.Server, set.Resource, plain.Few(left, 4))
+		return "", apitypes.Errorf(apitypes.Unsafe, "%s is the last server of %s that answers clients: those that went to %s have had no answer; -F takes it out all the same", set.Server, set.Resource, plain.Few(left, 4))
 	case proven && service.Adopts():
 		return "no client has gone to " + plain.Few(left, 4) + " lately, and checks do not test the way back: try it from a client now", nil
 	}

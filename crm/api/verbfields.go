@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
@@ -51,7 +52,7 @@ func (f verbFields) check(verb string, req any) error {
 	}
 	for _, field := range mapkeys.Sorted(given) {
 		if !slices.Contains(taken, field) {
-			return errorf(BadRequest, "%s takes no %q, so nothing was done: that field is for %s", verb, field, strings.Join(f.verbsWith(field), ", "))
+			return apitypes.Errorf(apitypes.BadRequest, "%s takes no %q, so nothing was done: that field is for %s", verb, field, strings.Join(f.verbsWith(field), ", "))
 		}
 	}
 	return nil

@@ -7,6 +7,8 @@ import (
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
@@ -19,7 +21,7 @@ const (
 )
 
 // tellVersions adds to the changes of the configuration what was changed, and how to see and undo it.
-func tellVersions(b ExtendedBackend, events []history.Event) error {
+func tellVersions(b backend.Extended, events []history.Event) error {
 	texts := &texts{backend: b, of: map[int64][]state.Document{}}
 	for _, e := range events {
 		if e.Version != nil {
@@ -40,8 +42,8 @@ func tellVersions(b ExtendedBackend, events []history.Event) error {
 		if before == nil {
 			continue
 		}
-		old, _ := config.Decode(setOf(before), config.Options{NoLints: true})
-		dec, _ := config.Decode(setOf(e.Version.Documents), config.Options{NoLints: true})
+		old, _ := config.Decode(apitypes.SetOf(before), config.Options{NoLints: true})
+		dec, _ := config.Decode(apitypes.SetOf(e.Version.Documents), config.Options{NoLints: true})
 		events[i].Why = fmt.Sprintf("%s; see it: crm history diff %d %d; undo it and all later versions: crm rollback %d", changedObjects(config.Diff(old, dec)), now-1, now, now-1)
 	}
 	return nil
@@ -50,14 +52,14 @@ func tellVersions(b ExtendedBackend, events []history.Event) error {
 // Teller words events for watchers and webhooks. It remembers what the latest versions changed, so
 // that all of them share that work.
 type Teller struct {
-	backend ExtendedBackend
+	backend backend.Extended
 
 	mu  sync.Mutex
 	why map[history.Place]string
 }
 
 // NewTeller makes a Teller for the events of a daemon.
-func NewTeller(b Backend) *Teller { return &Teller{backend: extend(b)} }
+func NewTeller(b backend.Backend) *Teller { return &Teller{backend: backend.Extend(b)} }
 
 // Told is an event as people and webhooks get it: with what a configuration changed instead of its
 // text, which may hold passwords.
@@ -83,7 +85,7 @@ func (t *Teller) Told(e history.Event) history.Event {
 
 // texts are those of earlier configurations. The disk is read only for what is nowhere else.
 type texts struct {
-	backend ExtendedBackend
+	backend backend.Extended
 	of      map[int64][]state.Document
 	read    bool
 }

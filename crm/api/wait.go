@@ -11,61 +11,14 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
-
-// Result is how a wait ended.
-type Result string
-
-// The results.
-const (
-	Done         Result = "ok"      // all that was to be done is done
-	SomeFailed   Result = "failed"  // all is over, and something failed on the way
-	HeldBack     Result = "blocked" // what is left can not be done now
-	StillWorking Result = "timeout" // it goes on
-)
-
-// Event is one line of a wait. Exactly one of Began, Ended, Fence and Final
-// says what it is about.
-type Event struct {
-	At    time.Time  `json:"at"`
-	Began *Operation `json:"began,omitempty"`
-	Ended *Ended     `json:"ended,omitempty"`
-	Fence *FenceNews `json:"fence,omitempty"`
-	Final *Final     `json:"final,omitempty"`
-}
-
-// Ended is an operation that is over.
-type Ended struct {
-	Task     string `json:"task"`
-	Resource string `json:"resource"`
-	Node     string `json:"node"`
-	Interval int64  `json:"interval-ms,omitempty"`
-	OK       bool   `json:"ok"`
-	Result   string `json:"result"`
-	Reason   string `json:"reason,omitempty"`
-	ExecMS   int64  `json:"exec-ms,omitempty"`
-}
-
-// FenceNews is a fencing that began, failed or was confirmed.
-type FenceNews struct {
-	Target string `json:"target"`
-	Text   string `json:"text"`
-	OK     bool   `json:"ok"`
-	Over   bool   `json:"over"`
-}
-
-// Final is the verdict.
-type Final struct {
-	Result  Result           `json:"result"`
-	Index   uint64           `json:"index"`
-	Failed  []Ended          `json:"failed,omitempty"`
-	Blocked []policy.Blocked `json:"blocked,omitempty"`
-	Waiting []string         `json:"waiting,omitempty"` // what goes on, after a timeout
-}
 
 // getWait streams what becomes of the change at ?index=, until nothing is left
 // to do for it or ?timeout= has passed. ?object= names what the change was
@@ -74,24 +27,24 @@ func (s *Server) getWait(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	index, err := strconv.ParseUint(q.Get("index"), 10, 64)
 	if err != nil {
-		s.fail(w, r, errorf(BadRequest, "which change? /v1/wait?index=N"))
+		s.fail(w, r, apitypes.Errorf(apitypes.BadRequest, "which change? /v1/wait?index=N"))
 		return
 	}
 	limit := maxWait
 	if text := q.Get("timeout"); text != "" {
 		if limit, err = time.ParseDuration(text); err != nil || limit <= 0 || limit > maxWait {
-			s.fail(w, r, errorf(BadRequest, "timeout=%s is no duration such as 90s", text))
+			s.fail(w, r, apitypes.Errorf(apitypes.BadRequest, "timeout=%s is no duration such as 90s", text))
 			return
 		}
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), limit)
 	defer cancel()
 	out := newStream(w)
-	s.follow(ctx, newFollower(index, q.Get("object"), s.before.about(index, q.Get("object"))), func(e Event) error { return out.write(e) })
+	s.follow(ctx, newFollower(index, q.Get("object"), s.before.about(index, q.Get("object"))), func(e apitypes.Event) error { return out.write(e) })
 }
 
 // follow tells what happens until the follower is satisfied or ctx ends.
-func (s *Server) follow(ctx context.Context, f *follower, tell func(Event) error) {
+func (s *Server) follow(ctx context.Context, f *follower, tell func(apitypes.Event) error) {
 	settle := time.NewTicker(time.Second)
 	defer settle.Stop()
 	for {
@@ -122,8 +75,8 @@ func (s *Server) follow(ctx context.Context, f *follower, tell func(Event) error
 		case <-s.ended:
 			return
 		case <-ctx.Done():
-			final := f.final(StillWorking, st, nil)
-			_ = tell(Event{At: time.Now().UTC(), Final: final}) // the client may be gone
+			final := f.final(apitypes.StillWorking, st, nil)
+			_ = tell(apitypes.Event{At: time.Now().UTC(), Final: final}) // the client may be gone
 			return
 		}
 	}
@@ -140,7 +93,7 @@ type follower struct {
 	seen    map[string]bool // operations and records that were told
 	looked  *state.State    // what was looked at last, or nil
 	fences  map[string]bool
-	failed  []Ended
+	failed  []apitypes.Ended
 	widened int        // how many of failed the scope accounts for
 	move    state.Move // of the object, if one was seen
 }
@@ -166,7 +119,7 @@ func (f *follower) concerns(resource string) bool {
 
 // look tells what is new, and the verdict when there is one. decide gives the decision that
 // the controller makes on the same state, or nil.
-func (f *follower) look(s *state.State, decide func() *control.Decision, quorum bool, now time.Time) []Event {
+func (f *follower) look(s *state.State, decide func() *control.Decision, quorum bool, now time.Time) []apitypes.Event {
 	if s.Index < f.index {
 		return nil // this node has not applied the change yet
 	}
@@ -177,7 +130,7 @@ func (f *follower) look(s *state.State, decide func() *control.Decision, quorum 
 		}
 		maps.Copy(f.parts, state.Descendants(state.FindResource(s.Config.Policy, f.object)))
 	}
-	var events []Event
+	var events []apitypes.Event
 	for _, e := range slices.Concat(f.ended(s), f.began(s), f.fencing(s)) {
 		e.At = now.UTC()
 		events = append(events, e)
@@ -187,7 +140,7 @@ func (f *follower) look(s *state.State, decide func() *control.Decision, quorum 
 		return append(events, f.look(s, decide, quorum, now)...)
 	}
 	if final := f.settled(s, decide, quorum); final != nil {
-		events = append(events, Event{At: now.UTC(), Final: final})
+		events = append(events, apitypes.Event{At: now.UTC(), Final: final})
 	}
 	return events
 }
@@ -210,15 +163,15 @@ func (f *follower) widen(s *state.State) bool {
 	return len(f.scope) > before
 }
 
-func (f *follower) began(s *state.State) []Event {
-	var out []Event
+func (f *follower) began(s *state.State) []apitypes.Event {
+	var out []apitypes.Event
 	for _, id := range mapkeys.Sorted(s.Pending) {
 		op := s.Pending[id]
 		key := fmt.Sprintf("op %d %s %s", op.Index, op.Node, op.Action.HistoryID)
 		if f.mine(op) && !f.seen[key] {
 			f.seen[key] = true
-			o := operation(op)
-			out = append(out, Event{Began: &o})
+			o := health.Operation(op)
+			out = append(out, apitypes.Event{Began: &o})
 		}
 	}
 	return out
@@ -236,32 +189,24 @@ func (f *follower) mine(op *state.Operation) bool {
 	return op.Index > f.index || f.parts[state.BaseName(op.Action.Resource)] || f.isAbout(op.Node)
 }
 
-func failedRecord(rec policy.OpRecord) bool {
-	if rec.Degraded() {
-		return false // the status tells of it
-	}
-	st := policy.Status{Nodes: []policy.NodeState{{History: []policy.ResourceHistory{{Ops: []policy.OpRecord{rec}}}}}}
-	return len(render.Failures(&st)) > 0
-}
-
-func (f *follower) fencing(s *state.State) []Event {
-	var out []Event
-	add := func(key string, n FenceNews) {
+func (f *follower) fencing(s *state.State) []apitypes.Event {
+	var out []apitypes.Event
+	add := func(key string, n apitypes.FenceNews) {
 		if !f.fences[key] {
 			f.fences[key] = true
-			out = append(out, Event{Fence: &n})
+			out = append(out, apitypes.Event{Fence: &n})
 		}
 	}
 	for _, target := range mapkeys.Sorted(s.Fencing) {
 		if x := s.Fencing[target]; x.Running {
-			add(fmt.Sprintf("%s %d", x.ID, x.Attempt), FenceNews{Target: target, Text: fmt.Sprintf("fencing %s (%s) by %s, attempt %d", target, x.Action, x.Executor, x.Attempt)})
+			add(fmt.Sprintf("%s %d", x.ID, x.Attempt), apitypes.FenceNews{Target: target, Text: fmt.Sprintf("fencing %s (%s) by %s, attempt %d", target, x.Action, x.Executor, x.Attempt)})
 		}
 	}
 	for _, x := range s.FenceLog {
 		if x.Index <= f.index {
 			continue
 		}
-		n := FenceNews{Target: x.Target, OK: x.OK, Over: true, Text: fmt.Sprintf("%s of %s by %s confirmed in %.1f s", x.Action, x.Target, x.Executor, float64(x.Ended-x.Begun)/1000)}
+		n := apitypes.FenceNews{Target: x.Target, OK: x.OK, Over: true, Text: fmt.Sprintf("%s of %s by %s confirmed in %.1f s", x.Action, x.Target, x.Executor, float64(x.Ended-x.Begun)/1000)}
 		if !x.OK {
 			n.Text = fmt.Sprintf("%s of %s by %s failed: %s", x.Action, x.Target, x.Executor, x.Error)
 		}
@@ -273,12 +218,12 @@ func (f *follower) fencing(s *state.State) []Event {
 // settled is the verdict once nothing of the change is in flight or about to begin. With
 // thousands of resources a decision costs more than all else here, so it is asked for only
 // where nothing is in flight.
-func (f *follower) settled(s *state.State, decide func() *control.Decision, quorum bool) *Final {
+func (f *follower) settled(s *state.State, decide func() *control.Decision, quorum bool) *apitypes.Final {
 	if f.again() {
-		return f.final(SomeFailed, s, nil)
+		return f.final(apitypes.SomeFailed, s, nil)
 	}
 	m, moving := s.Settings.Moves[f.object]
-	if back := s.Settings.Moves[cloneOf(s.Config.Policy, f.object)]; back.Returns { // a restart may name the resource in the clone
+	if back := s.Settings.Moves[lookup.CloneOf(s.Config.Policy, f.object)]; back.Returns { // a restart may name the resource in the clone
 		m, moving = back, true
 	}
 	if moving = moving && !m.Holds; moving {
@@ -294,11 +239,11 @@ func (f *follower) settled(s *state.State, decide func() *control.Decision, quor
 	held := slices.Concat(f.held(d), f.unfenced(s, d), f.uncertain(s, d), wentBack(s, d, f.move))
 	switch {
 	case len(f.failed) > 0:
-		return f.final(SomeFailed, s, held)
+		return f.final(apitypes.SomeFailed, s, held)
 	case len(held) > 0:
-		return f.final(HeldBack, s, held)
+		return f.final(apitypes.HeldBack, s, held)
 	}
-	return f.final(Done, s, nil)
+	return f.final(apitypes.Done, s, nil)
 }
 
 // manyTimes is how often an operation fails until nobody waits for it any longer: the cluster goes
@@ -320,9 +265,9 @@ func (f *follower) again() bool {
 	return false
 }
 
-func (f *follower) final(r Result, s *state.State, held []policy.Blocked) *Final {
-	out := &Final{Result: r, Index: s.Index, Failed: f.failed, Blocked: held}
-	if r == StillWorking {
+func (f *follower) final(r apitypes.Result, s *state.State, held []policy.Blocked) *apitypes.Final {
+	out := &apitypes.Final{Result: r, Index: s.Index, Failed: f.failed, Blocked: held}
+	if r == apitypes.StillWorking {
 		out.Waiting = append(f.waiting(s), f.older(s)...)
 	}
 	return out
@@ -390,7 +335,7 @@ func (f *follower) queued(s *state.State, d *control.Decision) bool {
 // object, or, when it has none, what was not blocked before.
 func (f *follower) held(d *control.Decision) []policy.Blocked {
 	var out []policy.Blocked
-	for _, b := range blocked(d) {
+	for _, b := range lookup.Blocked(d) {
 		if f.object == "" && f.concerns(b.Resource) && !f.before.blocked[blockedKey(b)] || f.parts[state.BaseName(b.Resource)] || f.keepsFromEmptying(d, b) {
 			out = append(out, b)
 		}
@@ -410,7 +355,7 @@ func (f *follower) older(s *state.State) []string {
 	for _, id := range mapkeys.Sorted(s.Pending) {
 		if op := s.Pending[id]; !f.mine(op) && f.concerns(op.Action.Resource) && state.Changes(op.Action.Task) {
 			out = append(out, fmt.Sprintf("%s on %s, which was ordered before this change and times out at %s",
-				render.ActionText(op.Action), op.Node, milli(op.At+op.Action.StartDelayMS+op.Action.TimeoutMS).Format(clock)))
+				render.ActionText(op.Action), op.Node, lookup.Time(op.At+op.Action.StartDelayMS+op.Action.TimeoutMS).Format(lookup.TimeFormat)))
 		}
 	}
 	return out

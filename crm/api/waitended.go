@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -14,9 +16,9 @@ import (
 // ended finds results of operations that were ordered after the change. The
 // history keeps the last one of each kind, which is enough for all but the
 // fastest sequences.
-func (f *follower) ended(s *state.State) []Event {
-	var out []Event
-	order := map[*Ended]int64{} // when it was ordered
+func (f *follower) ended(s *state.State) []apitypes.Event {
+	var out []apitypes.Event
+	order := map[*apitypes.Ended]int64{} // when it was ordered
 	for _, node := range mapkeys.Sorted(s.Nodes) {
 		for _, name := range f.changed(s, node) {
 			h := s.Nodes[node].History[name]
@@ -27,8 +29,8 @@ func (f *follower) ended(s *state.State) []Event {
 					continue
 				}
 				f.seen[key] = true
-				e := Ended{
-					Task: h.Task(rec), Resource: name, Node: node, Interval: rec.IntervalMS, OK: !failedRecord(rec),
+				e := apitypes.Ended{
+					Task: h.Task(rec), Resource: name, Node: node, Interval: rec.IntervalMS, OK: !lookup.FailedRecord(rec),
 					Result: render.ResultText(rec.RC), Reason: rec.ExitReason, ExecMS: rec.ExecMS,
 				}
 				switch {
@@ -40,18 +42,18 @@ func (f *follower) ended(s *state.State) []Event {
 				}
 				left := leftKey(node, name)
 				if e.Task == policy.TaskStart && f.before.running[left] && !f.seen[left] && s.Nodes[node].Joined <= f.index {
-					stop := Ended{Task: policy.TaskStop, Resource: name, Node: node, OK: true, Result: render.ResultText(0)}
-					out, f.seen[left] = append(out, Event{Ended: &stop}), true // the start has taken its place in the history
+					stop := apitypes.Ended{Task: policy.TaskStop, Resource: name, Node: node, OK: true, Result: render.ResultText(0)}
+					out, f.seen[left] = append(out, apitypes.Event{Ended: &stop}), true // the start has taken its place in the history
 				}
 				f.seen[left] = f.seen[left] || e.Task == policy.TaskStop
-				out = append(out, Event{Ended: &e})
+				out = append(out, apitypes.Event{Ended: &e})
 				order[&e] = rec.CallID
 			}
 		}
 	}
 	out = append(out, f.gone(s)...)
 	// What waits for another one is ordered after its end. What has left no record came first.
-	slices.SortStableFunc(out, func(a, b Event) int { return cmp.Compare(order[a.Ended], order[b.Ended]) })
+	slices.SortStableFunc(out, func(a, b apitypes.Event) int { return cmp.Compare(order[a.Ended], order[b.Ended]) })
 	return out
 }
 
@@ -78,8 +80,8 @@ func (f *follower) changed(s *state.State, node string) []string {
 func leftKey(node, resource string) string { return "left " + node + " " + state.BaseName(resource) }
 
 // gone tells which removed resources have stopped since the last look.
-func (f *follower) gone(s *state.State) []Event {
-	var out []Event
+func (f *follower) gone(s *state.State) []apitypes.Event {
+	var out []apitypes.Event
 	var runs map[string]bool // by leftKey; made when it is needed
 	for _, x := range f.before.leaving {
 		key := leftKey(x.Node, x.Resource)
@@ -91,7 +93,7 @@ func (f *follower) gone(s *state.State) []Event {
 		}
 		if !runs[key] {
 			f.seen[key] = true
-			out = append(out, Event{Ended: &x})
+			out = append(out, apitypes.Event{Ended: &x})
 		}
 	}
 	return out

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -15,7 +17,7 @@ import (
 
 // whatIf is the plan that leads from one state to another and to a candidate's imagined events. It
 // does not promise a failover to a node that says that it lacks something for the resource.
-func (s *Server) whatIf(ctx context.Context, c *Candidate, from, to *state.State, now time.Time) (*Plan, error) {
+func (s *Server) whatIf(ctx context.Context, c *apitypes.Candidate, from, to *state.State, now time.Time) (*apitypes.Plan, error) {
 	imagined, err := suppose(to, s.backend.Cluster(), c.If, now)
 	if err != nil {
 		return nil, err
@@ -27,7 +29,7 @@ func (s *Server) whatIf(ctx context.Context, c *Candidate, from, to *state.State
 	}
 	present, err := s.backend.Decision(now)
 	if err != nil {
-		return nil, errorf(Internal, "no decision on the present state: %v", err)
+		return nil, apitypes.Errorf(apitypes.Internal, "no decision on the present state: %v", err)
 	}
 	if !c.Unasked {
 		against, silent, err := s.avoidObstacles(ctx, imagined.state, present.Plan.Current, plan.Placement, plan.Actions, now, func(banned *state.State) (_ []policy.Placement, err error) {
@@ -39,7 +41,7 @@ func (s *Server) whatIf(ctx context.Context, c *Candidate, from, to *state.State
 		if err != nil {
 			return nil, err
 		}
-		plan.tellObstacles()
+		tellObstacles(plan)
 		plan.Doubts = append(plan.Doubts, silent...)
 		for _, name := range mapkeys.Sorted(against) {
 			imagined.note("a start of %s would fail on %s", name, discreet(imagined.state, against[name].lines()))
@@ -55,7 +57,7 @@ func (s *Server) whatIf(ctx context.Context, c *Candidate, from, to *state.State
 			}
 		}
 	}
-	plan.Imagined, plan.Down = imagined.notes, plan.downAfter(from, present.Plan.Current)
+	plan.Imagined, plan.Down = imagined.notes, downAfter(plan, from, present.Plan.Current)
 	if !imagined.quorum {
 		plan.Exposed = nil // the devices stop with all else, which is not why nothing starts
 	}
@@ -63,7 +65,7 @@ func (s *Server) whatIf(ctx context.Context, c *Candidate, from, to *state.State
 }
 
 // tellObstacles rewords the reasons that name an imagined ban, which nobody would find in the configuration.
-func (p *Plan) tellObstacles() {
+func tellObstacles(p *apitypes.Plan) {
 	reword := func(reasons []policy.Reason) []policy.Reason {
 		reasons = slices.Clone(reasons)
 		for i, r := range reasons {
@@ -83,8 +85,8 @@ func (p *Plan) tellObstacles() {
 
 // downAfter names the primitives that serve in a state and not after a plan. The plan's placement
 // still has what is left on a node that can not be fenced, and what is blocked. Fence devices serve nobody.
-func (p *Plan) downAfter(from *state.State, before []policy.Placement) []string {
-	after := byResource(slices.DeleteFunc(slices.Clone(p.Placement), func(at policy.Placement) bool {
+func downAfter(p *apitypes.Plan, from *state.State, before []policy.Placement) []string {
+	after := lookup.ByResource(slices.DeleteFunc(slices.Clone(p.Placement), func(at policy.Placement) bool {
 		return slices.ContainsFunc(p.Nodes, func(n policy.NodeView) bool { return n.Name == at.Node && n.Unclean }) ||
 			slices.ContainsFunc(p.Blocked, func(b policy.Blocked) bool {
 				return b.Resource == at.Resource && b.Node == at.Node && (b.Task == policy.TaskStart || b.Task == policy.TaskPromote)
@@ -96,7 +98,7 @@ func (p *Plan) downAfter(from *state.State, before []policy.Placement) []string 
 	})
 	promoted := func(at policy.Placement) bool { return at.Role == policy.RolePromoted }
 	var down []string
-	for name, was := range byResource(serving) {
+	for name, was := range lookup.ByResource(serving) {
 		if then := after[cmp.Or(p.Renamed[name], name)]; len(then) > 0 && (!slices.ContainsFunc(was, promoted) || slices.ContainsFunc(then, promoted)) {
 			continue
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -17,7 +18,7 @@ func (s *Server) whyNot(st *state.State, moving *control.Decision, name, node st
 	if held := s.held(name, ""); len(held) > 0 {
 		return strings.Join(held, "; ")
 	}
-	if len(activeNodes(st, moving.Plan.Placement, name)) > 0 {
+	if len(lookup.ActiveNodes(st, moving.Plan.Placement, name)) > 0 {
 		if why := pinned(st, moving.Plan.Placement, name, node, now); why != "" {
 			return why
 		}
@@ -57,8 +58,8 @@ func pinned(st *state.State, placement []policy.Placement, name, node string, no
 	c := st.Config.Policy
 	parts := state.Descendants(state.FindResource(c, name))
 	holds := func(resource, on string) bool {
-		together := slices.Contains(activeNodes(st, placement, resource), on) && slices.Contains(activeNodes(st, placement, name), on)
-		return on != node && (touches(c, resource, parts) || together && cloneOf(c, resource) == "" && colocated(c, resource, name))
+		together := slices.Contains(lookup.ActiveNodes(st, placement, resource), on) && slices.Contains(lookup.ActiveNodes(st, placement, name), on)
+		return on != node && (lookup.Touches(c, resource, parts) || together && lookup.CloneOf(c, resource) == "" && colocated(c, resource, name))
 	}
 	for _, k := range c.Constraints {
 		if l := k.Location; l != nil && strings.HasPrefix(l.ID, "cli-prefer-") && holds(l.Resource, l.Node) {

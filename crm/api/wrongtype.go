@@ -3,6 +3,8 @@ package api
 import (
 	"encoding/json"
 	"reflect"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 )
 
 // wrongType says in the terms of JSON what a request's field must be.
@@ -21,7 +23,7 @@ func wrongType(e *json.UnmarshalTypeError) error {
 		want = "a whole number"
 	}
 	if e.Field == "" {
-		return errorf(BadRequest, "the request must be %s (found: %.40s)", want, e.Value)
+		return apitypes.Errorf(apitypes.BadRequest, "the request must be %s (found: %.40s)", want, e.Value)
 	}
-	return errorf(BadRequest, "the field %.80q must be %s (found: %.40s)", e.Field, want, e.Value)
+	return apitypes.Errorf(apitypes.BadRequest, "the field %.80q must be %s (found: %.40s)", e.Field, want, e.Value)
 }

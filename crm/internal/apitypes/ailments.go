@@ -1,0 +1,156 @@
+package apitypes
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+// Disk is the file system on which a node keeps its copy of the cluster's state.
+type Disk struct {
+	Path string `json:"path"`
+	Free int64  `json:"free"` // bytes that a program without privileges could write
+	Size int64  `json:"size"`
+}
+
+// A disk is nearly full when less than a twentieth of it is free and that is not much, or
+// when another copy of a large cluster's state would have no room.
+const (
+	littleShare = 20
+	littleSpace = 2 << 30
+	noSpace     = 256 << 20
+)
+
+// Fault says that a disk is nearly full, or "". A node whose disk is full can not
+// acknowledge anything and falls behind.
+func (d Disk) Fault() string {
+	if d.Size == 0 || d.Free >= noSpace && (d.Free >= littleSpace || d.Free >= d.Size/littleShare) {
+		return ""
+	}
+	return fmt.Sprintf("the disk under %s is nearly full, %d of %d MiB are free: make room before this node can not follow the cluster any more", d.Path, d.Free>>20, d.Size>>20)
+}
+
+// Ailments are what is wrong with this node and its links although the cluster still works.
+func (c Cluster) Ailments() []string {
+	out := c.LinkFaults()
+	if text := c.Disk.Fault(); text != "" {
+		out = append(out, text)
+	}
+	if c.Stalled {
+		out = append(out, c.Stall())
+	}
+	return slices.Concat(out, c.stateFault(), c.Unwatched, c.Unmended, c.ShutOut, c.Strays)
+}
+
+func (c Cluster) Stall() string {
+	return c.Self + " has quorum but gets nothing into the cluster's log, so its failures are not recovered and the status may be out of date: " +
+		"see that every node accepts new TCP connections to the cluster's port, and that their disks work"
+}
+
+// stateFault says that the state folder has gone, if it has.
+func (c Cluster) stateFault() []string {
+	if c.StateGone == "" {
+		return nil
+	}
+	return []string{fmt.Sprintf("the keys or the log of %s are gone from %s: do not restart its daemon, which could not come back; run 'crm cluster leave' there, then join it again", c.Self, c.StateGone)}
+}
+
+// AilmentsAttribute is the attribute of a node by which it tells the others what is wrong with it.
+const AilmentsAttribute = "holdfast-ailments"
+
+// ForOthers is that attribute's value: a line for each ailment that the others do not see by
+// themselves. It is in the log, so it has no figures that change all the time.
+func (c Cluster) ForOthers() string {
+	lines := slices.Concat(c.AtBoot, c.Unfit, c.stateFault(), c.Unwatched, c.Unmended, c.ShutOut, c.LostAlerts)
+	if c.Disk.Fault() != "" {
+		lines = append(lines, fmt.Sprintf("the disk under %s is nearly full: make room before this node can not follow the cluster any more", c.Disk.Path))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// LinkFaults are the links to members that are here but not heard over all of their
+// addresses, or badly. The cluster goes on over the others, so that nobody would notice
+// before the last one fails, which costs a node. A member without any link is no matter
+// of links: it is lost, or in a large cluster another one talks to it.
+func (c Cluster) LinkFaults() []string {
+	members := map[string][]string{} // by what is wrong
+	var faults []string
+	for _, m := range c.Members {
+		if m.Name == c.Self || m.well() == 0 {
+			continue
+		}
+		for _, l := range m.Links {
+			what := l.fault()
+			if what == "" {
+				continue
+			}
+			if members[what] == nil {
+				faults = append(faults, what)
+			}
+			members[what] = append(members[what], fmt.Sprintf("%s (%s)", m.Name, l.Address))
+		}
+	}
+	for i, what := range faults {
+		faults[i] = fmt.Sprintf(what, strings.Join(members[what], ", "))
+	}
+	return faults
+}
+
+// well is how many links to a member carry anything.
+func (m *Member) well() int {
+	n := 0
+	for _, l := range m.Links {
+		if l.Up {
+			n++
+		}
+	}
+	return n
+}
+
+// fault is what is wrong with a link, with a place for the members behind it, or "".
+func (l *Link) fault() string {
+	switch {
+	case !l.Up:
+		return fmt.Sprintf("link %d to %%s is down: look at its cables, switches and interfaces before the next one fails", l.Index)
+	case l.Degraded != "":
+		return fmt.Sprintf("link %d to %%s is degraded: %s", l.Index, strings.ReplaceAll(l.Degraded, "%", "%%"))
+	}
+	return ""
+}
+
+// deafAfter is how long a voter is silent before a broken path is told. A node that is lost is no member
+// by then.
+const deafAfter = 10 * time.Second
+
+// LongUnheard says whether a member has been silent here for longer than a majority takes to declare it
+// lost. If the state still has it online, other nodes hear it.
+func (c Cluster) LongUnheard(m Member, now time.Time) bool {
+	return c.Quorum && c.FailureTimeout > 0 && m.State != "up" && now.Sub(m.LastHeard) > 2*c.FailureTimeout+2*time.Second
+}
+
+// UnheardAttribute is the attribute of a node that has its [Cluster.BrokenPaths], separated by spaces.
+const UnheardAttribute = history.UnheardAttribute
+
+// BrokenPaths names the voters that this voter does not hear although they
+// are members. A third node hears both, and would not know that its own loss leaves no majority.
+func (c Cluster) BrokenPaths(s *state.State, now time.Time) []string {
+	if !slices.ContainsFunc(c.Members, func(m Member) bool { return m.Name == c.Self && m.Voter }) {
+		return nil
+	}
+	var out []string
+	for _, m := range c.Members {
+		n := s.Nodes[m.Name]
+		if m.Name == c.Self || !m.Voter || m.State == "up" || n == nil || n.Phase != state.PhaseMember {
+			continue
+		}
+		if now.Sub(m.LastHeard) > deafAfter && now.Sub(lookup.Time(n.Since)) > deafAfter {
+			out = append(out, m.Name)
+		}
+	}
+	return out
+}

@@ -1,0 +1,206 @@
+package apitypes
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// Cluster is the membership as one node sees it.
+type Cluster struct {
+	Name    string   `json:"name"`
+	ID      string   `json:"id"`
+	Self    string   `json:"self"`
+	Leader  string   `json:"leader,omitempty"` // the designated controller
+	Term    uint64   `json:"term"`
+	Quorum  bool     `json:"quorum"` // a leader with a majority is known here
+	Voters  int      `json:"voters"`
+	Needed  int      `json:"needed"` // votes for a majority
+	Members []Member `json:"members"`
+	Alone   Alone    `json:"alone,omitempty"`      // whether this node may go on without the other one of two
+	ByHand  string   `json:"by-hand,omitempty"`    // why it then needs a person to confirm that the other one is off
+	Format  uint64   `json:"log-format,omitempty"` // what all members understand
+	DiskAge int64    `json:"disk-age-ms"`          // of the oldest write that is still on its way to the disk
+	Disk    Disk     `json:"disk,omitzero"`        // of this node
+	Strays  []string `json:"strays,omitempty"`     // what runs on this node, and on another one by the cluster's will
+
+	FenceError string `json:"fence-error,omitempty"` // why this node has not fenced the voter without which it would go on
+
+	Starting bool `json:"starting,omitempty"` // the daemon has just started, and it is too early to miss a majority
+
+	Stalled bool `json:"stalled,omitempty"` // this node has quorum, and its proposals have got no answer for a while
+
+	StateGone string `json:"-"` // the state folder, if this node's keys or log are no longer in it
+
+	AtBoot []string `json:"at-boot,omitempty"` // warnings of resources that this node starts at boot, by itself
+
+	Unfit      []string `json:"-"` // what this node may have to run and could not, each by [CouldNotRun]
+	Unmended   []string `json:"-"` // the tables of virtual servers that were damaged here in maintenance
+	ShutOut    []string `json:"-"` // warnings that this node or another accepts no new connections of members
+	Unwatched  []string `json:"-"` // a warning that this node's watchdog does not work
+	LostAlerts []string `json:"-"` // warnings of alerts that this node could not deliver
+
+	FailureTimeout time.Duration `json:"-"` // in force; 0: not known
+
+	MayRun  map[string]bool `json:"-"` // the instances that this node may run, as it knows itself; nil: it does not
+	Demoted map[string]bool `json:"-"` // the instances that this node has demoted without quorum
+}
+
+// NeededNodes are those without which there would be no majority.
+func (c Cluster) NeededNodes() []string {
+	var out []string
+	for _, m := range c.Members {
+		if m.Needed {
+			out = append(out, m.Name)
+		}
+	}
+	return out
+}
+
+// Takeover says in a sentence whether this node goes on without the other one of two.
+func (c Cluster) Takeover() string {
+	other := "NODE"
+	if c.Voters == 2 {
+		for _, m := range c.Members {
+			if m.Voter && m.Name != c.Self {
+				other = m.Name
+			}
+		}
+	}
+	confirm := fmt.Sprintf("switch it off by hand, then 'crm node confirm-off %s'", other)
+	switch {
+	case c.Starting && c.Alone == AloneWaiting:
+		return justStarted
+	case c.Alone == AloneReady && c.ByHand != "":
+		return fmt.Sprintf("this node does not take over by itself, for %s: if %s is lost, %s", c.ByHand, other, confirm)
+	case c.Alone == AloneFencing && c.ByHand != "":
+		return fmt.Sprintf("a voter is silent or its disk hangs, and it is not fenced, for %s: wait until it is back, or %s", c.ByHand, confirm)
+	case c.Alone == AloneFencing && c.FenceError != "":
+		return fmt.Sprintf("%s is lost, and there is no quorum until it is known to be off, but %s; mend the fence device, or %s on %s", other, c.FenceError, confirm, c.Self)
+	case c.Alone == AloneFencing:
+		return fmt.Sprintf("%s; if that fails, %s", c.Alone, confirm)
+	}
+	return c.Alone.String()
+}
+
+// justStarted takes the place of all advice while [Cluster.Starting] holds.
+const justStarted = "the daemon has just started and has not heard a majority yet: look again in a few seconds"
+
+// WithoutQuorum says in a sentence how a node without quorum gets it back.
+func (c Cluster) WithoutQuorum() string {
+	if c.Starting && c.Alone == "" {
+		return justStarted
+	}
+	if c.Alone != "" {
+		return c.Takeover()
+	}
+	var voters []string
+	for _, m := range c.Members {
+		if m.Voter && m.State == "up" && m.Name != c.Self && !m.Witness {
+			voters = append(voters, m.Name)
+		}
+	}
+	const last = "if the others are lost for good: crm cluster recover --from-minority"
+	if len(voters) == 0 {
+		return "nothing is decided before a majority is back; " + last
+	}
+	return fmt.Sprintf("nothing is decided before a majority is back; first see 'crm cluster status' on %s, which may know more and be able to take over; %s", strings.Join(voters, " or "), last)
+}
+
+// Alone says whether one of two voters may go on without the other one, and why a node of
+// any cluster will never find a majority. Otherwise it is empty.
+type Alone string
+
+// The words of Alone.
+const (
+	AloneReady   Alone = "ready"   // once the other one is fenced
+	AloneNotYet  Alone = "not-yet" // the other one may have acknowledged what this one lacks
+	AloneFencing Alone = "fencing" // the other one is silent or its disk hangs, and it is about to be fenced
+	AloneWaiting Alone = "waiting" // this node has started, and the other one may have gone on without it
+
+	AloneRemoved Alone = "removed" // the cluster has removed this node while it was away
+	AloneUnknown Alone = "unknown" // a member refuses this node, and too few others answer to know why
+)
+
+// Refused says whether members answer this node and do not count it as one of them.
+func (a Alone) Refused() bool { return a == AloneRemoved || a == AloneUnknown }
+
+// String is a sentence about this node.
+func (a Alone) String() string {
+	switch a {
+	case AloneReady:
+		return "this node may take over: if the other one is lost, it is fenced, and this one goes on alone"
+	case AloneNotYet:
+		return "this node may not take over now: if the other one is lost, this one waits for it"
+	case AloneFencing:
+		return "a voter is silent or its disk hangs: it is being fenced, and then this side goes on without it"
+	case AloneWaiting:
+		return "this node has started and waits for the other one, which may have gone on without it; if that one never comes back: 'crm node confirm-off' with --accept-loss"
+	case AloneRemoved:
+		return "this node was removed from the cluster: 'crm cluster leave -F', then join again"
+	case AloneUnknown:
+		return "a member refuses this node: it was removed from the cluster, or that member was away when it joined; switch on the others, and if they refuse it, too: 'crm cluster leave -F', then join again"
+	}
+	return ""
+}
+
+// Member is one member of the cluster.
+type Member struct {
+	Name        string    `json:"name"`
+	Number      uint64    `json:"number,omitempty"` // from the day it joined until it leaves; no other member ever gets it
+	Addresses   []string  `json:"addresses"`
+	Voter       bool      `json:"voter"`
+	Observer    bool      `json:"observer,omitempty"` // it never votes
+	Witness     bool      `json:"witness,omitempty"`  // it runs nothing, and votes beside an even number of nodes
+	Rests       bool      `json:"rests,omitempty"`    // the majority is counted without it until it is back
+	State       string    `json:"state"`              // up, suspect, lost, unknown
+	Needed      bool      `json:"needed,omitempty"`   // without it there is no majority
+	Boot        uint64    `json:"boot,omitempty"`
+	Incarnation uint64    `json:"incarnation,omitempty"`
+	LastHeard   time.Time `json:"last-heard,omitzero"`
+	Links       []Link    `json:"links,omitempty"`
+}
+
+// Link is one path to a member.
+type Link struct {
+	Index   int     `json:"index"`
+	Address string  `json:"address"`
+	Up      bool    `json:"up"`
+	RTT     float64 `json:"rtt-ms,omitempty"`
+	// Loss is the share of the other side's last 64 heartbeats that did not come, in
+	// percent.
+	Loss int `json:"loss,omitempty"`
+	// Degraded says why other links are preferred, if they are.
+	Degraded string `json:"degraded,omitempty"`
+	// Priority is that of the link's network. Of the links that are well, the one with the
+	// highest is used.
+	Priority int `json:"priority"`
+	// Used says that messages to this member go here now. Heartbeats go on all links.
+	Used bool `json:"used,omitempty"`
+}
+
+// TokenRequest asks for a join token.
+type TokenRequest struct {
+	TTL int64 `json:"ttl,omitempty"` // seconds; 0: one hour
+}
+
+// Token lets one machine join.
+type Token struct {
+	Token   string    `json:"token"`
+	Expires time.Time `json:"expires"`
+	Command string    `json:"command"` // to run on the new machine
+}
+
+// RemoveRequest names the member to remove.
+type RemoveRequest struct {
+	Node string `json:"node"`
+}
+
+// Addresses are those of the members, by name.
+func (c Cluster) Addresses() map[string][]string {
+	out := map[string][]string{}
+	for _, m := range c.Members {
+		out[m.Name] = m.Addresses
+	}
+	return out
+}

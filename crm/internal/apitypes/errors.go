@@ -1,0 +1,118 @@
+package apitypes
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership/core"
+)
+
+// Kind tells errors apart where a caller acts differently.
+type Kind string
+
+// The kinds of errors.
+const (
+	BadRequest    Kind = "bad-request"    // the request makes no sense
+	Privilege     Kind = "privilege"      // this user may not do that
+	NoSuch        Kind = "no-such"        // the object does not exist
+	Exists        Kind = "exists"         // the object exists already
+	Stale         Kind = "stale"          // someone else changed it first: read again
+	Gone          Kind = "gone"           // this node does not have that part of the history
+	Unsafe        Kind = "unsafe"         // it could harm, and was not forced
+	NotApplicable Kind = "not-applicable" // it can not be done to this object now
+	Invalid       Kind = "configuration"  // the configuration is invalid: see Diagnostics
+	NoQuorum      Kind = "no-quorum"      // there is no leader: nothing can be changed
+	Unknown       Kind = "unknown"        // nobody can say whether the change got through
+	Timeout       Kind = "timeout"        // it was not over in time; it goes on
+	Unavailable   Kind = "unavailable"    // this node can not answer now
+	NotConnected  Kind = "not-connected"  // no daemon answers here; only clients make it
+	Internal      Kind = "internal"       // a bug of ours
+)
+
+// Status is the HTTP status of each kind.
+func (k Kind) Status() int {
+	switch k {
+	case BadRequest:
+		return http.StatusBadRequest
+	case Privilege:
+		return http.StatusForbidden
+	case NoSuch:
+		return http.StatusNotFound
+	case Exists, Stale, NotApplicable:
+		return http.StatusConflict
+	case Gone:
+		return http.StatusGone
+	case Unsafe:
+		return http.StatusPreconditionFailed
+	case Invalid:
+		return http.StatusUnprocessableEntity
+	case NoQuorum, Unavailable:
+		return http.StatusServiceUnavailable
+	case Unknown, Timeout:
+		return http.StatusGatewayTimeout
+	}
+	return http.StatusInternalServerError
+}
+
+// Error is the answer to what can not be done.
+type Error struct {
+	Kind        Kind               `json:"kind"`
+	Message     string             `json:"message"`
+	Diagnostics config.Diagnostics `json:"diagnostics,omitempty"`
+}
+
+// Error is the message.
+func (e *Error) Error() string { return e.Message }
+
+func Errorf(k Kind, format string, args ...any) *Error {
+	return &Error{Kind: k, Message: fmt.Sprintf(format, args...)}
+}
+
+// AsError finds the kind of an error that came from below.
+func AsError(err error) *Error {
+	var known *Error
+	var refused *state.Refusal
+	var tooLarge *http.MaxBytesError
+	var syntax *json.SyntaxError
+	switch {
+	case errors.As(err, &known):
+		return known
+	case errors.As(err, &refused):
+		return FromRefusal(refused)
+	case errors.As(err, &tooLarge):
+		return Errorf(BadRequest, "the request is larger than %d bytes", tooLarge.Limit)
+	case errors.As(err, &syntax):
+		return Errorf(BadRequest, "the request is no JSON: %v", err)
+	case errors.Is(err, core.ErrNoQuorum):
+		return Errorf(NoQuorum, "%v", err)
+	case errors.Is(err, core.ErrOutcomeUnknown), errors.Is(err, context.Canceled):
+		return Errorf(Unknown, "%v", err)
+	case errors.Is(err, context.DeadlineExceeded):
+		return Errorf(Timeout, "no answer in time: the change may still take effect; look at 'crm status' before trying again")
+	case errors.Is(err, core.ErrBusy):
+		return Errorf(Unavailable, "%v", err)
+	case errors.Is(err, core.ErrNoMember):
+		return Errorf(NoSuch, "%v", err)
+	case errors.Is(err, core.ErrLastVoter), errors.Is(err, core.ErrVotersDown):
+		return Errorf(Unsafe, "%v", err)
+	case errors.Is(err, core.ErrTooLarge):
+		return Errorf(BadRequest, "%v: make it smaller, or split the configuration", err)
+	}
+	return Errorf(Internal, "%v", err)
+}
+
+func FromRefusal(r *state.Refusal) *Error {
+	k := map[state.Kind]Kind{state.Stale: Stale, state.NoSuch: NoSuch, state.Conflict: NotApplicable, state.Invalid: BadRequest}[r.Kind]
+	if k == "" {
+		k = Internal
+	}
+	return Errorf(k, "%s", r.Text)
+}
+
+// HTTPStatus is the status with which the API sends an error.
+func (e *Error) HTTPStatus() int { return e.Kind.Status() }

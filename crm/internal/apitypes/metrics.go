@@ -1,0 +1,228 @@
+package apitypes
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+// MetricsType is the content type of Metrics.
+const MetricsType = "text/plain; version=0.0.4; charset=utf-8"
+
+// Metrics is the status in the text format that Prometheus scrapes. All are
+// gauges. What is stopped or away stands there with 0, so that an alarm can tell
+// it from a metric that is missing.
+func (st *Status) Metrics() []byte {
+	m := &metrics{}
+	m.cluster(st)
+	m.nodes(st)
+	m.doubts(st)
+	m.spared(st)
+	m.links(st)
+	m.resources(st)
+	m.servers(st)
+	return m.out.Bytes()
+}
+
+type metrics struct{ out bytes.Buffer }
+
+// family begins a metric.
+func (m *metrics) family(name, help string) func(value float64, labels ...string) {
+	fmt.Fprintf(&m.out, "# HELP holdfast_%s %s\n# TYPE holdfast_%s gauge\n", name, help, name)
+	return func(value float64, labels ...string) {
+		m.out.WriteString("holdfast_" + name)
+		for i := 0; i+1 < len(labels); i += 2 {
+			fmt.Fprintf(&m.out, "%c%s=%q", "{,"[min(i, 1)], labels[i], metricText(labels[i+1]))
+		}
+		if len(labels) > 0 {
+			m.out.WriteByte('}')
+		}
+		m.out.WriteString(" " + strconv.FormatFloat(value, 'f', -1, 64) + "\n")
+	}
+}
+
+// metricText leaves out what %q would escape in a way that the format does not
+// know.
+func metricText(s string) string {
+	return strings.Map(func(r rune) rune {
+		if r != '\n' && !strconv.IsPrint(r) {
+			return -1
+		}
+		return r
+	}, s)
+}
+
+func truth(b bool) float64 {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+func seconds(t time.Time) float64 { return float64(t.UnixMilli()) / 1000 }
+
+func (m *metrics) cluster(st *Status) {
+	m.family("info", "The program that answers.")(1, "cluster", st.Cluster.Name, "node", st.Node, "version", st.Version)
+	m.family("health", "0 is OK, 1 WARNING, 2 CRITICAL.")(map[Health]float64{OK: 0, Warning: 1, Failed: 2}[st.Health])
+	m.family("quorum", "Whether a leader with a majority is known here.")(truth(st.Cluster.Quorum))
+	m.family("fencing_enabled", "Whether lost nodes are fenced.")(truth(st.Options.Fencing))
+	m.family("majority_ignored", "Whether a node without a majority goes on with what it runs (no-quorum-policy=ignore).")(truth(st.Options.NoMajority))
+	m.family("maintenance", "Whether the whole cluster is left alone.")(truth(st.Options.Maintenance))
+	m.family("config_version", "Version of the configuration in force.")(float64(st.Config.Version))
+	m.family("disk_age_seconds", "Age of the oldest write that is still on its way to this node's disk.")(float64(st.Cluster.DiskAge) / 1000)
+	m.family("blocked_actions", "What should happen and can not.")(float64(len(st.Blocked)))
+	m.family("pending_operations", "Operations in flight.")(float64(len(st.Pending)))
+}
+
+func (m *metrics) nodes(st *Status) {
+	per := func(name, help string, value func(Node) (float64, bool)) {
+		add := m.family(name, help)
+		for _, n := range st.Nodes {
+			if v, ok := value(n); ok {
+				add(v, "node", n.Name)
+			}
+		}
+	}
+	flag := func(name, help string, value func(Node) bool) {
+		per(name, help, func(n Node) (float64, bool) { return truth(value(n)), true })
+	}
+	flag("node_online", "Whether the node is a member that follows orders.", func(n Node) bool { return n.Online })
+	flag("node_leader", "Whether the node is the designated controller.", func(n Node) bool { return n.DC })
+	flag("node_standby", "Whether the node is kept empty.", func(n Node) bool { return n.KeptEmpty() })
+	flag("node_maintenance", "Whether the node is left alone.", func(n Node) bool { return n.Maintenance })
+	flag("node_unclean", "Whether the node is lost and not yet fenced.", func(n Node) bool { return n.Unclean })
+	flag("node_protected", "Whether a fence device works that could fence the node.", func(n Node) bool {
+		return st.Options.Fencing && n.Unprotected == ""
+	})
+	fenced := map[string]time.Time{}
+	for _, f := range st.FenceLog { // newest first
+		if _, ok := fenced[f.Target]; !ok && f.OK {
+			fenced[f.Target] = f.Ended
+		}
+	}
+	per("node_fenced_timestamp_seconds", "When the node was last fenced.", func(n Node) (float64, bool) {
+		at, ok := fenced[n.Name]
+		return seconds(at), ok
+	})
+	per("node_fencing_proven_timestamp_seconds", "When it was last seen that the node can be fenced.", func(n Node) (float64, bool) {
+		if n.Proven == nil {
+			return 0, !n.Remote
+		}
+		return seconds(n.Proven.At), true
+	})
+}
+
+// doubts are fence devices that were wrong.
+func (m *metrics) doubts(st *Status) {
+	add := m.family("fence_device_wrong", "The device said that a node is off, and was wrong: see the status.")
+	for _, d := range st.FenceDoubts {
+		add(1, "device", d.Device, "node", d.Target)
+	}
+}
+
+// spared are failures for which a node would be fenced, and is not.
+func (m *metrics) spared(st *Status) {
+	add := m.family("fencing_held_back", "A resource failed on a node, which is not fenced for it: see the status.")
+	for _, x := range st.Spared {
+		add(1, "resource", x.Resource, "node", x.Node)
+	}
+}
+
+func (m *metrics) links(st *Status) {
+	up := m.family("link_up", "Whether a member is heard over an address.")
+	for _, n := range st.Cluster.Members {
+		for _, l := range n.Links {
+			up(truth(l.Up), "node", n.Name, "address", l.Address)
+		}
+	}
+	rtt := m.family("link_rtt_seconds", "Round trip to a member over an address.")
+	for _, n := range st.Cluster.Members {
+		for _, l := range n.Links {
+			if l.Up {
+				rtt(l.RTT/1000, "node", n.Name, "address", l.Address)
+			}
+		}
+	}
+}
+
+func (m *metrics) resources(st *Status) {
+	instances := map[string]int{}
+	at := m.family("resource_instance", "An instance of a resource that runs on a node.")
+	for _, p := range st.Placement {
+		if lookup.Running(p) {
+			at(1, "resource", p.Resource, "node", p.Node, "role", string(p.Role))
+			instances[state.BaseName(p.Resource)]++
+		}
+	}
+	pending := m.family("resource_pending", "An instance on which an operation is under way.")
+	for _, p := range st.Placement {
+		if p.Pending != "" {
+			pending(1, "resource", p.Resource, "node", p.Node, "operation", p.Pending)
+		}
+	}
+	on := m.family("resource_running", "On how many nodes a resource runs.")
+	blocked := map[string]float64{}
+	for _, r := range leaves(st.Resources, nil) {
+		on(float64(instances[r.ID]), "resource", r.ID, "agent", r.Agent)
+		blocked[r.ID] = truth(len(r.Blocked) > 0 || r.Failed)
+	}
+	// What dies after each start is "Started" at most moments, and has failed all the same.
+	for _, f := range st.Findings {
+		if _, known := blocked[f.Resource]; known && f.Kind == FindingCrashLoop {
+			blocked[f.Resource] = 1
+		}
+	}
+	troubled := m.family("resource_failed", "Whether a resource is not as it should be.")
+	for _, id := range slices.Sorted(maps.Keys(blocked)) {
+		troubled(blocked[id], "resource", id)
+	}
+	failed := m.family("resource_failures", "How often an operation failed on a node since the last cleanup; 1000000 bans the node.")
+	for _, n := range st.Nodes {
+		for _, f := range n.FailCounts {
+			failed(float64(f.Count), "resource", f.Resource, "operation", f.Operation, "node", n.Name)
+		}
+	}
+}
+
+// servers are those of virtual servers.
+func (m *metrics) servers(st *Status) {
+	per := func(name, help string, value func(VirtualServer, balance.ServerStatus) (float64, bool)) {
+		add := m.family(name, help)
+		for _, vs := range st.VirtualServers {
+			for _, s := range vs.Servers {
+				if v, ok := value(vs, s); ok {
+					add(v, "resource", vs.Resource, "server", s.Name)
+				}
+			}
+		}
+	}
+	per("server_failed", "Whether a server of a virtual server fails its checks.", func(_ VirtualServer, s balance.ServerStatus) (float64, bool) {
+		return truth(s.State == balance.Failed), true
+	})
+	per("server_in_rotation", "Whether it gets new connections.", func(vs VirtualServer, s balance.ServerStatus) (float64, bool) {
+		return truth(s.InRotation && vs.Director != ""), true
+	})
+	per("server_weight", "Its weight in effect.", func(_ VirtualServer, s balance.ServerStatus) (float64, bool) { return float64(s.Weight), true })
+	per("server_connections", "Its open TCP connections and UDP flows.", func(vs VirtualServer, s balance.ServerStatus) (float64, bool) {
+		return float64(s.Connections), vs.Counted
+	})
+}
+
+// leaves are the resources that agents run.
+func leaves(list, out []Resource) []Resource {
+	for _, r := range list {
+		if len(r.Children) == 0 {
+			out = append(out, r)
+		}
+		out = leaves(r.Children, out)
+	}
+	return out
+}

@@ -1,0 +1,95 @@
+package lookup
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// Touches says whether what is set for a resource counts for any of the parts: they are within
+// it, or it is one of them.
+func Touches(c *policy.Config, name string, parts map[string]bool) bool {
+	for part := range state.Descendants(state.FindResource(c, name)) {
+		if parts[part] {
+			return true
+		}
+	}
+	return false
+}
+
+func FenceDevices(st *state.State) map[string]bool {
+	devices := map[string]bool{}
+	for _, r := range st.Config.Policy.Resources {
+		devices[r.ID] = r.Class == "stonith"
+	}
+	return devices
+}
+
+// Relatives are a resource and what it is a member of, the outer ones first.
+func Relatives(c *policy.Config, r *policy.Resource) []*policy.Resource {
+	var out []*policy.Resource
+	var walk func([]policy.Resource)
+	walk = func(list []policy.Resource) {
+		for i := range list {
+			if other := &list[i]; state.Descendants(other)[r.ID] {
+				out = append(out, other)
+				walk(other.Children)
+			}
+		}
+	}
+	walk(c.Resources)
+	return out
+}
+
+// CloneOf is the clone that a resource is, or is part of, or "".
+func CloneOf(c *policy.Config, name string) string {
+	for _, top := range c.Resources {
+		if top.Kind == policy.Clone && state.Descendants(&top)[name] {
+			return top.ID
+		}
+	}
+	return ""
+}
+
+// FollowersOfRole are the resources that must run with the promoted instance of a primitive's clone.
+func FollowersOfRole(c *policy.Config, primitive string) map[string]bool {
+	followers := map[string]bool{}
+	for _, k := range c.Constraints {
+		x := k.Colocation
+		if x == nil || x.Score != "INFINITY" || x.NodeAttribute != "" || x.WithRole != string(policy.RolePromoted) && x.WithRole != "Master" {
+			continue
+		}
+		if state.Descendants(state.FindResource(c, x.With))[primitive] {
+			maps.Copy(followers, state.Descendants(state.FindResource(c, x.Resource)))
+		}
+	}
+	return followers
+}
+
+func Notifies(clone *policy.Resource) bool {
+	return clone != nil && slices.ContainsFunc(clone.Meta, func(set policy.NVSet) bool {
+		return slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == "notify" && policy.IsTrue(p.Value) })
+	})
+}
+
+// Promotable says whether a resource is, or is part of, what has instances that lead.
+func Promotable(c *policy.Config, name string) bool {
+	return slices.ContainsFunc(c.Resources, func(top policy.Resource) bool {
+		leads := top.Kind == policy.Bundle || top.Kind == policy.Clone && policy.IsTrue(Meta(&top, "promotable"))
+		return leads && state.Descendants(&top)[name]
+	})
+}
+
+// Meta is a meta-attribute as it stands in the configuration's text, or "".
+func Meta(r *policy.Resource, name string) string {
+	for _, set := range r.Meta {
+		for _, p := range set.Pairs {
+			if p.Name == name {
+				return p.Value
+			}
+		}
+	}
+	return ""
+}

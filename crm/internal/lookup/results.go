@@ -1,0 +1,80 @@
+package lookup
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/render"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// WhyDegraded is the agent's reason if its latest result was "degraded", or "".
+func WhyDegraded(h *state.ResourceHistory) string {
+	var last policy.OpRecord
+	for _, r := range h.Records {
+		if InGrace(r) {
+			return r.ExitReason // the agent's later word says nothing of that
+		}
+		if r.CallID > last.CallID {
+			last = r
+		}
+	}
+	if !last.Degraded() {
+		return ""
+	}
+	return cmp.Or(last.ExitReason, "its agent does not say why")
+}
+
+// DegradedOn is the reason why a part of a resource is degraded on a node, or "".
+func DegradedOn(st *state.State, resource, node string) string {
+	n := st.Nodes[node]
+	if n == nil {
+		return ""
+	}
+	parts := state.Descendants(state.FindResource(st.Config.Policy, resource))
+	for _, name := range mapkeys.Sorted(n.History) {
+		if why := WhyDegraded(n.History[name]); why != "" && parts[state.BaseName(name)] {
+			return why
+		}
+	}
+	return ""
+}
+
+// WhyFailing tells of one of some resources whose latest check or monitor on a node was bad, or is "".
+func WhyFailing(n *state.Node, resources map[string]bool) string {
+	if n == nil {
+		return ""
+	}
+	for _, instance := range mapkeys.Sorted(n.History) {
+		if !resources[state.BaseName(instance)] {
+			continue
+		}
+		h := n.History[instance]
+		var latest int64
+		for _, r := range h.Records {
+			latest = max(latest, int64(r.CallID))
+		}
+		for _, id := range mapkeys.Sorted(h.Records) {
+			r := h.Records[id]
+			if current := int64(r.CallID) == latest || !r.Ended && !state.IsLastFailure(id); r.IntervalMS > 0 && current && (FailedRecord(r) || InGrace(r)) {
+				return state.BaseName(instance) + " fails there: " + cmp.Or(r.ExitReason, render.ResultText(r.RC))
+			}
+		}
+	}
+	return ""
+}
+
+// InGrace says whether a record is of a check that has not passed since it began.
+func InGrace(r policy.OpRecord) bool {
+	return r.Degraded() && !r.Ended && strings.HasPrefix(r.ExitReason, policy.CheckNotPassed)
+}
+
+func FailedRecord(rec policy.OpRecord) bool {
+	if rec.Degraded() {
+		return false // the status tells of it
+	}
+	st := policy.Status{Nodes: []policy.NodeState{{History: []policy.ResourceHistory{{Ops: []policy.OpRecord{rec}}}}}}
+	return len(render.Failures(&st)) > 0
+}

@@ -1,0 +1,29 @@
+package health
+
+import (
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+)
+
+// brokenPath is that one member does not hear another.
+type brokenPath struct{ Node, DeafTo string }
+
+func (p brokenPath) String() string {
+	return p.Node + ": it does not hear " + p.DeafTo + ", which is a member: repair the network between them, or the loss of another node may leave no majority"
+}
+
+// BrokenPaths are those of which members have told.
+func BrokenPaths(s *state.State) []brokenPath {
+	var out []brokenPath
+	for _, name := range mapkeys.Sorted(s.Nodes) {
+		if n := s.Nodes[name]; n.Phase == state.PhaseMember {
+			for other := range strings.FieldsSeq(n.Attributes[apitypes.UnheardAttribute]) {
+				out = append(out, brokenPath{name, other})
+			}
+		}
+	}
+	return out
+}

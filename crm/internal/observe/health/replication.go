@@ -1,0 +1,87 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// replication lists the databases that have a promoted instance, and warns of those where no replica may take over.
+func (b *statusBuilder) replication(resources []policy.Resource) {
+	for i := range resources {
+		c := &resources[i]
+		b.replication(c.Children)
+		if !db.KeepsRecord(c) {
+			continue
+		}
+		r := db.ReadReplication(b.state, c)
+		if db.AllUnfit(b.state, c.ID, r.Replicas) {
+			r.Replicas, r.Synchronous = nil, false
+		}
+		if slices.ContainsFunc(b.placed[c.ID], func(p policy.Placement) bool { return p.Node == r.Primary && p.Role == policy.RolePromoted }) {
+			b.out.Replication = append(b.out.Replication, r)
+		}
+		if text := b.noTakeover(c, r); text != "" {
+			b.warn("%s", text)
+			b.out.NoTakeover = append(b.out.NoTakeover, text)
+		}
+	}
+}
+
+// noTakeover says why no replica of a database may take over and what to do, or is "".
+func (b *statusBuilder) noTakeover(c *policy.Resource, r apitypes.Replication) string {
+	roles, unmanaged, scored := map[string]policy.Role{}, map[string]bool{}, false
+	for _, p := range b.placed[c.ID] {
+		if n := b.state.Nodes[p.Node]; n != nil && lookup.Active(p) {
+			roles[p.Node], unmanaged[p.Node] = p.Role, p.Unmanaged
+			scored = scored || p.Role == policy.RolePromoted || n.Attributes["master-"+c.ID] != ""
+		}
+	}
+	switch {
+	case r.Primary == "" || len(roles) == 0 || len(b.state.Nodes) < 2:
+		return ""
+	case roles[r.Primary] == "" && !scored:
+		return fmt.Sprintf(`%s has no primary, as the replicas that run may lack what was committed on %s: %s; if that is impossible, see "The only promotable node is gone for good" in the manual`,
+			c.ID, r.Primary, b.bringBack(c.ID, r.Primary))
+	case roles[r.Primary] == policy.RolePromoted && !unmanaged[r.Primary] && len(r.Replicas) > 0 && !slices.ContainsFunc(r.Replicas, func(node string) bool { return !unmanaged[node] }):
+		return fmt.Sprintf("no replica of %s may take over from %s until the maintenance of %s has ended", c.ID, r.Primary, strings.Join(r.Replicas, " or "))
+	case roles[r.Primary] != policy.RolePromoted || len(r.Replicas) > 0:
+		return ""
+	}
+	var why []string
+	for _, node := range mapkeys.Sorted(b.state.Nodes) {
+		switch {
+		case node == r.Primary:
+		case roles[node] == "":
+			why = append(why, "none runs on "+node+" ("+b.bringBack(c.ID, node)+")")
+		case lookup.DegradedOn(b.state, c.ID, node) != "":
+			why = append(why, "that on "+node+" is degraded (its warning has the cause)")
+		case unmanaged[node]:
+			why = append(why, "that on "+node+" is in maintenance, and is stopped or behind")
+		default:
+			why = append(why, "that on "+node+" has not caught up ("+db.CatchUpAdvice[c.Type]+")")
+		}
+	}
+	return fmt.Sprintf("no replica of %s may take over from %s: %s", c.ID, r.Primary, strings.Join(why, "; "))
+}
+
+// bringBack says how a node gets its instance of a database again.
+func (b *statusBuilder) bringBack(resource, node string) string {
+	if n := b.state.Nodes[node]; n == nil || n.Phase != state.PhaseMember {
+		return "bring " + node + " back"
+	}
+	if b.state.Settings.Nodes[node].Quarantine != "" {
+		return "crm node online " + node + ", or wait: an automatic standby ends by itself after 30 s without a primary"
+	}
+	if slices.ContainsFunc(b.out.Nodes, func(n apitypes.Node) bool { return n.Name == node && n.Standby }) {
+		return "crm node online " + node
+	}
+	return "see crm explain " + resource + " " + node
+}

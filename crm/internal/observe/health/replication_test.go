@@ -1,0 +1,68 @@
+package health
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+func TestStatusSaysWhyNoReplicaMayTakeOver(t *testing.T) {
+	const primary, replica, none = policy.RolePromoted, policy.RoleUnpromoted, policy.RoleStopped
+	for _, x := range []struct {
+		n1, n2           policy.Role
+		may, score, want string
+	}{
+		{primary, replica, `"n2"`, "800", ""},
+		{primary, replica, "", "", "no replica of db may take over from n1: that on n2 has not caught up"},
+		{primary, none, "", "", "none runs on n2 (bring n2 back)"},
+		{none, replica, "", "", "may lack what was committed on n1: crm node online n1"},
+		{none, replica, `"n2"`, "800", ""}, // a failover is under way
+		{none, none, "", "", ""},
+	} {
+		c := policy.Resource{ID: "db", Class: "holdfast", Type: "postgres"}
+		b := &statusBuilder{
+			state: &state.State{
+				Attributes: map[string]string{"postgres-db": `{"primary":"n1","may":[` + x.may + `]}`},
+				Nodes:      map[string]*state.Node{"n1": {Phase: state.PhaseMember}, "n2": {Attributes: map[string]string{"master-db": x.score}}},
+			},
+			out:    &apitypes.Status{Nodes: []apitypes.Node{{NodeView: policy.NodeView{Name: "n1", Standby: true}}}},
+			placed: map[string][]policy.Placement{"db": {{Node: "n1", Role: x.n1}, {Node: "n2", Role: x.n2}}},
+		}
+		b.state.Config.Policy = &policy.Config{Resources: []policy.Resource{c}}
+		b.replication(b.state.Config.Policy.Resources)
+		if got := strings.Join(b.warnings, "\n"); !strings.Contains(got, x.want) || x.want == "" && got != "" {
+			t.Errorf("%+v: %q", x, got)
+		}
+	}
+}
+
+func TestAdviceKnowsMaintenanceAndAutomaticStandby(t *testing.T) {
+	c := &policy.Resource{ID: "db", Type: "mariadb"}
+	b := &statusBuilder{
+		state:  &state.State{Nodes: map[string]*state.Node{"n1": {Phase: state.PhaseMember}, "n2": {Phase: state.PhaseMember}}},
+		out:    &apitypes.Status{},
+		placed: map[string][]policy.Placement{"db": {{Node: "n1", Role: policy.RolePromoted}, {Node: "n2", Role: policy.RoleUnpromoted, Unmanaged: true}}},
+	}
+	b.state.Config.Policy = &policy.Config{Resources: []policy.Resource{*c}}
+	mustSay(t, b.noTakeover(c, apitypes.Replication{Primary: "n1", Replicas: []string{"n2"}}), "until the maintenance of n2 has ended")
+	if got := b.noTakeover(c, apitypes.Replication{Primary: "n1"}); !strings.Contains(got, "n2 is in maintenance") {
+		t.Errorf("in maintenance: %q", got)
+	}
+	b.placed["db"] = b.placed["db"][1:]
+	b.state.Settings.Nodes = map[string]state.NodeSetting{"n1": {Standby: true, Quarantine: "fenced 3 times"}}
+	if got := b.noTakeover(c, apitypes.Replication{Primary: "n1"}); !strings.Contains(got, "ends by itself") {
+		t.Errorf("in automatic standby: %q", got)
+	}
+}
+
+func mustSay(t *testing.T, text string, words ...string) {
+	t.Helper()
+	for _, w := range words {
+		if !strings.Contains(text, w) {
+			t.Errorf("%q lacks %q", text, w)
+		}
+	}
+}

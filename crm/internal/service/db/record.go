@@ -1,0 +1,102 @@
+package db
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// KeepsRecord says whether a resource is a database of a built-in agent.
+func KeepsRecord(c *policy.Resource) bool {
+	return c != nil && c.Class == "holdfast" && (c.Type == "postgres" || c.Type == "mariadb")
+}
+
+// AllUnfit says whether none of some replicas would be promoted, although they have the commits. A promotion
+// score that is missing may be about to come, unless the agent has also found a fault.
+func AllUnfit(st *state.State, resource string, nodes []string) bool {
+	return !slices.ContainsFunc(nodes, func(node string) bool {
+		n := st.Nodes[node]
+		return n == nil || n.Attributes["master-"+resource] != "" || lookup.DegradedOn(st, resource, node) == ""
+	})
+}
+
+// CatchUpAdvice is for a replica in which its agent finds no fault.
+var CatchUpAdvice = map[string]string{
+	"postgres": "if that lasts, see pg_stat_replication on the primary; a primary that was started by hand waits for no replica",
+	"mariadb":  "if that lasts, see SHOW SLAVE STATUS there; an idle primary may need one write",
+}
+
+// ReadReplication reads the record that the agents postgres and mariadb keep in an attribute of the cluster.
+func ReadReplication(st *state.State, c *policy.Resource) apitypes.Replication {
+	var record struct {
+		Primary string
+		May     []string // PostgreSQL
+		With    []string // MariaDB: NODE/RUN
+		Whole   bool     // MariaDB: those have all confirmed commits between them
+	}
+	if json.Unmarshal([]byte(st.Attributes[c.Type+"-"+c.ID]), &record) != nil {
+		return apitypes.Replication{}
+	}
+	r := apitypes.Replication{Resource: c.ID, Primary: record.Primary, Replicas: record.May}
+	if record.Whole {
+		r.Replicas = confirming(st, c.ID, record.With)
+	}
+	r.Synchronous = len(r.Replicas) > 0 && !Replicates(c, "async")
+	return r
+}
+
+// TakesNoWrites says whether a node has the primary of a database, and its agent has found that no client can write.
+func TakesNoWrites(st *state.State, resource, node string) bool {
+	if st.Nodes[node].Attributes[resource+"-stalled"] == "" {
+		return false
+	}
+	c := state.FindResource(st.Config.Policy, resource)
+	return KeepsRecord(c) && ReadReplication(st, c).Primary == node
+}
+
+// Replicates says whether a database's parameter replication has a value.
+func Replicates(c *policy.Resource, mode string) bool {
+	return slices.ContainsFunc(c.Params, func(set policy.NVSet) bool {
+		return slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == "replication" && strings.EqualFold(p.Value, mode) })
+	})
+}
+
+// confirming are the nodes of MariaDB's record whose replicas follow the primary. The record also names
+// servers that have ended; while it does, no replica is promoted, as such a one may have had the last commit.
+func confirming(st *state.State, resource string, runs []string) []string {
+	var nodes []string
+	for _, run := range runs {
+		node, id, _ := strings.Cut(run, "/")
+		n := st.Nodes[node]
+		if n == nil || n.Attributes[resource+"-server"] != id {
+			return nil
+		}
+		if n.Attributes[resource+"-detached"] == "" {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
+
+// WhoMayTakeOver says why a move of a database's primary to a node is refused, or is "" if its record does not tell.
+func WhoMayTakeOver(st *state.State, clone, node string) string {
+	top := state.FindResource(st.Config.Policy, clone)
+	if top == nil || len(top.Children) != 1 {
+		return ""
+	}
+	c := &top.Children[0]
+	switch r := ReadReplication(st, c); {
+	case r.Primary == "" || r.Primary == node || slices.Contains(r.Replicas, node):
+		return ""
+	case len(r.Replicas) == 0:
+		return "no replica may take over yet. After a promotion that takes some seconds: try again when 'crm status' names one under Replication, and otherwise see its warning"
+	default:
+		return fmt.Sprintf("only %s may take over from %s; see 'crm status' for what is wrong on %s", strings.Join(r.Replicas, " or "), r.Primary, node)
+	}
+}
