@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -27,6 +28,9 @@ type Change struct {
 
 	// StillStopped are the settings that a start leaves in force on its members, and on what it is a member of.
 	StillStopped []ManualRule `json:"still-stopped,omitempty"`
+
+	// Findings are all that the rules say of the change. Notes and Resets repeat their texts.
+	Findings finding.List `json:"findings,omitempty"`
 }
 
 // Plan is what would happen.
@@ -65,6 +69,8 @@ type Plan struct {
 	Deferred []string `json:"deferred,omitempty"`
 	// Later is what moves afterwards, once the clones that start have set their node attributes.
 	Later *Later `json:"later,omitempty"`
+	// Findings are all that the rules say of the change. Doubts, Unserved, Undrained, Resets and Deferred repeat their texts.
+	Findings finding.List `json:"findings,omitempty"`
 
 	Adopted []string `json:"-"` // virtual servers whose connections a new director takes over
 }

@@ -8,6 +8,7 @@ import (
 	"net/http"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
@@ -64,6 +65,9 @@ type Error struct {
 	Kind        Kind               `json:"kind"`
 	Message     string             `json:"message"`
 	Diagnostics config.Diagnostics `json:"diagnostics,omitempty"`
+
+	Code     finding.Code `json:"code,omitempty"`     // of the first finding
+	Findings finding.List `json:"findings,omitempty"` // why a change is refused, or what name is unknown
 }
 
 // Error is the message.
@@ -71,6 +75,15 @@ func (e *Error) Error() string { return e.Message }
 
 func Errorf(k Kind, format string, args ...any) *Error {
 	return &Error{Kind: k, Message: fmt.Sprintf(format, args...)}
+}
+
+// Refuse is the error for what some findings forbid. Its message is the first one's.
+func Refuse(k Kind, found ...finding.Finding) *Error {
+	e := &Error{Kind: k, Message: found[0].Text, Code: found[0].Code, Findings: found}
+	if found[0].Level == finding.NeedsForce {
+		e.Message += " (-F does it all the same)"
+	}
+	return e
 }
 
 // AsError finds the kind of an error that came from below.
