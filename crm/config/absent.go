@@ -1,6 +1,10 @@
 package config
 
-import "github.com/hashicorp/hcl/v2"
+import (
+	"github.com/hashicorp/hcl/v2"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
+)
 
 // What the language knows and this version of Holdfast cannot honour. A
 // configuration that relies on it is refused: to accept it and do nothing
@@ -36,5 +40,5 @@ func (d *decoder) absent(rng hcl.Range, what, instead string) {
 	if instead != "" {
 		text += "; " + instead
 	}
-	d.errorf(rng, "Not in this version", "%s", text)
+	d.errorf(rng, syntax.NotInThisVersion, "Not in this version", "%s", text)
 }

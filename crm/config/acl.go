@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/rights"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -66,10 +67,10 @@ func (d *decoder) aclRole(b instance) {
 		}
 		perm := Permission{Kind: p.label(0), XPath: p.text("xpath"), Reference: p.text("reference"), ObjectType: p.text("object-type"), Attribute: p.text("attribute")}
 		if !slices.Contains([]string{"read", "write", "deny"}, perm.Kind) {
-			d.errorf(p.LabelRanges[0], "Wrong permission", "a permission is \"read\", \"write\" or \"deny\", not %q", perm.Kind)
+			d.errorf(p.LabelRanges[0], syntax.WrongPermission, "Wrong permission", "a permission is \"read\", \"write\" or \"deny\", not %q", perm.Kind)
 		}
 		if count(perm.XPath != "", perm.Reference != "", perm.ObjectType != "") != 1 {
-			d.errorf(p.head(), "Wrong permission", "a permission has exactly one of xpath, reference and object-type")
+			d.errorf(p.head(), syntax.WrongPermission, "Wrong permission", "a permission has exactly one of xpath, reference and object-type")
 		}
 		perm.Description = p.text("description")
 		p.done()
@@ -84,7 +85,7 @@ func (d *decoder) aclRole(b instance) {
 func (d *decoder) aclSubject(b instance) {
 	s := ACLSubject{Name: b.name, Account: b.text("name"), Group: b.Type == "acl_group", Pos: posOf(b.head())}
 	if a := b.attr("roles"); a == nil {
-		d.errorf(b.head(), "Missing argument", "%s needs roles = [name, …]", article(b.Type))
+		d.errorf(b.head(), syntax.MissingArgument, "Missing argument", "%s needs roles = [name, …]", article(b.Type))
 	} else {
 		for _, e := range d.elements(a.Expr, b.ctx) {
 			if role, ok := d.roleName(e, b.ctx); ok {
@@ -111,7 +112,7 @@ func (d *decoder) roleName(e hcl.Expression, ctx *hcl.EvalContext) (string, bool
 			known = append(known, name)
 		}
 	}
-	d.errorf(ref.rng, "Unknown role", "there is no role named %q.%s", ref.text, orKnown(ref.text, known))
+	d.errorf(ref.rng, syntax.UnknownName, "Unknown role", "there is no role named %q.%s", ref.text, orKnown(ref.text, known))
 	return "", false
 }
 
@@ -157,7 +158,7 @@ func (d *decoder) checkACLs() {
 	}
 	if !ACLsEnabled(d.out.Policy) {
 		first := d.firstACL()
-		d.warnf(d.lineRange(first), "Permission without effect", "acl blocks grant nothing until you write options { enable-acl = true }")
+		d.warnf(d.lineRange(first), syntax.WithoutEffect, "Permission without effect", "acl blocks grant nothing until you write options { enable-acl = true }")
 		return
 	}
 	var inForce []ACLRole
@@ -170,7 +171,7 @@ func (d *decoder) checkACLs() {
 	table := d.out.Rights()
 	for _, s := range d.out.Users {
 		if len(s.Roles) > 0 && table.Of(rights.Holder{Roles: s.Roles}).Role == "" {
-			d.warnf(d.lineRange(s.Pos), "Permission without effect", "the roles of %s grant nothing to somebody who may not look: write roles = [look, %s]",
+			d.warnf(d.lineRange(s.Pos), syntax.WithoutEffect, "Permission without effect", "the roles of %s grant nothing to somebody who may not look: write roles = [look, %s]",
 				s.Name, strings.Join(s.Roles, ", "))
 		}
 	}
@@ -188,9 +189,9 @@ func (d *decoder) checkRole(r ACLRole, inForce []ACLRole) {
 	at := slices.IndexFunc(inForce, func(old ACLRole) bool { return old.Name == r.Name })
 	object := func(rng hcl.Range, known bool, text string) {
 		if known || !d.opt.ToRun {
-			d.warnf(rng, "Permission without effect", "this grants nothing: %s", text)
+			d.warnf(rng, syntax.WithoutEffect, "Permission without effect", "this grants nothing: %s", text)
 		} else {
-			d.errorf(rng, "Permission that cannot be enforced", "%s", text)
+			d.errorf(rng, syntax.WrongPermission, "Permission that cannot be enforced", "%s", text)
 		}
 	}
 	if slices.Contains(rights.BuiltIn, r.Name) {

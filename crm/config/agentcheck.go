@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/nearest"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -46,7 +47,7 @@ func (d *decoder) metadataOf(r policy.Resource, rng hcl.Range) *agents.Metadata 
 		return nil
 	}
 	if err != nil {
-		d.warnf(rng, "Agent not checked", "%s did not describe itself, so its parameters are not checked: %s", key, err)
+		d.warnf(rng, syntax.AgentNotChecked, "Agent not checked", "%s did not describe itself, so its parameters are not checked: %s", key, err)
 	}
 	if err != nil || meta == nil {
 		meta, d.silent[key] = nil, true
@@ -67,7 +68,7 @@ func (d *decoder) unknownAgent(spec agents.Spec, rng hcl.Range) {
 	if near := nearest.Agent(label, d.opt.Agents.Agents()); near != "" {
 		hint = " Did you mean " + strconv.Quote(near) + "?"
 	}
-	d.errorf(rng, "Unknown agent", "there is no agent %q on this node.%s", label, hint)
+	d.errorf(rng, syntax.UnknownAgent, "Unknown agent", "there is no agent %q on this node.%s", label, hint)
 }
 
 // checkAgent checks a resource against what its agent says of itself.
@@ -114,7 +115,7 @@ func (d *decoder) checkAgent(b *block, r *policy.Resource) {
 			if p.Short != "" {
 				hint = " (" + strings.TrimSuffix(strings.TrimSpace(p.Short), ".") + ")"
 			}
-			d.errorf(b.head(), "Missing parameter", "%s needs the parameter %q%s", agentName(described), p.Name, hint)
+			d.errorOn(p.Name, b.head(), syntax.MissingParameter, "Missing parameter", "%s needs the parameter %q%s", agentName(described), p.Name, hint)
 		}
 	}
 }
@@ -183,7 +184,7 @@ func (d *decoder) checkParams(raw *hclsyntax.Block, r policy.Resource, meta *age
 			}
 			def := meta.Parameter(p.Name)
 			if def == nil {
-				d.errorf(rng, "Unknown parameter", "%s has no parameter %q.%s", agentName(r), p.Name, orKnown(p.Name, known))
+				d.errorOn(p.Name, rng, syntax.UnknownParameter, "Unknown parameter", "%s has no parameter %q.%s", agentName(r), p.Name, orKnown(p.Name, known))
 				continue
 			}
 			if def.Secret {
@@ -228,7 +229,7 @@ func (d *decoder) checkParamValue(rng hcl.Range, p policy.Pair, def *agents.Para
 	switch def.Type {
 	case "integer":
 		if _, err := strconv.ParseInt(strings.TrimSpace(p.Value), 10, 64); err != nil {
-			d.unfit(s, rng, "Wrong number", "%s = %q is no whole number%s", p.Name, p.Value, widthOfMask(p.Value))
+			d.unfit(s, rng, syntax.WrongValue, "Wrong number", "%s = %q is no whole number%s", p.Name, p.Value, widthOfMask(p.Value))
 		}
 	case "boolean":
 		d.checkKind(s, p.Name, isBoolean)

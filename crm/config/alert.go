@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 )
 
 // setAlertMeta are the meta-attributes of alerts and recipients.
@@ -52,16 +54,16 @@ func (d *decoder) alert(b instance) {
 		}
 		a.URL = d.alertSecret(b, "url")
 		if strings.HasSuffix(a.URL, "/v1/traces") || strings.HasSuffix(a.URL, "/v1/logs") {
-			d.errorf(b.Body.Attributes["url"].Expr.Range(), "Wrong address", "url is the collector's address without /v1/traces or /v1/logs, which are appended")
+			d.errorf(b.Body.Attributes["url"].Expr.Range(), syntax.WrongValue, "Wrong address", "url is the collector's address without /v1/traces or /v1/logs, which are appended")
 		}
 	default:
-		d.errorf(b.LabelRanges[0], "Unknown alert", "there is no alert %q.%s", a.Kind, orKnown(a.Kind, []string{"script", "mail", "webhook", "otlp"}))
+		d.errorf(b.LabelRanges[0], syntax.UnknownArgument, "Unknown alert", "there is no alert %q.%s", a.Kind, orKnown(a.Kind, []string{"script", "mail", "webhook", "otlp"}))
 		return
 	}
 	a.Select = b.texts("select")
 	for _, s := range a.Select {
 		if known := selectable(a.Kind); !slices.Contains(known, s) {
-			d.errorf(b.Body.Attributes["select"].Expr.Range(), "Wrong value", "there are no %q to select.%s", s, orKnown(s, known))
+			d.errorf(b.Body.Attributes["select"].Expr.Range(), syntax.WrongValue, "Wrong value", "there are no %q to select.%s", s, orKnown(s, known))
 		}
 	}
 	a.SelectAttributes = b.texts("select-attributes")
@@ -72,7 +74,7 @@ func (d *decoder) alert(b instance) {
 		}
 		to := Recipient{Value: r.label(0), Description: r.text("description")}
 		if a.Kind == "mail" && !onOneLine(to.Value) {
-			d.errorf(r.LabelRanges[0], "Wrong address", "a mail address is one line")
+			d.errorf(r.LabelRanges[0], syntax.WrongValue, "Wrong address", "a mail address is one line")
 		}
 		to.Params, to.Meta = d.alertSets(r, a.Name)
 		r.text("id")
@@ -97,7 +99,7 @@ func (d *decoder) alertSecret(b instance, name string) string {
 	}
 	d.masked[maskKey(b.name, name)] = true
 	if name == "url" && !s.ref && !webAddress(s.text) {
-		d.warnf(s.rng, "Wrong address", "nothing can be sent there: url is an address such as \"https://pager.example.com/hook\"")
+		d.warnf(s.rng, syntax.WrongValue, "Wrong address", "nothing can be sent there: url is an address such as \"https://pager.example.com/hook\"")
 	}
 	return s.param()
 }
@@ -110,7 +112,7 @@ func webAddress(text string) bool {
 // mailAddress refuses an address that would add lines to the head of a mail.
 func (d *decoder) mailAddress(b *block, name, text string) {
 	if !onOneLine(text) {
-		d.errorf(b.Body.Attributes[name].Expr.Range(), "Wrong address", "%s is a mail address, and that is one line", name)
+		d.errorf(b.Body.Attributes[name].Expr.Range(), syntax.WrongValue, "Wrong address", "%s is a mail address, and that is one line", name)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
@@ -31,7 +32,7 @@ func (b *block) scalarOf(name string) (scalar, bool) {
 		return scalar{}, false
 	}
 	if s.masked {
-		b.d.errorf(a.Expr.Range(), "Secret in the open", "%q is no place for a secret: it is shown in plans and in the history", name)
+		b.d.errorf(a.Expr.Range(), syntax.SecretInTheOpen, "Secret in the open", "%q is no place for a secret: it is shown in plans and in the history", name)
 		return scalar{}, false
 	}
 	return s, true
@@ -40,12 +41,12 @@ func (b *block) scalarOf(name string) (scalar, bool) {
 // required is text that must be there and not be empty.
 func (b *block) required(name, example string) string {
 	if a := b.attr(name); a == nil {
-		b.d.errorf(b.head(), "Missing argument", "%s needs %s, for example %s = %s", article(b.Type), name, name, example)
+		b.d.errorf(b.head(), syntax.MissingArgument, "Missing argument", "%s needs %s, for example %s = %s", article(b.Type), name, name, example)
 		return ""
 	}
 	s, ok := b.scalarOf(name)
 	if ok && s.text == "" {
-		b.d.unfit(s, s.rng, "Empty value", "%s cannot be empty", name)
+		b.d.unfit(s, s.rng, syntax.WrongValue, "Empty value", "%s cannot be empty", name)
 	}
 	return s.text
 }
@@ -64,9 +65,9 @@ func (d *decoder) checkDuration(s scalar, name string, iso bool) time.Duration {
 	v, err := parseDuration(s.text)
 	switch {
 	case err != nil:
-		d.unfit(s, s.rng, "Wrong duration", "%s = %q is no length of time; write for example \"30s\", \"500ms\", \"5min\" or \"1h\"", name, s.text)
+		d.unfit(s, s.rng, syntax.WrongValue, "Wrong duration", "%s = %q is no length of time; write for example \"30s\", \"500ms\", \"5min\" or \"1h\"", name, s.text)
 	case !iso && len(s.text) > 0 && s.text[0] == 'P':
-		d.unfit(s, s.rng, "Wrong duration", "%s takes no ISO 8601 form; write %q", name, strconv.FormatInt(int64(v/time.Second), 10)+"s")
+		d.unfit(s, s.rng, syntax.WrongValue, "Wrong duration", "%s takes no ISO 8601 form; write %q", name, strconv.FormatInt(int64(v/time.Second), 10)+"s")
 	}
 	return v
 }
@@ -83,7 +84,7 @@ func (b *block) score(name string) string {
 
 func (d *decoder) checkScore(s scalar, name string) {
 	if !validScore(s.text) {
-		d.unfit(s, s.rng, "Wrong score", "%s = %q is no score; write a whole number, INFINITY or -INFINITY", name, s.text)
+		d.unfit(s, s.rng, syntax.WrongValue, "Wrong score", "%s = %q is no score; write a whole number, INFINITY or -INFINITY", name, s.text)
 	}
 }
 
@@ -94,7 +95,7 @@ func (b *block) boolean(name string) string {
 		return ""
 	}
 	if _, ok := parseBool(s.text); !ok {
-		b.d.unfit(s, s.rng, "Wrong value", "%s = %q: write true or false", name, s.text)
+		b.d.unfit(s, s.rng, syntax.WrongValue, "Wrong value", "%s = %q: write true or false", name, s.text)
 	}
 	return s.text
 }
@@ -114,7 +115,7 @@ func (b *block) integer(name string, def, low, high int) int {
 	n, err := strconv.Atoi(s.text)
 	switch {
 	case err != nil:
-		b.d.errorf(s.rng, "Wrong number", "%s = %q is no whole number", name, s.text)
+		b.d.errorf(s.rng, syntax.WrongValue, "Wrong number", "%s = %q is no whole number", name, s.text)
 		return def
 	case n < low || n > high:
 		limit := "at most " + strconv.Itoa(high)
@@ -124,7 +125,7 @@ func (b *block) integer(name string, def, low, high int) int {
 		if low != math.MinInt && high != math.MaxInt {
 			limit = "between " + strconv.Itoa(low) + " and " + strconv.Itoa(high)
 		}
-		b.d.errorf(s.rng, "Wrong number", "%s = %d must be %s", name, n, limit)
+		b.d.errorf(s.rng, syntax.WrongValue, "Wrong number", "%s = %d must be %s", name, n, limit)
 		return def
 	}
 	return n
@@ -169,7 +170,7 @@ func (b *block) role(name string) string {
 	r, ok := roleNamed(s.text)
 	if !ok {
 		r = s.text
-		b.d.unfit(s, s.rng, "Unknown role", "there is no role %q.%s", s.text, orKnown(s.text, roleWords))
+		b.d.unfit(s, s.rng, syntax.WrongValue, "Unknown role", "there is no role %q.%s", s.text, orKnown(s.text, roleWords))
 	}
 	return r
 }

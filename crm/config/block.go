@@ -5,6 +5,8 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 )
 
 // block is one block while it is read. It remembers which arguments and inner
@@ -78,12 +80,12 @@ func (b *block) takeRest() []*hclsyntax.Attribute {
 // done reports the arguments and blocks that nobody asked for.
 func (b *block) done() {
 	for _, a := range b.rest() {
-		b.d.errorf(a.NameRange, "Unknown argument", "%s has no argument %q.%s",
+		b.d.errorf(a.NameRange, syntax.UnknownArgument, "Unknown argument", "%s has no argument %q.%s",
 			article(b.Type), a.Name, orKnown(a.Name, b.asked))
 	}
 	for _, inner := range b.Body.Blocks {
 		if !slices.Contains(b.wanted, inner.Type) {
-			b.d.errorf(inner.TypeRange, "Unknown block", "%s has no block %q.%s",
+			b.d.errorf(inner.TypeRange, syntax.UnknownArgument, "Unknown block", "%s has no block %q.%s",
 				article(b.Type), inner.Type, orKnown(inner.Type, b.wanted))
 		}
 	}
@@ -96,7 +98,7 @@ func (b *block) one(typ string) *block {
 		return nil
 	}
 	for _, extra := range all[1:] {
-		b.d.errorf(extra.head(), "Duplicate block", "%s takes one %q block; the first is in line %d", article(b.Type), typ, all[0].TypeRange.Start.Line)
+		b.d.errorf(extra.head(), syntax.WrittenTwice, "Duplicate block", "%s takes one %q block; the first is in line %d", article(b.Type), typ, all[0].TypeRange.Start.Line)
 	}
 	return all[0]
 }
@@ -110,7 +112,7 @@ func (b *block) labels(names ...string) bool {
 	for _, n := range names {
 		form += ` "` + n + `"`
 	}
-	b.d.errorf(b.head(), "Wrong labels", "write it as: %s { … }", form)
+	b.d.errorf(b.head(), syntax.WrongBlock, "Wrong labels", "write it as: %s { … }", form)
 	return false
 }
 

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -27,7 +28,7 @@ func (d *decoder) bundle(b *block) (policy.Resource, bool) {
 	r.Description = b.text("description")
 	runtimes := b.blocks("docker", "podman")
 	if len(runtimes) != 1 {
-		d.errorf(b.head(), "Wrong bundle", "a bundle has one podman {} or docker {} block")
+		d.errorf(b.head(), syntax.WrongBlock, "Wrong bundle", "a bundle has one podman {} or docker {} block")
 	}
 	for _, c := range runtimes {
 		spec.Runtime = c.Type
@@ -46,7 +47,7 @@ func (d *decoder) bundle(b *block) (policy.Resource, bool) {
 	for i, c := range b.blocks("resource") {
 		d.innerOnly(c)
 		if i > 0 {
-			d.errorf(c.head(), "Wrong bundle", "a bundle holds one resource")
+			d.errorf(c.head(), syntax.WrongBlock, "Wrong bundle", "a bundle holds one resource")
 		}
 		if child, ok := d.resource(c, ""); ok {
 			r.Children = append(r.Children, child)
@@ -86,7 +87,7 @@ func (d *decoder) bundleNetwork(b *block, spec *policy.BundleSpec) {
 	for _, p := range b.blocks("port-mapping") {
 		port := policy.BundlePort{ID: p.text("id"), Port: p.text("port"), InternalPort: p.text("internal-port"), Range: p.text("range")}
 		if (port.Port == "") == (port.Range == "") {
-			d.errorf(p.head(), "Wrong port mapping", "a port-mapping has either port or range")
+			d.errorf(p.head(), syntax.WrongBlock, "Wrong port mapping", "a port-mapping has either port or range")
 		}
 		p.done()
 		spec.PortMappings = append(spec.PortMappings, port)
@@ -101,7 +102,7 @@ func (d *decoder) bundleStorage(b *block, spec *policy.BundleSpec) {
 			TargetDir: s.required("target-dir", `"/data"`), Options: s.text("options"),
 		}
 		if (m.SourceDir == "") == (m.SourceDirRoot == "") {
-			d.errorf(s.head(), "Wrong storage mapping", "a storage-mapping has either source-dir or source-dir-root")
+			d.errorf(s.head(), syntax.WrongBlock, "Wrong storage mapping", "a storage-mapping has either source-dir or source-dir-root")
 		}
 		s.done()
 		spec.Storage = append(spec.Storage, m)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -20,7 +21,7 @@ const maxChecks = 16
 func (d *decoder) checkBlocks(b *block) []*block {
 	all := b.blocks("check")
 	if len(all) > maxChecks {
-		d.errorf(all[maxChecks].head(), "Too many checks", "a resource has at most %d checks", maxChecks)
+		d.errorf(all[maxChecks].head(), syntax.TooLarge, "Too many checks", "a resource has at most %d checks", maxChecks)
 		return nil
 	}
 	return all
@@ -29,7 +30,7 @@ func (d *decoder) checkBlocks(b *block) []*block {
 // healthCheck reads the arguments that all checks have. The caller reads its own and calls done.
 func (d *decoder) healthCheck(b *block) (check.Check, bool) {
 	if b.Body.Attributes["url"] != nil {
-		d.errorf(b.rangeOf("url"), "Unknown argument", `a check has no url; write its parts, as in address = "127.0.0.1:8443", path = "/health" and tls = true`)
+		d.errorf(b.rangeOf("url"), syntax.UnknownArgument, "Unknown argument", `a check has no url; write its parts, as in address = "127.0.0.1:8443", path = "/health" and tls = true`)
 		b.takeRest()
 		return check.Check{}, false
 	}
@@ -39,7 +40,7 @@ func (d *decoder) healthCheck(b *block) (check.Check, bool) {
 	}
 	kind := check.Kind(b.label(0))
 	if !slices.Contains(check.Kinds(), b.label(0)) {
-		d.errorf(b.LabelRanges[0], "Unknown check", "there is no check %q.%s", kind, orKnown(b.label(0), check.Kinds()))
+		d.errorf(b.LabelRanges[0], syntax.UnknownArgument, "Unknown check", "there is no check %q.%s", kind, orKnown(b.label(0), check.Kinds()))
 		b.takeRest()
 		return check.Check{}, false
 	}
@@ -54,7 +55,7 @@ func (d *decoder) healthCheck(b *block) (check.Check, bool) {
 	}
 	c, problems := check.New(kind, args)
 	for _, p := range problems {
-		d.errorf(b.rangeOf(p.Argument), "Wrong check", "%s", p.Text)
+		d.errorf(b.rangeOf(p.Argument), syntax.WrongValue, "Wrong check", "%s", p.Text)
 	}
 	return c, len(problems) == 0
 }
@@ -66,10 +67,10 @@ func checkArgumentText(b *block, name string) string {
 	case "interval", "timeout", "grace":
 		text, length := b.duration(name, true)
 		if n, err := strconv.Atoi(text); err == nil && n >= 500 && name != "grace" { // HAProxy's times are in milliseconds
-			b.d.warnf(b.rangeOf(name), "Seconds, not milliseconds", `%s = %d means %s; write "%[2]dms" or "%[2]ds"`, name, n, length)
+			b.d.warnf(b.rangeOf(name), syntax.DoubtfulValue, "Seconds, not milliseconds", `%s = %d means %s; write "%[2]dms" or "%[2]ds"`, name, n, length)
 		}
 		if name == "timeout" && length > 0 && length < 50*time.Millisecond {
-			b.d.warnf(b.rangeOf(name), "Very short timeout", "with a timeout of %s a healthy service fails whenever it or the node is busy", length)
+			b.d.warnf(b.rangeOf(name), syntax.DoubtfulValue, "Very short timeout", "with a timeout of %s a healthy service fails whenever it or the node is busy", length)
 		}
 		if same, err := time.ParseDuration(text); text != "" && (err != nil || same != length) {
 			return length.String()
@@ -101,7 +102,7 @@ func (b *block) rangeOf(name string) hcl.Range {
 func (d *decoder) checkOperations(b *block, r *policy.Resource) {
 	for i, inner := range d.checkBlocks(b) {
 		if r.Kind == policy.Template || r.Class == fenceClass {
-			d.errorf(inner.head(), "Wrong block", "a check belongs into the resource whose service it asks, not into a template or fence device")
+			d.errorf(inner.head(), syntax.WrongBlock, "Wrong block", "a check belongs into the resource whose service it asks, not into a template or fence device")
 			continue
 		}
 		c, ok := d.healthCheck(inner)
@@ -112,11 +113,11 @@ func (d *decoder) checkOperations(b *block, r *policy.Resource) {
 		case !ok:
 			continue
 		case (c.Kind == check.TCP || c.Kind == check.UDP) && c.Port == 0:
-			d.errorf(inner.head(), "Missing argument", "a check %q needs a port, for example port = 5432", c.Kind)
+			d.errorf(inner.head(), syntax.MissingArgument, "Missing argument", "a check %q needs a port, for example port = 5432", c.Kind)
 		case !d.promotable && (role != "" || onFail == "demote"):
-			d.errorf(inner.head(), "Not promotable", "role and on-fail = \"demote\" are for promotable resources, and %q is none", r.ID)
+			d.errorf(inner.head(), syntax.WrongBlock, "Not promotable", "role and on-fail = \"demote\" are for promotable resources, and %q is none", r.ID)
 		case role == "Unpromoted" && onFail == "demote":
-			d.errorf(inner.rangeOf("on-fail"), "Wrong value", "an unpromoted instance can not be demoted")
+			d.errorf(inner.rangeOf("on-fail"), syntax.WrongValue, "Wrong value", "an unpromoted instance can not be demoted")
 		}
 		every := c.Interval + time.Duration(2*i+1)*time.Millisecond
 		if role != "Promoted" {
@@ -131,7 +132,7 @@ func (d *decoder) checkOperations(b *block, r *policy.Resource) {
 func (d *decoder) addCheck(b *block, r *policy.Resource, c check.Check, every time.Duration, role, onFail string) {
 	op := policy.Op{Name: policy.TaskMonitor, Interval: strconv.FormatInt(every.Milliseconds(), 10) + "ms", Pos: posOf(b.head())}
 	if repeats(r.Operations.List, op) {
-		d.errorf(b.head(), "Duplicate operation", "this check and another monitor of %q both count as the one every %s; change one interval", r.ID, op.Interval)
+		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate operation", "this check and another monitor of %q both count as the one every %s; change one interval", r.ID, op.Interval)
 	}
 	op.ID = opID(r.ID, op)
 	for _, p := range []policy.Pair{{Name: "role", Value: role, Pos: op.Pos}, {Name: "on-fail", Value: onFail, Pos: op.Pos}} {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -13,14 +14,14 @@ import (
 // cluster reads the cluster block.
 func (d *decoder) cluster(b instance) {
 	if d.clusterAt.Filename != "" {
-		d.errorf(b.head(), "Duplicate block", "there is one cluster block; the first is at %s:%d", d.clusterAt.Filename, d.clusterAt.Start.Line)
+		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate block", "there is one cluster block; the first is at %s:%d", d.clusterAt.Filename, d.clusterAt.Start.Line)
 		return
 	}
 	d.clusterAt = b.head()
 	c := &d.out.Cluster
 	c.Name, c.Pos = b.name, posOf(b.head())
 	if !validNode(c.Name) {
-		d.errorf(b.LabelRanges[0], "Wrong name", "%q cannot be the name of a cluster; use letters, digits, _ - and .", c.Name)
+		d.errorf(b.LabelRanges[0], syntax.WrongName, "Wrong name", "%q cannot be the name of a cluster; use letters, digits, _ - and .", c.Name)
 	}
 	d.failureTimeout(b.block)
 	d.fenceTest(b.block)
@@ -41,7 +42,7 @@ func (d *decoder) cluster(b instance) {
 func (d *decoder) fenceTest(b *block) {
 	text, v := b.duration("fence-test", true)
 	if text != "" && v < MinFenceTest {
-		d.errorf(b.Body.Attributes["fence-test"].Expr.Range(), "Wrong duration",
+		d.errorf(b.Body.Attributes["fence-test"].Expr.Range(), syntax.WrongValue, "Wrong duration",
 			"fence-test = %q is too often: below %s the devices would be busy with tests", text, MinFenceTest)
 		return
 	}
@@ -60,18 +61,18 @@ func (d *decoder) failureTimeout(b *block) {
 			continue
 		}
 		if v < MinFailureTimeout {
-			d.errorf(b.Body.Attributes[name].Expr.Range(), "Wrong duration",
+			d.errorf(b.Body.Attributes[name].Expr.Range(), syntax.WrongValue, "Wrong duration",
 				"%s = %q is too short: below %s a busy node would be taken for a dead one", name, text, MinFailureTimeout)
 			continue
 		}
 		if v > usualFailureTimeout {
-			d.warnf(b.Body.Attributes[name].Expr.Range(), "Long outage",
+			d.warnf(b.Body.Attributes[name].Expr.Range(), syntax.DoubtfulValue, "Long outage",
 				"%s = %q: for so long nobody notices that a node is lost, and what it ran is away for all that time and more; the default is %s", name, text, spell(DefaultCluster().FailureTimeout))
 		}
 		d.out.Cluster.FailureTimeout = v
 	}
 	if one, two := b.Body.Attributes["failure-timeout"], b.Body.Attributes["failure-detection"]; one != nil && two != nil {
-		d.errorf(two.NameRange, "Duplicate argument", "failure-detection is another name for failure-timeout, which line %d sets", one.NameRange.Start.Line)
+		d.errorf(two.NameRange, syntax.WrittenTwice, "Duplicate argument", "failure-detection is another name for failure-timeout, which line %d sets", one.NameRange.Start.Line)
 	}
 }
 
@@ -83,16 +84,16 @@ func (d *decoder) networks(b *block) {
 		}
 		net := Network{Name: n.label(0), Pos: posOf(n.head())}
 		if !validName(net.Name) {
-			d.errorf(n.LabelRanges[0], "Wrong name", "%q cannot be the name of a network", net.Name)
+			d.errorf(n.LabelRanges[0], syntax.WrongName, "Wrong name", "%q cannot be the name of a network", net.Name)
 		}
 		if i := slices.IndexFunc(all, func(o Network) bool { return o.Name == net.Name }); i >= 0 {
-			d.errorf(n.LabelRanges[0], "Duplicate name", "the network %q is already defined in line %d", net.Name, all[i].Pos.Line)
+			d.errorf(n.LabelRanges[0], syntax.DuplicateName, "Duplicate name", "the network %q is already defined in line %d", net.Name, all[i].Pos.Line)
 		}
 		net.Port = n.integer("port", DefaultPort, 1, 65535)
 		net.Priority = n.integer("priority", 0, 0, math.MaxInt16)
 		n.done()
 		if len(all) == maxNetworks {
-			d.errorf(n.head(), "Too many networks", "at most %d networks connect the nodes", maxNetworks)
+			d.errorf(n.head(), syntax.TooLarge, "Too many networks", "at most %d networks connect the nodes", maxNetworks)
 			break
 		}
 		all = append(all, net)
@@ -125,7 +126,7 @@ func (d *decoder) watchdog(b *block) *Watchdog {
 	if text, v := b.duration("timeout", true); text != "" {
 		w.Timeout = v
 		if v < time.Second || v%time.Second != 0 {
-			d.errorf(b.Body.Attributes["timeout"].Expr.Range(), "Wrong duration", "a watchdog counts whole seconds, at least 1s")
+			d.errorf(b.Body.Attributes["timeout"].Expr.Range(), syntax.WrongValue, "Wrong duration", "a watchdog counts whole seconds, at least 1s")
 		}
 	}
 	b.done()
@@ -177,11 +178,11 @@ func (d *decoder) addresses(b *block) []string {
 			continue
 		}
 		if _, err := netip.ParseAddr(s); err != nil {
-			d.errorf(a.Expr.Range(), "Wrong address", "%q is no IP address; write for example \"10.0.0.11\" or \"[2001:db8::11]:7413\" (names are not looked up)", s)
+			d.errorf(a.Expr.Range(), syntax.WrongValue, "Wrong address", "%q is no IP address; write for example \"10.0.0.11\" or \"[2001:db8::11]:7413\" (names are not looked up)", s)
 		}
 	}
 	if have, most := len(list), len(d.out.Cluster.Networks); have > most && d.clusterAt.Filename != "" {
-		d.errorf(a.Expr.Range(), "Too many addresses", "the node has %d addresses, but the cluster has %s; each network takes one address, in order",
+		d.errorf(a.Expr.Range(), syntax.TooLarge, "Too many addresses", "the node has %d addresses, but the cluster has %s; each network takes one address, in order",
 			have, plain.Count(most, "network"))
 	}
 	return list

@@ -176,7 +176,7 @@ there is no resource named "ipp". Did you mean "ip"?
 	}
 	const want = `[{"severity":"error","title":"Unknown resource","text":"there is no resource named \"ipp\". Did you mean \"ip\"?",` +
 		`"file":"a.hcl","start":{"line":2,"column":11,"byte":32},"end":{"line":2,"column":14,"byte":35},` +
-		`"context":"resource \"vip\" \"ip\"","source":"  with = [ipp]"}]`
+		`"context":"resource \"vip\" \"ip\"","source":"  with = [ipp]","code":"unknown-name","level":"refuse"}]`
 	if diff := cmp.Diff(want, string(text)); diff != "" {
 		t.Error(diff)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -37,7 +38,7 @@ func (w *whenReader) date(x *hclsyntax.FunctionCallExpr) (policy.Condition, bool
 		want = 2
 	}
 	if len(x.Args) != want {
-		return policy.Condition{}, w.errorf(x.Range(), "Wrong call", "write it as %s", dateForms[x.Name])
+		return policy.Condition{}, w.errorf(x.Range(), syntax.WrongCondition, "Wrong call", "write it as %s", dateForms[x.Name])
 	}
 	test := &policy.DateTest{ID: w.nextID()}
 	ok := true
@@ -55,7 +56,7 @@ func (w *whenReader) date(x *hclsyntax.FunctionCallExpr) (policy.Condition, bool
 		test.End, okEnd = w.momentOrOpen(x.Args[1])
 		ok = ok && okEnd
 		if ok && test.Start == "" && test.End == "" {
-			ok = w.errorf(x.Range(), "Wrong date", "date_between needs a beginning or an end")
+			ok = w.errorf(x.Range(), syntax.WrongValue, "Wrong date", "date_between needs a beginning or an end")
 		}
 	case "date_for":
 		test.Operation = "in_range"
@@ -83,7 +84,7 @@ var momentForm = sync.OnceValue(func() *regexp.Regexp {
 func (w *whenReader) moment(e hcl.Expression) (string, bool) {
 	s, ok := w.value(e)
 	if ok && !momentForm().MatchString(s.text) {
-		ok = w.errorf(e.Range(), "Wrong date", "%q is no date; write for example \"2026-07-01\" or \"2026-07-01 20:00:00Z\"", s.text)
+		ok = w.errorf(e.Range(), syntax.WrongValue, "Wrong date", "%q is no date; write for example \"2026-07-01\" or \"2026-07-01 20:00:00Z\"", s.text)
 	}
 	return s.text, ok
 }
@@ -99,7 +100,7 @@ func (w *whenReader) momentOrOpen(e hcl.Expression) (string, bool) {
 func (w *whenReader) lengths(e hcl.Expression, pairs []policy.Pair) bool {
 	for _, p := range pairs {
 		if _, err := strconv.Atoi(p.Value); err != nil {
-			return w.errorf(e.Range(), "Wrong number", "%s = %q is no whole number", p.Name, p.Value)
+			return w.errorf(e.Range(), syntax.WrongValue, "Wrong number", "%s = %q is no whole number", p.Name, p.Value)
 		}
 	}
 	return true
@@ -125,7 +126,7 @@ func (w *whenReader) spec(e hcl.Expression, pairs []policy.Pair) bool {
 			if limits[1] > 0 {
 				high = strconv.Itoa(limits[1])
 			}
-			return w.errorf(e.Range(), "Wrong date", "%s = %q: write a number or a range such as %q, within %d and %s", p.Name, p.Value,
+			return w.errorf(e.Range(), syntax.WrongValue, "Wrong date", "%s = %q: write a number or a range such as %q, within %d and %s", p.Name, p.Value,
 				strconv.Itoa(limits[0])+"-"+strconv.Itoa(limits[0]+2), limits[0], high)
 		}
 	}

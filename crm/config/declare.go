@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
@@ -26,7 +27,7 @@ func (d *decoder) declareAll(blocks []*hclsyntax.Block) {
 // unknownBlock reports a block that there is not, or not yet.
 func (d *decoder) unknownBlock(raw *hclsyntax.Block) {
 	if raw.Type == "check" || raw.Type == "server" {
-		d.errorf(raw.DefRange(), "Wrong block", "a %s stands inside the resource that it belongs to", raw.Type)
+		d.errorf(raw.DefRange(), syntax.WrongBlock, "Wrong block", "a %s stands inside the resource that it belongs to", raw.Type)
 		return
 	}
 	if instead, ok := absentBlocks[raw.Type]; ok {
@@ -37,7 +38,7 @@ func (d *decoder) unknownBlock(raw *hclsyntax.Block) {
 	for name := range shapes {
 		known = append(known, name)
 	}
-	d.errorf(raw.TypeRange, "Unknown block", "there is no block %q.%s", raw.Type, orKnown(raw.Type, known))
+	d.errorf(raw.TypeRange, syntax.UnknownArgument, "Unknown block", "there is no block %q.%s", raw.Type, orKnown(raw.Type, known))
 }
 
 // shapes are the labels of the top-level blocks; the last one is the name.
@@ -107,7 +108,7 @@ func (d *decoder) declareInstance(in instance) bool {
 func (d *decoder) declareNode(in instance) bool {
 	rng := in.LabelRanges[0]
 	if !validNode(in.name) {
-		d.errorf(rng, "Wrong name", "%q cannot be the name of a node; use letters, digits, _ - and .", in.name)
+		d.errorf(rng, syntax.WrongName, "Wrong name", "%q cannot be the name of a node; use letters, digits, _ - and .", in.name)
 		return false
 	}
 	if first, ok := d.names.nodes[in.name]; ok && first.Filename != "" {
@@ -116,7 +117,7 @@ func (d *decoder) declareNode(in instance) bool {
 			return false
 		}
 		// Pacemaker tells nodes apart by their ids and tolerates this.
-		d.warnf(rng, "Duplicate name", "another node is named %q at %s:%d: one of them is a leftover", in.name, first.Filename, first.Start.Line)
+		d.warnf(rng, syntax.DuplicateName, "Duplicate name", "another node is named %q at %s:%d: one of them is a leftover", in.name, first.Filename, first.Start.Line)
 		return true
 	}
 	d.names.nodes[in.name] = rng

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -112,12 +113,12 @@ func (d *decoder) parse(set Set) []*hclsyntax.Block {
 	var blocks []*hclsyntax.Block
 	for _, doc := range set.Documents {
 		if old := d.files[doc.Name]; old != nil {
-			d.errorf(hcl.Range{Filename: doc.Name, Start: hcl.InitialPos, End: hcl.InitialPos}, "Duplicate document", "two documents are named %q", doc.Name)
+			d.errorf(hcl.Range{Filename: doc.Name, Start: hcl.InitialPos, End: hcl.InitialPos}, syntax.WrittenTwice, "Duplicate document", "two documents are named %q", doc.Name)
 			continue
 		}
 		d.files[doc.Name] = &file{name: doc.Name, text: doc.Text}
 		if rng, why := checkLimits(doc.Text, doc.Name); why != "" {
-			d.errorf(rng, "Document too complex", "%s", why)
+			d.errorf(rng, syntax.TooLarge, "Document too complex", "%s", why)
 			d.partial = true
 			continue
 		}
@@ -126,14 +127,14 @@ func (d *decoder) parse(set Set) []*hclsyntax.Block {
 		if ok {
 			d.files[doc.Name].body = body
 		}
-		d.addHCL(diags)
+		d.addHCL(syntax.Unreadable, diags)
 		if !ok || diags.HasErrors() {
 			d.partial = true
 			continue // half a document would only draw errors about the other half
 		}
 		top := &block{Block: &hclsyntax.Block{Type: "document", Body: body}, d: d}
 		for _, a := range top.rest() {
-			d.errorf(a.NameRange, "Unknown argument", "%q stands outside of any block; put it into one, for example locals { %s = … }", a.Name, a.Name)
+			d.errorf(a.NameRange, syntax.UnknownArgument, "Unknown argument", "%q stands outside of any block; put it into one, for example locals { %s = … }", a.Name, a.Name)
 		}
 		blocks = append(blocks, body.Blocks...)
 	}

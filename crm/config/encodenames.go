@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -121,7 +122,7 @@ func kindCheck(name string, kind valueKind) func(*decoder, scalar) {
 // patternCheck is for regular expressions; a leading "!" is taken away before.
 func patternCheck(d *decoder, s scalar) {
 	if _, err := regexp.CompilePOSIX(s.text); err != nil {
-		d.unfit(s, s.rng, "Wrong pattern", "%s", err)
+		d.unfit(s, s.rng, syntax.WrongValue, "Wrong pattern", "%s", err)
 	}
 }
 

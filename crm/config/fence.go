@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -20,13 +21,13 @@ func (d *decoder) fence(b instance) {
 	r := policy.Resource{ID: b.name, Kind: policy.Primitive, Class: fenceClass, Type: agent, Pos: posOf(b.head())}
 	d.ranges[b.name] = b.head()
 	if literal {
-		d.warnf(b.LabelRanges[0], "Agent not checked", "the fence agent %q is taken as it stands: try the device before relying on it", agent)
+		d.warnf(b.LabelRanges[0], syntax.AgentNotChecked, "Agent not checked", "the fence agent %q is taken as it stands: try the device before relying on it", agent)
 	} else if !validName(agent) {
-		d.errorf(b.LabelRanges[0], "Unknown agent", "%q is no name of a fence agent; write for example \"fence_ipmilan\"", agent)
+		d.errorf(b.LabelRanges[0], syntax.UnknownAgent, "Unknown agent", "%q is no name of a fence agent; write for example \"fence_ipmilan\"", agent)
 		return
 	}
 	for _, inner := range b.blocks("clone", "promotable") {
-		d.errorf(inner.TypeRange, "Wrong block", "a fence device is not cloned: any node can use it as it is")
+		d.errorf(inner.TypeRange, syntax.WrongBlock, "Wrong block", "a fence device is not cloned: any node can use it as it is")
 	}
 	targets := b.nodes("targets")
 	d.primitiveBody(b.block, &r)
@@ -43,7 +44,7 @@ func (d *decoder) fence(b instance) {
 func (d *decoder) twoWatchdogs() {
 	for _, f := range d.out.Fences {
 		if f.Agent == "watchdog" && len(d.out.Cluster.Members) == 2 {
-			d.errorf(d.rangeOf(f.Name), "Two nodes", "when one of two nodes is lost, the other has no majority, and its watchdog resets it as well; "+
+			d.errorf(d.rangeOf(f.Name), syntax.WrongBlock, "Two nodes", "when one of two nodes is lost, the other has no majority, and its watchdog resets it as well; "+
 				"add a node, disks (fence \"sbd\"), or a device that switches power")
 		}
 	}
@@ -54,7 +55,7 @@ func (d *decoder) twoWatchdogs() {
 func (d *decoder) hostList(b instance, r *policy.Resource, targets []string) {
 	a := b.Body.Attributes["targets"]
 	if _, ok := value(r.Params, "pcmk_host_list"); ok {
-		d.errorf(a.NameRange, "Said twice", "targets and pcmk_host_list mean the same; keep targets")
+		d.errorf(a.NameRange, syntax.WrittenTwice, "Said twice", "targets and pcmk_host_list mean the same; keep targets")
 		return
 	}
 	pair := policy.Pair{ID: r.ID + "-params-pcmk_host_list", Name: "pcmk_host_list", Value: strings.Join(targets, " "), Pos: posOf(a.NameRange)}
@@ -113,14 +114,14 @@ func (d *decoder) fenceTopology(b instance) {
 	base.TargetValue = b.text("target-value")
 	by := count(b.Body.Attributes["target"] != nil, base.TargetPattern != "", base.TargetAttribute != "")
 	if by != 1 || (base.TargetAttribute == "") != (base.TargetValue == "") {
-		d.errorf(b.head(), "Wrong target", "a fence_topology has exactly one of target, target-pattern, and target-attribute with target-value")
+		d.errorf(b.head(), syntax.WrongBlock, "Wrong target", "a fence_topology has exactly one of target, target-pattern, and target-attribute with target-value")
 	}
 	seen := map[int]hcl.Range{}
 	for _, l := range b.blocks("level") {
 		d.fenceLevel(l, b.name, base, seen)
 	}
 	if len(seen) == 0 {
-		d.errorf(b.head(), "Missing level", "a fence_topology needs a level, for example level \"1\" { devices = [ipmi] }")
+		d.errorf(b.head(), syntax.MissingArgument, "Missing level", "a fence_topology needs a level, for example level \"1\" { devices = [ipmi] }")
 	}
 	b.done()
 }
@@ -131,10 +132,10 @@ func (d *decoder) fenceLevel(b *block, name string, level policy.FenceLevel, see
 	}
 	n, err := strconv.Atoi(b.label(0))
 	if err != nil || n < 1 || n > 9 {
-		d.errorf(b.LabelRanges[0], "Wrong level", "levels are numbered 1 to 9, not %q", b.label(0))
+		d.errorf(b.LabelRanges[0], syntax.WrongValue, "Wrong level", "levels are numbered 1 to 9, not %q", b.label(0))
 	}
 	if first, ok := seen[n]; ok {
-		d.errorf(b.head(), "Duplicate level", "level %d is already in line %d", n, first.Start.Line)
+		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate level", "level %d is already in line %d", n, first.Start.Line)
 	}
 	seen[n] = b.head()
 	level.ID, level.Index, level.Pos = name+"-level-"+strconv.Itoa(n), n, posOf(b.head())

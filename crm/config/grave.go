@@ -49,7 +49,7 @@ func (d *decoder) lintIgnoredMajority() {
 			if d.fencingOff() {
 				text = "a node that is cut off from the majority goes on with what it runs, and without fencing the others start it as well: both write the same data"
 			}
-			d.warnf(d.lineRange(p.Pos), majorityIgnored, "%s", text)
+			d.cautionf(d.lineRange(p.Pos), majorityIgnored, "%s", text)
 		}
 	}
 }
@@ -82,17 +82,17 @@ func (d *decoder) lintHopeless(r policy.Resource) {
 		switch had := d.timeoutInForce(r.ID, name); {
 		case had == 0 && d.timeout(r, "stop") < shortestTimeout && d.timeout(r, "stop") > 0 && d.opt.ToRun && d.opt.InForce != nil && !d.opt.Force && !d.shortened: // taking it back would cost the node
 			d.shortened = true
-			d.errorf(at, hopelessTimeout, "%s (-F takes it all the same)", text)
+			d.refusef(at, hopelessTimeout, "%s (-F takes it all the same)", text)
 		case had < shortestTimeout || !d.opt.ToRun || d.opt.Force:
 			if key := fmt.Sprint(at, hopelessTimeout); common && !d.advised[key] {
 				d.advised[key] = true
-				d.warnf(at, hopelessTimeout, "%s", text)
+				d.cautionf(at, hopelessTimeout, "%s", text)
 			} else if !common {
 				d.advise(r.ID, hopelessTimeout, "%s", text)
 			}
 		case !d.shortened: // what runs well would fail for a slip of the keyboard
 			d.shortened = true
-			d.errorf(at, hopelessTimeout, "%s; %s has %s now (-F takes it all the same)", text, r.ID, spell(had))
+			d.refusef(at, hopelessTimeout, "%s; %s has %s now (-F takes it all the same)", text, r.ID, spell(had))
 		}
 		return // it is mostly one default for all
 	}
@@ -111,9 +111,9 @@ func (d *decoder) lintHopelessFencing() {
 				return slices.ContainsFunc(set.Pairs, func(q policy.Pair) bool { return q.Name == p.Name && q.Value == p.Value })
 			}
 			if d.opt.ToRun && !d.opt.Force && d.opt.InForce != nil && !slices.ContainsFunc(d.opt.InForce.Options, same) {
-				d.errorf(d.lineRange(p.Pos), hopelessTimeout, "%s (-F takes it all the same)", text)
+				d.refusef(d.lineRange(p.Pos), hopelessTimeout, "%s (-F takes it all the same)", text)
 			} else {
-				d.warnf(d.lineRange(p.Pos), hopelessTimeout, "%s", text)
+				d.cautionf(d.lineRange(p.Pos), hopelessTimeout, "%s", text)
 			}
 		}
 	}

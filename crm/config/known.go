@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/internal/nearest"
 )
 
@@ -92,10 +93,10 @@ func (d *decoder) checkKnown(s scalar, name, what string, kinds map[string]value
 	if !ok {
 		known := slices.Collect(maps.Keys(kinds))
 		if near := nearest.Name(name, known); near != "" && nearest.Distance(name, near) <= 2 {
-			d.unfit(s, s.rng, "Unknown "+what, "there is no %s %q. Did you mean %q?", what, name, near)
+			d.unfit(s, s.rng, syntax.UnknownOption, "Unknown "+what, "there is no %s %q. Did you mean %q?", what, name, near)
 			return
 		}
-		d.warnf(s.rng, "Unknown "+what, "there is no %s %q; it is kept and has no effect%s", what, name, meantByPart(name, known))
+		d.warnf(s.rng, syntax.UnknownOption, "Unknown "+what, "there is no %s %q; it is kept and has no effect%s", what, name, meantByPart(name, known))
 		return
 	}
 	if s.text == "#default" {
@@ -108,13 +109,13 @@ func (d *decoder) checkKind(s scalar, name string, kind valueKind) {
 	switch kind.what {
 	case "boolean":
 		if _, ok := parseBool(s.text); !ok {
-			d.unfit(s, s.rng, "Wrong value", "%s = %q: write true or false", name, s.text)
+			d.unfit(s, s.rng, syntax.WrongValue, "Wrong value", "%s = %q: write true or false", name, s.text)
 		}
 	case "score":
 		d.checkScore(s, name)
 	case "integer":
 		if _, err := strconv.ParseInt(s.text, 10, 64); err != nil {
-			d.unfit(s, s.rng, "Wrong number", "%s = %q is no whole number", name, s.text)
+			d.unfit(s, s.rng, syntax.WrongValue, "Wrong number", "%s = %q is no whole number", name, s.text)
 		}
 	case "duration":
 		d.checkDuration(s, name, true)
@@ -137,10 +138,10 @@ func (k valueKind) has(word string) bool {
 // notOneOf reports a word that is none of those allowed.
 func (d *decoder) notOneOf(s scalar, name string, words []string) {
 	if len(words) == 1 {
-		d.unfit(s, s.rng, "Wrong value", "%s = %q: only %q can stand here", name, s.text, words[0])
+		d.unfit(s, s.rng, syntax.WrongValue, "Wrong value", "%s = %q: only %q can stand here", name, s.text, words[0])
 		return
 	}
-	d.unfit(s, s.rng, "Wrong value", "%s = %q: it must be one of %s.%s", name, s.text, listed(words), didYouMean(s.text, words))
+	d.unfit(s, s.rng, syntax.WrongValue, "Wrong value", "%s = %q: it must be one of %s.%s", name, s.text, listed(words), didYouMean(s.text, words))
 }
 
 // IsOption reports whether a name is that of a cluster option.

@@ -72,13 +72,13 @@ func (d *decoder) lintFencing() {
 		for _, s := range d.out.Policy.Options {
 			for _, p := range s.Pairs {
 				if p.Name == "stonith-enabled" || p.Name == "fencing-enabled" {
-					d.warnf(d.lineRange(p.Pos), fencingDisabled, "%s",
+					d.cautionf(d.lineRange(p.Pos), fencingDisabled, "%s",
 						"nobody switches a lost node off: what it ran starts elsewhere while it may still run there, and both write the same data; of two nodes without a witness, neither takes over by itself; for a laboratory only")
 				}
 			}
 		}
 	case any && len(d.out.Fences) == 0:
-		d.warnf(first, "No fencing", "there is no fence device: when a node is lost, nothing that it ran can start elsewhere until someone confirms that it is off")
+		d.cautionf(first, "No fencing", "there is no fence device: when a node is lost, nothing that it ran can start elsewhere until someone confirms that it is off")
 	}
 }
 
@@ -103,7 +103,7 @@ func (d *decoder) advise(id, title, format string, args ...any) {
 		return
 	}
 	d.advised[key] = true
-	d.warnf(rng, title, "%s", text)
+	d.cautionf(rng, title, "%s", text)
 }
 
 func (d *decoder) lintQuorum() {
@@ -111,7 +111,7 @@ func (d *decoder) lintQuorum() {
 	d.lintHopelessFencing()
 	if n := len(d.out.Cluster.Members); n == 2 && len(d.out.Fences) == 0 {
 		m := d.out.Cluster.Members[1]
-		d.warnf(d.names.nodes[m.Name], "Two nodes", "the last of two nodes goes on only after a fence device has switched the other one off, and there is none: add a fence block, or a third node")
+		d.cautionf(d.names.nodes[m.Name], "Two nodes", "the last of two nodes goes on only after a fence device has switched the other one off, and there is none: add a fence block, or a third node")
 	}
 }
 

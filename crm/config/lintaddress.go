@@ -20,10 +20,10 @@ func (d *decoder) lintAddresses() {
 		}
 		text := fmt.Sprintf("this is the configuration of cluster %q, and this cluster is %q: neither the name nor any address of a node is the same", c.Name, d.opt.ClusterNames[0])
 		if d.opt.ToRun && !d.opt.Force {
-			d.errorf(d.clusterAt, "Another cluster", "%s (-F takes it all the same)", text)
+			d.refusef(d.clusterAt, "Another cluster", "%s (-F takes it all the same)", text)
 			return
 		}
-		d.warnf(d.clusterAt, "Another cluster", "%s", text)
+		d.cautionf(d.clusterAt, "Another cluster", "%s", text)
 	}()
 	for _, m := range d.out.Cluster.Members {
 		has := d.opt.NodeAddresses[m.Name]
@@ -35,7 +35,7 @@ func (d *decoder) lintAddresses() {
 				right++
 			} else {
 				wrong++
-				d.warnf(d.names.nodes[m.Name], "Other address", "node %q is reached at %s, and this does not change it to %s; to move the node, run 'crm cluster leave' there, and join again with --address %s",
+				d.cautionf(d.names.nodes[m.Name], "Other address", "node %q is reached at %s, and this does not change it to %s; to move the node, run 'crm cluster leave' there, and join again with --address %s",
 					m.Name, strings.Join(has, ", "), text, text)
 			}
 		}

@@ -34,7 +34,7 @@ func (d *decoder) lintPlans() {
 		for _, p := range problems {
 			if !told[p.String()] {
 				told[p.String()] = true
-				d.warnf(d.fenceRange(p.Subject), "Fencing", "%s", p.Text)
+				d.cautionf(d.fenceRange(p.Subject), "Fencing", "%s", p.Text)
 			}
 		}
 	}

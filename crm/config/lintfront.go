@@ -139,7 +139,7 @@ func (d *decoder) lintTrackedServices() {
 		switch {
 		case slices.Contains(known, t):
 		case t.imported && d.opt.ToRun && !d.opt.Force:
-			d.errorf(d.rangeOf(t.service), title, "%s (if it tests something else, -F takes it all the same)", text)
+			d.refusef(d.rangeOf(t.service), title, "%s (if it tests something else, -F takes it all the same)", text)
 		default:
 			d.advise(t.service, title, "%s", text)
 		}

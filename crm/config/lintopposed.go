@@ -26,7 +26,7 @@ func (d *decoder) lintOpposed() {
 			continue
 		}
 		if strings.HasPrefix(before.Colocation.Score, "-") != strings.HasPrefix(c.Score, "-") {
-			d.warnf(d.lineRange(c.Pos), "Contradiction", "%q and %q say the opposite of %s and %s: only one of them can have an effect", before.Colocation.ID, c.ID, c.Resource, c.With)
+			d.cautionf(d.lineRange(c.Pos), "Contradiction", "%q and %q say the opposite of %s and %s: only one of them can have an effect", before.Colocation.ID, c.ID, c.Resource, c.With)
 		}
 	}
 }

@@ -30,9 +30,9 @@ func (d *decoder) lintParams() {
 			switch {
 			case d.blamed(at), refused && !given && p.Parameter != "":
 			case d.opt.ToRun && !inForce[w.id+" "+p.Text]:
-				d.errorf(d.lineRange(at), "Wrong parameter", "%s", p.Text)
+				d.refusef(d.lineRange(at), "Wrong parameter", "%s", p.Text)
 			default:
-				d.warnf(d.lineRange(at), "Wrong parameter", "%s", p.Text)
+				d.cautionf(d.lineRange(at), "Wrong parameter", "%s", p.Text)
 			}
 		}
 	}

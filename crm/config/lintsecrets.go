@@ -17,7 +17,7 @@ func (d *decoder) lintQuotedSecrets() {
 			params := flat(r.Params)
 			for _, name := range slices.Sorted(maps.Keys(params)) {
 				if quotedSecret.MatchString(params[name]) {
-					d.warnf(d.lineRange(paramPos(r, name)), "Not a secret", `the agent gets this text as it stands; a secret is written as %s = secret("NAME"), without quotes around it`, name)
+					d.cautionf(d.lineRange(paramPos(r, name)), "Not a secret", `the agent gets this text as it stands; a secret is written as %s = secret("NAME"), without quotes around it`, name)
 				}
 			}
 		}

@@ -9,6 +9,8 @@ import (
 	"github.com/zclconf/go-cty/cty/function"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 )
 
 // The language is strict with what people write. Imported configurations hold
@@ -37,12 +39,12 @@ var literalFunc = function.New(&function.Spec{
 
 // unfit reports a value that does not fit: as an error, or as a warning when
 // its author says that it is meant literally.
-func (d *decoder) unfit(s scalar, rng hcl.Range, title, format string, args ...any) {
+func (d *decoder) unfit(s scalar, rng hcl.Range, code finding.Code, title, format string, args ...any) {
 	if s.literal {
-		d.warnf(rng, title, format, args...)
+		d.warnf(rng, code, title, format, args...)
 		return
 	}
-	d.errorf(rng, title, format, args...)
+	d.errorf(rng, code, title, format, args...)
 }
 
 // literalSpec reads the agent behind "literal:": CLASS:TYPE, or
@@ -69,8 +71,8 @@ var runnable = []string{"ocf", "systemd", "lsb", "service", "holdfast", fenceCla
 // warnLiteralAgent says what comes of an agent that is taken as it stands.
 func (d *decoder) warnLiteralAgent(spec agents.Spec, rng hcl.Range) {
 	if !slices.Contains(runnable, spec.Class) {
-		d.warnf(rng, "Agent not in this version", "nothing here can run an agent of class %q: every action of the resource will fail", spec.Class)
+		d.warnf(rng, syntax.NotInThisVersion, "Agent not in this version", "nothing here can run an agent of class %q: every action of the resource will fail", spec.Class)
 		return
 	}
-	d.warnf(rng, "Agent not checked", "the agent is taken as it stands: neither it nor its parameters are checked")
+	d.warnf(rng, syntax.AgentNotChecked, "Agent not checked", "the agent is taken as it stands: neither it nor its parameters are checked")
 }

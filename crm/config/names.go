@@ -6,6 +6,8 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 )
 
 // entry is one name of the one namespace.
@@ -51,7 +53,7 @@ func validNode(s string) bool { return validName("x"+s) && !strings.HasPrefix(s,
 // declare adds a name, or reports that it is taken or unfit.
 func (d *decoder) declare(name, kind, means string, rng hcl.Range) bool {
 	if !validName(name) || slices.Contains(reserved, name) {
-		d.errorf(rng, "Wrong name", "%q cannot be a name; use letters, digits, _ - and ., and begin with a letter", name)
+		d.errorf(rng, syntax.WrongName, "Wrong name", "%q cannot be a name; use letters, digits, _ - and ., and begin with a letter", name)
 		return false
 	}
 	if old, ok := d.names.entries[name]; ok {
@@ -59,7 +61,7 @@ func (d *decoder) declare(name, kind, means string, rng hcl.Range) bool {
 		return false
 	}
 	if len(d.names.entries) >= maxObjects {
-		d.errorf(rng, "Too many objects", "a configuration has at most %d names", maxObjects)
+		d.errorf(rng, syntax.TooLarge, "Too many objects", "a configuration has at most %d names", maxObjects)
 		return false
 	}
 	d.names.entries[name] = entry{name: name, kind: kind, means: means, rng: rng}
@@ -75,7 +77,7 @@ func (d *decoder) duplicate(rng hcl.Range, name string, first hcl.Range) {
 	if first.Filename != rng.Filename {
 		other = ", in another document (a file replaces only the document of its own name)"
 	}
-	d.errorf(rng, DuplicateName, "%q is already defined at %s:%d,%d-%d%s",
+	d.errorOn(first.Filename, rng, syntax.DuplicateName, DuplicateName, "%q is already defined at %s:%d,%d-%d%s",
 		name, first.Filename, first.Start.Line, first.Start.Column, first.End.Column, other)
 }
 
@@ -124,7 +126,7 @@ func (d *decoder) resolve(e hcl.Expression, ctx *hcl.EvalContext, kinds []string
 			case slices.Contains(actions, word):
 				t.action = word
 			default:
-				d.errorf(rng, "Unknown role or action", "%q has no %q.%s", name, word, orKnown(word, append(slices.Clone(roleWords), actions...)))
+				d.errorf(rng, syntax.WrongReference, "Unknown role or action", "%q has no %q.%s", name, word, orKnown(word, append(slices.Clone(roleWords), actions...)))
 				return target{}, false
 			}
 			return d.fitting(t, kinds, what)
@@ -138,7 +140,7 @@ func (d *decoder) resolve(e hcl.Expression, ctx *hcl.EvalContext, kinds []string
 // literalTarget is the very object of a name, inside a clone or not, or none.
 func (d *decoder) literalTarget(ref scalar, what string) target {
 	if _, ok := d.names.entries[ref.text]; !ok && !d.partial {
-		d.warnf(ref.rng, "Unknown "+what, "there is no %s named %q; what refers to it has no effect as long as that is so", what, ref.text)
+		d.warnf(ref.rng, syntax.UnknownName, "Unknown "+what, "there is no %s named %q; what refers to it has no effect as long as that is so", what, ref.text)
 	}
 	return target{entry: entry{name: ref.text, kind: "literal", means: ref.text}, text: ref.text, rng: ref.rng, literal: true}
 }
@@ -146,7 +148,7 @@ func (d *decoder) literalTarget(ref scalar, what string) target {
 // fitting checks that what was found may stand here.
 func (d *decoder) fitting(t target, kinds []string, what string) (target, bool) {
 	if !slices.Contains(kinds, t.kind) {
-		d.errorf(t.rng, "Wrong reference", "%q is %s; a %s is needed here", t.text, article(t.kind), what)
+		d.errorf(t.rng, syntax.WrongReference, "Wrong reference", "%q is %s; a %s is needed here", t.text, article(t.kind), what)
 		return target{}, false
 	}
 	return t, true
@@ -155,7 +157,7 @@ func (d *decoder) fitting(t target, kinds []string, what string) (target, bool) 
 // unknownName reports a name that nothing has, with the nearest that fits.
 func (d *decoder) unknownName(rng hcl.Range, name string, kinds []string, what string) {
 	if many := d.names.repeats[name]; len(many) > 0 {
-		d.errorf(rng, "Several objects", "%q has for_each and makes %s; name the one that is meant", name, listed(many))
+		d.errorf(rng, syntax.WrongReference, "Several objects", "%q has for_each and makes %s; name the one that is meant", name, listed(many))
 		return
 	}
 	if d.partial {
@@ -167,7 +169,7 @@ func (d *decoder) unknownName(rng hcl.Range, name string, kinds []string, what s
 			known = append(known, n)
 		}
 	}
-	d.errorf(rng, "Unknown "+what, "there is no %s named %q.%s", what, name, didYouMean(name, known))
+	d.errorf(rng, syntax.UnknownName, "Unknown "+what, "there is no %s named %q.%s", what, name, didYouMean(name, known))
 }
 
 // reference is the text of a reference expression.
@@ -178,12 +180,12 @@ func (d *decoder) reference(e hcl.Expression, ctx *hcl.EvalContext) (scalar, boo
 		return scalar{text: traversalText(t), rng: rng}, true
 	}
 	if bin, ok := e.(*hclsyntax.BinaryOpExpr); ok {
-		d.errorf(bin.Range(), "Wrong name", "a name that is no plain word stands in quotes")
+		d.errorf(bin.Range(), syntax.WrongName, "Wrong name", "a name that is no plain word stands in quotes")
 		return scalar{}, false
 	}
 	s, ok := d.scalar(e, ctx)
 	if ok && (s.null || s.text == "" || s.masked) {
-		d.errorf(rng, "Missing name", "a name is needed here")
+		d.errorf(rng, syntax.MissingArgument, "Missing name", "a name is needed here")
 		ok = false
 	}
 	return s, ok
@@ -194,7 +196,7 @@ func (d *decoder) reference(e hcl.Expression, ctx *hcl.EvalContext) (scalar, boo
 func (d *decoder) plain(e hcl.Expression, ctx *hcl.EvalContext, kinds []string, what string) (string, bool) {
 	t, ok := d.resolve(e, ctx, kinds, what)
 	if ok && (t.role != "" || t.action != "") {
-		d.errorf(t.rng, "Wrong reference", "only a name is needed here: %s", t.text)
+		d.errorf(t.rng, syntax.WrongReference, "Wrong reference", "only a name is needed here: %s", t.text)
 		return "", false
 	}
 	return t.means, ok
@@ -218,14 +220,14 @@ func (d *decoder) checkNode(ref scalar) bool {
 		return true
 	}
 	if ref.literal || d.opt.Former != nil && d.opt.Former(d.reading, name) {
-		d.warnf(rng, UnknownNode, "there is no node named %q; a rule for that node has no effect, and one for all others holds on every node", name)
+		d.warnf(rng, syntax.UnknownNode, UnknownNode, "there is no node named %q; a rule for that node has no effect, and one for all others holds on every node", name)
 		return true
 	}
 	var known []string
 	for n := range d.names.nodes {
 		known = append(known, n)
 	}
-	d.errorf(rng, UnknownNode, "there is no node named %q.%s", name, orKnown(name, known))
+	d.errorf(rng, syntax.UnknownNode, UnknownNode, "there is no node named %q.%s", name, orKnown(name, known))
 	return false
 }
 
@@ -239,7 +241,7 @@ func (b *block) nodes(name string) []string {
 	for _, e := range b.d.elements(a.Expr, b.ctx) {
 		if n, ok := b.d.node(e, b.ctx); ok {
 			if slices.Contains(out, n) {
-				b.d.errorf(e.Range(), "Duplicate node", "%q is listed twice", n)
+				b.d.errorf(e.Range(), syntax.WrittenTwice, "Duplicate node", "%q is listed twice", n)
 				continue
 			}
 			out = append(out, n)
@@ -252,7 +254,7 @@ func (b *block) nodes(name string) []string {
 func (b *block) members(name string, kinds []string, what string) []string {
 	a := b.attr(name)
 	if a == nil {
-		b.d.errorf(b.head(), "Missing argument", "%s needs %s = [name, …]", article(b.Type), name)
+		b.d.errorf(b.head(), syntax.MissingArgument, "Missing argument", "%s needs %s = [name, …]", article(b.Type), name)
 		return nil
 	}
 	var out []string

@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -140,7 +141,7 @@ func (d *decoder) nvpair(b *block, setID string, kind setKind) policy.Pair {
 		}
 	}
 	if p.Name == "" && p.IDRef == "" {
-		d.errorf(b.head(), "Missing argument", "an nvpair needs name or id-ref")
+		d.errorf(b.head(), syntax.MissingArgument, "Missing argument", "an nvpair needs name or id-ref")
 	}
 	b.done()
 	return p
@@ -150,7 +151,7 @@ func (d *decoder) nvpair(b *block, setID string, kind setKind) policy.Pair {
 func (d *decoder) checkPair(s scalar, name string, kind setKind) {
 	switch {
 	case s.masked && !kind.secrets:
-		d.errorf(s.rng, "Secret in the open", "only parameters may be secret; a %s is shown in plans and in the history", kind.what)
+		d.errorf(s.rng, syntax.SecretInTheOpen, "Secret in the open", "only parameters may be secret; a %s is shown in plans and in the history", kind.what)
 		return
 	case s.masked:
 		d.masked[maskKey(kind.owner, "params."+name)] = true
@@ -179,6 +180,6 @@ func (d *decoder) defaults(b instance) {
 	case "op":
 		p.OpDefaults = append(p.OpDefaults, d.nvset(b.block, numbered("defaults-op", len(p.OpDefaults)), setOpDefaults))
 	default:
-		d.errorf(b.LabelRanges[0], "Wrong label", "there are defaults for \"resource\" and for \"op\", not for %q", b.label(0))
+		d.errorf(b.LabelRanges[0], syntax.WrongBlock, "Wrong label", "there are defaults for \"resource\" and for \"op\", not for %q", b.label(0))
 	}
 }

@@ -28,11 +28,11 @@ func (d *decoder) objectTo(find func(*policy.Config) []objection) {
 	for _, o := range find(d.out.Policy) {
 		switch {
 		case !d.opt.ToRun || o.mild || inForce[o.key] || o.forcing && d.opt.Force:
-			d.warnf(d.lineRange(o.pos), o.title, "%s", o.text)
+			d.cautionf(d.lineRange(o.pos), o.title, "%s", o.text)
 		case o.forcing:
-			d.errorf(d.lineRange(o.pos), o.title, "%s (-F takes it all the same)", o.text)
+			d.refusef(d.lineRange(o.pos), o.title, "%s (-F takes it all the same)", o.text)
 		default:
-			d.errorf(d.lineRange(o.pos), o.title, "%s", o.text)
+			d.refusef(d.lineRange(o.pos), o.title, "%s", o.text)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -30,7 +31,7 @@ func (d *decoder) operations(b *block, owner string) policy.Operations {
 		k := key{op.Name, interval}
 		if first, ok := seen[k]; ok {
 			if o.Body.Attributes["id"] != nil { // an explicit id is deliberate
-				d.warnf(o.head(), "Duplicate operation", "%q with this interval is already there in line %d; one of the two is ignored", op.Name, first.Start.Line)
+				d.warnf(o.head(), syntax.WrittenTwice, "Duplicate operation", "%q with this interval is already there in line %d; one of the two is ignored", op.Name, first.Start.Line)
 				out.List = append(out.List, op)
 				continue
 			}
@@ -38,7 +39,7 @@ func (d *decoder) operations(b *block, owner string) policy.Operations {
 			if interval == 0 {
 				hint = "join them into one"
 			}
-			d.errorf(o.head(), "Duplicate operation", "%q with this interval is already there in line %d; %s", op.Name, first.Start.Line, hint)
+			d.errorf(o.head(), syntax.WrittenTwice, "Duplicate operation", "%q with this interval is already there in line %d; %s", op.Name, first.Start.Line, hint)
 			continue
 		}
 		seen[k] = o.head()
@@ -55,7 +56,7 @@ func (d *decoder) operation(b *block, owner string) (policy.Op, time.Duration, b
 	name, literal := strings.CutPrefix(b.label(0), literalPrefix)
 	op := policy.Op{Name: name, Pos: posOf(b.head())}
 	if !slices.Contains(opNames, op.Name) {
-		d.unfit(scalar{literal: literal}, b.LabelRanges[0], "Unknown operation", "there is no operation %q.%s", op.Name, orKnown(op.Name, opNames))
+		d.unfit(scalar{literal: literal}, b.LabelRanges[0], syntax.UnknownArgument, "Unknown operation", "there is no operation %q.%s", op.Name, orKnown(op.Name, opNames))
 	}
 	id := b.text("id")
 	op.IDRef = b.text("id-ref")
@@ -91,9 +92,9 @@ func (d *decoder) checkInterval(b *block, op policy.Op, every scalar) {
 	interval, _ := parseDuration(op.Interval)
 	switch {
 	case op.Name == "monitor" && op.Interval == "" && op.IDRef == "" && b.Body.Attributes["interval"] == nil:
-		d.errorf(b.head(), "Missing interval", "a monitor needs an interval, for example interval = \"10s\"")
+		d.errorf(b.head(), syntax.MissingArgument, "Missing interval", "a monitor needs an interval, for example interval = \"10s\"")
 	case op.Name != "monitor" && interval > 0:
-		d.unfit(every, b.Body.Attributes["interval"].NameRange, "Wrong interval", "only a monitor repeats; a %s runs when it is due", op.Name)
+		d.unfit(every, b.Body.Attributes["interval"].NameRange, syntax.WrongValue, "Wrong interval", "only a monitor repeats; a %s runs when it is due", op.Name)
 	}
 }
 
@@ -105,7 +106,7 @@ func (d *decoder) opAttributes(b *block, op policy.Op) []policy.Pair {
 		if !ok {
 			if a.Name == "OCF_CHECK_LEVEL" {
 				b.attr(a.Name)
-				d.errorf(a.NameRange, "Unknown argument", "OCF_CHECK_LEVEL is a parameter of the agent: write params { OCF_CHECK_LEVEL = … }")
+				d.errorf(a.NameRange, syntax.UnknownArgument, "Unknown argument", "OCF_CHECK_LEVEL is a parameter of the agent: write params { OCF_CHECK_LEVEL = … }")
 			}
 			continue // done reports it
 		}
@@ -148,8 +149,8 @@ func (d *decoder) opAttributes(b *block, op policy.Op) []policy.Pair {
 func (d *decoder) checkOnFail(s scalar, op policy.Op) {
 	switch {
 	case op.Name == "stop" && slices.Contains([]string{"standby", "demote", "stop", "restart"}, s.text):
-		d.unfit(s, s.rng, "Wrong value", "a stop that failed leaves the resource in doubt: on-fail is fence, block or ignore, not %s", s.text)
+		d.unfit(s, s.rng, syntax.WrongValue, "Wrong value", "a stop that failed leaves the resource in doubt: on-fail is fence, block or ignore, not %s", s.text)
 	case s.text == "demote" && op.Name != "promote" && op.Name != "monitor":
-		d.unfit(s, s.rng, "Wrong value", "on-fail = \"demote\" is for promote and for the monitor of the promoted role")
+		d.unfit(s, s.rng, syntax.WrongValue, "Wrong value", "on-fail = \"demote\" is for promote and for the monitor of the promoted role")
 	}
 }

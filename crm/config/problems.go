@@ -6,6 +6,8 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -14,17 +16,19 @@ import (
 func Problems(set Set, problems []policy.Problem) Diagnostics {
 	var found Diagnostics
 	for _, p := range problems {
-		d := Diagnostic{Severity: Warning, Title: "Questionable configuration", Text: p.Text, File: p.Pos.File, Start: Point{Line: p.Pos.Line}}
-		if p.Grave {
-			d.Title = endlessWait
-		}
+		title, f := "Questionable configuration", finding.Finding{Code: syntax.Questionable, Level: finding.Warn, Object: p.Object, At: p.Pos, Text: p.Text}
 		if p.Error {
-			d.Severity, d.Title = Error, "Impossible configuration"
+			title, f.Code, f.Level = "Impossible configuration", syntax.Impossible, finding.Refuse
+		} else if p.Grave {
+			title, f.Level = "Endless wait", finding.Ask
+		}
+		if p.Grave {
+			f.Code = syntax.OrderLoop
 		}
 		if p.Object != "" {
-			d.Text = p.Object + ": " + d.Text
+			f.Text = p.Object + ": " + f.Text
 		}
-		found = append(found, d)
+		found = append(found, Diagnose(title, f))
 	}
 	return Locate(set, found)
 }

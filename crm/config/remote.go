@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 )
 
 // maxRemoteNames bounds the listeners of a node and the size of the authority's certificate.
@@ -19,7 +21,7 @@ func (d *decoder) remoteAccess(b *block) {
 	c.NoRemoteAccess = given && !on
 	names := b.texts("remote-names")
 	if len(names) > maxRemoteNames {
-		d.errorf(b.rangeOf("remote-names"), "Too many names", "remote-names has %d entries; at most %d are possible", len(names), maxRemoteNames)
+		d.errorf(b.rangeOf("remote-names"), syntax.TooLarge, "Too many names", "remote-names has %d entries; at most %d are possible", len(names), maxRemoteNames)
 		return
 	}
 	for _, written := range names {
@@ -27,7 +29,7 @@ func (d *decoder) remoteAccess(b *block) {
 		if a, err := netip.ParseAddr(name); err == nil && a.Zone() == "" && !a.IsUnspecified() && !a.IsMulticast() {
 			name = a.Unmap().String()
 		} else if len(name) > 253 || !remoteHost.MatchString(name) {
-			d.errorf(b.rangeOf("remote-names"), "Wrong name", "%q in remote-names is neither a host name nor the address of one host; write it without https://, port or prefix length", written)
+			d.errorf(b.rangeOf("remote-names"), syntax.WrongName, "Wrong name", "%q in remote-names is neither a host name nor the address of one host; write it without https://, port or prefix length", written)
 			continue
 		}
 		if !slices.Contains(c.RemoteNames, name) {

@@ -8,6 +8,8 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -28,17 +30,28 @@ type report struct {
 	moreErrors, moreWarnings int // beside those in found
 }
 
-func (r *report) errorf(rng hcl.Range, title, format string, args ...any) {
-	r.add(Error, rng, title, fmt.Sprintf(format, args...))
+func (r *report) errorf(rng hcl.Range, code finding.Code, title, format string, args ...any) {
+	r.add(rng, title, finding.New(code, finding.Refuse, format, args...))
 }
 
-func (r *report) warnf(rng hcl.Range, title, format string, args ...any) {
-	r.add(Warning, rng, title, fmt.Sprintf(format, args...))
+func (r *report) warnf(rng hcl.Range, code finding.Code, title, format string, args ...any) {
+	r.add(rng, title, finding.New(code, finding.Warn, format, args...))
 }
 
-func (r *report) add(sev Severity, rng hcl.Range, title, text string) {
-	r.keep(Diagnostic{Severity: sev, Title: title, Text: text}, rng)
+// errorOn is errorf for a code that names an object.
+func (r *report) errorOn(object string, rng hcl.Range, code finding.Code, title, format string, args ...any) {
+	r.add(rng, title, finding.Finding{Code: code, Level: finding.Refuse, Object: object, Text: fmt.Sprintf(format, args...)})
 }
+
+func (r *report) refusef(rng hcl.Range, title, format string, args ...any) {
+	r.errorf(rng, "", title, format, args...)
+}
+
+func (r *report) cautionf(rng hcl.Range, title, format string, args ...any) {
+	r.warnf(rng, "", title, format, args...)
+}
+
+func (r *report) add(rng hcl.Range, title string, f finding.Finding) { r.keep(Diagnose(title, f), rng) }
 
 // keep records a diagnostic at a place. Errors and warnings are bounded apart, so that
 // many warnings cannot hide an error.
@@ -50,12 +63,14 @@ func (r *report) keep(d Diagnostic, rng hcl.Range) {
 	f, line := r.files[rng.Filename], ""
 	if f != nil {
 		if line = lineAt(f.text, rng.Start.Byte); sev == Error {
-			line, d.Text = withoutSlip(line, text)
+			if line, d.Text = withoutSlip(line, text); d.Text != text {
+				d.Object = "" // it may be what was covered
+			}
 		}
 	}
 	alike := 0
 	for _, old := range r.found {
-		if old.Title == d.Title && old.Text == d.Text && old.File == d.File && old.Start == d.Start {
+		if old.Code == d.Code && old.Text == d.Text && old.File == d.File && old.Start == d.Start {
 			return // for_each reads one text many times
 		}
 		if old.Severity == sev {
@@ -81,7 +96,7 @@ func (r *report) keep(d Diagnostic, rng hcl.Range) {
 const unclosedText = "Invalid multi-line string"
 
 // addHCL takes over what the parser or the evaluator found.
-func (r *report) addHCL(diags hcl.Diagnostics) {
+func (r *report) addHCL(code finding.Code, diags hcl.Diagnostics) {
 	for i, d := range diags {
 		if i > 0 && diags[i-1].Summary == unclosedText { // the parser takes all further lines for that text
 			return
@@ -92,11 +107,11 @@ func (r *report) addHCL(diags hcl.Diagnostics) {
 		} else if d.Context != nil {
 			rng = *d.Context
 		}
-		sev := Error
+		level := finding.Refuse
 		if d.Severity == hcl.DiagWarning {
-			sev = Warning
+			level = finding.Warn
 		}
-		r.add(sev, rng, d.Summary, steady(strings.Replace(d.Detail, "..", ".", 1)))
+		r.add(rng, d.Summary, finding.New(code, level, "%s", steady(strings.Replace(d.Detail, "..", ".", 1))))
 	}
 }
 
@@ -116,10 +131,10 @@ func steady(detail string) string {
 func (r *report) finish() Diagnostics {
 	r.found.sort()
 	if n := r.moreWarnings; n > 0 {
-		r.found = append(r.found, Diagnostic{Severity: Warning, Title: "More warnings", Text: fmt.Sprintf("%d more were found and are not shown", n)})
+		r.found = append(r.found, Diagnose("More warnings", finding.New(syntax.MoreFindings, finding.Warn, "%d more were found and are not shown", n)))
 	}
 	if n := r.moreErrors; n > 0 {
-		r.found = append(r.found, Diagnostic{Severity: Error, Title: "Too many problems", Text: fmt.Sprintf("%d more were found; mend these first", n)})
+		r.found = append(r.found, Diagnose("Too many problems", finding.New(syntax.MoreFindings, finding.Refuse, "%d more were found; mend these first", n)))
 	}
 	return r.found
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/registry"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -73,7 +74,7 @@ func (d *decoder) primitiveBody(b *block, r *policy.Resource) {
 	for _, word := range reservedInResource {
 		if a := b.Body.Attributes[word]; a != nil && !slices.Contains(b.asked, word) {
 			b.attr(word)
-			d.errorf(a.NameRange, "Reserved word", "%q means nothing here; a parameter of that name goes into params { %s = … }", word, word)
+			d.errorf(a.NameRange, syntax.UnknownArgument, "Reserved word", "%q means nothing here; a parameter of that name goes into params { %s = … }", word, word)
 		}
 	}
 	kind := setParams.of(r.ID)
@@ -128,7 +129,7 @@ func (d *decoder) literalAgentOf(text string, rng hcl.Range, r *policy.Resource)
 		r.Template = name
 		d.literalAgents = append(d.literalAgents, r.ID)
 		if d.names.entries[name].kind != "template" && !d.partial {
-			d.warnf(rng, "Unknown template", "there is no template named %q, so the resource has no agent", name)
+			d.warnf(rng, syntax.UnknownName, "Unknown template", "there is no template named %q, so the resource has no agent", name)
 		}
 		return
 	}
@@ -153,13 +154,13 @@ func (d *decoder) spec(label string, rng hcl.Range) (agents.Spec, bool) {
 		if provider, typ, ok := strings.Cut(rest, ":"); ok && provider != "" && typ != "" && !strings.Contains(typ, ":") {
 			return agents.Spec{Class: class, Provider: provider, Type: typ}, true
 		}
-		d.errorf(rng, "Unknown agent", "an ocf agent has three parts, for example \"ocf:heartbeat:%s\"", orElse(rest, "IPaddr2"))
+		d.errorf(rng, syntax.UnknownAgent, "Unknown agent", "an ocf agent has three parts, for example \"ocf:heartbeat:%s\"", orElse(rest, "IPaddr2"))
 		return agents.Spec{}, false
 	case "stonith":
-		d.errorf(rng, "Fence device", "a fence device has a block of its own: fence %q \"NAME\" { … }", orElse(rest, "fence_ipmilan"))
+		d.errorf(rng, syntax.WrongBlock, "Fence device", "a fence device has a block of its own: fence %q \"NAME\" { … }", orElse(rest, "fence_ipmilan"))
 		return agents.Spec{}, false
 	}
-	d.errorf(rng, "Unknown agent", "there is no agent %q.%s", label, d.nearAgent(label))
+	d.errorf(rng, syntax.UnknownAgent, "Unknown agent", "there is no agent %q.%s", label, d.nearAgent(label))
 	return agents.Spec{}, false
 }
 
@@ -176,10 +177,10 @@ func (d *decoder) shortSpec(label string, rng hcl.Range) (agents.Spec, bool) {
 		return agents.Spec{}, false
 	}
 	if strings.HasPrefix(label, "fence_") {
-		d.errorf(rng, "Fence device", "a fence device has a block of its own: fence %q \"NAME\" { … }", label)
+		d.errorf(rng, syntax.WrongBlock, "Fence device", "a fence device has a block of its own: fence %q \"NAME\" { … }", label)
 		return agents.Spec{}, false
 	}
-	d.errorf(rng, "Unknown agent", "there is no agent %q.%s", label, d.nearAgent(label))
+	d.errorf(rng, syntax.UnknownAgent, "Unknown agent", "there is no agent %q.%s", label, d.nearAgent(label))
 	return agents.Spec{}, false
 }
 
@@ -214,14 +215,14 @@ func (d *decoder) template(b instance) {
 	r := policy.Resource{ID: b.name, Kind: policy.Template, Pos: posOf(b.head())}
 	d.ranges[b.name] = b.head()
 	if strings.HasPrefix(b.label(0), "@") {
-		d.errorf(b.LabelRanges[0], "Wrong template", "a template is made from an agent, not from another template")
+		d.errorf(b.LabelRanges[0], syntax.WrongBlock, "Wrong template", "a template is made from an agent, not from another template")
 		return
 	}
 	if !d.agentOf(b.block, &r) {
 		return
 	}
 	for _, inner := range b.blocks("clone", "promotable") {
-		d.errorf(inner.TypeRange, "Wrong block", "a template is not cloned; the resources made from it can be")
+		d.errorf(inner.TypeRange, syntax.WrongBlock, "Wrong block", "a template is not cloned; the resources made from it can be")
 	}
 	d.primitiveBody(b.block, &r)
 	d.checkAgent(b.block, &r)

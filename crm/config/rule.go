@@ -6,6 +6,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -33,7 +34,7 @@ func (d *decoder) rules(b *block, owner string, scope ruleScope) []policy.Rule {
 	for i, r := range b.blocks("rule") {
 		r.labels()
 		if i > 0 && !scope.location {
-			d.errorf(r.head(), "Duplicate block", "only the first rule of a set counts; join them with && or ||")
+			d.errorf(r.head(), syntax.WrittenTwice, "Duplicate block", "only the first rule of a set counts; join them with && or ||")
 		}
 		if rule, ok := d.rule(r, numbered(owner+"-rule", i), scope); ok {
 			out = append(out, rule)
@@ -61,7 +62,7 @@ func (d *decoder) rule(b *block, id string, scope ruleScope) (policy.Rule, bool)
 		return rule, true
 	}
 	if when == nil {
-		d.errorf(b.head(), "Missing argument", "a rule needs when, for example when = node.attr.rack == \"r1\"")
+		d.errorf(b.head(), syntax.MissingArgument, "Missing argument", "a rule needs when, for example when = node.attr.rack == \"r1\"")
 		b.attr("score")
 		b.attr("role")
 		b.done()
@@ -87,11 +88,11 @@ func (d *decoder) ruleScore(b *block, rule *policy.Rule, scope ruleScope) {
 		}
 		for _, x := range []*hclsyntax.Attribute{a, b.Body.Attributes["role"]} {
 			if x != nil {
-				d.errorf(x.NameRange, "Unknown argument", "only the rule of a location has a %s; the score of a set stands beside the rule", x.Name)
+				d.errorf(x.NameRange, syntax.UnknownArgument, "Unknown argument", "only the rule of a location has a %s; the score of a set stands beside the rule", x.Name)
 			}
 		}
 	case a == nil:
-		d.errorf(b.head(), "Missing score", "the rule of a location needs a score, for example score = -INFINITY or score = node.attr.pingd")
+		d.errorf(b.head(), syntax.MissingArgument, "Missing score", "the rule of a location needs a score, for example score = -INFINITY or score = node.attr.pingd")
 	default:
 		if attr, ok := nodeAttr(a.Expr); ok {
 			rule.ScoreAttribute = attr

@@ -2,11 +2,14 @@ package config
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 )
 
 // source is a set of documents parsed for editing. Edits are made on the text,
@@ -36,7 +39,7 @@ func parseText(name string, text []byte) (*hclsyntax.Body, error) {
 	f, diags := hclsyntax.ParseConfig(text, name, hcl.InitialPos)
 	if diags.HasErrors() {
 		r := report{files: map[string]*file{}}
-		r.addHCL(diags)
+		r.addHCL(syntax.Unreadable, diags)
 		d := r.finish().Errors()[0]
 		return nil, fmt.Errorf("%s:%d cannot be read: %s: %s", name, d.Start.Line, d.Title, d.Text)
 	}
@@ -114,8 +117,11 @@ func (s *source) find(id string) (place, error) {
 	case loop != "":
 		return place{}, fmt.Errorf("%q is made by the for_each of %s: edit that block", id, loop)
 	}
-	return place{}, fmt.Errorf("there is no object named %q", id)
+	return place{}, fmt.Errorf("%w named %q", ErrNoObject, id)
 }
+
+// ErrNoObject is what an edit answers for a name that no document defines.
+var ErrNoObject = errors.New("there is no object")
 
 // wrapperOf is the clone or promotable sub-block of a resource or group.
 func wrapperOf(b *hclsyntax.Block) *hclsyntax.Block {

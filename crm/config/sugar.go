@@ -4,6 +4,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -127,7 +128,7 @@ func (d *decoder) afterSugar(e hcl.Expression, ctx *hcl.EvalContext, name, self 
 // notSelf refuses a resource that depends on itself.
 func (d *decoder) notSelf(t target, name, self string) bool {
 	if t.means == self && !t.literal {
-		d.errorf(t.rng, "Depends on itself", "%q cannot depend on %q: that is the same object", name, t.text)
+		d.errorf(t.rng, syntax.WrongReference, "Depends on itself", "%q cannot depend on %q: that is the same object", name, t.text)
 		return false
 	}
 	return true
@@ -136,7 +137,7 @@ func (d *decoder) notSelf(t target, name, self string) bool {
 // noAction refuses pg.promote where only a role makes sense.
 func (d *decoder) noAction(t target) bool {
 	if t.action != "" {
-		d.errorf(t.rng, "Wrong reference", "a role fits here, not the action %q; write %s.Promoted, for example", t.action, t.text)
+		d.errorf(t.rng, syntax.WrongReference, "Wrong reference", "a role fits here, not the action %q; write %s.Promoted, for example", t.action, t.text)
 		return false
 	}
 	return true
@@ -145,7 +146,7 @@ func (d *decoder) noAction(t target) bool {
 // noRole refuses pg.Promoted where only an action makes sense.
 func (d *decoder) noRole(t target) bool {
 	if t.role != "" {
-		d.errorf(t.rng, "Wrong reference", "an action fits here, not the role %q; write %s.promote, for example", t.role, t.text)
+		d.errorf(t.rng, syntax.WrongReference, "Wrong reference", "an action fits here, not the role %q; write %s.promote, for example", t.role, t.text)
 		return false
 	}
 	return true

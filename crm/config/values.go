@@ -13,6 +13,7 @@ import (
 	"github.com/zclconf/go-cty/cty/convert"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 )
 
 // infinity is the word for a score that no other outweighs.
@@ -49,7 +50,7 @@ func (d *decoder) eval(e hcl.Expression, ctx *hcl.EvalContext) (cty.Value, bool)
 		return cty.NilVal, false
 	}
 	if why := tooBig(v); why != "" {
-		d.errorf(e.Range(), "Value too large", "%s", why)
+		d.errorf(e.Range(), syntax.TooLarge, "Value too large", "%s", why)
 		return cty.NilVal, false
 	}
 	return v, true
@@ -76,7 +77,7 @@ func (d *decoder) evalProblems(e hcl.Expression, ctx *hcl.EvalContext, diags hcl
 		reported = d.unknownRoot(t, ctx) || reported
 	}
 	if !reported {
-		d.addHCL(diags)
+		d.addHCL(syntax.WrongExpression, diags)
 	}
 }
 
@@ -104,17 +105,17 @@ func (d *decoder) unknownRoot(t hcl.Traversal, ctx *hcl.EvalContext) bool {
 			return true
 		}
 		kind := map[string]string{"var": "variable", "local": "local value", "each": "value of for_each"}[root]
-		d.errorf(rng, "Unknown "+kind, "there is no %s %q.%s", kind, step.Name, orKnown(step.Name, known))
+		d.errorf(rng, syntax.WrongExpression, "Unknown "+kind, "there is no %s %q.%s", kind, step.Name, orKnown(step.Name, known))
 		return true
 	}
 	switch root {
 	case "each":
-		d.errorf(rng, "No for_each here", "each.key and each.value exist only in a block with for_each")
+		d.errorf(rng, syntax.WrongExpression, "No for_each here", "each.key and each.value exist only in a block with for_each")
 	case "node", "role", "agent", "site":
-		d.errorf(rng, "Unknown value", "%q can be used in the \"when\" of a rule only", traversalText(t))
+		d.errorf(rng, syntax.WrongExpression, "Unknown value", "%q can be used in the \"when\" of a rule only", traversalText(t))
 	default:
 		text := traversalText(t)
-		d.errorf(rng, "Unknown value", "%q is no value here; text stands in quotes: %q.%s", text, text, didYouMean(text, []string{infinity}))
+		d.errorf(rng, syntax.WrongExpression, "Unknown value", "%q is no value here; text stands in quotes: %q.%s", text, text, didYouMean(text, []string{infinity}))
 	}
 	return true
 }
@@ -140,7 +141,7 @@ func (d *decoder) scalar(e hcl.Expression, ctx *hcl.EvalContext) (scalar, bool) 
 	out.number = v.Type() == cty.Number
 	s, err := convert.Convert(v, cty.String)
 	if err != nil {
-		d.errorf(out.rng, "Wrong type", "one value is needed here, not %s; join a list with join(\" \", [...])", v.Type().FriendlyName())
+		d.errorf(out.rng, syntax.WrongValue, "Wrong type", "one value is needed here, not %s; join a list with join(\" \", [...])", v.Type().FriendlyName())
 		return out, false
 	}
 	out.text = s.AsString()
@@ -148,13 +149,13 @@ func (d *decoder) scalar(e hcl.Expression, ctx *hcl.EvalContext) (scalar, bool) 
 		out.text = d.source(lit.Range(), out.text)
 	}
 	if strings.ContainsRune(out.text, 0) {
-		d.errorf(out.rng, "Wrong value", "a value cannot contain a NUL character")
+		d.errorf(out.rng, syntax.WrongValue, "Wrong value", "a value cannot contain a NUL character")
 		return out, false
 	}
 	if hasMark(marks, secretMark) {
 		_, name, isRef := secretref.Parse(out.text)
 		if !isRef || !validName(name) {
-			d.errorf(out.rng, "Secret inside a text", "secret(\"name\") must be the whole value: the secret itself is put in its place on the node")
+			d.errorf(out.rng, syntax.SecretInTheOpen, "Secret inside a text", "secret(\"name\") must be the whole value: the secret itself is put in its place on the node")
 			return out, false
 		}
 		out.ref = true

@@ -10,6 +10,8 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 	"github.com/zclconf/go-cty/cty/convert"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 )
 
 // declared is one local value while values are worked out.
@@ -57,7 +59,7 @@ func (d *decoder) workOut(name string, locals map[string]*declared, values map[s
 		return
 	}
 	if l.state == 1 || depth > 1000 {
-		d.errorf(l.rng, "Circle of locals", "local.%s needs its own value to be computed", name)
+		d.errorf(l.rng, syntax.WrongExpression, "Circle of locals", "local.%s needs its own value to be computed", name)
 		values[name] = cty.DynamicVal
 		return
 	}
@@ -106,7 +108,7 @@ func (d *decoder) readVariables(blocks []*hclsyntax.Block) {
 		}
 		name := b.label(0)
 		if !hclsyntax.ValidIdentifier(name) {
-			d.errorf(b.LabelRanges[0], "Wrong name", "%q is no name for a variable; use letters, digits, _ and -", name)
+			d.errorf(b.LabelRanges[0], syntax.WrongName, "Wrong name", "%q is no name for a variable; use letters, digits, _ and -", name)
 			continue
 		}
 		if first, ok := at[name]; ok {
@@ -119,7 +121,7 @@ func (d *decoder) readVariables(blocks []*hclsyntax.Block) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.opt.Variables)) {
 		if _, ok := at[name]; !ok && !d.partial {
-			d.errorf(hcl.Range{}, "Unknown variable", "a value was given for the variable %q, but no document has: variable %q {}.%s",
+			d.errorf(hcl.Range{}, syntax.WrongExpression, "Unknown variable", "a value was given for the variable %q, but no document has: variable %q {}.%s",
 				name, name, didYouMean(name, slices.Collect(maps.Keys(at))))
 		}
 	}
@@ -131,7 +133,7 @@ func (d *decoder) variable(b *block, name string) cty.Value {
 	typ := cty.DynamicPseudoType
 	if a := b.attr("type"); a != nil {
 		t, diags := typeexpr.TypeConstraint(a.Expr)
-		if d.addHCL(diags); !diags.HasErrors() {
+		if d.addHCL(syntax.WrongExpression, diags); !diags.HasErrors() {
 			typ = t
 		}
 	}
@@ -146,13 +148,13 @@ func (d *decoder) variable(b *block, name string) cty.Value {
 	case fallback != nil:
 		value, ok = d.eval(fallback.Expr, &hcl.EvalContext{Functions: d.base.Functions})
 	default:
-		d.errorf(b.head(), "Missing value", "the variable %q has no default, so a value must be given", name)
+		d.errorf(b.head(), syntax.WrongExpression, "Missing value", "the variable %q has no default, so a value must be given", name)
 		ok = false
 	}
 	if ok && typ != cty.DynamicPseudoType {
 		v, err := convert.Convert(value, typ)
 		if err != nil {
-			d.errorf(b.head(), "Wrong type", "the value of %q is no %s: %s", name, typ.FriendlyName(), err)
+			d.errorf(b.head(), syntax.WrongValue, "Wrong type", "the value of %q is no %s: %s", name, typ.FriendlyName(), err)
 			ok = false
 		}
 		value = v
@@ -178,17 +180,17 @@ func (d *decoder) givenValue(b *block, name, given string, typ cty.Type) (cty.Va
 		return cty.StringVal(given), true
 	}
 	if _, why := checkLimits([]byte(given), "given"); why != "" {
-		d.errorf(b.head(), "Value too large", "the value given for %q: %s", name, why)
+		d.errorf(b.head(), syntax.TooLarge, "Value too large", "the value given for %q: %s", name, why)
 		return cty.NilVal, false
 	}
 	e, diags := hclsyntax.ParseExpression([]byte(given), "value of "+name, hcl.InitialPos)
 	if diags.HasErrors() {
-		d.errorf(b.head(), "Wrong value", "the value given for %q cannot be read: %s", name, diags[0].Detail)
+		d.errorf(b.head(), syntax.WrongValue, "Wrong value", "the value given for %q cannot be read: %s", name, diags[0].Detail)
 		return cty.NilVal, false
 	}
 	v, diags := d.value(e, &hcl.EvalContext{})
 	if diags.HasErrors() {
-		d.errorf(b.head(), "Wrong value", "the value given for %q cannot be read: %s", name, diags[0].Detail)
+		d.errorf(b.head(), syntax.WrongValue, "Wrong value", "the value given for %q cannot be read: %s", name, diags[0].Detail)
 		return cty.NilVal, false
 	}
 	return v, true
@@ -203,7 +205,7 @@ func (d *decoder) validation(b *block, name string, value cty.Value) {
 	message := b.required("error_message", `"must be …"`)
 	b.done()
 	if cond == nil {
-		d.errorf(b.head(), "Missing argument", "a validation needs condition, for example condition = var.%s != \"\"", name)
+		d.errorf(b.head(), syntax.MissingArgument, "Missing argument", "a validation needs condition, for example condition = var.%s != \"\"", name)
 		return
 	}
 	v, ok := d.eval(cond.Expr, ctx)
@@ -214,9 +216,9 @@ func (d *decoder) validation(b *block, name string, value cty.Value) {
 	v, err := convert.Convert(v, cty.Bool)
 	switch {
 	case err != nil || v.IsNull():
-		d.errorf(cond.Expr.Range(), "Wrong type", "a condition must be true or false")
+		d.errorf(cond.Expr.Range(), syntax.WrongValue, "Wrong type", "a condition must be true or false")
 	case v.False():
-		d.errorf(cond.Expr.Range(), "Value refused", "the value of %q is not allowed: %s", name, message)
+		d.errorf(cond.Expr.Range(), syntax.WrongValue, "Value refused", "the value of %q is not allowed: %s", name, message)
 	}
 }
 
@@ -238,7 +240,7 @@ func (b *block) expand() []each {
 	}
 	v, marks := v.Unmark()
 	if why := unfitForEach(v, marks); why != "" {
-		b.d.errorf(a.Expr.Range(), "Wrong for_each", "%s", why)
+		b.d.errorf(a.Expr.Range(), syntax.WrongExpression, "Wrong for_each", "%s", why)
 		return nil
 	}
 	if !v.IsKnown() {
@@ -253,7 +255,7 @@ func (b *block) expand() []each {
 		}
 		key, _ = key.Unmark()
 		if key.IsNull() || !key.IsKnown() || !validName("x"+key.AsString()) {
-			b.d.errorf(a.Expr.Range(), "Wrong for_each", "every key becomes part of a name, so it can have letters, digits, _ - and . only")
+			b.d.errorf(a.Expr.Range(), syntax.WrongExpression, "Wrong for_each", "every key becomes part of a name, so it can have letters, digits, _ - and . only")
 			return nil
 		}
 		ctx := b.ctx.NewChild()

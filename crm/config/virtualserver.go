@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -24,13 +25,13 @@ func isVirtualServer(r *policy.Resource) bool {
 // the flat parameters that its agent takes. The agent judges their values.
 func (d *decoder) virtualServer(b *block, setID string) []policy.Pair {
 	if d.cloned || b.Type == "template" {
-		d.errorf(b.head(), "Wrong block", "a virtual server has one director and its own servers, so it is neither cloned nor a template")
+		d.errorf(b.head(), syntax.WrongBlock, "Wrong block", "a virtual server has one director and its own servers, so it is neither cloned nor a template")
 	}
 	var pairs []policy.Pair
 	add := func(name, value string, at hcl.Range) {
 		if b.Body.Attributes[name] != nil && !slices.Contains(b.asked, name) {
 			b.attr(name)
-			d.errorf(b.rangeOf(name), "Duplicate argument", "%s is what the blocks of this resource become; write the blocks or this argument", name)
+			d.errorf(b.rangeOf(name), syntax.WrittenTwice, "Duplicate argument", "%s is what the blocks of this resource become; write the blocks or this argument", name)
 		}
 		pairs = append(pairs, policy.Pair{ID: setID + "-" + name, Name: name, Value: value, Pos: posOf(at)})
 	}
@@ -83,16 +84,16 @@ func (d *decoder) addressVirtualServers(members []policy.Resource) {
 			set := &r.Params[0]
 			set.Pairs = append(set.Pairs, policy.Pair{ID: set.ID + "-address", Name: "address", Value: address, Pos: r.Pos})
 		case len(addresses) == 0:
-			d.errorf(d.rangeOf(r.ID), "Missing argument", `a virtual server needs an address: put it into a group with a vip, or write address = "…"`)
+			d.errorf(d.rangeOf(r.ID), syntax.MissingArgument, "Missing argument", `a virtual server needs an address: put it into a group with a vip, or write address = "…"`)
 		default:
-			d.errorf(d.rangeOf(r.ID), "Missing argument", `the group has the addresses %s; say with address = "…" which one is balanced`, listed(addresses))
+			d.errorf(d.rangeOf(r.ID), syntax.MissingArgument, "Missing argument", `the group has the addresses %s; say with address = "…" which one is balanced`, listed(addresses))
 		}
 		switch at, held := place[address]; {
 		case d.opt.NoLints:
 		case own && !held:
-			d.warnf(d.rangeOf(r.ID), "Address not in the group", "no vip in a group with %q has the address %s, so no client may reach it; if a vip elsewhere has it, add with = [THAT_VIP]", r.ID, address)
+			d.warnf(d.rangeOf(r.ID), syntax.DoubtfulValue, "Address not in the group", "no vip in a group with %q has the address %s, so no client may reach it; if a vip elsewhere has it, add with = [THAT_VIP]", r.ID, address)
 		case held && at < i:
-			d.warnf(d.rangeOf(r.ID), "Address first", "write %q before %q: while a node has the address and does not balance yet, it resets the clients' connections", r.ID, members[at].ID)
+			d.warnf(d.rangeOf(r.ID), syntax.DoubtfulValue, "Address first", "write %q before %q: while a node has the address and does not balance yet, it resets the clients' connections", r.ID, members[at].ID)
 		}
 		if !d.opt.NoLints {
 			otherFamily := func(a string) bool { return strings.Contains(a, ":") != strings.Contains(address, ":") }
@@ -119,7 +120,7 @@ func (d *decoder) lintLoneVirtualServer(r policy.Resource) {
 	if len(members) > 1 && !slices.ContainsFunc(constraints, func(c policy.Constraint) bool {
 		return c.Order != nil && (c.Order.First == r.ID || len(c.Order.Sets) > 0)
 	}) {
-		d.warnf(d.rangeOf(r.ID), "Address first", `add an order with first = %s and kind = "Optional": while a node has the address and does not balance yet, it resets the clients' connections`, r.ID)
+		d.warnf(d.rangeOf(r.ID), syntax.DoubtfulValue, "Address first", `add an order with first = %s and kind = "Optional": while a node has the address and does not balance yet, it resets the clients' connections`, r.ID)
 	}
 }
 
@@ -131,9 +132,9 @@ func (d *decoder) lintWayBack(r *policy.Resource, addresses []string) {
 	}
 	const rule = `with return = "route" clients hang unless the servers' route to them leads through the director, `
 	if clone, ok := value(r.Params, "servers"); ok {
-		d.warnf(d.rangeOf(r.ID), "No way back", rule+`and the nodes that run %q mostly answer them directly: write return = "masquerade"`, clone)
+		d.warnf(d.rangeOf(r.ID), syntax.DoubtfulValue, "No way back", rule+`and the nodes that run %q mostly answer them directly: write return = "masquerade"`, clone)
 	} else if len(addresses) == 1 {
-		d.warnf(d.rangeOf(r.ID), "No way back", rule+`and the group has no address for that but %s: add a vip as the servers' gateway, or write return = "masquerade"`, addresses[0])
+		d.warnf(d.rangeOf(r.ID), syntax.DoubtfulValue, "No way back", rule+`and the group has no address for that but %s: add a vip as the servers' gateway, or write return = "masquerade"`, addresses[0])
 	}
 }
 
@@ -153,16 +154,16 @@ func (d *decoder) servers(blocks []*block) string {
 		s.done()
 		switch line, twice := names[name]; {
 		case !validNode(name):
-			d.errorf(s.LabelRanges[0], "Wrong name", "%q can not name a server; use letters, digits, dots, dashes and underscores", name)
+			d.errorf(s.LabelRanges[0], syntax.WrongName, "Wrong name", "%q can not name a server; use letters, digits, dots, dashes and underscores", name)
 		case twice:
-			d.errorf(s.head(), "Duplicate server", "the server %q is already there in line %d", name, line)
+			d.errorf(s.head(), syntax.WrittenTwice, "Duplicate server", "the server %q is already there in line %d", name, line)
 		case address == "":
 		case !serverIP(address).IsValid():
-			d.errorf(s.rangeOf("address"), "Wrong address", "address = %q: write IP or IP:PORT with a port from 1 to 65535, and IPv6 in brackets", address)
+			d.errorf(s.rangeOf("address"), syntax.WrongValue, "Wrong address", "address = %q: write IP or IP:PORT with a port from 1 to 65535, and IPv6 in brackets", address)
 		case !serverIP(address).IsGlobalUnicast():
-			d.errorf(s.rangeOf("address"), "Wrong address", "address = %q cannot be routed; give an address that is not loopback, link-local or multicast", address)
+			d.errorf(s.rangeOf("address"), syntax.WrongValue, "Wrong address", "address = %q cannot be routed; give an address that is not loopback, link-local or multicast", address)
 		case addresses[address] != "":
-			d.errorf(s.rangeOf("address"), "Duplicate server", "%s is the address of %q already; a larger share is a weight", address, addresses[address])
+			d.errorf(s.rangeOf("address"), syntax.WrittenTwice, "Duplicate server", "%s is the address of %q already; a larger share is a weight", address, addresses[address])
 		default:
 			words = append(words, serverWord(name, address, weight))
 		}
@@ -172,7 +173,7 @@ func (d *decoder) servers(blocks []*block) string {
 		}
 	}
 	if unweighted != nil && heaviest >= farHeavier && !d.opt.NoLints {
-		d.warnf(unweighted.head(), "No weight", "%q has the default weight 1 beside a weight of %d, and gets few connections; give it a weight", unweighted.label(0), heaviest)
+		d.warnf(unweighted.head(), syntax.DoubtfulValue, "No weight", "%q has the default weight 1 beside a weight of %d, and gets few connections; give it a weight", unweighted.label(0), heaviest)
 	}
 	return strings.Join(words, " ")
 }
@@ -202,13 +203,13 @@ func (d *decoder) serverChecks(blocks []*block) string {
 	for _, inner := range blocks {
 		for _, name := range []string{"on-fail", "role", "grace"} {
 			if inner.attr(name) != nil {
-				d.errorf(inner.rangeOf(name), "Unknown argument", "%s is for checks of a resource; a server that fails gets no more connections", name)
+				d.errorf(inner.rangeOf(name), syntax.UnknownArgument, "Unknown argument", "%s is for checks of a resource; a server that fails gets no more connections", name)
 			}
 		}
 		if c, ok := d.healthCheck(inner); ok {
 			checks = append(checks, c)
 			if c.Host != "" && c.Kind != check.Exec && !d.opt.NoLints {
-				d.warnf(inner.rangeOf("address"), "One address for all servers",
+				d.warnf(inner.rangeOf("address"), syntax.DoubtfulValue, "One address for all servers",
 					"this check asks %s in place of each server, so its answers say nothing about that server; leave address out, and write port if the check needs another", c.Host)
 			}
 		}

@@ -6,6 +6,8 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -35,8 +37,8 @@ var comparisons = map[*hclsyntax.Operation]string{
 // mirrored are the comparisons with their sides swapped.
 var mirrored = map[string]string{"eq": "eq", "ne": "ne", "lt": "gt", "lte": "gte", "gt": "lt", "gte": "lte"}
 
-func (w *whenReader) errorf(rng hcl.Range, title, format string, args ...any) bool {
-	w.d.errorf(rng, title, format, args...)
+func (w *whenReader) errorf(rng hcl.Range, code finding.Code, title, format string, args ...any) bool {
+	w.d.errorf(rng, code, title, format, args...)
 	return false
 }
 
@@ -90,7 +92,7 @@ func (w *whenReader) condition(e hcl.Expression) (policy.Condition, bool) {
 	case *hclsyntax.FunctionCallExpr:
 		return w.call(x)
 	}
-	return policy.Condition{}, w.errorf(e.Range(), "Unknown condition",
+	return policy.Condition{}, w.errorf(e.Range(), syntax.WrongCondition, "Unknown condition",
 		"a condition compares, as in node.attr.rack == \"r1\", or asks defined(), rsc(), op() or one of the date functions")
 }
 
@@ -129,7 +131,7 @@ func (w *whenReader) not(x *hclsyntax.UnaryOpExpr) (policy.Condition, bool) {
 		}
 		return c, ok
 	}
-	return policy.Condition{}, w.errorf(x.Range(), "Wrong negation",
+	return policy.Condition{}, w.errorf(x.Range(), syntax.WrongCondition, "Wrong negation",
 		"\"!\" stands before defined() only; turn the comparison round instead, and say what an undefined attribute means: not (x < 5) is not x >= 5 when x is undefined")
 }
 
@@ -148,7 +150,7 @@ func (w *whenReader) subject(e hcl.Expression) (string, bool) {
 
 func (w *whenReader) unknownSubject(e hcl.Expression) bool {
 	text := w.written(e)
-	return w.errorf(e.Range(), "Unknown name in condition", "%q; known: %s", text, knownSubjects)
+	return w.errorf(e.Range(), syntax.WrongCondition, "Unknown name in condition", "%q; known: %s", text, knownSubjects)
 }
 
 // written is the text of an expression as its author wrote it.
@@ -181,7 +183,7 @@ var typed = map[string]string{"number": "number", "integer": "integer", "version
 func (w *whenReader) reference(e hcl.Expression, test *policy.AttributeTest) bool {
 	if call, ok := e.(*hclsyntax.FunctionCallExpr); ok && typed[call.Name] != "" {
 		if len(call.Args) != 1 {
-			return w.errorf(call.Range(), "Wrong call", "%s() takes one value", call.Name)
+			return w.errorf(call.Range(), syntax.WrongCondition, "Wrong call", "%s() takes one value", call.Name)
 		}
 		ok := w.reference(unwrap(call.Args[0]), test)
 		test.Type = typed[call.Name]
@@ -191,13 +193,13 @@ func (w *whenReader) reference(e hcl.Expression, test *policy.AttributeTest) boo
 		switch root := t.RootName(); root {
 		case "param", "meta":
 			if !w.scope.location {
-				return w.errorf(e.Range(), "Unknown name in condition", "%s.NAME exists in the rule of a location only", root)
+				return w.errorf(e.Range(), syntax.WrongCondition, "Unknown name in condition", "%s.NAME exists in the rule of a location only", root)
 			}
 			test.ValueSource = root
 			test.Value = strings.TrimPrefix(traversalText(t), root+".")
 			return true
 		case "node", "cluster", "site", "agent":
-			return w.errorf(e.Range(), "Wrong comparison", "an attribute is compared with a value, not with another attribute")
+			return w.errorf(e.Range(), syntax.WrongCondition, "Wrong comparison", "an attribute is compared with a value, not with another attribute")
 		}
 	}
 	s, ok := w.value(e)
@@ -222,9 +224,9 @@ func (w *whenReader) value(e hcl.Expression) (scalar, bool) {
 	case !ok:
 		return s, false
 	case s.masked:
-		return s, w.errorf(e.Range(), "Secret in the open", "a condition is no place for a secret")
+		return s, w.errorf(e.Range(), syntax.SecretInTheOpen, "Secret in the open", "a condition is no place for a secret")
 	case s.null:
-		return s, w.errorf(e.Range(), "Wrong value", "nothing compares with null; ask !defined(…)")
+		return s, w.errorf(e.Range(), syntax.WrongValue, "Wrong value", "nothing compares with null; ask !defined(…)")
 	}
 	return s, true
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -25,12 +26,12 @@ func (w *whenReader) call(x *hclsyntax.FunctionCallExpr) (policy.Condition, bool
 		return w.date(x)
 	}
 	known := []string{"defined", "rsc", "op", "date_after", "date_before", "date_between", "date_for", "date_spec"}
-	return policy.Condition{}, w.errorf(x.NameRange, "Unknown condition", "there is no condition %s().%s", x.Name, orKnown(x.Name, known))
+	return policy.Condition{}, w.errorf(x.NameRange, syntax.WrongCondition, "Unknown condition", "there is no condition %s().%s", x.Name, orKnown(x.Name, known))
 }
 
 func (w *whenReader) defined(x *hclsyntax.FunctionCallExpr) (policy.Condition, bool) {
 	if len(x.Args) != 1 {
-		return policy.Condition{}, w.errorf(x.Range(), "Wrong call", "defined() takes one attribute, for example defined(node.attr.pingd)")
+		return policy.Condition{}, w.errorf(x.Range(), syntax.WrongCondition, "Wrong call", "defined() takes one attribute, for example defined(node.attr.pingd)")
 	}
 	attr, ok := w.subject(unwrap(x.Args[0]))
 	if !ok {
@@ -42,7 +43,7 @@ func (w *whenReader) defined(x *hclsyntax.FunctionCallExpr) (policy.Condition, b
 // rsc reads rsc({ class = "ocf", provider = "heartbeat", type = "pgsql" }).
 func (w *whenReader) rsc(x *hclsyntax.FunctionCallExpr) (policy.Condition, bool) {
 	if !w.scope.agent {
-		return policy.Condition{}, w.errorf(x.Range(), "Wrong condition", "rsc() can be asked in defaults and resources, not in %s", w.scope.name)
+		return policy.Condition{}, w.errorf(x.Range(), syntax.WrongCondition, "Wrong condition", "rsc() can be asked in defaults and resources, not in %s", w.scope.name)
 	}
 	fields, ok := w.fields(x, "class", "provider", "type")
 	test := &policy.ResourceTest{ID: w.nextID()}
@@ -62,7 +63,7 @@ func (w *whenReader) rsc(x *hclsyntax.FunctionCallExpr) (policy.Condition, bool)
 // op reads op({ name = "monitor", interval = "10s" }).
 func (w *whenReader) op(x *hclsyntax.FunctionCallExpr) (policy.Condition, bool) {
 	if !w.scope.op {
-		return policy.Condition{}, w.errorf(x.Range(), "Wrong condition", "op() can be asked in defaults \"op\" and in operations, not in %s", w.scope.name)
+		return policy.Condition{}, w.errorf(x.Range(), syntax.WrongCondition, "Wrong condition", "op() can be asked in defaults \"op\" and in operations, not in %s", w.scope.name)
 	}
 	fields, ok := w.fields(x, "name", "interval")
 	test := &policy.OpTest{ID: w.nextID()}
@@ -74,7 +75,7 @@ func (w *whenReader) op(x *hclsyntax.FunctionCallExpr) (policy.Condition, bool) 
 		}
 	}
 	if ok && test.Name == "" {
-		return policy.Condition{}, w.errorf(x.Range(), "Wrong call", "op() needs a name, for example op({ name = \"monitor\" })")
+		return policy.Condition{}, w.errorf(x.Range(), syntax.WrongCondition, "Wrong call", "op() needs a name, for example op({ name = \"monitor\" })")
 	}
 	return policy.Condition{Op: test}, ok
 }
@@ -82,7 +83,7 @@ func (w *whenReader) op(x *hclsyntax.FunctionCallExpr) (policy.Condition, bool) 
 // fields reads the one argument of a call: an object with some of the names.
 func (w *whenReader) fields(x *hclsyntax.FunctionCallExpr, names ...string) ([]policy.Pair, bool) {
 	if len(x.Args) != 1 {
-		return nil, w.errorf(x.Range(), "Wrong call", "%s() takes one { … } with %s", x.Name, strings.Join(names, ", "))
+		return nil, w.errorf(x.Range(), syntax.WrongCondition, "Wrong call", "%s() takes one { … } with %s", x.Name, strings.Join(names, ", "))
 	}
 	return w.object(x.Args[0], x.Name, names)
 }
@@ -91,19 +92,19 @@ func (w *whenReader) fields(x *hclsyntax.FunctionCallExpr, names ...string) ([]p
 func (w *whenReader) object(e hcl.Expression, call string, names []string) ([]policy.Pair, bool) {
 	obj, ok := unwrap(e).(*hclsyntax.ObjectConsExpr)
 	if !ok {
-		return nil, w.errorf(e.Range(), "Wrong call", "%s() takes a { … } with %s", call, strings.Join(names, ", "))
+		return nil, w.errorf(e.Range(), syntax.WrongCondition, "Wrong call", "%s() takes a { … } with %s", call, strings.Join(names, ", "))
 	}
 	var out []policy.Pair
 	good := true
 	for _, item := range obj.Items {
 		key, diags := item.KeyExpr.Value(w.b.ctx)
 		if diags.HasErrors() || key.IsMarked() || key.IsNull() || !key.IsKnown() || key.Type() != cty.String {
-			good = w.errorf(item.KeyExpr.Range(), "Wrong call", "a plain name is needed here")
+			good = w.errorf(item.KeyExpr.Range(), syntax.WrongCondition, "Wrong call", "a plain name is needed here")
 			continue
 		}
 		name := key.AsString()
 		if !slices.Contains(names, name) {
-			good = w.errorf(item.KeyExpr.Range(), "Unknown argument", "%s() has no %q.%s", call, name, orKnown(name, names))
+			good = w.errorf(item.KeyExpr.Range(), syntax.UnknownArgument, "Unknown argument", "%s() has no %q.%s", call, name, orKnown(name, names))
 			continue
 		}
 		s, ok := w.value(item.ValueExpr)
@@ -111,7 +112,7 @@ func (w *whenReader) object(e hcl.Expression, call string, names []string) ([]po
 		out = append(out, policy.Pair{Name: name, Value: s.text})
 	}
 	if len(obj.Items) == 0 {
-		good = w.errorf(e.Range(), "Wrong call", "%s", fmt.Sprintf("%s() needs at least one of %s", call, strings.Join(names, ", ")))
+		good = w.errorf(e.Range(), syntax.WrongCondition, "Wrong call", "%s", fmt.Sprintf("%s() needs at least one of %s", call, strings.Join(names, ", ")))
 	}
 	return out, good
 }

@@ -1,0 +1,71 @@
+// Package syntax has the codes of what the decoder in crm/config reports: mistakes in single lines of a
+// configuration. What is well written and still harmful is the subject of package lint.
+package syntax
+
+import "github.com/holdfast-ha/holdfast/crm/internal/finding"
+
+// The codes. [Codes] explains them.
+const (
+	Unreadable       finding.Code = "syntax-error"
+	WrongExpression  finding.Code = "wrong-expression"
+	UnknownArgument  finding.Code = "unknown-argument"
+	MissingArgument  finding.Code = "missing-argument"
+	WrongBlock       finding.Code = "wrong-block"
+	WrongValue       finding.Code = "wrong-value"
+	DoubtfulValue    finding.Code = "doubtful-value"
+	WrongCondition   finding.Code = "wrong-condition"
+	WrongName        finding.Code = "wrong-name"
+	UnknownName      finding.Code = "unknown-name"
+	UnknownNode      finding.Code = "unknown-node"
+	UnknownOption    finding.Code = "unknown-option"
+	WrongReference   finding.Code = "wrong-reference"
+	DuplicateName    finding.Code = "duplicate-name" // Object is the document of the first definition
+	WrittenTwice     finding.Code = "written-twice"
+	UnknownAgent     finding.Code = "unknown-agent"
+	AgentNotChecked  finding.Code = "agent-not-checked"
+	UnknownParameter finding.Code = "unknown-parameter" // Object is the parameter
+	MissingParameter finding.Code = "missing-parameter" // Object is the parameter
+	SecretInTheOpen  finding.Code = "secret-in-the-open"
+	WrongPermission  finding.Code = "wrong-permission"
+	WithoutEffect    finding.Code = "without-effect"
+	NotInThisVersion finding.Code = "not-in-this-version"
+	TooLarge         finding.Code = "configuration-too-large"
+	MoreFindings     finding.Code = "more-findings"
+
+	// What policy.Check reports.
+	Impossible   finding.Code = "impossible-configuration"
+	Questionable finding.Code = "questionable-configuration"
+	OrderLoop    finding.Code = "order-loop"
+)
+
+// Codes explains the codes of this package.
+var Codes = []finding.Explanation{
+	{Code: Unreadable, Meaning: "The document is not valid HCL, so none of it is read.", Remedy: "Look for a missing quote, brace or equals sign in or before the line."},
+	{Code: WrongExpression, Meaning: "An expression, a variable or a for_each has no value that can be computed.", Remedy: "Put text into quotes, declare the variable or give it a value."},
+	{Code: UnknownArgument, Meaning: "The language has no such argument or block in this place.", Remedy: "Correct the spelling, or move it to the block that takes it."},
+	{Code: MissingArgument, Meaning: "A block lacks an argument, a label or an inner block that it needs.", Remedy: "Add it as the message shows."},
+	{Code: WrongBlock, Meaning: "A block stands where it may not, or its parts do not go together.", Remedy: "Write the block in the form that the message names."},
+	{Code: WrongValue, Meaning: "A value has the wrong type, form or range.", Remedy: "Correct it. To keep a value of an imported configuration, write literal(\"…\")."},
+	{Code: DoubtfulValue, Meaning: "A value is allowed, but probably not what is meant.", Remedy: "Check the value and its unit."},
+	{Code: WrongCondition, Meaning: "The when of a rule uses a name, a call or a comparison that it cannot have.", Remedy: "Use the forms in the reference of the configuration."},
+	{Code: WrongName, Meaning: "A name has characters that are not allowed, or is reserved.", Remedy: "Use letters, digits, _, - and ., and begin with a letter."},
+	{Code: UnknownName, Meaning: "A reference names an object that no document defines.", Remedy: "Correct the name, or apply the document that defines it too."},
+	{Code: UnknownNode, Meaning: "The cluster has no such node. It is only a warning if the node has left.", Remedy: "Correct the name, add a node block, or remove the reference."},
+	{Code: UnknownOption, Meaning: "An option or a meta-attribute is not known. It is refused if it looks like a typing error, and else kept without effect.", Remedy: "Correct the spelling, or remove it."},
+	{Code: WrongReference, Meaning: "A reference names an object, a role or an action that cannot stand here.", Remedy: "Name one object of the kind that the message asks for."},
+	{Code: DuplicateName, Meaning: "Two objects have one name. A file replaces only the document of its own name.", Remedy: "Rename one object, or give the file the name of the document that it is to replace."},
+	{Code: WrittenTwice, Meaning: "An argument, a block or an entry that may occur once occurs twice.", Remedy: "Remove one of the two."},
+	{Code: UnknownAgent, Meaning: "The node has no agent of this name.", Remedy: "Correct the name, or install the agent on every node."},
+	{Code: AgentNotChecked, Meaning: "The agent did not describe itself, or its label begins with literal:. Its parameters are not checked.", Remedy: "Try the resource or device before you rely on it."},
+	{Code: UnknownParameter, Meaning: "The agent does not declare this parameter.", Remedy: "Correct the name. To pass it on unchecked, begin the agent's label with literal:."},
+	{Code: MissingParameter, Meaning: "The agent requires a parameter that is not given.", Remedy: "Add the parameter."},
+	{Code: SecretInTheOpen, Meaning: "A secret stands where plans and the history would show it, or inside other text.", Remedy: "Use secret(\"NAME\") only as the whole value of a parameter."},
+	{Code: WrongPermission, Meaning: "A permission or a role cannot be enforced as it is written.", Remedy: "Write it as the message says, or use a built-in role."},
+	{Code: WithoutEffect, Meaning: "An option, a parameter, a permission or a constraint is accepted and changes nothing.", Remedy: "Remove it, or write what the message names instead."},
+	{Code: NotInThisVersion, Meaning: "Pacemaker has this feature and Holdfast does not. A cluster that has it in force still takes other changes.", Remedy: "Remove it, and do what the message names instead."},
+	{Code: TooLarge, Meaning: "A document, a value or a list exceeds a limit.", Remedy: "Make it smaller or simpler."},
+	{Code: MoreFindings, Meaning: "There are more errors or warnings than are shown.", Remedy: "Mend those that are shown, and check again."},
+	{Code: Impossible, Meaning: "The policy engine cannot work with the configuration.", Remedy: "Change the object that the message names."},
+	{Code: Questionable, Meaning: "The policy engine would ignore a part of the configuration, or read it otherwise than it seems.", Remedy: "Change the object that the message names."},
+	{Code: OrderLoop, Meaning: "Orders lead in a circle. What is in the circle runs on, but never starts again.", Remedy: "Remove one of the orders. A group orders its members too."},
+}
