@@ -5,12 +5,13 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 )
 
 // tables has one line for each package that makes findings.
 var tables = [][]finding.Explanation{
-	// lint.Codes,
+	syntax.Codes,
 }
 
 // All are the explanations, sorted by code.

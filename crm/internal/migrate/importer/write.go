@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/config/hclformat"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/hclindex"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -55,8 +56,8 @@ func check(text []byte, c *model.Cluster, want *config.Decoded) *Result {
 	entries, _ := hclindex.Of(r.Text) // without entries, the findings have no source line
 	for _, d := range found {
 		e := entryAt(entries, d)
-		explained := d.Title == "Agent not checked" && slices.ContainsFunc(r.Remarks, func(o Remark) bool { return o.Object == e.Name })
-		refused := d.Title == "Unknown resource" && e.Block != nil && classOf(e) == "constraint" && !r.Invalid // withRefusals reports it
+		explained := d.Code == syntax.AgentNotChecked && slices.ContainsFunc(r.Remarks, func(o Remark) bool { return o.Object == e.Name })
+		refused := d.Code == syntax.UnknownName && e.Block != nil && classOf(e) == "constraint" && !r.Invalid // withRefusals reports it
 		if !explained && !refused {
 			r.Findings = append(r.Findings, finding(c, e, d))
 		}
@@ -74,7 +75,7 @@ func finding(c *model.Cluster, e hclindex.Entry, d config.Diagnostic) Remark {
 	if d.Severity == config.Error {
 		r.Text = "Error: " + d.Title + ": " + d.Text
 	}
-	if last, ok := c.DefinedAt(e.Key); ok && d.Title == config.DuplicateName {
+	if last, ok := c.DefinedAt(e.Key); ok && d.Code == syntax.DuplicateName {
 		r.Pos, r.Text = last, "Error: this name is already defined at "+r.Pos.String()
 	}
 	return r
@@ -106,11 +107,11 @@ func askAgents(text []byte, c *model.Cluster, catalog config.AgentCatalog) []byt
 		label := e.Block.Labels[0]
 		installed := strings.ContainsAny(label, ":@") || strings.HasPrefix(label, "fence_")
 		switch {
-		case d.Title == "Unknown parameter" && installed:
+		case d.Code == syntax.UnknownParameter && installed:
 			edits = append(edits, hclindex.Replace(e.Block.LabelRanges[0], hclformat.Quote("literal:"+label)))
-			what, _, _ := strings.Cut(d.Text, `".`)
-			c.Remark(e.Name, what+`", so its parameters are passed on unchecked; once that is corrected, write:`, fmt.Sprintf("%s %q %q { … }", e.Block.Type, label, e.Name))
-		case d.Title == "Unknown parameter", d.Title == "Missing parameter" && !remarked(c, e.Name, " needs "):
+			c.Remark(e.Name, fmt.Sprintf("%s has no parameter %q, so its parameters are passed on unchecked; once that is corrected, write:", label, d.Object),
+				fmt.Sprintf("%s %q %q { … }", e.Block.Type, label, e.Name))
+		case d.Code == syntax.UnknownParameter, d.Code == syntax.MissingParameter && !remarked(c, e.Name, " needs "):
 			c.Remark(e.Name, d.Text, "")
 		}
 	}
