@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -67,16 +68,21 @@ func membership(old, now *state.Node) []Event {
 	return []Event{e}
 }
 
+// attributesOf includes the node's faults, which recipients know as attributes.
+func attributesOf(n *state.Node) map[string]string {
+	all := n.Report.Faults.AsAttributes()
+	maps.Copy(all, n.Attributes)
+	return all
+}
+
 func attributes(old, now *state.Node) []Event {
 	var events []Event
-	names := maps.Clone(now.Attributes)
-	if names == nil {
-		names = map[string]string{}
-	}
-	maps.Copy(names, old.Attributes)
+	before, after := attributesOf(old), attributesOf(now)
+	names := maps.Clone(after)
+	maps.Copy(names, before)
 	for _, name := range slices.Sorted(maps.Keys(names)) {
-		was, had := old.Attributes[name]
-		value, has := now.Attributes[name]
+		was, had := before[name]
+		value, has := after[name]
 		if was == value && had == has {
 			continue
 		}
@@ -91,7 +97,7 @@ func attributes(old, now *state.Node) []Event {
 
 // strays tells of the copies that a node has just found running, like a probe that expected none.
 func strays(old, now *state.Node) []Event {
-	if old.Attributes[state.StraysAttribute] == now.Attributes[state.StraysAttribute] {
+	if slices.Equal(old.Faults().Of(fault.Stray), now.Faults().Of(fault.Stray)) {
 		return nil
 	}
 	var events []Event

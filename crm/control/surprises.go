@@ -2,6 +2,7 @@ package control
 
 import (
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -135,7 +136,7 @@ func (c *Controller) nodeSurprises(last *progress, is *state.State, out map[stri
 			continue
 		}
 		if old == nil || old.Phase != n.Phase || old.Boot != n.Boot || old.Incarnation != n.Incarnation || old.Joined != n.Joined ||
-			old.Leaving != n.Leaving || old.Unfencing != n.Unfencing || !maps.Equal(old.Lasting, n.Lasting) {
+			old.Leaving != n.Leaving || old.Unfencing != n.Unfencing || !maps.Equal(old.Lasting, n.Lasting) || !slices.Equal(old.Report.Faults, n.Report.Faults) {
 			out[""] = true
 			return
 		}

@@ -178,6 +178,8 @@ func (t *transition) run() *Refusal {
 		return t.setVerdicts(c.SetVerdicts)
 	case c.Survived != nil:
 		return t.survived(c.Survived)
+	case c.SetFaults != nil:
+		return t.setFaults(c.SetFaults)
 	case c.SetUnwatched != nil:
 		return t.setUnwatched(c.SetUnwatched)
 	case c.SetServer != nil:

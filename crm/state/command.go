@@ -54,6 +54,7 @@ type Command struct {
 	SetServer    *SetServer    `json:"set-server,omitempty"`
 	Survived     *Survived     `json:"survived,omitempty"`
 	SetUnwatched *SetUnwatched `json:"set-unwatched,omitempty"`
+	SetFaults    *SetFaults    `json:"set-faults,omitempty"`
 
 	SetDraft *SetDraft `json:"set-draft,omitempty"`
 

@@ -35,6 +35,8 @@ func (c *Command) Format() uint64 {
 
 func (c *Command) formatWithoutConfig() uint64 {
 	switch {
+	case c.SetFaults != nil:
+		return 9
 	case c.Results != nil, c.Restart != nil, c.SetCluster != nil, c.SetVerdicts != nil, c.SetServer != nil, c.Survived != nil,
 		c.Join != nil && (c.Join.Remember || c.Join.Crashed),
 		c.FenceTested != nil && (c.FenceTested.Remember || slices.ContainsFunc(c.FenceTested.Answer.Devices, func(d DeviceAnswer) bool { return d.Foreign })),

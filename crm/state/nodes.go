@@ -135,10 +135,10 @@ func (t *transition) left(l *Left) *Refusal {
 		}
 	}
 	n = t.node(l.Node)
-	said := n.Attributes
+	said, report := n.Attributes, n.Report
 	t.forgetBoot(n)
 	if l.Recalls {
-		n.Attributes = said
+		n.Attributes, n.Report = said, report
 	}
 	n.Phase, n.Since, n.Leaving, n.LeaveReason, n.Kept = PhaseDown, t.c.At, false, "", l.Kept
 	if t.s.Fencing[l.Node] != nil {
@@ -241,7 +241,7 @@ func (t *transition) forgetBoot(n *Node) {
 		t.touch("rsc:" + name)
 	}
 	n.History, n.Attributes, n.Failures = map[string]*ResourceHistory{}, map[string]string{}, map[string]Failure{}
-	n.Fenced, n.Kept, n.Unseen, n.Flaps, n.Watchdog.TimeoutMS = false, nil, nil, nil, 0
+	n.Fenced, n.Kept, n.Unseen, n.Flaps, n.Report, n.Watchdog.TimeoutMS = false, nil, nil, nil, FaultReport{}, 0
 	t.dropPending(n.Name)
 }
 

@@ -194,6 +194,7 @@ type Node struct {
 	History    map[string]*ResourceHistory `json:"history,omitempty"`    // by history name
 	Failures   map[string]Failure          `json:"failures,omitempty"`   // by "RSC#OP_INTERVALMS"
 	Flaps      map[string]Flap             `json:"flaps,omitempty"`      // by primitive; until the next boot
+	Report     FaultReport                 `json:"report,omitzero"`      // until the next boot; read it with [Node.Faults]
 }
 
 // Watchdog is a node's current watchdog promise; see [Watched].

@@ -1,10 +1,6 @@
 package state
 
-import (
-	"strings"
-
-	"github.com/holdfast-ha/holdfast/policy"
-)
+import "github.com/holdfast-ha/holdfast/policy"
 
 // The history says where a resource runs only as long as nobody but the cluster starts it.
 // There are two signs that somebody else may have: the cluster has left the resource alone, or
@@ -29,41 +25,6 @@ func (t *transition) setUnwatched(c *SetUnwatched) *Refusal {
 		t.s.Unwatched = nil
 	}
 	return nil
-}
-
-// StraysAttribute is the attribute by which a node reports what runs on it although the cluster
-// did not start it there. Each line has a primitive's name, a space, and how to stop that copy.
-const StraysAttribute = "holdfast-strays"
-
-// Strays returns the copies that a node reports and the history does not know of: by primitive,
-// how to stop them.
-func (n *Node) Strays() map[string]string { return n.reported(StraysAttribute) }
-
-// AsideAttribute is the attribute by which a node reports resources whose disk it has mounted for
-// writing on another directory. Each line has a primitive's name, a space, and that directory.
-const AsideAttribute = "holdfast-mounted-aside"
-
-// MountedAside returns these directories, by primitive.
-func (n *Node) MountedAside() map[string]string { return n.reported(AsideAttribute) }
-
-// ReportsAside says whether the attribute has a line for a primitive, whatever its history says.
-func (n *Node) ReportsAside(primitive string) bool {
-	return strings.Contains("\n"+n.Attributes[AsideAttribute], "\n"+primitive+" ")
-}
-
-func (n *Node) reported(attribute string) map[string]string {
-	var out map[string]string
-	for line := range strings.Lines(n.Attributes[attribute]) {
-		name, remedy, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if n.Phase == PhaseDown || n.MayRun(name) {
-			continue
-		}
-		if out == nil {
-			out = map[string]string{}
-		}
-		out[name] = remedy
-	}
-	return out
 }
 
 // NeedsProbe reports whether a probe could add to what is known of an instance on the node, if

@@ -6,12 +6,15 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 )
 
 // tables has one line for each package that makes findings.
 var tables = [][]finding.Explanation{
 	syntax.Codes,
+	fault.Codes,
+	// lint.Codes,
 }
 
 // All are the explanations, sorted by code.

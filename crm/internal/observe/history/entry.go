@@ -35,7 +35,7 @@ func Entry(before, after *state.State, cmd *state.Command, news []alert.Event) [
 			e.Why = strings.TrimPrefix(e.Why+"; it ran "+plain.Few(withRoles(before.Nodes[e.Node], ran), namedResources), "; ")
 		}
 	}
-	more := append(reported(before, after, cmd.SetAttribute), failedNotifications(before, after, cmd)...)
+	more := append(reported(before, after, cmd), failedNotifications(before, after, cmd)...)
 	if e, ok := unaudited(before, after, cmd); ok {
 		more = append(more, e)
 	}

@@ -7,55 +7,49 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// LinksAttribute is the attribute in which a node lists the links that are down to members that it
-// still hears over another one, each as [LinkTo] writes it, separated by spaces.
-const LinksAttribute = "holdfast-links-down"
+// The attributes in which a node tells of its links before log format 9.
+const (
+	LinksAttribute   = fault.LinksAttribute
+	UnheardAttribute = fault.UnheardAttribute
+)
 
 // LinkTo is "1:n2".
 func LinkTo(link int, member string) string { return fmt.Sprintf("%d:%s", link, member) }
 
-// UnheardAttribute is the attribute in which a voter lists, separated by spaces, the voters that it
-// has not heard on any link for a while although they are members.
-const UnheardAttribute = "holdfast-unheard"
-
-// reported are the events of what a node says of itself in an attribute. The status shows that only
-// while it lasts.
-func reported(before, after *state.State, a *state.SetAttribute) []Event {
-	if a == nil || before.Nodes[a.Node] == nil {
+// reported are the events of the faults that a node reports. The status shows those only while they last.
+func reported(before, after *state.State, cmd *state.Command) []Event {
+	node := ""
+	if a := cmd.SetAttribute; a != nil && slices.Contains(fault.Attributes, a.Name) {
+		node = a.Node
+	} else if cmd.SetFaults != nil {
+		node = cmd.SetFaults.Node
+	}
+	was, is := before.Nodes[node], after.Nodes[node]
+	if was == nil {
 		return nil
 	}
-	switch a.Name {
-	case LinksAttribute:
-		return links(before, after, a)
-	case UnheardAttribute:
-		return paths(before, after, a)
-	case state.StraysAttribute:
-		return strays(before.Nodes[a.Node], after.Nodes[a.Node])
-	case state.AsideAttribute:
-		return mountedAside(before.Nodes[a.Node], after.Nodes[a.Node])
-	}
-	return nil
+	return slices.Concat(links(was, is), paths(was, is, after), strays(was, is), mountedAside(was, is))
 }
 
 // paths tells of members that a node has ceased to hear, or hears again. One that is no member any
 // more has an event of its own.
-func paths(before, after *state.State, a *state.SetAttribute) (out []Event) {
-	was := strings.Fields(before.Nodes[a.Node].Attributes[UnheardAttribute])
-	is := strings.Fields(after.Nodes[a.Node].Attributes[UnheardAttribute])
+func paths(before, after *state.Node, s *state.State) (out []Event) {
+	was, is := before.Faults().Of(fault.Unheard).Objects(), after.Faults().Of(fault.Unheard).Objects()
 	for _, other := range is {
 		if !slices.Contains(was, other) {
-			what := "all links from " + a.Node + " to " + other + " have been down for 10 s or more"
-			out = append(out, Event{Kind: Link, By: a.Node, Node: a.Node, Failed: true, What: what})
+			what := "all links from " + after.Name + " to " + other + " have been down for 10 s or more"
+			out = append(out, Event{Kind: Link, By: after.Name, Node: after.Name, Failed: true, What: what})
 		}
 	}
 	for _, other := range was {
-		if n := after.Nodes[other]; !slices.Contains(is, other) && n != nil && n.Phase == state.PhaseMember {
-			out = append(out, Event{Kind: Link, By: a.Node, Node: a.Node, What: "node " + a.Node + " hears " + other + " again"})
+		if n := s.Nodes[other]; !slices.Contains(is, other) && n != nil && n.Phase == state.PhaseMember {
+			out = append(out, Event{Kind: Link, By: after.Name, Node: after.Name, What: "node " + after.Name + " hears " + other + " again"})
 		}
 	}
 	return out
@@ -92,9 +86,8 @@ func newIn(node string, report, other map[string]string, what func(resource stri
 }
 
 // links tells of the links that a node has reported down, or up again.
-func links(before, after *state.State, a *state.SetAttribute) []Event {
-	was := strings.Fields(before.Nodes[a.Node].Attributes[LinksAttribute])
-	is := strings.Fields(after.Nodes[a.Node].Attributes[LinksAttribute])
+func links(before, after *state.Node) []Event {
+	was, is := before.Faults().Of(fault.LinkDown).Objects(), after.Faults().Of(fault.LinkDown).Objects()
 	var out []Event
 	tell := func(list, except []string, format string, failed bool) {
 		members := map[string][]string{} // by link
@@ -104,7 +97,7 @@ func links(before, after *state.State, a *state.SetAttribute) []Event {
 			}
 		}
 		for _, link := range slices.Sorted(maps.Keys(members)) {
-			out = append(out, Event{Kind: Link, By: a.Node, Node: a.Node, Failed: failed, What: fmt.Sprintf(format, link, a.Node, plain.Few(members[link], namedResources))})
+			out = append(out, Event{Kind: Link, By: after.Name, Node: after.Name, Failed: failed, What: fmt.Sprintf(format, link, after.Name, plain.Few(members[link], namedResources))})
 		}
 	}
 	tell(is, was, "link %s from %s to %s is down", true)

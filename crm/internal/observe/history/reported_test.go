@@ -38,7 +38,7 @@ func TestWhatANodeReportsIsKept(t *testing.T) {
 			n1 := &state.Node{Name: "n1", Phase: state.PhaseMember, Attributes: map[string]string{x.attribute: value}}
 			return &state.State{Nodes: map[string]*state.Node{"n1": n1, "n2": {Phase: state.PhaseMember}, "n3": {Phase: state.PhaseLost}}}
 		}
-		if got := reported(with(x.was), with(x.is), &state.SetAttribute{Node: "n1", Name: x.attribute}); len(got) != 1 || got[0].Text() != x.want {
+		if got := reported(with(x.was), with(x.is), &state.Command{SetAttribute: &state.SetAttribute{Node: "n1", Name: x.attribute}}); len(got) != 1 || got[0].Text() != x.want {
 			t.Errorf("got %+v, want %q", got, x.want)
 		}
 	}

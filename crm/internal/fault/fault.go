@@ -1,0 +1,170 @@
+// Package fault is what a node finds wrong with itself and tells the others through the log.
+//
+// Placement, health and history branch on a fault's code and subject. Its text is for people. The package is pure.
+package fault
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+)
+
+// Fault is one such report. It is stored in the log, so it has no figures that change all the time.
+type Fault struct {
+	Code     finding.Code `json:"code"`
+	Resource string       `json:"resource,omitempty"` // the primitive that it concerns
+	Object   string       `json:"object,omitempty"`   // see the code
+	Text     string       `json:"text,omitempty"`
+}
+
+// Faults about a resource.
+const (
+	SecretMissing finding.Code = "secret-missing"
+	CannotStart   finding.Code = "cannot-start"
+	FenceLogin    finding.Code = "fence-login-fails"
+	Balancing     finding.Code = "balancing-impaired" // Resource may be empty
+	DropsClients  finding.Code = "clients-dropped"
+	ServesNobody  finding.Code = "all-clients-dropped"
+	SilentServer  finding.Code = "server-silent" // Object is its address and port
+	Stray         finding.Code = "stray-copy"    // Text says how to stop the copy
+	MountedAside  finding.Code = "mounted-aside" // Object is the directory, or the program that uses the disk
+)
+
+// Faults of the node and its links.
+const (
+	StartsAtBoot finding.Code = "starts-at-boot"
+	StateGone    finding.Code = "state-folder-gone"
+	NoWatchdog   finding.Code = "watchdog-unusable"
+	TableDamaged finding.Code = "table-damaged"
+	PortClosed   finding.Code = "cluster-port-closed"
+	AlertsLost   finding.Code = "alerts-lost"
+	DiskFull     finding.Code = "disk-nearly-full"
+	Other        finding.Code = "node-fault"
+	LinkDown     finding.Code = "link-down"      // Object is the link and the member, as "1:n2"
+	Unheard      finding.Code = "member-unheard" // Object is the member
+)
+
+// Groups of codes, for [List.Of].
+var (
+	// Lacks are the faults for which a start on the node would fail.
+	Lacks = []finding.Code{SecretMissing, CannotStart, FenceLogin}
+	// Objections are the faults that keep the node's kernel from balancing as configured.
+	Objections = []finding.Code{Balancing, DropsClients, ServesNobody}
+	// Ailments are the faults whose text is a whole warning.
+	Ailments = []finding.Code{StartsAtBoot, StateGone, NoWatchdog, TableDamaged, PortClosed, AlertsLost, DiskFull, Other}
+)
+
+// Codes explains them.
+var Codes = []finding.Explanation{
+	{Code: SecretMissing, Meaning: "A node lacks a secret of a resource. The resource starts on another node if one can take it.", Remedy: "Put the secret's file on that node."},
+	{Code: CannotStart, Meaning: "A node knows that a resource would fail to start there, as when forwarding is off or a process writes below the mount point. The resource starts on another node if one can take it.", Remedy: "Mend what the message names. The node notices that within seconds."},
+	{Code: FenceLogin, Meaning: "A fence device refuses a node since the device's secret changed there, so that node cannot fence with it.", Remedy: "Correct the secret on that node, then run 'crm fence test'."},
+	{Code: Balancing, Meaning: "A node's firewall or kernel keeps it from balancing as configured.", Remedy: "Change the rule or setting that the message names."},
+	{Code: DropsClients, Meaning: "Clients of a virtual server would hang with this node as the director. A director stays, but no virtual server moves there if another node can take it.", Remedy: "Change the rule or setting that the message names."},
+	{Code: ServesNobody, Meaning: "A node drops all clients of a virtual server. The virtual server leaves if another node can take it.", Remedy: "Change the rule or setting that the message names."},
+	{Code: SilentServer, Meaning: "A server answers none of the clients that the director sends to it.", Remedy: "Check the server's route back to the clients, and the director's firewall."},
+	{Code: Stray, Meaning: "A resource runs on a node where the cluster did not start it. The cluster does not stop that copy.", Remedy: "Stop the copy with the command that the status shows."},
+	{Code: MountedAside, Meaning: "A resource's disk is in use on a node outside the cluster, so the resource starts nowhere.", Remedy: "Unmount the disk there, or let the program end."},
+	{Code: StartsAtBoot, Meaning: "A unit, a line in fstab or keepalived would start a resource when the node boots, beside the cluster's copy.", Remedy: "Disable the unit, or remove the line."},
+	{Code: StateGone, Meaning: "The keys or the log of a node are gone from its disk. Its daemon could not start again.", Remedy: "Run 'crm cluster leave' there, then join it again."},
+	{Code: NoWatchdog, Meaning: "A node cannot use the watchdog that the configuration asks for.", Remedy: "Load the watchdog's driver, or end the program that holds the device."},
+	{Code: TableDamaged, Meaning: "The kernel's table of a virtual server was changed during maintenance, when nothing repairs it.", Remedy: "End the maintenance."},
+	{Code: PortClosed, Meaning: "A firewall drops connections to the cluster's port.", Remedy: "Open the port for TCP and UDP between all nodes."},
+	{Code: AlertsLost, Meaning: "Alerts could not be delivered to a recipient.", Remedy: "Check the recipient. The message has its last error."},
+	{Code: DiskFull, Meaning: "The disk under a node's state folder is nearly full. With a full disk the node cannot follow the cluster.", Remedy: "Make room on that disk."},
+	{Code: Other, Meaning: "A node reports a fault without a code, because not all members run a version that has codes.", Remedy: "Follow the message."},
+	{Code: LinkDown, Meaning: "A link to a member is down, while another one still works.", Remedy: "Check its cables, switches and interfaces before the next link fails."},
+	{Code: Unheard, Meaning: "A voter does not hear another one on any link. The loss of a third node may leave no majority.", Remedy: "Repair the network between them."},
+}
+
+// List is the faults of one node.
+type List []Fault
+
+// Of returns the faults with these codes.
+func (l List) Of(codes ...finding.Code) (out List) {
+	for _, f := range l {
+		if slices.Contains(codes, f.Code) {
+			out = append(out, f)
+		}
+	}
+	return out
+}
+
+// About returns the faults that concern a primitive.
+func (l List) About(resource string) List {
+	return slices.DeleteFunc(slices.Clone(l), func(f Fault) bool { return f.Resource != resource })
+}
+
+// Objects returns the object of each fault.
+func (l List) Objects() (out []string) {
+	for _, f := range l {
+		out = append(out, f.Object)
+	}
+	return out
+}
+
+// Sentences tells of the [Lacks], in one sentence for each cause, and of the [Ailments].
+func (l List) Sentences() (out []string) {
+	for _, same := range l.Of(slices.Concat(Lacks, Ailments)...).byText() {
+		if slices.Contains(Lacks, same[0].Code) {
+			out = append(out, CouldNotRun(same.resources(Lacks...), same[0].Text))
+		} else {
+			out = append(out, same[0].Text)
+		}
+	}
+	return out
+}
+
+// Objection is the [Objections] that have one cause.
+type Objection struct {
+	Text      string   `json:"text"`
+	Resources []string `json:"resources,omitempty"` // the virtual servers that it concerns
+	Stops     []string `json:"stops,omitempty"`     // those whose clients hang while this node is the director
+	Ends      []string `json:"ends,omitempty"`      // those of them that its firewall has kept from all clients for some seconds
+}
+
+// Faults has the gravest fault of each virtual server.
+func (o Objection) Faults() (out List) {
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(o.Resources, o.Stops)))) {
+		f := Fault{Code: Balancing, Resource: name, Text: o.Text}
+		if slices.Contains(o.Ends, name) {
+			f.Code = ServesNobody
+		} else if slices.Contains(o.Stops, name) {
+			f.Code = DropsClients
+		}
+		out = append(out, f)
+	}
+	if out == nil {
+		return List{{Code: Balancing, Text: o.Text}}
+	}
+	return out
+}
+
+// Objections gathers those faults by their cause.
+func (l List) Objections() (out []Objection) {
+	for _, same := range l.Of(Objections...).byText() {
+		out = append(out, Objection{same[0].Text, same.resources(Objections...), same.resources(DropsClients, ServesNobody), same.resources(ServesNobody)})
+	}
+	return out
+}
+
+func (l List) resources(codes ...finding.Code) (out []string) {
+	for _, f := range l.Of(codes...) {
+		if f.Resource != "" {
+			out = append(out, f.Resource)
+		}
+	}
+	return out
+}
+
+// byText groups faults with equal texts, in the order of their first appearance.
+func (l List) byText() (groups []List) {
+	index := map[string]int{}
+	for _, f := range l {
+		if _, known := index[f.Text]; !known {
+			index[f.Text], groups = len(groups), append(groups, nil)
+		}
+		groups[index[f.Text]] = append(groups[index[f.Text]], f)
+	}
+	return groups
+}
