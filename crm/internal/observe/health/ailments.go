@@ -2,10 +2,8 @@ package health
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
-	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
@@ -30,8 +28,8 @@ func (b *statusBuilder) ailing() {
 		for _, text := range DescribeStrays(b.state, name, n.Strays()) {
 			b.warn("%s: %s", name, text)
 		}
-		for line := range strings.Lines(n.Attributes[apitypes.AilmentsAttribute]) {
-			b.warn("%s: %s", name, strings.TrimSpace(line))
+		for _, text := range n.Faults().Sentences() {
+			b.warn("%s: %s", name, text)
 		}
 	}
 	for _, p := range BrokenPaths(b.state) {

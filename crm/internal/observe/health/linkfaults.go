@@ -1,9 +1,7 @@
 package health
 
 import (
-	"strings"
-
-	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
@@ -20,7 +18,7 @@ func BrokenPaths(s *state.State) []brokenPath {
 	var out []brokenPath
 	for _, name := range mapkeys.Sorted(s.Nodes) {
 		if n := s.Nodes[name]; n.Phase == state.PhaseMember {
-			for other := range strings.FieldsSeq(n.Attributes[apitypes.UnheardAttribute]) {
+			for _, other := range n.Faults().Of(fault.Unheard).Objects() {
 				out = append(out, brokenPath{name, other})
 			}
 		}

@@ -9,9 +9,9 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -269,13 +269,9 @@ func (b *statusBuilder) fromState(n *apitypes.Node, st *state.Node) {
 	}
 	if len(st.Attributes) > 0 {
 		n.Attributes = maps.Clone(st.Attributes)
-		delete(n.Attributes, apitypes.AilmentsAttribute) // these are told in words
-		delete(n.Attributes, apitypes.UnheardAttribute)
-		delete(n.Attributes, ObjectionsAttribute)
-		delete(n.Attributes, state.SilentAttribute)
-		delete(n.Attributes, history.LinksAttribute)
-		delete(n.Attributes, state.StraysAttribute)
-		delete(n.Attributes, state.AsideAttribute)
+		for _, name := range fault.Attributes { // the findings tell of these
+			delete(n.Attributes, name)
+		}
 		delete(n.Attributes, apitypes.StoppingAttribute)
 	}
 	for _, key := range mapkeys.Sorted(st.Failures) {

@@ -2,21 +2,14 @@ package health
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
-// couldNotRun begins the lines of [AilmentsAttribute] that tell what a node lacks for resources.
-const couldNotRun = "it could not run "
-
-// CouldNotRun is such a line.
-func CouldNotRun(resources []string, why string) string {
-	return couldNotRun + strings.Join(resources, ", ") + ": " + why
-}
+// CouldNotRun says what a node lacks for some resources.
+func CouldNotRun(resources []string, why string) string { return fault.CouldNotRun(resources, why) }
 
 // StartDoubts names the resources that move to a node which has said that it could not run them.
 func StartDoubts(st *state.State, moves []lookup.Movement) []string {
@@ -35,11 +28,8 @@ func unfitFor(n *state.Node, resource string) string {
 	if n == nil {
 		return ""
 	}
-	for line := range strings.Lines(n.Attributes[apitypes.AilmentsAttribute]) {
-		rest, ok := strings.CutPrefix(strings.TrimSpace(line), couldNotRun)
-		if names, why, _ := strings.Cut(rest, ": "); ok && slices.Contains(strings.Split(names, ", "), resource) {
-			return why
-		}
+	for _, f := range n.Faults().Of(fault.Lacks...).About(resource) {
+		return f.Text
 	}
 	return ""
 }
