@@ -4,12 +4,15 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -96,4 +99,74 @@ func (b *statusBuilder) ofFailingPromotions() []apitypes.Finding {
 		out = append(out, apitypes.Finding{Kind: apitypes.FindingCrashLoop, Critical: true, Resource: name, Text: text})
 	}
 	return slices.Compact(out)
+}
+
+// ofDegraded finds what runs and is not as it should be, by its agent's or its check's last word.
+func ofDegraded(st *state.State) []apitypes.Finding {
+	var out []apitypes.Finding
+	for _, node := range mapkeys.Sorted(st.Nodes) {
+		n := st.Nodes[node]
+		if n.Phase != state.PhaseMember {
+			continue
+		}
+		for _, name := range mapkeys.Sorted(n.History) {
+			why := lookup.WhyDegraded(n.History[name])
+			f := apitypes.Finding{Kind: apitypes.FindingDegraded, Text: name + " on " + node + " is degraded: " + why, Node: node, Resource: state.BaseName(name)}
+			if strings.HasPrefix(why, policy.CheckNotPassed) {
+				f.Kind = apitypes.FindingUnproven
+			}
+			if why != "" {
+				f.Critical = db.TakesNoWrites(st, f.Resource, node)
+				out = append(out, f)
+			}
+		}
+	}
+	return out
+}
+
+// DegradedInstances has a sentence for each degraded resource on a member.
+func DegradedInstances(st *state.State) []string {
+	var out []string
+	for _, f := range ofDegraded(st) {
+		out = append(out, f.Text)
+	}
+	return out
+}
+
+// unusual finds the histories in which a failure or a degraded result may stand. Each node has
+// probed each resource, so there are very many others. States share the nodes that have not
+// changed, and those are not searched again.
+type unusual struct {
+	mu    sync.Mutex
+	nodes map[*state.Node]*state.Node
+}
+
+// of is a state without the histories in which all results were as expected.
+func (u *unusual) of(s *state.State) *state.State {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	out := *s
+	out.Nodes = make(map[string]*state.Node, len(s.Nodes))
+	kept := make(map[*state.Node]*state.Node, len(s.Nodes))
+	for name, n := range s.Nodes {
+		if kept[n] = u.nodes[n]; kept[n] == nil {
+			kept[n] = withUnusual(n)
+		}
+		out.Nodes[name] = kept[n]
+	}
+	u.nodes = kept
+	return &out
+}
+
+func withUnusual(n *state.Node) *state.Node {
+	out := *n
+	out.History = map[string]*state.ResourceHistory{}
+	for name, h := range n.History {
+		for _, r := range h.Records {
+			if r.Status != policy.OpDone || r.RC != r.ExpectedRC || r.RC < 0 || r.Degraded() {
+				out.History[name] = h
+			}
+		}
+	}
+	return &out
 }
