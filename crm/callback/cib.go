@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/antchfx/xpath"
 )
 
 // scopes are the sections of a CIB that --scope can name.
@@ -46,7 +48,7 @@ type selection struct {
 	alone, asPaths bool
 }
 
-func (s selection) expression() (expression, error) {
+func (s selection) expression() (*xpath.Expr, error) {
 	switch {
 	case s.path != "":
 		return parsePath(s.path)
@@ -72,7 +74,10 @@ func (c *call) printCIB(ctx context.Context, s selection) error {
 		return err
 	}
 	all := newElement("xpath-query")
-	found := selectFrom(root, path)
+	found, err := selectFrom(root, path)
+	if err != nil {
+		return err
+	}
 	for _, n := range found {
 		e := *n.element
 		if s.alone {

@@ -41,6 +41,12 @@ var paths = [][2]string{
 	{"//*[count(primitive) = 2]", "g"},
 	{"//*[name() = 'op']", "mon"},
 	{"//*[@interval]", "mon"},
+	{"//location[1 + 1]", "l1"},
+	{"//primitive/text()", ""},
+	{"//meta/following::op", "mon"},
+	{"//location[@rsc='g'][2]", "l2"},
+	{"//location[@score > 0]", "l1"},
+	{"/", "cib"},
 }
 
 func sample(t testing.TB) *element {
@@ -58,8 +64,12 @@ func TestXPathSelects(t *testing.T) {
 			t.Errorf("%s: %v", c[0], err)
 			continue
 		}
+		found, err := selectFrom(sample(t), path)
+		if err != nil {
+			t.Errorf("%s: %v", c[0], err)
+		}
 		var ids []string
-		for _, n := range selectFrom(sample(t), path) {
+		for _, n := range found {
 			ids = append(ids, n.element.attribute("id"))
 		}
 		if got := strings.Join(ids, " "); got != c[1] {
@@ -70,8 +80,8 @@ func TestXPathSelects(t *testing.T) {
 
 func TestXPathRefuses(t *testing.T) {
 	for _, path := range []string{
-		"", "//", "//a[", "//a[@id='x]", "//a]", "count(//a)", "//a[1 + 1]", "//a[$v]", "//a/text()", "//a/following::b",
-		"//a[contains(@id)]", "//a[matches(@id, 'x')]", strings.Repeat("(", maxPath+1),
+		"", "//", "//a[", "//a[@id='x]", "//a]", "count(//a)", "//a[$v]", "//a)", "//a b", "//a) | (//b", "1", "//a = 1",
+		"//a[contains(@id)]", "//a[unknown(@id)]", strings.Repeat("(", 1000) + "//a" + strings.Repeat(")", 1000), strings.Repeat("(", maxPath+1),
 	} {
 		var u usage
 		if _, err := parsePath(path); !errors.As(err, &u) {
@@ -87,7 +97,8 @@ func FuzzXPath(f *testing.F) {
 	root := sample(f)
 	f.Fuzz(func(t *testing.T, text string) {
 		if path, err := parsePath(text); err == nil && len(text) < 80 {
-			for _, n := range selectFrom(root, path) {
+			found, _ := selectFrom(root, path)
+			for _, n := range found {
 				if !strings.HasPrefix(n.path(), "/cib") {
 					t.Errorf("%s selects %q, which is no element of the document", text, n.path())
 				}
