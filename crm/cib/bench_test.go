@@ -35,15 +35,3 @@ func BenchmarkRead(b *testing.B) {
 		}
 	}
 }
-
-// BenchmarkDecode is the slow twin on the same document.
-func BenchmarkDecode(b *testing.B) {
-	text := largeStatus(16, 1000)
-	b.SetBytes(int64(len(text)))
-	b.ReportAllocs()
-	for b.Loop() {
-		if _, err := decode(text, "x.xml"); err != nil {
-			b.Fatal(err)
-		}
-	}
-}

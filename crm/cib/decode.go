@@ -1,6 +1,7 @@
 package cib
 
 import (
+	"bytes"
 	"encoding/xml"
 	"errors"
 	"fmt"
@@ -9,8 +10,8 @@ import (
 )
 
 // decode reads any document, and says what is wrong with one that is malformed.
-func decode(text, file string) (*element, error) {
-	d := xml.NewDecoder(strings.NewReader(text))
+func decode(text []byte, file string) (*element, error) {
+	d := xml.NewDecoder(bytes.NewReader(text))
 	d.CharsetReader = charset
 	p := parser{decoder: d, file: file}
 	return p.document()
@@ -20,7 +21,8 @@ func decode(text, file string) (*element, error) {
 type parser struct {
 	decoder *xml.Decoder
 	file    string
-	tree    tree
+	root    *element
+	open    []*element // begun and not ended, the innermost last
 }
 
 func (p *parser) document() (*element, error) {
@@ -37,10 +39,10 @@ func (p *parser) document() (*element, error) {
 			return nil, p.explain(err)
 		}
 	}
-	if p.tree.root == nil {
+	if p.root == nil {
 		return nil, fmt.Errorf("%s: empty: expected a <cib> element", p.file)
 	}
-	return p.tree.root, nil
+	return p.root, nil
 }
 
 // explain adds file and line to an error of the decoder.
@@ -58,9 +60,9 @@ func (p *parser) token(token xml.Token, line int) error {
 	case xml.StartElement:
 		return p.start(t, line)
 	case xml.EndElement:
-		p.tree.end()
+		p.open = p.open[:len(p.open)-1]
 	case xml.CharData:
-		if len(p.tree.open) == 0 && strings.TrimSpace(string(t)) != "" {
+		if len(p.open) == 0 && strings.TrimSpace(string(t)) != "" {
 			return errors.New("malformed XML: text outside of the root element")
 		}
 	case xml.Directive:
@@ -74,17 +76,24 @@ func (p *parser) token(token xml.Token, line int) error {
 }
 
 func (p *parser) start(t xml.StartElement, line int) error {
-	if len(p.tree.open) == MaxDepth {
+	if len(p.open) == MaxDepth {
 		return fmt.Errorf("more than %d elements inside each other", MaxDepth)
 	}
 	attrs, err := attributes(t)
 	if err != nil {
 		return err
 	}
-	if len(p.tree.open) == 0 && p.tree.root != nil {
-		return fmt.Errorf("malformed XML: a second root element <%s>", t.Name.Local)
+	e := &element{name: t.Name.Local, attrs: attrs, line: line}
+	switch {
+	case len(p.open) > 0:
+		parent := p.open[len(p.open)-1]
+		parent.children = append(parent.children, e)
+	case p.root != nil:
+		return fmt.Errorf("malformed XML: a second root element <%s>", e.name)
+	default:
+		p.root = e
 	}
-	p.tree.start(t.Name.Local, attrs, line)
+	p.open = append(p.open, e)
 	return nil
 }
 

@@ -2,10 +2,9 @@ package cib
 
 import "github.com/holdfast-ha/holdfast/policy"
 
-// history reads the attributes of what a node remembers of one resource.
-func history(attrs []attribute) policy.ResourceHistory {
-	e := element{attrs: attrs}
-	return policy.ResourceHistory{
+// history reads an <lrm_resource>: what a node remembers of one resource.
+func history(e *element) policy.ResourceHistory {
+	h := policy.ResourceHistory{
 		ID:           e.attr("id"),
 		Class:        e.attr("class"),
 		Provider:     e.attr("provider"),
@@ -13,6 +12,12 @@ func history(attrs []attribute) policy.ResourceHistory {
 		Container:    e.attr("container"),
 		ShutdownLock: e.attr("shutdown-lock"),
 	}
+	for _, op := range e.children {
+		if op.name == "lrm_rsc_op" {
+			h.Ops = append(h.Ops, opRecord(op.attrs))
+		}
+	}
+	return h
 }
 
 // opRecord reads the attributes of one remembered operation. Of several with one

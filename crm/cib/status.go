@@ -60,8 +60,10 @@ func (in *importer) nodeState(e *element) policy.NodeState {
 			n.Utilization = append(n.Utilization, in.sets(c, "utilization")...)
 		case "lrm":
 			for _, list := range c.children {
-				if list.name == "lrm_resources" {
-					n.History = append(n.History, list.histories...)
+				for _, r := range list.children {
+					if list.name == "lrm_resources" && r.name == "lrm_resource" {
+						n.History = append(n.History, history(r))
+					}
 				}
 			}
 		default:

@@ -2,13 +2,8 @@ package cib
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"slices"
-	"strings"
-	"unsafe"
 
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -42,10 +37,6 @@ type element struct {
 	attrs    []attribute
 	children []*element
 	line     int
-
-	// histories are what an <lrm_resources> remembers. They are most of a large
-	// document, and so read at once instead of kept as elements.
-	histories []policy.ResourceHistory
 }
 
 type attribute struct{ name, value string }
@@ -102,44 +93,16 @@ func (e *element) child(name string) *element {
 // parse reads one document of at most limit bytes, not counting compression, and
 // returns its root element.
 func parse(r io.Reader, file string, limit int64) (*element, error) {
-	text, err := read(r, file, limit)
+	r, err := plain(r, file)
 	if err != nil {
 		return nil, err
 	}
-	text = strings.TrimPrefix(text, "\ufeff")
-	if root, ok := scan(text); ok {
-		return root, nil
-	}
-	return decode(text[:len(text)-1], file)
-}
-
-// read is the whole document in memory, with a NUL behind its end, as scan wants
-// it. The strings of the result are parts of it.
-func read(r io.Reader, file string, limit int64) (string, error) {
-	text := make([]byte, 0, 512)
-	if f, ok := r.(fs.File); ok {
-		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
-			text = make([]byte, 0, min(info.Size(), limit)+2) // the NUL, and room to see the end
-		}
-	}
-	r, err := plain(r, file)
-	if err != nil {
-		return "", err
-	}
-	for err == nil && int64(len(text)) <= limit {
-		if len(text) == cap(text) {
-			text = slices.Grow(text, len(text))
-		}
-		var n int
-		n, err = r.Read(text[len(text):cap(text)])
-		text = text[:len(text)+n]
-	}
+	text, err := io.ReadAll(io.LimitReader(r, limit+1))
 	switch {
 	case int64(len(text)) > limit:
-		return "", fmt.Errorf("%s: larger than %d MiB: this is not a cluster's CIB", file, limit>>20)
-	case !errors.Is(err, io.EOF):
-		return "", fmt.Errorf("%s:%d: %w", file, 1+bytes.Count(text, []byte("\n")), err)
+		return nil, fmt.Errorf("%s: larger than %d MiB: this is not a cluster's CIB", file, limit>>20)
+	case err != nil:
+		return nil, fmt.Errorf("%s:%d: %w", file, 1+bytes.Count(text, []byte("\n")), err)
 	}
-	text = append(text, 0)
-	return unsafe.String(&text[0], len(text)), nil // a large document is not copied; nobody writes to it any more
+	return decode(bytes.TrimPrefix(text, []byte("\ufeff")), file)
 }
