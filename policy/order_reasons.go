@@ -14,7 +14,7 @@ func (a *action) because(flag actFlags, other *action) {
 	case other.node != nil:
 		object = other.node.name
 	}
-	rule, text := "blocked-by", ""
+	rule, which, text := "blocked-by", Case(""), ""
 	switch {
 	case flag == actMigratable:
 		text = object + " cannot migrate"
@@ -22,6 +22,9 @@ func (a *action) because(flag actFlags, other *action) {
 		text = object + " cannot " + other.deed()
 	default:
 		rule, text = "requires", object+" has to "+other.deed()
+		if task := Case(other.subjectTask()); object != "" && (task == CaseStart || task == CaseStop || task == CasePromote || task == CaseDemote) {
+			which = task
+		}
 	}
 	if object == "" {
 		text = "what must come before it cannot happen"
@@ -29,17 +32,21 @@ func (a *action) because(flag actFlags, other *action) {
 			text = "something else needs it"
 		}
 	}
-	a.reason = &Reason{Rule: rule, Object: object, Text: text}
+	a.reason = &Reason{Rule: rule, Case: which, Object: object, Text: text}
 }
 
-// deed says in words what an action does with its object. The events around an operation of a clone that
+// subjectTask is the task that an action is about. The events around an operation of a clone that
 // is notified stand for that operation.
-func (a *action) deed() string {
-	task := a.task
+func (a *action) subjectTask() string {
 	if about := a.special().notify; about != nil && a.is(actPseudo) {
-		task = about.task
+		return foldBack(about.task)
 	}
-	switch foldBack(task) {
+	return foldBack(a.task)
+}
+
+// deed says in words what an action does with its object.
+func (a *action) deed() string {
+	switch a.subjectTask() {
 	case TaskStart:
 		return "start"
 	case TaskStop:

@@ -2,7 +2,6 @@ package policy
 
 import (
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -91,7 +90,7 @@ func (m *model) decidingRules(a *action) (list []Reason) {
 			name := nodeName(a.node)
 			list = m.reasonSlab.list(1)
 			list[0] = Reason{
-				Rule: "placement", Object: name,
+				Rule: "placement", Case: CaseNotRunning, Object: name,
 				Text: m.texts.join("no node scores better than ", name, " (", scoreText(r.assignedEntry.score), ")"),
 			}
 		}
@@ -113,12 +112,9 @@ func (r *resource) predecessorOn(n *node) *resource {
 	return was
 }
 
-// balances begins the reason of a move that nothing but the nodes' load asks for.
-const balances = "nothing keeps it on "
-
 // Balances says whether this is the reason of a move that only balances the nodes: a
 // stickiness would keep the resource where it is.
-func (r *Reason) Balances() bool { return strings.HasPrefix(r.Text, balances) }
+func (r *Reason) Balances() bool { return r.Case == CaseBalances }
 
 // whyMoved compares the new node of a resource with the one where it is fine.
 func (m *model) whyMoved(r *resource) []Reason {
@@ -130,11 +126,11 @@ func (m *model) whyMoved(r *resource) []Reason {
 	if theirs <= -infinity {
 		return m.dependentBans(r, from)
 	}
-	text := to.name + " scores " + scoreText(mine) + ", " + from.name + " " + scoreText(theirs)
+	which, text := CaseOutscored, to.name+" scores "+scoreText(mine)+", "+from.name+" "+scoreText(theirs)
 	if mine == theirs {
-		text = balances + from.name + ": " + to.name + " scores the same and is less loaded, or comes first"
+		which, text = CaseBalances, "nothing keeps it on "+from.name+": "+to.name+" scores the same and is less loaded, or comes first"
 	}
-	return []Reason{{Rule: "placement", Object: to.name, Text: text}}
+	return []Reason{{Rule: "placement", Case: which, Object: to.name, Text: text}}
 }
 
 // whyAnother says which instance is promoted in the place of an instance.
@@ -142,7 +138,7 @@ func whyAnother(r *resource) []Reason {
 	var list []Reason
 	r.top.primitives(func(p *resource) {
 		if p != r && p.name == r.name && p.next == promoted && p.role != promoted {
-			list = append(list, Reason{Rule: "promotion", Object: p.id, Text: p.id + " is preferred on " + nodeName(p.assigned)})
+			list = append(list, Reason{Rule: "promotion", Case: CasePromotedOn, Object: p.id, Node: nodeName(p.assigned), Text: p.id + " is preferred on " + nodeName(p.assigned)})
 		}
 	})
 	return list
@@ -182,7 +178,7 @@ func (m *model) whyLeaving(r *resource, n *node) []Reason {
 	var list []Reason
 	switch {
 	case n.unclean:
-		list = append(list, Reason{Rule: "node-lost", Object: n.name, Text: "node " + n.name + " is unclean: " + n.whyUnclean()})
+		list = append(list, Reason{Rule: "node-lost", Case: CaseUnclean, Object: n.name, Text: "node " + n.name + " is unclean: " + n.whyUnclean()})
 	case n.shutdown:
 		list = append(list, Reason{Rule: "shutdown", Object: n.name, Text: "node " + n.name + " is shutting down"})
 	case n.pending:

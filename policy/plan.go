@@ -171,7 +171,27 @@ type Reason struct {
 	Object string `json:"object,omitempty"` // the configuration object or resource that decided
 	Text   string `json:"text"`             // for people, a clause without a capital or full stop
 	Pos    Pos    `json:"pos,omitzero"`
+
+	Case Case   `json:"case,omitempty"` // which of the rule's cases it is, where programs tell them apart
+	Node string `json:"node,omitempty"` // the other node of that case, if it has one
 }
+
+// Case tells the reasons of one rule apart.
+type Case string
+
+// The cases.
+const (
+	CaseUnclean      Case = "unclean"       // node-lost: the resource is on Object, which is unclean
+	CaseNotRunning   Case = "not-running"   // placement: it runs nowhere, and Object scores best
+	CaseOutscored    Case = "outscored"     // placement: Object scores better than its present node
+	CaseBalances     Case = "balances"      // placement: Object scores the same, and is less loaded
+	CasePromotedOn   Case = "promoted-on"   // promotion: the instance Object is promoted instead, on Node
+	CaseDeviceStarts Case = "device-starts" // unprotected: it waits for the start of the fence device Object
+	CaseStart        Case = "start"         // requires: Object has to start
+	CaseStop         Case = "stop"          // requires: Object has to stop
+	CasePromote      Case = "promote"       // requires: Object has to be promoted
+	CaseDemote       Case = "demote"        // requires: Object has to be demoted
+)
 
 // Problem is something wrong with a configuration. An error makes it
 // unacceptable for a commit; a warning does not.

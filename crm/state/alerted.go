@@ -9,15 +9,6 @@ type Alerted struct {
 	Behind *Positions `json:"behind,omitempty"` // the recipients that have not come so far; a pointer, so that Alerted stays comparable
 }
 
-// Regained says that a node was without quorum for some time, and has it again. It changes
-// nothing: it is there for the history, which could not be written meanwhile.
-type Regained struct {
-	Node      string `json:"node"`
-	Since     int64  `json:"since"`      // Unix milliseconds
-	WithoutMS int64  `json:"without-ms"` // for how long
-	Why       string `json:"why,omitempty"`
-}
-
 // Positions say for recipients of alerts up to which index events were sent.
 type Positions map[string]uint64
 
@@ -44,31 +35,10 @@ func (t *transition) alerted(a *Alerted) *Refusal {
 	return nil
 }
 
-// tellsMore says whether a command has something that only history and alerts use, and that
-// needs format 8.
-func (c *Command) tellsMore() bool {
-	return c.Lost != nil && (c.Lost.Why != "" || c.Lost.Heard != 0) || c.TakeOver != nil && c.TakeOver.Heard != 0 ||
-		c.Alerted != nil && c.Alerted.Behind != nil
-}
-
-// tellLess leaves that out. The slowest recipient's progress then counts for all, so that no
-// alert is lost.
-func (c *Command) tellLess() {
-	if c.Lost != nil {
-		own := *c.Lost
-		own.Why, own.Heard = "", 0
-		c.Lost = &own
+// takeSlowest lets the progress of the slowest recipient count for all, so that no alert is lost.
+func (a *Alerted) takeSlowest() {
+	for _, index := range a.behind() {
+		a.Index = min(a.Index, index)
 	}
-	if c.TakeOver != nil {
-		own := *c.TakeOver
-		own.Heard = 0
-		c.TakeOver = &own
-	}
-	if c.Alerted != nil {
-		own := Alerted{Index: c.Alerted.Index}
-		for _, index := range c.Alerted.behind() {
-			own.Index = min(own.Index, index)
-		}
-		c.Alerted = &own
-	}
+	a.Behind = nil
 }

@@ -94,100 +94,38 @@ type transition struct {
 	copied map[string]bool
 }
 
+// weighedTopic is where [State.Changed] has the last command with a Weighed index.
+const weighedTopic = "weighed"
+
+// Overtakes says whether a command that was found harmless at an index has to be judged again.
+//
+// Invariant: of commands that were judged on the same state, one takes effect. Two drains that each
+// leave a server may together leave none.
+func (s *State) Overtakes(weighed uint64) bool {
+	return weighed != 0 && max(s.Changed[weighedTopic], s.Changed["config"]) > weighed
+}
+
+func (t *transition) runWeighed() *Refusal {
+	if t.s.Overtakes(t.c.Weighed) {
+		return refuse(Stale, "another change came first, and this one was judged without it")
+	}
+	if t.c.Weighed != 0 {
+		t.touch(weighedTopic)
+	}
+	return t.runOnce()
+}
+
+// run applies the command by its row of the table.
 func (t *transition) run() *Refusal {
-	c := t.c
 	t.recallAnswers()
-	switch {
-	case c.SetConfig != nil:
-		return t.setConfig(c.SetConfig)
-	case c.Join != nil:
-		return t.join(c.Join)
-	case c.Lost != nil:
-		return t.lost(c.Lost)
-	case c.Leave != nil:
-		return t.leave(c.Leave)
-	case c.Left != nil:
-		return t.left(c.Left)
-	case c.Watched != nil:
-		return t.watched(c.Watched)
-	case c.Forget != nil:
-		return t.forget(c.Forget)
-	case c.Begin != nil:
-		return t.begin(c.Begin)
-	case c.Result != nil:
-		return t.result(c.Result)
-	case c.Results != nil:
-		return t.results(*c.Results)
-	case c.Expire != nil:
-		return t.expire(c.Expire)
-	case c.FenceBegin != nil:
-		return t.fenceBegin(c.FenceBegin)
-	case c.FenceEnd != nil:
-		return t.fenceEnd(c.FenceEnd)
-	case c.FenceConfirm != nil:
-		return t.fenceConfirm(c.FenceConfirm)
-	case c.Wake != nil:
-		return t.powerOn(c.Wake)
-	case c.Woken != nil:
-		return t.poweredOn(c.Woken)
-	case c.Unfence != nil:
-		return t.unfence(c.Unfence)
-	case c.Unfenced != nil:
-		return t.unfenced(c.Unfenced)
-	case c.TakeOver != nil:
-		return t.takeOver(c.TakeOver)
-	case c.TestFencing != nil:
-		return t.testFencing(c.TestFencing)
-	case c.FenceTested != nil:
-		return t.fenceTested(c.FenceTested)
-	case c.SetNode != nil:
-		return t.setNode(c.SetNode)
-	case c.SetCluster != nil:
-		return t.setCluster(c.SetCluster)
-	case c.SetDraft != nil:
-		return t.setDraft(c.SetDraft)
-	case c.AddCertificate != nil:
-		return t.addCertificate(*c.AddCertificate)
-	case c.RevokeCertificates != nil:
-		return t.revokeCertificates(c.RevokeCertificates)
-	case c.EndSessions != nil:
-		return t.endSessions(c.EndSessions)
-	case c.SetAttribute != nil:
-		return t.setAttribute(c.SetAttribute)
-	case c.SetResource != nil:
-		return t.setResource(c.SetResource)
-	case c.AddRule != nil:
-		return t.addRule(*c.AddRule)
-	case c.ClearRules != nil:
-		return t.clearRules(c.ClearRules)
-	case c.StartMove != nil:
-		return t.startMove(*c.StartMove)
-	case c.EndMove != nil:
-		return t.endMove(c.EndMove)
-	case c.Restart != nil:
-		return t.restart(c.Restart)
-	case c.Cleanup != nil:
-		return t.cleanup(c.Cleanup)
-	case c.ForgetFencings != nil:
-		return t.forgetFencings(c.ForgetFencings)
-	case c.Recovered != nil:
-		return t.recovered(c.Recovered)
-	case c.RestoreBackup != nil:
-		return t.restore(c.RestoreBackup)
-	case c.SetVerdicts != nil:
-		return t.setVerdicts(c.SetVerdicts)
-	case c.Survived != nil:
-		return t.survived(c.Survived)
-	case c.SetFaults != nil:
-		return t.setFaults(c.SetFaults)
-	case c.SetUnwatched != nil:
-		return t.setUnwatched(c.SetUnwatched)
-	case c.SetServer != nil:
-		return t.setServer(c.SetServer)
-	case c.Alerted != nil:
-		return t.alerted(c.Alerted)
-	case c.Regained != nil:
-		return nil
+	for k, v := range t.c.parts {
+		refused := k.run(t, v.Interface())
+		if refused == nil && t.c.RestoreBackup != nil { // not in its row: the table cannot refer to itself
+			for part := range backupParts {
+				part.restore(t, t.c.RestoreBackup)
+			}
+		}
+		return refused
 	}
 	return refuse(Invalid, "the command is empty")
 }

@@ -17,30 +17,33 @@ func (s *State) Saved() *State {
 	out := New()
 	out.Index, out.Term, out.Clock = s.Index, s.Term, s.Clock
 	out.Config, out.Attributes, out.Audit = s.Config, s.Attributes, s.Audit
-	out.Certificates = s.Certificates
 	out.Config.Policy, out.Config.Cluster = &policy.Config{}, Cluster{}
 	out.Settings = Settings{Cluster: s.Settings.Cluster, Nodes: s.Settings.Nodes, Resources: s.Settings.Resources, Rules: s.Settings.Rules, Servers: s.Settings.Servers}
 	for name, n := range s.Nodes {
 		out.Nodes[name] = &Node{Name: name, Phase: PhaseDown, Lasting: n.Lasting}
 	}
+	for part := range backupParts {
+		part.save(s, out)
+	}
 	return out
 }
 
-// RestoreBackup puts back what a backup has kept, all of it at once.
-type RestoreBackup struct {
-	Config     SetConfig                    `json:"config"`
-	Settings   Settings                     `json:"settings,omitzero"`
-	Attributes map[string]string            `json:"attributes,omitempty"` // of the whole cluster
-	Lasting    map[string]map[string]string `json:"lasting,omitempty"`    // of nodes
-	Source     string                       `json:"source"`               // which backup, in words
-
-	Certificates map[string]Certificate `json:"certificates,omitempty"`
+// backupParts yields those of the table of commands.
+func backupParts(yield func(*backupPart) bool) {
+	for _, k := range commands {
+		if part := k.saved(); part != nil && !yield(part) {
+			return
+		}
+	}
 }
 
 // NewRestoreBackup is the command that restores s, with its configuration as it was decoded
 // now.
 func NewRestoreBackup(s *State, config SetConfig, source string) *RestoreBackup {
-	r := &RestoreBackup{Config: config, Settings: s.Settings, Attributes: s.Attributes, Lasting: map[string]map[string]string{}, Source: source, Certificates: s.Certificates}
+	r := &RestoreBackup{Config: config, Settings: s.Settings, Attributes: s.Attributes, Lasting: map[string]map[string]string{}, Source: source}
+	for part := range backupParts {
+		part.propose(s, r)
+	}
 	for name, n := range s.Nodes {
 		if len(n.Lasting) > 0 {
 			r.Lasting[name] = n.Lasting
@@ -106,11 +109,6 @@ func (r *RestoreBackup) KeepReplication(now *State) (omitted []string) {
 	return slices.Compact(omitted)
 }
 
-// IsBuiltInDatabase reports whether a resource's agent records its primary in attributes that begin with its type.
-func IsBuiltInDatabase(r *policy.Resource) bool {
-	return r.Class == "holdfast" && (r.Type == "postgres" || r.Type == "mariadb")
-}
-
 // recordsOf recognises the attributes in which the agents of some configurations keep facts of replication. Agents
 // that are not built in name them after the resource, as in db-data-status, db_REPL_INFO and master-db.
 func recordsOf(configs ...*policy.Config) func(name string) bool {
@@ -160,8 +158,7 @@ func (t *transition) restore(r *RestoreBackup) *Refusal {
 			t.node(name).Lasting = maps.Clone(r.Lasting[name])
 		}
 	}
-	t.restoreCertificates(r.Certificates)
 	t.touch("nodes")
-	t.audit("restored %s", r.Source)
+	t.audit(AuditRecord{}, "restored %s", r.Source)
 	return nil
 }

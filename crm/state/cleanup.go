@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
@@ -37,7 +38,7 @@ func (t *transition) cleanup(c *Cleanup) *Refusal {
 		return refuse(Stale, "cleanup of %s on %s: there is nothing to clean up", c.Resource, c.Node) // a controller must not go on asking
 	}
 	t.forgetCauses(c.Resource)
-	t.audit("cleanup of %s on %s", orText(c.Resource, "all resources"), orText(c.Node, "all nodes"))
+	t.audit(AuditRecord{Node: c.Node, Resource: c.Resource}, "cleanup of %s on %s", cmp.Or(c.Resource, "all resources"), cmp.Or(c.Node, "all nodes"))
 	return nil
 }
 

@@ -1,17 +1,15 @@
 package state
 
-import (
-	"bytes"
-	"encoding/json"
-	"fmt"
-)
-
 // Command is one change, as it travels through the log. Exactly one of the
 // pointers is set.
 type Command struct {
 	At   int64  `json:"at"`             // proposed, Unix milliseconds: the only time that Apply knows
 	By   string `json:"by,omitempty"`   // the author: "root@n1", or a node's name
 	Term uint64 `json:"term,omitempty"` // set on a controller's commands: refused in any other term
+
+	// Log is the log's format when the command was proposed, from 9 on; see [Command.EncodeFor].
+	// Apply fills in the fields that the state has gained in a format only if Log has reached it.
+	Log uint64 `json:"log,omitempty"`
 
 	Once *Once `json:"once,omitempty"` // set beside another pointer, for a request with an idempotency key
 
@@ -68,23 +66,127 @@ type Command struct {
 	RestoreBackup *RestoreBackup `json:"restore-backup,omitempty"`
 }
 
-// Encode renders a command for the log.
-func (c *Command) Encode() ([]byte, error) {
-	b, err := json.Marshal(c)
-	if err != nil {
-		return nil, fmt.Errorf("encode command: %w", err)
-	}
-	return b, nil
+// commands has one row for each kind of command. A new kind is a field of [Command] and a row here.
+var commands = []kind{
+	// Configuration.
+	row[SetConfig]{apply: (*transition).setConfig, unchanged: configInForce, added: []addition[SetConfig]{
+		optional(8, (*SetConfig).hasPlan, (*SetConfig).dropPlan),
+		{format: (*SetConfig).format},
+	}},
+	row[SetDraft]{since: 8, apply: (*transition).setDraft, unchanged: sameDraft},
+
+	// Nodes.
+	row[Join]{apply: (*transition).join, added: []addition[Join]{
+		field(8, func(j *Join) *bool { return &j.Remember }), // else a restarted daemon forgets what its monitors found
+		field(8, func(j *Join) *bool { return &j.Crashed }),
+	}},
+	row[Lost]{apply: (*transition).lost, added: []addition[Lost]{
+		field(8, func(l *Lost) *string { return &l.Why }),
+		field(8, func(l *Lost) *int64 { return &l.Heard }),
+	}},
+	row[Leave]{apply: (*transition).leave},
+	row[Left]{apply: (*transition).left, added: []addition[Left]{field(8, func(l *Left) *bool { return &l.Recalls })}},
+	row[Watched]{since: 2, apply: (*transition).watched},
+	row[Forget]{apply: (*transition).forget, added: []addition[Forget]{
+		field(8, func(f *Forget) *bool { return &f.Idle }), // the proposer has checked it
+	}},
+	row[SetFaults]{since: 9, apply: (*transition).setFaults},
+	row[Regained]{since: 8, apply: func(*transition, *Regained) *Refusal { return nil }},
+
+	// Operations.
+	row[Begin]{apply: (*transition).begin, added: []addition[Begin]{
+		required(8, anyOp(func(op *Operation) bool { return op.Refresh != nil })),
+		// Without these, a stop forgets what a monitor has found, and only the plan under way knows where a resource ran.
+		optional(8, anyOp(func(op *Operation) bool { return op.Remember || op.Returns }), eachOp(func(op *Operation) { op.Remember, op.Returns = false, false })),
+		optional(9, anyOp((*Operation).hasCases), eachOp((*Operation).dropCases)),
+	}},
+	row[Result]{apply: (*transition).result, added: []addition[Result]{
+		optional(8, func(r *Result) bool { return r.Void }, (*Result).failInstead),
+		field(8, func(r *Result) *bool { return &r.Alone }),           // else it is a failed monitor, which the controller clears later
+		field(8, func(r *Result) *bool { return &r.Record.NeverRan }), // else it is an ordinary failure
+		required(8, func(r *Result) bool { return r.Record.DigestsOf != "" || r.Record.Ended }),
+	}},
+	row[Results]{since: 8, apply: (*transition).results},
+	row[Expire]{apply: (*transition).expire},
+	row[SetUnwatched]{since: 8, apply: (*transition).setUnwatched},
+
+	// Fencing.
+	row[FenceBegin]{apply: (*transition).fenceBegin, added: []addition[FenceBegin]{
+		optional(8, func(f *FenceBegin) bool { return len(f.Causes) > 0 }, func(f *FenceBegin) { f.Causes = nil }),
+		field(8, func(f *FenceBegin) *bool { return &f.Fell }),
+		field(8, func(f *FenceBegin) *bool { return &f.Manual }),
+		required(8, func(f *FenceBegin) bool { return f.Left }),
+	}},
+	row[FenceEnd]{apply: (*transition).fenceEnd, added: []addition[FenceEnd]{
+		required(2, func(e *FenceEnd) bool { return e.Wakes }),
+		optional(8, func(e *FenceEnd) bool { return len(e.Doubts) > 0 }, func(e *FenceEnd) { e.Doubts = nil }), // they stay in the node's own log
+	}},
+	row[FenceConfirm]{apply: (*transition).fenceConfirm, added: []addition[FenceConfirm]{
+		field(8, func(c *FenceConfirm) *bool { return &c.Manual }), // else it may renew an automatic standby
+	}},
+	row[Wake]{since: 2, apply: (*transition).powerOn},
+	row[Woken]{since: 2, apply: (*transition).poweredOn, added: []addition[Woken]{required(6, (*Woken).looksAgain)}},
+	row[Unfence]{since: 5, apply: (*transition).unfence},
+	row[Unfenced]{since: 5, apply: (*transition).unfenced},
+	row[TakeOver]{since: 3, apply: (*transition).takeOver, added: []addition[TakeOver]{field(8, func(o *TakeOver) *int64 { return &o.Heard })}},
+	row[Recovered]{since: 5, apply: (*transition).recovered},
+	row[TestFencing]{apply: (*transition).testFencing},
+	row[FenceTested]{apply: (*transition).fenceTested, added: []addition[FenceTested]{
+		field(8, func(c *FenceTested) *bool { return &c.Remember }),
+		optional(8, (*FenceTested).hasForeign, (*FenceTested).dropForeign),
+	}},
+	row[Survived]{since: 8, apply: (*transition).survived},
+	row[ForgetFencings]{since: 2, apply: (*transition).forgetFencings, unchanged: sameSettings[ForgetFencings]},
+
+	// What operators ask for.
+	row[SetNode]{apply: (*transition).setNode, unchanged: sameSettings[SetNode], added: []addition[SetNode]{
+		required(8, func(c *SetNode) bool { return c.Also != "" }),
+	}},
+	row[SetCluster]{since: 8, apply: (*transition).setCluster, unchanged: sameSettings[SetCluster]},
+	row[SetAttribute]{apply: (*transition).setAttribute, unchanged: sameSettings[SetAttribute], added: []addition[SetAttribute]{
+		required(2, func(c *SetAttribute) bool { return c.Lasting || c.Node == "" }),
+		required(8, func(c *SetAttribute) bool { return c.Utilization || c.Resource != "" }),
+	}},
+	row[SetResource]{apply: (*transition).setResource, unchanged: sameSettings[SetResource]},
+	row[ManualRule]{apply: (*transition).addRule, unchanged: sameRule},
+	row[ClearRules]{apply: (*transition).clearRules},
+	row[Move]{apply: (*transition).startMove, unchanged: sameMove, added: []addition[Move]{required(8, (*Move).hasOptions)}},
+	row[EndMove]{apply: (*transition).endMove, added: []addition[EndMove]{
+		field(8, func(e *EndMove) *bool { return &e.Holds }), // else the role follows the scores
+	}},
+	row[Restart]{since: 8, apply: (*transition).restart},
+	row[Cleanup]{apply: (*transition).cleanup, unchanged: nothingToClean, added: []addition[Cleanup]{
+		field(8, func(c *Cleanup) *bool { return &c.Look }),     // else what runs is not probed again
+		field(8, func(c *Cleanup) *bool { return &c.Regained }), // else flapping is not counted
+	}},
+
+	// Virtual servers.
+	row[SetVerdicts]{since: 8, apply: (*transition).setVerdicts},
+	row[SetServer]{since: 8, apply: (*transition).setServer, unchanged: sameServer},
+
+	// Credentials.
+	row[Certificate]{since: 8, apply: (*transition).addCertificate, backup: &certificatesBackup},
+	row[RevokeCertificates]{since: 8, apply: (*transition).revokeCertificates},
+	row[EndSessions]{since: 8, apply: (*transition).endSessions},
+
+	// Alerts and backups.
+	row[Alerted]{since: 2, apply: (*transition).alerted, added: []addition[Alerted]{
+		optional(8, func(a *Alerted) bool { return a.Behind != nil }, (*Alerted).takeSlowest),
+	}},
+	row[RestoreBackup]{since: 5, apply: (*transition).restore, unchanged: sameAsBackup, added: []addition[RestoreBackup]{
+		optional(8, func(r *RestoreBackup) bool { return r.Config.hasPlan() }, func(r *RestoreBackup) { r.Config.dropPlan() }),
+		{format: func(r *RestoreBackup) uint64 { return r.Config.format() }},
+		required(8, func(r *RestoreBackup) bool { return r.Settings.needsFormat8() || len(r.Certificates) > 0 }),
+	}},
 }
 
-// DecodeCommand reads a command from the log. Unknown fields are refused: a
-// command of a newer version must not be half understood.
-func DecodeCommand(b []byte) (*Command, error) {
-	d := json.NewDecoder(bytes.NewReader(b))
-	d.DisallowUnknownFields()
-	c := &Command{}
-	if err := d.Decode(c); err != nil {
-		return nil, fmt.Errorf("decode command: %w", err)
-	}
-	return c, nil
+// RestoreBackup puts back what a backup has kept, all of it at once.
+type RestoreBackup struct {
+	Config     SetConfig                    `json:"config"`
+	Settings   Settings                     `json:"settings,omitzero"`
+	Attributes map[string]string            `json:"attributes,omitempty"` // of the whole cluster
+	Lasting    map[string]map[string]string `json:"lasting,omitempty"`    // of nodes
+	Source     string                       `json:"source"`               // which backup, in words
+
+	Certificates map[string]Certificate `json:"certificates,omitempty"`
 }

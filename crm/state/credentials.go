@@ -65,7 +65,8 @@ func (s *State) SignedOut(who, session string, term, index uint64) bool {
 }
 
 // addCertificate replaces the record of a key that is renewed, and drops expired records.
-func (t *transition) addCertificate(c Certificate) *Refusal {
+func (t *transition) addCertificate(issued *Certificate) *Refusal {
+	c := *issued
 	all := clone(t.s.Certificates)
 	maps.DeleteFunc(all, func(_ string, old Certificate) bool { return old.Expires < t.c.At })
 	old, renewed := all[c.Key]
@@ -82,7 +83,7 @@ func (t *transition) addCertificate(c Certificate) *Refusal {
 	c.Author, c.At, c.Revoked = t.c.By, t.c.At, 0
 	all[c.Key] = c
 	t.s.Certificates = all
-	t.audit("issued the certificate %s to %s, with the roles %s", c.ID(), c.Name, strings.Join(c.Roles, ", "))
+	t.audit(AuditRecord{Action: AuditCredential}, "issued the certificate %s to %s, with the roles %s", c.ID(), c.Name, strings.Join(c.Roles, ", "))
 	return nil
 }
 
@@ -95,17 +96,23 @@ func (t *transition) revokeCertificates(r *RevokeCertificates) *Refusal {
 		if c.Revoked == 0 {
 			c.Revoked = max(t.c.At, 1)
 			t.putCertificate(c)
-			t.audit("revoked the certificate %s of %s", c.ID(), c.Name)
+			t.audit(AuditRecord{Action: AuditCredential}, "revoked the certificate %s of %s", c.ID(), c.Name)
 		}
 	}
 	return nil
 }
 
+var certificatesBackup = backupPart{
+	save:    func(from, saved *State) { saved.Certificates = from.Certificates },
+	propose: func(saved *State, r *RestoreBackup) { r.Certificates = saved.Certificates },
+	restore: (*transition).restoreCertificates,
+}
+
 // restoreCertificates adds the certificates of a backup that the cluster does not know. A
 // revocation holds, whichever side has it.
-func (t *transition) restoreCertificates(saved map[string]Certificate) {
-	for _, key := range mapkeys.Sorted(saved) {
-		c := saved[key]
+func (t *transition) restoreCertificates(r *RestoreBackup) {
+	for _, key := range mapkeys.Sorted(r.Certificates) {
+		c := r.Certificates[key]
 		if now, known := t.s.Certificates[key]; c.Key == key && c.Expires >= t.c.At && (!known || now.Revoked == 0 && c.Revoked != 0) {
 			t.putCertificate(c)
 		}
@@ -142,7 +149,7 @@ func (t *transition) endSessions(e *EndSessions) *Refusal {
 	// Anybody who may look can sign out, and must not push the changes of others out of the audit.
 	text, n := "ended the sessions of "+cmp.Or(next.Who, "everybody"), len(t.s.Audit)
 	if e.Session == "" && (n == 0 || t.s.Audit[n-1].What != text) {
-		t.audit("%s", text)
+		t.audit(AuditRecord{Action: AuditCredential}, "%s", text)
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ type Directed struct {
 // noteDirector takes the result of an operation. A deleted virtual server on the same address counts as an
 // earlier director, since it may be the same one under its former name.
 func (t *transition) noteDirector(op *Operation, rec policy.OpRecord) {
-	if op.Class != "holdfast" || op.Type != VirtualServerType || op.Action.Task != policy.TaskStart || failed(rec) {
+	if !balances.of(op.Class, op.Type) || op.Action.Task != policy.TaskStart || failed(rec) {
 		return
 	}
 	now := Directed{Resource: tree.BaseName(op.Action.HistoryID), Address: op.Action.Params["address"]}

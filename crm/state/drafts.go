@@ -66,12 +66,12 @@ func (t *transition) setDraft(c *SetDraft) *Refusal {
 	drafts := clone(t.s.Drafts)
 	if c.Delete {
 		delete(drafts, c.Name)
-		t.audit("deleted the draft %s", c.Name)
+		t.audit(AuditRecord{Action: AuditDraft}, "deleted the draft %s", c.Name)
 	} else {
 		drafts[c.Name] = Draft{Name: c.Name, Revision: t.s.Index, Author: t.c.By, At: t.c.At, DraftText: c.DraftText}
 	}
 	if !exists {
-		t.audit("created the draft %s", c.Name)
+		t.audit(AuditRecord{Action: AuditDraft}, "created the draft %s", c.Name)
 	}
 	if t.s.Drafts = drafts; len(drafts) == 0 {
 		t.s.Drafts = nil

@@ -31,7 +31,7 @@ func (t *transition) survived(c *Survived) *Refusal {
 		for _, device := range f.Receipt.Devices {
 			text := fmt.Sprintf("%s said that %s was off, but it kept running: what it ran may have run twice", device, c.Node)
 			end.Doubts = append(end.Doubts, fencing.Doubt{Device: device, Text: text})
-			t.audit("%s", text)
+			t.audit(AuditRecord{Node: c.Node}, "%s", text)
 		}
 		t.updateDoubts(end)
 		t.s.FenceLog = slices.Clone(t.s.FenceLog)

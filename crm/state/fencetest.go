@@ -101,3 +101,15 @@ type FenceTested struct {
 	// Remember has the devices noted in [State.Answered], which older programs cannot read.
 	Remember bool `json:"remember,omitempty"`
 }
+
+func (c *FenceTested) hasForeign() bool {
+	return slices.ContainsFunc(c.Answer.Devices, func(d DeviceAnswer) bool { return d.Foreign })
+}
+
+// dropForeign leaves a test that has failed, without a doubt about the device.
+func (c *FenceTested) dropForeign() {
+	c.Answer.Devices = slices.Clone(c.Answer.Devices)
+	for i := range c.Answer.Devices {
+		c.Answer.Devices[i].Foreign = false
+	}
+}

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -66,7 +67,7 @@ func (t *transition) fenceBegin(f *FenceBegin) *Refusal {
 	t.noteCauses(f)
 	t.touch("nodes")
 	if f.Requested != "" {
-		t.audit("fencing of %s requested", f.Target)
+		t.audit(AuditRecord{Node: f.Target}, "fencing of %s requested", f.Target)
 	}
 	return nil
 }
@@ -132,7 +133,7 @@ func (t *transition) fenceConfirm(c *FenceConfirm) *Refusal {
 		ID: fmt.Sprintf("f%d", t.s.Index), Target: c.Target, Boot: c.Boot, Action: policy.TaskOff, Executor: t.c.By,
 		Requested: t.c.By, Reason: "confirmed by hand", OK: true, Receipt: &receipt, Begun: t.c.At, Ended: t.c.At, Index: t.s.Index,
 	}, c.Manual)
-	t.audit("%s confirmed that node %s is off", t.c.By, c.Target)
+	t.audit(AuditRecord{Node: c.Target}, "%s confirmed that node %s is off", t.c.By, c.Target)
 	return nil
 }
 
@@ -161,7 +162,7 @@ func (t *transition) forgetFencings(c *ForgetFencings) *Refusal {
 	}
 	if len(kept) < len(t.s.FenceLog) {
 		t.s.FenceLog = kept
-		t.audit("failed fencings of %s forgotten", orText(c.Target, "all nodes"))
+		t.audit(AuditRecord{Node: c.Target}, "failed fencings of %s forgotten", cmp.Or(c.Target, "all nodes"))
 	}
 	return nil
 }

@@ -2,7 +2,9 @@ package state
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"reflect"
 	"slices"
@@ -12,13 +14,16 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// releasedFormat is the log format of the release whose fields testdata/released-fields.txt lists.
+// releasedFormat is the log format of the first release.
 const releasedFormat = 7
 
-// eachNewField calls visit for every JSON field below root that the release lacks, on every
+// releasedFormats are those for which testdata lists the fields that a release reads.
+var releasedFormats = []uint64{releasedFormat, 8}
+
+// eachNewField calls visit for every JSON field below root that the release of a format lacks, on every
 // path that leads to it. During the call, that field alone is set in root.
-func eachNewField(t *testing.T, root any, visit func(path, tag string)) {
-	text, err := os.ReadFile("testdata/released-fields.txt")
+func eachNewField(t *testing.T, format uint64, root any, visit func(path, tag string)) {
+	text, err := os.ReadFile(fmt.Sprintf("testdata/fields-%d.txt", format))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,32 +90,60 @@ func fill(v reflect.Value) reflect.Value {
 }
 
 func TestNewFieldsNeedANewFormat(t *testing.T) {
-	var c Command
-	var stripped []string
-	eachNewField(t, &c, func(path, _ string) {
-		data, err := c.EncodeFor(releasedFormat)
-		if c.Format() <= releasedFormat {
-			t.Errorf("the release does not know %s: give it a format in Command.Format", path)
-		}
-		if _, refused := errors.AsType[*Refusal](err); refused {
-			return
-		}
-		if name := path[strings.LastIndex(path, ".")+1:]; err != nil || strings.Contains(string(data), `"`+name+`":`) {
-			t.Errorf("%s reaches a log of format %d: %s, %v", path, releasedFormat, data, err)
-		}
-		stripped = append(stripped, path)
-	})
-	for _, path := range []string{".join.remember", ".begin.ops.remember", ".result.void", ".left.recalls", ".fence-begin.causes", ".fence-begin.fell", ".fence-end.doubts"} {
-		if !slices.Contains(stripped, path) {
-			t.Errorf("%s must be left out, not refused: a mixed cluster needs the command", path)
+	needed := map[uint64][]string{ // a mixed cluster needs these commands
+		7: {".join.remember", ".begin.ops.remember", ".result.void", ".left.recalls", ".fence-begin.causes", ".fence-begin.fell", ".fence-end.doubts"},
+		8: {".log", ".begin.ops.action.reasons.case"},
+	}
+	for _, format := range releasedFormats {
+		var c Command
+		var stripped []string
+		eachNewField(t, format, &c, func(path, _ string) {
+			data, err := c.EncodeFor(format)
+			if c.Format() <= format {
+				t.Errorf("format %d does not know %s: add it to its row in command.go", format, path)
+			}
+			if _, refused := errors.AsType[*Refusal](err); refused {
+				return
+			}
+			if err != nil || hasPath(t, data, path) {
+				t.Errorf("%s reaches a log of format %d: %s, %v", path, format, data, err)
+			}
+			stripped = append(stripped, path)
+		})
+		for _, path := range needed[format] {
+			if !slices.Contains(stripped, path) {
+				t.Errorf("in format %d, %s must be left out, not refused", format, path)
+			}
 		}
 	}
+}
+
+// hasPath reports whether a JSON object has a member such as ".begin.ops.remember". Lists and maps have one element.
+func hasPath(t *testing.T, data []byte, path string) bool {
+	var value any
+	if err := json.Unmarshal(data, &value); err != nil {
+		t.Fatal(err)
+	}
+	for name := range strings.SplitSeq(path[1:], ".") {
+		if list, ok := value.([]any); ok && len(list) > 0 {
+			value = list[0]
+		}
+		object, _ := value.(map[string]any)
+		if element, ok := object[""].(map[string]any); ok {
+			object = element
+		}
+		var found bool
+		if value, found = object[name]; !found {
+			return false
+		}
+	}
+	return true
 }
 
 // The release rejects an entry or a snapshot with an unknown field, even an empty one.
 func TestNewFieldsAreOmittedWhenEmpty(t *testing.T) {
 	for _, root := range []any{&Command{}, &State{}} {
-		eachNewField(t, root, func(path, tag string) {
+		eachNewField(t, releasedFormat, root, func(path, tag string) {
 			if !strings.Contains(tag, ",omit") {
 				t.Errorf("%T%s needs omitempty, or omitzero for a struct", root, path)
 			}
@@ -135,5 +168,12 @@ func TestNewAgentsNeedANewFormat(t *testing.T) {
 				t.Errorf("%s: error %v, want a refusal: %v", agent, err, refused)
 			}
 		}
+	}
+}
+
+func TestTrackNeedsFormat9(t *testing.T) {
+	c := Command{SetConfig: &SetConfig{Policy: &policy.Config{Resources: []policy.Resource{{Class: "holdfast", Type: "track"}}}}}
+	if c.TooNew(8) == nil || c.TooNew(9) != nil {
+		t.Errorf("it needs format %d", c.Format())
 	}
 }

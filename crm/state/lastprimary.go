@@ -56,7 +56,7 @@ func withRenamed(attributes, renamed map[string]string) map[string]string {
 func (r *RestoreBackup) AwaitPrimaries(omitted []string) map[string]string {
 	waiting := map[string]string{}
 	tree.EachPrimitive(r.Config.Policy.Resources, func(rsc, _ *policy.Resource) {
-		if name := rsc.ID + lastPrimarySuffix; rsc.Class == "ocf" && rsc.Type == "redis" && slices.Contains(omitted, name) {
+		if name := rsc.ID + lastPrimarySuffix; awaitsPrimary.of(rsc.Class, rsc.Type) && slices.Contains(omitted, name) {
 			r.Attributes[name], waiting[rsc.ID] = noPrimary, name
 		}
 	})

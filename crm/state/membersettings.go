@@ -62,7 +62,7 @@ func (s *State) leaveBalancersAlone(all, alone map[string]ResourceSetting) {
 	}
 	for _, tie := range tree.Ties(s.Config.Policy) {
 		if outer, held := alone[tie.With]; held && tie.Mandatory && !tie.Apart {
-			if r := tree.FindResource(s.Config.Policy, tie.Resource); r != nil && r.Class == "holdfast" && r.Type == VirtualServerType {
+			if r := tree.FindResource(s.Config.Policy, tie.Resource); r != nil && balances.of(r.Class, r.Type) {
 				all[r.ID] = all[r.ID].within(outer)
 			}
 		}

@@ -8,6 +8,15 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
+// Regained says that a node was without quorum for some time, and has it again. It changes
+// nothing: it is there for the history, which could not be written meanwhile.
+type Regained struct {
+	Node      string `json:"node"`
+	Since     int64  `json:"since"`      // Unix milliseconds
+	WithoutMS int64  `json:"without-ms"` // for how long
+	Why       string `json:"why,omitempty"`
+}
+
 // join makes a node a member.
 //
 // Invariants:
@@ -105,9 +114,9 @@ func (t *transition) leave(l *Leave) *Refusal {
 	n.Leaving, n.LeaveReason = !l.Cancel, l.Reason
 	t.touch("nodes")
 	if l.Cancel {
-		t.audit("node %s stays after all", l.Node)
+		t.audit(AuditRecord{Node: l.Node}, "node %s stays after all", l.Node)
 	} else {
-		t.audit("node %s leaves: %s", l.Node, l.Reason)
+		t.audit(AuditRecord{Node: l.Node}, "node %s leaves: %s", l.Node, l.Reason)
 	}
 	return nil
 }
@@ -218,7 +227,7 @@ func (t *transition) forget(f *Forget) *Refusal {
 		delete(t.s.Settings.Nodes, f.Node)
 	}
 	t.touch("nodes")
-	t.audit("node %s removed", f.Node)
+	t.audit(AuditRecord{Node: f.Node}, "node %s removed", f.Node)
 	return nil
 }
 

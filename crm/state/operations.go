@@ -45,7 +45,7 @@ func (t *transition) begin(b *Begin) *Refusal {
 		}
 		if op.GivesUp() { // all in one entry: otherwise the first would be probed and found again
 			t.letGo(t.node(op.Node), &op)
-			t.audit("the removed resource %s is left running on %s", op.Action.HistoryID, op.Node)
+			t.audit(AuditRecord{Node: op.Node, Resource: op.Action.HistoryID}, "the removed resource %s is left running on %s", op.Action.HistoryID, op.Node)
 		}
 	}
 	if len(t.out.Ops) == 0 && first != nil {
@@ -175,4 +175,38 @@ type Operation struct {
 	Returns bool `json:"returns,omitempty"`
 
 	Refresh *Refresh `json:"refresh,omitempty"`
+}
+
+func anyOp(has func(*Operation) bool) func(*Begin) bool {
+	return func(b *Begin) bool {
+		for i := range b.Ops {
+			if has(&b.Ops[i]) {
+				return true
+			}
+		}
+		return false
+	}
+}
+
+// eachOp changes copies of the operations.
+func eachOp(change func(*Operation)) func(*Begin) {
+	return func(b *Begin) {
+		b.Ops = slices.Clone(b.Ops)
+		for i := range b.Ops {
+			change(&b.Ops[i])
+		}
+	}
+}
+
+func (o *Operation) hasCases() bool {
+	return slices.ContainsFunc(o.Action.Reasons, func(r policy.Reason) bool { return r.Case != "" || r.Node != "" })
+}
+
+// dropCases leaves the history only the texts of the reasons.
+func (o *Operation) dropCases() {
+	reasons := slices.Clone(o.Action.Reasons)
+	for i := range reasons {
+		reasons[i].Case, reasons[i].Node = "", ""
+	}
+	o.Action.Reasons = reasons
 }

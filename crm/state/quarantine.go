@@ -32,7 +32,7 @@ func (t *transition) quarantine(node string) {
 	set.Standby, set.By, set.At = true, "holdfast", t.c.At
 	set.Quarantine = fmt.Sprintf("fenced %d times within an hour", count)
 	t.setting(node, set)
-	t.audit("node %s: standby, for it was %s", node, set.Quarantine)
+	t.audit(AuditRecord{Action: AuditQuarantine, Node: node, Settings: "standby=true"}, "node %s: standby, for it was %s", node, set.Quarantine)
 }
 
 // endQuarantines takes nodes out of quarantine when no other node can run resources.
@@ -45,7 +45,7 @@ func (t *transition) endQuarantines() {
 		set.Standby, set.Quarantine = false, ""
 		t.setting(name, set)
 		t.touch("nodes")
-		t.audit("node %s leaves standby: no other node is left", name)
+		t.audit(AuditRecord{Node: name}, "node %s leaves standby: no other node is left", name)
 	}
 }
 

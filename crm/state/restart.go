@@ -28,7 +28,7 @@ func (t *transition) restart(c *Restart) *Refusal {
 		if t.keepPromotedRole(parts) {
 			t.touch("config")
 		}
-		t.audit("restart of %s", c.Resource)
+		t.audit(AuditRecord{Resource: c.Resource}, "restart of %s", c.Resource)
 	}
 	return nil
 }

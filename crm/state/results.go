@@ -43,7 +43,8 @@ const (
 //
 // Invariant: each result stands for itself, as if it had an entry of its own. The whole is
 // refused only if each of them is.
-func (t *transition) results(list Results) *Refusal {
+func (t *transition) results(c *Results) *Refusal {
+	list := *c
 	var first *Refusal
 	taken := false
 	for i := range list {
@@ -67,7 +68,7 @@ func (t *transition) results(list Results) *Refusal {
 func (t *transition) result(r *Result) *Refusal {
 	n := t.s.Nodes[r.Node]
 	if n == nil || n.Incarnation != r.Incarnation {
-		return refuse(Stale, "result of %s on %s: not the daemon that is a member", r.Resource, r.Node)
+		return refuse(Stale, "result of %s on %s: sent by a daemon that is not the node's current one", r.Resource, r.Node)
 	}
 	rec := r.Record
 	rec.CallID = int64(t.s.Index)
@@ -316,3 +317,8 @@ type Result struct {
 
 // Results is a batch of results in one entry.
 type Results []Result
+
+// failInstead stands in for Void in a log that does not know it.
+func (r *Result) failInstead() {
+	r.Void, r.Record = false, policy.OpRecord{RC: 1, Status: policy.OpError, ExitReason: "this node was ending services by itself"}
+}

@@ -7,9 +7,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 )
 
-// VirtualServerType is the type of the built-in agent that balances connections.
-const VirtualServerType = "virtual_server"
-
 // Verdict is what the checks of a virtual server have found of one of its servers. It is in the
 // log so that a restarted daemon or a new director goes on from it.
 type Verdict struct {
@@ -94,14 +91,14 @@ func (t *transition) setServer(c *SetServer) *Refusal {
 		if set.Drain.Until != 0 {
 			said += " for " + (time.Duration(d.Until-t.c.At) * time.Millisecond).Round(time.Second).String()
 		}
-		t.audit("resource %s: server %s %s", c.Resource, c.Server, said)
+		t.audit(AuditRecord{Resource: c.Resource}, "resource %s: server %s %s", c.Resource, c.Server, said)
 	}
 	if w := c.Weight; w != nil {
 		said := "as configured"
 		if set.Weight = (ServerWeight{}); w.On {
 			said, set.Weight = strconv.Itoa(w.Value), ServerWeight{On: true, Value: w.Value, By: t.c.By, At: t.c.At}
 		}
-		t.audit("resource %s: server %s weight %s", c.Resource, c.Server, said)
+		t.audit(AuditRecord{Resource: c.Resource}, "resource %s: server %s weight %s", c.Resource, c.Server, said)
 	}
 	if servers[c.Server] = set; set == (ServerSetting{}) {
 		delete(servers, c.Server)

@@ -1,6 +1,8 @@
 package state
 
 import (
+	"cmp"
+
 	"github.com/holdfast-ha/holdfast/crm/state/internal/reconfig"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -15,7 +17,7 @@ func (t *transition) setConfig(c *SetConfig) *Refusal {
 	cur := t.s.Config
 	if c.Base != cur.Version {
 		return refuse(Stale, "the configuration was made on version %d, but version %d by %s is in force",
-			c.Base, cur.Version, orSomebody(cur.Author))
+			c.Base, cur.Version, cmp.Or(cur.Author, "somebody"))
 	}
 	if c.Policy == nil {
 		return refuse(Invalid, "the configuration has no decoded form")
@@ -45,7 +47,7 @@ func (t *transition) setConfig(c *SetConfig) *Refusal {
 	t.s.Changed = map[string]uint64{"nodes": t.s.Changed["nodes"]}
 	t.once("changed")
 	t.touch("config")
-	t.audit("configuration version %d: %s", cur.Version+1, orText(c.Comment, "no comment"))
+	t.audit(AuditRecord{Action: AuditConfig, Version: cur.Version + 1}, "configuration version %d: %s", cur.Version+1, cmp.Or(c.Comment, NoComment))
 	for _, name := range c.Unproven {
 		if n := t.s.Nodes[name]; n != nil && n.Proven.At != 0 {
 			t.node(name).Proven = FenceProof{}
@@ -64,7 +66,7 @@ func (t *transition) endSettings(gone []string) {
 		if _, set := t.s.Settings.Resources[name]; set {
 			t.s.Settings.Resources = clone(t.s.Settings.Resources)
 			delete(t.s.Settings.Resources, name)
-			t.audit("resource %s is gone, and with it what was asked of it", name)
+			t.audit(AuditRecord{Resource: name}, "resource %s is gone, and with it what was asked of it", name)
 		}
 		if _, set := t.s.Needs[name]; set {
 			t.s.Needs = clone(t.s.Needs)
@@ -132,7 +134,7 @@ func (t *transition) keepHeld(c *SetConfig, from *State) {
 	for _, name := range mapkeys.Sorted(c.Renamed) {
 		if kept := c.Carried(from, name); kept.stops() || kept.leavesAlone() {
 			t.s.Settings.Resources[name] = kept
-			t.audit("resource %s keeps what was set by hand under the name %s", name, c.Renamed[name])
+			t.audit(AuditRecord{Resource: name}, "resource %s keeps what was set by hand under the name %s", name, c.Renamed[name])
 		}
 	}
 }

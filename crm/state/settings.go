@@ -1,21 +1,14 @@
 package state
 
 import (
+	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/policy"
 )
-
-func orSomebody(s string) string { return orText(s, "somebody") }
-
-func orText(s, other string) string {
-	if s == "" {
-		return other
-	}
-	return s
-}
 
 func (t *transition) setNode(c *SetNode) *Refusal {
 	r, one := t.setOneNode(c), *c
@@ -30,19 +23,19 @@ func (t *transition) setOneNode(c *SetNode) *Refusal {
 		return refuse(NoSuch, "there is no node %s", c.Node)
 	}
 	set := t.s.Settings.Nodes[c.Node]
-	var said []string
+	var said, changed []string
 	for _, f := range []struct {
-		name string
-		to   *bool
-		at   *bool
-	}{{"standby", c.Standby, &set.Standby}, {"standby until reboot", c.StandbyReboot, &set.StandbyReboot}, {"maintenance", c.Maintenance, &set.Maintenance}} {
+		name, key string
+		to        *bool
+		at        *bool
+	}{{"standby", "standby", c.Standby, &set.Standby}, {"standby until reboot", "standby", c.StandbyReboot, &set.StandbyReboot}, {"maintenance", "maintenance", c.Maintenance, &set.Maintenance}} {
 		if f.to != nil && *f.to != *f.at {
 			*f.at = *f.to
-			said = append(said, f.name+onOff(*f.to))
+			said, changed = append(said, f.name+onOff(*f.to)), append(changed, f.key+"="+strconv.FormatBool(*f.to))
 		}
 	}
 	if len(said) == 0 && c.Standby != nil && set.Quarantine != "" {
-		said = []string{"standby on, until a person ends it"} // the cluster may end a quarantine by itself
+		said, changed = []string{"standby on, until a person ends it"}, []string{"standby=true"} // the cluster may end a quarantine by itself
 	}
 	if len(said) == 0 {
 		return nil
@@ -53,7 +46,7 @@ func (t *transition) setOneNode(c *SetNode) *Refusal {
 	}
 	t.setting(c.Node, set)
 	t.touch("nodes")
-	t.audit("node %s: %s", c.Node, strings.Join(said, ", "))
+	t.audit(AuditRecord{Action: AuditSetting, Node: c.Node, Settings: strings.Join(changed, ",")}, "node %s: %s", c.Node, strings.Join(said, ", "))
 	return nil
 }
 
@@ -66,7 +59,7 @@ func (t *transition) setCluster(c *SetCluster) *Refusal {
 		t.s.Settings.Cluster = ClusterSetting{Maintenance: true, By: t.c.By, At: t.c.At}
 	}
 	t.touch("config")
-	t.audit("the cluster: maintenance%s", onOff(*c.Maintenance))
+	t.audit(AuditRecord{Action: AuditSetting, Settings: "maintenance=" + strconv.FormatBool(*c.Maintenance)}, "the cluster: maintenance%s", onOff(*c.Maintenance))
 	return nil
 }
 
@@ -96,7 +89,7 @@ func (t *transition) setResource(c *SetResource) *Refusal {
 		return refuse(NoSuch, "there is no resource %s", c.Resource)
 	}
 	set := t.s.Settings.Resources[c.Resource]
-	var said []string
+	var said, changed []string
 	for _, f := range []struct {
 		name string
 		to   *string
@@ -104,7 +97,7 @@ func (t *transition) setResource(c *SetResource) *Refusal {
 	}{{"target-role", c.TargetRole, &set.TargetRole}, {"maintenance", c.Maintenance, &set.Maintenance}, {"is-managed", c.Managed, &set.Managed}} {
 		if f.to != nil && *f.to != *f.at {
 			*f.at = *f.to
-			said = append(said, f.name+"="+orText(*f.to, "as configured"))
+			said, changed = append(said, f.name+"="+cmp.Or(*f.to, "as configured")), append(changed, f.name+"="+*f.to)
 		}
 	}
 	if len(said) == 0 {
@@ -118,11 +111,12 @@ func (t *transition) setResource(c *SetResource) *Refusal {
 		t.s.Settings.Resources[c.Resource] = set
 	}
 	t.touch("config")
-	t.audit("resource %s: %s", c.Resource, strings.Join(said, ", "))
+	t.audit(AuditRecord{Action: AuditSetting, Resource: c.Resource, Settings: strings.Join(changed, ",")}, "resource %s: %s", c.Resource, strings.Join(said, ", "))
 	return nil
 }
 
-func (t *transition) addRule(r ManualRule) *Refusal {
+func (t *transition) addRule(c *ManualRule) *Refusal {
+	r := *c
 	switch {
 	case r.ID == "" || r.Score == "":
 		return refuse(Invalid, "a manual rule needs id and score")
@@ -137,7 +131,7 @@ func (t *transition) addRule(r ManualRule) *Refusal {
 	})
 	t.s.Settings.Rules = append(rules, r)
 	t.touch("config")
-	t.audit("manual rule %s: %s on %s, score %s", r.ID, r.Resource, r.Node, r.Score)
+	t.audit(AuditRecord{Node: r.Node, Resource: r.Resource}, "manual rule %s: %s on %s, score %s", r.ID, r.Resource, r.Node, r.Score)
 	return nil
 }
 
@@ -156,7 +150,7 @@ func (t *transition) clearRules(c *ClearRules) *Refusal {
 	}
 	t.s.Settings.Rules = kept
 	t.touch("config")
-	t.audit("manual rules of %s removed: %d", orText(c.Resource, c.ID), cleared)
+	t.audit(AuditRecord{Resource: c.Resource}, "manual rules of %s removed: %d", cmp.Or(c.Resource, c.ID), cleared)
 	return nil
 }
 
@@ -165,7 +159,8 @@ func (r ManualRule) Pins(resource string) bool {
 	return r.Resource == resource && r.Score == "INFINITY"
 }
 
-func (t *transition) startMove(m Move) *Refusal {
+func (t *transition) startMove(c *Move) *Refusal {
+	m := *c
 	switch {
 	case tree.FindResource(t.s.Config.Policy, m.Resource) == nil:
 		return refuse(NoSuch, "there is no resource %s", m.Resource)
@@ -179,7 +174,7 @@ func (t *transition) startMove(m Move) *Refusal {
 	t.s.Settings.Moves = clone(t.s.Settings.Moves)
 	t.s.Settings.Moves[m.Resource] = m
 	t.touch("config")
-	t.audit("move %s to %s", m.Resource, m.Node)
+	t.audit(AuditRecord{Node: m.Node, Resource: m.Resource}, "move %s to %s", m.Resource, m.Node)
 	return nil
 }
 

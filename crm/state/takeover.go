@@ -25,7 +25,7 @@ func (t *transition) recovered(r *Recovered) *Refusal {
 			return refused
 		}
 	}
-	t.audit("the cluster was recovered on %s without its majority: %s", r.Node, r.Account)
+	t.audit(AuditRecord{}, "the cluster was recovered on %s without its majority: %s", r.Node, r.Account)
 	return nil
 }
 
@@ -66,7 +66,7 @@ func (t *transition) takeOver(o *TakeOver) *Refusal {
 	if r.Class == fencing.Power {
 		t.node(r.Target).Proven = FenceProof{At: t.c.At, By: t.c.By, Fenced: true}
 	}
-	t.audit("%s took over from %s", t.c.By, r.Target)
+	t.audit(AuditRecord{Node: r.Target}, "%s took over from %s", t.c.By, r.Target)
 	return nil
 }
 

@@ -176,7 +176,7 @@ func (s *State) failedUntried(apart bool) map[string]bool {
 	failedOn := map[string][]string{}
 	for node, n := range s.Nodes {
 		for instance, h := range n.History {
-			if r, hasFailed := h.Records[lastFailureID(instance)]; hasFailed && (h.Type != VirtualServerType || r.IntervalMS == 0) {
+			if r, hasFailed := h.Records[lastFailureID(instance)]; hasFailed && (!balances.of(h.Class, h.Type) || r.IntervalMS == 0) {
 				failedOn[tree.BaseName(instance)] = append(failedOn[tree.BaseName(instance)], node)
 			}
 		}

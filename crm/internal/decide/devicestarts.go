@@ -52,7 +52,7 @@ func (w *awaited) await(a *policy.Action, node *Exposure) bool {
 	w.ordered = true
 	if !w.follows(a) { // else that is said already
 		a.Reasons = append(slices.Clip(a.Reasons), policy.Reason{
-			Rule: "unprotected", Object: devices[0], Text: "as soon as " + strings.Join(devices, " and ") + " could fence " + home(a),
+			Rule: "unprotected", Case: policy.CaseDeviceStarts, Object: devices[0], Text: "as soon as " + strings.Join(devices, " and ") + " could fence " + home(a),
 		})
 	}
 	a.After = append(slices.Clip(a.After), ids...)

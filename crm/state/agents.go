@@ -1,0 +1,84 @@
+package state
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// VirtualServerType is the type of the built-in agent that balances connections.
+const VirtualServerType = "virtual_server"
+
+// trait is something that the state does for the resources of an agent.
+type trait uint8
+
+const (
+	// balances: it directs the connections to an address. Its starts are remembered, it is left alone
+	// with what it must run with, and a failed monitor does not count against its trial.
+	balances trait = 1 << iota
+	// recordsPrimary: it keeps its primary in attributes of the cluster that begin with its name. A restore leaves them.
+	recordsPrimary
+	// awaitsPrimary: it waits for a person while its attribute NAME_REPL_INFO names no node.
+	awaitsPrimary
+)
+
+// agent is what the state knows of the resources of one agent, or of a whole class.
+type agent struct {
+	class, name string
+	params      []string // the row is only for resources with one of these
+
+	// format is the log format that such a resource needs, because older programs could not probe
+	// or stop it, or would run it in another way.
+	format uint64
+
+	// Invariant: the traits of a released agent never change, for Apply reads them.
+	traits trait
+}
+
+var agents = []agent{
+	{class: "lsb", format: 8},
+	{class: "service", format: 8},
+	{class: "ocf", name: "redis", traits: awaitsPrimary},
+	{class: "holdfast", name: "postgres", format: 8, traits: recordsPrimary},
+	{class: "holdfast", name: "mariadb", format: 8, traits: recordsPrimary},
+	{class: "holdfast", name: VirtualServerType, format: 8, traits: balances},
+	{class: "holdfast", name: "vip", format: 8, params: []string{"routes", "rules", "mac", "namespace", "track-interfaces", "link-wait", "announce-every"}},
+	{class: "holdfast", name: "track", format: 9},
+}
+
+// of reports whether an agent has the trait.
+func (t trait) of(class, name string) bool {
+	return slices.ContainsFunc(agents, func(a agent) bool { return a.traits&t != 0 && a.class == class && a.name == name })
+}
+
+// IsBuiltInDatabase reports whether a resource's agent records its primary in attributes that begin with its type.
+func IsBuiltInDatabase(r *policy.Resource) bool { return recordsPrimary.of(r.Class, r.Type) }
+
+func (a agent) matches(r *policy.Resource) bool {
+	given := func(name string) bool { _, ok := tree.Param(r, name); return ok }
+	return a.class == r.Class && (a.name == "" || a.name == r.Type) && (a.params == nil || slices.ContainsFunc(a.params, given))
+}
+
+// agentsFormat returns the log format that the resources and templates of a configuration need.
+func agentsFormat(c *policy.Config) uint64 {
+	format := uint64(1)
+	if c == nil {
+		return format
+	}
+	look := func(r *policy.Resource) {
+		r = tree.Expanded(r, c)
+		for _, a := range agents {
+			if a.matches(r) {
+				format = max(format, a.format)
+			}
+		}
+		// Before format 8, a health check is taken for a plain monitor.
+		if slices.ContainsFunc(r.Operations.List, func(op policy.Op) bool { return op.Check() != "" }) {
+			format = max(format, 8)
+		}
+	}
+	tree.Each(c.Resources, look)
+	tree.Each(c.Templates, look)
+	return format
+}
