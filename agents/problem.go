@@ -60,3 +60,6 @@ func Sentence(problems []Problem) string {
 	}
 	return strings.Join(texts, "; ")
 }
+
+// EndedProcesses begins the reason of a stop that succeeded after it had ended processes that were in its way.
+const EndedProcesses = "ended "

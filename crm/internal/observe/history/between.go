@@ -16,9 +16,6 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// versionLine begins the audit's line for a new configuration.
-const versionLine = "configuration version %d:"
-
 // Between lists what one entry of the log made happen. news are the alerts that it gives
 // rise to, which are most of it.
 func Between(before, after *state.State, news []alert.Event) []Event {
@@ -31,8 +28,7 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 	for _, r := range said(before.Audit, after.Audit) {
 		e := asked(r)
 		e.Turn = standbyTurn(before.Settings.Nodes[e.Node], after.Settings.Nodes[e.Node])
-		if c := &after.Config; c.Version != before.Config.Version && c.Version > 0 && strings.HasPrefix(r.What, fmt.Sprintf(versionLine, c.Version)) {
-			e.ConfigVersion = c.Version
+		if c := &after.Config; e.Action == state.AuditConfig && e.ConfigVersion == c.Version {
 			e.Version = &state.Version{Version: c.Version, Documents: c.Documents, Author: c.Author, Comment: c.Comment, At: c.At}
 		}
 		add(e)
@@ -153,9 +149,7 @@ func Earlier(s *state.State, before time.Time) []Event {
 		}
 	}
 	for _, r := range s.Audit {
-		e := asked(r)
-		_, _ = fmt.Sscanf(r.What, versionLine, &e.ConfigVersion) // the audit has only the sentence; others leave it 0
-		add(e, r.At)
+		add(asked(r), r.At)
 	}
 	for _, f := range s.FenceLog {
 		add(fenced(f), f.Ended)
@@ -165,14 +159,22 @@ func Earlier(s *state.State, before time.Time) []Event {
 }
 
 // takenBack words the end of a resource's settings as the commands do.
-var takenBack = strings.NewReplacer("maintenance=as configured", "maintenance off", "is-managed=as configured", "managed again",
-	"target-role=as configured", "start (target-role as configured)")
+var takenBack = map[string]string{"maintenance": "maintenance off", "is-managed": "managed again", "target-role": "start (target-role as configured)"}
 
+// asked is the event of an audit record.
 func asked(r state.AuditRecord) Event {
-	if strings.HasPrefix(r.What, "resource ") {
-		r.What = takenBack.Replace(r.What)
+	if r = r.Typed(); r.Action == state.AuditSetting && r.Resource != "" {
+		var changes []string
+		for name, value := range r.Changed {
+			if value == "" {
+				changes = append(changes, takenBack[name])
+			} else {
+				changes = append(changes, name+"="+value)
+			}
+		}
+		r.What = "resource " + r.Resource + ": " + strings.Join(changes, ", ")
 	}
-	return Event{Kind: Change, By: r.By, What: secretive.Remark(r.What)}.named()
+	return Event{Kind: Change, By: r.By, What: secretive.Remark(r.What), Action: r.Action, Node: r.Node, Resource: r.Resource, ConfigVersion: r.Version}
 }
 
 // said is what the later of two lists has more at its end. Both forget what is old.
@@ -210,14 +212,19 @@ func operation(before *state.State, e alert.Event) Event {
 	case e.Task == policy.TaskDemote && e.Status == policy.OpDone && agents.Code(e.RC) == agents.NotRunning && failedBefore(before, e):
 		out.Failed, out.What, out.Why = false, fmt.Sprintf("%s on %s needed no demotion", e.Resource, e.Node), "it was not running any more"
 	case out.Failed:
-		out.What = fmt.Sprintf("%s of %s on %s failed: %s", e.Task, e.Resource, e.Node, result)
+		out.What = failureOf(e.Task, e.Resource, e.Node) + result
 	default:
 		out.What = fmt.Sprintf("%s %s on %s", done(e.Task), e.Resource, e.Node)
-		if e.Task == policy.TaskStop && strings.HasPrefix(e.Reason, "ended ") { // processes that were in its way
+		if e.Task == policy.TaskStop && strings.HasPrefix(e.Reason, agents.EndedProcesses) {
 			out.What += ", which " + e.Reason
 		}
 	}
 	return out
+}
+
+// failureOf begins the sentence of a failed operation.
+func failureOf(task, resource, nodes string) string {
+	return task + " of " + resource + " on " + nodes + " failed: "
 }
 
 // failedBefore says whether a failure of a resource was known since its last operation on a node.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -21,7 +22,7 @@ func (e Event) Text() string {
 	case e.Turn == Fenced: // the reason is not the proof
 		return e.What + " (ordered because: " + e.Why + ")"
 	}
-	return strings.TrimSuffix(e.What, ": no comment") + ": " + e.Why
+	return strings.TrimSuffix(e.What, ": "+state.NoComment) + ": " + e.Why
 }
 
 // Teller returns the node or user that reported an event, or "" for the loss of a node.
@@ -82,7 +83,7 @@ func Condense(events []Event) []Event {
 			if failures[about] == nil {
 				failures[about] = map[string]*repeat{}
 			}
-			says := process.ReplaceAllString(strings.Replace(e.What, " on "+e.Node+" failed", " failed", 1), "")
+			says := process.ReplaceAllString(e.failedOn(""), "")
 			r := failures[about][says]
 			if r == nil {
 				r = &repeat{at: len(out) - 1, first: *e}
@@ -114,9 +115,14 @@ func (r *repeat) told() Event {
 		return e
 	}
 	e.By = strings.Join(r.by, ", ")
-	e.What = strings.Replace(e.What, " on "+e.Node+" failed", " on "+strings.Join(r.nodes, ", ")+" failed", 1)
+	e.What = e.failedOn(strings.Join(r.nodes, ", "))
 	if r.times > len(r.nodes) {
 		e.What = fmt.Sprintf("%d times until %s: %s", r.times, r.last.UTC().Format("15:04:05"), e.What)
 	}
 	return e
+}
+
+// failedOn is the sentence of a failed operation, with other nodes in place of its own.
+func (e *Event) failedOn(nodes string) string {
+	return strings.Replace(e.What, failureOf(e.Task, e.Resource, e.Node), failureOf(e.Task, e.Resource, nodes), 1)
 }

@@ -94,7 +94,7 @@ func explain(e *Event, before, after *state.State, cmd *state.Command) {
 		}
 	case cmd.TakeOver != nil:
 	case e.Kind == Fencing:
-		e.Why = whyFenced(before.Nodes[e.Node], e.Why)
+		e.Why = cmp.Or(failedStop(after, before.Nodes[e.Node]), e.Why)
 	case e.Kind == Change && cmd.AddRule != nil && cmd.AddRule.Expires != 0:
 		e.What += ", until " + milli(1000*cmd.AddRule.Expires).Format("2006-01-02 15:04:05 MST")
 	case e.Kind != Node:
@@ -141,10 +141,10 @@ func unaudited(before, after *state.State, cmd *state.Command) (Event, bool) {
 		return attribute(cmd), byPerson
 	case cmd.SetDraft != nil:
 		_, existed := before.Drafts[cmd.SetDraft.Name]
-		return Event{Kind: Change, By: cmd.By, What: "changed the draft " + cmd.SetDraft.Name}, existed && !cmd.SetDraft.Delete
+		return Event{Kind: Change, Action: state.AuditDraft, By: cmd.By, What: "changed the draft " + cmd.SetDraft.Name}, existed && !cmd.SetDraft.Delete
 	case cmd.EndMove != nil:
 		m := before.Settings.Moves[cmd.EndMove.Resource]
-		e := Event{Kind: Change, By: cmd.By, Node: m.Node, Resource: m.Resource, What: "the move of " + m.Resource + " to " + m.Node + " is taken back"}
+		e := Event{Kind: Change, Action: state.AuditOther, By: cmd.By, Node: m.Node, Resource: m.Resource, What: "the move of " + m.Resource + " to " + m.Node + " is taken back"}
 		return e, byPerson && len(after.Settings.Moves) < len(before.Settings.Moves)
 	case cmd.Unfenced != nil:
 		u := cmd.Unfenced
@@ -184,7 +184,7 @@ func attribute(cmd *state.Command) Event {
 	case secretive.Name(a.Name) || secretive.Value(a.Value):
 		is = "is set"
 	}
-	return Event{Kind: Change, By: cmd.By, Node: a.Node, Resource: a.Resource, What: fmt.Sprintf("%s %s of %s %s", what, plain.Line(a.Name, longestValue), of, is)}
+	return Event{Kind: Change, Action: state.AuditOther, By: cmd.By, Node: a.Node, Resource: a.Resource, What: fmt.Sprintf("%s %s of %s %s", what, plain.Line(a.Name, longestValue), of, is)}
 }
 
 func switchedOn(by, node, what, why, failure string) Event {

@@ -68,6 +68,8 @@ type Event struct {
 	// so that events stay comparable.
 	Ran string `json:"ran,omitempty"`
 
+	Action state.AuditAction `json:"action,omitempty"` // the kind of a change
+
 	Turn          Turn  `json:"turn,omitempty"`
 	ConfigVersion int64 `json:"config-version,omitempty"` // of the configuration that came into force
 

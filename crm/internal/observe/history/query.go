@@ -32,7 +32,7 @@ func (s *Store) Select(q Query) ([]Event, error) {
 func (s *Store) find(q Query) ([]Event, error) {
 	var out []Event
 	take := func(e Event) {
-		if e = e.named(); q.wants(&e) {
+		if e = e.Typed(); q.wants(&e) {
 			out = append(out, e)
 		}
 	}

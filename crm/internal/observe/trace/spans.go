@@ -2,7 +2,6 @@ package trace
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
@@ -78,7 +77,7 @@ func (ep Episode) name() string {
 		return "change"
 	case first.Kind == history.Resource && first.Failed && !isAction(first):
 		return "recovery"
-	case first.Kind == history.Node && strings.Contains(first.What, "joined"):
+	case first.Turn == history.Joined:
 		return "join"
 	}
 	return "transition"

@@ -1,12 +1,11 @@
 package transitions
 
 import (
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -15,9 +14,6 @@ const (
 	quiet    = 10 * time.Minute // an action after such a pause has a cause of its own, such as a rule with a time
 	prompt   = 10 * time.Second // the same after an operator's change, on which the cluster acts at once
 )
-
-// harmless are the changes on which no decision depends (t.audit in package crm/state).
-var harmless = regexp.MustCompile(`^(?:(?:issued|revoked) the certificate|ended the sessions|(?:created|changed|deleted) the draft) `)
 
 // Transition is what the cluster did after a change, a failure, or a node's coming or going.
 type Transition struct {
@@ -43,8 +39,8 @@ func (t Transition) tookOver() bool {
 func Of(events []history.Event) []Transition {
 	out, causes := []Transition{}, []history.Event{}
 	for _, e := range events {
-		if e.Kind == history.Link || e.Kind == history.Change && harmless.MatchString(e.What) {
-			continue
+		if e = e.Typed(); e.Kind == history.Link || e.Action == state.AuditCredential || e.Action == state.AuditDraft {
+			continue // no decision depends on it
 		}
 		if n := len(out); e.Kind == history.Quorum && n > 0 && len(causes) == 0 && out[n-1].tookOver() && e.At.Sub(out[n-1].Ended()) <= together {
 			out[n-1].Actions = append(out[n-1].Actions, e) // it is what the takeover was for, and no new cause
@@ -80,6 +76,5 @@ func lateFor(causes []history.Event, since time.Time, e history.Event) bool {
 // isAction includes a takeover, and the standby that a fencing brings for a node that was fenced too often.
 // As a cause either would part the fencing's end, and the recovery, from the loss of the node.
 func isAction(e history.Event) bool {
-	quarantine := e.Turn == history.StandbyOn && strings.Contains(e.What, ": standby, for it was ")
-	return quarantine || e.Task == history.TaskTakeOver || e.Kind == history.Fencing || e.Kind == history.Resource && e.Task != policy.TaskMonitor
+	return e.Action == state.AuditQuarantine || e.Task == history.TaskTakeOver || e.Kind == history.Fencing || e.Kind == history.Resource && e.Task != policy.TaskMonitor
 }

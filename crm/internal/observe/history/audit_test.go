@@ -10,11 +10,16 @@ import (
 // TestWhatWasAskedNamesItsObject: each command that a person can give carries the names of the
 // node and the resource that it is about, so that the history of either has it.
 func TestWhatWasAskedNamesItsObject(t *testing.T) {
+	t.Run("format 8", func(t *testing.T) { testNamesItsObject(t, 8) })
+	t.Run("format 9", func(t *testing.T) { testNamesItsObject(t, 9) })
+}
+
+func testNamesItsObject(t *testing.T, format uint64) {
 	s, index := state.New(), uint64(0)
 	apply := func(c state.Command) Event {
 		t.Helper()
 		c.At, c.By = int64(index+1)*1000, "root@n1"
-		data, err := c.Encode()
+		data, err := c.EncodeFor(format)
 		if err != nil {
 			t.Fatal(err)
 		}

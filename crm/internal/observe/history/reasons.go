@@ -2,22 +2,25 @@ package history
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
+
+// outweighed are the rules that say nothing beside an operator's move.
+var outweighed = []string{"placement", "promotion", "colocation", "colocation-preference"}
 
 // reasons are those of an order, as they read when it has been carried out.
 func reasons(s *state.State, a *policy.Action) string {
 	var texts []string
 	move := moveBehind(s, a)
 	for _, r := range a.Reasons {
-		text := because(s, a.Task, r)
+		text := inPastTense(s, a.Task, withCase(r))
 		kept := s.Settings.Moves[strings.TrimPrefix(r.Object, "move-")]
 		switch {
 		case r.Object == "move-"+kept.Resource && (kept.Returns || kept.Holds): // no constraint that anybody wrote
@@ -30,9 +33,10 @@ func reasons(s *state.State, a *policy.Action) string {
 			text = "it had to stop there, and can run again"
 		case r.Rule == "placement" && a.Task == policy.TaskStart && move.Node == "" && banJustEnded(s, a):
 			text = "the ban from " + a.Node + " has run out"
-		case move.Node != "" && (r.Rule == "placement" || r.Rule == "promotion" || r.Rule == "location" && begins(a.Task)), // it outweighs these
-			move.Node != "" && strings.HasSuffix(r.Text, ", which is on "+move.Node):
-			text = strings.TrimSuffix(move.Resource+" is being moved to "+move.Node+" by "+move.By, " by ")
+		case move.Node != "" && (slices.Contains(outweighed, r.Rule) || r.Rule == "location" && begins(a.Task)):
+			if text = move.Resource + " is being moved to " + move.Node; move.By != "" {
+				text += " by " + move.By
+			}
 		case r.Rule == "target-role" && a.Task == policy.TaskStop: // that what it needs stops too adds nothing
 			return strings.Join(append(texts, text), "; ")
 		}
@@ -79,67 +83,55 @@ func begins(task string) bool {
 
 const wasNotRunning = "it is to run, and was not running"
 
-// plainer rewords reasons that speak of scores and instances.
-var plainer = []struct {
-	engine *regexp.Regexp
-	words  string
-}{
-	{regexp.MustCompile(`^no node scores better than (\S+) \(\S+\)$`), wasNotRunning},
-	{regexp.MustCompile(`^(\S+) scores (\S+), (\S+) (\S+)$`), "$1 is preferred to $3 (score $2 against $4)"},
-	{regexp.MustCompile(`^\S+ is preferred on (\S+)$`), "the promoted role goes to $1"},
-}
-
-// because words a reason for the past. The engine gives it for the plan, in which the node is still
+// inPastTense words a reason for the history. The engine gives it for the plan, in which the node is still
 // to be fenced and the other resource still to be started.
-func because(s *state.State, task string, r policy.Reason) string {
-	begins := begins(task)
-	switch {
-	case begins && r.Rule == "node-lost" && strings.HasPrefix(r.Text, "node "+r.Object+" is unclean"):
+func inPastTense(s *state.State, task string, r policy.Reason) string {
+	switch begins := begins(task); {
+	case r.Case == policy.CaseUnclean && begins:
 		switch n := s.Nodes[r.Object]; {
 		case n == nil || n.Phase == state.PhaseLost:
+			return "it ran on " + r.Object + ", which is lost"
 		case n.Fenced:
 			return "it ran on " + r.Object + ", which has been fenced"
-		default:
-			return "it ran on " + r.Object + ", which was lost for a while"
 		}
-		return "it ran on " + r.Object + ", which is lost"
-	case r.Rule == "unprotected" && strings.HasPrefix(r.Text, "as soon as"):
+		return "it ran on " + r.Object + ", which was lost for a while"
+	case r.Case == policy.CaseDeviceStarts:
 		return "it waited for the fence device " + r.Object
-	case r.Rule == "placement" || r.Rule == "promotion":
-		for _, p := range plainer {
-			if p.engine.MatchString(r.Text) {
-				return p.engine.ReplaceAllString(r.Text, p.words)
-			}
-		}
-	case r.Rule != "requires":
-	case begins && r.Text == r.Object+" has to be promoted":
+	case r.Case == policy.CaseNotRunning:
+		return wasNotRunning
+	case r.Case == policy.CaseOutscored:
+		return r.Object + " is preferred (" + r.Text + ")"
+	case r.Case == policy.CasePromotedOn:
+		return "the promoted role goes to " + r.Node
+	case r.Case == policy.CasePromote && begins:
 		return "it waited for the promotion of " + r.Object
-	case !begins && r.Text == r.Object+" has to be promoted":
-		return "it needs the promoted instance of " + r.Object + ", and that is promoted anew"
-	case !begins && r.Text == r.Object+" has to be demoted":
-		return "it needs the promoted instance of " + r.Object + ", which has to be demoted"
-	case begins && r.Text == r.Object+" has to start":
+	case r.Case == policy.CaseStart && begins:
 		return "it waited for " + r.Object + ", which has started"
-	case !begins && r.Text == r.Object+" has to start":
+	case begins:
+	case r.Case == policy.CasePromote:
+		return "it needs the promoted instance of " + r.Object + ", and that is promoted anew"
+	case r.Case == policy.CaseDemote:
+		return "it needs the promoted instance of " + r.Object + ", which has to be demoted"
+	case r.Case == policy.CaseStart:
 		return "it needs " + r.Object + ", which has to be started again"
-	case !begins && r.Text == r.Object+" cannot start":
-		return "it needs " + r.Object + ", which could not start at that time"
-	case !begins && r.Text == r.Object+" has to stop":
+	case r.Case == policy.CaseStop:
 		return "it needs " + r.Object + ", which has to stop"
 	}
 	return r.Text
 }
 
-// whyFenced says that it was the stop, where a node is fenced because a resource failed there.
-func whyFenced(n *state.Node, why string) string {
-	instance, found := strings.CutSuffix(why, " failed there")
-	if !found || n == nil {
-		return why
+// failedStop is the reason of a fencing that a failed stop has caused, and "" for any other.
+func failedStop(s *state.State, n *state.Node) string {
+	if n == nil {
+		return ""
 	}
-	for _, name := range []string{instance, state.BaseName(instance)} {
-		if _, failed := n.Failures[name+"#stop_0"]; failed {
+	for _, key := range mapkeys.Sorted(n.Failures) {
+		instance, stop := strings.CutSuffix(key, "#stop_0")
+		if stop && slices.ContainsFunc(s.FencedFor, func(f state.FencedFor) bool {
+			return f.Node == n.Name && f.Boot == n.Boot && f.Cause == state.CauseOf(s.InForce(), instance)
+		}) {
 			return state.BaseName(instance) + " could not be stopped there"
 		}
 	}
-	return why
+	return ""
 }
