@@ -144,6 +144,7 @@ func (c *cluster) rotation(want string) func(*api.Status) bool {
 // TestVirtualServer takes a virtual server through a working day with the commands of an operator,
 // while a client holds connections through it.
 func TestVirtualServer(t *testing.T) {
+	alongside(t)
 	c := newClusterOn(t, hosts.Config{Count: 3, Links: 1, WithClient: true, Files: []hosts.File{
 		{Path: "/etc/nginx/naming.conf", Data: []byte(namingNginx)},
 		{Path: "/usr/local/bin/note-alert", Mode: 0o755, Data: []byte("#!/bin/sh\necho \"$CRM_alert_task $CRM_alert_desc\" >>/run/alerts\n")},

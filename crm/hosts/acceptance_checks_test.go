@@ -80,6 +80,7 @@ resource "process" "mute" {
 // TestHungServices: four services hang at once while their processes live. Each is noticed by its
 // check and restarted once, and the service beside them is left alone.
 func TestHungServices(t *testing.T) {
+	alongside(t)
 	installed, _ := filepath.Glob("/etc/postgresql/*/main")
 	if _, err := os.Stat("/usr/bin/python3"); err != nil || len(installed) == 0 {
 		t.Skip("left out: needs the packages postgresql and python3")

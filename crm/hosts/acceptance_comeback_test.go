@@ -221,6 +221,7 @@ func (c *comeback) shared(there bool) {
 // TestComesBackByItself takes away what services need, and gives it back: they are
 // there again without a person.
 func TestComesBackByItself(t *testing.T) {
+	alongside(t)
 	c, whole := newComeback(t), t
 	minute := 12 * time.Second
 	if full() {
@@ -283,6 +284,7 @@ resource "process" "crashing" {
 
 // TestCrashLoop: a service that dies again and again gets pauses, and everybody can see that.
 func TestCrashLoop(t *testing.T) {
+	alongside(t)
 	c := newCluster(t, 2)
 	c.configure("", crashing)
 	for _, name := range c.lab.Hosts() {

@@ -10,6 +10,7 @@ import (
 // TestCrash kills the host that runs the service, in turn: the next one starts
 // it only after the fencing, and nothing is ever on two hosts.
 func TestCrash(t *testing.T) {
+	alongside(t)
 	c := newCluster(t, 3)
 	for _, setting := range []struct {
 		name, cluster string
@@ -85,6 +86,7 @@ func (c *cluster) onDC(active string, wanted bool) string {
 // TestCut cuts the host that runs the service off: the others fence it and take
 // over; healed, it comes back by itself and nothing moves.
 func TestCut(t *testing.T) {
+	alongside(t)
 	c := newCluster(t, 3)
 	c.configure("", group())
 	active := c.awaitOn(time.Now(), 30*time.Second)

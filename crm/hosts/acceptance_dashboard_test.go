@@ -29,6 +29,7 @@ type dashboard struct {
 
 // TestDashboard uses each view and action in Chromium. Its steps build on each other.
 func TestDashboard(t *testing.T) {
+	alongside(t)
 	c := newClusterOn(t, hosts.Config{Count: 3, Links: 2, WithClient: true})
 	c.configure(`remote-names = ["10.77.0.100"]`, strings.Replace(group(), "{\n", "{\nprefers = { n2 = 10 }\n", 1), mailer)
 	c.awaitOn(time.Now(), 30*time.Second)

@@ -27,6 +27,7 @@ type fault struct {
 // TestFaults lets one thing after another go wrong while a client writes: nothing
 // is ever on two hosts, nothing acknowledged is lost, and it all runs again.
 func TestFaults(t *testing.T) {
+	alongside(t)
 	c, whole := newCluster(t, 3), t
 	c.configure("", group())
 	c.awaitOn(time.Now(), 30*time.Second)

@@ -12,6 +12,7 @@ import (
 // stays away, however long that takes; when it works again, the service comes
 // back by itself.
 func TestNothingStartsBeforeTheFencing(t *testing.T) {
+	alongside(t)
 	c := newCluster(t, 3)
 	c.configure(`failure-timeout = "1s"`, group())
 	active := c.awaitOn(time.Now(), 30*time.Second)
@@ -47,6 +48,7 @@ func TestNothingStartsBeforeTheFencing(t *testing.T) {
 // TestTwoWithoutAWorkingDevice: the last of two takes nothing over while the fence
 // device refuses, and everything when it works again.
 func TestTwoWithoutAWorkingDevice(t *testing.T) {
+	alongside(t)
 	c := newCluster(t, 2)
 	c.configure(`failure-timeout = "1s"`, group())
 	active := c.awaitOn(time.Now(), 30*time.Second)
@@ -77,6 +79,7 @@ func TestTwoWithoutAWorkingDevice(t *testing.T) {
 
 // The active node would win the race of the fencings, and then serve nobody.
 func TestOfTwoTheOneThatLocksItselfOutLoses(t *testing.T) {
+	alongside(t)
 	c := newCluster(t, 2)
 	c.configure("", group())
 	active := c.awaitOn(time.Now(), 30*time.Second)

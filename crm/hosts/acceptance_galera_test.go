@@ -43,6 +43,7 @@ systemctl stop mariadb`
 // TestGalera: when the power fails everywhere, the database begins with the node that has most.
 // Whatever happens to the node with the address, another one takes writes soon.
 func TestGalera(t *testing.T) {
+	alongside(t)
 	for file, from := range map[string]string{
 		"/usr/sbin/mariadbd": "mariadb-server", "/usr/bin/mariadb-backup": "mariadb-backup",
 		"/usr/lib/galera/libgalera_smm.so": "galera-4", "/usr/lib/ocf/resource.d/heartbeat/galera": "resource-agents",

@@ -24,6 +24,7 @@ group "front" {
 // The table that keeps clients from being reset ends with the daemon, which therefore has to stay
 // until the next director has taken over.
 func TestAStoppedDirectorWaitsForTheNext(t *testing.T) {
+	alongside(t)
 	c := newCluster(t, 3)
 	for _, host := range c.lab.Hosts() {
 		c.must(hosts.Inside(c.lab.Init(host), func() error { return os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0) }))

@@ -32,6 +32,7 @@ options { fencing-timeout = "3s" }
 // and nothing starts before that. One that lies is found out by the heartbeats of
 // the host that it claims to have switched off.
 func TestTwoLevels(t *testing.T) {
+	alongside(t)
 	c := newCluster(t, 3)
 	if err := c.lab.ServeFencing(spareSocket, c.lab.Power()); err != nil {
 		t.Fatal(err)

@@ -197,6 +197,7 @@ TimeoutStartSec=90
 // TestSlowStartBlocksNobody: while one resource takes 40 s to start, another one
 // fails and is back long before that, and so is a daemon that is killed.
 func TestSlowStartBlocksNobody(t *testing.T) {
+	alongside(t)
 	c := newCluster(t, 2, hosts.File{Path: "/etc/systemd/system/slow.service", Data: []byte(slowUnit)})
 	slow := `resource "systemd" "slow" {
   unit = "slow.service"
@@ -242,6 +243,7 @@ func TestSlowStartBlocksNobody(t *testing.T) {
 
 // TestFigures measures what the daemon costs.
 func TestFigures(t *testing.T) {
+	alongside(t)
 	c := newCluster(t, 3)
 	parts := []string{group()}
 	for i := range 7 {

@@ -12,6 +12,7 @@ import (
 // TestLossyLinks: a fifth of all packets is lost on both links, for long, and nobody is
 // taken for lost.
 func TestLossyLinks(t *testing.T) {
+	alongside(t)
 	c := newClusterOn(t, hosts.Config{Count: 3, Links: 2})
 	c.configure("", group())
 	active := c.awaitOn(time.Now(), 30*time.Second)

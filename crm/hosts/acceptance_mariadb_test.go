@@ -88,6 +88,7 @@ func (c mariaRows) close(context.Context) {
 // TestMariaDB: whatever happens to a primary, the address serves again soon, what clients were
 // told stays, and nobody has to help.
 func TestMariaDB(t *testing.T) {
+	alongside(t)
 	if _, err := os.Stat("/usr/sbin/mariadbd"); err != nil {
 		t.Skip("left out: needs MariaDB (package mariadb-server)")
 	}

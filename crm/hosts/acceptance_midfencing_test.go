@@ -71,6 +71,7 @@ func (c *cluster) awaitOff(host string, limit time.Duration) time.Time {
 // the earlier daemon began must hold nothing back, however long the device takes to
 // end it.
 func TestTwoKilledInTheMiddleOfAFencing(t *testing.T) {
+	alongside(t)
 	c := newCluster(t, 2)
 	c.configure(`failure-timeout = "1s"`, group())
 	lost := c.awaitOn(time.Now(), 30*time.Second)
@@ -127,6 +128,7 @@ func TestTwoKilledInTheMiddleOfAFencing(t *testing.T) {
 // controller dies while the fencing is under way, alone or with the one that carries
 // it out.
 func TestKilledInTheMiddleOfAFencing(t *testing.T) {
+	alongside(t)
 	c := newCluster(t, 3)
 	c.configure(`failure-timeout = "1s"`, group())
 	active := c.awaitOn(time.Now(), 30*time.Second)

@@ -14,6 +14,7 @@ import (
 // TestNFS: a client has a file open and writes all the time. Whatever happens to the server,
 // another one takes over, and the client goes on with the same open file.
 func TestNFS(t *testing.T) {
+	alongside(t)
 	for file, from := range map[string]string{
 		"/usr/bin/ganesha.nfsd": "nfs-ganesha", "/usr/lib/x86_64-linux-gnu/ganesha/libfsalvfs.so": "nfs-ganesha-vfs",
 	} {

@@ -93,7 +93,10 @@ func (c pgRows) close(ctx context.Context) { _ = c.Close(ctx) } // the client co
 
 // TestPostgres: whatever happens to a primary, the address serves again soon, what clients were
 // told stays, and nobody has to help.
-func TestPostgres(t *testing.T) { postgresFails(t, "sync") }
+func TestPostgres(t *testing.T) {
+	alongside(t)
+	postgresFails(t, "sync")
+}
 
 // TestPostgresAsync is the same with asynchronous replication, which may lose the last commits.
 func TestPostgresAsync(t *testing.T) {

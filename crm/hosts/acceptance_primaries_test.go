@@ -45,6 +45,7 @@ systemctl stop mariadb`
 // TestTwoPrimaries: the host with the address is killed and comes back while a client writes.
 // Nobody has to help, nothing that was confirmed is lost, and both servers have the same in the end.
 func TestTwoPrimaries(t *testing.T) {
+	alongside(t)
 	if _, err := os.Stat("/usr/sbin/mariadbd"); err != nil {
 		t.Skip("left out: needs MariaDB (package mariadb-server)")
 	}

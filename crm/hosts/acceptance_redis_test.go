@@ -45,6 +45,7 @@ redis-cli shutdown`
 // TestRedis: whatever happens to a primary, a replica takes over, nobody has to help, and what
 // all replicas had confirmed stays.
 func TestRedis(t *testing.T) {
+	alongside(t)
 	if _, err := exec.LookPath("redis-server"); err != nil {
 		t.Skip("left out: needs redis-server (package redis-server)")
 	}

@@ -13,6 +13,7 @@ import (
 // yet to stop a unit by then. The services go on elsewhere, and nobody is fenced. That
 // also holds just after an upgrade, when the new daemon has not joined yet.
 func TestShutdown(t *testing.T) {
+	alongside(t)
 	c := newCluster(t, 3)
 	c.configure("", group())
 	for range repetitions(1) {

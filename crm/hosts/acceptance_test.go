@@ -2,6 +2,7 @@ package hosts_test
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"net/netip"
 	"os"
@@ -44,6 +45,18 @@ func limit(d time.Duration) time.Duration {
 	return 4 * d
 }
 
+// clustersAtOnce is how many tests run side by side unless -parallel is given. They mostly wait, so the
+// number of processors is no measure.
+const clustersAtOnce = "3"
+
+// alongside lets a test run beside others, except in a full run. Tests with a limit of less than a second do
+// not call it.
+func alongside(t *testing.T) {
+	if !full() {
+		t.Parallel()
+	}
+}
+
 // programDir is where program has built it, "" if it was not asked to.
 var programDir string
 
@@ -63,6 +76,9 @@ var program = sync.OnceValues(func() (string, error) {
 })
 
 func TestMain(m *testing.M) {
+	if err := flag.Set("test.parallel", clustersAtOnce); err != nil { // the command line is read later
+		panic(err)
+	}
 	code := m.Run()
 	if programDir != "" {
 		_ = os.RemoveAll(programDir) // a temporary folder

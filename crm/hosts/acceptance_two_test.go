@@ -12,6 +12,7 @@ import (
 // TestTwo is about clusters of two: the last one goes on alone, whichever it is,
 // and starts alone when it has to.
 func TestTwo(t *testing.T) {
+	alongside(t)
 	c := newCluster(t, 2)
 	c.configure("", group())
 	active := c.awaitOn(time.Now(), 30*time.Second)
@@ -55,6 +56,7 @@ func (c *cluster) readyToTakeOver(s *api.Status) bool {
 // TestTwoCut takes the network between two nodes away, while both reach the fence device.
 // One of them is fenced, and never both; where one runs the service, it is the other one.
 func TestTwoCut(t *testing.T) {
+	alongside(t)
 	c := newCluster(t, 2)
 	for _, busy := range []bool{false, true} {
 		if busy {

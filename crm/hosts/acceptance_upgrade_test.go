@@ -39,6 +39,7 @@ const workers = `clone "workers" {
 // TestUpgrade takes a cluster from the release to this program, node by node, while a
 // client uses the service. The mixed cluster has to work under a leader of either version.
 func TestUpgrade(t *testing.T) {
+	alongside(t)
 	old := releasedProgram(t)
 	current, err := program()
 	if err != nil {

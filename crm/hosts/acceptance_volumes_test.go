@@ -29,6 +29,7 @@ ExecStartPre=/bin/sh -c '[ -e /run/role ] || { n=$(uname -n); dd if=/dev/zero of
 // and DRBD's agent is played by what it was recorded to answer: see testdata/volumes. Disks of the
 // lab stand for the volumes.
 func TestVolumes(t *testing.T) {
+	alongside(t)
 	if _, err := os.Stat("/usr/sbin/vgs"); err != nil {
 		t.Skip("left out: needs vgs (package lvm2)")
 	}

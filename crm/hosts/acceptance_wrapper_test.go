@@ -12,6 +12,7 @@ import (
 
 // TestWrapperUnit: the units are tied as Debian's for PostgreSQL are, and the server ends only by SIGKILL.
 func TestWrapperUnit(t *testing.T) {
+	alongside(t)
 	c := newCluster(t, 2,
 		hosts.File{Path: "/etc/systemd/system/db.service", Data: []byte(
 			"[Unit]\nWants=db@main.service\n[Service]\nType=oneshot\nExecStart=/bin/true\nRemainAfterExit=on\n")},
