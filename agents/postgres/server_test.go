@@ -96,6 +96,26 @@ func (w *town) await(what string, ok func(Record) bool) {
 	}
 }
 
+// until waits for a condition of which no event tells.
+func (w *town) until(what string, ok func() bool) {
+	w.t.Helper()
+	limit, tick := time.After(time.Minute), time.Tick(10*time.Millisecond)
+	for !ok() {
+		select {
+		case <-tick:
+		case <-limit:
+			w.t.Fatalf("still waiting until %s", what)
+		}
+	}
+}
+
+func (w *town) awaitStream(primary, replica string) {
+	w.t.Helper()
+	w.until(replica+" streams from "+primary, func() bool {
+		return w.ask(primary, "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND application_name = '"+replica+"'") == "[[1]]"
+	})
+}
+
 func newTown(t *testing.T) *town {
 	s := settings{data: "/var/lib/postgresql/15/main"}
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/postgres")
@@ -303,9 +323,7 @@ func TestFailover(t *testing.T) {
 	w.away("n1", false)
 	w.do("n1", agents.Start)
 	w.await("both replicas are back", func(r Record) bool { return r.Primary == next && len(r.May) == 1 })
-	for w.ask(next, "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND application_name = 'n1'") != "[[1]]" {
-		time.Sleep(10 * time.Millisecond)
-	}
+	w.awaitStream(next, "n1")
 	w.ask(next, "SET synchronous_commit = local; INSERT INTO t VALUES (1001)")
 	if text, _ := os.ReadFile(filepath.Join(w.dir, "n1", "data", alteredFile)); !strings.Contains(string(text), "7MB") {
 		t.Errorf("the rewind has taken the node's own settings: %s", text)
@@ -339,9 +357,7 @@ func TestFailover(t *testing.T) {
 	w.code(late, agents.ErrGeneric)
 	w.do(late, agents.Stop)
 	w.do(late, agents.Start)
-	for w.ask(last, "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND application_name = '"+late+"'") != "[[1]]" {
-		time.Sleep(10 * time.Millisecond)
-	}
+	w.awaitStream(last, late)
 	for _, n := range names {
 		w.do(n, agents.Stop)
 		w.code(n, agents.NotRunning)
@@ -393,9 +409,7 @@ func TestAnOldCopyIsNoPrimary(t *testing.T) {
 		if got := w.ask(next, "SELECT count(*) FROM t"); got != "[[1000]]" {
 			t.Errorf("in order %t: %s rows", inOrder, got)
 		}
-		for w.ask(next, "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND application_name = 'n1'") != "[[1]]" {
-			time.Sleep(10 * time.Millisecond)
-		}
+		w.awaitStream(next, "n1")
 	}
 }
 
@@ -516,9 +530,7 @@ func TestPromotedByHand(t *testing.T) {
 	w.await("the other replica may", func(r Record) bool { return r.Primary == "n1" && slices.Equal(r.May, []string{"n3"}) })
 	w.do("n2", agents.Stop)
 	w.do("n2", agents.Start)
-	for w.ask("n1", "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND application_name = 'n2'") != "[[1]]" {
-		time.Sleep(10 * time.Millisecond)
-	}
+	w.awaitStream("n1", "n2")
 
 	// Later the cluster promotes it. A monitor that comes before the watch finds nothing wrong.
 	w.do("n3", agents.Stop)
@@ -563,9 +575,7 @@ func TestWrittenByHand(t *testing.T) {
 	w.do("n1", agents.Promote)
 	w.await("a replica that may", func(r Record) bool { return len(r.May) == 1 })
 	for _, later := range []int{1, 50000} { // rows of the primary after that
-		for !strings.Contains(w.ask("n1", "SELECT application_name, state FROM pg_stat_replication"), "[n2 streaming]") {
-			time.Sleep(10 * time.Millisecond)
-		}
+		w.awaitStream("n1", "n2")
 		w.do("n2", agents.Stop)
 		data := filepath.Join(w.dir, "n2", "data")
 		if err := os.Remove(filepath.Join(data, "standby.signal")); err != nil {
@@ -582,12 +592,10 @@ func TestWrittenByHand(t *testing.T) {
 			w.failedCopyKeepsTheData("n2")
 		}
 		w.do("n2", agents.Start)
-		for w.run("n2", agents.Monitor).Code != agents.OK { // a copy is made
-			time.Sleep(10 * time.Millisecond)
-		}
-		for w.ask("n2", "SELECT count(*) FROM t WHERE i = 1") != w.ask("n1", "SELECT count(*) FROM t WHERE i = 1") {
-			time.Sleep(10 * time.Millisecond)
-		}
+		w.until("a copy is made", func() bool { return w.run("n2", agents.Monitor).Code == agents.OK })
+		w.until("the replica has caught up", func() bool {
+			return w.ask("n2", "SELECT count(*) FROM t WHERE i = 1") == w.ask("n1", "SELECT count(*) FROM t WHERE i = 1")
+		})
 		if got := w.ask("n2", "SELECT count(*) FROM t WHERE i = -7"); got != "[[0]]" {
 			t.Fatalf("the replica has %s rows that its primary lacks", got)
 		}

@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
 )
@@ -18,16 +17,6 @@ func (w *town) configure(node, line string) {
 		w.t.Fatal(err)
 	}
 	w.file(path, string(old)+line+"\n")
-}
-
-// until waits for a condition of which no event tells.
-func (w *town) until(what string, ok func() bool) {
-	w.t.Helper()
-	for began := time.Now(); !ok(); time.Sleep(10 * time.Millisecond) {
-		if time.Since(began) > time.Minute {
-			w.t.Fatalf("still waiting until %s", what)
-		}
-	}
 }
 
 // Neither postgresql.conf nor ALTER SYSTEM lets commits pass the replica. A stricter level is kept.
