@@ -68,5 +68,8 @@ var (
 func masked(text string) string {
 	text = strings.ReplaceAll(text, "online, DC", "online")
 	text = anySpace.ReplaceAllString(anyNumber.ReplaceAllString(text, "#"), " ")
+	if os.Getenv("HOLDFAST_ACCEPTANCE") == "full" { // nothing else runs
+		return text
+	}
 	return howOften.ReplaceAllString(anyPauses.ReplaceAllString(text, "away for # s at #:#:#\n"), "was away")
 }
