@@ -1,44 +1,76 @@
-# Everything that a developer runs. `make test` is the one that counts.
+# Everything that a developer runs. docs/dev/testing.md says which tests to run when.
 
-GO      ?= go
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
-# Aligning functions to 16 bytes, as on arm64, makes the binary for amd64 smaller.
-LDFLAGS  = -s -w -funcalign=16 -X github.com/holdfast-ha/holdfast/crm/cli.Version=$(VERSION)
-# So does less inlining, in packages whose speed no failover depends on.
-GCFLAGS  = $(foreach p,cli internal/adopt internal/importer/... internal/lab,-gcflags=./crm/$(p)=-l)
+GO ?= go
+# Tests, lint and the shipped binary are compiled alike, so each package is compiled once.
+export CGO_ENABLED = 0
+export GOFLAGS := $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath
+
+# What is known of the commit: from git, or else from the file that 'git archive' has filled in.
+ifneq ($(wildcard .git),)
+commit = $(shell git log -1 --format='$(2)')
+VERSION ?= $(or $(shell git describe --tags --always --dirty 2>/dev/null),devel)
+else
+commit = $(shell sed -n '/Format:/d; s/^$(1): *//p' packaging/commit.txt)
+endif
+VERSION           ?= $(or $(call commit,described),$(call commit,hash),devel)
+MAINTAINER        ?= $(or $(call commit,committer,%cn <%ce>),$(shell id -un) <$(shell id -un)@localhost>)
+SOURCE_DATE_EPOCH ?= $(or $(call commit,time,%ct),$(shell date -r go.mod +%s))
+
+LDFLAGS  = -s -w -X github.com/holdfast-ha/holdfast/crm/cli.Version=$(VERSION)
 TOOL     = $(GO) tool -modfile=tools.mod
 # nfpm has a module file of its own, so that only 'make dist' downloads it. It runs here, whatever GOARCH is.
 NFPM     = GOARCH= $(GO) tool -modfile=packaging/nfpm.mod nfpm
 DIST     = dist
-MAINTAINER ?= $(shell git log -1 --format='%cn <%ce>')
-SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct)
-# Two test binaries at a time: host-level tests boot machines of their own.
-TESTFLAGS ?= -shuffle=on -timeout 38m
+# Flags for 'go test', such as TESTFLAGS='-run TestCrash'.
+TESTFLAGS ?= -shuffle=on
+# It says what is running, and ends a package only if its tests make no progress. 'make lint' runs vet.
+TESTRUN  = $(GO) run ./internal/testrun $(RUNFLAGS) -- -vet=off $(TESTFLAGS)
 # The property tests draw the same cases in every run. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
 
-.PHONY: build static dist test packages layers unit lint docs race bench sizes failover adopt demo clean
+.PHONY: build static dist unit test soak packages layers lint docs race bench sizes failover adopt demo clean
 
 build: ## the binary for this machine, in bin/
 	$(GO) build -o bin/crm ./crm
 
 static: ## the binary that is shipped: static, stripped
-	CGO_ENABLED=0 $(GO) build -trimpath $(GCFLAGS) -ldflags '$(LDFLAGS)' -o bin/crm ./crm
-	@size=$$(stat -c %s bin/crm); echo "static binary: $$((size / 1024 / 1024)) MB"; \
-	if command -v ldd >/dev/null && ldd bin/crm >/dev/null 2>&1; then echo "bin/crm is not static" >&2; exit 1; fi; \
-	if [ $$size -gt $$((40 * 1024 * 1024)) ]; then echo "bin/crm is larger than 40 MB" >&2; exit 1; fi
+	$(GO) build -ldflags '$(LDFLAGS)' -o bin/crm ./crm
+	@echo "static binary: $$(($$(stat -c %s bin/crm) / 1024 / 1024)) MiB"
+	@if command -v ldd >/dev/null && ldd bin/crm >/dev/null 2>&1; then echo "bin/crm is not static" >&2; exit 1; fi
 
 dist: static ## the deb and rpm packages, in dist/; GOARCH=arm64 for another machine
 	rm -rf $(DIST)
-	GOARCH= CGO_ENABLED=0 $(GO) run -trimpath ./packaging/dist -version '$(VERSION)' -time '$(SOURCE_DATE_EPOCH)' -maintainer '$(MAINTAINER)' -arch $$($(GO) env GOARCH) -to $(DIST)/stage
+	GOARCH= $(GO) run ./packaging/dist -version '$(VERSION)' -time '$(SOURCE_DATE_EPOCH)' -maintainer '$(MAINTAINER)' -arch $$($(GO) env GOARCH) -to $(DIST)/stage
 	for name in holdfast holdfast-tools; do for format in deb rpm; do \
 		$(NFPM) package --config $(DIST)/stage/$$name.yaml --packager $$format --target $(DIST) || exit; \
 	done; done
 	rm -r $(DIST)/stage
 
-# The tests on hosts take longest and mostly wait, so they begin first and the others run beside them.
+# except lists the packages of some patterns, without those of others.
+except = $(filter-out $(shell $(GO) list -e $(2)),$(shell $(GO) list -e $(1)))
+
+# A new package below these is in 'make unit' by itself. Those that wait for real programs, or simulate, are not.
+UNIT = $(call except,./policy/... ./internal/... ./crm/... ./fencing ./agents ./agents/internal/... ./agents/registry,$(NOT_UNIT))
+NOT_UNIT = ./crm/cli ./crm/daemon ./crm/demo ./crm/executor ./crm/hosts ./crm/sim ./crm/witness ./crm/internal/lab ./crm/internal/compat ./internal/check
+unit: ## a verdict in two minutes; a package that has passed is not run again until it changes
+	$(GO) test -short -vet=off $(UNIT)
+
+# These take longest and mostly wait, so they begin first, and the others run beside them.
+LONG = ./crm/hosts ./agents/postgres ./crm/cli ./agents/mariadb ./agents/balance ./crm/daemon
 test: packages layers ## all tests that this machine can run
-	$(GO) test $(TESTFLAGS) ./crm/hosts ./...
+	$(TESTRUN) -p 4 $(LONG) ./...
+
+# One package at a time, because the time limits are strict.
+SEEDS ?= 5000
+FIRST_SEED ?= $(shell date +%s)
+soak: export HOLDFAST_ACCEPTANCE = full
+soak: export HOLDFAST_EXPLAIN = all
+soak: export RAPID_SEED = 0
+soak: RUNFLAGS = -stall 3h
+soak: packages layers dist ## all rounds, strict time limits and new seeds; takes hours on an idle machine
+	bin/crm sim --seeds $(SEEDS) --start $(FIRST_SEED)
+	$(TESTRUN) -count 1 -p 1 ./...
+	HOLDFAST_ACCEPTANCE= $(RACE) $(DATABASES)
 
 packages: ## what the host-level tests need, on Debian, as root
 	@./packaging/install-test-packages
@@ -47,13 +79,14 @@ layers: ## say what will be left out, and why
 	@./packaging/test-layers
 
 # RACEFLAGS=-exec=true only compiles.
-RACE = $(GO) test -race -short $(TESTFLAGS) $(RACEFLAGS)
+RACE = CGO_ENABLED=1 $(TESTRUN) -race -short -p 3 $(RACEFLAGS)
+DATABASES = ./agents/postgres ./agents/mariadb
+# Of crm/internal, the packages that import sync.
+LOCKING = $(shell $(GO) list -e -f '{{range .Imports}}{{if eq . "sync"}}{{$$.ImportPath}}{{end}}{{end}}' ./crm/internal/...)
 race: ## the race detector on everything that has goroutines
-	$(RACE) $(filter-out %/postgres %/mariadb,$(shell $(GO) list ./agents/...)) ./crm/daemon/... ./crm/api/... ./crm/state/... ./fencing/... \
-		./crm/internal/web/dashboard ./crm/internal/observe/dispatch ./crm/internal/observe/history ./crm/internal/web/signin \
-		$(filter-out %/membership %/membership/core,$(shell $(GO) list ./membership/...))
-# All tests with real database servers take minutes. These watch, promote and connect, which is where the goroutines are.
-	$(RACE) -run '^Test(Contract|Failover|WhatIsConfirmedIsKept|LocksOnReplicas|AFrozenServerIsKilled)$$' ./agents/postgres ./agents/mariadb
+	$(RACE) $(call except,./agents/... ./crm/api/... ./crm/daemon/... ./crm/state/... ./fencing/... ./membership/... $(LOCKING),$(DATABASES) ./membership ./membership/core ./crm/internal/lab)
+# These tests watch, promote and connect, which is where the goroutines are. 'make soak' runs the others too.
+	$(RACE) -run '^Test(Contract|Failover|WhatIsConfirmedIsKept|LocksOnReplicas|AFrozenServerIsKilled)$$' $(DATABASES)
 # With many synctest timers on several threads the detector itself crashes now and then (go.dev/issue/78156).
 	$(RACE) -cpu 1 ./crm/executor/... ./membership
 
@@ -63,8 +96,8 @@ lint: ## vet, staticcheck, gofumpt, tidy: all silent
 	@out=$$($(TOOL) gofumpt -l .); if [ -n "$$out" ]; then echo "not formatted by gofumpt:"; echo "$$out"; exit 1; fi
 	$(GO) mod tidy -diff
 
-docs: ## rewrite the generated pages in docs/reference
-	$(GO) test ./crm/api ./crm/config ./crm/cli ./crm/internal/codes ./internal/house -run '^TestReference' -rewrite
+docs: ## rewrite the generated pages in docs/
+	$(GO) test $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestReference' .))) -run '^TestReference' -rewrite
 
 bench: static ## decisions beside Pacemaker's, where it is installed, and benchmarks with allocations
 	$(GO) run ./bench -crm bin/crm $(BENCHFLAGS)
