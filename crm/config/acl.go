@@ -31,7 +31,7 @@ func aclSwitches(c *policy.Config) (on, other []policy.Pair) {
 			if p.Name != enableACL {
 				continue
 			}
-			if yes, _ := parseBool(p.Value); yes && len(set.Rules) == 0 {
+			if policy.IsTrue(p.Value) && len(set.Rules) == 0 {
 				on = append(on, p)
 			} else {
 				other = append(other, p)

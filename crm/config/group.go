@@ -180,6 +180,5 @@ func value(sets []policy.NVSet, name string) (string, bool) {
 
 func truth(sets []policy.NVSet, name string) bool {
 	v, _ := value(sets, name)
-	t, _ := parseBool(v)
-	return t
+	return policy.IsTrue(v)
 }
