@@ -8,11 +8,10 @@ import (
 	"github.com/hashicorp/hcl/v2"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/rights"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
-
-const enableACL = "enable-acl"
 
 // operable is what a role may name in "operate".
 var operable = append(slices.Clone(resourceKinds), "tag")
@@ -20,34 +19,17 @@ var operable = append(slices.Clone(resourceKinds), "tag")
 // ACLsEnabled says whether enable-acl is true. Rights must not depend on a rule or on the
 // order of two settings, so it is false then.
 func ACLsEnabled(c *policy.Config) bool {
-	on, off := aclSwitches(c)
+	on, off := static.ACLSwitches(c)
 	return len(on) > 0 && len(off) == 0
-}
-
-// aclSwitches finds where enable-acl is plainly true, and where it is anything else.
-func aclSwitches(c *policy.Config) (on, other []policy.Pair) {
-	for _, set := range c.Options {
-		for _, p := range set.Pairs {
-			if p.Name != enableACL {
-				continue
-			}
-			if policy.IsTrue(p.Value) && len(set.Rules) == 0 {
-				on = append(on, p)
-			} else {
-				other = append(other, p)
-			}
-		}
-	}
-	return on, other
 }
 
 // unclearACLSwitch finds an enable-acl that is true and does not count.
 func unclearACLSwitch(c *policy.Config) []objection {
-	on, other := aclSwitches(c)
+	on, other := static.ACLSwitches(c)
 	for _, p := range slices.Concat(on, other) {
 		if yes, _ := parseBool(p.Value); yes && len(other) > 0 {
 			return []objection{{
-				key: "unclear " + enableACL, pos: p.Pos, title: "Option without effect",
+				key: "unclear " + static.EnableACL, pos: p.Pos, title: "Option without effect",
 				text: "enable-acl counts as false, because it has a rule or two values; write it once: options { enable-acl = true }",
 			}}
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/nearest"
@@ -23,7 +24,7 @@ import (
 // metadataOf asks the catalogue for an agent, once. It reports an agent that
 // there is not; nil means that nothing can be checked.
 func (d *decoder) metadataOf(r policy.Resource, rng hcl.Range) *agents.Metadata {
-	if d.opt.Agents == nil || r.Class == "" || connects(r) {
+	if d.opt.Agents == nil || r.Class == "" || static.IsRemote(r) {
 		return nil
 	}
 	spec := agents.Spec{Class: r.Class, Provider: r.Provider, Type: r.Type}
@@ -36,7 +37,7 @@ func (d *decoder) metadataOf(r policy.Resource, rng hcl.Range) *agents.Metadata 
 	}
 	var meta *agents.Metadata
 	var err error
-	if r.Class == fenceClass {
+	if r.Class == static.FenceClass {
 		meta, err = d.opt.Agents.FenceMetadata(r.Type)
 	} else {
 		meta, err = d.opt.Agents.Lookup(spec)
@@ -61,7 +62,7 @@ func (d *decoder) unknownAgent(spec agents.Spec, rng hcl.Range) {
 		return // it would be in the container
 	}
 	label := spec.String()
-	if spec.Class == fenceClass {
+	if spec.Class == static.FenceClass {
 		label = spec.Type
 	}
 	hint := ""
@@ -115,7 +116,7 @@ func (d *decoder) checkAgent(b *block, r *policy.Resource) {
 			if p.Short != "" {
 				hint = " (" + strings.TrimSuffix(strings.TrimSpace(p.Short), ".") + ")"
 			}
-			d.errorOn(p.Name, b.head(), syntax.MissingParameter, "Missing parameter", "%s needs the parameter %q%s", agentName(described), p.Name, hint)
+			d.errorOn(p.Name, b.head(), syntax.MissingParameter, "Missing parameter", "%s needs the parameter %q%s", static.AgentName(described), p.Name, hint)
 		}
 	}
 }
@@ -158,16 +159,9 @@ func given(sets []policy.NVSet, name string) bool {
 	})
 }
 
-func agentName(r policy.Resource) string {
-	if r.Class == "holdfast" || r.Class == fenceClass {
-		return r.Type
-	}
-	return agents.Spec{Class: r.Class, Provider: r.Provider, Type: r.Type}.String()
-}
-
 // alwaysParams are understood by the cluster itself, for any agent.
 func alwaysParam(r policy.Resource, name string) bool {
-	if r.Class == fenceClass {
+	if r.Class == static.FenceClass {
 		return strings.HasPrefix(name, "pcmk_") || fencing.SaysAction(name) || name == "stonith-timeout" || name == "priority" || name == "provides"
 	}
 	return strings.HasPrefix(name, "CRM_meta_") || name == "trace_ra" || name == "trace_file"
@@ -184,7 +178,7 @@ func (d *decoder) checkParams(raw *hclsyntax.Block, r policy.Resource, meta *age
 			}
 			def := meta.Parameter(p.Name)
 			if def == nil {
-				d.errorOn(p.Name, rng, syntax.UnknownParameter, "Unknown parameter", "%s has no parameter %q.%s", agentName(r), p.Name, orKnown(p.Name, known))
+				d.errorOn(p.Name, rng, syntax.UnknownParameter, "Unknown parameter", "%s has no parameter %q.%s", static.AgentName(r), p.Name, orKnown(p.Name, known))
 				continue
 			}
 			if def.Secret {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 )
 
@@ -120,7 +121,7 @@ func onOneLine(text string) bool { return !strings.ContainsFunc(text, unicode.Is
 
 // alertSets reads the parameters and meta-attributes of an alert or recipient.
 func (d *decoder) alertSets(b *block, owner string) (params, meta map[string]string) {
-	params = flat(d.nvsets(b, "params", owner+"-params", setKind{what: "parameter", secrets: true, owner: owner, scope: inOptions}))
-	meta = flat(d.nvsets(b, "meta", owner+"-meta", setAlertMeta))
+	params = static.Flat(d.nvsets(b, "params", owner+"-params", setKind{what: "parameter", secrets: true, owner: owner, scope: inOptions}))
+	meta = static.Flat(d.nvsets(b, "meta", owner+"-meta", setAlertMeta))
 	return params, meta
 }

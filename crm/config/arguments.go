@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
@@ -62,7 +63,7 @@ func (b *block) duration(name string, iso bool) (string, time.Duration) {
 }
 
 func (d *decoder) checkDuration(s scalar, name string, iso bool) time.Duration {
-	v, err := parseDuration(s.text)
+	v, err := static.Duration(s.text)
 	switch {
 	case err != nil:
 		d.unfit(s, s.rng, syntax.WrongValue, "Wrong duration", "%s = %q is no length of time; write for example \"30s\", \"500ms\", \"5min\" or \"1h\"", name, s.text)

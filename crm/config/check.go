@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -101,7 +102,7 @@ func (b *block) rangeOf(name string) hcl.Range {
 // milliseconds more than it asks for: an odd number, and the next even one in the promoted role.
 func (d *decoder) checkOperations(b *block, r *policy.Resource) {
 	for i, inner := range d.checkBlocks(b) {
-		if r.Kind == policy.Template || r.Class == fenceClass {
+		if r.Kind == policy.Template || r.Class == static.FenceClass {
 			d.errorf(inner.head(), syntax.WrongBlock, "Wrong block", "a check belongs into the resource whose service it asks, not into a template or fence device")
 			continue
 		}
@@ -154,7 +155,7 @@ func (d *decoder) clones(top *block) (cloned, promotable bool) {
 	if b.Type == "clone" || b.Type == "master" {
 		clones = []*block{b}
 	}
-	return len(clones) > 0, len(clones) > 0 && truth(quiet.cloneMeta(clones[0], ""), "promotable")
+	return len(clones) > 0, len(clones) > 0 && static.True(quiet.cloneMeta(clones[0], ""), "promotable")
 }
 
 // check lists a health check for plans and diffs, as "check.http" or "check.http[2]".

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -67,7 +68,7 @@ func (d *decoder) failureTimeout(b *block) {
 		}
 		if v > usualFailureTimeout {
 			d.warnf(b.Body.Attributes[name].Expr.Range(), syntax.DoubtfulValue, "Long outage",
-				"%s = %q: for so long nobody notices that a node is lost, and what it ran is away for all that time and more; the default is %s", name, text, spell(DefaultCluster().FailureTimeout))
+				"%s = %q: for so long nobody notices that a node is lost, and what it ran is away for all that time and more; the default is %s", name, text, static.Spell(DefaultCluster().FailureTimeout))
 		}
 		d.out.Cluster.FailureTimeout = v
 	}

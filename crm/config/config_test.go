@@ -13,6 +13,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 	"pgregory.net/rapid"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -190,12 +191,12 @@ func TestDurations(t *testing.T) {
 		"10": 10 * time.Second, "10s": 10 * time.Second, "500ms": 500 * time.Millisecond, "5min": 5 * time.Minute, "2 h": 2 * time.Hour,
 		"PT5M": 5 * time.Minute, "P1D": 24 * time.Hour, "P1M": 30 * 24 * time.Hour, "P1Y2DT3H4S": (365+2)*24*time.Hour + 3*time.Hour + 4*time.Second,
 	} {
-		if got, err := parseDuration(text); err != nil || got != want {
+		if got, err := static.Duration(text); err != nil || got != want {
 			t.Errorf("%q is %v, %v; want %v", text, got, err, want)
 		}
 	}
 	for _, text := range []string{"", "s", "-5s", "1.5s", "10 parsecs", "P", "PT", "P5", "PT5", "5M5S", "99999999999999h", "P99999999999Y", "PXD", "1e3"} {
-		if got, err := parseDuration(text); err == nil {
+		if got, err := static.Duration(text); err == nil {
 			t.Errorf("%q is taken for %v", text, got)
 		}
 	}

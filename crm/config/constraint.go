@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -227,7 +228,7 @@ func (d *decoder) spread(b instance) {
 	}
 	score := b.score("score")
 	if score == "" {
-		score = "-" + infinity
+		score = "-" + static.Infinity
 	}
 	if score[0] != '-' {
 		d.errorf(b.Body.Attributes["score"].Expr.Range(), syntax.WrongValue, "Wrong score", "resources that spread have a negative score; %s would pull them together", score)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -215,9 +216,9 @@ func (d *Decoded) Find(id string) policy.Pos {
 // FindParameter gives the position of a resource's parameter, or else that of the resource.
 func (d *Decoded) FindParameter(id, name string) policy.Pos {
 	for _, top := range d.Policy.Resources {
-		for _, r := range primitives(top) {
+		for _, r := range static.Primitives(top) {
 			if r.ID == id {
-				return paramPos(r, name)
+				return static.ParamPos(r, name)
 			}
 		}
 	}

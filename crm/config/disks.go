@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/slots"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -59,13 +60,13 @@ const slotsTop = "fence sbd"
 func slotDisks(c *policy.Config) []Disk {
 	var out []Disk
 	for _, top := range c.Resources {
-		for _, r := range primitives(top) {
-			if r.Class != fenceClass || r.Type != slots.Name && r.Type != "fence_sbd" {
+		for _, r := range static.Primitives(top) {
+			if r.Class != static.FenceClass || r.Type != slots.Name && r.Type != "fence_sbd" {
 				continue
 			}
-			names, _ := value(r.Params, "devices")
+			names, _ := static.Value(r.Params, "devices")
 			for _, name := range slots.Disks(names) {
-				out = append(out, Disk{Resource: r.ID, Top: slotsTop, Name: name, Path: path.Clean(name), Pos: paramPos(r, "devices"), Slots: true})
+				out = append(out, Disk{Resource: r.ID, Top: slotsTop, Name: name, Path: path.Clean(name), Pos: static.ParamPos(r, "devices"), Slots: true})
 			}
 		}
 	}

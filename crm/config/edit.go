@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 )
 
 // Edits give a new set and leave the old one as it was. They look at the text
@@ -256,8 +258,8 @@ func sameInterval(op *hclsyntax.Block, want string) bool {
 	if a == nil {
 		return false
 	}
-	x, err1 := parseDuration(literal(a.Expr))
-	y, err2 := parseDuration(want)
+	x, err1 := static.Duration(literal(a.Expr))
+	y, err2 := static.Duration(want)
 	return err1 == nil && err2 == nil && x == y
 }
 

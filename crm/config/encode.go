@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -197,7 +198,7 @@ func (w *writer) cluster(c Cluster) {
 // durationText writes a duration in the largest unit that keeps it whole.
 func durationText(v time.Duration) string {
 	if v%time.Second == 0 {
-		return spell(v)
+		return static.Spell(v)
 	}
 	return strconv.FormatInt(int64(v/time.Millisecond), 10) + "ms"
 }

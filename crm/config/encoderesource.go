@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -59,7 +60,7 @@ func shortClone(r policy.Resource) bool {
 
 // plainFence says whether a primitive is a fence device as people write it.
 func plainFence(r policy.Resource) bool {
-	return r.Kind == policy.Primitive && r.Class == fenceClass && r.Provider == "" && r.Template == ""
+	return r.Kind == policy.Primitive && r.Class == static.FenceClass && r.Provider == "" && r.Template == ""
 }
 
 func fenceLabel(agent string) string {
@@ -108,11 +109,11 @@ func (w *writer) agentLabel(r policy.Resource) string {
 
 // notPromotable marks the primitives whose agents know no promoted role.
 func (w *writer) notPromotable(clone policy.Resource) {
-	if !truth(clone.Meta, "promotable") {
+	if !static.True(clone.Meta, "promotable") {
 		return
 	}
 	d := &decoder{out: &Decoded{Policy: w.cfg}}
-	for _, p := range primitives(clone) {
+	for _, p := range static.Primitives(clone) {
 		if class, typ := d.classOf(p); class != "" && !policy.Promotable(class, typ) {
 			w.literal[p.ID] = true
 		}
@@ -199,15 +200,15 @@ func (w *writer) operations(r policy.Resource) {
 
 // repeats says whether the reader takes an operation for one of those before.
 func repeats(before []policy.Op, op policy.Op) bool {
-	every, _ := parseDuration(op.Interval)
+	every, _ := static.Duration(op.Interval)
 	return slices.ContainsFunc(before, func(o policy.Op) bool {
-		other, _ := parseDuration(o.Interval)
+		other, _ := static.Duration(o.Interval)
 		return o.Name == op.Name && other == every
 	})
 }
 
 func (w *writer) interval(op policy.Op) {
-	every, err := parseDuration(op.Interval)
+	every, err := static.Duration(op.Interval)
 	switch {
 	case op.Interval == "" && (op.Name != "monitor" || op.IDRef != ""):
 	case op.Interval == "" || err != nil || op.Name != "monitor" && every > 0:

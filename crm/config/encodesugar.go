@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -61,7 +62,7 @@ func (w *writer) scored(word, usual string, items []scoredName) {
 }
 
 func (w *writer) nodeSugar(name, self, word string) {
-	w.scored(word, infinity, w.take(func(c policy.Constraint) (scoredName, policy.Constraint, bool) {
+	w.scored(word, static.Infinity, w.take(func(c policy.Constraint) (scoredName, policy.Constraint, bool) {
 		if c.Location == nil || !validScore(c.Location.Score) {
 			return scoredName{}, c, false
 		}
@@ -79,7 +80,7 @@ func (w *writer) nodeSugar(name, self, word string) {
 }
 
 func (w *writer) withSugar(name, self string) {
-	w.scored("with", infinity, w.take(func(c policy.Constraint) (scoredName, policy.Constraint, bool) {
+	w.scored("with", static.Infinity, w.take(func(c policy.Constraint) (scoredName, policy.Constraint, bool) {
 		if c.Colocation == nil || !validScore(c.Colocation.Score) {
 			return scoredName{}, c, false
 		}
@@ -88,7 +89,7 @@ func (w *writer) withSugar(name, self string) {
 		made := &policy.Colocation{
 			ID: name + "-with-" + text, Resource: self, With: c.Colocation.With, WithRole: role, Score: c.Colocation.Score,
 		}
-		if _, known := roles[role]; role != "" && (!known || c.Colocation.Score != infinity) {
+		if _, known := roles[role]; role != "" && (!known || c.Colocation.Score != static.Infinity) {
 			ok = false
 		}
 		return scoredName{refText(text, role), c.Colocation.Score}, policy.Constraint{Colocation: made}, ok && c.Colocation.With != self
@@ -106,9 +107,9 @@ func (w *writer) afterSugar(name, self string) {
 			made.ThenAction = "start"
 			ok = ok && kindOfAction(made.FirstAction)
 		}
-		return scoredName{refText(text, made.FirstAction), infinity}, policy.Constraint{Order: made}, ok && c.Order.First != self
+		return scoredName{refText(text, made.FirstAction), static.Infinity}, policy.Constraint{Order: made}, ok && c.Order.First != self
 	})
-	w.scored("after", infinity, items)
+	w.scored("after", static.Infinity, items)
 }
 
 func kindOfAction(word string) bool {

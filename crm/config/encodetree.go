@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -60,7 +61,7 @@ func (w *writer) sayable(r policy.Rule, scope ruleScope) bool {
 	}
 	d := &decoder{report: report{files: map[string]*file{"": {text: text}}}}
 	b := d.block(&hclsyntax.Block{Body: &hclsyntax.Body{}}, &hcl.EvalContext{
-		Functions: functions(), Variables: map[string]cty.Value{infinity: cty.StringVal(infinity)},
+		Functions: functions(), Variables: map[string]cty.Value{static.Infinity: cty.StringVal(static.Infinity)},
 	})
 	reader := &whenReader{d: d, b: b, scope: scope}
 	got, ok := reader.top(e)

@@ -8,17 +8,15 @@ import (
 	"github.com/hashicorp/hcl/v2"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// fenceClass is the class of fence devices among resources.
-const fenceClass = "stonith"
-
 // fence reads a fence device: a primitive of class stonith, and a Fence.
 func (d *decoder) fence(b instance) {
 	agent, literal := strings.CutPrefix(b.label(0), literalPrefix)
-	r := policy.Resource{ID: b.name, Kind: policy.Primitive, Class: fenceClass, Type: agent, Pos: posOf(b.head())}
+	r := policy.Resource{ID: b.name, Kind: policy.Primitive, Class: static.FenceClass, Type: agent, Pos: posOf(b.head())}
 	d.ranges[b.name] = b.head()
 	if literal {
 		d.warnf(b.LabelRanges[0], syntax.AgentNotChecked, "Agent not checked", "the fence agent %q is taken as it stands: try the device before relying on it", agent)
@@ -54,7 +52,7 @@ func (d *decoder) twoWatchdogs() {
 // It stands among the parameters where targets stands among the arguments.
 func (d *decoder) hostList(b instance, r *policy.Resource, targets []string) {
 	a := b.Body.Attributes["targets"]
-	if _, ok := value(r.Params, "pcmk_host_list"); ok {
+	if _, ok := static.Value(r.Params, "pcmk_host_list"); ok {
 		d.errorf(a.NameRange, syntax.WrittenTwice, "Said twice", "targets and pcmk_host_list mean the same; keep targets")
 		return
 	}
@@ -74,7 +72,7 @@ func (d *decoder) hostList(b instance, r *policy.Resource, targets []string) {
 
 // fenceOf is a device as the fencing layer takes it.
 func fenceOf(r policy.Resource, targets []string) Fence {
-	f := Fence{Name: r.ID, Agent: r.Type, Targets: targets, Ops: r.Operations.List, Pos: r.Pos, Params: flat(r.Params), Meta: flat(r.Meta)}
+	f := Fence{Name: r.ID, Agent: r.Type, Targets: targets, Ops: r.Operations.List, Pos: r.Pos, Params: static.Flat(r.Params), Meta: static.Flat(r.Meta)}
 	for name, v := range f.Params {
 		if _, _, isRef := secretref.Parse(v); isRef {
 			f.Secrets = append(f.Secrets, name)
@@ -82,24 +80,6 @@ func fenceOf(r policy.Resource, targets []string) Fence {
 	}
 	slices.Sort(f.Secrets)
 	return f
-}
-
-// flat merges sets without rules into one map; nil when there is nothing.
-func flat(sets []policy.NVSet) map[string]string {
-	var out map[string]string
-	for _, s := range sets {
-		for _, p := range s.Pairs {
-			v, ok := value(sets, p.Name)
-			if !ok {
-				continue
-			}
-			if out == nil {
-				out = map[string]string{}
-			}
-			out[p.Name] = v
-		}
-	}
-	return out
 }
 
 // fenceTopology reads a topology: which devices fence a target, level by level.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -32,14 +33,14 @@ func fullResources(c *policy.Config) []fullResource {
 		if top.Kind == policy.Bundle {
 			continue
 		}
-		most, _ := value(top.Meta, "clone-max")
-		for _, r := range primitives(top) {
+		most, _ := static.Value(top.Meta, "clone-max")
+		for _, r := range static.Primitives(top) {
 			w := fullResource{id: r.ID, top: top.ID, written: r, cloned: top.Kind == policy.Clone && most != "1"}
 			if t, ok := templates[r.Template]; ok {
 				r.Class, r.Provider, r.Type = t.Class, t.Provider, t.Type
 				r.Params = slices.Concat(t.Params, r.Params)
 			}
-			if r.Class == fenceClass {
+			if r.Class == static.FenceClass {
 				continue
 			}
 			w.spec = agents.Spec{Class: r.Class, Provider: r.Provider, Type: r.Type}
@@ -52,7 +53,7 @@ func fullResources(c *policy.Config) []fullResource {
 
 func (w *fullResource) read(sets []policy.NVSet) {
 	w.params = map[string]string{}
-	for name, value := range flat(sets) {
+	for name, value := range static.Flat(sets) {
 		text, _, isRef := secretref.Parse(value)
 		if isRef {
 			w.secret = append(w.secret, name)
@@ -67,15 +68,4 @@ func (w *fullResource) read(sets []policy.NVSet) {
 }
 
 // at is where a parameter is written, or else the resource.
-func (w *fullResource) at(name string) policy.Pos { return paramPos(w.written, name) }
-
-func paramPos(r policy.Resource, name string) policy.Pos {
-	for _, set := range r.Params {
-		for _, p := range set.Pairs {
-			if p.Name == name && p.Pos != (policy.Pos{}) {
-				return p.Pos
-			}
-		}
-	}
-	return r.Pos
-}
+func (w *fullResource) at(name string) policy.Pos { return static.ParamPos(w.written, name) }

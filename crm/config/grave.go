@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -72,10 +73,10 @@ func (d *decoder) lintHopeless(r policy.Resource) {
 		if name == "stop" {
 			what = "each one would fail, and its node be fenced"
 		}
-		text := fmt.Sprintf("no agent can be sure to %s %s within %s: %s", name, r.ID, spell(have), what)
+		text := fmt.Sprintf("no agent can be sure to %s %s within %s: %s", name, r.ID, static.Spell(have), what)
 		at, common := d.commonTimeout(r, name)
 		if common {
-			text = fmt.Sprintf("no agent can be sure to do anything within %s: each stop could fail, and its node be fenced", spell(have))
+			text = fmt.Sprintf("no agent can be sure to do anything within %s: each stop could fail, and its node be fenced", static.Spell(have))
 		} else {
 			at = d.rangeOf(r.ID)
 		}
@@ -92,7 +93,7 @@ func (d *decoder) lintHopeless(r policy.Resource) {
 			}
 		case !d.shortened: // what runs well would fail for a slip of the keyboard
 			d.shortened = true
-			d.refusef(at, hopelessTimeout, "%s; %s has %s now (-F takes it all the same)", text, r.ID, spell(had))
+			d.refusef(at, hopelessTimeout, "%s; %s has %s now (-F takes it all the same)", text, r.ID, static.Spell(had))
 		}
 		return // it is mostly one default for all
 	}
@@ -106,7 +107,7 @@ func (d *decoder) lintHopelessFencing() {
 			if p.Name != "stonith-timeout" && p.Name != "fencing-timeout" || err != nil || have <= 0 || have >= shortestTimeout {
 				continue
 			}
-			text := fmt.Sprintf("no fence device can be sure to answer within %s: fencing would fail, and no service fail over", spell(have))
+			text := fmt.Sprintf("no fence device can be sure to answer within %s: fencing would fail, and no service fail over", static.Spell(have))
 			same := func(set policy.NVSet) bool {
 				return slices.ContainsFunc(set.Pairs, func(q policy.Pair) bool { return q.Name == p.Name && q.Value == p.Value })
 			}
@@ -152,5 +153,5 @@ func (d *decoder) timeoutInForce(id, name string) time.Duration {
 	if !known {
 		return 0
 	}
-	return Timeout(d.opt.InForce, r, name)
+	return static.Timeout(d.opt.InForce, r, name)
 }

@@ -3,6 +3,7 @@ package config
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -124,10 +125,10 @@ func (d *decoder) cloneBlock(b *block) (policy.Resource, bool) {
 
 // checkPromotable refuses roles for agents that know none.
 func (d *decoder) checkPromotable(b *block, clone policy.Resource) {
-	if len(clone.Children) != 1 || !truth(clone.Meta, "promotable") {
+	if len(clone.Children) != 1 || !static.True(clone.Meta, "promotable") {
 		return
 	}
-	for _, p := range primitives(clone.Children[0]) {
+	for _, p := range static.Primitives(clone.Children[0]) {
 		if class, typ := d.classOf(p); class != "" && !policy.Promotable(class, typ) && !slices.Contains(d.literalAgents, p.ID) {
 			d.errorf(b.head(), syntax.WrongBlock, "Not promotable", "%q is of class %s, and only ocf agents and the built-in agent postgres know the promoted role", p.ID, class)
 		}
@@ -145,40 +146,4 @@ func (d *decoder) classOf(r policy.Resource) (class, typ string) {
 		}
 	}
 	return "", "" // the template comes later; policy.Check sees it
-}
-
-// primitives are the primitives in a resource, itself included.
-func primitives(r policy.Resource) []policy.Resource {
-	if r.Kind == policy.Primitive {
-		return []policy.Resource{r}
-	}
-	var out []policy.Resource
-	for _, c := range r.Children {
-		out = append(out, primitives(c)...)
-	}
-	return out
-}
-
-// value finds a pair in sets without rules, the way the engine would: by
-// score, and the last set first.
-func value(sets []policy.NVSet, name string) (string, bool) {
-	ordered := slices.Clone(sets)
-	slices.Reverse(ordered)
-	slices.SortStableFunc(ordered, func(a, b policy.NVSet) int { return scoreOf(b.Score) - scoreOf(a.Score) })
-	for _, s := range ordered {
-		if len(s.Rules) > 0 {
-			continue
-		}
-		for _, p := range s.Pairs {
-			if p.Name == name && !p.NoValue {
-				return p.Value, true
-			}
-		}
-	}
-	return "", false
-}
-
-func truth(sets []policy.NVSet, name string) bool {
-	v, _ := value(sets, name)
-	return policy.IsTrue(v)
 }

@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/hashicorp/hcl/v2"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -42,7 +42,7 @@ func (d *decoder) lint() {
 
 // fenced says whether anything can fence a lost node.
 func (d *decoder) fenced() bool {
-	if len(d.out.Fences) == 0 && !truth(d.out.Policy.Options, "have-watchdog") {
+	if len(d.out.Fences) == 0 && !static.True(d.out.Policy.Options, "have-watchdog") {
 		return false
 	}
 	return !d.fencingOff()
@@ -50,7 +50,7 @@ func (d *decoder) fenced() bool {
 
 func (d *decoder) fencingOff() bool {
 	for _, name := range []string{"fencing-enabled", "stonith-enabled"} {
-		if v, ok := value(d.out.Policy.Options, name); ok {
+		if v, ok := static.Value(d.out.Policy.Options, name); ok {
 			on, known := parseBool(v)
 			return known && !on
 		}
@@ -85,7 +85,7 @@ func (d *decoder) lintFencing() {
 // firstResource is where remarks on the whole configuration point.
 func (d *decoder) firstResource() (hcl.Range, bool) {
 	for _, r := range d.out.Policy.Resources {
-		if r.Class != fenceClass {
+		if r.Class != static.FenceClass {
 			return d.rangeOf(r.ID), true
 		}
 	}
@@ -116,7 +116,7 @@ func (d *decoder) lintQuorum() {
 }
 
 func (d *decoder) lintResource(r policy.Resource) {
-	if r.Class == fenceClass {
+	if r.Class == static.FenceClass {
 		return
 	}
 	if r.Kind == policy.Group {
@@ -133,11 +133,11 @@ func (d *decoder) lintResource(r policy.Resource) {
 }
 
 func (d *decoder) lintStickiness(r policy.Resource) {
-	if v, _ := value(r.Meta, "resource-stickiness"); v == "0" {
+	if v, _ := static.Value(r.Meta, "resource-stickiness"); v == "0" {
 		return // going back is what the group asks for
 	}
 	for _, sets := range [][]policy.NVSet{r.Meta, d.out.Policy.ResourceDefaults} {
-		if v, ok := value(sets, "resource-stickiness"); ok && v != "0" {
+		if v, ok := static.Value(sets, "resource-stickiness"); ok && v != "0" {
 			if strings.HasPrefix(v, "-") {
 				d.advise(r.ID, "Negative stickiness", "with resource-stickiness = %s the group %q leaves its node whenever it can, and is down meanwhile; write %s", v, r.ID, v[1:])
 			}
@@ -148,17 +148,7 @@ func (d *decoder) lintStickiness(r policy.Resource) {
 }
 
 // ops are the operations of a primitive with those of its template.
-func (d *decoder) ops(r policy.Resource) []policy.Op { return opsOf(d.out.Policy, r) }
-
-func opsOf(c *policy.Config, r policy.Resource) []policy.Op {
-	ops := r.Operations.List
-	for _, t := range c.Templates {
-		if t.ID == r.Template {
-			ops = slices.Concat(ops, t.Operations.List)
-		}
-	}
-	return ops
-}
+func (d *decoder) ops(r policy.Resource) []policy.Op { return static.Ops(d.out.Policy, r) }
 
 func (d *decoder) lintMonitor(r policy.Resource) {
 	if r.Operations.IDRef != "" {
@@ -175,13 +165,10 @@ func (d *decoder) lintMonitor(r policy.Resource) {
 
 // lintInterval warns of a monitor that is busy all the time.
 func (d *decoder) lintInterval(r policy.Resource, op policy.Op) {
-	if v, err := parseDuration(op.Interval); err == nil && v > 0 && v < time.Second && op.Check() == "" {
-		d.advise(r.ID, "Busy monitor", "%q is looked at every %s, which keeps a processor busy; 10s is usual, and Holdfast's own agents notice most failures at once all the same", r.ID, spell(v))
+	if v, err := static.Duration(op.Interval); err == nil && v > 0 && v < time.Second && op.Check() == "" {
+		d.advise(r.ID, "Busy monitor", "%q is looked at every %s, which keeps a processor busy; 10s is usual, and Holdfast's own agents notice most failures at once all the same", r.ID, static.Spell(v))
 	}
 }
-
-// defaultTimeout is what an operation gets when nobody says anything.
-const defaultTimeout = 20 * time.Second
 
 // lintTimeouts compares the effective timeouts with the agent's advice.
 func (d *decoder) lintTimeouts(r policy.Resource) {
@@ -203,7 +190,7 @@ func (d *decoder) lintTimeouts(r policy.Resource) {
 			}
 			if have := d.timeout(r, name); have < def.Timeout && (have <= 0 || have >= shortestTimeout) {
 				d.advise(r.ID, "Short timeout", "%s advises %s for %s, and %q has %s%s; write op %q { timeout = %q }%s",
-					agentName(described), spell(def.Timeout), name, r.ID, spell(have), consequence(name), name, spell(def.Timeout), sooner(described, def))
+					static.AgentName(described), static.Spell(def.Timeout), name, r.ID, static.Spell(have), consequence(name), name, static.Spell(def.Timeout), sooner(described, def))
 			}
 		}
 	}
@@ -234,34 +221,7 @@ func agentSpec(r policy.Resource) string {
 
 // timeout is what one operation of a resource has, defaults included.
 func (d *decoder) timeout(r policy.Resource, name string) time.Duration {
-	return Timeout(d.out.Policy, r, name)
-}
-
-// Timeout is what a configuration allows for an operation of a resource.
-func Timeout(c *policy.Config, r policy.Resource, name string) time.Duration {
-	for _, op := range opsOf(c, r) {
-		for _, a := range op.Attributes {
-			if op.Name == name && a.Name == "timeout" {
-				if v, err := parseDuration(a.Value); err == nil {
-					return v
-				}
-			}
-		}
-	}
-	if v, ok := value(c.OpDefaults, "timeout"); ok {
-		if t, err := parseDuration(v); err == nil {
-			return t
-		}
-	}
-	return defaultTimeout
-}
-
-// spell writes a duration as a configuration does.
-func spell(v time.Duration) string {
-	if v%time.Second == 0 {
-		return strconv.FormatInt(int64(v/time.Second), 10) + "s"
-	}
-	return v.String()
+	return static.Timeout(d.out.Policy, r, name)
 }
 
 // sharedFilesystems keep their own order when two machines write.
@@ -274,24 +234,8 @@ func writesAlone(class, agent string, params map[string]string) bool {
 }
 
 func (d *decoder) lintFilesystem(r policy.Resource) {
-	if d.fenced() || !writesAlone(r.Class, r.Type, flat(r.Params)) {
+	if d.fenced() || !writesAlone(r.Class, r.Type, static.Flat(r.Params)) {
 		return
 	}
 	d.advise(r.ID, "Data at risk", "%q writes to a disk that two nodes can reach, and nothing fences: mounted twice, the file system is destroyed", r.ID)
-}
-
-// scoreOf reads a score as a number; infinities are a million.
-func scoreOf(s string) int {
-	const million = 1000000
-	switch s {
-	case infinity, "+" + infinity:
-		return million
-	case "-" + infinity:
-		return -million
-	}
-	n, err := strconv.Atoi(s)
-	if err != nil {
-		return 0
-	}
-	return max(-million, min(million, n))
 }

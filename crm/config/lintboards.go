@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -54,7 +55,7 @@ func (d *decoder) sharedBoards(c *policy.Config) []sharedBoard {
 	var out []sharedBoard
 	first, nodes := map[string]boardOf{}, mapkeys.Sorted(d.names.nodes)
 	for _, r := range c.Resources {
-		if r.Class != fenceClass || !d.oneMachine(r.Type) {
+		if r.Class != static.FenceClass || !d.oneMachine(r.Type) {
 			continue
 		}
 		told := false
@@ -78,7 +79,7 @@ func (d *decoder) oneMachine(agent string) bool {
 	if fencing.OneMachine(agent) {
 		return true
 	}
-	meta := d.metadata[fenceClass+":"+agent]
+	meta := d.metadata[static.FenceClass+":"+agent]
 	if meta == nil || len(meta.Actions) == 0 || meta.Offers(agents.Action(fencing.List)) {
 		return false
 	}

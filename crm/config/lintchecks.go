@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -29,7 +30,7 @@ func (d *decoder) lintCloneChecks() {
 				}
 				checks, _ := check.Parse(op.Check()) // a wrong one has its own error
 				for _, k := range checks {
-					if address := floating[serverIP(k.Host)]; address != "" && k.Kind != check.Exec {
+					if address := floating[static.IP(k.Host)]; address != "" && k.Kind != check.Exec {
 						out = append(out, objection{
 							key: "check " + w.id + " " + k.Host, pos: w.written.Pos, title: "One address for all instances", forcing: true,
 							text: fmt.Sprintf("each instance of %q would check %s, which %q puts on one node: all would be restarted when that one fails or the address stops; "+

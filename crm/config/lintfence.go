@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
@@ -27,7 +28,7 @@ func (d *decoder) lintPlans() {
 		attrs := map[string]string{}
 		for _, n := range d.out.Policy.Nodes {
 			if n.Name == node {
-				attrs = flat(n.Attributes)
+				attrs = static.Flat(n.Attributes)
 			}
 		}
 		_, problems := fencing.Plan(node, devices, levels, attrs, fencing.Reboot)

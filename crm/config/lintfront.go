@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -16,21 +17,21 @@ func (d *decoder) lintHeldBack() {
 	c := d.out.Policy
 	for _, con := range c.Constraints {
 		with := con.Colocation
-		if with == nil || scoreOf(cmp.Or(with.Score, infinity)) <= 0 {
+		if with == nil || static.Score(cmp.Or(with.Score, static.Infinity)) <= 0 {
 			continue
 		}
 		primary, follower := topResource(c, with.With), topResource(c, with.Resource)
 		if primary == nil || follower == nil || primary == follower || primary.Kind == policy.Clone {
 			continue
 		}
-		critical, _ := value(follower.Meta, "critical")
+		critical, _ := static.Value(follower.Meta, "critical")
 		influence, _ := parseBool(cmp.Or(with.Influence, critical, "true"))
-		own, _ := value(primary.Meta, "resource-stickiness")
-		added, set := value(follower.Meta, "resource-stickiness")
+		own, _ := static.Value(primary.Meta, "resource-stickiness")
+		added, set := static.Value(follower.Meta, "resource-stickiness")
 		if !set {
-			added, _ = value(c.ResourceDefaults, "resource-stickiness")
+			added, _ = static.Value(c.ResourceDefaults, "resource-stickiness")
 		}
-		if !influence || own != "0" || scoreOf(added) <= 0 {
+		if !influence || own != "0" || static.Score(added) <= 0 {
 			continue
 		}
 		for _, l := range attributeLocations(c, primary) {
@@ -70,21 +71,23 @@ func (d *decoder) lintOutweighedScripts() {
 			continue
 		}
 		limit := held + leadOf(c, top)
-		if i := slices.IndexFunc(l.Rules, func(r policy.Rule) bool { return scoreOf(r.Score) > 0 && scoreOf(r.Score) <= limit }); i >= 0 {
+		if i := slices.IndexFunc(l.Rules, func(r policy.Rule) bool { return static.Score(r.Score) > 0 && static.Score(r.Score) <= limit }); i >= 0 {
 			d.advise(top.ID, "Stickiness outweighs a script", "the stickiness of %q is %d in all, so it may stay on a node that loses the score %s of the location %q; raise that score above %d",
 				top.ID, held, l.Rules[i].Score, l.ID, limit)
 		}
 	}
 }
 
-func isWeight(r policy.Rule) bool { return scoreOf(r.Score) > 0 && scoreOf(r.Score) < outweighsAll }
+func isWeight(r policy.Rule) bool {
+	return static.Score(r.Score) > 0 && static.Score(r.Score) < outweighsAll
+}
 
 // weightsOf adds up what a node can lose by failing all scripts of a resource.
 func weightsOf(c *policy.Config, top *policy.Resource) (sum int) {
 	for _, l := range attributeLocations(c, top) {
 		for _, r := range l.Rules {
 			if isWeight(r) {
-				sum += scoreOf(r.Score)
+				sum += static.Score(r.Score)
 			}
 		}
 	}
@@ -96,7 +99,7 @@ func leadOf(c *policy.Config, top *policy.Resource) int {
 	best, next := 0, 0
 	for _, con := range c.Constraints {
 		if l := con.Location; l != nil && l.Node != "" && topResource(c, l.Resource) == top {
-			score := scoreOf(l.Score)
+			score := static.Score(l.Score)
 			best, next = max(best, score), max(next, min(best, score))
 		}
 	}
@@ -105,10 +108,10 @@ func leadOf(c *policy.Config, top *policy.Resource) int {
 
 // stickinessOf adds up that of a resource's primitives.
 func stickinessOf(c *policy.Config, top policy.Resource) (sum int) {
-	for _, r := range primitives(top) {
+	for _, r := range static.Primitives(top) {
 		for _, sets := range [][]policy.NVSet{r.Meta, top.Meta, c.ResourceDefaults} {
-			if v, ok := value(sets, "resource-stickiness"); ok {
-				sum += scoreOf(v)
+			if v, ok := static.Value(sets, "resource-stickiness"); ok {
+				sum += static.Score(v)
 				break
 			}
 		}
@@ -151,7 +154,7 @@ func trackedServices(c *policy.Config) (out []trackedService) {
 	all := fullResources(c)
 	for _, con := range c.Constraints {
 		l := con.Location
-		if l == nil || !slices.ContainsFunc(l.Rules, func(r policy.Rule) bool { return r.Score == "-"+infinity }) {
+		if l == nil || !slices.ContainsFunc(l.Rules, func(r policy.Rule) bool { return r.Score == "-"+static.Infinity }) {
 			continue
 		}
 		tested := policy.TestedAttributes(l.Rules...)
@@ -182,7 +185,7 @@ func waitingFor(c *policy.Config, resource string) map[string]bool {
 	}
 	needs := map[string][]string{} // who needs each
 	for _, con := range c.Constraints {
-		if k := con.Colocation; k != nil && cmp.Or(k.Score, infinity) == infinity {
+		if k := con.Colocation; k != nil && cmp.Or(k.Score, static.Infinity) == static.Infinity {
 			needs[top(k.With)] = append(needs[top(k.With)], top(k.Resource))
 		} else if o := con.Order; o != nil && cmp.Or(o.Kind, "Mandatory") == "Mandatory" && o.Score != "0" {
 			needs[top(o.First)] = append(needs[top(o.First)], top(o.Then))
@@ -229,7 +232,7 @@ func (d *decoder) lintClientNetwork() {
 // testsNetwork knows the manual's test by its score, and those by ping by their attribute. Another rule,
 // as for a tracked script, mostly looks at the node itself.
 func testsNetwork(l *policy.Location) bool {
-	return slices.ContainsFunc(l.Rules, func(r policy.Rule) bool { return scoreOf(r.Score) >= outweighsAll }) ||
+	return slices.ContainsFunc(l.Rules, func(r policy.Rule) bool { return static.Score(r.Score) >= outweighsAll }) ||
 		slices.ContainsFunc(policy.TestedAttributes(l.Rules...), func(name string) bool { return strings.Contains(name, "ping") })
 }
 
@@ -264,7 +267,7 @@ func (d *decoder) heardOutside(network netip.Prefix) bool {
 // topResource is the outermost resource that has this name or a primitive of this name, or nil.
 func topResource(c *policy.Config, name string) *policy.Resource {
 	for i, top := range c.Resources {
-		if top.ID == name || slices.ContainsFunc(primitives(top), func(r policy.Resource) bool { return r.ID == name }) {
+		if top.ID == name || slices.ContainsFunc(static.Primitives(top), func(r policy.Resource) bool { return r.ID == name }) {
 			return &c.Resources[i]
 		}
 	}

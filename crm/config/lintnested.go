@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -190,10 +191,10 @@ func tiesOf(c *policy.Config) *tied {
 			score := con.Colocation.Score
 			switch {
 			case strings.HasPrefix(score, "-"):
-				if strings.HasSuffix(score, infinity) {
+				if strings.HasSuffix(score, static.Infinity) {
 					t.apart[pairOf(top[con.Colocation.Resource], top[con.Colocation.With])] = true
 				}
-			case score == "" || strings.HasSuffix(score, infinity):
+			case score == "" || strings.HasSuffix(score, static.Infinity):
 				t.place.joinAll(tags, con.Colocation.Sets, con.Colocation.Resource, con.Colocation.With)
 			}
 		case con.Order != nil && con.Order.Kind != "Optional" && con.Order.Kind != "Serialize":

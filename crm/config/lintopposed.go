@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -16,7 +17,7 @@ func (d *decoder) lintOpposed() {
 	first := map[pair]policy.Constraint{}
 	for _, con := range d.out.Policy.Constraints {
 		c := con.Colocation
-		if c == nil || c.Resource == "" || c.With == "" || !strings.HasSuffix(cmp.Or(c.Score, infinity), infinity) {
+		if c == nil || c.Resource == "" || c.With == "" || !strings.HasSuffix(cmp.Or(c.Score, static.Infinity), static.Infinity) {
 			continue
 		}
 		p := pair{min(c.Resource+":"+c.ResourceRole, c.With+":"+c.WithRole), max(c.Resource+":"+c.ResourceRole, c.With+":"+c.WithRole)}
@@ -46,7 +47,7 @@ func torn(c *policy.Config) []objection {
 		if r.Kind == policy.Clone && len(r.Children) == 1 {
 			g = &r.Children[0]
 		}
-		if v, _ := value(g.Meta, "collocated"); g.Kind != policy.Group || policy.IsFalse(v) {
+		if v, _ := static.Value(g.Meta, "collocated"); g.Kind != policy.Group || policy.IsFalse(v) {
 			continue
 		}
 		for _, member := range append(slices.Clip(g.Children), *g) {
@@ -64,7 +65,7 @@ func torn(c *policy.Config) []objection {
 	}
 	direct := map[[2]string]bool{} // of these lintOpposed tells
 	for _, k := range c.Constraints {
-		if w := k.Colocation; w != nil && strings.TrimPrefix(w.Score, "+") == infinity && w.NodeAttribute == "" && set[w.Resource] != "" && set[w.With] != "" {
+		if w := k.Colocation; w != nil && strings.TrimPrefix(w.Score, "+") == static.Infinity && w.NodeAttribute == "" && set[w.Resource] != "" && set[w.With] != "" {
 			set[root(w.Resource)] = root(w.With)
 			direct[[2]string{w.Resource, w.With}], direct[[2]string{w.With, w.Resource}] = true, true
 		}
@@ -85,7 +86,7 @@ func torn(c *policy.Config) []objection {
 			if other := inGroup[groupOf[name]]; other != "" && groupOf[name] != "" {
 				o.text = fmt.Sprintf("%q keeps %s and %s apart, and the group %q runs on one node: it would be torn apart", w.ID, other, name, groupOf[name])
 				out = append(out, o)
-			} else if other := inSet[root(name)]; other != "" && set[name] != "" && w.Score == "-"+infinity && !direct[[2]string{other, name}] {
+			} else if other := inSet[root(name)]; other != "" && set[name] != "" && w.Score == "-"+static.Infinity && !direct[[2]string{other, name}] {
 				o.mild, o.text = true, fmt.Sprintf("%q keeps %s and %s apart, and other colocations tie them to one node: one of them cannot run, or a colocation has no effect", w.ID, other, name)
 				out = append(out, o)
 			}

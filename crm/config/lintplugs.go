@@ -6,6 +6,7 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -18,7 +19,7 @@ func (d *decoder) lintPlugs() {
 		var out []objection
 		owners := map[[2]string]string{} // by switch and plug
 		for _, r := range c.Resources {
-			if r.Class != fenceClass {
+			if r.Class != static.FenceClass {
 				continue
 			}
 			f := fenceOf(r, nil)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -42,7 +43,7 @@ func inheritedMeta(c *policy.Config, name string) map[string]string {
 	var walk func(list []policy.Resource, outer string)
 	walk = func(list []policy.Resource, outer string) {
 		for _, r := range list {
-			v, own := value(slices.Concat(templates[r.Template], r.Meta), name)
+			v, own := static.Value(slices.Concat(templates[r.Template], r.Meta), name)
 			if !own {
 				v = outer
 			}
@@ -50,7 +51,7 @@ func inheritedMeta(c *policy.Config, name string) map[string]string {
 			walk(r.Children, v)
 		}
 	}
-	common, _ := value(c.ResourceDefaults, name)
+	common, _ := static.Value(c.ResourceDefaults, name)
 	walk(c.Resources, common)
 	return values
 }

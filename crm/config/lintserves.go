@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -60,17 +61,17 @@ func (d *decoder) lintPrimaries() {
 			return nil
 		}
 		for _, top := range c.Resources {
-			parts := primitives(top)
+			parts := static.Primitives(top)
 			at := slices.IndexFunc(parts, func(r policy.Resource) bool { return all[r.ID] })
 			if at < 0 {
 				continue
 			}
 			o := objection{key: parts[at].ID, pos: parts[at].Pos, title: "Not one primary", forcing: true}
-			if !truth(top.Meta, "promotable") {
+			if !static.True(top.Meta, "promotable") {
 				o.text = fmt.Sprintf("%q is never promoted, so nobody can write to it: add promotable {}", o.key)
 			}
 			for _, name := range []string{"promoted-max", "master-max"} {
-				if most, set := value(top.Meta, name); set && most != "1" {
+				if most, set := static.Value(top.Meta, name); set && most != "1" {
 					o.text = fmt.Sprintf("%s = %s: the database %q has one primary", name, most, o.key)
 				}
 			}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -25,11 +26,11 @@ func (d *decoder) lintUnorderedAddresses() {
 	}
 	for _, con := range c.Constraints {
 		k := con.Colocation
-		if k == nil || cmp.Or(k.Score, infinity) != infinity {
+		if k == nil || cmp.Or(k.Score, static.Infinity) != static.Infinity {
 			continue
 		}
 		follower, clone := tops[k.Resource], tops[k.With]
-		if follower == nil || clone == nil || clone.Kind != policy.Clone || ordered[clone] || truth(clone.Meta, "promotable") {
+		if follower == nil || clone == nil || clone.Kind != policy.Clone || ordered[clone] || static.True(clone.Meta, "promotable") {
 			continue
 		}
 		if hasAddress(follower) {
@@ -78,7 +79,7 @@ func (d *decoder) lintWriteAddresses() {
 		}
 	}
 	for _, pair := range pairs {
-		if address, clone := pair[0], pair[1]; address != nil && clone != nil && truth(clone.Meta, "promotable") && !followed[clone] && hasAddress(address) {
+		if address, clone := pair[0], pair[1]; address != nil && clone != nil && static.True(clone.Meta, "promotable") && !followed[clone] && hasAddress(address) {
 			followed[clone] = true // once is enough
 			d.advise(address.ID, "No address for the primary", "%q may run beside a replica of %q, where clients cannot write; if it is meant for the primary, write with = [%[2]s.Promoted]", address.ID, clone.ID)
 		}
@@ -86,7 +87,7 @@ func (d *decoder) lintWriteAddresses() {
 }
 
 func hasAddress(top *policy.Resource) bool {
-	return slices.ContainsFunc(primitives(*top), func(r policy.Resource) bool { return r.Type == "vip" || r.Type == "IPaddr2" })
+	return slices.ContainsFunc(static.Primitives(*top), func(r policy.Resource) bool { return r.Type == "vip" || r.Type == "IPaddr2" })
 }
 
 // topResources are the outermost resources, by their own names and those of their primitives.
@@ -95,7 +96,7 @@ func topResources(c *policy.Config) map[string]*policy.Resource {
 	for i := range c.Resources {
 		top := &c.Resources[i]
 		tops[top.ID] = top
-		for _, r := range primitives(*top) {
+		for _, r := range static.Primitives(*top) {
 			tops[r.ID] = top
 		}
 	}

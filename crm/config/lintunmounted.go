@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -56,12 +57,12 @@ func usersOfMounts(c *policy.Config, mounts []mounted) map[string][]string {
 	tops, ties, followers := topResources(c), tiesOf(c), map[*policy.Resource][]policy.Resource{}
 	for _, con := range c.Constraints {
 		if o := con.Order; o != nil && tops[o.Then] != nil && tops[o.Then] != tops[o.First] && ties.order.same(o.First, o.Then) && ties.place.same(o.First, o.Then) {
-			followers[tops[o.First]] = append(followers[tops[o.First]], primitives(*tops[o.Then])...)
+			followers[tops[o.First]] = append(followers[tops[o.First]], static.Primitives(*tops[o.Then])...)
 		}
 	}
 	users := map[string][]string{}
 	for _, m := range mounts {
-		members := primitives(*tops[m.id])
+		members := static.Primitives(*tops[m.id])
 		at := slices.IndexFunc(members, func(r policy.Resource) bool { return r.ID == m.id })
 		for _, r := range slices.Concat(members[at+1:], followers[tops[m.id]]) {
 			users[m.id] = append(users[m.id], r.ID)

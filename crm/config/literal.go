@@ -9,6 +9,7 @@ import (
 	"github.com/zclconf/go-cty/cty/function"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 )
@@ -66,7 +67,7 @@ func literalAgent(s agents.Spec) string {
 }
 
 // runnable are the classes whose agents this version can run.
-var runnable = []string{"ocf", "systemd", "lsb", "service", "holdfast", fenceClass}
+var runnable = []string{"ocf", "systemd", "lsb", "service", "holdfast", static.FenceClass}
 
 // warnLiteralAgent says what comes of an agent that is taken as it stands.
 func (d *decoder) warnLiteralAgent(spec agents.Spec, rng hcl.Range) {

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 )
 
@@ -28,7 +29,7 @@ type namespace struct {
 }
 
 // reserved words begin values, so no object can have such a name.
-var reserved = []string{"var", "local", "each", infinity}
+var reserved = []string{"var", "local", "each", static.Infinity}
 
 // validName says whether a text can be the name of an object: letters, digits,
 // "_", "-" and ".", the first one a letter or "_".

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -205,13 +206,13 @@ func (l *listing) resource(kind string, r policy.Resource, parent string) {
 		if r.Kind == policy.Primitive {
 			kind = "resource"
 		}
-		if r.Class == fenceClass {
+		if r.Class == static.FenceClass {
 			kind = "fence"
 		}
 	}
 	o := l.add(kind, r.ID, r.Pos)
 	if r.Class != "" {
-		o.arg("agent", agentName(r))
+		o.arg("agent", static.AgentName(r))
 	}
 	if r.Template != "" {
 		o.arg("agent", "@"+r.Template)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -89,7 +90,7 @@ func opID(owner string, op policy.Op) string {
 
 // checkInterval sees that a monitor repeats and that nothing else does.
 func (d *decoder) checkInterval(b *block, op policy.Op, every scalar) {
-	interval, _ := parseDuration(op.Interval)
+	interval, _ := static.Duration(op.Interval)
 	switch {
 	case op.Name == "monitor" && op.Interval == "" && op.IDRef == "" && b.Body.Attributes["interval"] == nil:
 		d.errorf(b.head(), syntax.MissingArgument, "Missing interval", "a monitor needs an interval, for example interval = \"10s\"")

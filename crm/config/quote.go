@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/config/hclformat"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 )
 
 // quoted writes a text as an HCL string, templates escaped.
@@ -31,7 +32,7 @@ func valueText(s string) string {
 // plainText is valueText where no secret can stand.
 func plainText(s string) string {
 	switch {
-	case s == "true" || s == "false" || s == infinity || s == "-"+infinity || plainNumber(s):
+	case s == "true" || s == "false" || s == static.Infinity || s == "-"+static.Infinity || plainNumber(s):
 		return s
 	}
 	return quoted(s)

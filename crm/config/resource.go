@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/registry"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -32,7 +33,7 @@ func (d *decoder) topResource(in instance) {
 	switch in.Type {
 	case "resource":
 		r, ok = d.resource(in.block, in.suffix)
-		if _, own := value(r.Params, "address"); !own { // else see lintLoneVirtualServer
+		if _, own := static.Value(r.Params, "address"); !own { // else see lintLoneVirtualServer
 			d.addressVirtualServers([]policy.Resource{r})
 		}
 	case "group":
@@ -62,7 +63,7 @@ func (d *decoder) resource(b *block, suffix string) (policy.Resource, bool) {
 	d.sugar(b, b.label(1)+suffix)
 	d.primitiveBody(b, &r)
 	d.checkAgent(b, &r)
-	if r.Class == fenceClass {
+	if r.Class == static.FenceClass {
 		d.out.Fences = append(d.out.Fences, fenceOf(r, nil))
 	}
 	return r, true

@@ -4,6 +4,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -73,7 +74,7 @@ func (d *decoder) nodeSugar(b *block, name, self, word string) {
 		if !ok {
 			continue
 		}
-		score := orElse(item.score, infinity)
+		score := orElse(item.score, static.Infinity)
 		if word == "avoids" {
 			score = negated(score)
 		}
@@ -104,7 +105,7 @@ func (d *decoder) withSugar(item scoredItem, name, self string) {
 	id := name + "-with-" + t.text
 	if d.declare(id, "colocation", id, t.rng) {
 		d.addColocation(policy.Colocation{
-			ID: id, Resource: self, With: t.means, WithRole: t.role, Score: orElse(item.score, infinity), Pos: posOf(t.rng),
+			ID: id, Resource: self, With: t.means, WithRole: t.role, Score: orElse(item.score, static.Infinity), Pos: posOf(t.rng),
 		})
 	}
 }

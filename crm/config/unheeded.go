@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -80,19 +81,13 @@ func unheededResources(c *policy.Config, list []policy.Resource) []objection {
 			})
 			continue // what is inside makes no difference
 		}
-		if connects(r) || slices.ContainsFunc(c.Templates, func(t policy.Resource) bool { return t.ID == r.Template && connects(t) }) {
+		if static.IsRemote(r) || slices.ContainsFunc(c.Templates, func(t policy.Resource) bool { return t.ID == r.Template && static.IsRemote(t) }) {
 			out = append(out, remoteNode(r.ID, r.Pos))
 		}
 		out = append(out, guestNodes(r.Meta)...)
 		out = append(out, unheededResources(c, r.Children)...)
 	}
 	return out
-}
-
-// connects says whether a resource is the connection to a remote node. No machine has an
-// agent for it: Pacemaker itself is one.
-func connects(r policy.Resource) bool {
-	return r.Class == "ocf" && r.Provider == "pacemaker" && r.Type == "remote"
 }
 
 // lonely finds a colocation or an order that relates nothing to nothing: it names one

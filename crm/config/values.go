@@ -2,10 +2,8 @@ package config
 
 import (
 	"fmt"
-	"math"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
@@ -13,11 +11,9 @@ import (
 	"github.com/zclconf/go-cty/cty/convert"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 )
-
-// infinity is the word for a score that no other outweighs.
-const infinity = "INFINITY"
 
 // mark is what clings to a value: that it must not be shown, or not be judged.
 type mark string
@@ -115,7 +111,7 @@ func (d *decoder) unknownRoot(t hcl.Traversal, ctx *hcl.EvalContext) bool {
 		d.errorf(rng, syntax.WrongExpression, "Unknown value", "%q can be used in the \"when\" of a rule only", traversalText(t))
 	default:
 		text := traversalText(t)
-		d.errorf(rng, syntax.WrongExpression, "Unknown value", "%q is no value here; text stands in quotes: %q.%s", text, text, didYouMean(text, []string{infinity}))
+		d.errorf(rng, syntax.WrongExpression, "Unknown value", "%q is no value here; text stands in quotes: %q.%s", text, text, didYouMean(text, []string{static.Infinity}))
 	}
 	return true
 }
@@ -193,11 +189,11 @@ func (d *decoder) source(rng hcl.Range, computed string) string {
 
 // infinityOf recognises INFINITY and -INFINITY, which stand without quotes.
 func infinityOf(e hcl.Expression) (string, bool) {
-	if hcl.ExprAsKeyword(e) == infinity {
-		return infinity, true
+	if hcl.ExprAsKeyword(e) == static.Infinity {
+		return static.Infinity, true
 	}
-	if n, ok := e.(*hclsyntax.UnaryOpExpr); ok && n.Op == hclsyntax.OpNegate && hcl.ExprAsKeyword(n.Val) == infinity {
-		return "-" + infinity, true
+	if n, ok := e.(*hclsyntax.UnaryOpExpr); ok && n.Op == hclsyntax.OpNegate && hcl.ExprAsKeyword(n.Val) == static.Infinity {
+		return "-" + static.Infinity, true
 	}
 	return "", false
 }
@@ -220,63 +216,11 @@ func traversalText(t hcl.Traversal) string {
 	return strings.Join(parts, ".")
 }
 
-// parseDuration reads "10", "10s", "500ms", "5min", "1h" and ISO 8601 forms
-// such as "PT5M", with years of 365 and months of 30 days.
-func parseDuration(s string) (time.Duration, error) {
-	s = strings.TrimSpace(s)
-	if strings.HasPrefix(s, "P") {
-		return parseISODuration(s)
-	}
-	digits := strings.TrimRight(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ ")
-	n, err := strconv.ParseInt(digits, 10, 64)
-	if err != nil || n < 0 {
-		return 0, fmt.Errorf("%q is no duration", s)
-	}
-	unit, ok := durationUnits[strings.ToLower(strings.TrimSpace(s[len(digits):]))]
-	if !ok || n > int64(math.MaxInt64/unit) {
-		return 0, fmt.Errorf("%q is no duration", s)
-	}
-	return time.Duration(n) * unit, nil
-}
-
-var durationUnits = map[string]time.Duration{
-	"": time.Second, "s": time.Second, "sec": time.Second,
-	"ms": time.Millisecond, "msec": time.Millisecond, "us": time.Microsecond, "usec": time.Microsecond,
-	"m": time.Minute, "min": time.Minute, "h": time.Hour, "hr": time.Hour,
-}
-
-// parseISODuration reads P1Y2M3W4DT5H6M7S.
-func parseISODuration(s string) (time.Duration, error) {
-	const day = 24 * time.Hour
-	bad := fmt.Errorf("%q is no duration", s)
-	date := map[byte]time.Duration{'Y': 365 * day, 'M': 30 * day, 'W': 7 * day, 'D': day}
-	clock := map[byte]time.Duration{'H': time.Hour, 'M': time.Minute, 'S': time.Second}
-	units, total, number, any := date, time.Duration(0), "", false
-	for i := 1; i < len(s); i++ {
-		switch c := s[i]; {
-		case c >= '0' && c <= '9':
-			number += string(c)
-		case c == 'T' && number == "":
-			units = clock
-		default:
-			n, err := strconv.ParseInt(number, 10, 32)
-			if err != nil || units[c] == 0 || n > int64((math.MaxInt64-total)/units[c]) {
-				return 0, bad
-			}
-			total, number, any = total+time.Duration(n)*units[c], "", true
-		}
-	}
-	if number != "" || !any {
-		return 0, bad
-	}
-	return total, nil
-}
-
 // validScore says whether a text is a score: a whole number, an infinity, or
 // a health colour.
 func validScore(s string) bool {
 	switch s {
-	case infinity, "+" + infinity, "-" + infinity, "red", "yellow", "green":
+	case static.Infinity, "+" + static.Infinity, "-" + static.Infinity, "red", "yellow", "green":
 		return true
 	}
 	_, err := strconv.ParseInt(s, 10, 64)

@@ -11,6 +11,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 	"github.com/zclconf/go-cty/cty/convert"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 )
 
@@ -26,7 +27,7 @@ type declared struct {
 func (d *decoder) readValues(blocks []*hclsyntax.Block) {
 	d.base = &hcl.EvalContext{
 		Functions: functions(),
-		Variables: map[string]cty.Value{infinity: cty.StringVal(infinity), "var": cty.EmptyObjectVal, "local": cty.EmptyObjectVal},
+		Variables: map[string]cty.Value{static.Infinity: cty.StringVal(static.Infinity), "var": cty.EmptyObjectVal, "local": cty.EmptyObjectVal},
 	}
 	d.readVariables(blocks)
 	locals := map[string]*declared{}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -67,14 +68,14 @@ func (d *decoder) addressVirtualServers(members []policy.Resource) {
 	var addresses []string
 	place := map[string]int{}
 	for i, r := range members {
-		if ip, ok := value(r.Params, "ip"); ok && (r.Type == "vip" || r.Type == "IPaddr2") {
+		if ip, ok := static.Value(r.Params, "ip"); ok && (r.Type == "vip" || r.Type == "IPaddr2") {
 			ip, _, _ = strings.Cut(ip, "/")
 			addresses, place[ip] = append(addresses, ip), i
 		}
 	}
 	for i := range members {
 		r := &members[i]
-		address, own := value(r.Params, "address")
+		address, own := static.Value(r.Params, "address")
 		switch {
 		case !isVirtualServer(r):
 			continue
@@ -126,12 +127,12 @@ func (d *decoder) lintLoneVirtualServer(r policy.Resource) {
 
 // lintWayBack warns of return = "route" where answers are unlikely to pass the director. addresses are those of the group, in its family.
 func (d *decoder) lintWayBack(r *policy.Resource, addresses []string) {
-	way, _ := value(r.Params, "return")
-	if method, _ := value(r.Params, "method"); way != "route" || cmp.Or(method, "nat") != "nat" {
+	way, _ := static.Value(r.Params, "return")
+	if method, _ := static.Value(r.Params, "method"); way != "route" || cmp.Or(method, "nat") != "nat" {
 		return
 	}
 	const rule = `with return = "route" clients hang unless the servers' route to them leads through the director, `
-	if clone, ok := value(r.Params, "servers"); ok {
+	if clone, ok := static.Value(r.Params, "servers"); ok {
 		d.warnf(d.rangeOf(r.ID), syntax.DoubtfulValue, "No way back", rule+`and the nodes that run %q mostly answer them directly: write return = "masquerade"`, clone)
 	} else if len(addresses) == 1 {
 		d.warnf(d.rangeOf(r.ID), syntax.DoubtfulValue, "No way back", rule+`and the group has no address for that but %s: add a vip as the servers' gateway, or write return = "masquerade"`, addresses[0])
@@ -158,9 +159,9 @@ func (d *decoder) servers(blocks []*block) string {
 		case twice:
 			d.errorf(s.head(), syntax.WrittenTwice, "Duplicate server", "the server %q is already there in line %d", name, line)
 		case address == "":
-		case !serverIP(address).IsValid():
+		case !static.IP(address).IsValid():
 			d.errorf(s.rangeOf("address"), syntax.WrongValue, "Wrong address", "address = %q: write IP or IP:PORT with a port from 1 to 65535, and IPv6 in brackets", address)
-		case !serverIP(address).IsGlobalUnicast():
+		case !static.IP(address).IsGlobalUnicast():
 			d.errorf(s.rangeOf("address"), syntax.WrongValue, "Wrong address", "address = %q cannot be routed; give an address that is not loopback, link-local or multicast", address)
 		case addresses[address] != "":
 			d.errorf(s.rangeOf("address"), syntax.WrittenTwice, "Duplicate server", "%s is the address of %q already; a larger share is a weight", address, addresses[address])
@@ -186,15 +187,6 @@ func serverWord(name, address string, weight int) string {
 		return name + "=" + address
 	}
 	return name + "=" + address + "*" + strconv.Itoa(weight)
-}
-
-// serverIP is the IP of IP or IP:PORT, or the zero value for another text.
-func serverIP(text string) netip.Addr {
-	if at, err := netip.ParseAddrPort(text); err == nil && at.Port() != 0 {
-		return at.Addr()
-	}
-	ip, _ := netip.ParseAddr(strings.Trim(text, "[]"))
-	return ip
 }
 
 // serverChecks reads the checks by which each server is judged.
@@ -226,8 +218,8 @@ func (d *decoder) lintServerQuorums() {
 		if !isVirtualServer(&w.written) || cmp.Or(w.params["quorum"], "0") == "0" {
 			continue
 		}
-		threshold := scoreOf(thresholds[w.id])
-		if threshold > 0 && threshold < scoreOf(infinity) && timeouts[w.id] == "" {
+		threshold := static.Score(thresholds[w.id])
+		if threshold > 0 && threshold < static.Score(static.Infinity) && timeouts[w.id] == "" {
 			d.advise(w.id, "Quorum without failure-timeout", "with its migration-threshold, outages of the servers ban %q from one node after the other, "+
 				`and then it stays stopped until a cleanup; add failure-timeout = "1min" to its meta block`, w.id)
 		}
