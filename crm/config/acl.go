@@ -23,20 +23,6 @@ func ACLsEnabled(c *policy.Config) bool {
 	return len(on) > 0 && len(off) == 0
 }
 
-// unclearACLSwitch finds an enable-acl that is true and does not count.
-func unclearACLSwitch(c *policy.Config) []objection {
-	on, other := static.ACLSwitches(c)
-	for _, p := range slices.Concat(on, other) {
-		if yes, _ := parseBool(p.Value); yes && len(other) > 0 {
-			return []objection{{
-				key: "unclear " + static.EnableACL, pos: p.Pos, title: "Option without effect",
-				text: "enable-acl counts as false, because it has a rule or two values; write it once: options { enable-acl = true }",
-			}}
-		}
-	}
-	return nil
-}
-
 // aclRole reads a role: what its holders may see and change.
 func (d *decoder) aclRole(b instance) {
 	role := ACLRole{Name: b.name, Description: b.text("description"), Pos: posOf(b.head())}
@@ -166,7 +152,7 @@ func (d *decoder) firstACL() policy.Pos {
 	return d.out.Roles[0].Pos
 }
 
-// checkRole only warns of what the cluster has in force already, as objectTo does.
+// checkRole refuses a permission that cannot be enforced, unless the cluster has it in force already.
 func (d *decoder) checkRole(r ACLRole, inForce []ACLRole) {
 	at := slices.IndexFunc(inForce, func(old ACLRole) bool { return old.Name == r.Name })
 	object := func(rng hcl.Range, known bool, text string) {

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/trait"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/nearest"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -105,7 +106,7 @@ func (d *decoder) checkAgent(b *block, r *policy.Resource) {
 		return
 	}
 	for _, p := range meta.Parameters {
-		if isVirtualServer(r) && p.Name == "address" {
+		if trait.Balancer.Of(r) && p.Name == "address" {
 			continue // the group may have it: see addressVirtualServers
 		}
 		if p.Required && !p.Deprecated && p.Default == "" && !given(sets, p.Name) && !(p.Replaces != "" && given(sets, p.Replaces)) {

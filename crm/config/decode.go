@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/hashicorp/hcl/v2"
@@ -38,9 +39,6 @@ type decoder struct {
 	silent    map[string]bool             // agents that gave no metadata
 	ranges    map[string]hcl.Range        // object -> its block's head, for lints
 	masked    map[string]bool
-	advised   map[string]bool            // what was said of a block, without the name of the instance
-	shortened bool                       // a timeout that works was to be replaced by one that can not
-	running   map[string]policy.Resource // what the cluster has in force, see timeoutInForce
 	topology  map[string]hcl.Range
 	clusterAt hcl.Range
 
@@ -64,7 +62,6 @@ func Decode(set Set, opt Options) (*Decoded, Diagnostics) {
 		silent:   map[string]bool{},
 		ranges:   map[string]hcl.Range{},
 		masked:   map[string]bool{},
-		advised:  map[string]bool{},
 		topology: map[string]hcl.Range{},
 
 		permissions: map[string][]hcl.Range{},
@@ -84,27 +81,9 @@ func Decode(set Set, opt Options) (*Decoded, Diagnostics) {
 	}
 	d.finishNames()
 	d.twoWatchdogs()
-	d.reportUnheeded()
 	d.checkACLs()
-	d.lintParams()
-	d.lintQuotedSecrets()
-	d.lintOwners()
-	d.lintTorn()
-	d.lintServes()
-	d.lintCloneChecks()
-	d.lintNested()
-	d.lintOnMounts()
-	d.lintRemovedMounts()
-	d.lintTrackers()
-	d.lintBoards()
-	d.lintPlugs()
-	for key := range d.masked {
-		d.out.Masked = append(d.out.Masked, key)
-	}
-	slices.Sort(d.out.Masked)
-	if !opt.NoLints && !d.found.HasErrors() {
-		d.lint()
-	}
+	d.lint()
+	d.out.Masked = slices.Sorted(maps.Keys(d.masked))
 	return d.out, d.finish()
 }
 

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/lint"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -68,8 +70,17 @@ func (d Diagnostic) Finding() finding.Finding {
 	level := finding.Warn
 	if d.Severity == Error {
 		level = finding.Refuse
+	} else if code, grave := formerGrave[d.Title]; grave && d.Code == "" {
+		d.Code, level = code, finding.Ask
 	}
 	return finding.Finding{Code: d.Code, Level: cmp.Or(d.Level, level), Resource: d.Resource, Node: d.Node, Object: d.Object, At: d.Pos(), Text: d.Text}
+}
+
+// formerGrave are the titles by which releases without codes marked their questions. A daemon of such a release
+// may answer during an upgrade.
+var formerGrave = map[string]finding.Code{
+	"Fencing disabled": lint.FencingDisabled, "Majority ignored": lint.MajorityIgnored, "Hopeless timeout": lint.HopelessTimeout,
+	"Without its file system": lint.MountRemoved, "Endless wait": syntax.OrderLoop,
 }
 
 // Pos is the position as policy names it.
@@ -89,10 +100,24 @@ func (ds Diagnostics) Errors() Diagnostics { return ds.only(Error) }
 // Warnings are the warnings among them.
 func (ds Diagnostics) Warnings() Diagnostics { return ds.only(Warning) }
 
+// Grave are those warnings on which a person should be asked.
+func (ds Diagnostics) Grave() Diagnostics {
+	return ds.where(func(d Diagnostic) bool { return d.Finding().Level == finding.Ask })
+}
+
+// FencingOff is whether a configuration with these findings does without fencing.
+func (ds Diagnostics) FencingOff() bool {
+	return slices.ContainsFunc(ds, func(d Diagnostic) bool { return d.Finding().Code == lint.FencingDisabled })
+}
+
 func (ds Diagnostics) only(s Severity) Diagnostics {
+	return ds.where(func(d Diagnostic) bool { return d.Severity == s })
+}
+
+func (ds Diagnostics) where(keep func(Diagnostic) bool) Diagnostics {
 	var out Diagnostics
 	for _, d := range ds {
-		if d.Severity == s {
+		if keep(d) {
 			out = append(out, d)
 		}
 	}

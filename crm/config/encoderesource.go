@@ -79,7 +79,7 @@ func (w *writer) description(r policy.Resource) {
 // agentLabel is the first label of a resource block.
 func agentLabel(r policy.Resource) string {
 	want := agents.Spec{Class: r.Class, Provider: r.Provider, Type: r.Type}
-	label := agentSpec(r)
+	label := want.String()
 	switch {
 	case r.Template != "":
 		return "@" + r.Template

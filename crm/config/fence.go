@@ -42,7 +42,7 @@ func (d *decoder) fence(b instance) {
 func (d *decoder) twoWatchdogs() {
 	for _, f := range d.out.Fences {
 		if f.Agent == "watchdog" && len(d.out.Cluster.Members) == 2 {
-			d.errorf(d.rangeOf(f.Name), syntax.WrongBlock, "Two nodes", "when one of two nodes is lost, the other has no majority, and its watchdog resets it as well; "+
+			d.errorf(d.ranges[f.Name], syntax.TwoWatchdogs, "Two nodes", "when one of two nodes is lost, the other has no majority, and its watchdog resets it as well; "+
 				"add a node, disks (fence \"sbd\"), or a device that switches power")
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/lint"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -41,7 +42,7 @@ func TestATimeoutThatWorksIsNotReplacedByAHopelessOne(t *testing.T) {
 		"options { stonith-timeout = \"90ms\" }\n" + good,
 		"defaults \"op\" { timeout = \"900ms\" }\n" + fmt.Sprintf(disk, ""),
 	} {
-		if _, found := decodeText(text, opt); len(found.Errors()) != 1 || found.Errors()[0].Title != hopelessTimeout {
+		if _, found := decodeText(text, opt); len(found.Errors()) != 1 || found.Errors()[0].Code != lint.HopelessTimeout {
 			t.Errorf("%s\nis not refused once: %s", text, found)
 		}
 		forced := opt

@@ -33,12 +33,12 @@ func TestLooseTiesDrawAWarning(t *testing.T) {
 	group := func(members string) string { return "group \"g\" {\n" + members + "}\n" }
 	good, tied := group(disk+app("")+ip("")), disk+app("with = [fs]\nafter = [fs]")
 	for name, x := range map[string]struct{ before, after, title string }{
-		"members swapped":        {good, group(app("") + disk + ip("")), withoutMount},
+		"members swapped":        {good, group(app("") + disk + ip("")), "Without its file system"},
 		"swapped from the start": {"", group(app("") + disk), "Before its file system"},
 		"no order":               {tied, disk + app("with = [fs]"), "Before its file system"},
-		"no colocation":          {tied, disk + app("after = [fs]"), withoutMount},
-		"another directory":      {good, strings.Replace(good, "/srv", "/mnt", 1), withoutMount},
-		"another device":         {good, strings.Replace(good, "/dev/a", "/dev/b", 1), withoutMount},
+		"no colocation":          {tied, disk + app("after = [fs]"), "Without its file system"},
+		"another directory":      {good, strings.Replace(good, "/srv", "/mnt", 1), "Without its file system"},
+		"another device":         {good, strings.Replace(good, "/dev/a", "/dev/b", 1), "Without its file system"},
 		"address outside":        {good, group(disk+app("")) + ip(""), "Without its service"},
 		"no role":                {db + ip("with = [db.Promoted]"), db + ip("with = [db]"), "No address for the primary"},
 		"only after a promotion": {db, db + ip("after = [db.promote]"), "No address for the primary"},

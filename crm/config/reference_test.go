@@ -13,6 +13,7 @@ import (
 	"text/template"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/lint"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/internal/golden"
@@ -37,19 +38,14 @@ func asCode(names []string) string { return "`" + strings.Join(names, "`, `") + 
 
 // referenceParagraphs fills the template from the decoder's tables.
 func referenceParagraphs(t *testing.T) []string {
-	idle, quorum := map[string]string{}, map[string]string{}
-	for _, o := range idleOptions {
-		for _, name := range o.names {
-			idle[name] = o.instead
-		}
-	}
+	quorum := map[string]string{}
 	for _, q := range absentQuorum {
 		quorum[q.name] = q.instead
 	}
 	source := template.New("reference.tmpl").Option("missingkey=error").Funcs(template.FuncMap{"code": asCode})
 	var b strings.Builder
 	err := template.Must(source.ParseFiles(source.Name())).Execute(&b, map[string]any{
-		"IdleOptions": idle, "AbsentQuorum": quorum, "AbsentBlocks": absentBlocks, "AbsentAgents": absentAgents,
+		"IdleOptions": lint.IdleOptions(), "AbsentQuorum": quorum, "AbsentBlocks": absentBlocks, "AbsentAgents": absentAgents,
 		"Agents": builtin, "Reserved": reservedInResource, "Operations": opNames, "Events": eventKinds, "Checks": check.Kinds(),
 		"Functions": mapkeys.Sorted(functions()), "Subjects": mapkeys.Sorted(subjects), "Comparisons": mapkeys.Sorted(typed),
 		"Dates": dateForms, "Lengths": lengthNames, "DateFields": specNames, "InsteadOfBundles": InsteadOfBundles,

@@ -43,18 +43,10 @@ func (r *report) errorOn(object string, rng hcl.Range, code finding.Code, title,
 	r.add(rng, title, finding.Finding{Code: code, Level: finding.Refuse, Object: object, Text: fmt.Sprintf(format, args...)})
 }
 
-func (r *report) refusef(rng hcl.Range, title, format string, args ...any) {
-	r.errorf(rng, "", title, format, args...)
-}
-
-func (r *report) cautionf(rng hcl.Range, title, format string, args ...any) {
-	r.warnf(rng, "", title, format, args...)
-}
-
 func (r *report) add(rng hcl.Range, title string, f finding.Finding) { r.keep(Diagnose(title, f), rng) }
 
-// keep records a diagnostic at a place. Errors and warnings are bounded apart, so that
-// many warnings cannot hide an error.
+// keep records a diagnostic at a place. Errors, questions and warnings are bounded apart, so that
+// many warnings hide neither of the others.
 func (r *report) keep(d Diagnostic, rng hcl.Range) {
 	sev, text := d.Severity, d.Text
 	d.File = rng.Filename
@@ -73,7 +65,7 @@ func (r *report) keep(d Diagnostic, rng hcl.Range) {
 		if old.Code == d.Code && old.Text == d.Text && old.File == d.File && old.Start == d.Start {
 			return // for_each reads one text many times
 		}
-		if old.Severity == sev {
+		if old.Severity == sev && (old.Level == finding.Ask) == (d.Level == finding.Ask) {
 			alike++
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/registry"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -33,9 +34,7 @@ func (d *decoder) topResource(in instance) {
 	switch in.Type {
 	case "resource":
 		r, ok = d.resource(in.block, in.suffix)
-		if _, own := static.Value(r.Params, "address"); !own { // else see lintLoneVirtualServer
-			d.addressVirtualServers([]policy.Resource{r})
-		}
+		d.addressVirtualServers([]policy.Resource{r})
 	case "group":
 		r, ok = d.group(in.block, in.suffix)
 	case "bundle":
@@ -84,7 +83,7 @@ func (d *decoder) primitiveBody(b *block, r *policy.Resource) {
 	r.Meta = d.nvsets(b, "meta", r.ID+"-meta", setMeta)
 	r.Utilization = d.nvsets(b, "utilization", r.ID+"-utilization", setInteger)
 	r.Operations = d.operations(b, r.ID)
-	if isVirtualServer(r) {
+	if trait.Balancer.Of(r) {
 		direct.Pairs = d.virtualServer(b, direct.ID)
 	} else {
 		d.checkOperations(b, r)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/txtar"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/lint"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
@@ -79,9 +80,11 @@ func TestEachOptionDoesSomethingOrSaysSo(t *testing.T) {
 	}
 	// The engine reads these for Pacemaker's clusters. No state of ours makes a difference to it.
 	onlyForCIBs := []string{"startup-fencing", "node-pending-timeout", "fence-remote-without-quorum", "shutdown-lock", "shutdown-lock-limit"}
+	// In these, Pacemaker's own programs note what they found.
+	notes := []string{"cluster-infrastructure", "cluster-name", "dc-version", "have-watchdog", "last-lrm-refresh"}
 	for _, name := range mapkeys.Sorted(optionKinds) {
 		read := strings.Contains(code.String(), fmt.Sprintf("%q", name)) && !slices.Contains(onlyForCIBs, name)
-		idle := insteadOf(name) != ""
+		idle := lint.IdleOptions()[name] != ""
 		if name == "enable-acl" || slices.Contains(notes, name) {
 			continue
 		}

@@ -9,18 +9,13 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 
-	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/trait"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/policy"
 )
-
-// isVirtualServer reports whether a resource balances connections.
-func isVirtualServer(r *policy.Resource) bool {
-	return r.Class == agents.BuiltIn && r.Type == "virtual_server"
-}
 
 // virtualServer reads the lists, blocks and references of a virtual server, and returns them as
 // the flat parameters that its agent takes. The agent judges their values.
@@ -65,77 +60,19 @@ func headOfAll(resource *block, blocks []*block) hcl.Range {
 // addressVirtualServers gives each virtual server among the members of a group, unless it has
 // an address of its own, that of the group's vip.
 func (d *decoder) addressVirtualServers(members []policy.Resource) {
-	var addresses []string
-	place := map[string]int{}
-	for i, r := range members {
-		if ip, ok := static.Value(r.Params, "ip"); ok && (r.Type == "vip" || r.Type == "IPaddr2") {
-			ip, _, _ = strings.Cut(ip, "/")
-			addresses, place[ip] = append(addresses, ip), i
-		}
-	}
+	addresses, _ := static.Addresses(members)
 	for i := range members {
 		r := &members[i]
-		address, own := static.Value(r.Params, "address")
-		switch {
-		case !isVirtualServer(r):
-			continue
-		case own || len(r.Params) == 0: // without any parameter, others are missing too
+		switch _, own := static.Value(r.Params, "address"); {
+		case !trait.Balancer.Of(r) || own || len(r.Params) == 0: // without any parameter, others are missing too
 		case len(addresses) == 1:
-			address = addresses[0]
 			set := &r.Params[0]
-			set.Pairs = append(set.Pairs, policy.Pair{ID: set.ID + "-address", Name: "address", Value: address, Pos: r.Pos})
+			set.Pairs = append(set.Pairs, policy.Pair{ID: set.ID + "-address", Name: "address", Value: addresses[0], Pos: r.Pos})
 		case len(addresses) == 0:
-			d.errorf(d.rangeOf(r.ID), syntax.MissingArgument, "Missing argument", `a virtual server needs an address: put it into a group with a vip, or write address = "…"`)
+			d.errorf(d.ranges[r.ID], syntax.MissingArgument, "Missing argument", `a virtual server needs an address: put it into a group with a vip, or write address = "…"`)
 		default:
-			d.errorf(d.rangeOf(r.ID), syntax.MissingArgument, "Missing argument", `the group has the addresses %s; say with address = "…" which one is balanced`, listed(addresses))
+			d.errorf(d.ranges[r.ID], syntax.MissingArgument, "Missing argument", `the group has the addresses %s; say with address = "…" which one is balanced`, listed(addresses))
 		}
-		switch at, held := place[address]; {
-		case d.opt.NoLints:
-		case own && !held:
-			d.warnf(d.rangeOf(r.ID), syntax.DoubtfulValue, "Address not in the group", "no vip in a group with %q has the address %s, so no client may reach it; if a vip elsewhere has it, add with = [THAT_VIP]", r.ID, address)
-		case held && at < i:
-			d.warnf(d.rangeOf(r.ID), syntax.DoubtfulValue, "Address first", "write %q before %q: while a node has the address and does not balance yet, it resets the clients' connections", r.ID, members[at].ID)
-		}
-		if !d.opt.NoLints {
-			otherFamily := func(a string) bool { return strings.Contains(a, ":") != strings.Contains(address, ":") }
-			d.lintWayBack(r, slices.DeleteFunc(slices.Clone(addresses), otherFamily))
-		}
-	}
-}
-
-// lintLoneVirtualServer judges a virtual server outside of groups by the addresses that it is colocated with.
-func (d *decoder) lintLoneVirtualServer(r policy.Resource) {
-	if !isVirtualServer(&r) {
-		return
-	}
-	members, constraints := []policy.Resource{r}, d.out.Policy.Constraints
-	for _, top := range d.out.Policy.Resources {
-		if slices.ContainsFunc(constraints, func(c policy.Constraint) bool {
-			return c.Colocation != nil && c.Colocation.Resource == r.ID &&
-				(c.Colocation.With == top.ID || slices.ContainsFunc(top.Children, func(m policy.Resource) bool { return m.ID == c.Colocation.With }))
-		}) {
-			members = append(members, slices.DeleteFunc(append(slices.Clone(top.Children), top), func(m policy.Resource) bool { return isVirtualServer(&m) })...)
-		}
-	}
-	d.addressVirtualServers(members)
-	if len(members) > 1 && !slices.ContainsFunc(constraints, func(c policy.Constraint) bool {
-		return c.Order != nil && (c.Order.First == r.ID || len(c.Order.Sets) > 0)
-	}) {
-		d.warnf(d.rangeOf(r.ID), syntax.DoubtfulValue, "Address first", `add an order with first = %s and kind = "Optional": while a node has the address and does not balance yet, it resets the clients' connections`, r.ID)
-	}
-}
-
-// lintWayBack warns of return = "route" where answers are unlikely to pass the director. addresses are those of the group, in its family.
-func (d *decoder) lintWayBack(r *policy.Resource, addresses []string) {
-	way, _ := static.Value(r.Params, "return")
-	if method, _ := static.Value(r.Params, "method"); way != "route" || cmp.Or(method, "nat") != "nat" {
-		return
-	}
-	const rule = `with return = "route" clients hang unless the servers' route to them leads through the director, `
-	if clone, ok := static.Value(r.Params, "servers"); ok {
-		d.warnf(d.rangeOf(r.ID), syntax.DoubtfulValue, "No way back", rule+`and the nodes that run %q mostly answer them directly: write return = "masquerade"`, clone)
-	} else if len(addresses) == 1 {
-		d.warnf(d.rangeOf(r.ID), syntax.DoubtfulValue, "No way back", rule+`and the group has no address for that but %s: add a vip as the servers' gateway, or write return = "masquerade"`, addresses[0])
 	}
 }
 
@@ -208,20 +145,4 @@ func (d *decoder) serverChecks(blocks []*block) string {
 		inner.done()
 	}
 	return check.Text(checks...)
-}
-
-// lintServerQuorums warns of a virtual server that outages of its servers ban from one director after the other, for good.
-func (d *decoder) lintServerQuorums() {
-	c := d.out.Policy
-	thresholds, timeouts := inheritedMeta(c, "migration-threshold"), inheritedMeta(c, "failure-timeout")
-	for _, w := range fullResources(c) {
-		if !isVirtualServer(&w.written) || cmp.Or(w.params["quorum"], "0") == "0" {
-			continue
-		}
-		threshold := static.Score(thresholds[w.id])
-		if threshold > 0 && threshold < static.Score(static.Infinity) && timeouts[w.id] == "" {
-			d.advise(w.id, "Quorum without failure-timeout", "with its migration-threshold, outages of the servers ban %q from one node after the other, "+
-				`and then it stays stopped until a cleanup; add failure-timeout = "1min" to its meta block`, w.id)
-		}
-	}
 }

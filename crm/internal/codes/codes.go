@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/lint"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
@@ -14,7 +15,7 @@ import (
 var tables = [][]finding.Explanation{
 	syntax.Codes,
 	fault.Codes,
-	// lint.Codes,
+	lint.Codes,
 }
 
 // All are the explanations, sorted by code.

@@ -2,9 +2,11 @@ package static
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -80,4 +82,16 @@ func Timeout(c *policy.Config, r policy.Resource, name string) time.Duration {
 // agent for it, since it is built into Pacemaker.
 func IsRemote(r policy.Resource) bool {
 	return r.Class == "ocf" && r.Provider == "pacemaker" && r.Type == "remote"
+}
+
+// Addresses lists the floating addresses among the members of a group, with the index of the member that has each.
+func Addresses(members []policy.Resource) (ips []string, index map[string]int) {
+	index = map[string]int{}
+	for i := range members {
+		if ip, ok := Value(members[i].Params, "ip"); ok && trait.Address.Of(&members[i]) {
+			ip, _, _ = strings.Cut(ip, "/")
+			ips, index[ip] = append(ips, ip), i
+		}
+	}
+	return ips, index
 }

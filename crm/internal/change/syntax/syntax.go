@@ -29,6 +29,7 @@ const (
 	WrongPermission  finding.Code = "wrong-permission"
 	WithoutEffect    finding.Code = "without-effect"
 	NotInThisVersion finding.Code = "not-in-this-version"
+	TwoWatchdogs     finding.Code = "two-watchdogs"
 	TooLarge         finding.Code = "configuration-too-large"
 	MoreFindings     finding.Code = "more-findings"
 
@@ -63,6 +64,7 @@ var Codes = []finding.Explanation{
 	{Code: WrongPermission, Meaning: "A permission or a role cannot be enforced as it is written.", Remedy: "Write it as the message says, or use a built-in role."},
 	{Code: WithoutEffect, Meaning: "An option, a parameter, a permission or a constraint is accepted and changes nothing.", Remedy: "Remove it, or write what the message names instead."},
 	{Code: NotInThisVersion, Meaning: "Pacemaker has this feature and Holdfast does not. A cluster that has it in force still takes other changes.", Remedy: "Remove it, and do what the message names instead."},
+	{Code: TwoWatchdogs, Meaning: "Two nodes rely on watchdogs alone. When one is lost, the other has no majority, and its watchdog resets it too.", Remedy: "Add a node, SBD disks, or a device that switches power."},
 	{Code: TooLarge, Meaning: "A document, a value or a list exceeds a limit.", Remedy: "Make it smaller or simpler."},
 	{Code: MoreFindings, Meaning: "There are more errors or warnings than are shown.", Remedy: "Mend those that are shown, and check again."},
 	{Code: Impossible, Meaning: "The policy engine cannot work with the configuration.", Remedy: "Change the object that the message names."},

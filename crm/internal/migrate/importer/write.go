@@ -111,15 +111,16 @@ func askAgents(text []byte, c *model.Cluster, catalog config.AgentCatalog) []byt
 			edits = append(edits, hclindex.Replace(e.Block.LabelRanges[0], hclformat.Quote("literal:"+label)))
 			c.Remark(e.Name, fmt.Sprintf("%s has no parameter %q, so its parameters are passed on unchecked; once that is corrected, write:", label, d.Object),
 				fmt.Sprintf("%s %q %q { … }", e.Block.Type, label, e.Name))
-		case d.Code == syntax.UnknownParameter, d.Code == syntax.MissingParameter && !remarked(c, e.Name, " needs "):
+		case d.Code == syntax.UnknownParameter, d.Code == syntax.MissingParameter && !remarked(c, e.Name, d.Object):
 			c.Remark(e.Name, d.Text, "")
 		}
 	}
 	return hclindex.Apply(text, edits)
 }
 
-func remarked(c *model.Cluster, object, part string) bool {
-	return slices.ContainsFunc(c.Remarks, func(r Remark) bool { return r.Object == object && r.Write != "" && strings.Contains(r.Text, part) })
+// remarked reports whether a remark already proposes a line for a parameter.
+func remarked(c *model.Cluster, object, param string) bool {
+	return slices.ContainsFunc(c.Remarks, func(r Remark) bool { return r.Object == object && strings.HasPrefix(r.Write, param+" = ") })
 }
 
 // sorted orders remarks by their position, and drops repetitions.

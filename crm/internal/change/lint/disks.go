@@ -1,4 +1,4 @@
-package config
+package lint
 
 import (
 	"path"
@@ -27,43 +27,36 @@ func (d Disk) IsUnit() bool { return strings.HasPrefix(d.Path, unitPrefix) }
 // IsMount says whether it is a unit that mounts a device, which the members of a group may share.
 func (d Disk) IsMount() bool { return d.IsUnit() && strings.HasSuffix(d.Path, ".mount") }
 
-// unitPrefix begins the claim to a unit, see agents/systemd.
-const unitPrefix = "systemd unit "
-
-// Disks lists them. Whether two names mean one device, only a node can tell.
-func Disks(c *policy.Config, owner agents.Owner) []Disk {
-	if c == nil {
+// Disks lists them. Only a node can tell whether two names mean one device.
+func Disks(of *policy.Config, owner agents.Owner) (out []Disk) {
+	if of == nil {
 		return nil
 	}
-	var out []Disk
-	for _, w := range fullResources(c) {
-		claims, _ := claimsBy(owner, w)
+	c := index(Input{Config: of})
+	for _, p := range c.primitives {
+		claims, _ := p.declaredClaims(owner)
 		for _, cl := range claims {
 			if path, ok := strings.CutPrefix(cl.key, devicePrefix); ok {
-				out = append(out, Disk{Resource: w.id, Top: w.top, Name: withTag(w.params[cl.param]), Path: path, Pos: w.at(cl.param)})
+				out = append(out, Disk{Resource: p.ID, Top: p.top.ID, Name: withTag(p.params[cl.param]), Path: path, Pos: p.at(cl.param)})
 			} else if name, ok := strings.CutPrefix(cl.key, unitPrefix); ok {
-				unit := Disk{Resource: w.id, Top: w.id, Name: name, Path: cl.key, Pos: w.at(cl.param)}
+				unit := Disk{Resource: p.ID, Top: p.ID, Name: name, Path: cl.key, Pos: p.at(cl.param)}
 				if unit.IsMount() {
-					unit.Top = w.top
+					unit.Top = p.top.ID
 				}
 				out = append(out, unit)
 			}
 		}
 	}
-	return append(out, slotDisks(c)...)
+	return append(out, c.slotDisks()...)
 }
 
 // slotsTop stands for all SBD fence devices together: they may share their disks.
 const slotsTop = "fence sbd"
 
 // slotDisks are the disks of SBD fence devices.
-func slotDisks(c *policy.Config) []Disk {
-	var out []Disk
-	for _, top := range c.Resources {
-		for _, r := range static.Primitives(top) {
-			if r.Class != static.FenceClass || r.Type != slots.Name && r.Type != "fence_sbd" {
-				continue
-			}
+func (c *config) slotDisks() (out []Disk) {
+	for _, r := range c.fences() {
+		if r.Type == slots.Name || r.Type == "fence_sbd" {
 			names, _ := static.Value(r.Params, "devices")
 			for _, name := range slots.Disks(names) {
 				out = append(out, Disk{Resource: r.ID, Top: slotsTop, Name: name, Path: path.Clean(name), Pos: static.ParamPos(r, "devices"), Slots: true})

@@ -1,4 +1,4 @@
-package config
+package lint
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/trait"
 )
 
 // Agents of servers find their process by its data folder or its configuration, and most do not mark
@@ -33,16 +34,16 @@ var agentServers = map[string]struct{ prefix, param, value string }{
 // unitAgents name, for a unit or init script, the agent whose default is the same server.
 var unitAgents = map[string]string{"nginx": "nginx", "apache2": "apache", "redis-server": "redis", "mariadb": "mysql", "mysql": "mysql"}
 
-// serverOf is the claim of a resource to a well-known server.
-func serverOf(w fullResource) []claim {
+// serverClaim is the claim of a resource to a well-known server.
+func (p *primitive) serverClaim() []claim {
 	var key, param string
-	switch s, known := agentServers[w.spec.String()]; {
-	case known && (w.params[s.param] != "" || !w.ruled && !slices.Contains(w.secret, s.param)):
-		key, param = s.prefix+path.Clean(cmp.Or(w.params[s.param], s.value)), s.param
-	case w.spec.Class == agents.BuiltIn && w.spec.Type == "systemd":
-		key, param = serverOfUnit(w.params["unit"]), "unit"
-	case w.spec.Class == "systemd", w.spec.Class == "service", w.spec.Class == "lsb":
-		key = serverOfUnit(w.spec.Type)
+	switch s, known := agentServers[p.spec().String()]; {
+	case known && (p.params[s.param] != "" || !p.ruled && !slices.Contains(p.secret, s.param)):
+		key, param = s.prefix+path.Clean(cmp.Or(p.params[s.param], s.value)), s.param
+	case p.is(trait.Unit) && p.Class == agents.BuiltIn:
+		key, param = serverOfUnit(p.params["unit"]), "unit"
+	case p.is(trait.Unit):
+		key = serverOfUnit(p.Type)
 	}
 	if key == "" {
 		return nil
@@ -54,8 +55,8 @@ func serverOf(w fullResource) []claim {
 const debianPostgres = dataPrefix + "/var/lib/postgresql"
 
 // withAllPostgres adds that unit's claims to the data folders of other resources.
-func withAllPostgres(all []owned) []owned {
-	i := slices.IndexFunc(all, func(o owned) bool { return o.key == debianPostgres })
+func withAllPostgres(all []owner) []owner {
+	i := slices.IndexFunc(all, func(o owner) bool { return o.key == debianPostgres })
 	if i < 0 {
 		return all
 	}

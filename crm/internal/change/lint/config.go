@@ -1,0 +1,176 @@
+package lint
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/trait"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// config is a configuration with the indexes that several lints need.
+type config struct {
+	Input
+	old *config // the one in force, or nil; that one's old is itself
+
+	primitives []*primitive                // those that run on nodes: no fence devices, nothing in a bundle
+	byID       map[string]*primitive       //
+	tops       map[string]*policy.Resource // the outermost resources, by their names and those of their primitives
+	mounts     []mount
+	knownTies  *ties
+}
+
+// primitive is a resource as its agent gets it: with the agent and the parameters of its template.
+type primitive struct {
+	policy.Resource
+	top    *policy.Resource
+	cloned bool              // several nodes may run it at the same time
+	params map[string]string // without secrets, whose values are not known here
+	secret []string          // the names of the secret ones
+	ruled  bool              // some depend on rules, or are references
+	own    []policy.NVSet    // the parameters in its own block
+}
+
+func newConfig(in Input) *config {
+	c := index(in)
+	if in.InForce != nil {
+		in.Config, in.Name, in.Errors = in.InForce, "", nil // the name and the errors are those of the new documents
+		c.old = index(in)
+		c.old.old = c.old
+	}
+	return c
+}
+
+func index(in Input) *config {
+	c := &config{Input: in, byID: map[string]*primitive{}, tops: map[string]*policy.Resource{}}
+	templates := map[string]policy.Resource{}
+	for _, t := range in.Config.Templates {
+		templates[t.ID] = t
+	}
+	for i := range in.Config.Resources {
+		top := &in.Config.Resources[i]
+		c.tops[top.ID] = top
+		most, _ := static.Value(top.Meta, "clone-max")
+		for _, r := range static.Primitives(*top) {
+			c.tops[r.ID] = top
+			p := &primitive{Resource: r, top: top, own: r.Params, cloned: top.Kind == policy.Clone && most != "1"}
+			if t, ok := templates[r.Template]; ok {
+				p.Class, p.Provider, p.Type, p.Params = t.Class, t.Provider, t.Type, slices.Concat(t.Params, r.Params)
+			}
+			if p.Class != static.FenceClass && top.Kind != policy.Bundle {
+				p.readParams()
+				c.primitives, c.byID[p.ID] = append(c.primitives, p), p
+			}
+		}
+	}
+	c.mounts = mountsOf(c.primitives)
+	return c
+}
+
+func (p *primitive) readParams() {
+	p.params = map[string]string{}
+	for name, value := range static.Flat(p.Params) {
+		if text, _, isRef := secretref.Parse(value); isRef {
+			p.secret = append(p.secret, name)
+		} else {
+			p.params[name] = text
+		}
+	}
+	p.ruled = slices.ContainsFunc(p.Params, func(s policy.NVSet) bool {
+		return len(s.Rules) > 0 || s.IDRef != "" || slices.ContainsFunc(s.Pairs, func(p policy.Pair) bool { return p.IDRef != "" })
+	})
+}
+
+func (p *primitive) spec() agents.Spec {
+	return agents.Spec{Class: p.Class, Provider: p.Provider, Type: p.Type}
+}
+
+func (p *primitive) is(t trait.Set) bool { return t.Of(&p.Resource) }
+
+// at is where a parameter is written in the resource's own block, or else that block.
+func (p *primitive) at(param string) policy.Pos {
+	return static.ParamPos(policy.Resource{Params: p.own, Pos: p.Pos}, param)
+}
+
+func (p *primitive) warn(format string, args ...any) finding.Finding {
+	return warnOf(&p.Resource, format, args...)
+}
+
+// warnAt makes a warning about a parameter.
+func (p *primitive) warnAt(param, format string, args ...any) finding.Finding {
+	return warn(p.at(param), format, args...).About(p.ID, "")
+}
+
+// pairs are all pairs of these names, those behind rules included.
+func pairs(sets []policy.NVSet, names ...string) (out []policy.Pair) {
+	for _, set := range sets {
+		for _, p := range set.Pairs {
+			if slices.Contains(names, p.Name) {
+				out = append(out, p)
+			}
+		}
+	}
+	return out
+}
+
+func (c *config) locations() (out []*policy.Location) {
+	for _, con := range c.Config.Constraints {
+		if con.Location != nil {
+			out = append(out, con.Location)
+		}
+	}
+	return out
+}
+
+func (c *config) colocations() (out []*policy.Colocation) {
+	for _, con := range c.Config.Constraints {
+		if con.Colocation != nil {
+			out = append(out, con.Colocation)
+		}
+	}
+	return out
+}
+
+func (c *config) orders() (out []*policy.Order) {
+	for _, con := range c.Config.Constraints {
+		if con.Order != nil {
+			out = append(out, con.Order)
+		}
+	}
+	return out
+}
+
+// inheritedMeta is a meta attribute of each resource: its own, or that of its template, of what it is in, or the default.
+func (c *config) inheritedMeta(name string) map[string]string {
+	values, templates := map[string]string{}, map[string][]policy.NVSet{}
+	for _, t := range c.Config.Templates {
+		templates[t.ID] = t.Meta
+	}
+	var walk func(list []policy.Resource, outer string)
+	walk = func(list []policy.Resource, outer string) {
+		for _, r := range list {
+			v, own := static.Value(slices.Concat(templates[r.Template], r.Meta), name)
+			if !own {
+				v = outer
+			}
+			values[r.ID] = v
+			walk(r.Children, v)
+		}
+	}
+	common, _ := static.Value(c.Config.ResourceDefaults, name)
+	walk(c.Config.Resources, common)
+	return values
+}
+
+// all makes one lint of several.
+func all(lints ...func(*config) finding.List) func(*config) finding.List {
+	return func(c *config) (out finding.List) {
+		for _, find := range lints {
+			out = append(out, find(c)...)
+		}
+		return out
+	}
+}

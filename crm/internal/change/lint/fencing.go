@@ -1,0 +1,205 @@
+package lint
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/trait"
+	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+var fencingOptions = []string{"fencing-enabled", "stonith-enabled"}
+
+// FencingOff reports whether a configuration switches fencing off.
+func FencingOff(c *policy.Config) bool {
+	for _, name := range fencingOptions {
+		if v, ok := static.Value(c.Options, name); ok {
+			return policy.IsFalse(v)
+		}
+	}
+	return false
+}
+
+// fences are the fence devices, cloned ones included.
+func (c *config) fences() (out []policy.Resource) {
+	for _, top := range c.Config.Resources {
+		out = append(out, slices.DeleteFunc(static.Primitives(top), func(r policy.Resource) bool { return r.Class != static.FenceClass })...)
+	}
+	return out
+}
+
+func device(r policy.Resource) fencing.Device {
+	return fencing.Device{Name: r.ID, Agent: r.Type, Params: static.Flat(r.Params), Meta: static.Flat(r.Meta)}
+}
+
+// fenced reports whether anything can fence a lost node.
+func (c *config) fenced() bool {
+	return !FencingOff(c.Config) && (len(c.fences()) > 0 || static.True(c.Config.Options, "have-watchdog"))
+}
+
+func fencingDisabled(c *config) (out finding.List) {
+	if !FencingOff(c.Config) {
+		return nil
+	}
+	for _, p := range pairs(c.Config.Options, fencingOptions...) {
+		out = append(out, warn(p.Pos, "nobody switches a lost node off: what it ran starts elsewhere while it may still run there, and both write the same data; "+
+			"of two nodes without a witness, neither takes over by itself; for a laboratory only"))
+	}
+	return out
+}
+
+func noFencing(c *config) finding.List {
+	if FencingOff(c.Config) || len(c.Config.Resources) == 0 || len(c.fences()) > 0 {
+		return nil
+	}
+	return finding.List{warnOf(&c.Config.Resources[0], "there is no fence device: when a node is lost, nothing that it ran can start elsewhere until someone confirms that it is off")}
+}
+
+func twoNodesUnfenced(c *config) finding.List {
+	if len(c.Members) != 2 || len(c.fences()) > 0 {
+		return nil
+	}
+	last := c.Members[1]
+	return finding.List{warn(last.Pos, "the last of two nodes goes on only after a fence device has switched the other one off, and there is none: add a fence block, or a third node").About("", last.Name)}
+}
+
+func majorityIgnored(c *config) (out finding.List) {
+	harm := "; only fencing keeps that from running twice"
+	if FencingOff(c.Config) {
+		harm = ", and without fencing the others start it as well: both write the same data"
+	}
+	for _, p := range pairs(c.Config.Options, "no-quorum-policy") {
+		if strings.EqualFold(p.Value, "ignore") {
+			out = append(out, warn(p.Pos, "a node that is cut off from the majority goes on with what it runs%s", harm))
+		}
+	}
+	return out
+}
+
+func fenceActionParams(c *config) (out finding.List) {
+	for _, r := range c.fences() {
+		for _, name := range mapkeys.Sorted(static.Flat(r.Params)) {
+			if fencing.SaysAction(name) {
+				out = append(out, warnOf(&r, "%s changes nothing: the cluster itself tells the agent what to do; write fencing-action in the options block, or pcmk_reboot_action here", name))
+			}
+		}
+	}
+	return out
+}
+
+// sharedFilesystems may be written by several machines.
+var sharedFilesystems = []string{"nfs", "nfs4", "cifs", "ceph", "glusterfs", "gfs2", "ocfs2", "none", "tmpfs", "lustre"}
+
+// writesAlone reports whether a resource mounts a file system that only one machine may write.
+func (p *primitive) writesAlone() bool {
+	return p.is(trait.Mount) && !slices.Contains(sharedFilesystems, p.params["fstype"]) && !slices.Contains(strings.Split(p.params["options"], ","), "ro")
+}
+
+// dataAtRisk finds file systems that may be mounted elsewhere before their lost node is off.
+func dataAtRisk(c *config) (out finding.List) {
+	fenced, early := c.fenced(), c.earlyStarts()
+	for _, p := range c.primitives {
+		why, starts := early[p]
+		if !p.writesAlone() || fenced && !starts {
+			continue
+		}
+		if !fenced {
+			why = fmt.Sprintf("%q writes to a disk that two nodes can reach, and nothing fences", p.ID)
+		}
+		out = append(out, raiseIf(fenced, p.warn("%s: mounted twice, the file system is destroyed", why), strconv.FormatBool(starts)))
+	}
+	return out
+}
+
+// mayRunTwice finds the other resources that do not wait for fencing, one for each group.
+func mayRunTwice(c *config) (out finding.List) {
+	if !c.fenced() { // other lints report that
+		return nil
+	}
+	early, told := c.earlyStarts(), map[*policy.Resource]bool{}
+	for _, p := range c.primitives {
+		if early[p] != "" && !told[p.top] {
+			if told[p.top] = true; !p.writesAlone() {
+				out = append(out, p.warn("%s, and may then run twice", early[p]))
+			}
+		}
+	}
+	return out
+}
+
+// earlyStarts says of each resource that does not wait for fencing why it does not.
+func (c *config) earlyStarts() map[*primitive]string {
+	out, requires := map[*primitive]string{}, c.inheritedMeta("requires")
+	for _, p := range c.primitives {
+		if v := strings.ToLower(requires[p.ID]); (v == "quorum" || v == "nothing") && !p.cloned {
+			out[p] = fmt.Sprintf("with requires = %q, %q starts elsewhere before its lost node is off", v, p.ID)
+		}
+	}
+	return out
+}
+
+// mostPlans bounds devices times nodes, so that no text takes long. 128 nodes with a device each are well below it.
+const mostPlans = 20_000
+
+// fencePlans plans the fencing of each node, and reports what would stand in the way.
+func fencePlans(c *config) (out finding.List) {
+	fences := c.fences()
+	if len(fences) == 0 || FencingOff(c.Config) || len(fences)*len(c.Nodes) > mostPlans {
+		return nil
+	}
+	var devices []fencing.Device
+	subjects, attrs := map[string]finding.Finding{}, map[string]map[string]string{}
+	for _, n := range c.Config.Nodes {
+		subjects[n.Name], attrs[n.Name] = finding.Finding{Node: n.Name, At: n.Pos}, static.Flat(n.Attributes)
+	}
+	for _, r := range fences {
+		subjects[r.ID], devices = finding.Finding{Resource: r.ID, At: r.Pos}, append(devices, withTargets(device(r)))
+	}
+	levels, told := topologies(c.Config), map[string]bool{}
+	for _, node := range c.Nodes {
+		_, problems := fencing.Plan(node, devices, levels, attrs[node], fencing.Reboot)
+		for _, p := range problems {
+			if !told[p.String()] {
+				s := cmp.Or(subjects[p.Subject], subjects[fences[0].ID])
+				told[p.String()], out = true, append(out, warn(s.At, "%s", p.Text).About(s.Resource, s.Node))
+			}
+		}
+	}
+	return out
+}
+
+// withTargets assumes that a device which names no targets finds all nodes.
+func withTargets(d fencing.Device) fencing.Device {
+	if d.Params["pcmk_host_list"]+d.Params["pcmk_host_map"]+d.Params["pcmk_host_check"] == "" {
+		if d.Params == nil {
+			d.Params = map[string]string{}
+		}
+		d.Params["pcmk_host_check"] = string(fencing.NoCheck)
+	}
+	return d
+}
+
+// topologies groups the levels by their target.
+func topologies(c *policy.Config) (out []fencing.Topology) {
+	index := map[[4]string]int{}
+	for _, l := range c.FencingLevels {
+		key := [4]string{l.Target, l.TargetPattern, l.TargetAttribute, l.TargetValue}
+		i, ok := index[key]
+		if !ok {
+			i, index[key] = len(out), len(out)
+			out = append(out, fencing.Topology{
+				Name:   cmp.Or(l.Target, l.TargetPattern, l.TargetAttribute),
+				Target: l.Target, Pattern: l.TargetPattern, Attribute: l.TargetAttribute, Value: l.TargetValue,
+			})
+		}
+		out[i].Levels = append(out[i].Levels, fencing.TopologyLevel{Index: l.Index, Devices: l.Devices})
+	}
+	return out
+}

@@ -1,0 +1,115 @@
+package lint
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// The language knows all that a Pacemaker cluster can have. These lints find what Holdfast does not carry out.
+
+// InsteadOfBundles says what to do where a Pacemaker cluster has a bundle.
+const InsteadOfBundles = "run the containers from systemd units, or with ocf:heartbeat:podman or ocf:heartbeat:docker"
+
+// unsupported finds remote nodes, guests, bundles and tickets.
+func unsupported(c *config) (out finding.List) {
+	remote := func(name string, at policy.Pos) {
+		out = append(out, raise(finding.Refuse, warn(at, "this version does not have remote nodes and guests: let the machine behind %q join as a node of its own ('crm cluster join')", name), "node", name))
+	}
+	guests := func(meta []policy.NVSet) {
+		for _, p := range pairs(meta, "remote-node") {
+			remote(p.Value, p.Pos)
+		}
+	}
+	var walk func(list []policy.Resource)
+	walk = func(list []policy.Resource) {
+		for _, r := range list {
+			if r.Kind == policy.Bundle {
+				out = append(out, raise(finding.Refuse, warnOf(&r, "this version does not have bundles, such as %q: %s", r.ID, InsteadOfBundles)))
+				continue
+			}
+			if p := c.byID[r.ID]; static.IsRemote(r) || p != nil && static.IsRemote(p.Resource) {
+				remote(r.ID, r.Pos)
+			}
+			guests(r.Meta)
+			walk(r.Children)
+		}
+	}
+	for _, n := range c.Config.Nodes {
+		if n.Type == "remote" {
+			remote(n.Name, n.Pos)
+		}
+	}
+	guests(c.Config.ResourceDefaults)
+	walk(c.Config.Resources)
+	walk(c.Config.Templates)
+	for _, con := range c.Config.Constraints {
+		if t := con.Ticket; t != nil {
+			held := []string{t.Resource}
+			for _, s := range t.Sets {
+				held = append(held, s.Resources...)
+			}
+			out = append(out, raise(finding.Refuse, warn(t.Pos, "this version does not have tickets: nothing can grant %q, and what needs it would be stopped. "+
+				"Leave it out, and stop what shall not run at a site by hand there: 'crm resource stop %s'", t.Ticket, strings.TrimSpace(strings.Join(held, " "))), "ticket", t.ID))
+		}
+	}
+	return out
+}
+
+// idleOptions are Pacemaker's options that have no effect here, with what holds instead.
+var idleOptions = []struct {
+	instead string
+	names   []string
+}{
+	{"node-action-limit bounds what runs at the same time on each node", []string{"batch-limit", "migration-limit", "load-threshold"}},
+	{"an operation's own timeout is all that counts", []string{"cluster-delay"}},
+	{"there is no such limit", []string{"cluster-ipc-limit"}},
+	{"the cluster looks again when a rule or a time limit needs it", []string{"cluster-recheck-interval"}},
+	{"failure-timeout in the cluster block says when a node counts as lost", []string{"dc-deadtime", "election-timeout"}},
+	{"a node joins as soon as it has the log", []string{"join-finalization-timeout", "join-integration-timeout", "node-pending-timeout"}},
+	{"a node that was fenced and goes on ends what it runs", []string{"fence-reaction", "fencing-reaction"}},
+	{"a fencing that failed is tried again until the node is off or back", []string{"fencing-max-attempts", "stonith-max-attempts"}},
+	{"there are no remote nodes", []string{"fence-remote-without-quorum"}},
+	{"write a watchdog block into the cluster block, and fence \"watchdog\" or fence \"sbd\"", []string{"fencing-watchdog-timeout", "stonith-watchdog-timeout"}},
+	{"decisions are not written into files", []string{"pe-error-series-max", "pe-input-series-max", "pe-warn-series-max"}},
+	{"a node that shuts down has five minutes to hand over what it runs", []string{"shutdown-escalation"}},
+	{"the resources of a node that shuts down move to other nodes", []string{"shutdown-lock", "shutdown-lock-limit"}},
+	{"the cluster remembers whether a node that it does not see was off", []string{"startup-fencing"}},
+	{"what is ready begins at once", []string{"transition-delay"}},
+}
+
+// IdleOptions says of each option that has no effect here what holds instead.
+func IdleOptions() map[string]string {
+	out := map[string]string{}
+	for _, idle := range idleOptions {
+		for _, name := range idle.names {
+			out[name] = idle.instead
+		}
+	}
+	return out
+}
+
+// optionsWithoutEffect finds options that do nothing, or not what they say.
+func optionsWithoutEffect(c *config) (out finding.List) {
+	on, other := static.ACLSwitches(c.Config)
+	for _, p := range slices.Concat(on, other) {
+		if policy.IsTrue(p.Value) && len(other) > 0 {
+			out = append(out, raise(finding.Refuse, warn(p.Pos, "enable-acl counts as false, because it has a rule or two values; write it once: options { enable-acl = true }")))
+			break
+		}
+	}
+	for _, idle := range idleOptions {
+		for _, p := range pairs(c.Config.Options, idle.names...) {
+			out = append(out, warn(p.Pos, "%s changes nothing: %s", p.Name, idle.instead))
+		}
+	}
+	for _, p := range pairs(c.Config.Options, "no-quorum-policy") {
+		if strings.EqualFold(p.Value, "fence") || strings.EqualFold(p.Value, "suicide") {
+			out = append(out, warn(p.Pos, `no-quorum-policy = %q does what "stop" does: a node without a majority stops its resources, and the majority fences it`, p.Value))
+		}
+	}
+	return out
+}
