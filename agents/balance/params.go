@@ -5,10 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
@@ -16,7 +17,13 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/check"
 )
 
-var validName = regexp.MustCompile(`^[\pL\pN_][\pL\pN_.-]{0,127}$`)
+// validName accepts up to 128 letters, digits and underscores, with dots and dashes after the first.
+func validName(name string) bool {
+	other := func(c rune) bool {
+		return !unicode.IsLetter(c) && !unicode.IsNumber(c) && !strings.ContainsRune("_.-", c)
+	}
+	return name != "" && name[0] != '.' && name[0] != '-' && utf8.RuneCountInString(name) <= 128 && !strings.ContainsFunc(name, other)
+}
 
 // reader reads the parameters of one virtual server.
 type reader struct {
@@ -108,7 +115,7 @@ func (r *reader) servers() {
 	}
 	for _, item := range items {
 		name, rest, found := strings.Cut(item, "=")
-		if !found || !validName.MatchString(name) {
+		if !found || !validName(name) {
 			r.Wrong("server", "%q is not NAME=IP[:PORT][*WEIGHT] with a name of letters, digits and _.-", item)
 			continue
 		}
@@ -181,7 +188,7 @@ func (r *reader) clone() {
 		r.Missing("server", "list the servers, or name a clone with servers")
 	case r.Clone != "" && listed:
 		r.Wrong("servers", "servers come either from a clone or from a list; remove one of them")
-	case r.Clone != "" && !validName.MatchString(r.Clone):
+	case r.Clone != "" && !validName(r.Clone):
 		r.Wrong("servers", "%q is not the name of a clone", r.Clone)
 	}
 	text := r.Values["port"]
