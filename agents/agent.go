@@ -140,6 +140,7 @@ type Result struct {
 	Lacks    bool   // it failed for nothing but what the node lacks and may have again, see [Awaiter]
 	Absent   string // of a validation: the file or directory that the node lacks
 	Aside    string // of a validation, a refused start, or a monitor that finds nothing: where this node has the resource's disk mounted for writing instead, or the program that writes to it
+	AtBoot   string // of a validation: the warning, also in Reason, that the node starts the service by itself at boot
 	Started  time.Time
 	Finished time.Time
 }

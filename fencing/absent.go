@@ -3,7 +3,6 @@ package fencing
 import (
 	"cmp"
 	"slices"
-	"strings"
 )
 
 // Absent explains, for each device that is in none of the target's levels, why it is not
@@ -15,7 +14,7 @@ func Absent(target string, devices []Device, levels []Level, problems []Problem)
 			return slices.ContainsFunc(l.Steps, func(s Step) bool { return s.Device == d.Name })
 		})
 		told := slices.ContainsFunc(problems, func(p Problem) bool {
-			return p.Subject == d.Name && (strings.Contains(p.Text, " for "+target+":") || strings.Contains(p.Text, " for "+target+" is left out"))
+			return p.Subject == d.Name && p.unusedFor == target
 		})
 		if used || told {
 			continue

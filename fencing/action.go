@@ -63,6 +63,8 @@ const (
 type Problem struct {
 	Subject string // a device, a topology or a node
 	Text    string
+
+	unusedFor string // the target for which this problem keeps the device out of a level
 }
 
 // String is "SUBJECT: TEXT".

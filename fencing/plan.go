@@ -101,12 +101,17 @@ func Plan(target string, devices []Device, topologies []Topology, attrs map[stri
 	return levels, p.problems
 }
 
+// leaveOut notes a problem that keeps a device out of the target's levels.
+func (p *planner) leaveOut(device, format string, args ...any) {
+	p.problems = append(p.problems, Problem{Subject: device, Text: fmt.Sprintf(format, args...), unusedFor: p.target})
+}
+
 func (p *planner) problem(subject, format string, args ...any) {
 	p.problems = append(p.problems, problemf(subject, format, args...))
 }
 
 func (p *planner) blame(device, why string) {
-	p.problem(device, "is not used for %s: %s", p.target, why)
+	p.leaveOut(device, "is not used for %s: %s", p.target, why)
 	p.blamed = true
 }
 
@@ -150,13 +155,13 @@ func (p *planner) fromTopology(wanted []TopologyLevel) []Level {
 		for _, name := range w.Devices {
 			d, known := p.devices[name]
 			if !known {
-				p.problem(name, "level %d for %s is left out: there is no such device", w.Index, p.target)
+				p.leaveOut(name, "level %d for %s is left out: there is no such device", w.Index, p.target)
 				whole = false
 				continue
 			}
 			step, why, _ := p.step(d, true, alone)
 			if why != "" {
-				p.problem(name, "level %d for %s is left out: %s", w.Index, p.target, why)
+				p.leaveOut(name, "level %d for %s is left out: %s", w.Index, p.target, why)
 				whole = false
 			}
 			level.Steps = append(level.Steps, step)
@@ -193,7 +198,7 @@ func (p *planner) sound(level Level) bool {
 	}
 	for _, s := range level.Steps {
 		if acting > 1 && s.Class == Power && s.Do.Action == Reboot {
-			p.problem(s.Device, "level %d for %s is left out: %s can only reboot, and beside other devices that never "+
+			p.leaveOut(s.Device, "level %d for %s is left out: %s can only reboot, and beside other devices that never "+
 				"has all of them off at once", level.Index, p.target, s.Device)
 			return false
 		}

@@ -227,9 +227,10 @@ func (m *model) whyUnmanaged(r *resource) []Reason {
 // what keeps it from there.
 func (m *model) whyRole(r *resource, n *node) []Reason {
 	var list []Reason
-	clone := r.top
+	clone, banned := r.top, false
 	m.eachLocation(r, func(l *location) {
 		if e := l.nodes.at(n); e != nil && l.role == promoted {
+			banned = banned || e.score <= -infinity
 			text := "location " + l.id + " " + prefers(e.score > 0, e.score) + " in role Promoted (" + signed(e.score) + ")"
 			list = addReason(list, Reason{Rule: "promotion-location", Object: l.id, Pos: l.pos, Text: text})
 		}
@@ -243,7 +244,7 @@ func (m *model) whyRole(r *resource, n *node) []Reason {
 	if clone.ticketForbidsPromotion() {
 		list = append(list, Reason{Rule: "ticket", Object: clone.id, Text: "a ticket that promotion needs is not granted here"})
 	}
-	barred := slices.ContainsFunc(list, func(r Reason) bool { return r.Rule != "promotion-location" || strings.Contains(r.Text, "forbids") })
+	barred := banned || slices.ContainsFunc(list, func(r Reason) bool { return r.Rule != "promotion-location" })
 	switch score, set := m.promotionScore(r, n); {
 	case r.assigned != n:
 		return list

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
 )
@@ -95,27 +94,17 @@ func (a *Agent) atBoot(ctx context.Context, name, file string, wantedBy []string
 		if file == "disabled" || file == "masked" {
 			return ""
 		}
-		return fmt.Sprintf("%s%s by %s, outside the cluster; run: systemctl disable %[3]s", name, startedAtBoot, wantedBy[0])
+		return fmt.Sprintf("%s is started at boot by %s, outside the cluster; run: systemctl disable %[2]s", name, wantedBy[0])
 	}
 	command := map[string]string{"enabled": "disable", "enabled-runtime": "disable --runtime"}[file]
 	if command == "" {
 		return ""
 	}
-	return fmt.Sprintf("%s%s (%s), outside the cluster; run: systemctl %s %[1]s", name, startedAtBoot, file, command)
+	return fmt.Sprintf("%s is started at boot (%s), outside the cluster; run: systemctl %s %[1]s", name, file, command)
 }
-
-const startedAtBoot = " is started at boot"
 
 // StartsAtBoot reports whether the result of a validate-all warns that the unit is enabled.
-func StartsAtBoot(r agents.Result) bool {
-	return succeeded(r) && strings.Contains(r.Reason, startedAtBoot)
-}
-
-// also comes before that warning if there is another one.
-const also = ". Also: "
+func StartsAtBoot(r agents.Result) bool { return succeeded(r) && r.AtBoot != "" }
 
 // BootWarning is that warning alone, of a result for which [StartsAtBoot] is true.
-func BootWarning(r agents.Result) string {
-	warnings := strings.Split(r.Reason, also)
-	return warnings[len(warnings)-1]
-}
+func BootWarning(r agents.Result) string { return r.AtBoot }

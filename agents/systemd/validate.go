@@ -53,8 +53,9 @@ func (a *Agent) validate(ctx context.Context, name string) agents.Result {
 	if err != nil {
 		return lost(ctx, "check of "+name, err)
 	}
-	warnings := []string{stop.endless(name), a.wrapperWarning(ctx, u), a.atBoot(ctx, name, file, wantedBy)}
-	return outcome.Of(agents.OK, "%s", strings.Join(slices.DeleteFunc(warnings, func(w string) bool { return w == "" }), also))
+	atBoot := a.atBoot(ctx, name, file, wantedBy)
+	warnings := slices.DeleteFunc([]string{stop.endless(name), a.wrapperWarning(ctx, u), atBoot}, func(w string) bool { return w == "" })
+	return agents.Result{Status: agents.Done, Code: agents.OK, Reason: strings.Join(warnings, ". Also: "), AtBoot: atBoot}
 }
 
 // program says whether what a service starts is there. systemd finds out at the start only, and

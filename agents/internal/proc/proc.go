@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 )
 
 // Stat is what the kernel says of a process (/proc/PID/stat).
@@ -30,7 +31,7 @@ func (s Stat) Dead() bool { return s.State == 'Z' || s.State == 'X' || s.State =
 func Read(pid int) (Stat, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
-		if strings.Contains(err.Error(), "no such process") { // it went while we read
+		if errors.Is(err, syscall.ESRCH) { // it ended during the read
 			err = fs.ErrNotExist
 		}
 		return Stat{}, err
