@@ -1,14 +1,14 @@
 package mariadb
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/params"
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
 // How commits and replicas hang together.
@@ -45,33 +45,11 @@ type settings struct {
 func read(values map[string]string) (settings, []agents.Problem) {
 	r := params.Reader{Values: values}
 	s := settings{
-		data: "/var/lib/mysql", socket: "/run/mysqld/mysqld.sock", port: "3306", user: "mysql", replUser: "replicator",
-		replPass: values["replication-password"], first: values["first"],
-	}
-	for name, into := range map[string]*string{"data": &s.data, "config": &s.config, "bin": &s.bin, "log": &s.log, "socket": &s.socket} {
-		if text := values[name]; text != "" && (!filepath.IsAbs(text) || strings.ContainsAny(text, "\x00\n\r'")) {
-			r.Wrong(name, "%q is not an absolute path", text)
-		} else if text != "" {
-			*into = filepath.Clean(text)
-		}
-	}
-	if s.data == "/" {
-		r.Wrong("data", "%q is no folder for a database", "/")
-	}
-	for name, into := range map[string]*string{"user": &s.user, "replication-user": &s.replUser} {
-		if values[name] != "" {
-			*into = values[name]
-		}
-	}
-	s.replication = r.Word("replication", Sync, Strict)
-	s.returns = r.Word("return", Manual, Copy)
-	s.syncTimeout = r.Duration("patience", 3*time.Second)
-	if text := values["port"]; text != "" {
-		if n, err := strconv.ParseUint(text, 10, 16); err != nil || n == 0 {
-			r.Wrong("port", "%q is not a port from 1 to 65535", text)
-		} else {
-			s.port = text
-		}
+		user: cmp.Or(values["user"], "mysql"), replUser: cmp.Or(values["replication-user"], "replicator"), replPass: values["replication-password"],
+		data: replicated.DataFolder(&r, "/var/lib/mysql"), bin: r.Path("bin", ""), config: r.Path("config", ""), log: r.Path("log", ""),
+		socket: r.Path("socket", "/run/mysqld/mysqld.sock"), first: values["first"],
+		replication: r.Word("replication", Sync, Strict), returns: r.Word("return", Manual, Copy),
+		syncTimeout: r.Duration("patience", 3*time.Second), port: r.PortNumber("port", "3306"),
 	}
 	return s, r.Problems
 }

@@ -19,12 +19,9 @@ const beatEvery = 200 * time.Millisecond
 
 // Watch looks after the server between operations.
 func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.Event)) error {
-	if a.cfg.Cluster == nil {
-		return errors.New("there is no cluster to ask")
-	}
 	s, problems := read(req.Params)
-	if problems != nil {
-		return errors.New(agents.Sentence(problems))
+	if err := replicated.Watchable(a.cfg.Cluster, problems); err != nil {
+		return err
 	}
 	op := a.operation(req, s)
 	op.hold.latest.CompareAndSwap(nil, &op.s) // a server that an earlier daemon started gets a new password, too

@@ -12,7 +12,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/agents/internal/limited"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
@@ -67,10 +66,7 @@ func (a *Agent) Check(_ agents.Spec, params map[string]string) []agents.Problem 
 // Owns is the data folder.
 func (a *Agent) Owns(_ agents.Spec, params map[string]string) []agents.Possession {
 	s, problems := read(params)
-	if problems != nil {
-		return nil
-	}
-	return []agents.Possession{{Parameter: "data", Thing: "data folder " + s.data}}
+	return replicated.Owns(s.data, problems)
 }
 
 // operation is one request with what belongs to it.
@@ -95,32 +91,18 @@ func (a *Agent) CatchUp(ctx context.Context, resource string) bool {
 
 // Run carries one operation out.
 func (a *Agent) Run(ctx context.Context, req agents.Request) agents.Result {
-	return limited.Run(ctx, req, a.run)
-}
-
-func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
-	run := map[agents.Action]func(context.Context, operation) error{
-		agents.Start: a.start, agents.Stop: a.stop, agents.Monitor: a.monitor, agents.Promote: a.promote, agents.Demote: a.demote,
-		agents.ValidateAll: a.validate, agents.Reload: a.reload, "reload-agent": a.reload, agents.Notify: func(context.Context, operation) error { return nil },
-	}[req.Action]
-	if r, refused := replicated.Refusal(ctx, req, run != nil); refused {
-		return r
-	}
 	s, problems := read(req.Params)
-	if problems != nil && (s.data == "" || req.Action != agents.Stop && req.Action != agents.Monitor) {
-		return agents.Refuse(req, problems)
+	steps := replicated.Steps[operation]{
+		Start: a.start, Stop: a.stop, Monitor: a.monitor, Promote: a.promote, Demote: a.demote, Validate: a.validate, Reload: a.reload,
+		NoRoom: a.fullDisk,
 	}
-	op := a.operation(req, s)
-	if req.Action != agents.ValidateAll { // that one asks about parameters which are not in force
-		op.takeOverPassword()
-	}
-	res := replicated.Result(ctx, run(ctx, op))
-	if res.Code == agents.ErrGeneric { // a server without room ends in the middle of anything
-		if full := noRoom(s.data); full != "" {
-			res.Reason += "; " + full + a.roomRemedy(op)
+	return steps.Run(ctx, req, s.data, problems, func() operation {
+		op := a.operation(req, s)
+		if req.Action != agents.ValidateAll { // a validation has parameters that are not in force
+			op.takeOverPassword()
 		}
-	}
-	return res
+		return op
+	})
 }
 
 // ownConfig is the file with which the server is started.

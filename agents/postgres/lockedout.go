@@ -80,7 +80,7 @@ func (a *Agent) monitorLockedOut(ctx context.Context, op operation, r *running, 
 		return err
 	}
 	code, effect := agents.Degraded, "this replica can not be promoted"
-	_, failure := op.hold.view.claims()
+	failure := op.hold.view.usurper.Now()
 	if primary {
 		code, effect = agents.DegradedMaster, "commits may hang if a replica fails"
 	} else {

@@ -3,9 +3,9 @@ package postgres
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
 // Metadata describes the parameters.
@@ -33,15 +33,6 @@ func (a *Agent) Metadata(_ context.Context, spec agents.Spec) (*agents.Metadata,
 			{Name: "bin", Type: "string", Short: "the folder of PostgreSQL's programs; default: that of the data's version"},
 			{Name: "log", Type: "string", Short: "where the server writes what it says before its own logging begins"},
 		},
-		Actions: []agents.ActionDef{
-			{Name: string(agents.Start), Timeout: 5 * time.Minute},
-			{Name: string(agents.Stop), Timeout: 2 * time.Minute},
-			{Name: string(agents.Promote), Timeout: 2 * time.Minute},
-			{Name: string(agents.Demote), Timeout: 2 * time.Minute},
-			{Name: string(agents.Monitor), Timeout: 20 * time.Second, Interval: 10 * time.Second, Depth: "0"},
-			{Name: string(agents.Monitor), Timeout: 20 * time.Second, Interval: 9 * time.Second, Depth: "0", Role: "Promoted"},
-			{Name: "reload-agent", Timeout: 20 * time.Second},
-			{Name: string(agents.ValidateAll), Timeout: 5 * time.Second},
-		},
+		Actions: replicated.Actions(),
 	}, nil
 }

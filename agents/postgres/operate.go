@@ -135,7 +135,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	}
 	defer c.close()
 	row, err := c.row(ctx, 2, "SELECT pg_is_in_recovery(), current_setting('config_file')")
-	void, usurper := op.hold.view.claims()
+	void, usurper := op.hold.view.void.Now(), op.hold.view.usurper.Now()
 	flaw := ""
 	if err == nil && row[1] == a.ownConfig(op.s) {
 		flaw = a.examine(ctx, op, c, row[0] == "f")
@@ -181,7 +181,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	if void != "" {
 		return replicated.Says(agents.Degraded, "this replica may not become primary: %s", void)
 	}
-	if why := op.hold.view.waitsFor(); why != "" {
+	if why := op.hold.view.alone.Now(); why != "" {
 		return replicated.Says(agents.Degraded, "this replica follows nobody: %s", why)
 	}
 	if why := a.shutOut(ctx, op); why != "" {

@@ -5,12 +5,12 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/params"
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/bytesize"
 )
 
@@ -57,31 +57,16 @@ func read(values map[string]string) (settings, []agents.Problem) {
 	r := params.Reader{Values: values}
 	s := settings{
 		user: cmp.Or(values["user"], "postgres"), replUser: cmp.Or(values["replication-user"], "replicator"), replPass: values["replication-password"],
+		data: replicated.DataFolder(&r, ""), bin: r.Path("bin", ""), config: r.Path("config", ""), log: r.Path("log", ""),
 		first: values["first"], maxLag: defaultLag,
-	}
-	for name, into := range map[string]*string{"data": &s.data, "bin": &s.bin, "config": &s.config, "log": &s.log} {
-		if text := values[name]; text != "" && (!filepath.IsAbs(text) || strings.ContainsAny(text, "\x00\n\r'")) {
-			r.Wrong(name, "%q is not an absolute path", text)
-		} else if text != "" {
-			*into = filepath.Clean(text)
-		}
 	}
 	if values["data"] == "" {
 		r.Missing("data", `the data folder, as in data = "/var/lib/postgresql/15/main"`)
 	}
-	if s.data == "/" {
-		r.Wrong("data", "%q is no folder for a database", "/")
-	}
 	s.replication = r.Word("replication", Sync, Async, Strict)
 	s.returns = r.Word("return", Rewind, Copy, Manual)
 	s.syncTimeout = r.Duration("patience", defaultSyncTimeout)
-	if text := values["port"]; text != "" {
-		if n, err := strconv.ParseUint(text, 10, 16); err != nil || n == 0 {
-			r.Wrong("port", "%q is not a port from 1 to 65535", text)
-		} else {
-			s.port = text
-		}
-	}
+	s.port = r.PortNumber("port", "")
 	if text := values["max-lag"]; text != "" {
 		if n, ok := bytesize.Parse(text); ok {
 			s.maxLag = n

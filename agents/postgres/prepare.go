@@ -18,13 +18,7 @@ type job = replicated.Job
 
 // begin starts the job of a resource, or finds the one under way.
 func (a *Agent) begin(op operation) *job {
-	return op.hold.jobs.Begin(func(ctx context.Context, j *job) error {
-		err := a.bringUp(ctx, op, j)
-		if err != nil && ctx.Err() == nil {
-			op.log.Warn("the server is not up", "error", err)
-		}
-		return err
-	})
+	return op.hold.jobs.Begin(op.log, func(ctx context.Context, j *job) error { return a.bringUp(ctx, op, j) })
 }
 
 // bringUp makes the data fit and starts the server as a replica.

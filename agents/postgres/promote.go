@@ -76,7 +76,7 @@ func (a *Agent) promoteBy(ctx context.Context, op operation, c session, r *runni
 		if err := a.qualify(ctx, op, c, r, row[1]); err != nil {
 			return err
 		}
-		op.hold.view.usurp("") // that was said of an earlier server, which somebody promoted by hand
+		op.hold.view.usurper.Is("") // that was said of an earlier server, which somebody promoted by hand
 		if err := turn(ctx, op, c); err != nil {
 			return err
 		}

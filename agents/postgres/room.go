@@ -16,6 +16,14 @@ func (a *Agent) betterOff(op operation, rec Record) bool {
 	return noRoom(op.s.data) != "" && slices.ContainsFunc(rec.May, func(node string) bool { return !a.instance(op).Flagged(node, hinderedFlag) })
 }
 
+// fullDisk describes a full disk with its remedy, or is "".
+func (a *Agent) fullDisk(op operation) string {
+	if full := noRoom(op.s.data); full != "" {
+		return full + a.roomRemedy(op)
+	}
+	return ""
+}
+
 // roomRemedy says what helps if this node has the primary and its disk is full. It is "" on other nodes.
 func (a *Agent) roomRemedy(op operation) string {
 	if a.cfg.Cluster == nil {

@@ -18,16 +18,16 @@ type view struct {
 	lag    uint64    // how much a replica lacked
 	lagged time.Time // when that was seen
 
-	alone    string    // why it follows nobody at the moment
 	receiver string    // the process that receives from the primary
 	quiet    time.Time // since when a replica follows nobody
 	why      string    // why it can not follow the primary
-	void     string    // why it may not be primary, though the record names it
-	usurper  string    // why it is not the primary, though it takes writes
 	gone     bool      // the primary has not kept what it lacks, so that only a new copy helps
 
 	unconfirmed replicated.Alone // of a primary
 
+	alone    replicated.Trouble // why a replica follows nobody at the moment
+	void     replicated.Trouble // why it may not become primary, although the record names it
+	usurper  replicated.Trouble // why it is not the primary, although it takes writes
 	conflict replicated.Trouble // which session holds up the replay
 	stale    replicated.Finding // why the rows are too old for readers
 	backlog  replicated.Backlog[position]
@@ -105,7 +105,8 @@ func (v *view) silent(receiver string, now time.Time) (silence time.Duration, fo
 	same := receiver != "" && receiver == v.receiver
 	v.receiver = receiver
 	if same {
-		v.quiet, v.alone = time.Time{}, ""
+		v.quiet = time.Time{}
+		v.alone.Is("")
 		return 0, true
 	}
 	if v.quiet.IsZero() {
@@ -127,37 +128,4 @@ func (a *Agent) Behind(resource string) (lack uint64, known bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	return v.lag, time.Since(v.lagged) < 5*time.Second
-}
-
-// wait notes why a replica follows nobody at the moment.
-func (v *view) wait(why string) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	v.alone = why
-}
-
-// forfeit notes why the record's word for this node does not count.
-func (v *view) forfeit(why string) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	v.void = why
-}
-
-// usurp notes why the server is not the cluster's primary.
-func (v *view) usurp(why string) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	v.usurper = why
-}
-
-func (v *view) claims() (void, usurper string) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	return v.void, v.usurper
-}
-
-func (v *view) waitsFor() string {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	return v.alone
 }

@@ -19,12 +19,9 @@ const beatEvery = 250 * time.Millisecond
 
 // Watch looks after the server between operations.
 func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.Event)) error {
-	if a.cfg.Cluster == nil {
-		return errors.New("there is no cluster to ask")
-	}
 	s, problems := read(req.Params)
-	if problems != nil {
-		return errors.New(agents.Sentence(problems))
+	if err := replicated.Watchable(a.cfg.Cluster, problems); err != nil {
+		return err
 	}
 	op := a.operation(req, s)
 	first := op.s
@@ -58,15 +55,15 @@ func (v *server) Launches() int64 { return v.op.hold.started.Load() }
 // LastWords is why the server ended.
 func (v *server) LastWords() string {
 	why := whyEnded(v.agent.serverLog(v.op))
-	if full := noRoom(v.op.s.data); full != "" {
-		why += "; " + full + v.agent.roomRemedy(v.op)
+	if full := v.agent.fullDisk(v.op); full != "" {
+		why += "; " + full
 	}
 	return why
 }
 
 // Trouble is what the watch has found wrong for a while.
 func (v *server) Trouble() string {
-	return cmp.Or(v.op.hold.view.unconfirmed.Lasts(), v.op.hold.view.stale.String(), v.op.hold.view.conflict.Lasts(), v.op.hold.view.waitsFor(), v.agent.instance(v.op).Unreached(v.op.Node))
+	return cmp.Or(v.op.hold.view.unconfirmed.Lasts(), v.op.hold.view.stale.String(), v.op.hold.view.conflict.Lasts(), v.op.hold.view.alone.Now(), v.agent.instance(v.op).Unreached(v.op.Node))
 }
 
 // HangUp ends the connection.
@@ -129,7 +126,7 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 		return v.agent.follow(ctx, v.op, *v.conn, v.found, tell)
 	}
 	v.op.hold.view.conflict.Is("")
-	v.op.hold.view.wait("")
+	v.op.hold.view.alone.Is("")
 	v.op.hold.view.stale.Set(ctx, "")
 	v.op.hold.view.backlog.Forget()
 	if ok, err := v.agent.legitimate(ctx, v.op, tell); !ok {
@@ -156,7 +153,7 @@ func (a *Agent) allowNoReplica(ctx context.Context, op operation) error {
 // promotion score and its readers.
 func (a *Agent) legitimate(ctx context.Context, op operation, tell func(string, ...any)) (bool, error) {
 	why, err := a.usurps(ctx, op)
-	op.hold.view.usurp(why)
+	op.hold.view.usurper.Is(why)
 	if err == nil && why == "" {
 		return true, nil
 	}
@@ -341,7 +338,7 @@ func (a *Agent) merit(ctx context.Context, op operation, c session, rec Record) 
 	if rec.Primary == "" && op.s.first == "" {
 		void = a.instance(op).NotFirst()
 	}
-	op.hold.view.forfeit(void)
+	op.hold.view.void.Is(void)
 	switch {
 	case void != "":
 		return "", nil
@@ -364,10 +361,10 @@ func (a *Agent) merit(ctx context.Context, op operation, c session, rec Record) 
 func (a *Agent) whyNot(ctx context.Context, op operation, c session, rec Record) (why string, gone bool) {
 	n, p, err := a.primary(ctx, op, rec)
 	if err != nil {
-		op.hold.view.wait(err.Error())
+		op.hold.view.alone.Is(err.Error())
 		return "", false
 	}
-	op.hold.view.wait("it receives nothing from " + n.Name + ": " + whyNoStream(a.serverLog(op)))
+	op.hold.view.alone.Is("it receives nothing from " + n.Name + ": " + whyNoStream(a.serverLog(op)))
 	row, err := c.row(ctx, 2, "SELECT (SELECT system_identifier FROM pg_control_system()), "+ownEnd)
 	if err != nil {
 		return "", false

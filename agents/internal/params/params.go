@@ -5,6 +5,8 @@ package params
 
 import (
 	"fmt"
+	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
@@ -56,6 +58,31 @@ func (r *Reader) Word(name string, words ...string) string {
 	}
 	r.Wrong(name, "%q must be one of %s%s", text, strings.Join(words, ", "), Meant(text, words))
 	return words[0]
+}
+
+// Path reads an absolute path that can stand between single quotes on one line.
+func (r *Reader) Path(name, fallback string) string {
+	text := r.Values[name]
+	if text == "" {
+		return fallback
+	}
+	if !filepath.IsAbs(text) || strings.ContainsAny(text, "\x00\n\r'") {
+		r.Wrong(name, "%q is not an absolute path", text)
+		return fallback
+	}
+	return filepath.Clean(text)
+}
+
+// PortNumber reads the number of a port.
+func (r *Reader) PortNumber(name, fallback string) string {
+	text := r.Values[name]
+	if n, err := strconv.ParseUint(text, 10, 16); err == nil && n > 0 {
+		return text
+	}
+	if text != "" {
+		r.Wrong(name, "%q is not a port from 1 to 65535", text)
+	}
+	return fallback
 }
 
 // Duration reads a length of time that is not negative, as a configuration

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 )
 
 // answer is a result that is no success, or one with a remark.
@@ -20,7 +19,7 @@ type answer struct {
 
 func (e answer) Error() string { return e.text }
 
-// Says is an answer in the vocabulary of agents, as an error that [Result] understands.
+// Says is an answer in the vocabulary of agents, as an error that [Steps.Run] understands.
 func Says(code agents.Code, format string, args ...any) error {
 	return answer{code: code, text: fmt.Sprintf(format, args...)}
 }
@@ -37,8 +36,8 @@ func Refused(err error) bool {
 	return err != nil && (!errors.As(err, &said) || said.code != agents.OK)
 }
 
-// Result turns an operation's error into the vocabulary of agents.
-func Result(ctx context.Context, err error) agents.Result {
+// result turns an operation's error into the vocabulary of agents.
+func result(ctx context.Context, err error) agents.Result {
 	var said answer
 	switch {
 	case err == nil:
@@ -49,14 +48,6 @@ func Result(ctx context.Context, err error) agents.Result {
 		return agents.Result{Status: agents.Cancelled, Code: agents.ErrGeneric, Reason: err.Error()}
 	}
 	return agents.Result{Status: agents.Done, Code: agents.ErrGeneric, Reason: err.Error()}
-}
-
-// Refusal is the result of a request that no agent can carry out, or false.
-func Refusal(ctx context.Context, req agents.Request, known bool) (agents.Result, bool) {
-	if known && req.Resource == "" {
-		return outcome.Unnamed(), true
-	}
-	return outcome.Refusal(ctx, req, req.Agent.Type, known)
 }
 
 // BaseName is the resource without the number of its instance.

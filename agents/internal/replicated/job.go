@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 // Job brings a server up as a replica, whatever its data needs before.
@@ -36,7 +38,7 @@ func (a *Jobs) Current() *Job {
 }
 
 // Begin starts a job, or finds the one under way.
-func (a *Jobs) Begin(run func(context.Context, *Job) error) *Job {
+func (a *Jobs) Begin(log hclog.Logger, run func(context.Context, *Job) error) *Job {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.job != nil && !a.job.Ended() {
@@ -48,7 +50,9 @@ func (a *Jobs) Begin(run func(context.Context, *Job) error) *Job {
 	a.job = j
 	go func() {
 		defer close(j.done)
-		j.err = run(ctx, j)
+		if j.err = run(ctx, j); j.err != nil && ctx.Err() == nil {
+			log.Warn("the server is not up", "error", j.err)
+		}
 	}()
 	return j
 }

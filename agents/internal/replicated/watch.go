@@ -3,6 +3,7 @@ package replicated
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -43,6 +44,17 @@ type Watch struct {
 	since  int64  // which launch it was about
 	said   string // the last trouble in the log
 	ailing bool   // the server had a Trouble or a long job in the last round
+}
+
+// Watchable returns an error if there is no cluster, or the parameters have problems.
+func Watchable(c Cluster, problems []agents.Problem) error {
+	switch {
+	case c == nil:
+		return errors.New("there is no cluster to ask")
+	case problems != nil:
+		return errors.New(agents.Sentence(problems))
+	}
+	return nil
 }
 
 // Run watches until ctx ends.
