@@ -181,8 +181,8 @@ type Event struct {
 	At       time.Time
 	Reason   string // what was seen, for people: "main process 812 killed by signal 9"
 
-	// Mended says that the agent has put right by itself what was seen. The next look finds all
-	// well, and only the event can tell people that somebody or something works against them.
+	// Mended says that the agent has already repaired what it saw. The next monitor finds nothing, so only this event tells
+	// the operator that something interferes.
 	Mended bool
 }
 
@@ -207,10 +207,9 @@ type Watcher interface {
 	Watch(ctx context.Context, req Request, emit func(Event)) error
 }
 
-// Awaiter is an agent whose operations can fail for lack of something that comes
-// back by itself, such as a link or a disk; their results say so ([Result.Lacks]). A
-// failed start keeps a resource from the node until somebody cleans up, and no person
-// should have to do that for each address when a switch has been restarted.
+// Awaiter is an agent whose operations can fail for lack of something that comes back by itself, such as a link or a
+// disk ([Result.Lacks]). A failed start bans a resource from the node until a cleanup, and an operator should not have
+// to clean up every address after a switch has restarted.
 type Awaiter interface {
 	// Await is called after such a failure. It blocks until the node has all that a
 	// start needs, and says true; it is false when ctx ends.

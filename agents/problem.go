@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Problem is a parameter that can never be right, on whatever node. What only
-// one node lacks, such as a device, is none: validate-all tells of it there.
+// Problem is a parameter that is wrong on every node. Something that only one node lacks, such as a device, is not a
+// Problem: validate-all reports it there.
 type Problem struct {
 	Parameter string // its name; "" for one that stands in the agent's spec, as a systemd unit does
 	Text      string // for people: the parameter, its value, and what to do

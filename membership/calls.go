@@ -233,7 +233,7 @@ func (m *Member) RemoveMember(ctx context.Context, name string) error {
 		select {
 		case <-views:
 		case <-ctx.Done():
-			return fmt.Errorf("remove %q: it is on its way, but not done: %w", name, ctx.Err())
+			return fmt.Errorf("remove %q: the removal is still in progress: %w", name, ctx.Err())
 		case <-m.done:
 			return m.closed()
 		}

@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
-// Prospect says what a recovery here would go on with, and what may be lost by it.
+// Prospect describes the state that a recovery here would continue from, and what may be lost.
 func (m *Member) Prospect(ctx context.Context) (core.Prospect, error) {
 	var p core.Prospect
 	err := m.inspect(ctx, func(n *core.Node) { p = n.Prospect() })

@@ -6,9 +6,8 @@ import "strings"
 const (
 	// AttrUnfenced is when it was unfenced, in Unix seconds; "" or "0": it has to be.
 	AttrUnfenced = "#node-unfenced"
-	// AttrUnfencingKnown says that the caller takes [AttrUnfenced] away when a fence device
-	// has changed. Else the engine looks for that itself, by what the devices were started
-	// with, and wants a node unfenced until they are started anew.
+	// AttrUnfencingKnown says that the caller removes [AttrUnfenced] when a fence device has changed. Otherwise the engine
+	// compares the parameters that the devices were started with, and asks for unfencing until they are restarted.
 	AttrUnfencingKnown = "#unfencing-known"
 	// AttrUnfencedBefore says that a node that has to be unfenced had access earlier in
 	// this boot.
@@ -80,8 +79,8 @@ func (m *model) orderAfterUnfencing(r *resource, n *node, a *action, flags relFl
 // refusedAccess tells whether a node's fence devices do not let it in.
 func (n *node) refusedAccess() bool { return n.attrs[AttrUnfencingFailed] == "true" }
 
-// getsNoAccess tells whether a node has to be unfenced and cannot be: its devices refuse
-// it, or something runs there that nobody may stop, or can, and that comes before.
+// getsNoAccess reports whether a node has to be unfenced and cannot be: its devices refuse, or a resource that must stop
+// first is not allowed or not able to stop.
 func (m *model) getsNoAccess(n *node) bool {
 	if n.refusedAccess() {
 		return true
@@ -122,10 +121,9 @@ func (m *model) retryUnfencing() {
 	}
 }
 
-// probedFirst tells whether the probes of a node that has to be unfenced come before
-// that. What needs access may run there if the node had some before in this boot, or if
-// nothing needed any when it started. And one node that gets no access must not keep the
-// others from starting what was not looked for there.
+// probedFirst reports whether a node is probed before it is unfenced. Resources that need access may already run there,
+// if the node had access earlier in this boot, or if none was needed when they started. Also, one node without access
+// must not block starts on the others for lack of its probes.
 func (m *model) probedFirst(n *node) bool {
 	if v := n.attrs[AttrUnfenced]; n.attrs[AttrUnfencingKnown] != "true" || v != "" && v != "0" {
 		return false

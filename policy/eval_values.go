@@ -17,7 +17,7 @@ const (
 	maxUint32      = math.MaxUint32
 )
 
-// parseBool reads a boolean; ok is false if the text is none.
+// parseBool reads a boolean; ok is false if the text is not one.
 func parseBool(s string) (value, ok bool) {
 	switch strings.ToLower(s) {
 	case "true", "on", "yes", "y", "1":
@@ -79,7 +79,7 @@ func parseInt(s string) (int64, bool) {
 	return v, ok
 }
 
-// intAtLeast reads an integer between low and 2^31-1; low if it is none.
+// intAtLeast reads an integer between low and 2^31-1; it returns low for any other text.
 func intAtLeast(s string, low int64) int {
 	v, ok := parseInt(s)
 	if !ok {
@@ -142,7 +142,7 @@ func parseInterval(s string) (int64, bool) {
 	return min(ms, maxUint32), true
 }
 
-// parseTimeout reads a timeout in ms, with the default for what is none.
+// parseTimeout reads a timeout in ms; an invalid text gives the default.
 func parseTimeout(s string) int64 {
 	ms, ok := parseMS(s)
 	if !ok || ms <= 0 {
@@ -189,7 +189,7 @@ func scoreText(s int) string {
 // healthColours are what the words red, yellow and green mean in scores.
 type healthColours struct{ red, yellow, green int }
 
-// parseScore reads a score; def (and false) if the text is none.
+// parseScore reads a score; an invalid text gives def and false.
 func (h healthColours) parseScore(s string, def int) (int, bool) {
 	switch s {
 	case "":
@@ -225,7 +225,7 @@ const (
 	promoted
 )
 
-// parseRole reads a role; unknown if the text is none.
+// parseRole reads a role; an invalid text gives unknown.
 func parseRole(s string) role {
 	switch strings.ToLower(s) {
 	case "stopped":

@@ -138,8 +138,7 @@ func (m *model) tooOften(r *resource, n *node) bool {
 	return found
 }
 
-// dependentBans are the rules that keep what must be with a resource from a
-// node, and what must be with that.
+// dependentBans are the rules that ban a resource's dependents from a node, directly or through their own dependents.
 func (m *model) dependentBans(d *resource, n *node) []Reason {
 	var list []Reason
 	seen := map[*resource]bool{}

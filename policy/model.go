@@ -97,8 +97,8 @@ func (m *model) problem(isError bool, object string, pos Pos, format string, arg
 	}
 }
 
-// Shorten cuts a text off that nobody would read to its end. What is wrong with a
-// value comes before or after it, so that the middle goes.
+// Shorten cuts the middle out of a long text. The ends stay, because a message says what is wrong before or after the
+// value.
 func Shorten(text string) string {
 	const most, kept = 1000, 400
 	if len(text) <= most {

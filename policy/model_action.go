@@ -16,7 +16,7 @@ const (
 	actMigrationAbort                      // a stop that cleans up after a migration
 	actOnDC                                // needs no node to be up
 	actReschedule                          // a recurring operation whose definition changed
-	actProbe                               // asks what nobody knows, which is its reason
+	actProbe                               // asks for unknown state, which is reason enough
 )
 
 // need is what must hold before an action may run.

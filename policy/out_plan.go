@@ -142,8 +142,8 @@ type cloneMeta struct {
 	numbered []map[string]string // by number
 }
 
-// cloneMetaFor is what the instances are told for an operation. It looks through
-// what was told last only, because there may be as many as clones.
+// cloneMetaFor is the meta-attributes that instances get for an operation. It searches only the latest sets, because
+// there may be one per clone.
 func (m *model) cloneMetaFor(r *resource, info *opInfo) *cloneMeta {
 	meta := inClone(r, info.meta)
 	for _, known := range m.cloneMetas[max(0, len(m.cloneMetas)-8):] {

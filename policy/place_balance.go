@@ -1,15 +1,14 @@
 package policy
 
-// balancer puts resources on nodes so that as few of them as possible share one,
-// and each is where it likes to be. Every two that share a node cost weight;
-// what a resource wants of a node counts against that. Of equally good ways it
-// takes one in which few resources move.
+// balancer assigns resources to nodes so that few share a node and each gets a node that it prefers. Each pair on one
+// node costs weight, and a resource's score for the node offsets that. Among equal solutions it picks one with few
+// moves.
 type balancer struct {
 	weight     int
-	preference [][]int // by resource and node: its score, below 0 where it may not be; nil if nobody moves it
+	preference [][]int // by resource and node: its score, below 0 where it is banned; nil for a fixed resource
 	home       []int   // where it is, nowhere if it is not running
 	at         []int   // where it is put, nowhere if no node may run it
-	load       []int   // by node: how many are there, also of those that nobody moves
+	load       []int   // by node: how many resources are there, fixed ones included
 }
 
 const nowhere = -1

@@ -22,9 +22,8 @@ type merging struct {
 	nonneg bool // do not make positive scores negative
 }
 
-// merge adds the scores of s (and of what it is tied to by c) to w, attenuated by f.
-// Without c it starts from the scores of s itself. An empty w stays empty: where a
-// resource needs a location to be allowed anywhere, nobody's preferences are one.
+// merge adds the scores of s (and of what it is tied to by c) to w, attenuated by f. Without c it starts from the scores
+// of s itself. An empty w stays empty: in an opt-in cluster, another resource's preference does not allow a node.
 func (g *merging) merge(s *resource, w table, c *colocation, f float32, active bool) table {
 	m := g.m
 	if s.kind == Group {

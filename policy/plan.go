@@ -153,7 +153,7 @@ type NodeView struct {
 	StandbyOnFail bool `json:"standby-on-fail,omitempty"`
 }
 
-// KeptEmpty says whether the node may run nothing, by a person's word or for a failure.
+// KeptEmpty reports whether the node may run nothing, by an operator's setting or after a failure.
 func (n NodeView) KeptEmpty() bool { return n.Standby || n.StandbyOnFail }
 
 // Blocked is something that should happen and cannot: Resource should be in

@@ -222,7 +222,7 @@ func (m *model) copyTable(t table) table {
 	return append(m.newTable(), t...)
 }
 
-// giveBack lets a table be used again that nobody else knows.
+// giveBack returns a table to the pool. There must be no other reference to it.
 func (m *model) giveBack(t table) { m.spareTables = append(m.spareTables, t) }
 
 // replaced gives back a table if another one took its place.

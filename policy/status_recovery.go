@@ -54,7 +54,7 @@ func (rd *reading) conclude() {
 	}
 }
 
-// lostNode handles a resource that ran where nobody is in touch any more.
+// lostNode handles a resource that ran on a node which is no longer reachable.
 func (rd *reading) lostNode() {
 	r, m, n := rd.r, rd.m, rd.n
 	switch {

@@ -201,7 +201,7 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 	})
 }
 
-// Damage says, by resource, what somebody has done to the tables that may not be repaired now. It does not wait.
+// Damage describes, by resource, foreign changes to the tables that may not be repaired now. It does not block.
 func (a *Agent) Damage() map[string]string { return a.unrepaired(table.Absent, table.Altered) }
 
 // Removed is the part of [Agent.Damage] that is about tables which are gone.

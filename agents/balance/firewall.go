@@ -140,7 +140,7 @@ type inspection struct {
 	found  *objections
 
 	anybody  caller            // a client that no rule names
-	callers  []caller          // that one, and those that rules may treat otherwise
+	callers  []caller          // that interface, and those that rules may treat differently
 	untried  bool              // the rules name more of them
 	reached  map[Server]bool   // by some client, at some port
 	hopeless map[nft.Fate]bool // what has stopped all of them at the port in hand

@@ -205,8 +205,8 @@ func (j *judge) counts(p *probe, server netip.Addr, a check.Answer, asked time.T
 	return true
 }
 
-// weigh changes a server's verdict if one check has failed or all have passed. Against a verdict of
-// other checks, as after a mistyped one was corrected, one good answer of each is enough. j.mu is held.
+// weigh changes a server's verdict if one check has failed or all have passed. If the verdict came from other checks, as
+// before a typo was corrected, one good answer from each check is enough. j.mu is held.
 func (j *judge) weigh(name string) {
 	verdict, passed, outdated := j.servers[name].about, true, j.isOutdated(name)
 	verdict.Good, verdict.Since = true, time.Now().UnixMilli()

@@ -36,7 +36,7 @@ type resource struct {
 	unseal func()
 }
 
-// harm is what somebody has done to a table.
+// harm is a foreign change to a table.
 type harm struct {
 	condition table.Condition
 	text      string

@@ -11,9 +11,9 @@ import (
 // spare returns the failed servers whose connections go on: those that only former checks have failed,
 // drained ones that finish, and some with all-failed = "keep".
 //
-// With "keep" a check may be wrong until another server passes it, so only a server that fails alone
-// loses its connections. After all have failed they return one after the other, and the first says
-// nothing against the rest. So each of those must fail anew, by checks that began after another one passed.
+// With "keep", a check may be wrong until another server passes it, so only a server that fails alone loses its
+// connections. After all have failed they return one by one, and the first to return proves nothing about the rest. So
+// each of the rest must fail again, in checks that began after another server passed.
 func (d *director) spare(st Status, now time.Time) []Server {
 	before, serves := d.spared, d.someoneServes(st)
 	d.spared = map[netip.AddrPort]time.Time{}

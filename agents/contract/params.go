@@ -120,8 +120,8 @@ func validateChangesNothing(t *testing.T, s Subject) {
 	s.must(t, req, agents.Monitor, agents.OK)
 }
 
-// judgedWithoutANode: what [agents.Checker] says is what validate-all says of
-// mistakes, parameter by parameter, and nothing of what a node lacks.
+// judgedWithoutANode: [agents.Checker] reports the same mistakes as validate-all, parameter by parameter, and nothing
+// that a node lacks.
 func judgedWithoutANode(t *testing.T, s Subject) {
 	checker, ok := s.Agent.(agents.Checker)
 	if !ok {

@@ -51,7 +51,7 @@ func (w *watched) end(t *testing.T) {
 	}
 }
 
-// drain forgets what was told so far; what is told before a break proves nothing.
+// drain drops the events so far; an event from before a fault proves nothing.
 func (w *watched) drain() {
 	for {
 		select {
@@ -119,8 +119,7 @@ func watchEnds(t *testing.T, s Subject) {
 	w.end(t)
 }
 
-// awaitsWhatIsLacking: as long as a start cannot succeed, nobody is told that it
-// could; and the waiting ends when it is told to.
+// awaitsWhatIsLacking: the wait does not return while a start cannot succeed, and ends when it is cancelled.
 func awaitsWhatIsLacking(t *testing.T, s Subject) {
 	awaiter, ok := s.Agent.(agents.Awaiter)
 	if !ok || len(s.Lacks) == 0 {

@@ -10,12 +10,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// held says whether the kernel keeps a block device for somebody: a file system
-// that lives on it, in whatever mount namespace, swap, another device. It is
-// opened exclusively, which the kernel refuses before it asks the driver
-// (bdev_open() in block/bdev.c). So an error of the driver, as from a disk without
-// a medium or a secondary DRBD, means that nobody has it. An error from before
-// that is returned: then nothing is known.
+// held reports whether the kernel has a user for a block device: a file system in any mount namespace, swap, or another
+// device. It tries an exclusive open, which the kernel refuses before it asks the driver (bdev_open() in block/bdev.c).
+// So a driver's error, as from a disk without a medium or a secondary DRBD, means that the device is free. An earlier
+// error is returned, because then nothing is known.
 //
 // names are where the device may be in /dev.
 func held(device uint64, names ...string) (bool, error) {

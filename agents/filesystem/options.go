@@ -23,8 +23,8 @@ type options struct {
 	garbled         string   // what cannot have been meant, or ""
 }
 
-// toggle is a generic option of a mount, as opposed to its file system: what it
-// sets, after it has cleared what it contradicts. So the last one counts.
+// toggle is a generic mount option, not one of the file system. It clears the flags that contradict it and then sets its
+// own, so the last one counts.
 type toggle struct {
 	flag, noFlag uintptr
 	attr, noAttr uint64

@@ -120,7 +120,7 @@ func Check(values map[string]string) []agents.Problem {
 	return problems
 }
 
-// hiding is what the directory can not be for what is in it.
+// hiding refuses a directory whose content a mount must not hide.
 func (c config) hiding() []agents.Problem {
 	var r params.Reader
 	if why := hides(c.directory); why != "" {

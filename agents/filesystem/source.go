@@ -29,8 +29,7 @@ var remote = map[string]bool{
 	"nfs": true, "cifs": true, "glusterfs": true, "ceph": true, "lustre": true, "sshfs": true, "davfs": true,
 }
 
-// onDisks are the types that live on a block device. There are more; what is said
-// of a device before anyone has looked at it goes by these.
+// onDisks are the common types that live on a block device. Checks made before the device is probed use this list.
 var onDisks = map[string]bool{
 	"": true, "ext2": true, "ext3": true, "ext4": true, "xfs": true, "btrfs": true, "f2fs": true, "vfat": true, "exfat": true,
 	"ntfs": true, "ntfs3": true, "gfs2": true, "ocfs2": true, "iso9660": true, "udf": true, "squashfs": true, "erofs": true,
@@ -39,8 +38,8 @@ var onDisks = map[string]bool{
 // families are types with other names.
 var families = map[string]string{"nfs4": "nfs", "smb3": "cifs", "smbfs": "cifs", "none": "bind", "rbind": "bind"}
 
-// familyOf is a type as far as it matters for what is mounted. The kernel calls
-// "nfs4" what was asked for as "nfs", and "fuse.glusterfs" what glusterfs mounts.
+// familyOf maps a type to one name for all its spellings. The kernel shows "nfs4" for "nfs", and "fuse.glusterfs" for
+// "glusterfs".
 func familyOf(fstype string) string {
 	fstype = strings.TrimSuffix(strings.TrimPrefix(fstype, "fuse."), "-fuse")
 	if family := families[fstype]; family != "" {
@@ -208,12 +207,10 @@ func (s source) is(m *mountinfo.Info) bool {
 	return unix.Stat(m.Source, &st) == nil && st.Mode&unix.S_IFMT == unix.S_IFBLK && st.Rdev == s.dev
 }
 
-// servedAs says whether a mount shows what the helper was asked for. The source in
-// the kernel's table is the helper's word: mount.ceph resolves the names of the
-// monitors and completes a file system's name, others drop a slash. So a mount of
-// the same type and the same path is taken for ours, whatever its server is called.
-// To leave a foreign one mounted would be the smaller mistake only if a stop that
-// says "ok" were not trusted.
+// servedAs reports whether a mount is the one that the helper was asked for. The helper chooses the source in the mount
+// table: mount.ceph resolves the monitors' names and completes a file system's name, others drop a slash. So a mount
+// with the same type and path counts as ours, whatever its server is called. That errs on the safe side, because the
+// cluster trusts a stop that says "ok".
 func (s source) servedAs(m *mountinfo.Info) bool {
 	return strings.TrimRight(m.Source, "/") == strings.TrimRight(s.name, "/") ||
 		familyOf(m.FSType) == familyOf(s.fstype) && served(m.Source) == served(s.name)

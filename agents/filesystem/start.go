@@ -78,7 +78,7 @@ func (a *Agent) attach(ctx context.Context, c config, s source, dir string) erro
 	}
 	if err != nil {
 		err = fmt.Errorf("cannot mount %s on %s: %w", c.device, dir, err)
-	} else if ctx.Err() != nil { // nobody believes in this start any longer
+	} else if ctx.Err() != nil { // the caller has given up on this start
 		err = errTooLate
 	}
 	if err == nil {

@@ -43,7 +43,7 @@ func (a *Agent) taken(c config, s source, t table) error {
 	return fmt.Errorf("device %s is in use for %s already%s: two resources must not have one device", c.device, first.Directory, alias(first.Device, c.device, s.name))
 }
 
-// alias tells the name by which somebody else has a device, if it is another one.
+// alias returns the name under which another user has a device, if that name differs.
 func alias(theirs string, ours ...string) string {
 	if slices.Contains(ours, theirs) {
 		return ""

@@ -20,8 +20,8 @@ import (
 // validate says whether the file system could be mounted here, and warns of what
 // else may mount it. It changes nothing.
 //
-// One that is mounted is judged as if it were to be mounted anew, which a change of its
-// parameters leads to. That it is mounted now proves nothing but its directory.
+// A mounted file system is judged as if it had to be mounted again, since a change of its parameters does that. The
+// present mount proves only that the directory exists.
 func (a *Agent) validate(_ context.Context, req agents.Request, c config) agents.Result {
 	t, err := readTable()
 	if err != nil {
@@ -146,10 +146,9 @@ func (c config) doubts(s source) []string {
 	return nil
 }
 
-// taken says what uses the device elsewhere on this node, or "": no start succeeds until
-// that has ended. Where another node of the cluster runs the resource, and nobody on this
-// one has the device, it is that node which has it: hosts with one kernel see that. own are
-// the other places where the cluster has the device here: they end before a start.
+// taken says what else uses the device on this node, or is "". No start succeeds until that has ended. Hosts that share
+// one kernel also see another node's mount: it is recognized by the resource running there and no user here. own are the
+// cluster's other mounts of the device here; they end before a start.
 func (c config) taken(t table, s source, own []trace, runs bool) string {
 	if s.kind != block || s.err != nil || c.options.subvolume {
 		return ""

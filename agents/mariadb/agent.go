@@ -27,9 +27,9 @@ type Agent struct {
 	holds replicated.Holds[hold]
 }
 
-// hold is what this program remembers of one resource. Nothing is lost with it.
+// hold is the agent's memory of one resource. All of it can be rebuilt after a restart.
 type hold struct {
-	mu   sync.Mutex      // one at a time tells the server what to do
+	mu   sync.Mutex      // serializes commands to the server
 	jobs replicated.Jobs // what goes on in the background
 	view view
 
@@ -49,7 +49,7 @@ type hold struct {
 	watching  atomic.Pointer[session]   // the watch's connection
 	refusedAt atomic.Pointer[time.Time] // when root's login was refused; nil after one that worked
 
-	latest  atomic.Pointer[settings] // parameters of the last start or reload: a watch goes on over a reload
+	latest  atomic.Pointer[settings] // parameters of the last start or reload; a watch outlasts a reload
 	killed  atomic.Bool              // the agent has killed the last server
 	started atomic.Int64             // how many servers were launched
 }

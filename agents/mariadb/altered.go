@@ -70,9 +70,9 @@ func (c session) alteration(ctx context.Context, status map[string]string) strin
 	return ""
 }
 
-// stopAltered stops a replication that was given a filter or an alteration, and names the latter. [Agent.follow] then
-// sets it up anew if the data still fits. That drops the relay log, so it waits for a primary, which has all
-// of it, and the server gets a new run.
+// stopAltered stops a replication that was given a filter or an alteration, and returns the alteration. [Agent.follow]
+// then sets it up again if the data still fits. That drops the relay log, so it waits for a primary, which has the same
+// transactions, and the server gets a new run.
 func (a *Agent) stopAltered(ctx context.Context, op operation, c session, status map[string]string) (undone string, err error) {
 	if status["Slave_SQL_Running"] != "Yes" {
 		return "", nil

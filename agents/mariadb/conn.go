@@ -144,7 +144,7 @@ func (c session) value(ctx context.Context, question string) (string, error) {
 	return "", err
 }
 
-// replica says whether a server is read-only, as all are but a primary.
+// replica reports whether a server is read-only. Only a primary is not.
 func (c session) replica(ctx context.Context) (bool, error) {
 	v, err := c.value(ctx, "SELECT @@GLOBAL.read_only")
 	return v == "1", err
@@ -153,9 +153,9 @@ func (c session) replica(ctx context.Context) (bool, error) {
 // errDropped says that a replica can not apply what it has received, and may have confirmed.
 var errDropped = errors.New("the replication was stopped before all that was received was applied")
 
-// position is how far a server is: what it has written itself, and what it has received from a
-// primary, applied or not. With GTIDs a server drops its relay log when a replication begins again
-// that was stopped as a whole, so what is only there does not count unless it is being applied.
+// position is the server's GTID position: its own transactions and those that it has received, applied or not. A server
+// drops its relay log when a fully stopped replication starts again, so transactions that are only there count only
+// while they are being applied.
 func (c session) position(ctx context.Context) (position, error) {
 	applied, err := c.value(ctx, "SELECT @@GLOBAL.gtid_current_pos")
 	if err != nil {
@@ -176,7 +176,7 @@ func (c session) position(ctx context.Context) (position, error) {
 	return at, err
 }
 
-// apply lets a replica apply what it receives, if somebody has stopped that and nothing else.
+// apply restarts the thread that applies transactions, if only that was stopped.
 func (c session) apply(ctx context.Context, status map[string]string) error {
 	if status["Slave_IO_Running"] == "No" || status["Slave_SQL_Running"] != "No" || status["Last_SQL_Errno"] != "0" {
 		return nil
@@ -184,7 +184,7 @@ func (c session) apply(ctx context.Context, status map[string]string) error {
 	return c.exec(ctx, "START SLAVE SQL_THREAD")
 }
 
-// marker holds the database's identifier. It is replicated, and copied, with all else.
+// marker holds the database's identifier. It is replicated and copied like any table.
 const marker = "mysql.holdfast"
 
 // system is the database's identifier, "" for one that never had a primary here.
@@ -248,13 +248,13 @@ func inWords(err error) string {
 	return text
 }
 
-// refused says whether it was a server that said no to a user.
+// refused reports whether a server has refused a login.
 func refused(err error) bool {
 	var e *mysql.MySQLError
 	return errors.As(err, &e) && remedy(e.Number) != ""
 }
 
-// remedy is what to do when a server lets an account not in, "" for other errors.
+// remedy says what to do about a refused login; "" for other errors.
 func remedy(number uint16) string {
 	switch number {
 	case 1045, 1698: // ER_ACCESS_DENIED_ERROR, ER_ACCESS_DENIED_NO_PASSWORD_ERROR
@@ -269,7 +269,7 @@ func remedy(number uint16) string {
 	return ""
 }
 
-// enforceSettings puts back what no commit is safe without, and somebody has changed with SET GLOBAL.
+// enforceSettings restores the settings that keep commits safe, if they were changed with SET GLOBAL.
 func (c session) enforceSettings(ctx context.Context, op operation) error {
 	changed, err := c.value(ctx, "SELECT @@GLOBAL.sync_binlog<>1 OR NOT @@GLOBAL.gtid_strict_mode OR @@GLOBAL.innodb_flush_log_at_trx_commit<>1 OR @@GLOBAL.rpl_semi_sync_master_wait_point<>'AFTER_SYNC'")
 	if err != nil || changed != "1" {

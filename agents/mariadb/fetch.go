@@ -30,12 +30,12 @@ type rival struct {
 	primary string // the record's at that time
 }
 
-// giveWay leaves the promotion to a replica that has all of this one's transactions, and more that can
-// not be fetched. The cluster restarts an instance whose promotion has failed. It must not be chosen again
-// then, nor stay in the record, where a run that has ended keeps every replica from being promoted.
+// giveWay leaves the promotion to a replica that has all of this one's transactions, and more that can not be fetched.
+// The cluster restarts an instance whose promotion has failed. That instance must not be chosen again, and must leave
+// the record: an ended run there blocks every promotion.
 //
-// Invariant: a run leaves the record only if another one there has all that it has confirmed. Transactions
-// that were written on that other server say nothing of this.
+// Invariant: a run leaves the record only if another run in it has all the commits that it confirmed. Transactions that
+// originate on that other server do not count as proof.
 func (a *Agent) giveWay(ctx context.Context, op operation, rec Record, to other) {
 	op.hold.view.gaveWay.Store(&rival{to.run, rec.Primary})
 	own := a.own(op)
@@ -56,7 +56,8 @@ func (a *Agent) giveWay(ctx context.Context, op operation, rec Record, to other)
 	}
 }
 
-// outdone is why this replica leaves the promotion to another one, or "". That ends with the other's server, or the next primary.
+// outdone says why this replica leaves the promotion to another one, or is "". That lasts until the other server ends or
+// a new primary is recorded.
 func (a *Agent) outdone(rec Record, op operation) string {
 	r := op.hold.view.gaveWay.Load()
 	if r == nil || r.primary != rec.Primary || !slices.Contains(a.runs(op), r.run) {

@@ -319,7 +319,7 @@ func TestUnreplicatedDataIsKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	req.Action = agents.Promote
-	if r := a.Run(t.Context(), req); r.Status != agents.Done || !strings.Contains(r.Reason, "the server on n2 does not say what it has") {
+	if r := a.Run(t.Context(), req); r.Status != agents.Done || !strings.Contains(r.Reason, "the server on n2 does not report its position") {
 		t.Errorf("promote: %s", r)
 	}
 }

@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// scene is what a primary sees of itself. Its parts are asked for in this order, and the rules
-// of [next] need that.
+// scene is a primary's view of itself. [next] relies on its parts being queried in this order.
 type scene struct {
 	me, system  string
 	data        string // the folder's identity
@@ -15,12 +14,12 @@ type scene struct {
 	waits       bool          // each commit waits for a replica, however long that takes
 	caught      bool          // a replica that is named in the record has all that was in the log after the above was seen
 	ready       bool          // a replica has caught up, so that commits may wait for it
-	stuck       time.Duration // for how long commits have waited, or would wait, in vain
+	stuck       time.Duration // how long commits have waited, or would wait, without a confirmation
 	syncTimeout time.Duration
 	mode        string
 }
 
-// step is one thing to do; the rest is seen when it is done. Without any field all is well.
+// step is the next thing to do. The zero value means that nothing is needed.
 type step struct {
 	write *Record // bring this to the log
 	wait  *bool   // let commits wait for a replica, or not

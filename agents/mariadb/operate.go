@@ -56,8 +56,8 @@ func (a *Agent) tell(ctx context.Context, op operation, serves bool) error {
 	return errors.Join(a.instance(op).Score(ctx, score), a.instance(op).Serves(ctx, serves && rec.Primary != "" && a.instance(op).Closed() == "" && op.hold.view.backlog.String() == ""))
 }
 
-// stop ends the server, and what is done with its data. Only then do the others hear that it
-// has ended: it can not confirm anything any more.
+// stop ends the server and any job on its data. Only then does it tell the other nodes, because until then the server
+// could still confirm commits.
 func (a *Agent) stop(ctx context.Context, op operation) error {
 	op.hold.jobs.Drop()
 	pid, _ := a.look(op.s) // end reports the same error
@@ -201,7 +201,7 @@ func (a *Agent) stalled(ctx context.Context, op operation, c session) string {
 	return a.instance(op).NotServing(cmp.Or(listens, "*"), "*", listenEverywhere)
 }
 
-// noteAlone looks whether a primary's commits wait in vain.
+// noteAlone checks whether a primary's commits wait without a replica.
 func (c session) noteAlone(ctx context.Context, op operation) {
 	op.hold.view.alone.Note(op.s.replication == Strict && !c.hasReplica(ctx))
 }
@@ -218,8 +218,8 @@ func (a *Agent) reload(_ context.Context, op operation) error {
 	return nil
 }
 
-// takeOverPassword lets the watch and a waiting copy go by the present password. It is a secret of the node's mostly,
-// and changes without an operation.
+// takeOverPassword gives the watch and a waiting copy the current password. That is usually a node's secret, which
+// changes without an operation.
 func (op operation) takeOverPassword() {
 	last := op.hold.latest.Load()
 	if last == nil || op.s.replPass == "" || op.s.replPass == last.replPass {
@@ -287,8 +287,7 @@ func in(dir string) string {
 	return " (it is " + dir + ")"
 }
 
-// demote makes a replica of a primary. Its clients are sent away, and the replicas have all that
-// it has before it ends to be one.
+// demote turns a primary into a replica. It disconnects the clients, and lets the replicas catch up first.
 func (a *Agent) demote(ctx context.Context, op operation) error {
 	pid, err := a.look(op.s)
 	if err != nil || pid == 0 {
@@ -317,7 +316,7 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 	if err := c.sendAway(ctx); err != nil {
 		return err
 	}
-	if rec, err := a.record(op.s); err == nil && rec.Primary == op.Node { // what somebody else made a primary has nothing that counts
+	if rec, err := a.record(op.s); err == nil && rec.Primary == op.Node { // a server that was promoted by hand has nothing to hand over
 		a.handOver(ctx, op, *c)
 		if err := c.dropStalePosition(ctx); err != nil {
 			op.log.Info("this server may need a new copy to follow the next primary", "error", err)
@@ -329,8 +328,8 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 	return a.stopWaiting(ctx, op, *c, pid)
 }
 
-// localOrEnd connects for a demotion. A server that takes no connection can not be made a replica, so
-// it is ended, and there is no session. One that is silent will hardly shut down, and is soon killed.
+// localOrEnd connects for a demotion. A server that takes no connection can not be made a replica, so it is stopped and
+// no session is returned. An unresponsive one is unlikely to shut down, and is soon killed.
 func (a *Agent) localOrEnd(ctx context.Context, op operation) (*session, error) {
 	brief := min(op.Timeout/4, 10*time.Second)
 	short, cancel := context.WithTimeout(ctx, brief)
@@ -374,8 +373,8 @@ func (c session) sendAway(ctx context.Context) error {
 	return nil
 }
 
-// handOver waits, for a while, until the replicas have all that the primary has: then it can follow
-// any of them.
+// handOver waits a limited time until the replicas have all of the primary's transactions, so that it can follow any of
+// them.
 func (a *Agent) handOver(ctx context.Context, op operation, c session) {
 	short, cancel := context.WithTimeout(ctx, min(op.Timeout/4, 5*time.Second))
 	defer cancel()

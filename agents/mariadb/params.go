@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
-// How commits and replicas hang together.
+// The replication modes.
 const (
 	Sync   = "sync"   // a commit waits for one replica; without any the primary goes on alone
 	Strict = "strict" // as Sync, but without any replica commits wait
@@ -23,7 +23,7 @@ const (
 	Copy   = "copy"   // a new copy is made
 )
 
-// settings are a request's parameters, understood.
+// settings are a request's parsed parameters.
 type settings struct {
 	name        string // of the resource, without the number of an instance
 	data        string
@@ -38,10 +38,10 @@ type settings struct {
 	replication string
 	returns     string
 	first       string
-	syncTimeout time.Duration // how long commits wait in vain before the primary goes on alone
+	syncTimeout time.Duration // how long commits wait for a replica before the primary goes on alone
 }
 
-// read takes the parameters. What is wrong has its default.
+// read parses the parameters. Wrong ones get their defaults.
 func read(values map[string]string) (settings, []agents.Problem) {
 	r := params.Reader{Values: values}
 	s := settings{

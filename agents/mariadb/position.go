@@ -28,7 +28,7 @@ func parsePosition(text string) (position, error) {
 	return p, nil
 }
 
-// Covers says whether a server that is at p has all that one at q has.
+// Covers reports whether position p includes all transactions of q.
 func (p position) Covers(q position) bool {
 	for domain, number := range q {
 		if p[domain] < number {

@@ -49,9 +49,9 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 	if err != nil {
 		return err
 	}
-	// A crashed primary has transactions that nobody has confirmed. The next one lacks them, so
-	// they go; the last primary itself must keep them, for some may have been confirmed. Before
-	// 10.6.19 and 10.11.9 rpl_semi_sync_slave_enabled decided that, and init_rpl_role after it.
+	// A crashed primary has unconfirmed transactions. If another node took over, it lacks them, so they are dropped. If this
+	// node is still the last primary it must keep them, since some may have been confirmed. Before 10.6.19 and 10.11.9
+	// rpl_semi_sync_slave_enabled decides that, and init_rpl_role in later versions.
 	role := []string{"--init-rpl-role=MASTER", "--rpl-semi-sync-slave-enabled=OFF"}
 	if rec.Primary != "" && rec.Primary != op.Node {
 		role = []string{"--init-rpl-role=SLAVE", "--rpl-semi-sync-slave-enabled=ON"}
@@ -81,9 +81,9 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 	return nil
 }
 
-// awaitData waits until no other server has the data, such as that of a unit that is started at
-// boot. What that one has written may stand in no binary log, so a replica's data is not trusted then.
-// A process that is ending is no sign of that: the agent's own server looks so after a kill.
+// awaitData waits until no other server uses the data, such as one that a unit started at boot. Its writes may be in no
+// binary log, so a replica's data is not trusted afterwards. An exiting process does not count: the agent's own server
+// looks like that after a kill.
 func (a *Agent) awaitData(ctx context.Context, op operation, j *job) error {
 	for {
 		who, ending := replicated.LockedBy(filepath.Join(op.s.data, sign))
@@ -119,12 +119,11 @@ func (a *Agent) register(ctx context.Context, op operation) error {
 	return nil
 }
 
-// concede is how long a crashed primary waits for another one to take over. If none does, it
-// goes on as it was.
+// concede is how long a crashed primary waits for another node to take over. If none does, it resumes.
 const concede = 20 * time.Second
 
-// succession waits, where this node had the last primary and another node may take over, until
-// that has happened: a server that recovers before keeps what the next primary lacks.
+// succession waits until another node has taken over, if this node had the last primary and one may. A server that
+// recovered earlier would keep transactions that the next primary lacks.
 func (a *Agent) succession(ctx context.Context, op operation, j *job) (Record, error) {
 	for until := time.Now().Add(concede); ; {
 		rec, err := a.record(op.s)
@@ -259,8 +258,8 @@ func (a *Agent) fill(ctx context.Context, op operation, j *job) error {
 	}
 }
 
-// awaitRetry waits before the primary is asked again. A login that it has refused is repeated
-// seldom, unless the password changes.
+// awaitRetry waits before the primary is asked again. After a refused login it waits longer, unless the password
+// changes.
 func (op operation) awaitRetry(ctx context.Context, failure error) error {
 	for until := time.Now().Add(loginEvery); ; {
 		if err := replicated.Pause(ctx, 200*time.Millisecond); err != nil {
@@ -272,7 +271,7 @@ func (op operation) awaitRetry(ctx context.Context, failure error) error {
 	}
 }
 
-// password is the replication's, as the last operation had it.
+// password is the replication password of the last operation.
 func (op operation) password() string {
 	if s := op.hold.latest.Load(); s != nil {
 		return s.replPass

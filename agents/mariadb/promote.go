@@ -102,8 +102,8 @@ type other struct {
 	run string
 }
 
-// qualify makes sure that this replica may become primary, and has all that was ever confirmed.
-// whole says whether one of the others, which will be named beside it, has all of it, too.
+// qualify makes sure that this replica may become primary, and has every confirmed commit. whole reports whether one of
+// the other replicas for the new record has them too.
 func (a *Agent) qualify(ctx context.Context, op operation, c session, rec Record, with []string) (whole bool, err error) {
 	if _, err := c.noteApplied(ctx, op); err != nil {
 		return false, err
@@ -149,7 +149,7 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, rec Record
 		}
 	}
 	if best.Name != "" {
-		op.log.Info("another replica has more, which is taken over first", "node", best.Name)
+		op.log.Info("another replica is ahead, so this one catches up first", "node", best.Name)
 		if err := op.s.awaitApplied(ctx, best); err != nil {
 			return false, fmt.Errorf("%s has received more than this replica, and has not applied it: %w", best.Name, err)
 		}
@@ -164,10 +164,10 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, rec Record
 	return slices.ContainsFunc(all, func(o other) bool { return slices.Contains(with, o.run) && o.at.Covers(best.at) }), nil
 }
 
-// gtidWait is the statement by which a promotion waits on another replica, and is known there.
+// gtidWait is the statement with which a promotion waits on another replica. That replica recognizes it by this text.
 const gtidWait = "SELECT MASTER_GTID_WAIT("
 
-// awaitApplied waits until another replica has applied what it has received. It passes on only that,
+// awaitApplied waits until another replica has applied what it has received. A replica serves only applied transactions,
 // and refuses a server that is ahead of its binary log.
 func (s *settings) awaitApplied(ctx context.Context, o other) error {
 	c, err := s.remote(ctx, o.Node)
@@ -196,8 +196,8 @@ func (a *Agent) stillPrimary(ctx context.Context, op operation, node string) boo
 	return err == nil && !p.replica
 }
 
-// witnesses are the servers that know what was confirmed. must says whether each of them has to
-// answer: the last primary has all by itself.
+// witnesses are the servers that hold the confirmed commits. must reports whether all of them have to answer; the last
+// primary needs none, since it has every commit.
 func (a *Agent) witnesses(op operation, rec Record) (runs []string, must bool, err error) {
 	own := a.own(op)
 	if why := a.void(rec, op); why != "" {
@@ -213,7 +213,7 @@ func (a *Agent) witnesses(op operation, rec Record) (runs []string, must bool, e
 	case !slices.Contains(rec.With, own):
 		return nil, false, fmt.Errorf("this replica was not there when %s was the primary, or was restarted, and may lack what was committed", rec.Primary)
 	case !a.replaceable(rec, op):
-		return nil, false, fmt.Errorf("a replica that may have what was committed last on %s has ended: %s", rec.Primary, strings.Join(rec.With, ", "))
+		return nil, false, fmt.Errorf("a replica that may have the last commits of %s has ended: %s", rec.Primary, strings.Join(rec.With, ", "))
 	}
 	return slices.DeleteFunc(slices.Clone(rec.With), func(r string) bool { return r == own }), true, nil
 }
@@ -225,7 +225,7 @@ type silentError struct {
 }
 
 func (e silentError) Error() string {
-	return fmt.Sprintf("the server on %s does not say what it has: %s", e.node, inWords(e.cause))
+	return fmt.Sprintf("the server on %s does not report its position: %s", e.node, inWords(e.cause))
 }
 
 func (e silentError) Unwrap() error { return e.cause }
@@ -274,8 +274,8 @@ func (a *Agent) askAll(ctx context.Context, op operation, c session, rec Record,
 	return all, err
 }
 
-// stopReceiving ends the connection to the last primary. If that is off, it takes a second or
-// two, for which nobody waits.
+// stopReceiving ends the connection to the last primary. If that node is down this takes a second or two, so nothing
+// waits for it.
 func (a *Agent) stopReceiving(ctx context.Context, op operation) <-chan struct{} {
 	done := make(chan struct{})
 	go func() {
@@ -320,9 +320,8 @@ func (c session) reachBy(ctx context.Context, target position, wait func(status 
 	}
 }
 
-// attach lets the server follow another one. Its relay log is lost by that, so all that was
-// received has to be applied before. What it knew of the last one is removed first: it may not fit
-// what is there, if somebody has started the server in another way meanwhile.
+// attach makes the server follow another one. That drops its relay log, so all that it received must be applied before.
+// The old primary's coordinates are cleared first: they may be stale if the server was started by hand meanwhile.
 func (a *Agent) attach(ctx context.Context, op operation, c session, n Node) error {
 	op.hold.attached.Store(&op.s.replPass)
 	err := c.exec(ctx, "STOP SLAVE", "RESET SLAVE ALL", "SET GLOBAL gtid_slave_pos=@@GLOBAL.gtid_current_pos", "SET GLOBAL rpl_semi_sync_slave_enabled=ON",

@@ -14,7 +14,8 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
-// Servers are tried by a login. One blocks a host whose connections end before that (max_connect_errors).
+// Servers are probed with a full login, because MariaDB blocks a host whose connections end before that
+// (max_connect_errors).
 
 // deaf describes a running server that does not listen at its node's address, or is "".
 func (a *Agent) deaf(ctx context.Context, op operation) string {
@@ -102,7 +103,7 @@ func (a *Agent) tryReplicas(ctx context.Context, op operation, c session) {
 		}
 	}
 	if err := a.instance(op).TellUnreached(ctx, unreached); err != nil {
-		op.log.Debug("the replicas do not learn whether they are reached", "error", err)
+		op.log.Debug("the reachability of the replicas is not published", "error", err)
 	}
 }
 

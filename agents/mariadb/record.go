@@ -24,7 +24,7 @@ type Record struct {
 	Primary string   `json:"primary"`
 	System  string   `json:"system"`          // the database's identifier
 	With    []string `json:"with,omitempty"`  // the replicas' servers that may have confirmed commits: NODE/RUN
-	Whole   bool     `json:"whole,omitempty"` // all that was confirmed is on one or another of them
+	Whole   bool     `json:"whole,omitempty"` // each acknowledged commit is on a replica in With
 	Data    string   `json:"data,omitempty"`  // the primary's data folder, see identity
 	End     string   `json:"end,omitempty"`   // the last GTIDs of a primary that was demoted in order
 }
@@ -32,8 +32,8 @@ type Record struct {
 // identity tells a data folder from any copy of it.
 func identity(s settings) string { return replicated.Identity(filepath.Join(s.data, "mysql")) }
 
-// void is why the record's word for the last primary does not count, or "": somebody may have put an
-// old copy into its folder since, which lacks what was confirmed.
+// void says why the record's claim for the last primary no longer holds, or is "". Its folder may have been replaced by
+// an old copy that lacks confirmed commits.
 func (a *Agent) void(rec Record, op operation) string {
 	if rec.Primary != op.Node {
 		return ""
@@ -100,8 +100,8 @@ func (a *Agent) write(ctx context.Context, s settings, r Record) error {
 	return replicated.Mention(ctx, a.cfg.Cluster, "", knownDatabase(r.System), s.name)
 }
 
-// runs are the servers of the other nodes that live, or whose end is not certain: a node's
-// attributes vanish when it was fenced.
+// runs are the other nodes' servers that are alive or not known to have ended. A node's attributes vanish when it is
+// fenced.
 func (a *Agent) runs(op operation) []string {
 	var all []string
 	for _, n := range a.cfg.Cluster.Nodes() {
@@ -121,8 +121,8 @@ func (a *Agent) own(op operation) string {
 	return ""
 }
 
-// replaceable says whether another node may become primary: the servers that have confirmed
-// commits still run. Whether they answer is another question.
+// replaceable reports whether another node may become primary: the servers that confirmed commits still run. They may
+// still fail to answer.
 func (a *Agent) replaceable(rec Record, op operation) bool {
 	live := append(a.runs(op), a.own(op))
 	return rec.Whole && !slices.ContainsFunc(rec.With, func(r string) bool { return !slices.Contains(live, r) })

@@ -47,8 +47,8 @@ func (c session) dropStalePosition(ctx context.Context) error {
 	return c.exec(ctx, "SET GLOBAL gtid_slave_pos="+literal(gtids))
 }
 
-// anyAhead says whether one of these replicas has more than its primary, as one has that was not copied
-// anew after RESET MASTER. It only seems to have all commits, and the next primary would take its data.
+// anyAhead reports whether one of these replicas is ahead of its primary, as after RESET MASTER without a new copy. Such
+// a replica only seems to have all commits, and the next primary would take its data.
 func (c session) anyAhead(ctx context.Context, replicas []other) bool {
 	now, err := c.primaryPosition(ctx)
 	return err != nil || slices.ContainsFunc(replicas, func(o other) bool { return !now.Covers(o.at) })

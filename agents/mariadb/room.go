@@ -23,7 +23,7 @@ func (a *Agent) withdraw(ctx context.Context, op operation, c session) (out bool
 		return false, nil
 	}
 	if named {
-		if _, err := a.primary(ctx, op); err != nil { // nobody would drop it, and it may yet answer for what it has
+		if _, err := a.primary(ctx, op); err != nil { // no primary would drop it from the record, and its commits may still be needed
 			return false, nil
 		}
 	}

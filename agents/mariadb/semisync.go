@@ -65,8 +65,8 @@ func (c session) wait(ctx context.Context, pid int) error {
 	return c.exec(ctx, "SET GLOBAL rpl_semi_sync_master_enabled=ON")
 }
 
-// goAlone lets commits wait for nobody. Those that wait are released by the first step; the
-// last one lets a replica confirm again as soon as it has caught up.
+// goAlone stops commits from waiting for a replica. The first step releases those that wait; the last one lets a replica
+// confirm again once it has caught up.
 func (c session) goAlone(ctx context.Context, pid int) error {
 	if err := c.semiSyncOff(ctx, pid); err != nil {
 		return err

@@ -98,7 +98,7 @@ func (v *snapshot) begin(ctx context.Context) error {
 	}
 	row, err := v.conn.row(ctx, fmt.Sprintf("SELECT at, at IS NULL AS unknown FROM (SELECT BINLOG_GTID_POS(%s, %s) AS at) AS t", at["binlog_snapshot_file"], at["binlog_snapshot_position"]))
 	if err == nil && row["unknown"] != "0" {
-		err = errors.New("its position is not in its binary log")
+		err = errors.New("the snapshot's position is not in the source's binary log")
 	}
 	v.position = row["at"]
 	return err

@@ -54,8 +54,8 @@ func (v *view) needsCopy() bool {
 	return v.why != "" && !v.other
 }
 
-// waited says for how long commits have waited in vain: no replica is connected, or some commit
-// waits and no confirmation comes.
+// waited returns how long commits have gone unconfirmed: no replica is connected, or a commit waits and no confirmation
+// arrives.
 func (v *view) waited(nobody, waits bool, acks string, now time.Time) time.Duration {
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -80,8 +80,8 @@ func (v *server) HangUp() {
 	}
 }
 
-// Closed lets the cluster know that clients can not read here, and that this node can not be
-// promoted. What it does not hear, the stop tells it.
+// Closed tells the cluster that clients can not read here, and that this node can not be promoted. If that fails, the
+// stop repeats it.
 func (v *server) Closed(ctx context.Context, gone bool) {
 	if gone {
 		_ = v.agent.ended(ctx, v.op)
@@ -246,8 +246,8 @@ func (a *Agent) survey(op operation) {
 	}()
 }
 
-// forgetPrimary removes what a new primary still knows of the one before. If that is off, it takes
-// a second or two to end the connection, for which nobody waits.
+// forgetPrimary clears a new primary's replication settings. If the old primary is down, closing the connection takes a
+// second or two, so this runs in the background.
 func (a *Agent) forgetPrimary(op operation) {
 	if op.hold.justRefused() || !op.hold.forgetting.TryLock() {
 		return
@@ -267,7 +267,7 @@ func (a *Agent) forgetPrimary(op operation) {
 			err = c.exec(ctx, "STOP SLAVE", "RESET SLAVE ALL")
 		}
 		if err != nil {
-			op.log.Info("the last primary is not forgotten yet", "error", err)
+			op.log.Info("the settings for the last primary are not cleared yet", "error", err)
 		}
 	}()
 }
@@ -405,7 +405,7 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(s
 	}
 	// What was confirmed by this server must not go with its relay log.
 	at, err := c.position(ctx)
-	if errors.Is(err, errDropped) { // the primary has it; this run of the server can not answer for it any more
+	if errors.Is(err, errDropped) { // the primary has those commits, but this run no longer does
 		return errors.Join(a.register(ctx, op), c.exec(ctx, "RESET SLAVE ALL"))
 	}
 	if err != nil {
@@ -488,7 +488,7 @@ func (a *Agent) check(ctx context.Context, op operation, c session, status map[s
 		why = "the replication has stopped: " + status["Last_SQL_Error"]
 	case strings.Contains(status["Last_IO_Error"], "Binary log is not open"):
 		// A server that was started by hand answers in the primary's place. That says nothing of this data.
-	case status["Last_IO_Errno"] == "1236": // ER_MASTER_FATAL_ERROR_READING_BINLOG: it has not what follows on this data
+	case status["Last_IO_Errno"] == "1236": // ER_MASTER_FATAL_ERROR_READING_BINLOG: the primary lacks the binary log from this position on
 		why = "the data can not follow the primary: " + status["Last_IO_Error"]
 	}
 	if why == "" || op.hold.view.astray() != "" {

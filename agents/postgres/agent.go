@@ -30,15 +30,15 @@ type Agent struct {
 	holds replicated.Holds[hold]
 }
 
-// hold is what this program remembers of one resource. Nothing is lost with it.
+// hold is the agent's memory of one resource. All of it can be rebuilt after a restart.
 type hold struct {
-	mu   sync.Mutex      // one at a time tells the server what to do
+	mu   sync.Mutex      // serializes commands to the server
 	jobs replicated.Jobs // what goes on in the background
 	view view
 
 	password sync.Mutex // held while the password file is written
 
-	latest  atomic.Pointer[settings] // parameters of the last start or reload: a watch goes on over a reload
+	latest  atomic.Pointer[settings] // parameters of the last start or reload; a watch outlasts a reload
 	marking sync.Mutex               // held while a checkpoint is written
 	started atomic.Int64             // how many servers were launched
 	logged  atomic.Int64             // the length of the log at the last launch
@@ -181,9 +181,8 @@ func (a *Agent) writeRunFile(s settings, path, text string) (bool, error) {
 	return true, os.Rename(fresh, path)
 }
 
-// following is the connection string by which one node's server or program reaches another's.
-// Commits wait for the server of that name: a copy under way must have another one, for it
-// confirms what it has received, too.
+// following is the connection string for another node's server. Commits wait for the application name me. A copy must
+// use another name, because it also confirms what it has received.
 func (s *settings) following(me, address, port string) string {
 	text := "host=" + quoted(address) + " port=" + port + " user=" + quoted(s.replUser) + " application_name=" + quoted(me) + " connect_timeout=3 keepalives_idle=5 keepalives_interval=2 keepalives_count=3 tcp_user_timeout=10000"
 	if s.replPass != "" {

@@ -9,15 +9,15 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
-// The record names nodes. It says nothing of data that somebody has put into a folder since: an
-// old copy, or the machine's state of last week.
+// The record names nodes, not data. A folder may since have been replaced by an old copy, or the machine rolled back to
+// a snapshot.
 //
 // Invariant: a node is promoted by the record only with the data that it had when the record was
 // true. Where the last primary was shut down in order, the record has the end of its log, and the
 // shutdown has waited until each replica of the record had all of it. After a crash it has the
 // identities of the data folders.
 
-// void is why the record's word for this node does not count, or "".
+// void says why the record's claim for this node no longer holds, or is "".
 func (a *Agent) void(ctx context.Context, op operation, c session, rec Record) (string, error) {
 	if !rec.allows(op.Node) {
 		return "", nil
@@ -43,7 +43,7 @@ func (a *Agent) void(ctx context.Context, op operation, c session, rec Record) (
 	return fmt.Sprintf("the data of %s goes to %s, and the last primary's went to %s: was a copy put back? %s", op.Node, mine, ended, remedy), nil
 }
 
-// refuseVoid ends a promotion for which the record's word does not count.
+// refuseVoid fails a promotion for which the record's claim no longer holds.
 func (a *Agent) refuseVoid(ctx context.Context, op operation, c session, rec Record) error {
 	why, err := a.void(ctx, op, c, rec)
 	if why == "" {
@@ -62,9 +62,9 @@ func (a *Agent) tellFolder(ctx context.Context, op operation) error {
 // identity tells a data folder from any copy of it.
 func identity(data string) string { return replicated.Identity(filepath.Join(data, "global")) }
 
-// usurps is why a server that takes writes is not the cluster's primary, or "": somebody has
-// promoted it by hand, as in maintenance, while another one is. An agent that was ended between
-// a promotion and its record goes on with it.
+// usurps says why a server that takes writes is not the cluster's primary, or is "": it was promoted by hand, as in
+// maintenance, while another node has the primary. A promotion that was interrupted before its record is written is
+// finished instead.
 func (a *Agent) usurps(ctx context.Context, op operation) (string, error) {
 	rec, err := a.record(op.s)
 	if err != nil || rec.Primary == op.Node {
@@ -80,8 +80,8 @@ func (a *Agent) usurps(ctx context.Context, op operation) (string, error) {
 	return "", nil
 }
 
-// enforceSettings takes a setting of the agent's out of postgresql.auto.conf, where ALTER SYSTEM has put
-// it: that file has the last word over what the server is told. Otherwise the server may have missed a reload.
+// enforceSettings removes one of the agent's settings from postgresql.auto.conf, where ALTER SYSTEM has put it and where
+// it overrides the agent's. If it is not there, the server may have missed a reload.
 func (c session) enforceSettings(ctx context.Context, op operation, name string) error {
 	rows, err := c.rows(ctx, "SELECT 1 FROM pg_settings WHERE name = '"+name+"' AND sourcefile LIKE '%/postgresql.auto.conf'")
 	if err != nil {
@@ -93,7 +93,7 @@ func (c session) enforceSettings(ctx context.Context, op operation, name string)
 	return c.resetAltered(ctx, op, name)
 }
 
-// needed are the settings without which a replica can not be asked, rewound or heard in time, or follows no new primary.
+// needed are the settings that a replica needs to be queried, rewound and heard in time, and to follow a new primary.
 var needed = [][2]string{{"hot_standby", "on"}, {"wal_log_hints", "on"}, {"recovery_target_timeline", "latest"}, {"wal_receiver_status_interval", "1s"}}
 
 // keepNeeded resets those that ALTER SYSTEM has given another value.

@@ -32,7 +32,7 @@ func (a *Agent) examine(ctx context.Context, op operation, c session, primary bo
 	return a.instance(op).Flaw()
 }
 
-// unlikePrimary is the remark on what a running replica has otherwise than the primary, or "".
+// unlikePrimary is the remark on how a running replica differs from the primary, or "".
 func (a *Agent) unlikePrimary(ctx context.Context, op operation) string {
 	r, err := look(op.s.data)
 	if err != nil || r == nil || a.cfg.Cluster == nil {

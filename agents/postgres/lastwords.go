@@ -85,7 +85,7 @@ func (a *Agent) startFailure(ctx context.Context, op operation, how error) error
 		said[i] = op.s.placed(said[i])
 	}
 	words := strings.Join(said, "")
-	if strings.HasPrefix(words, "requested timeline") { // it followed somebody who went another way
+	if strings.HasPrefix(words, "requested timeline") { // it followed a server whose history has diverged
 		op.hold.view.stray(words, true)
 	}
 	failure := replicated.EndedAtOnce(how, log.Quote(said...))

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// nobody stands for commits that wait for a replica that there is not: between a
-// promotion and its record, and in the mode "strict" while there is no replica.
+// nobody is a standby name that no replica has, so commits wait. It is used between a promotion and its record, and in
+// the mode "strict" while there is no replica.
 const nobody = "holdfast_nobody"
 
 // scene is what a primary sees of itself.
@@ -19,11 +19,11 @@ type scene struct {
 	mode      string
 	maxLag    uint64
 	waits     string   // the standbys that commits wait for; "" for none at all
-	barrier   position // how far the log was when every part of the server knew of that; 0 while it may not
+	barrier   position // the WAL position at which every server process had that setting; 0 until then
 	end       position // how far the log is
 	replicas  []replica
 	connected bool // the one that commits wait for streams
-	marked    bool // the data at rest says what the timeline is
+	marked    bool // the last checkpoint is on the current timeline
 	data      string
 }
 
@@ -37,7 +37,7 @@ type replica struct {
 	wanted   bool // an operator is about to promote it
 }
 
-// step is one thing to do; the rest is seen when it is done. Without any field all is well.
+// step is the next thing to do. The zero value means that nothing is needed.
 type step struct {
 	write *Record // bring this to the log
 	wait  *string // let commits wait for this replica
@@ -119,7 +119,7 @@ func (v scene) find(name string) replica {
 func (v scene) healthy(name string) bool     { return name != "" && v.find(name).healthy }
 func (v scene) flushed(name string) position { return v.find(name).flushed }
 
-// best is the healthy replica that has most.
+// best is the healthy replica that is furthest ahead.
 func (v scene) best() string {
 	all := slices.DeleteFunc(slices.Clone(v.replicas), func(r replica) bool { return !r.healthy })
 	if len(all) == 0 {

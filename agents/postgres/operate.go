@@ -70,7 +70,7 @@ func (a *Agent) apply(ctx context.Context, op operation) error {
 	return nil
 }
 
-// stop ends the server, and what is done with its data.
+// stop ends the server and any job on its data.
 func (a *Agent) stop(ctx context.Context, op operation) error {
 	op.hold.jobs.Drop()
 	if err := endStrays(ctx, op.s.data); err != nil {
@@ -221,8 +221,7 @@ func (a *Agent) stalled(ctx context.Context, op operation, c session) string {
 	return a.instance(op).NotServing(row[0], "*", listenEverywhere)
 }
 
-// demote makes a replica of a primary. The log of the database ends in order, and the
-// replicas have it whole.
+// demote turns a primary into a replica. The server shuts down cleanly, so the replicas get all of its WAL.
 func (a *Agent) demote(ctx context.Context, op operation) error {
 	r, err := look(op.s.data)
 	if err != nil {

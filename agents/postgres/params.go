@@ -14,21 +14,21 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/bytesize"
 )
 
-// How commits and replicas hang together.
+// The replication modes.
 const (
 	Sync   = "sync"   // a commit waits for one replica; without any the primary goes on alone
 	Strict = "strict" // as Sync, but without any replica commits wait
 	Async  = "async"  // commits wait for nobody
 )
 
-// What happens to data that went another way than the primary's.
+// What happens to data that has diverged from the primary's.
 const (
 	Rewind = "rewind" // pg_rewind; where that can not be done, a person is asked
 	Copy   = "copy"   // pg_rewind, or else a new copy
 	Manual = "manual" // a person is asked
 )
 
-// settings are a request's parameters, understood.
+// settings are a request's parsed parameters.
 type settings struct {
 	name        string // of the resource, without the number of an instance
 	data        string
@@ -52,7 +52,7 @@ const (
 	defaultSyncTimeout = 3 * time.Second
 )
 
-// read takes the parameters. What is wrong has its default.
+// read parses the parameters. Wrong ones get their defaults.
 func read(values map[string]string) (settings, []agents.Problem) {
 	r := params.Reader{Values: values}
 	s := settings{

@@ -6,8 +6,8 @@ import "strings"
 // connection strings name a password file (PostgreSQL's manual, "The Password File"), which is read anew
 // for each connection.
 
-// takeOverPassword lets the watch and the job go by the password of this request. It is a secret of the
-// node's mostly, and changes without an operation.
+// takeOverPassword gives the watch and the job this request's password. That is usually a node's secret, which changes
+// without an operation.
 func (op operation) takeOverPassword() {
 	last := op.hold.latest.Load()
 	if last == nil || op.s.replPass == "" || op.s.replPass == last.replPass {

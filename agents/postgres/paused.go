@@ -45,7 +45,7 @@ func (c session) delayed(ctx context.Context) string {
 	return "recovery_min_apply_delay = " + row[0] + " keeps this replica's rows stale, so it serves no readers; a promotion applies all that it has"
 }
 
-// Covers says whether a server that is at p has all that one at q has.
+// Covers reports whether position p is at or beyond q.
 func (p position) Covers(q position) bool { return p >= q }
 
 // replayed asks for what a replica has received and replayed. One that waits for more has replayed all that

@@ -201,7 +201,7 @@ func (a *Agent) prepare(ctx context.Context, op operation, j *job) error {
 				return a.wayOut(ctx, op, err)
 			}
 			if !c.wasPrimary() && !op.hold.view.lost() {
-				return nil // a replica: whether it can follow shows when it tries
+				return nil // a replica; it shows later whether it can follow
 			}
 			done, err := a.rejoin(ctx, op, j, rec, c)
 			if done || err != nil {
@@ -293,7 +293,7 @@ func (a *Agent) rejoin(ctx context.Context, op operation, j *job, rec Record, c 
 		return false, nil
 	}
 	if op.s.returns == Manual {
-		return true, fmt.Errorf("the data went another way than that of %s: rewind it with pg_rewind, or move the folder's content away to have a copy made", n.Name)
+		return true, fmt.Errorf("the data has diverged from that of %s: rewind it with pg_rewind, or move the folder's content away to have a copy made", n.Name)
 	}
 	if full := noRoom(op.s.data); full != "" { // a rewind that breaks off leaves the data unusable
 		j.Now(true, "%s: the data is kept as it is, and is rewound when there is room", full)
@@ -318,8 +318,7 @@ func inBrackets(err error) string {
 	return " (" + inWords(err) + ")"
 }
 
-// marked says whether the primary's data at rest has the timeline that it is on: pg_rewind
-// goes by that.
+// marked reports whether the primary's last checkpoint is on its current timeline. pg_rewind relies on that.
 func (a *Agent) marked(ctx context.Context, op operation, n Node, p peer) (bool, error) {
 	conn, err := a.visit(ctx, op, n)
 	if err != nil {
@@ -330,8 +329,8 @@ func (a *Agent) marked(ctx context.Context, op operation, n Node, p peer) (bool,
 	return err == nil && row[0] == strconv.FormatUint(p.timeline, 10), err
 }
 
-// fits says whether data at rest is a beginning of the primary's: it ended in order, before
-// the primary's log went on its way, and was written by nobody else.
+// fits reports whether the stopped server's WAL is a prefix of the primary's: it was shut down cleanly before the
+// timelines forked, and no other server has written to it.
 func (a *Agent) fits(ctx context.Context, op operation, n Node, p peer, c control) (bool, error) {
 	if op.hold.view.lost() {
 		return false, nil
@@ -356,7 +355,7 @@ func (a *Agent) fits(ctx context.Context, op operation, n Node, p peer, c contro
 	return same, err
 }
 
-// forked is where a timeline was left on the way to a later one; 0 where it was never on that way.
+// forked is the position at which a later timeline forked from this one; 0 if this one is not its ancestor.
 func (c session) forked(ctx context.Context, latest, from uint64) (position, error) {
 	row, err := c.row(ctx, 2, fmt.Sprintf("TIMELINE_HISTORY %d", latest))
 	if err != nil {

@@ -159,7 +159,7 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, r *running
 	return a.refuseVoid(ctx, op, c, rec)
 }
 
-// gather takes from the other replicas what this one lacks, as far as it is to be had in time.
+// gather fetches missing WAL from the other replicas, as far as time allows.
 func (a *Agent) gather(ctx context.Context, op operation, c session, r *running, rec Record, system string) error {
 	mine, err := c.position(ctx)
 	if err != nil {
@@ -181,10 +181,10 @@ func (a *Agent) gather(ctx context.Context, op operation, c session, r *running,
 			return err
 		}
 		if ahead.end > mine {
-			op.log.Info("another replica has more, which is taken over first", "node", ahead.Name, "mine", mine.String(), "its", ahead.end.String())
+			op.log.Info("another replica is ahead, so this one catches up first", "node", ahead.Name, "mine", mine.String(), "its", ahead.end.String())
 			got, err := a.catchUp(ctx, op, c, r, ahead, limit)
 			if err == nil && !got && rec.Primary == "" {
-				err = fmt.Errorf("%s has more than this replica, and it was not to be had in time", ahead.Name)
+				err = fmt.Errorf("%s is ahead of this replica, which did not catch up in time", ahead.Name)
 			}
 			return err
 		}
@@ -212,14 +212,13 @@ func (c session) position(ctx context.Context) (position, error) {
 	return parsePosition(row[0])
 }
 
-// front is another node's replica.
+// front is a peer and its WAL position.
 type front struct {
 	Node
 	end position
 }
 
-// ahead finds the replica that has most. Where there was never a primary, other nodes must not
-// have another database.
+// ahead finds the replica that is furthest ahead. Before the first primary, no other node may have another database.
 func (a *Agent) ahead(ctx context.Context, op operation, rec Record, system string, mine position) (front, error) {
 	short, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -277,7 +276,7 @@ func (a *Agent) catchUp(ctx context.Context, op operation, c session, r *running
 			return false, err
 		}
 	}
-	op.log.Warn("what another replica has more was not to be had in time", "node", from.Name)
+	op.log.Warn("this replica did not catch up with another one in time", "node", from.Name)
 	return false, nil
 }
 
@@ -304,14 +303,13 @@ func (c session) refuses(ctx context.Context, from position, timeline uint64) st
 	}
 }
 
-// passing says whether a server that does not take a connection will do so by itself
-// (cannot_connect_now), or has gone meanwhile.
+// passing reports whether a failed connection is temporary (cannot_connect_now), or the server has gone.
 func passing(err error) bool {
 	var e *pgconn.PgError
 	return !errors.As(err, &e) || e.Code == "57P03"
 }
 
-// answered says whether it was a server that said no.
+// answered reports whether a server has answered with a lasting error.
 func answered(err error) bool {
 	var e *pgconn.PgError
 	return errors.As(err, &e) && e.Code != "57P03"

@@ -65,7 +65,7 @@ func (a *Agent) tryReplicas(ctx context.Context, op operation, c session) {
 		}
 	}
 	if err := a.instance(op).TellUnreached(ctx, unreached); err != nil {
-		op.log.Debug("the replicas do not learn whether they are reached", "error", err)
+		op.log.Debug("the reachability of the replicas is not published", "error", err)
 	}
 }
 

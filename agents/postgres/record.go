@@ -48,8 +48,8 @@ func (r Record) admitsAs(other Record) bool {
 	return slices.Equal(r.May, other.May) && maps.Equal(r.Folders, other.Folders)
 }
 
-// A record has the name of its resource. One that is renamed, and maybe renamed back, still has the
-// same database, so the log also knows by which name that was run last.
+// A record is named after its resource. A renamed resource keeps its database, so the log also stores the name under
+// which each database ran last.
 
 // record is the last one of the database.
 func (a *Agent) record(s settings) (Record, error) {

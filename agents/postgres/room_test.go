@@ -74,7 +74,7 @@ func TestAFullPrimary(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.do("n1", agents.Start)
-	w.until("n1 can not follow", func() bool { return strings.Contains(w.run("n1", agents.Monitor).Reason, "went another way") })
+	w.until("n1 can not follow", func() bool { return strings.Contains(w.run("n1", agents.Monitor).Reason, "has diverged") })
 	w.do("n1", agents.Stop)
 	fillUp()
 	w.do("n1", agents.Start)

@@ -11,10 +11,9 @@ import (
 
 // sameLog says whether the last checkpoint of data at rest stands in the primary's log as well.
 //
-// A server that somebody started by hand as a primary goes on in the timeline in which it was a
-// replica. Neither the timeline nor the position shows that, pg_rewind finds nothing to do,
-// and a server with such data follows the primary from where that gets as far: with other data.
-// The record of a checkpoint tells its time, so no two of them are alike.
+// A replica that was started by hand as a primary stays on its timeline. Neither timeline nor position shows that, and
+// pg_rewind finds nothing to do. Such a server would follow the primary from that position on, with different data. A
+// checkpoint record holds its time, so no two are alike.
 func (a *Agent) sameLog(ctx context.Context, op operation, n Node, c control) (bool, error) {
 	conn, err := a.visit(ctx, op, n)
 	if err != nil {

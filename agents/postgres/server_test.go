@@ -353,7 +353,7 @@ func TestFailover(t *testing.T) {
 		w.ask(last, "INSERT INTO t VALUES (1002); SELECT pg_switch_wal(); CHECKPOINT")
 	}
 	w.do(late, agents.Start)
-	w.noticed(late + ": " + last + " has not kept what this replica lacks")
+	w.noticed(late + ": " + last + " no longer has the WAL that this replica lacks")
 	w.code(late, agents.ErrGeneric)
 	w.do(late, agents.Stop)
 	w.do(late, agents.Start)

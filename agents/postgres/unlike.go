@@ -12,7 +12,7 @@ import (
 // Configuration files and packages are not replicated. A replica compares its own with the primary's,
 // for what it lacks would be missed only after a switch.
 
-// offer is what a server gives its clients beside the data.
+// offer is what a server's clients depend on besides the data.
 type offer struct {
 	settings   map[string]string
 	altered    []string // the settings that ALTER SYSTEM has made

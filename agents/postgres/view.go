@@ -56,8 +56,8 @@ func (v *view) heard(name, text string, now time.Time) time.Duration {
 	return now.Sub(v.beats[name].at)
 }
 
-// waiting notes which standbys commits wait for, and returns the barrier: how far the log
-// was when the whole server knew of it, or 0.
+// waiting notes which standbys commits wait for. It returns the barrier: the WAL position at which every server process
+// had that setting, or 0.
 func (v *view) waiting(waits string, end position, now time.Time) position {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -77,7 +77,7 @@ func (v *view) astray() string {
 	return v.why
 }
 
-// lost says whether the data was seen to have gone another way than the primary's.
+// lost reports whether the data is known to have diverged from the primary's.
 func (v *view) lost() bool { return v.astray() != "" }
 
 // found forgets that.
@@ -96,9 +96,8 @@ func (v *view) needsCopy() bool {
 	return v.gone
 }
 
-// silent says for how long the replica has been following nobody. receiver is the process that
-// receives from the primary, or "". One that is refused calls itself streaming for a moment, and the next
-// one follows: so it has to be seen twice.
+// silent returns how long the replica has followed no primary. receiver is its WAL receiver process, or "". A refused
+// receiver shows as streaming for a moment and is then replaced, so the same one must be seen twice.
 func (v *view) silent(receiver string, now time.Time) (silence time.Duration, follows bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

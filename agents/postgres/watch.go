@@ -191,8 +191,8 @@ func (a *Agent) lead(ctx context.Context, op operation, c session, r *running) (
 	return false, errors.Join(a.instance(op).Score(ctx, replicated.PrimaryScore), a.instance(op).Serves(ctx, true), a.instance(op).NotDetached(ctx))
 }
 
-// mark writes a checkpoint in a new timeline. Before the first one there, the data does not say
-// that it has a new one, and pg_rewind finds nothing to do for a former primary.
+// mark writes a checkpoint on a new timeline. Until the first one, the control file names the old timeline, and
+// pg_rewind finds nothing to do for a former primary.
 func (a *Agent) mark(op operation, r *running, v scene) {
 	if v.marked || !op.hold.marking.TryLock() {
 		return
@@ -221,8 +221,8 @@ func (a *Agent) command(s settings, r *running, o orders) (bool, error) {
 	return true, syscall.Kill(r.pid, syscall.SIGHUP)
 }
 
-// scene asks a primary. The order of the questions matters: a replica that is as far as the
-// log was before has all that was committed until then.
+// scene queries a primary. The order matters: a replica that has reached the position read earlier has every commit up
+// to then.
 func (a *Agent) scene(ctx context.Context, op operation, c session) (scene, error) {
 	rec, err := a.record(op.s)
 	if err != nil {
@@ -300,7 +300,7 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 		if lag, err := strconv.ParseUint(rows[0][0], 10, 64); err == nil {
 			op.hold.view.behind(lag, time.Now())
 		}
-		if rows[0][2] == strconv.FormatUint(rec.Timeline, 10) { // data that went another way never reaches the primary's timeline
+		if rows[0][2] == strconv.FormatUint(rec.Timeline, 10) { // diverged data never reaches the primary's timeline
 			markMember(op, rec.System)
 		}
 	}
@@ -356,8 +356,7 @@ func (a *Agent) merit(ctx context.Context, op operation, c session, rec Record) 
 	return "", nil
 }
 
-// whyNot finds out why a replica does not follow the primary, as far as that does not
-// pass by itself. gone says that only a new copy helps.
+// whyNot finds a lasting reason why a replica does not follow the primary. gone means that only a new copy helps.
 func (a *Agent) whyNot(ctx context.Context, op operation, c session, rec Record) (why string, gone bool) {
 	n, p, err := a.primary(ctx, op, rec)
 	if err != nil {
@@ -387,11 +386,11 @@ func (a *Agent) whyNot(ctx context.Context, op operation, c session, rec Record)
 	}
 	if timeline < p.timeline {
 		if fork, err := conn.forked(ctx, p.timeline, timeline); err == nil && end > fork {
-			return fmt.Sprintf("the data went another way than that of %s: it has %s, and the primary left that way at %s", n.Name, end, fork), false
+			return fmt.Sprintf("the data has diverged from that of %s: it has %s, and the primary's timeline forked at %s", n.Name, end, fork), false
 		}
 	}
 	if text := conn.refuses(ctx, end, p.timeline); text != "" {
-		return fmt.Sprintf("%s has not kept what this replica lacks (%s)", n.Name, text), true
+		return fmt.Sprintf("%s no longer has the WAL that this replica lacks (%s)", n.Name, text), true
 	}
 	return "", false
 }

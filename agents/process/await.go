@@ -25,8 +25,7 @@ func (a *Agent) await(ctx context.Context, pidfile string, id identity) (ended b
 	return awaitExit(ctx, id)
 }
 
-// awaitExit is await by the kernel's word alone: the runtime polls the process's
-// descriptor, and no thread waits.
+// awaitExit is await without polling of our own: the runtime polls the process's descriptor, and no thread waits.
 func awaitExit(ctx context.Context, id identity) (ended bool) {
 	fd, err := unix.PidfdOpen(id.pid, unix.PIDFD_NONBLOCK)
 	if err != nil {

@@ -53,7 +53,7 @@ func (c *counter) take() (*census, error) {
 	return n.result, n.err
 }
 
-// run counts for as long as somebody asks.
+// run counts while there are callers.
 func (c *counter) run() {
 	for {
 		c.mu.Lock()

@@ -48,7 +48,7 @@ func (l *logs) join(path string) {
 		return
 	}
 	if err := l.begin(); err != nil {
-		l.log.Warn("nobody bounds the logs of processes while they run", "directory", l.dir, "error", err)
+		l.log.Warn("the logs of running processes are not limited in size", "directory", l.dir, "error", err)
 	}
 }
 

@@ -51,7 +51,7 @@ func dial(ctx context.Context, network, address string) (answerer, error) {
 	return answererOf(c), c.Close()
 }
 
-// get asks over a connection of its own, and takes a redirection for an answer.
+// get uses a connection of its own, and counts a redirection as an answer.
 func get(ctx context.Context, url string) (from answerer, err error) {
 	trace := &httptrace.ClientTrace{GotConn: func(i httptrace.GotConnInfo) { from = answererOf(i.Conn) }}
 	req, err := http.NewRequestWithContext(httptrace.WithClientTrace(ctx, trace), http.MethodGet, url, nil)

@@ -25,8 +25,8 @@ type Config struct {
 	// DropInDir is where runtime drop-ins live, normally /run/systemd/system.
 	DropInDir string
 
-	// Words are the last ones of a unit's processes in one run of it, for the reason of a failed
-	// start. Nil where nobody knows them.
+	// Words returns the last output of a unit's processes in one run, for the reason of a failed start. It is nil if no
+	// output is available.
 	Words func(ctx context.Context, invocation string) string
 
 	// Logger may be nil.

@@ -96,8 +96,8 @@ func transient(err error) bool {
 	return strings.HasPrefix(e.Name, "org.freedesktop.DBus.Error.Spawn.")
 }
 
-// nobody says whether a dial failed because there is no socket at all. One
-// that refuses belongs to a manager that is being executed again.
+// nobody reports whether a dial failed because the socket does not exist. A socket that refuses belongs to a manager
+// that is re-executing.
 func nobody(err error) bool {
 	return errors.Is(err, syscall.ENOENT) && !errors.Is(err, syscall.ECONNREFUSED)
 }

@@ -65,9 +65,8 @@ func (l *link) load(ctx context.Context, name string) (dbus.ObjectPath, error) {
 	return path, c.Store(&path)
 }
 
-// sight is what one short answer of the manager says of a unit. It is of one moment, and so is
-// enough where only that matters which no unit loses by itself: that nothing of it runs, and that
-// no job waits to change this.
+// sight is a unit's state from one short query of the manager. It is a snapshot, so it proves only what does not change
+// by itself: that nothing of the unit runs, and that no job is queued for it.
 type sight struct {
 	Load, Active string
 	Job          uint32 // 0 for none

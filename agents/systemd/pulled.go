@@ -13,8 +13,8 @@ import (
 //
 // Invariant: a start does not bring up a managed unit that the cluster may run elsewhere.
 
-// Apart says whether the cluster may run the second unit on another node than the first, and on that one
-// alone. The names are complete (see [UnitName]).
+// Apart reports whether the cluster may run the second unit on a node without the first. The names are complete (see
+// [UnitName]).
 type Apart func(unit, other string) bool
 
 // SetApart tells the agent how the managed units are placed; nil if no two of them can be apart.

@@ -48,7 +48,7 @@ func (a *Agent) late(ctx context.Context) []string {
 		return l.getAll(ctx, own, []property{{unitIface, "Before", &before}})
 	})
 	if err != nil {
-		a.log.Debug("nobody can say which units are ordered after our daemon", "error", err)
+		a.log.Debug("the units that are ordered after the daemon are not known", "error", err)
 	}
 	return before
 }

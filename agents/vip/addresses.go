@@ -18,11 +18,10 @@ import (
 // give out all IPv4 addresses at once, so to look at each of a thousand would take a million
 // entries. They are read once, and then kept as the kernel's news say.
 //
-// Invariant: what is returned was so after the call began. The kernel puts the news of an
-// IPv4 address into all sockets before it answers the process that changed it (rtmsg_ifa()
-// under the lock of the change in net/ipv4/devinet.c), and each call takes all news first.
-// That does not hold for what the kernel changes or tells later: links and IPv6 addresses
-// are read anew.
+// Invariant: the result was true at some moment after the call began. The kernel notifies all sockets of an IPv4 address
+// before it answers the process that changed it (rtmsg_ifa() under the lock of the change in net/ipv4/devinet.c), and
+// each call reads all notifications first. Links and IPv6 addresses may be changed or announced later, so they are read
+// again each time.
 type tables struct {
 	mu   sync.Mutex
 	open bool
@@ -74,8 +73,8 @@ func (t *tables) read(ip netip.Addr) ([]iface, error) {
 	return table, nil
 }
 
-// listen takes all news that there are. The socket is read by nobody else, and Go's poller does
-// not know it: news wake nobody up.
+// listen reads all pending notifications. The socket has no other reader and is not in Go's poller, so a notification
+// wakes no goroutine.
 func (t *tables) listen() {
 	if !t.open {
 		t.known = false
@@ -115,8 +114,8 @@ func (t *tables) listen() {
 	}
 }
 
-// take brings the addresses in step with one piece of news. It is false for what can not be
-// understood: then all are read again.
+// take applies one notification to the addresses. It returns false if it does not understand it; then all addresses are
+// read again.
 func (t *tables) take(kind uint16, data []byte) bool {
 	if len(data) < unix.SizeofIfAddrmsg {
 		return false

@@ -152,8 +152,7 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 	return limited.Detached(ctx, what, 500*time.Millisecond, func() agents.Result { return a.perform(ctx, req.Action, op, cfg) })
 }
 
-// claim is what this agent has to do with an address; there is one for ever
-// per address, so that its lock means something.
+// claim is the agent's state for one address. It is never deleted, so there is only ever one lock per address.
 func (a *Agent) claim(ip netip.Addr) *claim {
 	a.mu.Lock()
 	defer a.mu.Unlock()

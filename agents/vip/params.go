@@ -114,8 +114,8 @@ func (c *config) parseAddress(r *params.Reader) {
 	c.prefix = n
 }
 
-// flaws are what else can never be right. The kernel takes such an address all
-// the same, so one may be up, and monitor and stop look for it.
+// flaws are further mistakes in the parameters. The kernel accepts such an address, so it may be up, and monitor and
+// stop still look for it.
 func (c config) flaws() []agents.Problem {
 	r := params.Reader{Problems: c.mistakes}
 	if c.ip == netip.AddrFrom4([4]byte{255, 255, 255, 255}) || isBroadcast(c.ip, c.prefix) {

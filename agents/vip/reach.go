@@ -60,7 +60,7 @@ func (p place) network(ip netip.Addr) netip.Prefix {
 	return brought
 }
 
-// takes says whether the kernel would go another way to an address if the place had that network.
+// takes reports whether adding that network to the place would change the kernel's route to an address.
 func (p place) takes(brought netip.Prefix, to netip.Addr) bool {
 	if !brought.Contains(to) {
 		return false

@@ -18,8 +18,8 @@ func (a *Agent) validate(_ context.Context, c *claim, cfg config) agents.Result 
 	if err != nil {
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
-	// What is here as the cluster's own is taken away before the start that this is about, so
-	// where it is now neither stands in its way nor proves that there is such a place.
+	// The cluster removes its own address before the start that is being validated. So its present place is neither an
+	// obstacle nor proof that the new place exists.
 	if c.ours.Load() {
 		table = without(table, cfg.ip)
 	}

@@ -27,7 +27,7 @@ func (c *call) declare(spec, help string) *pflag.Flag {
 	return c.flags.Lookup(long)
 }
 
-// needless adds flags that ask for what is so anyway.
+// needless adds flags that only ask for the default behaviour.
 func (c *call) needless(why string, specs ...string) {
 	for _, spec := range specs {
 		c.declare(spec, "not needed: "+why)

@@ -33,11 +33,10 @@ func away(n api.Node) bool { return !n.Online || n.Membership == "lost" || n.Mem
 // promotedBefore says whether an instance that is on its way to be promoted was so before the one
 // that an agent promotes on the asking node.
 //
-// The agent of galera asks during its promotion whether there is a primary to join, and
-// begins a new database if not. If its own promotion counted, nobody would ever begin. If
-// none did, two that are promoted at the same time could begin one each. Invariant: of any
-// two, one counts for the other. The order is that of the log, so that a node that knows of
-// a promotion knows of all before it.
+// During its promotion the galera agent asks whether there is a primary to join, and bootstraps a new database if not.
+// If its own promotion counted, no node would ever bootstrap. If no pending promotion counted, two nodes could bootstrap
+// at once. Invariant: of any two promotions, one counts for the other. They are ordered by the log, so a node that knows
+// of one knows of all before it.
 func promotedBefore(st *api.Status, p policy.Placement, asker string) bool {
 	promotion := func(node string) *api.Operation {
 		for i, op := range st.Pending {

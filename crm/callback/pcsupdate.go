@@ -37,9 +37,8 @@ func (p *pcsCall) update(ctx context.Context) error {
 	return p.commitWith(ctx, commands, orders)
 }
 
-// inTurn is the order of the pieces of one update. For pcs it is one change, and here the cluster
-// acts between them. So what holds the cluster back comes first, and what lets it act comes last:
-// it then does nothing that the whole change does not ask for.
+// inTurn orders the pieces of one update. pcs applies them as one change, but here the cluster may act between them. So
+// restrictions come first and permissions last: then the cluster does nothing that the whole change does not ask for.
 var inTurn = []string{"unmanage", "maintenance on", "stop", "demote", "commit", "start", "promote", "manage", "maintenance off"}
 
 func turnOf(order []string) int {

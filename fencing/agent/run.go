@@ -214,8 +214,8 @@ func (p *process) await(ctx context.Context, timeout time.Duration) ending {
 // kill signals the group; that it may be gone already is no error.
 func (p *process) kill(sig syscall.Signal) { _ = syscall.Kill(-p.cmd.Process.Pid, sig) }
 
-// waitZombie returns when pid has ended, and leaves it to be reaped: as long
-// as it is not, its number and its group's number are not given away.
+// waitZombie returns when pid has ended, without reaping it. Until it is reaped, its pid and its group's id are not
+// reused.
 func waitZombie(pid int) {
 	for {
 		err := unix.Waitid(unix.P_PID, pid, nil, unix.WEXITED|unix.WNOWAIT, nil)

@@ -57,6 +57,6 @@ type Reservation struct {
 	Key  uint64 // of the holder
 }
 
-// ErrConflict is the disk's word that another one's reservation forbids it, or that
-// this machine is not registered by the key that it named.
+// ErrConflict means that another node's reservation forbids the command, or that this machine is not registered with the
+// key that it named.
 var ErrConflict = errors.New("reservation conflict")

@@ -56,8 +56,8 @@ type (
 	}
 )
 
-// Register names a key as the old one, too: it is ignored, but only with one an NVMe
-// driver replaces a registration instead of making a first one.
+// Register also passes a key as the old key. It is ignored, but without it an NVMe driver makes a first registration
+// instead of replacing one.
 func (d *device) Register(key uint64) error {
 	r := registration{old: key, key: key, flags: ignoreKey}
 	return d.order("register with", iocRegister, unsafe.Pointer(&r), outRegisterAnyway, 0, key)

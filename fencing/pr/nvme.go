@@ -39,7 +39,7 @@ type nvmeReport struct {
 func (d *device) nvmeReport() (nvmeReport, error) {
 	id, errno := d.ioctl(iocNVMeID, nil)
 	if errno != 0 {
-		return nvmeReport{}, errors.New("it is neither a SCSI nor an NVMe disk, so it knows no reservations")
+		return nvmeReport{}, errors.New("it is neither a SCSI nor an NVMe disk, so it supports no reservations")
 	}
 	data := make([]byte, 32<<10)
 	for _, long := range []uint32{1, 0} {

@@ -6,8 +6,7 @@ import (
 	"strings"
 )
 
-// hypervisors are the makers by which virtual machines present themselves on
-// processors that have no word for it.
+// hypervisors are the vendor names of virtual machines, for processors that have no hypervisor flag.
 var hypervisors = []string{"QEMU", "KVM", "VMware", "Xen", "innotek", "VirtualBox", "Parallels", "Bochs", "Amazon EC2", "Google", "OpenStack", "oVirt", "Nutanix", "Alibaba"}
 
 // Virtual says by what a machine shows that it is a virtual one; "" if it does

@@ -70,8 +70,8 @@ func (ThisMachine) End(kind sbd.Kind) error {
 	return errors.Join(pressed, unix.Reboot(call))
 }
 
-// Now is a clock that goes on while the machine is suspended, and that nobody
-// sets: what was read before a suspension is old after it.
+// Now is a monotonic clock that also runs while the machine is suspended, so a reading from before a suspension is old
+// after it.
 func Now() time.Time {
 	var t unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &t); err != nil {

@@ -27,9 +27,8 @@ type Config struct {
 	Node  string
 	Boot  uint64
 	Disks []string // none: it relies on the cluster's confirmation alone
-	// Timeout is the watchdog's where there are no disks to tell it. With disks it is
-	// that of a watchdog which an earlier process of this boot left counting, or 0:
-	// such a one is taken over also while the disks are lost.
+	// Timeout is the watchdog's timeout if there are no disks to read it from. With disks it is the timeout of a watchdog
+	// that an earlier process of this boot left running, or 0. Such a watchdog is taken over even while the disks are lost.
 	Timeout time.Duration
 	// Machine is what ends when a message says so, or when nobody feeds its
 	// watchdog, which is called Device.

@@ -53,7 +53,7 @@ type Remove struct {
 // removeFormat is the log's format from which on Remove has an ID.
 const removeFormat = 7
 
-// Removal is the command that takes this very member out, or Name alone if there is none.
+// Removal is the command that removes this member. If there is no such member, it has only Name.
 func (r *Roster) Removal(name string) Command {
 	c := Remove{Name: name}
 	if m := r.Named(name); m != nil && r.format() >= removeFormat {

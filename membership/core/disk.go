@@ -69,9 +69,9 @@ type firstHeard struct {
 	at  time.Time
 }
 
-// mayBeDelayed reports whether the request of an older incarnation may be one that was held up, while the newer one
-// is silent. Taking it for an old disk would shut that one out too, and two voters would then wait for ever.
-// A member that does run on an old disk asks again with every tick, and is refused then.
+// mayBeDelayed reports whether an older incarnation's request may merely be late, while the newer incarnation is silent.
+// Treating it as an old disk would also shut out the newer one, and two voters would then wait forever. A member that
+// really runs on an old disk asks again with every tick, and is refused then.
 func (n *Node) mayBeDelayed(k readmitRequest) bool {
 	id := k.From.ID
 	if k.From.Incarnation >= n.newest(id) || n.lapsed[id].past >= k.From.Incarnation || precedes(k.Eras, n.roster.Eras) {

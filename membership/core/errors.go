@@ -19,7 +19,7 @@ var (
 	// stops a member after Leave.
 	ErrRemoved = errors.New("this node was removed from the cluster; to return, join it again as a new member")
 	// ErrNoRight: this member may not take over from the other one.
-	ErrNoRight = errors.New("this node has no right to take over in that one's place: it may lack what the other one acknowledged")
+	ErrNoRight = errors.New("this node may not take over from the other: it may lack changes that the other acknowledged")
 	// ErrVotersDown: without a member, the voters that are up would be no majority.
 	ErrVotersDown = errors.New("bring them back first")
 	// ErrNoTarget: no other voter can take the leadership.

@@ -22,7 +22,7 @@ func (n *Node) hold(m *raftpb.Message) *raftpb.Message {
 	if h := n.held[to]; h != nil {
 		delete(n.held, to)
 		if !follows(m, h) {
-			return m // raft begins anew with this member, from what it knows to be there
+			return m // raft has started over, from the entries that it knows this member to have
 		}
 		h.Entries = slices.Concat(h.Entries, m.GetEntries())
 		h.Commit = m.Commit

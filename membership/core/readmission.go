@@ -65,9 +65,9 @@ func (n *Node) decideReadmission() {
 	n.readmission.waiting = n.pair() != 0 && n.roster.format() >= PairFormat || n.applied != 0 && !n.soleVoter() && n.roster.format() >= EraFormat
 }
 
-// otherEvenVoters are the other voters, by id, where the number of voters is even: a half of
-// them is no majority, and may become one once the other half is off. There are none
-// while this member does not vote, or a witness does: that one cannot be fenced.
+// otherEvenVoters are the other voters, by id, if the number of voters is even. Half of them is no majority, but may
+// become one once the other half is off. The list is empty if this member does not vote, or if a witness does, since a
+// witness cannot be fenced.
 func (n *Node) otherEvenVoters() []ID {
 	v := n.conf.GetVoters()
 	if len(v)%2 != 0 || len(n.conf.GetVotersOutgoing()) > 0 || !slices.Contains(v, uint64(n.self.ID)) {

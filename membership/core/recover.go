@@ -26,7 +26,7 @@ var (
 	ErrNotNamed = errors.New("nobody says that it is off")
 )
 
-// Prospect is what a recovery here would go on with, and what the others may have had.
+// Prospect describes the state that a recovery here would continue from, and what the other members may have had.
 type Prospect struct {
 	Disk                     // the end of the log here
 	Committed, InTerm uint64 // the last entry of which this member knows that it was committed

@@ -46,12 +46,10 @@ type (
 		Key uint64
 		To  ID
 	}
-	// TakeOver reports that the other one of two voters has lost its power, in Boot and all
-	// earlier boots; only a proof of that counts, and a machine that was cut off its disks or
-	// its network is none. This member goes on alone, and then proposes Data, which should say
-	// the same to the application. It is refused with ErrNoRight when this member may lack
-	// something that was acknowledged. With Force an operator accepts that loss and confirms
-	// that the other one is off for good.
+	// TakeOver reports that the other of two voters is powered off, in Boot and all earlier boots. Only proof of that
+	// counts; being cut off from disks or network does not. This member goes on alone, and then proposes Data, which should
+	// tell the application the same. It is refused with ErrNoRight if this member may lack an acknowledged entry. With Force
+	// an operator accepts that loss and confirms that the other voter is off for good.
 	TakeOver struct {
 		Key   uint64
 		Name  string

@@ -6,11 +6,9 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// A witness is a member that runs nothing. It stands elsewhere and has the one
-// vote more that an even number of nodes lacks: when they are cut in two halves,
-// the half that reaches the witness goes on. It keeps the whole log, because one
-// without it could help to elect a node that lacks what the witness and the dead
-// leader had acknowledged.
+// A witness is a member that runs nothing. It stands at another site and adds the vote that an even number of nodes
+// lacks: after a split into halves, the half that reaches the witness goes on. It keeps the whole log. Without that it
+// could help to elect a node that lacks entries which only the witness and the dead leader had acknowledged.
 //
 // Its vote comes and goes with the number of voting nodes. Beside an odd number
 // it would only make a majority larger: with three nodes and a witness that

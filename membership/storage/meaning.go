@@ -27,9 +27,8 @@ func marked(s *raftpb.HardState) *raftpb.HardState {
 	return m
 }
 
-// meaning follows what the records of a log say. The checksum covers a
-// record's content but not its type, and the etcd log panics on content that
-// does not fit the type; so what the records say is checked as well.
+// meaning checks that the records of a log are consistent. The checksum covers a record's content but not its type, and
+// etcd's log panics on content that does not fit the type.
 type meaning struct {
 	entries      bool   // one was seen
 	last         uint64 // index of the last entry

@@ -9,8 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// bareSocket is a UDP socket of which Go's network poller knows nothing: what
-// arrives on it wakes nobody.
+// bareSocket is a UDP socket outside Go's network poller, so its packets wake no goroutine.
 type bareSocket struct {
 	mu sync.RWMutex // held for writing to close it
 	fd int          // -1 when closed

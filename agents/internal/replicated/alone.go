@@ -1,7 +1,7 @@
 package replicated
 
-// Alone is the trouble of a primary whose commits wait for a replica that is not there. Each promotion
-// brings it for a moment, until the replicas have connected. The zero value is none.
+// Alone notes that a primary's commits wait although no replica is connected. That is normal for a moment after each
+// promotion.
 type Alone struct{ Trouble }
 
 // Note takes what is so at the moment.

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 )
 
-// answer is a result that is no success, or one with a remark.
+// answer is a failure with an OCF code, or a success with a remark.
 type answer struct {
 	code    agents.Code
 	text    string
@@ -19,7 +19,7 @@ type answer struct {
 
 func (e answer) Error() string { return e.text }
 
-// Says is an answer in the vocabulary of agents, as an error that [Steps.Run] understands.
+// Says returns an error that [Steps.Run] turns into a result with this code.
 func Says(code agents.Code, format string, args ...any) error {
 	return answer{code: code, text: fmt.Sprintf(format, args...)}
 }
@@ -30,7 +30,7 @@ func Unstartable(why string) error {
 	return answer{code: agents.ErrInstalled, text: why, lasting: true}
 }
 
-// Refused says whether an error is more than a remark to something that works.
+// Refused reports whether an error is a failure, and not a success with a remark.
 func Refused(err error) bool {
 	var said answer
 	return err != nil && (!errors.As(err, &said) || said.code != agents.OK)

@@ -13,12 +13,12 @@ import (
 	"syscall"
 )
 
-// mostMoved is how much is moved from a data folder that is a mount point to the disk above it,
-// which the node needs for itself.
+// mostMoved limits what is moved out of a data folder that is a mount point. It lands on the parent disk, which the node
+// needs.
 const mostMoved = 64 << 20
 
-// SetAside moves what is not the database's out of a data folder, before [Empty]. own tells the
-// database's by an entry's path. The result says where things went, or is "" if there were none.
+// SetAside moves foreign files out of a data folder, before [Empty]. own reports whether a path belongs to the database.
+// The result says where the files went, or is "" if there were none.
 func SetAside(ctx context.Context, data, sign string, own func(path string) bool) (string, error) {
 	if why := Occupied(data, sign); why != "" {
 		return "", errors.New(why)

@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// A replica confirms a commit when it has received it, and may apply it much later. Until then its rows are stale,
-// and its promotion would wait. The servers' own figures for that compare the clocks of two machines, or
-// mislead on an idle primary. So the watch notes when it saw which position received.
+// A replica confirms a commit when it has received it, and may apply it much later. Until then its rows are stale, and
+// its promotion would wait. The servers' own lag figures compare the clocks of two machines, or mislead on an idle
+// primary. So the watch records when it first saw each received position.
 
-// A replica lags from lagBegins on, and until it is within lagEnds: its readers must not be moved at each swing.
+// A replica starts lagging at lagBegins and stops at lagEnds. The gap keeps its readers from moving at each fluctuation.
 const (
 	lagBegins = 10 * time.Second
 	lagEnds   = 2 * time.Second
@@ -19,7 +19,7 @@ const (
 
 // Position is a place in a primary's log.
 type Position[P any] interface {
-	Covers(P) bool // whether a server that is here has all that one at the other place has
+	Covers(P) bool // whether this position includes the other one
 }
 
 // Backlog is what a replica has received and not applied. The zero value is none.
@@ -78,7 +78,7 @@ func (b *Backlog[P]) await() *waiter[P] {
 	return w
 }
 
-// leave ends a wait, and says whether nothing speaks against the replica.
+// leave ends a wait, and reports whether the replica is not known to be behind.
 func (b *Backlog[P]) leave(w *waiter[P]) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -104,8 +104,8 @@ func (b *Backlog[P]) release(received, applied P, now time.Time) {
 	})
 }
 
-// Excuse lets the time begin anew, while a client's lock holds the replica up. That has its own reason, and the
-// client may be a backup that runs through the address for readers. A replica that lags already goes on lagging.
+// Excuse restarts the clock while a client's lock holds the replica up. The lock is reported separately, and the client
+// may be a backup that uses the readers' address. A replica that already lags keeps lagging.
 func (b *Backlog[P]) Excuse(now time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -11,8 +11,8 @@ import (
 type Cluster interface {
 	// Nodes are the members, with the addresses at which they reach each other.
 	Nodes() []Node
-	// Attribute is an attribute of a node until its next boot, or, without a node, a lasting
-	// one of the cluster, as this node knows it. "" is none.
+	// Attribute returns this node's view of a node attribute, which lasts until that node's next boot. Without a node it
+	// returns a permanent cluster attribute. "" means unset.
 	Attribute(node, name string) string
 	// SetAttribute returns when the log has it. "" removes it.
 	SetAttribute(ctx context.Context, node, name, value string) error
@@ -35,7 +35,7 @@ func Find(c Cluster, name string) (Node, bool) {
 	return nodes[i], true
 }
 
-// CheckFirst refuses a parameter first that names no member. Where no members are known, nobody can tell.
+// CheckFirst refuses a parameter first that names no member. It accepts any name while no members are known.
 func CheckFirst(c Cluster, first string) error {
 	nodes := c.Nodes()
 	if first == "" || len(nodes) == 0 || slices.ContainsFunc(nodes, func(n Node) bool { return n.Name == first }) {
@@ -44,7 +44,7 @@ func CheckFirst(c Cluster, first string) error {
 	return Says(agents.ErrInstalled, "parameter first: there is no node %s", first)
 }
 
-// Mention sets an attribute. What is so already costs no entry in the log.
+// Mention sets an attribute. An unchanged value costs no log entry.
 func Mention(ctx context.Context, c Cluster, node, name, value string) error {
 	if c.Attribute(node, name) == value {
 		return nil

@@ -8,11 +8,11 @@ import (
 // A replica is detached when it does not receive from a primary that is there. It says so in the node
 // attribute NAME-detached, by which the templates move the address for readers away.
 //
-// Invariant: a failover detaches nobody. Time counts only while one and the same primary is promoted, and
-// serves: one that hangs is no better place for readers.
+// Invariant: a failover detaches no replica. Time counts only while the same primary stays promoted and serves, because
+// a hung primary is no better for readers.
 
-// detachAfter is longer than a replica needs to follow a new primary. Together with the time in which it
-// notices a silent primary, it is also longer than that one needs for [Instance.NoteHang].
+// detachAfter is longer than a replica needs to follow a new primary. Added to the time in which a replica notices a
+// silent primary, it also exceeds the time that [Instance.NoteHang] takes.
 const detachAfter = 5 * time.Second
 
 // Link is a replica's connection to the primary, as its watch has seen it over time.

@@ -9,10 +9,9 @@ import (
 	"slices"
 )
 
-// Empty removes what is in a data folder, the sign of a database first: a file that each
-// one has. A note beside the folder says that this was begun: what a copy that broke off
-// has left may be removed, and nothing else that is no database. The caller removes the
-// note after a complete copy.
+// Empty clears a data folder. It begins with sign, a file that every database has. A note beside the folder records that
+// the clearing has begun, so the remains of an interrupted copy may be removed; other folders without a database are
+// refused. The caller removes the note after a complete copy.
 func Empty(data, sign string, o Owner) error {
 	note := data + ".holdfast-copy"
 	if err := errors.Join(os.MkdirAll(data, 0o700), os.Chmod(data, 0o700), o.Own(data)); err != nil { // servers want it closed to others

@@ -6,9 +6,9 @@ import (
 	"sync"
 )
 
-// Flaws make a server that answers its agent useless to others, now or after its next start. Finding them takes
-// programs and connections to other nodes, which must not hold up a failover: so monitors look for them, and
-// the watch goes by what they have found.
+// Flaws are faults that make a responsive server useless to others, now or after its next start. Finding them needs
+// programs and connections to other nodes, which must not delay a failover. So monitors look for them, and the watch
+// uses their results.
 type Flaws struct {
 	Deaf   Finding // why the server does not listen at its node's address
 	Doomed Finding // why it would not start again

@@ -48,7 +48,7 @@ func (i Instance) WayOut(failure error, live string) error {
 	return fmt.Errorf("%w. If the data is damaged, set it aside for a new copy from the primary on %s; %s", failure, live, i.HowToCopy())
 }
 
-// Irreplaceable is why the data must not give way to that of the primary's node, or "".
+// Irreplaceable says why the data must not be replaced by a copy of the primary's, or is "".
 func (i Instance) Irreplaceable(system, primary string) string {
 	if MemberOf(i.Data) == system {
 		return ""
@@ -92,9 +92,9 @@ func (i Instance) NoteHang(ctx context.Context) {
 	_ = i.Serves(ctx, false) // the next round tells it
 }
 
-// Resign removes the promotion score of an instance that was demoted; the watch gives it a replica's later.
-// With the score of a primary it would rival its successor when a move ends. Without a majority the score
-// stays, and nothing is promoted either.
+// Resign removes the promotion score of a demoted instance; the watch gives it a replica's score later. With a primary's
+// score it would compete with its successor when a move ends. Without a majority the score stays, but nothing is
+// promoted either.
 func (i Instance) Resign(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()

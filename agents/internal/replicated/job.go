@@ -114,7 +114,7 @@ func (j *Job) Await(ctx context.Context) error {
 	}
 }
 
-// Now says what the job does. What may take hours lets the start end.
+// Now records what the job is doing. A long step lets the start return while the job goes on.
 func (j *Job) Now(long bool, format string, args ...any) {
 	j.mu.Lock()
 	if what := fmt.Sprintf(format, args...); what != j.what {

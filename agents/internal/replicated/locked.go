@@ -12,8 +12,8 @@ import (
 // LockedBy says which process has locked a file of a database (fcntl), "" if none has.
 // Servers lock their data so that no second one touches it.
 //
-// A process that was killed loses its command line first, and its locks only when all its memory is
-// freed, which can take seconds. ending says that the holder is such a one: nothing tells whose it was.
+// A killed process loses its command line first, and its locks only when its memory is freed, which can take seconds.
+// ending reports such a holder; it can no longer be identified.
 func LockedBy(path string) (who string, ending bool) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {

@@ -7,20 +7,19 @@ import (
 	"strings"
 )
 
-// A data folder that has never been the cluster's primary or followed it may hold the only copy of
-// something. A file in the folder, with the database's identifier, says that it has.
+// A data folder that was never the cluster's primary or a replica of it may hold the only copy of its data. A file with
+// the database's identifier marks the folders that were.
 //
 // Invariant: a database is rewound or replaced by a copy only if its folder has that file.
 const memberFile = "holdfast.replicated"
 
-// MemberOf is the identifier of the database as part of which a folder was replicated, or "".
+// MemberOf returns the identifier of the database that a folder was replicated with, or "".
 func MemberOf(data string) string {
 	text, _ := os.ReadFile(filepath.Join(data, memberFile)) // without the file the data is kept
 	return strings.TrimSpace(string(text))
 }
 
-// MarkMember notes that a folder is the primary's of a database, or follows that one. The note
-// survives a loss of power, after which it is needed.
+// MarkMember notes that a folder holds a database's primary or one of its replicas. The note survives a power loss.
 func MarkMember(data, system, user string) error {
 	if MemberOf(data) == system {
 		return nil

@@ -21,7 +21,7 @@ import (
 type Owner struct {
 	Name     string
 	UID, GID uint32
-	Env      []string // what the database's programs are told beyond the usual
+	Env      []string // extra environment for the database's programs
 
 	groups []uint32
 	home   string
@@ -62,7 +62,7 @@ func (o Owner) Command(ctx context.Context, program string, args ...string) *exe
 	return c
 }
 
-// Tell runs a program to its end. What it says, if it fails, is in the error.
+// Tell runs a program to its end. If it fails, the error holds its output.
 func (o Owner) Tell(ctx context.Context, program string, args ...string) (string, error) {
 	out, err := o.Command(ctx, program, args...).CombinedOutput()
 	text := strings.TrimSpace(string(out))
@@ -80,8 +80,8 @@ func (o Owner) Own(path string) error {
 	return os.Chown(path, int(o.UID), int(o.GID))
 }
 
-// Launch starts a server and returns at once. It outlives this program. What it says goes to a
-// file; ended tells how it ended, if it does while this program lives.
+// Launch starts a server and returns at once. The server outlives this program, and its output goes to a file. ended
+// reports its exit, if this program still runs then.
 func (o Owner) Launch(log, server string, args ...string) (ended <-chan error, err error) {
 	f, err := os.OpenFile(log, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o640)
 	if err != nil {
@@ -104,8 +104,8 @@ func (o Owner) Launch(log, server string, args ...string) (ended <-chan error, e
 	return done, nil
 }
 
-// EndedAtOnce is the failure of a start whose server did not stay. how is what [Owner.Launch] told of
-// its end; a server that ends without an error was asked to.
+// EndedAtOnce is the failure of a start whose server exited. how is the exit that [Owner.Launch] reported; a clean exit
+// means that another program stopped it.
 func EndedAtOnce(how error, lastWords string) error {
 	if how == nil {
 		return errors.New("another program shut the server down as it started: is a systemd unit or a script still in charge of it?")

@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// leastRoom is what a server needs at least to go on: one segment of its log, and some.
+// leastRoom is the free space that a server needs: one log segment and a margin.
 const leastRoom = 24 << 20
 
 // NoRoom says which of the folders lies on a full disk, or "".

@@ -47,7 +47,7 @@ func (l ServerLog) Lines() []string {
 	return strings.FieldsFunc(string(text[:n]), func(r rune) bool { return r == '\n' })
 }
 
-// Quote joins the telling lines and names the log.
+// Quote joins the relevant lines and names the log.
 func (l ServerLog) Quote(lines ...string) string {
 	if len(lines) == 0 {
 		return "its log " + l.Path + " names no cause"

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Trouble is a fault that counts only when it has lasted for a while: each failover brings some.
+// Trouble is a fault that counts only after it has lasted a while, because each failover causes brief ones.
 type Trouble struct {
 	mu    sync.Mutex
 	why   string

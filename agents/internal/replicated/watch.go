@@ -27,9 +27,9 @@ type Server interface {
 	Closed(ctx context.Context, gone bool)
 }
 
-// Watch tells at once of a server that ended, and does between operations what a primary
-// and its replicas need of each other. It goes on in maintenance: it neither starts nor
-// stops a server, and without it commits could wait for a replica that a person has stopped.
+// Watch reports the end of a server at once, and maintains the replication between operations. It also runs in
+// maintenance: it never starts or stops a server, and without it commits could wait for a replica that an operator has
+// stopped.
 type Watch struct {
 	Resource string
 	Server   Server
@@ -75,8 +75,8 @@ func (w *Watch) tell(format string, args ...any) {
 
 // round looks after the server once, and then sleeps until the next one is due or the server ends.
 func (w *Watch) round(ctx context.Context) {
-	// A start may begin during the round. The launches are counted first: otherwise the end of the
-	// old server would be told as that of the new one, whose own end then passes for a repetition.
+	// A start may begin during the round, so the launches are counted first. Otherwise the old server's end would be
+	// reported for the new one, and the new one's end dropped as a repetition.
 	w.launch = w.Server.Launches()
 	w.Server.Renew()
 	j := w.Jobs.Current()
@@ -118,7 +118,7 @@ func (w *Watch) round(ctx context.Context) {
 		w.Server.HangUp()
 		if ctx.Err() == nil && err.Error() != w.said {
 			w.said = err.Error()
-			w.Log.Info("the server is not looked after", "error", err)
+			w.Log.Info("the watch can not maintain the server", "error", err)
 		}
 	}
 	w.tellTrouble()

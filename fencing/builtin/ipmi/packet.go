@@ -91,7 +91,7 @@ func (k keys) seal(session, sequence uint32, message []byte) ([]byte, error) {
 	return append(b, k.code(k.k1, b[len(rmcp):])[:k.size]...), nil
 }
 
-// open returns the message of a packet that somebody who has the keys made.
+// open returns the message of a packet that was made with the session's keys.
 func (k keys) open(b []byte, session uint32) ([]byte, error) {
 	payload, rest, err := unframe(b, typeMessage|sealed, session)
 	if err != nil || len(rest) < 2+k.size {

@@ -126,8 +126,8 @@ func (s *delivery) does(m sbd.Message) bool {
 	return m.Kind == s.message.Kind || s.message.Kind == sbd.Reset && (m.Kind == sbd.Off || m.Kind == sbd.Crashdump)
 }
 
-// newer tells a boot that came after the one to fence. It must be seen to write: an
-// old beat may be of a node that was set up anew since, and counts from 1 again.
+// newer recognizes a later boot than the one to fence. That boot must be seen writing: an old beat may predate a
+// reinstallation of the node, which counts boots from 1 again.
 func (s *delivery) newer() (uint64, bool) {
 	for _, d := range s.disks {
 		if d.changed && d.beat.Boot > s.message.Boot {
