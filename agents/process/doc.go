@@ -27,7 +27,7 @@
 //   - two are never started for one resource: a main process, or children that
 //     it left behind, are found first, by the kernel's own records;
 //   - stop succeeds only when no descendant is left;
-//   - the configured command, started by hand, becomes the resource (byhand.go);
+//   - the configured command, started by hand, becomes the resource (adopt.go);
 //   - a process of someone else is never signalled;
 //   - the daemon's children are reaped.
 //

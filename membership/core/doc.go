@@ -41,7 +41,7 @@
 // leaves the configuration first, because its vote may be needed for that, and
 // is barred from then on.
 //
-// Two voters (readmission.go, right.go, takeover.go). Neither is a majority without the
+// Two voters (readmission.go, takeoverright.go, takeover.go). Neither is a majority without the
 // other one. When one falls silent, the other one has it fenced, answers in its
 // place, takes it out of the voters and goes on alone; the dead one comes back as a
 // learner. It may do so only while it is certain to have all that was ever

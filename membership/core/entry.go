@@ -18,7 +18,7 @@ const (
 	kindApp     entryKind = 1 // data of the application
 	kindCommand entryKind = 2 // a membership command, see Command
 	kindFormat  entryKind = 3 // from here on the log uses a newer format, see Format
-	kindBarrier entryKind = 4 // gives two voters the right to take over, see right.go
+	kindBarrier entryKind = 4 // gives two voters the right to take over, see takeoverright.go
 )
 
 // envelope is the form of a proposal in the log. Proposer, Incarnation and Seq

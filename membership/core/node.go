@@ -59,7 +59,7 @@ type Node struct {
 	leader   ID
 	leaderAt time.Time // since when
 
-	// Two voters: readmission.go, right.go, takeover.go.
+	// Two voters: readmission.go, takeoverright.go, takeover.go.
 	readmission     readmission
 	right           right
 	barrier         barrier // last proposed

@@ -6,7 +6,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// A change of the voters ends the right to take over as soon as it is in the log (right.go),
+// A change of the voters ends the right to take over as soon as it is in the log (takeoverright.go),
 // and a member counts as up for the whole suspect timeout after it has failed. A vote that is
 // given in that time could not be committed, or would go to a dead member; the leader could
 // then neither go on nor take over. So the leader gives a vote only at the moment when the

@@ -12,7 +12,7 @@ import (
 
 // Rules R3 and R4. When one of two voters falls silent, or its disk hangs for good, the
 // other cannot commit, so the log cannot order a fencing. If this member has the right to
-// take over (right.go), it puts a takeover request into its View and the caller fences the
+// take over (takeoverright.go), it puts a takeover request into its View and the caller fences the
 // peer. Once the silent boot is confirmed off, it cannot vote any more and this member
 // answers raft on its behalf: it gets elected, removes the fenced voter, and is then a
 // majority alone.
