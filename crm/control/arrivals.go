@@ -28,10 +28,10 @@ func earlyMoves(s *state.State, plan *policy.Plan, related *decide.Relations) ma
 		return nil
 	}
 	type route struct{ set, from, to string }
-	runs, failed, from := map[instanceAt]bool{}, map[route]bool{}, map[string]string{}
+	runs, failed, from := map[decide.TopOn]bool{}, map[route]bool{}, map[string]string{}
 	for _, p := range plan.Current {
 		if p.Role != policy.RoleStopped {
-			runs[instanceAt{b.Of(p.Resource), p.Node}], from[p.Resource] = true, p.Node
+			runs[decide.TopOn{Top: b.Of(p.Resource), Node: p.Node}], from[p.Resource] = true, p.Node
 		}
 		if p.Failed {
 			failed[route{set: related.Of(s, p.Resource), from: p.Node}] = true
@@ -51,7 +51,7 @@ func earlyMoves(s *state.State, plan *policy.Plan, related *decide.Relations) ma
 		}
 		routes[p.Resource] = r
 		early[r] = early[r] || slices.ContainsFunc(needs[top], func(clone *policy.Resource) bool {
-			return starting[instanceAt{clone, r.to}] && runs[instanceAt{clone, r.from}] && !stopping[instanceAt{clone, r.from}]
+			return starting[decide.TopOn{Top: clone, Node: r.to}] && runs[decide.TopOn{Top: clone, Node: r.from}] && !stopping[decide.TopOn{Top: clone, Node: r.from}]
 		})
 	}
 	held := map[string]bool{}
@@ -62,32 +62,26 @@ func earlyMoves(s *state.State, plan *policy.Plan, related *decide.Relations) ma
 }
 
 // changingInstances says where clones start without waiting for any stop, and where they stop.
-func changingInstances(s *state.State, plan *policy.Plan, b decide.TopIndex) (starting, stopping map[instanceAt]bool) {
-	starting, stopping = map[instanceAt]bool{}, map[instanceAt]bool{}
+func changingInstances(s *state.State, plan *policy.Plan, b decide.TopIndex) (starting, stopping map[decide.TopOn]bool) {
+	starting, stopping = map[decide.TopOn]bool{}, map[decide.TopOn]bool{}
 	note := func(a *policy.Action, node string, free bool) {
 		switch top := b.Of(a.Resource); {
 		case top == nil || top.Kind != policy.Clone || a.Kind != policy.ResourceAction:
 		case a.Task == policy.TaskStart && free:
-			starting[instanceAt{top, node}] = true
+			starting[decide.TopOn{Top: top, Node: node}] = true
 		case a.Task == policy.TaskStop:
-			stopping[instanceAt{top, node}] = true
+			stopping[decide.TopOn{Top: top, Node: node}] = true
 		}
 	}
 	for _, op := range s.Pending {
 		note(&op.Action, op.Node, true)
 	}
-	behind := map[string]bool{}
-	for i := range plan.Actions { // predecessors come first
+	behind := decide.Behind(plan.Actions, func(a *policy.Action) bool {
+		return a.Kind == policy.ResourceAction && a.Task == policy.TaskStop && a.Class != "stonith"
+	})
+	for i := range plan.Actions {
 		a := &plan.Actions[i]
-		behind[a.ID] = a.Kind == policy.ResourceAction && a.Task == policy.TaskStop && a.Class != "stonith" ||
-			slices.ContainsFunc(a.After, func(id string) bool { return behind[id] })
 		note(a, a.Node, !behind[a.ID])
 	}
 	return starting, stopping
-}
-
-// instanceAt is a top-level resource on a node.
-type instanceAt struct {
-	top  *policy.Resource
-	node string
 }

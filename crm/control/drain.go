@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/traits"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -77,7 +78,7 @@ func (c *Controller) untested(d *decide.Decision) map[string]bool {
 	type place struct{ resource, node string }
 	probed := map[place]bool{}
 	note := func(a policy.Action, node string) {
-		if (a.Type == "vip" || a.Type == state.VirtualServerType) && a.Task == policy.TaskMonitor && a.IntervalMS == 0 {
+		if a.Task == policy.TaskMonitor && a.IntervalMS == 0 && traits.Of(a.Class, a.Type).ProbeChecksNode {
 			probed[place{a.Resource, node}] = true
 		}
 	}

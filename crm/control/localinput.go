@@ -66,7 +66,7 @@ func (l *LocalStops) tellOfOthers(now time.Time) error {
 		if a := &l.plan[i]; notified(*a) {
 			a.Meta = maps.Clone(a.Meta)
 			for _, p := range others[tops[state.BaseName(a.Resource)]] {
-				if historyID(*a) != a.Resource { // anonymous instances are listed without a number
+				if decide.HistoryName(*a) != a.Resource { // anonymous instances are listed without a number
 					p.Resource = state.BaseName(p.Resource)
 				}
 				listAsActive(a.Meta, p)

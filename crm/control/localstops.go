@@ -73,7 +73,7 @@ func (l *LocalStops) IncludeUnprobed(mayRun map[string]bool, now time.Time) {
 		return
 	}
 	for _, a := range plan.Actions {
-		if l.local(&a) && a.Task == policy.TaskMonitor && a.IntervalMS == 0 && mayRun[historyID(a)] {
+		if l.local(&a) && a.Task == policy.TaskMonitor && a.IntervalMS == 0 && mayRun[decide.HistoryName(a)] {
 			a.Task = policy.TaskStart
 			l.record(a, true, now)
 		}
@@ -109,20 +109,13 @@ func (l *LocalStops) Ended(a policy.Action, ok bool, now time.Time) {
 	if !ok {
 		l.steps[a.ID] = stepFailed
 	}
-	l.tried[attempt{historyID(a), a.Task}] = ok
+	l.tried[attempt{decide.HistoryName(a), a.Task}] = ok
 	l.record(a, ok, now)
 }
 
 func (l *LocalStops) record(a policy.Action, ok bool, now time.Time) {
 	l.at = max(l.at+1, now.UnixMilli())
 	l.state = state.Ended(l.state, l.self, a, ok, l.at)
-}
-
-func historyID(a policy.Action) string {
-	if a.HistoryID == "" {
-		return a.Resource
-	}
-	return a.HistoryID
 }
 
 // decide makes a new plan. Actions that are not this node's to take count as done once their
@@ -139,7 +132,7 @@ func (l *LocalStops) decide(now time.Time) error {
 		if !l.local(a) || a.Task != policy.TaskStop && a.Task != policy.TaskDemote {
 			continue
 		}
-		switch ok, tried := l.tried[attempt{historyID(*a), a.Task}]; {
+		switch ok, tried := l.tried[attempt{decide.HistoryName(*a), a.Task}]; {
 		case !tried:
 			ends[a.ID] = true
 		case !ok && a.Task == policy.TaskStop: // what it depends on has to stay

@@ -3,6 +3,7 @@ package control
 import (
 	"strconv"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/traits"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -28,12 +29,8 @@ func (t *turn) room() *room {
 	return r
 }
 
-// isSmall says whether an agent's operations take neither a process nor noteworthy time of a
-// processor. That holds for addresses: a start waits for answers from the network.
-func isSmall(class, typ string) bool { return class == "holdfast" && typ == "vip" }
-
 func (r *room) kind(node, class, typ string) (key string, limit int) {
-	if r.small > 0 && isSmall(class, typ) {
+	if r.small > 0 && traits.Of(class, typ).Light {
 		return node + " small", r.small
 	}
 	return node, r.limit

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/traits"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -18,10 +19,10 @@ func awaitsServers(s *state.State, d *decide.Decision, a policy.Action) bool {
 //
 // Invariant: once an instance is known to run, no probe holds up a change of director.
 func awaitsProbes(s *state.State, d *decide.Decision, a policy.Action) bool {
-	if a.Task != policy.TaskStart || a.Type != state.VirtualServerType || a.Params["servers"] == "" {
+	if a.Task != policy.TaskStart || serversOf(a) == "" {
 		return false
 	}
-	parts := state.Descendants(state.FindResource(s.Config.Policy, a.Params["servers"]))
+	parts := state.Descendants(state.FindResource(s.Config.Policy, serversOf(a)))
 	if len(decide.Instances(d.Plan.Current, parts)) > 0 {
 		return false
 	}
@@ -62,14 +63,15 @@ func awaitsHandover(s *state.State, d *decide.Decision, a policy.Action) bool {
 
 // formerClone is the clone whose nodes were the servers, or "", if an action is a reload that changes that.
 func formerClone(s *state.State, a policy.Action) (clone string, changes bool) {
-	if a.Task != policy.TaskReload || a.Type != state.VirtualServerType || s.Nodes[a.Node] == nil {
+	param := traits.Of(a.Class, a.Type).Servers
+	if a.Task != policy.TaskReload || param == "" || s.Nodes[a.Node] == nil {
 		return "", false
 	}
 	h := s.Nodes[a.Node].History[decide.HistoryName(a)]
 	if h == nil || h.Last == nil {
 		return "", false
 	}
-	return h.Last.Params["servers"], h.Last.Params["servers"] != a.Params["servers"]
+	return h.Last.Params[param], h.Last.Params[param] != serversOf(a)
 }
 
 // partsOf names a resource and what is in it, also if it is being removed.
@@ -86,7 +88,7 @@ func awaitsClone(s *state.State, d *decide.Decision, a policy.Action) bool {
 	if _, changes := formerClone(s, a); !changes {
 		return false
 	}
-	clone := state.FindResource(s.Config.Policy, a.Params["servers"])
+	clone := state.FindResource(s.Config.Policy, serversOf(a))
 	if clone == nil || len(s.ServingNodes(clone)) > 0 {
 		return false
 	}
@@ -100,13 +102,9 @@ func awaitsClone(s *state.State, d *decide.Decision, a policy.Action) bool {
 			return true
 		}
 	}
-	behind := map[string]bool{a.ID: true}
-	for _, x := range d.Plan.Actions { // predecessors come first
-		if slices.ContainsFunc(x.After, func(id string) bool { return behind[id] }) {
-			behind[x.ID] = true
-		} else if starts(x) {
-			return true
-		}
-	}
-	return false
+	behind := decide.Behind(d.Plan.Actions, func(x *policy.Action) bool { return x.ID == a.ID })
+	return slices.ContainsFunc(d.Plan.Actions, func(x policy.Action) bool { return starts(x) && !behind[x.ID] })
 }
+
+// serversOf is the clone to which an action's resource forwards clients, or "".
+func serversOf(a policy.Action) string { return a.Params[traits.Of(a.Class, a.Type).Servers] }

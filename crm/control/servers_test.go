@@ -44,7 +44,7 @@ func TestServersAreHandedOverWithoutAGap(t *testing.T) {
 		last := &policy.Action{Params: map[string]string{"servers": c.from}}
 		s.Nodes["n1"] = &state.Node{Phase: state.PhaseMember, History: map[string]*state.ResourceHistory{"front": {Last: last}}}
 		both := []policy.Action{
-			{ID: "reload", Task: policy.TaskReload, Resource: "front", Node: "n1", Type: state.VirtualServerType, Params: map[string]string{"servers": c.to}},
+			{ID: "reload", Task: policy.TaskReload, Resource: "front", Node: "n1", Class: "holdfast", Type: state.VirtualServerType, Params: map[string]string{"servers": c.to}},
 			{ID: "other", Task: c.task, Resource: "back:0", Node: "n1", After: c.after},
 		}
 		d := &decide.Decision{Plan: &policy.Plan{Actions: both}, Ready: both}
@@ -53,7 +53,7 @@ func TestServersAreHandedOverWithoutAGap(t *testing.T) {
 		}
 		logged := both[0]
 		logged.Type = "" // as an action comes out of the log
-		s.Pending = map[string]*state.Operation{"1.0": {Action: logged, Type: state.VirtualServerType}}
+		s.Pending = map[string]*state.Operation{"1.0": {Action: logged, Class: "holdfast", Type: state.VirtualServerType}}
 		if got := awaitsServers(s, &decide.Decision{Plan: &policy.Plan{Actions: both[1:]}, Ready: both[1:]}, both[1]); got != c.want[1] {
 			t.Errorf("%s, while the reload runs: %v", name, got)
 		}

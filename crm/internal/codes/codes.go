@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/change/lint"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 )
@@ -16,6 +17,8 @@ var tables = [][]finding.Explanation{
 	syntax.Codes,
 	fault.Codes,
 	lint.Codes,
+	decide.Codes,
+	// lint.Codes,
 }
 
 // All are the explanations, sorted by code.

@@ -25,8 +25,9 @@ type Decision struct {
 	Flapping   []Flapping
 	NotEmptied []Spared // failures whose on-fail = standby is not followed
 
-	bans   map[string]policy.Reason // the temporary bans, by id, with their reasons
-	missed []policy.Blocked         // actions left out because their node cannot be fenced; see avoid
+	bans     map[string]policy.Reason // the temporary bans, by id, with their reasons
+	missed   []policy.Blocked         // actions left out because their node cannot be fenced; see avoidUnfenceable
+	diverted []ban                    // bans without which a resource would have started on an unfit node
 
 	devices evidence
 }
@@ -40,55 +41,20 @@ func Decide(s *state.State, now time.Time, dc string, quorum bool) (*Decision, e
 // result, and the same function shows an operator what a change would do. dc is the
 // leader, and needed are the nodes without which there would be no majority.
 func DecideNeeding(s *state.State, now time.Time, dc string, quorum bool, needed ...string) (*Decision, error) {
-	d := &Decision{Index: s.Index, At: now, Input: s.Input(now.Truncate(time.Second), dc, quorum), Doubts: s.FenceDoubts, devices: evidenceOf(s)}
-	in := d.Input
-	plan, err := policy.Decide(in)
-	if err != nil {
+	in, unfit := s.Input(now.Truncate(time.Second), dc, quorum), UnfitNodes(s, now)
+	d := &Decision{Index: s.Index, At: now, Input: in, Doubts: s.FenceDoubts, devices: evidenceOf(s), bans: map[string]policy.Reason{}}
+	if err := d.plan(&sparing{s: s, c: in.Config, dc: dc, quorum: quorum, needed: needed}); err != nil {
 		return nil, err
 	}
-	if d.NotEmptied = notEmptied(plan); len(d.NotEmptied) > 0 {
-		overlay(in.Status, policy.AttrNotEmptied, d.NotEmptied)
-		if plan, err = policy.Decide(in); err != nil {
-			return nil, err
-		}
-	}
-	if len(plan.FenceCauses) > 0 {
-		p := &sparing{s: s, c: in.Config, dc: dc, quorum: quorum, needed: needed}
-		if d.Spared = p.spare(plan); len(d.Spared) > 0 {
-			overlay(in.Status, policy.AttrSpared, d.Spared)
-			if plan, err = policy.Decide(in); err != nil {
-				return nil, err
-			}
-			tell(plan, d.Spared)
-		}
-	}
-	d.Plan, d.bans = plan, map[string]policy.Reason{}
-	again := func(c *policy.Config) (*policy.Plan, error) {
-		plan, err := policy.Decide(policy.Input{Now: in.Now, Config: c, Status: in.Status})
-		if err == nil {
-			tell(plan, d.Spared)
-		}
-		return plan, err
-	}
-	if err := d.passOver(s, again); err != nil {
-		return nil, err
-	}
-	if err := d.displaceNothing(s, again); err != nil {
-		return nil, err
-	}
-	d.Flapping = flapping(s, in.Config, now)
-	if err := d.leaveFlapping(again); err != nil {
-		return nil, err
-	}
-	if err := d.passUnfitDirectors(s, again); err != nil {
+	if err := d.placeAround(s, unfit); err != nil {
 		return nil, err
 	}
 	d.tellBans()
 	FindReady(d, s)
-	if err := d.avoid(s, again); err != nil {
+	if err := d.avoidUnfenceable(s); err != nil {
 		return nil, err
 	}
-	d.recheckFlapping()
+	d.noteFlapping(s, unfit)
 	tellRemoved(d.Plan, in.Config, s.Removed)
 	tellUntried(d.Plan, s)
 	tellRetried(d.Plan, s)
@@ -96,29 +62,31 @@ func DecideNeeding(s *state.State, now time.Time, dc string, quorum bool, needed
 	return d, nil
 }
 
-// temporaryBan keeps a resource or a role from a node for one decision. Its location needs no score.
-type temporaryBan struct {
-	at  policy.Location
-	why policy.Reason
+// plan runs the engine, and again if a failure would empty or fence a node that must be spared.
+func (d *Decision) plan(p *sparing) (err error) {
+	if d.Plan, err = d.again(d.Input.Config); err != nil {
+		return err
+	}
+	if d.NotEmptied = notEmptied(d.Plan); len(d.NotEmptied) > 0 {
+		overlay(d.Input.Status, policy.AttrNotEmptied, d.NotEmptied)
+		if d.Plan, err = d.again(d.Input.Config); err != nil {
+			return err
+		}
+	}
+	if d.Spared = p.spare(d.Plan); len(d.Spared) > 0 {
+		overlay(d.Input.Status, policy.AttrSpared, d.Spared)
+		d.Plan, err = d.again(d.Input.Config)
+	}
+	return err
 }
 
-// tryBans decides again with some bans, and adopts that plan if it is good.
-func (d *Decision) tryBans(bans []temporaryBan, again func(*policy.Config) (*policy.Plan, error), good func(*policy.Plan) bool) (adopted bool, err error) {
-	config := *d.Input.Config
-	config.Constraints = slices.Clone(config.Constraints)
-	for _, ban := range bans {
-		ban.at.Score = "-INFINITY"
-		config.Constraints = append(config.Constraints, policy.Constraint{Location: &ban.at})
+// again runs the engine on the decision's status with a configuration.
+func (d *Decision) again(c *policy.Config) (*policy.Plan, error) {
+	plan, err := policy.Decide(policy.Input{Now: d.Input.Now, Config: c, Status: d.Input.Status})
+	if err == nil {
+		tellSpared(plan, d.Spared)
 	}
-	plan, err := again(&config)
-	if err != nil || !good(plan) {
-		return false, err
-	}
-	d.Input.Config, d.Plan = &config, plan
-	for _, ban := range bans {
-		d.bans[ban.at.ID] = ban.why
-	}
-	return true, nil
+	return plan, err
 }
 
 // FindReady finds what of the plan may begin now.

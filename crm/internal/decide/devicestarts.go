@@ -24,11 +24,9 @@ func awaitedDevices(s *state.State, plan *policy.Plan, unprotected map[string]bo
 	if len(unprotected) == 0 {
 		return w
 	}
-	stuck := map[string]bool{}
-	for i := range plan.Actions { // predecessors come first
-		a := &plan.Actions[i]
-		stuck[a.ID] = unprotected[a.ID] || slices.ContainsFunc(a.After, func(id string) bool { return stuck[id] })
-		if startsDevice(a) && !stuck[a.ID] {
+	stuck := Behind(plan.Actions, func(a *policy.Action) bool { return unprotected[a.ID] })
+	for i := range plan.Actions {
+		if a := &plan.Actions[i]; startsDevice(a) && !stuck[a.ID] {
 			w.starts = append(w.starts, a)
 		}
 	}
@@ -151,11 +149,11 @@ func (w *awaited) again(unprotected, held map[string]bool) map[string]*policy.Ac
 	for _, p := range w.plan.Current {
 		well[p.Resource+" "+p.Node] = p.Role != policy.RoleStopped && !p.Failed
 	}
-	stuck, out := map[string]bool{}, map[string]*policy.Action{}
+	stuck := Behind(w.plan.Actions, func(a *policy.Action) bool { return unprotected[a.ID] && held[a.ID] })
+	out := map[string]*policy.Action{}
 	ending := map[string]*policy.Action{} // by resource and what would undo it
 	for i := range w.plan.Actions {       // predecessors come first
 		a := &w.plan.Actions[i]
-		stuck[a.ID] = unprotected[a.ID] && held[a.ID] || slices.ContainsFunc(a.After, func(id string) bool { return stuck[id] })
 		switch end := ending[a.Task+" "+a.Resource]; {
 		case a.Kind != policy.ResourceAction:
 		case a.Task == policy.TaskStop && well[a.Resource+" "+a.Node]:

@@ -52,14 +52,12 @@ func (d *Decision) forgives() bool {
 
 // possible are the actions that are not held back, nor wait for one that is.
 func (d *Decision) possible() []policy.Action {
-	held, stuck := map[string]bool{}, map[string]bool{}
+	held := map[string]bool{}
 	for _, b := range d.Gated {
 		held[b.Task+" "+b.Resource+" "+b.Node] = true
 	}
-	return slices.DeleteFunc(slices.Clone(d.Plan.Actions), func(a policy.Action) bool {
-		stuck[a.ID] = held[a.Task+" "+a.Resource+" "+a.Node] || slices.ContainsFunc(a.After, func(id string) bool { return stuck[id] })
-		return stuck[a.ID]
-	})
+	stuck := Behind(d.Plan.Actions, func(a *policy.Action) bool { return held[a.Task+" "+a.Resource+" "+a.Node] })
+	return slices.DeleteFunc(slices.Clone(d.Plan.Actions), func(a policy.Action) bool { return stuck[a.ID] })
 }
 
 // afterFencingInMaintenance returns the state that follows a decision which fences a node in

@@ -82,7 +82,7 @@ func letsGo(plan *policy.Plan, owner state.Former) string {
 	return ""
 }
 
-// comesAfter says whether an action waits for another one, directly or not.
+// comesAfter reports whether an action waits for another one, directly or not. The actions need not be in order.
 func comesAfter(plan *policy.Plan, id, other string) bool {
 	after := make(map[string][]string, len(plan.Actions))
 	for _, a := range plan.Actions {

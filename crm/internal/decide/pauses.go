@@ -47,14 +47,8 @@ func HoldsUpOthers(d *Decision, start policy.Action, loops func(node string) boo
 	if !well {
 		return false
 	}
-	waits := map[string]bool{start.ID: true}
-	for _, a := range d.Plan.Actions { // predecessors come first
-		if slices.ContainsFunc(a.After, func(id string) bool { return waits[id] }) {
-			if a.Kind == policy.ResourceAction && Begins(a.Task) && a.Node != start.Node {
-				return true
-			}
-			waits[a.ID] = true
-		}
-	}
-	return false
+	waits := Behind(d.Plan.Actions, func(a *policy.Action) bool { return a.ID == start.ID })
+	return slices.ContainsFunc(d.Plan.Actions, func(a policy.Action) bool {
+		return waits[a.ID] && a.Kind == policy.ResourceAction && Begins(a.Task) && a.Node != start.Node
+	})
 }

@@ -19,45 +19,45 @@ const promotionTries = 3
 // the nodes where it has failed too often, since they tell who has the best data.
 const turnsFor = time.Hour
 
-// passOver handles a plan that promotes an instance where that has failed again and again. Without a
-// migration-threshold the node with the best score would be tried for ever, while healthy instances
-// wait. It decides again with that role forbidden there, until the failures are cleaned up. If that leaves
-// no node, those that have failed take turns: any of them may be the one that has been mended.
+const (
+	ruleFailedTooOften = "failed-too-often"
+	promoteRecord      = policy.TaskPromote + "_0" // how a failed promotion is kept, see state.Failure
+)
+
+// passesOver reports whether a node where a primitive's promotion keeps failing has to let others go first. That is
+// so when the plan would try again on such a node: the one with the best score would be tried for ever.
 //
-// Invariant: the last node that may be promoted is never passed over, nor one that is promoted now.
-func (d *Decision) passOver(s *state.State, again func(*policy.Config) (*policy.Plan, error)) error {
-	var tried []string
-	for _, a := range d.Plan.Actions {
-		if name := state.BaseName(a.Resource); a.Task == policy.TaskPromote && a.Kind == policy.ResourceAction &&
-			failedPromotions(s.Nodes[a.Node], name).Count >= promotionTries && !slices.Contains(tried, name) {
-			tried = append(tried, name)
+// Invariant: a node where the primitive is promoted now is never passed over.
+func passesOver(s *state.State, plan *policy.Plan, primitive, node string) bool {
+	return !slices.Contains(PromotedOn(plan.Current, map[string]bool{primitive: true}), node) &&
+		slices.ContainsFunc(plan.Actions, func(a policy.Action) bool {
+			return a.Task == policy.TaskPromote && a.Kind == policy.ResourceAction && state.BaseName(a.Resource) == primitive &&
+				failedPromotions(s.Nodes[a.Node], primitive).Count >= promotionTries
+		})
+}
+
+// failingPromotions are the primitives whose promotion has failed too often on a node.
+func failingPromotions(n *state.Node) (out []string) {
+	for key := range n.Failures {
+		instance, op, _ := strings.Cut(key, "#")
+		if name := state.BaseName(instance); op == promoteRecord && failedPromotions(n, name).Count >= promotionTries {
+			out = append(out, name)
 		}
 	}
-	for _, name := range tried {
-		top, parts := TopsOf(d.Input.Config)[name], map[string]bool{name: true}
-		if top == nil {
-			continue
-		}
-		nodes := slices.DeleteFunc(failingPromotion(s, name), func(node string) bool { return slices.Contains(PromotedOn(d.Plan.Current, parts), node) })
-		asMany := func(plan *policy.Plan) bool {
-			return len(PromotedOn(plan.Placement, parts)) >= len(PromotedOn(d.Plan.Placement, parts))
-		}
-		for ; len(nodes) > 0; nodes = nextTurn(s, name, nodes, d.At) {
-			var bans []temporaryBan
-			for _, node := range nodes {
-				at := policy.Location{ID: "promotion-of-" + name + "-failed-on-" + node, Resource: top.ID, Node: node, Role: string(policy.RolePromoted)}
-				bans = append(bans, temporaryBan{at, passedOver(name, node, failedPromotions(s.Nodes[node], name).Count)})
-			}
-			adopted, err := d.tryBans(bans, again, asMany)
-			if err != nil {
-				return err
-			}
-			if adopted {
-				break
-			}
-		}
+	slices.Sort(out)
+	return slices.Compact(out)
+}
+
+// takeTurns lifts bans of the resources that they leave without a primary. Any of those nodes may be the one that
+// has been mended.
+func takeTurns(s *state.State, bans []ban, harmed map[*policy.Resource]bool, now time.Time) []ban {
+	nodes := map[string][]string{}
+	for _, b := range bans {
+		nodes[b.Resource] = append(nodes[b.Resource], b.Node)
 	}
-	return nil
+	return slices.DeleteFunc(bans, func(b ban) bool {
+		return harmed[b.top] && !slices.Contains(nextTurn(s, b.Resource, nodes[b.Resource], now), b.Node)
+	})
 }
 
 // failingPromotion are the nodes where the promotion of a primitive has failed too often, by name.
@@ -128,17 +128,17 @@ func TellPassedOver(s *state.State, actions []policy.Action) {
 func PassedOver(s *state.State, resource, node string) []policy.Reason {
 	var out []policy.Reason
 	for _, name := range mapkeys.Sorted(state.Descendants(state.FindResource(s.Config.Policy, resource))) {
-		if count := failedPromotions(s.Nodes[node], name).Count; count >= promotionTries {
-			out = append(out, passedOver(name, node, count))
+		if failedPromotions(s.Nodes[node], name).Count >= promotionTries {
+			out = append(out, passedOver(s.Nodes[node], name))
 		}
 	}
 	return out
 }
 
-func passedOver(name, node string, failures int64) policy.Reason {
+func passedOver(n *state.Node, name string) policy.Reason {
 	return policy.Reason{
-		Rule: "failed-too-often", Object: name,
-		Text: fmt.Sprintf("the promotion of %s failed %d times on %s, so other nodes go first: 'crm resource cleanup %[1]s' ends that", name, failures, node),
+		Rule: ruleFailedTooOften, Object: name,
+		Text: fmt.Sprintf("the promotion of %s failed %d times on %s, so other nodes go first: 'crm resource cleanup %[1]s' ends that", name, failedPromotions(n, name).Count, n.Name),
 	}
 }
 
@@ -148,7 +148,7 @@ func failedPromotions(n *state.Node, primitive string) (sum state.Failure) {
 		return sum
 	}
 	for key, f := range n.Failures {
-		if instance, op, _ := strings.Cut(key, "#"); op == policy.TaskPromote+"_0" && state.BaseName(instance) == primitive {
+		if instance, op, _ := strings.Cut(key, "#"); op == promoteRecord && state.BaseName(instance) == primitive {
 			sum.Count, sum.Last = sum.Count+f.Count, max(sum.Last, f.Last)
 		}
 	}

@@ -8,20 +8,6 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// TopIndex has the outermost resource that each resource is a part of.
-type TopIndex map[string]*policy.Resource
-
-// TopsOf indexes a configuration.
-func TopsOf(c *policy.Config) TopIndex {
-	tops := TopIndex{}
-	for i := range c.Resources {
-		for part := range state.Descendants(&c.Resources[i]) {
-			tops[part] = &c.Resources[i]
-		}
-	}
-	return tops
-}
-
 // Relations groups resources that can depend on each other: members of one
 // collective, and what constraints tie together. Resources of different groups
 // never wait for each other.

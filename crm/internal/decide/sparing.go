@@ -212,9 +212,9 @@ func overlay(st *policy.Status, attribute string, spared []Spared) {
 	}
 }
 
-// tell adds to the blocked stops why their node is not fenced, and what the operator can
+// tellSpared adds to the blocked stops why their node is not fenced, and what the operator can
 // do.
-func tell(plan *policy.Plan, spared []Spared) {
+func tellSpared(plan *policy.Plan, spared []Spared) {
 	told := map[int]bool{}
 	for _, x := range spared {
 		i := slices.IndexFunc(plan.Blocked, func(b policy.Blocked) bool {

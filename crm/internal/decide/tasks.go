@@ -1,11 +1,13 @@
 package decide
 
 import (
+	"slices"
+
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Undoes maps a task to the task that undoes it.
+// Undoes maps a stop or demotion to the task that undoes it.
 var Undoes = map[string]string{policy.TaskStop: policy.TaskStart, policy.TaskDemote: policy.TaskPromote}
 
 // InFlightKeys are the ids that operations in flight had in their plans.
@@ -39,6 +41,7 @@ func Begins(task string) bool {
 	return task == policy.TaskStart || task == policy.TaskPromote || task == policy.TaskMigrateTo || task == policy.TaskMigrateFrom
 }
 
+// HistoryName is the name under which the history keeps an action's resource.
 func HistoryName(a policy.Action) string {
 	if a.HistoryID != "" {
 		return a.HistoryID
@@ -59,6 +62,18 @@ func PromotedOn(list []policy.Placement, parts map[string]bool) (nodes []string)
 // Ends says whether a task makes something end.
 func Ends(task string) bool { return task == policy.TaskStop || task == policy.TaskDemote }
 
+// IsProbe reports whether an action is a monitor that runs once.
 func IsProbe(a policy.Action) bool {
 	return a.Kind == policy.ResourceAction && a.Task == policy.TaskMonitor && a.IntervalMS == 0
+}
+
+// Behind returns the ids of the actions that match, and of all that wait for one of them. Predecessors come first in actions.
+func Behind(actions []policy.Action, match func(*policy.Action) bool) map[string]bool {
+	behind := map[string]bool{}
+	for i := range actions {
+		if a := &actions[i]; match(a) || slices.ContainsFunc(a.After, func(id string) bool { return behind[id] }) {
+			behind[a.ID] = true
+		}
+	}
+	return behind
 }

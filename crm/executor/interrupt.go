@@ -7,32 +7,35 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/traits"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// A process with a mistyped "ready" never gets ready, and its correction would wait for the whole
-// start timeout. New parameters restart the process anyway, so its start is interrupted and fails,
-// as it would at the timeout. The new parameters clear that failure. The start of a process or unit
-// also ends when it is removed, and when it is new and holds up the recovery of a service. Other agents but redis are never
-// interrupted: they may be in the middle of a recovery.
+// A start may hang until its timeout, as with a mistyped "ready", and its correction would wait for that. So the
+// start of an agent that allows it is interrupted, and fails as it would at the timeout, when
+//
+//   - the resource is removed, or gets parameters that restart it anyway;
+//   - it is new, and holds up the recovery of a service;
+//   - it copies a primary that is gone, and holds up the next promotion.
 
 // startInProgress is a start that may be interrupted.
 type startInProgress struct {
 	resource string
 	params   []string // as they were configured when it was ordered
-	follows  bool     // it is that of a Redis replica with a primary
+	follows  bool     // it is that of a replica that copies a primary
 	ctx      context.Context
 	end      context.CancelCauseFunc
 }
 
-// noteStart remembers the configuration with which a process, a unit or Redis is about to start. e.mu is held.
+// noteStart remembers the configuration with which an interruptible start begins. e.mu is held.
 func (e *Executor) noteStart(s *state.State, op *state.Operation) {
-	if op.Action.Task != policy.TaskStart || !isProcess(op) && op.Class != "systemd" && !isRedis(op) {
+	agent := traits.Of(op.Class, op.Type)
+	if op.Action.Task != policy.TaskStart || !agent.Interruptible {
 		return
 	}
 	start := startInProgress{resource: op.Action.HistoryID, params: configuredParams(s, op)}
-	if isRedis(op) {
+	if agent.CopiesPrimary {
 		start.follows, _ = otherInstances(s, op)
 	}
 	start.ctx, start.end = context.WithCancelCause(e.ctx)
@@ -49,7 +52,7 @@ func (e *Executor) endSuperseded(s *state.State) {
 			e.enqueue(e.lanes, start.resource, func() { start.end(nil) }) // an order that became void still runs to its end
 		case s.Changed["config"] > op.Index && isRemoved(s, op):
 			start.end(errors.New("it was removed"))
-		case s.Changed["config"] > op.Index && isProcess(op) && !slices.Equal(start.params, configuredParams(s, op)):
+		case s.Changed["config"] > op.Index && traits.Of(op.Class, op.Type).RestartsOnChange && !slices.Equal(start.params, configuredParams(s, op)):
 			start.end(errors.New("its parameters have changed"))
 		case start.follows:
 			if primary, replica := otherInstances(s, op); !primary && replica {
@@ -62,8 +65,6 @@ func (e *Executor) endSuperseded(s *state.State) {
 		}
 	}
 }
-
-func isProcess(op *state.Operation) bool { return op.Class == agents.BuiltIn && op.Type == "process" }
 
 // isRemoved says whether an operation's resource is in force only until it has stopped.
 func isRemoved(s *state.State, op *state.Operation) bool {
@@ -98,4 +99,27 @@ func (e *Executor) runOrder(op *state.Operation) (res agents.Result, nameless bo
 		res.Status, res.Code, res.Reason = agents.Done, agents.ErrGeneric, "interrupted, because "+context.Cause(start.ctx).Error()
 	}
 	return res, nameless
+}
+
+// otherInstances says whether the other nodes have a primary, and a replica, of an operation's resource.
+// Those that a monitor has found dead since the order do not count.
+func otherInstances(s *state.State, op *state.Operation) (primary, replica bool) {
+	for _, n := range s.Nodes {
+		for instance, h := range n.History {
+			if n.Name == op.Node || state.BaseName(instance) != state.BaseName(op.Action.Resource) || !n.MayRun(instance) || diedAfter(h, op.Index) {
+				continue
+			}
+			primary, replica = primary || n.Promoted(instance), replica || !n.Promoted(instance)
+		}
+	}
+	return primary, replica
+}
+
+func diedAfter(h *state.ResourceHistory, index uint64) bool {
+	for _, r := range h.Records {
+		if r.CallID > int64(index) && r.IntervalMS > 0 && agents.Code(r.RC) == agents.NotRunning {
+			return true
+		}
+	}
+	return false
 }

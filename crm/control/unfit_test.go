@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -46,7 +47,7 @@ func TestAVirtualServerReturnsOnlyToAMendedFirewall(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	told := []policy.Reason{{Rule: "location", Object: "firewall-of-n2-drops-a"}}
+	told := []policy.Reason{{Rule: "location", Object: "clients-dropped-a-on-n2"}}
 	if d.TellExposed(told); !strings.Contains(told[0].Text, "a would not serve on n2: it drops") {
 		t.Errorf("the reason is %+v", told)
 	}
@@ -140,5 +141,88 @@ func TestAFirewallThatDropsSomeClientsMovesNothingAway(t *testing.T) {
 	w.apply(state.Command{By: "root", SetConfig: &state.SetConfig{Base: w.s.Config.Version, Policy: next}})
 	if w.run(10 * time.Second); w.on("a") != there || w.on("port") != there {
 		w.fail("a is on %q and port on %q, want %s", w.on("a"), w.on("port"), there)
+	}
+}
+
+// lacksSecret has nodes report that they lack a secret for a resource, or with "" that they lack nothing.
+func (w *world) lacksSecret(format uint64, rsc string, nodes ...string) {
+	var faults fault.List
+	if rsc != "" {
+		faults = fault.List{{Code: fault.SecretMissing, Resource: rsc, Text: "it has no secret"}}
+	}
+	for _, node := range nodes {
+		for _, c := range w.s.ReportFaults(node, faults, format) {
+			w.apply(c)
+		}
+	}
+	w.run(10 * time.Second)
+}
+
+func TestAMissingSecretSteersAFailover(t *testing.T) {
+	for _, format := range []uint64{8, 9} {
+		c := preferring("g", "n2")
+		c.Constraints = append(c.Constraints, policy.Constraint{Location: &policy.Location{ID: "next", Resource: "g", Node: "n1", Score: "5000"}})
+		w := three(t, 5, c)
+		w.lacksSecret(format, "b", "n1")
+
+		standby := *w.s
+		standby.Settings.Nodes = map[string]state.NodeSetting{"n2": {Standby: true}}
+		d, err := decide.Decide(&standby, w.now, "n1", true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := policy.Reason{Rule: "unfit", Object: "b", Text: "b would fail to start on n1: it has no secret"}
+		if start := d.Plan.Actions[place(d, "b_start_0")]; start.Node != "n3" || !slices.Contains(start.Reasons, want) {
+			t.Errorf("format %d: b starts on %s for %+v", format, start.Node, start.Reasons)
+		}
+
+		if w.setStandby("n2", true); w.on("b") != "n3" {
+			w.fail("format %d: b is on %q", format, w.on("b"))
+		}
+		if d, err = decide.Decide(w.s, w.now, "n1", true); err != nil {
+			t.Fatal(err)
+		}
+		x, err := policy.Explain(d.Input, "g", "n1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if d.TellExposed(x.Nodes[0].Why); !slices.Contains(x.Nodes[0].Why, want) {
+			t.Errorf("format %d: the explanation is %+v", format, x.Nodes[0])
+		}
+		if w.lacksSecret(format, "", "n1"); w.on("b") != "n1" {
+			w.fail("format %d: b is on %q after n1 has its secret", format, w.on("b"))
+		}
+	}
+}
+
+func TestAMissingSecretStopsNothingButSteersARecovery(t *testing.T) {
+	w := three(t, 5, preferring("d", "n2"))
+	if w.lacksSecret(9, "d", "n2"); w.on("d") != "n2" {
+		w.fail("d has left for %q while it was healthy", w.on("d"))
+	}
+	w.breakResource(w.hosts["n2"], "d")
+	if w.run(20 * time.Second); w.on("d") == "n2" || w.on("d") == "" {
+		w.fail("d is on %q after its failure", w.on("d"))
+	}
+}
+
+func TestAnUnfitNodeIsBetterThanNone(t *testing.T) {
+	w := three(t, 5, preferring("d", "n2"))
+	w.lacksSecret(9, "d", "n1", "n2", "n3")
+	if w.setStandby("n2", true); w.on("d") == "" {
+		w.fail("d runs nowhere")
+	}
+}
+
+func TestAResourceWithoutAFitNodeKeepsNoOtherFromOne(t *testing.T) {
+	c := preferring("g", "n2")
+	c.Constraints = append(c.Constraints,
+		policy.Constraint{Location: &policy.Location{ID: "next", Resource: "g", Node: "n1", Score: "5000"}},
+		policy.Constraint{Location: &policy.Location{ID: "d-home", Resource: "d", Node: "n2", Score: "5000"}})
+	w := three(t, 5, c)
+	w.lacksSecret(9, "d", "n3")
+	w.apply(w.s.ReportFaults("n1", fault.List{{Code: fault.CannotStart, Resource: "a"}, {Code: fault.CannotStart, Resource: "d"}}, 9)[0])
+	if w.setStandby("n2", true); w.on("a") != "n3" || w.on("d") == "" {
+		w.fail("a is on %q and d on %q", w.on("a"), w.on("d"))
 	}
 }
