@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"regexp"
 	"slices"
+	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/access/grant"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/rights"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 )
@@ -46,7 +49,7 @@ type route struct {
 
 // access says who may use a route. The zero value is open to nobody.
 type access struct {
-	role     apitypes.Role            // what a person needs
+	role     Role                     // what a person needs
 	need     func(*http.Request) need // replaces role where it depends on the request
 	anybody  bool                     // a person needs no role
 	members  bool                     // members that run resources may ask each other
@@ -65,9 +68,9 @@ func (a access) by(f func(*http.Request) need) access { a.need = f; return a }
 // Route is a pattern of a node's API and who may use it.
 type Route struct {
 	Pattern string
-	Callers []Caller      // who may use it without an acl block or a credential
-	Role    apitypes.Role // what a person needs for its usual request; "": nothing
-	DryRun  bool          // it takes ?dry-run=1
+	Callers []Caller // who may use it without an acl block or a credential
+	Role    Role     // what a person needs for its usual request; "": nothing
+	DryRun  bool     // it takes ?dry-run=1
 }
 
 // Routes lists the API of a node.
@@ -109,7 +112,7 @@ func (s *service) allow(r route) http.HandlerFunc {
 			return
 		}
 		p, isPerson := PersonOf(req.Context())
-		if isPerson && !s.rights(p).Has(apitypes.RoleConfigure) {
+		if isPerson && !s.rights(p).Has(RoleConfigure) {
 			w = withoutDigests{w}
 		}
 		if isPerson && n.role != "" && req.Method == http.MethodGet {
@@ -136,7 +139,7 @@ func (s *service) permit(r route, req *http.Request) (need, error) {
 	p, ok := PersonOf(req.Context())
 	if !ok {
 		if who := s.caller(req.Context()); !r.members || who != NodeCaller && who != ObserverCaller {
-			return need{}, apitypes.Errorf(apitypes.Privilege, "%s is not open to this %s", r.pattern, who)
+			return need{}, apitypes.Errorf(Privilege, "%s is not open to this %s", r.pattern, who)
 		}
 		return need{}, nil
 	}
@@ -145,14 +148,14 @@ func (s *service) permit(r route, req *http.Request) (need, error) {
 		return n, nil
 	}
 	// No body is read from a stranger, and none twice from who may do everything.
-	if r.need != nil && has.Role != "" && (req.Method == http.MethodGet || !has.Has(apitypes.RoleAll)) {
+	if r.need != nil && has.Role != "" && (req.Method == http.MethodGet || !has.Has(RoleAll)) {
 		n = r.need(req)
 	}
 	switch {
-	case n.metBy(has) && r.rationed && !has.Has(apitypes.RoleOperate):
+	case n.metBy(has) && r.rationed && !has.Has(RoleOperate):
 		return n, s.rations.take(cmp.Or(p.User, p.Name), time.Now())
 	case n.metBy(has):
-	case n.role == apitypes.RoleOperate && r.dryRun && dryRun(req) && has.Has(apitypes.RoleLook) && !slices.Contains(req.Header.Values("Prefer"), strictHandling):
+	case n.role == RoleOperate && r.dryRun && dryRun(req) && has.Has(RoleLook) && !slices.Contains(req.Header.Values("Prefer"), strictHandling):
 		req.Header.Set("Prefer", RespondAsync) // or lookFirst would order probes
 	default:
 		return n, n.refusal(p, has)
@@ -161,9 +164,9 @@ func (s *service) permit(r route, req *http.Request) (need, error) {
 }
 
 // whileAllowed is a context that ends when a change of the configuration takes a right away.
-func (s *service) whileAllowed(ctx context.Context, p apitypes.Person, n need) (context.Context, context.CancelFunc) {
+func (s *service) whileAllowed(ctx context.Context, p Person, n need) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
-	if s.changed == nil || n.metBy(rightsIn(rights.Table{}, p)) {
+	if s.changed == nil || n.metBy(grant.In(rights.Table{}, p)) {
 		return ctx, cancel
 	}
 	go func() {
@@ -207,4 +210,45 @@ func (s *Server) kindOfMember(name string) Caller {
 		}
 	}
 	return UnknownCaller
+}
+
+// digestField matches an action's digest in JSON. Inside a string its quotes would be escaped.
+var digestField = regexp.MustCompile(`,"digest":"[0-9a-f]*"`)
+
+// withoutDigests answers who may not see parameters. Statuses, plans and explanations hold
+// actions, each with a hash of its resource's parameters that a guessed password could be tried
+// against. An encoder writes a value in one piece, so no field is cut in two.
+type withoutDigests struct{ http.ResponseWriter }
+
+// Write passes on all but the digests.
+func (w withoutDigests) Write(text []byte) (int, error) {
+	if _, err := w.ResponseWriter.Write(digestField.ReplaceAll(text, nil)); err != nil {
+		return 0, err
+	}
+	return len(text), nil
+}
+
+// Unwrap lets streams flush and set deadlines.
+func (w withoutDigests) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+
+// rationPerMinute is how often somebody who may only look can use the routes that write to a log.
+const rationPerMinute = 10
+
+// rations count these requests for each person. The zero value is ready.
+type rations struct {
+	mu    sync.Mutex
+	since time.Time
+	used  map[string]int
+}
+
+func (r *rations) take(who string, now time.Time) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if now.Sub(r.since) >= time.Minute {
+		r.since, r.used = now, map[string]int{}
+	}
+	if r.used[who]++; r.used[who] > rationPerMinute {
+		return apitypes.Errorf(Unavailable, "who may only look can begin or end %d sessions a minute: try again in a minute", rationPerMinute)
+	}
+	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
@@ -90,9 +91,9 @@ func TestABrokenPathBetweenOthers(t *testing.T) {
 		t.Errorf("%q, %v", st.Warnings, err)
 	}
 	for node, quorum := range map[string]bool{"n1": false, "n2": true, "n3": true} {
-		p, err := suppose(f.State(), f.Cluster(), []string{"node-fail=" + node}, now)
-		if err != nil || p.quorum != quorum {
-			t.Errorf("without %s: %q, %v", node, p.notes, err)
+		p, err := preview.Suppose(f.State(), f.Cluster(), []string{"node-fail=" + node}, now)
+		if err != nil || p.Quorum != quorum {
+			t.Errorf("without %s: %q, %v", node, p.Notes, err)
 		}
 	}
 }

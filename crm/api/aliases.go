@@ -4,10 +4,13 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/timeline"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/nearest"
 )
 
 // The requests and answers of the API. Their fields are described where they are declared, and in openapi.json.
@@ -184,3 +187,29 @@ func DescribeStrays(st *state.State, node string, remedies map[string]string) []
 
 // CouldNotRun is a line of [AilmentsAttribute] that tells what a node lacks for resources.
 func CouldNotRun(resources []string, why string) string { return health.CouldNotRun(resources, why) }
+
+// Teller words events for watchers and webhooks.
+type Teller = timeline.Teller
+
+// NewTeller makes a Teller for the events of a daemon.
+func NewTeller(b Backend) *Teller { return timeline.NewTeller(b) }
+
+// Lifetimes of links, sessions and client certificates.
+const (
+	LinkLifetime       = ops.LinkLifetime
+	DefaultSession     = ops.DefaultSession
+	DefaultCertificate = ops.DefaultCertificate
+)
+
+// KeyHash is what the state knows a certificate by, for its SubjectPublicKeyInfo.
+func KeyHash(publicKeyInfo []byte) string { return ops.KeyHash(publicKeyInfo) }
+
+// Alerts are those of the configuration in force.
+func Alerts(st *state.State) []config.Alert { return ops.Alerts(st) }
+
+// Nearest is the known name that somebody most likely meant, or "".
+func Nearest(given string, known []string) string { return nearest.Name(given, known) }
+
+// RollbackComment begins the comment of a version that a rollback made. The number behind it is
+// how the next rollback knows how far back the configuration is already.
+const RollbackComment = "rollback to version "

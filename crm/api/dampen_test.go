@@ -39,7 +39,7 @@ func (b *attributeBed) post(a Attribute) error {
 		r = r.WithContext(context.WithValue(r.Context(), peerKey{}, peer{kind: RootCaller}))
 		r.Header.Set(agentHeader, "yes")
 	}
-	_, err := b.s.postAttribute(r)
+	_, err := withBody(b.s.postAttribute)(r)
 	return err
 }
 
@@ -153,7 +153,7 @@ func TestDelayedAndAddedAttributes(t *testing.T) {
 		},
 		"ends at shutdown": func(b *attributeBed) {
 			b.set("0", 5)
-			b.s.delayed.close()
+			b.s.ops.Close()
 			b.after(9, "1", "1")
 		},
 		"limits": func(b *attributeBed) {
@@ -168,6 +168,7 @@ func TestDelayedAndAddedAttributes(t *testing.T) {
 					b.t.Errorf("%+v is accepted", a)
 				}
 			}
+			const maxDelayed = 1000
 			for i := range maxDelayed + 1 {
 				if err := b.post(Attribute{Node: "n1", Name: fmt.Sprint("a", i), Value: new("1"), DelayMS: 1000}); (err != nil) != (i == maxDelayed) {
 					b.t.Fatal(i, err)

@@ -17,7 +17,9 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/vip"
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
@@ -381,4 +383,12 @@ func withLab(t *testing.T, nodes ...string) (*fakeDaemon, *Client) {
 
 func (*fakeDaemon) Directed(context.Context, string, string, uint64) (*balance.Status, error) {
 	return nil, apitypes.Errorf(Timeout, "no answer")
+}
+
+// judged is what one rule says of some moves in a state, which end in a placement.
+func judged(rule guard.Rule, st *state.State, moves []Movement, placement ...policy.Placement) []string {
+	p := &preview.Preview{From: st, To: st, Moves: moves, After: &control.Decision{Plan: &policy.Plan{Placement: placement}}}
+	h := guard.Open([]guard.Rule{rule}, &guard.Case{Intent: guard.Intent{Verb: guard.Apply}, Preview: p})
+	h.Round(nil)
+	return h.Verdict()[0].Findings.Texts()
 }

@@ -105,7 +105,7 @@ func TestALinkDoesNotBeginWithAStoppedAddress(t *testing.T) {
 	origins := []string{"https://192.0.2.100:7413", "https://ha.example.com:7413", "https://192.0.2.1:7413"}
 	for verb, want := range map[string]string{"start": origins[0], "stop": origins[1]} {
 		must(c.Resource(t.Context(), "front", verb, ResourceRequest{}, false))
-		if got := s.stoppedLast(origins); got[0] != want || len(got) != 3 {
+		if got := s.ops.StoppedLast(origins); got[0] != want || len(got) != 3 {
 			t.Errorf("after %s: %v", verb, got)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 	"net/http"
+	"net/netip"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
@@ -53,10 +54,10 @@ func (s *Server) Feed() Feed { return Feed{s} }
 func (f Feed) Changed() <-chan struct{} { return f.server.backend.Changed() }
 
 // Status is the answer to GET /v1/status.
-func (f Feed) Status() *apitypes.Status { return f.server.status(time.Now()) }
+func (f Feed) Status() *Status { return f.server.health.Status(f.server.backend, time.Now()) }
 
 // Cluster is the answer to GET /v1/cluster. It costs far less than a status.
-func (f Feed) Cluster() apitypes.Cluster { return f.server.backend.Cluster() }
+func (f Feed) Cluster() Cluster { return f.server.backend.Cluster() }
 
 // Events are the newest events, the oldest first, without the texts of configurations.
 func (f Feed) Events(limit int) ([]history.Event, error) {
@@ -65,4 +66,27 @@ func (f Feed) Events(limit int) ([]history.Event, error) {
 		events[i].Version = nil
 	}
 	return events, err
+}
+
+// Holders are the primitives that put an address on a node.
+func (f Feed) Holders(address netip.Addr) []string { return f.server.ops.Holders(address) }
+
+// Permits makes a client like [Server.InProcess] whose calls do nothing. Each returns the refusal
+// that the person would get for lack of rights, or else an empty answer. The audit does not record them.
+func (s *Server) Permits() *Client {
+	mux := http.NewServeMux()
+	for _, r := range s.table() {
+		r.rationed = false
+		mux.HandleFunc(r.pattern, func(w http.ResponseWriter, req *http.Request) {
+			if _, err := s.permit(r, req); err != nil {
+				e := apitypes.AsError(err)
+				send(w, e.Kind.Status(), e)
+				return
+			}
+			send(w, http.StatusOK, struct{}{})
+		})
+	}
+	c := s.InProcess()
+	c.http.Transport = inProcess{mux}
+	return c
 }

@@ -1,8 +1,6 @@
 package api
 
 import (
-	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -10,6 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
@@ -106,26 +105,17 @@ func TestSilentNodesAreNamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeDaemon(t, "n1", "n2")
 		s := NewServer(f, hclog.NewNullLogger())
-		f.must(t, *configuration(t, s, apart))
+		r := &ops.Request{Service: s.ops, Ctx: t.Context()}
+		must(r.Commit(document(apart), false))
 		f.must(t, state.Command{SetCluster: &state.SetCluster{Maintenance: new(true)}})
 		f.frozen = true
 		begun := time.Now()
-		notes, err := s.lookFirst(httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", nil), state.Command{SetCluster: &state.SetCluster{Maintenance: new(false)}})
-		if err != nil || len(notes) != 2 || !strings.Contains(notes[1], "node n2 has not said within 10s whether it runs db, web") {
-			t.Errorf("%q, %v", notes, err)
+		notes := must(r.Maintenance(MaintenanceRequest{Off: true})).Notes
+		if len(notes) != 2 || !strings.Contains(notes[1], "node n2 has not said within 10s whether it runs db, web") {
+			t.Errorf("%q", notes)
 		}
-		if took := time.Since(begun); took != lookLimit {
+		if took := time.Since(begun); took != 10*time.Second {
 			t.Errorf("it took %v", took)
 		}
 	})
-}
-
-func configuration(t *testing.T, s *Server, text string) *state.Command {
-	t.Helper()
-	c := document(text)
-	cmd, _, _, err := s.command(t.Context(), &c)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return &cmd
 }

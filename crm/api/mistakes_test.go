@@ -66,7 +66,7 @@ func TestSignOutTakesNamesAsTheAuditShowsThem(t *testing.T) {
 func TestASecondRevocationChangesNothing(t *testing.T) {
 	_, s := withACLs(t, withRoles)
 	record := &state.Certificate{Key: KeyHash(nil), Name: "deploy", Roles: []string{"look"}, Expires: 1 << 60}
-	must(s.propose(t.Context(), state.Command{AddCertificate: record}, "", ""))
+	must(s.backend.Propose(t.Context(), state.Command{AddCertificate: record}))
 	for _, want := range []string{`"changed":true`, `"changed":false`} {
 		expectAnswer(asRoot(t), t, s, "POST /v1/access/revoke", `{"certificate":"deploy"}`, http.StatusOK, want)
 	}

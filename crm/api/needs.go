@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/grant"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/rights"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -16,21 +17,21 @@ import (
 
 // need is what one request asks of a person's rights: a role, or a right on one object.
 type need struct {
-	role     apitypes.Role
+	role     Role
 	resource string // the right to operate it is enough
 	verb     string // and so is this command, such as "resource stop",
 	object   string // on this object
 	because  string // why the role is higher than the route's usual one
 }
 
-func (n need) metBy(r apitypes.Rights) bool {
+func (n need) metBy(r Rights) bool {
 	objects := r.Verbs[n.verb]
 	each := !slices.ContainsFunc(strings.Split(n.object, ","), func(one string) bool { return !slices.Contains(objects, one) }) // of several nodes
 	return r.Has(n.role) || n.resource != "" && r.MayOperate(n.resource) || slices.Contains(objects, rights.Every) || each
 }
 
 // refusal says what is lacking, and who can grant it.
-func (n need) refusal(p apitypes.Person, has apitypes.Rights) *apitypes.Error {
+func (n need) refusal(p Person, has Rights) *Error {
 	text := "this needs the role " + string(n.role)
 	if n.resource != "" {
 		text += " (or the right to operate " + plain.Line(n.resource, 80) + ")"
@@ -43,17 +44,17 @@ func (n need) refusal(p apitypes.Person, has apitypes.Rights) *apitypes.Error {
 		holds = "the role " + string(has.Role)
 	}
 	if has.Role == "" && p.User == "" && len(p.Roles) > 0 {
-		return apitypes.Errorf(apitypes.Privilege, "%s; %s was given %s, which grants nothing now: the configuration needs enable-acl = true and an acl_role block of that name",
+		return apitypes.Errorf(Privilege, "%s; %s was given %s, which grants nothing now: the configuration needs enable-acl = true and an acl_role block of that name",
 			text, plain.OneLine(p.Name), plain.OneLine(strings.Join(p.Roles, ", ")))
 	}
 	grant := "in an acl_user or acl_group block"
 	switch {
-	case p.AtMost != "" && !(apitypes.Rights{Role: p.AtMost}).Has(n.role):
+	case p.AtMost != "" && !(Rights{Role: p.AtMost}).Has(n.role):
 		grant = "with a new link: this one is limited to " + string(p.AtMost)
 	case p.User == "":
 		grant = "with a new certificate or link"
 	}
-	return apitypes.Errorf(apitypes.Privilege, "%s; %s has %s. Root, or anybody with the role all, can grant it %s", text, plain.OneLine(p.Name), holds, grant)
+	return apitypes.Errorf(Privilege, "%s; %s has %s. Root, or anybody with the role all, can grant it %s", text, plain.OneLine(p.Name), holds, grant)
 }
 
 // A dry run of what needs the role operate is open to all who may look: see service.permit.
@@ -61,29 +62,29 @@ func (n need) refusal(p apitypes.Person, has apitypes.Rights) *apitypes.Error {
 func nodeNeed(r *http.Request) need {
 	verb := r.PathValue("verb")
 	if verb != "fence" && verb != "confirm-off" {
-		return need{role: apitypes.RoleOperate, verb: "node " + verb, object: r.PathValue("node")}
+		return need{role: RoleOperate, verb: "node " + verb, object: r.PathValue("node")}
 	}
 	if dryRun(r) {
-		return need{role: apitypes.RoleLook}
+		return need{role: RoleLook}
 	}
-	return need{role: apitypes.RoleAll}
+	return need{role: RoleAll}
 }
 
 func maintenanceNeed(*http.Request) need {
-	return need{role: apitypes.RoleOperate, verb: "cluster maintenance"}
+	return need{role: RoleOperate, verb: "cluster maintenance"}
 }
 
 // namedNeed is for routes that act on nothing but the resource in their path.
 func namedNeed(r *http.Request) need {
-	return need{role: apitypes.RoleOperate, resource: r.PathValue("rsc")}
+	return need{role: RoleOperate, resource: r.PathValue("rsc")}
 }
 
 func (s *Server) resourceNeed(r *http.Request) need {
 	name, verb := r.PathValue("rsc"), r.PathValue("verb")
 	if name == "-" {
-		return need{role: apitypes.RoleOperate, because: "it is about all resources"}
+		return need{role: RoleOperate, because: "it is about all resources"}
 	}
-	n := need{role: apitypes.RoleOperate, resource: name, verb: "resource " + verb, object: name}
+	n := need{role: RoleOperate, resource: name, verb: "resource " + verb, object: name}
 	if slices.Contains(rights.PlacingVerbs, verb) {
 		for _, top := range s.backend.State().Config.Policy.Resources {
 			if top.ID != name && state.Descendants(&top)[name] {
@@ -95,44 +96,44 @@ func (s *Server) resourceNeed(r *http.Request) need {
 }
 
 func planNeed(r *http.Request) need {
-	if c, ok := peek[apitypes.Candidate](r); ok && c.Unchanged {
-		return need{role: apitypes.RoleLook}
+	if c, ok := peek[Candidate](r); ok && c.Unchanged {
+		return need{role: RoleLook}
 	}
-	return need{role: apitypes.RoleConfigure}
+	return need{role: RoleConfigure}
 }
 
 func historyNeed(r *http.Request) need {
 	if r.URL.Query().Has("versions") {
-		return need{role: apitypes.RoleConfigure, because: "the text of a configuration may hold passwords"}
+		return need{role: RoleConfigure, because: "the text of a configuration may hold passwords"}
 	}
-	return need{role: apitypes.RoleLook}
+	return need{role: RoleLook}
 }
 
 func stateNeed(r *http.Request) need {
 	if r.URL.Query().Has(asAllowed) {
-		return need{role: apitypes.RoleLook}
+		return need{role: RoleLook}
 	}
-	return need{role: apitypes.RoleConfigure, because: "parameters may hold passwords"}
+	return need{role: RoleConfigure, because: "parameters may hold passwords"}
 }
 
 // agentNeed keeps the daemon from reading a file of the caller's choice as an init script.
 func agentNeed(r *http.Request) need {
 	if strings.Contains(r.PathValue("agent"), "/") {
-		return need{role: apitypes.RoleConfigure, because: "the agent's name is a path"}
+		return need{role: RoleConfigure, because: "the agent's name is a path"}
 	}
-	return need{role: apitypes.RoleLook}
+	return need{role: RoleLook}
 }
 
 // configNeed keeps who may only configure from granting rights. The log takes a commit only if
 // its base is in force, so the comparison holds if it is with that very version.
 func (s *Server) configNeed(r *http.Request) need {
 	p, _ := PersonOf(r.Context())
-	if !s.RightsOf(p).Has(apitypes.RoleConfigure) {
-		return need{role: apitypes.RoleConfigure}
+	if !s.RightsOf(p).Has(RoleConfigure) {
+		return need{role: RoleConfigure}
 	}
-	c, ok := peek[apitypes.Candidate](r)
+	c, ok := peek[Candidate](r)
 	if !ok {
-		return need{role: apitypes.RoleConfigure} // the handler refuses it
+		return need{role: RoleConfigure} // the handler refuses it
 	}
 	now := s.backend.State().Config
 	if c.Base > now.Version {
@@ -140,44 +141,24 @@ func (s *Server) configNeed(r *http.Request) need {
 		now = s.backend.State().Config
 	}
 	if c.Base > now.Version {
-		return need{role: apitypes.RoleAll, because: "this node does not have the version that the change is based on, and cannot tell whether it grants rights"}
+		return need{role: RoleAll, because: "this node does not have the version that the change is based on, and cannot tell whether it grants rights"}
 	}
 	set, err := config.FixVariables(apitypes.SetOf(c.Documents), c.Variables)
 	if err != nil {
 		set = apitypes.SetOf(c.Documents) // the handler refuses it if it has variables
 	}
-	next, found := config.Decode(set, config.Options{NoLints: true, Former: anyNode}) // as decodeStored will
+	next, found := config.Decode(set, config.Options{NoLints: true, Former: func(string, string) bool { return true }}) // as the text in force is read
 	if c.Base == now.Version && next.Cluster.NoRemoteAccess != now.Cluster.NoRemoteAccess {
-		return need{role: apitypes.RoleAll, because: "it changes remote-access, on which all certificates, links and tokens depend"}
+		return need{role: RoleAll, because: "it changes remote-access, on which all certificates, links and tokens depend"}
 	}
-	if c.Base == now.Version && grants(decodeStored(now.Documents), next) {
-		n := need{role: apitypes.RoleAll, because: "it changes enable-acl or an acl block"}
+	if c.Base == now.Version && grant.Differs(grant.DecodeStored(now.Documents), next) {
+		n := need{role: RoleAll, because: "it changes enable-acl or an acl block"}
 		if found.HasErrors() {
 			n.because += ", or has errors that hide them ('crm validate' shows errors)"
 		}
 		return n
 	}
-	return need{role: apitypes.RoleConfigure}
-}
-
-// grants says whether enable-acl or the acl blocks differ, other than by resources that a role
-// no longer names: deleting a resource takes it out of roles.
-func grants(old, next *config.Decoded) bool {
-	sameRole := func(a, b config.ACLRole) bool {
-		return a.Name == b.Name && slices.Equal(a.Permissions, b.Permissions) &&
-			!slices.ContainsFunc(b.Operate, func(name string) bool { return !slices.Contains(a.Operate, name) })
-	}
-	sameSubject := func(a, b config.ACLSubject) bool {
-		return a.Name == b.Name && a.Account == b.Account && a.Group == b.Group && slices.Equal(a.Roles, b.Roles)
-	}
-	return config.ACLsEnabled(old.Policy) != config.ACLsEnabled(next.Policy) || !paired(old.Roles, next.Roles, sameRole) || !paired(old.Users, next.Users, sameSubject)
-}
-
-// paired says whether two lists of uniquely named blocks match, in any order.
-func paired[T any](old, next []T, same func(a, b T) bool) bool {
-	return len(old) == len(next) && !slices.ContainsFunc(next, func(b T) bool {
-		return !slices.ContainsFunc(old, func(a T) bool { return same(a, b) })
-	})
+	return need{role: RoleConfigure}
 }
 
 // peek reads a request's body as its handler will, and leaves it to be read again.

@@ -43,7 +43,7 @@ func TestStandbyAndBanAskTheOtherNodes(t *testing.T) {
 			}
 		}
 		plan, err := c.Plan(t.Context(), Candidate{Unchanged: true, If: []string{"node-standby=n1"}})
-		if err != nil || strings.Contains(plan.Text(), obstacleBan) || (len(plan.Down) > 0) != (len(lacking) == 2) || slices.ContainsFunc(plan.Placement, func(p policy.Placement) bool { return lookup.Active(p) && slices.Contains(lacking, p.Node) }) {
+		if err != nil || strings.Contains(plan.Text(), "imagined-") || (len(plan.Down) > 0) != (len(lacking) == 2) || slices.ContainsFunc(plan.Placement, func(p policy.Placement) bool { return lookup.Active(p) && slices.Contains(lacking, p.Node) }) {
 			t.Errorf("missing on %v, what if: %+v, %v", lacking, plan, err)
 		}
 		if _, err := c.Node(t.Context(), "n1", "standby", NodeRequest{Force: true}, true); err != nil {

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/rules"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbrules"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -35,13 +37,14 @@ func TestAReplicaInMaintenance(t *testing.T) {
 			Children: []policy.Resource{{ID: "db", Kind: policy.Primitive, Class: class, Type: agent}},
 		}}}
 	}
-	wantWords(t, "Redis", fmt.Sprint(unmanagedFollowers(clone("ocf", "redis"), to, lookup.Movements(from, to))), "would not be told of the promotion on n3")
+	redis := &state.State{Config: state.Config{Policy: clone("ocf", "redis")}}
+	wantWords(t, "Redis", fmt.Sprint(judged(rules.FollowerUnmanaged, redis, lookup.Movements(from, to), to...)), "would not be told of the promotion on n3")
 
 	for _, maintenance := range []bool{false, true} {
 		st := state.New()
 		st.Config.Policy, st.Attributes = clone("holdfast", "postgres"), map[string]string{"postgres-db": `{"primary":"n1","may":["n2"]}`}
 		st.Settings.Nodes = map[string]state.NodeSetting{"n2": {Maintenance: maintenance}}
-		if why := (&forecast{from: st, to: st, moves: lookup.Movements(from, to[:1])}).leavesNoPrimary(); (why != "") != maintenance {
+		if why := judged(dbrules.NoPrimaryLeft, st, lookup.Movements(from, to[:1])); (len(why) > 0) != maintenance {
 			t.Errorf("the synchronous replica is in maintenance: %v; %q", maintenance, why)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/follow"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -90,7 +91,7 @@ func TestAMoveAgainstFixedScores(t *testing.T) {
 		t.Fatal(err)
 	}
 	for node, reports := range map[string]int{"n1": 0, "n2": 1} {
-		if got := wentBack(f.State(), d, state.Move{Resource: "db-clone", Node: node}); len(got) != reports {
+		if got := follow.WentBack(f.State(), d, state.Move{Resource: "db-clone", Node: node}); len(got) != reports {
 			t.Errorf("after a move to %s: %v", node, got)
 		}
 	}

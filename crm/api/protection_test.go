@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -190,11 +191,11 @@ func TestAnUnarmedWatchdogIsNoLastDevice(t *testing.T) {
 	}
 	st := *f.State()
 	st.Config.Policy = &policy.Config{Resources: []policy.Resource{*state.FindResource(st.Config.Policy, "self")}}
-	p, err := suppose(&st, f.Cluster(), []string{"node-fail=n2"}, lookup.Time(st.Clock))
+	p, err := preview.Suppose(&st, f.Cluster(), []string{"node-fail=n2"}, lookup.Time(st.Clock))
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantWords(t, "the notes", strings.Join(p.notes, "\n"), "only its watchdog could fence n2, and that is not armed")
+	wantWords(t, "the notes", strings.Join(p.Notes, "\n"), "only its watchdog could fence n2, and that is not armed")
 }
 
 func TestNoFailoverIsPromisedWithoutADevice(t *testing.T) {
@@ -224,17 +225,6 @@ func TestAnImaginedFailoverNamesADeviceThatDoesNotWork(t *testing.T) {
 		if err != nil || strings.Contains(strings.Join(plan.Imagined, "\n"), "the fencing of n2 may fail") != stopped {
 			t.Errorf("stopped %v: %+v, %v", stopped, plan, err)
 		}
-	}
-}
-
-func TestAPlanBlamesNoFileForASetting(t *testing.T) {
-	f, _ := guardedLab(t, "n1", "n2")
-	st := *f.State()
-	st.Settings.Resources = map[string]state.ResourceSetting{"web": {TargetRole: "Stopped"}}
-	at := policy.Pos{File: "a.hcl", Line: 5}
-	why := []policy.Reason{{Rule: "target-role", Object: "web", Pos: at}, {Rule: "target-role", Object: "db", Pos: at}}
-	if notFromFiles(&st, []policy.Action{{Reasons: why}}); why[0].Pos == at || why[1].Pos != at {
-		t.Errorf("the reasons are %+v", why)
 	}
 }
 

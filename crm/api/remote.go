@@ -46,11 +46,11 @@ func NewRemoteClient(r *Remote, timeout time.Duration) *Client {
 }
 
 // NewFailingClient makes a client that answers every call with an error: that of its set-up.
-func NewFailingClient(e *apitypes.Error) *Client {
+func NewFailingClient(e *Error) *Client {
 	return &Client{http: &http.Client{Transport: failingTransport{e}}}
 }
 
-type failingTransport struct{ err *apitypes.Error }
+type failingTransport struct{ err *Error }
 
 // RoundTrip implements http.RoundTripper.
 func (f failingTransport) RoundTrip(req *http.Request) (*http.Response, error) {
@@ -88,11 +88,11 @@ func (t *remoteTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 		case req.Context().Err() != nil:
 			return nil, err
 		case !connected.Load():
-			return errorResponse(req, apitypes.Errorf(apitypes.NotConnected, "no node answers: %v", err)), nil
+			return errorResponse(req, apitypes.Errorf(NotConnected, "no node answers: %v", err)), nil
 		case changes:
-			return errorResponse(req, apitypes.Errorf(apitypes.Unknown, "the connection to the node broke, and the change may have got through: look at 'crm status' before trying again (%v)", err)), nil
+			return errorResponse(req, apitypes.Errorf(Unknown, "the connection to the node broke, and the change may have got through: look at 'crm status' before trying again (%v)", err)), nil
 		case try == readTries || req.Body != nil && req.GetBody == nil:
-			return errorResponse(req, apitypes.Errorf(apitypes.Unavailable, "the connection to the node broke: %v", err)), nil
+			return errorResponse(req, apitypes.Errorf(Unavailable, "the connection to the node broke: %v", err)), nil
 		}
 		t.first.Add(1)
 	}
@@ -118,7 +118,7 @@ func (b remoteBody) Read(p []byte) (int, error) {
 }
 
 // errorResponse is an error as a daemon would send it, so that its kind reaches the caller.
-func errorResponse(req *http.Request, e *apitypes.Error) *http.Response {
+func errorResponse(req *http.Request, e *Error) *http.Response {
 	text, _ := json.Marshal(e) // strings alone
 	return &http.Response{
 		Status: "502 Bad Gateway", StatusCode: http.StatusBadGateway, ProtoMajor: 1, ProtoMinor: 1, Request: req,

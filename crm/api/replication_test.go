@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbrules"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -60,7 +61,7 @@ func TestTheLastReplicaOfAStrictDatabase(t *testing.T) {
 		st.Config.Policy = &policy.Config{Resources: []policy.Resource{{
 			ID: "db", Class: "holdfast", Type: "postgres", Params: []policy.NVSet{{Pairs: []policy.Pair{{Name: "replication", Value: x.mode}}}},
 		}}}
-		if got := stalledWrites(st, []Movement{{Resource: "db", From: all, To: all[:x.left]}}); len(got) != x.want {
+		if got := judged(dbrules.WritesStall, st, []Movement{{Resource: "db", From: all, To: all[:x.left]}}); len(got) != x.want {
 			t.Errorf("%+v: %q", x, got)
 		}
 	}

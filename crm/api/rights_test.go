@@ -11,6 +11,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/access/grant"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
@@ -210,7 +212,7 @@ acl_user "lena" { roles = [reader] }
 func TestAnUpgradeLetsNobodyIn(t *testing.T) {
 	f := newFakeDaemon(t, "n1")
 	docs := document(released).Documents
-	f.must(t, state.Command{By: "root", SetConfig: &state.SetConfig{Documents: docs, Policy: decodeStored(docs).Policy}})
+	f.must(t, state.Command{By: "root", SetConfig: &state.SetConfig{Documents: docs, Policy: grant.DecodeStored(docs).Policy}})
 	s := NewServer(f, hclog.NewNullLogger())
 	check := func(when string, want bool) {
 		t.Helper()
@@ -286,8 +288,8 @@ func TestASessionWithTheRightsOfAGroupIsShort(t *testing.T) {
 		seconds     int64
 		granted     bool
 	}{{"olga", "oncall", day, true}, {"olga", "oncall", day + 1, false}, {"otto", "users", 30 * day, true}} {
-		ctx := WithPerson(t.Context(), Person{Name: try.user, User: try.user, Groups: []string{try.group}})
-		if _, _, err := s.grant(ctx, LinkRequest{For: try.seconds}); (err == nil) != try.granted {
+		r := &ops.Request{Service: s.ops, Person: Person{Name: try.user, User: try.user, Groups: []string{try.group}}}
+		if _, _, err := r.Session(LinkRequest{For: try.seconds}); (err == nil) != try.granted {
 			t.Errorf("%+v: %v", try, err)
 		}
 	}

@@ -123,7 +123,7 @@ func (l *countingListener) count(uid uint32, n int) bool {
 // turnAway answers without reading a request, and never waits for the caller.
 func (l *countingListener) turnAway(c *net.UnixConn, uid uint32) {
 	defer c.Close()
-	e := apitypes.Errorf(apitypes.Unavailable, "too many connections to the control socket: a user may hold %d, and all users but root %d", connectionsPerUser, connectionsOfUsers)
+	e := apitypes.Errorf(Unavailable, "too many connections to the control socket: a user may hold %d, and all users but root %d", connectionsPerUser, connectionsOfUsers)
 	l.server.Refused(l.server.accounts.Known(uid)+"@"+l.server.self, "a connection", e.Message)
 	body, _ := json.Marshal(e) // two strings always encode
 	_ = c.SetWriteDeadline(time.Now().Add(10 * time.Millisecond))

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
@@ -62,9 +63,9 @@ func TestWhatIfKnowsOfAFailedFenceTest(t *testing.T) {
 	st := *f.State()
 	st.FenceTests = []state.FenceTest{{Target: "n1", At: st.Clock, Asked: []string{"n2"}, Answers: map[string]state.TestAnswer{"n2": {Problems: []string{"refused"}}}}}
 	for node, told := range map[string]bool{"n1": true, "n2": false} {
-		p, err := suppose(&st, f.Cluster(), []string{"node-fail=" + node}, lookup.Time(st.Clock))
-		if err != nil || strings.Contains(strings.Join(p.notes, "\n"), "failed its last test (n2: refused)") != told {
-			t.Errorf("%s: %q, %v", node, p.notes, err)
+		p, err := preview.Suppose(&st, f.Cluster(), []string{"node-fail=" + node}, lookup.Time(st.Clock))
+		if err != nil || strings.Contains(strings.Join(p.Notes, "\n"), "failed its last test (n2: refused)") != told {
+			t.Errorf("%s: %q, %v", node, p.Notes, err)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -59,8 +60,8 @@ func TestAMoveIsRefusedWhileThereIsASecondCopy(t *testing.T) {
 
 func TestAWhatIfPlanNamesReportedCopies(t *testing.T) {
 	f, _ := withStray(t)
-	p, err := suppose(f.State(), f.Cluster(), []string{"node-fail=n1"}, time.Now())
-	if err != nil || !strings.Contains(strings.Join(p.notes, "\n"), "n2 runs db, started by hand") {
+	p, err := preview.Suppose(f.State(), f.Cluster(), []string{"node-fail=n1"}, time.Now())
+	if err != nil || !strings.Contains(strings.Join(p.Notes, "\n"), "n2 runs db, started by hand") {
 		t.Errorf("%+v, %v", p, err)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
 )
 
 func TestImaginedLossesAndQuorum(t *testing.T) {
@@ -38,10 +40,10 @@ func TestImaginedLossesAndQuorum(t *testing.T) {
 		}
 		cluster := f.Cluster()
 		cluster.Voters = c.nodes
-		p, err := suppose(f.State(), cluster, strings.Fields(c.events), time.Now())
+		p, err := preview.Suppose(f.State(), cluster, strings.Fields(c.events), time.Now())
 		got := fmt.Sprint(err)
 		if err == nil {
-			got = fmt.Sprint(p.lost, p.quorum)
+			got = fmt.Sprint(p.Lost, p.Quorum)
 		}
 		if !strings.HasPrefix(got, c.want) {
 			t.Errorf("%d nodes, %d links, %s: %s, want %s", c.nodes, c.links, c.events, got, c.want)

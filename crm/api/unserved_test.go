@@ -247,7 +247,7 @@ func TestMaintenanceGoesByTheServersInUse(t *testing.T) {
 			}
 			expect("b", true)
 			for _, step := range [][3]string{
-				{"drain", "b"}, {"drain", "a", "for lb; -F"}, {"ready", "b"}, {"drain", "c"}, {"drain", "a", "once the change that waits"},
+				{"drain", "b"}, {"drain", "a", "for lb (-F"}, {"ready", "b"}, {"drain", "c"}, {"drain", "a", "once the change that waits"},
 			} {
 				_, err := c.SetServer(ctx, "lb", step[1], step[0], ServerRequest{})
 				if (err != nil) != (step[2] != "") || !strings.Contains(fmt.Sprint(err), step[2]) {

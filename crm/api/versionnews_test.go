@@ -26,8 +26,8 @@ func TestAChangeOfTheConfigurationIsTold(t *testing.T) {
 		in := f.State().Config
 		events = append(events, history.Event{Kind: history.Change, Version: &state.Version{Version: in.Version, Documents: in.Documents}})
 	}
-	if err := tellVersions(f, events[1:]); err != nil { // the first text is the state's
-		t.Fatal(err)
+	for i, e := range events {
+		events[i] = NewTeller(f).Told(e)
 	}
 	for i, want := range []string{
 		"", "added resource shop; removed resource web; see it: crm history diff 1 2; undo it and all later versions: crm rollback 1",

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/follow"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -26,11 +27,11 @@ func TestAWaitOutlastsTheProbeOfAnotherResource(t *testing.T) {
 		}
 		return d
 	}
-	wait := newFollower(change.Index, "web", &baseline{scope: func() map[string]bool { return map[string]bool{"web": true} }})
+	wait := follow.New(change.Index, "web", &follow.Baseline{Scope: func() map[string]bool { return map[string]bool{"web": true} }})
 	for _, resource := range []string{"web", "db", "web"} {
 		for {
 			d := decide()
-			if final := wait.look(f.State(), decide, true, time.Now()); len(final) > 0 && final[len(final)-1].Final != nil &&
+			if final := wait.Look(f.State(), decide, true, time.Now()); len(final) > 0 && final[len(final)-1].Final != nil &&
 				slices.ContainsFunc(d.Plan.Actions, func(a policy.Action) bool { return a.Task == policy.TaskStart }) {
 				t.Fatalf("the wait ends with %q before web has started", final[len(final)-1].Final.Result)
 			}
@@ -41,7 +42,7 @@ func TestAWaitOutlastsTheProbeOfAnotherResource(t *testing.T) {
 			f.step(d.Ready[i])
 		}
 	}
-	if final := wait.settled(f.State(), decide, true); final == nil || final.Result != Done {
-		t.Errorf("in the end: %+v", final)
+	if last := wait.Look(f.State(), decide, true, time.Now()); len(last) != 1 || last[0].Final.Result != Done {
+		t.Errorf("in the end: %+v", last)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/access/grant"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/refusals"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/rights"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
@@ -54,9 +55,9 @@ type WitnessServer struct {
 // NewWitnessServer makes a server that listens nowhere yet. self names the machine.
 func NewWitnessServer(self string, b WitnessBackend, log hclog.Logger) *WitnessServer {
 	s := &WitnessServer{backend: b}
-	s.rights = func(p apitypes.Person) apitypes.Rights { return rightsIn(rights.Table{}, p) }
+	s.rights = func(p Person) Rights { return grant.In(rights.Table{}, p) }
 	s.refusals = refusals.Open("", log)
-	root := access{role: apitypes.RoleAll}
+	root := access{role: RoleAll}
 	s.open(self, []route{
 		{"GET /v1/witness", root, s.answer(s.getVotes)},
 		{"POST /v1/witness", root, s.answer(s.postVote)},
@@ -85,7 +86,7 @@ func (s *WitnessServer) deleteVote(r *http.Request) (any, error) {
 		return nil, err
 	}
 	s.log.Info("this witness left a cluster", "author", author(r.Context()), "cluster", v.Cluster, "id", v.ID)
-	return &apitypes.Change{Changed: true, Text: "witness " + v.Name + " left cluster " + v.Cluster, Object: v.ID}, nil
+	return &Change{Changed: true, Text: "witness " + v.Name + " left cluster " + v.Cluster, Object: v.ID}, nil
 }
 
 // findVote takes a cluster's name, its id, or the beginning of that.
@@ -101,11 +102,11 @@ func findVote(votes []Vote, which string) (Vote, error) {
 	}
 	switch len(found) {
 	case 0:
-		return Vote{}, apitypes.Errorf(apitypes.NoSuch, "this machine is no witness of a cluster %s", which)
+		return Vote{}, apitypes.Errorf(NoSuch, "this machine is no witness of a cluster %s", which)
 	case 1:
 		return found[0], nil
 	}
-	return Vote{}, apitypes.Errorf(apitypes.BadRequest, "%s is the name of %d clusters: say which by its id, such as %s", which, len(found), found[0].ID)
+	return Vote{}, apitypes.Errorf(BadRequest, "%s is the name of %d clusters: say which by its id, such as %s", which, len(found), found[0].ID)
 }
 
 // NewWitnessClient makes a client for the socket of a witness's daemon.
@@ -130,10 +131,10 @@ func (c *Client) JoinAsWitness(ctx context.Context, req WitnessJoin) (*Vote, err
 }
 
 // EndWitness takes it out of a cluster, by name or id.
-func (c *Client) EndWitness(ctx context.Context, which string, force bool) (*apitypes.Change, error) {
+func (c *Client) EndWitness(ctx context.Context, which string, force bool) (*Change, error) {
 	path := "witness/" + url.PathEscape(which)
 	if force {
 		path += "?force=yes"
 	}
-	return call[apitypes.Change](ctx, c, http.MethodDelete, path, nil)
+	return call[Change](ctx, c, http.MethodDelete, path, nil)
 }

@@ -71,8 +71,6 @@ type Plan struct {
 	Later *Later `json:"later,omitempty"`
 	// Findings are all that the rules say of the change. Doubts, Unserved, Undrained, Resets and Deferred repeat their texts.
 	Findings finding.List `json:"findings,omitempty"`
-
-	Adopted []string `json:"-"` // virtual servers whose connections a new director takes over
 }
 
 // ExposedText says what follows for the nodes in Exposed, or is "". A device that was stopped by hand

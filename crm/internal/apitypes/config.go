@@ -52,8 +52,6 @@ type Candidate struct {
 	Unchanged bool `json:"unchanged,omitempty"`
 
 	CheckOptions `json:"-"`
-
-	Restored bool `json:"-"` // it was in force, and comes from a backup
 }
 
 // Verdict is what validation found.

@@ -129,3 +129,15 @@ func FromRefusal(r *state.Refusal) *Error {
 
 // HTTPStatus is the status with which the API sends an error.
 func (e *Error) HTTPStatus() int { return e.Kind.Status() }
+
+// WhySilent says why another member gave no answer.
+func WhySilent(err error) string {
+	switch e := AsError(err); e.Kind {
+	case NoSuch:
+		return "it runs an older version, which can not be asked"
+	case NotConnected, Timeout:
+		return "it did not answer in time"
+	default:
+		return e.Message
+	}
+}

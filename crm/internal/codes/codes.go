@@ -6,14 +6,20 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/change/lint"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/rules"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 )
 
 // tables has one line for each package that makes findings.
 var tables = [][]finding.Explanation{
+	backend.Codes,
+	ops.Codes,
+	rules.Codes(),
 	syntax.Codes,
 	fault.Codes,
 	lint.Codes,

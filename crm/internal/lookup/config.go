@@ -3,6 +3,7 @@ package lookup
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -89,6 +90,37 @@ func Meta(r *policy.Resource, name string) string {
 			if p.Name == name {
 				return p.Value
 			}
+		}
+	}
+	return ""
+}
+
+// Colocated says whether a mandatory colocation ties two resources, or their groups, to each other.
+func Colocated(c *policy.Config, a, b string) bool {
+	of := func(name string) map[string]bool {
+		for i := range c.Resources {
+			if all := state.Descendants(&c.Resources[i]); all[name] {
+				return all
+			}
+		}
+		return nil
+	}
+	first, second := of(a), of(b)
+	return slices.ContainsFunc(c.Constraints, func(k policy.Constraint) bool {
+		x := k.Colocation
+		return x != nil && x.Score == "INFINITY" && (first[x.Resource] && second[x.With] || first[x.With] && second[x.Resource])
+	})
+}
+
+// FollowsPromoted is the clone with whose promoted role a resource, or its group, must run, or "".
+func FollowsPromoted(c *policy.Config, name string) string {
+	for _, con := range c.Constraints {
+		with := con.Colocation
+		if with == nil || with.WithRole != string(policy.RolePromoted) || strings.TrimPrefix(with.Score, "+") != "INFINITY" {
+			continue
+		}
+		if r := state.FindResource(c, with.Resource); r != nil && state.Descendants(r)[name] {
+			return CloneOf(c, with.With)
 		}
 	}
 	return ""

@@ -81,3 +81,34 @@ func ActiveNodes(st *state.State, list []policy.Placement, name string) []string
 	slices.Sort(out)
 	return out
 }
+
+// Arrival is a primitive that is to start on a node.
+type Arrival struct{ Resource, Node string }
+
+// Arrivals are the running services and fence devices that one placement has on another node than the other.
+func Arrivals(from, to []policy.Placement) []Arrival {
+	var out []Arrival
+	for _, m := range Movements(from, to) {
+		if len(m.From) == 1 && len(m.To) == 1 && m.From[0].Node != m.To[0].Node {
+			out = append(out, Arrival{m.Resource, m.To[0].Node})
+		}
+	}
+	return out
+}
+
+// Restarts are the healthy services that some actions start on the node where they run now.
+func Restarts(st *state.State, from []policy.Placement, actions []policy.Action) []Arrival {
+	healthy, devices := map[Arrival]bool{}, FenceDevices(st)
+	for _, p := range from {
+		if Running(p) && !p.Failed && !devices[p.Resource] {
+			healthy[Arrival{state.BaseName(p.Resource), p.Node}] = true
+		}
+	}
+	var out []Arrival
+	for _, a := range actions {
+		if at := (Arrival{state.BaseName(a.Resource), a.Node}); a.Kind == policy.ResourceAction && a.Task == policy.TaskStart && healthy[at] {
+			out = append(out, at)
+		}
+	}
+	return out
+}

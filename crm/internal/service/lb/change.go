@@ -46,20 +46,26 @@ func (o Outlook) service(r *policy.Resource) (balance.Service, bool) {
 
 // Effects is what a change does to the virtual servers that run before and after it, in sentences.
 type Effects struct {
-	Unserved  []string // those that it leaves without a server
+	Resource  string
+	Unserved  []string // it is left without a server
 	Undrained []string // servers that get other connections than meant: unchecked, drained under another name, or with a weight set by hand
 	Resets    []string // connections that it ends, and ports that it closes
-	Adopted   []string // the names of those whose connections a new director takes over
-	Deferred  []string // those whose change waits for the end of a maintenance
+	Adopted   bool     // a new director takes its connections over
+	Deferred  []string // its change waits for the end of a maintenance
 }
 
 // Compare tells the effects of a change from the outlooks without and with it, and from the actions that it adds.
-func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
+func Compare(without, with Outlook, actions []policy.Action) (all []Effects) {
 	ways := sync.OnceValue(with.waysTo)
 	state.EachResource(with.State.Config.Policy, func(r *policy.Resource) {
 		s, ok := with.service(r)
-		if !ok || len(with.Nodes[r.ID]) == 0 {
-			if ok && len(without.Nodes[r.ID]) > 0 && without.addressStays(s, actions) {
+		if !ok {
+			return
+		}
+		all = append(all, Effects{Resource: r.ID})
+		e := &all[len(all)-1]
+		if len(with.Nodes[r.ID]) == 0 {
+			if len(without.Nodes[r.ID]) > 0 && without.addressStays(s, actions) {
 				e.Resets = append(e.Resets, r.ID+" stops while its address stays, which resets its connections and refuses new ones, unless a service of that node has the port")
 			}
 			return
@@ -86,7 +92,7 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 		} else if stopped {
 			e.Resets = append(e.Resets, restartResets(id, old, without.members(old), without.Settings(id))...)
 			if old.Adopts() {
-				e.Adopted = append(e.Adopted, id)
+				e.Adopted = true
 				if with.addressFirst(id, s, actions) {
 					e.Resets = append(e.Resets, id+" is not ordered before its address, so the connections that send between their starts are reset")
 				}
@@ -122,10 +128,10 @@ func Compare(without, with Outlook, actions []policy.Action) (e Effects) {
 	})
 	for _, r := range with.VirtualServers() {
 		if with.Deleted(r.ID) && !without.Deleted(r.ID) && with.Unmanaged[r.ID] {
-			e.Deferred = append(e.Deferred, r.ID+" is in maintenance or unmanaged: it goes on balancing until that ends, and stops then")
+			all = append(all, Effects{Resource: r.ID, Deferred: []string{r.ID + " is in maintenance or unmanaged: it goes on balancing until that ends, and stops then"}})
 		}
 	}
-	return e
+	return all
 }
 
 // LeftBehind says that a virtual server and its address are on different nodes because one of them is left alone, or is "".

@@ -1,0 +1,226 @@
+package ops
+
+import (
+	"cmp"
+	"context"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// Attribute finds the value of an attribute. With latest that may be one whose delay is not over.
+func (r *Request) Attribute(a apitypes.Attribute, latest bool) (apitypes.Attribute, error) {
+	if a.Node != "" {
+		if _, err := r.node(a.Node); err != nil {
+			return a, err
+		}
+	}
+	if a.Resource != "" && state.FindResource(r.backend.State().Config.Policy, a.Resource) == nil {
+		return a, backend.NoResource(r.backend.State(), a.Resource)
+	}
+	if latest || r.mayWait(a) && !r.backend.Cluster().Quorum {
+		a.Value = r.latestAttribute(a)
+	} else {
+		a.Value = attribute(r.backend.State(), a)
+	}
+	return a, nil
+}
+
+// SetAttribute sets an attribute, or removes it when the value is nil. Agents say the same at every monitor:
+// what is so already costs no entry in the log.
+func (r *Request) SetAttribute(a apitypes.Attribute) (*apitypes.Change, error) {
+	if err := cmp.Or(checkDelay(a), checkAdd(a)); err != nil {
+		return nil, err
+	}
+	if a.DelayMS == 0 && a.Add == nil && r.mayWait(a) && !r.backend.Cluster().Quorum {
+		a.DelayMS = atQuorum
+	}
+	delayed := a.DelayMS > 0 && !r.DryRun
+	if delayed && r.Keyed {
+		return nil, apitypes.Errorf(apitypes.BadRequest, "a delayed change is held by this node alone, so it can not have an Idempotency-Key")
+	}
+	if a.Node != "" && (!delayed || a.Add != nil) {
+		unlock, err := r.delayed.lock(r.Ctx, a.Key())
+		if err != nil {
+			return nil, err
+		}
+		defer unlock()
+	}
+	if a.Add != nil {
+		sum, err := r.sum(r.Ctx, a)
+		if err != nil {
+			return nil, err
+		}
+		a.Value = &sum
+	}
+	if delayed {
+		return r.postpone(a, r.By)
+	}
+	if !r.DryRun {
+		r.delayed.drop(a.Key())
+	}
+	answer, err := r.setNow(a)
+	if err != nil && mayPass(err) && r.mayWait(a) { // quorum was lost just now
+		a.DelayMS = atQuorum
+		return r.postpone(a, r.By)
+	}
+	return answer, err
+}
+
+// atQuorum is the delay of a change that is due at once, and waits only for quorum.
+const atQuorum = 1
+
+// mayWait says whether a change of an attribute is accepted without quorum, and written later. Agents set
+// their scores in the very demotions and stops that a loss of quorum causes, and must not fail for that.
+// It holds only for this node's own state: what a node that is cut off says of others is outdated.
+func (r *Request) mayWait(a apitypes.Attribute) bool {
+	self := r.backend.Self()
+	a.DelayMS = atQuorum
+	return a.Node == self && checkDelay(a) == nil && r.Agent && !r.DryRun && !r.Keyed
+}
+
+func (r *Request) setNow(a apitypes.Attribute) (*apitypes.Change, error) {
+	if same, err := r.isSo(r.Ctx, a); err != nil {
+		return nil, err
+	} else if same {
+		return &apitypes.Change{Index: r.backend.State().Index, Text: "nothing changes"}, nil
+	}
+	cmd, text := attributeCommand(a)
+	ch := Change{Intent: guard.Intent{Verb: guard.Attribute}, Commands: []state.Command{cmd}, Object: a.Node, Text: text}
+	if r.Agent && !r.DryRun { // it reports what is, and asks for nothing
+		ch.Verb = guard.Record
+	}
+	return r.Submit(ch)
+}
+
+// attributeCommand returns the command that sets or removes an attribute, and a sentence about it.
+func attributeCommand(a apitypes.Attribute) (state.Command, string) {
+	c := &state.SetAttribute{
+		Node: a.Node, Name: a.Name, Lasting: a.Lasting, Delete: a.Value == nil, Utilization: a.Utilization, Resource: a.Resource,
+	}
+	text := "attribute " + plain.OneLine(a.Name) + " is removed"
+	if a.Value != nil {
+		c.Value, text = *a.Value, "attribute "+plain.OneLine(a.Name)+" is "+plain.OneLine(*a.Value)
+	}
+	return state.Command{SetAttribute: c}, text
+}
+
+func sameValue(a, b *string) bool { return a == nil && b == nil || a != nil && b != nil && *a == *b }
+
+// isSo says whether an attribute is as wanted already. This node may lag behind, and an
+// earlier value may look like the wanted one; so it asks, except where only an agent
+// tells its node's state once more: that must not fail for want of a majority.
+func (s *Service) isSo(ctx context.Context, a apitypes.Attribute) (bool, error) {
+	same := func() bool { return sameValue(attribute(s.backend.State(), a), a.Value) }
+	if !same() {
+		return false, nil
+	}
+	wait, cancel := context.WithTimeout(ctx, changeLimit)
+	defer cancel()
+	if err := s.backend.Sync(wait); err != nil && (a.Lasting || a.Node == "") {
+		return false, err
+	}
+	return same(), nil
+}
+
+// attribute finds a value. Where nobody has set one, that of the configuration
+// counts: an attribute of the node, or an option of the cluster.
+func attribute(st *state.State, a apitypes.Attribute) *string {
+	if a.Utilization {
+		return utilization(st, a)
+	}
+	from := st.Attributes
+	if n := st.Nodes[a.Node]; n != nil && a.Lasting {
+		from = n.Lasting
+	} else if a.Node != "" {
+		from = nil
+		if n != nil {
+			from = n.Attributes
+		}
+	}
+	if value, ok := from[a.Name]; ok {
+		return &value
+	}
+	if a.Node == "" {
+		return pair(st.Config.Policy.Options, a.Name)
+	}
+	for _, n := range st.Config.Policy.Nodes {
+		if n.Name == a.Node && a.Lasting {
+			return pair(n.Attributes, a.Name)
+		}
+	}
+	return nil
+}
+
+// utilization finds an amount: as an agent has measured it, or else as configured.
+func utilization(st *state.State, a apitypes.Attribute) *string {
+	if a.Resource != "" {
+		if value, ok := st.Needs[a.Resource][a.Name]; ok {
+			return &value
+		}
+		if r := state.FindResource(st.Config.Policy, a.Resource); r != nil {
+			return pair(r.Utilization, a.Name)
+		}
+		return nil
+	}
+	if n := st.Nodes[a.Node]; n != nil {
+		if value, ok := n.Provides[a.Name]; ok {
+			return &value
+		}
+	}
+	for _, n := range st.Config.Policy.Nodes {
+		if n.Name == a.Node {
+			return pair(n.Utilization, a.Name)
+		}
+	}
+	return nil
+}
+
+func pair(sets []policy.NVSet, name string) *string {
+	for _, set := range sets {
+		for _, p := range set.Pairs {
+			if p.Name == name {
+				return &p.Value
+			}
+		}
+	}
+	return nil
+}
+
+// maxSum bounds a sum as INFINITY bounds a score.
+const maxSum = 1_000_000
+
+func checkAdd(a apitypes.Attribute) error {
+	if a.Add != nil && (a.Value != nil || a.Node == "") {
+		return apitypes.Errorf(apitypes.BadRequest, "add needs a node, and no value")
+	}
+	return nil
+}
+
+// sum is the latest value of an attribute plus a.Add. The caller holds the attribute's lock.
+func (s *Service) sum(ctx context.Context, a apitypes.Attribute) (string, error) {
+	wait, cancel := context.WithTimeout(ctx, changeLimit)
+	defer cancel()
+	if err := s.backend.Sync(wait); err != nil { // another node may have changed it
+		return "", err
+	}
+	var old int64
+	if value := s.latestAttribute(a); value != nil {
+		old = numberIn(*value)
+	}
+	return strconv.FormatInt(boundedSum(boundedSum(old)+boundedSum(*a.Add)), 10), nil
+}
+
+func boundedSum(n int64) int64 { return max(-maxSum, min(n, maxSum)) }
+
+// numberIn reads a value as a score. Other text counts as 0.
+func numberIn(value string) int64 {
+	n, _ := strconv.ParseInt(strings.Replace(value, "INFINITY", strconv.Itoa(maxSum), 1), 10, 64)
+	return n
+}

@@ -1,0 +1,133 @@
+package ops
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// Backup is what people have set in the cluster.
+func (r *Request) Backup() (*apitypes.Backup, error) {
+	st, c := r.backend.State(), r.backend.Cluster()
+	content, err := st.Saved().Snapshot()
+	if err != nil {
+		return nil, err
+	}
+	sum, err := apitypes.Checksum(content)
+	if err != nil {
+		return nil, err
+	}
+	return &apitypes.Backup{Format: apitypes.BackupFormat, Cluster: c.Name, ID: c.ID, Taken: time.Now().UTC().Truncate(time.Second), Index: st.Index, Sum: sum, Content: content, ACLs: st.Config.Cluster.ACLs}, nil
+}
+
+// Restore puts a backup into force, in this cluster or in a new one. A dry run says
+// what would change.
+func (r *Request) Restore(b apitypes.Backup) (*apitypes.Change, error) {
+	saved, err := b.Open()
+	if err != nil {
+		return nil, err
+	}
+	now := r.backend.State()
+	c := candidate{Candidate: apitypes.Candidate{Base: now.Config.Version, Documents: saved.Config.Documents, Comment: "restored from " + b.String()}, restored: true}
+	cmd, dec, diags, err := r.command(r.Ctx, &c)
+	if err != nil {
+		return nil, err
+	}
+	cmd.SetConfig.Cluster.ACLs = b.ACLs && config.ACLsEnabled(dec.Policy)
+	restore := state.NewRestoreBackup(saved, *cmd.SetConfig, b.String())
+	omitted := restore.KeepReplication(now)
+	attributes := restoredAttributes(restore, saved, now)
+	waiting := restore.AwaitPrimaries(omitted)
+	if now.InMaintenance() && !now.Settings.Cluster.Maintenance && !saved.InMaintenance() { // by the text, which is replaced
+		restore.Settings.Cluster = state.ClusterSetting{Maintenance: true, By: r.By, At: time.Now().UnixMilli()}
+	}
+	change, err := r.Submit(Change{
+		Intent: guard.Intent{Verb: guard.Restore}, Commands: []state.Command{{RestoreBackup: restore}},
+		Text: "restored " + b.String(), Already: "all is as in " + b.String() + nothingChanges,
+		Describe: func(p *preview.Preview) {
+			p.Plan.Changes, p.Plan.Diagnostics = config.Diff(r.decodeInForce(), dec), diags
+		},
+	})
+	if err == nil {
+		change.Notes = slices.Concat(change.Notes, attributes, notJoinedYet(saved, now, b.ID != r.backend.Cluster().ID),
+			unknownPrimaries(omitted, waiting, dec.Policy), notRestored(saved, now, dec.Policy), endedByRestore(saved, now, time.Now()))
+	}
+	return change, err
+}
+
+// restoredAttributes names the attributes of the cluster that a restore sets back.
+func restoredAttributes(restore *state.RestoreBackup, saved, now *state.State) []string {
+	names := slices.DeleteFunc(mapkeys.Sorted(saved.Attributes), func(name string) bool {
+		return restore.Attributes[name] == now.Attributes[name] || restore.Config.RenamedAttributes[name] != ""
+	})
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{"these attributes of the cluster get their values of that time: " + strings.Join(names, ", ")}
+}
+
+// notJoinedYet warns of the backup's nodes that a rebuilt cluster lacks. It neither probes nor fences them.
+func notJoinedYet(saved, now *state.State, rebuilt bool) []string {
+	absent := slices.DeleteFunc(mapkeys.Sorted(saved.Nodes), func(name string) bool { return now.Nodes[name] != nil })
+	if !rebuilt || len(absent) == 0 {
+		return nil
+	}
+	return []string{"not online in this cluster yet: " + strings.Join(absent, ", ") + ". Resources start as soon as a node is, even if the plan lists none. " +
+		"WHAT STILL RUNS ON THE OTHERS THEN RUNS TWICE: join them first, or switch them off"}
+}
+
+// unknownPrimaries tells of the records of replication that only the backup has, as in a new cluster.
+func unknownPrimaries(omitted []string, waiting map[string]string, c *policy.Config) (notes []string) {
+	if len(omitted) == 0 {
+		return nil
+	}
+	state.EachResource(c, func(r *policy.Resource) {
+		if name := waiting[r.ID]; name != "" {
+			notes = append(notes, "this cluster does not know the last primary of "+r.ID+": with wait_last_known_master none is promoted until you name it, and without that any node is, "+
+				"with its older data: /run/holdfast/bin/crm_attribute --type crm_config --name "+name+" -v NODE")
+		}
+		if state.IsBuiltInDatabase(r) && slices.Contains(omitted, r.Type+"-"+r.ID) {
+			notes = append(notes, "this cluster does not know the last primary of "+r.ID+`: only the node that first = "NODE" names is promoted; `+
+				"join all nodes and name the one that was primary last, or its later commits can be lost")
+		}
+	})
+	return append(notes, "these records of replication are not restored, since the data may be newer: "+strings.Join(omitted, ", "))
+}
+
+// endedByRestore names the settings that the backup does not have. A rollback of the configuration
+// does not bring them back.
+func endedByRestore(saved, current *state.State, now time.Time) (notes []string) {
+	kept := map[string]bool{}
+	for _, m := range health.ManualRules(saved, now) {
+		kept[m.Text] = true
+	}
+	for _, m := range health.ManualRules(current, now) {
+		if !kept[m.Text] && m.Kind != "move" && m.Kind != "cluster" {
+			notes = append(notes, "the restore ends this setting, and no rollback brings it back: "+m.Text)
+		}
+	}
+	return notes
+}
+
+// notRestored names the nodes whose settings a restore leaves out, because they have not joined yet.
+// A node block in the configuration keeps a node's rules and standby, but not its attributes.
+func notRestored(saved, now *state.State, c *policy.Config) (notes []string) {
+	for _, name := range mapkeys.Sorted(saved.Nodes) {
+		_, set := saved.Settings.Nodes[name]
+		ruled := slices.ContainsFunc(saved.Settings.Rules, func(r state.ManualRule) bool { return r.Node == name })
+		configured := slices.ContainsFunc(c.Nodes, func(n policy.Node) bool { return n.Name == name })
+		if now.Nodes[name] == nil && ((set || ruled) && !configured || len(saved.Nodes[name].Lasting) > 0) {
+			notes = append(notes, "node "+name+" has not joined yet, so what the backup sets for it (bans, standby, attributes) is left out: restore again when 'crm status' shows it online")
+		}
+	}
+	return notes
+}

@@ -1,0 +1,156 @@
+package ops
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/grant"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/lint"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// candidate is a configuration that is being read.
+type candidate struct {
+	apitypes.Candidate
+	restored bool // it was in force, and comes from a backup
+}
+
+// read decodes and checks a candidate. Its diagnostics include what the policy
+// engine says of it. Values of variables become part of the documents, so that
+// what is stored says it all.
+func (s *Service) read(ctx context.Context, c *candidate) (*config.Decoded, config.Diagnostics, error) {
+	set := apitypes.SetOf(c.Documents)
+	if len(c.Variables) > 0 {
+		fixed, err := config.FixVariables(set, c.Variables)
+		if err != nil {
+			return nil, nil, apitypes.Errorf(apitypes.Invalid, "%v", err)
+		}
+		set, c.Documents, c.Variables = fixed, apitypes.Documents(fixed), nil
+	}
+	dec, diags := s.decode(set, c)
+	if !diags.HasErrors() {
+		diags = append(diags, config.Problems(set, s.problems(c, dec.Policy))...)
+	}
+	if !diags.HasErrors() {
+		diags = append(diags, s.precheck(ctx, c, set, dec)...)
+		diags = append(diags, s.unknownAccounts(ctx, set, dec)...)
+		diags = append(diags, s.otherCluster(set, dec)...)
+	}
+	return dec, diags, nil
+}
+
+// otherCluster warns when a cluster block first names another cluster: the files may be meant for that one.
+func (s *Service) otherCluster(set config.Set, dec *config.Decoded) config.Diagnostics {
+	named, own := dec.Cluster, s.backend.Cluster().Name
+	if named.Name == "" || named.Name == own || named.Name == s.decodeInForce().Cluster.Name {
+		return nil
+	}
+	return config.Locate(set, config.Diagnostics{{
+		Code: lint.OtherCluster, Level: finding.Warn, Severity: config.Warning, Title: "Another cluster", File: named.Pos.File, Start: config.Point{Line: named.Pos.Line},
+		Text: fmt.Sprintf("this is cluster %q, not %q; check that these files are meant for it", own, named.Name),
+	}})
+}
+
+// problems are what the policy engine says of a candidate. A first loop of orders refuses it, unless it is
+// forced: the services in the loop run on, and none of them is recovered any more.
+func (s *Service) problems(c *candidate, next *policy.Config) []policy.Problem {
+	found := policy.Check(withMembers(next, backend.KnownNodes(s.backend)))
+	st := s.backend.State()
+	if c.Force || c.restored || c.All || st.Config.Version == 0 || len(policy.OrderLoops(st.Config.Policy)) > 0 {
+		return found
+	}
+	for i, p := range found {
+		if p.Grave && !p.Error {
+			found[i].Error, found[i].Text = true, p.Text+" (-F takes it all the same)"
+		}
+	}
+	return found
+}
+
+// command is the change that a candidate asks for.
+func (s *Service) command(ctx context.Context, c *candidate) (state.Command, *config.Decoded, config.Diagnostics, error) {
+	now := s.backend.State().Config
+	if err := tooLarge(len(c.Documents), 0, &now); err != nil { // before anything is read
+		return state.Command{}, nil, nil, err
+	}
+	dec, diags, err := s.read(ctx, c)
+	if err != nil {
+		return state.Command{}, nil, nil, err
+	}
+	if err := tooLarge(0, countResources(dec.Policy.Resources), &now); err != nil {
+		return state.Command{}, nil, nil, err
+	}
+	if err := diags.Err(); err != nil {
+		return state.Command{}, nil, nil, &apitypes.Error{Kind: apitypes.Invalid, Message: err.Error(), Diagnostics: diags}
+	}
+	cluster := state.Cluster{
+		FailureTimeoutMS: dec.Cluster.FailureTimeout.Milliseconds(), FenceTestMS: dec.Cluster.FenceTest.Milliseconds(),
+		KeepVotes: dec.Cluster.KeepVotes, HealthPort: dec.Cluster.HealthPort, ACLs: grant.Enforces(&now, dec.Policy),
+		NoRemoteAccess: dec.Cluster.NoRemoteAccess, RemoteNames: dec.Cluster.RemoteNames,
+	}
+	for _, n := range dec.Cluster.Networks {
+		cluster.Priorities = append(cluster.Priorities, n.Priority)
+	}
+	if !slices.ContainsFunc(cluster.Priorities, func(p int) bool { return p != 0 }) {
+		cluster.Priorities = nil
+	}
+	if w := dec.Cluster.Watchdog; w != nil {
+		cluster.Watchdog, cluster.WatchdogMS = w.Device, w.Timeout.Milliseconds()
+	}
+	change := &state.SetConfig{
+		Base: c.Base, Documents: c.Documents, Policy: dec.Policy, Comment: dec.Hide(plain.OneLine(c.Comment)), Cluster: cluster,
+	}
+	change.Part(s.backend.State())
+	cmd := state.Command{SetConfig: change}
+	cmd.Fit(s.backend.Cluster().Format) // so that a plan shows what will happen
+	return cmd, dec, diags, nil
+}
+
+// withMembers adds the members that have no node block to a configuration that has some. The
+// engine's check would say of them that they do not exist.
+func withMembers(c *policy.Config, members []string) *policy.Config {
+	if len(c.Nodes) == 0 {
+		return c
+	}
+	all := *c
+	all.Nodes = slices.Clone(c.Nodes)
+	for _, name := range members {
+		if !slices.ContainsFunc(all.Nodes, func(n policy.Node) bool { return n.Name == name }) {
+			all.Nodes = append(all.Nodes, policy.Node{ID: name, Name: name})
+		}
+	}
+	return &all
+}
+
+// What a cluster may be asked to bear: docs/limits.md has the figures behind it.
+const (
+	maxDocuments = 1000
+	maxResources = 10000 // groups, clones and what is in them included
+)
+
+// tooLarge refuses a configuration that no cluster was ever measured with. One that is in force
+// may be larger: then it may be changed as long as it does not grow.
+func tooLarge(documents, resources int, now *state.Config) error {
+	if documents > max(maxDocuments, len(now.Documents)) {
+		return apitypes.Errorf(apitypes.Invalid, "the configuration has %d documents; at most %d are taken: put some together", documents, maxDocuments)
+	}
+	if resources > maxResources && resources > countResources(now.Policy.Resources) {
+		return apitypes.Errorf(apitypes.Invalid, "the configuration has %d resources; at most %d are taken: divide them among several clusters", resources, maxResources)
+	}
+	return nil
+}
+
+func countResources(list []policy.Resource) int {
+	n := len(list)
+	for i := range list {
+		n += countResources(list[i].Children)
+	}
+	return n
+}

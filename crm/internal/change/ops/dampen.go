@@ -1,0 +1,213 @@
+package ops
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+)
+
+// Limits of delayed writes.
+const (
+	maxDelayed     = 1000     // attributes that wait in one daemon
+	maxDelayedSize = 64 << 10 // bytes of a name and its value
+	maxDelay       = 24 * time.Hour
+	delayedRetry   = time.Second // after a due write has failed for want of a majority
+)
+
+// dampener holds changes of node attributes until their delay is over. They are in this daemon's
+// memory only. The keys of both maps come from [Attribute.key].
+type dampener struct {
+	mu      sync.Mutex
+	pending map[apitypes.Attribute]*delayedWrite
+	writing map[apitypes.Attribute]chan struct{} // closed when the write under way has ended
+	closed  bool
+	work    sync.WaitGroup
+}
+
+// delayedWrite is the latest value of one attribute. Each has one goroutine, which cancel ends.
+type delayedWrite struct {
+	latest apitypes.Attribute
+	by     string
+	boot   uint64 // of the node: a value does not outlive it
+	cancel context.CancelFunc
+}
+
+// lock keeps the writes of one attribute in order, so that a due value cannot overtake a later one.
+func (d *dampener) lock(ctx context.Context, key apitypes.Attribute) (unlock func(), err error) {
+	for {
+		d.mu.Lock()
+		other := d.writing[key]
+		if other == nil {
+			break
+		}
+		d.mu.Unlock()
+		select {
+		case <-other:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+	defer d.mu.Unlock()
+	if d.writing == nil {
+		d.writing = map[apitypes.Attribute]chan struct{}{}
+	}
+	ended := make(chan struct{})
+	d.writing[key] = ended
+	return func() {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		delete(d.writing, key)
+		close(ended)
+	}, nil
+}
+
+// drop forgets the pending value of an attribute.
+func (d *dampener) drop(key apitypes.Attribute) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.dropLocked(key)
+}
+
+func (d *dampener) dropLocked(key apitypes.Attribute) {
+	if w := d.pending[key]; w != nil {
+		w.cancel()
+		delete(d.pending, key)
+	}
+}
+
+// close forgets all pending values, and waits for their goroutines.
+func (d *dampener) close() {
+	d.mu.Lock()
+	d.closed = true
+	for key := range d.pending {
+		d.dropLocked(key)
+	}
+	d.mu.Unlock()
+	d.work.Wait()
+}
+
+// bootOf is 0 for a node that the cluster does not know.
+func (s *Service) bootOf(node string) uint64 {
+	if n := s.backend.State().Nodes[node]; n != nil {
+		return n.Boot
+	}
+	return 0
+}
+
+// latestAttribute is the pending value of an attribute, or else the one in force.
+func (s *Service) latestAttribute(a apitypes.Attribute) *string {
+	s.delayed.mu.Lock()
+	defer s.delayed.mu.Unlock()
+	if w := s.delayed.pending[a.Key()]; w != nil && w.boot == s.bootOf(a.Node) {
+		return w.latest.Value
+	}
+	return attribute(s.backend.State(), a)
+}
+
+func checkDelay(a apitypes.Attribute) error {
+	switch {
+	case a.DelayMS == 0:
+		return nil
+	case a.DelayMS < 0 || a.DelayMS > maxDelay.Milliseconds():
+		return apitypes.Errorf(apitypes.BadRequest, "a delay is between 0 and %.0f hours", maxDelay.Hours())
+	case a.Node == "" || a.Name == "" || a.Lasting || a.Utilization || a.Resource != "":
+		return apitypes.Errorf(apitypes.BadRequest, "a delay needs a node and the name of an attribute that it keeps until it boots")
+	case a.Value != nil && len(a.Name)+len(*a.Value) > maxDelayedSize || len(a.Name) > maxDelayedSize:
+		return apitypes.Errorf(apitypes.BadRequest, "an attribute with a delay has at most %d bytes", maxDelayedSize)
+	}
+	return nil
+}
+
+// postpone notes a value. The first change starts the delay; later ones only replace the value.
+func (s *Service) postpone(a apitypes.Attribute, by string) (*apitypes.Change, error) {
+	n, err := s.node(a.Node)
+	if err != nil {
+		return nil, err
+	}
+	d, key := &s.delayed, a.Key()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if w := d.pending[key]; w != nil && w.boot != n.Boot {
+		d.dropLocked(key)
+	}
+	st := s.backend.State()
+	switch w := d.pending[key]; {
+	case d.closed:
+		return nil, apitypes.Errorf(apitypes.Unavailable, "the daemon is stopping")
+	case w != nil:
+		w.latest, w.by = a, by
+	case d.writing[key] == nil && sameValue(attribute(st, a), a.Value):
+		return &apitypes.Change{Index: st.Index, Text: "nothing changes"}, nil
+	case len(d.pending) >= maxDelayed:
+		return nil, apitypes.Errorf(apitypes.Unavailable, "%d attributes wait for their delay on this node already: try again later, or without a delay", maxDelayed)
+	default:
+		ctx, cancel := context.WithCancel(context.Background())
+		w = &delayedWrite{latest: a, by: by, boot: n.Boot, cancel: cancel}
+		if d.pending == nil {
+			d.pending = map[apitypes.Attribute]*delayedWrite{}
+		}
+		d.pending[key] = w
+		d.work.Go(func() { s.awaitDelay(ctx, key, w, a.Delay()) })
+	}
+	_, text := attributeCommand(a)
+	return &apitypes.Change{Changed: true, Index: st.Index, Object: a.Node, Text: text + " after its delay"}, nil
+}
+
+func (s *Service) awaitDelay(ctx context.Context, key apitypes.Attribute, w *delayedWrite, wait time.Duration) {
+	for wait > 0 {
+		select {
+		case <-time.After(wait):
+			wait = s.writeDue(ctx, key, w)
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// writeDue brings a pending value to the log. It returns when to do so again, or 0 if all is done.
+func (s *Service) writeDue(ctx context.Context, key apitypes.Attribute, w *delayedWrite) time.Duration {
+	d := &s.delayed
+	unlock, err := d.lock(ctx, key)
+	if err != nil {
+		return 0
+	}
+	defer unlock()
+	d.mu.Lock()
+	a, by := w.latest, w.by
+	d.mu.Unlock()
+	if ctx.Err() == nil && s.bootOf(a.Node) == w.boot {
+		err = s.writeAttribute(ctx, a, by)
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch {
+	case ctx.Err() != nil: // it was dropped
+		return 0
+	case err != nil && mayPass(err):
+		return delayedRetry
+	case err != nil:
+		s.log.Warn("a delayed change of an attribute failed", "node", a.Node, "attribute", a.Name, "error", err)
+	}
+	if !sameValue(w.latest.Value, a.Value) { // it changed again during the write
+		return w.latest.Delay()
+	}
+	d.dropLocked(key)
+	return 0
+}
+
+func (s *Service) writeAttribute(ctx context.Context, a apitypes.Attribute, by string) error {
+	if same, err := s.isSo(ctx, a); err != nil || same {
+		return err
+	}
+	cmd, text := attributeCommand(a)
+	_, err := (&Request{Service: s, Ctx: ctx, By: by}).record(a.Node, text, cmd)
+	return err
+}
+
+// mayPass says whether the same change may succeed later.
+func mayPass(err error) bool {
+	kind := apitypes.AsError(err).Kind
+	return kind == apitypes.NoQuorum || kind == apitypes.Unknown || kind == apitypes.Timeout || kind == apitypes.Unavailable
+}

@@ -1,0 +1,183 @@
+package ops
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// fence asks for the fencing of a node. The controller picks the executor.
+func (r *Request) fence(name string, req apitypes.NodeRequest) (*apitypes.Change, error) {
+	n, err := r.node(name)
+	if err != nil {
+		return nil, err
+	}
+	st := r.backend.State()
+	if f := st.Fencing[name]; f != nil {
+		return nil, apitypes.Errorf(apitypes.Exists, "node %s is being fenced already (%s)", name, f.Reason)
+	}
+	left := n.Phase == state.PhaseDown
+	if left && n.Fenced && slices.ContainsFunc(r.backend.Cluster().Members, func(m apitypes.Member) bool { return m.Name == name && m.State == "up" && m.Boot == n.Boot }) {
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s counts as fenced, but still runs: reboot it by hand, and try again when it is online", name)
+	}
+	if left && len(n.Kept) == 0 {
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s is down: there is nothing to fence; if its machine runs, 'journalctl -u holdfast' there says what it waits for, and a reboot brings it back", name)
+	}
+	if err := canFence(st, name); err != nil {
+		return nil, err
+	}
+	who := r.By
+	begin := &state.FenceBegin{
+		Target: name, Boot: n.Boot, Action: policy.TaskReboot, Requested: who,
+		Reason: "asked for by " + who, Left: left, Manual: true,
+	}
+	if req.Off {
+		begin.Action = policy.TaskOff
+	}
+	if req.Reason != "" {
+		begin.Reason += ": " + plain.OneLine(req.Reason)
+	}
+	return r.Submit(ofNodes(guard.Fence, name, req.AcceptHalt, "node "+name+" will be fenced ("+begin.Action+")", state.Command{FenceBegin: begin}))
+}
+
+// canFence refuses what can not work: nobody to do it, or nothing to do it with.
+func canFence(st *state.State, name string) error {
+	if len(st.OthersAtWork(name)) == 0 {
+		return apitypes.Errorf(apitypes.NotApplicable, "no other node is here to fence %s, and none can confirm its own end", name)
+	}
+	if !st.HasDeviceFor(name) {
+		return apitypes.Errorf(apitypes.NotApplicable, "no fence device can fence %s: add a fence block with targets = [%s]", name, name)
+	}
+	return nil
+}
+
+// takeOver is confirmOff on one of two nodes: there is no majority to tell, and the
+// confirmation makes this node one.
+func (r *Request) takeOver(name string, req apitypes.NodeRequest, c apitypes.Cluster) (*apitypes.Change, error) {
+	if name == c.Self {
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "this is node %s itself", name)
+	}
+	if (c.Alone == apitypes.AloneWaiting || c.Alone == apitypes.AloneNotYet) && !req.AcceptLoss {
+		return nil, unsafe(MayLoseChanges, name, "node %s may have gone on alone and acknowledged what is missing here: switch it on; if it never comes back: crm node confirm-off %[1]s --accept-loss", name)
+	}
+	who := r.By
+	spec := fencing.Spec{ID: fencing.OpID("manual-" + name), Target: name, Boot: r.newestBoot(name), Action: fencing.Off}
+	word := fencing.ManualConfirm{Who: who, Typed: req.Typed, Forced: req.Forced}
+	receipt, err := fencing.ManualReceipt(spec, word, r.backend.Heartbeat(name), time.Now())
+	if err != nil {
+		return nil, unsafe(MayBeOn, name, "%v", err)
+	}
+	if err := r.silent(r.Ctx, name, word); err != nil {
+		return nil, err
+	}
+	done := &apitypes.Change{Changed: true, Text: "node " + name + " is off, on the word of " + who + ", and node " + c.Self + " goes on alone", Object: name, DryRun: r.DryRun}
+	if done.DryRun {
+		return done, nil
+	}
+	ctx, cancel := context.WithTimeout(r.Ctx, changeLimit)
+	defer cancel()
+	if err := r.backend.TakeOver(ctx, receipt, who, req.AcceptLoss); err != nil {
+		return nil, unsafe(MayLoseChanges, name, "node %s does not go on alone: %v", c.Self, err)
+	}
+	done.Index = r.backend.State().Index
+	return done, nil
+}
+
+// newestBoot is the last one that anybody here has heard of.
+func (s *Service) newestBoot(name string) uint64 {
+	boot := uint64(0)
+	if n := s.backend.State().Nodes[name]; n != nil {
+		boot = n.Boot
+	}
+	for _, m := range s.backend.Cluster().Members {
+		if m.Name == name {
+			boot = max(boot, m.Boot)
+		}
+	}
+	return boot
+}
+
+// confirmOff takes a person's word that a lost node is off.
+func (r *Request) confirmOff(name string, req apitypes.NodeRequest) (*apitypes.Change, error) {
+	n, err := r.node(name)
+	if err != nil {
+		return nil, err
+	}
+	if c := r.backend.Cluster(); !c.Quorum && c.Alone != "" {
+		return r.takeOver(name, req, c)
+	}
+	if n.Phase != state.PhaseLost && len(n.Kept) == 0 {
+		if n.Phase == state.PhaseMember && name != r.backend.Self() && !r.backend.Cluster().Quorum {
+			return nil, apitypes.Errorf(apitypes.NotApplicable, "this node has no quorum, so it cannot record that %s is off: %s", name, r.backend.Cluster().WithoutQuorum())
+		}
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s is not lost (it is: %s), so nothing waits for a confirmation", name, n.Phase)
+	}
+	// Invariant: nobody's word makes a machine off that is answering this very request.
+	if name == r.backend.Self() {
+		return nil, unsafe(MayBeOn, name, "this is node %s, and it is on: what runs here would be started a second time elsewhere", name)
+	}
+	who := r.By
+	spec := fencing.Spec{ID: fencing.OpID("manual-" + name), Target: name, Boot: n.Boot, Action: fencing.Off}
+	if f := r.backend.State().Fencing[name]; f != nil {
+		spec.ID = fencing.OpID(f.ID)
+	}
+	word := fencing.ManualConfirm{Who: who, Typed: req.Typed, Forced: req.Forced}
+	receipt, err := fencing.ManualReceipt(spec, word, r.backend.Heartbeat(name), time.Now())
+	if err != nil {
+		return nil, unsafe(MayBeOn, name, "%v", err)
+	}
+	if err := r.silent(r.Ctx, name, word); err != nil {
+		return nil, err
+	}
+	cmd := state.Command{FenceConfirm: &state.FenceConfirm{Target: name, Boot: n.Boot, Receipt: receipt, Manual: true}}
+	return r.Submit(ofNodes(guard.Fence, name, false, "node "+name+" is off, on the word of "+who, cmd))
+}
+
+// A person may say that a machine is off, and what ran there starts elsewhere. Invariant: a
+// machine that answers is on, whatever the operator says. Heartbeats alone do not show it:
+// a member that has removed this node sends it none, and a daemon may have ended where its
+// services go on.
+
+// allSilent refuses to recover while one of the others answers. There is no way to insist.
+func (s *Service) allSilent(ctx context.Context, others []string) error {
+	found := make([]string, len(others))
+	var asked sync.WaitGroup
+	for i, name := range others {
+		asked.Go(func() {
+			if how := s.backend.ProbeHost(ctx, name); how != "" {
+				found[i] = name + " is on: " + how + ". "
+			}
+		})
+	}
+	asked.Wait()
+	text := strings.Join(found, "")
+	if text == "" {
+		return nil
+	}
+	if a := s.backend.Cluster().Alone; a.Refused() {
+		return unsafe(MayBeOn, "", "%sNothing was recovered; %s", text, a)
+	}
+	return unsafe(MayBeOn, "", "%sNothing was recovered: switch off what is on, or find out why this node has no majority with it", text)
+}
+
+// silent refuses a person's word that one node is off while it answers, unless the person
+// insists twice, as with a heartbeat (see [fencing.CheckManual]): another machine may have taken
+// its address.
+func (s *Service) silent(ctx context.Context, name string, word fencing.ManualConfirm) error {
+	if word.Forced >= 2 {
+		return nil
+	}
+	if how := s.backend.ProbeHost(ctx, name); how != "" {
+		return unsafe(MayBeOn, name, "%s is on: %s; switch it off first, or start its daemon, which tells the cluster that it has booted; insist twice (--insist --insist) if that can not be its own answer", name, how)
+	}
+	return nil
+}

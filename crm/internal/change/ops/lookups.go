@@ -1,0 +1,114 @@
+package ops
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/explain"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// Names are the words for completion.
+func (r *Request) Names() (*apitypes.Names, error) {
+	st := r.backend.State()
+	dec := r.decodeInForce()
+	out := &apitypes.Names{Names: dec.Names, Agents: r.Catalog.Agents()}
+	out.Nodes = backend.KnownNodes(r.backend)
+	for _, a := range dec.Alerts {
+		out.Alerts = append(out.Alerts, a.Name)
+	}
+	for _, r := range health.Shape(st.Config.Policy).Resources {
+		text := string(r.Kind)
+		if r.Type != "" {
+			text = agents.Spec{Class: r.Class, Provider: r.Provider, Type: r.Type}.String()
+		}
+		out.Objects = append(out.Objects, apitypes.Object{Name: r.ID, Text: text})
+	}
+	return out, nil
+}
+
+// Explain says why a resource is where it is. Without a node it is about all.
+func (r *Request) Explain(name, node string) (*apitypes.Explanation, error) {
+	st, now := r.backend.State(), time.Now()
+	rsc := state.FindResource(st.InForce(), state.BaseName(name))
+	if rsc == nil {
+		if why := health.WaitsFor(st, state.BaseName(name)); why != "" {
+			return nil, apitypes.Errorf(apitypes.NotApplicable, "%s", why)
+		}
+		return nil, backend.NoResource(r.backend.State(), name)
+	}
+	if node != "" && !slices.Contains(backend.KnownNodes(r.backend), node) {
+		return nil, backend.NoNode(r.backend, node)
+	}
+	d, err := r.backend.Decision(now)
+	if err != nil {
+		return nil, apitypes.Errorf(apitypes.Internal, "no decision: %v", err)
+	}
+	return explain.Resource(st, r.backend.Cluster(), d, rsc, name, node, now)
+}
+
+// TestAlerts sends a test to the recipients of an alert, or of all.
+func (r *Request) TestAlerts(req apitypes.AlertTestRequest) ([]apitypes.AlertTest, error) {
+	tests := r.backend.TestAlerts(r.Ctx, req.Alert)
+	if len(tests) > 0 {
+		return tests, nil
+	}
+	if req.Alert != "" {
+		return nil, backend.Unknown(finding.Finding{Object: req.Alert}, "there is no alert %s that is enabled", req.Alert)
+	}
+	return nil, apitypes.Errorf(apitypes.NoSuch, "no alert is configured: write an alert block, for example alert \"mail\" \"ops\" { … }")
+}
+
+// Alerts are those of the configuration in force. They take no part in
+// decisions, so they are read from its text when somebody wants to send them.
+func Alerts(st *state.State) []config.Alert {
+	dec, _ := config.Decode(apitypes.SetOf(st.Config.Documents), config.Options{NoLints: true})
+	return dec.Alerts
+}
+
+// StoppedLast puts the origins last whose service address is on no node that is known to be up.
+func (s *Service) StoppedLast(origins []string) []string {
+	st, c := s.backend.State(), s.backend.Cluster()
+	alive := func(node string) bool {
+		return node == c.Self || c.Quorum && st.Nodes[node] != nil && st.Nodes[node].Phase != state.PhaseLost
+	}
+	var up, down []string
+	for _, origin := range origins {
+		at, _ := netip.ParseAddrPort(strings.TrimPrefix(origin, "https://")) // a host name has no holders
+		names := s.Holders(at.Addr())
+		if len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool { return slices.ContainsFunc(s.activeOn(name), alive) }) {
+			down = append(down, origin)
+		} else {
+			up = append(up, origin)
+		}
+	}
+	return append(up, down...)
+}
+
+// addressParams name the parameter with the address, by the type of the agent.
+var addressParams = map[string]string{"vip": "ip", "IPaddr2": "ip", "IPaddr": "ip", "IPv6addr": "ipv6addr"}
+
+// Holders are the primitives that put an address on a node.
+func (s *Service) Holders(address netip.Addr) []string {
+	var names []string
+	state.EachResource(s.backend.State().Config.Policy, func(r *policy.Resource) {
+		for _, set := range r.Params {
+			for _, p := range set.Pairs {
+				text, _, _ := strings.Cut(p.Value, "/")
+				if a, err := netip.ParseAddr(text); err == nil && a == address && p.Name == addressParams[r.Type] {
+					names = append(names, r.ID)
+				}
+			}
+		}
+	})
+	return names
+}

@@ -1,0 +1,148 @@
+package ops
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/access/refusals"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/nodelog"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// ailmentsLimit is how long all nodes together have to answer.
+const ailmentsLimit = 5 * time.Second
+
+// AllAilments asks every member that is up. A member that does not answer is named; one
+// with an older program has nothing to say.
+func (r *Request) AllAilments() ([]string, error) {
+	ctx, cancel := context.WithTimeout(r.Ctx, ailmentsLimit)
+	defer cancel()
+	members := r.backend.Cluster().Members
+	found := make([][]string, len(members))
+	var asked sync.WaitGroup
+	for i, m := range members {
+		if m.Witness || m.State != "up" {
+			continue
+		}
+		asked.Go(func() {
+			list, err := r.backend.Ailments(ctx, m.Name)
+			if e := (*apitypes.Error)(nil); err != nil && !(errors.As(err, &e) && e.Kind == apitypes.NoSuch) {
+				list = []string{fmt.Sprintf("it could not be asked: %v", err)}
+			}
+			for _, text := range list {
+				found[i] = append(found[i], m.Name+": "+text)
+			}
+		})
+	}
+	asked.Wait()
+	out := []string{}
+	for _, list := range found {
+		out = append(out, list...)
+	}
+	for _, p := range health.BrokenPaths(r.backend.State()) {
+		out = append(out, p.String())
+	}
+	for _, p := range policy.OrderLoops(r.backend.State().Config.Policy) {
+		out = append(out, p.Text)
+	}
+	for _, f := range health.OfReach(r.backend.State(), time.Now()) {
+		out = append(out, f.Text)
+	}
+	return append(out, health.DegradedInstances(r.backend.State())...), nil
+}
+
+// reportLimit is how long a member has for its report. All are asked at once.
+const reportLimit = 15 * time.Second
+
+// reporter is a backend that can ask a member, which may be this node, for its report.
+type reporter interface {
+	Report(ctx context.Context, node string, p nodelog.Period) (*apitypes.NodeReport, error)
+}
+
+// Report is what only this node knows.
+func (r *Request) Report(q apitypes.ReportQuery) (apitypes.NodeReport, error) {
+	return r.reportOf(r.Ctx, apitypes.Member{Name: r.backend.Self()}, q.Period), nil
+}
+
+// Reports has one report for each member that is asked for.
+func (r *Request) Reports(q apitypes.ReportQuery) ([]apitypes.NodeReport, error) {
+	members := slices.Clone(r.backend.Cluster().Members)
+	for _, name := range q.Nodes {
+		if !slices.ContainsFunc(members, func(m apitypes.Member) bool { return m.Name == name }) {
+			return nil, apitypes.Errorf(apitypes.NoSuch, "there is no node %s among the members", name)
+		}
+	}
+	members = slices.DeleteFunc(members, func(m apitypes.Member) bool { return len(q.Nodes) > 0 && !slices.Contains(q.Nodes, m.Name) })
+	slices.SortFunc(members, func(a, b apitypes.Member) int { return strings.Compare(a.Name, b.Name) })
+	return atOnce(members, func(m apitypes.Member) apitypes.NodeReport { return r.reportOf(r.Ctx, m, q.Period) }), nil
+}
+
+func (s *Service) reportOf(ctx context.Context, m apitypes.Member, p nodelog.Period) apitypes.NodeReport {
+	backend, ok := s.backend.(reporter)
+	switch {
+	case !ok:
+		return apitypes.NodeReport{Node: m.Name, Missing: "this daemon can not collect reports"}
+	case m.Witness:
+		return apitypes.NodeReport{Node: m.Name, Missing: "it is a witness, which serves no reports"}
+	}
+	ctx, cancel := context.WithTimeout(ctx, reportLimit)
+	defer cancel()
+	report, err := backend.Report(ctx, m.Name, p)
+	if err != nil {
+		return apitypes.NodeReport{Node: m.Name, Missing: apitypes.WhySilent(err)}
+	}
+	report.Node = m.Name // it names a folder of the archive, so the member's own word does not count
+	return *report
+}
+
+// auditor is a backend that keeps refusals on its disk, and can ask another member for its own.
+type auditor interface {
+	RefusalsFile() string
+	Refusals(ctx context.Context, node string) ([]apitypes.Refusal, error)
+}
+
+// OpenAudit opens the record of refused requests, on the disk if the backend has a place for it.
+func OpenAudit(b backend.Backend, log hclog.Logger) *refusals.Book {
+	if a, ok := b.(auditor); ok {
+		return refusals.Open(a.RefusalsFile(), log)
+	}
+	return refusals.Open("", log)
+}
+
+// AllRefusals asks every member but the witnesses, and names those that do not answer.
+func (r *Request) AllRefusals() (*apitypes.Refusals, error) {
+	ctx, cancel := context.WithTimeout(r.Ctx, ailmentsLimit)
+	defer cancel()
+	out := &apitypes.Refusals{Refusals: r.audit.All(), Missing: map[string]string{}}
+	others, ok := r.backend.(auditor)
+	var mu sync.Mutex
+	var asked sync.WaitGroup
+	for _, m := range r.backend.Cluster().Members {
+		if !ok || m.Witness || m.Name == r.backend.Self() {
+			continue
+		}
+		asked.Go(func() {
+			list, err := others.Refusals(ctx, m.Name)
+			mu.Lock()
+			defer mu.Unlock()
+			if out.Refusals = append(out.Refusals, list...); err != nil {
+				out.Missing[m.Name] = apitypes.WhySilent(err)
+			}
+		})
+	}
+	asked.Wait()
+	slices.SortStableFunc(out.Refusals, func(a, b apitypes.Refusal) int { return a.At.Compare(b.At) })
+	out.Sessions = slices.DeleteFunc(slices.Clone(out.Refusals), func(r apitypes.Refusal) bool { return !r.Granted })
+	out.Refusals = slices.DeleteFunc(out.Refusals, func(r apitypes.Refusal) bool { return r.Granted })
+	return out, nil
+}

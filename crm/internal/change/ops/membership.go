@@ -1,0 +1,157 @@
+package ops
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/fencing"
+)
+
+// Bounds of a join token's life.
+const (
+	defaultTokenTTL = time.Hour
+	maxTokenTTL     = 30 * 24 * time.Hour
+)
+
+// Token makes a token that lets one machine join.
+func (r *Request) Token(req apitypes.TokenRequest) (*apitypes.Token, error) {
+	ttl := time.Duration(req.TTL) * time.Second
+	if req.TTL == 0 {
+		ttl = defaultTokenTTL
+	}
+	if ttl <= 0 || ttl > maxTokenTTL {
+		return nil, apitypes.Errorf(apitypes.BadRequest, "a token lives between a second and 30 days, not %v", ttl)
+	}
+	ctx, cancel := context.WithTimeout(r.Ctx, changeLimit)
+	defer cancel()
+	token, expires, err := r.backend.CreateToken(ctx, ttl)
+	if err != nil {
+		return nil, err
+	}
+	r.log.Info("a join token was made", "author", r.By, "expires", expires)
+	return &apitypes.Token{Token: token, Expires: expires.UTC(), Command: "echo " + token + " | crm cluster join -"}, nil
+}
+
+// Rekey gives this node new keys.
+func (r *Request) Rekey() (*apitypes.Change, error) {
+	if err := r.backend.Rekey(r.Ctx); err != nil {
+		return nil, err
+	}
+	r.log.Info("this node has new keys", "author", r.By)
+	return &apitypes.Change{Changed: true, Text: "node " + r.backend.Self() + " has new keys", Object: r.backend.Self()}, nil
+}
+
+// Remove takes a member that is down out of the cluster.
+func (r *Request) Remove(req apitypes.RemoveRequest) (*apitypes.Change, error) {
+	if req.Node == r.backend.Self() {
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "this is node %s itself: 'crm cluster leave'", req.Node)
+	}
+	known := false
+	for _, m := range r.backend.Cluster().Members {
+		known = known || m.Name == req.Node
+	}
+	if n := r.backend.State().Nodes[req.Node]; n != nil {
+		known = true
+		if n.Phase != state.PhaseDown {
+			return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s is not down (%s): run 'crm cluster leave' there, or 'crm node fence %s' if it does not answer, or 'crm node confirm-off %[1]s' once you have switched it off", req.Node, n.Phase, req.Node)
+		}
+	}
+	if !known {
+		if slices.Contains(backend.KnownNodes(r.backend), req.Node) {
+			return nil, apitypes.Errorf(apitypes.NoSuch, "%s", health.NotJoined(req.Node))
+		}
+		return nil, apitypes.Errorf(apitypes.NoSuch, "there is no node %s", req.Node)
+	}
+	ctx, cancel := context.WithTimeout(r.Ctx, changeLimit)
+	defer cancel()
+	if err := r.backend.RemoveMember(ctx, req.Node); err != nil {
+		return nil, err
+	}
+	return &apitypes.Change{Changed: true, Text: "node " + req.Node + " is no member any more", Object: req.Node, Notes: r.stillNamed(req.Node)}, nil
+}
+
+// Recover makes this node a majority by itself. A dry run only gives the account.
+func (r *Request) Recover(req apitypes.RecoverRequest) (*apitypes.Recovery, error) {
+	ctx, cancel := context.WithTimeout(r.Ctx, changeLimit)
+	defer cancel()
+	out, err := r.backend.Prospect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	st := r.backend.State()
+	out.Changed, out.Config = lookup.Time(st.Clock), st.Config.Version
+	if out.Majority {
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "the cluster has a majority: nothing has to be recovered")
+	}
+	if err := r.allSilent(ctx, out.Names()); err != nil {
+		return nil, err
+	}
+	if r.DryRun {
+		return out, nil
+	}
+	who, now := r.By, time.Now()
+	cmd := state.Recovered{Node: out.Node, Account: out.Account()}
+	for _, m := range out.Others {
+		if !slices.Contains(req.Off, m.Name) {
+			return nil, unsafe(MayBeOn, m.Name, "nobody says that %s is off: recovering needs all other members to be without power", m.Name)
+		}
+		if !m.Witness {
+			receipt, err := r.confirmedOff(m, who, now)
+			if err != nil {
+				return nil, err
+			}
+			cmd.Receipts = append(cmd.Receipts, receipt)
+		}
+	}
+	r.log.Warn("recovering without the majority", "author", who, "account", cmd.Account)
+	if err := r.backend.Recover(ctx, req.Off, state.Command{By: who, Recovered: &cmd}); err != nil {
+		return nil, unsafe(MayLoseChanges, "", "nothing was recovered: %v", err)
+	}
+	out.Done = true
+	return out, nil
+}
+
+// confirmedOff is a person's word that a member is off, in whatever boot it was last seen.
+func (s *Service) confirmedOff(m apitypes.Missing, who string, now time.Time) (fencing.Receipt, error) {
+	spec := fencing.Spec{ID: fencing.OpID("recover-" + m.Name), Target: m.Name, Boot: s.newestBoot(m.Name), Action: fencing.Off}
+	receipt, err := fencing.ManualReceipt(spec, fencing.ManualConfirm{Who: who, Typed: m.Name}, m.Heard, now)
+	if err != nil {
+		return receipt, unsafe(MayBeOn, m.Name, "%s may be on: it was heard %v ago; switch it off, and wait until it is silent", m.Name, now.Sub(m.Heard).Round(time.Millisecond))
+	}
+	return receipt, nil
+}
+
+// Leave drains this node and takes it out of the cluster, which the rules judge as its standby. The answer comes
+// when it is out; the daemon ends after that. With giveUp it also ends without a majority that lets it go.
+func (r *Request) Leave(giveUp bool) (*apitypes.Change, error) {
+	self := r.backend.Self()
+	leave := func(by func(context.Context) error, notes []string) (*apitypes.Change, error) {
+		if err := by(r.Ctx); err != nil {
+			return nil, err
+		}
+		r.log.Info("this node left the cluster", "author", r.By)
+		return &apitypes.Change{Changed: true, Text: "node " + self + " left the cluster", Object: self, Notes: notes}, nil
+	}
+	if giveUp { // of the configuration of the others nothing is known
+		return leave(r.backend.GiveUp, nil)
+	}
+	if st := r.backend.State(); r.backend.Cluster().Quorum && st.Nodes[self] != nil {
+		standby := ofNodes(guard.Leave, self, false, "", state.Command{SetNode: &state.SetNode{Node: self, Standby: new(true)}})
+		if _, _, err := r.judge(st, standby, &inquiry.Answers{}); err != nil {
+			refusal := apitypes.AsError(err)
+			if len(refusal.Findings) > 0 {
+				refusal.Message = refusal.Findings[0].Text + " (to leave all the same, first: crm node standby -F " + self + ")"
+			}
+			return nil, refusal
+		}
+	}
+	return leave(r.backend.Leave, r.stillNamed(self))
+}

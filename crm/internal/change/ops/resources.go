@@ -1,0 +1,183 @@
+package ops
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// Resource changes what operators want of a resource. The name "-" with the verb cleanup stands for all resources.
+func (r *Request) Resource(name, verb string, req apitypes.ResourceRequest) (*apitypes.Change, error) {
+	if err := resourceFields.check(verb, req); err != nil {
+		return nil, err
+	}
+	if verb == "cleanup" {
+		return r.cleanup(name, req)
+	}
+	st := r.backend.State()
+	c, rsc := st.Config.Policy, state.FindResource(st.Config.Policy, name)
+	switch {
+	case rsc == nil && state.FindResource(st.InForce(), name) != nil:
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s was removed from the configuration, and is about to stop", name)
+	case rsc == nil:
+		return nil, backend.NoResource(st, name)
+	case (verb == "promote" || verb == "demote") && !lookup.Promotable(c, name):
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s is not promotable: only a clone with 'promotable {}' has instances that can be promoted", name)
+	}
+	set := func(verb guard.Verbs, text, already string, set state.SetResource) (*apitypes.Change, error) {
+		set.Resource = name
+		ch := ofResource(verb, name, req, name+" "+text, state.Command{SetResource: &set})
+		ch.Already = already
+		return r.Submit(ch)
+	}
+	switch verb {
+	case "start":
+		return set(guard.Start, "shall run", "", state.SetResource{TargetRole: override(c, rsc, "target-role", "Started", func(v string) bool { return strings.EqualFold(v, "Started") })})
+	case "stop":
+		return set(guard.Stop, "shall stop", "", state.SetResource{TargetRole: new("Stopped")})
+	case "promote":
+		return set(guard.Promote, "shall be promoted", "", state.SetResource{TargetRole: new("Promoted")})
+	case "demote":
+		return set(guard.Promote, "shall be demoted", "", state.SetResource{TargetRole: new("Unpromoted")})
+	case "maintenance":
+		if req.Off {
+			return set(guard.Release, "leaves maintenance", "no command keeps "+name+" in maintenance"+nothingChanges, state.SetResource{Maintenance: new("")})
+		}
+		return set(guard.Hold, "goes to maintenance", name+" is in maintenance already"+nothingChanges, state.SetResource{Maintenance: new("true")})
+	case "manage":
+		return set(guard.Manage, "is managed", "", state.SetResource{Managed: override(c, rsc, "is-managed", "true", policy.IsTrue)})
+	case "unmanage":
+		return set(guard.Hold, "is not managed", "", state.SetResource{Managed: new("false")})
+	case "restart":
+		return r.restart(name, req)
+	case "move":
+		return r.move(name, req)
+	case "ban", "prefer":
+		return r.rule(name, verb, req)
+	case "clear":
+		return r.clear(name, req)
+	}
+	return nil, apitypes.Errorf(apitypes.NoSuch, "nobody knows how to %q a resource", verb)
+}
+
+func ofResource(verb guard.Verbs, name string, req apitypes.ResourceRequest, text string, commands ...state.Command) Change {
+	ch := Change{Intent: guard.Intent{Verb: verb, Resource: name, Force: req.Force}, Commands: commands, Object: name, Text: text}
+	if req.Node != "" {
+		ch.Nodes = []string{req.Node}
+	}
+	return ch
+}
+
+// override is the setting that gives a resource's meta-attribute a value. It is empty if the configuration says nothing else.
+func override(c *policy.Config, r *policy.Resource, name, value string, agrees func(string) bool) *string {
+	for _, set := range metaAround(c, r) {
+		if slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == name && !agrees(p.Value) }) {
+			return &value
+		}
+	}
+	return new("")
+}
+
+// metaAround are all meta-attributes of the text that can hold a resource back:
+// its own, those of what it is a member of, of their templates, and the defaults.
+func metaAround(c *policy.Config, r *policy.Resource) []policy.NVSet {
+	sets := slices.Clone(c.ResourceDefaults)
+	for _, related := range lookup.Relatives(c, r) {
+		sets = append(sets, related.Meta...)
+		if i := slices.IndexFunc(c.Templates, func(t policy.Resource) bool { return t.ID == related.Template }); i >= 0 {
+			sets = append(sets, c.Templates[i].Meta...)
+		}
+	}
+	return sets
+}
+
+func (r *Request) cleanup(name string, req apitypes.ResourceRequest) (*apitypes.Change, error) {
+	where := ""
+	if req.Node != "" {
+		where = " on " + req.Node
+	}
+	text := "the failures of " + name + where + " are forgotten"
+	switch all := name == "-"; {
+	case all && req.Forget:
+		text = "the history of all resources" + where + " is forgotten: they are looked at again"
+	case all:
+		text = "all failures" + where + " are forgotten"
+	case req.Forget:
+		text = "the history of " + name + where + " is forgotten: it is looked at again"
+	}
+	if name == "-" {
+		name = ""
+	}
+	c := &state.Cleanup{Resource: name, Node: req.Node, Operation: req.Operation, Forget: req.Forget, Look: true}
+	ch := ofResource(guard.Cleanup, name, req, text, state.Command{Cleanup: c})
+	ch.Already = "no failures of " + cmp.Or(name, "any resource") + " on " + cmp.Or(req.Node, "any node") + " are left to be forgotten" + nothingChanges
+	if req.Forget {
+		ch.Verb, ch.Carry = guard.Refresh, func(propose func() (*apitypes.Change, error)) (*apitypes.Change, error) { return r.refresh(c, propose) }
+	}
+	return r.Submit(ch)
+}
+
+// restart has a resource stopped and started again where it is.
+func (r *Request) restart(name string, req apitypes.ResourceRequest) (*apitypes.Change, error) {
+	if !r.backend.Cluster().Quorum {
+		return nil, apitypes.Errorf(apitypes.NoQuorum, "%s can not be restarted now: this node has no quorum", name)
+	}
+	if len(r.activeOn(name)) == 0 {
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s does not run: 'crm resource start %s'", name, name)
+	}
+	cmd := state.Command{Restart: &state.Restart{Resource: name}}
+	ch := ofResource(guard.Restart, name, req, name+" restarts", cmd)
+	if cmd.TooNew(r.backend.Cluster().Format) != nil {
+		ch.Carry = func(func() (*apitypes.Change, error)) (*apitypes.Change, error) { return r.stopAndStart(name) }
+	}
+	return r.Submit(ch)
+}
+
+// stopLimit bounds how long stopAndStart waits for the resource to stop.
+const stopLimit = 30 * time.Minute
+
+// stopAndStart is restart while members with an older program do not know that command: it
+// keeps the resource stopped, waits until it and what depends on it have stopped, and gives
+// it back the role that it was asked to have. It goes on when the client goes away, so that
+// nothing is left stopped by accident.
+func (r *Request) stopAndStart(name string) (*apitypes.Change, error) {
+	stopped, before := "Stopped", r.backend.State().Settings.Resources[name].TargetRole
+	stop := state.Command{By: r.By, SetResource: &state.SetResource{Resource: name, TargetRole: &stopped}}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Ctx), stopLimit)
+	defer cancel()
+	first, err := r.propose(ctx, stop, name, name+" stops, to start again")
+	if err != nil {
+		return nil, err
+	}
+	stoppedAll := r.awaitStop(ctx, first.Index, name)
+	again := state.Command{By: stop.By, SetResource: &state.SetResource{Resource: name, TargetRole: &before}}
+	markOnce(r.Ctx, &again, name, name+" restarts")
+	second, err := r.propose(context.WithoutCancel(ctx), again, name, name+" starts again")
+	if err != nil {
+		return nil, apitypes.Errorf(apitypes.AsError(err).Kind, "%s was stopped, but could not be started again: %v; 'crm resource start %s'", name, err, name)
+	}
+	if !stoppedAll {
+		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s could not be stopped: see 'crm status'", name)
+	}
+	second.Index, second.Text = first.Index, name+" restarts"
+	return second, nil
+}
+
+// awaitStop says whether the resource has stopped everywhere.
+func (s *Service) awaitStop(ctx context.Context, index uint64, name string) bool {
+	ok := false
+	s.Wait(ctx, index, name, func(e apitypes.Event) error {
+		ok = ok || e.Final != nil && e.Final.Result != apitypes.StillWorking
+		return nil
+	})
+	return ok && len(s.activeOn(name)) == 0
+}

@@ -1,0 +1,124 @@
+package rules
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// DocumentOmitted protects from a request with only the file that was edited, or with what a failed download has left.
+var DocumentOmitted = guard.Rule{
+	Code: "document-omitted", Level: finding.Refuse, On: guard.Apply, AtCommit: true,
+	Meaning: "A request over HTTP leaves out or empties a document that is in force. All that is defined there would be stopped and removed.",
+	Remedy:  "Send all documents of GET /v1/config, or add ?prune=1 if this is meant.",
+	Judge: func(c *guard.Case) {
+		if what := omitted(c); what != "" && !c.Root {
+			c.Report("", "", "the request %s, so all that is defined there would be stopped and removed; nothing was done: send all documents of GET /v1/config, or add ?prune=1 if this is meant", what)
+		}
+	},
+}
+
+// ResourcesRemoved is for a caller who may not have seen the plan.
+var ResourcesRemoved = guard.Rule{
+	Code: "resources-removed", Level: finding.Warn, On: guard.Apply,
+	Meaning: "A request over HTTP removes resources or documents, and does not say that it knows.",
+	Remedy:  "'crm rollback' brings them back.",
+	Judge: func(c *guard.Case) {
+		if what := omitted(c); what != "" && c.Root { // the first release let root remove a document in this way
+			c.Report("", "", "the request %s, so all that is defined there is stopped and removed; 'crm rollback' brings it back", what)
+		}
+		change := c.Command.SetConfig
+		gone := slices.DeleteFunc(slices.Clone(change.Ends), func(name string) bool { return state.FindResource(change.Policy, name) != nil })
+		if len(gone) > 0 && !c.Prune {
+			c.Report(gone[0], "", "removed from the configuration: %s", strings.Join(gone, ", "))
+		}
+	},
+}
+
+// omitted says which documents a request leaves out or empties without saying so, or is "".
+func omitted(c *guard.Case) string {
+	var what []string
+	sent := c.Command.SetConfig.Documents
+	for _, d := range c.From.Config.Documents {
+		switch at := slices.IndexFunc(sent, func(other state.Document) bool { return other.Name == d.Name }); {
+		case c.Prune:
+		case at < 0:
+			what = append(what, "leaves out "+d.Name)
+		case blank(sent[at].Text) && !blank(d.Text):
+			what = append(what, "empties "+d.Name)
+		}
+	}
+	return strings.Join(what, ", ")
+}
+
+// blank says whether a text has nothing but white space and lines of comment.
+func blank(text string) bool {
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") && !strings.HasPrefix(line, "//") {
+			return false
+		}
+	}
+	return true
+}
+
+// ClusterBlockRemoved finds a configuration that loses its cluster block.
+var ClusterBlockRemoved = guard.Rule{
+	Code: "cluster-block-removed", Level: finding.Ask, On: guard.Apply, Lists: guard.NoList,
+	Meaning: "The new configuration has no cluster block, as after the import of a CIB.",
+	Remedy:  "Keep the block unless its settings are to return to their defaults.",
+	Judge: func(c *guard.Case) {
+		if removes(c, "cluster") {
+			c.Report("", "", "without the cluster block its settings, such as failure-timeout, return to their defaults")
+		}
+	},
+}
+
+// GrantsRights finds a change of the access rules, which no action of a plan shows.
+var GrantsRights = guard.Rule{
+	Code: "grants-rights", Level: finding.Ask, On: guard.Apply, Lists: guard.NoList,
+	Meaning: "Somebody may get a right by this change. A file that is older than the cluster's copy brings back what was taken away since.",
+	Remedy:  "Compare with 'crm access list'.",
+	Judge: func(c *guard.Case) {
+		if given := c.Plan.Grants(); len(given) > 0 {
+			c.Report("", "", "this changes who may do what: %s", strings.Join(given, ", "))
+		}
+	},
+}
+
+// RegroupEndsSettings finds settings that end while their resources stay.
+var RegroupEndsSettings = guard.Rule{
+	Code: "regroup-ends-settings", Level: finding.Ask, On: guard.Apply, Lists: guard.NoList,
+	Meaning: "A group or clone goes, as in a rename, and its bans or its maintenance go with it. Its members run on without them.",
+	Remedy:  "Set them again on the new group or clone.",
+	Judge: func(c *guard.Case) {
+		for _, m := range c.Plan.Ends {
+			if m.ID != "target-role-"+m.Object && removes(c, "group", "clone") && !removes(c, "resource") {
+				c.Report(m.Object, m.Node, "the settings of %s end, and its members run on without them", m.Object)
+			}
+		}
+	},
+}
+
+// StopPostponed finds a configuration that does nothing now, and stops something later.
+var StopPostponed = guard.Rule{
+	Code: "stop-postponed", Level: finding.Ask, On: guard.Apply, Lists: guard.NoList,
+	Meaning: "A stop cannot happen now. It follows as soon as it can, without another question.",
+	Remedy:  "Wait with the change until the stop is no longer blocked.",
+	Judge: func(c *guard.Case) {
+		for _, b := range c.Plan.Blocked {
+			if b.Task == policy.TaskStop && len(c.Plan.Actions) == 0 {
+				c.Report(state.BaseName(b.Resource), b.Node, "the stop of %s cannot happen now, and follows as soon as it can, without another question", b.Resource)
+			}
+		}
+	},
+}
+
+// removes reports whether a change removes a block of one of some kinds.
+func removes(c *guard.Case, kinds ...string) bool {
+	return slices.ContainsFunc(c.Plan.Changes, func(x config.Change) bool { return x.Sign == config.Removed && slices.Contains(kinds, x.Kind) })
+}

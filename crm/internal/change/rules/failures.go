@@ -1,0 +1,130 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/nodetest"
+	"github.com/holdfast-ha/holdfast/crm/render"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// BarredByFailures finds a resource that a change leaves without a node only because of failures. Those nodes
+// are not asked, because no plan moves it there.
+var BarredByFailures = guard.Rule{
+	Code: "barred-by-failures", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Apply | guard.Leave, Later: true,
+	Meaning: "A running resource would stop, because it or its tracked script has failed on all other nodes.",
+	Remedy:  "Mend the cause there, and run 'crm resource cleanup' if the failure stays.",
+	Judge: func(c *guard.Case) {
+		name := endedByFailures(c, guard.Shared(c, FindObstacles).Detour)
+		if name == "" {
+			return
+		}
+		related := decide.Related(c.To, name)
+		if barred := nodetest.Barred(c.To, related); len(barred) > 0 {
+			c.Report(name, "", "%s would stop, and start on no other node: %s", name, strings.Join(slices.Sorted(maps.Values(barred)), "; "))
+			return
+		}
+		said, told := Objections{}, map[[2]string]bool{} // one cause on a node may fail many resources
+		for _, f := range render.Failures(c.To.Input(c.Now, "", true).Status) {
+			reason := cmp.Or(f.Reason, render.ResultText(f.RC))
+			if text, cause := f.Resource+" has failed: "+reason, [2]string{f.Node, reason}; related[state.BaseName(f.Resource)] && !told[cause] {
+				said[text], told[cause] = append(said[text], f.Node), true
+			}
+		}
+		if len(said) > 0 {
+			c.Report(name, "", "%s would stop, and start on no other node: %s; mend that, and run 'crm resource cleanup' if the failure stays", name, said.Text(c.To))
+		}
+	},
+}
+
+// endedByFailures names a running resource that a preview stops, and that would go on if nothing had failed, or is "".
+func endedByFailures(c *guard.Case, p *preview.Preview) string {
+	placed, devices := lookup.ByResource(p.After.Plan.Placement), lookup.FenceDevices(c.To)
+	var ended []string
+	for _, at := range c.Running {
+		if name := state.BaseName(at.Resource); lookup.Running(at) && !at.Failed && len(placed[name]) == 0 && !devices[name] {
+			ended = append(ended, name)
+		}
+	}
+	if len(ended) == 0 {
+		return ""
+	}
+	passed, err := nodetest.WithAllPassed(c.To, c.Now)
+	if err != nil {
+		return ""
+	}
+	cleaned := lookup.ByResource(c.Placement(c.With(passed, state.Command{Cleanup: &state.Cleanup{}})))
+	atFirst := lookup.ByResource(c.First.Plan.Placement) // the later decisions follow the stops of a removal
+	for _, name := range ended {
+		if len(cleaned[name]) > 0 && len(atFirst[name]) == 0 {
+			return name
+		}
+	}
+	return ""
+}
+
+// TargetInstanceFails finds a move to a failing instance of a clone. The engine expects every failed instance
+// to recover, so it moves there as to any other node.
+var TargetInstanceFails = guard.Rule{
+	Code: "target-instance-fails", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move | guard.Apply | guard.Leave | guard.Readmit | guard.Stop, Lists: guard.Doubts, Later: true,
+	Meaning: "A resource that must run with a clone would move from a good instance to one that fails its check or monitor.",
+	Remedy:  "Mend the instance on that node first.",
+	Judge: func(c *guard.Case) {
+		if len(c.Moves) == 0 {
+			return
+		}
+		config := c.To.Config.Policy
+		for _, tie := range state.Ties(config) {
+			with := state.FindResource(config, tie.With)
+			if with == nil || with.Kind != policy.Clone || tie.Apart {
+				continue
+			}
+			clone, parts := state.Descendants(with), state.Descendants(state.FindResource(config, tie.Resource))
+			for _, m := range c.Moves {
+				if !parts[m.Resource] || len(m.From) != 1 || len(m.To) != 1 || lookup.WhyFailing(c.To.Nodes[m.From[0].Node], clone) != "" {
+					continue
+				}
+				if why := lookup.WhyFailing(c.To.Nodes[m.To[0].Node], clone); why != "" {
+					c.Report(tie.Resource, m.To[0].Node, "%s may not serve on %s: %s", tie.Resource, m.To[0].Node, why)
+					break
+				}
+			}
+		}
+	},
+}
+
+// NoNodeLeft tells of the services that a standby or ban stops for lack of another node.
+var NoNodeLeft = guard.Rule{
+	Code: "no-node-left", Level: finding.Warn, On: guard.Evict,
+	Meaning: "The change leaves a resource no node, so it stops. That is allowed, as when a whole cluster is shut down.",
+	Remedy:  "'crm node online' or 'crm resource clear' takes it back.",
+	Judge: func(c *guard.Case) {
+		if c.Verb != guard.Standby {
+			had := slices.Contains(lookup.ActiveNodes(c.From, c.Before.Plan.Placement, c.Resource), c.Nodes[0])
+			if had && len(lookup.ActiveNodes(c.From, c.After.Plan.Placement, c.Resource)) == 0 {
+				c.Report(c.Resource, c.Nodes[0], "this leaves %s no node to run on, so it stops: 'crm resource clear %[1]s %s' takes it back", c.Resource, c.Nodes[0])
+			}
+			return
+		}
+		devices := lookup.FenceDevices(c.From)
+		ended := slices.DeleteFunc(slices.Clone(c.Moves), func(m lookup.Movement) bool { return len(m.To) > 0 || devices[m.Resource] })
+		if len(ended) == 0 {
+			return
+		}
+		what := ended[0].Resource + ", so it stops"
+		if len(ended) > 1 {
+			what = fmt.Sprintf("%s and %d more, so they stop", ended[0].Resource, len(ended)-1)
+		}
+		c.Report(ended[0].Resource, c.Nodes[0], "no other node may run %s: 'crm node online %s' takes that back", what, strings.Join(c.Nodes, " "))
+	},
+}

@@ -1,0 +1,148 @@
+package rules
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// LastFenceDevice tells of the nodes that can be fenced now, and could not be any more.
+var LastFenceDevice = guard.Rule{
+	Code: "last-fence-device", Level: finding.Ask,
+	Meaning: "After the change no fence device protects a node. Nothing starts there any more, and what runs there stays down if the node is lost.",
+	Remedy:  "Add or start another device for that node first.",
+	Judge: func(c *guard.Case) {
+		if text := c.Plan.ExposedText(); text != "" && c.Cluster.Quorum { // without quorum the devices stop with all else
+			c.Report(c.Resource, c.Plan.Exposed[0], "%s", text)
+		}
+	},
+}
+
+// UnprovenDevice finds the change of a fence device that has no node to run on, while a node depends on it.
+var UnprovenDevice = guard.Rule{
+	Code: "device-unproven", Level: finding.NeedsForce, On: guard.Apply, AtCommit: true,
+	Meaning: "A fence device that runs nowhere counts only because it has answered before. Once changed it has not, and no rollback makes up for that.",
+	Remedy:  "First let it run on a node ('crm explain DEVICE'). Or change it with -F, and then run 'crm fence test NODE'.",
+	Judge: func(c *guard.Case) {
+		if c.Plan.ExposedText() == "" {
+			return
+		}
+		devices := lookup.FenceDevices(c.From)
+		for _, change := range c.Plan.Changes {
+			wanted := func(p policy.Placement) bool { return p.Resource == change.ID && (lookup.Active(p) || p.Disabled) }
+			if change.Sign == config.Changed && devices[change.ID] && !slices.ContainsFunc(c.Running, wanted) {
+				c.Report(change.ID, c.Plan.Exposed[0], "%s runs nowhere, so its new definition could not be tried, and nothing would start or restart on %s until it has: "+
+					"first bring a node online where it may run, or remove its ban, which is not needed here ('crm explain %[1]s'); after a forced change, run 'crm fence test %[3]s'",
+					change.ID, strings.Join(c.Plan.Exposed, ", "), c.Plan.Exposed[0])
+			}
+		}
+	},
+}
+
+// UnprotectedStop finds a service that is driven off a node to which it could not come back.
+var UnprotectedStop = guard.Rule{
+	Code: "stop-unprotected", Level: finding.NeedsForce, On: guard.Evict | guard.Move | guard.Leave, Refuses: guard.Evict,
+	Meaning: "A service would stop on a node that no fence device protects, and no protected node takes it. Nothing starts on such a node, so it could not even come back.",
+	Remedy:  "Mend the fencing first: 'crm doctor'.",
+	Judge: func(c *guard.Case) {
+		devices := lookup.FenceDevices(c.From)
+		for _, m := range c.Moves {
+			if len(m.From) == 0 || devices[m.Resource] || !decide.FencingEnabled(c.Before.Input.Config) {
+				continue
+			}
+			goesOn := len(m.To) > 0 && len(c.Before.Exposed([]string{m.To[0].Node}))+len(c.Before.NotYetProtected([]string{m.To[0].Node})) == 0
+			if why := c.Before.Unprotected(m.From[0].Node); why != "" && !goesOn {
+				c.Report(m.Resource, m.From[0].Node, "%s would stop, and start on no node, %s included: %s", m.Resource, m.From[0].Node, why)
+				return
+			}
+		}
+	},
+}
+
+// MayNotStartAgain tells the same of a stop that is asked for.
+var MayNotStartAgain = guard.Rule{
+	Code: "may-not-start-again", Level: finding.Warn, On: guard.Stop, Lists: guard.Notes,
+	Meaning: "The resource runs on a node that no fence device protects. Once stopped it does not start there again.",
+	Remedy:  "Mend the fencing: 'crm doctor'.",
+	Judge: func(c *guard.Case) {
+		exposed := c.Before.Exposed(lookup.ActiveNodes(c.From, c.Running, c.Resource))
+		if len(exposed) > 0 && !lookup.FenceDevices(c.From)[c.Resource] {
+			c.Report(c.Resource, "", "%s may not start again: %s", c.Resource, exposed[0].Text)
+		}
+	},
+}
+
+// DeviceReleases tells of the interruptions that have waited for the start of a fence device.
+var DeviceReleases = guard.Rule{
+	Code: "device-releases-change", Level: finding.Warn, On: guard.Start, Lists: guard.Notes,
+	Meaning: "An earlier change has waited for a fence device. With its start, that change interrupts services.",
+	Remedy:  "Start the device at a time when that suits.",
+	Judge: func(c *guard.Case) {
+		if lookup.FenceDevices(c.From)[c.Resource] && slices.ContainsFunc(c.Plan.Actions, health.Interrupts) {
+			c.Report(c.Resource, "", "an earlier change has waited for a fence device: the cluster now %s", health.Deeds(c.Plan.Actions))
+		}
+	},
+}
+
+// FencingUntested names the nodes whose fencing a configuration changes.
+var FencingUntested = guard.Rule{
+	Code: "fencing-not-tried", Level: finding.Note, On: guard.Apply,
+	Meaning: "The change gives a node other fence devices. That a device answers says nothing of its plugs.",
+	Remedy:  "'crm doctor' tests them, and switches nothing off.",
+	Judge: func(c *guard.Case) {
+		if nodes := c.Command.SetConfig.Unproven; len(nodes) > 0 {
+			c.Report("", nodes[0], "the fencing of %s is not tested with this change: 'crm doctor' does that, and switches nothing off", strings.Join(nodes, ", "))
+		}
+	},
+}
+
+// MajorityNeeded refuses to fence a node without which nothing can be decided.
+var MajorityNeeded = guard.Rule{
+	Code: "majority-needed", Level: finding.NeedsForce, On: guard.Fence, Refuses: guard.Fence,
+	Meaning: "Without that node there is no majority. All services would stop until it is back, and nobody could try again if it stays off.",
+	Remedy:  "Wait until the other nodes are back.",
+	Judge: func(c *guard.Case) {
+		if name := c.Nodes[0]; c.Command.FenceBegin != nil && (slices.Contains(c.Cluster.NeededNodes(), name) || soonNeeds(c.Cluster, c.From, name)) {
+			c.Report("", name, "without node %s there is no majority: all services would stop until it is back, and nobody could try again if it stays off; wait for the others, or insist with --force", name)
+		}
+	},
+}
+
+// soonNeeds reports whether there is no majority without a node once the daemons that are ending, or have just
+// ended, are missed. Until then the membership counts those as up. Of two voters one goes on alone.
+func soonNeeds(c apitypes.Cluster, st *state.State, name string) bool {
+	staying, departing, votes := 0, 0, false
+	for _, m := range c.Members {
+		switch n := st.Nodes[m.Name]; {
+		case !m.Voter || m.State != "up":
+		case m.Name == name:
+			votes = n != nil && n.Phase != state.PhaseDown
+		case n != nil && n.Incarnation == m.Incarnation && (n.Leaving || n.Phase == state.PhaseDown):
+			departing++
+		default:
+			staying++
+		}
+	}
+	return votes && departing > 0 && c.Voters > 2 && 2*staying <= c.Voters
+}
+
+// KeepRunning warns of the reboot that often follows a standby.
+var KeepRunning = guard.Rule{
+	Code: "node-needed", Level: finding.Warn, On: guard.Standby, Lists: guard.Notes,
+	Meaning: "The node is emptied, but its vote is needed while another node is away.",
+	Remedy:  "Do not stop or reboot it until the other node is back.",
+	Judge: func(c *guard.Case) {
+		if name := c.Nodes[0]; c.Cluster.Voters > 2 && slices.Contains(c.Cluster.NeededNodes(), name) {
+			c.Report("", name, "do not stop or reboot %s yet: while another node is away there is no majority without it, and all services would end", name)
+		}
+	},
+}

@@ -1,0 +1,138 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/explain"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// NoEffect says what keeps the cluster from acting on a change.
+//
+// Invariant: the operator is told so. The next step may rely on the effect, such as the reboot of a node that
+// "goes to standby".
+var NoEffect = guard.Rule{
+	Code: "no-effect", Level: finding.Warn, On: guard.Evict | guard.Start | guard.Stop | guard.Promote | guard.Manage | guard.Move, Lists: guard.Held | guard.Always,
+	Meaning: "The change is accepted, but its object is unmanaged or in maintenance, so nothing happens until that ends.",
+	Remedy:  "The message names the command that ends it. Do not rely on the effect before that.",
+	Judge: func(c *guard.Case) {
+		nodes := []string{""}
+		if c.Resource == "" {
+			nodes = c.Nodes
+		}
+		for _, node := range nodes {
+			for _, why := range explain.Held(c.To, c.Before, c.Resource, node, c.Now) {
+				c.Report(c.Resource, node, "%s", why)
+			}
+		}
+	},
+}
+
+// StillHeld says what goes on when the maintenance of a resource ends.
+var StillHeld = guard.Rule{
+	Code: "still-in-maintenance", Level: finding.Note, On: guard.Release, Lists: guard.Always,
+	Meaning: "A resource's own maintenance ends, but that of the cluster, its node, its group or a member goes on.",
+	Remedy:  "The message names the command that ends it.",
+	Judge: func(c *guard.Case) {
+		if c.Resource == "" {
+			return
+		}
+		for _, why := range explain.Held(c.To, c.Before, c.Resource, "", c.Now) {
+			c.Report(c.Resource, "", "still in force: %s", why)
+		}
+	},
+}
+
+// ServicesStay is for a person who may have meant standby.
+var ServicesStay = guard.Rule{
+	Code: "services-stay", Level: finding.Note, On: guard.Hold, Lists: guard.Notes,
+	Meaning: "Maintenance leaves the services where they are, and nothing recovers them meanwhile.",
+	Remedy:  "To empty a node before a reboot, use 'crm node standby'.",
+	Judge: func(c *guard.Case) {
+		devices := lookup.FenceDevices(c.From)
+		for _, p := range c.Running {
+			if lookup.Running(p) && !devices[p.Resource] && slices.Contains(c.Nodes, p.Node) {
+				c.Report("", p.Node, "services stay on %s, and are not recovered; to move them away before a reboot, use 'crm node standby %[1]s' instead", p.Node)
+				return
+			}
+		}
+	},
+}
+
+// ReleaseInterrupts says what the end of a maintenance does, if that stops or demotes anything.
+var ReleaseInterrupts = guard.Rule{
+	Code: "release-interrupts", Level: finding.Ask, On: guard.Release | guard.Manage | guard.Attribute,
+	Meaning: "When the cluster is in charge again it stops or demotes services, mostly for a change that was made meanwhile.",
+	Remedy:  "If the change was also made by hand, 'crm resource refresh' before the end of the maintenance spares the restart.",
+	Judge: func(c *guard.Case) {
+		if slices.ContainsFunc(c.Plan.Actions, health.Interrupts) && c.Released() != nil {
+			c.Report(c.Resource, "", "now that it is in charge again, the cluster %s", health.Deeds(c.Plan.Actions))
+		}
+	},
+}
+
+// ChangeWaits says what is left to do after a change of the configuration, if the change has a part in that.
+var ChangeWaits = guard.Rule{
+	Code: "change-waits", Level: finding.Note, On: guard.Apply | guard.WhatIf, Lists: guard.Deferred,
+	Meaning: "A part of the new configuration is about resources that are unmanaged or in maintenance. It takes effect when that ends.",
+	Remedy:  "'crm status' lists what waits.",
+	Judge: func(c *guard.Case) {
+		actions := health.Owed(c.To, c.First)
+		if len(actions) == 0 || len(c.Plan.Changes) == 0 {
+			return
+		}
+		older, changed := map[string]bool{}, map[string]bool{}
+		for _, a := range health.Owed(c.From, c.Before) {
+			older[a.ID] = true
+		}
+		for _, change := range c.Plan.Changes {
+			changed[change.ID] = true
+		}
+		if slices.ContainsFunc(actions, func(a policy.Action) bool { return !older[a.ID] || changed[state.BaseName(a.Resource)] }) {
+			c.Report("", "", "Waits: %s", health.OwedText(actions))
+		}
+	},
+}
+
+// DiskInUse refuses to take charge of a disk on which somebody works. No answer counts as no objection.
+var DiskInUse = guard.Rule{
+	Code: "disk-in-use", Level: finding.Refuse, On: guard.Resume, Refuses: guard.Resume, AtCommit: true,
+	Meaning: "Somebody checks a file system, or has it mounted on another directory. The probe at the end of the maintenance would take that for a failure, and its recovery would end that work or have the node fenced.",
+	Remedy:  "Finish the work and unmount the disk. 'crm --no-wait' does not ask.",
+	Judge: func(c *guard.Case) {
+		if c.Hurried || c.DryRun && !c.From.InMaintenance() { // nothing is probed then
+			return
+		}
+		released := c.Released()
+		for _, node := range mapkeys.Sorted(c.From.Nodes) {
+			n := c.From.Nodes[node]
+			if released == nil || n.Phase != state.PhaseMember {
+				continue
+			}
+			var questions []precheck.Question
+			for _, name := range mapkeys.Sorted(n.History) {
+				if h := n.History[name]; h.Class == agents.BuiltIn && h.Type == "filesystem" && h.Last != nil && released(name, node) {
+					questions = append(questions, precheck.Question{Resource: name, Agent: agents.Spec{Class: h.Class, Type: h.Type}, Params: h.Last.Params, Timeout: inquiry.ShortLimit})
+				}
+			}
+			if len(questions) == 0 {
+				continue
+			}
+			for i, a := range c.Answers.Ask(inquiry.Question{Node: node, Checks: questions, Limit: inquiry.ShortLimit}).Checks {
+				if a.Aside {
+					c.Report(questions[i].Resource, node, "%s stays left alone, since its recovery would end the work on its disk, or have %s fenced: %s ('crm --no-wait' does not ask)",
+						questions[i].Resource, node, inquiry.Discreet(c.From, a.Reason))
+				}
+			}
+		}
+	},
+}

@@ -1,0 +1,132 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/explain"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/nodetest"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+// MoveImpossible refuses a move that would not arrive.
+var MoveImpossible = guard.Rule{
+	Code: "move-impossible", Level: finding.Refuse, On: guard.Move, Kind: apitypes.NotApplicable,
+	Meaning: "The resource, or its promoted role, would not go to that node.",
+	Remedy:  "The message names what keeps it away; 'crm explain RESOURCE NODE' has the details.",
+	Judge: func(c *guard.Case) {
+		name, node := c.Resource, c.Nodes[0]
+		switch placed := c.After.Plan.Placement; {
+		case slices.Contains(lookup.Homes(c.From, placed, name), node):
+		case lookup.CloneOf(c.From.Config.Policy, name) != "" && slices.Contains(lookup.ActiveNodes(c.From, placed, name), node):
+			c.Report(name, node, "%s can not be promoted on %s: %s", name, node, whyNotPromoted(c.From, name, node))
+		default:
+			c.Report(name, node, "%s", whyNotMoved(c, name, node))
+		}
+	},
+}
+
+func whyNotPromoted(st *state.State, clone, node string) string {
+	if why := decide.PassedOver(st, clone, node); len(why) > 0 {
+		return why[0].Text
+	}
+	why := db.WhoMayTakeOver(st, clone, node)
+	if why == "" {
+		return fmt.Sprintf("see 'crm explain %s %s'; 'crm resource move %[1]s' without a node chooses one that can", clone, node)
+	}
+	if degraded := lookup.DegradedOn(st, clone, node); degraded != "" {
+		return "it is degraded there: " + degraded
+	}
+	return why
+}
+
+func whyNotMoved(c *guard.Case, name, node string) string {
+	for _, r := range c.To.Settings.Rules {
+		if r.Pins(name) && (r.Expires == 0 || r.Expires > c.Now.Unix()) && slices.Contains(lookup.Homes(c.From, c.After.Plan.Placement, name), r.Node) {
+			return fmt.Sprintf("%s can not go to %s while a setting prefers %s with the score INFINITY: 'crm resource clear %[1]s %[3]s' ends that", name, node, r.Node)
+		}
+	}
+	why := explain.WhyNot(c.From, c.Cluster, c.After, name, node, c.Now)
+	if fails := nodetest.Barred(c.From, decide.Related(c.From, name))[node]; fails != "" {
+		why = fails + "; " + why
+	}
+	if leader := lookup.FollowsPromoted(c.From.Config.Policy, name); leader != "" && !slices.Contains(lookup.Homes(c.From, c.Running, leader), node) {
+		why += "; " + moveTheRole(leader, node)
+	}
+	return fmt.Sprintf("%s can not go to %s: %s", name, node, why)
+}
+
+func moveTheRole(clone, node string) string {
+	return fmt.Sprintf("it runs where %s is promoted, and 'crm resource move %[1]s %s' moves both", clone, node)
+}
+
+// MoveReturns finds a move that would be undone as soon as it has arrived.
+var MoveReturns = guard.Rule{
+	Code: "move-returns", Level: finding.NeedsForce, On: guard.Move,
+	Meaning: "A move leaves no rule behind, and the resource prefers another node by more than its stickiness. It would be interrupted twice.",
+	Remedy:  "Say where it is to live with 'crm resource prefer', or set resource-stickiness.",
+	Judge: func(c *guard.Case) {
+		name, node := c.Resource, c.Nodes[0]
+		if lookup.CloneOf(c.From.Config.Policy, name) != "" { // its agents have a say, too, once it has moved
+			return
+		}
+		back := lookup.Homes(c.From, c.Placement(arrived(c)), name)
+		switch leader := lookup.FollowsPromoted(c.From.Config.Policy, name); {
+		case len(back) == 0 || slices.Contains(back, node):
+		case leader != "":
+			c.Report(name, node, "%s would go back to %s: %s", name, strings.Join(back, ", "), moveTheRole(leader, node))
+		default:
+			c.Report(name, node, "%s would go back to %s as soon as it runs on %s: it is preferred there, and its stickiness does not outweigh that; say where it is to live with 'crm resource prefer %[1]s %[3]s', or set resource-stickiness",
+				name, strings.Join(back, ", "), node)
+		}
+	},
+}
+
+// arrived is the state when a move has ended.
+func arrived(c *guard.Case) *state.State {
+	st := c.To
+	for name, n := range c.To.Nodes {
+		if n.Phase == state.PhaseLost { // the move arrives only after its fencing
+			st = state.Fenced(st, name)
+		}
+	}
+	end := &state.EndMove{Resource: c.Resource, At: st.Settings.Moves[c.Resource].At}
+	return c.With(state.Accomplished(st, c.First.Plan.Actions), state.Command{EndMove: end})
+}
+
+// SecondCopy finds a command whose probes would find a copy that was started by hand.
+var SecondCopy = guard.Rule{
+	Code: "second-copy", Level: finding.NeedsForce, On: guard.Move | guard.Refresh,
+	Meaning: "A copy of the resource runs that the cluster did not start. The command would find it, and by default restart the copy that serves too.",
+	Remedy:  "Stop that copy first, as the message says.",
+	Judge: func(c *guard.Case) {
+		if c.Verb == guard.Refresh {
+			if why := health.FindsSecondCopy(c.From, c.Command.Cleanup); why != "" {
+				c.Report(c.Resource, "", "%s; do that first, or multiple-active applies, which by default also restarts the copy that serves", why)
+			}
+		} else if why := health.SecondCopies(c.From, c.Resource); why != "" {
+			c.Report(c.Resource, "", "%s does not move while a copy runs that the cluster did not start: %s; otherwise the cluster stops that copy too, or takes it over", c.Resource, why)
+		}
+	},
+}
+
+// PreferenceTooWeak tells of a preference that does not take its resource to the node.
+var PreferenceTooWeak = guard.Rule{
+	Code: "preference-too-weak", Level: finding.Note, On: guard.Prefer, Lists: guard.Notes,
+	Meaning: "The preference is recorded, but the resource has a higher score on another node.",
+	Remedy:  "'crm explain RESOURCE' shows the scores, and --score gives another.",
+	Judge: func(c *guard.Case) {
+		at := lookup.Homes(c.To, c.After.Plan.Placement, c.Resource)
+		if !strings.HasPrefix(c.Command.AddRule.Score, "-") && len(at) == 1 && at[0] != c.Nodes[0] {
+			c.Report(c.Resource, at[0], "%s stays on %s for now: 'crm explain %[1]s' shows the scores, and --score gives another", c.Resource, at[0])
+		}
+	},
+}

@@ -1,0 +1,74 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// PromotionDegraded finds a promotion of a degraded instance in the place of another one.
+var PromotionDegraded = guard.Rule{
+	Code: "promotion-degraded", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move, Lists: guard.Doubts,
+	Meaning: "The promoted role would go to an instance that was degraded at its last monitor, so its promotion may fail.",
+	Remedy:  "Mend what 'crm status' says of that instance first.",
+	Judge: func(c *guard.Case) {
+		for _, m := range c.Moves {
+			before := lookup.PromotedNodes(m.From)
+			for _, node := range lookup.PromotedNodes(m.To) {
+				if why := lookup.DegradedOn(c.From, m.Resource, node); why != "" && (len(before) > 0 || c.Verb == guard.Move) && !slices.Contains(before, node) {
+					c.Report(m.Resource, node, "%s was degraded on %s at its last monitor, so its promotion may fail: %s", m.Resource, node, why)
+				}
+			}
+		}
+	},
+}
+
+// PromotionUncertain tells of the promotions that follow a restart of the instance.
+var PromotionUncertain = guard.Rule{
+	Code: "promotion-uncertain", Level: finding.Note, Lists: guard.Doubts,
+	Meaning: "The promoted instance restarts. Most agents drop their score at the stop and set a new one at the start, which no plan can foresee.",
+	Remedy:  "'crm resource move' brings the role back afterwards.",
+	Judge: func(c *guard.Case) {
+		stopped := map[lookup.Arrival]bool{}
+		for _, a := range c.Actions {
+			switch at := (lookup.Arrival{Resource: state.BaseName(a.Resource), Node: a.Node}); {
+			case a.Kind != policy.ResourceAction:
+			case a.Task == policy.TaskStop:
+				stopped[at] = true
+			case a.Task == policy.TaskPromote && stopped[at]:
+				c.Report(at.Resource, a.Node, "%s may be promoted on another node than %s: its agent can change the scores when it restarts", at.Resource, a.Node)
+			}
+		}
+	},
+}
+
+// FollowerUnmanaged finds what is left alone and cannot follow a change of the promoted node.
+var FollowerUnmanaged = guard.Rule{
+	Code: "follower-unmanaged", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Move, Lists: guard.Doubts,
+	Meaning: "The promoted role would move, and something that has to follow it is unmanaged or in maintenance: its address, or a replica that learns of it by a notification.",
+	Remedy:  "End that maintenance first.",
+	Judge: func(c *guard.Case) {
+		config := c.To.Config.Policy
+		for _, m := range c.Moves {
+			from, to := lookup.PromotedNodes(m.From), lookup.PromotedNodes(m.To)
+			if len(from) != 1 || len(to) != 1 || from[0] == to[0] {
+				continue
+			}
+			followers := lookup.FollowersOfRole(config, m.Resource)
+			for _, p := range c.After.Plan.Placement {
+				switch name := state.BaseName(p.Resource); {
+				case !p.Unmanaged || !lookup.Active(p):
+				case followers[name] && p.Node == from[0]:
+					c.Report(name, p.Node, "%s is unmanaged or in maintenance, and would stay on %s while %s is promoted on %s", name, p.Node, m.Resource, to[0])
+				case name == m.Resource && lookup.Notifies(state.FindResource(config, lookup.CloneOf(config, name))) && !db.KeepsRecord(state.FindResource(config, name)):
+					c.Report(name, p.Node, "%s is in maintenance on %s, and would not be told of the promotion on %s: it may follow %s until it restarts", name, p.Node, to[0], from[0])
+				}
+			}
+		}
+	},
+}

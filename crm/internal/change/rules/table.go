@@ -1,0 +1,90 @@
+package rules
+
+import (
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbrules"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbrules"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/track/trackrules"
+)
+
+// All are the rules. Of several refusals the first one gives the message.
+var All = []guard.Rule{
+	// What cannot be done at all.
+	MoveImpossible,
+	RestartImpossible,
+	DiskInUse,
+	DocumentOmitted,
+	SecondCopy,
+
+	// What would cost a service.
+	MajorityNeeded,
+	lbrules.LastServer,
+	lbrules.DrainsLastServer,
+	lbrules.ServerFails,
+	lbrules.LastAnsweringServer,
+	PromotionDegraded,
+	FollowerUnmanaged,
+	dbrules.NoPrimaryLeft,
+	dbrules.WritesStall,
+	UnprovenDevice,
+	UnprotectedStop,
+	UnmountsUnmanaged,
+	StartHeldBack,
+	StartImpossible,
+	BarredByFailures,
+	trackrules.FailsOnArrival,
+	lbrules.DirectorUnfit,
+	trackrules.TargetFailsTest,
+	TargetInstanceFails,
+	trackrules.TestedServiceStops,
+	trackrules.PreferenceOutweighs,
+	lbrules.RemainingServersFail,
+	MoveReturns,
+	dbrules.ReplicaBehind,
+
+	// What a person is asked about.
+	LastFenceDevice,
+	ClusterBlockRemoved,
+	GrantsRights,
+	RegroupEndsSettings,
+	StopPostponed,
+	ReleaseInterrupts,
+
+	// What is worth knowing.
+	NoEffect,
+	StillHeld,
+	ChangeWaits,
+	StopsUnderUnmanaged,
+	StartDoubtful,
+	NodeLacks,
+	StartRetried,
+	PromotionUncertain,
+	NoNodeLeft,
+	MayNotStartAgain,
+	DeviceReleases,
+	FencingUntested,
+	KeepRunning,
+	ServicesStay,
+	MemberStaysStopped,
+	PreferenceTooWeak,
+	ResourcesRemoved,
+	lbrules.ConnectionsReset,
+	lbrules.DrainLost,
+	lbrules.BalancingDeferred,
+	lbrules.WayBackUntested,
+	trackrules.TestedServiceLeaves,
+	trackrules.TestedServiceUnordered,
+	trackrules.TestStillCounts,
+	trackrules.FollowsTest,
+}
+
+// Codes explains the findings of the rules.
+func Codes() (out []finding.Explanation) {
+	for _, r := range All {
+		if r.Meaning != "" {
+			out = append(out, finding.Explanation{Code: r.Code, Meaning: r.Meaning, Remedy: r.Remedy})
+		}
+	}
+	return out
+}

@@ -1,0 +1,176 @@
+package timeline
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+// Alive is the longest silence of a feed.
+const Alive = 15 * time.Second
+
+const (
+	eventsPause = 25 * time.Millisecond // after each write, so that a burst costs a watcher few system calls
+	gapTimeout  = 10 * time.Second      // for the other members to supply what this one has missed
+)
+
+// Follow opens a feed of the events after a cursor, or from now on.
+func (t *Teller) Follow(ctx context.Context, q apitypes.EventsQuery) (*Feed, error) {
+	f := &Feed{backend: t.backend, teller: t, past: t.backend.Past(), query: apitypes.HistoryQuery{Node: q.Node, Resource: q.Resource}}
+	if f.past == nil {
+		return nil, apitypes.Errorf(apitypes.NoSuch, "this daemon keeps no history")
+	}
+	f.cursor = f.past.End()
+	if q.After != "" {
+		var ok bool
+		if f.cursor, ok = history.ParseCursor(q.After); !ok {
+			return nil, apitypes.Errorf(apitypes.BadRequest, "%.40q is no cursor: use one that /v1/events has sent, or 0 for the oldest event that is kept", q.After)
+		}
+		if err := f.checkCursor(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return f, knownInHistory(f.backend, f.query)
+}
+
+// Run writes the feed's lines until that fails, or ctx or the daemon ends.
+func (f *Feed) Run(ctx context.Context, ended <-chan struct{}, write func([]apitypes.News) error) {
+	f.notice(apitypes.NoticeStart, "")
+	alive := time.NewTimer(Alive)
+	defer alive.Stop()
+	for {
+		changed := f.past.Changed()
+		more, err := f.advance()
+		if err != nil { // the client comes back with its cursor, and gets the error then
+			return
+		}
+		if len(f.lines) > 0 {
+			if write(f.lines) != nil {
+				return
+			}
+			f.lines = f.lines[:0]
+			alive.Reset(Alive)
+			if !more {
+				changed = nil
+				f.again = time.After(eventsPause)
+			}
+		}
+		if more {
+			f.again = time.After(0)
+		}
+		select {
+		case <-changed:
+		case <-f.again:
+		case <-alive.C:
+			f.notice(apitypes.NoticeAlive, "")
+		case <-ctx.Done():
+			return
+		case <-ended:
+			return
+		}
+	}
+}
+
+// Feed is one watcher's way through the history.
+type Feed struct {
+	backend backend.Extended
+	teller  *Teller
+	past    *history.Store
+	query   apitypes.HistoryQuery
+
+	cursor   history.Cursor
+	cutOff   bool             // the watcher was told that there is no quorum
+	gapSince time.Time        // since when it waits for a gap to be filled
+	again    <-chan time.Time // when to look again, whatever happens
+	lines    []apitypes.News  // not sent yet
+}
+
+// checkCursor refuses a cursor that is too old, or that this cluster has never given out. One that
+// is ahead only because this node lags is fine.
+func (f *Feed) checkCursor(ctx context.Context) error {
+	ahead := func(st *state.State) bool {
+		return f.cursor.Place.Compare(history.Place{Term: st.Term, Index: st.Index}) > 0
+	}
+	if ahead(f.backend.State()) {
+		if st, ok := backend.Fresh(ctx, f.backend); ok && ahead(st) {
+			return apitypes.Errorf(apitypes.BadRequest, "the cursor %v lies after the end of this cluster's log: it comes from another cluster", f.cursor)
+		}
+	}
+	switch _, err := f.past.Next(f.cursor); {
+	case errors.Is(err, history.ErrForgotten):
+		return apitypes.Errorf(apitypes.Gone, "the cursor %v is older than the history of node %s, which begins at %s: read the status anew, and go on with after=0 or without a cursor",
+			f.cursor, f.backend.Self(), f.past.Begun().Format(time.RFC3339))
+	case err != nil:
+		return apitypes.Errorf(apitypes.Unavailable, "the history of this node: %v", err)
+	}
+	return nil
+}
+
+func (f *Feed) notice(n apitypes.Notice, text string) {
+	f.lines = append(f.lines, apitypes.News{Cursor: f.cursor.String(), Notice: n, Text: text})
+}
+
+// advance turns the next page of the history into lines, and says whether another may be waiting.
+func (f *Feed) advance() (more bool, err error) {
+	f.tellQuorum()
+	page, err := f.past.Next(f.cursor)
+	if err != nil {
+		return false, err
+	}
+	if page.Gap != nil {
+		return f.cross(page)
+	}
+	f.gapSince = time.Time{}
+	f.add(page.Events)
+	return len(page.Events) > 0 && f.cursor.Compare(f.past.End()) < 0, nil
+}
+
+func (f *Feed) add(events []history.Event) {
+	if len(events) == 0 {
+		return
+	}
+	wanted := selects(f.query, f.backend.State())
+	for _, e := range events {
+		if f.cursor = e.Cursor(); wanted(&e) {
+			e = f.teller.Told(e)
+			f.lines = append(f.lines, apitypes.News{Cursor: f.cursor.String(), Event: &e, Text: e.Text()})
+		}
+	}
+}
+
+// cross waits a while for a gap to be filled. Then it tells of the gap, and goes on after it.
+func (f *Feed) cross(page history.Page) (more bool, err error) {
+	if f.gapSince.IsZero() {
+		f.gapSince = time.Now()
+	}
+	if left := gapTimeout - time.Since(f.gapSince); page.Asking && left > 0 {
+		f.again = time.After(left)
+		return false, nil
+	}
+	events, next, err := f.past.Beyond(*page.Gap, f.cursor)
+	if err != nil {
+		return false, err
+	}
+	f.notice(apitypes.NoticeGap, fmt.Sprintf("node %s may lack events of the log entries %d to %d, and goes on after them: another node may have them after the cursor %v",
+		f.backend.Self(), max(page.Gap.After.Index, f.cursor.Index)+1, page.Gap.Until.Index, f.cursor))
+	f.add(events)
+	f.cursor, f.gapSince = next, time.Time{}
+	return true, nil
+}
+
+func (f *Feed) tellQuorum() {
+	since := f.past.CutOff()
+	switch self := f.backend.Self(); {
+	case !since.IsZero() && !f.cutOff:
+		f.notice(apitypes.NoticeNoQuorum, "node "+self+" has had no quorum since "+since.UTC().Format("2006-01-02 15:04:05 MST")+": it learns of no events until that is back")
+	case since.IsZero() && f.cutOff:
+		f.notice(apitypes.NoticeQuorum, "node "+self+" has quorum again")
+	}
+	f.cutOff = !since.IsZero()
+}

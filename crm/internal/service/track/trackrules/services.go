@@ -1,0 +1,121 @@
+package trackrules
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/nodetest"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// TestedServiceStops finds the stop of a tested service under a managed resource that stays.
+var TestedServiceStops = guard.Rule{
+	Code: "tested-service-stops", Level: finding.NeedsForce, Refuses: guard.Evict, Lists: guard.Resets,
+	Meaning: "A service stops on a node while the resource stays whose tracked script tests it. That serves nobody until the script has failed often enough.",
+	Remedy:  "Move the resource first: 'crm resource ban RESOURCE NODE'.",
+	Judge: func(c *guard.Case) {
+		for _, s := range guard.Shared(c, testedStops) {
+			if slices.Contains(s.managedOn, s.stop.Node) {
+				c.Report(s.Resource, s.stop.Node, "%s", testedStop(c.From, s.Test, state.BaseName(s.stop.Resource), s.stop.Node, c.Actions))
+			}
+		}
+	},
+}
+
+// TestedServiceLeaves tells of the other stops of tested services.
+var TestedServiceLeaves = guard.Rule{
+	Code: "tested-service-leaves", Level: finding.Warn, Lists: guard.Resets,
+	Meaning: "A tested service stops under a resource that is left alone, or before a resource that moves has left. That serves nobody meanwhile.",
+	Remedy:  `Add an order with first = the service, then = the resource and kind = "Optional".`,
+	Judge: func(c *guard.Case) {
+		config := c.From.Config.Policy
+		for _, s := range guard.Shared(c, testedStops) {
+			name, node := state.BaseName(s.stop.Resource), s.stop.Node
+			switch clone := lookup.CloneOf(config, name); {
+			case slices.Contains(s.managedOn, node):
+			case slices.Contains(lookup.ActiveNodes(c.From, c.After.Plan.Placement, s.Resource), node):
+				c.Report(s.Resource, node, "%s stops on %s, and %s seems to test it: %s is unmanaged or in maintenance, so it stays there and may serve nobody", name, node, s.Name, s.Resource)
+			case len(s.managedOn) > 0 && clone != "" && overtakes(s.stop, lb.WithVirtualServers(config, s.Resource), c.Actions):
+				c.Report(s.Resource, node, `%s may stop on %s before %s has left, and serves nobody meanwhile; an order with first = %s, then = %[3]s and kind = "Optional" avoids that`, name, node, s.Resource, clone)
+			}
+		}
+	},
+}
+
+// stopOfTested is the stop of a service that the script of a test seems to test.
+type stopOfTested struct {
+	nodetest.Test
+	stop      policy.Action
+	managedOn []string // where the test's resource runs afterwards, unless it is left alone there
+}
+
+func testedStops(c *guard.Case) (out []stopOfTested) {
+	config := c.From.Config.Policy
+	tests := nodetest.All(config)
+	if len(tests) == 0 {
+		return nil
+	}
+	scripts := precheck.Scripts(c.From, c.Now)
+	managed := slices.DeleteFunc(slices.Clone(c.After.Plan.Placement), func(p policy.Placement) bool { return p.Unmanaged })
+	for _, t := range tests {
+		nodes, parts := lookup.ActiveNodes(c.From, managed, t.Resource), lb.WithVirtualServers(config, t.Resource)
+		for _, a := range c.Actions {
+			name := state.BaseName(a.Resource)
+			script, runs := scripts[t.Name][a.Node]
+			if a.Task != policy.TaskStop || !runs || scripts[name] != nil || parts[name] {
+				continue
+			}
+			if r := state.FindResource(config, name); r != nil && r.Kind == policy.Primitive && script.Tests(r) {
+				out = append(out, stopOfTested{t, a, nodes})
+			}
+		}
+	}
+	return out
+}
+
+// overtakes reports whether some resources stop on the node of an action, and it waits for none of these stops.
+func overtakes(a policy.Action, resources map[string]bool, actions []policy.Action) bool {
+	behind := lb.Behind(actions, func(other policy.Action) bool {
+		return other.Task == policy.TaskStop && other.Node == a.Node && resources[other.Resource]
+	})
+	return len(behind) > 0 && !behind[a.ID]
+}
+
+// testedStop advises a move only if the service goes on somewhere.
+func testedStop(st *state.State, t nodetest.Test, service, node string, actions []policy.Action) string {
+	left := st.Instances(service)
+	for _, a := range actions {
+		if a.Task == policy.TaskStop && state.BaseName(a.Resource) == service {
+			delete(left, a.Node)
+		}
+	}
+	if len(left) == 0 {
+		return fmt.Sprintf("%s stops wherever it runs, and %s seems to test it: %s may serve nobody until it is back", service, t.Name, t.Resource)
+	}
+	return fmt.Sprintf("%s stops on %s, and %s seems to test it: %s stays there until the script has noticed; to move it first: 'crm resource ban %[4]s %[2]s'", service, node, t.Name, t.Resource)
+}
+
+// TestedServiceUnordered advises an order for each tested service that a change leaves without one, unless that was so before.
+var TestedServiceUnordered = guard.Rule{
+	Code: "tested-service-unordered", Level: finding.Note, On: guard.Apply,
+	Meaning: "A tracked script tests a cloned service that no order ties to the resource. A standby or shutdown may stop the service before the resource has left.",
+	Remedy:  "Add the two orders that the message names.",
+	Judge: func(c *guard.Case) {
+		unordered := func(st *state.State) []nodetest.Service {
+			return slices.DeleteFunc(nodetest.Services(st, c.Now), func(t nodetest.Service) bool { return t.Ordered(st.Config.Policy) })
+		}
+		known := unordered(c.From)
+		for _, t := range unordered(c.To) {
+			if !slices.Contains(known, t) {
+				c.Report(t.Resource, "", `%s seems to test %s, which a standby or shutdown may stop before %s has left; add an order with first = %[2]s, then = %[3]s and kind = "Optional", and another with then = %[1]s`,
+					t.Script, t.Service, t.Resource)
+			}
+		}
+	},
+}
