@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/access/grant"
 )
 
 // Refused puts a try into this node's audit, and into its log. It may be called at any rate.
@@ -14,7 +16,10 @@ func (s *service) Refused(who, what, why string) {
 // noteFailure records a request that lacked a right, and a change that was not accepted.
 func (s *service) noteFailure(r *http.Request, e *Error) {
 	path := strings.TrimPrefix(r.URL.Path, "/v1/")
-	why, _, _ := strings.Cut(e.Message, ". Root, or anybody")
+	why := e.Message
+	if e.Code == grant.Lacking {
+		why = e.Findings[0].Text // without the advice
+	}
 	switch {
 	case e.Kind == Privilege:
 	case r.Method == http.MethodGet, r.Pattern == "/", dryRun(r), asksOnly(path), path == "attribute": // agents set attributes all day

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/grant"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/rights"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
@@ -47,14 +48,16 @@ func (n need) refusal(p Person, has Rights) *Error {
 		return apitypes.Errorf(Privilege, "%s; %s was given %s, which grants nothing now: the configuration needs enable-acl = true and an acl_role block of that name",
 			text, plain.OneLine(p.Name), plain.OneLine(strings.Join(p.Roles, ", ")))
 	}
-	grant := "in an acl_user or acl_group block"
+	how := "in an acl_user or acl_group block"
 	switch {
 	case p.AtMost != "" && !(Rights{Role: p.AtMost}).Has(n.role):
-		grant = "with a new link: this one is limited to " + string(p.AtMost)
+		how = "with a new link: this one is limited to " + string(p.AtMost)
 	case p.User == "":
-		grant = "with a new certificate or link"
+		how = "with a new certificate or link"
 	}
-	return apitypes.Errorf(Privilege, "%s; %s has %s. Root, or anybody with the role all, can grant it %s", text, plain.OneLine(p.Name), holds, grant)
+	e := apitypes.Refuse(Privilege, finding.New(grant.Lacking, finding.Refuse, "%s; %s has %s", text, plain.OneLine(p.Name), holds))
+	e.Message += ". Root, or anybody with the role all, can grant it " + how
+	return e
 }
 
 // A dry run of what needs the role operate is open to all who may look: see service.permit.

@@ -103,6 +103,11 @@ func TestAnswersFitTheirDescription(t *testing.T) {
 	o.script(changeRequests)
 	f.must(t, state.Command{Lost: &state.Lost{Node: "n4", Boot: 4, Why: "silent on all links", Heard: 1}})
 	o.script(readRequests)
+	for _, r := range Routes() {
+		if request := routeTexts[r.Pattern].try; request != "" {
+			o.script("200 " + request)
+		}
+	}
 	f.quorum = false
 	o.try(503, "POST /v1/nodes/n1/standby", "")
 	o.try(200, "POST /v1/cluster/recover?dry-run=1", `{"off":["n2","n3","n4"]}`)
@@ -141,7 +146,6 @@ const changeRequests = `
 `
 
 const readRequests = `
-200 GET /v1/whoami
 200 GET /v1/access
 200 GET /v1/access/authority
 200 GET /v1/access/certificates
@@ -156,7 +160,6 @@ const readRequests = `
 200 GET /v1/wait?index=1&timeout=1ms
 200 GET /v1/history?versions=true&limit=100
 200 GET /v1/explain?resource=web&node=n3
-200 GET /v1/names
 200 GET /v1/config
 200 GET /v1/config/versions
 200 GET /v1/config/versions/1

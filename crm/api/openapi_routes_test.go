@@ -16,6 +16,7 @@ type routeText struct {
 	body, answer      any     // values of the Go types
 	lines             bool    // the answer is a stream of them
 	keyed             bool    // it takes an idempotency key
+	try               string  // a request that succeeds, as "POST /v1/… BODY", unless the oracle's scripts have one
 	errors            []Kind  // beyond those that any route can give
 }
 
@@ -50,7 +51,7 @@ func changeErrorsAnd(more ...Kind) []Kind { return append(more, changeErrors...)
 
 var routeTexts = map[string]routeText{
 	"GET /v1/openapi.json": {id: "getOpenAPI", summary: "Get this description", answer: map[string]any{}},
-	"GET /v1/whoami":       {id: "getWhoami", summary: "Get the caller's name and rights", answer: Rights{}},
+	"GET /v1/whoami":       {id: "getWhoami", summary: "Get the caller's name and rights", answer: Rights{}, try: "GET /v1/whoami"},
 	"GET /v1/status": {
 		id: "getStatus", summary: "Get the status", answer: Status{},
 		more: "Nodes, resources, failures, fencings and what is blocked, as this node sees them. It answers without quorum too.",
@@ -100,7 +101,7 @@ var routeTexts = map[string]routeText{
 		id: "explain", summary: "Explain where a resource runs", answer: Explanation{}, errors: []Kind{NoSuch, NotApplicable},
 		params: []param{{name: "resource", kind: "string!", text: "The resource."}, {name: "node", kind: "string", text: "Explain why it does or does not run on this node."}},
 	},
-	"GET /v1/names": {id: "getNames", summary: "List names for completion", answer: Names{}},
+	"GET /v1/names": {id: "getNames", summary: "List names for completion", answer: Names{}, try: "GET /v1/names"},
 
 	"GET /v1/config":              {id: "getConfig", summary: "Get the configuration in force", answer: Configuration{}},
 	"GET /v1/config/versions":     {id: "listVersions", summary: "List the versions that are kept", more: "The newest first.", answer: []ConfigInfo{}},

@@ -175,7 +175,8 @@ func TestEachParameterAndVerbIsDescribed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	asked := regexp.MustCompile(`(?:Query\(\)|\bq|\bv)\.Get\("([\w-]+)"\)`)
+	files = append(files, "../internal/change/ops/nodes.go", "../internal/change/ops/resources.go")
+	asked := regexp.MustCompile(`(?:(?:Query\(\)|\bq|\bv)\.Get\(|flag\(r, |named\(s, )"([\w-]+)"`)
 	verbs := regexp.MustCompile(`(?m)^\tcase "([\w-]+)"(?:, "([\w-]+)")?:`)
 	for _, name := range slices.DeleteFunc(files, func(name string) bool { return strings.HasSuffix(name, "_test.go") }) {
 		source, err := os.ReadFile(name)
@@ -187,7 +188,7 @@ func TestEachParameterAndVerbIsDescribed(t *testing.T) {
 				t.Errorf("%s reads the parameter %s, which no route describes", name, found[1])
 			}
 		}
-		pattern := map[string]string{"nodes.go": "POST /v1/nodes/{node}/{verb}", "resources.go": "POST /v1/resources/{rsc}/{verb}"}[name]
+		pattern := map[string]string{"nodes.go": "POST /v1/nodes/{node}/{verb}", "resources.go": "POST /v1/resources/{rsc}/{verb}"}[filepath.Base(name)]
 		for _, found := range verbs.FindAllStringSubmatch(string(source), -1) {
 			if pattern != "" && (!slices.Contains(routeTexts[pattern].params[0].values, found[1]) || !slices.Contains(routeTexts[pattern].params[0].values, cmp.Or(found[2], found[1]))) {
 				t.Errorf("%s knows a verb that is not described: %s", name, found[0])

@@ -118,11 +118,7 @@ func NewWitnessClient(socket string) *Client {
 
 // Votes are the clusters that the witness behind the socket is a member of.
 func (c *Client) Votes(ctx context.Context) ([]Vote, error) {
-	list, err := call[[]Vote](ctx, c, http.MethodGet, "witness", nil)
-	if err != nil {
-		return nil, err
-	}
-	return *list, nil
+	return list[Vote](ctx, c, http.MethodGet, "witness", nil)
 }
 
 // JoinAsWitness makes that machine a witness of one more cluster.

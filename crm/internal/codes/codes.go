@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/access/grant"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/lint"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/rules"
@@ -18,6 +19,7 @@ import (
 // tables has one line for each package that makes findings.
 var tables = [][]finding.Explanation{
 	backend.Codes,
+	grant.Codes,
 	ops.Codes,
 	rules.Codes(),
 	syntax.Codes,

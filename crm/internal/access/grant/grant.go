@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/rights"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -132,4 +133,12 @@ func CertificateInfo(c state.Certificate) apitypes.CertificateInfo {
 		info.State = "expired"
 	}
 	return info
+}
+
+// Lacking is the code of a request for which the caller lacks a right.
+const Lacking finding.Code = "right-lacking"
+
+// Codes explains the findings of this package.
+var Codes = []finding.Explanation{
+	{Code: Lacking, Meaning: "The request needs a higher role than the caller has.", Remedy: "Root, or anybody with the role all, grants it in an acl block or with a new certificate or link. 'crm access whoami' shows your rights."},
 }

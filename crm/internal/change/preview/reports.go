@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -42,7 +41,10 @@ func (p *Preview) foreseeReports() {
 func withReports(from, to *state.State, actions []policy.Action, now time.Time) (reported *state.State, supposed []string) {
 	reported = to
 	tests := nodetest.All(to.Config.Policy)
-	scripts := sync.OnceValue(func() map[string]map[string]precheck.Script { return precheck.Scripts(to, now) })
+	var scripts map[string]map[string]precheck.Script // only a test that fails can be mended
+	if slices.ContainsFunc(tests, func(t nodetest.Test) bool { return len(t.Failing(to)) > 0 }) {
+		scripts = precheck.Scripts(to, now)
+	}
 	suppose := func(node, name, value string) {
 		if next, err := lookup.Imagine(reported, state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: name, Value: value}}, now); err == nil {
 			reported, supposed = next, append(supposed, fmt.Sprintf("%s = %s on %s", name, value, node))
@@ -76,13 +78,13 @@ func bannedFrom(st *state.State, resource, node string) bool {
 }
 
 // mendedBy are the good results of the tracked scripts that fail on the node of a start, and seem to test what starts.
-func mendedBy(st *state.State, start policy.Action, tests []nodetest.Test, scripts func() map[string]map[string]precheck.Script) map[string]string {
+func mendedBy(st *state.State, start policy.Action, tests []nodetest.Test, scripts map[string]map[string]precheck.Script) map[string]string {
 	out, name := map[string]string{}, state.BaseName(start.Resource)
 	for _, t := range tests {
-		if t.Failing(st)[start.Node] == "" || scripts()[name] != nil {
+		if t.Failing(st)[start.Node] == "" || scripts[name] != nil {
 			continue
 		}
-		if r := state.FindResource(st.Config.Policy, name); r != nil && scripts()[t.Name][start.Node].Tests(r) {
+		if r := state.FindResource(st.Config.Policy, name); r != nil && scripts[t.Name][start.Node].Tests(r) {
 			out[t.Name] = t.Good
 		}
 	}

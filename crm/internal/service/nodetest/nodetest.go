@@ -18,7 +18,7 @@ import (
 // A test of the network, or a tracked script with a weight, only makes a resource prefer the nodes that pass
 // it. It forbids none, since the test itself may be wrong. So the engine sees no fault in a resource on a node
 // that fails, and it is for the status and the operator's commands to object. A tracked script without a weight
-// Forbids the nodes that fail it; a command that leaves only such nodes names that as the cause.
+// forbids the nodes that fail it; a command that leaves only such nodes names that as the cause.
 
 // Test is a cloned process that sets the node attribute of its own name, by which a location prefers nodes.
 type Test struct {
