@@ -5,6 +5,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
@@ -114,7 +115,7 @@ const (
 	BackupFormat        = apitypes.BackupFormat
 	UnheardAttribute    = apitypes.UnheardAttribute
 	MetricsType         = apitypes.MetricsType
-	ObjectionsAttribute = health.ObjectionsAttribute
+	ObjectionsAttribute = fault.ObjectionsAttribute
 	AloneReady          = apitypes.AloneReady
 	AloneNotYet         = apitypes.AloneNotYet
 	AloneFencing        = apitypes.AloneFencing
@@ -186,7 +187,7 @@ func DescribeStrays(st *state.State, node string, remedies map[string]string) []
 }
 
 // CouldNotRun is a line of [AilmentsAttribute] that tells what a node lacks for resources.
-func CouldNotRun(resources []string, why string) string { return health.CouldNotRun(resources, why) }
+func CouldNotRun(resources []string, why string) string { return fault.CouldNotRun(resources, why) }
 
 // Teller words events for watchers and webhooks.
 type Teller = timeline.Teller

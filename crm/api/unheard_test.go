@@ -36,7 +36,7 @@ func TestAStatusWithoutAMajorityTellsWhatIsKnown(t *testing.T) {
 	if !nodes["n1"].Online || len(st.Resources[0].Instances) != 1 {
 		t.Errorf("what runs here is %+v on %+v", st.Resources[0], nodes["n1"].NodeView)
 	}
-	if !slices.ContainsFunc(st.Warnings, func(w string) bool { return strings.Contains(w, "nobody here knows what happened since") }) {
+	if !slices.ContainsFunc(st.Warnings, func(w string) bool { return strings.Contains(w, "and may be out of date") }) {
 		t.Errorf("the warnings are %q", st.Warnings)
 	}
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -92,7 +93,7 @@ func failed(op policy.OpRecord) bool {
 	if op.Operation == "monitor" && op.IntervalMS == 0 && (op.RC == 0 || op.RC == 7 || op.RC == 8 || op.Degraded()) {
 		return false
 	}
-	if op.Degraded() && strings.HasPrefix(op.ExitReason, policy.CheckNotPassed) { // it is within its grace
+	if fault.CheckNotPassed(op) { // it is within its grace
 		return false
 	}
 	if op.ExpectedRC >= 0 {

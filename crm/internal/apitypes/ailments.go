@@ -6,8 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -26,8 +27,7 @@ const (
 	noSpace     = 256 << 20
 )
 
-// Fault says that a disk is nearly full, or "". A node whose disk is full can not
-// acknowledge anything and falls behind.
+// Fault warns of a disk that is nearly full, or is "". A node with a full disk acknowledges nothing and falls behind.
 func (d Disk) Fault() string {
 	if d.Size == 0 || d.Free >= noSpace && (d.Free >= littleSpace || d.Free >= d.Size/littleShare) {
 		return ""
@@ -36,17 +36,31 @@ func (d Disk) Fault() string {
 }
 
 // Ailments are what is wrong with this node and its links although the cluster still works.
-func (c Cluster) Ailments() []string {
-	out := c.LinkFaults()
+func (c Cluster) Ailments() []string { return Ailments(c).Texts() }
+
+// Ailments is [Cluster.Ailments] with codes.
+func Ailments(c Cluster) finding.List {
+	out := c.linkFaults()
+	add := func(code finding.Code, texts ...string) {
+		for _, text := range texts {
+			out = append(out, finding.Finding{Code: code, Level: finding.Warn, Node: c.Self, Text: text})
+		}
+	}
 	if text := c.Disk.Fault(); text != "" {
-		out = append(out, text)
+		add(fault.DiskFull, text)
 	}
 	if c.Stalled {
-		out = append(out, c.Stall())
+		add(fault.Stalled, c.Stall())
 	}
-	return slices.Concat(out, c.stateFault(), c.Unwatched, c.Unmended, c.ShutOut, c.Strays)
+	add(fault.StateGone, c.stateFault()...)
+	add(fault.NoWatchdog, c.Unwatched...)
+	add(fault.TableDamaged, c.Unmended...)
+	add(fault.PortClosed, c.ShutOut...)
+	add(fault.Stray, c.Strays...)
+	return out
 }
 
+// Stall is the warning for [Cluster.Stalled].
 func (c Cluster) Stall() string {
 	return c.Self + " has quorum but gets nothing into the cluster's log, so its failures are not recovered and the status may be out of date: " +
 		"see that every node accepts new TCP connections to the cluster's port, and that their disks work"
@@ -60,7 +74,7 @@ func (c Cluster) stateFault() []string {
 	return []string{fmt.Sprintf("the keys or the log of %s are gone from %s: do not restart its daemon, which could not come back; run 'crm cluster leave' there, then join it again", c.Self, c.StateGone)}
 }
 
-// AilmentsAttribute is the attribute of a node by which it tells the others what is wrong with it.
+// AilmentsAttribute is the attribute in which a node reports its faults before log format 9.
 const AilmentsAttribute = "holdfast-ailments"
 
 // ForOthers is that attribute's value: a line for each ailment that the others do not see by
@@ -73,54 +87,39 @@ func (c Cluster) ForOthers() string {
 	return strings.Join(lines, "\n")
 }
 
-// LinkFaults are the links to members that are here but not heard over all of their
-// addresses, or badly. The cluster goes on over the others, so that nobody would notice
-// before the last one fails, which costs a node. A member without any link is no matter
-// of links: it is lost, or in a large cluster another one talks to it.
-func (c Cluster) LinkFaults() []string {
-	members := map[string][]string{} // by what is wrong
-	var faults []string
+// LinkFaults tell of the links that are down or degraded, to members that are heard over another one. Otherwise nobody
+// would notice before the last link fails. A member without any link is lost, or in a large cluster no direct neighbour.
+func (c Cluster) LinkFaults() []string { return c.linkFaults().Texts() }
+
+// linkFaults has one finding for all members with the same fault on one link.
+func (c Cluster) linkFaults() (out finding.List) {
+	var faults []Link
+	members := map[Link][]string{}
 	for _, m := range c.Members {
-		if m.Name == c.Self || m.well() == 0 {
+		if m.Name == c.Self || !slices.ContainsFunc(m.Links, func(l Link) bool { return l.Up }) {
 			continue
 		}
 		for _, l := range m.Links {
-			what := l.fault()
-			if what == "" {
+			key := Link{Index: l.Index}
+			if l.Up && l.Degraded == "" {
 				continue
+			} else if l.Up {
+				key.Degraded = l.Degraded
 			}
-			if members[what] == nil {
-				faults = append(faults, what)
+			if members[key] == nil {
+				faults = append(faults, key)
 			}
-			members[what] = append(members[what], fmt.Sprintf("%s (%s)", m.Name, l.Address))
+			members[key] = append(members[key], fmt.Sprintf("%s (%s)", m.Name, l.Address))
 		}
 	}
-	for i, what := range faults {
-		faults[i] = fmt.Sprintf(what, strings.Join(members[what], ", "))
-	}
-	return faults
-}
-
-// well is how many links to a member carry anything.
-func (m *Member) well() int {
-	n := 0
-	for _, l := range m.Links {
-		if l.Up {
-			n++
+	for _, l := range faults {
+		code, what := fault.LinkDown, "down: look at its cables, switches and interfaces before the next one fails"
+		if l.Degraded != "" {
+			code, what = fault.LinkDegraded, "degraded: "+l.Degraded
 		}
+		out = append(out, finding.New(code, finding.Warn, "link %d to %s is %s", l.Index, strings.Join(members[l], ", "), what).About("", c.Self))
 	}
-	return n
-}
-
-// fault is what is wrong with a link, with a place for the members behind it, or "".
-func (l *Link) fault() string {
-	switch {
-	case !l.Up:
-		return fmt.Sprintf("link %d to %%s is down: look at its cables, switches and interfaces before the next one fails", l.Index)
-	case l.Degraded != "":
-		return fmt.Sprintf("link %d to %%s is degraded: %s", l.Index, strings.ReplaceAll(l.Degraded, "%", "%%"))
-	}
-	return ""
+	return out
 }
 
 // deafAfter is how long a voter is silent before a broken path is told. A node that is lost is no member
@@ -134,7 +133,7 @@ func (c Cluster) LongUnheard(m Member, now time.Time) bool {
 }
 
 // UnheardAttribute is the attribute of a node that has its [Cluster.BrokenPaths], separated by spaces.
-const UnheardAttribute = history.UnheardAttribute
+const UnheardAttribute = fault.UnheardAttribute
 
 // BrokenPaths names the voters that this voter does not hear although they
 // are members. A third node hears both, and would not know that its own loss leaves no majority.

@@ -1,19 +1,25 @@
 package apitypes
 
-import "time"
+import (
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+)
 
 // Finding is one reason why a cluster is not OK.
 type Finding struct {
-	Kind     FindingKind `json:"kind"`
-	Critical bool        `json:"critical,omitempty"`
-	Text     string      `json:"text"`
-	Detail   string      `json:"detail,omitempty"` // what the agent said of a failure
-	Node     string      `json:"node,omitempty"`
-	Resource string      `json:"resource,omitempty"`
-	Since    time.Time   `json:"since,omitzero"`
+	Code     finding.Code `json:"code,omitempty"` // see 'crm explain CODE'; empty from a daemon of an older version
+	Kind     FindingKind  `json:"kind"`
+	Critical bool         `json:"critical,omitempty"`
+	Text     string       `json:"text"`
+	Detail   string       `json:"detail,omitempty"` // what an agent or a server said, or the cause
+	Fix      string       `json:"fix,omitempty"`    // a command that ends it, once the cause is mended
+	Node     string       `json:"node,omitempty"`
+	Resource string       `json:"resource,omitempty"`
+	Since    time.Time    `json:"since,omitzero"`
 }
 
-// FindingKind says what a finding is about. Later versions may add kinds.
+// FindingKind is a coarse class of codes. Later versions may add kinds.
 type FindingKind string
 
 // The kinds of findings.

@@ -2,12 +2,11 @@ package apitypes
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
-	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -66,6 +65,8 @@ type Status struct {
 	Spared    []control.Spared `json:"spared,omitempty"` // failures for which a node would be fenced, and is not
 	Problems  []policy.Problem `json:"problems,omitempty"`
 	Warnings  []string         `json:"warnings,omitempty"`
+
+	WarningCodes []finding.Code `json:"warning-codes,omitempty"` // one for each of Warnings; none from a daemon of an older version
 
 	Stranded []policy.Blocked `json:"stranded,omitempty"` // what ran on a node that is not fenced, and runs nowhere for that
 
@@ -193,22 +194,3 @@ type Operation struct {
 
 // ByBoot says whether a fencing ended because its target showed a new boot, and not by a device's word.
 func (f FenceRecord) ByBoot() bool { return f.Receipt != nil && f.Receipt.Class == fencing.Rebooted }
-
-func Higher(a, b policy.Role) policy.Role {
-	order := []policy.Role{policy.RoleStopped, policy.RoleStarted, policy.RoleUnpromoted, policy.RolePromoted}
-	if slices.Index(order, b) > slices.Index(order, a) {
-		return b
-	}
-	return a
-}
-
-func (r *Resource) Add(p policy.Placement) {
-	if lookup.Active(p) {
-		r.Instances = append(r.Instances, p)
-		r.Role = Higher(r.Role, p.Role)
-	}
-	r.Failed = r.Failed || p.Failed
-	r.Unmanaged = r.Unmanaged || p.Unmanaged
-	r.Disabled = r.Disabled || p.Disabled
-	r.Orphaned = r.Orphaned || p.Orphaned
-}

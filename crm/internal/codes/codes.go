@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 )
 
 // tables has one line for each package that makes findings.
@@ -26,7 +27,7 @@ var tables = [][]finding.Explanation{
 	fault.Codes,
 	lint.Codes,
 	decide.Codes,
-	// lint.Codes,
+	health.Codes,
 }
 
 // All are the explanations, sorted by code.
@@ -38,9 +39,9 @@ func All() []finding.Explanation {
 
 // Explain finds the explanation of a code.
 func Explain(code finding.Code) (finding.Explanation, bool) {
-	for _, x := range slices.Concat(tables...) {
-		if x.Code == code {
-			return x, true
+	for _, table := range tables {
+		if i := slices.IndexFunc(table, func(x finding.Explanation) bool { return x.Code == code }); i >= 0 {
+			return table[i], true
 		}
 	}
 	return finding.Explanation{}, false

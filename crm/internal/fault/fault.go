@@ -40,7 +40,9 @@ const (
 	AlertsLost   finding.Code = "alerts-lost"
 	DiskFull     finding.Code = "disk-nearly-full"
 	Other        finding.Code = "node-fault"
-	LinkDown     finding.Code = "link-down"      // Object is the link and the member, as "1:n2"
+	LinkDown     finding.Code = "link-down" // Object is the link and the member, as "1:n2"
+	LinkDegraded finding.Code = "link-degraded"
+	Stalled      finding.Code = "log-stalled"
 	Unheard      finding.Code = "member-unheard" // Object is the member
 )
 
@@ -74,6 +76,8 @@ var Codes = []finding.Explanation{
 	{Code: DiskFull, Meaning: "The disk under a node's state folder is nearly full. With a full disk the node cannot follow the cluster.", Remedy: "Make room on that disk."},
 	{Code: Other, Meaning: "A node reports a fault without a code, because not all members run a version that has codes.", Remedy: "Follow the message."},
 	{Code: LinkDown, Meaning: "A link to a member is down, while another one still works.", Remedy: "Check its cables, switches and interfaces before the next link fails."},
+	{Code: LinkDegraded, Meaning: "A link to a member loses heartbeats or is slow, so other links are preferred.", Remedy: "Check its cables, switches and load."},
+	{Code: Stalled, Meaning: "A node has quorum, but gets nothing into the cluster's log. Its failures are not recovered.", Remedy: "Check that every node accepts new TCP connections to the cluster's port, and that their disks work."},
 	{Code: Unheard, Meaning: "A voter does not hear another one on any link. The loss of a third node may leave no majority.", Remedy: "Repair the network between them."},
 }
 
@@ -103,17 +107,23 @@ func (l List) Objects() (out []string) {
 	return out
 }
 
-// Sentences tells of the [Lacks], in one sentence for each cause, and of the [Ailments].
-func (l List) Sentences() (out []string) {
+// Findings tells of the [Lacks], with one finding for each cause, and of the [Ailments].
+func (l List) Findings() (out finding.List) {
 	for _, same := range l.Of(slices.Concat(Lacks, Ailments)...).byText() {
-		if slices.Contains(Lacks, same[0].Code) {
-			out = append(out, CouldNotRun(same.resources(Lacks...), same[0].Text))
-		} else {
-			out = append(out, same[0].Text)
+		f := finding.Finding{Code: same[0].Code, Level: finding.Warn, Text: same[0].Text}
+		if slices.Contains(Lacks, f.Code) {
+			f.Text = CouldNotRun(same.resources(Lacks...), f.Text)
 		}
+		if len(same) == 1 {
+			f.Resource = same[0].Resource
+		}
+		out = append(out, f)
 	}
 	return out
 }
+
+// Sentences are the texts of the [List.Findings].
+func (l List) Sentences() []string { return l.Findings().Texts() }
 
 // Objection is the [Objections] that have one cause.
 type Objection struct {

@@ -3,6 +3,8 @@ package fault
 import (
 	"encoding/json"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Before log format 9, a node tells its faults in these attributes. This file alone reads and writes their values.
@@ -99,4 +101,10 @@ func (l List) AsAttributes() map[string]string {
 		}
 	}
 	return values
+}
+
+// CheckNotPassed reports whether a result is of a check that fails within its grace. The log marks that only by
+// the beginning of the reason, which is therefore fixed.
+func CheckNotPassed(r policy.OpRecord) bool {
+	return r.Degraded() && strings.HasPrefix(r.ExitReason, policy.CheckNotPassed)
 }

@@ -2,29 +2,26 @@ package lookup
 
 import (
 	"cmp"
-	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// WhyDegraded is the agent's reason if its latest result was "degraded", or "".
-func WhyDegraded(h *state.ResourceHistory) string {
-	var last policy.OpRecord
+// DegradedResult is the result that makes an instance degraded, if there is one. It always has a reason.
+func DegradedResult(h *state.ResourceHistory) (last policy.OpRecord, degraded bool) {
 	for _, r := range h.Records {
 		if InGrace(r) {
-			return r.ExitReason // the agent's later word says nothing of that
+			return r, true // a later result of the agent says nothing of the check
 		}
 		if r.CallID > last.CallID {
 			last = r
 		}
 	}
-	if !last.Degraded() {
-		return ""
-	}
-	return cmp.Or(last.ExitReason, "its agent does not say why")
+	last.ExitReason = cmp.Or(last.ExitReason, "its agent does not say why")
+	return last, last.Degraded()
 }
 
 // DegradedOn is the reason why a part of a resource is degraded on a node, or "".
@@ -35,8 +32,8 @@ func DegradedOn(st *state.State, resource, node string) string {
 	}
 	parts := state.Descendants(state.FindResource(st.Config.Policy, resource))
 	for _, name := range mapkeys.Sorted(n.History) {
-		if why := WhyDegraded(n.History[name]); why != "" && parts[state.BaseName(name)] {
-			return why
+		if last, is := DegradedResult(n.History[name]); is && parts[state.BaseName(name)] {
+			return last.ExitReason
 		}
 	}
 	return ""
@@ -66,10 +63,8 @@ func WhyFailing(n *state.Node, resources map[string]bool) string {
 	return ""
 }
 
-// InGrace says whether a record is of a check that has not passed since it began.
-func InGrace(r policy.OpRecord) bool {
-	return r.Degraded() && !r.Ended && strings.HasPrefix(r.ExitReason, policy.CheckNotPassed)
-}
+// InGrace reports whether a record is of a running check that has not passed since it began.
+func InGrace(r policy.OpRecord) bool { return !r.Ended && fault.CheckNotPassed(r) }
 
 func FailedRecord(rec policy.OpRecord) bool {
 	if rec.Degraded() {

@@ -16,7 +16,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/nodelog"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
-	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // ailmentsLimit is how long all nodes together have to answer.
@@ -49,16 +48,7 @@ func (r *Request) AllAilments() ([]string, error) {
 	for _, list := range found {
 		out = append(out, list...)
 	}
-	for _, p := range health.BrokenPaths(r.backend.State()) {
-		out = append(out, p.String())
-	}
-	for _, p := range policy.OrderLoops(r.backend.State().Config.Policy) {
-		out = append(out, p.Text)
-	}
-	for _, f := range health.OfReach(r.backend.State(), time.Now()) {
-		out = append(out, f.Text)
-	}
-	return append(out, health.DegradedInstances(r.backend.State())...), nil
+	return append(out, health.Ailments(r.backend.State(), time.Now()).Texts()...), nil
 }
 
 // reportLimit is how long a member has for its report. All are asked at once.

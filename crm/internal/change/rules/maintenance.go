@@ -82,9 +82,7 @@ var ReleaseInterrupts = guard.Rule{
 
 // ChangeWaits says what is left to do after a change of the configuration, if the change has a part in that.
 var ChangeWaits = guard.Rule{
-	Code: "change-waits", Level: finding.Note, On: guard.Apply | guard.WhatIf, Lists: guard.Deferred,
-	Meaning: "A part of the new configuration is about resources that are unmanaged or in maintenance. It takes effect when that ends.",
-	Remedy:  "'crm status' lists what waits.",
+	Code: health.Deferred, Level: finding.Note, On: guard.Apply | guard.WhatIf, Lists: guard.Deferred,
 	Judge: func(c *guard.Case) {
 		actions := health.Owed(c.To, c.First)
 		if len(actions) == 0 || len(c.Plan.Changes) == 0 {

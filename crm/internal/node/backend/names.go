@@ -16,7 +16,7 @@ import (
 )
 
 // UnknownName is the code of a request that names something which does not exist.
-const UnknownName finding.Code = "unknown-name"
+const UnknownName finding.Code = "no-such-object"
 
 // Codes explains the findings of this package.
 var Codes = []finding.Explanation{

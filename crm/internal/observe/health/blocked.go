@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -14,11 +15,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// stranded lists what ran on nodes that are lost and not fenced. The plan has it start
-// elsewhere after the fencing, so the plan does not list it as blocked, although it is
-// unavailable.
-func (b *statusBuilder) stranded() {
-	b.sinceWhen()
+// listStranded lists what ran on nodes that are lost and not fenced, and what else waits for a failed fencing.
+// The plan starts these after the fencing, so it does not list them as blocked.
+func (b *builder) listStranded() {
 	for _, n := range b.out.Nodes {
 		if !n.Unclean || n.Remote {
 			continue
@@ -42,22 +41,26 @@ func (b *statusBuilder) stranded() {
 			})
 		}
 	}
-	b.behindFencing()
-}
-
-// behindFencing adds the other starts and promotions that wait for a failed fencing, and warns of what runs
-// now and would wait, too.
-func (b *statusBuilder) behindFencing() {
-	named, waiting := map[string]bool{}, lookup.BehindFailedFencing(b.state, b.decision)
-	for _, x := range b.out.Stranded {
-		named[state.BaseName(x.Resource)] = true
-	}
+	named, waiting := b.strandedNames(), lookup.BehindFailedFencing(b.state, b.decision)
 	for _, id := range mapkeys.Sorted(waiting) {
 		if x := waiting[id]; (x.Task == policy.TaskStart || x.Task == policy.TaskPromote) && !named[state.BaseName(x.Resource)] {
 			named[state.BaseName(x.Resource)] = true
 			b.out.Stranded = append(b.out.Stranded, x)
 		}
 	}
+}
+
+func (b *builder) strandedNames() map[string]bool {
+	named := map[string]bool{}
+	for _, x := range b.out.Stranded {
+		named[state.BaseName(x.Resource)] = true
+	}
+	return named
+}
+
+// behindFailedFencing finds what runs now, and would wait for a failed fencing after a stop or a failure.
+func (b *builder) behindFailedFencing() {
+	named := b.strandedNames()
 	for _, node := range mapkeys.Sorted(b.state.Fencing) {
 		if !lookup.FencingFails(b.state, node) {
 			continue
@@ -71,21 +74,13 @@ func (b *statusBuilder) behindFencing() {
 			}
 		}
 		if len(names) > 0 {
-			b.warn("it is not certain that %s does not run %s: until it is fenced, nothing of that starts again after a stop or a failure", node, plain.Few(names, 5))
+			b.warn(AwaitsFencing, "it is not certain that %s does not run %s: until it is fenced, nothing of that starts again after a stop or a failure", node, plain.Few(names, 5)).on(node)
 		}
 	}
 }
 
-// notEmptied warns of failures whose on-fail = standby is not followed.
-func (b *statusBuilder) notEmptied() {
-	for _, x := range b.decision.NotEmptied {
-		b.warn("%s failed on %s, which is not put in standby for that: %s; %s", x.Resource, x.Node, x.Why, x.WayOut)
-	}
-}
-
-// wantedBeside says whether the plan has a resource take the place of a lost one on another
-// node. The copies of a clone stand for themselves, but for the promoted one.
-func (b *statusBuilder) wantedBeside(lost policy.Placement) bool {
+// wantedBeside reports whether the plan replaces a lost instance on another node. Of a clone's instances, only the promoted one is replaced.
+func (b *builder) wantedBeside(lost policy.Placement) bool {
 	name, _, clone := strings.Cut(lost.Resource, ":")
 	if clone && lost.Role != policy.RolePromoted {
 		return false
@@ -96,20 +91,72 @@ func (b *statusBuilder) wantedBeside(lost policy.Placement) bool {
 	})
 }
 
-// sinceWhen adds to each start that cannot happen since when the resource does not run.
-func (b *statusBuilder) sinceWhen() {
-	b.out.Blocked = slices.Clone(b.out.Blocked) // the decision is everybody's
+// RuleDownSince is the rule of the reason that says since when a blocked resource does not run.
+const RuleDownSince = "down-since"
+
+// sideRules are those of reasons that count as the cause of a blocked action only if it has no other.
+// That one node is away is seldom why none can run a resource.
+var sideRules = []string{"standby", "offline", RuleDownSince, decide.RuleSpared, decide.RuleRetried, decide.RuleUntried}
+
+func (b *builder) blockedActions() {
+	stops := b.stopsByHand()
+	for _, x := range b.out.Blocked {
+		what := strings.TrimSpace(x.Task + " " + x.Resource)
+		if x.Node != "" {
+			what += " on " + x.Node
+		}
+		e := b.critical(Blocked, "%s is blocked", what).about(x.Resource, x.Node)
+		main := max(0, slices.IndexFunc(x.Reasons, func(why policy.Reason) bool { return !slices.Contains(sideRules, why.Rule) }))
+		for i, why := range x.Reasons {
+			if i == main {
+				e.Text += ": " + why.Text
+			} else if why.Rule == decide.RuleSpared || why.Rule == decide.RuleRetried || why.Rule == decide.RuleUntried {
+				e.Text += "; " + why.Text
+			}
+			e.Fix = cmp.Or(e.Fix, stops[why.Object])
+		}
+		if at := downSince(b.state, x.Resource); at > 0 {
+			e.since(time.Unix(at, 0).UTC())
+		}
+	}
+}
+
+// stopsByHand has the commands that take back an operator's stop or demotion. The keys are what a reason may name:
+// the resource, its parts, and the colocations with it.
+func (b *builder) stopsByHand() map[string]string {
+	undo := map[string]string{}
+	if len(b.out.Blocked) == 0 {
+		return undo
+	}
+	for _, m := range b.out.Manual {
+		role := policy.Role(b.state.Settings.Resources[m.Object].TargetRole)
+		if m.ID == "target-role-"+m.Object && (role == policy.RoleStopped || role == policy.RoleUnpromoted) {
+			for part := range state.Descendants(state.FindResource(b.config, m.Object)) {
+				undo[part] = m.Undo
+			}
+		}
+	}
+	for _, k := range b.config.Constraints {
+		if c := k.Colocation; c != nil && undo[c.With] != "" {
+			undo[c.ID] = undo[c.With]
+		}
+	}
+	return undo
+}
+
+// addDownSince adds to each blocked start since when the resource does not run.
+func (b *builder) addDownSince() {
 	for i, x := range b.out.Blocked {
 		if at := downSince(b.state, x.Resource); x.Task == policy.TaskStart && at > 0 {
-			b.out.Blocked[i].Reasons = append(slices.Clip(x.Reasons), policy.Reason{
-				Rule: "down-since", Object: x.Resource, Text: "it does not run since " + time.Unix(at, 0).UTC().Format(lookup.TimeFormat),
+			b.out.Blocked[i].Reasons = append(slices.Clip(x.Reasons), policy.Reason{ // the decision is shared
+				Rule: RuleDownSince, Object: x.Resource, Text: "it does not run since " + time.Unix(at, 0).UTC().Format(lookup.TimeFormat),
 			})
 		}
 	}
 }
 
-// downSince is when a resource ended where it ran last, in Unix seconds; if it ran nowhere, when its
-// first start failed; 0 if nobody knows. The stop that follows a failed start ended nothing.
+// downSince is when a resource ended where it ran last, in Unix seconds. If it ran nowhere, it is when its first start failed.
+// It is 0 if that is not known. The stop that follows a failed start does not count.
 func downSince(s *state.State, resource string) int64 {
 	ended, tried := int64(0), int64(0)
 	for _, n := range s.Nodes {

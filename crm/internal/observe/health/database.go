@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -13,30 +14,34 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// replication lists the databases that have a promoted instance, and warns of those where no replica may take over.
-func (b *statusBuilder) replication(resources []policy.Resource) {
-	for i := range resources {
-		c := &resources[i]
-		b.replication(c.Children)
+// NoTakeover is the code of a database whose replicas may not be promoted.
+const NoTakeover finding.Code = "no-takeover"
+
+var databaseCodes = []finding.Explanation{
+	{Code: NoTakeover, Meaning: "No replica of a database is known to have all commits, so none is promoted if the primary is lost.", Remedy: "Mend what the message names for each replica. A replica that has just started needs some seconds."},
+}
+
+// replication lists the databases that have a promoted instance, and finds those where no replica may take over.
+func (b *builder) replication() {
+	state.EachResource(b.config, func(c *policy.Resource) {
 		if !db.KeepsRecord(c) {
-			continue
+			return
 		}
 		r := db.ReadReplication(b.state, c)
 		if db.AllUnfit(b.state, c.ID, r.Replicas) {
 			r.Replicas, r.Synchronous = nil, false
 		}
-		if slices.ContainsFunc(b.placed[c.ID], func(p policy.Placement) bool { return p.Node == r.Primary && p.Role == policy.RolePromoted }) {
+		if slices.Contains(lookup.PromotedNodes(b.placed[c.ID]), r.Primary) {
 			b.out.Replication = append(b.out.Replication, r)
 		}
 		if text := b.noTakeover(c, r); text != "" {
-			b.warn("%s", text)
-			b.out.NoTakeover = append(b.out.NoTakeover, text)
+			b.warn(NoTakeover, "%s", text).about(c.ID, "")
 		}
-	}
+	})
 }
 
 // noTakeover says why no replica of a database may take over and what to do, or is "".
-func (b *statusBuilder) noTakeover(c *policy.Resource, r apitypes.Replication) string {
+func (b *builder) noTakeover(c *policy.Resource, r apitypes.Replication) string {
 	roles, unmanaged, scored := map[string]policy.Role{}, map[string]bool{}, false
 	for _, p := range b.placed[c.ID] {
 		if n := b.state.Nodes[p.Node]; n != nil && lookup.Active(p) {
@@ -62,18 +67,18 @@ func (b *statusBuilder) noTakeover(c *policy.Resource, r apitypes.Replication) s
 		case roles[node] == "":
 			why = append(why, "none runs on "+node+" ("+b.bringBack(c.ID, node)+")")
 		case lookup.DegradedOn(b.state, c.ID, node) != "":
-			why = append(why, "that on "+node+" is degraded (its warning has the cause)")
+			why = append(why, "the replica on "+node+" is degraded (its warning has the cause)")
 		case unmanaged[node]:
-			why = append(why, "that on "+node+" is in maintenance, and is stopped or behind")
+			why = append(why, "the replica on "+node+" is in maintenance, and is stopped or behind")
 		default:
-			why = append(why, "that on "+node+" has not caught up ("+db.CatchUpAdvice[c.Type]+")")
+			why = append(why, "the replica on "+node+" has not caught up ("+db.CatchUpAdvice[c.Type]+")")
 		}
 	}
 	return fmt.Sprintf("no replica of %s may take over from %s: %s", c.ID, r.Primary, strings.Join(why, "; "))
 }
 
 // bringBack says how a node gets its instance of a database again.
-func (b *statusBuilder) bringBack(resource, node string) string {
+func (b *builder) bringBack(resource, node string) string {
 	if n := b.state.Nodes[node]; n == nil || n.Phase != state.PhaseMember {
 		return "bring " + node + " back"
 	}

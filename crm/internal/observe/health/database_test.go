@@ -16,14 +16,14 @@ func TestStatusSaysWhyNoReplicaMayTakeOver(t *testing.T) {
 		may, score, want string
 	}{
 		{primary, replica, `"n2"`, "800", ""},
-		{primary, replica, "", "", "no replica of db may take over from n1: that on n2 has not caught up"},
+		{primary, replica, "", "", "no replica of db may take over from n1: the replica on n2 has not caught up"},
 		{primary, none, "", "", "none runs on n2 (bring n2 back)"},
 		{none, replica, "", "", "may lack what was committed on n1: crm node online n1"},
 		{none, replica, `"n2"`, "800", ""}, // a failover is under way
 		{none, none, "", "", ""},
 	} {
 		c := policy.Resource{ID: "db", Class: "holdfast", Type: "postgres"}
-		b := &statusBuilder{
+		b := &builder{
 			state: &state.State{
 				Attributes: map[string]string{"postgres-db": `{"primary":"n1","may":[` + x.may + `]}`},
 				Nodes:      map[string]*state.Node{"n1": {Phase: state.PhaseMember}, "n2": {Attributes: map[string]string{"master-db": x.score}}},
@@ -32,8 +32,9 @@ func TestStatusSaysWhyNoReplicaMayTakeOver(t *testing.T) {
 			placed: map[string][]policy.Placement{"db": {{Node: "n1", Role: x.n1}, {Node: "n2", Role: x.n2}}},
 		}
 		b.state.Config.Policy = &policy.Config{Resources: []policy.Resource{c}}
-		b.replication(b.state.Config.Policy.Resources)
-		if got := strings.Join(b.warnings, "\n"); !strings.Contains(got, x.want) || x.want == "" && got != "" {
+		b.config = b.state.Config.Policy
+		b.replication()
+		if got := strings.Join(b.found.Texts(), "\n"); !strings.Contains(got, x.want) || x.want == "" && got != "" {
 			t.Errorf("%+v: %q", x, got)
 		}
 	}
@@ -41,7 +42,7 @@ func TestStatusSaysWhyNoReplicaMayTakeOver(t *testing.T) {
 
 func TestAdviceKnowsMaintenanceAndAutomaticStandby(t *testing.T) {
 	c := &policy.Resource{ID: "db", Type: "mariadb"}
-	b := &statusBuilder{
+	b := &builder{
 		state:  &state.State{Nodes: map[string]*state.Node{"n1": {Phase: state.PhaseMember}, "n2": {Phase: state.PhaseMember}}},
 		out:    &apitypes.Status{},
 		placed: map[string][]policy.Placement{"db": {{Node: "n1", Role: policy.RolePromoted}, {Node: "n2", Role: policy.RoleUnpromoted, Unmanaged: true}}},

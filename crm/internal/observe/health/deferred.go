@@ -5,16 +5,17 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // A change of what is in maintenance or unmanaged has no effect until that ends, perhaps days later
-// and by somebody else's command. So the plan of the change, and the status, say what is owed.
+// and by somebody else's command. So the plan of the change, and the status, name the deferred actions.
 
-// Owed are the actions that a decision would have in addition if the cluster left nothing alone.
-func Owed(st *state.State, d *control.Decision) []policy.Action {
+// Owed are the deferred actions: those that a decision would have in addition if nothing were unmanaged or in maintenance.
+func Owed(st *state.State, d *decide.Decision) []policy.Action {
 	unmanaged := func(p policy.Placement) bool { return p.Unmanaged }
 	inMaintenance := func(n policy.NodeView) bool { return n.Maintenance }
 	if !slices.ContainsFunc(d.Plan.Current, unmanaged) && !slices.ContainsFunc(d.Plan.Nodes, inMaintenance) || !d.Input.Status.Quorum {
@@ -46,7 +47,7 @@ func Owed(st *state.State, d *control.Decision) []policy.Action {
 	}
 }
 
-// InCharge is an input in which nothing is in maintenance or unmanaged.
+// InCharge returns the input with nothing in maintenance or unmanaged.
 func InCharge(in policy.Input) policy.Input {
 	c, status := *in.Config, *in.Status
 	c.Options, c.ResourceDefaults = withoutHolds(c.Options), withoutHolds(c.ResourceDefaults)
@@ -103,11 +104,12 @@ func verbOf(a policy.Action) string {
 	return ""
 }
 
+// Interrupts reports whether an action stops or demotes a service.
 func Interrupts(a policy.Action) bool {
 	return verbOf(a) != "" && (a.Task == policy.TaskStop || a.Task == policy.TaskDemote)
 }
 
-// Deeds is "restarts ip, web on n1; starts db on n2". A stop and a start on one node are a restart.
+// Deeds words actions as "restarts ip, web on n1; starts db on n2". A stop and a start on one node are a restart.
 func Deeds(actions []policy.Action) string {
 	type deed struct{ verb, node string }
 	planned := map[deed]map[string]bool{}
@@ -146,7 +148,7 @@ func Deeds(actions []policy.Action) string {
 	return few(out, "; ")
 }
 
-// few joins a list, of a long one the beginning.
+// few joins a list. Of a long one it names the first entries.
 func few(list []string, separator string) string {
 	const most = 12
 	if len(list) > most {
@@ -155,14 +157,14 @@ func few(list []string, separator string) string {
 	return strings.Join(list, separator)
 }
 
+// OwedText is a sentence about deferred actions.
 func OwedText(actions []policy.Action) string {
 	return "once nothing is in maintenance or unmanaged, the cluster " + Deeds(actions)
 }
 
-// owedWarnings tells of interruptions that are owed. Nothing is wrong yet, so the health does not change.
-func owedWarnings(st *state.State, d *control.Decision) []string {
-	if actions := Owed(st, d); slices.ContainsFunc(actions, Interrupts) {
-		return []string{OwedText(actions)}
+// deferredActions notes the interruptions that follow when the maintenance ends. Nothing is wrong yet.
+func (b *builder) deferredActions() {
+	if actions := Owed(b.state, b.decision); slices.ContainsFunc(actions, Interrupts) {
+		b.add(Deferred, finding.Note, "%s", OwedText(actions))
 	}
-	return nil
 }

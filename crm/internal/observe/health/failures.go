@@ -7,57 +7,83 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
+	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// keptOn says whether the cluster means to go on starting an instance on a node.
-func (b *statusBuilder) keptOn(resource, node string) bool {
+func (b *builder) listFailures() {
+	barred := map[policy.Barred]bool{}
+	for _, one := range b.decision.Plan.Barred {
+		barred[one] = true
+	}
+	for _, f := range render.Failures(b.failed.Status(b.cluster.Leader, b.cluster.Quorum)) {
+		b.out.Failures = append(b.out.Failures, apitypes.Failure{
+			Resource: f.Resource, Operation: f.Operation, Interval: f.IntervalMS, Node: f.Node, RC: f.RC, Result: render.ResultText(f.RC),
+			Status: f.Status, CallID: f.CallID, Reason: f.Reason, At: f.LastChange, ExecMS: f.ExecMS, QueueMS: f.QueueMS,
+			Barred: barred[policy.Barred{Resource: state.BaseName(f.Resource), Node: f.Node}],
+		})
+	}
+}
+
+func (b *builder) failedOperations() {
+	for _, x := range b.out.Failures {
+		name := state.BaseName(x.Resource)
+		if x.Reason != "" && x.Reason == lookup.DegradedOn(b.failed, name, x.Node) { // this result is no failure: see degraded
+			continue
+		}
+		b.warn(OperationFailed, "%s of %s failed on %s", x.Operation, x.Resource, x.Node).
+			about(x.Resource, x.Node).since(x.At).detail(joinCause(x.Result, x.Reason)).fix("crm resource cleanup " + name)
+	}
+}
+
+// keptOn reports whether the plan keeps an instance of a primitive on a node.
+func (b *builder) keptOn(resource, node string) bool {
 	return slices.ContainsFunc(b.decision.Plan.Placement, func(p policy.Placement) bool {
 		return p.Node == node && state.BaseName(p.Resource) == state.BaseName(resource) && lookup.Active(p) && !p.Unmanaged
 	})
 }
 
-// pauses warns of starts that wait.
-func (b *statusBuilder) pauses() {
+// pausedRestarts finds the starts that wait after repeated failures.
+func (b *builder) pausedRestarts() {
 	for _, p := range b.decision.Pauses {
 		if b.keptOn(p.Resource, p.Node) && !b.decision.CutsShort(p) {
 			advice := ""
 			if slices.ContainsFunc(b.decision.Plan.Placement, func(at policy.Placement) bool { return at.Resource == p.Resource }) { // it is not cloned
 				advice = "; a lower migration-threshold would make it leave that node"
 			}
-			b.warn("%s has failed %d times in a row on %s, and is started again there in %v%s", p.Resource, p.Failures, p.Node, p.Until.Sub(b.now).Round(time.Second), advice)
+			b.warn(RestartPaused, "%s has failed %d times in a row on %s, and is started again there in %v%s", p.Resource, p.Failures, p.Node, p.Until.Sub(b.now).Round(time.Second), advice).
+				about(p.Resource, p.Node)
 		}
 	}
 }
 
 // flapping warns of resources that keep losing their link or disk. Each failure is cleared by itself,
 // so nothing else in the status shows them.
-func (b *statusBuilder) flapping() {
+func (b *builder) flapping() {
 	for _, f := range b.decision.Flapping {
 		outcome := fmt.Sprintf("it is kept off %s until %s", f.Node, f.Until().UTC().Format(lookup.TimeFormat))
 		if b.keptOn(f.Resource, f.Node) {
 			outcome = "it stays there, because no other node is better"
 		}
-		b.warn("%s is flapping on %s: it failed %d times since %s (%s); %s; when that is mended: crm resource cleanup %[1]s",
-			f.Resource, f.Node, f.Losses, lookup.Time(f.Since).Format(lookup.TimeFormat), f.Reason, outcome)
+		b.warn(decide.Flaps, "%s is flapping on %s: it failed %d times since %s (%s); %s; when that is mended: crm resource cleanup %[1]s",
+			f.Resource, f.Node, f.Losses, lookup.Time(f.Since).Format(lookup.TimeFormat), f.Reason, outcome).about(f.Resource, f.Node).fix("crm resource cleanup " + f.Resource)
 	}
 }
 
-// ofCrashLoops lists what dies after each start. Such a resource is started or about to start at
-// every moment, and serves nobody. That is critical unless another instance of it runs, as
-// promoted if one is to be.
-func (b *statusBuilder) ofCrashLoops() []apitypes.Finding {
+// crashLoops finds what dies after each start, and so looks started at most moments. It is critical
+// unless another instance runs; of a promotable clone, the promoted one.
+func (b *builder) crashLoops() {
 	looping := map[[2]string]bool{}
 	for _, l := range b.decision.CrashLoops {
 		looping[[2]string{state.BaseName(l.Resource), l.Node}] = true
 	}
-	var out []apitypes.Finding
 	for _, l := range b.decision.CrashLoops {
 		name := state.BaseName(l.Resource)
 		if !b.keptOn(name, l.Node) {
@@ -69,80 +95,71 @@ func (b *statusBuilder) ofCrashLoops() []apitypes.Finding {
 		served := slices.ContainsFunc(b.out.Placement, func(p policy.Placement) bool {
 			return state.BaseName(p.Resource) == name && lookup.Active(p) && !p.Failed && !looping[[2]string{name, p.Node}] && (!promotes || p.Role == policy.RolePromoted)
 		})
-		out = append(out, apitypes.Finding{
-			Kind: apitypes.FindingCrashLoop, Critical: !served, Resource: name, Node: l.Node, Since: l.Since.UTC(),
-			Text: fmt.Sprintf("%s fails again after each start on %s, since %s", name, l.Node, l.Since.UTC().Format(lookup.TimeFormat)),
-		})
+		b.add(CrashLoop, criticalIf(!served), "%s fails again after each start on %s, since %s", name, l.Node, l.Since.UTC().Format(lookup.TimeFormat)).
+			about(name, l.Node).since(l.Since.UTC())
 	}
-	return out
 }
 
-// ofFailingPromotions lists the clones without a promoted instance whose promotion is tried where it has
-// failed too often. One is about to be promoted at every moment.
-func (b *statusBuilder) ofFailingPromotions() []apitypes.Finding {
-	var out []apitypes.Finding
+// failingPromotions finds the clones without a promoted instance whose promotion is tried where it has failed too often.
+func (b *builder) failingPromotions() {
+	told := map[string]bool{}
 	for _, p := range b.decision.Plan.Placement {
-		if p.Role != policy.RolePromoted {
+		name := state.BaseName(p.Resource)
+		if p.Role != policy.RolePromoted || told[name] {
 			continue
 		}
-		name := state.BaseName(p.Resource)
-		nodes := control.TakingTurns(b.state, name, p.Node)
+		nodes := decide.TakingTurns(b.state, name, p.Node)
 		if len(nodes) == 0 || slices.ContainsFunc(b.decision.Plan.Current, func(c policy.Placement) bool {
 			return state.BaseName(c.Resource) == name && c.Role == policy.RolePromoted && !c.Failed && c.Pending == ""
 		}) {
 			continue
 		}
-		text := fmt.Sprintf("%s has no promoted instance: its promotion has failed repeatedly on %s, and is tried again", name, strings.Join(nodes, ", "))
+		told[name] = true
+		e := b.critical(decide.PromotionFails, "%s has no promoted instance: its promotion has failed repeatedly on %s, and is tried again", name, strings.Join(nodes, ", ")).about(name, "")
 		if len(nodes) > 1 {
-			text += " in turn"
+			e.Text += " in turn"
 		}
-		out = append(out, apitypes.Finding{Kind: apitypes.FindingCrashLoop, Critical: true, Resource: name, Text: text})
 	}
-	return slices.Compact(out)
 }
 
-// ofDegraded finds what runs and is not as it should be, by its agent's or its check's last word.
-func ofDegraded(st *state.State) []apitypes.Finding {
-	var out []apitypes.Finding
-	for _, node := range mapkeys.Sorted(st.Nodes) {
-		n := st.Nodes[node]
+// unpromoted finds the promotable clones whose instances all run unpromoted, mostly because the agent has set no promotion score.
+func (b *builder) unpromoted() {
+	for _, name := range b.decision.Plan.Unpromoted {
+		b.critical(NotPromoted, "%s has no promoted instance, and none may be promoted now: crm explain %[1]s", name).about(name, "")
+	}
+}
+
+// degraded finds what runs, and is impaired by the latest result of its agent or its check.
+func (b *builder) degraded() {
+	for _, node := range mapkeys.Sorted(b.failed.Nodes) {
+		n := b.failed.Nodes[node]
 		if n.Phase != state.PhaseMember {
 			continue
 		}
-		for _, name := range mapkeys.Sorted(n.History) {
-			why := lookup.WhyDegraded(n.History[name])
-			f := apitypes.Finding{Kind: apitypes.FindingDegraded, Text: name + " on " + node + " is degraded: " + why, Node: node, Resource: state.BaseName(name)}
-			if strings.HasPrefix(why, policy.CheckNotPassed) {
-				f.Kind = apitypes.FindingUnproven
+		for _, instance := range mapkeys.Sorted(n.History) {
+			last, is := lookup.DegradedResult(n.History[instance])
+			if !is {
+				continue
 			}
-			if why != "" {
-				f.Critical = db.TakesNoWrites(st, f.Resource, node)
-				out = append(out, f)
+			code, name := Degraded, state.BaseName(instance)
+			if fault.CheckNotPassed(last) {
+				code = CheckNotPassed
 			}
+			b.add(code, criticalIf(db.TakesNoWrites(b.state, name, node)), "%s on %s is degraded: %s", instance, node, last.ExitReason).
+				about(name, node).detail(last.ExitReason)
 		}
 	}
-	return out
 }
 
-// DegradedInstances has a sentence for each degraded resource on a member.
-func DegradedInstances(st *state.State) []string {
-	var out []string
-	for _, f := range ofDegraded(st) {
-		out = append(out, f.Text)
-	}
-	return out
-}
-
-// unusual finds the histories in which a failure or a degraded result may stand. Each node has
-// probed each resource, so there are very many others. States share the nodes that have not
-// changed, and those are not searched again.
-type unusual struct {
+// failedHistories finds the histories that may have a failure or a degraded result. Each node has probed each resource,
+// so there are very many others. States share their unchanged nodes, and those are not searched again.
+type failedHistories struct {
 	mu    sync.Mutex
 	nodes map[*state.Node]*state.Node
 }
 
-// of is a state without the histories in which all results were as expected.
-func (u *unusual) of(s *state.State) *state.State {
+// of returns the state without the histories in which all results were as expected.
+func (u *failedHistories) of(s *state.State) *state.State {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	out := *s
@@ -150,7 +167,7 @@ func (u *unusual) of(s *state.State) *state.State {
 	kept := make(map[*state.Node]*state.Node, len(s.Nodes))
 	for name, n := range s.Nodes {
 		if kept[n] = u.nodes[n]; kept[n] == nil {
-			kept[n] = withUnusual(n)
+			kept[n] = withFailures(n)
 		}
 		out.Nodes[name] = kept[n]
 	}
@@ -158,7 +175,7 @@ func (u *unusual) of(s *state.State) *state.State {
 	return &out
 }
 
-func withUnusual(n *state.Node) *state.Node {
+func withFailures(n *state.Node) *state.Node {
 	out := *n
 	out.History = map[string]*state.ResourceHistory{}
 	for name, h := range n.History {

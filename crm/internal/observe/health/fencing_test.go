@@ -30,12 +30,12 @@ func TestTheLastTrialOfFencingCounts(t *testing.T) {
 		"a failed test after a fencing": {[]state.FenceRecord{ended(1, fencing.Power)}, test(2, false), "failed its last test"},
 		"a fencing by earlier devices":  {[]state.FenceRecord{ended(2, fencing.Power)}, test(1, false), "since its devices were changed"},
 	} {
-		b := statusBuilder{
+		b := builder{
 			state: &state.State{Nodes: map[string]*state.Node{"n1": {}, "n2": {}}, FenceLog: c.log, FenceTests: c.tests},
 			out:   &apitypes.Status{Nodes: []apitypes.Node{{NodeView: policy.NodeView{Name: "n1"}}}, Options: apitypes.Switches{Fencing: true}},
 		}
-		if b.proofs(); len(b.warnings) != 1 || !strings.Contains(b.warnings[0], c.want) {
-			t.Errorf("%s: %q, want %q", what, b.warnings, c.want)
+		if b.fenceTrials(); len(b.found) != 1 || !strings.Contains(b.found[0].Text, c.want) {
+			t.Errorf("%s: %q, want %q", what, b.found, c.want)
 		}
 		if why := b.out.Nodes[0].Unprotected; (why != "") != strings.HasPrefix(c.want, "failed") {
 			t.Errorf("%s: unprotected is %q", what, why)
@@ -58,12 +58,12 @@ func TestAWatchdogThatDoesNotRunProtectsNobody(t *testing.T) {
 	} {
 		n := &state.Node{Phase: state.PhaseMember}
 		n.Watchdog.TimeoutMS = x.armedMS
-		b := statusBuilder{
+		b := builder{
 			state: &state.State{Nodes: map[string]*state.Node{"n1": n, "n2": {}, "n3": {}}},
 			out:   &apitypes.Status{Nodes: []apitypes.Node{{NodeView: policy.NodeView{Name: "n1"}}}, Options: apitypes.Switches{Fencing: true}},
 		}
 		b.state.Config.Policy = &policy.Config{Resources: x.devices}
-		if b.unarmed(); (b.out.Nodes[0].Unprotected != "") != x.exposed {
+		if b.unarmedWatchdogs(); (b.out.Nodes[0].Unprotected != "") != x.exposed {
 			t.Errorf("%s: unprotected is %q", what, b.out.Nodes[0].Unprotected)
 		}
 	}

@@ -12,33 +12,41 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// ofUnpromoted finds the promotable clones whose instances all run unpromoted, mostly because their
-// agent has set no promotion score.
-func (b *statusBuilder) ofUnpromoted() []apitypes.Finding {
-	var out []apitypes.Finding
-	for _, name := range b.decision.Plan.Unpromoted {
-		text := name + " has no promoted instance, and none may be promoted now: crm explain " + name
-		out = append(out, apitypes.Finding{Kind: apitypes.FindingOther, Critical: true, Text: text, Resource: name})
+func (b *builder) maintenance() {
+	b.resourcesInMaintenance(b.config.Resources)
+	if b.out.Options.Maintenance {
+		b.warn(ClusterMaintenance, "the cluster is in maintenance").since(lookup.Time(b.state.Settings.Cluster.At)).fix("crm maintenance off")
 	}
-	return out
 }
 
-// ofUnmanaged finds what should run, does not, and is left so because the cluster may not touch it, as
-// after the loss of its node. Nothing else tells of that: there is no failure and no blocked start.
-func (b *statusBuilder) ofUnmanaged() []apitypes.Finding {
-	var out []apitypes.Finding
-	for _, r := range b.out.Resources {
-		for _, lack := range []struct {
-			role policy.Role
-			text string
-		}{{policy.RoleStopped, "stopped"}, {policy.RoleUnpromoted, "not promoted anywhere"}} {
-			if names := unmanagedAs(r, lack.role); len(names) > 0 {
-				text := strings.Join(names, ", ") + ": " + lack.text + ", and left so while unmanaged or in maintenance"
-				out = append(out, apitypes.Finding{Kind: apitypes.FindingOther, Text: text, Resource: r.ID})
-			}
+// resourcesInMaintenance finds the resources that ran when their own maintenance began. No monitor would notice their end.
+func (b *builder) resourcesInMaintenance(list []policy.Resource) {
+	for i := range list {
+		switch r := &list[i]; {
+		case !policy.IsTrue(lookup.Meta(r, "maintenance")):
+			b.resourcesInMaintenance(r.Children)
+		case b.anyActive(r):
+			b.warn(ResourceMaintenance, "%s is in maintenance, and not monitored", r.ID).about(r.ID, "").fix("crm resource maintenance " + r.ID + " off")
 		}
 	}
-	return out
+}
+
+func (b *builder) anyActive(r *policy.Resource) bool {
+	return slices.ContainsFunc(b.placed[r.ID], lookup.Active) || slices.ContainsFunc(r.Children, func(member policy.Resource) bool { return b.anyActive(&member) })
+}
+
+// unmanagedAndStopped finds what should run, and stays stopped because the cluster may not touch it, as after the loss
+// of its node. There is neither a failure nor a blocked start then.
+func (b *builder) unmanagedAndStopped() {
+	for _, r := range b.out.Resources {
+		tell := func(role policy.Role, word string) {
+			if names := unmanagedAs(r, role); len(names) > 0 {
+				b.warn(UnmanagedStopped, "%s: %s, and left so while unmanaged or in maintenance", strings.Join(names, ", "), word).about(r.ID, "")
+			}
+		}
+		tell(policy.RoleStopped, "stopped")
+		tell(policy.RoleUnpromoted, "not promoted anywhere")
+	}
 }
 
 // unmanagedAs names the unmanaged primitives of a resource whose highest role is the given one.
@@ -53,29 +61,10 @@ func unmanagedAs(r apitypes.Resource, role policy.Role) []string {
 	return names
 }
 
-// ofUnwatched lists the resources that ran when their own maintenance began. No monitor would notice
-// their end, so nobody can say that all is well.
-func (b *statusBuilder) ofUnwatched(list []policy.Resource) []apitypes.Finding {
-	var out []apitypes.Finding
-	for i := range list {
-		switch r := &list[i]; {
-		case !policy.IsTrue(lookup.Meta(r, "maintenance")):
-			out = append(out, b.ofUnwatched(r.Children)...)
-		case b.anyActive(r):
-			out = append(out, apitypes.Finding{Kind: apitypes.FindingOther, Text: r.ID + " is in maintenance, and not monitored", Resource: r.ID})
-		}
-	}
-	return out
-}
-
-func (b *statusBuilder) anyActive(r *policy.Resource) bool {
-	return slices.ContainsFunc(b.placed[r.ID], lookup.Active) || slices.ContainsFunc(r.Children, func(member policy.Resource) bool { return b.anyActive(&member) })
-}
-
-// ofPartedFollowers finds what must run with a promoted instance, and was left alone on another node.
-func (b *statusBuilder) ofPartedFollowers() (out []apitypes.Finding) {
+// followersApart finds what must run with a promoted instance, and is unmanaged on another node.
+func (b *builder) followersApart() {
 	if !slices.ContainsFunc(b.decision.Plan.Current, func(p policy.Placement) bool { return p.Unmanaged }) {
-		return nil
+		return
 	}
 	for _, name := range mapkeys.Sorted(b.placed) {
 		promoted := lookup.PromotedNodes(b.placed[name])
@@ -84,21 +73,18 @@ func (b *statusBuilder) ofPartedFollowers() (out []apitypes.Finding) {
 		}
 		for _, follower := range mapkeys.Sorted(lookup.FollowersOfRole(b.state.Config.Policy, name)) {
 			if at := b.placed[follower]; len(at) == 1 && at[0].Unmanaged && lookup.Active(at[0]) && at[0].Node != promoted[0] {
-				out = append(out, apitypes.Finding{
-					Kind: apitypes.FindingOther, Critical: true, Resource: follower, Node: at[0].Node,
-					Text: fmt.Sprintf("%s is promoted on %s, and %s stays on %s while it is unmanaged or in maintenance", name, promoted[0], follower, at[0].Node),
-				})
+				b.critical(FollowerApart, "%s is promoted on %s, and %s stays on %s while it is unmanaged or in maintenance", name, promoted[0], follower, at[0].Node).
+					about(follower, at[0].Node)
 			}
 		}
 	}
-	return out
 }
 
-// leftRunning shows the resources that a node did not stop when its daemon ended, as in maintenance.
+// placeLeftRunning shows the resources that a node did not stop when its daemon ended, as in maintenance.
 // The engine sees an empty node, but nothing has stopped them.
 //
 // Invariant: they are not reported as stopped. The operator's next step would be to use their disk elsewhere.
-func (b *statusBuilder) leftRunning() {
+func (b *builder) placeLeftRunning() {
 	for _, node := range mapkeys.Sorted(b.state.Nodes) {
 		kept := b.state.Nodes[node].Kept
 		if len(kept) == 0 {
@@ -111,20 +97,17 @@ func (b *statusBuilder) leftRunning() {
 				stopped[name] = append(stopped[name], &b.out.Placement[i])
 			}
 		}
-		var names []string
 		for _, k := range kept {
 			name := state.BaseName(k.Resource)
-			names = append(names, name)
 			if free := stopped[name]; len(free) > 0 {
 				free[0].Node, free[0].Role, free[0].Unmanaged = node, b.keptRole(k), true
 				stopped[name] = free[1:]
 			}
 		}
-		b.warn("%s", LeftRunningText(node, strings.Join(names, ", ")))
 	}
 }
 
-func (b *statusBuilder) keptRole(k state.Kept) policy.Role {
+func (b *builder) keptRole(k state.Kept) policy.Role {
 	switch clone := lookup.CloneOf(b.config, state.BaseName(k.Resource)); {
 	case k.Promoted:
 		return policy.RolePromoted
@@ -134,6 +117,19 @@ func (b *statusBuilder) keptRole(k state.Kept) policy.Role {
 	return policy.RoleStarted
 }
 
+// LeftRunningText is the warning of resources that a node did not stop when its daemon ended.
 func LeftRunningText(node, resources string) string {
 	return fmt.Sprintf("%s left the cluster without stopping %s, which may still run there unmonitored: start its daemon again, or 'crm node fence %s'", node, resources, node)
+}
+
+func (b *builder) leftRunning() {
+	for _, node := range mapkeys.Sorted(b.state.Nodes) {
+		var names []string
+		for _, k := range b.state.Nodes[node].Kept {
+			names = append(names, state.BaseName(k.Resource))
+		}
+		if len(names) > 0 {
+			b.warn(LeftRunning, "%s", LeftRunningText(node, strings.Join(names, ", "))).on(node)
+		}
+	}
 }

@@ -1,22 +1,49 @@
 package health
 
 import (
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// A stop or a notification is slow once it has taken slowStop and a quarter of its timeout. Every operation
-// is slow after slowAtLast: a start that hangs serves nobody, and has not failed until its timeout. A probe, or the stop
-// of a restart, is slow after slowOutage: a cleanup or a new daemon may have forgotten the failure that would tell of the outage.
+// listOperations lists what is in flight, and what is decided and not held back.
+func (b *builder) listOperations() {
+	flight := map[string]bool{}
+	for _, id := range mapkeys.Sorted(b.state.Pending) {
+		op := b.state.Pending[id]
+		flight[op.Key] = true
+		b.out.Pending = append(b.out.Pending, Operation(op))
+	}
+	slices.SortStableFunc(b.out.Pending, func(x, y apitypes.Operation) int { return x.Since.Compare(y.Since) })
+	held := lookup.HeldIn(b.decision)
+	for _, a := range lookup.RealActions(b.decision.Plan) {
+		if !flight[a.ID] && !held(a) {
+			b.out.Next = append(b.out.Next, a)
+		}
+	}
+}
+
+// Operation describes an operation in flight, without its parameters.
+func Operation(op *state.Operation) apitypes.Operation {
+	a := op.Action
+	a.Params, a.Meta = nil, nil
+	return apitypes.Operation{
+		ID: op.ID, Task: a.Task, Resource: a.Resource, Node: op.Node, Text: render.ActionText(a), Interval: a.IntervalMS,
+		Since: lookup.Time(op.At), Deadline: lookup.Time(op.Deadline), Index: op.Index,
+	}
+}
+
+// The times after which an operation is slow.
 const (
-	slowOutage = 5 * time.Second
-	slowStop   = 10 * time.Second
-	slowAtLast = 30 * time.Second
+	slowOutage = 5 * time.Second  // a probe, or the stop of a restart: the service may be down without a failure on record
+	slowStop   = 10 * time.Second // a stop or a notification, if it has also used a quarter of its timeout
+	slowAtLast = 30 * time.Second // any operation: a start that hangs fails only at its timeout
 )
 
 var mayBeSlow = map[string]string{
@@ -25,7 +52,7 @@ var mayBeSlow = map[string]string{
 
 // slowOperations warns of those that may time out, while a person can still prevent that: a failed stop
 // can cost the node, and a whole clone waits for a notification.
-func (b *statusBuilder) slowOperations() {
+func (b *builder) slowOperations() {
 	if !b.cluster.Quorum { // no result reaches the log, so what is pending there may be long over
 		return
 	}
@@ -48,22 +75,21 @@ func (b *statusBuilder) slowOperations() {
 		if b.out.Options.Fencing && op.Action.Task == policy.TaskStop {
 			risk = ", which can get " + op.Node + " fenced"
 		}
-		b.warn("the %s of %s on %s is under way since %s, and fails at %s%s: 'journalctl -u holdfast' there may tell what it waits for",
-			what, state.BaseName(op.Action.Resource), op.Node, began.Format(lookup.TimeFormat), began.Add(limit).Format("15:04:05"), risk)
+		b.warn(OperationSlow, "the %s of %s on %s is under way since %s, and fails at %s%s: 'journalctl -u holdfast' there may tell what it waits for",
+			what, state.BaseName(op.Action.Resource), op.Node, began.Format(lookup.TimeFormat), began.Add(limit).Format("15:04:05"), risk).
+			about(state.BaseName(op.Action.Resource), op.Node).since(began)
 	}
 }
 
-// ofHeldPromotions finds the clones that have no promoted instance because a start takes long: a promotion waits for all starts.
-func (b *statusBuilder) ofHeldPromotions() (out []apitypes.Finding) {
+// waitingPromotions finds the clones that have no promoted instance because a start takes long: a promotion waits for all starts.
+func (b *builder) waitingPromotions() {
 	told := map[string]bool{}
 	for _, id := range mapkeys.Sorted(b.state.Pending) {
 		op := b.state.Pending[id]
 		name := state.BaseName(op.Action.Resource)
 		if op.Action.Task == policy.TaskStart && name != op.Action.Resource && b.now.Sub(lookup.Time(op.At)) >= slowStop && !told[name] && b.awaitsPromotion(name) {
-			told[name], out = true, append(out, apitypes.Finding{
-				Kind: apitypes.FindingOther, Critical: true, Resource: name, Node: op.Node, Text: name + " has no promoted instance until its start on " + op.Node + " has ended",
-			})
+			told[name] = true
+			b.critical(PromotionWaits, "%s has no promoted instance until its start on %s has ended", name, op.Node).about(name, op.Node)
 		}
 	}
-	return out
 }

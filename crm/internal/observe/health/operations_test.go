@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -18,9 +19,9 @@ func TestASlowStopOrStartIsAWarning(t *testing.T) {
 		"1.1": {Node: "n1", At: began.UnixMilli(), Action: policy.Action{Task: policy.TaskStart, Resource: "db", TimeoutMS: 100_000}},
 	}}
 	for after, want := range map[time.Duration]int{20 * time.Second: 0, 25 * time.Second: 1, 30 * time.Second: 2} {
-		b := &statusBuilder{cluster: apitypes.Cluster{Quorum: true}, state: st, now: began.Add(after), out: &apitypes.Status{Options: apitypes.Switches{Fencing: true}}}
-		if b.slowOperations(); len(b.warnings) != want || want > 0 && !strings.Contains(b.warnings[0], "fails at 03:01:40, which can get n1 fenced") {
-			t.Errorf("after %v: %q", after, b.warnings)
+		b := &builder{cluster: apitypes.Cluster{Quorum: true}, state: st, now: began.Add(after), out: &apitypes.Status{Options: apitypes.Switches{Fencing: true}}}
+		if b.slowOperations(); len(b.found.Texts()) != want || want > 0 && !strings.Contains(b.found[0].Text, "fails at 03:01:40, which can get n1 fenced") {
+			t.Errorf("after %v: %q", after, b.found.Texts())
 		}
 	}
 }
@@ -32,23 +33,23 @@ func TestAHangingProbeOrRestartIsSoonAWarning(t *testing.T) {
 		"1.1": {Node: "n1", At: began.UnixMilli(), Action: policy.Action{Task: policy.TaskMonitor, Resource: "db", TimeoutMS: 100_000}},
 	}}
 	for after, want := range map[time.Duration]int{4 * time.Second: 0, 5 * time.Second: 2} {
-		b := &statusBuilder{cluster: apitypes.Cluster{Quorum: true}, state: st, now: began.Add(after), out: &apitypes.Status{}}
-		if b.slowOperations(); len(b.warnings) != want {
-			t.Errorf("after %v: %q", after, b.warnings)
+		b := &builder{cluster: apitypes.Cluster{Quorum: true}, state: st, now: began.Add(after), out: &apitypes.Status{}}
+		if b.slowOperations(); len(b.found.Texts()) != want {
+			t.Errorf("after %v: %q", after, b.found.Texts())
 		}
 	}
 }
 
 func TestAStartThatHoldsUpAPromotionIsCritical(t *testing.T) {
 	began, primary := time.Date(2026, 1, 1, 3, 0, 0, 0, time.UTC), []policy.Placement{{Resource: "db:1", Node: "n2", Role: policy.RolePromoted}}
-	b := &statusBuilder{now: began.Add(slowStop), decision: &control.Decision{Plan: &policy.Plan{Placement: primary}}, state: &state.State{
+	b := &builder{now: began.Add(slowStop), decision: &control.Decision{Plan: &policy.Plan{Placement: primary}}, state: &state.State{
 		Pending: map[string]*state.Operation{"1.0": {Node: "n1", At: began.UnixMilli(), Action: policy.Action{Task: policy.TaskStart, Resource: "db:0"}}},
 	}}
-	if found := b.ofHeldPromotions(); len(found) != 1 || !found[0].Critical {
+	if found := b.run((*builder).waitingPromotions); len(found) != 1 || found[0].Level != finding.Critical {
 		t.Errorf("without a primary: %+v", found)
 	}
-	b.placed = map[string][]policy.Placement{"db": primary}
-	if found := b.ofHeldPromotions(); len(found) > 0 {
+	b.found, b.placed = nil, map[string][]policy.Placement{"db": primary}
+	if found := b.run((*builder).waitingPromotions); len(found) > 0 {
 		t.Errorf("with one: %+v", found)
 	}
 }

@@ -26,7 +26,7 @@ func TestDegradedIsNamed(t *testing.T) {
 		}
 		return map[string]*state.ResourceHistory{"db": h}
 	}
-	b := &statusBuilder{state: &state.State{Nodes: map[string]*state.Node{
+	b := &builder{state: &state.State{Nodes: map[string]*state.Node{
 		"n1": {Phase: state.PhaseMember, History: history(monitor(1, 0, ""), monitor(2, 190, "it is copied"))},
 		"n2": {Phase: state.PhaseMember, History: history(monitor(1, 190, "it was copied"), monitor(2, 0, ""))},
 		"n3": {Phase: state.PhaseLost, History: history(monitor(1, 190, "it is copied"))},
@@ -35,8 +35,8 @@ func TestDegradedIsNamed(t *testing.T) {
 	if on1, on2 := lookup.DegradedOn(b.state, "dbs", "n1"), lookup.DegradedOn(b.state, "dbs", "n2"); on1 != "it is copied" || on2 != "" {
 		t.Errorf("against a move to n1: %q; to n2: %q", on1, on2)
 	}
-	b.unusual = new(unusual).of(b.state)
-	if got, want := DegradedInstances(b.unusual), []string{"db on n1 is degraded: it is copied"}; !slices.Equal(got, want) {
+	b.failed = new(failedHistories).of(b.state)
+	if got, want := b.run((*builder).degraded).Texts(), []string{"db on n1 is degraded: it is copied"}; !slices.Equal(got, want) {
 		t.Errorf("%q, not %q", got, want)
 	}
 }
@@ -85,7 +85,7 @@ func TestWhatHasFailedAndDoesNotServeIsCritical(t *testing.T) {
 			Resources:   []policy.Resource{{ID: "web"}, {ID: "ip"}},
 			Constraints: []policy.Constraint{{Colocation: &policy.Colocation{Resource: "ip", With: "web", Score: "INFINITY"}}},
 		}
-		b := &statusBuilder{now: now, state: s, unusual: s, out: &apitypes.Status{}, placed: map[string][]policy.Placement{"web": c.placed, "ip": {n1}}}
+		b := &builder{now: now, state: s, failed: s, out: &apitypes.Status{}, placed: map[string][]policy.Placement{"web": c.placed, "ip": {n1}}}
 		if story == "another instance serves" || story == "of one of two instances" {
 			b.placed["ip"] = on{n2}
 		}
@@ -101,7 +101,8 @@ func TestWhatHasFailedAndDoesNotServeIsCritical(t *testing.T) {
 			}
 		}
 		got := ""
-		for _, f := range b.ofOutages(nil) {
+		publish(b.run((*builder).outages), b.out)
+		for _, f := range b.out.Findings {
 			got += fmt.Sprintf("%s %t", f.Kind, f.Critical)
 		}
 		if got != c.want {

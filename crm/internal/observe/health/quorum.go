@@ -1,40 +1,27 @@
 package health
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Without a majority the state is what this node last heard: it may be hours old, and nobody has
-// written into it that a node was lost since. Invariant: a status then says of a node that it is
-// online only if this one hears it, and of a resource that it is started only where that can
-// still be so.
+// Without quorum the state is what this node last heard. It may be hours old, and it does not record nodes that were lost since.
+// Invariant: the status then calls a node online only if this one hears it, and a resource started only where it can still run.
 
-// ownBoot is the boot of this machine, as its daemon knows it.
-func (b *statusBuilder) ownBoot() uint64 {
-	for _, m := range b.cluster.Members {
-		if m.Name == b.cluster.Self {
-			return m.Boot
-		}
-	}
-	return 0
-}
-
-// sinceBoot takes out of the present what ran on this node before it booted, and what it has ended
-// by itself since it has no majority.
-func (b *statusBuilder) sinceBoot() {
+// placeWithoutQuorum shows as stopped or demoted what this node has ended by a boot, or by itself since it lost quorum.
+func (b *builder) placeWithoutQuorum() {
 	self := b.state.Nodes[b.cluster.Self]
 	if b.cluster.Quorum || self == nil {
 		return
 	}
-	boot := b.ownBoot()
-	booted := boot != 0 && self.Boot != boot
+	booted := slices.ContainsFunc(b.cluster.Members, func(m apitypes.Member) bool { return m.Name == b.cluster.Self && m.Boot != 0 && m.Boot != self.Boot })
 	b.out.Placement = slices.Clone(b.out.Placement)
 	for i := range b.out.Placement {
 		p := &b.out.Placement[i]
@@ -48,55 +35,69 @@ func (b *statusBuilder) sinceBoot() {
 	}
 }
 
-// unheard lays over a node what this one knows by itself, and says whether it did.
-func (b *statusBuilder) unheard(v *policy.NodeView, m apitypes.Member) bool {
+// unheard reports whether this node has no quorum, and does not hear a node that its state has as a member.
+func (b *builder) unheard(v policy.NodeView, membership string) bool {
 	n := b.state.Nodes[v.Name]
-	if b.cluster.Quorum || v.Name == b.cluster.Self || v.Remote || n == nil || n.Phase == state.PhaseDown || m.State == "up" || m.State == "suspect" {
-		return false
-	}
+	return !b.cluster.Quorum && v.Name != b.cluster.Self && !v.Remote && n != nil && n.Phase != state.PhaseDown && membership != "up" && membership != "suspect"
+}
+
+func (b *builder) markUnheard(v *policy.NodeView, m apitypes.Member) {
 	if b.cluster.Starting && !v.Unclean {
 		v.Online, v.Pending, v.Reason = false, true, "it is not heard yet"
-		return true
+		return
 	}
 	v.Online, v.Pending, v.Unclean, v.Reason = false, false, true, "it is not heard"
 	if !m.LastHeard.IsZero() {
-		v.Reason = fmt.Sprintf("it was last heard at %s", m.LastHeard.UTC().Format("15:04:05 MST"))
-	}
-	return true
-}
-
-// asOf warns that all else is of the time when a majority was last here.
-func (b *statusBuilder) asOf() {
-	if at := lookup.Time(b.state.Clock); !b.cluster.Quorum && !at.IsZero() {
-		b.warn("what is said of other nodes and their resources is as of %s: nobody here knows what happened since", at.Format("2006-01-02 15:04:05 MST"))
+		v.Reason = "it was last heard at " + m.LastHeard.UTC().Format("15:04:05 MST")
 	}
 }
 
-// awaited says whom a node without quorum waits for, and what else helps. The nodes that are up may be most of all and still
-// too few: one that was fenced has no vote until it has been back for a while.
-func (b *statusBuilder) awaited() {
+func (b *builder) quorum() {
+	c := b.cluster
+	if c.Alone.Refused() {
+		b.critical(NodeRefused, "%s", c.Alone)
+	}
+	if c.Stalled {
+		b.critical(fault.Stalled, "%s", c.Stall()).on(c.Self)
+	}
+	if !c.Quorum {
+		b.critical(NoQuorum, "no quorum: nothing is started, moved or recovered here")
+	}
+	if c.Alone == apitypes.AloneFencing || c.Alone == apitypes.AloneWaiting || c.Alone == apitypes.AloneNotYet {
+		b.add(CannotGoOnAlone, criticalIf(c.Alone != apitypes.AloneNotYet), "%s", c.Takeover())
+	}
+}
+
+// missingVoters says whom a node without quorum waits for, and what else helps. Most nodes may be up and still
+// be too few, because a node that was fenced has no vote until it has been back for a while.
+func (b *builder) missingVoters() {
+	c := b.cluster
+	if c.Quorum {
+		return
+	}
+	if at := lookup.Time(b.state.Clock); !at.IsZero() {
+		b.warn(StatusStale, "the status of other nodes and their resources is as of %s, and may be out of date", at.Format(lookup.TimeFormat))
+	}
 	var away []string
-	for _, m := range b.cluster.Members {
-		if m.State != "up" && m.Name != b.cluster.Self && !m.Observer {
+	for _, m := range c.Members {
+		if m.State != "up" && m.Name != c.Self && !m.Observer {
 			away = append(away, m.Name)
 		}
 	}
-	if b.cluster.Quorum || b.cluster.Alone.Refused() {
-		return
-	}
-	if len(away) > 0 && !b.cluster.Starting {
+	if len(away) > 0 && !c.Starting {
 		text := "no quorum without " + strings.Join(away, " or ")
-		if 2*len(away) < len(b.cluster.Members) {
-			text += " (a node that was fenced or has just joined has no vote yet, and may not know that)"
+		if 2*len(away) < len(c.Members) {
+			text += " (a node that was fenced or has just joined may have no vote yet)"
 		}
-		b.warn("%s: start the daemon or the machine there, or repair the network", text)
+		b.warn(VotersMissing, "%s: start the daemon or the machine there, or repair the network", text)
 	}
-	b.warn("%s", b.cluster.WithoutQuorum())
+	if e := b.warn(VotersMissing, "%s", c.WithoutQuorum()); c.Alone != "" {
+		e.Level = finding.Note // CannotGoOnAlone says the same
+	}
 }
 
-// lastMajority warns while no further node may go. An operator who stops the daemons of one
-// node after the other for an upgrade would end all services with the next one.
-func (b *statusBuilder) lastMajority() {
+// noSpareVote warns while no further node may go. In a rolling upgrade, stopping the next daemon would end all services.
+func (b *builder) noSpareVote() {
 	needed, away := b.cluster.NeededNodes(), []string{}
 	for _, m := range b.cluster.Members {
 		n := b.state.Nodes[m.Name]
@@ -106,6 +107,6 @@ func (b *statusBuilder) lastMajority() {
 		}
 	}
 	if b.cluster.Quorum && b.cluster.Voters > 2 && len(needed) > 0 && len(away) > 0 {
-		b.warn("without one of %s there is no majority, and all services end: before one of them is stopped, start %s", strings.Join(needed, ", "), strings.Join(away, ", "))
+		b.warn(NoSpareVote, "without one of %s there is no majority, and all services end: before one of them is stopped, start %s", strings.Join(needed, ", "), strings.Join(away, ", "))
 	}
 }

@@ -28,8 +28,8 @@ func TestEachSettingHasItsOwnAuthor(t *testing.T) {
 	}
 	yes, no, on, stopped, unset := true, false, "true", "Stopped", ""
 	authors := func() map[string]string {
-		b := &statusBuilder{state: s, out: &apitypes.Status{}, config: s.Config.Policy}
-		b.manual()
+		b := &builder{state: s, out: &apitypes.Status{}, config: s.Config.Policy}
+		b.listSettings()
 		out := map[string]string{}
 		for _, m := range b.out.Manual {
 			out[m.ID] = m.Author

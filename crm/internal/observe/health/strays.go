@@ -5,7 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
@@ -43,22 +44,32 @@ func describeStray(st *state.State, name, remedy string) (text string, twice boo
 		} else if maintenance {
 			end = "'crm node ready " + there.Name + "'"
 		}
-		return fmt.Sprintf("%s; it is left alone on %s, so this may be the only copy: make sure that it runs only once, then %s lets the cluster take it over", here, there.Name, end), false
+		return fmt.Sprintf("%s; it is unmanaged on %s, so this may be the only copy: make sure that it runs only once, then %s lets the cluster take it over", here, there.Name, end), false
 	case !there.RunsWell(name) || changing(st, name):
 		return fmt.Sprintf("%s; it has failed or is being changed on %s, so this may be the only copy that works", here, there.Name), false
 	}
 	return fmt.Sprintf("%s runs on %s, and here too, where the cluster did not start it: %s", name, there.Name, remedy), true
 }
 
-// ofStrays finds the resources that are known to run twice.
-func ofStrays(st *state.State) (out []apitypes.Finding) {
+// strays finds the copies that the cluster did not start. It is critical if a resource is known to run twice.
+func (b *builder) strays() {
+	reported := len(b.ownReport().Of(fault.Stray)) > 0
+	if !reported {
+		b.warnOn(b.cluster.Self, fault.Stray, b.cluster.Strays...)
+	}
+	for _, f := range reportedStrays(b.state) {
+		if b.state.Nodes[f.Node].Phase == state.PhaseMember && (reported || f.Node != b.cluster.Self) {
+			b.found = append(b.found, f)
+		}
+	}
+}
+
+func reportedStrays(st *state.State) (out finding.List) {
 	for _, node := range mapkeys.Sorted(st.Nodes) {
-		n := st.Nodes[node]
-		found := n.Strays()
+		found := st.Nodes[node].Strays()
 		for _, name := range mapkeys.Sorted(found) {
-			if text, twice := describeStray(st, name, found[name]); n.Phase == state.PhaseMember && !n.MayRun(name) && twice {
-				out = append(out, apitypes.Finding{Kind: apitypes.FindingOther, Critical: true, Text: node + ": " + text, Node: node, Resource: name})
-			}
+			text, twice := describeStray(st, name, found[name])
+			out = append(out, finding.New(fault.Stray, criticalIf(twice), "%s: %s", node, text).About(name, node))
 		}
 	}
 	return out
@@ -67,8 +78,8 @@ func ofStrays(st *state.State) (out []apitypes.Finding) {
 // FindsSecondCopy describes a copy that the probes of a refresh would find beside the one that serves, or is "".
 func FindsSecondCopy(st *state.State, c *state.Cleanup) string {
 	parts := state.Descendants(state.FindResource(st.Config.Policy, c.Resource))
-	for _, f := range ofStrays(st) {
-		if c.Forget && (c.Resource == "" || parts[f.Resource]) && (c.Node == "" || c.Node == f.Node) {
+	for _, f := range reportedStrays(st).At(finding.Critical) {
+		if c.Forget && st.Nodes[f.Node].Phase == state.PhaseMember && (c.Resource == "" || parts[f.Resource]) && (c.Node == "" || c.Node == f.Node) {
 			return f.Text
 		}
 	}
@@ -97,15 +108,5 @@ func changing(st *state.State, name string) bool {
 // SecondCopies describes the copies of a resource's parts that nodes report, or returns "".
 func SecondCopies(st *state.State, resource string) string {
 	parts := state.Descendants(state.FindResource(st.Config.Policy, resource))
-	var out []string
-	for _, node := range mapkeys.Sorted(st.Nodes) {
-		found := st.Nodes[node].Strays()
-		for _, name := range mapkeys.Sorted(found) {
-			if parts[name] {
-				text, _ := describeStray(st, name, found[name])
-				out = append(out, node+": "+text)
-			}
-		}
-	}
-	return strings.Join(out, "; ")
+	return strings.Join(slices.DeleteFunc(reportedStrays(st), func(f finding.Finding) bool { return !parts[f.Resource] }).Texts(), "; ")
 }

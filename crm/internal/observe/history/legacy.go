@@ -46,3 +46,8 @@ func withCase(r policy.Reason) policy.Reason {
 	}
 	return r
 }
+
+// CheckNotPassed reports whether an event is of a check that fails within its grace. Only its stored sentence tells.
+func CheckNotPassed(e Event) bool {
+	return e.Task == policy.TaskMonitor && !e.Failed && strings.Contains(e.What, policy.CheckNotPassed)
+}

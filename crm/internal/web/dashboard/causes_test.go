@@ -7,8 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
@@ -49,7 +50,7 @@ func TestAMaintenanceIsNamedAsWhatHoldsRecoveryBack(t *testing.T) {
 	c.apply(state.Command{Lost: &state.Lost{Node: "n2", Boot: 1, Seen: c.State().Index}})
 	for _, address := range []string{"/ui/resource?name=shop", "/ui/node?name=n2"} {
 		_, page = c.request(admin, address, nil)
-		says(t, page, clusterLeftAlone, "End maintenance…")
+		says(t, page, "The cluster is in maintenance, so no node is fenced and nothing is recovered until that ends.", "End maintenance…")
 	}
 	_, page = c.request(looker, "/ui/plan?do=cluster-ready", nil)
 	says(t, page, "does not know what was started or stopped by hand")
@@ -61,6 +62,14 @@ func TestAStoppedDependencyIsNamedAsTheCause(t *testing.T) {
 	c.do("do=stop&resource=mailer")
 	_, page := c.request(admin, "/ui/resource?name=shop", nil)
 	says(t, page, "shop is down", "Set by hand: mailer", "Start mailer…")
+}
+
+func TestAStoppedPartnerIsNamedAsTheCause(t *testing.T) {
+	c := newCluster(t, 2)
+	c.configure("shop.hcl", strings.Replace(shop, "prefers =", "with = [mailer]\nprefers =", 1), "")
+	c.do("do=stop&resource=mailer")
+	_, page := c.request(admin, "/ui/resource?name=shop", nil)
+	says(t, page, "shop is down", "Set by hand: mailer", "action-blocked", "Start mailer…")
 }
 
 func TestAStartOfAGroupNamesTheMemberThatStaysStopped(t *testing.T) {
@@ -117,14 +126,12 @@ func TestPagesOfferWhatTheViewerMayDo(t *testing.T) {
 }
 
 func TestNoticesOfAnOutageSayWhatToDo(t *testing.T) {
-	st := &api.Status{Fencing: []api.Fencing{{Target: "n2", LastError: "no answer"}}}
-	for advice, f := range map[string]api.Finding{
-		"crm node confirm-off n2":      {Kind: api.FindingFencing, Critical: true, Node: "n2"},
-		"Start the nodes that are off": {Kind: api.FindingQuorum, Text: "no quorum: nothing is started"},
-	} {
-		if n := noticeOf(st, f); !strings.Contains(n.Advice, advice) {
-			t.Errorf("%s: the advice is %q", f.Kind, n.Advice)
+	for code, advice := range map[finding.Code]string{health.FencingFailed: "crm node confirm-off", health.NoQuorum: "Start the nodes that are off"} {
+		page, err := markup("notices-item", noticeOf(&api.Status{}, api.Finding{Code: code, Critical: true, Node: "n2"}))
+		if err != nil {
+			t.Fatal(err)
 		}
+		says(t, string(page), string(code), advice)
 	}
 }
 
@@ -133,18 +140,18 @@ func TestAFailureThatWasRecoveredIsNoCause(t *testing.T) {
 		return history.Event{Place: history.Place{Index: index}, Kind: history.Resource, Resource: "web", Task: task, Failed: failed}
 	}
 	st := &api.Status{Cluster: api.Cluster{Quorum: true}}
-	st.Findings = []api.Finding{{Kind: api.FindingFailure, Resource: "web", Node: "n2", Text: "start of web failed on n2"}}
+	st.Findings = []api.Finding{{Code: health.OperationFailed, Resource: "web", Node: "n2", Text: "start of web failed on n2"}}
 	for _, x := range []struct {
-		events []history.Event
-		note   string
-		blamed bool
+		events     []history.Event
+		rule, note string
+		blamed     bool
 	}{
-		{[]history.Event{event(1, "start", true), event(2, "start", false), event(3, "stop", false)}, "db is stopped", false},
-		{[]history.Event{event(1, "start", true), event(2, "start", false), event(3, "stop", false)}, "'crm resource cleanup web' lets it try again", true},
-		{[]history.Event{event(1, "start", false), event(2, "start", true), event(3, "stop", false)}, "", true},
+		{[]history.Event{event(1, "start", true), event(2, "start", false), event(3, "stop", false)}, "order", "db is stopped", false},
+		{[]history.Event{event(1, "start", true), event(2, "start", false), event(3, "stop", false)}, "failed-too-often", "'crm resource cleanup web' lets it try again", true},
+		{[]history.Event{event(1, "start", false), event(2, "start", true), event(3, "stop", false)}, "", "", true},
 	} {
 		row := resourceRow{top: "web", primitive: "web", down: true}
-		row.ID, row.Note = "web", x.note
+		row.ID, row.Note, row.reasons = "web", x.note, []policy.Reason{{Rule: x.rule, Text: x.note}}
 		got := noticesOf(st, nil, []resourceRow{row}, x.events)
 		if strings.Contains(got[0].Detail, "failed on n2") != x.blamed || !x.blamed && (got[0].Detail != x.note || len(got) != 2) {
 			t.Errorf("%+v: %+v", x, got)
@@ -219,15 +226,15 @@ func TestAnOutageSaysSinceWhen(t *testing.T) {
 	}
 }
 
-func TestAVirtualServerWithoutAHealthyServerIsCritical(t *testing.T) {
-	failed := balance.ServerStatus{State: balance.Failed, InRotation: true, Since: 5000, Reason: "connection refused"}
-	for word, other := range map[string]balance.ServerStatus{"Critical": {State: balance.Drained}, "OK": {State: balance.Good, InRotation: true}} {
-		st := &api.Status{Cluster: api.Cluster{Quorum: true}, VirtualServers: []api.VirtualServer{{Resource: "lb"}}}
-		st.Resources = []api.Resource{{ID: "lb", Instances: []policy.Placement{{Node: "n1", Role: policy.RoleStarted}}}}
-		st.VirtualServers[0].Servers = []balance.ServerStatus{failed, other}
-		if s := newFrame(st, nil, nil, nil).Summary; s.Word != word || word == "Critical" && s.Headline != "lb has no healthy server" {
-			t.Errorf("beside a server that is %s: %+v", other.State, s)
-		}
+func TestAVirtualServerWithoutAGoodServerIsCritical(t *testing.T) {
+	st := &api.Status{Cluster: api.Cluster{Quorum: true}}
+	st.Resources = []api.Resource{{ID: "lb", Instances: []policy.Placement{{Node: "n1", Role: policy.RoleStarted}}}}
+	if s := newFrame(st, nil, nil, nil).Summary; s.Word != "OK" {
+		t.Errorf("without a finding: %+v", s)
+	}
+	st.Findings = []api.Finding{{Code: health.NoGoodServer, Critical: true, Resource: "lb", Text: "lb has no good server: new connections are refused"}}
+	if s := newFrame(st, nil, nil, nil).Summary; s.Word != "Critical" || s.Headline != "lb has no good server" || resourceRows(st, nil)[0].badge != noServer {
+		t.Errorf("%+v", s)
 	}
 }
 
@@ -243,7 +250,7 @@ func TestAnOutageLastsWhileAFailedStartIsTriedAgain(t *testing.T) {
 	st := &api.Status{Cluster: api.Cluster{Quorum: true}}
 	st.Resources = []api.Resource{{ID: "web", Instances: []policy.Placement{{Node: "n2", Role: policy.RoleStarted, Pending: policy.TaskStart}}}}
 	first := newFrame(st, nil, nil, nil).Summary
-	st.Findings = []api.Finding{{Kind: api.FindingDown, Critical: true, Resource: "web", Node: "n1"}}
+	st.Findings = []api.Finding{{Code: health.Down, Critical: true, Resource: "web", Node: "n1"}}
 	if again := newFrame(st, nil, nil, nil).Summary; first.Word != "Working" || again.Headline != "web is down" {
 		t.Errorf("%+v, then %+v", first, again)
 	}
@@ -255,11 +262,11 @@ func TestHeadAndBadgeFollowTheFindings(t *testing.T) {
 		finding api.Finding
 		want    string
 	}{
-		{api.Finding{Kind: api.FindingFailing, Critical: true}, "Critical: web is down; Failing"},
-		{api.Finding{Kind: api.FindingUnproven}, "Warning: web does not pass its check on n1 yet; Check fails"},
-		{api.Finding{Kind: api.FindingDegraded}, "Warning: No service is down · 1 warning; Degraded"},
-		{api.Finding{Kind: api.FindingFailure, Since: now}, "Warning: web has just failed; Running"},
-		{api.Finding{Kind: api.FindingFailure, Since: now.Add(-time.Hour)}, "Warning: No service is down · 1 warning; Running"},
+		{api.Finding{Code: health.Failing, Critical: true}, "Critical: web is down; Failing"},
+		{api.Finding{Code: health.CheckNotPassed}, "Warning: web does not pass its check on n1 yet; Check fails"},
+		{api.Finding{Code: health.Degraded}, "Warning: No service is down · 1 warning; Degraded"},
+		{api.Finding{Code: health.OperationFailed, Since: now}, "Warning: web has just failed; Running"},
+		{api.Finding{Code: health.OperationFailed, Since: now.Add(-time.Hour)}, "Warning: No service is down · 1 warning; Running"},
 	} {
 		x.finding.Resource, x.finding.Node = "web", "n1"
 		st := &api.Status{Time: now, Cluster: api.Cluster{Quorum: true}, Findings: []api.Finding{x.finding}}
@@ -267,7 +274,7 @@ func TestHeadAndBadgeFollowTheFindings(t *testing.T) {
 		st.Resources = []api.Resource{{ID: "web", Instances: []policy.Placement{{Node: "n1", Role: policy.RoleStarted}}}}
 		head := newFrame(st, nil, nil, nil).Summary
 		if got := head.Word + ": " + head.Headline + "; " + resourceRows(st, nil)[0].Word; got != x.want {
-			t.Errorf("%s: %q", x.finding.Kind, got)
+			t.Errorf("%s: %q", x.finding.Code, got)
 		}
 	}
 }

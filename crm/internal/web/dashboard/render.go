@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/codes"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -27,11 +29,17 @@ var files embed.FS
 // templates are parsed for the first page, not at the start of every command.
 var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
-		"link": link, "line": line, "plural": plain.Count, "join": strings.Join,
+		"link": link, "line": line, "plural": plain.Count, "join": strings.Join, "explain": explain,
 		"iso":   func(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") },
 		"clock": func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") },
 	}).ParseFS(files, "templates/*.html"))
 })
+
+// explain returns the meaning and remedy of a code. They are empty if the code is unknown.
+func explain(code finding.Code) finding.Explanation {
+	x, _ := codes.Explain(code)
+	return x
+}
 
 // line is a message of the API for a page. Nothing can be forced from here, so it says where that can.
 func line(text string) string {

@@ -2,12 +2,13 @@ package dashboard
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -28,9 +29,12 @@ type resourceRow struct {
 	Note        string
 
 	primitive string // whose instances these are; "" for a group
-	others    string // what blocks it beside Note
 	top       string // the resource that contains it, or itself
 	down      bool   // it should serve, and does not
+
+	condition api.Finding     // the gravest about how it runs now
+	blocked   api.Finding     // the first about an action that cannot happen
+	reasons   []policy.Reason // against those actions
 }
 
 var (
@@ -38,14 +42,15 @@ var (
 	notPromoted = badge{bad, "Not promoted"}
 	crashing    = badge{bad, "Crashing"}
 	failing     = badge{bad, "Failing"}
+	noServer    = badge{bad, "No server"}
 	checkFails  = badge{warning, "Check fails"}
 	degraded    = badge{warning, "Degraded"}
 	unmanaged   = badge{warning, "Unmanaged"}
 	disabled    = badge{idle, "Disabled"}
 )
 
-// conditions are the findings that tell how a resource runs now. The API judges them, and not the page.
-var conditions = []api.FindingKind{api.FindingCrashLoop, api.FindingDown, api.FindingFailing, api.FindingUnproven, api.FindingDegraded}
+// conditions are the findings that tell how a resource runs now.
+var conditions = []finding.Code{health.CrashLoop, decide.PromotionFails, health.Down, health.Failing, health.CheckNotPassed, health.Degraded}
 
 // place is where an instance is active.
 type place struct {
@@ -59,15 +64,29 @@ type rowMaker struct {
 	unknown  map[string]bool        // nodes
 	starting map[string]bool        // primitives whose start or promotion is decided
 	found    map[string]api.Finding // of each primitive, the gravest about how it runs now
+	blocked  map[string]api.Finding
+	reasons  map[string][]policy.Reason
+	noServer map[string]bool
 	rows     []resourceRow
 }
 
 func resourceRows(st *api.Status, nodes []nodeCard) []resourceRow {
-	m := rowMaker{status: st, unknown: map[string]bool{}, starting: map[string]bool{}, found: map[string]api.Finding{}}
+	m := rowMaker{
+		status: st, unknown: map[string]bool{}, starting: map[string]bool{}, noServer: map[string]bool{},
+		found: map[string]api.Finding{}, blocked: map[string]api.Finding{}, reasons: map[string][]policy.Reason{},
+	}
 	for _, f := range slices.Backward(st.Findings) { // the critical ones are the first
-		if slices.Contains(conditions, f.Kind) && (f.Critical || m.found[f.Resource].Kind != api.FindingUnproven) {
-			m.found[f.Resource] = f
+		switch name := state.BaseName(f.Resource); {
+		case f.Code == health.Blocked:
+			m.blocked[name] = f
+		case f.Code == health.NoGoodServer:
+			m.noServer[name] = true
+		case slices.Contains(conditions, f.Code) && (f.Critical || m.found[name].Code != health.CheckNotPassed):
+			m.found[name] = f
 		}
+	}
+	for _, x := range st.Blocked {
+		m.reasons[state.BaseName(x.Resource)] = append(m.reasons[state.BaseName(x.Resource)], x.Reasons...)
 	}
 	for _, n := range nodes {
 		m.unknown[n.Name] = n.Unknown
@@ -118,7 +137,8 @@ func sumUp(group *resourceRow, members []resourceRow) {
 }
 
 func (m *rowMaker) primitive(row *resourceRow, r *api.Resource) {
-	row.primitive = r.ID
+	row.primitive, row.Note = r.ID, noteOf(r)
+	row.condition, row.blocked, row.reasons = m.found[r.ID], m.blocked[r.ID], m.reasons[r.ID]
 	var serving, promoted, lost int
 	pending := ""
 	for _, p := range r.Instances {
@@ -147,15 +167,8 @@ func (m *rowMaker) primitive(row *resourceRow, r *api.Resource) {
 		row.Tone = bad
 	}
 	row.down = !serves && row.Tone == bad
-	if _, none := lastServer(m.status, r.ID); serves && none {
+	if serves && m.noServer[r.ID] {
 		row.badge = noServer
-	}
-	if row.Note = noteOf(r); len(r.Blocked) > 1 {
-		rest := slices.DeleteFunc(slices.Clone(r.Blocked[1:]), func(text string) bool { // the notice tells these in its own words
-			return strings.HasPrefix(text, "it does not run since") || strings.Contains(text, "tried again by itself") ||
-				strings.Contains(text, "cleanup") && strings.Contains(row.Note, "cleanup")
-		})
-		row.others = strings.Join(rest[:min(len(rest), 3)], "; ")
 	}
 }
 
@@ -166,19 +179,19 @@ func (m *rowMaker) state(r *api.Resource, serves bool, serving, lost int, pendin
 		return degraded
 	case lost > 0 && (serving == 0 || r.Role == policy.RolePromoted):
 		return nodeLost
-	case found.Critical && found.Kind == api.FindingCrashLoop:
+	case found.Critical && (found.Code == health.CrashLoop || found.Code == decide.PromotionFails):
 		return crashing
 	case pending != "":
 		return badge{busy, pending}
 	case r.Failed:
 		return badge{bad, "Failed"}
-	case found.Critical && found.Kind == api.FindingFailing:
+	case found.Critical && found.Code == health.Failing:
 		return failing
 	case serves && r.Unmanaged:
 		return unmanaged
-	case serves && found.Kind == api.FindingUnproven && serving == 1:
+	case serves && found.Code == health.CheckNotPassed && serving == 1:
 		return checkFails
-	case serves && found.Kind != "":
+	case serves && found.Code != "":
 		return degraded
 	case serves:
 		return badge{good, "Running"}
@@ -241,126 +254,4 @@ func collect(r *api.Resource, names map[string]bool) map[string]bool {
 		collect(&r.Children[i], names)
 	}
 	return names
-}
-
-type resourceData struct {
-	offers
-	Name      string
-	Within    string
-	Rows      []resourceRow
-	Notices   []notice
-	Settings  []setting
-	Targets   []string // nodes to which it could be moved
-	MayMove   bool
-	Moves     string // what moves: the resource, or the group that it is in
-	Explain   *api.Explanation
-	Obstacles []policy.Reason
-	Problem   string // why there is no explanation
-	Servers   []api.VirtualServer
-	Events    []eventRow
-}
-
-func (d *Dashboard) resourcePage(r *http.Request, now *frame) (*page, error) {
-	name, st := state.BaseName(r.FormValue("name")), now.Status
-	data := resourceData{Name: name}
-	var err error
-	data.Explain, err = d.client.Explain(r.Context(), name, "")
-	path := find(st.Resources, name)
-	if path == nil && err != nil {
-		return nil, err
-	}
-	data.Problem = messageOf(err)
-	if data.Explain != nil {
-		data.Obstacles = obstacles(data.Explain.Explanation)
-	}
-	if path != nil {
-		data.describe(now, path)
-		placed := data.Explain
-		if data.Moves = name; len(path) > 1 && path[0].Kind == policy.Group {
-			data.Moves = path[0].ID
-			placed, _ = d.client.Explain(r.Context(), data.Moves, "") // without it no move is offered
-		}
-		if !path[len(path)-1].Unmanaged { // the cluster would not move it
-			data.Targets = targets(st, path[len(path)-1], placed)
-		}
-		data.offers = d.offer(r.Context(), slices.Concat(resumptions(data.Settings), resourceActions(path[len(path)-1])))
-		data.MayMove = d.lacking(r.Context(), action{Do: "move", Resource: data.Moves}) == ""
-	}
-	events, err := d.client.History(r.Context(), api.HistoryQuery{Resource: name, Since: time.Now().AddDate(0, 0, -7), Limit: 15})
-	data.Events = eventRows(events)
-	return &page{Title: "Resource " + name, Template: "resource", Data: data, Live: true}, err
-}
-
-func (data *resourceData) describe(now *frame, path []*api.Resource) {
-	st, r := now.Status, path[len(path)-1]
-	parts := collect(r, map[string]bool{})
-	if len(path) > 1 {
-		data.Within = path[len(path)-2].ID
-	}
-	related := func(name string) bool {
-		return parts[state.BaseName(name)] || slices.ContainsFunc(path, func(p *api.Resource) bool { return p.ID == name })
-	}
-	nodes := nodeCards(st, now.silent)
-	rows := resourceRows(st, nodes)
-	data.Notices = about(noticesOf(st, nodes, rows, now.events), link("resource", "name", data.Name), func(n notice) bool { return related(n.Resource) })
-	data.Rows = slices.DeleteFunc(rows, func(row resourceRow) bool { return !parts[row.ID] && !parts[row.primitive] })
-	data.Settings = slices.DeleteFunc(settingsOf(st.Manual), func(s setting) bool { return s.Kind == "node" || !related(s.Object) })
-	data.Servers = slices.DeleteFunc(slices.Clone(st.VirtualServers), func(v api.VirtualServer) bool { return !parts[v.Resource] })
-}
-
-// targets are the nodes to which a resource could be moved.
-func targets(st *api.Status, r *api.Resource, x *api.Explanation) []string {
-	var out []string
-	for _, n := range st.Nodes {
-		if x != nil && n.Online && slices.ContainsFunc(x.Nodes, func(v policy.NodeVerdict) bool {
-			return v.Node == n.Name && v.Word != policy.Impossible && (!v.Here || r.Role == policy.RolePromoted && !promotedOn(x.Now, n.Name))
-		}) {
-			out = append(out, n.Name)
-		}
-	}
-	return out
-}
-
-// resumptions are the actions that give a resource back to the cluster.
-func resumptions(settings []setting) []action {
-	var out []action
-	for _, s := range settings {
-		for _, a := range []action{{Do: "ready", Resource: s.Object}, {Do: "manage", Resource: s.Object}} {
-			if a.command() == s.Undo {
-				out = append(out, a)
-			}
-		}
-	}
-	return out
-}
-
-func resourceActions(r *api.Resource) []action {
-	verbs := []string{"stop", "restart", "maintenance", "cleanup"}
-	if r.Disabled && !slices.ContainsFunc(r.Children, func(member api.Resource) bool { return !member.Disabled }) {
-		verbs = []string{"start", "maintenance", "cleanup"}
-	}
-	var out []action
-	for _, verb := range verbs {
-		if verb != "maintenance" || !r.Unmanaged {
-			out = append(out, action{Do: verb, Resource: r.ID})
-		}
-	}
-	return out
-}
-
-// obstacles are the reasons against a resource that no node's verdict repeats.
-func obstacles(x *policy.Explanation) []policy.Reason {
-	all := slices.Clone(x.Stopped)
-	for _, b := range x.Blocked {
-		all = append(all, b.Reasons...)
-	}
-	return slices.DeleteFunc(all, func(r policy.Reason) bool {
-		return slices.ContainsFunc(x.Nodes, func(n policy.NodeVerdict) bool {
-			return slices.ContainsFunc(n.Why, func(w policy.Reason) bool { return w.Rule == r.Rule })
-		})
-	})
-}
-
-func promotedOn(list []policy.Placement, node string) bool {
-	return slices.ContainsFunc(list, func(p policy.Placement) bool { return p.Node == node && p.Role == policy.RolePromoted })
 }

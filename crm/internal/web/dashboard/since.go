@@ -3,7 +3,6 @@ package dashboard
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
@@ -23,10 +22,8 @@ func downSince(st *api.Status, row resourceRow, events []history.Event) time.Tim
 	if at := endedAt(row.primitive, events); !at.IsZero() {
 		return at
 	}
-	for _, f := range st.Findings {
-		if f.Kind == api.FindingBlocked && state.BaseName(f.Resource) == row.primitive && !f.Since.IsZero() {
-			return f.Since
-		}
+	if at := row.blocked.Since; !at.IsZero() {
+		return at
 	}
 	if !st.Cluster.Quorum { // a stop without quorum is not in the history yet
 		return quorumLostAt(st)
@@ -74,7 +71,7 @@ func unprovenSince(primitive string, events []history.Event) time.Time {
 			continue
 		}
 		switch {
-		case e.Task == policy.TaskMonitor && !e.Failed && strings.Contains(e.What, policy.CheckNotPassed):
+		case history.CheckNotPassed(e):
 			since, started, unproven = cmp.Or(since, started, e.At), time.Time{}, true
 			continue
 		case !started.IsZero() || e.Task == policy.TaskMonitor && !e.Failed: // it has served

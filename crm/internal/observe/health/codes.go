@@ -1,0 +1,139 @@
+package health
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+)
+
+// The codes of the cluster and its quorum.
+const (
+	NoQuorum        finding.Code = "no-quorum"
+	VotersMissing   finding.Code = "voters-missing"
+	StatusStale     finding.Code = "status-stale"
+	CannotGoOnAlone finding.Code = "cannot-go-on-alone"
+	TakeoverByHand  finding.Code = "takeover-by-hand"
+	NodeRefused     finding.Code = "node-refused"
+	NoSpareVote     finding.Code = "no-spare-vote"
+	NoDecision      finding.Code = "no-decision"
+	NotConfigured   finding.Code = "not-configured"
+	CatchingUp      finding.Code = "catching-up"
+	ACLsNotEnforced finding.Code = "acls-not-enforced"
+)
+
+// The codes of nodes.
+const (
+	NodeUnclean         finding.Code = "node-unclean"
+	NodeOffline         finding.Code = "node-offline"
+	NodeNotJoined       finding.Code = "node-not-joined"
+	NodeStandby         finding.Code = "node-in-standby"
+	StandbyAfterFailure finding.Code = "standby-after-failure"
+	StandbyWithheld     finding.Code = "standby-withheld"
+	NodeLeaving         finding.Code = "node-leaving"
+	LeftRunning         finding.Code = "left-running"
+	DiskSlow            finding.Code = "disk-slow"
+)
+
+// The codes of fencing.
+const (
+	BeingFenced      finding.Code = "being-fenced"
+	FencingFailed    finding.Code = "fencing-failed"
+	AwaitsFencing    finding.Code = "awaits-fencing"
+	DeviceWrong      finding.Code = "fence-device-wrong"
+	Unfenceable      finding.Code = "node-unfenceable"
+	DeviceStarting   finding.Code = "fence-device-starting"
+	WatchdogNotArmed finding.Code = "watchdog-not-armed"
+	TrialFailed      finding.Code = "fence-trial-failed"
+	Untested         finding.Code = "fencing-untested"
+	FencedStillRuns  finding.Code = "fenced-still-runs"
+	StillOff         finding.Code = "node-still-off"
+	UnfencingFailed  finding.Code = "unfencing-failed"
+)
+
+// The codes of resources.
+const (
+	Blocked         finding.Code = "action-blocked"
+	OperationFailed finding.Code = "operation-failed"
+	OperationSlow   finding.Code = "operation-slow"
+	Down            finding.Code = "resource-down"
+	Failing         finding.Code = "resource-failing"
+	InstanceFailed  finding.Code = "instance-failed"
+	CrashLoop       finding.Code = "crash-loop"
+	RestartPaused   finding.Code = "restart-paused"
+	Degraded        finding.Code = "resource-degraded"
+	CheckNotPassed  finding.Code = "check-not-passed"
+	NotPromoted     finding.Code = "not-promoted"
+	PromotionWaits  finding.Code = "promotion-waits"
+	NodeTestFails   finding.Code = "node-test-fails"
+)
+
+// The codes of maintenance.
+const (
+	ClusterMaintenance  finding.Code = "cluster-in-maintenance"
+	NodeMaintenance     finding.Code = "node-in-maintenance"
+	ResourceMaintenance finding.Code = "resource-in-maintenance"
+	Deferred            finding.Code = "change-waits"
+	UnmanagedStopped    finding.Code = "unmanaged-stopped"
+	UnmanagedUnserved   finding.Code = "unmanaged-unserved"
+	FollowerApart       finding.Code = "follower-apart"
+)
+
+// Codes explains the codes of the health.
+var Codes = slices.Concat(databaseCodes, balancerCodes, []finding.Explanation{
+	{Code: NoQuorum, Meaning: "This node knows no leader with a majority. It starts, moves and recovers nothing.", Remedy: "Start the nodes that are off, or mend the network between them. If most nodes are lost for good, read 'crm cluster recover --help'."},
+	{Code: VotersMissing, Meaning: "This node waits for other voters. A node that was fenced or has just joined gets its vote only after a while.", Remedy: "Start the nodes that the message names, or mend the network."},
+	{Code: StatusStale, Meaning: "Without quorum, the status of other nodes and their resources is the last one that this node has heard.", Remedy: "Ask a node that has quorum."},
+	{Code: CannotGoOnAlone, Meaning: "This node of two does not go on alone yet: the other one is not known to be off, or may have a newer log.", Remedy: "Wait for the other node or its fencing. Confirm it as off only when you are sure that it is."},
+	{Code: TakeoverByHand, Meaning: "Fencing is off, so this node of two does not take over by itself.", Remedy: "Switch fencing on. Until then, switch a lost node off by hand and run 'crm node confirm-off'."},
+	{Code: NodeRefused, Meaning: "Members answer this node, and do not count it as one of them. It was probably removed while it was away.", Remedy: "Run 'crm cluster leave -F' on it, then join it again."},
+	{Code: NoSpareVote, Meaning: "So many voters are away that the loss of one more would end the quorum, and all services.", Remedy: "Start the missing nodes before you stop another one."},
+	{Code: NoDecision, Meaning: "The policy engine could not decide, so nothing is started, stopped or recovered.", Remedy: "Correct the configuration as the message says, or go back with 'crm rollback'."},
+	{Code: NotConfigured, Meaning: "The cluster has no configuration.", Remedy: "Write one, and run 'crm apply FILE'."},
+	{Code: CatchingUp, Meaning: "This node is still reading the cluster's log.", Remedy: "Look again in a few seconds, or ask another node."},
+	{Code: ACLsNotEnforced, Meaning: "enable-acl was set under a version that did not enforce it. The acl blocks grant nothing yet.", Remedy: "Review them with 'crm access list', then set enable-acl to false and to true again."},
+
+	{Code: NodeUnclean, Meaning: "A node is lost or has failed, and may still run its resources.", Remedy: "Wait for its fencing. Its resources start elsewhere once it is known to be off."},
+	{Code: NodeOffline, Meaning: "A node has left the cluster or was fenced.", Remedy: "Start it. It joins by itself once the machine is up and runs holdfast.service."},
+	{Code: NodeNotJoined, Meaning: "The configuration names a node that is no member.", Remedy: "Run 'crm cluster join' on it, or take it out of the configuration."},
+	{Code: NodeStandby, Meaning: "A node runs no resources, by an operator's wish or because it was fenced too often.", Remedy: "Run 'crm node online NODE' when it is ready."},
+	{Code: StandbyAfterFailure, Meaning: "A node runs no resources, because one with on-fail = standby has failed there.", Remedy: "Mend the cause, then run 'crm resource cleanup'."},
+	{Code: StandbyWithheld, Meaning: "A resource with on-fail = standby has failed, but emptying the node would do more harm than good.", Remedy: "Mend the cause, then run 'crm resource cleanup'."},
+	{Code: NodeLeaving, Meaning: "A node stops its resources in order to leave.", Remedy: "Wait. If it takes long, look at the resources that the message names."},
+	{Code: LeftRunning, Meaning: "A node's daemon has ended without stopping its resources. They may still run there, unmonitored.", Remedy: "Start the daemon again, or fence the node."},
+	{Code: DiskSlow, Meaning: "A write to this node's log has taken more than five seconds.", Remedy: "Check the disk under the state folder, and its load."},
+
+	{Code: BeingFenced, Meaning: "A node is being fenced.", Remedy: "Wait."},
+	{Code: FencingFailed, Meaning: "No device has fenced the node so far. The cluster tries again, and starts nothing that ran there.", Remedy: "Mend the fence device. Or make sure that the machine is off, and only then say so in a shell: 'crm node confirm-off NODE'."},
+	{Code: AwaitsFencing, Meaning: "What may run on a lost node starts elsewhere only once that node is certainly off.", Remedy: "Wait for the fencing. If no device can do it, make sure that the machine is off, and only then run 'crm node confirm-off NODE'."},
+	{Code: DeviceWrong, Meaning: "A fence device has reported a node as off while it ran, or controls another machine. It no longer protects that node.", Remedy: "Correct the device's plug or address, then test it as the message says."},
+	{Code: Unfenceable, Meaning: "No working device can fence a node. After its loss, nothing that it ran would start elsewhere.", Remedy: "Add or mend a fence device, then run 'crm fence test NODE'."},
+	{Code: DeviceStarting, Meaning: "A node's fence device is being started and has not answered yet.", Remedy: "Wait."},
+	{Code: WatchdogNotArmed, Meaning: "Only a node's own watchdog could fence it, and that is not armed.", Remedy: "Make the watchdog work on that node, or add another fence device."},
+	{Code: TrialFailed, Meaning: "The last test or attempt to fence a node has failed. It counts as unprotected until one succeeds.", Remedy: "Mend the device, then run 'crm fence test NODE'."},
+	{Code: Untested, Meaning: "The fencing of a node was not tested with its present devices, or not for 30 days.", Remedy: "Run 'crm fence test NODE'. That switches nothing off."},
+	{Code: FencedStillRuns, Meaning: "A node was fenced and still sends heartbeats. It cannot join in this boot.", Remedy: "Reboot it."},
+	{Code: StillOff, Meaning: "A fenced node could not be switched on again.", Remedy: "Mend the fence device, or switch the node on by hand."},
+	{Code: UnfencingFailed, Meaning: "A node's fence devices have not given it access again. Nothing that they protect starts there.", Remedy: "Mend what the device reports. The cluster tries again."},
+
+	{Code: Blocked, Meaning: "A start, stop, promotion or fencing should happen and cannot.", Remedy: "Remove the cause that the message names. 'crm explain RESOURCE' lists all causes."},
+	{Code: OperationFailed, Meaning: "An operation has failed. The failure counts against its node until it is cleaned up or expires.", Remedy: "Mend the cause, then clean up to try it at once. A start that failed on every node is also tried again by itself."},
+	{Code: OperationSlow, Meaning: "An operation takes long and may time out. A stop that times out can get its node fenced.", Remedy: "See what it waits for with 'journalctl -u holdfast' on that node."},
+	{Code: Down, Meaning: "A resource has failed, and its recovery is not over.", Remedy: "Wait. If it lasts, mend the cause that the agent names."},
+	{Code: Failing, Meaning: "A resource counts as started, but its monitor or check fails: a restart has not helped, or failures are ignored.", Remedy: "Mend the cause, or move the resource if only that node has the fault."},
+	{Code: InstanceFailed, Meaning: "An instance of a clone has failed on the node of a resource that must run with it. That resource's clients reach no other instance.", Remedy: "Wait for the recovery, or move that resource."},
+	{Code: CrashLoop, Meaning: "A resource fails again after each start. It is started there again and again, with growing pauses.", Remedy: "Mend the cause, or move the resource if only that node has the fault."},
+	{Code: RestartPaused, Meaning: "A resource has failed several times in a row, so its next start waits.", Remedy: "Mend the cause. A lower migration-threshold makes it leave the node sooner."},
+	{Code: Degraded, Meaning: "A resource runs, but its agent reports a fault. It is critical for a primary that takes no writes.", Remedy: "Mend what the agent names. The finding ends by itself."},
+	{Code: CheckNotPassed, Meaning: "A resource's check has not passed since it began, and its grace is not over.", Remedy: "Wait if the service starts slowly. Otherwise mend the service or the check."},
+	{Code: NotPromoted, Meaning: "All instances of a promotable clone run unpromoted, mostly because the agent has set no promotion score.", Remedy: "Run 'crm explain RESOURCE'."},
+	{Code: PromotionWaits, Meaning: "A clone has no promoted instance, because a promotion waits for all starts and one takes long.", Remedy: "Wait, or see what that start waits for."},
+	{Code: NodeTestFails, Meaning: "A node fails the test that a resource's placement reads. The resource may not serve there.", Remedy: "Mend what the test checks on that node."},
+
+	{Code: ClusterMaintenance, Meaning: "The cluster is in maintenance, so no node is fenced and nothing is recovered until that ends.", Remedy: "Run 'crm maintenance off' when the work is done."},
+	{Code: NodeMaintenance, Meaning: "Nothing on the node is monitored, started, stopped or recovered.", Remedy: "Run 'crm node ready NODE' when the work is done."},
+	{Code: ResourceMaintenance, Meaning: "The resource is not monitored, started, stopped or recovered.", Remedy: "Run 'crm resource maintenance RESOURCE off' when the work is done."},
+	{Code: Deferred, Meaning: "A change concerns resources that are unmanaged or in maintenance. It takes effect when that ends.", Remedy: "End the maintenance at a time when the interruption does no harm."},
+	{Code: UnmanagedStopped, Meaning: "A resource should run or be promoted, and is not, because it is unmanaged or in maintenance.", Remedy: "End the maintenance, or manage it again."},
+	{Code: UnmanagedUnserved, Meaning: "An unmanaged resource stays on a node where the service that it needs does not run.", Remedy: "Manage it again so that it can move, or start the service there."},
+	{Code: FollowerApart, Meaning: "A resource must run with a promoted instance, and stays on another node because it is unmanaged or in maintenance.", Remedy: "End its maintenance, or manage it again."},
+})

@@ -1,0 +1,76 @@
+package health
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/lint"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+func (b *builder) noDecision() {
+	if b.undecided != nil {
+		b.warn(NoDecision, "the policy engine has failed, so nothing is started, stopped or recovered: %v", b.undecided)
+	}
+}
+
+func (b *builder) riskyOptions() {
+	if !b.out.Options.Fencing {
+		b.warn(lint.FencingDisabled, "fencing is switched off (fencing-enabled=false): after the loss of a node its data may be written twice").
+			fix("crm configure property fencing-enabled=true")
+		if b.cluster.Alone == apitypes.AloneReady && b.cluster.Quorum {
+			b.warn(TakeoverByHand, "%s", b.cluster.Takeover())
+		}
+	}
+	if b.out.Options.NoMajority {
+		b.warn(lint.MajorityIgnored, "the majority is ignored (no-quorum-policy=ignore): a node that is cut off goes on with what it runs, and only fencing keeps that from running twice").
+			fix("crm configure property no-quorum-policy=stop")
+	}
+}
+
+func (b *builder) notConfigured() {
+	switch {
+	case b.state.Config.Version > 0:
+	case b.joined():
+		b.warn(NotConfigured, "nothing is configured yet: 'crm apply FILE'")
+	default:
+		b.warn(CatchingUp, "%s is catching up with the cluster, and has not read the configuration yet", b.cluster.Self).on(b.cluster.Self)
+	}
+}
+
+// joined reports whether this daemon has applied its own join, which it proposes once it has caught up with the log.
+// Until then its state may be any state of the past.
+func (b *builder) joined() bool {
+	n := b.state.Nodes[b.cluster.Self]
+	if n == nil || n.Phase != state.PhaseMember {
+		return false
+	}
+	return !slices.ContainsFunc(b.cluster.Members, func(m apitypes.Member) bool {
+		return m.Name == b.cluster.Self && (m.Boot > n.Boot || m.Boot == n.Boot && m.Incarnation > n.Incarnation)
+	})
+}
+
+func (b *builder) orderLoops() {
+	for _, p := range policy.OrderLoops(b.state.Config.Policy) {
+		b.warn(syntax.OrderLoop, "%s", p.Text).At = p.Pos
+	}
+}
+
+// AclsWait reports whether enable-acl is on, and was never switched on under a version that enforces it.
+//
+// The first release stored the option and let nobody in. Invariant: neither an upgrade nor an unrelated change
+// opens the cluster to the users of such a configuration.
+func AclsWait(c *state.Config) bool { return !c.Cluster.ACLs && config.ACLsEnabled(c.Policy) }
+
+// AclsWaitText is the warning for [AclsWait].
+const AclsWaitText = "enable-acl was set under a version that did not enforce it, so the acl blocks grant nothing yet: " +
+	"review them with 'crm access list', then run 'crm configure property enable-acl=false' and the same with true"
+
+func (b *builder) unenforcedACLs() {
+	if AclsWait(&b.state.Config) {
+		b.warn(ACLsNotEnforced, "%s", AclsWaitText)
+	}
+}

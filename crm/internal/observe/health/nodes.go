@@ -1,0 +1,171 @@
+package health
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+func (b *builder) listNodes() {
+	views := map[string]policy.NodeView{}
+	for _, v := range b.decision.Plan.Nodes {
+		views[v.Name] = v
+	}
+	members := map[string]apitypes.Member{}
+	for _, m := range b.cluster.Members {
+		if !m.Witness {
+			members[m.Name] = m
+		}
+	}
+	names := maps.Clone(b.state.Nodes)
+	for name := range views {
+		names[name] = b.state.Nodes[name]
+	}
+	for name := range members {
+		names[name] = b.state.Nodes[name]
+	}
+	for _, name := range mapkeys.Sorted(names) {
+		view, ok := views[name]
+		if !ok {
+			view = policy.NodeView{Name: name}
+		}
+		m := members[name]
+		unheard := b.unheard(view, m.State)
+		if unheard {
+			b.markUnheard(&view, m)
+		}
+		n := apitypes.Node{NodeView: view, DC: name == b.cluster.Leader, Voter: m.Voter, Membership: m.State, Addresses: m.Addresses}
+		if st := names[name]; st != nil {
+			describeNode(&n, st)
+		}
+		if unheard && n.Phase == string(state.PhaseMember) && !m.LastHeard.IsZero() { // the state has the time of its join
+			n.Since = m.LastHeard.UTC()
+		}
+		for _, p := range b.out.Placement {
+			if p.Node == name && lookup.Active(p) {
+				n.Resources = append(n.Resources, p.Resource)
+			}
+		}
+		slices.Sort(n.Resources)
+		if b.out.Options.Fencing && !n.Remote {
+			n.Unprotected = b.decision.Unprotected(name)
+		}
+		b.out.Nodes = append(b.out.Nodes, n)
+	}
+}
+
+func describeNode(n *apitypes.Node, st *state.Node) {
+	n.Phase, n.Boot, n.Incarnation, n.Version, n.Since = string(st.Phase), st.Boot, st.Incarnation, st.Version, lookup.Time(st.Since)
+	if st.Leaving {
+		n.Leaving = st.LeaveReason
+	}
+	if len(st.Attributes) > 0 {
+		n.Attributes = maps.Clone(st.Attributes)
+		for _, name := range fault.Attributes { // the findings tell of these
+			delete(n.Attributes, name)
+		}
+		delete(n.Attributes, apitypes.StoppingAttribute)
+	}
+	for _, key := range mapkeys.Sorted(st.Failures) {
+		rsc, op, _ := strings.Cut(key, "#")
+		f := st.Failures[key]
+		n.FailCounts = append(n.FailCounts, apitypes.FailCount{Resource: rsc, Operation: op, Count: f.Count, Last: time.Unix(f.Last, 0).UTC(), Reason: f.Reason})
+	}
+}
+
+// nodeStates finds the nodes that are not simply online.
+func (b *builder) nodeStates() {
+	for _, n := range b.out.Nodes {
+		switch online := "crm node online " + n.Name; {
+		case n.Unclean:
+			e := b.critical(NodeUnclean, "%s", joinCause("node "+n.Name+" is unclean", n.Reason)).on(n.Name)
+			if n.Phase == string(state.PhaseLost) {
+				e.since(n.Since)
+			}
+		case n.Remote, n.Online && !n.KeptEmpty() && !n.Maintenance && !n.Pending:
+		case n.Online && n.Standby:
+			e := b.warn(NodeStandby, "node %s is in standby", n.Name).on(n.Name).since(b.setAt("standby-" + n.Name)).fix(online)
+			if why := b.state.Settings.Nodes[n.Name].Quarantine; why != "" {
+				e.Text += ": it was " + why + "; when it is mended: " + online
+			}
+		case n.Online && n.StandbyOnFail:
+			b.warn(StandbyAfterFailure, "node %s runs nothing, because a resource failed there (on-fail = standby); when it is mended: crm resource cleanup", n.Name).
+				on(n.Name).fix("crm resource cleanup --node " + n.Name)
+		case n.Online && n.Maintenance:
+			b.warn(NodeMaintenance, "node %s is in maintenance", n.Name).on(n.Name).since(b.setAt("maintenance-" + n.Name)).fix("crm node ready " + n.Name)
+		case n.Phase == "" && n.Membership == "":
+			b.warn(NodeNotJoined, "%s", NotJoined(n.Name)).on(n.Name)
+		default:
+			b.warn(NodeOffline, "node %s is offline", n.Name).on(n.Name).since(n.Since).detail(b.whyOffline(n))
+		}
+	}
+}
+
+// joinCause is "what: cause", or what alone.
+func joinCause(what, cause string) string {
+	if cause == "" {
+		return what
+	}
+	return what + ": " + cause
+}
+
+// setAt is when an operator made a node's setting. It is zero if the configuration makes it.
+func (b *builder) setAt(id string) time.Time {
+	for _, m := range b.out.Manual {
+		if m.Kind == "node" && m.ID == id {
+			return m.At
+		}
+	}
+	return time.Time{}
+}
+
+func (b *builder) whyOffline(n apitypes.Node) string {
+	if n.Phase != string(state.PhaseDown) || n.Since.IsZero() {
+		return ""
+	}
+	for _, x := range b.out.FenceLog {
+		if x.Target == n.Name && x.OK && !x.ByBoot() && n.Since.Sub(x.Ended).Abs() < time.Second {
+			return "it was fenced (" + x.Action + "): " + x.Reason
+		}
+	}
+	return "it left the cluster in order"
+}
+
+// NotJoined tells of a node that only the configuration knows: it is still to come, or has left.
+func NotJoined(name string) string {
+	return "node " + name + " is no member: have it join (crm cluster join there), or, if it is gone for good, take it out of the configuration (crm configure delete " + name + ")"
+}
+
+// lostAndLeaving says what the resources of such nodes wait for.
+func (b *builder) lostAndLeaving() {
+	for _, n := range b.out.Nodes {
+		switch {
+		case n.Unclean && n.Phase == string(state.PhaseLost) && n.Membership == "up" && b.state.Fencing[n.Name] != nil:
+			b.warn(AwaitsFencing, "%s is heard again, but counts as lost until its fencing has ended: only what it has reported as stopped starts elsewhere before that", n.Name).on(n.Name)
+		case n.Unclean && !b.unheard(n.NodeView, n.Membership):
+			b.warn(AwaitsFencing, "what runs on %s is not known (%s), and starts elsewhere only after its fencing; if no device can fence it, make sure that the machine is OFF, and only then: crm node confirm-off %[1]s",
+				n.Name, n.Reason).on(n.Name)
+		}
+		if n.Leaving != "" {
+			e := b.warn(NodeLeaving, "%s is leaving (%s)", n.Name, n.Leaving).on(n.Name)
+			if rest := b.decision.Remaining(n.Name); len(rest) > 0 {
+				e.Text += " when these have stopped: " + strings.Join(rest, "; ")
+			}
+		}
+	}
+}
+
+// withheldStandbys finds the failures whose on-fail = standby the cluster does not follow.
+func (b *builder) withheldStandbys() {
+	for _, x := range b.decision.NotEmptied {
+		b.warn(StandbyWithheld, "%s failed on %s, which stays out of standby: %s; %s", x.Resource, x.Node, x.Why, x.WayOut).about(x.Resource, x.Node)
+	}
+}
