@@ -14,10 +14,16 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 )
 
-// TestReleasedCommandsAndFlagsExist compares the command tree with that of the first
-// release. crm/internal/compat/testdata/record.sh wrote the list, using spellings.
+// TestReleasedCommandsAndFlagsExist compares the command tree with those of the
+// releases. crm/internal/compat/testdata/record.sh wrote the lists, using spellings.
 func TestReleasedCommandsAndFlagsExist(t *testing.T) {
-	released, err := os.ReadFile("../internal/compat/testdata/commands.txt")
+	for _, release := range []string{"284fcca", "3235d6a7"} {
+		t.Run(release, func(t *testing.T) { testSpellings(t, release) })
+	}
+}
+
+func testSpellings(t *testing.T, release string) {
+	released, err := os.ReadFile("../internal/compat/testdata/" + release + "/commands.txt")
 	if err != nil || len(released) == 0 {
 		t.Fatalf("no list of the released commands: %v", err)
 	}

@@ -1,4 +1,4 @@
-// Package compat tests that what the first release offered still works: its exported Go
-// names, its commands and flags, and the files that it wrote. testdata/README.md says how
-// the fixtures were recorded.
+// Package compat tests that what the releases offered still works: their exported Go names,
+// commands and flags, JSON, and the files that they wrote. testdata/README.md says how the
+// fixtures were recorded.
 package compat

@@ -13,8 +13,12 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/hashicorp/go-hclog"
+
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/cli"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -22,7 +26,14 @@ import (
 )
 
 func TestReleasedFilesOpenWhole(t *testing.T) {
-	archive, err := zip.OpenReader("testdata/files.zip")
+	for _, release := range releases {
+		t.Run(release, func(t *testing.T) { testFiles(t, release) })
+	}
+}
+
+func testFiles(t *testing.T, release string) {
+	described := readJSON[openAPI](t, "../../api/openapi.json")
+	archive, err := zip.OpenReader("testdata/" + release + "/files.zip")
 	must(t, err)
 	defer archive.Close()
 	t.Chdir(t.TempDir())
@@ -33,6 +44,30 @@ func TestReleasedFilesOpenWhole(t *testing.T) {
 	}
 	t.Run("backup", testBackup)
 	t.Run("configurations", testConfigurations)
+	if release != "284fcca" { // it had neither
+		t.Run("history", testHistory)
+		t.Run("routes", func(t *testing.T) { testRoutes(t, described, readJSON[openAPI](t, "openapi.json")) })
+	}
+}
+
+// testHistory opens a member's history and expects the events that the released daemon reported.
+func testHistory(t *testing.T) {
+	store, err := history.Open("history", hclog.NewNullLogger())
+	must(t, err)
+	events, err := store.Select(history.Query{})
+	must(t, err)
+	released := readJSON[[]map[string]any](t, "history.json")
+	for _, e := range released {
+		if e["config-version"] != nil {
+			delete(e, "why") // the API adds what the version has changed
+		}
+	}
+	contains(t, "history", asJSON(t, events), asJSON(t, released))
+	for _, action := range []state.AuditAction{state.AuditConfig, state.AuditSetting, state.AuditDraft, state.AuditCredential} {
+		if !slices.ContainsFunc(events, func(e history.Event) bool { return e.Action == action }) {
+			t.Errorf("no stored event is read as a change of the kind %s", action)
+		}
+	}
 }
 
 // testReplay opens a member's folder and expects the state that the released daemon had.
@@ -53,7 +88,10 @@ func testReplay(t *testing.T, dir string) {
 	if m.applied == 0 || !m.restored {
 		t.Errorf("%d entries applied; snapshot restored: %v", m.applied, m.restored)
 	}
-	contains(t, "state", asJSON(t, m.State), readJSON[any](t, dir+".json"))
+	// Old entries must not fill new fields either, or members of two versions would diverge.
+	if diff := cmp.Diff(readJSON[any](t, dir+".json"), asJSON(t, m.State)); diff != "" {
+		t.Errorf("the state differs from the release's:\n%s", diff)
+	}
 }
 
 func testBackup(t *testing.T) {

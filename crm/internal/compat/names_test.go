@@ -9,6 +9,9 @@ import (
 	"testing"
 )
 
+// releases are the folders of testdata.
+var releases = []string{"284fcca", "3235d6a7"}
+
 // notComparable are the known incompatibilities. These structs have gained a slice or a
 // function field since the release, so == no longer compiles on their values.
 var notComparable = []string{
@@ -20,7 +23,7 @@ var notComparable = []string{
 // type. After a rename, keep the old name in the package's deprecated.go. Instead of adding
 // a parameter or an interface method, add a new function or interface.
 func TestReleasedNamesCompile(t *testing.T) {
-	for _, release := range []string{"284fcca", "3235d6a7"} {
+	for _, release := range releases {
 		t.Run(release, func(t *testing.T) { testNames(t, release) })
 	}
 }

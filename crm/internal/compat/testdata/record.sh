@@ -1,17 +1,23 @@
 #!/bin/bash
-# Records the fixtures in this folder from a released source tree; see README.md.
+# Records the fixtures of a release in the folder of its name; see README.md.
 set -euo pipefail
+release=$1
 here=$(dirname "$(realpath "$0")")
+out=$here/$release
 work=$(mktemp -d)
 trap 'kill -9 $(jobs -p) 2>/dev/null || true; rm -rf "$work"' EXIT
-cd "$1"
-go build -o "$work/crm" ./crm
+ip link set lo up
+mkdir -p "$out" "$work/source"
+git -C "$here/../../../.." archive "$release" | tar -x -C "$work/source"
+cd "$work/source"
+go build -buildvcs=false -o "$work/crm" ./crm
+knows() { grep -q "^crm $1:" "$out/commands.txt"; }
 
 # Exported names.
-go run "$here/listnames/main.go" | gofmt >"$here/284fcca/names.go"
+go run "$here/listnames/main.go" | gofmt >"$out/names.go"
 
 # Commands and flags.
-cp "$here/../../../cli/released_test.go" crm/cli/
+[ -e crm/cli/released_test.go ] || git -C "$here" show 3235d6a7:crm/cli/released_test.go >crm/cli/released_test.go
 cat >>crm/cli/released_test.go <<'EOF'
 func TestRecordCommands(*testing.T) {
 	for path, flags := range spellings("crm", newRoot(NewApp(nil, io.Discard, io.Discard))) {
@@ -19,7 +25,11 @@ func TestRecordCommands(*testing.T) {
 	}
 }
 EOF
-go test ./crm/cli -vet=off -v -run TestRecordCommands | grep ^crm | LC_ALL=C sort >"$here/commands.txt"
+go test ./crm/cli -vet=off -v -run TestRecordCommands | grep ^crm | LC_ALL=C sort >"$out/commands.txt"
+
+# JSON: what commands print and routes answer, and the description of the API.
+(cd "$here/.." && go test . -run TestReleasedJSON -record "$release" -program "$work/crm")
+[ ! -e crm/api/openapi.json ] || cp crm/api/openapi.json "$work"
 
 # Configurations, and what the release decodes them to.
 mkdir "$work/configurations"
@@ -35,7 +45,6 @@ done
 cd "$work"
 
 # A cluster of three nodes on the loopback interface.
-ip link set lo up
 export HOLDFAST_SOCKET=$work/run1/crm.sock
 start() {
 	HOLDFAST_SOCKET=$work/run$1/crm.sock ./crm agent --state-dir "$work/n$1" --run-dir "$work/run$1" 2>"log$1" &
@@ -75,6 +84,25 @@ EOF
 ./crm resource ban web n3 -y
 ./crm node standby n2 -y
 ./crm resource stop web -y
+if knows lb; then # what format 8 has added
+	cat >>cluster.hcl <<'EOF'
+resource "virtual_server" "front" {
+  address = "192.0.2.110"
+  listen  = "tcp:80"
+  meta { target-role = "Stopped" }
+  server "one" { address = "192.0.2.21:8080" }
+  server "two" { address = "192.0.2.22:8080" }
+}
+EOF
+	./crm apply cluster.hcl -y -F --no-wait
+	./crm lb drain front one -y -F --no-wait
+	./crm lb weight front two 5 -y -F --no-wait
+	./crm cib new later
+	./crm access issue alice --role operate
+	./crm access issue bob --role look
+	./crm access revoke bob -y
+	./crm access sign-out alice -y
+fi
 ./crm cluster backup backup.json
 kill -9 "${pid[3]}"
 sleep 12
@@ -90,5 +118,12 @@ sleep 12
 ./crm maintenance on -y
 save snapshot
 
-rm -f "$here/files.zip"
-python3 -m zipfile -c "$here/files.zip" configurations backup.json log log.json snapshot snapshot.json
+files=(configurations backup.json log log.json snapshot snapshot.json)
+[ ! -e openapi.json ] || files+=(openapi.json)
+if [ -d n1/history ]; then
+	curl -sSf --unix-socket "$HOLDFAST_SOCKET" http://localhost/v1/history >history.json
+	cp -r n1/history .
+	files+=(history history.json)
+fi
+rm -f "$out/files.zip"
+python3 -m zipfile -c "$out/files.zip" "${files[@]}"
