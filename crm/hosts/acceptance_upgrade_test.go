@@ -16,11 +16,10 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
-// The release that clusters are upgraded from, and its log format.
-const (
-	release       = "284fcca"
-	releaseFormat = 7
-)
+// releases are those that clusters are upgraded from, with their log formats.
+var releases = map[string]uint64{"284fcca": firstFormat, "3235d6a7": 8}
+
+const firstFormat = 7
 
 // The steps of docs/install.md for one node.
 const (
@@ -36,11 +35,18 @@ const workers = `clone "workers" {
   }
 }`
 
-// TestUpgrade takes a cluster from the release to this program, node by node, while a
+// TestUpgrade takes a cluster from each release to this program, node by node, while a
 // client uses the service. The mixed cluster has to work under a leader of either version.
 func TestUpgrade(t *testing.T) {
 	alongside(t)
-	old := releasedProgram(t)
+	for release, format := range releases {
+		t.Run(release, func(t *testing.T) { testUpgrade(t, release, format) })
+	}
+}
+
+func testUpgrade(t *testing.T, release string, releaseFormat uint64) {
+	alongside(t)
+	old := releasedProgram(t, release)
 	current, err := program()
 	if err != nil {
 		t.Fatal(err)
@@ -89,12 +95,15 @@ func TestUpgrade(t *testing.T) {
 	c.replaceDaemon(last, upgradeSteps, core.Format)
 	c.addAndRemove(last, first)
 	c.moveAndCompare(second)
+	if audit := c.equalStates().Audit; audit[0].Action != "" || audit[len(audit)-1].Action == "" {
+		t.Errorf("only the records of the new format have typed fields; these are %+v", audit)
+	}
 	c.neverTwo()
 	t.Logf("took %v without the builds", time.Since(began).Round(time.Second))
 }
 
 // releasedProgram builds the release from the repository's history.
-func releasedProgram(t *testing.T) string {
+func releasedProgram(t *testing.T, release string) string {
 	if reasons := hosts.Missing(true); len(reasons) > 0 {
 		t.Skipf("left out: %s", strings.Join(reasons, "; "))
 	}
@@ -127,9 +136,9 @@ func (c *cluster) replaceDaemon(host, steps string, format uint64) {
 	})
 }
 
-// logFormat asks every host, because the release does not report the format.
+// logFormat asks every host, because the first release does not report the format.
 func (c *cluster) logFormat() uint64 {
-	format := uint64(releaseFormat)
+	format := uint64(firstFormat)
 	for _, host := range c.lab.Hosts() {
 		client := c.client(host)
 		if answer, err := client.Cluster(c.t.Context()); err == nil {
@@ -160,7 +169,7 @@ func (c *cluster) addAndRemove(adds, removes string) {
 	})
 }
 
-// untouched checks that a change stops, starts and fences nothing of what runs.
+// untouched checks that a change stops, starts and fences nothing of what runs, and that the client misses no answer.
 func (c *cluster) untouched(what string, change func()) {
 	c.t.Helper()
 	running := func() map[string]any {
@@ -175,13 +184,24 @@ func (c *cluster) untouched(what string, change func()) {
 		}
 		return facts
 	}
+	missed := c.missed()
 	before, began := running(), time.Now()
 	change()
 	if diff := cmp.Diff(before, running()); diff != "" {
 		c.t.Fatalf("%s touched the services:\n%s", what, diff)
 	}
 	c.awaitOn(began, 10*time.Second)
+	if missed = c.missed() - missed; missed > 0 {
+		c.t.Errorf("%s: the client missed %d answers", what, missed)
+	}
 	c.t.Logf("%s: the longest pause between answers was %s", what, ms(c.outage(began)))
+}
+
+// missed counts the client's questions without an answer, once those that are open now have ended.
+func (c *cluster) missed() int {
+	c.t.Helper()
+	c.awaitOn(time.Now().Add(hosts.AnswerLimit), 10*time.Second)
+	return c.asked.Unanswered()
 }
 
 // moveAndCompare moves the service to a host, with that host's own program, and compares the states.
