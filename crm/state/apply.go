@@ -77,8 +77,8 @@ func Apply(s *State, e Entry) (*State, Outcome) {
 	return &trial, t.out
 }
 
-// Rehearse says why a command would be refused on a state, or nil. The log may
-// still decide otherwise: something can come between.
+// Rehearse says why a command would be refused on a state, or nil. Another entry may
+// still come first and change the answer.
 func Rehearse(s *State, c Command) *Refusal {
 	trial := *s
 	t := &transition{s: &trial, c: &c}
@@ -130,7 +130,7 @@ func (t *transition) run() *Refusal {
 	return refuse(Invalid, "the command is empty")
 }
 
-// once says whether what is about to be changed must still be copied.
+// once reports whether this is the first change of something in this transition, which must copy it then.
 func (t *transition) once(what string) bool {
 	if t.copied[what] {
 		return false

@@ -18,6 +18,9 @@
 //   - a node's operations and history are bound to its boot and to the incarnation of its
 //     daemon: orders and results of an earlier one are void.
 //
+// Each kind of command is a row of the table in command.go. Its type and its code are in the file of
+// its subject.
+//
 // It never does I/O, and it decodes no HCL: the proposer sends text and decoded
 // form together, because a decoder of another version must not give another
 // state.

@@ -36,7 +36,7 @@ func (s *State) FormerOwners(c *policy.Config, wanted map[string]bool) map[strin
 			h := n.History[instance]
 			for _, name := range mapkeys.Sorted(h.Last.Params) {
 				for _, mark := range reconfig.Marks(name, h.Last.Params[name]) {
-					if !wanted[mark] || !h.mayRun(instance) || speaksOf(c, tree.BaseName(instance), mark) {
+					if !wanted[mark] || !h.mayRun(instance) || configuredWith(c, tree.BaseName(instance), mark) {
 						continue
 					}
 					if f := (Former{tree.BaseName(instance), node}); !slices.Contains(out[mark], f) {
@@ -62,8 +62,8 @@ func (h *ResourceHistory) wasGiven(marks map[string]bool) bool {
 	return false
 }
 
-// speaksOf says whether a primitive that stays is configured with a mark.
-func speaksOf(c *policy.Config, name, mark string) bool {
+// configuredWith says whether a primitive that stays is configured with a mark.
+func configuredWith(c *policy.Config, name, mark string) bool {
 	r := tree.FindResource(c, name)
 	if r == nil || reconfig.Removing(r) {
 		return false

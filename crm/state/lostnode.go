@@ -63,7 +63,7 @@ func (h *ResourceHistory) stoppedForCertain(name string) bool {
 	return h.Last == nil && len(h.Records) > 0 && !h.mayRun(name) && !h.watched()
 }
 
-// watched says whether something was found after the last operation.
+// watched reports whether a recurring monitor or a watch has a current record.
 func (h *ResourceHistory) watched() bool {
 	for id, r := range h.Records {
 		if (r.IntervalMS > 0 || r.Operation == Noticed) && !IsLastFailure(id) && r.Status != policy.OpCancelled && !r.Ended {

@@ -94,7 +94,7 @@ func (t *transition) mayBegin(b *Begin, op *Operation, flying inFlight) *Refusal
 	return nil
 }
 
-// Changes says whether a task can make a resource run or cease to run.
+// Changes reports whether a task can start or stop a resource, or change its role.
 func Changes(task string) bool {
 	switch task {
 	case policy.TaskMonitor, policy.TaskCancel, policy.TaskNotify:

@@ -21,7 +21,7 @@ func (t *transition) writeUncounted(n *Node, name, class, provider, typ string, 
 		rec.ID = lastFailureID(name)
 		n.History[name].Records[rec.ID] = rec
 		t.forgetAnswer(tree.BaseName(name))
-		t.triedInVain(name, n.Name, rec.Operation)
+		t.trialFailed(name, n.Name, rec.Operation)
 	}
 }
 

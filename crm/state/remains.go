@@ -36,8 +36,8 @@ type Remains struct {
 	On map[string][]string `json:"on,omitempty"`
 }
 
-// keepRemains notes what a change of the configuration removes. Where a primitive may
-// run of which nothing is known now, an earlier removal may know.
+// keepRemains stores what a new configuration removes. It keeps the nodes that an earlier
+// removal has noted for a primitive, because its history may be gone.
 func (t *transition) keepRemains(list []Remains) {
 	known := map[string][]string{}
 	for _, r := range t.s.Removed {
@@ -153,8 +153,8 @@ func (t *transition) letGo(n *Node, op *Operation) {
 	}
 }
 
-// Beside are the resources that stay and may have depended on what is removed, or belong to
-// it: until it has stopped, some of them can not run.
+// Beside returns the resources that stay, and are grouped with or ordered against a removed one.
+// Some of them cannot run until it has stopped.
 func (r *Remains) Beside() map[string]bool {
 	out := map[string]bool{}
 	tree.Each(r.Resources, func(part *policy.Resource) { out[part.ID] = true })

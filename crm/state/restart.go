@@ -46,7 +46,7 @@ func (t *transition) keepPromotedRole(parts map[string]bool) (kept bool) {
 	for _, node := range mapkeys.Sorted(t.s.Nodes) {
 		for _, name := range mapkeys.Sorted(t.s.Nodes[node].History) {
 			last, _ := t.s.Nodes[node].History[name].LastRecord(name)
-			if !parts[tree.BaseName(name)] || !leads(last) {
+			if !parts[tree.BaseName(name)] || !leavesPromoted(last) {
 				continue
 			}
 			if home != "" && home != node {
@@ -67,8 +67,8 @@ func (t *transition) keepPromotedRole(parts map[string]bool) (kept bool) {
 	return kept
 }
 
-// leads says whether a resource is promoted after an operation.
-func leads(last policy.OpRecord) bool {
+// leavesPromoted says whether a resource is promoted after an operation.
+func leavesPromoted(last policy.OpRecord) bool {
 	return !failed(last) && (last.Operation == policy.TaskPromote || last.Operation == policy.TaskMonitor && (last.RC == 8 || last.RC == 191))
 }
 

@@ -165,7 +165,7 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 			// Invariant: a promoted instance still counts as promoted. Otherwise the next move would promote
 			// a second one without a demotion.
 			if h := n.History[name]; op.Remember && h != nil {
-				if last, _ := h.LastRecord(name); leads(last) {
+				if last, _ := h.LastRecord(name); leavesPromoted(last) {
 					rec.Operation = policy.TaskPromote
 				}
 			}

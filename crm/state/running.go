@@ -21,14 +21,14 @@ func (s *State) Instances(primitive string) map[string]bool {
 				continue
 			}
 			if last, _ := h.LastRecord(instance); h.mayRun(instance) && last.Status == policy.OpDone && !failed(last) {
-				out[node] = out[node] || leads(last)
+				out[node] = out[node] || leavesPromoted(last)
 			}
 		}
 	}
 	return out
 }
 
-// mayRun is certain only of what was stopped, or was looked for and not found.
+// mayRun is false only after a successful stop, or a probe that did not find the resource.
 func (h *ResourceHistory) mayRun(name string) bool {
 	last, _ := h.LastRecord(name)
 	switch last.Operation {
@@ -53,7 +53,7 @@ func (n *Node) Promoted(instance string) bool {
 		return false
 	}
 	last, _ := n.History[instance].LastRecord(instance)
-	return leads(last)
+	return leavesPromoted(last)
 }
 
 // LastFailed says whether the last operation of an instance on the node has failed, monitors that recur aside.

@@ -128,9 +128,9 @@ func (t *transition) tried(instance, node string, begun bool) {
 	})
 }
 
-// triedInVain notes a failure. A trial that is not over begins anew with the next start. It ends if a start fails
+// trialFailed notes a failure. A trial that is not over begins anew with the next start. It ends if a start fails
 // after the resource has run on another node without a failure: then the fault is this node's.
-func (t *transition) triedInVain(instance, node, task string) {
+func (t *transition) trialFailed(instance, node, task string) {
 	t.updateUntried(instance, func(u *Untried) bool {
 		elsewhere := u.Node != "" && u.Node != node
 		untested := u.Changed && u.Tied != "" && u.Node == "" && task == policy.TaskMonitor // a probe, before any start with the new parameters

@@ -87,8 +87,7 @@ func (t *transition) unfence(c *Unfence) *Refusal {
 	return nil
 }
 
-// Unsettled says whether an operation is in flight on a node that can make something
-// run there, or cease to.
+// Unsettled reports whether an operation that can start or stop something is in flight on a node.
 func (s *State) Unsettled(node string) bool {
 	for _, op := range s.Pending {
 		if op.Node == node && Changes(op.Action.Task) {

@@ -25,8 +25,8 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 		e.What, e.Why = plain.OneLine(e.What), plain.OneLine(e.Why)
 		out = append(out, e)
 	}
-	for _, r := range said(before.Audit, after.Audit) {
-		e := asked(r)
+	for _, r := range newRecords(before.Audit, after.Audit) {
+		e := auditEvent(r)
 		e.Turn = standbyTurn(before.Settings.Nodes[e.Node], after.Settings.Nodes[e.Node])
 		if c := &after.Config; e.Action == state.AuditConfig && e.ConfigVersion == c.Version {
 			e.Version = &state.Version{Version: c.Version, Documents: c.Documents, Author: c.Author, Comment: c.Comment, At: c.At}
@@ -149,7 +149,7 @@ func Earlier(s *state.State, before time.Time) []Event {
 		}
 	}
 	for _, r := range s.Audit {
-		add(asked(r), r.At)
+		add(auditEvent(r), r.At)
 	}
 	for _, f := range s.FenceLog {
 		add(fenced(f), f.Ended)
@@ -161,8 +161,8 @@ func Earlier(s *state.State, before time.Time) []Event {
 // takenBack words the end of a resource's settings as the commands do.
 var takenBack = map[string]string{"maintenance": "maintenance off", "is-managed": "managed again", "target-role": "start (target-role as configured)"}
 
-// asked is the event of an audit record.
-func asked(r state.AuditRecord) Event {
+// auditEvent is the event of an audit record.
+func auditEvent(r state.AuditRecord) Event {
 	if r = r.Typed(); r.Action == state.AuditSetting && r.Resource != "" {
 		var changes []string
 		for name, value := range r.Changed {
@@ -177,8 +177,8 @@ func asked(r state.AuditRecord) Event {
 	return Event{Kind: Change, By: r.By, What: secretive.Remark(r.What), Action: r.Action, Node: r.Node, Resource: r.Resource, ConfigVersion: r.Version}
 }
 
-// said is what the later of two lists has more at its end. Both forget what is old.
-func said(before, after []state.AuditRecord) []state.AuditRecord {
+// newRecords returns the records that the later of two bounded lists has gained.
+func newRecords(before, after []state.AuditRecord) []state.AuditRecord {
 	if len(before) == 0 {
 		return after
 	}

@@ -41,7 +41,7 @@ func (e Event) Alike(other Event) bool {
 		process.ReplaceAllString(e.Text(), "") == process.ReplaceAllString(other.Text(), "")
 }
 
-// repeat is a failure and all that came after it and says the same.
+// repeat is a failure with its later repetitions.
 type repeat struct {
 	at        int // in the condensed list
 	first     Event
@@ -50,9 +50,8 @@ type repeat struct {
 	last      time.Time
 }
 
-// Condense leaves out what people need not read twice: the same failure of one start on several
-// nodes, or of one fencing again and again, is one event, until it succeeds. And a stop that only
-// clears up after a failed start is none.
+// Condense merges repeated failures of a start or a fencing into one event, until it succeeds.
+// It leaves out the stop that follows a failed start.
 func Condense(events []Event) []Event {
 	var out []Event
 	failures := map[string]map[string]*repeat{} // by what they are about, and what they say

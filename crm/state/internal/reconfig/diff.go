@@ -113,7 +113,7 @@ func (p *configDiff) unite(a, b string) {
 	}
 }
 
-// join finds what belongs together.
+// join puts the top-level resources that belong together into one set.
 func (p *configDiff) join() {
 	p.ties = p.tied()
 	for _, name := range mapkeys.Sorted(p.oldTop) {

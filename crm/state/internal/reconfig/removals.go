@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// remains are the sets in which something is gone, in the order of the old document.
+// remains returns one removal for each set that loses a primitive, in the order of the old document.
 func (p *configDiff) remains() []Removal {
 	var out []Removal
 	at := map[string]int{} // by set
@@ -69,7 +69,7 @@ func (p *configDiff) addNewcomers(r *Removal) {
 	}
 }
 
-// tied are, for each order and colocation of the next configuration, the top-level
+// tied returns, for each order and colocation of the next configuration, the top-level
 // resources that it ties together.
 func (p *configDiff) tied() [][]string {
 	var out [][]string
@@ -132,7 +132,7 @@ func (p *configDiff) earlier(r *Removal) []policy.Constraint {
 
 func isDevice(r *policy.Resource) bool { return r != nil && r.Class == "stonith" }
 
-// wholly says whether nothing of a resource is left.
+// wholly reports whether all primitives of a resource are removed.
 func (p *configDiff) wholly(r *policy.Resource) bool {
 	all := r != nil && r.Kind != policy.Bundle
 	if all {
