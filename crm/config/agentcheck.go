@@ -16,9 +16,9 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
-	"github.com/holdfast-ha/holdfast/crm/internal/service/trait"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/nearest"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 

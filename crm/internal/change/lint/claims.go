@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/crm/internal/service/trait"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 )
 
 // claim is something that a resource takes for itself: an address, a device, a mount point.

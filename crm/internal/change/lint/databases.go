@@ -7,7 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
-	"github.com/holdfast-ha/holdfast/crm/internal/service/trait"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/crm/internal/service/trait"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 )
 
 // Agents of servers find their process by its data folder or its configuration, and most do not mark

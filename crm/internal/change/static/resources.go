@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/crm/internal/service/trait"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
