@@ -103,6 +103,30 @@ type Resource struct {
 	Pos         Pos         `json:"pos,omitzero"`
 }
 
+// Agent returns the class and type of a primitive. Both are empty for a nil resource.
+func (r *Resource) Agent() (class, typ string) {
+	if r == nil {
+		return "", ""
+	}
+	return r.Class, r.Type
+}
+
+// Tops maps the name of each resource to the top-level resource that contains it, or to itself.
+func (c *Config) Tops() map[string]*Resource {
+	tops := map[string]*Resource{}
+	var add func(part, top *Resource)
+	add = func(part, top *Resource) {
+		tops[part.ID] = top
+		for i := range part.Children {
+			add(&part.Children[i], top)
+		}
+	}
+	for i := range c.Resources {
+		add(&c.Resources[i], &c.Resources[i])
+	}
+	return tops
+}
+
 // Operations are the operations configured for a primitive.
 type Operations struct {
 	ID    string `json:"id,omitempty"`

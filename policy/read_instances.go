@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/trait"
 )
 
 // unpackGroup reads the members of a group.
@@ -166,5 +168,5 @@ func (m *model) newInstance(r *resource) *resource {
 
 // Promotable says whether an agent may know the promoted role.
 func Promotable(class, agent string) bool {
-	return strings.EqualFold(class, "ocf") || class == "holdfast" && (agent == "postgres" || agent == "mariadb")
+	return strings.EqualFold(class, "ocf") || trait.Database.Has(class, agent)
 }

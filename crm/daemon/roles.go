@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/roles"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -96,14 +97,10 @@ func isPromotable(r *policy.Resource) bool {
 // databases go on saying in an attribute whether clients can use their server.
 func (r roleSource) Role(resource string) agents.Code {
 	st := r.machine.State()
-	if n := st.Nodes[r.name]; n != nil && isDatabase(state.FindResource(st.Config.Policy, resource)) && n.Attributes[resource+"-serves"] != "yes" {
+	if n := st.Nodes[r.name]; n != nil && trait.Database.Of(state.FindResource(st.Config.Policy, resource)) && n.Attributes[resource+"-serves"] != "yes" {
 		return agents.NotRunning
 	}
 	return r.exec.Role(resource)
-}
-
-func isDatabase(r *policy.Resource) bool {
-	return r != nil && r.Class == "holdfast" && (r.Type == "postgres" || r.Type == "mariadb")
 }
 
 // Behind asks the agent of replicated databases.

@@ -1,10 +1,7 @@
 // Package trait says what kind of thing an agent runs, so that rules ask for the kind and not for agents' names.
+//
+// It imports nothing, so the pure cores can use it.
 package trait
-
-import (
-	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/policy"
-)
 
 // Set is one trait, or several joined with |.
 type Set uint
@@ -17,25 +14,31 @@ const (
 	Database                 // replicates from one primary, and sets node attributes that begin with its name
 	Process                  // runs the command line in its parameter command
 	Unit                     // runs a systemd unit or an init script
+
+	OneSuccessor    // a Database whose primary chooses the one replica that confirms its commits
+	AsksAllReplicas // a Database whose next primary must reach every replica
 )
 
 // byAgent is keyed by class and type. An empty type stands for all of the class. The provider does not count.
 var byAgent = map[[2]string]Set{
-	{agents.BuiltIn, "vip"}:            Address,
-	{"ocf", "IPaddr2"}:                 Address,
-	{agents.BuiltIn, "filesystem"}:     Mount,
-	{"ocf", "Filesystem"}:              Mount,
-	{agents.BuiltIn, "virtual_server"}: Balancer,
-	{agents.BuiltIn, "postgres"}:       Database,
-	{agents.BuiltIn, "mariadb"}:        Database,
-	{agents.BuiltIn, "process"}:        Process,
-	{agents.BuiltIn, "systemd"}:        Unit,
-	{"systemd", ""}:                    Unit,
-	{"service", ""}:                    Unit,
-	{"lsb", ""}:                        Unit,
+	{"holdfast", "vip"}:            Address,
+	{"ocf", "IPaddr2"}:             Address,
+	{"holdfast", "filesystem"}:     Mount,
+	{"ocf", "Filesystem"}:          Mount,
+	{"holdfast", "virtual_server"}: Balancer,
+	{"holdfast", "postgres"}:       Database | OneSuccessor,
+	{"holdfast", "mariadb"}:        Database | AsksAllReplicas,
+	{"holdfast", "process"}:        Process,
+	{"holdfast", "systemd"}:        Unit,
+	{"systemd", ""}:                Unit,
+	{"service", ""}:                Unit,
+	{"lsb", ""}:                    Unit,
 }
 
-// Of reports whether the agent of a primitive has one of these traits. r may be nil.
-func (s Set) Of(r *policy.Resource) bool {
-	return r != nil && s&(byAgent[[2]string{r.Class, r.Type}]|byAgent[[2]string{r.Class}]) != 0
+// Has reports whether an agent has one of these traits.
+func (s Set) Has(class, typ string) bool {
+	return s&(byAgent[[2]string{class, typ}]|byAgent[[2]string{class}]) != 0
 }
+
+// Of is Has for the agent of a *policy.Resource, which may be nil.
+func (s Set) Of(r interface{ Agent() (class, typ string) }) bool { return s.Has(r.Agent()) }

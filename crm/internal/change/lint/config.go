@@ -45,17 +45,15 @@ func newConfig(in Input) *config {
 }
 
 func index(in Input) *config {
-	c := &config{Input: in, byID: map[string]*primitive{}, tops: map[string]*policy.Resource{}}
+	c := &config{Input: in, byID: map[string]*primitive{}, tops: in.Config.Tops()}
 	templates := map[string]policy.Resource{}
 	for _, t := range in.Config.Templates {
 		templates[t.ID] = t
 	}
 	for i := range in.Config.Resources {
 		top := &in.Config.Resources[i]
-		c.tops[top.ID] = top
 		most, _ := static.Value(top.Meta, "clone-max")
 		for _, r := range static.Primitives(*top) {
-			c.tops[r.ID] = top
 			p := &primitive{Resource: r, top: top, own: r.Params, cloned: top.Kind == policy.Clone && most != "1"}
 			if t, ok := templates[r.Template]; ok {
 				p.Class, p.Provider, p.Type, p.Params = t.Class, t.Provider, t.Type, slices.Concat(t.Params, r.Params)

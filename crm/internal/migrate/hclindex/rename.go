@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/config/hclformat"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 )
 
 // referring lists, by block type, the arguments that name objects other than nodes.
@@ -114,7 +115,7 @@ func attributesOf(set config.Set, name string) []string {
 	for _, d := range set.Documents {
 		entries, _ := Of(d.Text) // Rename tells of the error
 		for _, e := range entries {
-			if b := e.Block; e.Key == name && b != nil && len(b.Labels) == 2 && slices.Contains([]string{"postgres", "mariadb"}, strings.TrimPrefix(b.Labels[0], "holdfast:")) {
+			if b := e.Block; e.Key == name && b != nil && len(b.Labels) == 2 && trait.Database.Has("holdfast", strings.TrimPrefix(b.Labels[0], "holdfast:")) {
 				return []string{"master-%s", "%s-serves", "%s-detached"}
 			}
 		}

@@ -9,13 +9,12 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // KeepsRecord says whether a resource is a database of a built-in agent.
-func KeepsRecord(c *policy.Resource) bool {
-	return c != nil && c.Class == "holdfast" && (c.Type == "postgres" || c.Type == "mariadb")
-}
+func KeepsRecord(c *policy.Resource) bool { return trait.Database.Of(c) }
 
 // AllUnfit says whether none of some replicas would be promoted, although they have the commits. A promotion
 // score that is missing may be about to come, unless the agent has also found a fault.

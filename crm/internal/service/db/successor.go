@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -25,7 +26,7 @@ func SuccessorOf(st *state.State, clone, node string) (Successor, bool) {
 	fit := n.Attributes[c.ID+"-serves"] != "" && n.Attributes[c.ID+"-hindered"] == "" && n.Attributes[c.ID+"-detached"] == ""
 	next := Successor{c, node}
 	primary := ReadReplication(st, c).Primary
-	return next, fit && KeepsRecord(c) && c.Type == "postgres" && !Replicates(c, "async") && primary != "" && primary != node && !next.Ready(st)
+	return next, fit && trait.OneSuccessor.Of(c) && !Replicates(c, "async") && primary != "" && primary != node && !next.Ready(st)
 }
 
 // Ready says whether the replica may be promoted.
