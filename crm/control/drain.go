@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
-	"github.com/holdfast-ha/holdfast/crm/internal/traits"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -78,7 +78,7 @@ func (c *Controller) untested(d *decide.Decision) map[string]bool {
 	type place struct{ resource, node string }
 	probed := map[place]bool{}
 	note := func(a policy.Action, node string) {
-		if a.Task == policy.TaskMonitor && a.IntervalMS == 0 && traits.Of(a.Class, a.Type).ProbeChecksNode {
+		if a.Task == policy.TaskMonitor && a.IntervalMS == 0 && trait.ProbeChecksNode.Has(a.Class, a.Type) {
 			probed[place{a.Resource, node}] = true
 		}
 	}

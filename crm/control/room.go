@@ -3,8 +3,8 @@ package control
 import (
 	"strconv"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/traits"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -30,7 +30,7 @@ func (t *turn) room() *room {
 }
 
 func (r *room) kind(node, class, typ string) (key string, limit int) {
-	if r.small > 0 && traits.Of(class, typ).Light {
+	if r.small > 0 && trait.Light.Has(class, typ) {
 		return node + " small", r.small
 	}
 	return node, r.limit

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
-	"github.com/holdfast-ha/holdfast/crm/internal/traits"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -63,15 +63,14 @@ func awaitsHandover(s *state.State, d *decide.Decision, a policy.Action) bool {
 
 // formerClone is the clone whose nodes were the servers, or "", if an action is a reload that changes that.
 func formerClone(s *state.State, a policy.Action) (clone string, changes bool) {
-	param := traits.Of(a.Class, a.Type).Servers
-	if a.Task != policy.TaskReload || param == "" || s.Nodes[a.Node] == nil {
+	if a.Task != policy.TaskReload || !trait.Balancer.Has(a.Class, a.Type) || s.Nodes[a.Node] == nil {
 		return "", false
 	}
 	h := s.Nodes[a.Node].History[decide.HistoryName(a)]
 	if h == nil || h.Last == nil {
 		return "", false
 	}
-	return h.Last.Params[param], h.Last.Params[param] != serversOf(a)
+	return h.Last.Params[serversParam], h.Last.Params[serversParam] != serversOf(a)
 }
 
 // partsOf names a resource and what is in it, also if it is being removed.
@@ -107,4 +106,12 @@ func awaitsClone(s *state.State, d *decide.Decision, a policy.Action) bool {
 }
 
 // serversOf is the clone to which an action's resource forwards clients, or "".
-func serversOf(a policy.Action) string { return a.Params[traits.Of(a.Class, a.Type).Servers] }
+func serversOf(a policy.Action) string {
+	if !trait.Balancer.Has(a.Class, a.Type) {
+		return ""
+	}
+	return a.Params[serversParam]
+}
+
+// serversParam is the parameter by which a balancer may name a clone as its servers.
+const serversParam = "servers"

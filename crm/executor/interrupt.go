@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/crm/internal/traits"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -30,12 +30,11 @@ type startInProgress struct {
 
 // noteStart remembers the configuration with which an interruptible start begins. e.mu is held.
 func (e *Executor) noteStart(s *state.State, op *state.Operation) {
-	agent := traits.Of(op.Class, op.Type)
-	if op.Action.Task != policy.TaskStart || !agent.Interruptible {
+	if op.Action.Task != policy.TaskStart || !trait.Interruptible.Has(op.Class, op.Type) {
 		return
 	}
 	start := startInProgress{resource: op.Action.HistoryID, params: configuredParams(s, op)}
-	if agent.CopiesPrimary {
+	if trait.CopiesPrimary.Has(op.Class, op.Type) {
 		start.follows, _ = otherInstances(s, op)
 	}
 	start.ctx, start.end = context.WithCancelCause(e.ctx)
@@ -52,7 +51,7 @@ func (e *Executor) endSuperseded(s *state.State) {
 			e.enqueue(e.lanes, start.resource, func() { start.end(nil) }) // an order that became void still runs to its end
 		case s.Changed["config"] > op.Index && isRemoved(s, op):
 			start.end(errors.New("it was removed"))
-		case s.Changed["config"] > op.Index && traits.Of(op.Class, op.Type).RestartsOnChange && !slices.Equal(start.params, configuredParams(s, op)):
+		case s.Changed["config"] > op.Index && trait.RestartsOnChange.Has(op.Class, op.Type) && !slices.Equal(start.params, configuredParams(s, op)):
 			start.end(errors.New("its parameters have changed"))
 		case start.follows:
 			if primary, replica := otherInstances(s, op); !primary && replica {

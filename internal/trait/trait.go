@@ -1,4 +1,4 @@
-// Package trait says what kind of thing an agent runs, so that rules ask for the kind and not for agents' names.
+// Package trait is the one table of how agents differ, so that other code asks for a trait and not for an agent's name.
 //
 // It imports nothing, so the pure cores can use it.
 package trait
@@ -17,20 +17,27 @@ const (
 
 	OneSuccessor    // a Database whose primary chooses the one replica that confirms its commits
 	AsksAllReplicas // a Database whose next primary must reach every replica
+
+	Light            // its operations take no process and hardly any processor time, so many may run at once
+	ProbeChecksNode  // a probe also finds out whether the node could start the resource
+	Interruptible    // a start may be ended at any moment; that of another agent may be in a recovery
+	RestartsOnChange // every change of a parameter restarts the resource
+	CopiesPrimary    // the start of a replica lasts until it has copied its primary
 )
 
 // byAgent is keyed by class and type. An empty type stands for all of the class. The provider does not count.
 var byAgent = map[[2]string]Set{
-	{"holdfast", "vip"}:            Address,
+	{"holdfast", "vip"}:            Address | Light | ProbeChecksNode,
 	{"ocf", "IPaddr2"}:             Address,
 	{"holdfast", "filesystem"}:     Mount,
 	{"ocf", "Filesystem"}:          Mount,
-	{"holdfast", "virtual_server"}: Balancer,
+	{"holdfast", "virtual_server"}: Balancer | ProbeChecksNode,
 	{"holdfast", "postgres"}:       Database | OneSuccessor,
 	{"holdfast", "mariadb"}:        Database | AsksAllReplicas,
-	{"holdfast", "process"}:        Process,
+	{"holdfast", "process"}:        Process | Interruptible | RestartsOnChange,
 	{"holdfast", "systemd"}:        Unit,
-	{"systemd", ""}:                Unit,
+	{"systemd", ""}:                Unit | Interruptible,
+	{"ocf", "redis"}:               Interruptible | CopiesPrimary,
 	{"service", ""}:                Unit,
 	{"lsb", ""}:                    Unit,
 }

@@ -5,8 +5,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
-	"github.com/holdfast-ha/holdfast/crm/internal/traits"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -197,7 +197,7 @@ func (p *placer) useless() map[setOn]bool {
 	for _, x := range p.Plan.Current {
 		if at := (setOn{p.related.Of(p.s, x.Resource), x.Node}); dropping[at] && x.Role != policy.RoleStopped {
 			h := p.s.Nodes[x.Node].History[x.Resource]
-			serves := h != nil && traits.Of(h.Class, h.Type).Servers != "" && !ended[[2]string{x.Resource, x.Node}]
+			serves := h != nil && trait.Balancer.Has(h.Class, h.Type) && !ended[[2]string{x.Resource, x.Node}]
 			out[at], dropping[at] = !serves, !serves
 		}
 	}

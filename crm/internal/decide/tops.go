@@ -17,15 +17,7 @@ type TopOn struct {
 }
 
 // TopsOf indexes a configuration.
-func TopsOf(c *policy.Config) TopIndex {
-	tops := TopIndex{}
-	for i := range c.Resources {
-		for part := range state.Descendants(&c.Resources[i]) {
-			tops[part] = &c.Resources[i]
-		}
-	}
-	return tops
-}
+func TopsOf(c *policy.Config) TopIndex { return c.Tops() }
 
 // Of returns the outermost resource around an instance, or nil.
 func (t TopIndex) Of(instance string) *policy.Resource { return t[state.BaseName(instance)] }

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -40,7 +41,7 @@ var NoPrimaryLeft = guard.Rule{
 				return !slices.ContainsFunc(m.To, func(p policy.Placement) bool { return p.Node == node })
 			})
 			managed := slices.DeleteFunc(slices.Clone(staying), func(node string) bool { return c.To.Settings.Nodes[node].Maintenance })
-			if db.AllUnfit(c.From, r.ID, managed) || r.Type == "mariadb" && len(staying) < len(record.Replicas) { // MariaDB's next primary asks all of them
+			if db.AllUnfit(c.From, r.ID, managed) || trait.AsksAllReplicas.Of(r) && len(staying) < len(record.Replicas) {
 				c.Report(r.ID, record.Primary, "%s would have no primary, as no replica may take over from %s now: try again when 'crm status' names a running one under Replication, and otherwise see its warning", r.ID, record.Primary)
 			}
 		}
