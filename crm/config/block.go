@@ -1,12 +1,15 @@
 package config
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
+	"github.com/holdfast-ha/holdfast/internal/nearest"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // block is one block while it is read. It remembers which arguments and inner
@@ -139,3 +142,14 @@ func article(typ string) string {
 	}
 	return "a " + typ
 }
+
+// didYouMean is the sentence of a suggestion with its leading blank, or "".
+func didYouMean(given string, known []string) string {
+	if s := nearest.Name(given, known); s != "" {
+		return fmt.Sprintf(" Did you mean %q?", s)
+	}
+	return ""
+}
+
+// listed writes names as "a, b, c", cut when there are many.
+func listed(names []string) string { return plain.Few(names, 12) }

@@ -1,8 +1,6 @@
 package config
 
-import (
-	"github.com/holdfast-ha/holdfast/policy"
-)
+import "github.com/holdfast-ha/holdfast/policy"
 
 // The literal form of a rule is a tree of blocks, for the rules that "when"
 // cannot say: conditions with missing or unknown parts, a reference in the

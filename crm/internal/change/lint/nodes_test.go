@@ -1,8 +1,10 @@
-package config
+package lint_test
 
 import (
 	"strings"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
 )
 
 // TestOtherAddress: a node block that names an address which the node does not have
@@ -20,8 +22,8 @@ func TestOtherAddress(t *testing.T) {
 		{`["10.77.0.11:7000"]`, true},
 		{`["10.77.0.11", "2001:db8::12"]`, true},
 	} {
-		doc := Document{Name: "cluster.hcl", Text: []byte("node \"n1\" { address = " + x.written + " }\nnode \"n2\" { address = [\"10.77.0.12\"] }\n")}
-		_, found := Decode(NewSet(doc), Options{KnownNodes: []string{"n1"}, NodeAddresses: has})
+		doc := config.Document{Name: "cluster.hcl", Text: []byte("node \"n1\" { address = " + x.written + " }\nnode \"n2\" { address = [\"10.77.0.12\"] }\n")}
+		_, found := config.Decode(config.NewSet(doc), config.Options{KnownNodes: []string{"n1"}, NodeAddresses: has})
 		said := ""
 		for _, d := range found {
 			if d.Title == "Other address" {
@@ -48,8 +50,8 @@ func TestAnotherCluster(t *testing.T) {
 		{"other", "192.0.2.1", "10.77.0.12", false, false},
 		{"lab", "192.0.2.1", "192.0.2.2", false, false},
 	} {
-		doc := Document{Name: "cluster.hcl", Text: []byte("cluster \"" + x.name + "\" {}\nnode \"n1\" { address = [\"" + x.n1 + "\"] }\nnode \"n2\" { address = [\"" + x.n2 + "\"] }\n")}
-		_, found := Decode(NewSet(doc), Options{KnownNodes: []string{"n1", "n2"}, NodeAddresses: has, ClusterNames: []string{"lab"}, ToRun: true, Force: x.force})
+		doc := config.Document{Name: "cluster.hcl", Text: []byte("cluster \"" + x.name + "\" {}\nnode \"n1\" { address = [\"" + x.n1 + "\"] }\nnode \"n2\" { address = [\"" + x.n2 + "\"] }\n")}
+		_, found := config.Decode(config.NewSet(doc), config.Options{KnownNodes: []string{"n1", "n2"}, NodeAddresses: has, ClusterNames: []string{"lab"}, ToRun: true, Force: x.force})
 		if refused := found.HasErrors(); refused != x.refused {
 			t.Errorf("%+v: %v", x, found)
 		}

@@ -1,10 +1,12 @@
-package config
+package lint_test
 
 import (
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
 )
 
 // TestNestedMounts: a file system on another one is refused, unless the configuration keeps the
@@ -36,10 +38,10 @@ func TestNestedMounts(t *testing.T) {
 		"on a clone":             {clone + inner, "inner"},
 		"on a clone, in order":   {clone + inner + "order \"o\" {\n  first = base\n  then = inner\n}\n", ""},
 	} {
-		_, found := Decode(NewSet(Document{Name: "c.hcl", Text: []byte(x.text)}), Options{ToRun: true})
+		_, found := config.Decode(config.NewSet(config.Document{Name: "c.hcl", Text: []byte(x.text)}), config.Options{ToRun: true})
 		said := ""
 		for _, d := range found {
-			if d.Severity == Error {
+			if d.Severity == config.Error {
 				said += d.Title + ": " + d.Text
 			}
 		}
@@ -60,8 +62,8 @@ func TestAPathOnAFileSystemThatMayBeElsewhere(t *testing.T) {
 		"group \"g\" {\n" + disk + inside + "}\n":                                  false,
 		disk + inside + "colocation \"c\" {\n  resource = job\n  with = disk\n}\n": false,
 	} {
-		_, found := Decode(NewSet(Document{Name: "c.hcl", Text: []byte(text)}), Options{ToRun: true})
-		if slices.ContainsFunc(found, func(d Diagnostic) bool { return d.Title == "Not tied to its file system" }) != warned {
+		_, found := config.Decode(config.NewSet(config.Document{Name: "c.hcl", Text: []byte(text)}), config.Options{ToRun: true})
+		if slices.ContainsFunc(found, func(d config.Diagnostic) bool { return d.Title == "Not tied to its file system" }) != warned {
 			t.Errorf("%s: %v", text, found)
 		}
 	}
@@ -70,9 +72,9 @@ func TestAPathOnAFileSystemThatMayBeElsewhere(t *testing.T) {
 func TestAServiceThatLosesItsFileSystem(t *testing.T) {
 	const disk, service = "resource \"filesystem\" \"fs\" {\ndevice = \"/dev/a\"\ndirectory = \"/srv\"\nfstype = \"ext4\"\n}\n", "resource \"systemd:db\" \"db\" {}\n"
 	group := func(members string) string { return "group \"g\" {\n" + members + "}\n" }
-	old, _ := decodeText(group(disk+service), Options{})
+	old, _ := decodeText(group(disk+service), config.Options{})
 	for members, want := range map[string]bool{service: true, disk + "}\ngroup \"other\" {\n" + service: true, disk: false, strings.Replace(disk, `"fs"`, `"renamed"`, 1) + service: false} {
-		_, found := decodeText(group(members), Options{InForce: old.Policy})
+		_, found := decodeText(group(members), config.Options{InForce: old.Policy})
 		if strings.Contains(fmt.Sprint(found), `"db" may run without "fs"`) != want {
 			t.Errorf("%s: %v", members, found)
 		}

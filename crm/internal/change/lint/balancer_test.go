@@ -1,9 +1,11 @@
-package config
+package lint_test
 
 import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
 )
 
 func TestTheWayBackNeedsASecondAddress(t *testing.T) {
@@ -21,7 +23,7 @@ func TestTheWayBackNeedsASecondAddress(t *testing.T) {
 			}
 			resource "vip" "outside" { ip = "10.0.0.1" }
 			%s
-		}`, c.way, c.more), Options{})
+		}`, c.way, c.more), config.Options{})
 		if found.HasErrors() || strings.Contains(fmt.Sprint(found), "clients hang") != c.warned {
 			t.Errorf("%+v: got %v", c, found)
 		}
@@ -47,7 +49,7 @@ func TestUnlikelyServersDrawAWarning(t *testing.T) {
 			}
 			resource "vip" "outside" { ip = "10.0.0.1" }
 			resource "vip" "inside" { ip = "10.0.1.1" }
-		}`, servers), Options{})
+		}`, servers), config.Options{})
 		if found.HasErrors() || !strings.Contains(fmt.Sprint(found), want) {
 			t.Errorf("%s: got %v", servers, found)
 		}
@@ -65,7 +67,7 @@ func TestAnAddressOfAnotherFamilyIsNoWayBack(t *testing.T) {
 			}
 			resource "vip" "first" { ip = "10.0.0.100" }
 			resource "vip" "second" { ip = "`+second+`" }
-		}`, Options{})
+		}`, config.Options{})
 		if strings.Contains(fmt.Sprint(found), "clients hang") != warned {
 			t.Errorf("%s: %v", second, found)
 		}

@@ -1,9 +1,11 @@
-package config
+package lint_test
 
 import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
 )
 
 func TestARuleOnARenamedDatabase(t *testing.T) {
@@ -20,9 +22,9 @@ location "where_served" {
   }
 }
 `
-	old, _ := decodeText(fmt.Sprintf(text, "db", "db-serves"), Options{})
+	old, _ := decodeText(fmt.Sprintf(text, "db", "db-serves"), config.Options{})
 	for attribute, refused := range map[string]bool{"db-serves": true, "db-detached": true, "master-db": true, "pg-serves": false, "db-site": false} {
-		_, found := decodeText(fmt.Sprintf(text, "pg", attribute), Options{ToRun: true, InForce: old.Policy})
+		_, found := decodeText(fmt.Sprintf(text, "pg", attribute), config.Options{ToRun: true, InForce: old.Policy})
 		if found.HasErrors() != refused || strings.Contains(fmt.Sprint(found), attribute+" is set by") != refused {
 			t.Errorf("with %s: %v", attribute, found)
 		}

@@ -1,9 +1,11 @@
-package config
+package lint_test
 
 import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/crm/config"
 )
 
 func TestAdviceOnWhatPlacesAnAddress(t *testing.T) {
@@ -46,7 +48,7 @@ resource "vip" "side" {
 		"a score above it":        {held + strings.Replace(tracked, "20", "5000", 1), "", ""},
 		"as advised":              {strings.Replace(text, "with =", "meta { resource-stickiness = 0 }\nwith =", 1) + sticky + tracked, "", ""},
 	} {
-		_, found := decodeText(c.text, Options{NodeAddresses: map[string][]string{"n1": strings.Fields(c.links)}})
+		_, found := decodeText(c.text, config.Options{NodeAddresses: map[string][]string{"n1": strings.Fields(c.links)}})
 		for _, advice := range []string{addsUp, cutOff, outweighs} {
 			if found.HasErrors() || strings.Contains(fmt.Sprint(found), advice) != (advice == c.want) {
 				t.Errorf("%s: %v", name, found)
@@ -89,10 +91,34 @@ group "front" {
 		{after: beside("after = [front]\nclone {}"), told: true, refused: true},
 		{after: beside("clone {}")},
 	} {
-		old, _ := decodeText(fmt.Sprintf(text, c.before), Options{})
-		_, found := decodeText(fmt.Sprintf(text, c.after), Options{InForce: old.Policy, ToRun: true, Force: c.force})
+		old, _ := decodeText(fmt.Sprintf(text, c.before), config.Options{})
+		_, found := decodeText(fmt.Sprintf(text, c.after), config.Options{InForce: old.Policy, ToRun: true, Force: c.force})
 		if found.HasErrors() != c.refused || strings.Contains(fmt.Sprint(found), "never started again") != c.told {
 			t.Errorf("%+v: %v", c, found)
+		}
+	}
+}
+
+func TestAnEditedTrackerIsJudged(t *testing.T) {
+	for edit, want := range map[string]string{
+		"TIMEOUT=2s":              "",
+		`SCRIPT="sh -c 'a || b'"`: "",
+		"TIMEOUT=500ms":           "write seconds",
+		"INTERVAL=":               "write seconds",
+		"FALL=two":                "write a number",
+		"FIRST=yes":               "write fails",
+		"ATTRIBUTE=other":         "write ATTRIBUTE=chk",
+		"RESULT=/run/b":           "write RESULT=/run/a",
+		"SCRIPT='a && b'":         "one program",
+		"SCRIPT='! a'":            "one program",
+	} {
+		_, found := decodeText(fmt.Sprintf(`resource "process" "chk" {
+			command     = "/bin/loop /run/holdfast-track-$ATTRIBUTE.out"
+			environment = %q
+			ready       = "/run/a"
+		}`, "SCRIPT=true ATTRIBUTE=chk INTERVAL=2 TIMEOUT=2 FALL=1 RISE=1 RESULT=/run/a "+edit), config.Options{ToRun: true})
+		if found.HasErrors() != (want != "") || !strings.Contains(fmt.Sprint(found), want) {
+			t.Errorf("%s: %v", edit, found)
 		}
 	}
 }
