@@ -160,7 +160,7 @@ func TestDiagnosticForms(t *testing.T) {
 	if len(diags) != 1 {
 		t.Fatal(diags)
 	}
-	const plain = `Error: Unknown resource
+	const plain = `Error: Unknown resource [unknown-name]
   on a.hcl line 2, in resource "vip" "ip":
    2:   with = [ipp]
 there is no resource named "ipp". Did you mean "ip"?
@@ -324,10 +324,10 @@ func TestProblems(t *testing.T) {
 		{Error: true, Object: "ip", Text: "depends on itself in a circle", Pos: policy.Pos{File: "a.hcl", Line: 2}},
 		{Text: "nothing in particular"},
 	}).String()
-	const want = `Warning: Questionable configuration
+	const want = `Warning: Questionable configuration [questionable-configuration]
 nothing in particular
 
-Error: Impossible configuration
+Error: Impossible configuration [impossible-configuration]
   on a.hcl line 2, in resource "vip" "ip":
    2:   ip = "x"
 ip: depends on itself in a circle

@@ -162,7 +162,7 @@ func (ds Diagnostics) String() string { return ds.Render(false) }
 
 // Render writes one diagnostic:
 //
-//	Error: Unknown resource
+//	Error: Unknown resource [unknown-name]
 //	  on nginx.hcl line 5, in resource "vip" "web_ip":
 //	   5:   with = [ngnix]
 //	there is no resource named "ngnix". Did you mean "nginx"?
@@ -175,7 +175,11 @@ func (d Diagnostic) Render(color bool) string {
 	if color {
 		word = paint + word + "\x1b[0m"
 	}
-	fmt.Fprintf(&b, "%s: %s\n", word, plain.OneLine(d.Title))
+	title := d.Title
+	if d.Code != "" {
+		title += " [" + string(d.Code) + "]"
+	}
+	fmt.Fprintf(&b, "%s: %s\n", word, plain.OneLine(title))
 	if d.File != "" {
 		fmt.Fprintf(&b, "  on %s line %d", plain.OneLine(d.File), d.Start.Line)
 		if d.Context != "" {

@@ -5,7 +5,7 @@
 // beside what they decode to. Decode turns a Set of documents into a Decoded,
 // or into diagnostics that name file, line and columns and say what to do:
 //
-//	Error: Unknown resource
+//	Error: Unknown resource [unknown-name]
 //	  on nginx.hcl line 5, in resource "vip" "web_ip":
 //	   5:   with = [ngnix]
 //	there is no resource named "ngnix". Did you mean "nginx"?
@@ -20,9 +20,11 @@
 //
 // The readers are the schema: a block remembers what it was asked for, and
 // whatever nobody asked for is reported with the nearest word that is known.
+// The codes of their diagnostics are in crm/internal/change/syntax. The lints,
+// which judge the result as a whole, are in crm/internal/change/lint.
 //
-// The language is strict; what imported configurations hold all the same is
-// written with the word "literal" and draws a warning (see literal.go).
+// The language is strict; a value of an imported configuration that it would
+// refuse is written with the word "literal" and draws a warning (see literal.go).
 //
 // The other way round, SetMeta, AddBlock, DeleteObject and their kin edit the
 // text in place and leave the rest of it alone; FromPolicy writes a
@@ -35,7 +37,7 @@
 //
 // It never reads a file, the network or the clock; it never asks an agent
 // anything itself (an AgentCatalog may); and it never resolves a secret:
-// secret("name") stays the reference "secret:name", which text that looks the same
-// is told from (see crm/internal/access/secretref), and values that must not be shown are
+// secret("name") stays the reference "secret:name", and plain text that looks like one is
+// escaped (see crm/internal/access/secretref). Values that must not be shown are
 // masked in everything that this package renders.
 package config

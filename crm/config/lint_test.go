@@ -192,3 +192,14 @@ resource "process" "db" { command = "/bin/sleep 600" }
 		t.Errorf("%d times, want once for each block: %v", said, found)
 	}
 }
+
+func TestManyWarningsHideNoQuestion(t *testing.T) {
+	var b strings.Builder
+	for i := range 2 * maxFindings {
+		fmt.Fprintf(&b, "resource \"process\" \"p%d\" { command = \"sleep 1\" }\n", i)
+	}
+	_, found := decodeText(b.String()+"defaults \"op\" { timeout = \"1ms\" }\n", Options{})
+	if grave := found.Grave(); len(grave) != 1 || grave[0].Code != lint.HopelessTimeout {
+		t.Errorf("got %v", grave)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -58,5 +59,21 @@ func TestColocationsThatLeadInACircleThroughAGroup(t *testing.T) {
 		if found := Problems(Set{}, policy.Check(c)); strings.Contains(fmt.Sprint(found), "lead in a circle") != warned {
 			t.Errorf("%s: %v", pairs, found)
 		}
+	}
+}
+
+// During an upgrade, the daemon may be of a release whose diagnostics have no codes.
+func TestQuestionsOfAnOlderDaemon(t *testing.T) {
+	found := Diagnostics{{Severity: Warning, Title: "Fencing disabled"}, {Severity: Warning, Title: "No monitor"}}
+	if !found.FencingOff() || len(found.Grave()) != 1 || found[1:].FencingOff() {
+		t.Errorf("fencing off: %v, grave: %v", found.FencingOff(), found.Grave())
+	}
+}
+
+func TestADuplicateNamesTheOtherDocument(t *testing.T) {
+	text := []byte("resource \"vip\" \"ip\" { ip = \"10.0.0.1\" }\n")
+	_, found := Decode(NewSet(Document{Name: "a.hcl", Text: text}, Document{Name: "b.hcl", Text: text}), Options{})
+	if errs := found.Errors(); len(errs) != 1 || errs[0].Code != syntax.DuplicateName || errs[0].File != "b.hcl" || errs[0].Object != "a.hcl" {
+		t.Errorf("got %#v", errs)
 	}
 }

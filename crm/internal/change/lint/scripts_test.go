@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/lint"
 )
 
 func TestAdviceOnWhatPlacesAnAddress(t *testing.T) {
@@ -119,6 +120,29 @@ func TestAnEditedTrackerIsJudged(t *testing.T) {
 		}`, "SCRIPT=true ATTRIBUTE=chk INTERVAL=2 TIMEOUT=2 FALL=1 RISE=1 RESULT=/run/a "+edit), config.Options{ToRun: true})
 		if found.HasErrors() != (want != "") || !strings.Contains(fmt.Sprint(found), want) {
 			t.Errorf("%s: %v", edit, found)
+		}
+	}
+}
+
+func TestATrackAgentDeclaresWhatItTests(t *testing.T) {
+	const text = `resource "literal:holdfast:track" "chk" {
+  command = "/bin/ask"
+  %s
+  clone {}
+}
+resource "systemd" "web" { unit = "nginx.service" }
+location "tracked" {
+  resource = web
+  rule {
+    when  = node.attr.chk != "passes"
+    score = -INFINITY
+  }
+}
+`
+	for tests, refused := range map[string]bool{"": true, `tests = "nginx"`: true, `tests = "haproxy"`: false} {
+		_, found := decodeText(fmt.Sprintf(text, tests), config.Options{ToRun: true})
+		if found.HasErrors() != refused || strings.Contains(fmt.Sprint(found), string(lint.ServiceUnderScript)) != refused {
+			t.Errorf("%q: %v", tests, found)
 		}
 	}
 }
