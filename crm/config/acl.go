@@ -84,7 +84,7 @@ func (d *decoder) roleName(e hcl.Expression, ctx *hcl.EvalContext) (string, bool
 	return "", false
 }
 
-// grant is what a role allows, with why each of its permissions cannot be carried out, or "".
+// grant returns what a role allows, and for each permission why it cannot be enforced, or "".
 func (r ACLRole) grant(c *policy.Config) (rights.Grant, []string) {
 	list := make([]rights.Permission, len(r.Permissions))
 	for i, p := range r.Permissions {
@@ -103,8 +103,8 @@ func (d *Decoded) Rights() rights.Table {
 	for _, r := range d.Roles {
 		t.Roles[r.Name], _ = r.grant(d.Policy)
 	}
-	// A block with the name of a built-in role is from before there were any, and must not
-	// come to mean that role.
+	// A configuration may be older than the built-in roles, and have an acl_role of such a name.
+	// Its holders must not get the built-in role.
 	shadowed := func(name string) bool {
 		_, defined := t.Roles[name]
 		return defined && slices.Contains(rights.BuiltIn, name)
@@ -119,7 +119,7 @@ func (d *Decoded) Rights() rights.Table {
 	return t
 }
 
-// checkACLs says which blocks are idle, and refuses what cannot be carried out as written.
+// checkACLs warns of blocks without effect, and refuses permissions that cannot be enforced.
 func (d *decoder) checkACLs() {
 	if d.opt.ACLsWork || len(d.out.Roles)+len(d.out.Users) == 0 {
 		return

@@ -22,8 +22,7 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// metadataOf asks the catalogue for an agent, once. It reports an agent that
-// there is not; nil means that nothing can be checked.
+// metadataOf asks the catalogue for an agent, once. It reports an unknown agent. nil means that nothing can be checked.
 func (d *decoder) metadataOf(r policy.Resource, rng hcl.Range) *agents.Metadata {
 	if d.opt.Agents == nil || r.Class == "" || static.IsRemote(r) {
 		return nil
@@ -160,7 +159,7 @@ func given(sets []policy.NVSet, name string) bool {
 	})
 }
 
-// alwaysParams are understood by the cluster itself, for any agent.
+// alwaysParam reports whether the cluster itself reads a parameter, for any agent.
 func alwaysParam(r policy.Resource, name string) bool {
 	if r.Class == static.FenceClass {
 		return strings.HasPrefix(name, "pcmk_") || fencing.SaysAction(name) || name == "stonith-timeout" || name == "priority" || name == "provides"

@@ -147,7 +147,7 @@ func (d *decoder) addCheck(b *block, r *policy.Resource, c check.Check, every ti
 }
 
 // clones reports whether a top-level block is or has a clone, and whether that is promotable.
-// What is inside has to know before the clone is read, so problems are left for that reading.
+// The resources inside need to know before the clone is read. That reading reports the mistakes.
 func (d *decoder) clones(top *block) (cloned, promotable bool) {
 	quiet := d.quiet()
 	b := quiet.block(top.Block, top.ctx)

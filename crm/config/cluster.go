@@ -106,8 +106,7 @@ func (d *decoder) networks(b *block) {
 	}
 }
 
-// quorum reads the quorum block: a majority decides, and whether a fenced node counts
-// for it can be chosen.
+// quorum reads the quorum block: a majority always decides, and last-man-standing says whether a fenced node counts.
 func (d *decoder) quorum(b *block) {
 	for _, q := range absentQuorum {
 		if a := b.attr(q.name); a != nil {

@@ -119,7 +119,7 @@ func (d *decoder) longAction(b *block, name string, action *string) {
 	}
 }
 
-// pairOrSets sees that a constraint names its resources one way.
+// pairOrSets checks that a constraint has either two resources or sets.
 func (d *decoder) pairOrSets(b *block, one, two string, sets int) {
 	has := count(b.Body.Attributes[one] != nil, b.Body.Attributes[two] != nil)
 	if sets > 0 && has == 0 || sets == 0 && has == 2 && len(b.blocks("set")) == 0 {

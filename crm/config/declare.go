@@ -24,7 +24,7 @@ func (d *decoder) declareAll(blocks []*hclsyntax.Block) {
 	}
 }
 
-// unknownBlock reports a block that there is not, or not yet.
+// unknownBlock reports a block that is unknown or not supported.
 func (d *decoder) unknownBlock(raw *hclsyntax.Block) {
 	if raw.Type == "check" || raw.Type == "server" {
 		d.errorf(raw.DefRange(), syntax.WrongBlock, "Wrong block", "a %s stands inside the resource that it belongs to", raw.Type)

@@ -23,7 +23,7 @@ func DeleteMeta(set Set, resource, name string) (Set, error) {
 	return DeleteArgument(set, resource, "meta."+name)
 }
 
-// optionPairs are options with two names, of which the first one counts where both are set.
+// optionPairs are options with two names. If both are set, the first counts.
 var optionPairs = [][2]string{
 	{"fencing-enabled", "stonith-enabled"},
 	{"fencing-action", "stonith-action"},
@@ -32,7 +32,7 @@ var optionPairs = [][2]string{
 	{"cancel-removed-actions", "stop-orphan-actions"},
 }
 
-// SetOption sets a cluster option. Its other name goes: the older value would hold under it.
+// SetOption sets a cluster option. It removes the option's other name, whose old value could win.
 func SetOption(set Set, name, value string) (Set, error) {
 	set, err := setLoose(set, "options", nil, name, value)
 	for _, pair := range optionPairs {

@@ -9,9 +9,8 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 )
 
-// CommandDocument takes what commands add. It is nobody's file: applying one from a
-// repository again puts it in place of the document of that name, and what a command had
-// added there would be gone.
+// CommandDocument is the document to which commands add blocks. They cannot go into a user's document,
+// since the next apply of that file would replace it.
 const CommandDocument = "configure.hcl"
 
 // AddBlock adds one or several top-level blocks, given as HCL text, to the end
@@ -120,9 +119,8 @@ func Group(set Set, id string, members []string) (Set, error) {
 	return AddBlock(set, document, fmt.Sprintf("group %s {\n%s}\n", quoted(id), inner.String()))
 }
 
-// DeleteObject deletes an object and what cannot be without it: constraints
-// about it, its places in lists and tags. It lists what else was touched, in
-// sentences.
+// DeleteObject deletes an object, the constraints about it, and its entries in lists and tags.
+// It lists what else was touched, in sentences.
 func DeleteObject(set Set, id string) (Set, []string, error) {
 	s, err := open(set)
 	if err != nil {

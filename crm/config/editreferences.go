@@ -101,8 +101,7 @@ func (s *source) dropItem(at place, a *hclsyntax.Attribute, it *item) Set {
 	return s.splice(at.doc, from, to, "")
 }
 
-// What becomes of a block when a name in it goes: arguments that a block
-// cannot be without, and lists that shrink.
+// When an object is deleted, a block that needs it in one of these arguments goes too, and these lists lose its entry.
 var (
 	vital  = []string{"resource", "with", "first", "then", "target", "node"}
 	shrink = []string{"with", "after", "prefers", "avoids", "members", "resources", "devices", "targets", "roles", "operate"}

@@ -81,7 +81,7 @@ func constraintKind(c policy.Constraint) string {
 	return "ticket"
 }
 
-// fits says whether a check of the reader finds nothing to refuse.
+// fits reports whether a check of the decoder passes.
 func fits(check func(*decoder)) bool {
 	d := &decoder{report: report{files: map[string]*file{}}, masked: map[string]bool{}}
 	check(d)
@@ -91,7 +91,7 @@ func fits(check func(*decoder)) bool {
 // literalText writes a text that is to be kept as it stands.
 func literalText(s string) string { return "literal(" + quoted(s) + ")" }
 
-// judged writes an argument with a value that the reader checks.
+// judged writes an argument, with literal() if the decoder would refuse its value.
 func (w *writer) judged(name, value string, check func(*decoder, scalar)) {
 	w.raw(name, judgedText(value, check))
 }

@@ -95,8 +95,8 @@ func agentLabel(r policy.Resource) string {
 	return literalAgent(want)
 }
 
-// agentLabel also says literally what the reader refuses here: a template that
-// does not exist, and an agent that cannot be promoted in a promotable clone.
+// agentLabel writes a literal label where the decoder would refuse the plain one: for a template
+// that does not exist, and for an agent without roles in a promotable clone.
 func (w *writer) agentLabel(r policy.Resource) string {
 	switch {
 	case r.Template != "" && (w.names.entries[r.Template].kind != "template" || w.literal[r.ID]):

@@ -46,7 +46,7 @@ func (w *writer) ruleScore(r policy.Rule, scope ruleScope) {
 	}
 }
 
-// sayable says whether the reader makes the same rule of its "when".
+// sayable reports whether a rule, written as a "when", decodes to the same rule.
 func (w *writer) sayable(r policy.Rule, scope ruleScope) bool {
 	if !scope.location && (r.Role != "" || r.ScoreAttribute != "") || r.Score != "" && r.ScoreAttribute != "" {
 		return false

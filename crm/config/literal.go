@@ -58,7 +58,7 @@ func literalSpec(text string) agents.Spec {
 	return agents.Spec{Class: class, Type: rest}
 }
 
-// literalAgent is the label of an agent that no other label can name.
+// literalAgent is the label for an agent without a normal spelling.
 func literalAgent(s agents.Spec) string {
 	if s.Provider == "" && !strings.Contains(s.Type, ":") {
 		return literalPrefix + s.Class + ":" + s.Type

@@ -70,7 +70,7 @@ func (d *decoder) declare(name, kind, means string, rng hcl.Range) bool {
 	return true
 }
 
-// DuplicateName is the title of the error about a name that is defined twice.
+// DuplicateName is the title of the error about a name that is defined twice. Its code is "duplicate-name".
 const DuplicateName = "Duplicate name"
 
 func (d *decoder) duplicate(rng hcl.Range, name string, first hcl.Range) {
@@ -212,7 +212,7 @@ func (d *decoder) node(e hcl.Expression, ctx *hcl.EvalContext) (string, bool) {
 	return ref.text, d.checkNode(ref)
 }
 
-// UnknownNode is the title of what is said about the name of a node that is not there.
+// UnknownNode is the title of the diagnostic about an unknown node. Its code is "unknown-node".
 const UnknownNode = "Unknown node"
 
 func (d *decoder) checkNode(ref scalar) bool {

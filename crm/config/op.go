@@ -88,7 +88,7 @@ func opID(owner string, op policy.Op) string {
 	return owner + "-" + op.Name + "-" + strings.ReplaceAll(op.Interval, " ", "")
 }
 
-// checkInterval sees that a monitor repeats and that nothing else does.
+// checkInterval checks that a monitor has an interval, and that no other operation has one.
 func (d *decoder) checkInterval(b *block, op policy.Op, every scalar) {
 	interval, _ := static.Duration(op.Interval)
 	switch {
@@ -146,7 +146,7 @@ func (d *decoder) opAttributes(b *block, op policy.Op) []policy.Pair {
 	return out
 }
 
-// checkOnFail refuses answers to a failure that cannot work.
+// checkOnFail refuses an on-fail that cannot work for its operation.
 func (d *decoder) checkOnFail(s scalar, op policy.Op) {
 	switch {
 	case op.Name == "stop" && slices.Contains([]string{"standby", "demote", "stop", "restart"}, s.text):

@@ -85,9 +85,8 @@ var opNames = []string{
 	"migrate", "migrate_to", "migrate_from", "validate-all", "meta-data", "status",
 }
 
-// checkKnown checks a value against the kind that its name has. A name nobody
-// knows may be meant for something else, so it only draws a warning; one that
-// looks like a slip of the finger is an error.
+// checkKnown checks a value against the kind that its name has. An unknown name draws
+// a warning, since another program may read it. One that looks like a typing error is refused.
 func (d *decoder) checkKnown(s scalar, name, what string, kinds map[string]valueKind) {
 	kind, ok := kinds[name]
 	if !ok {

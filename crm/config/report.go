@@ -108,8 +108,7 @@ func (r *report) addHCL(code finding.Code, diags hcl.Diagnostics) {
 	}
 }
 
-// steady replaces the parser's suggestion of a function, which may differ from
-// one run to the next.
+// steady replaces the evaluator's suggestion for an unknown function, which depends on the order of a map.
 func steady(detail string) string {
 	const prefix = "There is no function named \""
 	rest, ok := strings.CutPrefix(detail, prefix)

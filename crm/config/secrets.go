@@ -74,7 +74,7 @@ func (s *Sensitive) addParameter(value scalar) {
 	}
 }
 
-// Hide takes out of a remark on this configuration what a diff of it hides.
+// Hide masks, in a comment on this configuration, the values that a diff would hide.
 func (d *Decoded) Hide(remark string) string {
 	remark = secretive.Remark(remark)
 	for _, o := range d.objects() {
@@ -88,8 +88,7 @@ func (d *Decoded) Hide(remark string) string {
 	return remark
 }
 
-// hideWord hides a value. One of a few letters would tear other words to pieces,
-// so it is hidden where it stands alone.
+// hideWord hides a value. A short one is hidden only as a whole word, since it may be a part of other words.
 func hideWord(text, value string) string {
 	if len(value) > 3 {
 		return strings.ReplaceAll(text, value, secretive.Hidden)
@@ -127,7 +126,7 @@ func withoutSecrets(line, context string) string {
 	})
 }
 
-// A line that begins with the name of a password may have gone wrong in any way after it.
+// A line with an error may begin with the name of a password, and have any syntax after it.
 var (
 	leadingName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(\s*([\pL_][\pL\pN_-]*)[\s=:]+(?:secret\()?)(.*)$`) })
 	wellFormed  = sync.OnceValue(func() *regexp.Regexp {
@@ -136,7 +135,7 @@ var (
 	quotation = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`"[^"]+"`) })
 )
 
-// withoutSlip covers the value on such a line, and where the text of an error quotes from it.
+// withoutSlip masks the value on such a line, and in the error's text if that quotes it.
 func withoutSlip(line, text string) (string, string) {
 	part := leadingName().FindStringSubmatch(line)
 	if part == nil || !secretive.Name(part[2]) || wellFormed().MatchString(part[3]) || strings.HasSuffix(strings.TrimSpace(line), "{") {
@@ -156,7 +155,7 @@ func withoutSlip(line, text string) (string, string) {
 	}, part[3]), text
 }
 
-// cover is a sign as long as the letter that it hides.
+// cover is a masking character with as many bytes as the letter.
 func cover(letter rune) rune {
 	return [...]rune{'*', '*', '·', '•', '𐩐'}[max(utf8.RuneLen(letter), 0)]
 }

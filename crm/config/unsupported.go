@@ -6,9 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 )
 
-// What the language knows and this version of Holdfast cannot honour. A
-// configuration that relies on it is refused: to accept it and do nothing
-// would be worse than to say so.
+// The language has reserved these words, and this version does not carry them out. A configuration that uses one is refused.
 
 // absentBlocks are whole blocks, with what to do instead.
 var absentBlocks = map[string]string{
@@ -26,8 +24,7 @@ var absentQuorum = []struct{ name, instead string }{
 	{"two-node", "the last of two nodes goes on by itself, once the other one is fenced"},
 }
 
-// absentAgents are the built-in agents to come, and which agent does the work
-// until then.
+// absentAgents are reserved names of built-in agents, each with the agent to use instead.
 var absentAgents = map[string]string{
 	"lvm":      "use ocf:heartbeat:LVM-activate",
 	"exportfs": "use ocf:heartbeat:exportfs",

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 )
 
-// mark is what clings to a value: that it must not be shown, or not be judged.
+// mark is a flag on a value: it must not be shown, or not be checked.
 type mark string
 
 const (
@@ -52,7 +52,7 @@ func (d *decoder) eval(e hcl.Expression, ctx *hcl.EvalContext) (cty.Value, bool)
 	return v, true
 }
 
-// value is e.Value that survives the evaluator's own faults.
+// value is e.Value, with a panic of the evaluator turned into an error.
 func (d *decoder) value(e hcl.Expression, ctx *hcl.EvalContext) (v cty.Value, diags hcl.Diagnostics) {
 	defer func() {
 		if p := recover(); p != nil {

@@ -35,7 +35,7 @@ func (d *decoder) virtualServer(b *block, setID string) []policy.Pair {
 		add("listen", strings.Join(listen, " "), b.rangeOf("listen"))
 	}
 	if a := b.attr("servers"); a != nil {
-		// A wrong name has its error. Without the parameter, the agent would miss it and blame port too.
+		// A wrong name is reported here. The placeholder keeps the agent from reporting further errors.
 		name, _ := d.plain(a.Expr, b.ctx, []string{"resource", "group", "clone"}, "clone")
 		add("servers", cmp.Or(name, "unknown"), a.SrcRange)
 	}

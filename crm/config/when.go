@@ -12,7 +12,7 @@ import (
 )
 
 // whenReader turns the expression of a "when" into the conditions of a rule.
-// The expression is read, not computed: it is about nodes and times to come.
+// The expression is translated, not evaluated: the engine evaluates it later, for each node.
 type whenReader struct {
 	d     *decoder
 	b     *block
