@@ -67,7 +67,6 @@ type App struct {
 	client   *api.Client
 	clientOf remote // what client was made for: a line of the shell may name another cluster
 	reader   *bufio.Reader
-	ballast  []byte // see largeHeap
 }
 
 // NewApp looks at the streams once.

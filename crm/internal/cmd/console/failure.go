@@ -55,7 +55,7 @@ func (a *App) Fail(ctx context.Context, args []string, err error) exit.Code {
 			a.PrintError(message)
 		}
 	case message != "" || len(found) > 0:
-		_ = writeLine(a.Err, Failure{Error: message, ExitCode: code, Diagnostics: found}) // there is nobody else to tell
+		_ = writeJSON(a.Err, Failure{Error: message, ExitCode: code, Diagnostics: found}, oneLine) // there is nobody else to tell
 	}
 	return code
 }
@@ -70,7 +70,7 @@ func wantsJSON(args []string) bool {
 func (a *App) Note(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	if a.Output == JSON {
-		_ = writeLine(a.Err, Remark{Note: strings.TrimSpace(plain.Text(text))}) // a lost remark is no failure
+		_ = writeJSON(a.Err, Remark{Note: strings.TrimSpace(plain.Text(text))}, oneLine) // a lost remark is no failure
 		return
 	}
 	fmt.Fprintln(Prose(a.Err), text)
@@ -81,7 +81,7 @@ func (a *App) PrintFindings(found config.Diagnostics) {
 	switch {
 	case len(found) == 0:
 	case a.Output == JSON:
-		_ = writeLine(a.Err, Remark{Diagnostics: found})
+		_ = writeJSON(a.Err, Remark{Diagnostics: found}, oneLine)
 	default:
 		fmt.Fprintln(Prose(a.Err), strings.TrimRight(found.Render(a.ErrColor), "\n")+"\n")
 	}

@@ -1,8 +1,6 @@
 package console
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -39,18 +37,18 @@ func (f *Format) Set(text string) error {
 }
 
 // PrintJSON writes a value as indented JSON.
-func (a *App) PrintJSON(value any) error {
-	if err := writeJSON(a.Out, value); err != nil {
-		return exit.Errorf(exit.CannotCreate, "printing the result: %w", err)
-	}
-	return nil
-}
+func (a *App) PrintJSON(value any) error { return printed(writeJSON(a.Out, value, indented)) }
 
 // PrintPlan writes a plan as indented JSON. Its fields have names in snake_case; those that were
 // released with hyphens are there as well, and deprecated.
-func (a *App) PrintPlan(plan any) error {
-	if err := writeJSONAs(a.Out, plan, true); err != nil {
-		return exit.Errorf(exit.CannotCreate, "printing the plan: %w", err)
+func (a *App) PrintPlan(plan any) error { return printed(writeJSON(a.Out, plan, aliased)) }
+
+// PrintLine writes a value as one line of JSON.
+func (a *App) PrintLine(value any) error { return printed(writeJSON(a.Out, value, oneLine)) }
+
+func printed(err error) error {
+	if err != nil {
+		return exit.Errorf(exit.CannotCreate, "printing the result: %w", err)
 	}
 	return nil
 }
@@ -68,10 +66,7 @@ func (a *App) printTo(out io.Writer, format string, args ...any) error {
 	if p, ok := out.(*screen.Prose); ok && err == nil {
 		err = p.Flush()
 	}
-	if err != nil {
-		return exit.Errorf(exit.CannotCreate, "printing the result: %w", err)
-	}
-	return nil
+	return printed(err)
 }
 
 // Prose is where text for people goes.
@@ -110,24 +105,4 @@ func (a *App) page(text string) error {
 		return fmt.Errorf("the pager %s: %w (choose another one with 'crm options pager')", pager, err)
 	}
 	return nil
-}
-
-// PrintLine writes a value as one line of JSON.
-func (a *App) PrintLine(value any) error {
-	if err := writeLine(a.Out, value); err != nil {
-		return exit.Errorf(exit.CannotCreate, "printing the result: %w", err)
-	}
-	return nil
-}
-
-func writeLine(w io.Writer, value any) error {
-	var text, line bytes.Buffer
-	if err := writeJSON(&text, value); err != nil {
-		return err
-	}
-	if err := json.Compact(&line, text.Bytes()); err != nil {
-		return err
-	}
-	_, err := w.Write(append(line.Bytes(), '\n'))
-	return err
 }

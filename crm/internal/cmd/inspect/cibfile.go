@@ -1,8 +1,6 @@
 package inspect
 
 import (
-	"errors"
-	"io/fs"
 	"os"
 	"time"
 
@@ -11,29 +9,22 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 )
 
+// ReadCIB reads a CIB file; "-" is standard input.
 func ReadCIB(app *console.App, file string) (*cib.Document, error) {
 	input := app.In
 	if file == "-" {
 		file = "standard input"
 	} else {
 		f, err := os.Open(file)
-		if errors.Is(err, fs.ErrPermission) {
-			return nil, exit.Errorf(exit.NoPermission, "%w", err)
-		} else if err != nil {
-			return nil, exit.Errorf(exit.NoInput, "%w", err)
+		if err != nil {
+			return nil, console.FileError(err)
 		}
 		defer f.Close()
-		if info, err := f.Stat(); err == nil && info.Size() >= console.LargeFile {
-			app.LargeHeap(info.Size())
-		}
 		input = f
 	}
 	doc, err := cib.Read(input, file)
 	if err != nil {
 		return nil, exit.Errorf(exit.Data, "%w", err)
-	}
-	if console.Places(doc.Config) >= console.LargeCluster {
-		app.LargeHeap(0)
 	}
 	return doc, nil
 }
