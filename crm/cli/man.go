@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -31,8 +32,10 @@ func manual(root *cobra.Command) string {
 	b.WriteString(".SH GLOBAL FLAGS\n")
 	manFlags(&b, root.LocalNonPersistentFlags())
 	manFlags(&b, root.PersistentFlags())
-	b.WriteString(".SH COMMANDS\n")
-	manCommands(&b, root)
+	for _, group := range root.Groups() {
+		fmt.Fprintf(&b, ".SH COMMANDS: %s\n", strings.ToUpper(group.ID))
+		manCommands(&b, root, group.ID)
+	}
 	manLanguage(&b)
 	b.WriteString(".SH OUTPUT\n" + roff(outputText) + "\n")
 	b.WriteString(".SH EXIT CODES\n" + roff(exitCodes) + "\n")
@@ -41,29 +44,24 @@ func manual(root *cobra.Command) string {
 
 const exitCodes = `0 ok; 1 failure; 2 changes (with --detailed-exitcode); 3 not formatted (fmt --check); 4 the cluster does not allow it; 64 usage; 65 malformed input; 66 input can not be read; 69 unavailable; 70 a bug; 73 output can not be written; 77 no permission; 78 invalid configuration; 102 no daemon answers; 103 changed by somebody else; 105 no such object; 106 no quorum; 107 unsafe; 108 exists; 109 ambiguous; 113 not applicable; 124 timeout.`
 
-func manCommands(b *strings.Builder, parent *cobra.Command) {
+// manCommands describes the commands of one group. Those that hold others come last, since each begins a subsection.
+func manCommands(b *strings.Builder, parent *cobra.Command, group string) {
+	var levels []*cobra.Command
 	for _, c := range parent.Commands() {
-		if c.Hidden || c.Name() == "help" {
-			continue
-		}
-		if c.HasSubCommands() {
-			fmt.Fprintf(b, ".SS %s\n%s\n", roff(c.CommandPath()), roff(c.Short))
-			manCommands(b, c)
-			continue
-		}
-		fmt.Fprintf(b, ".TP\n\\fB%s\\fR\n%s\n", roff(c.UseLine()), roff(fullHelp(c)))
-		manFlags(b, c.LocalNonPersistentFlags())
-		if c.Example != "" {
+		switch {
+		case !c.IsAvailableCommand() || c.GroupID != group:
+		case c.HasSubCommands():
+			levels = append(levels, c)
+		default:
+			fmt.Fprintf(b, ".TP\n\\fB%s\\fR\n%s\n", roff(c.UseLine()), roff(cmp.Or(c.Long, c.Short)))
+			manFlags(b, c.LocalNonPersistentFlags())
 			fmt.Fprintf(b, ".RS\n.nf\n%s\n.fi\n.RE\n", roff(c.Example))
 		}
 	}
-}
-
-func fullHelp(c *cobra.Command) string {
-	if c.Long != "" {
-		return c.Long
+	for _, c := range levels {
+		fmt.Fprintf(b, ".SS %s\n%s\n", roff(c.CommandPath()), roff(c.Short))
+		manCommands(b, c, "")
 	}
-	return c.Short
 }
 
 func manFlags(b *strings.Builder, flags *pflag.FlagSet) {

@@ -12,75 +12,95 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/try"
 )
 
-// command is what stands below crm.
+// command is what stands directly below crm.
 type command struct {
 	name  string
 	build func(*console.App) *cobra.Command
 }
 
-// commands are all of them. A new one is one more line here.
-func commands() []command {
-	return []command{
-		{"access", setup.Access},
-		{"agent", setup.Agent},
-		{"alert", setup.Alert},
-		{"apply", configure.Apply},
-		{"check", inspect.Check},
-		{"cib", configure.CIB},
-		{"cluster", setup.Cluster},
-		{"completion", newCompletion},
-		{"configure", configure.Configure},
-		{"dashboard", setup.Dashboard},
-		{"demo", try.Demo},
-		{"demo-web", try.DemoWeb},
-		{"doctor", inspect.Doctor},
-		{"explain", inspect.Explain},
-		{"export", configure.Export},
-		{"fence", operate.Fence},
-		{"fence-agent", setup.FenceAgent},
-		{"fmt", configure.Fmt},
-		{"history", inspect.History},
-		{"import", configure.Import},
-		{"lab", try.Lab},
-		{"lb", operate.LB},
-		{"maintenance", operate.Maintenance},
-		{"man", newMan},
-		{"metrics", inspect.Metrics},
-		{"new", configure.New},
-		{"node", operate.Node},
-		{"options", console.Options},
-		{"plan", configure.Plan},
-		{"ra", configure.RA},
-		{"report", inspect.Report},
-		{"resource", operate.Resource},
-		{"rollback", configure.Rollback},
-		{"sbd", setup.SBD},
-		{"sim", try.Sim},
-		{"simulate", try.Simulate},
-		{"status", inspect.Status},
-		{"unit", setup.Unit},
-		{"validate", configure.Validate},
-		{"version", newVersion},
-		{"watch", inspect.Watch},
-		{"witness", setup.Witness},
+// A task is a group of commands in the help, the manual page and the reference.
+type task struct {
+	title    string
+	commands []command
+}
+
+// tasks lists all commands. A new one is one more row here.
+func tasks() []task {
+	return []task{
+		{"See what happens, and why", []command{
+			{"status", inspect.Status},
+			{"watch", inspect.Watch},
+			{"explain", inspect.Explain},
+			{"doctor", inspect.Doctor},
+			{"check", inspect.Check},
+			{"history", inspect.History},
+			{"report", inspect.Report},
+			{"dashboard", setup.Dashboard},
+			{"metrics", inspect.Metrics},
+		}},
+		{"Operate", []command{
+			{"resource", operate.Resource},
+			{"node", operate.Node},
+			{"maintenance", operate.Maintenance},
+			{"lb", operate.LB},
+			{"fence", operate.Fence},
+		}},
+		{"Change the configuration", []command{
+			{"new", configure.New},
+			{"validate", configure.Validate},
+			{"plan", configure.Plan},
+			{"apply", configure.Apply},
+			{"rollback", configure.Rollback},
+			{"configure", configure.Configure},
+			{"cib", configure.CIB},
+			{"fmt", configure.Fmt},
+			{"import", configure.Import},
+			{"export", configure.Export},
+			{"ra", configure.RA},
+		}},
+		{"Set up a cluster", []command{
+			{"cluster", setup.Cluster},
+			{"witness", setup.Witness},
+			{"access", setup.Access},
+			{"alert", setup.Alert},
+			{"sbd", setup.SBD},
+			{"unit", setup.Unit},
+			{"agent", setup.Agent},
+			{"fence-agent", setup.FenceAgent},
+		}},
+		{"Try things without a real cluster", []command{
+			{"demo", try.Demo},
+			{"demo-web", try.DemoWeb},
+			{"lab", try.Lab},
+			{"simulate", try.Simulate},
+			{"sim", try.Sim},
+		}},
+		{"About this program", []command{
+			{"options", console.Options},
+			{"completion", newCompletion},
+			{"man", newMan},
+			{"version", newVersion},
+		}},
 	}
 }
 
-// rootFor builds what a command line needs: if it begins with a command, the
-// others stay away, which saves a millisecond of twenty.
+// rootFor builds the tree for a command line. If that begins with a command, the others are left out,
+// which saves a millisecond of twenty.
 func rootFor(app *console.App, args []string) *cobra.Command {
-	for _, c := range commands() {
-		if len(args) > 0 && args[0] == c.name {
-			return newTree(app, c)
+	for _, t := range tasks() {
+		for _, c := range t.commands {
+			if len(args) > 0 && args[0] == c.name {
+				return newTree(app, task{t.title, []command{c}})
+			}
 		}
 	}
 	return newRoot(app)
 }
 
 // newRoot builds the whole tree.
-func newRoot(app *console.App) *cobra.Command { return newTree(app, commands()...) }
+func newRoot(app *console.App) *cobra.Command { return newTree(app, tasks()...) }
 
-func newTree(app *console.App, list ...command) *cobra.Command {
+func newTree(app *console.App, list ...task) *cobra.Command {
 	app.Version = Version
 	shell := &shellFlags{}
 	root := &cobra.Command{
@@ -105,12 +125,17 @@ command is a shell with the same commands in levels; lines from a pipe are comma
 	root.Flags().StringVarP(&shell.file, "file", "f", "", "carry out the lines of a file, - for standard input")
 	root.Flags().StringP("draft", "c", "", "before the command: work on this draft (see: crm cib --help)")
 	root.Flags().BoolVar(&shell.goOn, "keep-going", false, "with -f: go on after a line that failed")
-	for _, c := range list {
-		cmd := c.build(app)
-		if cmd.RunE == nil {
-			cmd.RunE = func(cmd *cobra.Command, _ []string) error { return runLevel(app, cmd) }
+	for _, t := range list {
+		group := &cobra.Group{ID: t.title, Title: t.title + ":"}
+		root.AddGroup(group)
+		root.SetHelpCommandGroupID(group.ID) // the last one
+		for _, c := range t.commands {
+			cmd := c.build(app)
+			if cmd.GroupID = group.ID; cmd.RunE == nil {
+				cmd.RunE = func(cmd *cobra.Command, _ []string) error { return runLevel(app, cmd) }
+			}
+			root.AddCommand(cmd)
 		}
-		root.AddCommand(cmd)
 	}
 	return root
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -75,10 +76,14 @@ func TestFlagsAreDescribed(t *testing.T) {
 // one, with the same help as in the whole tree.
 func TestCommandsAreFoundByTheirNames(t *testing.T) {
 	all := newRoot(testApp())
-	if len(all.Commands()) != len(commands()) {
-		t.Errorf("%d commands have %d names", len(all.Commands()), len(commands()))
+	var commands []command
+	for _, task := range tasks() {
+		commands = append(commands, task.commands...)
 	}
-	for _, c := range commands() {
+	if len(all.Commands()) != len(commands) {
+		t.Errorf("%d commands have %d names", len(all.Commands()), len(commands))
+	}
+	for _, c := range commands {
 		alone := rootFor(testApp(), []string{c.name}).Commands()
 		if len(alone) != 1 || alone[0].Name() != c.name {
 			t.Errorf("crm %s gives %d commands, not the one of that name", c.name, len(alone))
@@ -88,5 +93,12 @@ func TestCommandsAreFoundByTheirNames(t *testing.T) {
 		if err != nil || whole.UsageString() != alone[0].UsageString() {
 			t.Errorf("crm %s looks different alone: %v", c.name, err)
 		}
+	}
+}
+
+func TestHelpGroupsCommandsByTask(t *testing.T) {
+	_, help, _ := run("--help")
+	if !regexp.MustCompile(`\nOperate:\n(  .*\n)*  resource `).MatchString(help) || strings.Contains(help, "Additional Commands") {
+		t.Errorf("a command is not in its group:\n%s", help)
 	}
 }

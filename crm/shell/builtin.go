@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // builtIns are the words of the shell itself.
@@ -28,7 +30,7 @@ func (s *Session) builtIn(ctx context.Context, words []string) (code int, ok boo
 	case "cd":
 		code = s.cd(ctx, args)
 	case "ls":
-		s.list()
+		s.list(false)
 	case "help", "?":
 		code = s.help(ctx, args)
 	default:
@@ -83,26 +85,36 @@ func (s *Session) cd(ctx context.Context, args []string) int {
 	return codeOK
 }
 
-// list prints the commands of this level.
-func (s *Session) list() {
+// list prints the commands of this level. With titles, they stand in their groups.
+func (s *Session) list(titles bool) {
 	here, ok := descend(s.Host.Tree(), s.level)
 	if !ok {
 		return
 	}
-	width := 0
-	var shown []*cobra.Command
-	for _, c := range here.Commands() {
-		if c.IsAvailableCommand() {
-			shown = append(shown, c)
-			width = max(width, len(c.Name()))
-		}
+	groups, width := here.Groups(), 0
+	if !titles || len(groups) == 0 {
+		groups = []*cobra.Group{nil}
 	}
+	shown := slices.DeleteFunc(slices.Clone(here.Commands()), func(c *cobra.Command) bool { return !c.IsAvailableCommand() })
 	for _, c := range shown {
-		name := c.Name()
-		if c.HasAvailableSubCommands() {
-			name += "/"
+		width = max(width, len(c.Name()))
+	}
+	for _, group := range groups {
+		if group != nil {
+			fmt.Fprintln(s.Out, group.Title)
 		}
-		fmt.Fprintf(s.Out, "%-*s  %s\n", width+1, name, c.Short)
+		for _, c := range shown {
+			name := c.Name()
+			if c.HasAvailableSubCommands() {
+				name += "/"
+			}
+			if group == nil || c.GroupID == group.ID {
+				fmt.Fprintf(s.Out, "%-*s  %s\n", width+1, name, c.Short)
+			}
+		}
+		if titles {
+			fmt.Fprintln(s.Out)
+		}
 	}
 }
 
@@ -112,14 +124,8 @@ func (s *Session) help(ctx context.Context, args []string) int {
 		return codeOK
 	}
 	if len(args) == 0 {
-		s.list()
-		fmt.Fprintln(s.Out)
-		var names []string
-		for name := range builtIns {
-			names = append(names, name)
-		}
-		slices.Sort(names)
-		for _, name := range names {
+		s.list(true)
+		for _, name := range mapkeys.Sorted(builtIns) {
 			fmt.Fprintf(s.Out, "%-6s%s\n", name, builtIns[name])
 		}
 		fmt.Fprintln(s.Out, "\n'help COMMAND' says more.")

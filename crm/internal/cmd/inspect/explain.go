@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -18,21 +19,29 @@ import (
 func Explain(app *console.App) *cobra.Command {
 	var file, now string
 	cmd := &cobra.Command{
-		Use:   "explain RESOURCE [NODE]",
-		Short: "Say why a resource is where it is, and why it is not elsewhere",
+		Use:   "explain RESOURCE [NODE] | CODE | codes",
+		Short: "Say why a resource is where it is, or what the code of a finding means",
 		Long: `Say why a resource is where it is; for every other node what keeps it from
 there, or its score beside the winner's, and the smallest change that would let
-it run there. With --cib the answer is about the cluster of a CIB file.`,
-		Example:           "  crm explain web\n  crm explain web n2\n  crm explain --cib pe-input-42.bz2 web",
-		Args:              console.Takes(1, 2, "a resource and, optionally, a node"),
-		ValidArgsFunction: app.CompleteResourceThenNode,
+it run there. With --cib the answer is about the cluster of a CIB file.
+
+Refusals, warnings and questions name a code in brackets. For such a code, say what
+it means and what to do; "codes" lists them all. That needs no daemon. A resource of
+the same name takes precedence, and code:CODE always means the code.`,
+		Example:           "  crm explain web\n  crm explain web n2\n  crm explain --cib pe-input-42.bz2 web\n  crm explain file-exists\n  crm explain codes",
+		Args:              console.Takes(1, 2, "a code, or a resource and optionally a node"),
+		ValidArgsFunction: completeExplain(app),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			node := ""
-			if len(args) > 1 {
-				node = args[1]
+			word, isCode := strings.CutPrefix(args[0], codePrefix)
+			if isCode && len(args) > 1 {
+				return console.WrongWords(cmd)
+			} else if isCode {
+				return explainCode(app, word)
 			}
-			x, err := explainResource(cmd.Context(), app, file, now, args[0], node)
-			if err != nil {
+			x, err := explainResource(cmd.Context(), app, file, now, word, cmp.Or(args[1:]...))
+			if err != nil && len(args) == 1 && file+now == "" {
+				return codeInstead(app, word, err)
+			} else if err != nil {
 				return err
 			}
 			return app.Show(x, func() string { return explainText(x) })
