@@ -98,7 +98,7 @@ func runLine(ctx context.Context, a *console.App, args []string) exit.Code {
 	a.UsePreferences()
 	root := rootFor(a, args)
 	if err := execute(ctx, a, root, args); err != nil {
-		return a.Fail(ctx, args, withAdvice(root, args, err))
+		return a.Fail(args, withHint(a, root, args, err))
 	}
 	return exit.OK
 }

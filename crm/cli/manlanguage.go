@@ -43,7 +43,7 @@ const languageRest = `secret("NAME") stands for the content of /var/lib/holdfast
 
 const languageWith = `with = [web] keeps a resource on the node of web, and takes web along to another node where the resource has failed. With meta { critical = false } in the resource, web stays, and the resource waits.`
 
-const outputText = `Results are on standard output. With -o json they are one value, and lists are never null. Errors and remarks are on standard error: as text, or with -o json as one JSON object a line, {"error": TEXT, "exit-code": NUMBER, "diagnostics": [...]} and {"note": TEXT}.`
+const outputText = `Results are on standard output. With -o json they are one value, and lists are never null. Errors and remarks are on standard error: as text, or with -o json as one JSON object a line, {"error": TEXT, "exit-code": NUMBER, "code": CODE, "findings": [...], "diagnostics": [...]} and {"note": TEXT, "code": CODE}. 'crm explain CODE' says what a code means.`
 
 func manLanguage(b *strings.Builder) {
 	b.WriteString(".SH CONFIGURATION\n" + roff(languageIntro) + "\n")

@@ -205,7 +205,7 @@ func (h *shellHost) Dirty() bool { return h.app.Draft != nil && h.app.Draft.Dirt
 func (h *shellHost) CloseDraft() { h.app.Draft = nil }
 
 // Confirm asks the person.
-func (h *shellHost) Confirm(question string) error { return h.app.Confirm(question) }
+func (h *shellHost) Confirm(question string) error { return h.app.Confirm("", question) }
 
 // Fail prints an error.
 func (h *shellHost) Fail(message string) { h.app.PrintError(message) }

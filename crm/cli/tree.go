@@ -5,7 +5,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/configure"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/inspect"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/operate"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/setup"
@@ -117,9 +116,7 @@ command is a shell with the same commands in levels; lines from a pipe are comma
 	root.SetIn(app.In)
 	root.SetOut(console.Prose(app.Out))
 	root.SetErr(console.Prose(app.Err))
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		return exit.Errorf(exit.Usage, "%w (see: %s --help)", err, cmd.CommandPath())
-	})
+	root.SetFlagErrorFunc(console.WrongFlag)
 	root.CompletionOptions.DisableDefaultCmd = true
 	app.AddGlobalFlags(root)
 	root.Flags().StringVarP(&shell.file, "file", "f", "", "carry out the lines of a file, - for standard input")

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/rules"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
@@ -23,6 +24,7 @@ var tables = [][]finding.Explanation{
 	grant.Codes,
 	ops.Codes,
 	rules.Codes(),
+	console.Codes,
 	syntax.Codes,
 	fault.Codes,
 	lint.Codes,

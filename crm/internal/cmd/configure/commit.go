@@ -74,7 +74,7 @@ func EditError(err error) error {
 	if errors.As(err, new(*exit.Error)) || errors.As(err, new(*api.Error)) {
 		return err
 	}
-	if strings.Contains(err.Error(), "no object named") {
+	if errors.Is(err, config.ErrNoObject) {
 		return exit.Errorf(exit.NoSuchObject, "%w", err)
 	}
 	return exit.Errorf(exit.Config, "%w", err)
@@ -125,7 +125,7 @@ func commitPlanned(ctx context.Context, a *console.App, c api.Candidate, plan *a
 	if a.Interactive {
 		printNews(a, plan)
 	} else { // cron would mail the count of older warnings after every change
-		a.PrintFindings(plan.Diagnostics[:len(plan.Diagnostics)-plan.Older])
+		a.PrintDiagnostics(plan.Diagnostics[:len(plan.Diagnostics)-plan.Older])
 	}
 	if err := plan.UnservedError(); err != nil && !a.Force { // before a question whose answer would not count
 		return err
@@ -183,7 +183,7 @@ func refreshDraft(ctx context.Context, a *console.App) error { return useDraft(c
 // printNews writes what is to be said of what a plan changes. Of all else it says how much
 // there is.
 func printNews(a *console.App, p *api.Plan) {
-	a.PrintFindings(p.Diagnostics[:len(p.Diagnostics)-p.Older])
+	a.PrintDiagnostics(p.Diagnostics[:len(p.Diagnostics)-p.Older])
 	if p.Older > 0 {
 		a.Note("%s: crm configure verify\n", plain.Count(p.Older, "older warning"))
 	}

@@ -79,7 +79,7 @@ in use. 'crm rollback' brings the configuration back.`,
 			}
 			for _, n := range st.Nodes {
 				if running := console.ServicesOn(st, n.Name); len(running) > 0 && !app.Force && app.DraftInUse() == "" {
-					return exit.Errorf(exit.Unsafe, "%s runs on %s: stop all resources first, or erase and stop them with -F", running[0], n.Name)
+					return exit.Refuse(exit.Unsafe, console.ResourcesRunning, "%s runs on %s: stop all resources first, or erase and stop them with -F", running[0], n.Name)
 				}
 			}
 			return EditConfig(cmd.Context(), app, "erase", func(set config.Set) (config.Set, []string, error) { return erased(set), nil, nil })

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
@@ -20,7 +21,7 @@ import (
 // came as new documents beside those in force: a copy with another name, such as
 // cluster.good, was most likely meant to replace the original.
 func hintAtCopies(ctx context.Context, a *console.App, docs []config.Document, err error) error {
-	twice := slices.DeleteFunc(slices.Clone(exit.DiagnosticsOf(err)), func(d config.Diagnostic) bool { return d.Title != config.DuplicateName })
+	twice := slices.DeleteFunc(slices.Clone(exit.DiagnosticsOf(err)), func(d config.Diagnostic) bool { return d.Code != syntax.DuplicateName })
 	if len(twice) == 0 {
 		return err
 	}
@@ -39,7 +40,7 @@ func hintAtCopies(ctx context.Context, a *console.App, docs []config.Document, e
 		}
 	}
 	if len(hints) > 0 && a.Output != console.JSON { // the hint comes last, or many errors would scroll it away
-		a.PrintFindings(exit.DiagnosticsOf(err))
+		a.PrintDiagnostics(exit.DiagnosticsOf(err))
 		err = exit.Errorf(exit.Config, "the configuration is invalid: see above")
 	}
 	for _, hint := range hints {
@@ -53,7 +54,7 @@ func hintAtCopies(ctx context.Context, a *console.App, docs []config.Document, e
 func clashing(inForce config.Set, fresh string, twice config.Diagnostics) string {
 	for _, x := range twice {
 		for _, d := range inForce.Documents {
-			if x.File == d.Name && strings.Contains(x.Text, " at "+fresh+":") || x.File == fresh && strings.Contains(x.Text, " at "+d.Name+":") {
+			if x.File == d.Name && x.Object == fresh || x.File == fresh && x.Object == d.Name {
 				return d.Name
 			}
 		}
@@ -87,7 +88,7 @@ func keepsOthers(a *console.App, set config.Set, docs []config.Document) error {
 	if !readable || 2*len(lost) <= len(before) {
 		return nil
 	}
-	return exit.Errorf(exit.Usage, "standard input has no name, and in the place of %s it would remove %s: say --as NEW.hcl for a document of its own, or --as %s to replace that one; to change only the objects that it has: crm configure load update -",
+	return exit.Refuse(exit.Usage, console.NamelessInput, "standard input has no name, and in the place of %s it would remove %s: say --as NEW.hcl for a document of its own, or --as %s to replace that one; to change only the objects that it has: crm configure load update -",
 		old.Name, strings.Join(lost, ", "), old.Name)
 }
 

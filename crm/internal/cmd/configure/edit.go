@@ -81,14 +81,14 @@ func editLoop(ctx context.Context, a *console.App, set config.Set, names []strin
 			if v.OK {
 				return out, changed, nil
 			}
-			a.PrintFindings(v.Diagnostics.Errors())
+			a.PrintDiagnostics(v.Diagnostics.Errors())
 		} else {
 			a.PrintError(err.Error())
 		}
 		if !a.Interactive { // an editor that is a script would write the same again, for ever
 			return set, "", exit.Errorf(exit.Config, "the configuration stays as it was")
 		}
-		if err := a.Confirm("Edit again?"); err != nil {
+		if err := a.Confirm("", "Edit again?"); err != nil {
 			return set, "", exit.Errorf(exit.Config, "the configuration stays as it was")
 		}
 		text = changed

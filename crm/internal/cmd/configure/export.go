@@ -111,6 +111,6 @@ func toExport(ctx context.Context, a *console.App, files []string, vars map[stri
 	if found.HasErrors() {
 		return nil, &exit.Invalid{found}
 	}
-	a.PrintFindings(found)
+	a.PrintDiagnostics(found)
 	return d, nil
 }

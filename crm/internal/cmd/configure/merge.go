@@ -32,7 +32,7 @@ func merge(ctx context.Context, a *console.App, base, mine, theirs config.Set, d
 		}
 		return merged, nil
 	}
-	return merged, exit.Errorf(exit.Stale, "%s changed here and there: %s takes theirs and drops all of yours; 'commit -F' keeps theirs for these and yours for the rest", plain.Count(len(conflicts), "object"), drop)
+	return merged, exit.Refuse(exit.Stale, console.EditConflict, "%s changed here and there: %s takes theirs and drops all of yours; 'commit -F' keeps theirs for these and yours for the rest", plain.Count(len(conflicts), "object"), drop)
 }
 
 // showSides shows what each side has made of the objects that both have changed. It shows

@@ -109,7 +109,7 @@ func notEmpty(a *console.App, set config.Set, docs []config.Document) error {
 	for _, d := range docs {
 		old, known := set.Document(d.Name)
 		if blank := len(bytes.TrimSpace(d.Text)) == 0; blank && !a.Force && (!known || len(bytes.TrimSpace(old.Text)) > 0) {
-			return exit.Errorf(exit.Data, "%s is empty, and would remove what the document of that name holds: use 'crm configure delete', or say --force", d.Name)
+			return exit.Refuse(exit.Data, console.EmptyDocument, "%s is empty, and would remove what the document of that name holds: use 'crm configure delete', or say --force", d.Name)
 		}
 	}
 	return nil
@@ -124,5 +124,5 @@ func unmasked(set config.Set, text []byte) error {
 		return nil
 	}
 	line, _, _ := bytes.Cut(text[bytes.LastIndexByte(text[:at], '\n')+1:at], []byte("="))
-	return exit.Errorf(exit.Data, "the value of %s is the mask %s, as in a report or after 'show obscure:': put the real value back", bytes.TrimSpace(line), mask)
+	return exit.Refuse(exit.Data, console.MaskedSecret, "the value of %s is the mask %s, as in a report or after 'show obscure:': put the real value back", bytes.TrimSpace(line), mask)
 }

@@ -63,7 +63,7 @@ func printVerdict(a *console.App, v *api.Verdict) error {
 	if !v.OK {
 		return &exit.Invalid{Found: v.Diagnostics}
 	}
-	a.PrintFindings(v.Diagnostics)
+	a.PrintDiagnostics(v.Diagnostics)
 	if n := len(v.Diagnostics); n > 0 {
 		return a.Print("The configuration is valid, with %s.\n", plain.Count(n, "warning"))
 	}
@@ -205,7 +205,7 @@ func newConfigureRefresh(app *console.App) *cobra.Command {
 				return errNoDraft("refresh")
 			}
 			if app.Draft.Dirty && !app.InBatch {
-				if err := app.Confirm("Drop the changes that are not committed?"); err != nil {
+				if err := app.Confirm(console.DropsChanges, "Drop the changes that are not committed?"); err != nil {
 					return err
 				}
 			}

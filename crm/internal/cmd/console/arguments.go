@@ -19,13 +19,13 @@ func NoArguments(cmd *cobra.Command, args []string) error {
 	if !cmd.HasAvailableSubCommands() {
 		return exit.Errorf(exit.Usage, "%s takes no arguments, but got %q", cmd.CommandPath(), args[0])
 	}
-	hint := fmt.Sprintf("see: %s --help", cmd.CommandPath())
+	hint := seeHelp(cmd)
 	if other := replaced.By(cmd.CommandPath(), args[0]); other != "" {
 		hint = other
 	} else if near := shell.Nearest(cmd, args[0]); near != "" {
 		hint = "did you mean " + near + "?"
 	}
-	return exit.Errorf(exit.Usage, "%s has no command %q (%s)", cmd.CommandPath(), args[0], hint)
+	return &exit.Misuse{Text: fmt.Sprintf("%s has no command %q", cmd.CommandPath(), args[0]), Hint: hint}
 }
 
 // Noun is a command that only holds others. The tree makes it a level of the shell.
@@ -41,14 +41,22 @@ func Takes(least, most int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
 		case len(args) < least:
-			return exit.Errorf(exit.Usage, "%s needs %s (see: %s --help)", cmd.CommandPath(), what, cmd.CommandPath())
+			return &exit.Misuse{Text: cmd.CommandPath() + " needs " + what, Hint: seeHelp(cmd)}
 		case most >= 0 && len(args) > most:
-			return exit.Errorf(exit.Usage, "%s takes %s, and %q is too much (see: %s --help)", cmd.CommandPath(), what, args[most], cmd.CommandPath())
+			return &exit.Misuse{Text: fmt.Sprintf("%s takes %s, and %q is too much", cmd.CommandPath(), what, args[most]), Hint: seeHelp(cmd)}
 		}
 		return nil
 	}
 }
 
+func seeHelp(cmd *cobra.Command) string { return "see: " + cmd.CommandPath() + " --help" }
+
+// WrongFlag is the error for a flag that cannot be parsed.
+func WrongFlag(cmd *cobra.Command, err error) error {
+	return &exit.Misuse{Text: err.Error(), Hint: seeHelp(cmd), Flag: true}
+}
+
+// WrongWords is the error for arguments that do not fit the command's form.
 func WrongWords(cmd *cobra.Command) error {
 	return exit.Errorf(exit.Usage, "it is written: %s %s", cmd.Parent().CommandPath(), cmd.Use)
 }

@@ -2,6 +2,7 @@ package console
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -10,28 +11,38 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 )
 
-// Confirm asks a yes-or-no question. Only yes is nil.
-func (a *App) Confirm(question string) error {
+// Confirm asks a yes-or-no question, and returns nil only for yes. why is the code of the hazard; it is ""
+// for an ordinary confirmation.
+func (a *App) Confirm(why finding.Code, question string) error {
 	if a.Yes {
 		return nil
 	}
 	if !a.Interactive {
-		return exit.Errorf(exit.Usage, "%s: nobody is here to answer; say yes beforehand with -y", question)
+		return exit.Refuse(exit.Usage, cmp.Or(why, Unconfirmed), "%s: nobody is here to answer; say yes beforehand with -y", question)
 	}
-	answer, err := a.Ask(question + " [y/N] ")
-	if err != nil {
-		return exit.Errorf(exit.NoInput, "reading the answer: %w", err)
+	answer, err := a.Question(why, question+" [y/N] ")
+	if answer = strings.ToLower(answer); err == nil && answer != "y" && answer != "yes" {
+		return exit.Errorf(exit.Failure, "nothing was done")
 	}
-	switch strings.ToLower(strings.TrimSpace(answer)) {
-	case "y", "yes":
-		return nil
-	}
-	return exit.Errorf(exit.Failure, "nothing was done")
+	return err
 }
 
-// askLine reads an answer; an interrupt is one, too.
+// Question asks the person at the terminal for a line, whatever -y says.
+func (a *App) Question(why finding.Code, prompt string) (string, error) {
+	if why != "" {
+		prompt = "[" + string(why) + "] " + prompt
+	}
+	answer, err := a.Ask(prompt)
+	if err != nil {
+		return "", exit.Errorf(exit.NoInput, "reading the answer: %w", err)
+	}
+	return strings.TrimSpace(answer), nil
+}
+
+// askLine reads an answer. An interrupt ends the wait with an error.
 func (a *App) askLine(question string) (string, error) {
 	fmt.Fprint(a.Err, question)
 	if a.reader == nil {

@@ -127,3 +127,6 @@ func (f remote) read() (r *api.Remote, problem string) {
 	}
 	return r, ""
 }
+
+// UsesDaemon reports whether the command has asked a daemon.
+func (a *App) UsesDaemon() bool { return a.client != nil }

@@ -1,14 +1,13 @@
 package console
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/internal/nearest"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -26,6 +25,8 @@ func (a *App) PrintError(message string) {
 type Failure struct {
 	Error       string             `json:"error"`
 	ExitCode    exit.Code          `json:"exit-code"`
+	Code        finding.Code       `json:"code,omitempty"` // for 'crm explain'
+	Findings    finding.List       `json:"findings,omitempty"`
 	Diagnostics config.Diagnostics `json:"diagnostics,omitempty"`
 }
 
@@ -33,31 +34,35 @@ type Failure struct {
 // standard error.
 type Remark struct {
 	Note        string             `json:"note,omitempty"`
+	Code        finding.Code       `json:"code,omitempty"`
 	Diagnostics config.Diagnostics `json:"diagnostics,omitempty"`
 }
 
 // Fail prints what went wrong with a command line, and returns its exit code.
-func (a *App) Fail(ctx context.Context, args []string, err error) exit.Code {
-	code, message := exit.Outcome(err)
-	found := exit.DiagnosticsOf(err)
-	if code == exit.NoSuchObject {
-		message += a.meant(ctx, args, message)
+func (a *App) Fail(args []string, err error) exit.Code {
+	f := Failure{Diagnostics: exit.DiagnosticsOf(err)}
+	f.ExitCode, f.Error = exit.Outcome(err)
+	f.Code, f.Findings = exit.FindingsOf(err)
+	switch errs := f.Diagnostics.Errors(); {
+	case f.Error == "" && len(f.Diagnostics) == 0:
+	case a.Output == JSON || f.ExitCode == exit.Usage && wantsJSON(args):
+		_ = writeJSON(a.Err, f, oneLine) // there is nobody else to tell
+	case len(errs) > 0: // each names its own code; the warnings come when these are mended
+		a.PrintDiagnostics(errs)
+		a.PrintError(f.Error)
+	default:
+		a.PrintDiagnostics(f.Diagnostics)
+		a.PrintError(WithCode(f.Error, f.Code))
 	}
-	switch {
-	case a.Output != JSON && (code != exit.Usage || !wantsJSON(args)):
-		if errs := found.Errors(); len(errs) > 0 { // the warnings come when these are mended
-			found = errs
-		}
-		if len(found) > 0 {
-			fmt.Fprintln(Prose(a.Err), strings.TrimRight(found.Render(a.ErrColor), "\n")+"\n")
-		}
-		if message != "" {
-			a.PrintError(message)
-		}
-	case message != "" || len(found) > 0:
-		_ = writeJSON(a.Err, Failure{Error: message, ExitCode: code, Diagnostics: found}, oneLine) // there is nobody else to tell
+	return f.ExitCode
+}
+
+// WithCode appends the code by which a message can be looked up.
+func WithCode(text string, code finding.Code) string {
+	if code == "" {
+		return text
 	}
-	return code
+	return text + " [" + string(code) + "]"
 }
 
 // wantsJSON finds -o json in a line whose flags could not be read to their end.
@@ -76,8 +81,19 @@ func (a *App) Note(format string, args ...any) {
 	fmt.Fprintln(Prose(a.Err), text)
 }
 
-// PrintFindings writes diagnostics to the error stream.
-func (a *App) PrintFindings(found config.Diagnostics) {
+// Tell writes findings to the error stream, each with its code.
+func (a *App) Tell(found ...finding.Finding) {
+	for _, f := range found {
+		if a.Output == JSON {
+			_ = writeJSON(a.Err, Remark{Note: plain.Text(f.Text), Code: f.Code}, oneLine)
+		} else {
+			a.Note("%s", WithCode(f.Text, f.Code))
+		}
+	}
+}
+
+// PrintDiagnostics writes diagnostics to the error stream.
+func (a *App) PrintDiagnostics(found config.Diagnostics) {
 	switch {
 	case len(found) == 0:
 	case a.Output == JSON:
@@ -85,38 +101,4 @@ func (a *App) PrintFindings(found config.Diagnostics) {
 	default:
 		fmt.Fprintln(Prose(a.Err), strings.TrimRight(found.Render(a.ErrColor), "\n")+"\n")
 	}
-}
-
-// meant adds to an error about an object that does not exist the one that was
-// likely meant. Which word was mistyped, the error repeats.
-func (a *App) meant(ctx context.Context, args []string, message string) string {
-	if strings.Contains(strings.ToLower(message), "did you mean") || a.client == nil {
-		return ""
-	}
-	limited, cancel := context.WithTimeout(ctx, CompletionLimit)
-	defer cancel()
-	n, err := a.API().Names(limited)
-	if err != nil {
-		return ""
-	}
-	known := slices.Concat(n.Resources, n.Fences, n.Constraints, n.Templates, n.Tags, n.Nodes, n.Alerts)
-	for _, kind := range []struct {
-		word  string
-		names []string
-	}{{"no node", n.Nodes}, {"no alert", n.Alerts}, {"has no server", nil}, {"no resource ", slices.Concat(n.Resources, n.Fences)}} {
-		if strings.Contains(message, kind.word) && !strings.Contains(message, "resource or node") {
-			known = kind.names
-		}
-	}
-	said := strings.FieldsFunc(message, func(r rune) bool { return strings.ContainsRune(` ,:;"'`, r) })
-	for _, arg := range args {
-		word, _, _ := strings.Cut(arg, ".")
-		if len(word) < 3 || slices.Contains(known, word) || !slices.Contains(said, word) {
-			continue // of a name with two letters, every other one is a neighbour
-		}
-		if near := nearest.Name(word, known); near != "" {
-			return ": did you mean " + near + "?"
-		}
-	}
-	return ""
 }

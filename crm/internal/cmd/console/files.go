@@ -52,11 +52,11 @@ func (a *App) WriteFile(path string, text []byte, mode fs.FileMode) error {
 	case err == nil && info.IsDir():
 		return exit.Errorf(exit.CannotCreate, "%s is a folder: name a file in it", path)
 	case err == nil && info.Mode().Type() == fs.ModeDevice && !a.Force:
-		return exit.Errorf(exit.Exists, "%s is a disk: name a file, or overwrite the disk with -F", path)
+		return exit.Refuse(exit.Exists, FileExists, "%s is a disk: name a file, or overwrite the disk with -F", path)
 	case err == nil && !info.Mode().IsRegular():
 		err = writeInto(path, os.O_WRONLY, text, mode)
 	case err == nil && !a.Force:
-		return exit.Errorf(exit.Exists, "%s exists: replace it with -F", path)
+		return exit.Refuse(exit.Exists, FileExists, "%s exists: replace it with -F", path)
 	case err == nil:
 		if path, err = filepath.EvalSymlinks(path); err == nil {
 			err = replaceFile(path, text, mode)
@@ -68,7 +68,7 @@ func (a *App) WriteFile(path string, text []byte, mode fs.FileMode) error {
 	}
 	switch {
 	case errors.Is(err, fs.ErrExist): // a symbolic link to nowhere, or somebody was faster
-		return exit.Errorf(exit.Exists, "%s exists: replace it with -F", path)
+		return exit.Refuse(exit.Exists, FileExists, "%s exists: replace it with -F", path)
 	case err != nil:
 		return exit.Errorf(exit.CannotCreate, "%w", err)
 	}

@@ -386,7 +386,7 @@ func cleanupLines(st *api.Status) []string {
 	for _, f := range st.Failures {
 		name := state.BaseName(f.Resource)
 		degraded := f.Reason != "" && slices.ContainsFunc(st.Findings, func(x api.Finding) bool { // that ends by itself
-			return x.Kind == api.FindingDegraded && x.Node == f.Node && x.Resource == name && strings.HasSuffix(x.Text, f.Reason)
+			return x.Kind == api.FindingDegraded && x.Node == f.Node && x.Resource == name && x.Detail == f.Reason
 		})
 		if (runs[name] && !degraded || f.Barred) && !slices.Contains(failed[name], f.Node) {
 			failed[name] = append(failed[name], f.Node)

@@ -298,7 +298,7 @@ func endDrainWait(a *console.App, vs api.VirtualServer, s balance.ServerStatus, 
 	if a.Yes {
 		return nil
 	}
-	return exit.Errorf(exit.Failure, "%s may still have connections; -y accepts the count", server)
+	return exit.Refuse(exit.Failure, console.DrainUncertain, "%s may still have connections; -y accepts the count", server)
 }
 
 // awaitDrained counts a server's connections until there are none.

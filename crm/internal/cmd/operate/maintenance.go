@@ -86,7 +86,7 @@ func maintenanceOff(ctx context.Context, a *console.App) error {
 // tellStillLeftAlone names the maintenances of nodes and resources, which that of the cluster does not end.
 func tellStillLeftAlone(a *console.App, st *api.Status) {
 	for _, m := range st.Manual {
-		if strings.HasPrefix(m.Undo, "crm resource maintenance ") || strings.HasPrefix(m.Undo, "crm node ready ") {
+		if m.Kind != "cluster" && m.ID == "maintenance-"+m.Object {
 			a.Note("note: still in force: %s%s: %s", m.Text, console.ByWhom(m), m.Undo)
 		}
 	}

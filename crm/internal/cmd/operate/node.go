@@ -188,7 +188,7 @@ func confirmFence(ctx context.Context, a *console.App, node string, off bool) er
 	if off {
 		what = "switched off"
 	}
-	return a.Confirm(fmt.Sprintf("Node %s will be %s at once, without stopping what it runs. Continue?", node, what))
+	return a.Confirm(console.FencesNode, fmt.Sprintf("Node %s will be %s at once, without stopping what it runs. Continue?", node, what))
 }
 
 func newNodeConfirmOff(app *console.App) *cobra.Command {
@@ -214,13 +214,13 @@ what it has.`,
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if typed == "" {
 			if !app.Interactive {
-				return exit.Errorf(exit.Usage, "this needs the node's name typed again: --typed %s", args[0])
+				return exit.Refuse(exit.Usage, console.UnprovenOff, "this needs the node's name typed again: --typed %s", args[0])
 			}
-			answer, err := app.Ask("Is " + args[0] + " really without power, seen with your own eyes? Type its name to confirm: ")
+			answer, err := app.Question(console.UnprovenOff, "Is "+args[0]+" really without power, seen with your own eyes? Type its name to confirm: ")
 			if err != nil {
-				return exit.Errorf(exit.NoInput, "reading the answer: %w", err)
+				return err
 			}
-			typed = strings.TrimSpace(answer)
+			typed = answer
 		}
 		return submit.Node(cmd.Context(), app, args[0], "confirm-off", api.NodeRequest{Typed: typed, Forced: *forced, AcceptLoss: *loss}, false)
 	}

@@ -171,6 +171,7 @@ and a deleted one is left running.`,
 		},
 	}
 	cmd.Flags().StringVar(&req.Node, "node", "", "on this node only")
+	_ = cmd.RegisterFlagCompletionFunc("node", app.CompleteNodes) // the flag exists
 	cmd.Flags().StringVar(&req.Operation, "operation", "", "of this operation only: monitor_10000")
 	cmd.Flags().BoolVar(&req.Forget, "probe", false, "forget everything and look again")
 	return cmd

@@ -24,6 +24,7 @@ about that node. The constraints cli-ban-… and cli-prefer-… that came from
 Pacemaker are deleted from the configuration.`, false)
 	cmd.Aliases = []string{"unmove", "unmigrate", "unban"} // as crmsh calls it
 	cmd.Flags().StringVar(&req.Node, "node", "", "only what is about this node")
+	_ = cmd.RegisterFlagCompletionFunc("node", app.CompleteNodes) // the flag exists
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return clearResources(cmd.Context(), app, args, req) }
 	return cmd
 }

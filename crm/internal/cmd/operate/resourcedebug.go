@@ -88,7 +88,7 @@ func debugAgent(a *console.App, cmd *cobra.Command, action, name string, timeout
 		return exit.Errorf(exit.NotApplicable, "%s has no agent of its own: name a resource inside of it", name)
 	}
 	if why := unsafeByHand(st, action, name); why != "" && !a.Force {
-		return exit.Errorf(exit.Unsafe, "%s of %s was not run: %s; 'crm -F resource debug' runs it all the same", action, name, why)
+		return exit.Refuse(exit.Unsafe, console.UnsafeByHand, "%s of %s was not run: %s; 'crm -F resource debug' runs it all the same", action, name, why)
 	}
 	cfg := daemon.DefaultConfig()
 	cfg.StateDir, cfg.RunDir, cfg.Socket = console.StateDir(), console.RunDir(), a.Socket

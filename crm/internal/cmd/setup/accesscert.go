@@ -122,7 +122,7 @@ func (f issueFlags) check(name string, replace bool) error {
 	}
 	for _, path := range []string{f.file, f.browser} {
 		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && !replace {
-			return exit.Errorf(exit.Exists, "%s exists: replace it with -F", path)
+			return exit.Refuse(exit.Exists, console.FileExists, "%s exists: replace it with -F", path)
 		}
 	}
 	return nil

@@ -21,6 +21,9 @@ func newAlertTest(app *console.App) *cobra.Command {
 earnest the node that leads sends, so test it from each node that may.`,
 		Example: "  crm alert test\n  crm alert test pager",
 		Args:    console.Takes(0, 1, "an alert"),
+		ValidArgsFunction: console.CompleteOne(func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+			return console.Matching(app.Names(cmd).Alerts, nil, prefix), console.WordsOnly
+		}),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name := ""
 			if len(args) > 0 {

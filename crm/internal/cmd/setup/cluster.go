@@ -145,7 +145,7 @@ func newClusterRemove(app *console.App) *cobra.Command {
 			if err := console.KnownNode(cmd.Context(), app, args[0]); err != nil {
 				return err
 			}
-			if err := app.Confirm("Node " + args[0] + " will be no member any more. Continue?"); err != nil {
+			if err := app.Confirm(console.MemberLeaves, "Node "+args[0]+" will be no member any more. Continue?"); err != nil {
 				return err
 			}
 			change, err := app.API().Remove(cmd.Context(), args[0])

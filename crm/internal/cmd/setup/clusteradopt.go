@@ -107,7 +107,7 @@ func confirmAdoption(a *console.App, s *adopt.Survey, question string, hasToken 
 	if s != nil && a.Output == console.Text {
 		a.Note("%s", surveyText(s))
 	}
-	return a.Confirm(question)
+	return a.Confirm(console.Adoption, question)
 }
 
 // adoptionFailed shows the survey that led to a refusal, and says how to go on after other errors.
@@ -122,7 +122,7 @@ func adoptionFailed(ctx context.Context, a *console.App, out *adopt.Result, err 
 				return err
 			}
 		}
-		return &exit.Error{Code: exit.Unsafe, Err: err}
+		return exit.Refuse(exit.Unsafe, console.Adoption, "%w", err)
 	case changes:
 		a.Note("Remove the cause of the error and run '%s' here again: it continues where it ended.", command)
 	}

@@ -69,7 +69,7 @@ them join before. What still runs on a node that has not joined would run twice.
 				return err
 			}
 			if app.Output == console.Text {
-				app.PrintFindings(dry.Plan.Diagnostics)
+				app.PrintDiagnostics(dry.Plan.Diagnostics)
 			}
 			names, err := app.API().Names(cmd.Context())
 			if err != nil {
@@ -79,7 +79,7 @@ them join before. What still runs on a node that has not joined would run twice.
 			for _, note := range dry.Notes {
 				app.Note("Warning: %s", note)
 			}
-			if err := app.Confirm("Put it into force?"); err != nil {
+			if err := app.Confirm(console.RestoresBackup, "Put it into force?"); err != nil {
 				return err
 			}
 			change, err := app.API().Restore(cmd.Context(), b, false)

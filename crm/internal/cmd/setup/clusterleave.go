@@ -57,7 +57,7 @@ func leaveCluster(ctx context.Context, a *console.App, c *api.Cluster) error {
 	if !slices.ContainsFunc(c.Members, func(m api.Member) bool { return m.Name != c.Self && !m.Witness }) {
 		question = fmt.Sprintf("Node %s is the last one: cluster %s ends, and its configuration with it. Continue?", c.Self, c.Name)
 	}
-	if err := a.Confirm(question); err != nil {
+	if err := a.Confirm(console.MemberLeaves, question); err != nil {
 		return err
 	}
 	change, err := whileItEnds(ctx, a, c.Self, a.API().Leave)
@@ -70,7 +70,7 @@ func leaveCluster(ctx context.Context, a *console.App, c *api.Cluster) error {
 // giveUp ends a membership without a majority, by the daemon.
 func giveUp(ctx context.Context, a *console.App, c *api.Cluster) error {
 	if !a.Force {
-		return exit.Errorf(exit.NoQuorum, "node %s has no contact with a majority of cluster %s, which would have to let it go: see 'crm cluster status'; if it never got in, or the cluster is gone for good, 'crm cluster leave -F' gives it up", c.Self, c.Name)
+		return exit.Refuse(exit.NoQuorum, console.LeaveUnagreed, "node %s has no contact with a majority of cluster %s, which would have to let it go: see 'crm cluster status'; if it never got in, or the cluster is gone for good, 'crm cluster leave -F' gives it up", c.Self, c.Name)
 	}
 	st, err := a.API().Status(ctx)
 	if err != nil {
@@ -92,7 +92,7 @@ func giveUp(ctx context.Context, a *console.App, c *api.Cluster) error {
 // confirmGivingUp says what it means that the other members are not told, and asks.
 func confirmGivingUp(a *console.App, node, cluster string) error {
 	a.Note("If other nodes of %s are at work, they count %s on and may fence this machine, until one of them is told: crm cluster remove %s", cluster, node, node)
-	return a.Confirm(fmt.Sprintf("Node %s gives up cluster %s. Continue?", node, cluster))
+	return a.Confirm(console.LeaveUnagreed, fmt.Sprintf("Node %s gives up cluster %s. Continue?", node, cluster))
 }
 
 // abandon sets the files of a node aside whose daemon does not run. silence is the
@@ -109,7 +109,7 @@ func abandon(a *console.App, stateDir, runDir string, silence error) error {
 	case err != nil:
 		return &exit.Error{Code: placeCode(err), Err: err}
 	case !a.Force:
-		return exit.Errorf(exit.NotConnected, "the daemon of node %s of cluster %s does not run: start it ('systemctl start holdfast'), so that the node can leave in good order; if it never got in, or the cluster is gone for good, 'crm cluster leave -F' gives it up", id.Node(), id.ClusterName())
+		return exit.Refuse(exit.NotConnected, console.LeaveUnagreed, "the daemon of node %s of cluster %s does not run: start it ('systemctl start holdfast'), so that the node can leave in good order; if it never got in, or the cluster is gone for good, 'crm cluster leave -F' gives it up", id.Node(), id.ClusterName())
 	}
 	left, err := daemon.LeftRunning(runDir)
 	if err != nil {
@@ -123,7 +123,7 @@ func abandon(a *console.App, stateDir, runDir string, silence error) error {
 	}
 	if err := daemon.Abandon(stateDir); err != nil {
 		if errors.Is(err, daemon.ErrRuns) {
-			return exit.Errorf(exit.Unsafe, "%w, but does not answer at %s: name its socket with --socket, or stop it first", err, a.Socket)
+			return exit.Refuse(exit.Unsafe, console.LeaveUnagreed, "%w, but does not answer at %s: name its socket with --socket, or stop it first", err, a.Socket)
 		}
 		return &exit.Error{Code: placeCode(err), Err: err}
 	}

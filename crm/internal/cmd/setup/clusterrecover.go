@@ -63,14 +63,14 @@ func whoIsOff(a *console.App, off []string, r *api.Recovery) ([]string, error) {
 	names := r.Names()
 	if len(off) == 0 && len(names) > 0 {
 		if !a.Interactive {
-			return nil, exit.Errorf(exit.Usage, "this needs the names of all other nodes, which must be off: --off %s", strings.Join(names, ","))
+			return nil, exit.Refuse(exit.Usage, console.MinorityRecovery, "this needs the names of all other nodes, which must be off: --off %s", strings.Join(names, ","))
 		}
-		answer, err := a.Ask("Which of them are without power, seen with your own eyes? Type their names: ")
+		answer, err := a.Question(console.MinorityRecovery, "Which of them are without power, seen with your own eyes? Type their names: ")
 		if err != nil {
-			return nil, exit.Errorf(exit.NoInput, "reading the answer: %w", err)
+			return nil, err
 		}
 		off = strings.FieldsFunc(answer, func(r rune) bool { return r == ' ' || r == ',' || r == '\n' })
-	} else if err := a.Confirm(fmt.Sprintf("Node %s goes on alone. Continue?", r.Node)); err != nil {
+	} else if err := a.Confirm(console.MinorityRecovery, fmt.Sprintf("Node %s goes on alone. Continue?", r.Node)); err != nil {
 		return nil, err
 	}
 	for _, name := range off {

@@ -94,7 +94,7 @@ func requireIdle(ctx context.Context, a *console.App) error {
 		running, err = daemon.LeftRunning(console.RunDir())
 	}
 	if err == nil && len(running) > 0 {
-		return exit.Errorf(exit.Unsafe, "resources run on this node: %s", strings.Join(running, ", "))
+		return exit.Refuse(exit.Unsafe, console.ResourcesRunning, "resources run on this node: %s", strings.Join(running, ", "))
 	}
 	return err
 }

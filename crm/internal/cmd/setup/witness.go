@@ -111,7 +111,7 @@ func witnessJoin(a *console.App, cmd *cobra.Command, args []string, m *member) e
 		return err
 	}
 	if id, err := identity.Load(m.stateDir); err == nil && token.Admits(id) && !a.Force {
-		return exit.Errorf(exit.Unsafe, "this machine is node %s of cluster %s: with it, the cluster would lose two votes at once; take another machine (or say --force)", id.Node(), id.ClusterName())
+		return exit.Refuse(exit.Unsafe, console.AlreadyMember, "this machine is node %s of cluster %s: with it, the cluster would lose two votes at once; take another machine (or say --force)", id.Node(), id.ClusterName())
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), joinLimit)
 	defer cancel()
@@ -183,7 +183,7 @@ cluster that does not answer any more.`,
 		Args:              console.Takes(1, 1, "a cluster"),
 		ValidArgsFunction: console.CompleteOne(completeVotes(app)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := app.Confirm("Cluster " + args[0] + " loses its witness. Continue?"); err != nil {
+			if err := app.Confirm(console.MemberLeaves, "Cluster "+args[0]+" loses its witness. Continue?"); err != nil {
 				return err
 			}
 			client := witnessAPI(app, cmd)

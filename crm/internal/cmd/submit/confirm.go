@@ -41,19 +41,19 @@ func KeepsProvenDevice(ctx context.Context, a *console.App, p *api.Plan) error {
 func ConfirmPlan(a *console.App, p *api.Plan) error {
 	grave := len(p.Diagnostics[:len(p.Diagnostics)-p.Older].Grave()) > 0
 	if a.Interactive && slices.ContainsFunc(p.Changes, func(c config.Change) bool { return c.Sign == config.Removed && c.Kind == "cluster" }) {
-		return a.Confirm("Without the cluster block its settings, such as failure-timeout, return to their defaults. Commit?") // a CIB has no such block
+		return a.Confirm("", "Without the cluster block its settings, such as failure-timeout, return to their defaults. Commit?") // a CIB has no such block
 	}
 	if gone := removes(p); a.Interactive && a.Loads && len(p.Actions) == 0 && len(gone) > 0 { // in maintenance nothing stops yet
-		return a.Confirm("Commit, and remove " + strings.Join(gone, ", ") + "?")
+		return a.Confirm("", "Commit, and remove "+strings.Join(gone, ", ")+"?")
 	}
 	if given := p.Grants(); (a.Loads || a.Interactive) && len(given) > 0 && !grave && len(stopping(p)) == 0 {
-		return a.Confirm("This changes who may do what: " + strings.Join(given, ", ") + ". Commit?")
+		return a.Confirm("", "This changes who may do what: "+strings.Join(given, ", ")+". Commit?")
 	}
 	if a.Interactive && len(p.Actions) == 0 && regroupEndsSettings(p) {
-		return a.Confirm("The settings above end, and the members run on without them. Commit?")
+		return a.Confirm("", "The settings above end, and the members run on without them. Commit?")
 	}
 	if a.Interactive && len(p.Actions) == 0 && slices.ContainsFunc(p.Blocked, func(b policy.Blocked) bool { return b.Task == policy.TaskStop }) {
-		return a.Confirm("What cannot happen now follows as soon as it can, without another question. Commit?")
+		return a.Confirm("", "What cannot happen now follows as soon as it can, without another question. Commit?")
 	}
 	if len(p.Actions) == 0 && len(p.Exposed) == 0 && (!grave || !a.Interactive) {
 		return nil // a script that set this before goes on working
@@ -62,12 +62,12 @@ func ConfirmPlan(a *console.App, p *api.Plan) error {
 		return nil
 	}
 	if grave {
-		return a.Confirm("The warnings above are serious. Commit all the same?")
+		return a.Confirm("", "The warnings above are serious. Commit all the same?")
 	}
 	if ends := stopping(p); len(ends) > 0 {
-		return a.Confirm("Commit, and stop " + strings.Join(ends, ", ") + "?")
+		return a.Confirm("", "Commit, and stop "+strings.Join(ends, ", ")+"?")
 	}
-	return a.Confirm("Commit?")
+	return a.Confirm("", "Commit?")
 }
 
 // regroupEndsSettings says whether a group or clone goes with its bans or its maintenance while
@@ -117,7 +117,7 @@ func confirmOthers(ctx context.Context, a *console.App, names []string, plans []
 	if len(others) == 0 && !warned {
 		return nil
 	}
-	return a.Confirm("Continue?")
+	return a.Confirm("", "Continue?")
 }
 
 // A concern says what a person has to know before a plan is carried out, or "".
@@ -128,7 +128,7 @@ func confirmEach(a *console.App, about concern, plans ...*api.Plan) error {
 	for _, p := range plans {
 		if text := about(p); text != "" {
 			a.Note("%s", text)
-			if err := a.Confirm("Continue?"); err != nil {
+			if err := a.Confirm("", "Continue?"); err != nil {
 				return err
 			}
 		}

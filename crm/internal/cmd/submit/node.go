@@ -19,7 +19,7 @@ func EndMaintenance(ctx context.Context, a *console.App, isSet bool) error {
 		}
 		if len(dry.Plan.Actions) > 0 && !monitorsOnly(a, dry.Plan) {
 			a.Note("%s", strings.TrimRight(PlanText(dry.Plan), "\n"))
-			if err := a.Confirm("Continue?"); err != nil {
+			if err := a.Confirm("", "Continue?"); err != nil {
 				return err
 			}
 		}

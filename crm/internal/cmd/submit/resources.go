@@ -113,7 +113,7 @@ func RefuseOthers(ctx context.Context, a *console.App, names []string) error {
 		return err
 	}
 	if len(others) > 0 {
-		return exit.Errorf(exit.Unsafe, "stopping %s is not safe: %s", strings.Join(names, ", "), strings.Join(others, "; "))
+		return exit.Refuse(exit.Unsafe, console.AffectsOthers, "stopping %s is not safe: %s", strings.Join(names, ", "), strings.Join(others, "; "))
 	}
 	return nil
 }

@@ -40,7 +40,7 @@ existing file is replaced only with -F.`,
 					return err
 				}
 				if _, err := lab.Copy(from, to); errors.Is(err, fs.ErrExist) {
-					return exit.Errorf(exit.Exists, "copy %s to %s: %w: replace it with -F", arg, args[last], err)
+					return exit.Refuse(exit.Exists, console.FileExists, "copy %s to %s: %w: replace it with -F", arg, args[last], err)
 				} else if err != nil {
 					return exit.Errorf(exit.CannotCreate, "copy %s to %s: %w", arg, args[last], err)
 				}
