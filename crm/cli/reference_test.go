@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/fencing/builtin"
 	"github.com/holdfast-ha/holdfast/internal/golden"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -41,7 +42,7 @@ func TestReferenceOfFenceDevices(t *testing.T) {
 	}
 	defaults, _ := fencing.Device{}.Settings()
 	var actions []string
-	for _, a := range slices.Sorted(maps.Keys(defaults.Calls)) {
+	for _, a := range mapkeys.Sorted(defaults.Calls) {
 		actions = append(actions, string(a))
 	}
 	referencePage(t, "fence-devices", map[string]any{

@@ -53,7 +53,7 @@ func runLevel(a *console.App, cmd *cobra.Command) error {
 	case a.Interactive && a.Terminal:
 		return runShell(cmd.Context(), a, level...)
 	case !a.Interactive:
-		text, err := console.Bounded(a.In, "standard input")
+		text, err := a.ReadInput("-")
 		if err != nil {
 			return err
 		}

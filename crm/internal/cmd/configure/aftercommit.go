@@ -43,8 +43,8 @@ func tellFirstAnswers(ctx context.Context, a *console.App, p *api.Plan) {
 }
 
 // tellStillFailed names what stays stopped beside a change that has gone well, because it
-// has failed before. An operator who corrects the one mistake that a group failed for sees
-// it start only as far as the next member that gave up meanwhile.
+// has failed before. After one member of a group is corrected, a later member that failed too
+// still needs a cleanup.
 func tellStillFailed(ctx context.Context, a *console.App, changes []config.Change) {
 	st, err := a.API().Status(ctx)
 	if err != nil {

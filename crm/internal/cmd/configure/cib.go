@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
@@ -72,14 +71,7 @@ func newDraft(ctx context.Context, a *console.App, name string, empty, replace b
 	default:
 		a.Note("To change it: crm -c %s configure …", name)
 	}
-	if err != nil {
-		return err
-	}
-	return tellDraft(a, change)
-}
-
-func tellDraft(a *console.App, c *api.Change) error {
-	return a.Show(c, func() string { return console.Sentence(c.Text) })
+	return a.ShowChange(change, err)
 }
 
 func newCIBUse(app *console.App) *cobra.Command {
@@ -239,10 +231,7 @@ func changeDraft(ctx context.Context, a *console.App, set state.SetDraft) error 
 	if err == nil && a.Draft != nil {
 		err = refreshDraft(ctx, a)
 	}
-	if err != nil {
-		return err
-	}
-	return tellDraft(a, change)
+	return a.ShowChange(change, err)
 }
 
 func draftNames(ctx context.Context, a *console.App, _ []string) (names []string) {

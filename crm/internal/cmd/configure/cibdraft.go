@@ -96,7 +96,7 @@ func SaveDraft(ctx context.Context, a *console.App) error {
 	}
 	now.Stored = &console.StoredDraft{name, change.Index, merged}
 	*a.Draft = *now
-	return tellDraft(a, change)
+	return a.ShowChange(change, nil)
 }
 
 // afterCommit makes the working copy that of the new version. A draft is rewritten too: with its

@@ -42,8 +42,7 @@ func EditConfig(ctx context.Context, a *console.App, comment string, fn edit, na
 	return commit(ctx, a, api.Candidate{Base: base.Version, Documents: api.Documents(set), Comment: comment}, named...)
 }
 
-// editDraft keeps a change only if the result has no new kind of error at its
-// own lines: what is wrong is said where it is typed.
+// editDraft keeps a change only if the result is valid, so that an error shows at the line that caused it.
 func editDraft(ctx context.Context, a *console.App, fn edit) error {
 	set, notes, err := fn(a.Draft.Set)
 	if err != nil {
@@ -70,6 +69,7 @@ func editDraft(ctx context.Context, a *console.App, fn edit) error {
 	return nil
 }
 
+// EditError gives the error of an edit its exit code.
 func EditError(err error) error {
 	if errors.As(err, new(*exit.Error)) || errors.As(err, new(*api.Error)) {
 		return err
@@ -107,8 +107,8 @@ func commit(ctx context.Context, a *console.App, c api.Candidate, named ...conso
 	return commitSame(ctx, a, c)
 }
 
-// commitSame leaves it to the daemon to say that a candidate is in force: the copy that it was compared
-// with may be out of date, or that of a node without quorum.
+// commitSame commits a candidate that seems to change nothing. Only the daemon can confirm that: the copy
+// that it was compared with may be out of date, or from a node without quorum.
 func commitSame(ctx context.Context, a *console.App, c api.Candidate) error {
 	change, err := a.API().Commit(ctx, c)
 	if err != nil {
@@ -162,8 +162,7 @@ func commitPlanned(ctx context.Context, a *console.App, c api.Candidate, plan *a
 	return nil
 }
 
-// differs says whether a candidate's text is another one, though it means the
-// same: comments count.
+// differs reports whether a candidate's text differs from that in force, if only in comments.
 func differs(ctx context.Context, a *console.App, c api.Candidate) bool {
 	base, err := a.API().Config(ctx)
 	if err != nil || len(base.Documents) != len(c.Documents) {
@@ -180,8 +179,7 @@ func differs(ctx context.Context, a *console.App, c api.Candidate) bool {
 
 func refreshDraft(ctx context.Context, a *console.App) error { return useDraft(ctx, a, a.DraftInUse()) }
 
-// printNews writes what is to be said of what a plan changes. Of all else it says how much
-// there is.
+// printNews prints the diagnostics that a change brings, and counts the older ones.
 func printNews(a *console.App, p *api.Plan) {
 	a.PrintDiagnostics(p.Diagnostics[:len(p.Diagnostics)-p.Older])
 	if p.Older > 0 {

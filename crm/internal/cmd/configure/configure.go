@@ -58,7 +58,7 @@ func DocumentsText(set config.Set) string {
 	case 0:
 		return "# nothing is configured yet\n"
 	case 1:
-		return WithEnd(string(set.Documents[0].Text))
+		return console.WithEnd(string(set.Documents[0].Text))
 	}
 	return JoinDocuments(set.Documents)
 }

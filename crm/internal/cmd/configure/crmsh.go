@@ -38,12 +38,7 @@ func crmshCommands(app *console.App) []*cobra.Command {
 			},
 			ValidArgsFunction: lineCompleter(app, c.Name),
 		}
-		if c.Name == "ms" {
-			cmd.Aliases = []string{"master"}
-		}
-		if c.Name == "colocation" {
-			cmd.Aliases = []string{"collocation"}
-		}
+		cmd.Aliases = map[string][]string{"ms": {"master"}, "colocation": {"collocation"}}[c.Name]
 		out = append(out, cmd)
 	}
 	return out

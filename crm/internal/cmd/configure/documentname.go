@@ -73,9 +73,8 @@ func takesName(a *console.App, cmd *cobra.Command) {
 // nameless is whether a document came from standard input and nobody said its name.
 func nameless(a *console.App, name string) bool { return a.As == "" && a.Origins[name] == "-" }
 
-// keepsOthers refuses a nameless text that would take another one's place. It has the name of
-// a document only for want of one. A text that keeps at least half of that document's objects
-// is a new version of it, and may leave out the rest.
+// keepsOthers refuses a nameless text that would take another one's place. Standard input is
+// called cluster.hcl only by default. A text that keeps at least half of that document's objects counts as a new version of it.
 func keepsOthers(a *console.App, set config.Set, docs []config.Document) error {
 	old, known := set.Document(inputName)
 	i := slices.IndexFunc(docs, func(d config.Document) bool { return d.Name == inputName })

@@ -43,7 +43,7 @@ opens again with your text. A line "# ---- NAME.hcl" begins a document.`,
 	}
 }
 
-// keepText saves a text that the cluster has not taken, for it took work.
+// keepText saves an edited text that the cluster has refused, so that the work is not lost.
 func keepText(a *console.App, text string) {
 	f, err := os.CreateTemp("", "crm-edit-*.hcl")
 	if err != nil {
@@ -55,8 +55,7 @@ func keepText(a *console.App, text string) {
 	}
 }
 
-// onTerminals are editors that wait for ever for somebody who is not there. Any
-// other may be a script.
+// onTerminals are editors that hang without a terminal. Any other may be a script.
 var onTerminals = []string{"vi", "vim", "nvim", "vim.tiny", "vim.basic", "nano", "pico", "emacs", "mcedit", "joe", "jed", "micro", "hx", "kak", "editor", "sensible-editor"}
 
 // editLoop opens the editor until what comes back is valid, or is given up. It also returns the text

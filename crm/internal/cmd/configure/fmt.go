@@ -30,7 +30,7 @@ Exit codes: 0; with --check 3 when a file is not in its canonical form.`,
 		Args:    console.Takes(1, -1, "files"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) == 1 && args[0] == "-" {
-				text, err := console.Bounded(app.In, "standard input")
+				text, err := app.ReadInput("-")
 				if err != nil {
 					return err
 				}

@@ -64,7 +64,7 @@ and alerts other than scripts.`,
 	return cmd
 }
 
-// load is loaded for what is to come into force.
+// load is putDocuments for a commit: it first refuses texts that would destroy something by accident.
 func load(a *console.App, set config.Set, how string, docs []config.Document, vars map[string]string) (config.Set, []string, error) {
 	if err := notEmpty(a, set, docs); err != nil {
 		return set, nil, err
@@ -82,12 +82,12 @@ func load(a *console.App, set config.Set, how string, docs []config.Document, va
 	return putDocuments(a, set, how, docs, vars)
 }
 
-// putDocuments puts documents into a set. One that differs by nothing but the end of its last line,
-// which a saved file has in any case, stays as it is.
+// putDocuments puts documents into a set. Saving adds a final line end, so a document
+// that differs only by that stays as it is.
 func putDocuments(a *console.App, set config.Set, how string, docs []config.Document, vars map[string]string) (config.Set, []string, error) {
 	docs = slices.Clone(docs)
 	for i, d := range docs {
-		if old, ok := set.Document(d.Name); ok && WithEnd(string(old.Text)) == string(d.Text) {
+		if old, ok := set.Document(d.Name); ok && console.WithEnd(string(old.Text)) == string(d.Text) {
 			docs[i] = old
 		}
 	}

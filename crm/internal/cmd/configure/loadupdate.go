@@ -41,7 +41,7 @@ func loadUpdate(ctx context.Context, a *console.App, set config.Set, docs []conf
 	return set, nil, err
 }
 
-// isFile is whether a document has its name from its file, and not from a heading or for want of one.
+// isFile is whether a document has its name from its file, and not from a heading or by default.
 func isFile(a *console.App, name string) bool { return filepath.Base(a.Origins[name]) == name }
 
 // updateWith loads one text that was not named as the replacement of a document.

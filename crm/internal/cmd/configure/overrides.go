@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 
@@ -15,9 +14,11 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
+// MaintenanceOption is the cluster option that puts everything into maintenance.
 const MaintenanceOption = "maintenance-mode"
 
 // Settings override some attributes of the text. A command that names such an attribute changes the
@@ -96,15 +97,15 @@ func listOverrides(ctx context.Context, a *console.App, set config.Set) ([]overr
 		return nil, err
 	}
 	var out []override
-	for _, id := range slices.Sorted(maps.Keys(st.Settings.Resources)) {
+	for _, id := range mapkeys.Sorted(st.Settings.Resources) {
 		if r := state.FindResource(d.Policy, id); r != nil {
 			out = append(out, resourceOverrides(r, d.Policy.ResourceDefaults, st.Settings.Resources[id])...)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(st.Settings.Nodes)) {
+	for _, name := range mapkeys.Sorted(st.Settings.Nodes) {
 		out = append(out, nodeOverrides(d.Policy, name, st.Settings.Nodes[name])...)
 	}
-	for _, name := range slices.Sorted(maps.Keys(st.Attributes)) {
+	for _, name := range mapkeys.Sorted(st.Attributes) {
 		if text := state.Option(d.Policy, name); agentsProperty(name) && text != st.Attributes[name] {
 			out = append(out, override{Attribute: console.Attribute{"property", "", name}, written: text != ""})
 		}
@@ -199,7 +200,7 @@ func nameInDraft(ctx context.Context, a *console.App, named []console.Attribute)
 }
 
 // giveWay makes settings say what the text says, with the questions of their own commands.
-// printed says that the command has printed a result: as JSON there is only one.
+// If the command has printed a result already, JSON gets no second one.
 func giveWay(ctx context.Context, a *console.App, list []override, printed bool) error {
 	own := *a
 	own.Draft = nil

@@ -3,7 +3,6 @@ package configure
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -109,7 +109,7 @@ func agentsProperty(name string) bool {
 
 // withAgentsProperties gives those of the options that agents keep their present values.
 func withAgentsProperties(c *policy.Config, live map[string]string) {
-	for _, name := range slices.Sorted(maps.Keys(live)) {
+	for _, name := range mapkeys.Sorted(live) {
 		if !agentsProperty(name) {
 			continue
 		}

@@ -48,7 +48,7 @@ func parameterWords(a *console.App, cmd *cobra.Command, agent string, args []str
 		if given || !strings.HasPrefix(p.Name+"=", prefix) {
 			continue
 		}
-		help := console.FirstLine(p.Short)
+		help := firstLine(p.Short)
 		if p.Required {
 			help = "required: " + help
 		}
@@ -172,7 +172,7 @@ func agentMetadata(ctx context.Context, a *console.App, name string) (*agents.Me
 
 func agentText(name string, m *agents.Metadata) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %s\n", name, console.FirstLine(m.Short))
+	fmt.Fprintf(&b, "%s: %s\n", name, firstLine(m.Short))
 	if long := strings.TrimSpace(m.Long); long != "" {
 		fmt.Fprintf(&b, "\n%s\n", long)
 	}
@@ -216,9 +216,14 @@ func parametersText(b *strings.Builder, m *agents.Metadata) {
 		if p.Default != "" {
 			fmt.Fprintf(b, ", default %s", p.Default)
 		}
-		fmt.Fprintf(b, "): %s\n", console.FirstLine(p.Short))
+		fmt.Fprintf(b, "): %s\n", firstLine(p.Short))
 	}
 	if len(old) > 0 {
 		fmt.Fprintf(b, "\nTaken for compatibility, not advised: %s\n", strings.Join(old, ", "))
 	}
+}
+
+func firstLine(text string) string {
+	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
+	return line
 }

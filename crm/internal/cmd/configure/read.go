@@ -65,16 +65,8 @@ func readPath(a *console.App, path string, texts map[string][]byte) ([]config.Do
 	if text, ok := texts[path]; ok {
 		return documentsOf(name, text), nil
 	}
-	if path == "-" {
-		text, err := console.Bounded(a.In, "standard input")
-		return documentsOf(name, console.AsWritten(text)), err
-	}
-	info, err := os.Stat(path)
-	if err != nil {
-		return nil, console.FileError(err)
-	}
-	if !info.IsDir() {
-		text, err := console.ReadFile(path)
+	if info, err := os.Stat(path); path == "-" || err != nil || !info.IsDir() {
+		text, err := a.ReadInput(path)
 		return documentsOf(name, console.AsWritten(text)), err
 	}
 	files, err := filepath.Glob(filepath.Join(path, "*.hcl"))
@@ -103,8 +95,8 @@ func documentsOf(name string, text []byte) []config.Document {
 	return docs
 }
 
-// notEmpty refuses files without a word in them, as a failed download leaves: in the
-// place of a document, they would remove all that it held. One that is empty already may be.
+// notEmpty refuses an empty file, as a failed download leaves one: it would remove all that its
+// document holds. A document that is empty already may stay so.
 func notEmpty(a *console.App, set config.Set, docs []config.Document) error {
 	for _, d := range docs {
 		old, known := set.Document(d.Name)

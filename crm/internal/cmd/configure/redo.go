@@ -30,9 +30,7 @@ func Redo(ctx context.Context, a *console.App, change func() error) error {
 		if err := change(); !errors.Is(err, errOvertaken) {
 			return err
 		}
-		select {
-		case <-time.After(rand.N(time.Duration(try) * 20 * time.Millisecond)):
-		case <-ctx.Done():
+		if !console.Sleep(ctx, rand.N(time.Duration(try)*20*time.Millisecond)) {
 			return ctx.Err()
 		}
 	}

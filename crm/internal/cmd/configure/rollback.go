@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 )
 
+// ParseVersion reads the number of a configuration.
 func ParseVersion(text string) (int64, error) {
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || n < 1 {
@@ -91,7 +92,7 @@ func noEarlier(versions []api.ConfigInfo, now int64) error {
 }
 
 // versionBefore is the version that was in force before the text of version now was, or 0. A
-// version that a rollback made stands where the one stands that it repeats. versions are those
+// version that a rollback made counts as the version that it restored. versions are those
 // that are kept, the newest first.
 func versionBefore(versions []api.ConfigInfo, now int64) int64 {
 	for _, v := range versions {

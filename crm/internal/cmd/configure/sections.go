@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 )
 
 // Several documents in one file, as 'configure save' writes and an editor gets them: each
@@ -49,17 +50,9 @@ func JoinDocuments(docs []config.Document) string {
 		if i > 0 {
 			b.WriteByte('\n')
 		}
-		b.WriteString(heading(dashes, d.Name) + WithEnd(string(d.Text)))
+		b.WriteString(heading(dashes, d.Name) + console.WithEnd(string(d.Text)))
 	}
 	return b.String()
-}
-
-// WithEnd is a text whose last line has an end.
-func WithEnd(text string) string {
-	if text == "" || strings.HasSuffix(text, "\n") {
-		return text
-	}
-	return text + "\n"
 }
 
 // splitDocuments finds the documents of a file that begins with a heading; any other file is

@@ -109,6 +109,7 @@ func isList(value string) bool {
 	return strings.HasPrefix(value, "[") && strings.HasSuffix(value, "]")
 }
 
+// UnsetValue removes the argument at NAME.PATH.
 func UnsetValue(set config.Set, where string) (config.Set, error) {
 	object, path, err := objectPath(set, where)
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/hclindex"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/mask"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -158,7 +159,7 @@ func noteSettings(ctx context.Context, a *console.App, blocks []ShownBlock) {
 		return // the text is what was asked for
 	}
 	keys := keysIn(blocks)
-	for _, name := range slices.Sorted(maps.Keys(all.Settings.Resources)) {
+	for _, name := range mapkeys.Sorted(all.Settings.Resources) {
 		set := all.Settings.Resources[name]
 		for _, pair := range [][2]string{{"target-role", set.TargetRole}, {"is-managed", set.Managed}, {"maintenance", set.Maintenance}} {
 			if keys[name] && pair[1] != "" {
@@ -180,6 +181,7 @@ func keysIn(blocks []ShownBlock) map[string]bool {
 	return keys
 }
 
+// ShowBlocks prints pieces of the configuration.
 func ShowBlocks(a *console.App, blocks []ShownBlock) error {
 	return a.ShowAsIs(blocks, func() string {
 		var texts []string

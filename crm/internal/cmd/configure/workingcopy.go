@@ -1,6 +1,7 @@
 package configure
 
 import (
+	"cmp"
 	"context"
 	"path/filepath"
 
@@ -92,11 +93,9 @@ func newConfigureDiff(app *console.App) *cobra.Command {
 	return cmd
 }
 
+// ShowChanges prints the difference between two configurations.
 func ShowChanges(a *console.App, changes []config.Change) error {
-	if len(changes) == 0 {
-		return a.Show([]config.Change{}, func() string { return "No difference.\n" })
-	}
-	return a.Show(changes, func() string { return config.DiffText(changes) })
+	return a.Show(changes, func() string { return cmp.Or(config.DiffText(changes), "No difference.\n") })
 }
 
 // candidateOf is the configuration in force with files put into it, or without
@@ -176,8 +175,7 @@ func commitOnNewest(ctx context.Context, a *console.App, comment string) error {
 	return commit(ctx, a, api.Candidate{Base: a.Draft.Base.Version, Documents: api.Documents(a.Draft.Set), Comment: comment}, a.Draft.Named...)
 }
 
-// rebase puts the working copy on top of a newer version. Objects that both
-// changed stay as they are there, after a question for each.
+// rebase puts the working copy on top of a newer version. Conflicts fail it, unless -F is given.
 func rebase(ctx context.Context, a *console.App, now *api.Configuration) error {
 	a.Note("Version %d by %s came in between (%s).", now.Version, now.Author, now.Comment)
 	drop := "'refresh'"
@@ -247,7 +245,7 @@ func noteUnsaved(ctx context.Context, a *console.App) {
 }
 
 // savedText is the configuration as a file of this name is to hold it. A file is read as the
-// document of its own name, so what is another one gets a heading.
+// document of its own name, so a document with another name gets a heading.
 func savedText(set config.Set, file string) string {
 	text := DocumentsText(set)
 	if len(set.Documents) == 0 || documentsOf(file, []byte(text))[0].Name == set.Documents[0].Name {

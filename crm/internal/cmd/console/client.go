@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"os"
 	"reflect"
 	"time"
@@ -16,24 +17,19 @@ import (
 	"github.com/holdfast-ha/holdfast/membership/storage"
 )
 
-func EnvOr(name, fallback string) string {
-	if v := os.Getenv(name); v != "" {
-		return v
-	}
-	return fallback
-}
+// EnvOr is a variable of the environment, or fallback if that is empty.
+func EnvOr(name, fallback string) string { return cmp.Or(os.Getenv(name), fallback) }
 
+// StateDir is the daemon's folder of identity, log and secrets.
 func StateDir() string { return EnvOr("HOLDFAST_STATE", daemon.DefaultConfig().StateDir) }
 
+// RunDir is the daemon's folder of sockets and marks.
 func RunDir() string { return EnvOr("HOLDFAST_RUN", daemon.DefaultConfig().RunDir) }
 
 // defaultSocket is where the daemon of an installed system listens, unless
 // HOLDFAST_SOCKET says otherwise.
 func defaultSocket() string {
-	if s := os.Getenv("HOLDFAST_SOCKET"); s != "" {
-		return s
-	}
-	return "/run/holdfast/crm.sock"
+	return EnvOr("HOLDFAST_SOCKET", "/run/holdfast/crm.sock")
 }
 
 // API is the client for the daemon.
@@ -47,7 +43,7 @@ func (a *App) API() *api.Client {
 }
 
 // verbatim are parts of answers that have several lines: configuration text, which
-// is printed as it was written, and what cleans itself when it is printed.
+// is printed as it was written, and types that remove control characters themselves.
 var verbatim = []reflect.Type{
 	reflect.TypeFor[state.Document](), reflect.TypeFor[config.Diagnostic](), reflect.TypeFor[agents.Metadata](),
 }
@@ -78,6 +74,7 @@ func remoteFromEnvironment() remote {
 	return remote{servers: os.Getenv("HOLDFAST_SERVER"), certificate: os.Getenv("HOLDFAST_CERTIFICATE")}
 }
 
+// IsRemote reports whether the cluster is asked over the network.
 func (a *App) IsRemote() bool { return a.remote != remote{} }
 
 // preferSocket lets --socket override a remote cluster that the environment or the shell has set.

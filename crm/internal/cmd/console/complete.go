@@ -17,6 +17,7 @@ const CompletionLimit = 2 * time.Second
 // Completer is what cobra asks for the words that can follow.
 type Completer = func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective)
 
+// WordsOnly keeps a shell from offering the names of files.
 const WordsOnly = cobra.ShellCompDirectiveNoFileComp
 
 // Offer makes a completer of a function that lists the words which can follow args.
@@ -39,6 +40,7 @@ func (a *App) Names(cmd *cobra.Command) *api.Names {
 	return n
 }
 
+// ContextOf is a command's context. During completion it may have none.
 func ContextOf(cmd *cobra.Command) context.Context {
 	if ctx := cmd.Context(); ctx != nil {
 		return ctx
@@ -46,10 +48,12 @@ func ContextOf(cmd *cobra.Command) context.Context {
 	return context.Background()
 }
 
+// CompleteNodes offers nodes.
 func (a *App) CompleteNodes(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 	return Matching(a.Names(cmd).Nodes, args, prefix), WordsOnly
 }
 
+// CompleteResources offers resources.
 func (a *App) CompleteResources(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 	n := a.Names(cmd)
 	return Matching(Described(n.Resources, n.Objects), args, prefix), WordsOnly
@@ -76,15 +80,11 @@ func CompleteOne(fn Completer) Completer {
 	}
 }
 
+// CompleteObjects offers every named object of the configuration.
 func (a *App) CompleteObjects(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 	n := a.Names(cmd)
 	all := slices.Concat(n.Resources, n.Fences, n.Constraints, n.Templates, n.Tags, n.Nodes)
 	return Matching(Described(all, n.Objects), args, prefix), WordsOnly
-}
-
-func FirstLine(text string) string {
-	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
-	return line
 }
 
 // Described adds what an object is to its name, as cobra wants it.

@@ -13,6 +13,7 @@ type StoredDraft struct {
 	Set      config.Set // as it was opened
 }
 
+// DraftInUse is the name of the draft that commands work on, or "" for the live cluster.
 func (a *App) DraftInUse() string {
 	if a.InUse == nil || *a.InUse == state.LiveDraft {
 		return ""
@@ -20,6 +21,7 @@ func (a *App) DraftInUse() string {
 	return *a.InUse
 }
 
+// Text is the working copy as a draft stores it.
 func (d *Draft) Text() state.DraftText {
 	return state.DraftText{Base: d.Base.Documents, Documents: api.Documents(d.Set)}
 }

@@ -16,6 +16,7 @@ import (
 // maxDocument bounds what is read from one file, in bytes.
 const maxDocument = 8 << 20
 
+// ReadFile reads a file of limited size.
 func ReadFile(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -25,6 +26,7 @@ func ReadFile(path string) ([]byte, error) {
 	return Bounded(f, path)
 }
 
+// Bounded reads a stream of limited size. name is for errors.
 func Bounded(in io.Reader, name string) ([]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(in, maxDocument+1))
 	if err != nil {
@@ -36,6 +38,7 @@ func Bounded(in io.Reader, name string) ([]byte, error) {
 	return text, nil
 }
 
+// FileError gives the error of opening a file its exit code.
 func FileError(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
 		return exit.Errorf(exit.NoPermission, "%w", err)
@@ -102,4 +105,12 @@ func replaceFile(path string, text []byte, mode fs.FileMode) error {
 		return errors.Join(err, f.Cleanup())
 	}
 	return errors.Join(f.CloseAtomicallyReplace(), f.Cleanup())
+}
+
+// ReadInput reads a file, or standard input for "-".
+func (a *App) ReadInput(name string) ([]byte, error) {
+	if name == "-" {
+		return Bounded(a.In, "standard input")
+	}
+	return ReadFile(name)
 }

@@ -70,6 +70,7 @@ func wordsOf(f *pflag.Flag, whole bool) int {
 	return 2
 }
 
+// AddGlobalFlags gives a tree the flags that hold for all commands.
 func (a *App) AddGlobalFlags(root *cobra.Command) {
 	f := root.PersistentFlags()
 	f.VarP(&a.Output, "output", "o", "print results as text or json")
@@ -96,8 +97,8 @@ func (a *App) AddGlobalFlags(root *cobra.Command) {
 // ForeignWords marks a command whose words belong to another program.
 const ForeignWords = "words of another program"
 
-// JoinWait makes one word of "-w 90s". The time is optional, so the flag alone
-// does not take the next word, and a person who types it means it.
+// JoinWait makes one word of "-w 90s". The time is optional, so pflag would not take
+// the next word as its value.
 func JoinWait(root *cobra.Command, args []string) []string {
 	out := []string{} // for cobra nil means os.Args
 	for len(args) > 0 && strings.HasPrefix(args[0], "-") && args[0] != "--" {

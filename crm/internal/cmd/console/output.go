@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/internal/screen"
 )
@@ -105,4 +106,20 @@ func (a *App) page(text string) error {
 		return fmt.Errorf("the pager %s: %w (choose another one with 'crm options pager')", pager, err)
 	}
 	return nil
+}
+
+// ShowChange prints the answer to a change that is not followed. It passes an error on.
+func (a *App) ShowChange(c *api.Change, err error) error {
+	if err != nil {
+		return err
+	}
+	return a.Show(c, func() string { return WithEnd(c.Text) })
+}
+
+// WithEnd is a text whose last line has an end.
+func WithEnd(text string) string {
+	if text == "" || strings.HasSuffix(text, "\n") {
+		return text
+	}
+	return text + "\n"
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // Editor is the command line of the person's editor.
@@ -117,7 +118,7 @@ func (a *App) useWaitPreference(root *cobra.Command) {
 
 func (a *App) savePreferences() error {
 	file, text := preferencesFile(), ""
-	for _, name := range slices.Sorted(maps.Keys(a.preferred)) {
+	for _, name := range mapkeys.Sorted(a.preferred) {
 		text += name + " = " + strconv.Quote(a.preferred[name]) + "\n"
 	}
 	var err error
@@ -194,7 +195,7 @@ func newOptionsShow(app *App) *cobra.Command {
 				values = map[string]string{name: values[name]}
 			}
 			var rows [][]string
-			for _, name := range slices.Sorted(maps.Keys(values)) {
+			for _, name := range mapkeys.Sorted(values) {
 				rows = append(rows, []string{name, values[name]})
 			}
 			return app.Show(values, func() string { return Table(rows) })

@@ -27,6 +27,7 @@ func KnownNode(ctx context.Context, a *App, name string) error {
 	return nil
 }
 
+// ByWhom is " (by AUTHOR)", or "".
 func ByWhom(m api.ManualRule) string {
 	if m.Author == "" {
 		return ""
@@ -48,25 +49,23 @@ func ServicesOn(st *api.Status, node string) []string {
 	return out
 }
 
+// PickNodes finds nodes by their names; without names, all.
 func PickNodes(st *api.Status, names []string) ([]api.Node, error) {
 	if len(names) == 0 {
 		return st.Nodes, nil
 	}
 	var out []api.Node
 	for _, name := range names {
-		found := false
-		for _, n := range st.Nodes {
-			if n.Name == name {
-				out, found = append(out, n), true
-			}
-		}
-		if !found {
+		i := slices.IndexFunc(st.Nodes, func(n api.Node) bool { return n.Name == name })
+		if i < 0 {
 			return nil, exit.Errorf(exit.NoSuchObject, "there is no node %s", name)
 		}
+		out = append(out, st.Nodes[i])
 	}
 	return out, nil
 }
 
+// BlockedText says in one line what cannot happen, and why.
 func BlockedText(list []policy.Blocked) string {
 	var what []string
 	for _, b := range list {
@@ -85,6 +84,7 @@ func BlockedText(list []policy.Blocked) string {
 	return strings.Join(what, "; ")
 }
 
+// FindResource finds a resource at any depth, or returns nil.
 func FindResource(list []api.Resource, name string) *api.Resource {
 	for i := range list {
 		if list[i].ID == name {

@@ -9,14 +9,6 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/screen"
 )
 
-// Sentence is a line of its own; names keep their case.
-func Sentence(text string) string {
-	if text == "" {
-		return ""
-	}
-	return text + "\n"
-}
-
 // Ago is how long something has been, in one unit that matters: "12s", "3h".
 func Ago(d time.Duration) string {
 	d = max(d, 0)
@@ -34,6 +26,7 @@ func Ago(d time.Duration) string {
 // Stamp is a time as every page tells it: the nodes may be in several zones.
 func Stamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 MST") }
 
+// Seconds is a short duration for people: "40ms", "1.5s".
 func Seconds(ms int64) string {
 	if ms < 100 {
 		return strconv.FormatInt(ms, 10) + "ms"

@@ -52,7 +52,7 @@ func tellEvents(a *console.App, cmd *cobra.Command) func(*cobra.Command, []strin
 			q.Limit = 0
 		}
 		if q.Limit < 0 {
-			return exit.Errorf(exit.Usage, "--limit: %d is less than nothing", q.Limit)
+			return exit.Errorf(exit.Usage, "--limit: %d is negative", q.Limit)
 		}
 		if follow {
 			return followEvents(cmd.Context(), a, q, q.Limit == 0 && since == "")
@@ -119,7 +119,7 @@ func eventsText(events []history.Event) string {
 }
 
 // repeated finds how often the first events come again at once: a service that crashes,
-// for instance, fails, stops and starts. So many lines tell all of them.
+// for instance, fails, stops and starts. length is the number of events in one round.
 func repeated(events []history.Event) (length, times int) {
 	const longest, fewest = 12, 3
 	for n := 1; n <= longest; n++ {

@@ -39,9 +39,7 @@ func followEvents(ctx context.Context, a *console.App, q api.HistoryQuery, none 
 			a.Note("the daemon does not answer: waiting for it")
 			f.broken = true
 		}
-		select {
-		case <-time.After(reconnectPause):
-		case <-ctx.Done():
+		if !console.Sleep(ctx, reconnectPause) {
 			return nil
 		}
 	}

@@ -7,10 +7,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path"
-	"slices"
 	"strings"
 	"time"
 
@@ -20,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/configure"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -107,7 +106,7 @@ func tarball(folder string, files map[string][]byte) ([]byte, error) {
 	var out bytes.Buffer
 	packer := gzip.NewWriter(&out)
 	w, now := tar.NewWriter(packer), time.Now().Truncate(time.Second) // tar rounds, and would warn of the future
-	for _, name := range slices.Sorted(maps.Keys(files)) {
+	for _, name := range mapkeys.Sorted(files) {
 		// Parts of a name come from other nodes, and must not lead out of the folder.
 		head := &tar.Header{Name: folder + path.Clean("/"+name), Mode: 0o600, Size: int64(len(files[name])), ModTime: now}
 		if err := w.WriteHeader(head); err != nil {

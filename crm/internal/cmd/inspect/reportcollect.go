@@ -55,7 +55,7 @@ func (c *collector) collect(ctx context.Context, hidden []string) error {
 		until = c.query.Until
 	}
 	c.text("summary.txt", fmt.Sprintf("Holdfast %s\nPeriod: %s to %s\nNodes: %s\n%s",
-		c.app.Version, console.Stamp(c.query.Since), console.Stamp(until), strings.Join(c.answered, " "), configure.WithEnd(strings.Join(c.missing, "\n"))))
+		c.app.Version, console.Stamp(c.query.Since), console.Stamp(until), strings.Join(c.answered, " "), console.WithEnd(strings.Join(c.missing, "\n"))))
 	return ctx.Err()
 }
 

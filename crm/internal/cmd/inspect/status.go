@@ -3,8 +3,8 @@ package inspect
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -52,7 +53,7 @@ func Status(app *console.App) *cobra.Command {
 		Short: "Show the state of the cluster",
 		Long: `Show the state of the cluster: nodes, resources, failures, fencing, what operators
 asked for, and what can not happen and why. Words choose what is shown; names of
-resources or nodes limit it to them. Words: ` + strings.Join(wordList(), ", ") + `.
+resources or nodes limit it to them. Words: ` + strings.Join(mapkeys.Sorted(statusWords), ", ") + `.
 
 Exit codes: 0; 102 when no daemon answers; with "simple" 0 (OK), 1 (WARNING) or
 2 (CRITICAL), as monitoring systems want it.`,
@@ -73,19 +74,10 @@ Exit codes: 0; 102 when no daemon answers; with "simple" 0 (OK), 1 (WARNING) or
 	return cmd
 }
 
-func wordList() []string {
-	var out []string
-	for w := range statusWords {
-		out = append(out, w)
-	}
-	slices.Sort(out)
-	return out
-}
-
 func completeStatus(a *console.App) console.Completer {
 	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		var words []string
-		for _, w := range wordList() {
+		for _, w := range mapkeys.Sorted(statusWords) {
 			words = append(words, w+"\t"+statusWords[w])
 		}
 		n := a.Names(cmd)
@@ -186,8 +178,8 @@ func statusOf(a *console.App, st *api.Status, names []string) error {
 	})
 }
 
-// statusText is the display that users of crm_mon know, and below it what it
-// never said: what can not happen and why, and what operators asked for.
+// statusText is the display that users of crm_mon know, followed by what cannot happen and why, and
+// by the operators' settings.
 func statusText(st *api.Status, v *statusView, color bool) (string, error) {
 	var b strings.Builder
 	view := st.View()
@@ -206,7 +198,7 @@ func statusText(st *api.Status, v *statusView, color bool) (string, error) {
 	}
 	s := &sections{out: &b, headers: !v.words["noheaders"]}
 	s.list("Left to Clean Up", cleanupLines(st))
-	s.list("Replication", replicationLines(st))
+	s.list("Replication", stringsOf(st.Replication))
 	s.list("Wrong Fence Devices", DoubtLines(st))
 	s.list("Fencing in Progress", FencingLines(st))
 	s.list("Last Proof of Fencing", proofLine(st))
@@ -221,7 +213,7 @@ func statusText(st *api.Status, v *statusView, color bool) (string, error) {
 	if v.has("attributes") {
 		s.list("Node Attributes", attributeLines(st))
 	}
-	s.list("Being Removed", removingLines(st))
+	s.list("Being Removed", stringsOf(st.Removing))
 	s.list("Manual Rules", manualLines(st))
 	s.list("Warnings", warningLines(st))
 	return b.String(), nil
@@ -246,6 +238,7 @@ func (s *sections) list(title string, lines []string) {
 	}
 }
 
+// DoubtLines name the fence devices that seem to be wrong.
 func DoubtLines(st *api.Status) []string {
 	var out []string
 	for _, d := range st.FenceDoubts {
@@ -254,6 +247,7 @@ func DoubtLines(st *api.Status) []string {
 	return out
 }
 
+// FencingLines say how each fencing in progress stands.
 func FencingLines(st *api.Status) []string {
 	var out []string
 	for _, f := range st.Fencing {
@@ -311,11 +305,7 @@ func failcountLines(st *api.Status) []string {
 	var out []string
 	for _, n := range st.Nodes {
 		for _, f := range n.FailCounts {
-			count := fmt.Sprint(f.Count)
-			if f.Count >= 1000000 {
-				count = "INFINITY"
-			}
-			line := fmt.Sprintf("%s on %s: %s %s, last %s", f.Resource, n.Name, f.Operation, count, console.Stamp(f.Last))
+			line := fmt.Sprintf("%s on %s: %s %s, last %s", f.Resource, n.Name, f.Operation, FailCountText(f.Count), console.Stamp(f.Last))
 			if f.Reason != "" {
 				line += " (" + f.Reason + ")"
 			}
@@ -328,30 +318,9 @@ func failcountLines(st *api.Status) []string {
 func attributeLines(st *api.Status) []string {
 	var out []string
 	for _, n := range st.Nodes {
-		var names []string
-		for name := range n.Attributes {
-			names = append(names, name)
-		}
-		slices.Sort(names)
-		for _, name := range names {
+		for _, name := range mapkeys.Sorted(n.Attributes) {
 			out = append(out, n.Name+": "+name+" = "+n.Attributes[name])
 		}
-	}
-	return out
-}
-
-func replicationLines(st *api.Status) []string {
-	var out []string
-	for _, r := range st.Replication {
-		out = append(out, r.String())
-	}
-	return out
-}
-
-func removingLines(st *api.Status) []string {
-	var out []string
-	for _, r := range st.Removing {
-		out = append(out, r.String())
 	}
 	return out
 }
@@ -396,7 +365,7 @@ func cleanupLines(st *api.Status) []string {
 		}
 	}
 	var out []string
-	for _, name := range slices.Sorted(maps.Keys(failed)) {
+	for _, name := range mapkeys.Sorted(failed) {
 		what := fmt.Sprintf("%s has failed on %s", name, strings.Join(failed[name], ", "))
 		if len(barred[name]) > 0 {
 			what = fmt.Sprintf("the failures of %s bar it from %s", name, strings.Join(barred[name], ", "))
@@ -419,4 +388,22 @@ func warningLines(st *api.Status) []string {
 		out = append(out, text)
 	}
 	return out
+}
+
+func stringsOf[T fmt.Stringer](list []T) (out []string) {
+	for _, x := range list {
+		out = append(out, x.String())
+	}
+	return out
+}
+
+// BannedCount is the fail count that stands for INFINITY.
+const BannedCount = 1000000
+
+// FailCountText is a fail count as crmsh prints it.
+func FailCountText(count int64) string {
+	if count >= BannedCount {
+		return "INFINITY"
+	}
+	return strconv.FormatInt(count, 10)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
+// NodesText is a table of nodes.
 func NodesText(nodes []api.Node) string {
 	rows := [][]string{{"NODE", "STATE", "ROLE", "RUNS", "NOTE"}}
 	for _, n := range nodes {
@@ -57,6 +58,7 @@ func nodeNote(n api.Node) string {
 	return ""
 }
 
+// ResourcesText is a table of resources. With members, it notes those on unclean nodes.
 func ResourcesText(list []api.Resource, members ...api.Node) string {
 	var rows [][]string
 	var walk func([]api.Resource, string)

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/screen"
 )
 
@@ -34,7 +35,7 @@ With -o json each state is one line. The words are those of 'crm status'.`,
 				return err
 			}
 			if len(v.names) > 0 || v.words["simple"] {
-				return exit.Errorf(exit.Usage, "crm watch shows the whole cluster: its words are %v", wordList())
+				return exit.Errorf(exit.Usage, "crm watch shows the whole cluster: its words are %v", mapkeys.Sorted(statusWords))
 			}
 			return watchStatus(cmd.Context(), app, v)
 		},
@@ -86,7 +87,7 @@ func watchStatus(ctx context.Context, a *console.App, v *statusView) error {
 		if err := eachState(ctx, a, show); err != nil && ctx.Err() == nil {
 			text, _ := watchText(first, v, a.Color)
 			s.Show(fmt.Sprintf("%s: %v\n\nThis was the last state:\n\n%s", console.Stamp(time.Now()), err, text))
-			pause(ctx)
+			console.Sleep(ctx, time.Second)
 		}
 	}
 	return err
@@ -103,16 +104,9 @@ func eachState(ctx context.Context, a *console.App, tell func(*api.Status) error
 		if err != nil {
 			return err
 		}
-		pause(ctx) // the daemon ended; it may come back
+		console.Sleep(ctx, time.Second) // the daemon ended; it may come back
 	}
 	return nil
-}
-
-func pause(ctx context.Context) {
-	select {
-	case <-time.After(time.Second):
-	case <-ctx.Done():
-	}
 }
 
 // watchText is a status for a screen on which not everything may have room: first how the

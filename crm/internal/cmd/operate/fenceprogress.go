@@ -14,40 +14,22 @@ import (
 // fenceNews is how often a person hears how a fencing goes on. Most take less.
 const fenceNews = 10 * time.Second
 
-// tellFencing says, for as long as a fencing is waited for, which node runs it, by which
-// devices, and what they said. The function that it returns ends that.
-func tellFencing(ctx context.Context, a *console.App, node string) (end func()) {
+// tellFencing says, while a fencing is waited for, which node runs it, by which devices, and what they said.
+func tellFencing(ctx context.Context, a *console.App, node string) (stop func()) {
 	if a.NoWait || a.Output != console.Text {
 		return func() {}
 	}
-	client := a.NewClient() // of its own: the one of the command is busy
-	ctx, cancel := context.WithCancel(ctx)
-	over := make(chan struct{})
-	go func() {
-		defer close(over)
-		devices := ""
+	client, devices := a.NewClient(), "" // the command's own client is busy
+	return console.Meanwhile(ctx, fenceNews, func(ctx context.Context) {
 		if levels, err := client.FenceLevels(ctx, node); err == nil {
 			devices = devicesInOrder(levels)
 		}
-		tick := time.NewTicker(fenceNews)
-		defer tick.Stop()
-		for {
-			select {
-			case <-tick.C:
-			case <-ctx.Done():
-				return
-			}
-			if st, err := client.Status(ctx); err == nil {
-				if text := fencingNews(st, node, devices); text != "" {
-					a.Note("%s", text)
-				}
+		if st, err := client.Status(ctx); err == nil {
+			if text := fencingNews(st, node, devices); text != "" {
+				a.Note("%s", text)
 			}
 		}
-	}()
-	return func() {
-		cancel()
-		<-over
-	}
+	})
 }
 
 // devicesInOrder is "ipmi-n3, then pdu-a and pdu-b".

@@ -11,14 +11,14 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 )
 
-func TestADamagedTableShowsInTheFirstLine(t *testing.T) {
+func TestADamagedTableShowsInThefirstLine(t *testing.T) {
 	vs := api.VirtualServer{Resource: "web_lb", Director: "n1", Status: balance.Status{Good: 3, Damage: "the table was removed"}}
 	if first, _, _ := strings.Cut(virtualServerText(vs, time.Now()), "\n"); !strings.HasSuffix(first, "on n1  not balancing as configured") {
 		t.Error(first)
 	}
 }
 
-func TestServersThatNoClientReachesShowInTheFirstLine(t *testing.T) {
+func TestServersThatNoClientReachesShowInThefirstLine(t *testing.T) {
 	vs := api.VirtualServer{Director: "n1", Status: balance.Status{Good: 3, Servers: []balance.ServerStatus{{Silent: true}, {}, {Silent: true}}}}
 	if first, _, _ := strings.Cut(virtualServerText(vs, time.Now()), "\n"); !strings.HasSuffix(first, "3 of 3 servers good, but the clients of 2 get no answer") {
 		t.Error(first)
@@ -105,7 +105,7 @@ func TestAFailedServerShowsItsLatestAnswer(t *testing.T) {
 	}
 }
 
-func TestADirectorThatDoesNotAnswerShowsInTheFirstLine(t *testing.T) {
+func TestADirectorThatDoesNotAnswerShowsInThefirstLine(t *testing.T) {
 	vs := api.VirtualServer{Resource: "web_lb", Director: "n1", Silent: "it does not run on this node"}
 	if first, _, _ := strings.Cut(virtualServerText(vs, time.Now()), "\n"); !strings.Contains(first, "last known on n1, which does not confirm it") {
 		t.Error(first)

@@ -158,7 +158,7 @@ func setServer(ctx context.Context, a *console.App, resource, server, verb strin
 	if why != "" {
 		c.Text, c.Held = "the change of server "+server+" of "+resource+" is recorded, but not in force", append(c.Held, why)
 	}
-	if err := a.Show(c, func() string { return console.Sentence(c.Text) }); err != nil {
+	if err := a.ShowChange(c, nil); err != nil {
 		return err
 	}
 	submit.TellNotes(a, c)
@@ -204,9 +204,7 @@ func confirmation(ctx context.Context, a *console.App, resource, name string) (a
 		if err != nil || notInForce(vs) == "" || time.Since(began) >= confirmLimit {
 			return vs, s, err
 		}
-		select {
-		case <-time.After(drainPoll):
-		case <-ctx.Done():
+		if !console.Sleep(ctx, drainPoll) {
 			return vs, s, nil
 		}
 	}
@@ -304,8 +302,6 @@ func endDrainWait(a *console.App, vs api.VirtualServer, s balance.ServerStatus, 
 // awaitDrained counts a server's connections until there are none.
 func awaitDrained(ctx context.Context, a *console.App, resource, server string) error {
 	began, told := time.Now(), -1
-	tick := time.NewTicker(drainPoll)
-	defer tick.Stop()
 	for first := true; ; first = false {
 		vs, s, err := findServer(ctx, a, resource, server)
 		drain := slices.IndexFunc(vs.Settings, func(m api.ManualRule) bool { return m.ID == "drain-"+resource+"-"+server })
@@ -339,9 +335,7 @@ func awaitDrained(ctx context.Context, a *console.App, resource, server string) 
 			told = s.Connections
 			a.Note("%s left", plain.Count(told, "connection"))
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if !console.Sleep(ctx, drainPoll) {
 			return exit.Errorf(exit.Failure, "interrupted: %s stays drained", server)
 		}
 	}
@@ -372,9 +366,7 @@ func awaitGood(ctx context.Context, a *console.App, resource, server string) err
 		case !told:
 			a.Note("waiting until %s has passed its checks", server)
 		}
-		select {
-		case <-time.After(drainPoll):
-		case <-ctx.Done():
+		if !console.Sleep(ctx, drainPoll) {
 			return exit.Errorf(exit.Failure, "interrupted: %s is not good yet", server)
 		}
 	}

@@ -36,7 +36,7 @@ func drainRemoved(ctx context.Context, a *console.App, resource, word string, wa
 		return refusal
 	}
 	c := &api.Change{Object: resource, Text: word + " was removed from " + resource + ", and gets no new connections"}
-	if err := a.Show(c, func() string { return console.Sentence(c.Text) }); err != nil || !wait {
+	if err := a.ShowChange(c, nil); err != nil || !wait {
 		return err
 	}
 	return awaitRemoved(ctx, a, resource, word)
@@ -61,9 +61,7 @@ func awaitRemoved(ctx context.Context, a *console.App, resource, address string)
 			told = left
 			a.Note("%s left", plain.Count(left, "connection"))
 		}
-		select {
-		case <-time.After(drainPoll):
-		case <-ctx.Done():
+		if !console.Sleep(ctx, drainPoll) {
 			return exit.Errorf(exit.Failure, "interrupted: %s may still have connections", address)
 		}
 	}

@@ -17,22 +17,17 @@ import (
 
 // Node is "crm node".
 func Node(app *console.App) *cobra.Command {
+	online := nodeVerb(app, "online", "Let a node run resources again", `Let a node run resources again. What moved away comes back only if its stickiness
+is lower than its preference. A node that was fenced three times within an hour is
+put into standby by the cluster, and waits there for this command.`, false)
+	online.Aliases = []string{"release"} // as other cluster managers call the end of a quarantine
 	return console.Noun("node", "Drain, return, fence and look at nodes",
 		newNodeStatus(app), newNodeStandby(app), newNodeFence(app), newNodeConfirmOff(app),
-		release(nodeVerb(app, "online", "Let a node run resources again", `Let a node run resources again. What moved away comes back only if its stickiness
-is lower than its preference. A node that was fenced three times within an hour is
-put into standby by the cluster, and waits there for this command.`, false)),
+		online,
 		newNodeMaintenance(app), newNodeValue(app, "attribute"), newNodeValue(app, "utilization"), newNodeValue(app, "status-attr"),
-		nodeVerb(app, "ready", "Take a node back into the cluster's care", `Take a node back into the cluster's care. All nodes are asked first what runs there, so
+		nodeVerb(app, "ready", "End the maintenance of a node", `End the maintenance of a node. All nodes are asked first what runs there, so
 that what was moved by hand stays where it is, and what would happen then is shown.`, true),
 	)
-}
-
-// release is the name under which other cluster managers take a node out of
-// quarantine.
-func release(online *cobra.Command) *cobra.Command {
-	online.Aliases = []string{"release"}
-	return online
 }
 
 // nodeVerb is a change of one node that has no arguments of its own.

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -15,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/inspect"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -271,7 +270,7 @@ func runningText(r api.Resource) string {
 	}
 	walk(r)
 	text := ""
-	for _, node := range slices.Sorted(maps.Keys(roles)) {
+	for _, node := range mapkeys.Sorted(roles) {
 		text += fmt.Sprintf("resource %s is running on: %s%s\n", r.ID, node, roles[node])
 	}
 	return cmp.Or(text, "resource "+r.ID+" is NOT running\n")

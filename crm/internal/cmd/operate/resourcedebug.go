@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// debugActions are what an agent can be asked by hand. Those that only look are always safe.
+// debugActions are what an agent can be asked by hand. Those in looks change nothing.
 var (
 	looks        = []string{"monitor", "validate-all"}
 	debugActions = append([]string{"start", "stop", "promote", "demote"}, looks...)
@@ -109,9 +109,8 @@ func debugAgent(a *console.App, cmd *cobra.Command, action, name string, timeout
 	return &exit.Error{Code: exit.Code(r.Code)}
 }
 
-// unsafeByHand says why an agent must not be run by hand now, or "". A resource that may run once
-// is never started where another node runs it, or where nobody knows; and what the cluster acts
-// on, it would act against.
+// unsafeByHand says why an agent must not be run by hand now, or "". A resource is never started if
+// another node runs it or may run it. A managed resource is refused, since the cluster would undo the action.
 func unsafeByHand(st *api.Status, action, name string) string {
 	if slices.Contains(looks, action) {
 		return ""

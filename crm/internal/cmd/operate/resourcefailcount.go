@@ -3,7 +3,6 @@ package operate
 import (
 	"cmp"
 	"context"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -11,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/inspect"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 )
@@ -22,9 +22,6 @@ type failCount struct {
 	Count      int64           `json:"count"`
 	Operations []api.FailCount `json:"operations,omitempty"`
 }
-
-// bannedCount is the fail count that stands for INFINITY.
-const bannedCount = 1000000
 
 func newResourceFailcount(app *console.App) *cobra.Command {
 	return &cobra.Command{
@@ -69,15 +66,11 @@ func showFailCounts(ctx context.Context, a *console.App, name string, only []str
 		sum := failCount{Resource: name, Node: n.Name}
 		for _, f := range n.FailCounts {
 			if primitive, _, _ := strings.Cut(f.Resource, ":"); own[primitive] {
-				sum.Count, sum.Operations = min(sum.Count+f.Count, bannedCount), append(sum.Operations, f)
+				sum.Count, sum.Operations = min(sum.Count+f.Count, inspect.BannedCount), append(sum.Operations, f)
 			}
 		}
-		value := strconv.FormatInt(sum.Count, 10)
-		if sum.Count == bannedCount {
-			value = "INFINITY"
-		}
 		// Scripts written for crmsh look for "value=" in the third field.
-		counts, rows = append(counts, sum), append(rows, []string{"node=" + n.Name, "name=fail-count-" + name, "value=" + value})
+		counts, rows = append(counts, sum), append(rows, []string{"node=" + n.Name, "name=fail-count-" + name, "value=" + inspect.FailCountText(sum.Count)})
 	}
 	return a.Show(counts, func() string { return console.Table(rows) })
 }

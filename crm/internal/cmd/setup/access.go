@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/nodelog"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -85,7 +85,7 @@ func beyondRole(r *api.Rights) []string {
 	}
 	verbs := map[[2]string][]string{}
 	var order [][2]string
-	for _, command := range slices.Sorted(maps.Keys(r.Verbs)) {
+	for _, command := range mapkeys.Sorted(r.Verbs) {
 		noun, verb, _ := strings.Cut(command, " ")
 		key := [2]string{noun, " " + strings.Join(r.Verbs[command], ", ")}
 		if slices.Contains(r.Verbs[command], rights.Every) {
@@ -173,7 +173,7 @@ func auditTries(ctx context.Context, a *console.App, p nodelog.Period, changes b
 	if err != nil {
 		return nil, err
 	}
-	for _, node := range slices.Sorted(maps.Keys(all.Missing)) {
+	for _, node := range mapkeys.Sorted(all.Missing) {
 		fmt.Fprintf(a.Err, "warning: the refusals of %s are missing: %s\n", node, all.Missing[node])
 	}
 	out := []try{}

@@ -104,7 +104,7 @@ with its owner, who appends it to the file; name and roles are not taken from th
 	cmd.Flags().StringVar(&f.file, "file", "", "write it here instead of to NAME.pem")
 	cmd.Flags().StringVar(&f.request, "csr", "", "sign the key of this certificate request")
 	cmd.Flags().StringVar(&f.browser, "browser", "", "also write this PKCS #12 file, which browsers import")
-	_ = cmd.RegisterFlagCompletionFunc("role", completeRoles) // the flag exists
+	_ = cmd.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(roles, console.WordsOnly)) // the flag exists
 	return cmd
 }
 
@@ -237,10 +237,7 @@ stay valid.`,
 			if e, ok := errors.AsType[*api.Error](err); ok && e.Kind == api.NoSuch {
 				e.Message += "; 'crm access sign-out' ends the links and tokens of a name"
 			}
-			if err != nil {
-				return err
-			}
-			return app.Show(change, func() string { return change.Text + "\n" })
+			return app.ShowChange(change, err)
 		},
 	}
 }

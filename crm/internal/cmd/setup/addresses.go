@@ -65,7 +65,7 @@ func parseAddress(text string, port int) (string, error) {
 		ap = netip.AddrPortFrom(ip, uint16(port))
 	}
 	if ip := ap.Addr(); ip.IsUnspecified() || ip.IsMulticast() || ap.Port() == 0 {
-		return "", exit.Errorf(exit.Usage, "--address %q is nothing that other machines could reach: name one address of this machine, and a port if it is not %d", text, port)
+		return "", exit.Errorf(exit.Usage, "--address %q cannot be reached by other machines: name one address of this machine, and a port if it is not %d", text, port)
 	}
 	return ap.String(), nil
 }
@@ -130,9 +130,8 @@ func haveAddresses(list []string) error {
 	return nil
 }
 
-// isOwn says whether this machine has an address. An interface shows it, also while the
-// kernel still looks for a duplicate of an IPv6 address and lets nobody bind it; a bind
-// knows what no interface shows, such as all of 127.0.0.0/8.
+// isOwn says whether this machine has an address. It looks at the interfaces first, since a
+// tentative IPv6 address cannot be bound. Then it tries a bind, which also finds all of 127.0.0.0/8.
 func isOwn(ip netip.Addr) bool {
 	if slices.Contains(interfaceAddresses(), ip.WithZone("").Unmap()) {
 		return true

@@ -41,16 +41,11 @@ moves its resources away first. It is what the unit holdfast.service runs.`,
 				return err
 			}
 			cfg.Version, cfg.Logger = app.Version, log
-			debug.SetGCPercent(50) // the live heap is a few megabytes: collecting twice as often costs nothing, memory does
+			debug.SetGCPercent(50) // the live heap is a few megabytes: collecting twice as often is cheap, and saves memory
 			if cmd.Flags().Changed("socket") || os.Getenv("HOLDFAST_SOCKET") != "" {
 				cfg.Socket = app.Socket
 			}
-			err = daemon.Run(cmd.Context(), cfg, func() { tellReady(log, cfg.SocketPath(), cfg.Version) })
-			if err != nil {
-				return err
-			}
-			log.Info("stopped")
-			return nil
+			return stopped(log, daemon.Run(cmd.Context(), cfg, func() { tellReady(log, cfg.SocketPath(), cfg.Version) }))
 		},
 	}
 	f := cmd.Flags()
@@ -62,7 +57,7 @@ moves its resources away first. It is what the unit holdfast.service runs.`,
 	return cmd
 }
 
-// absolute paths go on to mean the same folder wherever the daemon works.
+// absolute makes paths absolute, so that they do not depend on the daemon's working folder.
 func absolute(dirs ...*string) error {
 	for _, dir := range dirs {
 		var err error
@@ -71,6 +66,14 @@ func absolute(dirs ...*string) error {
 		}
 	}
 	return nil
+}
+
+// stopped logs the orderly end of a daemon.
+func stopped(log hclog.Logger, err error) error {
+	if err == nil {
+		log.Info("stopped")
+	}
+	return err
 }
 
 // tellReady says that a daemon answers on its socket.

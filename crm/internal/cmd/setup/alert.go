@@ -1,6 +1,8 @@
 package setup
 
 import (
+	"cmp"
+
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
@@ -17,19 +19,15 @@ func newAlertTest(app *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "test [ALERT]",
 		Short: "Send a test message to everyone who would be alerted",
-		Long: `Send a test message to the recipients of one alert, or of all, from this node. In
-earnest the node that leads sends, so test it from each node that may.`,
+		Long: `Send a test message to the recipients of one alert, or of all, from this node. Real
+alerts are sent by the leader, so test it from each node that may lead.`,
 		Example: "  crm alert test\n  crm alert test pager",
 		Args:    console.Takes(0, 1, "an alert"),
 		ValidArgsFunction: console.CompleteOne(func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 			return console.Matching(app.Names(cmd).Alerts, nil, prefix), console.WordsOnly
 		}),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			name := ""
-			if len(args) > 0 {
-				name = args[0]
-			}
-			tests, err := app.API().TestAlerts(cmd.Context(), name)
+			tests, err := app.API().TestAlerts(cmd.Context(), cmp.Or(args...))
 			if err != nil {
 				return err
 			}

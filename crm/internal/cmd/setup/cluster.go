@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -43,11 +44,7 @@ func clusterText(c *api.Cluster, now time.Time) string {
 	if !c.Quorum {
 		quorum = "WITHOUT quorum"
 	}
-	leader := c.Leader
-	if leader == "" {
-		leader = "NONE"
-	}
-	fmt.Fprintf(&b, "Cluster %s (%s), seen by %s: %s, DC %s, term %d\n", c.Name, c.ID, c.Self, quorum, leader, c.Term)
+	fmt.Fprintf(&b, "Cluster %s (%s), seen by %s: %s, DC %s, term %d\n", c.Name, c.ID, c.Self, quorum, cmp.Or(c.Leader, "NONE"), c.Term)
 	fmt.Fprintf(&b, "%s, %d needed for a majority\n", plain.Count(c.Voters, "voter"), c.Needed)
 	if off := resting(c); len(off) > 0 {
 		fmt.Fprintf(&b, "counted without %s until it is back and has been well for 10s: the next loss is survived, too\n", strings.Join(off, ", "))
@@ -159,7 +156,7 @@ func newClusterRemove(app *console.App) *cobra.Command {
 
 // showDeparture shows that a node has left, and what it has left behind.
 func showDeparture(a *console.App, c *api.Change) error {
-	return a.Show(c, func() string { return console.Sentence(strings.Join(append([]string{c.Text}, c.Notes...), "\n")) })
+	return a.Show(c, func() string { return console.WithEnd(strings.Join(append([]string{c.Text}, c.Notes...), "\n")) })
 }
 
 func newClusterRekey(app *console.App) *cobra.Command {
@@ -172,11 +169,7 @@ services go on. Nodes that are off now learn of it when they return.`,
 		Example: "  crm cluster rekey",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			change, err := app.API().Rekey(cmd.Context())
-			if err != nil {
-				return err
-			}
-			return app.Show(change, func() string { return console.Sentence(change.Text) })
+			return app.ShowChange(app.API().Rekey(cmd.Context()))
 		},
 	}
 }

@@ -3,7 +3,6 @@ package setup
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -44,7 +44,7 @@ replaced only with -F.`,
 				return err
 			}
 			done := api.Change{Index: b.Index, Text: "wrote " + b.String() + " to " + args[0], Object: args[0]}
-			return app.Show(&done, func() string { return console.Sentence(done.Text) })
+			return app.ShowChange(&done, nil)
 		},
 	}
 }
@@ -96,13 +96,7 @@ them join before. What still runs on a node that has not joined would run twice.
 }
 
 func readBackup(a *console.App, name string) (*api.Backup, *state.State, error) {
-	var text []byte
-	var err error
-	if name == "-" {
-		text, err = console.Bounded(a.In, "the standard input")
-	} else {
-		text, err = console.ReadFile(name)
-	}
+	text, err := a.ReadInput(name)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -123,7 +117,7 @@ func settingsText(saved *state.State, nodes []string) string {
 	if saved.InMaintenance() {
 		b.WriteString("  the whole cluster: MAINTENANCE, as when the backup was taken\n")
 	}
-	for _, name := range slices.Sorted(maps.Keys(saved.Settings.Nodes)) {
+	for _, name := range mapkeys.Sorted(saved.Settings.Nodes) {
 		set := saved.Settings.Nodes[name]
 		for _, s := range []struct {
 			on   bool
@@ -134,7 +128,7 @@ func settingsText(saved *state.State, nodes []string) string {
 			}
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(saved.Settings.Resources)) {
+	for _, name := range mapkeys.Sorted(saved.Settings.Resources) {
 		set := saved.Settings.Resources[name]
 		for _, s := range [][2]string{{"target-role", set.TargetRole}, {"maintenance", set.Maintenance}, {"is-managed", set.Managed}} {
 			if s[1] != "" {
@@ -145,7 +139,7 @@ func settingsText(saved *state.State, nodes []string) string {
 	for _, r := range saved.Settings.Rules {
 		fmt.Fprintf(&b, "  rule %s: %s on %s, score %s\n", r.ID, r.Resource, r.Node, r.Score)
 	}
-	for _, name := range slices.Sorted(maps.Keys(saved.Nodes)) {
+	for _, name := range mapkeys.Sorted(saved.Nodes) {
 		n := len(saved.Nodes[name].Lasting)
 		switch {
 		case n > 0 && slices.Contains(nodes, name):

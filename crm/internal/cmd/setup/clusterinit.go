@@ -42,7 +42,7 @@ func (m *member) flags(cmd *cobra.Command) {
 	f.BoolVar(&m.noStart, "no-start", false, "do not start the daemon")
 }
 
-// complete fills in what was not said. With force the addresses may be another
+// complete fills in the defaults. With force the addresses may be another
 // machine's, for which the files are prepared.
 func (m *member) complete(force bool) error {
 	var err error

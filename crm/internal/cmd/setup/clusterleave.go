@@ -60,11 +60,7 @@ func leaveCluster(ctx context.Context, a *console.App, c *api.Cluster) error {
 	if err := a.Confirm(console.MemberLeaves, question); err != nil {
 		return err
 	}
-	change, err := whileItEnds(ctx, a, c.Self, a.API().Leave)
-	if err != nil {
-		return err
-	}
-	return showDeparture(a, change)
+	return awaitLeaving(ctx, a, c.Self, a.API().Leave)
 }
 
 // giveUp ends a membership without a majority, by the daemon.
@@ -82,21 +78,17 @@ func giveUp(ctx context.Context, a *console.App, c *api.Cluster) error {
 	if err := confirmGivingUp(a, c.Self, c.Name); err != nil {
 		return err
 	}
-	change, err := whileItEnds(ctx, a, c.Self, a.API().GiveUp)
-	if err != nil {
-		return err
-	}
-	return showDeparture(a, change)
+	return awaitLeaving(ctx, a, c.Self, a.API().GiveUp)
 }
 
 // confirmGivingUp says what it means that the other members are not told, and asks.
 func confirmGivingUp(a *console.App, node, cluster string) error {
-	a.Note("If other nodes of %s are at work, they count %s on and may fence this machine, until one of them is told: crm cluster remove %s", cluster, node, node)
+	a.Note("If other nodes of %s are running, they still count %s as a member and may fence this machine. Run on one of them: crm cluster remove %s", cluster, node, node)
 	return a.Confirm(console.LeaveUnagreed, fmt.Sprintf("Node %s gives up cluster %s. Continue?", node, cluster))
 }
 
 // abandon sets the files of a node aside whose daemon does not run. silence is the
-// error of asking it.
+// error from trying to reach it.
 func abandon(a *console.App, stateDir, runDir string, silence error) error {
 	stateDir, err := filepath.Abs(stateDir)
 	if err != nil {
@@ -128,40 +120,29 @@ func abandon(a *console.App, stateDir, runDir string, silence error) error {
 		return &exit.Error{Code: placeCode(err), Err: err}
 	}
 	out := &api.Change{Changed: true, Text: fmt.Sprintf("node %s gave up cluster %s", id.Node(), id.ClusterName()), Object: id.Node()}
-	return a.Show(out, func() string { return console.Sentence(out.Text) })
+	return a.ShowChange(out, nil)
 }
 
 // leavePause is how long a node may take to end its services before it is told what it waits for,
 // and how often that is looked at.
 const leavePause = 3 * time.Second
 
-// whileItEnds lets a node leave, which may take minutes where a service does not stop, and tells
-// what it waits for whenever that changes.
-func whileItEnds(ctx context.Context, a *console.App, node string, leave func(context.Context) (*api.Change, error)) (*api.Change, error) {
-	watching, end := context.WithCancel(ctx)
-	told := make(chan struct{})
-	go func() {
-		defer close(told)
-		last := ""
-		for tick := time.NewTicker(leavePause); ; {
-			select {
-			case <-watching.Done():
-				tick.Stop()
-				return
-			case <-tick.C:
-			}
-			if st, err := a.API().Status(watching); err == nil {
-				if text := leavingText(st, node); text != "" && text != last {
-					a.Note("%s", text)
-					last = text
-				}
+// awaitLeaving lets a node leave. That takes minutes if a service does not stop, so it tells what it waits for.
+func awaitLeaving(ctx context.Context, a *console.App, node string, leave func(context.Context) (*api.Change, error)) error {
+	last := ""
+	stop := console.Meanwhile(ctx, leavePause, func(ctx context.Context) {
+		if st, err := a.API().Status(ctx); err == nil {
+			if text := leavingText(st, node); text != "" && text != last {
+				a.Note("%s", text)
+				last = text
 			}
 		}
-	}()
+	})
 	change, err := leave(ctx)
-	end()
-	<-told
-	return change, err
+	if stop(); err != nil {
+		return err
+	}
+	return showDeparture(a, change)
 }
 
 // leavingText says what keeps a node from leaving, or "".

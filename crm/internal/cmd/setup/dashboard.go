@@ -28,12 +28,10 @@ func (s *sessionFlags) add(cmd *cobra.Command) {
 	cmd.Flags().Var((*console.Duration)(&s.lasts), "for", "how long the session lasts, at most 30d")
 	cmd.Flags().StringVar(&s.role, "role", "", "grant at most this role: look, operate or configure")
 	cmd.Flags().StringVar(&s.as, "as", "", "the name of the person it is for, in the audit (needs the role all)")
-	_ = cmd.RegisterFlagCompletionFunc("role", completeRoles) // the flag exists
+	_ = cmd.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(roles, console.WordsOnly)) // the flag exists
 }
 
-func completeRoles(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-	return []string{"look", "operate", "configure", "all"}, cobra.ShellCompDirectiveNoFileComp
-}
+var roles = []string{"look", "operate", "configure", "all"}
 
 // wholeSeconds refuses a --for that the API would take for its default.
 func wholeSeconds(d time.Duration) (int64, error) {
@@ -191,11 +189,7 @@ valid; 'crm access revoke' ends them.`,
 			if len(args) > 0 {
 				req.Name = args[0]
 			}
-			change, err := app.API().SignOut(cmd.Context(), req)
-			if err != nil {
-				return err
-			}
-			return app.Show(change, func() string { return change.Text + "\n" })
+			return app.ShowChange(app.API().SignOut(cmd.Context(), req))
 		},
 	}
 	cmd.Flags().BoolVar(&req.Everybody, "all", false, "those of everybody")

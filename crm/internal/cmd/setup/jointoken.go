@@ -45,7 +45,7 @@ func tokenText(a *console.App, command string, args []string) (string, error) {
 	case a.Interactive:
 		return askToken(a)
 	}
-	text, err := console.Bounded(a.In, "standard input")
+	text, err := a.ReadInput("-")
 	return string(text), err
 }
 

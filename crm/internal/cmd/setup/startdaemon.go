@@ -2,14 +2,12 @@ package setup
 
 import (
 	"context"
-	"errors"
 	"os"
 	"time"
 
 	systemd "github.com/coreos/go-systemd/v22/dbus"
 	sdutil "github.com/coreos/go-systemd/v22/util"
 
-	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/daemon"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
@@ -87,20 +85,15 @@ func installUnit(ctx context.Context, a *console.App, conn *systemd.Conn, unit s
 func awaitQuorum(ctx context.Context, a *console.App) error {
 	limit, cancel := context.WithTimeout(ctx, socketWait)
 	defer cancel()
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
 	for {
 		c, err := a.API().Cluster(limit)
 		if err == nil && c.Quorum {
 			return nil
 		}
-		var e *api.Error
-		if err != nil && errors.As(err, &e) && e.Kind == api.Privilege {
+		if exit.CodeOf(err) == exit.NoPermission {
 			return err
 		}
-		select {
-		case <-tick.C:
-		case <-limit.Done():
+		if !console.Sleep(limit, 50*time.Millisecond) {
 			return exit.Errorf(exit.Timeout, "the daemon runs, but has no quorum after %s: see 'crm cluster status'", socketWait)
 		}
 	}

@@ -62,16 +62,11 @@ the unit holdfast-witness.service runs.`,
 				return err
 			}
 			cfg.Version, cfg.Logger = app.Version, log
-			debug.SetGCPercent(50) // as in newAgent
+			debug.SetGCPercent(50) // as in Agent
 			if cmd.Flags().Changed("socket") {
 				cfg.Socket = app.Socket
 			}
-			err = witness.Run(cmd.Context(), cfg, func() { tellReady(log, cfg.SocketPath(), cfg.Version) })
-			if err != nil {
-				return err
-			}
-			log.Info("stopped")
-			return nil
+			return stopped(log, witness.Run(cmd.Context(), cfg, func() { tellReady(log, cfg.SocketPath(), cfg.Version) }))
 		},
 	}
 	f := cmd.Flags()
@@ -188,11 +183,7 @@ cluster that does not answer any more.`,
 			}
 			client := witnessAPI(app, cmd)
 			defer client.Close()
-			change, err := client.EndWitness(cmd.Context(), args[0], app.Force)
-			if err != nil {
-				return err
-			}
-			return app.Show(change, func() string { return console.Sentence(change.Text) })
+			return app.ShowChange(client.EndWitness(cmd.Context(), args[0], app.Force))
 		},
 	}
 }

@@ -2,13 +2,13 @@ package submit
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -87,7 +87,7 @@ func stopping(p *api.Plan) []string {
 
 func renaming(p *api.Plan) []string {
 	var out []string
-	for _, old := range slices.Sorted(maps.Keys(p.Renamed)) {
+	for _, old := range mapkeys.Sorted(p.Renamed) {
 		out = append(out, old+" -> "+p.Renamed[old])
 	}
 	return out

@@ -37,6 +37,7 @@ func tellMovedAnswers(ctx context.Context, a *console.App, events []*api.Event) 
 	}
 }
 
+// TellAnswers runs the checks of resources once, and notes those that fail.
 func TellAnswers(ctx context.Context, a *console.App, names []string) {
 	ctx, cancel := context.WithTimeout(ctx, firstAnswerLimit)
 	defer cancel()

@@ -27,14 +27,14 @@ func FollowTolerating(ctx context.Context, a *console.App, c *api.Change, tolera
 		defer a.Note("note: only A PART of this takes effect now: %s", strings.Join(c.Held, "; "))
 	}
 	if a.NoWait || c.Index == 0 || held {
-		if err := a.Show(c, func() string { return console.Sentence(c.Text) }); err != nil || !held {
+		if err := a.ShowChange(c, nil); err != nil || !held {
 			return err
 		}
 		a.Note("note: accepted, and WITHOUT EFFECT for now: %s. Other resources may still stop or move: see 'crm status'", strings.Join(c.Held, "; "))
 		return nil
 	}
 	if a.Output == console.Text {
-		if err := a.Print("%s", console.Sentence(c.Text)); err != nil {
+		if err := a.Print("%s", console.WithEnd(c.Text)); err != nil {
 			return err
 		}
 	}

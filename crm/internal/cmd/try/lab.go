@@ -1,6 +1,7 @@
 package try
 
 import (
+	"context"
 	"os"
 	"strings"
 
@@ -127,4 +128,14 @@ func completeLabHosts(name *string, more ...string) console.Completer {
 	return func(_ *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		return console.Matching(append(lab.Hosts(*name), more...), args, prefix), console.WordsOnly
 	}
+}
+
+// labHost finds a host of a lab.
+func labHost(ctx context.Context, name, host string) (*lab.Host, error) {
+	c, err := lab.NewClient(name)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	return c.Host(ctx, host)
 }

@@ -3,8 +3,6 @@ package try
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/lab"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // labFiles are configuration files for a lab.
@@ -62,7 +61,7 @@ func applyInLab(ctx context.Context, a *console.App, name string, docs []config.
 	}
 	command := append([]string{"crm"}, globalArguments(a)...)
 	command = append(command, "apply")
-	for _, name := range slices.Sorted(maps.Keys(files.vars)) {
+	for _, name := range mapkeys.Sorted(files.vars) {
 		command = append(command, "--var", name+"="+files.vars[name])
 	}
 	for _, d := range docs {

@@ -37,12 +37,7 @@ of the cluster and sees only what the network shows.`,
 
 // onLabHost runs a command on a host with our streams. Its exit code becomes ours.
 func onLabHost(ctx context.Context, a *console.App, name, host string, command ...string) error {
-	c, err := lab.NewClient(name)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	h, err := c.Host(ctx, host)
+	h, err := labHost(ctx, name, host)
 	if err != nil {
 		return err
 	}

@@ -35,12 +35,7 @@ func forwardLab(ctx context.Context, a *console.App, name, text, listen string) 
 	if err != nil {
 		return err
 	}
-	c, err := lab.NewClient(name)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	h, err := c.Host(ctx, hosts.Client)
+	h, err := labHost(ctx, name, hosts.Client)
 	if err != nil {
 		return err
 	}

@@ -40,12 +40,7 @@ func probeLab(ctx context.Context, a *console.App, name, text string, limit time
 	if p.Target, p.HTTP, err = probeTarget(text); err != nil {
 		return err
 	}
-	c, err := lab.NewClient(name)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	h, err := c.Host(ctx, hosts.Client)
+	h, err := labHost(ctx, name, hosts.Client)
 	if err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ func (g *imagining) event(text string) error {
 		g.say("it is %s", at.UTC().Format(time.RFC3339))
 		return nil
 	}
-	return exit.Errorf(exit.Usage, "nobody knows how to imagine %q: use %s", text, imaginable)
+	return exit.Errorf(exit.Usage, "there is no event %q: use %s", text, imaginable)
 }
 
 func (g *imagining) say(format string, args ...any) {
@@ -224,7 +224,7 @@ func (g *imagining) record(s *policy.NodeState, rsc *policy.Resource, name strin
 	node := rec.OnNode
 	for _, old := range h.Ops {
 		rec.CallID = max(rec.CallID, old.CallID)
-		rec.OnNode = old.OnNode // the order of records counts among equal words only
+		rec.OnNode = old.OnNode // records are ordered only among those that spell the node alike
 		if old.Key == rec.Key || old.ID == rec.Key {
 			rec.ExpectedRC = max(old.ExpectedRC, 0)
 			rec.Digest, rec.RestartDigest, rec.RestartParams = old.Digest, old.RestartDigest, old.RestartParams
@@ -268,11 +268,7 @@ func (g *imagining) countFailure(s *policy.NodeState, name string, rec *policy.O
 			}
 		}
 	}
-	fatal := true
-	switch strings.ToLower(state.Option(g.in.Config, "start-failure-is-fatal")) {
-	case "false", "off", "no", "n", "0":
-		fatal = false
-	}
+	fatal := !slices.Contains([]string{"false", "off", "no", "n", "0"}, strings.ToLower(state.Option(g.in.Config, "start-failure-is-fatal")))
 	if rec.Operation == policy.TaskStop || rec.Operation == policy.TaskStart && fatal {
 		count = "INFINITY"
 	}
