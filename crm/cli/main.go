@@ -18,54 +18,6 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
 )
 
-// takeDraftFlag takes "-c NAME" from before the command. It is no global flag, so that
-// commands can have a -c of their own.
-func takeDraftFlag(a *console.App, root *cobra.Command, args []string) ([]string, error) {
-	for i := 0; i < len(args) && strings.HasPrefix(args[i], "-"); i++ {
-		flag, name, joined := strings.Cut(args[i], "=")
-		if flag != "-c" && flag != "--draft" {
-			if flag == "-f" || flag == "--file" && !joined || console.GlobalFlag(root.PersistentFlags(), args[i]) == 2 {
-				i++
-			}
-			continue
-		}
-		end := i + 1
-		if !joined && end < len(args) {
-			name, end = args[end], end+1
-		}
-		if name == "" {
-			return nil, exit.Errorf(exit.Usage, "%s needs the name of a draft (see: crm cib list)", flag)
-		}
-		a.InUse, a.Draft = &name, nil
-		return slices.Concat(args[:i], args[end:], []string{}), nil
-	}
-	return args, nil
-}
-
-// execute runs a command line, on the draft that is in use if there is one.
-func execute(ctx context.Context, a *console.App, root *cobra.Command, args []string) error {
-	args, err := takeDraftFlag(a, root, console.JoinWait(root, args))
-	if err != nil {
-		return err
-	}
-	root.SetArgs(append([]string{}, console.JoinWait(root, args)...))
-	root.PersistentPreRunE = func(cmd *cobra.Command, args []string) error {
-		root.PersistentPreRun(cmd, args)
-		if err := refuseOtherCIB(cmd); err != nil {
-			return err
-		}
-		if err := refuseLocalCommand(a, cmd); err != nil {
-			return err
-		}
-		return enterDraft(a, cmd)
-	}
-	hadCopy := a.Draft != nil
-	if err := root.ExecuteContext(ctx); err != nil || hadCopy || a.Draft == nil || !a.Draft.Dirty || a.Draft.Stored == nil {
-		return err
-	}
-	return configure.SaveDraft(ctx, a)
-}
-
 // Version is the version of this program. A release sets it when it links.
 var Version = "0.1.0-devel"
 
@@ -101,4 +53,52 @@ func runLine(ctx context.Context, a *console.App, args []string) exit.Code {
 		return a.Fail(args, withHint(a, root, args, err))
 	}
 	return exit.OK
+}
+
+// execute runs a command line, on the draft that is in use if there is one.
+func execute(ctx context.Context, a *console.App, root *cobra.Command, args []string) error {
+	args, err := takeDraftFlag(a, root, console.JoinWait(root, args))
+	if err != nil {
+		return err
+	}
+	root.SetArgs(append([]string{}, console.JoinWait(root, args)...))
+	root.PersistentPreRunE = func(cmd *cobra.Command, args []string) error {
+		root.PersistentPreRun(cmd, args)
+		if err := refuseOtherCIB(cmd); err != nil {
+			return err
+		}
+		if err := refuseLocalCommand(a, cmd); err != nil {
+			return err
+		}
+		return enterDraft(a, cmd)
+	}
+	hadCopy := a.Draft != nil
+	if err := root.ExecuteContext(ctx); err != nil || hadCopy || a.Draft == nil || !a.Draft.Dirty || a.Draft.Stored == nil {
+		return err
+	}
+	return configure.SaveDraft(ctx, a)
+}
+
+// takeDraftFlag takes "-c NAME" from before the command. It is no global flag, so that
+// commands can have a -c of their own.
+func takeDraftFlag(a *console.App, root *cobra.Command, args []string) ([]string, error) {
+	for i := 0; i < len(args) && strings.HasPrefix(args[i], "-"); i++ {
+		flag, name, joined := strings.Cut(args[i], "=")
+		if flag != "-c" && flag != "--draft" {
+			if flag == "-f" || flag == "--file" && !joined || console.GlobalFlag(root.PersistentFlags(), args[i]) == 2 {
+				i++
+			}
+			continue
+		}
+		end := i + 1
+		if !joined && end < len(args) {
+			name, end = args[end], end+1
+		}
+		if name == "" {
+			return nil, exit.Errorf(exit.Usage, "%s needs the name of a draft (see: crm cib list)", flag)
+		}
+		a.InUse, a.Draft = &name, nil
+		return slices.Concat(args[:i], args[end:], []string{}), nil
+	}
+	return args, nil
 }

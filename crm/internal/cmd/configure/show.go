@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-ha/holdfast/crm/cib"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
@@ -41,25 +40,6 @@ func typeNames() []string {
 	names := slices.AppendSeq(config.BlockTypes(), maps.Keys(crmshTypes))
 	slices.Sort(names)
 	return slices.Compact(names)
-}
-
-// decode reads documents that the cluster has accepted.
-func decode(ctx context.Context, a *console.App, set config.Set) (*config.Decoded, error) {
-	names, err := a.API().Names(ctx)
-	if err != nil {
-		return nil, err
-	}
-	d, _ := config.Decode(set, config.Options{NoLints: true, KnownNodes: names.Nodes, Former: func(_, _ string) bool { return true }})
-	return d, nil
-}
-
-// PresentDecoded is the working copy, or the configuration in force, decoded.
-func PresentDecoded(ctx context.Context, a *console.App) (*config.Decoded, error) {
-	set, err := PresentSet(ctx, a)
-	if err != nil {
-		return nil, err
-	}
-	return decode(ctx, a, set)
 }
 
 // blocksOf lists the objects of a configuration with their text. Constraints that
@@ -240,49 +220,6 @@ func changedBlocks(ctx context.Context, a *console.App, blocks []ShownBlock) ([]
 	}
 	old := blocksOf(base, d)
 	return slices.DeleteFunc(blocks, func(b ShownBlock) bool { return slices.Contains(old, b) }), nil
-}
-
-// showXML prints a CIB with everything, or with the objects in the given blocks. A
-// member of a group or clone comes with that group or clone.
-func showXML(ctx context.Context, a *console.App, set config.Set, blocks []ShownBlock, everything bool) error {
-	d, err := decode(ctx, a, set)
-	if err != nil {
-		return err
-	}
-	if !everything {
-		keepOnly(d, blocks)
-	}
-	doc := cib.FromDecoded(d)
-	doc.Status = nil
-	if a.Output != console.JSON {
-		return exportXML(a, d, doc)
-	}
-	var text strings.Builder
-	if err := doc.ExportWithStatus(&text); err != nil {
-		return exit.Errorf(exit.Data, "%w", err)
-	}
-	return a.PrintJSON(map[string]string{"xml": text.String()})
-}
-
-func keepOnly(d *config.Decoded, blocks []ShownBlock) {
-	keys := keysIn(blocks)
-	c := d.Policy
-	other := func(r policy.Resource) bool {
-		return !slices.ContainsFunc(idsIn(r), func(id string) bool { return keys[id] })
-	}
-	c.Resources, c.Templates = slices.DeleteFunc(c.Resources, other), slices.DeleteFunc(c.Templates, other)
-	c.Nodes = slices.DeleteFunc(c.Nodes, func(n policy.Node) bool { return !keys[hclindex.NodeKey(n.Name)] })
-	c.Constraints = slices.DeleteFunc(c.Constraints, func(k policy.Constraint) bool { return !keys[k.ID()] })
-	c.Tags = slices.DeleteFunc(c.Tags, func(t policy.Tag) bool { return !keys[t.ID] })
-	c.FencingLevels = slices.DeleteFunc(c.FencingLevels, func(policy.FenceLevel) bool { return !keys[hclindex.Topology] })
-	d.Alerts = slices.DeleteFunc(d.Alerts, func(x config.Alert) bool { return !keys[x.Name] })
-	d.Roles = slices.DeleteFunc(d.Roles, func(x config.ACLRole) bool { return !keys[x.Name] })
-	d.Users = slices.DeleteFunc(d.Users, func(x config.ACLSubject) bool { return !keys[x.Name] })
-	for key, sets := range map[string]*[]policy.NVSet{hclindex.Options: &c.Options, hclindex.ResourceDefaults: &c.ResourceDefaults, hclindex.OpDefaults: &c.OpDefaults} {
-		if !keys[key] {
-			*sets = nil
-		}
-	}
 }
 
 func completeSelectors(a *console.App) console.Completer {

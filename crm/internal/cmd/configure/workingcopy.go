@@ -39,18 +39,6 @@ func newConfigureVerify(app *console.App) *cobra.Command {
 	}
 }
 
-// PresentSet is the working copy, or the configuration in force.
-func PresentSet(ctx context.Context, a *console.App) (config.Set, error) {
-	if a.Draft != nil {
-		return a.Draft.Set, nil
-	}
-	c, err := a.API().Config(ctx)
-	if err != nil {
-		return config.Set{}, err
-	}
-	return c.Set(), nil
-}
-
 func printVerdict(a *console.App, v *api.Verdict) error {
 	if a.Output == console.JSON {
 		if err := a.PrintJSON(v); err != nil {

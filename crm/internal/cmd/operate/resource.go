@@ -1,9 +1,7 @@
 package operate
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -11,10 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/inspect"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
-	"github.com/holdfast-ha/holdfast/internal/mapkeys"
-	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Resource is "crm resource".
@@ -68,78 +63,6 @@ refuses instead.`,
 		},
 	}
 	cmd.Flags().BoolVar(&safe, "safe", false, "refuse when anything else would stop or move")
-	return cmd
-}
-
-func newResourceMove(app *console.App) *cobra.Command {
-	return &cobra.Command{
-		Use:     "move NAME [NODE] [LIFETIME]",
-		Aliases: []string{"migrate"},
-		Short:   "Move a resource to another node, once",
-		Long: `Move a resource to another node, once: to the one that is named, or to the best
-one where it is not. Of a promotable clone the promoted role moves. No rule is left
-behind; stickiness keeps it there. It is refused, with the reason, when the resource
-can not run there, and when that node says so itself: -F moves it then all the same.
-
-With a lifetime a rule holds it for that long, or until 'crm resource clear': a preference
-for the node with the score INFINITY, or without a node a ban from where it is.`,
-		Example:           "  crm resource move web n2\n  crm resource move web\n  crm resource move web n2 PT30M",
-		Args:              console.Takes(1, 3, "a resource and, optionally, a node and a lifetime"),
-		ValidArgsFunction: app.CompleteResourceThenNode,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			args, seconds, err := takeLifetime(cmd.Context(), app, args)
-			if err != nil {
-				return err
-			}
-			req := api.ResourceRequest{Force: app.Force, For: seconds}
-			if len(args) > 1 {
-				req.Node = args[1]
-			}
-			if seconds > 0 {
-				return moveFor(cmd.Context(), app, args[0], req)
-			}
-			return submit.Resources(cmd.Context(), app, args[:1], "move", req, true)
-		},
-	}
-}
-
-func newResourceRule(app *console.App, verb string) *cobra.Command {
-	req := api.ResourceRequest{}
-	var lasts string
-	cmd := &cobra.Command{
-		Use:               verb + " NAME [NODE] [DURATION]",
-		ValidArgsFunction: app.CompleteResourceThenNode,
-		Args:              console.Takes(1, 3, "a resource, a node and, optionally, a duration"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			req := req
-			req.Force = app.Force
-			if len(args) > 1 {
-				req.Node = args[1]
-			}
-			if len(args) > 2 {
-				lasts = args[2]
-			}
-			if lasts != "" {
-				d, err := console.ParseDuration(lasts)
-				if err != nil {
-					return exit.Errorf(exit.Usage, "%w", err)
-				}
-				req.For = max(int64(d.Seconds()), 1)
-			}
-			return submit.Resources(cmd.Context(), app, args[:1], verb, req, true)
-		},
-	}
-	cmd.Flags().StringVar(&lasts, "for", "", "how long, for example 2h; without it until 'crm resource clear'")
-	if verb == "ban" {
-		cmd.Short = "Keep a resource off a node"
-		cmd.Long = "Keep a resource off a node (without one: the one where it is), until it expires or 'crm resource clear'. The rule is listed by 'crm status' until then."
-		cmd.Example = "  crm resource ban web n3\n  crm resource ban web n3 --for 2h"
-		return cmd
-	}
-	cmd.Short = "Prefer a node for a resource"
-	cmd.Long = "Prefer a node for a resource, with a score, until it expires or 'crm resource clear'. The rule is listed by 'crm status' until then."
-	cmd.Example = "  crm resource prefer web n1\n  crm resource prefer web n1 --score INFINITY --for 1h"
-	cmd.Flags().StringVar(&req.Score, "score", "", "how much (default 100, or less if that would outweigh a tracked script)")
 	return cmd
 }
 
@@ -205,75 +128,6 @@ func onOff(args []string) (bool, error) {
 		return false, nil
 	}
 	return false, exit.Errorf(exit.Usage, "say on or off, not %q", args[0])
-}
-
-func newResourceStatus(app *console.App) *cobra.Command {
-	return &cobra.Command{
-		Use:     "status [NAME…]",
-		Aliases: []string{"show", "list", "locate"},
-		Short:   "Show where resources are",
-		Long: `Show where resources are. For resources that are named, crmsh's lines follow the
-table: "resource web is running on: n1" or "resource web is NOT running".
-'crm resource list NAME' prints the table alone.`,
-		Example:           "  crm resource status\n  crm resource status web -o json",
-		Args:              console.Takes(0, -1, "resources"),
-		ValidArgsFunction: app.CompleteResources,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			st, err := app.API().Status(cmd.Context())
-			if err != nil {
-				return err
-			}
-			if len(args) == 0 {
-				return app.Show(st.Resources, func() string { return inspect.ResourcesText(st.Resources, st.Nodes...) })
-			}
-			return submit.WithTags(cmd.Context(), app, args, func(names []string) error {
-				return showResources(app, st, names, cmd.CalledAs() != "list")
-			})
-		},
-	}
-}
-
-// showResources prints the table of named resources, and with sentences the lines of crmsh below it.
-func showResources(a *console.App, st *api.Status, names []string, sentences bool) error {
-	var list []api.Resource
-	for _, name := range names {
-		r := console.FindResource(st.Resources, name)
-		if r == nil {
-			return exit.Errorf(exit.NoSuchObject, "there is no resource %s", name)
-		}
-		list = append(list, *r)
-	}
-	return a.Show(list, func() string {
-		text := inspect.ResourcesText(list, st.Nodes...)
-		for _, r := range list {
-			if sentences {
-				text += runningText(r)
-			}
-		}
-		return text
-	})
-}
-
-// runningText says where any part of a resource runs, in the words that scripts written for crmsh look for.
-func runningText(r api.Resource) string {
-	roles := map[string]string{} // by node
-	var walk func(api.Resource)
-	walk = func(r api.Resource) {
-		for _, p := range r.Instances {
-			if p.Node != "" && p.Role != policy.RoleStopped {
-				roles[p.Node] = cmp.Or(roles[p.Node], map[policy.Role]string{policy.RolePromoted: " Promoted"}[p.Role])
-			}
-		}
-		for _, child := range r.Children {
-			walk(child)
-		}
-	}
-	walk(r)
-	text := ""
-	for _, node := range mapkeys.Sorted(roles) {
-		text += fmt.Sprintf("resource %s is running on: %s%s\n", r.ID, node, roles[node])
-	}
-	return cmp.Or(text, "resource "+r.ID+" is NOT running\n")
 }
 
 // takeNode reads "RESOURCE… [NODE]", as crmsh has it, and returns the resources. A last

@@ -1,0 +1,144 @@
+package operate
+
+import (
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
+)
+
+func newResourceMove(app *console.App) *cobra.Command {
+	return &cobra.Command{
+		Use:     "move NAME [NODE] [LIFETIME]",
+		Aliases: []string{"migrate"},
+		Short:   "Move a resource to another node, once",
+		Long: `Move a resource to another node, once: to the one that is named, or to the best
+one where it is not. Of a promotable clone the promoted role moves. No rule is left
+behind; stickiness keeps it there. It is refused, with the reason, when the resource
+can not run there, and when that node says so itself: -F moves it then all the same.
+
+With a lifetime a rule holds it for that long, or until 'crm resource clear': a preference
+for the node with the score INFINITY, or without a node a ban from where it is.`,
+		Example:           "  crm resource move web n2\n  crm resource move web\n  crm resource move web n2 PT30M",
+		Args:              console.Takes(1, 3, "a resource and, optionally, a node and a lifetime"),
+		ValidArgsFunction: app.CompleteResourceThenNode,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			args, seconds, err := takeLifetime(cmd.Context(), app, args)
+			if err != nil {
+				return err
+			}
+			req := api.ResourceRequest{Force: app.Force, For: seconds}
+			if len(args) > 1 {
+				req.Node = args[1]
+			}
+			if seconds > 0 {
+				return moveFor(cmd.Context(), app, args[0], req)
+			}
+			return submit.Resources(cmd.Context(), app, args[:1], "move", req, true)
+		},
+	}
+}
+
+func newResourceRule(app *console.App, verb string) *cobra.Command {
+	req := api.ResourceRequest{}
+	var lasts string
+	cmd := &cobra.Command{
+		Use:               verb + " NAME [NODE] [DURATION]",
+		ValidArgsFunction: app.CompleteResourceThenNode,
+		Args:              console.Takes(1, 3, "a resource, a node and, optionally, a duration"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			req := req
+			req.Force = app.Force
+			if len(args) > 1 {
+				req.Node = args[1]
+			}
+			if len(args) > 2 {
+				lasts = args[2]
+			}
+			if lasts != "" {
+				d, err := console.ParseDuration(lasts)
+				if err != nil {
+					return exit.Errorf(exit.Usage, "%w", err)
+				}
+				req.For = max(int64(d.Seconds()), 1)
+			}
+			return submit.Resources(cmd.Context(), app, args[:1], verb, req, true)
+		},
+	}
+	cmd.Flags().StringVar(&lasts, "for", "", "how long, for example 2h; without it until 'crm resource clear'")
+	if verb == "ban" {
+		cmd.Short = "Keep a resource off a node"
+		cmd.Long = "Keep a resource off a node (without one: the one where it is), until it expires or 'crm resource clear'. The rule is listed by 'crm status' until then."
+		cmd.Example = "  crm resource ban web n3\n  crm resource ban web n3 --for 2h"
+		return cmd
+	}
+	cmd.Short = "Prefer a node for a resource"
+	cmd.Long = "Prefer a node for a resource, with a score, until it expires or 'crm resource clear'. The rule is listed by 'crm status' until then."
+	cmd.Example = "  crm resource prefer web n1\n  crm resource prefer web n1 --score INFINITY --for 1h"
+	cmd.Flags().StringVar(&req.Score, "score", "", "how much (default 100, or less if that would outweigh a tracked script)")
+	return cmd
+}
+
+// takeLifetime takes crmsh's lifetime, such as PT30S, from the end of "NAME [NODE] [LIFETIME]".
+// Where a node could stand, only this form counts as one, unless a node has that name.
+func takeLifetime(ctx context.Context, a *console.App, args []string) (rest []string, seconds int64, err error) {
+	last := len(args) - 1
+	d, err := console.ParseDuration(args[last])
+	switch {
+	case last == 2 && err != nil:
+		return nil, 0, exit.Errorf(exit.Usage, "%w", err)
+	case last == 0, err != nil, last == 1 && !strings.HasPrefix(args[1], "P"):
+		return args, 0, nil
+	case last == 1:
+		st, err := a.API().Status(ctx)
+		if err != nil {
+			return nil, 0, err
+		}
+		if _, unknown := console.PickNodes(st, args[1:]); unknown == nil {
+			return args, 0, nil
+		}
+	}
+	return args[:last], max(int64(d.Seconds()), 1), nil
+}
+
+// moveFor is a move with a lifetime: a preference for the node with the score INFINITY, or without
+// a node a ban from where the resource is. It ends the preferences of earlier such moves, which
+// would hold the resource as strongly.
+func moveFor(ctx context.Context, a *console.App, name string, req api.ResourceRequest) error {
+	if req.Node == "" {
+		return submit.Resources(ctx, a, []string{name}, "ban", req, true)
+	}
+	st, err := a.API().StateAsAllowed(ctx)
+	if err != nil {
+		return err
+	}
+	var earlier []string
+	held := false
+	for _, r := range st.Settings.Rules {
+		if r.Resource == name && r.Score == "INFINITY" && r.Expires != 0 {
+			if held = true; r.Node != req.Node {
+				earlier = append(earlier, r.Node)
+			}
+		}
+	}
+	if !held { // a preference is accepted for a node that the resource cannot go to, and a move is not
+		if _, err := submit.TryResources(ctx, a, []string{name}, "move", api.ResourceRequest{Node: req.Node, Force: true}); err != nil {
+			return err
+		}
+	}
+	req.Score = "INFINITY"
+	if err := submit.Resources(ctx, a, []string{name}, "prefer", req, true); err != nil {
+		return err
+	}
+	for _, node := range earlier {
+		if err := submit.Resources(ctx, a, []string{name}, "clear", api.ResourceRequest{Node: node}, true); err != nil {
+			return err
+		}
+	}
+	return nil
+}
