@@ -25,7 +25,7 @@ func TestEveryCodeIsExplainedOnce(t *testing.T) {
 	for _, x := range All() {
 		explained[x.Code]++
 		if declared[x.Code] == nil {
-			t.Errorf("%s is explained, but is no constant of type finding.Code", x.Code)
+			t.Errorf("%s is explained, but declared nowhere", x.Code)
 		}
 		if x.Meaning == "" || x.Remedy == "" {
 			t.Errorf("%s lacks its meaning or its remedy", x.Code)
@@ -44,7 +44,7 @@ func TestEveryCodeIsExplainedOnce(t *testing.T) {
 	}
 }
 
-// declaredCodes finds the constants of type finding.Code in the sources, each with its files.
+// declaredCodes finds the codes that the sources declare, each with its files.
 func declaredCodes(t *testing.T) map[finding.Code][]string {
 	t.Helper()
 	declared := map[finding.Code][]string{}
@@ -61,14 +61,7 @@ func declaredCodes(t *testing.T) map[finding.Code][]string {
 			return err
 		}
 		for node := range ast.Preorder(file) {
-			spec, ok := node.(*ast.ValueSpec)
-			if !ok || spec.Type == nil {
-				continue
-			}
-			if name := types.ExprString(spec.Type); name != "finding.Code" && file.Name.Name+"."+name != "finding.Code" {
-				continue
-			}
-			for _, value := range spec.Values {
+			for _, value := range codeValues(node) {
 				if code, err := strconv.Unquote(types.ExprString(value)); err == nil {
 					declared[finding.Code(code)] = append(declared[finding.Code(code)], filepath.Join("crm/internal/codes", path))
 				}
@@ -80,6 +73,27 @@ func declaredCodes(t *testing.T) map[finding.Code][]string {
 		t.Fatal(err)
 	}
 	return declared
+}
+
+// codeValues are the values of a constant of type finding.Code, or the code in a literal that explains it, as a rule does.
+func codeValues(node ast.Node) []ast.Expr {
+	switch n := node.(type) {
+	case *ast.ValueSpec:
+		if n.Type != nil && types.ExprString(n.Type) == "finding.Code" {
+			return n.Values
+		}
+	case *ast.CompositeLit:
+		fields := map[string]ast.Expr{}
+		for _, element := range n.Elts {
+			if pair, ok := element.(*ast.KeyValueExpr); ok {
+				fields[types.ExprString(pair.Key)] = pair.Value
+			}
+		}
+		if fields["Code"] != nil && fields["Meaning"] != nil {
+			return []ast.Expr{fields["Code"]}
+		}
+	}
+	return nil
 }
 
 func TestReferenceOfFindings(t *testing.T) {
