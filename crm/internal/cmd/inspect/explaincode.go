@@ -39,11 +39,10 @@ func explainCode(a *console.App, word string) error {
 	}
 	x, known := codes.Explain(finding.Code(word))
 	if !known {
-		hint := "see: crm explain codes"
 		if near := nearest.Name(word, codeNames()); near != "" {
-			hint = "did you mean " + near + "?"
+			return exit.Errorf(exit.NoSuchObject, "there is no code %q: did you mean %s?", word, near)
 		}
-		return exit.Errorf(exit.NoSuchObject, "there is no code %q (%s)", word, hint)
+		return exit.Errorf(exit.NoSuchObject, "there is no code %q (see: crm explain codes)", word)
 	}
 	return a.Show(x, func() string { return fmt.Sprintf("%s\n  %s\nWhat to do\n  %s\n", x.Code, x.Meaning, x.Remedy) })
 }
