@@ -47,6 +47,7 @@ func runLine(ctx context.Context, a *console.App, args []string) exit.Code {
 	if args == nil {
 		args = []string{} // for cobra nil means os.Args
 	}
+	a.Told = nil
 	a.UsePreferences()
 	root := rootFor(a, args)
 	if err := execute(ctx, a, root, args); err != nil {

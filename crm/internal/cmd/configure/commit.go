@@ -127,21 +127,8 @@ func commitPlanned(ctx context.Context, a *console.App, c api.Candidate, plan *a
 	} else { // cron would mail the count of older warnings after every change
 		a.PrintDiagnostics(plan.Diagnostics[:len(plan.Diagnostics)-plan.Older])
 	}
-	if err := plan.UnservedError(); err != nil && !a.Force { // before a question whose answer would not count
+	if err := submit.ReviewCommit(a, plan); err != nil {
 		return err
-	}
-	if err := submit.KeepsProvenDevice(ctx, a, plan); err != nil {
-		return err
-	}
-	if a.Yes {
-		if text := submit.Gravely(plan); text != "" {
-			a.Note("%s", text)
-		}
-	} else {
-		a.Note("%s", strings.TrimRight(submit.PlanText(plan), "\n"))
-		if err := submit.ConfirmPlan(a, plan); err != nil {
-			return err
-		}
 	}
 	change, err := a.API().Commit(ctx, c)
 	if err != nil {

@@ -56,6 +56,7 @@ type App struct {
 	Origins map[string]string // the files that documents were read from, "-" for standard input
 	Loads   bool              // the command brings whole texts: "apply" or "configure load"
 	Redoes  bool              // a commit that another one has overtaken is made anew, see redo
+	Told    []string          // the findings that this command has printed
 
 	InUse     *string           // the draft on the cluster that is worked on; the lines of a shell share it
 	preferred map[string]string // see "crm options"; shared in the same way

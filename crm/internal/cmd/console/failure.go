@@ -81,13 +81,19 @@ func (a *App) Note(format string, args ...any) {
 	fmt.Fprintln(Prose(a.Err), text)
 }
 
-// Tell writes findings to the error stream, each with its code.
-func (a *App) Tell(found ...finding.Finding) {
+// Tell writes findings to the error stream, each with its code, and only once for a command.
+func (a *App) Tell(found ...finding.Finding) { a.TellAs("", found...) }
+
+// TellAs is Tell with a label before each finding.
+func (a *App) TellAs(label string, found ...finding.Finding) {
 	for _, f := range found {
-		if a.Output == JSON {
-			_ = writeJSON(a.Err, Remark{Note: plain.Text(f.Text), Code: f.Code}, oneLine)
+		if slices.Contains(a.Told, f.Text) {
+			continue
+		}
+		if a.Told = append(a.Told, f.Text); a.Output == JSON {
+			_ = writeJSON(a.Err, Remark{Note: plain.Text(label + f.Text), Code: f.Code}, oneLine)
 		} else {
-			a.Note("%s", WithCode(f.Text, f.Code))
+			a.Note("%s", WithCode(label+f.Text, f.Code))
 		}
 	}
 }

@@ -12,17 +12,109 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Gravely lists what a change removes, grants and stops. It is printed even with --yes.
-func Gravely(p *api.Plan) string {
-	var lines []string
-	add := func(format string, list []string) {
-		if len(list) > 0 {
-			lines = append(lines, fmt.Sprintf(format, strings.Join(list, ", ")))
-		}
+// PlanText is a plan for people: what changes in the configuration, what would run, and what the daemon has found.
+func PlanText(p *api.Plan) string {
+	text := planText(p)
+	for _, f := range findingsOf(p) {
+		text += console.WithCode(f.Text, f.Code) + "\n"
 	}
-	add("Removes from the configuration: %s", removes(p))
-	add("Changes who may do what: %s", p.Grants())
-	return strings.Join(append(lines, afterwards(p)...), "\n")
+	return text
+}
+
+func planText(p *api.Plan) string {
+	var b strings.Builder
+	for _, text := range p.Imagined {
+		b.WriteString("Then " + text + ".\n")
+	}
+	if len(p.Changes) > 0 {
+		b.WriteString(strings.TrimRight(config.DiffText(p.Changes), "\n") + "\n\n")
+	}
+	switch {
+	case len(p.Changes) == 0 || len(p.Actions)+len(p.Blocked) > 0:
+		b.WriteString(p.Text())
+	case len(p.Deferred) > 0:
+		b.WriteString("No resource starts, stops or moves now.\n")
+	default:
+		b.WriteString("No resource starts, stops or moves.\n")
+	}
+	if lines := effects(p); len(lines) > 0 {
+		b.WriteString("\n" + strings.Join(lines, "\n") + "\n")
+	}
+	return b.String()
+}
+
+// listed is one line with a title and names, or none without names.
+func listed(title string, names []string) []string {
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{title + ": " + strings.Join(names, ", ")}
+}
+
+// effects say what a plan ends, moves and interrupts.
+func effects(p *api.Plan) []string {
+	out := listed("Goes down and stays down", p.Down)
+	if out == nil {
+		out = listed("Will not run anywhere", stopping(p))
+	}
+	out = slices.Concat(out, listed("Will have no promoted instance", demoting(p)),
+		listed("Stopped until an instance is promoted, which its agent decides after the start", p.AfterPromotion), listed("Moves", moving(p)))
+	if len(moving(p)) > 0 && balancing(p) {
+		out = append(out, "  only to balance the nodes; 'crm configure rsc_defaults resource-stickiness=100' keeps what runs where it is")
+	}
+	if p.Later != nil {
+		out = append(out, p.LaterText())
+	}
+	var renamed []string
+	for _, old := range mapkeys.Sorted(p.Renamed) {
+		renamed = append(renamed, old+" -> "+p.Renamed[old])
+	}
+	out = slices.Concat(out, listed("Stops and starts again", restarting(p, nil)), listed("Stops, and starts under a new name", renamed))
+	for _, m := range p.Ends {
+		out = append(out, fmt.Sprintf("Ends this setting, because %s is removed: %s%s", m.Object, m.Text, console.ByWhom(m)))
+	}
+	return out
+}
+
+// allMoves lists all that a plan does, if it moves or ends anything.
+func allMoves(p *api.Plan) (out []string) {
+	if len(p.Moves) == 0 {
+		return nil
+	}
+	for _, m := range p.Moves {
+		out = append(out, "  "+m.String())
+	}
+	out = append(out, listed("  stops and starts again", restarting(p, nil))...)
+	if len(p.Blocked) > 0 {
+		out = append(out, "  can not happen: "+console.BlockedText(p.Blocked))
+	}
+	if p.Later != nil {
+		out = append(out, p.LaterText())
+	}
+	return out
+}
+
+// movesBack lists the running services that move when a restriction is lifted, mostly to a node that they prefer.
+func movesBack(p *api.Plan) (out []string) {
+	if moves := moving(p); len(moves) > 0 && interruptsServices(p) {
+		out = append(out, "This stops and moves "+strings.Join(moves, ", ")+".")
+	}
+	if p.Later != nil && len(moving(&api.Plan{Moves: p.Later.Moves})) > 0 {
+		if len(out) == 0 {
+			out = append(out, "Nothing moves at first.")
+		}
+		out = append(out, p.LaterText())
+	}
+	return out
+}
+
+// noSummary is for a change that only a finding can raise a question about.
+func noSummary(*api.Plan) []string { return nil }
+
+func interruptsServices(p *api.Plan) bool {
+	return slices.ContainsFunc(p.Actions, func(x policy.Action) bool {
+		return x.Kind == policy.ResourceAction && x.Class != "stonith" && (x.Task == policy.TaskStop || x.Task == policy.TaskDemote)
+	})
 }
 
 func removes(p *api.Plan) []string {
@@ -35,45 +127,6 @@ func removes(p *api.Plan) []string {
 	return out
 }
 
-// afterwards is what a plan ends, moves and interrupts.
-func afterwards(p *api.Plan) []string {
-	var out []string
-	if ends := stopping(p); len(p.Down) > 0 {
-		out = append(out, "Goes down and stays down: "+strings.Join(p.Down, ", "))
-	} else if len(ends) > 0 {
-		out = append(out, "Will not run anywhere: "+strings.Join(ends, ", "))
-	}
-	if ends := demoting(p); len(ends) > 0 {
-		out = append(out, "Will have no promoted instance: "+strings.Join(ends, ", "))
-	}
-	if len(p.AfterPromotion) > 0 {
-		out = append(out, "Stopped until an instance is promoted, which its agent decides after the start: "+strings.Join(p.AfterPromotion, ", "))
-	}
-	if moves := moving(p); len(moves) > 0 {
-		out = append(out, "Moves: "+strings.Join(moves, ", "))
-		if balancing(p) {
-			out = append(out, "  only to balance the nodes; 'crm configure rsc_defaults resource-stickiness=100' keeps what runs where it is")
-		}
-	}
-	if text := p.LaterText(); text != "" {
-		out = append(out, text)
-	}
-	out = slices.Concat(out, p.Doubts, p.Deferred, p.Unserved, p.Undrained, p.Resets)
-	if again := restarting(p); len(again) > 0 {
-		out = append(out, "Stops and starts again: "+strings.Join(again, ", "))
-	}
-	if names := renaming(p); len(names) > 0 {
-		out = append(out, "Stops, and starts under a new name: "+strings.Join(names, ", "))
-	}
-	if text := exposedText("With this change", p); text != "" {
-		out = append(out, text)
-	}
-	for _, m := range p.Ends {
-		out = append(out, fmt.Sprintf("Ends this setting, because %s is removed: %s%s", m.Object, m.Text, console.ByWhom(m)))
-	}
-	return out
-}
-
 // stopping are the resources that end up running nowhere, with where they run now.
 func stopping(p *api.Plan) []string {
 	var out []string
@@ -81,14 +134,6 @@ func stopping(p *api.Plan) []string {
 		if m.Stops() && !slices.Contains(p.AfterPromotion, m.Resource) && p.Renamed[m.Resource] == "" {
 			out = append(out, m.Resource+" ("+strings.Join(nodesOf(m.From), ", ")+")")
 		}
-	}
-	return out
-}
-
-func renaming(p *api.Plan) []string {
-	var out []string
-	for _, old := range mapkeys.Sorted(p.Renamed) {
-		out = append(out, old+" -> "+p.Renamed[old])
 	}
 	return out
 }
@@ -134,19 +179,20 @@ func promoted(list []policy.Placement) []policy.Placement {
 	return slices.DeleteFunc(slices.Clone(list), func(p policy.Placement) bool { return p.Role != policy.RolePromoted })
 }
 
+// Without is a list without the names in others.
 func Without(list, others []string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(s string) bool { return slices.Contains(others, s) })
 }
 
-// restarting are those that are stopped on a node and run there in the end.
-func restarting(p *api.Plan) []string {
+// restarting are the resources that stop on a node and start there again, except some.
+func restarting(p *api.Plan, except map[string]bool) []string {
 	stops := map[string]bool{}
 	var out []string
 	for _, a := range p.Actions {
 		name, _, _ := strings.Cut(a.Resource, ":")
 		what := name + " (" + a.Node + ")"
 		switch {
-		case a.Kind != policy.ResourceAction:
+		case a.Kind != policy.ResourceAction || except[name]:
 		case a.Task == policy.TaskStop:
 			stops[what] = true
 		case a.Task == policy.TaskStart && stops[what] && !slices.Contains(out, what):
@@ -164,62 +210,4 @@ func nodesOf(list []policy.Placement) []string {
 		}
 	}
 	return out
-}
-
-// exposedText says which nodes lose their last fence device; how begins the sentence. Without
-// fencing nothing waits for it, which is what the warning about that says.
-func exposedText(how string, p *api.Plan) string {
-	if text := p.ExposedText(); text != "" {
-		return how + " " + text + "."
-	}
-	return ""
-}
-
-// PlanText is a plan for people: what changes in the configuration, what would
-// run, and what ends up elsewhere.
-func PlanText(p *api.Plan) string {
-	var b strings.Builder
-	for _, text := range p.Imagined {
-		b.WriteString("Then " + text + ".\n")
-	}
-	if len(p.Changes) > 0 {
-		b.WriteString(strings.TrimRight(config.DiffText(p.Changes), "\n") + "\n\n")
-	}
-	if len(p.Changes) > 0 && len(p.Actions) == 0 && len(p.Blocked) == 0 {
-		now := ""
-		if len(p.Deferred) > 0 {
-			now = " now"
-		}
-		b.WriteString("No resource starts, stops or moves" + now + ".\n")
-	} else {
-		b.WriteString(p.Text())
-	}
-	if lines := afterwards(p); len(lines) > 0 {
-		b.WriteString("\n" + strings.Join(lines, "\n") + "\n")
-	}
-	return b.String()
-}
-
-// consequences lists what a plan moves and ends.
-func consequences(p *api.Plan) string {
-	var b strings.Builder
-	for _, m := range p.Moves {
-		fmt.Fprintf(&b, "  %s\n", m)
-	}
-	if again := restarting(p); len(again) > 0 {
-		fmt.Fprintf(&b, "  stops and starts again: %s\n", strings.Join(again, ", "))
-	}
-	if text := console.BlockedText(p.Blocked); text != "" {
-		fmt.Fprintf(&b, "  can not happen: %s\n", text)
-	}
-	if text := p.LaterText(); text != "" {
-		b.WriteString(text + "\n")
-	}
-	for _, text := range slices.Concat(p.Unserved, p.Resets) {
-		b.WriteString(text + "\n")
-	}
-	if text := exposedText("Then", p); text != "" {
-		b.WriteString(text + "\n")
-	}
-	return strings.TrimRight(b.String(), "\n")
 }

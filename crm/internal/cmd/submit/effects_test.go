@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
-	"github.com/holdfast-ha/holdfast/crm/config"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -41,31 +39,10 @@ func TestMoving(t *testing.T) {
 	}
 }
 
-// TestGraveWarningsAsk: a person is asked, and a script that sets this goes on working.
-func TestGraveWarningsAsk(t *testing.T) {
-	off := config.Diagnostic{Severity: config.Warning, Title: "Fencing disabled"}
-	for what, c := range map[string]struct {
-		person bool
-		plan   api.Plan
-		asks   bool
-	}{
-		"a person":               {true, api.Plan{Diagnostics: config.Diagnostics{off}}, true},
-		"a script":               {false, api.Plan{Diagnostics: config.Diagnostics{off}}, false},
-		"it was so before":       {true, api.Plan{Diagnostics: config.Diagnostics{off}, Older: 1}, false},
-		"advice of another kind": {true, api.Plan{Diagnostics: config.Diagnostics{{Severity: config.Warning, Title: "Short timeout"}}}, false},
-	} {
-		asked := false
-		app := &console.App{Interactive: c.person, Ask: func(string) (string, error) { asked = true; return "y", nil }}
-		if err := ConfirmPlan(app, &c.plan); err != nil || asked != c.asks {
-			t.Errorf("%s: asked %t, %v", what, asked, err)
-		}
-	}
-}
-
 func TestARenameReadsAsARestart(t *testing.T) {
 	at := []policy.Placement{{Node: "n1"}}
 	p := &api.Plan{Moves: []api.Movement{{Resource: "app", From: at}, {Resource: "shop", To: at}}, Renamed: map[string]string{"app": "shop"}}
-	if got := Gravely(p); got != "Stops, and starts under a new name: app -> shop" {
+	if got := strings.Join(effects(p), "\n"); got != "Stops, and starts under a new name: app -> shop" {
 		t.Error(got)
 	}
 }

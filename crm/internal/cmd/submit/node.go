@@ -3,7 +3,6 @@ package submit
 import (
 	"cmp"
 	"context"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
@@ -17,11 +16,12 @@ func EndMaintenance(ctx context.Context, a *console.App, isSet bool) error {
 		if err != nil {
 			return err
 		}
-		if len(dry.Plan.Actions) > 0 && !monitorsOnly(a, dry.Plan) {
-			a.Note("%s", strings.TrimRight(PlanText(dry.Plan), "\n"))
-			if err := a.Confirm("", "Continue?"); err != nil {
-				return err
-			}
+		q := question{found: findingsOf(dry.Plan), always: len(dry.Plan.Actions) > 0 && acts(a, dry.Plan)}
+		if q.always {
+			q.summary = planText(dry.Plan)
+		}
+		if err := review(a, q); err != nil {
+			return err
 		}
 	}
 	change, err := afterProbing(a, func() (*api.Change, error) { return a.API().Maintenance(ctx, req, false) })
@@ -31,29 +31,26 @@ func EndMaintenance(ctx context.Context, a *console.App, isSet bool) error {
 	return Follow(ctx, a, change)
 }
 
-// Node carries a verb out. With shows, what it leads to is shown first,
-// and asked about when services are moved or end.
+// Node carries a verb out. With shows, it first asks if services move or end. A fencing has had
+// its own question.
 func Node(ctx context.Context, a *console.App, node, verb string, req api.NodeRequest, shows bool) error {
 	change := func(dry bool) (*api.Change, error) {
 		return changeOf(a, verb, false, func() (*api.Change, error) { return a.API().Node(ctx, node, verb, req, dry) })
 	}
-	if !a.Yes && (shows || verb == "online" && a.Interactive) {
+	if !a.Yes && (shows || a.Interactive && verb != "fence" && verb != "confirm-off") {
 		dry, err := change(true)
 		if err != nil {
 			return err
 		}
-		plan, about := cmp.Or(dry.Plan, &api.Plan{}), eviction
-		switch {
-		case !shows:
-			about = homecoming
-		case verb == "ready" && a.Interactive && len(plan.Moves) == 0:
-			about = resumption
+		summary := noSummary
+		if shows {
+			summary = allMoves
+		} else if verb == "online" {
+			summary = movesBack
 		}
-		if err := confirmEach(a, about, plan); err != nil {
+		if err := reviewSummary(a, summary, cmp.Or(dry.Plan, &api.Plan{})); err != nil {
 			return err
 		}
-	} else if verb == "online" {
-		noteResets(ctx, a, func() (*api.Change, error) { return a.API().Node(ctx, node, verb, req, true) })
 	}
 	c, err := change(false)
 	if err != nil {

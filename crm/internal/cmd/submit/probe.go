@@ -1,30 +1,11 @@
 package submit
 
 import (
-	"context"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
-	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 )
-
-// noteResets tells which connections a change ends that lets a virtual server return, when nobody is asked. An error
-// is left to the change itself.
-func noteResets(ctx context.Context, a *console.App, try func() (*api.Change, error)) {
-	balances := false
-	if st, err := a.API().StateAsAllowed(ctx); err == nil {
-		balances = len(lb.View{State: st}.VirtualServers()) > 0
-	}
-	if !balances {
-		return
-	}
-	if dry, err := try(); err == nil && dry.Plan != nil {
-		for _, text := range dry.Plan.Resets {
-			a.Note("note: %s", text)
-		}
-	}
-}
 
 // lookNews is after how long a person hears what is waited for.
 const lookNews = time.Second
@@ -62,15 +43,4 @@ func afterProbing(a *console.App, change func() (*api.Change, error)) (*api.Chan
 		TellNotes(a, c)
 	}
 	return c, err
-}
-
-func TellNotes(a *console.App, c *api.Change) {
-	for _, text := range c.Notes {
-		a.Note("note: %s", text)
-	}
-	if a.Yes { // otherwise they were told before the question
-		for _, text := range c.Resets {
-			a.Note("%s", text)
-		}
-	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -23,35 +24,26 @@ func Resources(ctx context.Context, a *console.App, names []string, verb string,
 }
 
 func changeEach(ctx context.Context, a *console.App, names []string, verb string, req api.ResourceRequest, shows bool) error {
-	resumes := verb == "manage" || verb == "maintenance" && req.Off
-	releases := a.Interactive && (verb == "cleanup" || verb == "clear" || resumes)
-	asks := (shows || releases) && !a.Yes
+	asks := (shows || a.Interactive) && !a.Yes
 	if asks || len(names) > 1 {
 		plans, err := TryResources(api.Strictly(ctx), a, names, verb, req)
+		switch {
+		case err != nil || !asks:
+		case a.Interactive && evicts(verb, req):
+			err = reviewSummary(a, allMoves, plans...)
+		case shows:
+			err = reviewOthers(ctx, a, names, plans, a.Interactive && verb == "move")
+		case verb == "cleanup" || verb == "clear" || verb == "manage":
+			err = reviewSummary(a, movesBack, plans...)
+		default:
+			err = reviewSummary(a, noSummary, plans...)
+		}
 		if err != nil {
 			return err
-		}
-		if asks {
-			switch {
-			case a.Interactive && evicts(verb, req):
-				err = confirmEach(a, eviction, plans...)
-			case releases && resumes && slices.ContainsFunc(plans, interruptsServices):
-				err = confirmEach(a, resumption, plans...)
-			case !shows:
-				err = confirmEach(a, homecoming, plans...)
-			default:
-				err = confirmOthers(ctx, a, names, plans, a.Interactive && verb == "move")
-			}
-			if err != nil {
-				return err
-			}
 		}
 	}
 	var waiting []*api.Change
 	for i, name := range names {
-		if (verb == "clear" || verb == "cleanup" && !req.Forget) && !asks {
-			noteResets(ctx, a, func() (*api.Change, error) { return a.API().Resource(ctx, name, verb, req, true) })
-		}
 		c, err := changeOf(a, verb, req.Off, func() (*api.Change, error) { return a.API().Resource(ctx, name, verb, req, false) })
 		if err != nil {
 			return err
@@ -102,6 +94,23 @@ func evicts(verb string, req api.ResourceRequest) bool {
 	return verb == "ban" || verb == "prefer" && strings.HasPrefix(req.Score, "-")
 }
 
+// reviewOthers asks if plans touch more than the resources that they are about, and with doubts also if they
+// may not end as asked.
+func reviewOthers(ctx context.Context, a *console.App, names []string, plans []*api.Plan, doubts bool) error {
+	others, err := othersAffected(ctx, a, names, plans)
+	if err != nil {
+		return err
+	}
+	q := question{found: slices.DeleteFunc(findingsOf(plans...), func(f finding.Finding) bool { return slices.Contains(others, console.WithCode(f.Text, f.Code)) })}
+	q.always = slices.ContainsFunc(plans, func(p *api.Plan) bool {
+		return len(p.Resets) > 0 || p.ExposedText() != "" || doubts && len(p.Doubts) > 0
+	})
+	if len(others) > 0 {
+		q.summary, q.always, q.why = "This also affects:\n  "+strings.Join(others, "\n  "), true, console.AffectsOthers
+	}
+	return review(a, q)
+}
+
 // RefuseOthers refuses to stop resources if anything else would stop or move.
 func RefuseOthers(ctx context.Context, a *console.App, names []string) error {
 	plans, err := TryResources(ctx, a, names, "stop", api.ResourceRequest{})
@@ -137,13 +146,13 @@ func othersAffected(ctx context.Context, a *console.App, names []string, plans [
 				add(m.Resource, m.String())
 			}
 		}
-		for _, what := range restarting(p) {
-			name, _, _ := strings.Cut(what, " ")
-			add(name, what+": stops and starts again")
+		for _, what := range restarting(p, own) {
+			add("", what+": stops and starts again")
 		}
-		for _, text := range p.Unserved {
-			name, _, _ := strings.Cut(text, " ")
-			add(name, text)
+		for _, f := range findingsOf(p) {
+			if slices.Contains(p.Unserved, f.Text) {
+				add(f.Resource, console.WithCode(f.Text, f.Code))
+			}
 		}
 	}
 	return out, nil
