@@ -25,9 +25,9 @@ func (a *App) PrintError(message string) {
 type Failure struct {
 	Error       string             `json:"error"`
 	ExitCode    exit.Code          `json:"exit-code"`
+	Diagnostics config.Diagnostics `json:"diagnostics,omitempty"`
 	Code        finding.Code       `json:"code,omitempty"` // for 'crm explain'
 	Findings    finding.List       `json:"findings,omitempty"`
-	Diagnostics config.Diagnostics `json:"diagnostics,omitempty"`
 }
 
 // Remark is what a command says beside its result, with -o json: also one line on
