@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/rules"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
@@ -24,7 +24,7 @@ var tables = [][]finding.Explanation{
 	grant.Codes,
 	ops.Codes,
 	rules.Codes(),
-	console.Codes,
+	hazard.Codes,
 	syntax.Codes,
 	fault.Codes,
 	lint.Codes,

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
@@ -87,7 +88,7 @@ func keepsOthers(a *console.App, set config.Set, docs []config.Document) error {
 	if !readable || 2*len(lost) <= len(before) {
 		return nil
 	}
-	return exit.Refuse(exit.Usage, console.NamelessInput, "standard input has no name, and in the place of %s it would remove %s: say --as NEW.hcl for a document of its own, or --as %s to replace that one; to change only the objects that it has: crm configure load update -",
+	return exit.Refuse(exit.Usage, hazard.NamelessInput, "standard input has no name, and in the place of %s it would remove %s: say --as NEW.hcl for a document of its own, or --as %s to replace that one; to change only the objects that it has: crm configure load update -",
 		old.Name, strings.Join(lost, ", "), old.Name)
 }
 

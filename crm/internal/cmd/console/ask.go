@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 )
 
@@ -21,7 +22,7 @@ func (a *App) Confirm(why finding.Code, question string) error {
 		return nil
 	}
 	if !a.Interactive {
-		return exit.Refuse(exit.Usage, cmp.Or(why, Unconfirmed), "%s: nobody is here to answer; say yes beforehand with -y", question)
+		return exit.Refuse(exit.Usage, cmp.Or(why, hazard.Unconfirmed), "%s: nobody is here to answer; say yes beforehand with -y", question)
 	}
 	answer, err := a.Question(why, question+" [y/N] ")
 	if answer = strings.ToLower(answer); err == nil && answer != "y" && answer != "yes" {

@@ -11,6 +11,7 @@ import (
 	"github.com/google/renameio/v2"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 )
 
 // maxDocument bounds what is read from one file, in bytes.
@@ -55,11 +56,11 @@ func (a *App) WriteFile(path string, text []byte, mode fs.FileMode) error {
 	case err == nil && info.IsDir():
 		return exit.Errorf(exit.CannotCreate, "%s is a folder: name a file in it", path)
 	case err == nil && info.Mode().Type() == fs.ModeDevice && !a.Force:
-		return exit.Refuse(exit.Exists, FileExists, "%s is a disk: name a file, or overwrite the disk with -F", path)
+		return exit.Refuse(exit.Exists, hazard.FileExists, "%s is a disk: name a file, or overwrite the disk with -F", path)
 	case err == nil && !info.Mode().IsRegular():
 		err = writeInto(path, os.O_WRONLY, text, mode)
 	case err == nil && !a.Force:
-		return exit.Refuse(exit.Exists, FileExists, "%s exists: replace it with -F", path)
+		return exit.Refuse(exit.Exists, hazard.FileExists, "%s exists: replace it with -F", path)
 	case err == nil:
 		if path, err = filepath.EvalSymlinks(path); err == nil {
 			err = replaceFile(path, text, mode)
@@ -71,7 +72,7 @@ func (a *App) WriteFile(path string, text []byte, mode fs.FileMode) error {
 	}
 	switch {
 	case errors.Is(err, fs.ErrExist): // a symbolic link to nowhere, or somebody was faster
-		return exit.Refuse(exit.Exists, FileExists, "%s exists: replace it with -F", path)
+		return exit.Refuse(exit.Exists, hazard.FileExists, "%s exists: replace it with -F", path)
 	case err != nil:
 		return exit.Errorf(exit.CannotCreate, "%w", err)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
 )
 
@@ -63,16 +64,16 @@ func testFencing(ctx context.Context, a *console.App, node string) error {
 func fenceForProof(ctx context.Context, a *console.App, node, typed string) error {
 	if typed == "" {
 		if !a.Interactive {
-			return exit.Refuse(exit.Usage, console.FencesNode, "a real fencing needs the node's name typed again: --typed %s", node)
+			return exit.Refuse(exit.Usage, hazard.FencesNode, "a real fencing needs the node's name typed again: --typed %s", node)
 		}
-		answer, err := a.Question(console.FencesNode, "Node "+node+" will lose its power at once, with all that it runs. Type its name to go on: ")
+		answer, err := a.Question(hazard.FencesNode, "Node "+node+" will lose its power at once, with all that it runs. Type its name to go on: ")
 		if err != nil {
 			return err
 		}
 		typed = answer
 	}
 	if typed != node {
-		return exit.Refuse(exit.Unsafe, console.FencesNode, "%q is not the name of node %s: nothing was fenced", typed, node)
+		return exit.Refuse(exit.Unsafe, hazard.FencesNode, "%q is not the name of node %s: nothing was fenced", typed, node)
 	}
 	end := tellFencing(ctx, a, node)
 	err := submit.Node(ctx, a, node, "fence", api.NodeRequest{Reason: "a test of its fencing"}, false)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -142,7 +143,7 @@ func newClusterRemove(app *console.App) *cobra.Command {
 			if err := console.KnownNode(cmd.Context(), app, args[0]); err != nil {
 				return err
 			}
-			if err := app.Confirm(console.MemberLeaves, "Node "+args[0]+" will be no member any more. Continue?"); err != nil {
+			if err := app.Confirm(hazard.MemberLeaves, "Node "+args[0]+" will be no member any more. Continue?"); err != nil {
 				return err
 			}
 			change, err := app.API().Remove(cmd.Context(), args[0])

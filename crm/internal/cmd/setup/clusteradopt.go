@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/daemon"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/adopt"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
@@ -107,7 +108,7 @@ func confirmAdoption(a *console.App, s *adopt.Survey, question string, hasToken 
 	if s != nil && a.Output == console.Text {
 		a.Note("%s", surveyText(s))
 	}
-	return a.Confirm(console.Adoption, question)
+	return a.Confirm(hazard.Adoption, question)
 }
 
 // adoptionFailed shows the survey that led to a refusal, and says how to go on after other errors.
@@ -122,7 +123,7 @@ func adoptionFailed(ctx context.Context, a *console.App, out *adopt.Result, err 
 				return err
 			}
 		}
-		return exit.Refuse(exit.Unsafe, console.Adoption, "%w", err)
+		return exit.Refuse(exit.Unsafe, hazard.Adoption, "%w", err)
 	case changes:
 		a.Note("Remove the cause of the error and run '%s' here again: it continues where it ended.", command)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -79,7 +80,7 @@ them join before. What still runs on a node that has not joined would run twice.
 			for _, note := range dry.Notes {
 				app.Note("Warning: %s", note)
 			}
-			if err := app.Confirm(console.RestoresBackup, "Put it into force?"); err != nil {
+			if err := app.Confirm(hazard.RestoresBackup, "Put it into force?"); err != nil {
 				return err
 			}
 			change, err := app.API().Restore(cmd.Context(), b, false)

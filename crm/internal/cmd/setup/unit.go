@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/daemon"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/packaging"
 )
 
@@ -94,7 +95,7 @@ func requireIdle(ctx context.Context, a *console.App) error {
 		running, err = daemon.LeftRunning(console.RunDir())
 	}
 	if err == nil && len(running) > 0 {
-		return exit.Refuse(exit.Unsafe, console.ResourcesRunning, "resources run on this node: %s", strings.Join(running, ", "))
+		return exit.Refuse(exit.Unsafe, hazard.ResourcesRunning, "resources run on this node: %s", strings.Join(running, ", "))
 	}
 	return err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/witness"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 	"github.com/holdfast-ha/holdfast/packaging"
@@ -106,7 +107,7 @@ func witnessJoin(a *console.App, cmd *cobra.Command, args []string, m *member) e
 		return err
 	}
 	if id, err := identity.Load(m.stateDir); err == nil && token.Admits(id) && !a.Force {
-		return exit.Refuse(exit.Unsafe, console.AlreadyMember, "this machine is node %s of cluster %s: with it, the cluster would lose two votes at once; take another machine (or say --force)", id.Node(), id.ClusterName())
+		return exit.Refuse(exit.Unsafe, hazard.AlreadyMember, "this machine is node %s of cluster %s: with it, the cluster would lose two votes at once; take another machine (or say --force)", id.Node(), id.ClusterName())
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), joinLimit)
 	defer cancel()
@@ -178,7 +179,7 @@ cluster that does not answer any more.`,
 		Args:              console.Takes(1, 1, "a cluster"),
 		ValidArgsFunction: console.CompleteOne(completeVotes(app)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := app.Confirm(console.MemberLeaves, "Cluster "+args[0]+" loses its witness. Continue?"); err != nil {
+			if err := app.Confirm(hazard.MemberLeaves, "Cluster "+args[0]+" loses its witness. Continue?"); err != nil {
 				return err
 			}
 			client := witnessAPI(app, cmd)

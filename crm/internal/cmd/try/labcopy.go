@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
 	"github.com/holdfast-ha/holdfast/crm/internal/lab"
 )
 
@@ -40,7 +41,7 @@ existing file is replaced only with -F.`,
 					return err
 				}
 				if _, err := lab.Copy(from, to); errors.Is(err, fs.ErrExist) {
-					return exit.Refuse(exit.Exists, console.FileExists, "copy %s to %s: %w: replace it with -F", arg, args[last], err)
+					return exit.Refuse(exit.Exists, hazard.FileExists, "copy %s to %s: %w: replace it with -F", arg, args[last], err)
 				} else if err != nil {
 					return exit.Errorf(exit.CannotCreate, "copy %s to %s: %w", arg, args[last], err)
 				}

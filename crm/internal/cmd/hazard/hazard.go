@@ -1,8 +1,11 @@
-package console
+// Package hazard has the codes of what the commands themselves refuse or ask.
+//
+// Changes to the cluster are judged by the daemon's rules, not here.
+package hazard
 
 import "github.com/holdfast-ha/holdfast/crm/internal/finding"
 
-// The codes of what the commands themselves refuse or ask. The daemon judges changes to the cluster.
+// The codes.
 const (
 	Unconfirmed      finding.Code = "unconfirmed"
 	FileExists       finding.Code = "file-exists"
