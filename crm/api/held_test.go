@@ -110,3 +110,15 @@ func TestALinkDoesNotBeginWithAStoppedAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestAStartNamesTheMembersThatStayStopped(t *testing.T) {
+	c := serve(t, newFakeDaemon(t, "n1"))
+	must(c.Commit(t.Context(), document(`options { fencing-enabled = false }
+group "site" {
+  resource "process" "web" { command = "/bin/true" }
+}`)))
+	must(c.Resource(t.Context(), "web", "stop", ResourceRequest{}, false))
+	if still := must(c.Resource(t.Context(), "site", "start", ResourceRequest{}, false)).StillStopped; len(still) != 1 || still[0].Object != "web" {
+		t.Errorf("%+v", still)
+	}
+}

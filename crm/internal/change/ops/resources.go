@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -41,7 +42,12 @@ func (r *Request) Resource(name, verb string, req apitypes.ResourceRequest) (*ap
 	}
 	switch verb {
 	case "start":
-		return set(guard.Start, "shall run", "", state.SetResource{TargetRole: override(c, rsc, "target-role", "Started", func(v string) bool { return strings.EqualFold(v, "Started") })})
+		role := override(c, rsc, "target-role", "Started", func(v string) bool { return strings.EqualFold(v, "Started") })
+		answer, err := set(guard.Start, "shall run", "", state.SetResource{TargetRole: role})
+		if err == nil {
+			answer.StillStopped = health.StoppedAround(r.backend.State(), rsc)
+		}
+		return answer, err
 	case "stop":
 		return set(guard.Stop, "shall stop", "", state.SetResource{TargetRole: new("Stopped")})
 	case "promote":
