@@ -92,7 +92,7 @@ func (d *Daemon) Cluster() api.Cluster {
 		DiskAge: v.DiskAge.Milliseconds(), Disk: d.disk(), Voters: v.Voters(), Format: v.Format, Strays: d.strays.list(d.machine.State(), d.name),
 	}
 	c.AtBoot, c.FailureTimeout = d.enabled.list(), time.Duration(d.failureTimeout.Load())
-	c.Unfit, c.LostAlerts = slices.Concat(d.unfit.list(), d.failedLogins.list()), d.lostAlerts.Warnings(time.Now())
+	c.Unfit, c.LostAlerts = d.lacks().Sentences(), d.lostAlerts.Warnings(time.Now())
 	c.Unmended, c.Stalled = d.unmended(), v.Quorum && d.stall.lasts(time.Now())
 	c.ShutOut = d.shutOut(v)
 	if text := d.notWatched(); text != "" {

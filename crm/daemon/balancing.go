@@ -4,11 +4,10 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
-	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -56,44 +55,30 @@ func unmendedText(resource, damage string) string {
 	return damage + ", so " + resource + " does not balance as configured until its maintenance ends"
 }
 
-// removedTables are those among them that are gone, which is an outage.
-func (d *Daemon) removedTables() (all []balance.Objection) {
-	damage := d.agents.balance.Removed()
-	for _, name := range slices.Sorted(maps.Keys(damage)) {
-		all = append(all, balance.Objection{Text: unmendedText(name, damage[name]), Stops: []string{name}, Certain: true})
-	}
-	return all
-}
-
-// unanswered are the virtual servers here of which no server answers clients, which is an outage too.
-func (d *Daemon) unanswered() (all []balance.Objection) {
-	for _, name := range d.agents.balance.Unanswered() {
-		all = append(all, balance.Objection{Text: "no server of " + name + " answers its clients", Stops: []string{name}, Certain: true})
-	}
-	return all
-}
-
-// silentText is the value of [state.SilentAttribute].
-func (d *Daemon) silentText() string {
-	silent := d.agents.balance.Silent()
+// balancingFaults are this node's objections to its firewall, the virtual servers that are down here, and their silent servers.
+func (d *Daemon) balancingFaults() (out fault.List) {
+	silent, removed := d.agents.balance.Silent(), d.agents.balance.Removed()
 	for _, o := range d.firewall.list(false) {
+		out = append(out, fault.Objection{Text: o.Text, Resources: o.Resources, Stops: o.Stops, Ends: o.Ends}.Faults()...)
 		for name, endpoints := range o.Unreached {
 			silent[name] = slices.Concat(silent[name], endpoints)
 		}
 	}
-	var lines []string
-	for _, name := range slices.Sorted(maps.Keys(silent)) {
-		lines = append(lines, name+" "+strings.Join(slices.Compact(slices.Sorted(slices.Values(silent[name]))), " "))
+	for _, name := range slices.Sorted(maps.Keys(removed)) {
+		out = append(out, fault.Fault{Code: fault.DropsClients, Resource: name, Text: unmendedText(name, removed[name])})
 	}
-	return strings.Join(lines, "\n")
+	for _, name := range d.agents.balance.Unanswered() {
+		out = append(out, fault.Fault{Code: fault.DropsClients, Resource: name, Text: "no server of " + name + " answers its clients"})
+	}
+	for _, name := range slices.Sorted(maps.Keys(silent)) {
+		for _, endpoint := range slices.Compact(slices.Sorted(slices.Values(silent[name]))) {
+			out = append(out, fault.Fault{Code: fault.SilentServer, Resource: name, Object: endpoint})
+		}
+	}
+	return out
 }
 
-// objectionsText is the value of [state.ObjectionsAttribute].
-func (d *Daemon) objectionsText() string {
-	return api.ObjectionsText(slices.Concat(d.firewall.list(false), d.removedTables(), d.unanswered()))
-}
-
-// publishBalancing brings changes of both values to the log before the result of a virtual server's monitor. A preferred
+// publishBalancing brings changes of those faults to the log before the result of a virtual server's monitor. A preferred
 // node takes its resources back as soon as its probes are in, and people act on what a monitor tells.
 func (d *Daemon) publishBalancing(ctx context.Context, r state.Result) {
 	st := d.machine.State()
@@ -104,8 +89,8 @@ func (d *Daemon) publishBalancing(ctx context.Context, r state.Result) {
 	if me == nil || task != policy.TaskMonitor || lb.Params(lb.View{State: st}.Find(state.BaseName(r.Resource))) == nil {
 		return
 	}
-	if d.lookAtFirewall(); me.Attributes[state.ObjectionsAttribute] != d.objectionsText() || me.Attributes[state.SilentAttribute] != d.silentText() {
-		d.publishProblems(ctx)
+	if d.lookAtFirewall(); !slices.Equal(me.Faults().Of(append(slices.Clip(fault.Objections), fault.SilentServer)...), d.balancingFaults()) {
+		d.publishFaults(ctx)
 	}
 }
 

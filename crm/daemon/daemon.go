@@ -55,7 +55,7 @@ type Daemon struct {
 	publishing     sync.Mutex // held while these are brought to the log
 	enabled        enabledUnits
 	unfit          unfitness
-	failedLogins   sentences // at fence devices
+	failedLogins   foundFaults // at fence devices
 	firewall       firewallWatch
 	stall          stall
 	lostAlerts     dispatch.Losses
@@ -264,7 +264,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 	for _, loop := range []func(context.Context){
 		d.runController, d.runJoin, d.runExecutor, d.runReports, d.runFenceLoop, d.runFenceTests,
 		d.runSettings, d.runRoles, d.runAlerts, d.runNotify, d.runSelfFencing, d.runKeys,
-		d.machine.past.Run, d.runHistory, d.runQuorumNews, d.runLinkNews, d.runStrays, d.runFirewall, d.joinBalancing, d.announceAfterSplits,
+		d.machine.past.Run, d.runHistory, d.runQuorumNews, d.runLinkFaults, d.runStrays, d.runFirewall, d.joinBalancing, d.announceAfterSplits,
 		d.announceAfterDoubts, d.runFenceLogins,
 	} {
 		d.work.Go(func() { loop(life) })

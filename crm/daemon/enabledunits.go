@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/filesystem"
 	"github.com/holdfast-ha/holdfast/agents/systemd"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -33,7 +34,8 @@ type enabledUnits struct {
 	mu       sync.Mutex
 	warnings map[string]string // by resource
 	rival    string            // of a keepalived
-	writers  []string          // below mount points
+
+	writers foundFaults // below mount points
 }
 
 func (e *enabledUnits) list() []string {
@@ -43,7 +45,7 @@ func (e *enabledUnits) list() []string {
 	if e.rival != "" {
 		list = append(list, e.rival)
 	}
-	return append(list, e.writers...)
+	return list
 }
 
 // lookForWriters finds processes for which a file system could not fail over to this node. That may read
@@ -53,18 +55,16 @@ func (e *enabledUnits) lookForWriters() {
 	if began.Before(e.rests) {
 		return
 	}
-	var found []string
+	var found fault.List
 	for _, a := range e.all {
 		if dir := a.Params["directory"]; a.Class == agents.BuiltIn && filepath.IsAbs(dir) {
 			if err := filesystem.WriterBelow(dir); err != nil {
-				found = append(found, a.Resource+" could not start here: "+plain.OneLine(err.Error()))
+				found = append(found, fault.Fault{Code: fault.CannotStart, Resource: a.Resource, Text: plain.OneLine(err.Error())})
 			}
 		}
 	}
 	e.rests = began.Add(100 * time.Since(began))
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.writers = found
+	e.writers.Store(&found)
 }
 
 // lookForKeepalived finds one that was left enabled, or is started again, with an address among some resources.

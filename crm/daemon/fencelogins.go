@@ -5,11 +5,10 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"sync/atomic"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -47,16 +46,6 @@ func (l *fenceLogin) tried(failure string, now time.Time) {
 	l.failure, l.retry = failure, now.Add(l.pause)
 }
 
-// sentences are written by one goroutine and read by others.
-type sentences struct{ atomic.Pointer[[]string] }
-
-func (s *sentences) list() []string {
-	if lines := s.Load(); lines != nil {
-		return *lines
-	}
-	return nil
-}
-
 // runFenceLogins keeps d.failedLogins up to date.
 func (d *Daemon) runFenceLogins(ctx context.Context) {
 	var known map[string]fenceLogin
@@ -76,7 +65,7 @@ func (d *Daemon) runFenceLogins(ctx context.Context) {
 // tryFenceLogins asks the devices that are due, and after a fence test all that have failed.
 func (d *Daemon) tryFenceLogins(ctx context.Context, st *state.State, known map[string]fenceLogin, tested bool) map[string]fenceLogin {
 	next := map[string]fenceLogin{}
-	var lines []string
+	var failed fault.List
 	for _, configured := range fencejob.Devices(st.Config.Policy) {
 		dev, missing := d.withSecrets(configured) // a probe tells of a missing one
 		l := known[dev.Name]
@@ -84,10 +73,11 @@ func (d *Daemon) tryFenceLogins(ctx context.Context, st *state.State, known map[
 			l.tried(d.tryFenceLogin(ctx, dev), time.Now())
 		}
 		if next[dev.Name] = l; l.failure != "" {
-			lines = append(lines, api.CouldNotRun([]string{dev.Name}, "the device fails since its secret has changed on this node, which cannot fence with it: "+l.failure))
+			text := "the device fails since its secret has changed on this node, which cannot fence with it: " + l.failure
+			failed = append(failed, fault.Fault{Code: fault.FenceLogin, Resource: dev.Name, Text: text})
 		}
 	}
-	d.failedLogins.Store(&lines)
+	d.failedLogins.Store(&failed)
 	return next
 }
 

@@ -127,7 +127,7 @@ func (d *Daemon) runFirewall(ctx context.Context) {
 			return
 		}
 		d.lookAtFirewall()
-		d.publishProblems(ctx)
+		d.publishFaults(ctx)
 	}
 }
 

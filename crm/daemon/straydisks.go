@@ -44,7 +44,7 @@ func (d *Daemon) lookAtDisks(ctx context.Context, disks []policy.Action) {
 	for i := range disks {
 		d.lookForStray(ctx, &disks[i], true)
 	}
-	d.publishProblems(ctx)
+	d.publishFaults(ctx)
 	select {
 	case <-ctx.Done():
 	case <-time.After(diskPause):
@@ -64,7 +64,7 @@ func (d *Daemon) publishAside(ctx context.Context, resource string) error {
 	if !d.asides.has(resource) {
 		return nil
 	}
-	d.publishProblems(ctx)
+	d.publishFaults(ctx)
 	if me := d.machine.State().Nodes[d.name]; me != nil && me.Phase == state.PhaseMember && !me.ReportsAside(resource) {
 		return errors.New("the log does not know yet that its disk is mounted here by hand")
 	}

@@ -10,6 +10,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -38,15 +40,18 @@ func (s *strays) list(st *state.State, node string) []string {
 	return api.DescribeStrays(st, node, s.found)
 }
 
-// attribute is the value of [state.StraysAttribute].
-func (s *strays) attribute() string {
+// faults are the findings as faults with a code: [fault.Stray] or [fault.MountedAside].
+func (s *strays) faults(code finding.Code) (out fault.List) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var lines []string
 	for _, name := range slices.Sorted(maps.Keys(s.found)) {
-		lines = append(lines, name+" "+plain.OneLine(s.found[name]))
+		f := fault.Fault{Code: code, Resource: name, Text: plain.OneLine(s.found[name])}
+		if code == fault.MountedAside {
+			f.Object, f.Text = f.Text, ""
+		}
+		out = append(out, f)
 	}
-	return strings.Join(lines, "\n")
+	return out
 }
 
 func (s *strays) has(resource string) bool {
@@ -133,33 +138,7 @@ func (d *Daemon) runStrays(ctx context.Context) {
 			d.probeAgain(ctx, device)
 		}
 		d.lookAtFirewall()
-		d.publishProblems(ctx)
-	}
-}
-
-// publishProblems publishes this node's problems in a node attribute, so that the status shows them
-// on every node.
-func (d *Daemon) publishProblems(ctx context.Context) {
-	d.publishing.Lock() // an older text must not overwrite a newer one
-	defer d.publishing.Unlock()
-	view, c := d.member.View(), d.Cluster()
-	me := d.machine.State().Nodes[d.name]
-	if !view.Quorum || me == nil || me.Phase != state.PhaseMember {
-		d.stall.end() // the status tells of these
-		return
-	}
-	unheard := strings.Join(c.BrokenPaths(d.machine.State(), time.Now()), " ")
-	for name, text := range map[string]string{
-		api.AilmentsAttribute: c.ForOthers(), api.UnheardAttribute: unheard, state.StraysAttribute: d.strays.attribute(), state.AsideAttribute: d.asides.attribute(),
-		state.ObjectionsAttribute: d.objectionsText(),
-		state.SilentAttribute:     d.silentText(),
-	} {
-		if me.Attributes[name] == text && !(name == api.AilmentsAttribute && d.stall.suspected()) { // only a proposal shows that a stall is over
-			continue
-		}
-		if err := (databaseCluster{d}).SetAttribute(ctx, d.name, name, text); err != nil {
-			d.log.Debug("the others do not hear what is wrong here", "error", err)
-		}
+		d.publishFaults(ctx)
 	}
 }
 

@@ -7,21 +7,22 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// A node that has lost a secret or its forwarding would be found out only in a failover. So each node
-// looks whether it has these for the resources that it may get, and the status warns. A fence device
-// is probed again instead: its failure tells all nodes whom this one cannot fence, until the secret is there.
+// A node that has lost a secret or its forwarding would be found out only in a failover. So each node checks
+// the resources that it may get, and reports what it lacks; placement then avoids it. A fence device is probed
+// again instead: its failure tells all nodes whom this one cannot fence, until the secret is there.
 
 // unfitness is what this node lacks for resources.
 type unfitness struct {
 	needy []policy.Action // virtual servers and users of secrets that it may run; only runStrays uses them
-	sentences
+	foundFaults
 }
 
 // follow finds those resources that a node may run when it is not in standby.
@@ -29,6 +30,9 @@ func (u *unfitness) follow(st *state.State, node string) {
 	u.needy = nil
 	for a := range precheck.Possible(st.AsConfigured(time.Now())) {
 		if a.Node == node && (isVirtualServer(a) || len(secretsOf(a)) > 0) {
+			if a.Meta["globally-unique"] != "true" {
+				a.Resource = state.BaseName(a.Resource) // as in the history
+			}
 			u.needy = append(u.needy, a)
 		}
 	}
@@ -48,17 +52,17 @@ func secretsOf(a policy.Action) (names []string) {
 	return names
 }
 
-// lacksFor says what this node lacks for a resource, or "".
-func (d *Daemon) lacksFor(a policy.Action) string {
+// lacksFor says what this node lacks for a resource. The text is empty if it lacks nothing.
+func (d *Daemon) lacksFor(a policy.Action) (finding.Code, string) {
 	for _, name := range secretsOf(a) {
 		if _, err := d.secret(name); err != nil {
-			return err.Error()
+			return fault.SecretMissing, err.Error()
 		}
 	}
 	if isVirtualServer(a) {
-		return d.agents.balance.Lacks(a.Params)
+		return fault.CannotStart, d.agents.balance.Lacks(a.Params)
 	}
-	return ""
+	return "", ""
 }
 
 // ruledOut reports whether the configuration keeps a resource off this node.
@@ -87,24 +91,20 @@ func (d *Daemon) probeAgain(ctx context.Context, resource string) {
 	}
 }
 
-// look asks about those that do not run on the node. Of one that runs or has failed there, its monitor or the
-// failure tells. It returns the fence devices to probe.
-func (u *unfitness) look(st *state.State, node string, lacks func(policy.Action) string) (devices []string) {
-	byReason := map[string][]string{}
+// look checks the resources that are stopped on the node; of the others a monitor or a failure tells.
+// It returns the fence devices to probe.
+func (u *unfitness) look(st *state.State, node string, lacks func(policy.Action) (finding.Code, string)) (devices []string) {
+	var found fault.List
 	for _, a := range u.needy {
 		if !countsAsStopped(st, a.Resource, node) || st.Nodes[node].LastFailed(a.Resource) && !isVirtualServer(a) {
 			continue
 		}
-		if why := lacks(a); why != "" && a.Class == "stonith" {
+		if code, why := lacks(a); why != "" && a.Class == "stonith" {
 			devices = append(devices, a.Resource)
 		} else if why != "" {
-			byReason[why] = append(byReason[why], a.Resource)
+			found = append(found, fault.Fault{Code: code, Resource: state.BaseName(a.Resource), Text: why})
 		}
 	}
-	var lines []string
-	for _, why := range slices.Sorted(maps.Keys(byReason)) {
-		lines = append(lines, api.CouldNotRun(byReason[why], why))
-	}
-	u.Store(&lines)
+	u.Store(&found)
 	return devices
 }

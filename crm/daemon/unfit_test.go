@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -16,7 +17,7 @@ func TestANodeTellsOfASecretThatHasGone(t *testing.T) {
 	st := &state.State{Nodes: map[string]*state.Node{"n2": {Phase: state.PhaseMember, History: map[string]*state.ResourceHistory{"app": stopped}}}}
 	u := &unfitness{needy: []policy.Action{{Resource: "app", Params: map[string]string{"password": "secret:pw"}}}}
 	u.look(st, "n2", d.lacksFor)
-	if got := u.list(); len(got) != 1 || !strings.Contains(got[0], `app: this node has no secret "pw"`) {
+	if got := u.list().Of(fault.SecretMissing).Sentences(); len(got) != 1 || !strings.Contains(got[0], `app: this node has no secret "pw"`) {
 		t.Errorf("without it: %q", got)
 	}
 	device := &unfitness{needy: []policy.Action{{Resource: "app", Class: "stonith", Params: u.needy[0].Params}}}

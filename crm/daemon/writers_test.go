@@ -20,9 +20,9 @@ func TestAWriterBelowAMountPointIsAWarning(t *testing.T) {
 		var e enabledUnits
 		e.askAgain([]policy.Action{{Resource: "disk", Class: agents.BuiltIn, Type: "filesystem", Params: map[string]string{"directory": dir + "/"}}})
 		e.lookForWriters()
-		return strings.Join(e.list(), "\n")
+		return strings.Join(e.writers.list().Sentences(), "\n")
 	}
-	if got := warnings(); !strings.HasPrefix(got, "disk could not start here") || !strings.Contains(got, f.Name()) {
+	if got := warnings(); !strings.HasPrefix(got, "it could not run disk: ") || !strings.Contains(got, f.Name()) {
 		t.Errorf("while it is open: %q", got)
 	}
 	if f.Close(); warnings() != "" {

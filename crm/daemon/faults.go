@@ -1,0 +1,137 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership/core"
+)
+
+// foundFaults are written by one goroutine and read by others.
+type foundFaults struct{ atomic.Pointer[fault.List] }
+
+func (f *foundFaults) list() fault.List {
+	if found := f.Load(); found != nil {
+		return *found
+	}
+	return nil
+}
+
+// lacks are the faults for which resources would not start here.
+func (d *Daemon) lacks() fault.List {
+	return slices.Concat(d.unfit.list(), d.enabled.writers.list(), d.failedLogins.list())
+}
+
+// ownFaults are all that this node finds wrong with itself now, but for single links.
+func (d *Daemon) ownFaults(s *state.State) fault.List {
+	c, out := d.Cluster(), slices.Concat(d.lacks(), d.balancingFaults(), d.strays.faults(fault.Stray), d.asides.faults(fault.MountedAside))
+	add := func(code finding.Code, texts ...string) {
+		for _, text := range texts {
+			if text != "" {
+				out = append(out, fault.Fault{Code: code, Text: text})
+			}
+		}
+	}
+	add(fault.StartsAtBoot, c.AtBoot...)
+	add(fault.StateGone, api.Cluster{Self: c.Self, StateGone: c.StateGone}.ForOthers())
+	add(fault.NoWatchdog, c.Unwatched...)
+	add(fault.TableDamaged, c.Unmended...)
+	add(fault.PortClosed, c.ShutOut...)
+	add(fault.AlertsLost, c.LostAlerts...)
+	add(fault.DiskFull, api.Cluster{Disk: c.Disk}.ForOthers())
+	for _, member := range c.BrokenPaths(s, time.Now()) {
+		out = append(out, fault.Fault{Code: fault.Unheard, Object: member})
+	}
+	return out
+}
+
+// publishFaults brings this node's faults to the log, for placement and for the status on every node.
+func (d *Daemon) publishFaults(ctx context.Context) {
+	d.publish(ctx, func(s *state.State, told fault.List) fault.List {
+		if d.unfit.Load() == nil { // a new daemon has not looked yet, and must not draw resources here meanwhile
+			return slices.Concat(told.Of(fault.SecretMissing, fault.CannotStart), d.ownFaults(s), told.Of(fault.LinkDown))
+		}
+		return slices.Concat(d.ownFaults(s), told.Of(fault.LinkDown))
+	})
+}
+
+// publish replaces the faults that the log has of this node.
+func (d *Daemon) publish(ctx context.Context, update func(s *state.State, told fault.List) fault.List) {
+	d.publishing.Lock() // an older report must not overwrite a newer one
+	defer d.publishing.Unlock()
+	view, s := d.member.View(), d.machine.State()
+	me := s.Nodes[d.name]
+	if !view.Quorum || me == nil || me.Phase != state.PhaseMember {
+		d.stall.end() // the status tells of these
+		return
+	}
+	due := s.ReportFaults(d.name, update(s, me.Faults()), view.Format)
+	if len(due) == 0 && d.stall.suspected() { // only a proposal shows that a stall is over; this one changes nothing
+		due = append(due, state.Command{SetAttribute: &state.SetAttribute{Node: d.name, Name: "holdfast-stall", Delete: true}})
+	}
+	for _, cmd := range due {
+		if err := d.proposeOnce(ctx, cmd); err != nil {
+			d.log.Debug("this node's faults did not reach the log", "error", err)
+		}
+	}
+}
+
+// linkGrace is the time between two looks at the links. Those of a member that dies or returns do not
+// change at the same instant, so only what two looks agree on is reported.
+const linkGrace = 500 * time.Millisecond
+
+// runLinkFaults brings the loss and the return of single links into the log, for the history.
+func (d *Daemon) runLinkFaults(ctx context.Context) {
+	tick := time.NewTicker(linkGrace)
+	defer tick.Stop()
+	var last fault.List
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		view, me := d.member.View(), d.machine.State().Nodes[d.name]
+		if !view.Quorum || me == nil || me.Phase != state.PhaseMember {
+			continue
+		}
+		told := me.Faults().Of(fault.LinkDown)
+		down := linksDown(view, told)
+		if !slices.Equal(down, told) && slices.Equal(down, last) {
+			d.publish(ctx, func(_ *state.State, all fault.List) fault.List {
+				return append(slices.DeleteFunc(slices.Clone(all), func(f fault.Fault) bool { return f.Code == fault.LinkDown }), down...)
+			})
+		}
+		last = down
+	}
+}
+
+// linksDown returns the links that are down. Silence on all links says nothing of any one, so what was told of those stands.
+func linksDown(v core.View, told fault.List) fault.List {
+	down := slices.Clone(told)
+	for _, m := range v.Members {
+		heard := false
+		for _, l := range m.Links {
+			heard = heard || l.Up
+		}
+		if m.Name == v.SelfName || !heard {
+			continue
+		}
+		for i, l := range m.Links {
+			link := fault.Fault{Code: fault.LinkDown, Object: history.LinkTo(i, m.Name)}
+			if down = slices.DeleteFunc(down, func(f fault.Fault) bool { return f == link }); !l.Up {
+				down = append(down, link)
+			}
+		}
+	}
+	slices.SortFunc(down, func(a, b fault.Fault) int { return cmp.Compare(a.Object, b.Object) })
+	return down
+}
