@@ -109,6 +109,7 @@ func (d *daemon) joined() bool {
 func (d *daemon) joinLoop() {
 	d.after(250*time.Millisecond, d.joinLoop)
 	d.askToLeave()
+	d.reportFaults()
 	if d.joining || !d.wantsIn() || !d.view.Quorum {
 		return
 	}

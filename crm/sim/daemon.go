@@ -30,6 +30,8 @@ type daemon struct {
 	timer   uint64 // the latest WakeAt
 
 	joining bool
+
+	reporting bool // a report of faults is unanswered
 	worker
 	fenceDriver
 	selfFencing

@@ -11,7 +11,7 @@
 //	          ▼
 //	        invariants after every event; everything runs when the faults are over
 //
-// The invariants are the product's promises, I1 to I15. docs/dev/testing.md lists them; here is
+// The invariants are the product's promises, I1 to I16. docs/dev/testing.md lists them; here is
 // what they come to:
 //
 //   - nothing runs twice, and nothing that was acknowledged is lost (I1 to I5);
@@ -20,7 +20,8 @@
 //   - a service that is well is interrupted only by what concerns it (I10);
 //   - a mistake costs no machine, and a resource that fails costs one at most (I11, I12);
 //   - nothing loses what it stands on while it runs, nothing starts unprotected, and
-//     nothing is touched in maintenance (I13 to I15).
+//     nothing is touched in maintenance (I13 to I15);
+//   - nothing starts on an unfit node while a fit one could take it (I16).
 //
 // A seed decides everything: equal seeds give equal traces, byte for byte.
 // Modelled, because the real thing has goroutines or does I/O, are the daemon's

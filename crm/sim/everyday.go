@@ -30,6 +30,8 @@ var everydayFaults = map[string]everydayFault{
 	"no-agent":      {"an operator adds a resource whose program is installed nowhere", 1, 30 * time.Second, nil, add("refuse", "5")},
 	"no-agent-here": {"an operator adds a resource whose program is missing on NODE", 1, 30 * time.Second, nil, add("refuse", "5@NODE")},
 	"no-secret":     {"an operator adds a resource and forgets its secret", 2, 30 * time.Second, nil, add("password", secretref.Ref("forgotten"))},
+	"unfit":         {"NODE loses the secret of WHAT", 3, 60 * time.Second, []string{"disk", "db", "web", "quiet"}, loseSecret},
+	"unfit-others":  {"all but NODE lose the secret of WHAT, and somebody stops that", 2, 30 * time.Second, []string{"disk", "db", "web"}, failOverAmongUnfit},
 	"mistype":       {"an operator mistypes a parameter of web", 2, 20 * time.Second, nil, mistype},
 	"misfit":        {"an operator gives web parameters that do not fit NODE", 2, 80 * time.Second, nil, misfit},
 	"delete":        {"an operator deletes WHAT", 3, 20 * time.Second, []string{"disk", "db", "address", "service", "web"}, deleteOne},

@@ -50,6 +50,7 @@ type host struct {
 	ran        map[string]uint64 // per resource, the last boot in which it was active there
 	unstopped  map[string]uint64 // per resource whose last stop has failed, the boot of that
 	edition    int               // how many machines have had this name before
+	lacking    []string          // resources whose secret it has lost
 }
 
 // clock is what a host's own clock shows.

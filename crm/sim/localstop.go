@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -16,7 +17,7 @@ var errNotStopped = errors.New("the resource was not stopped")
 // stopWhile stops or demotes a resource without an order, if that is still wanted when
 // the resource's turn comes.
 func (d *daemon) stopWhile(a policy.Action, wanted func() bool, then func(error)) {
-	a.HistoryID = historyName(a)
+	a.HistoryID = decide.HistoryName(a)
 	d.interrupt(&state.Operation{Action: a})
 	enqueue(d.lanes, a.HistoryID, func(done func()) {
 		ended := func(ok bool) {
@@ -46,7 +47,7 @@ func (d *daemon) stopInOrder(stops []policy.Action, then func(error)) {
 
 // endOne ends one resource and tells the log when there is one again.
 func (d *daemon) endOne(a policy.Action, then func(ok bool)) {
-	name := historyName(a)
+	name := decide.HistoryName(a)
 	a.HistoryID = name
 	was := d.monitored[name]
 	op := d.runsBefore(d.monitored.Before(&state.Operation{Action: a}))

@@ -37,6 +37,8 @@ type mutant struct {
 	skipsBarrier bool
 	// ignoresOthers does not check whether other nodes fall silent when a device is used.
 	ignoresOthers bool
+	// ignoresUnfit reports a missing secret with a code that placement does not read.
+	ignoresUnfit bool
 	// runsStaleOrders starts what was ordered before the log knew what the node has ended alone.
 	runsStaleOrders bool
 }

@@ -58,7 +58,7 @@ func (o Options) members() int {
 
 // Violation is a promise that was broken.
 type Violation struct {
-	Promise string        `json:"promise"` // I1 to I15, see docs/dev/testing.md
+	Promise string        `json:"promise"` // I1 to I16, see docs/dev/testing.md
 	At      time.Duration `json:"at"`      // virtual time since the beginning
 	Text    string        `json:"text"`
 }

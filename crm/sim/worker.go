@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -205,7 +206,7 @@ func (d *daemon) runAgent(a policy.Action, then func(agents.Result)) (cancel fun
 		d.after(time.Millisecond, func() { then(*res) })
 		return func() {}
 	}
-	req := agents.Request{Resource: thing(historyName(a)), Action: agents.Action(a.Task), Timeout: timeout, Params: a.Params, Node: h.name}
+	req := agents.Request{Resource: thing(decide.HistoryName(a)), Action: agents.Action(a.Task), Timeout: timeout, Params: a.Params, Node: h.name}
 	if a.Task == policy.TaskStart {
 		w.truth.mayStart(h, req.Resource)
 		h.mayStart(req.Resource)
@@ -232,7 +233,7 @@ func (d *daemon) runAgent(a policy.Action, then func(agents.Result)) (cancel fun
 		if a.Task == policy.TaskStart && h.agent.State(req.Resource) == fake.Started {
 			w.truth.started(h, req.Resource)
 		}
-		h.ended(historyName(a), a, was, res, h.daemon == d)
+		h.ended(decide.HistoryName(a), a, was, res, h.daemon == d)
 		w.truth.look(w)
 		d.run(func() { then(res) })
 	})
@@ -244,9 +245,13 @@ func (d *daemon) runAgent(a policy.Action, then func(agents.Result)) (cancel fun
 	}
 }
 
-// lacks is the answer to an operation that can not do without a secret, or nil: no node
-// has any.
+// lacks is the answer to an operation that can not do without a secret, or nil. No node has those that
+// parameters refer to.
 func (d *daemon) lacks(a *policy.Action) *agents.Result {
+	if a.Task == policy.TaskStart && slices.Contains(d.h.lacking, a.HistoryID) {
+		d.h.w.concern(a.HistoryID, 0)
+		return &agents.Result{Status: agents.Done, Code: agents.ErrInstalled, Reason: "this node lacks the secret"}
+	}
 	alwaysNeedsSecrets := d.h.w.opts.mutant.alwaysNeedsSecrets
 	for _, value := range a.Params {
 		if _, secret, isRef := secretref.Parse(value); isRef && (alwaysNeedsSecrets || d.h.runs.NeedsSecrets(a)) {
@@ -266,13 +271,6 @@ func (d *daemon) runsBefore(op *state.Operation) *state.Operation {
 		return ready
 	}
 	return op
-}
-
-func historyName(a policy.Action) string {
-	if a.HistoryID != "" {
-		return a.HistoryID
-	}
-	return a.Resource
 }
 
 // answer brings an operation's result to the log.

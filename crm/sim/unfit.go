@@ -1,0 +1,80 @@
+package sim
+
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// loseSecret takes the secret of a resource from a node. What runs there goes on running.
+func loseSecret(w *world, f Fault, h *host) func() {
+	h.lacking = append(h.lacking, f.What)
+	return func() {
+		i := slices.Index(h.lacking, f.What)
+		h.lacking = slices.Delete(h.lacking, i, i+1)
+		w.insist("regained "+f.What+h.name, state.Command{Cleanup: &state.Cleanup{Resource: f.What, Node: h.name, Operation: "start_0"}})
+	}
+}
+
+// failOverAmongUnfit leaves a resource's secret on one node only, and then has the resource stopped by hand.
+func failOverAmongUnfit(w *world, f Fault, h *host) func() {
+	var undo []func()
+	for _, o := range w.nodes() {
+		if o != h {
+			undo = append(undo, loseSecret(w, f, o))
+		}
+	}
+	w.after(f.For/3, func() { stopByHand(w, f, nil) })
+	return func() {
+		for _, back := range undo {
+			back()
+		}
+	}
+}
+
+// reportFaults tells the log which secrets this node lacks. Every other run does so as before log format 9.
+func (d *daemon) reportFaults() {
+	if d.reporting || !d.joined() || !d.view.Quorum {
+		return
+	}
+	code, format := fault.SecretMissing, d.view.Format
+	if d.h.w.opts.mutant.ignoresUnfit {
+		code = fault.Balancing
+	}
+	if d.h.w.opts.Seed%2 == 0 {
+		format = min(format, 8)
+	}
+	var faults fault.List
+	for _, rsc := range slices.Compact(slices.Sorted(slices.Values(d.h.lacking))) {
+		faults = append(faults, fault.Fault{Code: code, Resource: rsc, Text: "it lacks the secret"})
+	}
+	if due := d.state.ReportFaults(d.h.name, faults, format); len(due) > 0 {
+		d.reporting, due[0].By = true, d.h.name
+		d.propose(due[0], 0, func(reply) { d.reporting = false })
+	}
+}
+
+// avoidsUnfit checks I16: no start is ordered on a node that has reported that it would fail, while a fit node could
+// take the resource. It does not apply if a partner runs there, an operator moves it there, or a node cannot be fenced.
+func (t *truth) avoidsUnfit(w *world, s *state.State, op *state.Operation) {
+	rsc := op.Action.HistoryID
+	if op.Action.Task != policy.TaskStart || len(s.Nodes[op.Node].Faults().About(rsc)) == 0 {
+		return
+	}
+	if slices.ContainsFunc(partners(rsc), s.Nodes[op.Node].MayRun) || s.Settings.Moves[rsc].Node == op.Node || len(s.FenceDoubts) > 0 {
+		return
+	}
+	for _, name := range mapkeys.Sorted(s.Nodes) {
+		n, set := s.Nodes[name], s.Settings.Nodes[name]
+		bars := func(part string) bool {
+			return len(n.Faults().About(part)) > 0 || n.HasFailures(part) || n.LastFailed(part)
+		}
+		open := n.Phase == state.PhaseMember && !n.Leaving && !set.Standby && !set.Maintenance && n.Unfencing.LastError == ""
+		if open && !slices.ContainsFunc(partners(rsc), bars) && !forbidden(n, rsc) {
+			w.violate("I16", "%s is to start on %s, which is unfit for it, while %s is fit", rsc, op.Node, name)
+		}
+	}
+}
