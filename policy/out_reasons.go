@@ -207,7 +207,7 @@ func (m *model) whyHere(r *resource, n *node) []Reason {
 	m.eachLocation(r, func(l *location) {
 		if e := l.nodes.at(n); e != nil && e.score > 0 {
 			list = append(list, Reason{
-				Rule: "location", Object: l.id, Pos: l.pos,
+				Rule: "location", Case: CasePreferred, Object: l.id, Pos: l.pos,
 				Text: "preferred by location " + l.id + " (score " + scoreText(e.score) + ")",
 			})
 		}
@@ -251,6 +251,9 @@ func (m *model) whyBanned(r *resource, n *node) []Reason {
 			if c.mandatory() && m.keepsAway(c, r, n) {
 				rule, text := m.together(c)
 				why := Reason{Rule: rule, Object: c.id, Pos: c.pos, Text: text}
+				if homes := m.homes(c); len(homes) == 1 {
+					why.Node = homes[0].name
+				}
 				if !c.explicit {
 					parts = append(parts, why)
 					continue

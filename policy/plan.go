@@ -185,6 +185,7 @@ const (
 	CaseNotRunning   Case = "not-running"   // placement: it runs nowhere, and Object scores best
 	CaseOutscored    Case = "outscored"     // placement: Object scores better than its present node
 	CaseBalances     Case = "balances"      // placement: Object scores the same, and is less loaded
+	CasePreferred    Case = "preferred"     // location: Object prefers the action's node
 	CasePromotedOn   Case = "promoted-on"   // promotion: the instance Object is promoted instead, on Node
 	CaseDeviceStarts Case = "device-starts" // unprotected: it waits for the start of the fence device Object
 	CaseStart        Case = "start"         // requires: Object has to start

@@ -33,8 +33,7 @@ func (c cause) on(node string) []policy.Reason {
 		return c.reasons
 	}
 	return slices.DeleteFunc(slices.Clone(c.reasons), func(r policy.Reason) bool {
-		prefers := r.Rule == "location" && strings.HasPrefix(r.Text, "preferred by ")
-		return prefers || r.Rule != "failed" && slices.Contains(strings.Fields(strings.ReplaceAll(r.Text, ",", " ")), c.node)
+		return r.Case == policy.CasePreferred || r.Object == c.node || r.Node == c.node
 	})
 }
 

@@ -83,7 +83,9 @@ func TestAnOldReasonIsForgotten(t *testing.T) {
 // carry a reason that was about a different instance or node.
 func TestAReasonStaysWithItsNode(t *testing.T) {
 	action := func(task, resource, node, rule, why string) policy.Action {
-		return policy.Action{Task: task, Resource: resource, Node: node, Reasons: []policy.Reason{{Rule: rule, Text: why}}}
+		r := map[string]policy.Reason{"colocation": {Node: "n1"}, "location": {Case: policy.CasePreferred}}[rule]
+		r.Rule, r.Text = rule, why
+		return policy.Action{Task: task, Resource: resource, Node: node, Reasons: []policy.Reason{r}}
 	}
 	for _, x := range []struct{ stopped, rule, why, started, on, want string }{
 		{"db:0", "failed", "it failed on n1", "db:0", "n2", "new"},
