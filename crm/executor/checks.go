@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -48,4 +49,80 @@ func (e *Executor) judgeCheck(ctx context.Context, name string, r *Recurring, s 
 	case askAgent:
 		e.checkInLane(ctx, name, func(ctx context.Context) { e.reportChange(ctx, name, r, withAnswer(e.run(ctx, r.Op), a), "") })
 	}
+}
+
+// checkedService is what the answers of one health check have shown so far. It is pure.
+type checkedService struct {
+	check    check.Check
+	health   check.Health
+	began    time.Time
+	answered bool // the service has passed once, which ends its grace
+	doubted  bool // a bad answer within the grace was reported
+}
+
+// firstPause is how long a service has for its first good answer before it is shown as degraded,
+// and the least time between questions until then.
+const firstPause = time.Second
+
+// pause is how long after its last question the service is asked again. Until its first good answer
+// that is sooner than the interval, so that the status soon says whether a start has helped.
+func (s *checkedService) pause(now time.Time) time.Duration {
+	if age := now.Sub(s.began); !s.answered && age < s.check.Grace {
+		return min(s.check.Interval, max(firstPause, age/2))
+	}
+	return s.check.Interval
+}
+
+// isCheck reports whether a recurring monitor is a health check.
+func (r *Recurring) isCheck() bool { return r.Op.Action.Params[policy.CheckParameter] != "" }
+
+// take judges an answer for the monitor r. It returns a failure to report, or says that the
+// agent must be asked.
+//
+// Invariant: only the agent says that a resource runs. A check of a service address also passes
+// when another node answers, so it can find a failure and nothing else.
+func (s *checkedService) take(r *Recurring, a check.Answer, now time.Time) (failure *agents.Result, askAgent bool) {
+	s.answered = s.answered || a.OK
+	expected := agents.Code(r.Op.Action.ExpectedRC)
+	if !a.Unable && !s.answered && now.Sub(s.began) < s.check.Grace {
+		news := !s.doubted && now.Sub(s.began) >= firstPause // it is no failure yet, but nobody should take the service for well
+		s.doubted = s.doubted || news
+		return nil, news
+	}
+	if s.health = s.health.After(a, s.check); !s.health.Good {
+		code := agents.ErrGeneric
+		if expected == agents.RunningMaster {
+			code = agents.FailedMaster
+		}
+		return &agents.Result{Status: agents.Done, Code: code, Reason: "check " + s.health.Why, Started: now.Add(-a.Took), Finished: now}, false
+	}
+	want := expected
+	if a.Unable {
+		want = degraded(expected)
+	}
+	return nil, (a.OK || a.Unable) && (r.last.Status != policy.OpDone || r.last.RC != int64(want))
+}
+
+// withAnswer is the agent's result for a check that has not failed. A check that can not be made
+// is somebody's mistake and no failure of the service, so the resource only counts as degraded.
+// So does one whose check fails within its grace.
+func withAnswer(res agents.Result, a check.Answer) agents.Result {
+	if res.Status != agents.Done || !runs(int64(res.Code)) {
+		return res
+	}
+	res.Code, res.Reason = res.Code.Healthy(), "check "+a.String()
+	switch {
+	case a.Unable:
+		res.Code, res.Reason = degraded(res.Code), "a check can not be made: "+a.String()
+	case !a.OK:
+		res.Code, res.Reason = degraded(res.Code), policy.CheckNotPassed+a.String()
+	}
+	return res
+}
+
+func degraded(running agents.Code) agents.Code {
+	if running == agents.RunningMaster {
+		return agents.DegradedMaster
+	}
+	return agents.Degraded
 }

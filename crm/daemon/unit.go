@@ -3,10 +3,14 @@ package daemon
 import (
 	"context"
 	"fmt"
+	"math"
+	"os"
+	"path/filepath"
 	"time"
 
 	sd "github.com/coreos/go-systemd/v22/daemon"
 	"github.com/hashicorp/go-hclog"
+	"golang.org/x/sys/unix"
 )
 
 // runNotify reports the daemon's status to systemd. If the membership loop hangs, systemd's
@@ -68,4 +72,32 @@ func (d *Daemon) summary() string {
 		return fmt.Sprintf("cluster %s: this node is the DC, term %d", v.ClusterName, v.Term)
 	}
 	return fmt.Sprintf("cluster %s: DC is %s", v.ClusterName, v.LeaderName)
+}
+
+// markRunning leaves a mark in the run directory, and returns the function that removes it. A mark
+// that is there already is from a daemon of this boot that was killed or has crashed, which the next
+// join tells the history. Nothing else depends on it.
+func (d *Daemon) markRunning() (unmark func()) {
+	path := filepath.Join(d.cfg.RunDir, "running")
+	_, err := os.Stat(path)
+	d.afterCrash.Store(err == nil)
+	if err := os.WriteFile(path, nil, 0o600); err != nil {
+		d.log.Warn("the history will not tell a crash of this daemon from a restart", "error", err)
+	}
+	return func() { _ = os.Remove(path) }
+}
+
+// lockMemory keeps this process from being swapped out, which would delay heartbeats and the
+// feeding of the watchdog. Pages are locked on first use, so the runtime's large reservations
+// cost nothing. Nothing is locked if locked memory is limited, because allocations would fail
+// at that limit.
+func lockMemory() error {
+	var limit unix.Rlimit
+	if err := unix.Getrlimit(unix.RLIMIT_MEMLOCK, &limit); err != nil {
+		return err
+	}
+	if limit.Cur != math.MaxUint64 {
+		return fmt.Errorf("at most %d bytes may be locked in memory (LimitMEMLOCK)", limit.Cur)
+	}
+	return unix.Mlockall(unix.MCL_CURRENT | unix.MCL_FUTURE | unix.MCL_ONFAULT)
 }

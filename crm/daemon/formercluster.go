@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/google/renameio/v2"
-
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
