@@ -195,7 +195,7 @@ func (co *course) stopsFirst(op *state.Operation) bool {
 	})
 }
 
-// countedOn are the ids of operations in flight that a plan counts on.
+// countedOn returns, for each operation in flight, whether the plan expects it.
 //
 // Invariant: the engine does not see a stop that is in flight. A plan without that stop
 // assumes that the resource runs, and is invalid once the stop completes.
@@ -279,7 +279,7 @@ func accessFor(s *state.State, actions []policy.Action, courses []*course) []pol
 	return out
 }
 
-// needless says whether an action will never be ordered because there is nothing to do.
+// needless reports whether an action is a demotion of an instance that is not promoted. It is never ordered.
 func (c *Controller) needless(a policy.Action) bool {
 	n := c.state.Nodes[a.Node]
 	return n != nil && a.Kind == policy.ResourceAction && demoted(n, a)

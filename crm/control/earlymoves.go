@@ -13,7 +13,7 @@ import (
 // The engine stops it at once, and clients are refused for as long as that instance takes to start. No
 // order can prevent that beside the usual one, "the address after the clone": together they are a loop.
 //
-// Invariant: only a move of what works waits, and only for a start that waits for no stop.
+// Invariant: only the move of a healthy resource waits, and only for a start that itself waits for no stop.
 
 // earlyMoves returns the primitives that would leave a working instance of their clone for one that has yet to start.
 func earlyMoves(s *state.State, plan *policy.Plan, related *decide.Relations) map[string]bool {
@@ -55,7 +55,7 @@ func earlyMoves(s *state.State, plan *policy.Plan, related *decide.Relations) ma
 		})
 	}
 	held := map[string]bool{}
-	for name, r := range routes { // also what only goes along
+	for name, r := range routes { // related resources that take the same route wait too
 		held[name] = early[r]
 	}
 	return held

@@ -7,8 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
-// testPause lies between two tests that the cluster begins by itself: the
-// devices have other work, and one that fails is not asked all day.
+// testPause is the least time between two periodic fence tests, so that a failing device is not asked all day.
 const testPause = time.Hour
 
 // testFencing starts the periodic fence test, if one is configured and due, for the node

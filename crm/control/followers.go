@@ -132,31 +132,31 @@ func tasksOf(c *policy.Config, task string, names ...string) []resourceTask {
 	return out
 }
 
-// deed is a start or a stop of a resource.
-type deed struct{ task, resource string }
+// primitiveTask is a task of a primitive, such as its start.
+type primitiveTask struct{ task, resource string }
 
 // behindClones returns the starts and stops that are ordered after the start or stop of a clone of which
 // an instance is in the middle of it. The engine counts that as done, so a new decision lacks the order
 // that the last one had. Clones that follow a clone are left out: they may be interleaved.
-func behindClones(s *state.State) map[deed]bool {
-	flying := map[deed]bool{}
+func behindClones(s *state.State) map[primitiveTask]bool {
+	flying := map[primitiveTask]bool{}
 	for _, op := range s.Pending {
 		if task := op.Action.Task; task == policy.TaskStart || task == policy.TaskStop {
-			flying[deed{task, state.BaseName(op.Action.Resource)}] = true
+			flying[primitiveTask{task, state.BaseName(op.Action.Resource)}] = true
 		}
 	}
 	if len(flying) == 0 {
 		return nil
 	}
 	c := s.Config.Policy
-	awaited, single := map[deed]bool{}, map[string]*policy.Resource{}
+	awaited, single := map[primitiveTask]bool{}, map[string]*policy.Resource{}
 	for i := range c.Resources {
 		switch top := &c.Resources[i]; top.Kind {
 		case policy.Clone:
 			for part := range state.Descendants(top) {
 				for _, task := range []string{policy.TaskStart, policy.TaskStop} {
-					if flying[deed{task, part}] && !hasMinimum(top) {
-						awaited[deed{task, top.ID}] = true
+					if flying[primitiveTask{task, part}] && !hasMinimum(top) {
+						awaited[primitiveTask{task, top.ID}] = true
 					}
 				}
 			}
@@ -167,15 +167,15 @@ func behindClones(s *state.State) map[deed]bool {
 			}
 		}
 	}
-	held := map[deed]bool{}
+	held := map[primitiveTask]bool{}
 	for _, k := range c.Constraints {
 		o := k.Order
 		if o == nil || o.FirstInstance != "" || cmp.Or(o.RequireAll, "true") != "true" {
 			continue
 		}
-		if first := cmp.Or(o.FirstAction, policy.TaskStart); awaited[deed{first, o.First}] {
+		if first := cmp.Or(o.FirstAction, policy.TaskStart); awaited[primitiveTask{first, o.First}] {
 			for part := range state.Descendants(single[o.Then]) {
-				held[deed{cmp.Or(o.ThenAction, first), part}] = true
+				held[primitiveTask{cmp.Or(o.ThenAction, first), part}] = true
 			}
 		}
 	}

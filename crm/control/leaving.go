@@ -49,10 +49,9 @@ func hasProbes(d *decide.Decision, node string) bool {
 	})
 }
 
-// stuck reports whether a leaving node cannot be drained without an operator: a failure or an
-// unmanaged resource blocks the stop of what runs there, or of what has to stop before it. As long as the plan
-// has anything to do on the node, or anywhere with what belongs to the blocked resources,
-// that may free them.
+// stuck reports whether a leaving node cannot be drained without an operator, because a failure or an unmanaged
+// resource blocks a stop there. It is not stuck while the plan has an action on the node or for a blocked
+// resource's set, since that may unblock the stop.
 func (t *turn) stuck(d *decide.Decision, node string) bool {
 	if slices.ContainsFunc(d.Plan.Actions, func(a policy.Action) bool { return a.Kind != policy.PseudoAction && a.Node == node }) {
 		return false

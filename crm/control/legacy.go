@@ -10,11 +10,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// forgetEndedAlone clears failures that are not real. A node without quorum stops its
-// resources itself, and below log format 8 each stop reaches the log as a failed monitor.
-// Once the resource
-// has been recovered, that failure is cleared so that it neither counts towards
-// migration-threshold nor needs a manual cleanup.
+// forgetEndedAlone clears failures that are not real. A node without quorum stops its resources itself, and before
+// log format 8 each stop reaches the log as a failed monitor with a fixed sentence. Once the resource is recovered,
+// that failure is cleared, so that it neither counts towards migration-threshold nor needs a cleanup.
 func (t *turn) forgetEndedAlone() {
 	for _, node := range mapkeys.Sorted(t.c.state.Nodes) {
 		n := t.c.state.Nodes[node]

@@ -62,10 +62,10 @@ func (t *turn) gone(n *state.Node) string {
 	return t.afterwards(joinKey(n), c.cfg.StaleLimit, "silent on all links")
 }
 
-// unconfirmed says whether a member has booted since it joined, or was never heard here. After a power loss of
-// all nodes the log still says what ran there, until the node joins or is lost.
+// unconfirmed reports whether a member has booted since it joined, or was never heard here. After a power loss of
+// all nodes, the log still lists what ran there until the node joins or is lost.
 //
-// Invariant: nothing starts on the strength of that. The wait is bounded, for a member that only others hear.
+// Invariant: nothing starts that relies on those outdated entries. The wait is bounded, since only others may hear the member.
 func (t *turn) unconfirmed(n *state.Node) bool {
 	p, known := t.c.members[n.Name]
 	if n.Phase != state.PhaseMember || !known || p.Boot != 0 && p.Boot <= n.Boot {
@@ -75,7 +75,7 @@ func (t *turn) unconfirmed(n *state.Node) bool {
 	return t.afterwards(unconfirmedKey(n), t.c.cfg.JoinLimit, "long enough") == ""
 }
 
-// afterwards gives the reason once a key has held for the limit.
+// afterwards returns why once a condition has lasted for the limit, and "" until then.
 func (t *turn) afterwards(key sinceKey, limit time.Duration, why string) string {
 	if due := t.c.since.begun(key, t.now).Add(limit); t.now.Before(due) {
 		t.wake(due)

@@ -16,8 +16,8 @@ func touches(d *decide.Decision, parts map[string]bool) bool {
 	})
 }
 
-// endMoves ends moves that have arrived or run out. One of a promoted role goes on as a hold for as long
-// as the role would return without it: some agents leave the best score with the former primary.
+// endMoves ends moves that have arrived or expired. The move of a promoted role becomes a hold while the role
+// would otherwise go back: some agents leave the best score with the former primary.
 //
 // Invariant: a hold, and the move of a restart, end when the instance fails. The agents then say who has the best data.
 func (t *turn) endMoves(d *decide.Decision) {
@@ -57,9 +57,8 @@ func losesRoleWithout(d *decide.Decision, m state.Move, parts map[string]bool) b
 	return err == nil && !slices.Contains(decide.PromotedOn(plan.Placement, parts), m.Node)
 }
 
-// arrived says whether a moved resource is where it was moved to, or can not go
-// there at all; either way the move is over. Of a clone one instance moves, and of one that
-// has a promoted instance that one.
+// arrived reports whether a move is over: the resource is on the target node, or cannot go there at all.
+// For a clone, one instance counts, and for a promotable clone the promoted one.
 func arrived(d *decide.Decision, s *state.State, m state.Move) bool {
 	if n := s.Nodes[m.Node]; n != nil && n.Phase != state.PhaseMember {
 		return true // what has recovered elsewhere is not stopped again when that node returns
@@ -95,10 +94,10 @@ func failedOn(n *state.Node, parts map[string]bool) bool {
 	return n != nil && slices.ContainsFunc(mapkeys.Sorted(parts), n.HasFailures)
 }
 
-// markReturns sets [state.Operation.Returns]. A course ends with any surprise, such as an agent's new
-// score, and with its leader. The state then still knows where a resource is to come back.
+// markReturns sets [state.Operation.Returns], so that the state knows where a restarted resource belongs.
+// The course knows that too, but it ends with any unexpected event or a change of leader.
 //
-// Invariant: the role of a failed instance is not kept for it. Its agents say who has the best data.
+// Invariant: a failed instance does not get its promoted role back by right. The agents say who has the best data.
 func markReturns(s *state.State, plan *policy.Plan, ops []state.Operation) {
 	if !slices.ContainsFunc(ops, func(op state.Operation) bool { return decide.Undoes[op.Action.Task] != "" }) {
 		return

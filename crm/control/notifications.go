@@ -18,8 +18,8 @@ import (
 // owedPrefix marks their ids: the new course may have notifications of the same name.
 const owedPrefix = "owed "
 
-// owes returns the post-notifications still due for the sets that abandon a course: those
-// about operations that are done or in flight.
+// owes returns the post-notifications that are still due for the sets that abandon a course: those about
+// operations that are done or in flight.
 func (c *Controller) owes(co *course, givenUp func(set string) bool) []policy.Action {
 	flying := decide.InFlightKeys(c.state)
 	var index map[string]int // made when there is something to tell
@@ -75,8 +75,7 @@ func (co *course) before(index map[string]int, a policy.Action, flying map[strin
 	return first, walk(a)
 }
 
-// canBeTold says whether the instance that is to be told still runs on a member, or is about
-// to.
+// canBeTold reports whether the instance that a notification is for runs on a member, or is starting there.
 func (c *Controller) canBeTold(a policy.Action) bool {
 	n := c.state.Nodes[a.Node]
 	if n == nil || n.Phase != state.PhaseMember {
@@ -110,7 +109,7 @@ func (c *Controller) owing(p *progress) map[string][]string {
 // fences it. A takeover has no such plan: the first decision comes when the node is off and forgotten.
 // So the node that has taken over makes that plan afterwards, and owes its notifications.
 
-// takeoverNews is how long after a takeover they are still sent. A restarted daemon sees old takeovers again.
+// takeoverNews is how long after a takeover its notifications are still sent. A restarted daemon replays old takeovers.
 const takeoverNews = 10 * time.Second
 
 // takenOver is a member as it was before this node took over from it, if a change of the state tells of that.
@@ -126,7 +125,7 @@ func (c *Controller) takenOver(was, is *state.State) *state.Node {
 	return nil
 }
 
-// owedForTakeover returns those notifications, in their order, once.
+// owedForTakeover returns the notifications about a node that was taken over from, in order and only once.
 //
 // Invariant: they tell only of the fenced node, and only while it is off.
 func (c *Controller) owedForTakeover(d *decide.Decision) []policy.Action {

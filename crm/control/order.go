@@ -40,7 +40,7 @@ func (t *turn) order(d *decide.Decision, moved *search) {
 		if decide.Begins(a.Task) && unsettled(a.Resource) {
 			continue // something that it may depend on is in the middle of a change that is no longer wanted
 		}
-		if (a.Task == policy.TaskStart || a.Task == policy.TaskStop) && behind[deed{a.Task, a.Resource}] || awaitsServers(s, d, a) {
+		if (a.Task == policy.TaskStart || a.Task == policy.TaskStop) && behind[primitiveTask{a.Task, a.Resource}] || awaitsServers(s, d, a) {
 			continue
 		}
 		if a.Task == policy.TaskStop && early[a.Resource] {
@@ -92,7 +92,7 @@ func ordered(op *state.Operation) policy.Action {
 	return a
 }
 
-// tidy carries out what changes the history only.
+// tidy carries out an action that changes only the history.
 func (t *turn) tidy(a policy.Action) {
 	name := decide.HistoryName(a)
 	if t.propose(fmt.Sprintf("%s %s %s", a.Task, name, a.Node), state.Command{Cleanup: &state.Cleanup{
@@ -161,9 +161,9 @@ func changesOnOneNode(task string) bool {
 	return state.Changes(task) && task != policy.TaskMigrateTo && task != policy.TaskMigrateFrom
 }
 
-// unsettled returns a test of whether a resource must not be started or promoted, because what it rests on
-// is uncertain. That is so if it depends on one with an operation in flight which the current decision does
-// not want, or is related to one that is marked for a new probe or runs on an unconfirmed member.
+// unsettled returns a function that reports whether a resource must not be started or promoted yet. That is so if it
+// depends on one with an unwanted operation in flight, or is related to one that awaits a new probe or runs on an
+// unconfirmed member.
 func (t *turn) unsettled(d *decide.Decision) func(instance string) bool {
 	wanted := map[string]bool{}
 	for _, a := range d.Plan.Actions {

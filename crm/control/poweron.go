@@ -9,14 +9,12 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
-// powerOnLimit is how many executors try to switch a fenced node on. A device that
-// has refused so often, over some minutes, needs a person, who may be at work
-// inside that machine.
+// powerOnLimit is how many attempts are made to switch a fenced node on. After that a person has to look,
+// and may already be working on the machine.
 const powerOnLimit = 10
 
-// assignPowerOn hands the second half of a reboot to the next executor when the last one
-// is gone or has failed. One that is heard booting needs no further help: its join
-// ends the matter.
+// assignPowerOn gives the "on" of a reboot to the next executor when the last one is gone or has failed.
+// A node that is heard booting needs no further attempt.
 func (t *turn) assignPowerOn(d *decide.Decision) {
 	for _, target := range mapkeys.Sorted(t.c.state.Waking) {
 		w := t.c.state.Waking[target]

@@ -30,9 +30,8 @@ func tagSubject(tag string) string {
 	return tag
 }
 
-// answered notes what became of a proposal. A stale one may be tried again at
-// once, for the next decision sees what this one missed; anything else needs
-// time to become different.
+// answered records the outcome of a proposal. A stale one may be repeated at once, since the next decision
+// sees the newer state. After any other refusal there is a pause.
 func (c *Controller) answered(now time.Time, ev Answered) {
 	key := tagSubject(ev.Tag)
 	refused := ev.Outcome.Refused

@@ -19,7 +19,7 @@ import (
 // sees only a stopped resource. So the controller remembers the original reason while the
 // start is still wanted. A new leader does not inherit it.
 
-// causes are the reasons for which something is about to begin again, by task and resource.
+// causes are the reasons for pending starts and promotions, by task and resource.
 type causes map[string]cause
 
 // cause are the reasons of a start or promotion that was planned on a node.
@@ -39,8 +39,8 @@ func (c cause) on(node string) []policy.Reason {
 	})
 }
 
-// follows says whether the only cause is the start or promotion of another resource. That still holds after
-// the other one was impossible for a while.
+// follows reports whether the only reason is another resource's start or promotion. Such a reason stays valid
+// while that other action is blocked.
 func (c cause) follows() bool {
 	return !slices.ContainsFunc(c.reasons, func(r policy.Reason) bool { return r.Rule != "requires" })
 }
@@ -80,7 +80,7 @@ func (c *Controller) explain(plan *policy.Plan, ops []state.Operation) {
 			kept[key] = why
 		}
 	}
-	for key, why := range now { // on a lost node nothing is stopped, and after its fencing nothing has run there
+	for key, why := range now { // a lost node gets no stop that could carry the reason
 		if kept[key].reasons == nil && slices.ContainsFunc(why.reasons, func(r policy.Reason) bool { return r.Rule == "node-lost" }) {
 			kept[key] = why
 		}
@@ -137,15 +137,15 @@ func scoreValue(score string) float64 {
 const lossMemory = 10 * time.Minute
 
 // losses are the starts and promotions that fencings have made necessary, by task and primitive.
-type losses map[deed]loss
+type losses map[primitiveTask]loss
 
 type loss struct {
 	node, instance string
 	at             time.Time // of the fencing
 }
 
-// observe takes note of new fencings, and forgets what has been made up for. It may skip states, and
-// sees old ones again after a restart of the daemon, so it goes by what they say and not by when they come.
+// observe records new fencings, and forgets resources that run again. States may be skipped, or replayed after
+// a restart of the daemon, so it uses the times in the state and not the time of the call.
 func (l losses) observe(now time.Time, was, is *state.State) {
 	for node, n := range is.Nodes {
 		old := was.Nodes[node]
@@ -155,14 +155,14 @@ func (l losses) observe(now time.Time, was, is *state.State) {
 		for instance := range old.History {
 			one := loss{node, instance, time.UnixMilli(n.Since)}
 			if old.MayRun(instance) {
-				l[deed{policy.TaskStart, state.BaseName(instance)}] = one
+				l[primitiveTask{policy.TaskStart, state.BaseName(instance)}] = one
 			}
 			if old.Promoted(instance) {
-				l[deed{policy.TaskPromote, state.BaseName(instance)}] = one
+				l[primitiveTask{policy.TaskPromote, state.BaseName(instance)}] = one
 			}
 		}
 	}
-	maps.DeleteFunc(l, func(d deed, one loss) bool {
+	maps.DeleteFunc(l, func(d primitiveTask, one loss) bool {
 		for _, n := range is.Nodes {
 			if n.Promoted(one.instance) || d.task == policy.TaskStart && n.MayRun(one.instance) {
 				return true
@@ -172,16 +172,16 @@ func (l losses) observe(now time.Time, was, is *state.State) {
 	})
 	if len(l) > 0 {
 		for _, op := range is.Pending { // a promotion that fails is tried again for other reasons
-			delete(l, deed{op.Action.Task, state.BaseName(op.Action.Resource)})
+			delete(l, primitiveTask{op.Action.Task, state.BaseName(op.Action.Resource)})
 		}
 	}
 }
 
-// tell puts the fencing first among the reasons of an action that makes up for it. The start of a clone's
-// instance does not: each node has its own.
+// tell puts the fencing first among the reasons of an action that recovers from it. The start of a clone's
+// instance is no recovery, since each node has its own instance.
 func (l losses) tell(a *policy.Action, now time.Time) {
 	name := state.BaseName(a.Resource)
-	one, lost := l[deed{a.Task, name}]
+	one, lost := l[primitiveTask{a.Task, name}]
 	if !lost || now.Sub(one.at) > lossMemory || a.Task == policy.TaskStart && name != a.Resource {
 		return
 	}

@@ -97,8 +97,8 @@ func (t *turn) tryOne(d *decide.Decision, name string, all, barring []decide.Fai
 	}
 }
 
-// provenSince says whether a resource is a fence device, and a node was fenced or could have been
-// after a time in seconds. Its fault may be mended then, and services wait for it.
+// provenSince reports whether a resource is a fence device, and a fencing or fence test has succeeded since a time
+// in Unix seconds. The device may be mended then, and services wait for it.
 func (t *turn) provenSince(name string, at int64) bool {
 	r := state.FindResource(t.c.state.Config.Policy, name)
 	return r != nil && r.Class == "stonith" && t.lastProof()/1000 >= at
@@ -112,13 +112,13 @@ func (t *turn) lastProof() (at int64) {
 	return at
 }
 
-// How firmly a node is taken by what a resource is kept apart from.
+// How strongly a resource is kept from a node by another one that runs there.
 const (
 	betterNotShared = 1 + iota
 	neverShared
 )
 
-// takenFrom are the nodes where something runs that is kept apart from a resource, or from what it is tied to.
+// takenFrom returns the nodes that run something which a resource, or its set, is kept apart from.
 func takenFrom(plan *policy.Plan, s *state.State, related *decide.Relations, name string) map[string]int {
 	set, firmness := related.Of(s, name), map[string]int{}
 	for _, tie := range state.Ties(s.InForce()) {

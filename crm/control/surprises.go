@@ -29,8 +29,8 @@ func endedSince(was, is *state.State, ordered []*state.Operation) []ended {
 	return out
 }
 
-// foreseen says whether an operation came to what its plan expects. What leaves no trace in
-// the history, like a notification, counts as done whatever came of it.
+// foreseen reports whether an operation ended as its plan expects. One that leaves no record, such as a
+// notification, always counts as done.
 func foreseen(s *state.State, op *state.Operation) bool {
 	a := &op.Action
 	switch a.Task {
@@ -49,9 +49,8 @@ func foreseen(s *state.State, op *state.Operation) bool {
 	return false
 }
 
-// reached says whether an operation came to what was wanted. A demotion that finds nothing running
-// did: the plan goes on with the stop. A new one could want it demoted again, and again, where
-// another node says that it has the promoted role.
+// reached reports whether an operation had the expected result. A demotion that finds nothing running counts as
+// done, so that the plan goes on with the stop. A new plan could ask for the demotion again without end.
 func reached(r policy.OpRecord, expected int64) bool {
 	return r.Status == policy.OpDone && (r.RC == expected || r.Operation == policy.TaskDemote && r.RC == 7)
 }

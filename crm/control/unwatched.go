@@ -26,7 +26,7 @@ import (
 //   - A node is probed for both kinds before it leaves, and if it is lost their starts wait for its
 //     fencing.
 
-// distrust holds the indexes up to which this leader does not trust the history.
+// distrust holds, for each kind of doubt, the log index up to which this leader does not trust the history.
 type distrust struct {
 	released map[string]uint64 // by unwatched primitive that is managed again: on all nodes
 	strays   map[string]uint64 // by primitive that is about to start: on nodes that report a copy

@@ -9,9 +9,8 @@ import (
 
 const suspendVoteTag = "rest "
 
-// suspendVotes lets the majority be counted without a node that is confirmed off. Of
-// five nodes three must stay without that; with it, each loss that is dealt with
-// leaves room for the next one, down to two, of which one may take over.
+// suspendVotes has the majority counted without a node that is confirmed off. A cluster of five can then lose
+// one node after another, down to two, of which one may take over.
 //
 // A node that left in good order keeps its vote: after all were stopped one by one, any
 // majority can start again, and it does not matter which stopped last.

@@ -17,8 +17,8 @@ type awaited struct {
 	behind  map[string]bool  // what waits, and what comes after that
 }
 
-// awaitedDevices finds the devices that a plan starts. One whose start has to wait for an
-// unprotected action is none of them: both would wait for ever.
+// awaitedDevices finds the fence devices that a plan starts. It leaves out one whose start waits for an
+// unprotected action, since the two would wait for each other.
 func awaitedDevices(s *state.State, plan *policy.Plan, unprotected map[string]bool) *awaited {
 	w := &awaited{s: s, plan: plan, behind: map[string]bool{}}
 	if len(unprotected) == 0 {
@@ -37,8 +37,8 @@ func startsDevice(a *policy.Action) bool {
 	return a.Kind == policy.ResourceAction && a.Task == policy.TaskStart && a.Class == "stonith"
 }
 
-// await lets an action wait for the devices that its node lacks, if the plan starts them. If that
-// fails, the next decision finds others, or none.
+// await orders an action after the starts of the devices that its node lacks, and reports whether the plan has such
+// starts. If they fail, the next decision looks for other devices.
 func (w *awaited) await(a *policy.Action, node *Exposure) bool {
 	var devices, ids []string
 	for _, start := range node.mendedBy(w.starts, w.s.FenceDoubts) {
@@ -48,7 +48,7 @@ func (w *awaited) await(a *policy.Action, node *Exposure) bool {
 		return false
 	}
 	w.ordered = true
-	if !w.follows(a) { // else that is said already
+	if !w.follows(a) { // otherwise a predecessor has this reason
 		a.Reasons = append(slices.Clip(a.Reasons), policy.Reason{
 			Rule: "unprotected", Case: policy.CaseDeviceStarts, Object: devices[0], Text: "as soon as " + strings.Join(devices, " and ") + " could fence " + home(a),
 		})

@@ -58,7 +58,7 @@ func (d *Decision) Exposed(nodes []string) []Exposure {
 	})
 }
 
-// NotYetProtected is what [Decision.Exposed] leaves out although the devices that are about to start have never answered.
+// NotYetProtected returns the nodes that [Decision.Exposed] omits because a device is about to start, if that device has never answered.
 func (d *Decision) NotYetProtected(nodes []string) []Exposure {
 	if !FencingEnabled(d.Input.Config) {
 		return nil

@@ -39,7 +39,7 @@ func Foresee(s *state.State, now time.Time, dc string, quorum bool, needed ...st
 	}
 }
 
-// forgives says whether a decision clears the failures of a resource that can not start.
+// forgives reports whether a decision clears the failures of a resource whose start is blocked.
 func (d *Decision) forgives() bool {
 	blocked := map[string]bool{}
 	for _, b := range d.Plan.Blocked {

@@ -69,9 +69,8 @@ func gate(c *policy.Config, s *state.State, plan *policy.Plan, blocked *[]policy
 	return held
 }
 
-// lasting returns the current placements without the fence devices that the plan stops. A
-// fence device that is to start again, with other parameters or elsewhere, may turn out not
-// to work there.
+// lasting returns the current placements without the fence devices that the plan stops. A device that
+// restarts with other parameters or on another node may not work afterwards.
 func lasting(plan *policy.Plan) []policy.Placement {
 	stops := map[string]bool{}
 	for i := range plan.Actions {
@@ -135,8 +134,7 @@ func unprotectedNode(c *policy.Config, known evidence, plan *policy.Plan, node s
 	return ""
 }
 
-// Works says whether a fence device has answered where it is: one that is only being
-// started may be one that never will.
+// Works reports whether a fence device has answered on its node. One that is still starting does not count.
 func Works(p policy.Placement) bool {
 	return p.Role != policy.RoleStopped && !p.Failed && p.Pending != policy.TaskStart
 }

@@ -54,7 +54,7 @@ func tellRemoved(plan *policy.Plan, c *policy.Config, removed []state.Remains) {
 	}
 	for _, r := range removed {
 		if slices.ContainsFunc(plan.Blocked, func(b policy.Blocked) bool { return slices.Contains(r.Gone, state.BaseName(b.Resource)) }) {
-			continue // that may take long, and a person has to know what else it holds up
+			continue // its stop is blocked, so an operator must see what waits for it
 		}
 		beside := map[string]bool{}
 		for name := range r.Beside() {

@@ -116,8 +116,8 @@ func retriedAfter(plan *policy.Plan, s *state.State) map[string][]FailedStart {
 	return out
 }
 
-// TiedTo is the node where something runs that a resource is tied to, or "". What runs on several
-// nodes has no need to move.
+// TiedTo returns the node of a running resource that is related to this one, or "". Clones do not count,
+// since they need not move.
 func TiedTo(plan *policy.Plan, s *state.State, related *Relations, name string) string {
 	set := related.Of(s, name)
 	for _, p := range plan.Current {

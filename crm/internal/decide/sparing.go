@@ -163,8 +163,8 @@ func (p *sparing) bystander(plan *policy.Plan, f policy.FenceCause) string {
 	return ""
 }
 
-// stoppedSince is such a service that was stopped or demoted on the node after the failure, or "". Otherwise its
-// restart or move would set off the fencing that was held back for it.
+// stoppedSince returns an unrelated service that was stopped or demoted on the node after the failure, or "".
+// Without this, its restart or move would trigger the fencing that was held back for its sake.
 func (p *sparing) stoppedSince(n *state.Node, f policy.FenceCause) string {
 	ties, concerned := dependenceOf(p.c), map[string]bool{}
 	ties.Mark(concerned, f.Resource)
@@ -180,8 +180,7 @@ func (p *sparing) stoppedSince(n *state.Node, f policy.FenceCause) string {
 	return ""
 }
 
-// neverRan says whether the stop that failed was one of something that the node's boot has
-// not started, as its executor knows.
+// neverRan reports whether the failed stop was of a resource that this boot of the node has not started.
 func neverRan(n *state.Node, resource string) bool {
 	found := false
 	for name, h := range n.History {

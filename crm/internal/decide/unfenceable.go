@@ -60,9 +60,9 @@ type rerouting struct {
 	tops   TopIndex
 	begin  []*policy.Resource       // resources of which a part is about to start or be promoted, on any node
 	keeps  map[TopOn]policy.Role    // what may stay where it is
-	leaves map[TopOn]policy.Role    // what would have to begin anew there, and may do so elsewhere
+	leaves map[TopOn]policy.Role    // what would have to restart there, and may move instead
 	wanted map[*policy.Resource]int // worth of the first plan
-	left   map[*policy.Resource]int // the same as far as it may be carried out
+	left   map[*policy.Resource]int // its worth without the actions that the gate holds back
 }
 
 func (d *Decision) rerouting() *rerouting {
@@ -141,8 +141,8 @@ func (b *rerouting) bans(nodes []string) []policy.Constraint {
 	return out
 }
 
-// pointless finds resources that would leave their node without gaining an instance or a
-// promotion elsewhere, and lets them stay. It reports whether there were any.
+// pointless finds resources that would leave their node without gaining an instance or a promotion elsewhere,
+// and lifts their bans. It reports whether there were any.
 func (b *rerouting) pointless(plan *policy.Plan) bool {
 	placed, pointless := b.tops.worth(plan.Placement, nil), false
 	for at, role := range b.leaves {
@@ -155,7 +155,7 @@ func (b *rerouting) pointless(plan *policy.Plan) bool {
 	return pointless
 }
 
-// missed are the reasons for what the first plan wanted and this one leaves out.
+// missed returns the blocked actions of the first plan that the new plan does not make up for.
 func (b *rerouting) missed(held []policy.Blocked, plan *policy.Plan) []policy.Blocked {
 	var out []policy.Blocked
 	placed := b.tops.worth(plan.Placement, nil)
