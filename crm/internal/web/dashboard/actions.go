@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
@@ -163,7 +164,10 @@ func (a action) commit(ctx context.Context, c *api.Client, dry bool) (*api.Chang
 	if err != nil {
 		return nil, err
 	}
-	return &api.Change{Plan: plan, DryRun: true}, plan.UnservedError()
+	if refusals := plan.Findings.Refusals(); len(refusals) > 0 { // the commit would meet them
+		return nil, apitypes.Refuse(api.Unsafe, refusals...)
+	}
+	return &api.Change{Plan: plan, DryRun: true}, nil
 }
 
 func version(text string) (int64, error) {

@@ -122,7 +122,7 @@ func TestPagesOfferWhatTheViewerMayDo(t *testing.T) {
 
 	c.configure("shop.hcl", shop, "")
 	_, page = c.request(admin, "/ui/plan?do=rollback&version=3", nil)
-	says(t, page, "This changes who may do what:", "team gets operate")
+	says(t, page, "this changes who may do what:", "grants-rights", "team gets operate")
 }
 
 func TestNoticesOfAnOutageSayWhatToDo(t *testing.T) {
@@ -233,7 +233,7 @@ func TestAVirtualServerWithoutAGoodServerIsCritical(t *testing.T) {
 		t.Errorf("without a finding: %+v", s)
 	}
 	st.Findings = []api.Finding{{Code: health.NoGoodServer, Critical: true, Resource: "lb", Text: "lb has no good server: new connections are refused"}}
-	if s := newFrame(st, nil, nil, nil).Summary; s.Word != "Critical" || s.Headline != "lb has no good server" || resourceRows(st, nil)[0].badge != noServer {
+	if s := newFrame(st, nil, nil, nil).Summary; s.Word != "Critical" || s.Headline != st.Findings[0].Text || resourceRows(st, nil)[0].badge != noServer {
 		t.Errorf("%+v", s)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/rules"
 )
 
 // A browser sends a form again when its connection breaks, which happens whenever an action moves
@@ -57,6 +58,8 @@ func (d *Dashboard) doPage(r *http.Request, now *frame) (*page, error) {
 		p.Repeated, first.Changed = true, true
 		if a.changesText() { // the log keeps no sentence with the number
 			first.Text = "the configuration has got a new version"
+		} else if again, err := a.run(r.Context(), d.client, true); err == nil { // nor the findings
+			first.Findings = again.Findings.Of(rules.NoEffect.Code)
 		}
 		return d.donePage(r, p, first, now), nil
 	case err == nil, errors.Is(err, errUnchanged):
@@ -99,12 +102,8 @@ func undecidedPage(p *proposal, digest string, err error) *page {
 }
 
 func (d *Dashboard) donePage(r *http.Request, p *proposal, change *api.Change, now *frame) *page {
-	held := change.Held
-	if len(held) == 0 { // the answer to a repetition lacks them
-		held = p.heldBack(now.Status)
-	}
-	p.Says, p.Notes = change.Text, slices.Concat(held, notesOf(change))
-	f := followed{change: *change, held: len(held) > 0, concerned: map[string]bool{}}
+	p.Says, p.Notes, p.Findings = change.Text, notesOf(change), change.Findings
+	f := followed{change: *change, held: change.Findings.Has(rules.NoEffect.Code), concerned: map[string]bool{}}
 	if path := find(now.Status.Resources, p.Resource); path != nil {
 		collect(path[len(path)-1], f.concerned)
 	}

@@ -13,5 +13,7 @@
 //     viewer's rights. The overview needs the role "look".
 //   - A GET changes no setting. An action is carried out only if its plan is still the one that
 //     was shown, and at most once however often its confirmation is sent.
+//   - Notices and warnings are the findings of the status and of the rules, each with its code's explanation.
+//     Only what this node's heartbeats tell sooner, a silent node, is added.
 //   - All markup comes from html/template, and the pages allow no inline script.
 package dashboard

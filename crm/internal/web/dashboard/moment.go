@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
@@ -16,7 +15,6 @@ import (
 // moment is the cluster just after one event.
 type moment struct {
 	Event          eventRow
-	Title, Detail  string    // its text, before and after the first colon
 	Asked          time.Time // if the viewer asked for a time, and not for this event
 	Earlier, Later string    // links
 	Known          []knownNode
@@ -43,7 +41,6 @@ func (d *Dashboard) momentPage(r *http.Request, now *frame) (*page, error) {
 		return nil, err
 	}
 	m.Event, m.Known = rowOf(events[at]), knownAfter(events, at, now.Status)
-	m.Title, m.Detail, _ = strings.Cut(m.Event.What, ": ")
 	m.Blackout = m.Asked.After(events[at].At.Add(time.Second)) && doubt(m.Known, events[at+1:])
 	if at > 0 {
 		m.Earlier = rowOf(events[at-1]).Link

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/rules"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -206,7 +207,7 @@ func TestAPlanDoesNotCountOnAFencingThatFails(t *testing.T) {
 	c.state = &s
 	for _, node := range []string{"n1", "n3"} {
 		_, page := c.request(admin, "/ui/plan?do=node-standby&node="+node, nil)
-		if says(t, page, "the fencing of n2 has failed so far"); strings.Contains(words(page), "Moves front") || strings.Contains(words(page), "start front") {
+		if says(t, page, "fencing of n2 failed", "starts nothing that ran there"); strings.Contains(words(page), "Moves front") || strings.Contains(words(page), "start front") {
 			t.Errorf("the plan promises a start of what ran on n2: %s", words(page))
 		}
 	}
@@ -276,11 +277,22 @@ func TestMaintenanceIsNotTakenForHealthOrSuccess(t *testing.T) {
 	c.do("do=maintenance&resource=shop")
 	_, page := c.request(admin, "/", nil)
 	says(t, page, "Not watched: shop", "2 of 4 resources running · 2 not watched")
-	for query, names := range map[string]string{"do=stop&resource=back": "back", "do=node-standby&node=n2": "front, back"} {
+	for _, query := range []string{"do=stop&resource=back", "do=node-standby&node=n2"} {
 		_, page = c.request(admin, "/ui/plan?"+query, nil)
-		says(t, page, "This has no effect for now on "+names+":")
+		says(t, page, "shop is in maintenance", "no-effect", "nothing happens until that ends")
 	}
 	says(t, c.do("do=stop&resource=back"), "Result Held back", "shop is in maintenance")
+}
+
+func TestARefusalIsExplainedByItsCode(t *testing.T) {
+	c := newCluster(t, 2)
+	c.configure("shop.hcl", shop, "")
+	c.do("do=node-standby&node=n1")
+	_, page := c.request(admin, "/ui/plan?do=move&resource=shop&node=n1", nil)
+	says(t, page, string(rules.MoveImpossible.Code), rules.MoveImpossible.Meaning)
+	if !strings.Contains(page, `role="alert"`) || strings.Contains(page, `id="confirm"`) {
+		t.Errorf("the page is no refusal:\n%s", page)
+	}
 }
 
 func TestAStoppedMemberIsNamedAsTheCause(t *testing.T) {

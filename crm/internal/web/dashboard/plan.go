@@ -8,6 +8,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -22,7 +24,8 @@ type planView struct {
 	Imagined    []string
 	Down        []string // the groups, clones and resources that serve now, and not afterwards
 	Outcomes    []outcome
-	Warnings    []string
+	Findings    finding.List
+	Warnings    []string // what else the plan implies
 	Steps       []step
 	Unlisted    int // outcomes and steps beyond maxLines
 	Changes     []config.Change
@@ -43,20 +46,16 @@ type step struct {
 }
 
 func viewPlan(p *api.Plan, now *api.Status) *planView {
-	later := slices.DeleteFunc([]string{p.LaterText()}, func(text string) bool { return text == "" })
-	v := &planView{Imagined: p.Imagined, Outcomes: outcomesOf(p, now.Blocked), Warnings: slices.Concat(later, p.Deferred, p.Unserved, p.Undrained, p.Resets, p.Doubts), Changes: p.Changes, Diagnostics: p.Diagnostics[:len(p.Diagnostics)-p.Older]}
-	v.markDown(p.Down, now)
-	if given := p.Grants(); len(given) > 0 {
-		v.Warnings = append(v.Warnings, "This changes who may do what: "+plain.Few(given, 10))
-	}
-	if text := p.ExposedText(); text != "" {
-		v.Warnings = append(v.Warnings, "afterwards "+text)
-	}
-	for _, f := range now.Fencing {
-		if f.LastError != "" {
-			v.Warnings = append(v.Warnings, "the fencing of "+f.Target+" has failed so far: what ran there starts nowhere, and no instance takes over from it, until it succeeds")
+	v := &planView{Imagined: p.Imagined, Outcomes: outcomesOf(p, now.Blocked), Findings: p.Findings, Changes: p.Changes, Diagnostics: p.Diagnostics[:len(p.Diagnostics)-p.Older]}
+	for _, f := range now.Findings {
+		if f.Code == health.FencingFailed { // a part of the plan may wait for it
+			v.Findings = append(v.Findings, finding.Finding{Code: f.Code, Level: finding.Critical, Text: f.Text})
 		}
 	}
+	if text := p.LaterText(); text != "" {
+		v.Warnings = append(v.Warnings, text)
+	}
+	v.markDown(p.Down, now)
 	for _, m := range p.Ends {
 		v.Warnings = append(v.Warnings, "this ends with "+m.Object+": "+m.Text)
 	}

@@ -1,10 +1,12 @@
 package dashboard
 
 import (
+	"fmt"
 	"net/http"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 )
 
 // proposal is the page that shows an action's plan, and asks.
@@ -15,6 +17,7 @@ type proposal struct {
 	Plan     *planView // nil if the action is refused
 	Says     string    // what the API says that it would do
 	Notes    []string
+	Findings finding.List // of a change that was made or refused
 	Refused  string
 	Lacking  string // why the viewer may not carry it out
 	Outdated bool   // the viewer has confirmed another plan
@@ -37,10 +40,10 @@ func (d *Dashboard) plan(r *http.Request, p *proposal, now *frame) error {
 		return err
 	}
 	p.Lacking = d.lacking(r.Context(), p.action)
-	p.Says, p.Notes = change.Text, slices.Concat(p.heldBack(now.Status), p.sideEffects(now.Status), notesOf(change))
 	if change.Plan == nil { // the API has found that nothing changes
-		change.Plan = &api.Plan{}
+		change.Plan = &api.Plan{Findings: change.Findings}
 	}
+	p.Says, p.Notes = change.Text, append(p.aboutAction(now.Status), notesOf(change)...)
 	if p.changesText() && len(change.Plan.Changes) == 0 {
 		p.Notes = append(p.Notes, "No resource, constraint or option differs from the version in force.")
 	}
@@ -49,8 +52,32 @@ func (d *Dashboard) plan(r *http.Request, p *proposal, now *frame) error {
 	return nil
 }
 
+// aboutAction says what an action implies that no plan shows.
+func (p *proposal) aboutAction(st *api.Status) []string {
+	switch p.Do {
+	case "cluster-maintenance":
+		return []string{"Until the maintenance ends, no resource is watched or recovered, and a lost node is not fenced."}
+	case "node-maintenance":
+		return []string{"Until the maintenance ends, what runs on " + p.Node + " is not watched, and not restarted if it fails."}
+	case "maintenance":
+		return []string{"Until the maintenance ends, " + p.Resource + " is not watched, and not recovered if it or its node fails."}
+	case "cluster-ready", "node-ready", "ready", "manage":
+		if p.Do != "cluster-ready" || p.Lacking != "" { // otherwise the nodes were asked for this plan
+			return []string{"This plan does not know what was started or stopped by hand meanwhile. After the confirmation the nodes are asked: " +
+				"what runs stays where it is, what runs nowhere is started, and what runs twice is recovered."}
+		}
+	case "rollback":
+		if to, err := version(p.Version); err == nil && st.Config.Version-to > 1 {
+			return []string{fmt.Sprintf("This undoes all of the versions %d to %d.", to+1, st.Config.Version)}
+		}
+	}
+	return nil
+}
+
+// notesOf is what an answer says beside its findings. Its notes repeat some of those for older clients.
 func notesOf(c *api.Change) []string {
-	notes := slices.Clone(c.Notes)
+	repeated := c.Findings.Texts()
+	notes := slices.DeleteFunc(slices.Clone(c.Notes), func(note string) bool { return slices.Contains(repeated, note) })
 	for _, m := range c.StillStopped {
 		notes = append(notes, m.Text+", and stays so until it is started itself")
 	}
@@ -79,7 +106,9 @@ func (p *proposal) page(err error) *page {
 	if p.Do == "apply" && e.Kind != api.Privilege && e.Kind != api.Gone {
 		return p.editorAfter(err).page(e.HTTPStatus())
 	}
-	p.Plan, p.Refused, out.Status = nil, e.Message, e.HTTPStatus()
+	if p.Plan, p.Findings, out.Status = nil, e.Findings, e.HTTPStatus(); len(e.Findings) == 0 {
+		p.Refused = e.Message
+	}
 	return out
 }
 

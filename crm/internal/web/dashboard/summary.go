@@ -3,7 +3,6 @@ package dashboard
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -87,7 +86,7 @@ func (s *summary) judge(down, changing, unwatched, stopped []string, notices []n
 	case len(down) > 1:
 		s.Headline = plain.Few(down, 3) + " are down"
 	case len(notices) > 0 && notices[0].Tone == bad:
-		s.Headline, _, _ = strings.Cut(notices[0].Text, ": ")
+		s.Headline = notices[0].Text
 	case len(changing) > 0:
 		s.Tone, s.Word, s.Headline = busy, "Working", "Working on "+plain.Few(changing, 3)
 	case doubtful >= 0:
