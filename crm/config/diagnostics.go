@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/change/lint"
-	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -74,13 +73,6 @@ func (d Diagnostic) Finding() finding.Finding {
 		d.Code, level = code, finding.Ask
 	}
 	return finding.Finding{Code: d.Code, Level: cmp.Or(d.Level, level), Resource: d.Resource, Node: d.Node, Object: d.Object, At: d.Pos(), Text: d.Text}
-}
-
-// formerGrave are the titles by which releases without codes marked their questions. A daemon of such a release
-// may answer during an upgrade.
-var formerGrave = map[string]finding.Code{
-	"Fencing disabled": lint.FencingDisabled, "Majority ignored": lint.MajorityIgnored, "Hopeless timeout": lint.HopelessTimeout,
-	"Without its file system": lint.MountRemoved, "Endless wait": syntax.OrderLoop,
 }
 
 // Pos is the position as policy names it.

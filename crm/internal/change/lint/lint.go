@@ -1,8 +1,8 @@
 package lint
 
 import (
+	"cmp"
 	"fmt"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
@@ -69,7 +69,7 @@ func Check(in Input) (out []Result) {
 }
 
 // judge gives a lint's findings their final levels. The instances of a for_each stand in one block,
-// so a warning that holds for each of them is given once.
+// so a lint warns only of the first one that it finds there.
 func (l lint) judge(c *config) (out finding.List) {
 	found := l.run(c)
 	var before finding.List
@@ -79,15 +79,14 @@ func (l lint) judge(c *config) (out finding.List) {
 	case c.old != nil && len(found.Refusals()) > 0:
 		before = l.run(c.old)
 	}
-	told := map[finding.Finding]bool{}
+	first := map[policy.Pos]string{}
 	for _, f := range finding.Weigh(before, found, c.Force) {
 		f.Object = ""
 		if f.Level == finding.Warn && l.flags&grave != 0 {
 			f.Level = finding.Ask
 		}
-		same := finding.Finding{At: f.At, Text: strings.ReplaceAll(f.Text, f.Resource, "")}
-		if f.Level.Refuses() || !told[same] {
-			told[same], out = true, append(out, f)
+		if first[f.At] = cmp.Or(first[f.At], f.Resource); f.Level.Refuses() || f.Resource == "" || f.Resource == first[f.At] {
+			out = append(out, f)
 		}
 	}
 	return out
