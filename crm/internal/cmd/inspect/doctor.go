@@ -4,15 +4,19 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/lint"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 )
 
 // Doctor is "crm doctor".
@@ -32,16 +36,18 @@ judged, or may be intended, is a note and does not change the exit code.`,
 		Example: "  crm doctor\n  crm doctor -o json",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			findings, notes, err := examine(cmd.Context(), app)
+			found, err := examine(cmd.Context(), app)
 			if err != nil {
 				return err
 			}
+			wrong, notes := found.At(finding.Warn), found.At(finding.Note)
 			out := struct {
-				OK       bool     `json:"ok"`
-				Findings []string `json:"findings"`
-				Notes    []string `json:"notes,omitempty"`
-			}{len(findings) == 0, findings, notes}
-			if err := app.Show(out, func() string { return findingsText(findings) + notesText(notes) }); err != nil || out.OK {
+				OK       bool         `json:"ok"`
+				Findings []string     `json:"findings"`
+				Notes    []string     `json:"notes,omitempty"`
+				Details  finding.List `json:"details"` // both of them, with codes
+			}{len(wrong) == 0, wrong.Texts(), notes.Texts(), found}
+			if err := app.Show(out, func() string { return doctorText(wrong, notes) }); err != nil || out.OK {
 				return err
 			}
 			return &exit.Error{Code: exit.Failure}
@@ -49,99 +55,127 @@ judged, or may be intended, is a note and does not change the exit code.`,
 	}
 }
 
-// examine lists what is wrong with the fencing of all nodes, and what they lack. Notes need not be faults.
-func examine(ctx context.Context, a *console.App) (findings, notes []string, err error) {
+func doctorText(wrong, notes finding.List) (text string) {
+	if len(wrong) == 0 {
+		text = "Every node can be fenced by every other one, and has what its resources need.\n"
+	}
+	for _, f := range wrong {
+		text += "  * " + console.WithCode(f.Text, f.Code) + "\n"
+	}
+	for _, f := range notes {
+		text += "note: " + console.WithCode(f.Text, f.Code) + "\n"
+	}
+	return text
+}
+
+// unsafeCodes are the findings of the status by which a failover would not happen, or would do harm.
+var unsafeCodes = []finding.Code{lint.FencingDisabled, lint.MajorityIgnored, health.Unfenceable, health.WatchdogNotArmed, health.DeviceWrong, health.NoTakeover}
+
+// faults makes findings of sentences that come without a code.
+func faults(code finding.Code, texts ...string) (out finding.List) {
+	for _, text := range texts {
+		out = append(out, finding.Finding{Code: code, Level: finding.Warn, Text: text})
+	}
+	return out
+}
+
+// examine gathers the faults, at the level Warn, and the notes.
+func examine(ctx context.Context, a *console.App) (finding.List, error) {
 	c, err := a.API().Cluster(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	if c.Alone.Refused() {
-		return []string{c.Alone.String()}, nil, nil
-	}
-	if !c.Quorum { // nobody could be asked
-		return []string{"this node has no quorum: " + c.WithoutQuorum()}, nil, nil
-	}
-	if c.Stalled { // a test of fencing needs the log
-		findings, err = a.API().Ailments(ctx)
-		return findings, nil, err
+	switch {
+	case err != nil:
+		return nil, err
+	case c.Alone.Refused():
+		return faults(health.NodeRefused, c.Alone.String()), nil
+	case !c.Quorum: // nobody could be asked
+		return faults(health.NoQuorum, "this node has no quorum: "+c.WithoutQuorum()), nil
+	case c.Stalled: // a test of fencing needs the log
+		ailments, err := a.API().Ailments(ctx)
+		return withCodes(ailments, apitypes.Ailments(*c)), err
 	}
 	st, err := a.API().Status(ctx)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	findings = append(examineFencing(ctx, a, st), st.NoTakeover...)
-	ailments, err := a.API().AllAilments(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	findings = append(findings, ailments...)
-	docs, err := a.API().Config(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	v, err := a.API().Validate(ctx, api.Candidate{Documents: api.Documents(docs.Set()), CheckOptions: api.CheckOptions{All: true}})
-	if err != nil {
-		return append(findings, fmt.Sprintf("the nodes could not be asked what they lack: %v", err)), nil, nil
-	}
-	for _, d := range v.Diagnostics {
-		if precheck.IsDoubt(d) {
-			notes = append(notes, d.Text)
+	found := unsafeIn(st)
+	for _, n := range st.Nodes {
+		if !st.Options.Fencing || n.Remote || n.Phase == "" {
+			continue
+		}
+		if test, err := a.API().TestFencing(ctx, n.Name); err != nil {
+			found = append(found, faults(health.TrialFailed, fmt.Sprintf("fencing of %s: %v", n.Name, err))...)
+		} else {
+			found = append(found, faults(health.TrialFailed, fenceFindings(test)...)...)
 		}
 	}
-	return append(findings, lacking(v.Diagnostics)...), notes, nil
+	ailments, err := a.API().AllAilments(ctx)
+	if err != nil {
+		return nil, err
+	}
+	found = append(found, withCodes(ailments, statusFindings(st))...)
+	docs, err := a.API().Config(ctx)
+	if err != nil {
+		return nil, err
+	}
+	v, err := a.API().Validate(ctx, api.Candidate{Documents: docs.Documents, CheckOptions: api.CheckOptions{All: true}})
+	if err != nil {
+		return append(found, faults(fault.Other, fmt.Sprintf("the nodes could not be asked what they lack: %v", err))...), nil
+	}
+	return append(found, lacking(v.Diagnostics)...), nil
 }
 
-// lacking is what the nodes say of the configuration in force, and what is an error in it by
-// now: with an agent that no node has any more, the nodes are not even asked.
-func lacking(found config.Diagnostics) []string {
-	var out []string
-	for _, d := range found {
-		if precheck.FromNodes(d) && !precheck.IsDoubt(d) || d.Severity == config.Error {
-			out = append(out, d.Text)
+// statusFindings are the warnings of a status, and its other findings.
+func statusFindings(st *api.Status) (out finding.List) {
+	for i, code := range st.WarningCodes[:min(len(st.WarningCodes), len(st.Warnings))] {
+		out = append(out, faults(code, st.Warnings[i])...)
+	}
+	for _, f := range st.Findings {
+		if f.Code != "" && !slices.Contains(st.WarningCodes, f.Code) {
+			out = append(out, faults(f.Code, f.Text)...)
 		}
 	}
 	return out
 }
 
-// examineFencing lists what is wrong with the fencing of all nodes. A device that was stopped may
-// answer well; the cluster relies on it as little as on one that is silent.
-func examineFencing(ctx context.Context, a *console.App, st *api.Status) []string {
+// unsafeIn picks the unsafe findings of a status. An older daemon sends no codes, but has a field for each of them.
+func unsafeIn(st *api.Status) finding.List {
+	if found := statusFindings(st); len(found) > 0 {
+		return found.Of(unsafeCodes...)
+	}
+	found := faults(health.NoTakeover, st.NoTakeover...)
 	if !st.Options.Fencing {
-		return []string{"fencing is switched off: set the option fencing-enabled = true"}
+		return append(found, faults(lint.FencingDisabled, "fencing is switched off")...)
 	}
-	findings := slices.Concat([]string{}, st.Unprotected)
 	if st.Options.NoMajority {
-		findings = append(findings, "a node that is cut off goes on with what it runs: set the option no-quorum-policy = stop")
+		found = append(found, faults(lint.MajorityIgnored, "the majority is ignored")...)
 	}
-	for _, d := range st.FenceDoubts {
-		findings = append(findings, d.String())
-	}
-	for _, n := range st.Nodes {
-		if n.Remote || n.Phase == "" {
-			continue
-		}
-		test, err := a.API().TestFencing(ctx, n.Name)
-		if err != nil {
-			findings = append(findings, fmt.Sprintf("fencing of %s: %v", n.Name, err))
-			continue
-		}
-		findings = append(findings, fenceFindings(test)...)
-	}
-	return findings
+	return slices.Concat(found, faults(health.Unfenceable, st.Unprotected...), faults(health.DeviceWrong, stringsOf(st.FenceDoubts)...))
 }
 
-func findingsText(findings []string) string {
-	if len(findings) == 0 {
-		return "Every node can be fenced by every other one, and has what its resources need.\n"
+// withCodes makes findings of the nodes' ailments, which travel as sentences. Those that are known keep their codes.
+func withCodes(ailments []string, known finding.List) finding.List {
+	found := faults(fault.Other, ailments...)
+	for i, text := range ailments {
+		if at := slices.Index(known.Texts(), text); at >= 0 {
+			found[i].Code = known[at].Code
+		}
 	}
-	return "  * " + strings.Join(findings, "\n  * ") + "\n"
+	return found
 }
 
-func notesText(notes []string) (text string) {
-	for _, note := range notes {
-		text += "note: " + note + "\n"
+// lacking is what the nodes say of the configuration in force, and its errors: if no node has an agent
+// any more, the nodes are not even asked.
+func lacking(found config.Diagnostics) (out finding.List) {
+	for _, d := range found {
+		f := d.Finding()
+		if f.Level = finding.Warn; precheck.IsDoubt(d) {
+			f.Level = finding.Note
+		}
+		if precheck.FromNodes(d) || d.Severity == config.Error {
+			out = append(out, f)
+		}
 	}
-	return text
+	return out
 }
 
 // fenceFindings are what is wrong with the fencing of one node, even where

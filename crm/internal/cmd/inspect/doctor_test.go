@@ -4,8 +4,11 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 )
 
 // TestTheDoctorTellsOfAnAgentThatWentEverywhere, though no node was asked then. Advice about
@@ -16,7 +19,20 @@ func TestTheDoctorTellsOfAnAgentThatWentEverywhere(t *testing.T) {
 		{Severity: config.Warning, Title: "No monitor", Text: "nobody notices"},
 		{Severity: config.Warning, Title: precheck.Lack.String(), Text: "n1: no secret"},
 	})
-	if want := []string{"there is no agent", "n1: no secret"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+	if want := []string{"there is no agent", "n1: no secret"}; !slices.Equal(got.Texts(), want) {
+		t.Errorf("got %q, want %q", got.Texts(), want)
+	}
+}
+
+func TestTheDoctorFiltersTheStatus(t *testing.T) {
+	st := &api.Status{Warnings: []string{"a", "b"}, Unprotected: []string{"b"}, Findings: []api.Finding{{Text: "b"}}}
+	st.Options.Fencing = true
+	if got := doctorText(unsafeIn(st), nil); got != "  * b [node-unfenceable]\n" {
+		t.Errorf("from an older daemon: %q", got)
+	}
+	st.WarningCodes = []finding.Code{health.DiskSlow, health.Unfenceable}
+	st.Findings = []api.Finding{{Code: health.Unfenceable, Text: "b"}, {Code: health.DeviceWrong, Text: "c"}, {Code: health.Down, Text: "d"}}
+	if got := doctorText(unsafeIn(st), nil); got != "  * b [node-unfenceable]\n  * c [fence-device-wrong]\n" {
+		t.Errorf("got %q", got)
 	}
 }

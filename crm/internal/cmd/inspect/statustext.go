@@ -218,6 +218,9 @@ func cleanupLines(st *api.Status) []string {
 
 func warningLines(st *api.Status) []string {
 	out := slices.Clone(st.Warnings)
+	for i, code := range st.WarningCodes[:min(len(st.WarningCodes), len(out))] {
+		out[i] = console.WithCode(out[i], code)
+	}
 	for _, p := range st.Problems {
 		text := p.Text
 		if p.Object != "" {
