@@ -10,7 +10,7 @@ import (
 
 // While the cluster leaves a resource alone, a person may change it both by hand and in the
 // configuration, or delete it and keep its service. A refresh then tells the cluster to take what
-// runs for what is configured (crm/api/refresh.go). It does so by operations with a [Refresh].
+// runs for what is configured (crm/internal/change/ops/refresh.go). It does so by operations with a [Refresh].
 //
 // Invariant: a probe for a refresh changes nothing unless it finds the resource running. So how a
 // resource was started is not forgotten because of a probe that looked in another place.

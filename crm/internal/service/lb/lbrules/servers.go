@@ -57,7 +57,7 @@ var DrainsLastServer = guard.Rule{
 var ServerFails = guard.Rule{
 	Code: "server-fails-now", Level: finding.NeedsForce, On: guard.SetServer,
 	Meaning: "The servers that would get the connections fail a check right now, although they still count as good.",
-	Remedy:  "Mend them first; 'crm resource check' runs the checks once.",
+	Remedy:  "Mend them first; 'crm check' runs the checks once.",
 	Judge: func(c *guard.Case) {
 		s := guard.Shared(c, settingOf)
 		was, is := lb.InRotation(s.before.Status(s.Resource, s.inUse)), lb.InRotation(s.after.Status(s.Resource, s.inUse))
@@ -79,7 +79,7 @@ var ServerFails = guard.Rule{
 var RemainingServersFail = guard.Rule{
 	Code: "remaining-servers-fail", Level: finding.NeedsForce, Refuses: guard.Evict | guard.Leave,
 	Meaning: "The change stops instances of a virtual server's clone, and all that remain fail a check right now.",
-	Remedy:  "Mend them first; 'crm resource check' runs the checks once.",
+	Remedy:  "Mend them first; 'crm check' runs the checks once.",
 	Judge: func(c *guard.Case) {
 		v := health.BalancerView(c.From, c.Cluster, c.Now)
 		for _, r := range v.VirtualServers() {
