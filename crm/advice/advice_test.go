@@ -86,12 +86,12 @@ func TestCarryOutLeavesTheClusterAlone(t *testing.T) {
 		"enlarge": func(w *imagined) { w.enlarge("n2") },
 		"grant":   func(w *imagined) { w.grant("site") },
 	} {
-		CarryOut(in, Change{name, do})
+		CarryOut(in, Change{Text: name, do: do})
 		if diff := cmp.Diff(cluster(), in); diff != "" {
 			t.Fatalf("%s changed the real cluster:\n%s", name, diff)
 		}
 	}
-	x, err := policy.Explain(CarryOut(in, Change{"", func(w *imagined) { w.setNode("n2", "standby", "off") }}), "web", "n2")
+	x, err := policy.Explain(CarryOut(in, Change{Text: "", do: func(w *imagined) { w.setNode("n2", "standby", "off") }}), "web", "n2")
 	if err != nil || strings.Contains(x.String(), "standby") {
 		t.Errorf("nothing was imagined: %v\n%s", err, x)
 	}

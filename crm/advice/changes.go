@@ -49,7 +49,7 @@ type fixer struct {
 
 // moves sorts what can only succeed once the rest is done to the end.
 func moves(c Change) int {
-	if strings.HasPrefix(c.Text, "crm resource move ") {
+	if c.move {
 		return 1
 	}
 	return 0
@@ -67,7 +67,7 @@ func (f *fixer) prefer(n policy.NodeVerdict) []Change {
 	for _, r := range n.Why {
 		switch r.Rule {
 		case "must-be-there": // no move is stronger
-			list = append(list, Change{"crm resource ban " + f.x.Resource + " " + r.Object, func(w *imagined) { w.ban(f.x.Resource, r.Object) }})
+			list = append(list, Change{Text: "crm resource ban " + f.x.Resource + " " + r.Object, do: func(w *imagined) { w.ban(f.x.Resource, r.Object) }})
 		case "utilization":
 			list = append(list, f.change(r, n.Node))
 		}
@@ -76,7 +76,7 @@ func (f *fixer) prefer(n policy.NodeVerdict) []Change {
 }
 
 func move(resource, node, note string) Change {
-	return Change{"crm resource move " + resource + " " + node + note, func(w *imagined) { w.move(resource, node) }}
+	return Change{Text: "crm resource move " + resource + " " + node + note, move: true, do: func(w *imagined) { w.move(resource, node) }}
 }
 
 // change is what takes one of several reasons away; without text if nobody can.
@@ -84,44 +84,44 @@ func (f *fixer) change(r policy.Reason, node string, all ...policy.Reason) Chang
 	name := base(r.Object)
 	switch r.Rule {
 	case "standby", "standby-on-fail":
-		return Change{"crm node online " + r.Object, func(w *imagined) { w.setNode(r.Object, "standby", "false") }}
+		return Change{Text: "crm node online " + r.Object, do: func(w *imagined) { w.setNode(r.Object, "standby", "false") }}
 	case "maintenance":
-		return Change{"crm node ready " + r.Object, func(w *imagined) { w.setNode(r.Object, "maintenance", "false") }}
+		return Change{Text: "crm node ready " + r.Object, do: func(w *imagined) { w.setNode(r.Object, "maintenance", "false") }}
 	case "offline", "joining", "shutdown":
-		return Change{"start the cluster on " + r.Object + " again, or reboot it if its daemon runs and is no member", func(w *imagined) { w.nodeJoins(r.Object) }}
+		return Change{Text: "start the cluster on " + r.Object + " again, or reboot it if its daemon runs and is no member", do: func(w *imagined) { w.nodeJoins(r.Object) }}
 	case "node-lost":
 		return Change{
-			"wait until " + r.Object + " is fenced and back (if it is off for certain: crm node confirm-off " + r.Object + ")",
-			func(w *imagined) { w.nodeJoins(r.Object) },
+			Text: "wait until " + r.Object + " is fenced and back (if it is off for certain: crm node confirm-off " + r.Object + ")",
+			do:   func(w *imagined) { w.nodeJoins(r.Object) },
 		}
 	case "health":
-		return Change{"repair what the #health attributes of " + node + " report", func(w *imagined) { w.heal(node) }}
+		return Change{Text: "repair what the #health attributes of " + node + " report", do: func(w *imagined) { w.heal(node) }}
 	case "unprotected":
 		return Change{Text: "let a fence device reach " + r.Object + ": crm fence devices"}
 	case "no-access":
-		return Change{"repair what the fence devices say of " + node + " (see crm status)", func(w *imagined) { w.letIn(node) }}
+		return Change{Text: "repair what the fence devices say of " + node + " (see crm status)", do: func(w *imagined) { w.letIn(node) }}
 	case "utilization":
-		return Change{"raise the capacity of " + node + ", or lower what it needs", func(w *imagined) { w.enlarge(node) }}
+		return Change{Text: "raise the capacity of " + node + ", or lower what it needs", do: func(w *imagined) { w.enlarge(node) }}
 	case "connection":
 		return Change{Text: "let its connection run: crm explain " + r.Object}
 	case "location":
-		return Change{"remove location " + r.Object + place(r), func(w *imagined) { w.remove(r.Object) }}
+		return Change{Text: "remove location " + r.Object + place(r), do: func(w *imagined) { w.remove(r.Object) }}
 	case "manual-rule":
 		return Change{Text: "crm resource clear " + r.Object}
 	case "colocation", "colocation-follower", "colocation-preference":
 		return f.changeColocation(r, node, all)
 	case "resource-discovery":
-		return Change{"add a location with resource-discovery=exclusive for " + r.Object + " on " + node, func(w *imagined) { w.allow(r.Object, node, "exclusive") }}
+		return Change{Text: "add a location with resource-discovery=exclusive for " + r.Object + " on " + node, do: func(w *imagined) { w.allow(r.Object, node, "exclusive") }}
 	case "opt-in":
-		return Change{"add a location that allows " + r.Object + " on " + node, func(w *imagined) { w.allow(r.Object, node, "") }}
+		return Change{Text: "add a location that allows " + r.Object + " on " + node, do: func(w *imagined) { w.allow(r.Object, node, "") }}
 	case "failed-too-often", "failed", "blocked":
-		return Change{strings.TrimSpace("crm resource cleanup " + name), func(w *imagined) { w.cleanup(name) }}
+		return Change{Text: strings.TrimSpace("crm resource cleanup " + name), do: func(w *imagined) { w.cleanup(name) }}
 	case "clone-max":
-		return Change{"raise clone-max of " + r.Object + place(r), func(w *imagined) { w.setMeta(r.Object, "clone-max", "99") }}
+		return Change{Text: "raise clone-max of " + r.Object + place(r), do: func(w *imagined) { w.setMeta(r.Object, "clone-max", "99") }}
 	case "instances":
-		return Change{"raise clone-node-max of " + r.Object + place(r), func(w *imagined) { w.setMeta(r.Object, "clone-node-max", "99") }}
+		return Change{Text: "raise clone-node-max of " + r.Object + place(r), do: func(w *imagined) { w.setMeta(r.Object, "clone-node-max", "99") }}
 	case "ticket":
-		return Change{"delete the constraint that needs ticket " + r.Object + " (in a Pacemaker cluster: grant it)", func(w *imagined) { w.grant(r.Object) }}
+		return Change{Text: "delete the constraint that needs ticket " + r.Object + " (in a Pacemaker cluster: grant it)", do: func(w *imagined) { w.grant(r.Object) }}
 	}
 	return f.changeStopped(r, name)
 }
@@ -130,19 +130,19 @@ func (f *fixer) change(r policy.Reason, node string, all ...policy.Reason) Chang
 func (f *fixer) changeStopped(r policy.Reason, name string) Change {
 	switch r.Rule {
 	case "target-role":
-		return Change{"crm resource start " + r.Object, func(w *imagined) { w.setMeta(r.Object, "target-role", "Started") }}
+		return Change{Text: "crm resource start " + r.Object, do: func(w *imagined) { w.setMeta(r.Object, "target-role", "Started") }}
 	case "stop-all":
-		return Change{"set option stop-all-resources to false", func(w *imagined) { w.setOption("stop-all-resources", "false") }}
+		return Change{Text: "set option stop-all-resources to false", do: func(w *imagined) { w.setOption("stop-all-resources", "false") }}
 	case "maintenance-mode":
-		return Change{"crm maintenance off", func(w *imagined) { w.setOption("maintenance-mode", "false") }}
+		return Change{Text: "crm maintenance off", do: func(w *imagined) { w.setOption("maintenance-mode", "false") }}
 	case "no-quorum":
-		return Change{"bring back enough nodes for a quorum", func(w *imagined) { w.Status.Quorum = true }}
+		return Change{Text: "bring back enough nodes for a quorum", do: func(w *imagined) { w.Status.Quorum = true }}
 	case "resource-maintenance":
-		return Change{"crm resource maintenance " + r.Object + " off", func(w *imagined) { w.setMeta(r.Object, "maintenance", "false") }}
+		return Change{Text: "crm resource maintenance " + r.Object + " off", do: func(w *imagined) { w.setMeta(r.Object, "maintenance", "false") }}
 	case "unmanaged":
-		return Change{"crm resource manage " + name, func(w *imagined) { w.setMeta(name, "is-managed", "true") }}
+		return Change{Text: "crm resource manage " + name, do: func(w *imagined) { w.setMeta(name, "is-managed", "true") }}
 	case "no-fencing":
-		return Change{"configure a fence device", func(w *imagined) { w.setOption("have-watchdog", "true") }}
+		return Change{Text: "configure a fence device", do: func(w *imagined) { w.setOption("have-watchdog", "true") }}
 	case "multiple-active":
 		return Change{Text: "stop all but one of them by hand, then crm resource cleanup " + name}
 	}

@@ -17,7 +17,7 @@ func (f *fixer) changeColocation(r policy.Reason, node string, all []policy.Reas
 		return f.leave(c, r)
 	}
 	if c.ID != r.Object || r.Rule != "colocation" {
-		return Change{"remove colocation " + c.ID + place(r), func(w *imagined) { w.remove(c.ID) }} // sets and tags make several of one
+		return Change{Text: "remove colocation " + c.ID + place(r), do: func(w *imagined) { w.remove(c.ID) }} // sets and tags make several of one
 	}
 	if active(c) != "run" {
 		return Change{Text: "let " + c.With + " " + active(c) + " there: crm explain " + c.With + " " + node}
@@ -34,7 +34,7 @@ func apart(c *policy.Colocation) bool { return strings.HasPrefix(c.Score, "-") }
 // leave lets a resource be beside one that it is kept apart from. A spread made a
 // colocation of each pair, so the advice is to take one resource out of the spread.
 func (f *fixer) leave(c *policy.Colocation, r policy.Reason) Change {
-	one := Change{"remove colocation " + c.ID + place(r), func(w *imagined) { w.remove(c.ID) }}
+	one := Change{Text: "remove colocation " + c.ID + place(r), do: func(w *imagined) { w.remove(c.ID) }}
 	name, ok := strings.CutSuffix(c.ID, "-"+c.With+"-"+c.Resource)
 	if !ok {
 		return one
@@ -52,7 +52,7 @@ func (f *fixer) leave(c *policy.Colocation, r policy.Reason) Change {
 	if c.Pos.Line == 0 || !slices.Contains(pairs, c.ID) {
 		return one
 	}
-	return Change{"take " + f.x.Resource + " out of spread " + name + place(r), func(w *imagined) {
+	return Change{Text: "take " + f.x.Resource + " out of spread " + name + place(r), do: func(w *imagined) {
 		for _, id := range pairs {
 			w.remove(id)
 		}

@@ -10,9 +10,10 @@ import (
 type Change struct {
 	Text string // a command where there is one
 	do   func(*imagined)
+	move bool // it can succeed only after the other changes
 }
 
-// Possible tells whether the change can be imagined. If not, it only says where
+// Possible reports whether the change can be simulated. If not, it only says where
 // to read on.
 func (c Change) Possible() bool { return c.do != nil }
 

@@ -65,7 +65,7 @@ func (c *call) setOfNode(ctx context.Context, a api.Attribute) error {
 	}
 	err := c.set(ctx, a)
 	// During an upgrade the daemon may be older than this program. An agent must not fail for that.
-	if a.DelayMS != 0 && err != nil && strings.Contains(err.Error(), `unknown field "delay-ms"`) {
+	if a.DelayMS != 0 && lacksDelay(err) {
 		a.DelayMS = 0
 		return c.set(ctx, a)
 	}

@@ -3,6 +3,7 @@ package pr
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"runtime"
 	"unsafe"
 
@@ -104,7 +105,7 @@ func (d *device) named(what string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%s %s: %w", what, d.path, err)
+	return &fs.PathError{Op: what, Path: d.path, Err: err}
 }
 
 // ioctl returns what the kernel says: an error of its own, or the disk's status.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"strings"
 	"sync/atomic"
@@ -85,7 +86,7 @@ func (d *Disk) within(what string, access func() error) error {
 	defer timer.Stop()
 	select {
 	case err := <-done:
-		if err != nil && !strings.Contains(err.Error(), d.path) {
+		if _, named := errors.AsType[*fs.PathError](err); err != nil && !named {
 			err = fmt.Errorf("%s %s: %w", what, d.path, err)
 		}
 		return err

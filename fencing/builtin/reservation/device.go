@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/fencing"
@@ -144,7 +145,7 @@ func (d Device) each(ctx context.Context, paths []string, do func(pr.Disk) error
 			return err
 		}
 		err = errors.Join(do(disk), disk.Close())
-		if err != nil && !strings.Contains(err.Error(), path) {
+		if _, named := errors.AsType[*fs.PathError](err); err != nil && !named {
 			err = fmt.Errorf("%s: %w", path, err)
 		}
 		if err != nil {

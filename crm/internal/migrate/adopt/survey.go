@@ -97,7 +97,7 @@ func (s *Survey) surveyText(t *translation, catalog config.AgentCatalog) {
 	}
 	for _, e := range found.Errors() {
 		s.refuse("%s", importer.Remark{Object: e.Context, Text: e.Text})
-		s.Remarks = slices.DeleteFunc(s.Remarks, func(r importer.Remark) bool { return strings.Contains(r.Text, e.Text) })
+		s.Remarks = slices.DeleteFunc(s.Remarks, func(r importer.Remark) bool { return r.Cause == e.Text })
 	}
 }
 

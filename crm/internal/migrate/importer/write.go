@@ -68,7 +68,7 @@ func check(text []byte, c *model.Cluster, want *config.Decoded) *Result {
 
 // finding places a diagnostic of the HCL at the source of its object.
 func finding(c *model.Cluster, e hclindex.Entry, d config.Diagnostic) Remark {
-	r := Remark{Pos: originOf(c, e.Key).Pos, Text: "Warning: " + d.Title + ": " + d.Text}
+	r := Remark{Pos: originOf(c, e.Key).Pos, Text: "Warning: " + d.Title + ": " + d.Text, Cause: d.Text}
 	if e.Block != nil {
 		r.Object = e.Name
 	}

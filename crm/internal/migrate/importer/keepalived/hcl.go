@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hashicorp/hcl/v2/hclwrite"
+
 	"github.com/holdfast-ha/holdfast/crm/config/hclformat"
 )
 
@@ -122,5 +124,5 @@ func (t *translator) document() []byte {
 			out.WriteString("\n")
 		}
 	}
-	return hclformat.Format([]byte(strings.TrimSuffix(out.String(), "\n")))
+	return hclwrite.Format([]byte(strings.TrimSuffix(out.String(), "\n")))
 }

@@ -51,6 +51,8 @@ type Remark struct {
 	Object string     `json:"object,omitempty"`
 	Text   string     `json:"text"`
 	Write  string     `json:"write,omitempty"` // the HCL line or the command that settles it
+
+	Cause string `json:"-"` // the text of the diagnostic that it repeats, if any
 }
 
 // String is "file:line: object: text", with the line to write below it.
