@@ -60,6 +60,3 @@ func Sentence(problems []Problem) string {
 	}
 	return strings.Join(texts, "; ")
 }
-
-// EndedProcesses begins the reason of a stop that succeeded after it had ended processes that were in its way.
-const EndedProcesses = "ended "

@@ -36,7 +36,7 @@ func (a *Agent) stop(ctx context.Context, _ agents.Request, c config) agents.Res
 	}
 	a.traces.end(c)
 	if len(u.ended) > 0 {
-		remark = strings.TrimSuffix(agents.EndedProcesses+list(u.ended)+"; "+remark, "; ")
+		remark = strings.TrimSuffix("ended "+list(u.ended)+"; "+remark, "; ")
 	}
 	return outcome.Of(agents.OK, "%s", remark)
 }

@@ -34,9 +34,6 @@ const (
 	AuditOther      AuditAction = "other"
 )
 
-// NoComment stands in a record for the comment of a configuration that has none.
-const NoComment = "no comment"
-
 // audit records a change. about has the typed fields; its Action may be left out.
 func (t *transition) audit(about AuditRecord, format string, args ...any) {
 	about.Action = cmp.Or(about.Action, AuditOther)

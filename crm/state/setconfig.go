@@ -47,7 +47,7 @@ func (t *transition) setConfig(c *SetConfig) *Refusal {
 	t.s.Changed = map[string]uint64{"nodes": t.s.Changed["nodes"]}
 	t.once("changed")
 	t.touch("config")
-	t.audit(AuditRecord{Action: AuditConfig, Version: cur.Version + 1}, "configuration version %d: %s", cur.Version+1, cmp.Or(c.Comment, NoComment))
+	t.audit(AuditRecord{Action: AuditConfig, Version: cur.Version + 1}, "configuration version %d: %s", cur.Version+1, cmp.Or(c.Comment, "no comment"))
 	for _, name := range c.Unproven {
 		if n := t.s.Nodes[name]; n != nil && n.Proven.At != 0 {
 			t.node(name).Proven = FenceProof{}

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -29,6 +30,9 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 		e := auditEvent(r)
 		e.Turn = standbyTurn(before.Settings.Nodes[e.Node], after.Settings.Nodes[e.Node])
 		if c := &after.Config; e.Action == state.AuditConfig && e.ConfigVersion == c.Version {
+			if c.Comment == "" {
+				e.What = fmt.Sprintf("configuration version %d", c.Version)
+			}
 			e.Version = &state.Version{Version: c.Version, Documents: c.Documents, Author: c.Author, Comment: c.Comment, At: c.At}
 		}
 		add(e)
@@ -195,9 +199,10 @@ func newRecords(before, after []state.AuditRecord) []state.AuditRecord {
 func operation(before *state.State, e alert.Event) Event {
 	out := Event{Kind: Resource, By: e.Node, Node: e.Node, Resource: e.Resource, Task: e.Task, Failed: e.Status != policy.OpDone || e.RC != e.Expected}
 	out.TookMS = e.Took.Milliseconds()
+	mount := false
 	for _, op := range before.Pending {
 		if op.Node == e.Node && op.Action.HistoryID == e.Resource && op.Action.Task == e.Task && op.Action.IntervalMS == e.Interval.Milliseconds() {
-			out.Why, out.Ordered = reasons(before, &op.Action), milli(op.At)
+			out.Why, out.Ordered, mount = reasons(before, &op.Action), milli(op.At), trait.Mount.Has(op.Class, op.Type)
 		}
 	}
 	rec := policy.OpRecord{Operation: e.Task, RC: e.RC, ExpectedRC: e.Expected, Status: e.Status, ExitReason: e.Reason}
@@ -212,19 +217,20 @@ func operation(before *state.State, e alert.Event) Event {
 	case e.Task == policy.TaskDemote && e.Status == policy.OpDone && agents.Code(e.RC) == agents.NotRunning && failedBefore(before, e):
 		out.Failed, out.What, out.Why = false, fmt.Sprintf("%s on %s needed no demotion", e.Resource, e.Node), "it was not running any more"
 	case out.Failed:
-		out.What = failureOf(e.Task, e.Resource, e.Node) + result
+		out.Result = plain.OneLine(result)
+		out.What = out.failedOn(e.Node)
 	default:
 		out.What = fmt.Sprintf("%s %s on %s", done(e.Task), e.Resource, e.Node)
-		if e.Task == policy.TaskStop && strings.HasPrefix(e.Reason, agents.EndedProcesses) {
-			out.What += ", which " + e.Reason
+		if e.Task == policy.TaskStop && mount && e.Reason != "" { // such as the processes that were in its way
+			out.What += " (" + e.Reason + ")"
 		}
 	}
 	return out
 }
 
-// failureOf begins the sentence of a failed operation.
-func failureOf(task, resource, nodes string) string {
-	return task + " of " + resource + " on " + nodes + " failed: "
+// failedOn is the sentence of an operation that has failed on some nodes.
+func (e *Event) failedOn(nodes string) string {
+	return e.Task + " of " + e.Resource + " on " + nodes + " failed: " + e.Result
 }
 
 // failedBefore says whether a failure of a resource was known since its last operation on a node.

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"testing"
@@ -40,7 +41,7 @@ func (l *story) run(node string, a policy.Action, rec policy.OpRecord) {
 	l.t.Helper()
 	a.HistoryID = a.Resource
 	out := l.apply(state.Command{Begin: &state.Begin{Seen: l.s.Index, Ops: []state.Operation{{
-		Key: fmt.Sprintf("%s_%s_%d", a.Resource, a.Task, a.IntervalMS), Node: node, Class: "holdfast", Type: "vip", Action: a,
+		Key: fmt.Sprintf("%s_%s_%d", a.Resource, a.Task, a.IntervalMS), Node: node, Class: "holdfast", Type: cmp.Or(a.Type, "vip"), Action: a,
 	}}}})
 	l.apply(state.Command{Result: &state.Result{Op: out.Ops[0], Node: node, Incarnation: l.s.Nodes[node].Incarnation, Resource: a.Resource, Record: rec}})
 }
@@ -211,8 +212,8 @@ func TestAStopNamesTheProcessesThatItEnded(t *testing.T) {
 	l := &story{t: t, s: state.New()}
 	l.apply(state.Command{Join: &state.Join{Node: "n1", Boot: 1, Incarnation: 1}})
 	l.told()
-	l.run("n1", policy.Action{Resource: "disk", Task: policy.TaskStop}, policy.OpRecord{ExitReason: "ended tar (process 7: current directory)"})
-	if got := l.told(); got != "stopped disk on n1, which ended tar (process 7: current directory)" {
+	l.run("n1", policy.Action{Resource: "disk", Type: "filesystem", Task: policy.TaskStop}, policy.OpRecord{ExitReason: "ended tar (process 7: current directory)"})
+	if got := l.told(); got != "stopped disk on n1 (ended tar (process 7: current directory))" {
 		t.Errorf("got %q", got)
 	}
 }

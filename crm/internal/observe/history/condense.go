@@ -1,13 +1,13 @@
 package history
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -22,7 +22,7 @@ func (e Event) Text() string {
 	case e.Turn == Fenced: // the reason is not the proof
 		return e.What + " (ordered because: " + e.Why + ")"
 	}
-	return strings.TrimSuffix(e.What, ": "+state.NoComment) + ": " + e.Why
+	return e.withoutNoComment() + ": " + e.Why
 }
 
 // Teller returns the node or user that reported an event, or "" for the loss of a node.
@@ -57,7 +57,7 @@ func Condense(events []Event) []Event {
 	failures := map[string]map[string]*repeat{} // by what they are about, and what they say
 	last := map[string]*Event{}                 // by resource and node
 	for i := range events {
-		e := &events[i]
+		e := new(events[i].Typed())
 		about := string(e.Kind) + " " + e.Resource
 		if e.Kind == Fencing {
 			about += e.Node
@@ -82,7 +82,7 @@ func Condense(events []Event) []Event {
 			if failures[about] == nil {
 				failures[about] = map[string]*repeat{}
 			}
-			says := process.ReplaceAllString(e.failedOn(""), "")
+			says := process.ReplaceAllString(cmp.Or(e.Result, e.What), "")
 			r := failures[about][says]
 			if r == nil {
 				r = &repeat{at: len(out) - 1, first: *e}
@@ -114,14 +114,11 @@ func (r *repeat) told() Event {
 		return e
 	}
 	e.By = strings.Join(r.by, ", ")
-	e.What = e.failedOn(strings.Join(r.nodes, ", "))
+	if e.Result != "" {
+		e.What = e.failedOn(strings.Join(r.nodes, ", "))
+	}
 	if r.times > len(r.nodes) {
 		e.What = fmt.Sprintf("%d times until %s: %s", r.times, r.last.UTC().Format("15:04:05"), e.What)
 	}
 	return e
-}
-
-// failedOn is the sentence of a failed operation, with other nodes in place of its own.
-func (e *Event) failedOn(nodes string) string {
-	return strings.Replace(e.What, failureOf(e.Task, e.Resource, e.Node), failureOf(e.Task, e.Resource, nodes), 1)
 }

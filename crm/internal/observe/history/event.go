@@ -63,6 +63,7 @@ type Event struct {
 	Resource string    `json:"resource,omitempty"` // the instance
 	Task     string    `json:"task,omitempty"`
 	Failed   bool      `json:"failed,omitempty"`
+	Result   string    `json:"result,omitempty"` // of an operation that has failed
 
 	// Ran are the resources of a node that is lost or has rebooted, separated by spaces. Not a slice,
 	// so that events stay comparable.

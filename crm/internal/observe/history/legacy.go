@@ -9,6 +9,11 @@ import (
 
 // Typed returns an event with the fields that earlier versions did not store or send. They are read from its sentence.
 func (e Event) Typed() Event {
+	if e.Kind == Resource && e.Failed && e.Result == "" {
+		if result, found := strings.CutPrefix(e.What, e.Task+" of "+e.Resource+" on "+e.Node+" failed: "); found {
+			e.Result = result
+		}
+	}
 	if e.Kind != Change || e.Action != "" {
 		return e
 	}
@@ -18,6 +23,9 @@ func (e Event) Typed() Event {
 	}
 	return e
 }
+
+// withoutNoComment is What without the words that earlier versions stored for a configuration without a comment.
+func (e Event) withoutNoComment() string { return strings.TrimSuffix(e.What, ": no comment") }
 
 // withCase returns the reason of an order with its case. Log formats 7 and 8 carry only its text.
 func withCase(r policy.Reason) policy.Reason {
