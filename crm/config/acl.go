@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -110,7 +111,7 @@ func (d *Decoded) Rights() rights.Table {
 		return defined && slices.Contains(rights.BuiltIn, name)
 	}
 	for _, s := range d.Users {
-		of, account := t.Users, orElse(s.Account, s.Name)
+		of, account := t.Users, cmp.Or(s.Account, s.Name)
 		if s.Group {
 			of = t.Groups
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // text reads an argument of one value; "" when it is not there.
@@ -95,7 +96,7 @@ func (b *block) boolean(name string) string {
 	if !ok {
 		return ""
 	}
-	if _, ok := parseBool(s.text); !ok {
+	if !policy.IsTrue(s.text) && !policy.IsFalse(s.text) {
 		b.d.unfit(s, s.rng, syntax.WrongValue, "Wrong value", "%s = %q: write true or false", name, s.text)
 	}
 	return s.text
@@ -103,8 +104,7 @@ func (b *block) boolean(name string) string {
 
 // isTrue reads true or false as a bool; absent is false.
 func (b *block) isTrue(name string) bool {
-	v, _ := parseBool(b.boolean(name))
-	return v
+	return policy.IsTrue(b.boolean(name))
 }
 
 // integer reads a whole number between low and high; absent gives def.

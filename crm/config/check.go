@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -171,5 +172,5 @@ func (l *listing) check(o *object, op policy.Op) {
 			text += " " + a.Name + "=" + a.Value
 		}
 	}
-	o.arg(name, orElse(strings.TrimSpace(text), "with its defaults"))
+	o.arg(name, cmp.Or(strings.TrimSpace(text), "with its defaults"))
 }

@@ -114,9 +114,7 @@ func (d *decoder) quorum(b *block) {
 		}
 	}
 	b.word("policy", "majority")
-	if v, ok := parseBool(b.boolean("last-man-standing")); ok {
-		d.out.Cluster.KeepVotes = !v
-	}
+	d.out.Cluster.KeepVotes = policy.IsFalse(b.boolean("last-man-standing"))
 	b.done()
 }
 
@@ -198,8 +196,7 @@ var remoteHost = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)*[a-
 // remoteAccess reads whether, and under which further names, nodes serve HTTPS for people.
 func (d *decoder) remoteAccess(b *block) {
 	c := &d.out.Cluster
-	on, given := parseBool(b.boolean("remote-access"))
-	c.NoRemoteAccess = given && !on
+	c.NoRemoteAccess = policy.IsFalse(b.boolean("remote-access"))
 	names := b.texts("remote-names")
 	if len(names) > maxRemoteNames {
 		d.errorf(b.rangeOf("remote-names"), syntax.TooLarge, "Too many names", "remote-names has %d entries; at most %d are possible", len(names), maxRemoteNames)

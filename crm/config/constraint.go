@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 
@@ -192,7 +193,7 @@ func (d *decoder) set(b *block, id string) policy.ResourceSet {
 		b.done()
 		return set
 	}
-	set.ID = orElse(b.text("id"), id)
+	set.ID = cmp.Or(b.text("id"), id)
 	set.Resources = b.members("resources", placeable, "resource")
 	if b.Body.Attributes["resources"] != nil && len(set.Resources) == 0 && !d.found.HasErrors() {
 		d.errorf(b.head(), syntax.MissingArgument, "Empty set", "a set names at least one resource")

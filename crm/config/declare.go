@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -34,11 +35,7 @@ func (d *decoder) unknownBlock(raw *hclsyntax.Block) {
 		d.absent(raw.DefRange(), "block "+raw.Type, instead)
 		return
 	}
-	known := []string{"variable", "locals"}
-	for name := range shapes {
-		known = append(known, name)
-	}
-	d.errorf(raw.TypeRange, syntax.UnknownArgument, "Unknown block", "there is no block %q.%s", raw.Type, orKnown(raw.Type, known))
+	d.errorf(raw.TypeRange, syntax.UnknownArgument, "Unknown block", "there is no block %q.%s", raw.Type, orKnown(raw.Type, BlockTypes()))
 }
 
 // shapes are the labels of the top-level blocks; the last one is the name.
@@ -99,8 +96,6 @@ func (d *decoder) declareInstance(in instance) bool {
 		return true
 	case "resource", "group", "clone", "master", "bundle":
 		return d.declareTree(in.Block, in.suffix, "")
-	case "location", "colocation", "order", "ticket", "template", "tag", "fence":
-		return d.declare(in.name, in.Type, in.name, in.LabelRanges[len(in.LabelRanges)-1])
 	}
 	return d.declare(in.name, strings.ReplaceAll(in.Type, "_", " "), in.name, in.LabelRanges[len(in.LabelRanges)-1])
 }
@@ -144,11 +139,7 @@ func (d *decoder) declareTree(raw *hclsyntax.Block, suffix, outer string) bool {
 			outer = d.declareWrapper(raw, name, suffix)
 		}
 	}
-	means := outer
-	if means == "" {
-		means = name
-	}
-	if !d.declare(name, kind, means, rng) {
+	if !d.declare(name, kind, cmp.Or(outer, name), rng) {
 		return false
 	}
 	if label := raw.Labels[len(raw.Labels)-1]; suffix != "" && !slices.Contains(d.names.repeats[label], name) {

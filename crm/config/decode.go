@@ -123,42 +123,17 @@ func (d *decoder) parse(set Set) []*hclsyntax.Block {
 // read decodes one object.
 func (d *decoder) read(in instance) {
 	d.reading = fmt.Sprintf("%s %q", in.Type, in.name)
-	switch in.Type {
-	case "cluster":
-		d.cluster(in)
-	case "node":
-		d.member(in)
-	case "options":
-		d.options(in)
-	case "defaults":
-		d.defaults(in)
-	case "fence":
-		d.fence(in)
-	case "fence_topology":
-		d.fenceTopology(in)
-	case "resource", "group", "clone", "master", "bundle":
-		d.topResource(in)
-	case "template":
-		d.template(in)
-	case "location":
-		d.location(in)
-	case "colocation":
-		d.colocation(in)
-	case "order":
-		d.order(in)
-	case "spread":
-		d.spread(in)
-	case "ticket":
-		d.ticket(in)
-	case "tag":
-		d.tag(in)
-	case "alert":
-		d.alert(in)
-	case "acl_role":
-		d.aclRole(in)
-	case "acl_user", "acl_group":
-		d.aclSubject(in)
-	}
+	readers[in.Type](d, in)
+}
+
+// readers has a reader for each type of block in shapes.
+var readers = map[string]func(*decoder, instance){
+	"cluster": (*decoder).cluster, "node": (*decoder).member, "options": (*decoder).options, "defaults": (*decoder).defaults,
+	"fence": (*decoder).fence, "fence_topology": (*decoder).fenceTopology, "resource": (*decoder).topResource, "group": (*decoder).topResource,
+	"clone": (*decoder).topResource, "master": (*decoder).topResource, "bundle": (*decoder).topResource, "template": (*decoder).template,
+	"location": (*decoder).location, "colocation": (*decoder).colocation, "order": (*decoder).order, "spread": (*decoder).spread,
+	"ticket": (*decoder).ticket, "tag": (*decoder).tag, "alert": (*decoder).alert, "acl_role": (*decoder).aclRole,
+	"acl_user": (*decoder).aclSubject, "acl_group": (*decoder).aclSubject,
 }
 
 // finishNames fills in the words for completion.

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -340,5 +341,5 @@ func (w *writer) topologyName(l policy.FenceLevel, i int) string {
 	if name, ok := strings.CutSuffix(l.ID, "-level-"+strconv.Itoa(l.Index)); ok && name != "" {
 		return name
 	}
-	return orElse(l.Target, "topology-"+strconv.Itoa(i+1))
+	return cmp.Or(l.Target, "topology-"+strconv.Itoa(i+1))
 }

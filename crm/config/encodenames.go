@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 
@@ -37,7 +38,7 @@ func namesOf(d *Decoded, cfg *policy.Config) namespace {
 		case outer == "" && (r.Kind == policy.Clone || r.Kind == policy.Bundle):
 			outer = r.ID
 		}
-		add(r.ID, kind, orElse(outer, r.ID))
+		add(r.ID, kind, cmp.Or(outer, r.ID))
 		for _, c := range r.Children {
 			walk(c, outer, false)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // entry is one name of the one namespace.
@@ -224,11 +225,7 @@ func (d *decoder) checkNode(ref scalar) bool {
 		d.warnf(rng, syntax.UnknownNode, UnknownNode, "there is no node named %q; a rule for that node has no effect, and one for all others holds on every node", name)
 		return true
 	}
-	var known []string
-	for n := range d.names.nodes {
-		known = append(known, n)
-	}
-	d.errorf(rng, syntax.UnknownNode, UnknownNode, "there is no node named %q.%s", name, orKnown(name, known))
+	d.errorf(rng, syntax.UnknownNode, UnknownNode, "there is no node named %q.%s", name, orKnown(name, mapkeys.Sorted(d.names.nodes)))
 	return false
 }
 

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -125,7 +126,7 @@ const unnamedCluster = "cluster"
 
 func (l *listing) cluster() {
 	c := l.d.Cluster
-	o := l.add("cluster", orElse(c.Name, unnamedCluster), c.Pos)
+	o := l.add("cluster", cmp.Or(c.Name, unnamedCluster), c.Pos)
 	for _, n := range c.Networks {
 		v := "port " + strconv.Itoa(n.Port)
 		if n.Priority != 0 {

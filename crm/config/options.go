@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/internal/nearest"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // valueKind says what values a known name takes.
@@ -107,7 +108,7 @@ func (d *decoder) checkKnown(s scalar, name, what string, kinds map[string]value
 func (d *decoder) checkKind(s scalar, name string, kind valueKind) {
 	switch kind.what {
 	case "boolean":
-		if _, ok := parseBool(s.text); !ok {
+		if !policy.IsTrue(s.text) && !policy.IsFalse(s.text) {
 			d.unfit(s, s.rng, syntax.WrongValue, "Wrong value", "%s = %q: write true or false", name, s.text)
 		}
 	case "score":

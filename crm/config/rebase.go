@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -137,7 +138,7 @@ func (m *merger) body(base, mine, theirs, inside string) string {
 	mi, myTail, okM := segments(mine)
 	th, tail, okT := segments(theirs)
 	if !okB || !okM || !okT {
-		m.conflict(orElse(inside, "the document"), base, mine, theirs)
+		m.conflict(cmp.Or(inside, "the document"), base, mine, theirs)
 		return theirs
 	}
 	out := slices.Clone(th)

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -154,10 +155,10 @@ func (d *decoder) spec(label string, rng hcl.Range) (agents.Spec, bool) {
 		if provider, typ, ok := strings.Cut(rest, ":"); ok && provider != "" && typ != "" && !strings.Contains(typ, ":") {
 			return agents.Spec{Class: class, Provider: provider, Type: typ}, true
 		}
-		d.errorf(rng, syntax.UnknownAgent, "Unknown agent", "an ocf agent has three parts, for example \"ocf:heartbeat:%s\"", orElse(rest, "IPaddr2"))
+		d.errorf(rng, syntax.UnknownAgent, "Unknown agent", "an ocf agent has three parts, for example \"ocf:heartbeat:%s\"", cmp.Or(rest, "IPaddr2"))
 		return agents.Spec{}, false
 	case "stonith":
-		d.errorf(rng, syntax.WrongBlock, "Fence device", "a fence device has a block of its own: fence %q \"NAME\" { … }", orElse(rest, "fence_ipmilan"))
+		d.errorf(rng, syntax.WrongBlock, "Fence device", "a fence device has a block of its own: fence %q \"NAME\" { … }", cmp.Or(rest, "fence_ipmilan"))
 		return agents.Spec{}, false
 	}
 	d.errorf(rng, syntax.UnknownAgent, "Unknown agent", "there is no agent %q.%s", label, d.nearAgent(label))
@@ -200,13 +201,6 @@ func (d *decoder) nearAgent(label string) string {
 		return s
 	}
 	return " Write one of " + listed(builtin) + ", CLASS:PROVIDER:TYPE such as \"ocf:heartbeat:IPaddr2\", or service:NAME"
-}
-
-func orElse(s, fallback string) string {
-	if s == "" {
-		return fallback
-	}
-	return s
 }
 
 // template reads a template: a resource from which others take what they do

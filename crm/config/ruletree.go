@@ -1,6 +1,10 @@
 package config
 
-import "github.com/holdfast-ha/holdfast/policy"
+import (
+	"cmp"
+
+	"github.com/holdfast-ha/holdfast/policy"
+)
 
 // The literal form of a rule is a tree of blocks, for the rules that "when"
 // cannot say: conditions with missing or unknown parts, a reference in the
@@ -50,7 +54,7 @@ func (d *decoder) treeCondition(b *block, id string) policy.Condition {
 	var out policy.Condition
 	if b.Type != "unknown" {
 		b.labels()
-		id = orElse(b.text("id"), id)
+		id = cmp.Or(b.text("id"), id)
 	}
 	switch b.Type {
 	case "expression":
@@ -88,10 +92,10 @@ func (d *decoder) innerTree(b *block, id string) *policy.Rule {
 func (d *decoder) treeDate(b *block, id string) *policy.DateTest {
 	t := &policy.DateTest{ID: id, Operation: b.text("operation"), Start: b.text("start"), End: b.text("end")}
 	if s := b.one("date_spec"); s != nil {
-		t.HasSpec, t.SpecID, t.Spec = true, orElse(s.text("id"), id+"-spec"), d.anyPairs(s)
+		t.HasSpec, t.SpecID, t.Spec = true, cmp.Or(s.text("id"), id+"-spec"), d.anyPairs(s)
 	}
 	if s := b.one("duration"); s != nil {
-		t.HasDuration, t.DurationID, t.Duration = true, orElse(s.text("id"), id+"-duration"), d.anyPairs(s)
+		t.HasDuration, t.DurationID, t.Duration = true, cmp.Or(s.text("id"), id+"-duration"), d.anyPairs(s)
 	}
 	return t
 }

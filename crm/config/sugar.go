@@ -1,6 +1,8 @@
 package config
 
 import (
+	"cmp"
+
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
@@ -74,7 +76,7 @@ func (d *decoder) nodeSugar(b *block, name, self, word string) {
 		if !ok {
 			continue
 		}
-		score := orElse(item.score, static.Infinity)
+		score := cmp.Or(item.score, static.Infinity)
 		if word == "avoids" {
 			score = negated(score)
 		}
@@ -105,7 +107,7 @@ func (d *decoder) withSugar(item scoredItem, name, self string) {
 	id := name + "-with-" + t.text
 	if d.declare(id, "colocation", id, t.rng) {
 		d.addColocation(policy.Colocation{
-			ID: id, Resource: self, With: t.means, WithRole: t.role, Score: orElse(item.score, static.Infinity), Pos: posOf(t.rng),
+			ID: id, Resource: self, With: t.means, WithRole: t.role, Score: cmp.Or(item.score, static.Infinity), Pos: posOf(t.rng),
 		})
 	}
 }

@@ -226,14 +226,3 @@ func validScore(s string) bool {
 	_, err := strconv.ParseInt(s, 10, 64)
 	return err == nil
 }
-
-// parseBool knows the words that Pacemaker's configuration allows.
-func parseBool(s string) (value, ok bool) {
-	switch strings.ToLower(s) {
-	case "true", "on", "yes", "y", "1":
-		return true, true
-	case "false", "off", "no", "n", "0":
-		return false, true
-	}
-	return false, false
-}
