@@ -46,12 +46,15 @@ dist: static ## the deb and rpm packages, in dist/; GOARCH=arm64 for another mac
 	done; done
 	rm -r $(DIST)/stage
 
+# The heaps of the compiler and of simulations are small, and collecting them less often saves much processor time.
+unit test lint: export GOGC ?= 400
+
 # except lists the packages of some patterns, without those of others.
 except = $(filter-out $(shell $(GO) list -e $(2)),$(shell $(GO) list -e $(1)))
 
 # A new package below these is in 'make unit' by itself. Those that wait for real programs, or simulate, are not.
 UNIT = $(call except,./policy/... ./internal/... ./crm/... ./fencing ./agents ./agents/internal/... ./agents/registry,$(NOT_UNIT))
-NOT_UNIT = ./crm/cli ./crm/daemon ./crm/demo ./crm/executor ./crm/hosts ./crm/sim ./crm/witness ./crm/internal/lab ./crm/internal/compat ./internal/check
+NOT_UNIT = ./crm/cli ./crm/control ./crm/daemon ./crm/demo ./crm/executor ./crm/hosts ./crm/sim ./crm/witness ./crm/internal/lab ./crm/internal/compat ./internal/check
 unit: ## a verdict in two minutes; a package that has passed is not run again until it changes
 	$(GO) test -short -vet=off $(UNIT)
 

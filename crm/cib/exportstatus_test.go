@@ -16,6 +16,9 @@ import (
 // TestTheStatusComesBack: what recorded CIBs say of their clusters' present is the
 // same after an export and another import.
 func TestTheStatusComesBack(t *testing.T) {
+	if testing.Short() {
+		t.Skip("left out: goes through all recorded clusters (-short)")
+	}
 	folder, entries := conformanceSet(t)
 	for _, entry := range entries {
 		raw, err := os.ReadFile(filepath.Join(folder, "cases", entry.Name+".xml"))

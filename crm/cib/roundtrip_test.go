@@ -32,6 +32,9 @@ const roundTripHeader = `# Recorded CIBs that survive the way through the config
 // TestRecordedRoundTrips takes every recorded CIB to the configuration language
 // and back, and fails if one does worse than the list says.
 func TestRecordedRoundTrips(t *testing.T) {
+	if testing.Short() {
+		t.Skip("left out: goes through all recorded clusters (-short)")
+	}
 	folder, entries := conformanceSet(t)
 	var lines []string
 	totals := map[string]int{}

@@ -64,6 +64,7 @@ exit 1
 
 // TestMistakes: a person's mistake costs what was mistaken, and nothing else.
 func TestMistakes(t *testing.T) {
+	alongside(t)
 	c := newCluster(t, 3, hosts.File{Path: "/usr/lib/ocf/resource.d/test/broken", Mode: 0o755, Data: []byte(failing)})
 	other := `resource "vip" "second" { ip = "10.77.0.101/24" }`
 	c.configure("", group(), other)

@@ -49,7 +49,7 @@ func limit(d time.Duration) time.Duration {
 // number of processors is no measure.
 const clustersAtOnce = "3"
 
-// alongside lets a test run beside others, except in a full run. Tests with a limit of less than a second do
+// alongside lets a test run beside others, except in a full run. Tests that time a quick reaction do
 // not call it.
 func alongside(t *testing.T) {
 	if !full() {
