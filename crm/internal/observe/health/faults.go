@@ -1,6 +1,10 @@
 package health
 
 import (
+	"fmt"
+	"slices"
+	"strings"
+
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
@@ -99,4 +103,104 @@ func BrokenPaths(s *state.State) []brokenPath {
 		}
 	}
 	return out
+}
+
+// DescribeStrays returns a warning for each copy that runs on a node although the cluster did not
+// start it there. remedies says, by primitive, how to stop the copy.
+//
+// Invariant: nobody is told to stop a copy unless the cluster monitors another one, and that one
+// runs well. Otherwise this may be the only one.
+func DescribeStrays(st *state.State, node string, remedies map[string]string) []string {
+	var out []string
+	for _, name := range mapkeys.Sorted(remedies) {
+		if n := st.Nodes[node]; n != nil && !n.MayRun(name) {
+			text, _ := describeStray(st, name, remedies[name])
+			out = append(out, text)
+		}
+	}
+	return out
+}
+
+func describeStray(st *state.State, name, remedy string) (text string, twice bool) {
+	here := name + " runs here, where the cluster did not start it"
+	there := lastKnownOn(st, name)
+	if there == nil {
+		return here + " and does not monitor it; the cluster runs it nowhere, and probes here before it starts it", false
+	}
+	maintenance := st.Settings.Nodes[there.Name].Maintenance
+	switch {
+	case there.Phase != state.PhaseMember:
+		return fmt.Sprintf("%s; %s had it last and is away, so this may be the only copy: the cluster takes it over once %s is back or fenced", here, there.Name, there.Name), false
+	case maintenance || st.Settings.Cluster.Maintenance || st.Unwatched[name]:
+		end := "ending the maintenance or 'crm resource manage'"
+		if st.Settings.Cluster.Maintenance {
+			end = "'crm maintenance off'"
+		} else if maintenance {
+			end = "'crm node ready " + there.Name + "'"
+		}
+		return fmt.Sprintf("%s; it is unmanaged on %s, so this may be the only copy: make sure that it runs only once, then %s lets the cluster take it over", here, there.Name, end), false
+	case !there.RunsWell(name) || changing(st, name):
+		return fmt.Sprintf("%s; it has failed or is being changed on %s, so this may be the only copy that works", here, there.Name), false
+	}
+	return fmt.Sprintf("%s runs on %s, and here too, where the cluster did not start it: %s", name, there.Name, remedy), true
+}
+
+// strays finds the copies that the cluster did not start. It is critical if a resource is known to run twice.
+func (b *builder) strays() {
+	reported := len(b.ownReport().Of(fault.Stray)) > 0
+	if !reported {
+		b.warnOn(b.cluster.Self, fault.Stray, b.cluster.Strays...)
+	}
+	for _, f := range reportedStrays(b.state) {
+		if b.state.Nodes[f.Node].Phase == state.PhaseMember && (reported || f.Node != b.cluster.Self) {
+			b.found = append(b.found, f)
+		}
+	}
+}
+
+func reportedStrays(st *state.State) (out finding.List) {
+	for _, node := range mapkeys.Sorted(st.Nodes) {
+		found := st.Nodes[node].Strays()
+		for _, name := range mapkeys.Sorted(found) {
+			text, twice := describeStray(st, name, found[name])
+			out = append(out, finding.New(fault.Stray, criticalIf(twice), "%s: %s", node, text).About(name, node))
+		}
+	}
+	return out
+}
+
+// FindsSecondCopy describes a copy that the probes of a refresh would find beside the one that serves, or is "".
+func FindsSecondCopy(st *state.State, c *state.Cleanup) string {
+	parts := state.Descendants(state.FindResource(st.Config.Policy, c.Resource))
+	for _, f := range reportedStrays(st).At(finding.Critical) {
+		if c.Forget && st.Nodes[f.Node].Phase == state.PhaseMember && (c.Resource == "" || parts[f.Resource]) && (c.Node == "" || c.Node == f.Node) {
+			return f.Text
+		}
+	}
+	return ""
+}
+
+// lastKnownOn returns the node on which a primitive may run by the cluster's history, or nil.
+func lastKnownOn(st *state.State, name string) *state.Node {
+	for _, node := range mapkeys.Sorted(st.Nodes) {
+		if n := st.Nodes[node]; n.MayRun(name) || slices.ContainsFunc(n.Kept, func(k state.Kept) bool { return k.Resource == name }) {
+			return n
+		}
+	}
+	return nil
+}
+
+func changing(st *state.State, name string) bool {
+	for _, op := range st.Pending {
+		if op.Action.Resource == name && state.Changes(op.Action.Task) {
+			return true
+		}
+	}
+	return false
+}
+
+// SecondCopies describes the copies of a resource's parts that nodes report, or returns "".
+func SecondCopies(st *state.State, resource string) string {
+	parts := state.Descendants(state.FindResource(st.Config.Policy, resource))
+	return strings.Join(slices.DeleteFunc(reportedStrays(st), func(f finding.Finding) bool { return !parts[f.Resource] }).Texts(), "; ")
 }

@@ -10,7 +10,9 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -73,4 +75,156 @@ type builder struct {
 	out    *apitypes.Status
 	placed map[string][]policy.Placement // by primitive
 	found  finding.List
+}
+
+// listResources builds the tree of what is configured, and adds what still runs although it is configured no more.
+func (b *builder) listResources() {
+	b.placed = map[string][]policy.Placement{}
+	for _, p := range b.out.Placement {
+		name := state.BaseName(p.Resource)
+		b.placed[name] = append(b.placed[name], p)
+	}
+	configured := map[string]bool{}
+	for i := range b.config.Resources {
+		r := b.resource(&b.config.Resources[i], configured)
+		b.out.Resources = append(b.out.Resources, r)
+	}
+	agents := map[string]string{}
+	for _, p := range b.out.Placement {
+		name := state.BaseName(p.Resource)
+		if !p.Orphaned || configured[name] || configured[p.Resource] || !lookup.Active(p) {
+			continue
+		}
+		configured[p.Resource] = true
+		if len(agents) == 0 {
+			agents = render.HistoryAgents(b.state.Status(b.cluster.Leader, b.cluster.Quorum))
+		}
+		b.out.Resources = append(b.out.Resources, apitypes.Resource{
+			ID: p.Resource, Kind: policy.Primitive, Agent: agents[p.Resource], Role: p.Role, Orphaned: true, Instances: []policy.Placement{p},
+		})
+	}
+}
+
+func (b *builder) resource(c *policy.Resource, configured map[string]bool) apitypes.Resource {
+	configured[c.ID] = true
+	r := apitypes.Resource{ID: c.ID, Kind: c.Kind, Description: c.Description, Role: policy.RoleStopped}
+	if c.Kind == policy.Primitive {
+		class, provider, typ := c.Class, c.Provider, c.Type
+		if t := template(b.config, c.Template); t != nil {
+			class, provider, typ = t.Class, t.Provider, t.Type
+		}
+		r.Agent = render.Agent(class, provider, typ)
+		r.StandsBy = b.decision.StandsBy(c.ID)
+		for _, p := range b.placed[c.ID] {
+			addInstance(&r, p)
+		}
+	}
+	for i := range c.Children {
+		child := b.resource(&c.Children[i], configured)
+		r.Role = higher(r.Role, child.Role)
+		r.Failed = r.Failed || child.Failed
+		r.Unmanaged = r.Unmanaged || child.Unmanaged
+		r.Disabled = r.Disabled || child.Disabled
+		r.Children = append(r.Children, child)
+	}
+	for _, x := range b.out.Blocked {
+		if state.BaseName(x.Resource) == c.ID {
+			for _, why := range x.Reasons {
+				r.Blocked = append(r.Blocked, why.Text)
+			}
+		}
+	}
+	r.Blocked = slices.Compact(r.Blocked)
+	for _, op := range b.out.Pending {
+		if state.BaseName(op.Resource) == c.ID && op.Task != policy.TaskMonitor {
+			r.Pending = op.Task + " on " + op.Node
+		}
+	}
+	return r
+}
+
+func template(c *policy.Config, id string) *policy.Resource {
+	for i := range c.Templates {
+		if id != "" && c.Templates[i].ID == id {
+			return &c.Templates[i]
+		}
+	}
+	return nil
+}
+
+// Shape is the configuration without parameters, which may be secret, and
+// without what a display does not show.
+func Shape(c *policy.Config) *policy.Config {
+	return &policy.Config{
+		Options: c.Options, ResourceDefaults: c.ResourceDefaults,
+		Resources: bare(c.Resources), Templates: bare(c.Templates),
+	}
+}
+
+func bare(list []policy.Resource) []policy.Resource {
+	out := slices.Clone(list)
+	for i := range out {
+		out[i] = state.Unmarked(out[i]) // nobody has stopped by hand what is being removed
+		out[i].Params, out[i].Utilization, out[i].Operations = nil, nil, policy.Operations{}
+		out[i].Children = bare(out[i].Children)
+	}
+	return out
+}
+
+// listRemoved lists what was removed, and marks it where it is active.
+func (b *builder) listRemoved() {
+	gone := map[string]bool{}
+	for _, r := range b.state.Removed {
+		for _, name := range r.Gone {
+			gone[name] = true
+			if nodes := r.On[name]; len(nodes) > 0 {
+				b.out.Removing = append(b.out.Removing, apitypes.Removing{Resource: name, Nodes: nodes, Waits: r.Waits})
+			}
+		}
+	}
+	if len(gone) == 0 {
+		return
+	}
+	b.out.Placement = slices.Clone(b.out.Placement)
+	for i := range b.out.Placement {
+		if p := &b.out.Placement[i]; gone[state.BaseName(p.Resource)] {
+			p.Orphaned, p.Disabled = true, false
+		}
+	}
+}
+
+// WaitsFor says which removed resources must stop before a configured one starts, or is "".
+func WaitsFor(st *state.State, name string) string {
+	for _, r := range st.Removed {
+		for _, top := range r.Waits {
+			if !state.Descendants(state.FindResource(st.Config.Policy, top))[name] {
+				continue
+			}
+			var what []string
+			for _, gone := range mapkeys.Sorted(r.On) {
+				what = append(what, gone+" on "+strings.Join(r.On[gone], ", "))
+			}
+			return name + " starts when what was removed has stopped: " + strings.Join(what, "; ")
+		}
+	}
+	return ""
+}
+
+func addInstance(r *apitypes.Resource, p policy.Placement) {
+	if lookup.Active(p) {
+		r.Instances = append(r.Instances, p)
+		r.Role = higher(r.Role, p.Role)
+	}
+	r.Failed = r.Failed || p.Failed
+	r.Unmanaged = r.Unmanaged || p.Unmanaged
+	r.Disabled = r.Disabled || p.Disabled
+	r.Orphaned = r.Orphaned || p.Orphaned
+}
+
+func higher(a, b policy.Role) policy.Role {
+	order := []policy.Role{policy.RoleStopped, policy.RoleStarted, policy.RoleUnpromoted, policy.RolePromoted}
+	if slices.Index(order, b) > slices.Index(order, a) {
+		return b
+	}
+	return a
 }
