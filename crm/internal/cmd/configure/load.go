@@ -1,6 +1,12 @@
 package configure
 
 import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -9,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/hclindex"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer"
 )
 
@@ -103,4 +110,144 @@ func putDocuments(a *console.App, set config.Set, how string, docs []config.Docu
 	}
 	set, err := config.FixVariables(set, vars)
 	return set, nil, err
+}
+
+// loadUpdate is "load update" for HCL. Only a file with the name of a document, or --as, replaces
+// a whole document. Any other text may be a part of what 'configure show' printed, or an older
+// copy, so it changes the objects that it has and removes nothing.
+func loadUpdate(ctx context.Context, a *console.App, set config.Set, docs []config.Document, vars map[string]string) (config.Set, []string, error) {
+	present, err := decode(ctx, a, set)
+	if err != nil {
+		return set, nil, err
+	}
+	var named, others []config.Document
+	for _, d := range docs {
+		if _, known := set.Document(d.Name); a.As == d.Name || known && isFile(a, d.Name) {
+			named = append(named, d)
+		} else {
+			others = append(others, d)
+		}
+	}
+	if set, _, err = load(a, set, "update", named, nil); err != nil {
+		return set, nil, err
+	}
+	base := set // two new files that define one name are an error, and no update of each other
+	for _, d := range others {
+		if set, err = updateWith(a, set, base, present, d); err != nil {
+			return set, nil, err
+		}
+	}
+	set, err = config.FixVariables(set, vars)
+	return set, nil, err
+}
+
+// isFile is whether a document has its name from its file, and not from a heading or by default.
+func isFile(a *console.App, name string) bool { return filepath.Base(a.Origins[name]) == name }
+
+// updateWith loads one text that was not named as the replacement of a document.
+func updateWith(a *console.App, set, base config.Set, present *config.Decoded, d config.Document) (config.Set, error) {
+	if err := unmasked(base, d.Text); err != nil {
+		return set, err
+	}
+	old, known := base.Document(d.Name)
+	source, home := a.Origins[d.Name], config.CommandDocument
+	if source == "-" {
+		source = "standard input"
+	}
+	f, err := hclindex.ReadFragment(d.Text)
+	if err != nil {
+		if _, readable := objectsIn(d); !readable {
+			return set.With(d), nil // the validation refuses it, and shows the line
+		}
+		if nameless(a, d.Name) && d.Name == inputName && (known || len(bytes.TrimSpace(d.Text)) == 0) {
+			return set, exit.Errorf(exit.Data, "%s holds no object, and nothing was changed", source)
+		}
+		if known {
+			return set, nil
+		}
+		set, _, err = load(a, set, "update", []config.Document{d}, nil)
+		return set, err
+	}
+	objects, arguments := f.Shares(base.Without(d.Name))
+	if !objects && (known && f.Covers(old, present) || !known && (!arguments || isFile(a, d.Name))) {
+		set, _, err = putDocuments(a, set, "update", []config.Document{d}, nil) // as a whole it removes nothing either
+		return set, err
+	}
+	if !isFile(a, d.Name) && (d.Name != inputName || !nameless(a, d.Name)) { // a heading names it
+		home = d.Name
+	}
+	if set, err = f.Update(set, present, home); err != nil {
+		return set, fmt.Errorf("%s: %w", source, err)
+	}
+	return set, nil
+}
+
+// readLoad reads the files of "configure load": those of a Pacemaker cluster, or
+// else HCL documents.
+func readLoad(a *console.App, paths []string) (foreign []importer.File, docs []config.Document, err error) {
+	texts := map[string][]byte{} // a pipe can be read only once
+	for _, name := range paths {
+		if info, err := os.Stat(name); err == nil && info.IsDir() {
+			continue
+		}
+		f, err := readImport(a, name)
+		switch {
+		case err != nil:
+			return nil, nil, err
+		case importer.Recognize(f.Text).Foreign():
+			foreign = append(foreign, f)
+		default:
+			if texts[name], err = console.Bounded(bytes.NewReader(f.Text), f.Name); err != nil {
+				return nil, nil, err
+			}
+		}
+	}
+	switch len(foreign) {
+	case 0:
+		docs, err = documentsIn(a, paths, texts)
+	case len(paths):
+	default:
+		err = exit.Errorf(exit.Data, "%s needs translating, and other files do not: load them separately", foreign[0].Name)
+	}
+	return foreign, docs, err
+}
+
+// loadForeign translates files and loads the result. Like typed lines, new objects go into
+// the document that no applied file replaces, unless --as names another.
+func loadForeign(ctx context.Context, a *console.App, how, comment string, files []importer.File, opt importer.Options) error {
+	document := cmp.Or(a.As, config.CommandDocument)
+	if filepath.Base(document) != document {
+		return exit.Errorf(exit.Usage, "--as names a document: a name without a folder")
+	}
+	d, err := PresentDecoded(ctx, a)
+	if err != nil {
+		return err
+	}
+	names := d.Names
+	if opt.Existing = []string{}; how == "update" {
+		opt.Existing = append(opt.Existing, slices.Concat(names.Resources, names.Fences, names.Templates, names.Tags)...)
+	}
+	r, err := translate(files, opt)
+	if err != nil {
+		return err
+	}
+	printRemarks(a, r.Remarks)
+	if err := usable(r, files[0].Name); err != nil {
+		printRemarks(a, r.Findings)
+		return err
+	}
+	return EditConfig(ctx, a, comment, func(set config.Set) (config.Set, []string, error) {
+		if err := unmasked(set, r.Text); err != nil {
+			return set, nil, err
+		}
+		if how == "update" {
+			set, err := importer.Merge(set, document, r, names.Nodes)
+			return set, nil, err
+		}
+		replaced, err := importer.Replace(set, d, document, r)
+		if err != nil {
+			return set, nil, err
+		}
+		return load(a, set, how, replaced.Documents, nil)
+	})
 }
