@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 )
 
-// The tests of this file give the figures of docs/load-balancing.md.
+// The tests of this file give the figures of docs/measurements.md.
 func measuring(t *testing.T) *network {
 	if !full {
 		t.Skip("left out: a measurement, for HOLDFAST_ACCEPTANCE=full")

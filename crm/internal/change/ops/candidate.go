@@ -129,7 +129,7 @@ func withMembers(c *policy.Config, members []string) *policy.Config {
 	return &all
 }
 
-// What a cluster may be asked to bear: docs/limits.md has the figures behind it.
+// What a cluster may be asked to bear: docs/measurements.md has the figures behind it.
 const (
 	maxDocuments = 1000
 	maxResources = 10000 // groups, clones and what is in them included

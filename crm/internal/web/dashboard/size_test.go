@@ -32,7 +32,7 @@ func processorTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// BenchmarkLargeCluster gives the figures in docs/limits.md. Run it with -benchtime 5x.
+// BenchmarkLargeCluster gives the figures in docs/measurements.md. Run it with -benchtime 5x.
 func BenchmarkLargeCluster(b *testing.B) {
 	c, address := largeCluster(b)
 	on := false
