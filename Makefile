@@ -106,10 +106,10 @@ bench: static ## decisions beside Pacemaker's, where it is installed, and benchm
 	$(GO) run ./bench -crm bin/crm $(BENCHFLAGS)
 	$(GO) test -run '^$$' -bench . -benchmem ./policy/... ./crm/state/... ./membership/...
 
-sizes: build ## what a cluster costs by its number of resources, as the table in docs/limits.md; needs root
+sizes: build ## what a cluster costs by its number of resources, as the table in docs/measurements.md; needs root
 	./bench/sizes bin/crm
 
-failover: static ## PostgreSQL's outage beside Pacemaker's and Patroni's, as the table in docs/limits.md; needs root on Debian
+failover: static ## PostgreSQL's outage beside Pacemaker's and Patroni's, as the table in docs/measurements.md; needs root on Debian
 	$(GO) run ./bench/failover -crm bin/crm $(FAILOVERFLAGS)
 
 adopt: static ## Debian's Pacemaker to Holdfast and back, under a client; needs root on Debian
