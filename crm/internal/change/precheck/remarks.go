@@ -4,6 +4,8 @@ import (
 	"bufio"
 	"cmp"
 	"os"
+	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -57,4 +59,51 @@ func redisKeeps(path string) (bool, error) {
 		}
 	}
 	return keeps, lines.Err()
+}
+
+// When a primary loses the connection to its peer and goes on, the peer has older data from then on
+// and does not know. If the primary is lost as well, that data would be promoted. DRBD prevents it
+// where it has its peer fenced first, or needs a majority for writing (drbd.conf(5), "fencing" and
+// "quorum").
+var drbdIsSafe = regexp.MustCompile(`(?m)^[^#\n]*\b(fencing\s+resource-(and-stonith|only)|quorum\s+(majority|all|\d+))\s*;`)
+
+// remarkOnDRBD looks through the folder in which DRBD's configuration is, which may be in any of
+// its files.
+func remarkOnDRBD(etc string) string {
+	files, _ := filepath.Glob(filepath.Join(etc, "drbd.d", "*")) // the pattern is right
+	for _, path := range append(files, filepath.Join(etc, "drbd.conf")) {
+		if text, err := os.ReadFile(path); err == nil && drbdIsSafe.Match(text) {
+			return ""
+		}
+	}
+	return filepath.Join(etc, "drbd.d") + " has neither 'fencing resource-and-stonith' nor 'quorum': after a lost connection, older data may be promoted"
+}
+
+// A client of NFS 4 gets the files that it had open back from a server that started anew, if that
+// one finds the client in its RecoveryRoot, and has the Server_Scope of the one before
+// (ganesha-core-config(8); RFC 8881, sections 2.10.4 and 8.4.2). By default, the first is a folder of
+// the node's own disk, and the second contains the node's name.
+var ganeshaNeeds = []string{"RecoveryRoot", "Server_Scope"}
+
+// remarkOnGanesha says what is missing for clients to go on when another node takes over.
+func remarkOnGanesha(path string) string {
+	text, err := os.ReadFile(path)
+	if err != nil || ganeshaSays(string(text), "%include") {
+		return "" // it may stand there
+	}
+	var missing []string
+	for _, name := range ganeshaNeeds {
+		if !ganeshaSays(string(text), name) {
+			missing = append(missing, name)
+		}
+	}
+	if len(missing) == 0 {
+		return ""
+	}
+	return path + " does not set " + strings.Join(missing, " and ") + ": when another node takes over, clients lose the files that they have open"
+}
+
+// ganeshaSays looks for a setting outside of comments.
+func ganeshaSays(text, name string) bool {
+	return regexp.MustCompile(`(?im)^[^#]*(^|[\s{;])` + name + `\b`).MatchString(text)
 }

@@ -1,26 +1,64 @@
 package precheck
 
 import (
+	"fmt"
+	"strings"
 	"testing"
+	"time"
 
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-func TestWhatAScriptTests(t *testing.T) {
-	proxy := &policy.Resource{ID: "my-proxy", Class: "systemd", Type: "haproxy.service", Params: []policy.NVSet{{Pairs: []policy.Pair{{Name: "port", Value: "443"}}}}}
-	for command, want := range map[string]bool{
-		"killall -0 haproxy":                true,
-		"/etc/keepalived/check_HAProxy.sh":  true,
-		"/usr/local/bin/my_proxy_ok":        true,
-		"curl -k https://localhost/health":  true,
-		"nc -z 127.0.0.1 443":               true,
-		"curl https://localhost:8443/":      false,
-		"curl http://[::1]/":                false,
-		"curl https://10.0.0.1:443/":        false,
-		"systemctl is-active proxy.service": false,
+// The address runs on n1, and needs the script of chk.
+func TestAChangedTrackedScriptIsTried(t *testing.T) {
+	with := func(environment string) *policy.Config {
+		params := []policy.NVSet{{Pairs: []policy.Pair{{Name: "environment", Value: "ATTRIBUTE=chk TIMEOUT=8 " + environment}}}}
+		fails := policy.Condition{Attribute: &policy.AttributeTest{ID: "c", Attribute: "chk", Operation: "ne", Value: "passes"}}
+		score := "-INFINITY"
+		if strings.Contains(environment, "WEIGHT") {
+			score, fails.Attribute.Operation = "60", "eq"
+		}
+		return &policy.Config{
+			Resources: []policy.Resource{
+				{ID: "ip", Kind: policy.Primitive, Class: agents.BuiltIn, Type: "vip"},
+				{ID: "all", Kind: policy.Clone, Children: []policy.Resource{{ID: "chk", Kind: policy.Primitive, Class: agents.BuiltIn, Type: "process", Params: params}}},
+			},
+			Constraints: []policy.Constraint{{Location: &policy.Location{ID: "l", Resource: "ip", Rules: []policy.Rule{{ID: "r", Score: score, Conditions: []policy.Condition{fails}}}}}},
+		}
+	}
+	for _, c := range []struct{ before, after, want string }{
+		{"SCRIPT=/bin/true", "SCRIPT=/bin/false", "Can not run: n1, n2: exec /bin/false: exit status 1; ip would leave n1, and run nowhere"},
+		{"SCRIPT=/bin/true", "SCRIPT=/bin/false TIMEOUT=8s", "Can not run: n1, n2: exec /bin/false: exit status 1; ip would leave n1, and run nowhere"},
+		{"SCRIPT=/bin/true WEIGHT=1", "SCRIPT=/bin/false WEIGHT=1", "Can not run: n1, n2: exec /bin/false: exit status 1; ip would run on its preferred node, whether that serves or not"},
+		{"SCRIPT=/bin/false", "SCRIPT=/bin/true", ""},
+		{"SCRIPT=/bin/false", "SCRIPT=/bin/false FALL=9", ""},
 	} {
-		if got := (Script{"ATTRIBUTE": "chk", "SCRIPT": command}).Tests(proxy); got != want {
-			t.Errorf("%s: got %v", command, got)
+		st := state.New()
+		st.Config.Policy = with(c.before)
+		for _, node := range []string{"n1", "n2"} {
+			st.Nodes[node] = &state.Node{Name: node, Phase: state.PhaseMember}
+		}
+		st.Nodes["n1"].History = map[string]*state.ResourceHistory{"ip": {Records: map[string]policy.OpRecord{
+			"ip_last_0": {ID: "ip_last_0", Operation: policy.TaskStart, CallID: 1, Status: policy.OpDone},
+		}}}
+		r := Changes(st, time.Now(), st.Config.Policy, with(c.after))
+		for node, questions := range r.Questions {
+			answers := make([]Answer, len(questions))
+			for i, q := range questions {
+				if q.Agent == runsChecks {
+					answers[i] = tryChecks(t.Context(), q)
+				}
+			}
+			r.Take(node, answers)
+		}
+		got := ""
+		for _, f := range r.Findings(nil) {
+			got += fmt.Sprint(f.Weight, ": ", f)
+		}
+		if got != c.want {
+			t.Errorf("%s to %s: got %q, want %q", c.before, c.after, got, c.want)
 		}
 	}
 }
