@@ -141,8 +141,13 @@ type Result struct {
 	Absent   string // of a validation: the file or directory that the node lacks
 	Aside    string // of a validation, a refused start, or a monitor that finds nothing: where this node has the resource's disk mounted for writing instead, or the program that writes to it
 	AtBoot   string // of a validation: the warning, also in Reason, that the node starts the service by itself at boot
+	Taken    string // of a validation: that the node has the address or MAC on another interface, without the advice of Reason
 	Started  time.Time
 	Finished time.Time
+
+	// CannotRestart says of a [Degraded] service that it would not start again, as for an error in its
+	// configuration. A restart of it is refused.
+	CannotRestart bool
 }
 
 // During stamps a result with its times, and makes one printable line of its
@@ -186,8 +191,7 @@ type Event struct {
 	Mended bool
 }
 
-// CannotRestart stands in the reason of a [Degraded] service that would not start again, as for an error
-// in its configuration. A restart of it is refused.
+// CannotRestart stands in the reason of a result with [Result.CannotRestart]. Log formats before 9 keep only these words.
 const CannotRestart = "can not start again on this node"
 
 // maxReason bounds a reason in bytes: five processes that hold a file system,

@@ -116,6 +116,9 @@ type OpRecord struct {
 	// Ended is set for a recurring operation that is not repeated any more. Its result still counts.
 	Ended bool `json:"ended,omitempty"`
 
+	// CannotRestart is set if the agent says that the degraded resource would not start again. The engine does not read it.
+	CannotRestart bool `json:"cannot-restart,omitempty"`
+
 	MigrateSource string `json:"migrate-source,omitempty"`
 	MigrateTarget string `json:"migrate-target,omitempty"`
 

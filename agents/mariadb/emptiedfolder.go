@@ -31,7 +31,7 @@ func (a *Agent) monitorGutted(ctx context.Context, op operation, c session, why 
 	}
 	why += ", and no replica may take over: save what it can still read, as it " + agents.CannotRestart
 	if replica, _ := c.replica(ctx); replica {
-		return replicated.Says(agents.Degraded, "%s", why)
+		return replicated.CannotRestart(true, replicated.Says(agents.Degraded, "%s", why))
 	}
-	return a.instance(op).Stalled(ctx, why)
+	return replicated.CannotRestart(true, a.instance(op).Stalled(ctx, why))
 }

@@ -76,6 +76,7 @@ type verdict struct{ options, why string }
 // Without any it is "". A server reads its option files only when it starts.
 func (a *Agent) nextStart(ctx context.Context, op operation, c session) string {
 	options, why := a.badOptions(ctx, op, c)
+	op.hold.view.Fatal.Set(ctx, why)
 	if address, needed := a.instance(op).Address(); why == "" && options != "" && needed && !replicated.OnlyLoopback(address) && onlyLocal(options) {
 		return "after its next start nobody could connect to this server: set " + op.s.bindEverywhere()
 	}

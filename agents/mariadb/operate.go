@@ -146,7 +146,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		}
 		switch behind := op.hold.view.behind.Lasts(); {
 		case flaw != "":
-			return replicated.Says(agents.DegradedMaster, "%s", flaw)
+			return a.instance(op).Flawed(agents.DegradedMaster, flaw)
 		case behind != "":
 			return replicated.Says(agents.DegradedMaster, "%s", behind)
 		case others != "":
@@ -174,7 +174,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 	case full != "":
 		return replicated.Says(agents.Degraded, "%s: this replica does not keep up", full)
 	case flaw != "":
-		return replicated.Says(agents.Degraded, "%s", flaw)
+		return a.instance(op).Flawed(agents.Degraded, flaw)
 	case locked != "":
 		return replicated.Says(agents.Degraded, "%s", locked)
 	case behind != "":

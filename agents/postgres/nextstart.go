@@ -29,7 +29,8 @@ func (a *Agent) nextStart(ctx context.Context, op operation, c session) string {
 	if err != nil {
 		return ""
 	}
-	if why := c.badFiles(ctx, op.s.data, files); why != "" {
+	why := c.badFiles(ctx, op.s.data, files)
+	if op.hold.view.Fatal.Set(ctx, why); why != "" {
 		return why
 	}
 	for _, name := range []string{"recovery_target", "recovery_target_lsn", "recovery_target_name", "recovery_target_time", "recovery_target_xid"} {

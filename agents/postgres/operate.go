@@ -149,10 +149,13 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return errors.New(usurper)
 	case row[0] == "f":
 		if err := a.instance(op).Stalled(ctx, a.stalled(ctx, op, c)); err != nil {
-			return err
+			return replicated.CannotRestart(c.configError(ctx) != "", err)
 		}
-		if why := cmp.Or(a.misconfigured(ctx, op, c), flaw); why != "" {
-			return replicated.Says(agents.DegradedMaster, "%s", why)
+		if why := a.misconfigured(ctx, op, c); why != "" {
+			return replicated.CannotRestart(true, replicated.Says(agents.DegradedMaster, "%s", why))
+		}
+		if flaw != "" {
+			return a.instance(op).Flawed(agents.DegradedMaster, flaw)
 		}
 		if why := c.expiry(ctx, op.s); why != "" {
 			return replicated.Says(agents.DegradedMaster, "%s", why)
@@ -173,10 +176,10 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return replicated.Says(agents.Degraded, "%s: this replica does not keep up", full)
 	}
 	if why := a.misconfigured(ctx, op, c); why != "" {
-		return replicated.Says(agents.Degraded, "%s", why)
+		return replicated.CannotRestart(true, replicated.Says(agents.Degraded, "%s", why))
 	}
 	if why := cmp.Or(flaw, a.stale(ctx, op, c), op.hold.view.conflict.Lasts()); why != "" {
-		return replicated.Says(agents.Degraded, "%s", why)
+		return a.instance(op).Flawed(agents.Degraded, why)
 	}
 	if void != "" {
 		return replicated.Says(agents.Degraded, "this replica may not become primary: %s", void)

@@ -20,6 +20,9 @@ func (w *town) says(node string, action agents.Action, code agents.Code, texts .
 			w.t.Fatalf("%s on %s: %s; want %s with %q", action, node, r, code, text)
 		}
 	}
+	if action == agents.Monitor && r.CannotRestart != strings.Contains(r.Reason, agents.CannotRestart) {
+		w.t.Errorf("monitor on %s: %s; CannotRestart is %v", node, r, r.CannotRestart)
+	}
 	return r.Reason
 }
 

@@ -21,15 +21,17 @@ func (c config) validateMAC(s spot) agents.Result {
 	if c.mac == nil || s.iface.name == "" {
 		return outcome.OK()
 	}
-	const taken = "parameter mac: %s is the MAC of this node's %s; take one that no machine has, such as 00:00:5e:00:01:33"
+	const advice = "; take one that no machine has, such as 00:00:5e:00:01:33"
+	const taken = "parameter mac: %s is the MAC of this node's %s"
 	var r agents.Result
 	switch at := slices.IndexFunc(s.table, func(i iface) bool { return !i.virtual() && bytes.Equal(i.mac, c.mac) }); {
 	case !s.iface.speaks():
 		r = outcome.Of(agents.ErrInstalled, "parameter mac: %s is no Ethernet interface, and cannot have a virtual MAC", s.iface.name)
 	case bytes.Equal(s.iface.mac, c.mac): // on any other node it would take this one's traffic
-		return outcome.Of(agents.ErrConfigured, taken, c.mac, s.iface.name)
+		return outcome.Of(agents.ErrConfigured, taken+advice, c.mac, s.iface.name)
 	case at >= 0:
-		r = outcome.Of(agents.ErrInstalled, taken, c.mac, s.table[at].name)
+		r = outcome.Of(agents.ErrInstalled, taken+advice, c.mac, s.table[at].name)
+		r.Taken = fmt.Sprintf(taken, c.mac, s.table[at].name)
 	default:
 		return outcome.OK()
 	}

@@ -20,11 +20,15 @@ type spot struct {
 	passing bool   // the trouble may pass by itself: a link comes back
 }
 
+func (c config) takenBy(other string) string {
+	return fmt.Sprintf("%s is on %s of this node already", c.ip, other)
+}
+
 // spot finds the address's place in the table.
 func (c config) spot(table []iface) spot {
 	s := spot{table: table}
 	if other := c.elsewhere(table); other != "" {
-		s.trouble = fmt.Sprintf("%s is on %s of this node already; take another address if it is the machine's own, and remove it there if it was only left behind", c.ip, other)
+		s.trouble = c.takenBy(other) + "; take another address if it is the machine's own, and remove it there if it was only left behind"
 		return s
 	}
 	s.place, s.missing = c.locate(table)

@@ -49,7 +49,11 @@ func (a *Agent) validate(_ context.Context, c *claim, cfg config) agents.Result 
 	if s.held && !c.placed.Load() { // nobody has asked for it as a resource yet
 		doubts = append(doubts, fmt.Sprintf("parameter ip: %s is on %s already; if it is this machine's own, a stop of the resource cuts the machine off", cfg.ip, s.iface.name))
 	}
-	return outcome.Of(agents.OK, "%s", strings.Join(doubts, "; "))
+	r := outcome.Of(agents.OK, "%s", strings.Join(doubts, "; "))
+	if other := cfg.elsewhere(table); other != "" {
+		r.Taken = cfg.takenBy(other)
+	}
+	return r
 }
 
 // without is the table as it is when nobody has the address.

@@ -340,7 +340,7 @@ func Record(r agents.Result) policy.OpRecord {
 	if !ok {
 		status = policy.OpError
 	}
-	rec := policy.OpRecord{RC: int64(r.Code), Status: status, ExitReason: r.Reason}
+	rec := policy.OpRecord{RC: int64(r.Code), Status: status, ExitReason: r.Reason, CannotRestart: r.CannotRestart}
 	if !r.Finished.IsZero() {
 		rec.LastRun, rec.LastChange = r.Started.Unix(), r.Finished.Unix()
 		rec.ExecMS = r.Finished.Sub(r.Started).Milliseconds()

@@ -105,8 +105,11 @@ var commands = []kind{
 		field(8, func(r *Result) *bool { return &r.Alone }),           // else it is a failed monitor, which the controller clears later
 		field(8, func(r *Result) *bool { return &r.Record.NeverRan }), // else it is an ordinary failure
 		required(8, func(r *Result) bool { return r.Record.DigestsOf != "" || r.Record.Ended }),
+		field(9, func(r *Result) *bool { return &r.Record.CannotRestart }), // else the reason says it
 	}},
-	row[Results]{since: 8, apply: (*transition).results},
+	row[Results]{since: 8, apply: (*transition).results, added: []addition[Results]{
+		optional(9, (*Results).hasCannotRestart, (*Results).dropCannotRestart),
+	}},
 	row[Expire]{apply: (*transition).expire},
 	row[SetUnwatched]{since: 8, apply: (*transition).setUnwatched},
 

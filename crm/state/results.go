@@ -318,6 +318,18 @@ type Result struct {
 // Results is a batch of results in one entry.
 type Results []Result
 
+func (rs *Results) hasCannotRestart() bool {
+	return slices.ContainsFunc(*rs, func(r Result) bool { return r.Record.CannotRestart })
+}
+
+// dropCannotRestart changes copies of the results.
+func (rs *Results) dropCannotRestart() {
+	*rs = slices.Clone(*rs)
+	for i := range *rs {
+		(*rs)[i].Record.CannotRestart = false
+	}
+}
+
 // failInstead stands in for Void in a log that does not know it.
 func (r *Result) failInstead() {
 	r.Void, r.Record = false, policy.OpRecord{RC: 1, Status: policy.OpError, ExitReason: "this node was ending services by itself"}

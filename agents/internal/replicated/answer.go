@@ -12,9 +12,9 @@ import (
 
 // answer is a failure with an OCF code, or a success with a remark.
 type answer struct {
-	code    agents.Code
-	text    string
-	lasting bool // see [agents.Result]
+	code                   agents.Code
+	text                   string
+	lasting, cannotRestart bool // see [agents.Result]
 }
 
 func (e answer) Error() string { return e.text }
@@ -22,6 +22,15 @@ func (e answer) Error() string { return e.text }
 // Says returns an error that [Steps.Run] turns into a result with this code.
 func Says(code agents.Code, format string, args ...any) error {
 	return answer{code: code, text: fmt.Sprintf(format, args...)}
+}
+
+// CannotRestart adds to a monitor's answer whether the server would fail to start again.
+func CannotRestart(fails bool, err error) error {
+	if said, ok := errors.AsType[answer](err); ok {
+		said.cannotRestart = fails
+		return said
+	}
+	return err
 }
 
 // Unstartable is the result of a validation where a server runs and would not start again. The cluster
@@ -43,7 +52,7 @@ func result(ctx context.Context, err error) agents.Result {
 	case err == nil:
 		return agents.Result{Status: agents.Done}
 	case errors.As(err, &said):
-		return agents.Result{Status: agents.Done, Code: said.code, Reason: said.text, Lasting: said.lasting}
+		return agents.Result{Status: agents.Done, Code: said.code, Reason: said.text, Lasting: said.lasting, CannotRestart: said.cannotRestart}
 	case ctx.Err() != nil:
 		return agents.Result{Status: agents.Cancelled, Code: agents.ErrGeneric, Reason: err.Error()}
 	}

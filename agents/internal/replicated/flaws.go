@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"sync"
+
+	"github.com/holdfast-ha/holdfast/agents"
 )
 
 // Flaws are faults that make a responsive server useless to others, now or after its next start. Finding them needs
@@ -11,7 +13,8 @@ import (
 // uses their results.
 type Flaws struct {
 	Deaf   Finding // why the server does not listen at its node's address
-	Doomed Finding // why it would not start again
+	Doomed Finding // why it would not start again, or not serve then
+	Fatal  Finding // the same, if it would not start at all
 	Unlike Finding // why the primary's clients would fail on this replica
 }
 
@@ -21,6 +24,11 @@ func (i Instance) Closed() string { return cmp.Or(i.Flaws.Deaf.String(), i.Unrea
 // Flaw is the gravest one that was last found, or "".
 func (i Instance) Flaw() string {
 	return cmp.Or(i.Flaws.Deaf.String(), i.Flaws.Doomed.String(), i.Unreached(i.Node), i.Flaws.Unlike.String())
+}
+
+// Flawed is the monitor's answer for a flaw.
+func (i Instance) Flawed(code agents.Code, flaw string) error {
+	return CannotRestart(flaw == i.Flaws.Fatal.String(), Says(code, "%s", flaw))
 }
 
 // Finding is what the last examination of a server found, "" if nothing. The zero value is ready.

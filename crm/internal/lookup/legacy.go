@@ -4,11 +4,11 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// CannotRestartOn reports whether a resource's agent has said on a node that it would not start there again.
-// Agents have no other way to say so than these words in the reason of a degraded result, which the log stores.
-func CannotRestartOn(st *state.State, resource, node string) bool {
-	return strings.Contains(DegradedOn(st, resource, node), agents.CannotRestart)
+// forbidsRestart reports whether a degraded result says that the resource would not start again. Before log
+// format 9, only the words of the reason said so.
+func forbidsRestart(r policy.OpRecord) bool {
+	return r.CannotRestart || strings.Contains(r.ExitReason, agents.CannotRestart)
 }

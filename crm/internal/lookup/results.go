@@ -26,17 +26,24 @@ func DegradedResult(h *state.ResourceHistory) (last policy.OpRecord, degraded bo
 
 // DegradedOn is the reason why a part of a resource is degraded on a node, or "".
 func DegradedOn(st *state.State, resource, node string) string {
-	n := st.Nodes[node]
-	if n == nil {
-		return ""
-	}
-	parts := state.Descendants(state.FindResource(st.Config.Policy, resource))
-	for _, name := range mapkeys.Sorted(n.History) {
-		if last, is := DegradedResult(n.History[name]); is && parts[state.BaseName(name)] {
-			return last.ExitReason
+	return degradedResultOn(st, resource, node).ExitReason
+}
+
+// CannotRestartOn reports whether a resource's agent has said on a node that it would not start there again.
+func CannotRestartOn(st *state.State, resource, node string) bool {
+	return forbidsRestart(degradedResultOn(st, resource, node))
+}
+
+func degradedResultOn(st *state.State, resource, node string) policy.OpRecord {
+	if n := st.Nodes[node]; n != nil {
+		parts := state.Descendants(state.FindResource(st.Config.Policy, resource))
+		for _, name := range mapkeys.Sorted(n.History) {
+			if last, is := DegradedResult(n.History[name]); is && parts[state.BaseName(name)] {
+				return last
+			}
 		}
 	}
-	return ""
+	return policy.OpRecord{}
 }
 
 // WhyFailing tells of one of some resources whose latest check or monitor on a node was bad, or is "".
