@@ -18,6 +18,7 @@ type Set struct {
 	Postgres      agents.Agent // holdfast:postgres
 	MariaDB       agents.Agent // holdfast:mariadb
 	VirtualServer agents.Agent // holdfast:virtual_server
+	Track         agents.Agent // holdfast:track
 	Systemd       agents.Agent // systemd:UNIT, every unit
 	OCF           agents.Agent // ocf:PROVIDER:TYPE, every program
 	LSB           agents.Agent // lsb:NAME, every init script
@@ -49,6 +50,7 @@ func (s Set) shipped() []named {
 		{"postgres", s.Postgres},
 		{"mariadb", s.MariaDB},
 		{"virtual_server", s.VirtualServer},
+		{"track", s.Track},
 	}
 }
 

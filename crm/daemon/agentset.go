@@ -36,6 +36,7 @@ type agentSet struct {
 	mariadb   *mariadb.Agent
 	balance   *balance.Agent
 	mounts    *filesystem.Agent
+	track     *registry.TrackAgent
 }
 
 // MachineAgents returns this machine's agents, for use without a daemon. Close the result after
@@ -71,7 +72,8 @@ func newAgentSet(cfg Config) (*agentSet, error) {
 	s.mounts = filesystem.New(mounts)
 	s.Set = registry.Set{VIP: s.vip, Postgres: s.databases, MariaDB: s.mariadb, Filesystem: s.mounts, Process: proc, Systemd: s.systemd, OCF: programs}
 	s.balance = balance.New(balance.Config{RunDir: cfg.RunDir, Logger: cfg.Logger.Named("virtual_server")})
-	s.VirtualServer = s.balance
+	s.track = registry.NewTrack(filepath.Join(cfg.RunDir, "track"), cfg.Logger.Named("track"))
+	s.VirtualServer, s.Track = s.balance, s.track
 	scripts := lsb.New("/etc/init.d", programs)
 	s.LSB, s.Service = scripts, lsb.NewService(s.systemd, scripts)
 	return s, nil
@@ -87,7 +89,7 @@ func (s *agentSet) Lookup(spec agents.Spec) (agents.Agent, error) {
 
 // Close ends the agents' background work. Resources keep running.
 func (s *agentSet) Close() error {
-	return errors.Join(s.systemd.Close(), s.vip.Close(), s.balance.Close())
+	return errors.Join(s.systemd.Close(), s.vip.Close(), s.balance.Close(), s.track.Close())
 }
 
 // AgentMetadata describes a resource agent.

@@ -2,6 +2,7 @@ package check
 
 import (
 	"maps"
+	"slices"
 	"time"
 )
 
@@ -50,6 +51,7 @@ type Check struct {
 
 	argv []string // exec
 	user string
+	env  []string
 
 	args map[string]string // as they were given
 }
@@ -59,6 +61,12 @@ type span struct{ from, to int }
 
 // Arguments returns the arguments as they were given to [New].
 func (c Check) Arguments() map[string]string { return maps.Clone(c.args) }
+
+// WithVariable returns the check with one more variable in the environment of its program.
+func (c Check) WithVariable(name, value string) Check {
+	c.env = append(slices.Clone(c.env), name+"="+value)
+	return c
+}
 
 // Target is where a check asks unless it names a host or port of its own. The zero value is this
 // machine.

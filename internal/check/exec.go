@@ -55,10 +55,10 @@ func (c Check) runProgram(ctx context.Context, t Target) (string, error) {
 	var output beginning
 	cmd := exec.CommandContext(ctx, c.argv[0], c.argv[1:]...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = "/", &output, &output
-	cmd.Env = []string{
+	cmd.Env = append([]string{
 		"PATH=" + os.Getenv("PATH"), "LANG=C", "HOME=" + who.HomeDir, "USER=" + who.Username, "LOGNAME=" + who.Username,
 		"CHECK_ADDRESS=" + t.Host, "CHECK_PORT=" + strconv.Itoa(t.Port),
-	}
+	}, c.env...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Credential: cred}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = 50 * time.Millisecond // for children that keep the output open

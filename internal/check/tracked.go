@@ -15,6 +15,9 @@ const (
 	Fails  = "fails"
 )
 
+// NoResult is the parameter initial of a script whose first run counts at once.
+const NoResult = "none"
+
 // Tracked is a check whose verdict becomes a node attribute, as the parameters of the agent "track" describe it.
 type Tracked struct {
 	Check
@@ -38,8 +41,10 @@ func NewTracked(params map[string]string) (Tracked, []Problem) {
 		Reports: params["report"] == "" || r.truth("report"),
 		Tests:   strings.Fields(strings.ReplaceAll(params["tests"], ",", " ")),
 	}
-	if !slices.Contains([]string{"", Passes, Fails}, t.Initial) {
-		r.wrong("initial", "initial = %q is neither %q nor %q", t.Initial, Fails, Passes)
+	if t.Initial == NoResult {
+		t.Initial = ""
+	} else if !slices.Contains([]string{"", Passes, Fails}, t.Initial) {
+		r.wrong("initial", "initial = %q must be %s, %s or %s", t.Initial, Fails, Passes, NoResult)
 	}
 	kind, args, parameter := r.trackedQuestion()
 	if len(r.problems) > 0 {
