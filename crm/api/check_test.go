@@ -89,7 +89,7 @@ func TestTheNodesAreAsked(t *testing.T) {
 		"all is well": {},
 		"a secret on no node": {
 			answers: map[string]precheck.Answer{"alone": lacks},
-			errors:  `c.hcl:4 n1, n2, n3: no secret "db": put it into /var/lib/holdfast/secrets/db (-F applies it all the same)`,
+			errors:  `c.hcl:4 n1, n2, n3: no secret "db": put it into /var/lib/holdfast/secrets/db (-F takes it all the same)`,
 		},
 		"forced": {
 			answers: map[string]precheck.Answer{"alone": lacks}, force: true,
@@ -101,7 +101,7 @@ func TestTheNodesAreAsked(t *testing.T) {
 		},
 		"not configured, and nothing explains it": {
 			answers: map[string]precheck.Answer{"alone": no},
-			errors:  `c.hcl:3 n1, n2, n3: Missing resource parameter "tid"! (-F applies it all the same)`,
+			errors:  `c.hcl:3 n1, n2, n3: Missing resource parameter "tid"! (-F takes it all the same)`,
 		},
 		"not configured, after another resource": {
 			answers: map[string]precheck.Answer{"second": no},
@@ -109,7 +109,7 @@ func TestTheNodesAreAsked(t *testing.T) {
 		},
 		"a unit that no node has, after a file system": {
 			answers: map[string]precheck.Answer{"second": {Status: agents.NotInstalled, Code: agents.ErrInstalled, Reason: "unit ngnix.service is not installed on this node"}},
-			errors:  `c.hcl:9 n1, n2: unit ngnix.service is not installed on this node (-F applies it all the same)`,
+			errors:  `c.hcl:9 n1, n2: unit ngnix.service is not installed on this node (-F takes it all the same)`,
 		},
 		"a unit that starts at boot as well": {
 			answers: map[string]precheck.Answer{"n1 second": {Status: agents.Done, Reason: "nginx.service is started at boot (enabled), outside the cluster"}},

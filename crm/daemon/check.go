@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -77,7 +78,7 @@ func (d *Daemon) peer(node string) (*api.Client, error) {
 
 // CheckHere runs the checks that this machine would get as the first node of a cluster with
 // that configuration. It needs no daemon.
-func CheckHere(ctx context.Context, cfg Config, c *policy.Config) (found []precheck.Finding, err error) {
+func CheckHere(ctx context.Context, cfg Config, c *policy.Config) (found finding.List, err error) {
 	set, err := newAgentSet(cfg)
 	if err != nil {
 		return nil, err

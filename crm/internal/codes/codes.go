@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/grant"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/lint"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/rules"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/hazard"
@@ -30,6 +31,7 @@ var tables = [][]finding.Explanation{
 	lint.Codes,
 	decide.Codes,
 	health.Codes,
+	precheck.Codes,
 }
 
 // All are the explanations, sorted by code.

@@ -19,6 +19,7 @@ type Trial struct {
 	resource, node, checks string
 	servers                []string // one for each target
 	targets                []check.Target
+	stored                 string // in place of checks: the result of a tracked script that may take too long to wait for
 }
 
 // Try returns the results of some trials.
@@ -27,6 +28,9 @@ func (a *Answers) Try(trials []Trial) []apitypes.CheckResult {
 	for _, t := range trials {
 		if t.checks != "" {
 			all = append(all, a.try(t)...)
+		} else if t.stored != "" {
+			result := map[string]string{check.Passes: apitypes.CheckPassed, check.Fails: apitypes.CheckFailed}[t.stored]
+			all = append(all, apitypes.CheckResult{Resource: t.resource, Node: t.node, Result: cmp.Or(result, apitypes.CheckNotMade), Asked: "its stored result", Answer: t.stored})
 		}
 	}
 	return all
@@ -47,8 +51,8 @@ func TrialsOn(st *state.State, scripts map[string]map[string]precheck.Script, re
 	return slices.DeleteFunc(trials, func(t Trial) bool { return !slices.Contains(nodes, t.node) })
 }
 
-// ResourceTrials are the checks of a primitive on each node that runs it, or on self if none does. A tracker's
-// script, of which scripts has one for each node, takes the place of the check that reads its stored result.
+// ResourceTrials are the checks of a primitive on each node that runs it, or on self if none does. A tracked
+// script, of which scripts has one for each node, is run too, in place of a check that only reads its result.
 func ResourceTrials(st *state.State, r *policy.Resource, scripts map[string]precheck.Script, self string) []Trial {
 	on := precheck.ChecksOn(st, r)
 	if len(st.Instances(r.ID)) == 0 {
@@ -59,13 +63,22 @@ func ResourceTrials(st *state.State, r *policy.Resource, scripts map[string]prec
 		}
 	}
 	var trials []Trial
+	add := func(node, checks, stored string) {
+		trials = append(trials, Trial{resource: r.ID, node: node, checks: checks, stored: stored, servers: []string{""}, targets: []check.Target{{}}})
+	}
+	running := st.Instances(r.ID)
+	for _, node := range mapkeys.Sorted(scripts) {
+		if _, runs := running[node]; runs {
+			add(node, scripts[node].Trial(), cmp.Or(st.Nodes[node].Attributes[r.ID], "none"))
+		} else if len(running) == 0 && node == self {
+			add(node, scripts[node].Trial(), "none")
+		}
+	}
 	for _, node := range mapkeys.Sorted(on) {
 		for _, op := range on[node] {
-			checks := op.Check()
-			if scripts[node].ReportedBy(checks) {
-				checks = cmp.Or(scripts[node].Check(), checks)
+			if !scripts[node].ReportedBy(op.Check()) {
+				add(node, op.Check(), "")
 			}
-			trials = append(trials, Trial{resource: r.ID, node: node, checks: checks, servers: []string{""}, targets: []check.Target{{}}})
 		}
 	}
 	return trials

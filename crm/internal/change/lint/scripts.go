@@ -157,7 +157,7 @@ func (c *config) testedServices() (out []testedService) {
 		declared, held := isScript && !script.IsLoop() && len(script.Tests) > 0, c.waitingFor(l.Resource)
 		for _, p := range c.primitives {
 			if held[p.top.ID] && p.isService() && (!declared || script.TestsResource(&p.Resource)) {
-				out = append(out, testedService{p.ID, tester.ID, isScript})
+				out = append(out, testedService{p.ID, tester.ID, isScript && !script.IsHandWritten()})
 			}
 		}
 	}

@@ -73,7 +73,7 @@ func (s *Service) precheck(ctx context.Context, c *candidate, set config.Set, de
 		}
 	}
 	if joining := s.backend.Cluster().Joining(st); len(joining) > 0 && len(round.Questions) > 0 {
-		findings = append(findings, precheck.Finding{Nodes: joining, Text: "not asked, because it has yet to join: 'crm status' shows when it is online"})
+		findings = append(findings, precheck.NotAsked("not asked, because it has yet to join: 'crm status' shows when it is online", joining...))
 	}
 	found := precheck.Diagnostics(set, dec, findings, precheck.Strictness{Force: c.Force, Lenient: c.restored || c.All})
 	if !found.HasErrors() {

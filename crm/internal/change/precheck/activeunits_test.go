@@ -36,13 +36,13 @@ func TestANewResourceWhoseUnitRunsOnSeveralNodes(t *testing.T) {
 		for node, questions := range r.Questions {
 			answers := make([]Answer, len(questions))
 			for i, q := range questions {
-				if q.Agent == unitIsActive {
-					answers[i] = activeUnit(map[bool]string{true: active, false: idle}[slices.Contains(c.on, node)], q)
+				if q.Kind() == AskActiveUnit {
+					answers[i] = activeIn(map[bool]string{true: active, false: idle}[slices.Contains(c.on, node)], q)
 				}
 			}
 			r.Take(node, answers)
 		}
-		if got := fmt.Sprint(r.Findings(nil)); strings.Contains(got, "nginx.service is active") != c.warned {
+		if got := fmt.Sprint(r.Findings(nil).Texts()); strings.Contains(got, "nginx.service is active") != c.warned {
 			t.Errorf("%s on %v: %s", c.resource.ID, c.on, got)
 		}
 	}

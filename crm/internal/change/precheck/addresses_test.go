@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 )
 
 // narrow is a machine on which an address on lo would take the network away.
@@ -46,12 +47,12 @@ func TestAddressesOfOthers(t *testing.T) {
 		{Resource: "d", Agent: vip, Params: map[string]string{"ip": "10.0.0.2"}},
 	}
 	got := m.Answer(t.Context(), questions)
-	no := Answer{Status: agents.Done, Code: agents.ErrInstalled, Inner: true, Lasting: true, Reason: "parameter ip: a gateway has it"}
+	no := Answer{Finding: AddressInUse, Status: agents.Done, Code: agents.ErrInstalled, Inner: true, Lasting: true, Reason: "parameter ip: a gateway has it"}
 	if diff := cmp.Diff([]Answer{no, no, {Status: agents.Done}, {Status: agents.Done}}, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	c := Case{Resource: "b", Agent: theirs, Answers: map[string]Answer{"n1": no, "n2": no}}
-	if found := Judge([]Case{c}); len(found) != 1 || found[0].Weight != Lack {
+	if found := Judge([]Case{c}); len(found) != 1 || found[0].Level != finding.NeedsForce {
 		t.Errorf("%+v", found)
 	}
 }
@@ -71,7 +72,7 @@ func TestAddressesOfOtherAgents(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	c := Case{Resource: "ip", Agent: agents.Spec{Class: "ocf", Provider: "heartbeat", Type: "IPaddr2"}, Answers: map[string]Answer{"n1": no}, More: true}
-	if found := Judge([]Case{c}); len(found) != 1 || found[0].Weight != Wrong {
+	if found := Judge([]Case{c}); len(found) != 1 || found[0].Level != finding.Refuse {
 		t.Errorf("%+v", found)
 	}
 }

@@ -1,23 +1,19 @@
 package precheck
 
 import (
-	"fmt"
+	"context"
 	"maps"
 	"os/exec"
 	"slices"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/alert"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
-	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 )
 
 // The DC sends the alerts, and any member may become DC. So each is asked for their secrets and scripts.
-
-// hasForAlert stands in a question in place of an agent.
-var hasForAlert = agents.Spec{Class: "alert", Type: "needs"}
 
 // needsOf are the references to secrets and the script of an alert that is enabled.
 func needsOf(a config.Alert) map[string]string {
@@ -46,16 +42,28 @@ func (r *Round) AskForAlerts(before func() []config.Alert, after []config.Alert)
 		known[a.Name] = needsOf(a)
 	}
 	for _, a := range after {
-		for node, n := range r.state.Nodes {
-			if needs := needsOf(a); n.Phase == state.PhaseMember && !maps.Equal(needs, known[a.Name]) {
-				r.Questions[node] = append(r.Questions[node], Question{Resource: a.Name, Agent: hasForAlert, Params: needs})
-			}
+		q := AskAlert.about(a.Name)
+		if q.Params = needsOf(a); maps.Equal(q.Params, known[a.Name]) {
+			continue
+		}
+		for _, node := range r.members() {
+			r.ask(node, q, func(answer Answer) {
+				var lacks []string
+				for _, s := range answer.Missing {
+					lacks = append(lacks, s.String())
+				}
+				if answer.Reason != "" {
+					lacks = append(lacks, answer.Reason)
+				}
+				answer.Reason = strings.Join(lacks, "; ")
+				r.remarks.note(node, answer, finding.Finding{Object: a.Name, Text: "the alert " + a.Name + " is lost while the DC is there: "})
+			})
 		}
 	}
 }
 
-// lackForAlert answers such a question.
-func (m Machine) lackForAlert(q Question) Answer {
+// alertNeeds answers with the secrets and the script that are missing.
+func (m Machine) alertNeeds(_ context.Context, q Question) Answer {
 	params, _, missing := m.reveal(q.Params)
 	a := Answer{Missing: missing}
 	if path := params["path"]; path != "" {
@@ -64,18 +72,4 @@ func (m Machine) lackForAlert(q Question) Answer {
 		}
 	}
 	return a
-}
-
-// takeAlertLack notes an answer. A member of an older version tells the missing secrets, and else that it has no such agent.
-func (r *Round) takeAlertLack(node string, q Question, a Answer) {
-	var lacks []string
-	for _, s := range a.Missing {
-		lacks = append(lacks, s.String())
-	}
-	if a.Code == agents.OK && a.Reason != "" {
-		lacks = append(lacks, a.Reason)
-	}
-	if len(lacks) > 0 {
-		r.noteLack(node, lack{object: q.Resource, text: fmt.Sprintf("the alert %s is lost while the DC is there: %s", q.Resource, strings.Join(lacks, "; "))})
-	}
 }

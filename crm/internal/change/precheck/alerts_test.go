@@ -36,7 +36,7 @@ func TestEveryMemberIsAskedForWhatAlertsNeed(t *testing.T) {
 			secret := func(string) (string, error) { return "x", map[string]error{"n2": fs.ErrNotExist}[node] }
 			r.Take(node, Machine{Secret: secret, Secrets: "/s"}.Answer(t.Context(), questions))
 		}
-		if got := fmt.Sprint(r.Findings(nil)); got != c.want {
+		if got := fmt.Sprint(r.Findings(nil).Texts()); got != c.want {
 			t.Errorf("%+v: got %s, want %s", c.after, got, c.want)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
@@ -20,7 +21,7 @@ import (
 // becomes the director. It asks nothing if a server has an address that the cluster moves, or if an
 // address brings routes.
 func Arriving(st *state.State, now time.Time, addresses map[string][]string, resource, node string) *Round {
-	r := &Round{Questions: map[string][]Question{}, state: st, now: now}
+	r := newRound(st, now)
 	v := lb.View{State: st, Addresses: addresses, Now: now}
 	s, ok := lb.Service(state.FindResource(st.Config.Policy, resource))
 	if !ok || len(s.Checks) == 0 {
@@ -31,8 +32,7 @@ func Arriving(st *state.State, now time.Time, addresses map[string][]string, res
 	if len(good) == 0 || needsAddresses(st.Config.Policy, good) {
 		return r
 	}
-	r.serverTrials = []*serverTrial{{resource: resource, node: node, service: s, members: good, asked: s.Checks}}
-	r.Questions[node] = []Question{Trial(resource, check.Text(s.Checks...), targetsOf(s, good)...)}
+	r.tryDirector(&serverTrial{resource: resource, node: node, service: s, members: good, asked: s.Checks})
 	return r
 }
 
@@ -71,9 +71,6 @@ func (t *serverTrial) awaitsAddress(c *policy.Config) (found bool) {
 	return found
 }
 
-// fromBackup follows the name of a virtual server in a trial on a node that is not its director.
-const fromBackup = "/backup"
-
 // tryBackups has the other nodes that may run a virtual server make the director's trial too.
 func (r *Round) tryBackups(t *serverTrial) {
 	if needsAddresses(t.config, t.members) {
@@ -82,14 +79,16 @@ func (r *Round) tryBackups(t *serverTrial) {
 	t.backups = map[string][]check.Answer{}
 	for _, node := range r.places[t.resource] {
 		if node != t.node {
-			r.Questions[node] = append(r.Questions[node], Trial(t.resource+fromBackup, check.Text(t.asked...), targetsOf(t.service, t.members)...))
+			q := t.question()
+			q.aside = true
+			r.ask(node, q, func(a Answer) { t.backups[node] = a.Checks })
 		}
 	}
 }
 
 // failedFromBackups warns of the servers that are good by the director's verdicts and fail from another node.
 // Of a check that cannot be made there, askForChecks tells.
-func (t *serverTrial) failedFromBackups(verdicts map[string]balance.Verdict) (out []Finding) {
+func (t *serverTrial) failedFromBackups(verdicts map[string]balance.Verdict) (out finding.List) {
 	for _, node := range slices.Sorted(maps.Keys(t.backups)) {
 		there, n := *t, len(t.asked)
 		if there.answers = t.backups[node]; len(there.answers) != n*len(t.members) || there.awaitsAddress(t.config) {
@@ -104,8 +103,19 @@ func (t *serverTrial) failedFromBackups(verdicts map[string]balance.Verdict) (ou
 		}
 		if len(failed.names) > 0 {
 			text := fmt.Sprintf("%s; as the director of %s it would lose %d of %d servers, which pass from %s: %s", failed.first, t.resource, len(failed.names), len(t.members), t.node, some(failed.names))
-			out = append(out, Finding{Resource: t.resource, Nodes: []string{node}, Text: text, check: t.at})
+			out = append(out, on([]string{node}, finding.Finding{Code: ServersFail, Level: finding.Warn, Resource: t.resource, At: t.at, Text: text}))
 		}
 	}
 	return out
+}
+
+func paramValues(r *policy.Resource, name string) (values []string) {
+	for _, set := range r.Params {
+		for _, p := range set.Pairs {
+			if p.Name == name {
+				values = append(values, p.Value)
+			}
+		}
+	}
+	return values
 }

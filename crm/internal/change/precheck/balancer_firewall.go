@@ -1,28 +1,19 @@
 package precheck
 
 import (
+	"context"
 	"encoding/json"
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance"
-	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
 // A firewall may stop the clients of a virtual server whose checks all pass. So every node that may become the director
 // judges its own. That refuses nothing: the firewall may be the next thing that the operator changes.
-
-// admitsClients stands in a question in place of an agent.
-var admitsClients = agents.Spec{Class: "check", Type: "firewall"}
-
-// firewallDoubt is the heading of what a firewall may do on purpose, or could not be judged.
-const firewallDoubt = "Check the firewall"
-
-// IsDoubt says whether a diagnostic of the nodes names something that need not be a fault.
-func IsDoubt(d config.Diagnostic) bool { return d.Title == firewallDoubt }
 
 // Sites are the virtual servers that each node may run when it is not in standby. addresses are those of the nodes.
 func Sites(st *state.State, now time.Time, addresses map[string][]string) map[string][]balance.Site {
@@ -57,7 +48,7 @@ func (r *Round) AskFirewalls(now time.Time, addresses map[string][]string) {
 
 func (r *Round) askFirewall(node string, sites []balance.Site) {
 	if text, err := json.Marshal(sites); err == nil && len(sites) > 0 {
-		r.Questions[node] = append(r.Questions[node], Question{Resource: sites[0].Resource, Agent: admitsClients, Params: map[string]string{"sites": string(text)}})
+		r.ask(node, AskFirewall.about(sites[0].Resource, "sites", string(text)), func(a Answer) { r.takeObjections(node, sites[0].Resource, a) })
 	}
 }
 
@@ -69,27 +60,27 @@ func (r *Round) AskFirewallOf(node, resource string, addresses map[string][]stri
 // Drops is the first answer that a firewall stops clients, or "".
 func (r *Round) Drops() string { return r.drops }
 
-// judgeFirewall answers such a question.
-func judgeFirewall(q Question) Answer {
+// firewall answers with the objections to this node's firewall.
+func (Machine) firewall(_ context.Context, q Question) Answer {
 	var sites []balance.Site
 	_ = json.Unmarshal([]byte(q.Params["sites"]), &sites) // then there are none
 	return Answer{Objections: balance.Firewall(sites)}
 }
 
-func (r *Round) takeObjections(node string, q Question, a Answer) {
+func (r *Round) takeObjections(node, resource string, a Answer) {
 	for _, o := range a.Objections {
 		if len(o.Stops) > 0 && r.drops == "" {
 			r.drops = o.Text
 		}
-		l := lack{object: q.Resource, text: o.Text}
+		f, said := finding.Finding{Resource: resource}, Answer{Finding: a.Finding, Reason: o.Text}
 		if len(o.Resources) > 0 {
-			l.object = o.Resources[0]
+			f.Resource = o.Resources[0]
 		}
 		if !o.Certain {
-			l.heading = firewallDoubt
+			said.Finding = FirewallDoubt
 		}
 		if o.Certain || r.after != nil { // a move is no occasion to repeat doubts
-			r.noteLack(node, l)
+			r.remarks.note(node, said, f)
 		}
 	}
 }

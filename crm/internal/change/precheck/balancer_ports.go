@@ -1,6 +1,7 @@
 package precheck
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -9,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/sockets"
@@ -24,12 +25,6 @@ import (
 // is refused, unless forced or the program is one of its servers. If the change may also end that program, it
 // is a warning.
 
-// listensOn stands in a question in place of an agent.
-var listensOn = agents.Spec{Class: "check", Type: "ports"}
-
-// portInUse is the heading of such a finding.
-const portInUse = "The port is in use"
-
 // mostPortsNamed bounds the searches through all processes.
 const mostPortsNamed = 3
 
@@ -42,6 +37,8 @@ type newPorts struct {
 
 // askForPorts asks the node that has the address of a virtual server about its new ports.
 func (r *Round) askForPorts() {
+	var taken finding.List
+	r.judges = append(r.judges, func() finding.List { return taken })
 	var inForce []balance.Service
 	holders := map[string][]string{} // by address
 	state.EachResource(r.state.Config.Policy, func(res *policy.Resource) {
@@ -67,13 +64,17 @@ func (r *Round) askForPorts() {
 			return
 		}
 		for _, node := range holders[s.Address.String()] {
-			r.Questions[node] = append(r.Questions[node], Question{Resource: res.ID, Agent: listensOn, Params: map[string]string{"ports": string(text)}})
+			r.ask(node, AskPorts.about(res.ID, "ports", string(text)), func(a Answer) {
+				if a.Reason != "" {
+					taken = append(taken, r.portInUse(res.ID, node, a))
+				}
+			})
 		}
 	})
 }
 
-// takenPorts answers such a question with the ports that programs have.
-func takenPorts(q Question) Answer {
+// takenPorts answers with the ports that programs have.
+func (Machine) takenPorts(_ context.Context, q Question) Answer {
 	var s newPorts
 	_ = json.Unmarshal([]byte(q.Params["ports"]), &s) // then there are none
 	var taken []string
@@ -98,18 +99,15 @@ func (s newPorts) hasLocalServer(port uint16) bool {
 	})
 }
 
-func (r *Round) takePorts(node string, q Question, a Answer) {
-	if a.Code != agents.OK || a.Reason == "" { // an older node does not know the question
-		return
-	}
-	f := Finding{
-		Resource: q.Resource, Parameter: "listen", Nodes: []string{node}, heading: portInUse, Weight: Lack,
-		Text: q.Resource + " would take " + a.Reason + ", which then gets no new clients there",
+func (r *Round) portInUse(resource, node string, a Answer) finding.Finding {
+	f := finding.Finding{
+		Code: a.Finding, Level: finding.NeedsForce, Resource: resource, Object: "listen",
+		Text: resource + " would take " + a.Reason + ", which then gets no new clients there",
 	}
 	state.EachResource(r.state.Config.Policy, func(res *policy.Resource) {
 		if res.Kind == policy.Primitive && lb.Params(res) == nil && (r.cases[res.ID] != nil || r.places[res.ID] == nil) && activeOn(r.state, res.ID)[node] {
-			f.Weight = Doubt
+			f.Level = finding.Warn
 		}
 	})
-	r.takenPorts = append(r.takenPorts, f)
+	return on([]string{node}, f)
 }

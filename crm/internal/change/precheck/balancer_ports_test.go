@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -65,7 +66,7 @@ func TestAVirtualServerTakesNoPortUnnoticed(t *testing.T) {
 		r := Changes(st, time.Now(), st.Config.Policy, &policy.Config{Resources: c.after})
 		answers := make([]Answer, len(r.Questions["n1"]))
 		for i, q := range r.Questions["n1"] {
-			if q.Agent == listensOn {
+			if q.Kind() == AskPorts {
 				q.Params["ports"] = strings.ReplaceAll(q.Params["ports"], "192.0.2.100", "127.0.0.2") // no virtual address is on loopback
 				answers[i] = Machine{}.answer(t.Context(), q)
 			}
@@ -73,7 +74,7 @@ func TestAVirtualServerTakesNoPortUnnoticed(t *testing.T) {
 		r.Take("n1", answers)
 		got, found := "", r.Findings(nil)
 		if len(found) == 1 && strings.Contains(found[0].Text, fmt.Sprintf("(process %d)", os.Getpid())) {
-			got = map[Weight]string{Doubt: "warned", Lack: "refused"}[found[0].Weight]
+			got = map[finding.Level]string{finding.Warn: "warned", finding.NeedsForce: "refused"}[found[0].Level]
 		}
 		if got != c.want || got == "" && len(found) > 0 {
 			t.Errorf("%s: %q, want %q: %v", name, got, c.want, found)

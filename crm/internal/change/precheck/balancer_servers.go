@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
@@ -47,7 +48,7 @@ func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]
 		if ok {
 			r.trySorry(v.Director(res.ID), s, state.FindResource(before, res.ID), res)
 		}
-		if !ok || len(s.Checks) == 0 || r.serverTrialOf(res.ID) != nil {
+		if !ok || len(s.Checks) == 0 || slices.ContainsFunc(r.serverTrials, func(t *serverTrial) bool { return t.resource == res.ID }) {
 			return
 		}
 		t := &serverTrial{resource: res.ID, node: v.Director(res.ID), config: after, service: s, members: v.Members(s)}
@@ -64,7 +65,7 @@ func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]
 			return
 		case checks != check.Text(old.Checks...):
 			t.at = placeOf(res, "checks")
-		case moved, !maps.Equal(serverSet(t.members), serverSet(v.Members(old))):
+		case moved, !maps.Equal(setOf(t.members), setOf(v.Members(old))): // also by name: a drain ends with its server's name
 			t.at = placeOf(res, "server", "port", "servers")
 		case newProtocol:
 			t.at = placeOf(res, "listen")
@@ -78,12 +79,20 @@ func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]
 		if t.asked = s.Checks; moved || newProtocol {
 			t.asked = s.TrialChecks(t.members)
 		}
-		r.serverTrials = append(r.serverTrials, t)
-		r.Questions[t.node] = append(r.Questions[t.node], Trial(res.ID, check.Text(t.asked...), targets...))
+		r.tryDirector(t)
 		if moved || checks != check.Text(old.Checks...) {
 			r.tryBackups(t)
 		}
 	})
+}
+
+func (r *Round) tryDirector(t *serverTrial) {
+	r.serverTrials, r.judges = append(r.serverTrials, t), append(r.judges, func() finding.List { return r.failedServers(t) })
+	r.ask(t.node, t.question(), func(a Answer) { t.answers = a.Checks })
+}
+
+func (t *serverTrial) question() Question {
+	return Trial(t.resource, check.Text(t.asked...), targetsOf(t.service, t.members)...)
 }
 
 func targetsOf(s balance.Service, members []balance.Server) []check.Target {
@@ -94,19 +103,10 @@ func targetsOf(s balance.Service, members []balance.Server) []check.Target {
 	return targets
 }
 
-// serverSet has the names too: a drain ends with its server's name.
-func serverSet(members []balance.Server) map[balance.Server]bool {
-	set := map[balance.Server]bool{}
-	for _, m := range members {
-		set[m] = true
-	}
-	return set
-}
-
-func setOf(targets []check.Target) map[check.Target]bool {
-	set := map[check.Target]bool{}
-	for _, t := range targets {
-		set[t] = true
+func setOf[T comparable](list []T) map[T]bool {
+	set := map[T]bool{}
+	for _, item := range list {
+		set[item] = true
 	}
 	return set
 }
@@ -123,36 +123,25 @@ func placeOf(res *policy.Resource, names ...string) policy.Pos {
 	return res.Pos
 }
 
-func (r *Round) serverTrialOf(resource string) *serverTrial {
-	if i := slices.IndexFunc(r.serverTrials, func(t *serverTrial) bool { return t.resource == resource }); i >= 0 {
-		return r.serverTrials[i]
+// failedServers tells of the servers that did not pass.
+func (r *Round) failedServers(t *serverTrial) finding.List {
+	verdicts, texts := t.verdicts()
+	out := t.failedFromBackups(verdicts)
+	if len(texts) == 0 {
+		return out
 	}
-	return nil
-}
-
-// failedServers tells of the virtual servers that have servers which did not pass.
-func (r *Round) failedServers() []Finding {
-	out := r.failedSorryServers()
-	for _, t := range r.serverTrials {
-		verdicts, texts := t.verdicts()
-		out = append(out, t.failedFromBackups(verdicts)...)
-		if len(texts) == 0 {
-			continue
-		}
-		f := Finding{Resource: t.resource, Nodes: []string{t.node}, Text: strings.Join(texts, "; "), check: t.at}
-		settings := lb.View{State: r.state, Now: r.now}.Settings(t.resource)
-		harms := false
-		if then := t.service.Decide(t.members, settings, verdicts); then.Fallback != "" {
-			f.Text, harms = f.Text+"; no good server would be left for new connections", t.serves
-		} else if then.Good < then.Quorum {
-			f.Text, harms = fmt.Sprintf("%s; it would be below its quorum of %d", f.Text, then.Quorum), t.quorate
-		}
-		if harms && !slices.ContainsFunc(r.order, func(name string) bool { return r.mayMend(r.cases[name], t) }) {
-			f.Weight = Lack
-		}
-		out = append(out, f)
+	f := finding.Finding{Code: ServersFail, Level: finding.Warn, Resource: t.resource, At: t.at, Text: strings.Join(texts, "; ")}
+	settings := lb.View{State: r.state, Now: r.now}.Settings(t.resource)
+	harms := false
+	if then := t.service.Decide(t.members, settings, verdicts); then.Fallback != "" {
+		f.Text, harms = f.Text+"; no good server would be left for new connections", t.serves
+	} else if then.Good < then.Quorum {
+		f.Text, harms = fmt.Sprintf("%s; it would be below its quorum of %d", f.Text, then.Quorum), t.quorate
 	}
-	return out
+	if harms && !slices.ContainsFunc(r.order, func(name string) bool { return r.mayMend(r.cases[name], t) }) {
+		f.Level = finding.NeedsForce
+	}
+	return append(out, on([]string{t.node}, f))
 }
 
 // mayMend says whether a changed resource may make servers pass. One that is no address may do so if they
@@ -235,40 +224,19 @@ func ownAddresses(c *policy.Config, addresses map[string][]string) map[string]bo
 	return own
 }
 
-// No check asks a sorry server, so a mistyped one would show only when all servers have failed. The
-// director therefore connects to a new one once.
-
-// sorryTrial is such an attempt. Its finding has a text once it has failed.
-type sorryTrial struct{ finding Finding }
-
-// trySorry asks the director of a virtual server about its sorry server, if that has changed.
+// trySorry has the director connect once to a new sorry server. No check asks that one, so a mistyped
+// address would show only when all servers have failed.
 func (r *Round) trySorry(director string, s balance.Service, before, after *policy.Resource) {
 	if director == "" || s.Sorry == nil || s.Method != "nat" || slices.ContainsFunc(s.Listen, func(l balance.Listen) bool { return l.Protocol != "tcp" }) {
 		return
 	}
-	name := after.ID + "/sorry"
-	if r.sorryTrials[name] != nil || lb.Params(before)["sorry"] == lb.Params(after)["sorry"] {
+	if r.sorryAsked[after.ID] || lb.Params(before)["sorry"] == lb.Params(after)["sorry"] {
 		return
 	}
-	if r.sorryTrials == nil {
-		r.sorryTrials = map[string]*sorryTrial{}
-	}
-	r.sorryTrials[name] = &sorryTrial{Finding{Resource: after.ID, Nodes: []string{director}, check: placeOf(after, "sorry")}}
-	r.Questions[director] = append(r.Questions[director], Trial(name, string(check.TCP), s.Target(*s.Sorry)))
-}
-
-func (t *sorryTrial) take(a Answer) {
-	if len(a.Checks) == 1 && !a.Checks[0].OK {
-		t.finding.Text = a.Checks[0].String() + "; the sorry server of " + t.finding.Resource + " would serve nobody"
-	}
-}
-
-// failedSorryServers are the warnings about those that did not answer.
-func (r *Round) failedSorryServers() (out []Finding) {
-	for _, name := range slices.Sorted(maps.Keys(r.sorryTrials)) {
-		if f := r.sorryTrials[name].finding; f.Text != "" {
-			out = append(out, f)
-		}
-	}
-	return out
+	q := Trial(after.ID, string(check.TCP), s.Target(*s.Sorry))
+	r.sorryAsked[after.ID], q.aside = true, true
+	r.try(director, q, func(a check.Answer) finding.Finding {
+		text := a.String() + "; the sorry server of " + after.ID + " would serve nobody"
+		return finding.Finding{Code: ServersFail, Level: finding.Warn, Resource: after.ID, At: placeOf(after, "sorry"), Text: text}
+	})
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -83,7 +84,7 @@ func TestChangedVirtualServersAreTried(t *testing.T) {
 		r.Take("n1", answers)
 		found := r.Findings(nil)
 		if len(found) > 0 {
-			got = map[Weight]string{Doubt: "warned", Lack: "refused"}[found[0].Weight]
+			got = map[finding.Level]string{finding.Warn: "warned", finding.NeedsForce: "refused"}[found[0].Level]
 		}
 		if got != c.want || len(found) > 1 {
 			t.Errorf("%s: %q, want %q: %v", name, got, c.want, found)

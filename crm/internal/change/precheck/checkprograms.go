@@ -1,24 +1,22 @@
 package precheck
 
 import (
+	"context"
 	"slices"
-	"strings"
 
-	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // A check is tried only where its resource runs now. A node that lacks its program would leave the
 // service unchecked after a failover, so every node that may run the resource is asked for that.
 
-// hasForChecks stands in a question in place of an agent.
-var hasForChecks = agents.Spec{Class: "check", Type: "needs"}
-
-// lackForChecks answers such a question.
-func lackForChecks(q Question) Answer {
+// checkPrograms answers with the first thing that the node lacks for the checks.
+func (Machine) checkPrograms(_ context.Context, q Question) Answer {
 	checks, _ := check.Parse(q.Params["checks"]) // the language has read them
 	for _, c := range checks {
 		if err := c.Lacks(); err != nil {
@@ -60,50 +58,21 @@ func (r *Round) askForChecks(before, after *policy.Config) {
 			return
 		}
 		for _, node := range r.places[res.ID] {
-			r.Questions[node] = append(r.Questions[node], Question{Resource: res.ID, Agent: hasForChecks, Params: map[string]string{"checks": check.Text(checks...)}})
+			r.ask(node, AskCheckPrograms.about(res.ID, "checks", check.Text(checks...)), func(a Answer) {
+				// Where the checks were tried, the trial tells of it.
+				if !slices.ContainsFunc(r.Questions[node], func(q Question) bool { return q.Kind() == AskTrial && q.Resource == res.ID && !q.aside }) {
+					r.remarks.note(node, a, finding.Finding{Resource: res.ID, Text: "a check of " + res.ID + " could not be made there: "})
+				}
+			})
 		}
 	})
 }
 
 func mountPoints(c *policy.Config) (dirs []string) {
 	state.EachResource(c, func(res *policy.Resource) {
-		if strings.EqualFold(res.Type, "filesystem") {
+		if trait.Mount.Of(res) {
 			dirs = append(dirs, directoriesOf(res)...)
 		}
 	})
 	return dirs
-}
-
-// takeCheckLack notes an answer. Where the checks were tried, the trial tells of it.
-func (r *Round) takeCheckLack(node string, q Question, a Answer) {
-	tried := slices.ContainsFunc(r.Questions[node], func(o Question) bool { return o.Agent == runsChecks && o.Resource == q.Resource })
-	if a.Code == agents.OK && a.Reason != "" && !tried {
-		r.noteLack(node, lack{object: q.Resource, text: "a check of " + q.Resource + " could not be made there: " + a.Reason})
-	}
-}
-
-// lack is what is wrong on some nodes for a resource or an alert, and draws a warning.
-type lack struct {
-	object, text string
-	heading      string // in place of that of a remark
-	ofSeveral    bool   // one node alone is no fault
-	ofStop       bool   // the advice on timeouts tells of it, unless the nodes differ
-}
-
-func (r *Round) noteLack(node string, l lack) {
-	if r.lacks == nil {
-		r.lacks = map[lack][]string{}
-	}
-	r.lacks[l] = append(r.lacks[l], node)
-}
-
-func (r *Round) lacking() (out []Finding) {
-	for l, nodes := range r.lacks {
-		if l.ofSeveral && len(nodes) < 2 || l.ofStop && !r.stopsInTime[l.object] {
-			continue
-		}
-		out = append(out, Finding{Resource: l.object, Nodes: slices.Sorted(slices.Values(nodes)), runs: true, heading: l.heading, Text: l.text})
-	}
-	slices.SortFunc(out, func(a, b Finding) int { return strings.Compare(a.Text, b.Text) })
-	return out
 }

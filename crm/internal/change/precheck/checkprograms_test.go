@@ -37,7 +37,7 @@ func TestEveryNodeIsAskedForTheProgramsOfChecks(t *testing.T) {
 			for node, questions := range r.Questions {
 				answers := make([]Answer, len(questions))
 				for i, q := range questions {
-					if q.Agent == hasForChecks {
+					if q.Kind() == AskCheckPrograms {
 						answers[i] = Machine{}.answer(t.Context(), q)
 					}
 				}
@@ -45,7 +45,7 @@ func TestEveryNodeIsAskedForTheProgramsOfChecks(t *testing.T) {
 			}
 			return r
 		}
-		if got := fmt.Sprint(answered(Changes(st, time.Now(), &policy.Config{}, st.Config.Policy)).Findings(nil)); got != want {
+		if got := fmt.Sprint(answered(Changes(st, time.Now(), &policy.Config{}, st.Config.Policy)).Findings(nil).Texts()); got != want {
 			t.Errorf("%s: got %s, want %s", command, got, want)
 		}
 		want = strings.Replace(want, "n1, ", "", 1)

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/filesystem"
 	"github.com/holdfast-ha/holdfast/agents/systemd"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 )
 
 // The configuration refuses one disk for two resources by its name. But a disk has many:
@@ -24,17 +25,13 @@ import (
 // Invariant: a change that gives a second resource a disk which any node knows to be
 // taken is refused, unless forced.
 
-// whichDevices stands in a question in place of an agent. Its parameters are names of devices. A
-// member that does not know the question has no such agent, and says so.
-var whichDevices = agents.Spec{Class: "device", Type: "number"}
-
 // devices finds the numbers of the named devices and units. A disk that is dead may hold up the
 // search: then it is left behind.
-func (m Machine) devices(ctx context.Context, names map[string]string) Answer {
+func (m Machine) devices(ctx context.Context, q Question) Answer {
 	found := make(chan Answer, 1)
 	go func() {
 		a := Answer{Devices: map[string]string{}}
-		for name := range names {
+		for name := range q.Params {
 			if number := m.number(ctx, name); number != "" {
 				a.Devices[name] = number
 			}
@@ -95,26 +92,28 @@ func (r *Round) Compare(before, after []config.Disk) {
 	for _, d := range before {
 		known[key{d.Resource, d.Top, d.Name}] = true
 	}
-	r.disks = disks{all: after, numbers: map[string]map[string]string{}}
+	found := &disks{all: after, numbers: map[string]map[string]string{}}
 	names, nodes := map[string]string{}, map[string]bool{}
 	for _, d := range before {
 		if !slices.ContainsFunc(after, func(a config.Disk) bool { return a.Resource == d.Resource && a.Name == d.Name }) && r.state.RunsElsewhere(d.Resource, "") {
-			r.disks.former = append(r.disks.former, d)
+			found.former = append(found.former, d)
 			names[d.Name] = ""
 		}
 	}
 	for _, d := range after {
-		r.disks.fresh = append(r.disks.fresh, !known[key{d.Resource, d.Top, d.Name}])
+		found.fresh = append(found.fresh, !known[key{d.Resource, d.Top, d.Name}])
 		names[d.Name] = ""
 		for _, node := range r.places[d.Resource] {
 			nodes[node] = true
 		}
 	}
-	if len(names) < 2 || !slices.Contains(r.disks.fresh, true) {
+	if len(names) < 2 || !slices.Contains(found.fresh, true) {
 		return
 	}
+	r.judges = append(r.judges, found.findings)
 	for node := range nodes {
-		q := Question{Resource: "disks", Agent: whichDevices, Params: names}
+		q := AskDevices.about("disks")
+		q.Params, q.take = names, func(a Answer) { found.numbers[node] = a.Devices }
 		r.Questions[node] = slices.Insert(r.Questions[node], 0, q) // it takes no time, and matters most
 	}
 }
@@ -157,15 +156,15 @@ func (d *disks) pairs() ([]alike, map[alike][]string) {
 // name twice is refused without the nodes.
 //
 // By the same name, a start waits until the former owner has stopped (state.FormerOwners).
-func (d *disks) findings() []Finding {
-	var out, handedOver []Finding
+func (d *disks) findings() finding.List {
+	var out, handedOver finding.List
 	pairs, where := d.pairs()
 	for _, pair := range pairs {
 		b, nodes := d.all[pair.second], where[pair]
 		if pair.first >= len(d.all) {
 			a := d.former[pair.first-len(d.all)]
 			if d.fresh[pair.second] && a.Resource != b.Resource && a.Top != b.Top {
-				handedOver = append(handedOver, found(b, nodes, fmt.Sprintf("%s is the same %s as %s, which %q has until this change: a start waits for its stop only by the same name; write %s, or stop %q first",
+				handedOver = append(handedOver, aliased(b, nodes, fmt.Sprintf("%s is the same %s as %s, which %q has until this change: a start waits for its stop only by the same name; write %s, or stop %q first",
 					b.Name, kindOf(a, b), a.Name, a.Resource, a.Name, a.Resource)))
 			}
 			continue
@@ -177,23 +176,23 @@ func (d *disks) findings() []Finding {
 		if !d.fresh[pair.second] {
 			a, b = b, a // what is new is to blame
 		}
-		out = append(out, found(b, nodes, fmt.Sprintf("%s is the same %s as %s, which %q has already (%s): %s", b.Name, kindOf(a, b), a.Name, a.Resource, a.Pos, harm(a, b))))
+		out = append(out, aliased(b, nodes, fmt.Sprintf("%s is the same %s as %s, which %q has already (%s): %s", b.Name, kindOf(a, b), a.Name, a.Resource, a.Pos, harm(a, b))))
 	}
 	return append(out, handedOver...)
 }
 
-func found(d config.Disk, nodes []string, text string) Finding {
-	f := Finding{Weight: Lack, Resource: d.Resource, Parameter: "device", Nodes: nodes, heading: twiceDisk, Text: text}
+func aliased(d config.Disk, nodes []string, text string) finding.Finding {
+	f := finding.Finding{Code: DiskAlias, Level: finding.NeedsForce, Resource: d.Resource, Object: "device", Text: text}
 	if d.Slots {
-		f.Parameter = "devices"
+		f.Object = "devices"
 	}
 	if d.IsUnit() {
-		f.Parameter = "unit"
+		f.Object = "unit"
 	}
 	if d.IsUnit() && !d.IsMount() {
-		f.heading = twiceUnit
+		f.Code = UnitAlias
 	}
-	return f
+	return on(nodes, f)
 }
 
 // kindOf is what two names both stand for.

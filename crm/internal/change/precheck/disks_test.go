@@ -52,7 +52,7 @@ func said(t *testing.T, before, after *policy.Config, numbers map[string]string)
 		answers := make([]Answer, len(questions))
 		for i, q := range questions {
 			switch {
-			case q.Agent != whichDevices:
+			case q.Kind() != AskDevices:
 			case node == "n2":
 				answers[i] = Answer{Status: agents.NotInstalled, Code: agents.ErrInstalled, Reason: "no such agent"}
 			default:
@@ -63,7 +63,7 @@ func said(t *testing.T, before, after *policy.Config, numbers map[string]string)
 	}
 	var out []string
 	for _, f := range round.Findings(nil) {
-		out = append(out, fmt.Sprintf("%s %s: %s", f.Weight, f.Resource, f))
+		out = append(out, fmt.Sprintf("%s %s: %s", levelTitles[f.Level], f.Resource, f.Text))
 	}
 	return strings.Join(out, "\n")
 }
@@ -143,7 +143,7 @@ resource "systemd" "data" { unit = "data.mount" }`),
 
 // TestAMachineKnowsItsDevices: a name that is none is left out, and so it is equal to nothing.
 func TestAMachineKnowsItsDevices(t *testing.T) {
-	q := Question{Agent: whichDevices, Params: map[string]string{"/dev/null": "", "/not/there": "", "LABEL=no such": ""}}
+	q := Question{Agent: kinds[AskDevices].wire, Params: map[string]string{"/dev/null": "", "/not/there": "", "LABEL=no such": ""}}
 	if a := (Machine{}).Answer(t.Context(), []Question{q})[0]; a.Status != agents.Done && a.Status != "" || a.Devices == nil || len(a.Devices) > 0 {
 		t.Errorf("%+v", a)
 	}

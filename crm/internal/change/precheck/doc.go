@@ -1,20 +1,16 @@
-// Package precheck finds out before a change is in force whether its resources could run
-// where they may.
+// Package precheck asks the nodes, before a change is in force, whether its resources could run there.
 //
-//	policy.Validations ─▶ []Question for each node ─▶ [Machine.Answer] there ─▶ [Judge] ─▶ []Finding
+//	[Changes], [Place], [Arriving] ─▶ [Round] ─▶ []Question ─▶ [Machine.Answer] on each node ─▶ [Round.Take] ─▶ findings
 //
-// A node is asked whether it has the agent and the secrets, and what the agent says to
-// validate-all. The answers are judged by what is certain. An agent of Holdfast's own tells
-// a parameter that is wrong everywhere (6) from what its node lacks (5). Agents that others
-// wrote mostly look at their surroundings as well: one whose data is on a shared disk
-// that is not mounted says that it is not installed, or not configured, and all is well. So
-// what they say is a warning, unless nothing around them can explain it.
+// kinds.go lists the kinds of questions. The file of each kind has the code that asks, answers and judges it.
 //
-// The nodes also say which names of disks are one device there: two resources that mount
-// one disk destroy it.
+// The main question is the agent's validate-all, and its answers are judged by what is certain (judge.go). A built-in
+// agent tells a parameter that is wrong everywhere (code 6) from what its node lacks (5). Other people's agents also
+// say 5 or 6 when their data is on a shared disk that is not mounted yet. So their answer is a warning, unless nothing
+// that starts earlier can explain it.
 //
-// The values of secrets stay on their node: questions carry references, and what an agent
-// says is cleaned of values.
+// A finding has the level Warn if all may go well, NeedsForce if no node could run the resource as things are, and
+// Refuse if none ever could. Its Object is the parameter that it is about.
 //
-// It never changes anything: validate-all does not.
+// Secrets stay on their node: questions carry references, and answers are cleaned of the values. Nothing is changed.
 package precheck

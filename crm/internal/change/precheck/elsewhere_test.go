@@ -38,7 +38,7 @@ func TestARenamedResourceIsNotItsOwnObstacle(t *testing.T) {
 	for node := range st.Nodes {
 		round.Take(node, []Answer{{Status: agents.Done, Reason: "it is in use"}})
 	}
-	if found := round.Findings(nil); len(found) != 1 || found[0].String() != "n2: it is in use" {
+	if found := round.Findings(nil); len(found) != 1 || found[0].Text != "n2: it is in use" {
 		t.Errorf("%v", found)
 	}
 	if q := round.Questions["n2"][0]; q.Meta[runsElsewhere] != "true" {

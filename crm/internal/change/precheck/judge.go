@@ -1,13 +1,15 @@
 package precheck
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -19,7 +21,7 @@ type Case struct {
 	Alone    bool              // no other resource has to be active before it
 	Answers  map[string]Answer // by node
 	More     bool              // other nodes may run it, which nobody asked
-	InForce  bool              // it is there already and may run: silence is no hope to risk that for
+	InForce  bool              // it is there already, so a silent node does not excuse the others
 	Active   map[string]bool   // the nodes on which it runs now, so that what it needs is active there
 	Settled  bool              // the change leaves all others as they are, and so what it needs
 
@@ -29,70 +31,31 @@ type Case struct {
 	formerly map[string]bool // the nodes on which it runs under a name that the change ends
 }
 
-// Weight says what a finding means for a change.
-type Weight int
-
-// The weights.
-const (
-	Doubt Weight = iota // it may go well: a warning
-	Lack                // no node could run it as things are: refused, unless forced
-	Wrong               // no node could ever run it: refused
-)
-
-// String is a heading for findings.
-func (w Weight) String() string {
-	return [...]string{"May not run", "Can not run", "Wrong parameter"}[w]
-}
-
-// Finding is one thing that is wrong, and on which nodes.
-type Finding struct {
-	Weight    Weight
-	Resource  string
-	Parameter string // that it is about, if one is named
-	Nodes     []string
-	Text      string
-
-	everywhere bool       // a node that says so speaks for all
-	runs       bool       // it is a remark on a resource that the node could run
-	heading    string     // in place of that of the weight
-	check      policy.Pos // of the health check that it is about
-}
-
-// String is "n1, n3: no secret …".
-func (f Finding) String() string { return some(f.Nodes) + ": " + f.Text }
-
-// some lists nodes, in a large cluster the first ones.
-func some(nodes []string) string { return plain.Few(nodes, 8) }
-
-// Judge says what the answers come to. What several nodes say, or several resources lack,
-// is one finding.
-func Judge(cases []Case) []Finding {
-	var out []Finding
-	index := map[string]int{}
+// Judge says what the answers come to. What several nodes say, or several resources lack, is one finding.
+func Judge(cases []Case) (out finding.List) {
+	index, nodes := map[string]int{}, map[string][]string{} // by text
 	for _, c := range cases {
 		for _, f := range c.findings() {
-			i, known := index[f.Text]
-			if !known {
-				index[f.Text] = len(out)
-				out = append(out, f)
-				continue
+			if i, known := index[f.Text]; !known {
+				index[f.Text], out = len(out), append(out, f)
+			} else if f.Level == finding.Refuse || out[i].Level == finding.Warn && f.Level != finding.Warn {
+				out[i].Code, out[i].Level = f.Code, f.Level
 			}
-			out[i].Weight = max(out[i].Weight, f.Weight)
-			out[i].Nodes = slices.Compact(slices.Sorted(slices.Values(slices.Concat(out[i].Nodes, f.Nodes))))
+			nodes[f.Text] = append(nodes[f.Text], f.Node)
 		}
+	}
+	for i, f := range out {
+		out[i] = on(nodes[f.Text], f)
 	}
 	return out
 }
 
-// findings are those of one resource, one for each node. What a node lacks only refuses a
-// change if every node that may run the resource has said that it lacks something. For
-// what is not configured, and for a resource that may run now, it is enough that nobody says
-// otherwise.
+// findings are those of one resource, one for each node. What a node lacks refuses a change only if every node
+// that may run the resource lacks something. If the resource is "not configured", or may run now, it is enough
+// that no node says otherwise.
 //
-// Where a resource runs, all that it needs is active: what that node lacks for a start with the
-// changed parameters is not outweighed by another one that may only see more when its turn comes.
-func (c *Case) findings() []Finding {
-	var out []Finding
+// Where a resource runs, all that it needs is active. So that node's "no" stands, even if another node has an excuse.
+func (c *Case) findings() (out finding.List) {
 	hopeless, everywhere, all := true, false, !c.More
 	excused, known := false, false // a node may see more in its turn; one where it runs says no
 	for _, node := range slices.Sorted(maps.Keys(c.Answers)) {
@@ -107,7 +70,7 @@ func (c *Case) findings() []Finding {
 		ready := c.Settled && c.Active[node] || answer.Code != agents.OK && c.hasAllOn(node)
 		found := c.judge(answer, c.Alone || ready)
 		switch {
-		case slices.ContainsFunc(found, func(f Finding) bool { return f.Weight >= Lack }):
+		case len(found.Refusals()) > 0:
 			known = known || c.Active[node] || ready
 		case answer.Code != agents.OK && len(found) > 0:
 			excused = true
@@ -115,71 +78,85 @@ func (c *Case) findings() []Finding {
 			hopeless = false
 		}
 		for _, f := range found {
-			f.Resource, f.Nodes = c.Resource, []string{node}
-			everywhere = everywhere || f.everywhere
-			out = append(out, f)
+			everywhere = everywhere || answer.Code == agents.ErrConfigured // that node speaks for all
+			out = append(out, f.About(c.Resource, node))
 		}
 	}
 	hopeless = hopeless && (known || !excused)
-	for i := range out {
-		if out[i].Weight == Lack && !(hopeless && (all || everywhere)) {
-			out[i].Weight = Doubt
+	for i, f := range out {
+		switch answer := c.Answers[f.Node]; {
+		case f.Level == finding.Refuse:
+		case c.Agent.Class == "stonith" && answer.Lasting: // that other nodes can be fenced does not help this one
+			out[i].Level = finding.NeedsForce
+		case len(c.Active) > 0 && answer.Aside: // its restart would mount the disk a second time; the probes hold a first start back
+			out[i].Level = finding.NeedsForce
+		case !hopeless || !all && !everywhere:
+			out[i].Level = finding.Warn
 		}
-		if c.Agent.Class == "stonith" && c.Answers[out[i].Nodes[0]].Lasting { // that other nodes can be fenced does not help this one
-			out[i].Weight = max(out[i].Weight, Lack)
-		}
-		if len(c.Active) > 0 && c.Answers[out[i].Nodes[0]].Aside { // its restart would mount the disk a second time; a first start is held back by the probes
-			out[i].Weight = max(out[i].Weight, Lack)
+		if f.Code == AgentRemark && out[i].Level != finding.Warn {
+			out[i].Code = ValidationFailed
 		}
 	}
 	return out
 }
 
 // judge is what one answer says. alone means that no other resource has to be active before it there.
-func (c *Case) judge(a Answer, alone bool) []Finding {
-	if len(a.Missing) > 0 {
-		var out []Finding
-		for _, s := range a.Missing {
-			out = append(out, Finding{Weight: Lack, Parameter: s.Parameter, Text: s.String()})
-		}
+func (c *Case) judge(a Answer, alone bool) (out finding.List) {
+	for _, s := range a.Missing {
+		out = append(out, finding.Finding{Code: fault.SecretMissing, Level: finding.NeedsForce, Object: s.Parameter, Text: s.String()})
+	}
+	if out != nil {
 		return out
 	}
-	text := a.Reason
-	switch {
-	case a.Status == agents.NotSupported, a.Code == agents.ErrUnsupported, a.Code == agents.OK && text == "":
+	if a.Status == agents.NotSupported || a.Code == agents.ErrUnsupported || a.Code == agents.OK && a.Reason == "" {
 		return nil
-	case text == "":
-		text = fmt.Sprintf("%s says to validate-all: %s", c.Agent, a.Code)
 	}
-	return []Finding{{Weight: c.weigh(a, alone), Parameter: c.named(text), Text: text + c.excuse(a, alone), everywhere: a.Code == agents.ErrConfigured, runs: a.Code == agents.OK}}
+	text := c.said(a)
+	f := finding.Finding{Code: kinds[AskValidate].code, Level: c.weigh(a, alone), Object: c.named(text), Text: text + c.excuse(a, alone)}
+	switch {
+	case a.Finding != "":
+		f.Code = a.Finding
+	case f.Level == finding.Refuse:
+		f.Code = ParameterRejected
+	case a.Status == agents.NotInstalled:
+		f.Code = AgentNotOnNode
+	case a.Code == agents.OK:
+		f.Code = AgentRemark
+	}
+	return finding.List{f}
+}
+
+// said is the agent's reason, or else its code.
+func (c *Case) said(a Answer) string {
+	return cmp.Or(a.Reason, fmt.Sprintf("%s says to validate-all: %s", c.Agent, a.Code))
 }
 
 // ours says whether the agent is one of Holdfast's own, which knows what its codes mean.
 func (c *Case) ours() bool { return c.Agent.Class == agents.BuiltIn || c.Agent.Class == "systemd" }
 
 // weigh decides by what is certain, see the package's comment.
-func (c *Case) weigh(a Answer, alone bool) Weight {
+func (c *Case) weigh(a Answer, alone bool) finding.Level {
 	ours := c.ours() || a.Own
 	missing := a.Status == agents.NotInstalled
 	switch {
 	case a.Code == agents.ErrConfigured && (ours || a.Inner):
-		return Wrong
+		return finding.Refuse
 	case missing, (ours || a.Inner) && a.Lasting:
-		return Lack // there is no such program, unit or interface, whatever is mounted or running
+		return finding.NeedsForce // there is no such program, unit or interface, whatever is mounted or running
 	case c.Agent.Class == "stonith" && c.InForce && a.Code != agents.OK:
-		return Lack // a device that works must not be lost for a typo
+		return finding.NeedsForce // a device that works must not be lost for a typo
 	case !ours && len(c.Active) > 0 && a.Code != agents.OK && a.namedPath() != nil && c.unexcused(a):
-		return Lack // what runs must not be stopped for a file that its agent misses
+		return finding.NeedsForce // what runs must not be stopped for a file that its agent misses
 	case !alone && !(ours && a.Code == agents.ErrInstalled && c.unexcused(a)):
-		return Doubt
+		return finding.Warn
 	case ours && a.Code == agents.ErrInstalled:
-		return Lack
+		return finding.NeedsForce
 	case a.Absent == "" && a.Code == agents.ErrConfigured:
-		return Lack
+		return finding.NeedsForce
 	case slices.Contains([]agents.Code{agents.ErrArgs, agents.ErrPermission, agents.ErrInstalled, agents.ErrConfigured}, a.Code) && c.stopsService():
-		return Lack // all that it needs is there, so a path that is missing is no excuse
+		return finding.NeedsForce // all that it needs is there, so a path that is missing is no excuse
 	}
-	return Doubt
+	return finding.Warn
 }
 
 // hasAllOn says whether the resource needs others, and all of them run on a node and stay as they are.
@@ -215,11 +192,11 @@ func (a Answer) namedPath() []string {
 // excuse says why an agent may see something else when the resource starts.
 func (c *Case) excuse(a Answer, alone bool) string {
 	switch {
-	case a.Code == agents.OK || c.weigh(a, alone) != Doubt || c.ours() && a.Code == agents.ErrGeneric:
+	case a.Code == agents.OK || c.weigh(a, alone) != finding.Warn || c.ours() && a.Code == agents.ErrGeneric:
 		return ""
-	case a.Absent != "" && strings.Contains(a.Reason, a.Absent) && !c.ours(): // ours name the node themselves
+	case a.namedPath() != nil && !c.ours(): // ours name the node themselves
 		return " there now"
-	case a.Absent != "" && !strings.Contains(a.Reason, a.Absent) && slices.Contains(slices.Collect(maps.Values(c.Params)), a.Absent):
+	case a.Absent != "" && a.namedPath() == nil && slices.Contains(slices.Collect(maps.Values(c.Params)), a.Absent):
 		return fmt.Sprintf(" (%s does not exist there now)", a.Absent)
 	case !alone:
 		return " (as long as what it needs is not active there)"

@@ -3,11 +3,13 @@ package precheck
 import (
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -25,30 +27,30 @@ func TestWhatIsCertain(t *testing.T) {
 		agent    agents.Spec
 		alone    bool
 		answer   Answer
-		want     Weight
-		elsewise Weight // with another node on which all is well
+		want     finding.Level
+		elsewise finding.Level // with another node on which all is well
 	}{
-		"6 of theirs, alone":             {theirs, true, says(agents.ErrConfigured), Lack, Doubt},
-		"6 of theirs, after another":     {theirs, false, says(agents.ErrConfigured), Doubt, Doubt},
-		"6 of theirs, a path is missing": {theirs, true, away, Doubt, Doubt},
-		"6 of theirs, by the parameters": {theirs, false, inner, Wrong, Wrong},
-		"5 of theirs, alone":             {theirs, true, says(agents.ErrInstalled), Doubt, Doubt},
-		"2 of theirs":                    {theirs, true, says(agents.ErrArgs), Doubt, Doubt},
-		"no such agent":                  {theirs, false, none, Lack, Doubt},
-		"6 of ours":                      {ours, false, says(agents.ErrConfigured), Wrong, Wrong},
-		"5 of ours, alone":               {ours, true, says(agents.ErrInstalled), Lack, Doubt},
-		"5 of ours, after another":       {ours, false, says(agents.ErrInstalled), Doubt, Doubt},
-		"a unit that is nowhere":         {unit, true, none, Lack, Doubt},
-		"the same after another":         {unit, false, none, Lack, Doubt},
-		"no such interface, after it":    {ours, false, lasting, Lack, Doubt},
-		"a warning":                      {ours, true, says(agents.OK), Doubt, Doubt},
+		"6 of theirs, alone":             {theirs, true, says(agents.ErrConfigured), finding.NeedsForce, finding.Warn},
+		"6 of theirs, after another":     {theirs, false, says(agents.ErrConfigured), finding.Warn, finding.Warn},
+		"6 of theirs, a path is missing": {theirs, true, away, finding.Warn, finding.Warn},
+		"6 of theirs, by the parameters": {theirs, false, inner, finding.Refuse, finding.Refuse},
+		"5 of theirs, alone":             {theirs, true, says(agents.ErrInstalled), finding.Warn, finding.Warn},
+		"2 of theirs":                    {theirs, true, says(agents.ErrArgs), finding.Warn, finding.Warn},
+		"no such agent":                  {theirs, false, none, finding.NeedsForce, finding.Warn},
+		"6 of ours":                      {ours, false, says(agents.ErrConfigured), finding.Refuse, finding.Refuse},
+		"5 of ours, alone":               {ours, true, says(agents.ErrInstalled), finding.NeedsForce, finding.Warn},
+		"5 of ours, after another":       {ours, false, says(agents.ErrInstalled), finding.Warn, finding.Warn},
+		"a unit that is nowhere":         {unit, true, none, finding.NeedsForce, finding.Warn},
+		"the same after another":         {unit, false, none, finding.NeedsForce, finding.Warn},
+		"no such interface, after it":    {ours, false, lasting, finding.NeedsForce, finding.Warn},
+		"a warning":                      {ours, true, says(agents.OK), finding.Warn, finding.Warn},
 	} {
 		c := Case{Resource: "r", Agent: x.agent, Alone: x.alone, Answers: map[string]Answer{"n1": x.answer, "n2": x.answer}}
-		if got := Judge([]Case{c}); len(got) != 1 || got[0].Weight != x.want || len(got[0].Nodes) != 2 {
+		if got := Judge([]Case{c}); len(got) != 1 || got[0].Level != x.want || !strings.HasPrefix(got[0].Text, "n1, n2: ") {
 			t.Errorf("%s: %+v, want %v", name, got, x.want)
 		}
 		c.Answers["n3"] = Answer{Status: agents.Done}
-		if got := Judge([]Case{c}); got[0].Weight != x.elsewise {
+		if got := Judge([]Case{c}); got[0].Level != x.elsewise {
 			t.Errorf("%s, and well on n3: %+v, want %v", name, got, x.elsewise)
 		}
 	}
@@ -91,12 +93,12 @@ func TestWhatStartsBeforeItsPartnerDoesNotNeedIt(t *testing.T) {
 }
 
 func TestARunningFileSystemGetsNoDiskThatIsMountedElsewhere(t *testing.T) {
-	for want, active := range map[Weight]map[string]bool{Lack: {"n1": true}, Doubt: nil} {
+	for want, active := range map[finding.Level]map[string]bool{finding.NeedsForce: {"n1": true}, finding.Warn: nil} {
 		found := Judge([]Case{{
 			Resource: "data", Agent: agents.Spec{Class: agents.BuiltIn, Type: "filesystem"}, Alone: true, Active: active,
 			Answers: map[string]Answer{"n1": {Status: agents.Done}, "n2": {Status: agents.Done, Code: agents.ErrGeneric, Reason: "in use", Aside: true}},
 		}})
-		if len(found) != 1 || found[0].Weight != want {
+		if len(found) != 1 || found[0].Level != want {
 			t.Errorf("active on %v: %+v", active, found)
 		}
 	}

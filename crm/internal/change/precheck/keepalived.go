@@ -1,54 +1,26 @@
 package precheck
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/track"
+	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/internal/program"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// trackerEnvironment is that of a process. An imported tracker has ATTRIBUTE and SCRIPT in it.
-func trackerEnvironment(agent agents.Spec, params map[string]string) map[string]string {
-	if agent != (agents.Spec{Class: agents.BuiltIn, Type: "process"}) {
-		return nil
-	}
-	env, _ := program.Variables(params["environment"]) // the agent has read it
-	return env
-}
-
-// trackedScript is the script of an imported tracker as a check, with more arguments.
-func trackedScript(env, args map[string]string) (script check.Check, ok bool) {
-	args["command"] = env["SCRIPT"]
-	if env["RUN_AS"] != "" {
-		args["user"] = env["RUN_AS"]
-	}
-	script, problems := check.New(check.Exec, args)
-	return script, env["ATTRIBUTE"] != "" && len(problems) == 0
-}
-
-// lacksTrackedScript finds the script of an imported tracker missing. The tracker would start, report a
-// failure, and so take the addresses off this node.
-func lacksTrackedScript(agent agents.Spec, params map[string]string) (a Answer, found bool) {
-	script, ok := trackedScript(trackerEnvironment(agent, params), map[string]string{})
-	if !ok {
-		return Answer{}, false
-	}
-	if err := script.Lacks(); err != nil {
-		return Answer{Status: agents.Done, Code: agents.ErrInstalled, Lasting: true, Reason: "the tracked script can not be run, and would count as failed: " + err.Error()}, true
-	}
-	return Answer{}, false
-}
-
 // remarkOnNotify names the imported notify scripts that this machine can not run. Their process would
 // start all the same, since it ignores their results. Only commands that begin with a full path are looked at.
 func remarkOnNotify(agent agents.Spec, params map[string]string) string {
-	env := trackerEnvironment(agent, params)
-	if !strings.Contains(params["command"], `eval "$MASTER"`) {
+	env, _ := program.Variables(params["environment"]) // the agent has read it
+	if agent.Class != agents.BuiltIn || !strings.Contains(params["command"], `eval "$MASTER"`) {
 		return ""
 	}
 	var lacks []string
@@ -115,24 +87,22 @@ func KeepalivedRival(root string, resources []policy.Action) string {
 	return ""
 }
 
-// remarkOn warns if keepalived has the address of a vip, or the script of a tracker. It would hold that
-// address too, on the node that it chooses.
-func (k keepalivedHolds) remarkOn(agent agents.Spec, params map[string]string) string {
-	if ip, _ := addressIn(params["ip"]); agent == vip && k.addresses[ip] || k.scripts[trackerEnvironment(agent, params)["ATTRIBUTE"]] {
-		return "keepalived runs or starts at boot with this configuration too, so two nodes would hold an address; before you apply, run: systemctl disable --now keepalived"
+// explain adds a warning to an agent's answer if keepalived has the address of a vip, or a tracked script. It would
+// hold that address too, on the node that it chooses. The vip's advice to take another address or MAC is wrong then,
+// so [agents.Result.Taken] replaces its reason.
+func (k keepalivedHolds) explain(q Question, params map[string]string, a Answer, taken string) Answer {
+	const remark = "keepalived runs or starts at boot with this configuration too, so two nodes would hold an address; before you apply, run: systemctl disable --now keepalived"
+	ip, _ := addressIn(params["ip"])
+	script, _ := track.Read(state.BaseName(q.Resource), q.Agent, params)
+	if a.Code == agents.ErrConfigured || !(q.Agent == vip && k.addresses[ip]) && !k.scripts[script.Attribute] {
+		return a
 	}
-	return ""
-}
-
-// explain adds that warning to what an agent has said. A vip that finds its address or virtual MAC on an interface
-// of keepalived advises to take another one, which is wrong then.
-func (k keepalivedHolds) explain(agent agents.Spec, params map[string]string, a Answer) string {
-	remark := k.remarkOn(agent, params)
-	if remark == "" || a.Code == agents.ErrConfigured {
-		return a.Reason
+	if a.Code == agents.OK {
+		a.Finding = fault.StartsAtBoot
 	}
-	if fact, _, _ := strings.Cut(a.Reason, "; take "); fact != "" {
-		return fact + ". Also: " + remark
+	if a.Reason != "" {
+		a.Reason = cmp.Or(taken, a.Reason) + ". Also: "
 	}
-	return remark
+	a.Reason += remark
+	return a
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/track"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -34,14 +35,14 @@ func TestKeepalivedWithTheSameAddress(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if got := readKeepalived(root).remarkOn(vip, map[string]string{"ip": c.ip}); (got != "") != c.warned {
+		if got := readKeepalived(root).explain(Question{Agent: vip}, map[string]string{"ip": c.ip}, Answer{}, "").Reason; (got != "") != c.warned {
 			t.Errorf("%s: %q", name, got)
 		}
 		address := policy.Action{Resource: "front", Class: vip.Class, Type: vip.Type, Params: map[string]string{"ip": c.ip}}
 		if got := KeepalivedRival(root, []policy.Action{address}); (got != "") != c.warned {
 			t.Errorf("%s, for the status: %q", name, got)
 		}
-		got := readKeepalived(root).remarkOn(agents.Spec{Class: agents.BuiltIn, Type: "process"}, map[string]string{"environment": "ATTRIBUTE=chk"})
+		got := readKeepalived(root).explain(Question{Resource: "chk:0", Agent: track.Agent}, nil, Answer{}, "").Reason
 		if (got != "") != (name != "disabled") {
 			t.Errorf("%s, of a tracker: %q", name, got)
 		}
@@ -56,7 +57,7 @@ func TestATrackedScriptThatIsMissing(t *testing.T) {
 		`SCRIPT=/no/such/script.sh`:                          false,
 		``:                                                   false,
 	} {
-		if a, found := lacksTrackedScript(agents.Spec{Class: agents.BuiltIn, Type: "process"}, map[string]string{"environment": environment}); found != want {
+		if a, found := lacksTrackedScript("chk:0", agents.Spec{Class: agents.BuiltIn, Type: "process"}, map[string]string{"environment": environment}); found != want {
 			t.Errorf("%s: %+v", environment, a)
 		}
 	}
@@ -77,10 +78,10 @@ func TestANotifyScriptThatIsMissing(t *testing.T) {
 func TestAVirtualMACOfKeepalivedIsNoReasonToTakeAnother(t *testing.T) {
 	k := keepalivedHolds{addresses: map[string]bool{"10.0.0.100": true}}
 	said := Answer{Code: agents.ErrInstalled, Reason: "it is the MAC of this node's vrrp.51; take one that no machine has"}
-	if got := k.explain(vip, map[string]string{"ip": "10.0.0.100/24"}, said); !strings.Contains(got, "vrrp.51. Also: keepalived runs") {
+	if got := k.explain(Question{Agent: vip}, map[string]string{"ip": "10.0.0.100/24"}, said, "it is the MAC of this node's vrrp.51").Reason; !strings.Contains(got, "vrrp.51. Also: keepalived runs") {
 		t.Errorf("its address: %s", got)
 	}
-	if got := k.explain(vip, map[string]string{"ip": "10.0.0.101"}, said); got != said.Reason {
+	if got := k.explain(Question{Agent: vip}, map[string]string{"ip": "10.0.0.101"}, said, "it is the MAC of this node's vrrp.51").Reason; got != said.Reason {
 		t.Errorf("another address: %s", got)
 	}
 }

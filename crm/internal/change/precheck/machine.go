@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/ocf"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/fencing"
 	fenceagent "github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
@@ -39,8 +40,8 @@ func (m Machine) Answer(ctx context.Context, questions []Question) []Answer {
 	places := make(chan struct{}, atOnce)
 	var asked sync.WaitGroup
 	for i, q := range questions {
-		if q.Agent == runsChecks { // it mostly waits, and a few silent servers must not use up the time of all others
-			asked.Go(func() { answers[i] = tryChecks(ctx, q) })
+		if q.Kind() == AskTrial { // it mostly waits, and a few silent servers must not use up the time of all others
+			asked.Go(func() { answers[i] = m.answer(ctx, q) })
 			continue
 		}
 		places <- struct{}{}
@@ -54,33 +55,11 @@ func (m Machine) Answer(ctx context.Context, questions []Question) []Answer {
 }
 
 func (m Machine) answer(ctx context.Context, q Question) Answer {
-	if q.Agent == whichDevices {
-		return m.devices(ctx, q.Params)
-	}
-	if q.Agent == hasForChecks {
-		return lackForChecks(q)
-	}
-	if q.Agent == unitIsActive {
-		return activeUnit("/run/systemd/units", q)
-	}
-	if q.Agent == stopsInTime {
-		return m.stopTime(ctx, q)
-	}
-	if q.Agent == hasWatchdog {
-		return lackOfWatchdog(q)
-	}
-	if q.Agent == admitsClients {
-		return judgeFirewall(q)
-	}
-	if q.Agent == listensOn {
-		return takenPorts(q)
-	}
-	if q.Agent == hasForAlert {
-		return m.lackForAlert(q)
-	}
-	if q.Agent == catchesUp {
-		return m.catchUp(ctx, q)
-	}
+	return kinds[q.Kind()].answer(m, ctx, q)
+}
+
+// validate asks the resource's agent, and adds what that does not look at.
+func (m Machine) validate(ctx context.Context, q Question) Answer {
 	params, hidden, missing := m.reveal(q.Params)
 	if len(missing) > 0 {
 		return Answer{Missing: missing}
@@ -111,6 +90,9 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 		Elsewhere: q.Meta[runsElsewhere] == "true",
 	})
 	a := Answer{Status: r.Status, Code: r.Code, Reason: fenceagent.Hide(hidden, r.Reason), Lasting: r.Lasting, Aside: r.Aside != ""}
+	if r.AtBoot != "" && r.Code == agents.OK {
+		a.Finding = fault.StartsAtBoot
+	}
 	if r.Code != agents.OK && meta != nil {
 		a.Inner, a.Absent = looksInside(meta), ocf.AbsentPath(params, meta, r.Reason)
 		a.Paths = namesOf(r.Absent)
@@ -126,16 +108,17 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 	}
 	if r.Code == agents.OK {
 		if taken, found := m.taken(ctx, q, params); found {
+			taken.Finding = AddressInUse
 			if ip, _ := addressIn(params["ip"]); m.keepalived.addresses[ip] {
 				taken.Reason = "parameter ip: another machine has " + ip + ", which is in the configuration of keepalived; before you apply, run on every node: systemctl disable --now keepalived"
 			}
 			return taken
 		}
-		if lacks, found := lacksTrackedScript(q.Agent, params); found {
+		if lacks, found := lacksTrackedScript(q.Resource, q.Agent, params); found {
 			return lacks
 		}
 	}
-	a.Reason = m.keepalived.explain(q.Agent, params, a)
+	a = m.keepalived.explain(q, params, a, r.Taken)
 	if r.Code == agents.OK { // no remark hides another one
 		remarks := []string{a.Reason, remarkOn(q, params), remarkOnBoot("/etc", q.Agent, params), remarkOnNotify(q.Agent, params)}
 		a.Reason = strings.Join(slices.DeleteFunc(remarks, func(text string) bool { return text == "" }), ". Also: ")

@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/track"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -21,18 +23,17 @@ var systemFolders = []string{"/usr", "/bin", "/sbin"}
 // paths are the file's names, and are empty if the agent has not said what it lacks.
 func mayBring(before []*policy.Resource, paths []string) bool {
 	return slices.ContainsFunc(before, func(r *policy.Resource) bool {
-		ours := r.Class == agents.BuiltIn
 		switch {
-		case ours && (r.Type == "vip" || r.Type == state.VirtualServerType), r.Provider == "heartbeat" && r.Type == "IPaddr2":
+		case (trait.Address | trait.Balancer).Of(r), r.Class == agents.BuiltIn && r.Type == track.Agent.Type:
 			return false
 		case len(paths) == 0:
 			return true
-		case ours && r.Type == "filesystem", r.Provider == "heartbeat" && r.Type == "Filesystem":
+		case trait.Mount.Of(r):
 			dirs := directoriesOf(r)
 			return len(dirs) == 0 || anyInside(paths, dirs) // a template or a default may name the directory
-		case ours && (r.Type == "postgres" || r.Type == "mariadb"):
+		case trait.Database.Of(r):
 			return anyInside(paths, append(directoriesOf(r), "/run", "/var")) // its data and its socket
-		case ours && r.Type == "process", r.Class == "systemd" && !strings.HasSuffix(r.Type, "mount"):
+		case trait.Process.Of(r), r.Class == "systemd" && !strings.HasSuffix(r.Type, "mount"):
 			return slices.ContainsFunc(paths, func(p string) bool { return !anyInside([]string{p}, systemFolders) })
 		}
 		return true
@@ -40,12 +41,8 @@ func mayBring(before []*policy.Resource, paths []string) bool {
 }
 
 func directoriesOf(r *policy.Resource) (dirs []string) {
-	for _, set := range r.Params {
-		for _, p := range set.Pairs {
-			if p.Name == "directory" || p.Name == "data" {
-				dirs = append(dirs, filepath.Clean(p.Value))
-			}
-		}
+	for _, dir := range append(paramValues(r, "directory"), paramValues(r, "data")...) {
+		dirs = append(dirs, filepath.Clean(dir))
 	}
 	return dirs
 }
@@ -94,7 +91,7 @@ func throughFirstLink(path string) (string, bool) {
 // it could bring one up: there are only addresses, virtual servers, and cloned processes, which do not wait for it.
 func FindsItsLinks(c *policy.Config, primitive string) bool {
 	return !slices.ContainsFunc(startNeeds(c).before(primitive), func(r *policy.Resource) bool {
-		everywhere := r.Class == agents.BuiltIn && r.Type == "process" && slices.ContainsFunc(c.Resources, func(top policy.Resource) bool {
+		everywhere := trait.Process.Of(r) && slices.ContainsFunc(c.Resources, func(top policy.Resource) bool {
 			return top.Kind == policy.Clone && state.Descendants(&top)[r.ID]
 		})
 		return !everywhere && mayBring([]*policy.Resource{r}, nil)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -70,12 +71,12 @@ func TestALinkLeadsToADiskThatIsNotMounted(t *testing.T) {
 func TestWhatRunsIsNotStoppedForAMissingFile(t *testing.T) {
 	config := read(t, `resource "ocf:heartbeat:nginx" "app" {}`)
 	lacks := Answer{Status: agents.Done, Code: agents.ErrConfigured, Reason: "cannot parse /etc/x.conf", Absent: "/etc/x.conf"}
-	for runs, want := range map[bool]Weight{true: Lack, false: Doubt} {
+	for runs, want := range map[bool]finding.Level{true: finding.NeedsForce, false: finding.Warn} {
 		c := Case{Resource: "app", Agent: agents.Spec{Class: "ocf"}, Alone: true, needs: startNeeds(config), Answers: map[string]Answer{"n1": lacks, "n2": lacks}}
 		if runs {
 			c.InForce, c.Active = true, map[string]bool{"n1": true}
 		}
-		if found := Judge([]Case{c}); len(found) != 1 || found[0].Weight != want {
+		if found := Judge([]Case{c}); len(found) != 1 || found[0].Level != want {
 			t.Errorf("it runs %t: %+v", runs, found)
 		}
 	}
@@ -92,12 +93,12 @@ func TestANewMemberThatCanNotRunDoesNotStopItsGroup(t *testing.T) {
 	st.Nodes["n2"] = &state.Node{Name: "n2", Phase: state.PhaseMember}
 	st.Config.Policy = read(t, "group \"g\" {\n"+first+last+"}\n")
 	const added = `resource "ocf:x:y" "new" {}` + "\n"
-	for members, want := range map[string]Weight{added + first + last: Lack, first + added + last: Lack, first + last + added: Doubt} {
+	for members, want := range map[string]finding.Level{added + first + last: finding.NeedsForce, first + added + last: finding.NeedsForce, first + last + added: finding.Warn} {
 		round := Changes(st, time.Now(), st.Config.Policy, read(t, "group \"g\" {\n"+members+"}\n"))
 		for node := range st.Nodes {
 			round.Take(node, []Answer{{Status: agents.Done, Code: agents.ErrInstalled, Reason: "no such command"}})
 		}
-		if found := round.Findings(nil); len(found) == 0 || found[0].Weight != want {
+		if found := round.Findings(nil); len(found) == 0 || found[0].Level != want {
 			t.Errorf("%s: %+v", members, found)
 		}
 	}

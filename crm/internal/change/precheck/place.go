@@ -1,10 +1,10 @@
 package precheck
 
 import (
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -12,7 +12,7 @@ import (
 // Place asks one node whether it could take resources over that run, and are about to be stopped
 // where they are. parts are the names of the primitives.
 func Place(st *state.State, now time.Time, parts map[string]bool, node string) *Round {
-	r := &Round{Questions: map[string][]Question{}, cases: map[string]*Case{}, places: map[string][]string{}, state: st}
+	r := newRound(st, now)
 	dependent := startNeeds(st.Config.Policy)
 	for a := range policy.Validations(st.Input(now, "", true)) {
 		if a.Node != node || !parts[state.BaseName(a.Resource)] {
@@ -30,12 +30,7 @@ func Place(st *state.State, now time.Time, parts map[string]bool, node string) *
 }
 
 // Unchecked tells of the checks that the node which was asked could not make, and of its firewall. They keep nothing from starting.
-func (r *Round) Unchecked() (out []string) {
-	for _, f := range r.lacking() {
-		out = append(out, f.String())
-	}
-	return out
-}
+func (r *Round) Unchecked() []string { return r.remarks.findings().Texts() }
 
 // ObstaclesOf are what would make a primitive's start fail on the node that was asked. What may only be
 // missing because another resource is not active there yet is none, and neither is a remark.
@@ -47,7 +42,7 @@ func (r *Round) ObstaclesOf(name string) []string {
 	for _, a := range r.cases[name].Answers {
 		c := *r.cases[name]
 		for _, f := range c.judge(a, c.Alone) {
-			if f.Weight >= Lack || (c.ours() || c.Agent.Class == "stonith") && a.Code == agents.ErrGeneric {
+			if f.Level.Refuses() || (c.ours() || c.Agent.Class == "stonith") && a.Code == agents.ErrGeneric {
 				out = append(out, f.Text)
 			}
 		}
@@ -65,8 +60,8 @@ func (r *Round) DoubtsOf(name string) []string {
 	var out []string
 	for _, a := range c.Answers {
 		for _, f := range c.judge(a, c.Alone) {
-			if f.Weight == Doubt && a.Status == agents.Done && (a.Code == agents.ErrInstalled || a.namedPath() != nil) && c.unexcused(a) {
-				out = append(out, strings.TrimSuffix(f.Text, c.excuse(a, c.Alone)))
+			if f.Level == finding.Warn && a.Status == agents.Done && (a.Code == agents.ErrInstalled || a.namedPath() != nil) && c.unexcused(a) {
+				out = append(out, c.said(a))
 			}
 		}
 	}

@@ -9,8 +9,7 @@ import (
 )
 
 // needs says which resources may have to be active before which: what comes earlier in a group, or
-// stands on the other side of an order or a colocation. Mostly that is not so; it only has to hold
-// that no others are needed.
+// stands on the other side of an order or a colocation. It may list too many, never too few.
 type needs struct {
 	primitives map[string]*policy.Resource
 	inside     map[string][]string // whatever can be named -> the primitives that it means

@@ -6,16 +6,20 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/internal/check"
 )
 
-// Question asks a node whether it could run a resource.
+// Question asks a node whether it could run a resource, or is of another [Kind].
 type Question struct {
 	Resource string            `json:"resource"` // an instance's name, as the agent gets it
 	Agent    agents.Spec       `json:"agent"`
 	Params   map[string]string `json:"params,omitempty"` // secrets as references
 	Meta     map[string]string `json:"meta,omitempty"`
 	Timeout  time.Duration     `json:"timeout"`
+
+	take  func(Answer) // what the asking round does with the answer
+	aside bool         // a trial that does not report checks which the node can not make
 }
 
 // runsElsewhere is what the Meta of a question says ("true") when another node runs the
@@ -32,6 +36,10 @@ const ReplacesDevice = "replaces-device"
 
 // Answer is what a node says to a question. The zero value says that all is well.
 type Answer struct {
+	// Finding is the code of what the node has found, if that is more exact than the one of the question's kind.
+	// The releases send none.
+	Finding finding.Code `json:"finding,omitempty"`
+
 	// Missing are the secrets that the node does not have. Without them the agent was not
 	// asked.
 	Missing []Secret `json:"missing,omitempty"`

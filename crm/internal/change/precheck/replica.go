@@ -7,9 +7,6 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 )
 
-// catchesUp stands for the agent in a [CatchUp] question. An older member answers that it has no such agent.
-var catchesUp = agents.Spec{Class: "replica", Type: "catch-up"}
-
 // Replica is an agent whose instances have to apply what they have received before they are promoted.
 type Replica interface {
 	// CatchUp waits for that. It is false if the instance is still behind when ctx ends.
@@ -19,7 +16,9 @@ type Replica interface {
 // CatchUp asks a node to wait, for limit at most, until its replica of a resource with a built-in
 // agent has caught up. See [Answer.Behind].
 func CatchUp(resource, agent string, limit time.Duration) Question {
-	return Question{Resource: resource, Agent: catchesUp, Params: map[string]string{"agent": agent}, Timeout: limit}
+	q := AskCatchUp.about(resource, "agent", agent)
+	q.Timeout = limit
+	return q
 }
 
 func (m Machine) catchUp(ctx context.Context, q Question) Answer {

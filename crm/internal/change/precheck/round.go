@@ -10,7 +10,10 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -25,19 +28,21 @@ type Round struct {
 	places map[string][]string // the nodes that may run a resource, by its configured name
 	state  *state.State
 	after  *policy.Config // of a change
-	disks  disks
-	trials []trial
+	now    time.Time
 
-	now          time.Time
+	judges       []func() finding.List // of the questions other than validations, called once the answers are in
+	remarks      remarks
 	serverTrials []*serverTrial
-	sorryTrials  map[string]*sorryTrial // by the name in the question
-	own          map[string]bool        // the addresses of nodes and resources
-	scriptTrials []*scriptTrial
-	takenPorts   []Finding
+	sorryAsked   map[string]bool // by virtual server
+	own          map[string]bool // the addresses of nodes and resources
 	drops        string
-	lacks        map[lack][]string                       // the nodes that have said so
-	stopsInTime  map[string]bool                         // the resources whose stop timeout is enough for some node
-	ruledOut     func() func(resource, node string) bool // by the new configuration
+}
+
+func newRound(st *state.State, now time.Time) *Round {
+	return &Round{
+		Questions: map[string][]Question{}, cases: map[string]*Case{}, places: map[string][]string{}, state: st, now: now,
+		remarks: remarks{}, sorryAsked: map[string]bool{},
+	}
 }
 
 // Changes asks about all that is new between two configurations of a cluster: a resource,
@@ -58,7 +63,8 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 		known[place{a.Resource, a.Node}] = call{specOf(a), a.Params}
 		inForce[state.BaseName(a.Resource)] = true
 	}
-	r := &Round{Questions: map[string][]Question{}, cases: map[string]*Case{}, places: map[string][]string{}, state: st, after: after, now: now}
+	r := newRound(st, now)
+	r.after = after
 	losesDevice := slices.ContainsFunc(before.Resources, func(d policy.Resource) bool {
 		return d.Class == "stonith" && state.FindResource(after, d.ID) == nil
 	})
@@ -166,74 +172,111 @@ func (r *Round) add(a policy.Action, dependent *needs) {
 		r.order = append(r.order, name)
 	}
 	r.cases[name].Answers[a.Node] = Answer{Status: agents.Cancelled} // until there is one
-	r.Questions[a.Node] = append(r.Questions[a.Node], q)
+	r.ask(a.Node, q, func(answer Answer) { r.cases[name].Answers[a.Node] = answer })
+}
+
+// ask adds a question to a node. take gets the answer, if the node gives one and knows the kind of question.
+func (r *Round) ask(node string, q Question, take func(Answer)) {
+	q.take = take
+	r.Questions[node] = append(r.Questions[node], q)
+}
+
+// members are the nodes that can be asked, whether or not they may run a resource now.
+func (r *Round) members() []string {
+	return slices.DeleteFunc(mapkeys.Sorted(r.state.Nodes), func(node string) bool { return r.state.Nodes[node].Phase != state.PhaseMember })
 }
 
 // Take notes what a node answered, in the order of its questions.
 func (r *Round) Take(node string, answers []Answer) {
-	for i, q := range r.Questions[node] {
-		switch {
-		case i >= len(answers):
-		case q.Agent == whichDevices:
-			r.disks.numbers[node] = answers[i].Devices
-		case q.Agent == runsChecks:
-			r.takeTrial(node, q, answers[i])
-			r.takeScriptTrial(node, q, answers[i])
-		case q.Agent == hasForChecks:
-			r.takeCheckLack(node, q, answers[i])
-		case q.Agent == unitIsActive:
-			r.takeActiveUnit(node, q, answers[i])
-		case q.Agent == stopsInTime:
-			r.takeStopTime(node, q, answers[i])
-		case q.Agent == hasWatchdog:
-			r.takeWatchdogLack(node, q, answers[i])
-		case q.Agent == admitsClients:
-			r.takeObjections(node, q, answers[i])
-		case q.Agent == listensOn:
-			r.takePorts(node, q, answers[i])
-		case q.Agent == hasForAlert:
-			r.takeAlertLack(node, q, answers[i])
-		default:
-			r.cases[state.BaseName(q.Resource)].Answers[node] = answers[i]
+	for i, q := range r.Questions[node][:min(len(answers), len(r.Questions[node]))] {
+		if a := answers[i]; q.Kind() == AskValidate {
+			q.take(a)
+		} else if a.Code == agents.OK && a.Status != agents.Cancelled {
+			a.Finding = cmp.Or(a.Finding, kinds[q.Kind()].code)
+			q.take(a)
 		}
 	}
 }
 
 // Findings judges the answers. silent says, for nodes that gave none, why.
-func (r *Round) Findings(silent map[string]string) []Finding {
+func (r *Round) Findings(silent map[string]string) finding.List {
 	cases := make([]Case, 0, len(r.order))
 	late := map[string]int{}
 	for _, name := range r.order {
 		c := *r.cases[name]
 		c.More = c.More || r.More
 		cases = append(cases, c)
-		for node, a := range r.cases[name].Answers {
+		for node, a := range c.Answers {
 			if a.Status == agents.Cancelled && silent[node] == "" {
 				late[node]++
 			}
 		}
 	}
-	out := slices.Concat(Judge(cases), r.disks.findings(), r.entangled(), r.failedTrials(), r.failedServers(), r.failedScripts(), r.takenPorts, r.lacking())
-	for _, node := range slices.Sorted(maps.Keys(silent)) {
-		if about := r.about(node); len(about) > 0 {
-			out = append(out, Finding{Nodes: []string{node}, Text: "not asked whether it could run " + some(about) + ": " + silent[node]})
+	out := append(Judge(cases), r.unitTies()...)
+	for _, judge := range r.judges {
+		out = append(out, judge()...)
+	}
+	out = append(out, r.remarks.findings()...)
+	for _, node := range mapkeys.Sorted(silent) {
+		if about := r.resourcesAsked(node); len(about) > 0 {
+			out = append(out, NotAsked("not asked whether it could run "+some(about)+": "+silent[node], node))
 		}
 	}
-	for _, node := range slices.Sorted(maps.Keys(late)) {
-		out = append(out, Finding{Nodes: []string{node}, Text: fmt.Sprintf("did not come to %d of %d resources in time", late[node], len(r.about(node)))})
+	for _, node := range mapkeys.Sorted(late) {
+		out = append(out, NotAsked(fmt.Sprintf("did not come to %d of %d resources in time", late[node], len(r.resourcesAsked(node))), node))
 	}
 	return out
 }
 
-// about names the resources that a node was to be asked about.
-func (r *Round) about(node string) []string {
-	asides := []agents.Spec{whichDevices, hasForChecks, hasForAlert, hasWatchdog, admitsClients, unitIsActive, stopsInTime, listensOn}
-	names := make([]string, 0, len(r.Questions[node]))
+// NotAsked is the warning that some nodes have not answered.
+func NotAsked(why string, nodes ...string) finding.Finding {
+	return on(nodes, finding.Finding{Code: NodeNotAsked, Level: finding.Warn, Text: why})
+}
+
+// resourcesAsked names the resources that a node was to validate, or to try the checks of.
+func (r *Round) resourcesAsked(node string) (names []string) {
 	for _, q := range r.Questions[node] {
-		name, _, _ := strings.Cut(q.Resource, "/") // trials of a sorry server or from a backup have a suffix
-		if !slices.Contains(asides, q.Agent) && (q.Agent != runsChecks || r.cases[name] == nil) {
-			names = append(names, name)
+		if q.Kind() == AskValidate || q.Kind() == AskTrial && r.cases[q.Resource] == nil {
+			names = append(names, q.Resource)
 		}
 	}
 	return names
+}
+
+// onlyChanges reports whether the change leaves all resources alone but virtual servers and those that also accepts.
+// Any other may be what makes a new check or script pass.
+func (r *Round) onlyChanges(also func(*Case) bool) bool {
+	return !slices.ContainsFunc(r.order, func(name string) bool {
+		return r.cases[name].Agent.Type != state.VirtualServerType && (also == nil || !also(r.cases[name]))
+	})
+}
+
+// on puts the nodes that say so in front of a finding's text: "n1, n3: no secret …". A single one is its subject.
+func on(nodes []string, f finding.Finding) finding.Finding {
+	nodes = slices.Compact(slices.Sorted(slices.Values(nodes)))
+	if f.Text, f.Node = some(nodes)+": "+f.Text, ""; len(nodes) == 1 {
+		f.Node = nodes[0]
+	}
+	return f
+}
+
+// some lists nodes, in a large cluster the first ones.
+func some(nodes []string) string { return plain.Few(nodes, 8) }
+
+// remarks are warnings, each with the nodes that it holds for.
+type remarks map[finding.Finding][]string
+
+// note adds the reason of an answer, if it has one, to a warning that begins the sentence.
+func (rs remarks) note(node string, a Answer, f finding.Finding) {
+	if a.Reason != "" {
+		f.Code, f.Level, f.Text = a.Finding, finding.Warn, f.Text+a.Reason
+		rs[f] = append(rs[f], node)
+	}
+}
+
+func (rs remarks) findings() (out finding.List) {
+	for _, f := range slices.SortedFunc(maps.Keys(rs), func(a, b finding.Finding) int { return strings.Compare(a.Text, b.Text) }) {
+		out = append(out, on(rs[f], f))
+	}
+	return out
 }

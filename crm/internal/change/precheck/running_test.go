@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -21,21 +22,21 @@ func TestTheWordOfTheNodeThatRunsIt(t *testing.T) {
 		runs, others Answer
 		active       bool
 		settled      bool
-		want         Weight
+		want         finding.Level
 	}{
-		"another type than on the disk, which the others do not see": {xfs, absent, true, false, Lack},
-		"the same before it has ever run":                            {xfs, absent, false, true, Doubt},
-		"the same, and another node can run it":                      {xfs, well, true, true, Doubt},
-		"a mistyped device":                                          {typo, typo, true, true, Lack},
-		"a device of a volume group that the change brings as well":  {typo, typo, true, false, Doubt},
-		"a mistyped device in a new group":                           {typo, typo, false, true, Doubt},
+		"another type than on the disk, which the others do not see": {xfs, absent, true, false, finding.NeedsForce},
+		"the same before it has ever run":                            {xfs, absent, false, true, finding.Warn},
+		"the same, and another node can run it":                      {xfs, well, true, true, finding.Warn},
+		"a mistyped device":                                          {typo, typo, true, true, finding.NeedsForce},
+		"a device of a volume group that the change brings as well":  {typo, typo, true, false, finding.Warn},
+		"a mistyped device in a new group":                           {typo, typo, false, true, finding.Warn},
 	} {
 		c := Case{Resource: "fs", Agent: ours, Settled: x.settled, InForce: x.active, Answers: map[string]Answer{"n1": x.runs, "n2": x.others, "n3": x.others}}
 		if x.active {
 			c.Active = map[string]bool{"n1": true}
 		}
 		found := Judge([]Case{c})
-		if len(found) == 0 || found[0].Weight != x.want {
+		if len(found) == 0 || found[0].Level != x.want {
 			t.Errorf("%s: %+v, want %s", name, found, x.want)
 		}
 	}
@@ -71,10 +72,10 @@ func TestABrokenDeviceDoesNotReplaceAWorkingOne(t *testing.T) {
 	st.Nodes["n1"] = &state.Node{Name: "n1", Phase: state.PhaseMember}
 	st.Config.Policy = read(t, device("old"))
 	const unfencing = `fence "scsi" "disks" { targets = ["n1"] }` // all that runs would stop for it
-	for text, want := range map[string]Weight{device("new"): Lack, device("old") + device("new"): Doubt, device("old") + unfencing: Lack} {
+	for text, want := range map[string]finding.Level{device("new"): finding.NeedsForce, device("old") + device("new"): finding.Warn, device("old") + unfencing: finding.NeedsForce} {
 		round := Changes(st, time.Now(), st.Config.Policy, read(t, text))
 		round.Take("n1", []Answer{{Status: agents.Done, Code: agents.ErrGeneric, Reason: "nobody answers"}})
-		if found := round.Findings(nil); len(found) != 1 || found[0].Weight != want {
+		if found := round.Findings(nil); len(found) != 1 || found[0].Level != want {
 			t.Errorf("%s: %+v", text, found)
 		}
 	}
@@ -84,9 +85,9 @@ func TestABrokenDeviceDoesNotReplaceAWorkingOne(t *testing.T) {
 func TestAnUnrelatedPathExcusesNoChangeOfWhatRuns(t *testing.T) {
 	for _, code := range []agents.Code{agents.ErrArgs, agents.ErrPermission, agents.ErrInstalled, agents.ErrConfigured} {
 		a := Answer{Status: agents.Done, Code: code, Reason: "no such user", Absent: "/var/lib/pgsql/tmp"}
-		for want, active := range map[Weight]map[string]bool{Lack: {"n1": true}, Doubt: nil} {
+		for want, active := range map[finding.Level]map[string]bool{finding.NeedsForce: {"n1": true}, finding.Warn: nil} {
 			c := Case{Resource: "pg", Agent: agents.Spec{Class: "ocf", Type: "pgsql"}, Settled: true, Active: active, Answers: map[string]Answer{"n1": a, "n2": a}}
-			if found := Judge([]Case{c}); len(found) == 0 || found[0].Weight != want {
+			if found := Judge([]Case{c}); len(found) == 0 || found[0].Level != want {
 				t.Errorf("%s, active on %v: %+v", code, active, found)
 			}
 		}

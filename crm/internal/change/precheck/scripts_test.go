@@ -47,15 +47,15 @@ func TestAChangedTrackedScriptIsTried(t *testing.T) {
 		for node, questions := range r.Questions {
 			answers := make([]Answer, len(questions))
 			for i, q := range questions {
-				if q.Agent == runsChecks {
-					answers[i] = tryChecks(t.Context(), q)
+				if q.Kind() == AskTrial {
+					answers[i] = Machine{}.answer(t.Context(), q)
 				}
 			}
 			r.Take(node, answers)
 		}
 		got := ""
 		for _, f := range r.Findings(nil) {
-			got += fmt.Sprint(f.Weight, ": ", f)
+			got += fmt.Sprint(levelTitles[f.Level], ": ", f.Text)
 		}
 		if got != c.want {
 			t.Errorf("%s to %s: got %q, want %q", c.before, c.after, got, c.want)

@@ -3,11 +3,13 @@ package precheck
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -16,13 +18,13 @@ import (
 // TimeoutStopSec is easily forgotten on one node, which is then fenced when the service hangs. So all are asked,
 // and those are named for which a timeout is too short that is enough for another.
 
-// stopsInTime stands in a question in place of an agent.
-var stopsInTime = agents.Spec{Class: "unit", Type: "stop"}
-
 // askForStopTimes asks about the units that are new, or whose stop timeout changes.
 func (r *Round) askForStopTimes(before, after *policy.Config) {
-	r.stopsInTime = map[string]bool{}
-	r.ruledOut = sync.OnceValue(func() func(resource, node string) bool {
+	slow, enough := remarks{}, map[string]bool{} // enough: the resource's timeout suits some node
+	r.judges = append(r.judges, func() finding.List {
+		return slices.DeleteFunc(slow.findings(), func(f finding.Finding) bool { return !enough[f.Resource] })
+	})
+	ruledOut := sync.OnceValue(func() func(resource, node string) bool {
 		next := *r.state
 		next.Config.Policy, next.Removed = after, nil
 		return policy.RuledOut(next.AsConfigured(r.now))
@@ -41,15 +43,21 @@ func (r *Round) askForStopTimes(before, after *policy.Config) {
 		if timeout == known[res.ID] && r.cases[res.ID] == nil {
 			return
 		}
-		for node, n := range r.state.Nodes {
-			if n.Phase == state.PhaseMember {
-				r.Questions[node] = append(r.Questions[node], Question{Resource: res.ID, Agent: stopsInTime, Params: map[string]string{"unit": res.Type}, Timeout: timeout})
-			}
+		q := AskStopTime.about(res.ID, "unit", res.Type)
+		q.Timeout = timeout
+		for _, node := range r.members() {
+			r.ask(node, q, func(a Answer) {
+				if a.Reason == "" {
+					enough[res.ID] = true
+				} else if !ruledOut()(res.ID, node) && !ruledOut()(res.ID+":0", node) { // in a clone, only instances have names
+					slow.note(node, a, finding.Finding{Resource: res.ID})
+				}
+			})
 		}
 	})
 }
 
-// stopTime answers such a question, without a reason if the timeout is enough.
+// stopTime answers without a reason if the timeout is enough.
 func (m Machine) stopTime(ctx context.Context, q Question) Answer {
 	unit := agents.Spec{Class: "systemd", Type: q.Params["unit"]}
 	agent, err := m.Agents(unit)
@@ -67,15 +75,4 @@ func (m Machine) stopTime(ctx context.Context, q Question) Answer {
 		}
 	}
 	return Answer{}
-}
-
-// takeStopTime notes an answer. A member of an older version says that it has no such agent.
-func (r *Round) takeStopTime(node string, q Question, a Answer) {
-	switch {
-	case a.Code != agents.OK || a.Status == agents.Cancelled:
-	case a.Reason == "":
-		r.stopsInTime[q.Resource] = true
-	case !r.ruledOut()(q.Resource, node) && !r.ruledOut()(q.Resource+":0", node): // in a clone, only instances have names
-		r.noteLack(node, lack{object: q.Resource, text: a.Reason, ofStop: true})
-	}
 }

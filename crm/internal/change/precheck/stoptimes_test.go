@@ -2,7 +2,6 @@ package precheck
 
 import (
 	"context"
-	"strings"
 	"testing"
 	"time"
 
@@ -53,7 +52,7 @@ func TestANodeWhoseUnitStopsMoreSlowlyIsNamed(t *testing.T) {
 			m := Machine{Agents: func(agents.Spec) (agents.Agent, error) { return unitThatStopsIn(needs[node]), nil }}
 			answers := make([]Answer, len(questions))
 			for i, q := range questions {
-				if q.Agent == stopsInTime {
+				if q.Kind() == AskStopTime {
 					answers[i] = m.stopTime(t.Context(), q)
 				}
 			}
@@ -61,7 +60,7 @@ func TestANodeWhoseUnitStopsMoreSlowlyIsNamed(t *testing.T) {
 		}
 		named := ""
 		for _, f := range r.Findings(nil) {
-			named += strings.Join(f.Nodes, " ")
+			named += f.Node
 		}
 		if named != c.named {
 			t.Errorf("%s: %v", story, r.Findings(nil))

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -34,7 +35,7 @@ func TestANewDeviceThatATopologyReliesOnHasToAnswer(t *testing.T) {
 			t.Fatalf("%s: %+v", name, q)
 		}
 		r.Take("n1", []Answer{{Status: agents.Done, Code: agents.ErrGeneric, Reason: "connection refused"}})
-		if found := r.Findings(nil); len(found) != 1 || (found[0].Weight == Lack) != c.asked {
+		if found := r.Findings(nil); len(found) != 1 || (found[0].Level == finding.NeedsForce) != c.asked {
 			t.Errorf("%s: %+v", name, found)
 		}
 	}

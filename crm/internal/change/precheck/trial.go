@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -21,9 +22,6 @@ import (
 // Invariant: a change that only adds or alters checks is refused if one of them fails, unless
 // forced.
 
-// runsChecks stands in a question in place of an agent.
-var runsChecks = agents.Spec{Class: "check", Type: "run"}
-
 // Trial asks a node to run checks once against each target, all at the same time. The answers
 // are in [Answer.Checks], ordered by target and then by check.
 func Trial(resource, checks string, targets ...check.Target) Question {
@@ -31,11 +29,11 @@ func Trial(resource, checks string, targets ...check.Target) Question {
 	for _, t := range targets {
 		list = append(list, net.JoinHostPort(t.Host, strconv.Itoa(t.Port)))
 	}
-	return Question{Resource: resource, Agent: runsChecks, Params: map[string]string{"checks": checks, "targets": strings.Join(list, " ")}}
+	return AskTrial.about(resource, "checks", checks, "targets", strings.Join(list, " "))
 }
 
-// tryChecks answers a Trial.
-func tryChecks(ctx context.Context, q Question) Answer {
+// runChecks answers a Trial.
+func (Machine) runChecks(ctx context.Context, q Question) Answer {
 	checks, err := check.Parse(q.Params["checks"])
 	if err != nil {
 		return Answer{Status: agents.Done, Code: agents.ErrConfigured, Reason: err.Error()}
@@ -69,13 +67,6 @@ func ChecksOn(st *state.State, r *policy.Resource) map[string][]policy.Op {
 	return out
 }
 
-// trial is a new check that is tried on one node.
-type trial struct {
-	resource, node string
-	op             policy.Op
-	answer         *check.Answer
-}
-
 // tryNewChecks asks about the checks that after has and before has not.
 func (r *Round) tryNewChecks(before, after *policy.Config) {
 	known := map[[3]string]bool{}
@@ -91,47 +82,34 @@ func (r *Round) tryNewChecks(before, after *policy.Config) {
 		for _, node := range slices.Sorted(maps.Keys(on)) {
 			for _, op := range on[node] {
 				if !known[[3]string{res.ID, op.Role(), op.Check()}] {
-					r.trials = append(r.trials, trial{resource: res.ID, node: node, op: op})
-					r.Questions[node] = append(r.Questions[node], Trial(res.ID, op.Check(), check.Target{}))
+					r.tryCheck(res.ID, node, op)
 				}
 			}
 		}
 	})
 }
 
-func (r *Round) takeTrial(node string, q Question, a Answer) {
-	if t := r.sorryTrials[q.Resource]; t != nil {
-		t.take(a)
-	}
-	if t := r.serverTrialOf(q.Resource); t != nil {
-		t.answers = a.Checks
-	}
-	if resource, ok := strings.CutSuffix(q.Resource, fromBackup); ok {
-		r.serverTrialOf(resource).backups[node] = a.Checks
-	}
-	for i, t := range r.trials {
-		if t.node == node && t.resource == q.Resource && t.op.Check() == q.Params["checks"] && len(a.Checks) == 1 {
-			r.trials[i].answer = &a.Checks[0]
+// try has a node run one check. If that does not pass, failed makes the finding.
+func (r *Round) try(node string, q Question, failed func(check.Answer) finding.Finding) {
+	var answers []check.Answer
+	r.ask(node, q, func(a Answer) { answers = a.Checks })
+	r.judges = append(r.judges, func() finding.List {
+		if len(answers) != 1 || answers[0].OK {
+			return nil
 		}
-	}
+		return finding.List{on([]string{node}, failed(answers[0]))}
+	})
 }
 
-// failedTrials tells of the new checks that did not pass. If the change touches resources other
-// than virtual servers, it may be what makes them pass, so they are only warned of.
-func (r *Round) failedTrials() []Finding {
-	var out []Finding
-	for _, t := range r.trials {
-		if t.answer == nil || t.answer.OK {
-			continue
+func (r *Round) tryCheck(resource, node string, op policy.Op) {
+	r.try(node, Trial(resource, op.Check(), check.Target{}), func(a check.Answer) finding.Finding {
+		f := finding.Finding{Code: CheckFails, Level: finding.Warn, Resource: resource, At: op.Pos, Text: a.String() + "; " + resource + " would count as failed"}
+		if a.Unable {
+			f.Text = a.String() + "; " + resource + " would go unchecked"
 		}
-		f := Finding{Resource: t.resource, Nodes: []string{t.node}, Text: t.answer.String() + "; " + t.resource + " would count as failed", check: t.op.Pos}
-		if t.answer.Unable {
-			f.Text = t.answer.String() + "; " + t.resource + " would go unchecked"
+		if r.onlyChanges(nil) {
+			f.Level = finding.NeedsForce
 		}
-		if !slices.ContainsFunc(r.order, func(name string) bool { return r.cases[name].Agent.Type != state.VirtualServerType }) {
-			f.Weight = Lack
-		}
-		out = append(out, f)
-	}
-	return out
+		return f
+	})
 }

@@ -2,7 +2,6 @@ package precheck
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/systemd"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -42,9 +42,9 @@ func UnitOwners(c *policy.Config) map[string]string {
 	return owners
 }
 
-// entangled finds the units of a change that start a resource which may run elsewhere, or stop one that may run
+// unitTies finds the units of a change that start a resource which may run elsewhere, or stop one that may run
 // on the same node.
-func (r *Round) entangled() (out []Finding) {
+func (r *Round) unitTies() (out finding.List) {
 	if r.after == nil {
 		return nil
 	}
@@ -54,15 +54,15 @@ func (r *Round) entangled() (out []Finding) {
 	}
 	never := config.NeverTogether(r.after)
 	return slices.Concat(
-		r.involving(owners, func(a Answer) []string { return a.Pulls }, config.Apart(r.after),
+		r.involving(UnitStartsOther, owners, func(a Answer) []string { return a.Pulls }, config.Apart(r.after),
 			"its unit also starts %s (Requires=, Wants=, BindsTo= or RequiresMountsFor=), which is the resource %q, and is not tied to that: put both into one group, %[2]q first, or write an order and a colocation"),
-		r.involving(owners, func(a Answer) []string { return a.Conflicts }, func(a, b string) bool { return !never(a, b) },
+		r.involving(UnitsConflict, owners, func(a Answer) []string { return a.Conflicts }, func(a, b string) bool { return !never(a, b) },
 			"its unit and %s, which is the resource %q, stop each other (Conflicts=): keep the two apart by a colocation with the score -INFINITY"))
 }
 
 // involving has a finding for each unit in the answers that belongs to another resource, if the pair is wrong.
 // The format gets the unit and its resource.
-func (r *Round) involving(owners map[string]string, units func(Answer) []string, wrong func(name, other string) bool, format string) (out []Finding) {
+func (r *Round) involving(code finding.Code, owners map[string]string, units func(Answer) []string, wrong func(name, other string) bool, format string) (out finding.List) {
 	for _, name := range r.order {
 		nodes := map[string][]string{} // by unit
 		for node, a := range r.cases[name].Answers {
@@ -73,7 +73,7 @@ func (r *Round) involving(owners map[string]string, units func(Answer) []string,
 			}
 		}
 		for _, u := range slices.Sorted(maps.Keys(nodes)) {
-			out = append(out, Finding{Weight: Lack, Resource: name, Nodes: slices.Compact(slices.Sorted(slices.Values(nodes[u]))), Text: fmt.Sprintf(format, u, owners[u])})
+			out = append(out, on(nodes[u], finding.New(code, finding.NeedsForce, format, u, owners[u]).About(name, "")))
 		}
 	}
 	return out

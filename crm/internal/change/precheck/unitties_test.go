@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -33,7 +34,7 @@ func TestAUnitThatStartsAnotherResource(t *testing.T) {
 			}
 		}
 		r.Take("n1", answers)
-		if found := r.Findings(nil); slices.ContainsFunc(found, func(f Finding) bool { return f.Weight == Lack }) != c.refused {
+		if found := r.Findings(nil); slices.ContainsFunc(found, func(f finding.Finding) bool { return f.Level == finding.NeedsForce }) != c.refused {
 			t.Errorf("%s: %v", name, found)
 		}
 	}
@@ -48,7 +49,7 @@ func TestUnitsThatStopEachOther(t *testing.T) {
 			Constraints: []policy.Constraint{{Colocation: &policy.Colocation{ID: "with", Resource: "b", With: "a", Score: score}}},
 		})
 		r.Take("n1", slices.Repeat([]Answer{{Conflicts: []string{"shutdown.target", "a.service"}}}, len(r.Questions["n1"])))
-		if found := r.Findings(nil); (len(found) == 1 && found[0].Weight == Lack) != refused {
+		if found := r.Findings(nil); (len(found) == 1 && found[0].Level == finding.NeedsForce) != refused {
 			t.Errorf("%s: %v", score, found)
 		}
 	}

@@ -24,7 +24,7 @@ func TestMembersAreAskedForANewWatchdog(t *testing.T) {
 		for node, questions := range r.Questions {
 			r.Take(node, Machine{}.Answer(t.Context(), questions))
 		}
-		if got := fmt.Sprint(r.Findings(nil)); got != want {
+		if got := fmt.Sprint(r.Findings(nil).Texts()); got != want {
 			t.Errorf("%s: got %s, want %s", device, got, want)
 		}
 	}

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/nodetest"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/track"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -84,7 +84,7 @@ func mendedBy(st *state.State, start policy.Action, tests []nodetest.Test, scrip
 		if t.Failing(st)[start.Node] == "" || scripts[name] != nil {
 			continue
 		}
-		if r := state.FindResource(st.Config.Policy, name); r != nil && scripts[t.Name][start.Node].Tests(r) {
+		if r := state.FindResource(st.Config.Policy, name); r != nil && scripts[t.Name][start.Node].TestsResource(r) {
 			out[t.Name] = t.Good
 		}
 	}
@@ -135,17 +135,10 @@ func withoutEndedReports(st *state.State, current, placed []policy.Placement, no
 		if name == p.Resource || !lookup.Active(p) || slices.ContainsFunc(stays[name], func(q policy.Placement) bool { return q.Node == p.Node }) {
 			continue
 		}
-		if _, read := tested[name]; !read || !deletesReport(state.FindResource(st.InForce(), name)) {
+		if _, read := tested[name]; !read || !track.DeletesAttribute(state.FindResource(st.InForce(), name)) {
 			continue
 		}
 		st = lookup.Supposing(st, state.Command{SetAttribute: &state.SetAttribute{Node: p.Node, Name: name, Delete: true}}, now)
 	}
 	return st
-}
-
-// deletesReport recognizes a tracked script, whose node attribute has its name. A test of the network leaves its result.
-func deletesReport(r *policy.Resource) bool {
-	return r != nil && r.Class == agents.BuiltIn && r.Type == "process" && slices.ContainsFunc(r.Params, func(set policy.NVSet) bool {
-		return slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == "command" && strings.Contains(p.Value, "--delete") })
-	})
 }

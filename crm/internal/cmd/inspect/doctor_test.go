@@ -6,7 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
-	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 )
@@ -17,9 +17,10 @@ func TestTheDoctorTellsOfAnAgentThatWentEverywhere(t *testing.T) {
 	got := lacking(config.Diagnostics{
 		{Severity: config.Error, Title: "Unknown agent", Text: "there is no agent"},
 		{Severity: config.Warning, Title: "No monitor", Text: "nobody notices"},
-		{Severity: config.Warning, Title: precheck.Lack.String(), Text: "n1: no secret"},
+		{Severity: config.Warning, Code: fault.SecretMissing, Text: "n1: no secret"},
+		{Severity: config.Warning, Title: "Can not run", Text: "n2: of a daemon that sends no codes"},
 	})
-	if want := []string{"there is no agent", "n1: no secret"}; !slices.Equal(got.Texts(), want) {
+	if want := []string{"there is no agent", "n1: no secret", "n2: of a daemon that sends no codes"}; !slices.Equal(got.Texts(), want) {
 		t.Errorf("got %q, want %q", got.Texts(), want)
 	}
 }

@@ -4,13 +4,11 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
-	"unicode"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/track"
 	"github.com/holdfast-ha/holdfast/crm/state"
-	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -79,32 +77,9 @@ func (o Outlook) serving(actions []policy.Action, task, node string, port int) s
 		return ""
 	}
 	for _, a := range actions {
-		if name := state.BaseName(a.Resource); a.Task == task && a.Node == node && ListensOn(o.Find(name), port) {
+		if name := state.BaseName(a.Resource); a.Task == task && a.Node == node && track.ListensOn(o.Find(name), port) {
 			return name
 		}
 	}
 	return ""
-}
-
-// ListensOn says whether a service names a port: in a check, in the name of its unit, or in its parameter port or ready.
-// A command does not count, since it may be that of a client or a tracked script.
-func ListensOn(r *policy.Resource, port int) bool {
-	if r == nil || Params(r) != nil || r.Type == "vip" {
-		return false
-	}
-	texts := []string{r.Type}
-	for _, set := range r.Params {
-		for _, p := range set.Pairs {
-			if p.Name == "port" || p.Name == "ready" {
-				texts = append(texts, p.Value)
-			}
-		}
-	}
-	for _, op := range r.Operations.List {
-		checks, _ := check.Parse(op.Check()) // the configuration is valid
-		if slices.ContainsFunc(checks, func(c check.Check) bool { return c.Kind != check.Exec && c.Resolve(check.Target{}).Port == port }) {
-			return true
-		}
-	}
-	return slices.Contains(strings.FieldsFunc(strings.Join(texts, " "), func(r rune) bool { return !unicode.IsDigit(r) }), strconv.Itoa(port))
 }

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/track"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -39,7 +39,7 @@ func All(c *policy.Config) (out []Test) {
 	}
 	processes := map[string]*policy.Resource{}
 	for _, top := range c.Resources {
-		if top.Kind == policy.Clone && len(top.Children) == 1 && top.Children[0].Class == agents.BuiltIn && top.Children[0].Type == "process" {
+		if top.Kind == policy.Clone && len(top.Children) == 1 && track.SetsAttribute(&top.Children[0]) {
 			processes[top.Children[0].ID] = &top.Children[0]
 		}
 	}
@@ -59,8 +59,7 @@ func All(c *policy.Config) (out []Test) {
 		for _, t := range tests {
 			forbids := t.Operation == "ne" && l.Rules[0].Score == "-INFINITY"
 			if p := processes[t.Attribute]; p != nil && (t.Operation == "eq" && score > 0 || forbids) && lookup.CloneOf(c, l.Resource) == "" {
-				checked := slices.ContainsFunc(p.Operations.List, func(op policy.Op) bool { return op.Check() != "" })
-				if checked || score >= decisiveScore {
+				if track.ReportsFailures(p) || score >= decisiveScore {
 					out = append(out, Test{Name: p.ID, Resource: l.Resource, Good: t.Value, Exempt: exempt, Forbids: forbids})
 				}
 			}

@@ -28,7 +28,7 @@ func Services(st *state.State, now time.Time) (out []Service) {
 				return
 			}
 			for _, script := range scripts[t.Name] {
-				if found := (Service{r.ID, t.Name, t.Resource}); script.Tests(r) && !slices.Contains(out, found) {
+				if found := (Service{r.ID, t.Name, t.Resource}); script.TestsResource(r) && !slices.Contains(out, found) {
 					out = append(out, found)
 				}
 			}

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/internal/program"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Before the agent "track" existed, the importer wrote a process with a shell loop. Only this file knows that form.
@@ -60,8 +61,20 @@ func secondsIn(text string) float64 {
 	return seconds
 }
 
+// DeletesAttribute reports whether a primitive takes its node attribute away when it stops: a tracked script does,
+// and so does a loop that a person has written after that model. The manual's test of the network leaves its result.
+func DeletesAttribute(r *policy.Resource) bool {
+	_, tracked := Of(r)
+	return tracked || SetsAttribute(r) && slices.ContainsFunc(values(r, "command"), func(command string) bool { return strings.Contains(command, "--delete") })
+}
+
 // IsLoop reports whether the script is in the old form. What that tests is only a guess.
 func (s Script) IsLoop() bool { return s.loop != nil }
+
+// IsHandWritten reports whether the script is a loop that only resembles the importer's.
+func (s Script) IsHandWritten() bool {
+	return s.loop != nil && !strings.HasPrefix(s.loop.env["RESULT"], loopFiles)
+}
 
 // ReportedBy reports whether a check of the resource only reads the loop's stored result.
 func (s Script) ReportedBy(checks string) bool {

@@ -71,7 +71,7 @@ func testedStops(c *guard.Case) (out []stopOfTested) {
 			if a.Task != policy.TaskStop || !runs || scripts[name] != nil || parts[name] {
 				continue
 			}
-			if r := state.FindResource(config, name); r != nil && r.Kind == policy.Primitive && script.Tests(r) {
+			if r := state.FindResource(config, name); r != nil && r.Kind == policy.Primitive && script.TestsResource(r) {
 				out = append(out, stopOfTested{t, a, nodes})
 			}
 		}
