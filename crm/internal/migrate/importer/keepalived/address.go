@@ -79,7 +79,7 @@ func (t *translator) vipOf(b *block, g *group, in *instance, line *statement, fi
 		t.routing(b, in, ip, "rules")
 	}
 	if problems := vip.Check(b.values()); len(problems) > 0 {
-		t.fail(line, "%s", strings.TrimPrefix(problems[0].Text, "parameter "))
+		t.fail(line, "%s", problems[0].Text)
 	}
 	return ip
 }
@@ -238,7 +238,7 @@ func (t *translator) routing(b *block, in *instance, ip netip.Addr, parameter st
 	for _, item := range items {
 		entry := in.routingEntry(item.words, parameter == "rules", ip)
 		if problems := vip.Check(map[string]string{"ip": ip.String(), parameter: entry}); len(problems) > 0 {
-			t.remark(item, "", "left out: %s", strings.TrimPrefix(problems[0].Text, "parameter "))
+			t.remark(item, "", "left out: %s", problems[0].Text)
 			continue
 		}
 		entries = append(entries, entry)

@@ -124,7 +124,7 @@ func TestEachNodeKeepsItsOwnScriptsAndInterfaces(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := strings.Join(strings.Fields(string(r.Text)), " ")
-	for _, own := range []string{`interface = "ens3"`, `environment = "MASTER='/bin/up a2'`, `environment = "SCRIPT='/bin/ask a2'`} {
+	for _, own := range []string{`interface = "ens3"`, `environment = "MASTER='/bin/up a2'`, `command = "/bin/ask a2"`} {
 		_, rest, _ := strings.Cut(text, "params { score = 1 "+own)
 		if set, _, _ := strings.Cut(rest, "}"); !strings.Contains(set, `when = node.name == "a2"`) {
 			t.Errorf("a2 lacks %s in:\n%s", own, r.Text)

@@ -65,7 +65,6 @@ type translator struct {
 	slower      map[*statement]bool      // the virtual servers that have a remark on their retries
 	scripts     map[hiddenCommand]string // the paths that stand for commands with a password
 	scriptPaths map[string]bool
-	loop        string // the name of the local value with the trackers' command
 	origins     map[string]policy.Pos
 	remarks     []model.Remark
 	err         error
@@ -85,7 +84,6 @@ func Translate(files []File, include Include) (*Result, error) {
 	}
 	t.merge(nodes)
 	t.groups()
-	t.defineTrackLoop()
 	t.virtualServers()
 	t.mail()
 	if t.err != nil {

@@ -31,7 +31,7 @@ var mistakes = [][2]string{
 	{instanceWith("") + instanceWith(""), "f:6: vrrp_instance a is already defined at f:1"},
 	{instanceWith(" virtual_ipaddress { 192.0.2.1/24 }\n"), "f:5: the address 192.0.2.1 is already defined at f:4"},
 	{instanceWith(" virtual_ipaddress { 192.0.2.256 }\n"), `f:5: "192.0.2.256" is not an IPv4 or IPv6 address`},
-	{instanceWith(" virtual_ipaddress { 192.0.2.2/33 }\n"), `f:5: ip: "33" is not a prefix length`},
+	{instanceWith(" virtual_ipaddress { 192.0.2.2/33 }\n"), `f:5: parameter ip: "33" is not a prefix length`},
 	{instanceWith(" virtual_ipaddress { 192.0.2.2 dev }\n"), "f:5: a value must follow dev"},
 	{instanceWith("") + "vrrp_sync_group g { group { a } }\nvrrp_sync_group h { group { a } }\n", "f:7: the instance a is already in vrrp_sync_group g"},
 	{"virtual_server 192.0.2.1 80000 {\n}\n", `f:1: the port "80000" is not a number from 0 to 65535`},

@@ -41,7 +41,7 @@ func TestAnImportKeepsWhereThingsRan(t *testing.T) {
 			[]string{script + instanceWith(tracks), script + instanceWith(tracks), second},
 			[]string{"resource = a" + onPair, "resource = s" + onPair, "prefers = { n1 = 100, n2 = 100 }", `first = s then = a kind = "Optional"`, "only n3 has it"},
 		},
-		"a script that must pass":     {[]string{script + instanceWith(tracks)}, []string{"resource = a with = s score = INFINITY", "command = local.track_s"}},
+		"a script that must pass":     {[]string{script + instanceWith(tracks)}, []string{"resource = a with = s score = INFINITY", `resource "track" "s"`}},
 		"a script with a weight":      {[]string{weighted + instanceWith(tracks)}, []string{"!colocation"}},
 		"one file":                    {[]string{a}, []string{"a may run on every node", "!location"}},
 		"half of a sync group":        {[]string{sync + a + second, a}, []string{"resource = g" + onFirst, "the group runs only on n1"}},
@@ -57,8 +57,12 @@ func TestAnImportKeepsWhereThingsRan(t *testing.T) {
 		"the same without a weight":   {[]string{instanceWith("priority 150\nnopreempt\n"), a}, []string{"!no longer takes over"}},
 		"a balancer on one node":      {[]string{a + balancer, a}, []string{"was missing on n2", "up to 120s instead of 33s"}},
 		"a balancer without a group":  {[]string{balancer, second}, []string{"resource = lb_tcp80" + onFirst}},
-		"init_fail, and a group":      {[]string{"vrrp_script s {\n script /bin/x\n init_fail\n user u g\n}\n" + instanceWith(tracks)}, []string{"FIRST=fails", "the group g is left out", "!run as root"}},
-		"two pairs with one name":     {[]string{a, strings.Replace(a, "192.0.2.1", "192.0.2.7", 1)}, []string{"n2.conf:1: vrrp_instance a has no address in common"}},
+		"a node with the defaults": {
+			[]string{"vrrp_script s {\n script /bin/x\n init_fail\n user u\n fall 3\n}\n" + instanceWith(tracks), "vrrp_script s {\n script /bin/y\n interval 5\n}\n" + instanceWith(tracks)},
+			[]string{`command = "/bin/y" user = "root" interval = "5s" fall = "1" initial = "none"`, "!timeout ="},
+		},
+		"init_fail, and a group":  {[]string{"vrrp_script s {\n script /bin/x\n init_fail\n user u g\n}\n" + instanceWith(tracks)}, []string{`initial = "fails"`, "the group g is left out", "!run as root"}},
+		"two pairs with one name": {[]string{a, strings.Replace(a, "192.0.2.1", "192.0.2.7", 1)}, []string{"n2.conf:1: vrrp_instance a has no address in common"}},
 	} {
 		got, err := translateNodes(c.files...)
 		if err != nil {

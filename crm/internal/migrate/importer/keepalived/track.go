@@ -2,6 +2,7 @@ package keepalived
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -230,7 +231,8 @@ func (t *translator) trackedScript(definition *statement) probe {
 	p.beginsFailed = definition.last("init_fail") != nil
 	p.timeout = t.seconds(definition.last("timeout"), p.interval)
 	if m := serviceTest().FindStringSubmatch(p.command); m != nil {
-		t.adviseService(definition, m[1])
+		p.service = m[1]
+		t.adviseService(definition, p.service)
 	}
 	return p
 }
@@ -241,11 +243,15 @@ func (t *translator) trackedProcess(definition *statement) probe {
 		t.fail(definition, "%s has no process", definition)
 		return probe{}
 	}
+	service, _, _ := strings.Cut(process.word(1), " ")
 	command := "pgrep -x " + shellQuote(process.word(1))
 	if definition.last("full_command") != nil || len(process.words) > 2 {
 		command = "pgrep -f " + shellQuote("^"+strings.Join(process.words[1:], " "))
 	}
-	return probe{source: process, command: t.withoutPassword(process, command, definition.word(1), ""), interval: time.Second, timeout: time.Second, fall: 1, rise: 1}
+	return probe{
+		source: process, command: t.withoutPassword(process, command, definition.word(1), ""), service: path.Base(service),
+		interval: time.Second, timeout: time.Second, fall: 1, rise: 1,
+	}
 }
 
 func (t *translator) adviseService(definition *statement, service string) {

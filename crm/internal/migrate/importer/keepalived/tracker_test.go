@@ -1,9 +1,9 @@
 package keepalived
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -40,37 +40,28 @@ func wordsOf(t *testing.T, line string) []string {
 	return words
 }
 
-// The script takes its results from a list, and ends the loop when none is left.
-func TestTrackerReportsAfterFallAndRise(t *testing.T) {
-	dir := t.TempDir()
-	for name, text := range map[string]string{
-		"script": `[ "$1|$2" = 'two words|*' ] || echo "wrong arguments: $*" >>log
-			read -r result rest <results; echo "$rest" >results
-			[ -n "$result" ] || { kill "$(cat pid)"; exit 0; }
-			printf '%s ' "$result" >>log; echo "said $result"; echo; exit "$result"`,
-		"report":  `printf '[%s %s] ' "$HOLDFAST_ATTRIBUTE" "$*" >>log`,
-		"results": "1 0 0 1 0 0 0 1 0 0 1 1",
+func TestATrackedScriptKeepsItsWords(t *testing.T) {
+	for script, want := range map[string]string{
+		`/bin/script 'two words' *`: `["/bin/script" "two words" "*"]`,
+		`./script 'two words' *`:    `["/bin/sh" "-c" "exec ./script 'two words' '*'"]`,
 	} {
-		if name != "results" {
-			text = "#!/bin/sh\n" + text
-		}
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text+"\n"), 0o755); err != nil {
-			t.Fatal(err)
+		if got := fmt.Sprintf("%q", wordsOf(t, argumentOf(t, tracked(`script "`+script+`"`), "command"))); got != want {
+			t.Errorf("%s: got %s", script, got)
 		}
 	}
-	environment := argumentOf(t, instanceWith(" track_script { s }\n")+"vrrp_script s {\n script \"./script 'two words' *\"\n fall 2\n rise 3\n timeout 600\n}\n", "environment")
-	loop := wordsOf(t, strings.NewReplacer("/run/holdfast/bin/attrd_updater", "./report", readyPrefix, "ready-").Replace(trackLoop))
-	cmd := exec.CommandContext(t.Context(), loop[0], loop[1], "echo $$ >pid;"+loop[2])
-	cmd.Dir, cmd.Env = dir, append(wordsOf(t, environment), "INTERVAL=0", "RESULT=ready-s", "PATH="+os.Getenv("PATH"))
-	out, _ := cmd.CombinedOutput() // the exit code is that of an interrupted wait
-	got, _ := os.ReadFile(filepath.Join(dir, "log"))
-	want := "1 [s --update fails] 0 0 1 0 0 0 [s --update passes] 1 0 0 [s --update passes] 1 1 [s --update fails] [s --delete] "
-	const why = "the tracked script fails: exit code 1: said 1"
-	if told, err := os.ReadFile(filepath.Join(dir, "ready-s")); string(told) != why || !strings.Contains(string(out), why+"\n") {
-		t.Errorf("the file says %q, %v, and the log %q", told, err, out)
-	}
-	if string(got) != want {
-		t.Errorf("got  %s\nwant %s\n%s", got, want, out)
+}
+
+func TestWhatAScriptTestsIsProposed(t *testing.T) {
+	for script, want := range map[string]string{
+		"/usr/bin/killall -0 haproxy":       "haproxy",
+		"/etc/keepalived/check_nginx.sh -q": "web nginx",
+		"/opt/web-check":                    "web",
+		"curl -f https://localhost/":        "443 web",
+	} {
+		text := instanceWith(" track_script { chk_web }\n") + "vrrp_script chk_web {\n script \"" + script + "\"\n}\n"
+		if got := argumentOf(t, text, "tests"); got != want {
+			t.Errorf("%s: got %q, want %q", script, got, want)
+		}
 	}
 }
 
@@ -112,21 +103,5 @@ func TestOneCommandForAllServers(t *testing.T) {
 		if got, err := cmd.CombinedOutput(); err != nil || string(got) != want+"\n" {
 			t.Errorf("%s: %q gives %q, %v", command, words, got, err)
 		}
-	}
-}
-
-func TestNoArgumentHasTheNameOfATracker(t *testing.T) {
-	r, err := translate(instanceWith(" track_script { chk_nginx }\n") + "vrrp_script chk_nginx {\n script \"/bin/alive\"\n}\n")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(string(r.Text)) {
-		if key, value, _ := strings.Cut(line, ` = "`); strings.TrimSpace(key) == "command" && strings.Contains(value, "nginx") {
-			t.Errorf("pgrep -f nginx finds %s", line)
-		}
-	}
-	hidden := strings.NewReplacer(`=$ATTRIBUTE `, "", `$ATTRIBUTE.out"`, "", `>"$output"`, "", `<"$output"`, "").Replace(trackLoop)
-	if strings.Contains(hidden, "$ATTRIBUTE") || strings.Contains(hidden, "$output") {
-		t.Errorf("the name is used outside of assignments and redirections:\n%s", hidden)
 	}
 }
