@@ -1,0 +1,52 @@
+package house
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// floors order the packages, the lowest first. A package is on the floor of the longest entry that contains it.
+// docs/dev/architecture.md draws the same table.
+var floors = []struct{ name, rooms string }{
+	{"libraries", "internal agents fencing membership policy examples packaging"},
+	{"vocabulary", "crm/internal/finding crm/internal/fault crm/internal/access crm/internal/node crm/internal/language crm/internal/service/track"},
+	{"state and language", "crm/state crm/config crm/cib crm/render crm/advice"},
+	{"acting", "crm/internal/decide crm/control crm/executor crm/fencejob crm/internal/node/fenceloop crm/alert crm/sim crm/internal/service/lb crm/internal/change/precheck"},
+	{"observing", "crm/internal/lookup crm/internal/apitypes crm/internal/node/backend crm/internal/observe crm/internal/service crm/internal/access/grant"},
+	{"changing", "crm/internal/change crm/internal/service/db/dbrules crm/internal/service/lb/lbrules crm/internal/service/track/trackrules"},
+	{"API", "crm/api crm/internal/codes crm/internal/cmd/hazard"},
+	{"daemon and clients", "crm/daemon crm/witness crm/internal/web crm/callback crm/internal/migrate crm/crmsh crm/shell crm/hosts crm/demo crm/internal/lab"},
+	{"commands", "crm/internal/cmd crm/cli crm/internal/compat bench"},
+}
+
+// floorOf is the index of a package's floor, or -1.
+func floorOf(dir string) int {
+	floor, longest := -1, 0
+	for i, f := range floors {
+		for room := range strings.FieldsSeq(f.rooms) {
+			if within(dir, room) && len(room) > longest {
+				floor, longest = i, len(room)
+			}
+		}
+	}
+	return floor
+}
+
+func TestNoFloorImportsAHigherOne(t *testing.T) {
+	for _, f := range sources(t) {
+		own := floorOf(f.dir)
+		if f.dir == "crm" { // main
+			continue
+		} else if own < 0 {
+			t.Errorf("%s is on no floor", f.dir)
+			continue
+		}
+		for _, imp := range f.ast.Imports {
+			path, _ := strconv.Unquote(imp.Path.Value)
+			if room, ok := strings.CutPrefix(path, module); ok && floorOf(room) > own {
+				t.Errorf("%s (%s) imports %s (%s)", f.path, floors[own].name, room, floors[floorOf(room)].name)
+			}
+		}
+	}
+}
