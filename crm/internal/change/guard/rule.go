@@ -24,7 +24,7 @@ type Rule struct {
 	// The zero values of the rest suit most rules.
 
 	On      Verbs         // that it judges; 0: all of Placing
-	Refuses Verbs         // that it may refuse; of the others it warns. 0: all but restores, fencings and what-ifs
+	Refuses Verbs         // that it may refuse; of the others it warns. 0: all but restores, fencings, attributes and what-ifs
 	Kind    apitypes.Kind // of its refusal; "": Unsafe
 	Lists   Lists         // that repeat its texts
 
@@ -113,12 +113,16 @@ func (r *Rule) level(verb Verbs) finding.Level {
 // asks reports whether a change waits for the nodes' answers to the rule.
 func (r *Rule) asks(c *Case) bool {
 	switch {
-	case c.Verb.In(urgent), c.Unasked, c.Planned && !r.AtCommit && r.Lists&Resets == 0:
+	case c.Unasked:
+		return false
+	case r.Level == finding.Refuse:
+		return true
+	case c.Verb.In(urgent), c.Planned && !r.AtCommit && r.Lists&Resets == 0:
 		return false
 	case c.Verb == WhatIf || c.Force && c.DryRun: // only what the plan shows
-		return r.Lists != 0 || r.Level == finding.Refuse
+		return r.Lists != 0
 	case c.Force: // the node that is to be emptied may hang
-		return r.Level == finding.Refuse || r.Lists&Resets != 0 && !c.Verb.In(Evict)
+		return r.Lists&Resets != 0 && !c.Verb.In(Evict)
 	}
 	return true
 }

@@ -42,9 +42,9 @@ const (
 	// Resume may end a maintenance.
 	Resume = Apply | Restore | Release | Manage | Attribute
 
-	// repairs are refused only by a rule that names them: they may be the way out of an emergency.
-	repairs = Restore | Fence | WhatIf
-	// urgent never wait for a question to a node: a failover may depend on them.
+	// repairs are refused only by a rule that names them: they may be the way out of an emergency, or have no -F.
+	repairs = Restore | Fence | Attribute | WhatIf
+	// urgent wait only for the questions of a rule that -F does not lift: a failover may depend on them.
 	urgent = Fence | Attribute
 )
 

@@ -121,9 +121,7 @@ func (s *Service) isSo(ctx context.Context, a apitypes.Attribute) (bool, error) 
 	if !same() {
 		return false, nil
 	}
-	wait, cancel := context.WithTimeout(ctx, changeLimit)
-	defer cancel()
-	if err := s.backend.Sync(wait); err != nil && (a.Lasting || a.Node == "") {
+	if err := s.catchUp(ctx); err != nil && (a.Lasting || a.Node == "") {
 		return false, err
 	}
 	return same(), nil
@@ -205,9 +203,7 @@ func checkAdd(a apitypes.Attribute) error {
 
 // sum is the latest value of an attribute plus a.Add. The caller holds the attribute's lock.
 func (s *Service) sum(ctx context.Context, a apitypes.Attribute) (string, error) {
-	wait, cancel := context.WithTimeout(ctx, changeLimit)
-	defer cancel()
-	if err := s.backend.Sync(wait); err != nil { // another node may have changed it
+	if err := s.catchUp(ctx); err != nil { // another node may have changed it
 		return "", err
 	}
 	var old int64

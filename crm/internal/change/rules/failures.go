@@ -80,16 +80,18 @@ var TargetInstanceFails = guard.Rule{
 	Meaning: "A resource that must run with a clone would move from a good instance to one that fails its check or monitor.",
 	Remedy:  "Mend the instance on that node first.",
 	Judge: func(c *guard.Case) {
-		if len(c.Moves) == 0 {
-			return
+		config, clones := c.To.Config.Policy, map[string]map[string]bool{}
+		for i, top := range config.Resources {
+			if top.Kind == policy.Clone && len(c.Moves) > 0 {
+				clones[top.ID] = state.Descendants(&config.Resources[i])
+			}
 		}
-		config := c.To.Config.Policy
 		for _, tie := range state.Ties(config) {
-			with := state.FindResource(config, tie.With)
-			if with == nil || with.Kind != policy.Clone || tie.Apart {
+			clone := clones[tie.With]
+			if clone == nil || tie.Apart {
 				continue
 			}
-			clone, parts := state.Descendants(with), state.Descendants(state.FindResource(config, tie.Resource))
+			parts := state.Descendants(state.FindResource(config, tie.Resource))
 			for _, m := range c.Moves {
 				if !parts[m.Resource] || len(m.From) != 1 || len(m.To) != 1 || lookup.WhyFailing(c.To.Nodes[m.From[0].Node], clone) != "" {
 					continue

@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -58,7 +58,7 @@ type undercut struct {
 // kills reports whether the stop ends the processes of the other resource.
 func (u undercut) kills() bool {
 	a := u.stop
-	return a.Node == u.skipped.Node && (a.Class == agents.BuiltIn && a.Type == "filesystem" || a.Class == "ocf" && a.Type == "Filesystem")
+	return a.Node == u.skipped.Node && trait.Mount.Has(a.Class, a.Type)
 }
 
 func (u undercut) String() string {

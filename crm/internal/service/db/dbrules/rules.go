@@ -2,6 +2,7 @@
 package dbrules
 
 import (
+	"iter"
 	"slices"
 	"time"
 
@@ -28,9 +29,8 @@ var NoPrimaryLeft = guard.Rule{
 			}
 			return
 		}
-		for _, m := range c.Moves {
-			r := state.FindResource(c.From.Config.Policy, m.Resource)
-			if !db.KeepsRecord(r) || len(m.To) == 0 || c.Verb == guard.Promote { // what stops or is demoted everywhere needs no primary
+		for r, m := range ofPrimaries(c) {
+			if len(m.To) == 0 || c.Verb == guard.Promote { // what stops or is demoted everywhere needs no primary
 				continue
 			}
 			record := db.ReadReplication(c.From, r)
@@ -54,8 +54,8 @@ var WritesStall = guard.Rule{
 	Meaning: "The replication is strict, and the change leaves the primary without a replica. No commit would be confirmed.",
 	Remedy:  "Bring another replica up first.",
 	Judge: func(c *guard.Case) {
-		for _, m := range c.Moves {
-			if r := state.FindResource(c.To.Config.Policy, m.Resource); db.KeepsRecord(r) && db.Replicates(r, "strict") && len(m.From) > 1 && len(m.To) == 1 {
+		for r, m := range ofPrimaries(c) {
+			if len(m.From) > 1 && len(m.To) == 1 && db.Replicates(state.FindResource(c.To.Config.Policy, r.ID), "strict") {
 				c.Report(r.ID, m.To[0].Node, "%s would confirm no commit until a replica is back: its replication is strict, and only the server on %s would run", r.ID, m.To[0].Node)
 			}
 		}
@@ -72,13 +72,12 @@ var ReplicaBehind = guard.Rule{
 	Meaning: "The replica that is to take over is still applying what it has received. A switch stops the address first, so nobody could write until it is done.",
 	Remedy:  "Try again when it has caught up.",
 	Judge: func(c *guard.Case) {
-		for _, m := range c.Moves {
-			r := state.FindResource(c.From.Config.Policy, m.Resource)
+		for r, m := range ofPrimaries(c) {
 			from, to := lookup.PromotedNodes(m.From), lookup.PromotedNodes(m.To)
 			works := func(p policy.Placement) bool {
 				return state.BaseName(p.Resource) == m.Resource && p.Role == policy.RolePromoted && !p.Failed && slices.Contains(from, p.Node)
 			}
-			if !db.KeepsRecord(r) || len(to) == 0 || slices.Contains(from, to[0]) || !slices.ContainsFunc(c.Running, works) {
+			if len(to) == 0 || slices.Contains(from, to[0]) || !slices.ContainsFunc(c.Running, works) {
 				continue
 			}
 			wait := inquiry.Question{Node: to[0], Checks: []precheck.Question{precheck.CatchUp(r.ID, r.Type, catchUpLimit)}, Limit: inquiry.LongLimit}
@@ -87,4 +86,19 @@ var ReplicaBehind = guard.Rule{
 			}
 		}
 	},
+}
+
+// ofPrimaries are the moves of the databases that have a primary, and that the change keeps.
+func ofPrimaries(c *guard.Case) iter.Seq2[*policy.Resource, lookup.Movement] {
+	return func(yield func(*policy.Resource, lookup.Movement) bool) {
+		for _, m := range c.Moves {
+			if len(lookup.PromotedNodes(m.From)) == 0 {
+				continue
+			}
+			r := state.FindResource(c.From.Config.Policy, m.Resource)
+			if db.KeepsRecord(r) && state.FindResource(c.To.Config.Policy, r.ID) != nil && !yield(r, m) {
+				return
+			}
+		}
+	}
 }
