@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -62,7 +62,7 @@ type Status struct {
 	Pending   []Operation      `json:"pending,omitempty"` // in flight
 	Next      []policy.Action  `json:"next,omitempty"`    // decided and not begun
 	Blocked   []policy.Blocked `json:"blocked,omitempty"`
-	Spared    []control.Spared `json:"spared,omitempty"` // failures for which a node would be fenced, and is not
+	Spared    []decide.Spared  `json:"spared,omitempty"` // failures for which a node would be fenced, and is not
 	Problems  []policy.Problem `json:"problems,omitempty"`
 	Warnings  []string         `json:"warnings,omitempty"`
 

@@ -3,13 +3,13 @@ package lookup
 import (
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // HeldIn tells which actions of a decision are held back.
-func HeldIn(d *control.Decision) func(policy.Action) bool {
+func HeldIn(d *decide.Decision) func(policy.Action) bool {
 	held := map[[3]string]bool{}
 	for _, b := range d.Gated {
 		held[[3]string{b.Task, b.Resource, b.Node}] = true
@@ -19,7 +19,7 @@ func HeldIn(d *control.Decision) func(policy.Action) bool {
 
 // Blocked is everything that should happen and can not. A fence device that is banned from the last
 // node in service is no fault: on two nodes every standby would be one.
-func Blocked(d *control.Decision) []policy.Blocked {
+func Blocked(d *decide.Decision) []policy.Blocked {
 	return slices.DeleteFunc(slices.Concat(d.Plan.Blocked, d.Gated), func(b policy.Blocked) bool { return d.StandsBy(b.Resource) })
 }
 
@@ -53,13 +53,13 @@ func RealActions(p *policy.Plan) []policy.Action {
 // ordered after it do not happen, so a plan and a wait list them as blocked.
 
 // BehindFailedFencing returns the actions that wait for a fencing that has failed or has no device, by their ids.
-func BehindFailedFencing(s *state.State, d *control.Decision) map[string]policy.Blocked {
+func BehindFailedFencing(s *state.State, d *decide.Decision) map[string]policy.Blocked {
 	if !slices.ContainsFunc(d.Plan.Actions, func(a policy.Action) bool { return a.Kind == policy.FenceAction }) {
 		return nil
 	}
 	awaits, out := map[string]string{}, map[string]policy.Blocked{} // the node, by action
 	for _, a := range d.Plan.Actions {                              // predecessors come first
-		if a.Kind == policy.FenceAction && (FencingFails(s, a.Node) || a.Task != policy.TaskOn && !control.HasUsableDevice(s, a.Node)) {
+		if a.Kind == policy.FenceAction && (FencingFails(s, a.Node) || a.Task != policy.TaskOn && !decide.HasUsableDevice(s, a.Node)) {
 			awaits[a.ID] = a.Node
 			continue
 		}

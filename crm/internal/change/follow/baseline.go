@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/render"
@@ -175,7 +175,7 @@ func scopeOf(w preview.World, from *state.State, cmd state.Command) map[string]b
 	for _, a := range plan.Actions {
 		scope[state.BaseName(a.Resource)] = true
 		if a.Task == policy.TaskDemote { // the agents' new scores can move or stop more than was planned
-			maps.Copy(scope, control.Related(to, a.Resource))
+			maps.Copy(scope, decide.Related(to, a.Resource))
 		}
 	}
 	for _, name := range plan.AfterPromotion {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -14,7 +14,7 @@ import (
 
 // held is what the change wanted and can not have: what is blocked for its
 // object, or, when it has none, what was not blocked before.
-func (f *Follower) held(d *control.Decision) []policy.Blocked {
+func (f *Follower) held(d *decide.Decision) []policy.Blocked {
 	var out []policy.Blocked
 	for _, b := range lookup.Blocked(d) {
 		if f.object == "" && f.concerns(b.Resource) && !f.before.blocked[blockedKey(b)] || f.parts[state.BaseName(b.Resource)] || f.keepsFromEmptying(d, b) {
@@ -25,7 +25,7 @@ func (f *Follower) held(d *control.Decision) []policy.Blocked {
 }
 
 // keepsFromEmptying says whether something cannot stop on the node that the change has put into standby.
-func (f *Follower) keepsFromEmptying(d *control.Decision, b policy.Blocked) bool {
+func (f *Follower) keepsFromEmptying(d *decide.Decision, b policy.Blocked) bool {
 	return f.isAbout(b.Node) && (b.Task == policy.TaskStop || b.Task == policy.TaskDemote) &&
 		slices.ContainsFunc(d.Plan.Nodes, func(n policy.NodeView) bool { return n.Name == b.Node && n.Standby })
 }
@@ -35,7 +35,7 @@ func (f *Follower) keepsFromEmptying(d *control.Decision, b policy.Blocked) bool
 //
 // Invariant: nobody is told that something has stopped as long as that is not certain. The next
 // thing that people do is to use its data or its address elsewhere.
-func (f *Follower) uncertain(s *state.State, d *control.Decision) []policy.Blocked {
+func (f *Follower) uncertain(s *state.State, d *decide.Decision) []policy.Blocked {
 	var out []policy.Blocked
 	ends := func(id string) bool {
 		name := state.BaseName(id)
@@ -73,7 +73,7 @@ func goesOn(wanted []policy.Placement, name string) bool {
 }
 
 // unfenced is what a change wants and waits for a failed fencing.
-func (f *Follower) unfenced(s *state.State, d *control.Decision) []policy.Blocked {
+func (f *Follower) unfenced(s *state.State, d *decide.Decision) []policy.Blocked {
 	var out []policy.Blocked
 	waiting := lookup.BehindFailedFencing(s, d)
 	for _, id := range mapkeys.Sorted(waiting) {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
@@ -27,7 +27,7 @@ func (f *Follower) Run(ctx context.Context, b backend.Backend, ended <-chan stru
 		changed := b.Changed()
 		now := time.Now()
 		st := b.State()
-		decide := func() *control.Decision {
+		decide := func() *decide.Decision {
 			d, err := b.Decision(now)
 			if err != nil {
 				return nil
@@ -96,7 +96,7 @@ func (f *Follower) concerns(resource string) bool {
 
 // Look tells what is new, and the verdict when there is one. decide gives the decision that
 // the controller makes on the same state, or nil.
-func (f *Follower) Look(s *state.State, decide func() *control.Decision, quorum bool, now time.Time) []apitypes.Event {
+func (f *Follower) Look(s *state.State, decide func() *decide.Decision, quorum bool, now time.Time) []apitypes.Event {
 	if s.Index < f.index {
 		return nil // this node has not applied the change yet
 	}
@@ -132,7 +132,7 @@ func (f *Follower) widen(s *state.State) bool {
 	before, tied := len(f.scope), map[string]bool{}
 	for _, e := range f.failed[f.widened:] {
 		if !tied[state.BaseName(e.Resource)] {
-			maps.Copy(tied, control.Related(s, e.Resource))
+			maps.Copy(tied, decide.Related(s, e.Resource))
 		}
 	}
 	maps.Copy(f.scope, tied)
@@ -195,7 +195,7 @@ func (f *Follower) fencing(s *state.State) []apitypes.Event {
 // settled is the verdict once nothing of the change is in flight or about to begin. With
 // thousands of resources a decision costs more than all else here, so it is asked for only
 // where nothing is in flight.
-func (f *Follower) settled(s *state.State, decide func() *control.Decision, quorum bool) *apitypes.Final {
+func (f *Follower) settled(s *state.State, decide func() *decide.Decision, quorum bool) *apitypes.Final {
 	if f.again() {
 		return f.final(apitypes.SomeFailed, s, nil)
 	}
@@ -273,7 +273,7 @@ func (f *Follower) waiting(s *state.State) []string {
 
 // ready says whether the decision wants something begun that is not in flight
 // for a reason older than the change.
-func (f *Follower) ready(s *state.State, d *control.Decision) bool {
+func (f *Follower) ready(s *state.State, d *decide.Decision) bool {
 	old := map[string]bool{}
 	for _, op := range s.Pending {
 		old[op.Key] = !f.mine(op)
@@ -288,7 +288,7 @@ func (f *Follower) ready(s *state.State, d *control.Decision) bool {
 
 // queued says whether an action of the change waits for one of another resource that is in flight or
 // about to begin. The plan may have changed since: a fence device moves, for one, when a node's load does.
-func (f *Follower) queued(s *state.State, d *control.Decision) bool {
+func (f *Follower) queued(s *state.State, d *decide.Decision) bool {
 	busy := map[string]bool{} // such actions, and those that wait for them
 	for _, op := range s.Pending {
 		busy[op.Key] = !f.concerns(op.Action.Resource)

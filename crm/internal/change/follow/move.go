@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -13,7 +13,7 @@ import (
 
 // WentBack reports an operator's move that has ended with the resource, or its promoted role,
 // elsewhere: its agents prefer another node, or the target was lost on the way.
-func WentBack(s *state.State, d *control.Decision, m state.Move) []policy.Blocked {
+func WentBack(s *state.State, d *decide.Decision, m state.Move) []policy.Blocked {
 	if m.Node == "" || m.Returns {
 		return nil
 	}
@@ -28,7 +28,7 @@ func WentBack(s *state.State, d *control.Decision, m state.Move) []policy.Blocke
 	why := "the move has ended with " + what + " on " + strings.Join(at, ", ")
 	if n := s.Nodes[m.Node]; n != nil && (n.Phase != state.PhaseMember || n.Since > m.At) {
 		why += ", because " + m.Node + " has dropped out meanwhile: see 'crm history'"
-	} else if failed := control.PassedOver(s, m.Resource, m.Node); len(failed) > 0 {
+	} else if failed := decide.PassedOver(s, m.Resource, m.Node); len(failed) > 0 {
 		why += ": " + failed[0].Text
 	} else {
 		why += ": see 'crm explain " + m.Resource + " " + m.Node + "'"

@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/track/trackrules"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -182,7 +182,7 @@ func (r *Request) clear(name string, req apitypes.ResourceRequest) (*apitypes.Ch
 
 // relatedRules names the manual rules of other resources that place this one too, as those of a group's members do.
 func relatedRules(st *state.State, name, node string) (notes []string) {
-	related := control.Related(st, name)
+	related := decide.Related(st, name)
 	for _, rule := range st.Settings.Rules {
 		if note := rule.Resource + " has one: crm resource clear " + rule.Resource; related[rule.Resource] && (node == "" || rule.Node == node) && !slices.Contains(notes, note) {
 			notes = append(notes, note)

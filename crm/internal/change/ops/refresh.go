@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -31,7 +31,7 @@ type refreshing struct {
 	asked *state.Cleanup
 	from  *state.State
 	named map[string]bool // the resource that was asked for, with its parts
-	now   *control.Decision
+	now   *decide.Decision
 	notes []string
 }
 
@@ -57,7 +57,7 @@ func (x *refreshing) takeOver(ctx context.Context) (err error) {
 	if !cluster.Quorum || needs.TooNew(cluster.Format) != nil {
 		return nil // the cleanup is refused, or forgets everything
 	}
-	if x.now, err = control.DecideNeeding(x.from, time.Now(), cluster.Leader, true, cluster.NeededNodes()...); err != nil {
+	if x.now, err = decide.DecideNeeding(x.from, time.Now(), cluster.Leader, true, cluster.NeededNodes()...); err != nil {
 		return apitypes.Errorf(apitypes.Internal, "no decision: %v", err)
 	}
 	x.named = state.Descendants(state.FindResource(x.from.InForce(), x.asked.Resource))

@@ -3,12 +3,12 @@ package ops
 import (
 	"fmt"
 
-	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/rules"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -49,7 +49,7 @@ func (r *Request) whatIf(c *candidate, from *state.State, ch Change) (*apitypes.
 		}
 	}
 	for _, node := range imagined.Lost {
-		if n := from.Nodes[node]; n != nil && n.Phase == state.PhaseMember && imagined.Quorum && to == from && control.HasUsableDevice(from, node) {
+		if n := from.Nodes[node]; n != nil && n.Phase == state.PhaseMember && imagined.Quorum && to == from && decide.HasUsableDevice(from, node) {
 			for _, e := range before.Exposed([]string{node}) {
 				imagined.Notes = append(imagined.Notes, fmt.Sprintf("the fencing of %s may fail, and then NOTHING that runs there starts elsewhere: %s", node, e.Text))
 			}

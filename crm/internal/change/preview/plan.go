@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -33,7 +33,7 @@ func notFromFiles(st *state.State, actions []policy.Action) {
 
 // newActions are those that nobody was about to do before, of decisions that follow each
 // other: the next one comes when what was removed has stopped.
-func newActions(before *control.Decision, steps []*control.Decision, removed []state.Remains) []policy.Action {
+func newActions(before *decide.Decision, steps []*decide.Decision, removed []state.Remains) []policy.Action {
 	out := []policy.Action{}
 	known, heldBefore := map[string]bool{}, lookup.HeldIn(before)
 	for _, a := range before.Plan.Actions {

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
-	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -216,9 +216,9 @@ func (p *Supposition) countVotes() {
 func (p *Supposition) noteFencing() {
 	for _, node := range p.Lost {
 		n := p.State.Nodes[node]
-		if last := health.LastTrial(p.State, node); n != nil && p.Quorum && last.Fault != "" && last.At > n.Proven.At && control.FencingEnabled(p.State.Config.Policy) {
+		if last := health.LastTrial(p.State, node); n != nil && p.Quorum && last.Fault != "" && last.At > n.Proven.At && decide.FencingEnabled(p.State.Config.Policy) {
 			p.note("fencing of %s failed its last %s (%s): unless that is mended, NOTHING that runs there starts elsewhere", node, last.Kind, last.Fault)
-		} else if c := p.State.Config.Policy; control.FencingEnabled(c) && health.RestsOnUnarmed(p.State, fencejob.Devices(c), node) {
+		} else if c := p.State.Config.Policy; decide.FencingEnabled(c) && health.RestsOnUnarmed(p.State, fencejob.Devices(c), node) {
 			p.note("%s", health.UnarmedText(node))
 		}
 	}

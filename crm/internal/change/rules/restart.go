@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/explain"
@@ -108,7 +108,7 @@ var StartRetried = guard.Rule{
 	Meaning: "The resource stays stopped in the plan because its starts have failed. The cluster tries them again, and cannot know whether their cause is mended.",
 	Remedy:  "To keep it stopped: 'crm resource stop'.",
 	Judge: func(c *guard.Case) {
-		retried := control.RetriedOn(c.After.Plan, c.To)
+		retried := decide.RetriedOn(c.After.Plan, c.To)
 		for _, m := range c.Moves {
 			if nodes := retried[m.Resource]; len(nodes) > 0 {
 				c.Report(m.Resource, "", "%s may come back by itself: its start has failed on %s, and is tried again when it runs nowhere", m.Resource, strings.Join(nodes, ", "))

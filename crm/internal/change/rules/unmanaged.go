@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
@@ -128,7 +128,7 @@ func downMeanwhile(c *guard.Case) {
 		if a.Task != policy.TaskStart || !down[a.Resource] || len(placed[name]) > 0 {
 			continue
 		}
-		related := control.Related(st, name)
+		related := decide.Related(st, name)
 		for _, p := range d.Plan.Current {
 			if other := state.BaseName(p.Resource); runsAlone(p) && related[other] {
 				c.Report(name, "", "%s would stop, and not start again while %s is unmanaged or in maintenance", name, other)

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 )
@@ -28,7 +28,7 @@ type Backend interface {
 	Cluster() apitypes.Cluster
 	// Decision is what the designated controller is about to do, as far as this
 	// node can tell: decided on its own copy of the state.
-	Decision(now time.Time) (*control.Decision, error)
+	Decision(now time.Time) (*decide.Decision, error)
 	// Propose brings a command to the log and waits until it is applied here. At
 	// is filled in. The error is of kind ErrNoQuorum when there is no leader, and
 	// ErrUnknown when nobody can say whether the command got through.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/advice"
-	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
@@ -18,7 +18,7 @@ import (
 )
 
 // Resource explains a decision on a resource or an instance, for one node or for all.
-func Resource(st *state.State, c apitypes.Cluster, d *control.Decision, rsc *policy.Resource, name, node string, now time.Time) (*apitypes.Explanation, error) {
+func Resource(st *state.State, c apitypes.Cluster, d *decide.Decision, rsc *policy.Resource, name, node string, now time.Time) (*apitypes.Explanation, error) {
 	in := d.Input
 	x, err := policy.Explain(in, name, node)
 	if err != nil {
@@ -34,7 +34,7 @@ func Resource(st *state.State, c apitypes.Cluster, d *control.Decision, rsc *pol
 	x.Actions = slices.DeleteFunc(x.Actions, func(a policy.Action) bool {
 		return slices.ContainsFunc(x.Blocked, func(b policy.Blocked) bool { return b.Resource == a.Resource && b.Node == a.Node && b.Task == a.Task })
 	})
-	control.TellPassedOver(st, x.Actions)
+	decide.TellPassedOver(st, x.Actions)
 	for i, n := range x.Nodes {
 		d.TellExposed(n.Why)
 		d.TellExposed(n.Role)
@@ -43,7 +43,7 @@ func Resource(st *state.State, c apitypes.Cluster, d *control.Decision, rsc *pol
 		}) {
 			continue // it is not passed over
 		}
-		for _, why := range control.PassedOver(st, name, n.Node) {
+		for _, why := range decide.PassedOver(st, name, n.Node) {
 			if !slices.Contains(n.Role, why) {
 				x.Nodes[i].Role = append(x.Nodes[i].Role, why)
 			}
@@ -60,7 +60,7 @@ func Resource(st *state.State, c apitypes.Cluster, d *control.Decision, rsc *pol
 			out.Settings = append(out.Settings, m)
 		}
 	}
-	control.TellRemoved(x.Stopped, st.Removed)
+	decide.TellRemoved(x.Stopped, st.Removed)
 	byWhom(x, out.Settings)
 	out.Fixes = advice.Fixes(d.InputWithoutBans(), x)
 	heedObjections(out, st, lb.WithVirtualServers(st.Config.Policy, rsc.ID))
@@ -91,8 +91,8 @@ func caveats(st *state.State, c apitypes.Cluster, x *policy.Explanation, parts m
 
 // unprotected adds that nobody could fence a node: there the controller would
 // hold a start back.
-func unprotected(x *policy.Explanation, d *control.Decision) {
-	if !x.NeedsFencing || !control.FencingEnabled(d.Input.Config) {
+func unprotected(x *policy.Explanation, d *decide.Decision) {
+	if !x.NeedsFencing || !decide.FencingEnabled(d.Input.Config) {
 		return
 	}
 	for i := range x.Nodes {

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -15,7 +15,7 @@ import (
 
 // WhyNot says in a line what keeps a resource from a node, and the way out. moving is the decision with
 // the move in force: the present one would give preferences that the move outweighs.
-func WhyNot(st *state.State, c apitypes.Cluster, moving *control.Decision, name, node string, now time.Time) string {
+func WhyNot(st *state.State, c apitypes.Cluster, moving *decide.Decision, name, node string, now time.Time) string {
 	if held := Held(st, moving, name, "", now); len(held) > 0 {
 		return strings.Join(held, "; ")
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -167,7 +168,7 @@ func (o Outlook) addressStays(s balance.Service, actions []policy.Action) (stays
 
 // addressFirst reports whether the virtual address starts without waiting for the start of its virtual server.
 func (o Outlook) addressFirst(id string, s balance.Service, actions []policy.Action) bool {
-	behind := Behind(actions, func(a policy.Action) bool { return a.Task == policy.TaskStart && a.Resource == id })
+	behind := decide.Behind(actions, func(a *policy.Action) bool { return a.Task == policy.TaskStart && a.Resource == id })
 	return len(behind) > 0 && slices.ContainsFunc(actions, func(a policy.Action) bool {
 		if a.Task != policy.TaskStart || behind[a.ID] {
 			return false
@@ -175,17 +176,6 @@ func (o Outlook) addressFirst(id string, s balance.Service, actions []policy.Act
 		r := o.Find(a.Resource)
 		return r != nil && r.Kind == policy.Primitive && slices.Contains(AddressesOf(r), s.Address.String())
 	})
-}
-
-// Behind has the IDs of the actions that match, and of all that wait for one of them. Predecessors come first in actions.
-func Behind(actions []policy.Action, match func(policy.Action) bool) map[string]bool {
-	behind := map[string]bool{}
-	for _, a := range actions {
-		if match(a) || slices.ContainsFunc(a.After, func(id string) bool { return behind[id] }) {
-			behind[a.ID] = true
-		}
-	}
-	return behind
 }
 
 // change is that of one virtual server, which is old under the name oldID before it.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
@@ -81,7 +82,7 @@ func testedStops(c *guard.Case) (out []stopOfTested) {
 
 // overtakes reports whether some resources stop on the node of an action, and it waits for none of these stops.
 func overtakes(a policy.Action, resources map[string]bool, actions []policy.Action) bool {
-	behind := lb.Behind(actions, func(other policy.Action) bool {
+	behind := decide.Behind(actions, func(other *policy.Action) bool {
 		return other.Task == policy.TaskStop && other.Node == a.Node && resources[other.Resource]
 	})
 	return len(behind) > 0 && !behind[a.ID]
