@@ -6,8 +6,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
-	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
 )
 
 // setAlertMeta are the meta-attributes of alerts and recipients.

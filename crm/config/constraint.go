@@ -7,8 +7,8 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
-	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 

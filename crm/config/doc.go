@@ -20,8 +20,8 @@
 //
 // The readers are the schema: a block remembers what it was asked for, and
 // whatever nobody asked for is reported with the nearest word that is known.
-// The codes of their diagnostics are in crm/internal/change/syntax. The lints,
-// which judge the result as a whole, are in crm/internal/change/lint.
+// The codes of their diagnostics are in crm/internal/language/syntax. The lints,
+// which judge the result as a whole, are in crm/internal/language/lint.
 //
 // The language is strict; a value of an imported configuration that it would
 // refuse is written with the word "literal" and draws a warning (see literal.go).

@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 )
 
 // Edits give a new set and leave the old one as it was. They look at the text

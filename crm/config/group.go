@@ -3,8 +3,8 @@ package config
 import (
 	"slices"
 
-	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
-	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 

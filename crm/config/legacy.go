@@ -1,9 +1,9 @@
 package config
 
 import (
-	"github.com/holdfast-ha/holdfast/crm/internal/change/lint"
-	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/lint"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
 )
 
 // formerGrave are the titles by which releases without codes marked their questions. A daemon of such a release

@@ -8,7 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/config/hclformat"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
-	"github.com/holdfast-ha/holdfast/crm/internal/change/static"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 )
 
 // quoted writes a text as an HCL string, templates escaped.

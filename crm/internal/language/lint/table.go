@@ -1,8 +1,8 @@
 package lint
 
 import (
-	"github.com/holdfast-ha/holdfast/crm/internal/change/syntax"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
 )
 
 // The codes. The table explains them.

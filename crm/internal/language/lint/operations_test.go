@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
-	"github.com/holdfast-ha/holdfast/crm/internal/change/lint"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/lint"
 )
 
 func TestACloneIsNotCheckedAtAFloatingAddress(t *testing.T) {

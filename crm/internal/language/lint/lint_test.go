@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
-	"github.com/holdfast-ha/holdfast/crm/internal/change/lint"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/lint"
 )
 
 // decodeText runs the lints as they are used: through the decoder.
