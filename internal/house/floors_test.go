@@ -9,7 +9,7 @@ import (
 // floors order the packages, the lowest first. A package is on the floor of the longest entry that contains it.
 // docs/dev/architecture.md draws the same table.
 var floors = []struct{ name, rooms string }{
-	{"libraries", "internal agents fencing membership policy examples packaging"},
+	{"libraries", "internal agents fencing membership policy examples"},
 	{"vocabulary", "crm/internal/finding crm/internal/fault crm/internal/access crm/internal/node crm/internal/language crm/internal/service/track"},
 	{"state and language", "crm/state crm/config crm/cib crm/render crm/advice"},
 	{"acting", "crm/internal/decide crm/control crm/executor crm/fencejob crm/internal/node/fenceloop crm/alert crm/sim crm/internal/service/lb crm/internal/change/precheck"},
@@ -17,7 +17,7 @@ var floors = []struct{ name, rooms string }{
 	{"changing", "crm/internal/change crm/internal/service/db/dbrules crm/internal/service/lb/lbrules crm/internal/service/track/trackrules"},
 	{"API", "crm/api crm/internal/codes crm/internal/cmd/hazard"},
 	{"daemon and clients", "crm/daemon crm/witness crm/internal/web crm/callback crm/internal/migrate crm/crmsh crm/shell crm/hosts crm/demo crm/internal/lab"},
-	{"commands", "crm/internal/cmd crm/cli crm/internal/compat bench"},
+	{"commands", "crm/internal/cmd crm/cli crm/internal/compat bench packaging"},
 }
 
 // floorOf is the index of a package's floor, or -1.
