@@ -26,6 +26,7 @@ vrrp_instance front {
 
 // TestImportedTrackedScript: the address follows the script, and stays where it is while its daemon is restarted or killed.
 func TestImportedTrackedScript(t *testing.T) {
+	alongside(t)
 	c := newCluster(t, 2,
 		hosts.File{Path: "/usr/local/bin/is-up", Mode: 0o755, Data: []byte("#!/bin/sh\nid -un\ntest ! -e /run/down\n")},
 		hosts.File{Path: "/etc/n1.conf", Data: fmt.Appendf(nil, trackingKeepalived, 150)},
