@@ -1,0 +1,25 @@
+// Package lists makes a new list from another one. An empty result is nil, as that of a loop with append is.
+package lists
+
+// Map returns what convert makes of each item, in order.
+func Map[T, U any](list []T, convert func(T) U) []U {
+	if len(list) == 0 {
+		return nil
+	}
+	out := make([]U, len(list))
+	for i, item := range list {
+		out[i] = convert(item)
+	}
+	return out
+}
+
+// Filter returns the items for which keep holds, in order.
+func Filter[S ~[]T, T any](list S, keep func(T) bool) S {
+	var out S
+	for _, item := range list {
+		if keep(item) {
+			out = append(out, item)
+		}
+	}
+	return out
+}
