@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/rights"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -75,22 +76,14 @@ func (d *decoder) roleName(e hcl.Expression, ctx *hcl.EvalContext) (string, bool
 	if _, known := d.names.entries[ref.text]; known || ref.literal || d.partial {
 		return d.plain(e, ctx, []string{"acl role"}, "role")
 	}
-	known := slices.Clone(rights.BuiltIn)
-	for _, name := range d.names.order {
-		if d.names.entries[name].kind == "acl role" {
-			known = append(known, name)
-		}
-	}
+	known := slices.Concat(rights.BuiltIn, d.names.ofKind("acl role"))
 	d.errorf(ref.rng, syntax.UnknownName, "Unknown role", "there is no role named %q.%s", ref.text, orKnown(ref.text, known))
 	return "", false
 }
 
 // grant returns what a role allows, and for each permission why it cannot be enforced, or "".
 func (r ACLRole) grant(c *policy.Config) (rights.Grant, []string) {
-	list := make([]rights.Permission, len(r.Permissions))
-	for i, p := range r.Permissions {
-		list[i] = rights.Permission(p)
-	}
+	list := lists.Map(r.Permissions, func(p Permission) rights.Permission { return rights.Permission(p) })
 	g, problems := rights.Translate(list, c)
 	if !slices.ContainsFunc(r.Permissions, func(p Permission) bool { return p.Kind == "deny" }) {
 		g.Add(rights.Operating(r.Operate, c))

@@ -144,10 +144,8 @@ func templateNames(in instance) []policy.NVSet {
 		}
 	}
 	add(in.Body)
-	for _, inner := range in.Body.Blocks {
-		if inner.Type == "params" {
-			add(inner.Body)
-		}
+	for _, inner := range innerOfType(in.Block, "params") {
+		add(inner.Body)
 	}
 	return []policy.NVSet{set}
 }
@@ -197,14 +195,12 @@ func paramRanges(raw *hclsyntax.Block) map[string]hcl.Range {
 			at[name] = a.SrcRange
 		}
 	}
-	for _, inner := range raw.Body.Blocks {
-		if inner.Type == "params" {
-			add(inner.Body)
-			for _, p := range inner.Body.Blocks {
-				if a := p.Body.Attributes["name"]; p.Type == "nvpair" && a != nil {
-					if v, diags := a.Expr.Value(nil); !diags.HasErrors() && v.Type().FriendlyName() == "string" && v.IsKnown() && !v.IsNull() {
-						at[v.AsString()] = p.DefRange()
-					}
+	for _, inner := range innerOfType(raw, "params") {
+		add(inner.Body)
+		for _, p := range inner.Body.Blocks {
+			if a := p.Body.Attributes["name"]; p.Type == "nvpair" && a != nil {
+				if v, diags := a.Expr.Value(nil); !diags.HasErrors() && v.Type().FriendlyName() == "string" && v.IsKnown() && !v.IsNull() {
+					at[v.AsString()] = p.DefRange()
 				}
 			}
 		}

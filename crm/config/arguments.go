@@ -12,7 +12,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
-	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -75,12 +74,14 @@ func (d *decoder) checkDuration(s scalar, name string, iso bool) time.Duration {
 }
 
 // score reads an argument that is a score.
-func (b *block) score(name string) string {
+func (b *block) score(name string) string { return b.checked(name, scoreCheck(name)) }
+
+// checked is the text of an argument. The check sees it if it is there.
+func (b *block) checked(name string, check func(*decoder, scalar)) string {
 	s, ok := b.scalarOf(name)
-	if !ok {
-		return ""
+	if ok {
+		check(b.d, s)
 	}
-	b.d.checkScore(s, name)
 	return s.text
 }
 
@@ -91,16 +92,7 @@ func (d *decoder) checkScore(s scalar, name string) {
 }
 
 // boolean reads true or false and keeps its text.
-func (b *block) boolean(name string) string {
-	s, ok := b.scalarOf(name)
-	if !ok {
-		return ""
-	}
-	if !policy.IsTrue(s.text) && !policy.IsFalse(s.text) {
-		b.d.unfit(s, s.rng, syntax.WrongValue, "Wrong value", "%s = %q: write true or false", name, s.text)
-	}
-	return s.text
-}
+func (b *block) boolean(name string) string { return b.checked(name, kindCheck(name, isBoolean)) }
 
 // isTrue reads true or false as a bool; absent is false.
 func (b *block) isTrue(name string) bool {
@@ -134,14 +126,11 @@ func (b *block) integer(name string, def, low, high int) int {
 
 // word reads one of a few words.
 func (b *block) word(name string, words ...string) string {
-	s, ok := b.scalarOf(name)
-	if !ok {
-		return ""
-	}
-	if !slices.Contains(words, s.text) {
-		b.d.notOneOf(s, name, words)
-	}
-	return s.text
+	return b.checked(name, func(d *decoder, s scalar) {
+		if !slices.Contains(words, s.text) {
+			d.notOneOf(s, name, words)
+		}
+	})
 }
 
 // roles maps every accepted name of a role to the one that is printed.
@@ -154,9 +143,9 @@ var roleWords = []string{"Promoted", "Unpromoted", "Started", "Stopped"}
 
 // roleNamed finds a role in any case of letters, as the engine does.
 func roleNamed(text string) (string, bool) {
-	for _, name := range mapkeys.Sorted(roles) {
+	for name, role := range roles {
 		if strings.EqualFold(name, text) {
-			return roles[name], true
+			return role, true
 		}
 	}
 	return "", false

@@ -2,12 +2,14 @@ package config
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/nearest"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
@@ -50,25 +52,22 @@ func (b *block) attr(name string) *hclsyntax.Attribute {
 // blocks asks for the inner blocks of the types, in document order.
 func (b *block) blocks(types ...string) []*block {
 	b.wanted = append(b.wanted, types...)
-	var out []*block
-	for _, inner := range b.Body.Blocks {
-		if slices.Contains(types, inner.Type) {
-			out = append(out, b.inner(inner))
-		}
-	}
-	return out
+	return lists.Map(innerOfType(b.Block, types...), b.inner)
 }
 
 // rest are the arguments that nobody asked for, in document order.
 func (b *block) rest() []*hclsyntax.Attribute {
-	var out []*hclsyntax.Attribute
-	for name, a := range b.Body.Attributes {
-		if !slices.Contains(b.asked, name) {
-			out = append(out, a)
-		}
-	}
-	slices.SortFunc(out, func(x, y *hclsyntax.Attribute) int { return x.SrcRange.Start.Byte - y.SrcRange.Start.Byte })
-	return out
+	return lists.Filter(inOrder(b.Body.Attributes), func(a *hclsyntax.Attribute) bool { return !slices.Contains(b.asked, a.Name) })
+}
+
+// inOrder lists arguments in the order of the text.
+func inOrder(all hclsyntax.Attributes) []*hclsyntax.Attribute {
+	return slices.SortedFunc(maps.Values(all), func(x, y *hclsyntax.Attribute) int { return x.SrcRange.Start.Byte - y.SrcRange.Start.Byte })
+}
+
+// innerOfType lists the blocks of some types that stand directly in a block.
+func innerOfType(b *hclsyntax.Block, types ...string) hclsyntax.Blocks {
+	return lists.Filter(b.Body.Blocks, func(inner *hclsyntax.Block) bool { return slices.Contains(types, inner.Type) })
 }
 
 // takeRest marks the remaining arguments as read.

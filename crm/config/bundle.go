@@ -1,6 +1,9 @@
 package config
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -76,9 +79,7 @@ func (d *decoder) knownArgs(b *block, known map[string]valueKind) []policy.Pair 
 		pair := d.nvpair(p, "", setAny)
 		out = append(out, policy.Pair{Name: pair.Name, Value: pair.Value, Pos: pair.Pos})
 	}
-	for name := range known {
-		b.asked = append(b.asked, name) // for suggestions
-	}
+	b.asked = slices.AppendSeq(b.asked, maps.Keys(known)) // for suggestions
 	return out
 }
 

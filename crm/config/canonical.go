@@ -3,6 +3,7 @@ package config
 import (
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -28,14 +29,12 @@ func (c canon) config(cfg *policy.Config) *policy.Config {
 		OpDefaults:       c.sets(cfg.OpDefaults),
 		Resources:        c.resources(cfg.Resources),
 		Templates:        c.resources(cfg.Templates),
+		Constraints:      lists.Map(cfg.Constraints, c.constraint),
 	}
 	for _, n := range cfg.Nodes {
 		n.Pos = policy.Pos{}
 		n.Attributes, n.Utilization = c.sets(n.Attributes), c.sets(n.Utilization)
 		out.Nodes = append(out.Nodes, n)
-	}
-	for _, v := range cfg.Constraints {
-		out.Constraints = append(out.Constraints, c.constraint(v))
 	}
 	for _, t := range cfg.Tags {
 		t.Pos = policy.Pos{}
@@ -83,13 +82,7 @@ func (c canon) pairs(pairs []policy.Pair) []policy.Pair {
 	return out
 }
 
-func (c canon) rules(rules []policy.Rule) []policy.Rule {
-	var out []policy.Rule
-	for _, r := range rules {
-		out = append(out, c.rule(r))
-	}
-	return out
-}
+func (c canon) rules(rules []policy.Rule) []policy.Rule { return lists.Map(rules, c.rule) }
 
 // rule gives "and" to a rule that does not say how its conditions are joined,
 // and to one with a single condition, where it does not matter.
@@ -99,19 +92,14 @@ func (c canon) rule(r policy.Rule) policy.Rule {
 	if r.IDRef == "" && (r.BooleanOp == "" || len(r.Conditions) < 2 && r.BooleanOp == "or") {
 		r.BooleanOp = "and"
 	}
-	var conditions []policy.Condition
-	for _, v := range r.Conditions {
-		conditions = append(conditions, c.condition(v))
-	}
-	r.Conditions = conditions
+	r.Conditions = lists.Map(r.Conditions, c.condition)
 	return r
 }
 
 func (c canon) condition(v policy.Condition) policy.Condition {
 	switch {
 	case v.Rule != nil:
-		r := c.rule(*v.Rule)
-		v.Rule = &r
+		v.Rule = new(c.rule(*v.Rule))
 	case v.Attribute != nil:
 		a := *v.Attribute
 		a.ID = c.id(a.ID)

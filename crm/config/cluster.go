@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"math"
 	"net/netip"
 	"regexp"
@@ -119,10 +120,7 @@ func (d *decoder) quorum(b *block) {
 }
 
 func (d *decoder) watchdog(b *block) *Watchdog {
-	w := &Watchdog{Device: DefaultWatchdogDevice, Timeout: DefaultWatchdogTimeout, Pos: posOf(b.head())}
-	if s := b.text("device"); s != "" {
-		w.Device = s
-	}
+	w := &Watchdog{Device: cmp.Or(b.text("device"), DefaultWatchdogDevice), Timeout: DefaultWatchdogTimeout, Pos: posOf(b.head())}
 	if text, v := b.duration("timeout", true); text != "" {
 		w.Timeout = v
 		if v < time.Second || v%time.Second != 0 {
@@ -135,11 +133,8 @@ func (d *decoder) watchdog(b *block) *Watchdog {
 
 // member reads a node block.
 func (d *decoder) member(b instance) {
-	n := policy.Node{ID: b.name, Name: b.name, Pos: posOf(b.head())}
+	n := policy.Node{ID: cmp.Or(b.text("id"), b.name), Name: b.name, Pos: posOf(b.head())}
 	m := Member{Name: b.name, Pos: n.Pos}
-	if id := b.text("id"); id != "" {
-		n.ID = id
-	}
 	if n.Type = b.word("type", "member", "remote", "guest"); n.Type == "guest" {
 		n.Type = "remote" // neither is in this version
 	}

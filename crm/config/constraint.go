@@ -5,8 +5,6 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/hashicorp/hcl/v2"
-
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -19,9 +17,7 @@ func (d *decoder) location(b instance) {
 	d.checkPattern(b.block, "rsc-pattern", "!")
 	if t, ok := d.ref(b.block, "resource"); ok {
 		l.Resource, l.Role = t.means, t.role
-		if t.action != "" {
-			d.noAction(t)
-		}
+		d.noAction(t)
 	}
 	l.Sets = d.sets(b.block, b.name)
 	if n := count(b.Body.Attributes["resource"] != nil, l.Pattern != "", len(l.Sets) > 0); n != 1 {
@@ -41,9 +37,7 @@ func (d *decoder) location(b instance) {
 	if rules := b.blocks("rule"); len(rules) > 1 {
 		d.warnf(rules[1].DefRange(), syntax.WithoutEffect, "Rule without effect", "only the first rule of a location counts: give this one a location of its own")
 	}
-	if role := b.role("role"); role != "" {
-		l.Role = role
-	}
+	l.Role = cmp.Or(b.role("role"), l.Role)
 	l.Discovery = b.word("resource-discovery", "always", "never", "exclusive")
 	b.done()
 	d.addLocation(l)
@@ -90,8 +84,9 @@ func (d *decoder) colocation(b instance) {
 	if okWith && d.noAction(with) {
 		c.With, c.WithRole = with.means, with.role
 	}
-	d.longRole(b.block, "resource-role", &c.ResourceRole)
-	d.longRole(b.block, "with-role", &c.WithRole)
+	// A literal name cannot have a role behind it, so roles and actions have arguments of their own too.
+	c.ResourceRole = cmp.Or(b.role("resource-role"), c.ResourceRole)
+	c.WithRole = cmp.Or(b.role("with-role"), c.WithRole)
 	c.ResourceInstance, c.WithInstance = b.text("resource-instance"), b.text("with-instance")
 	if okResource && okWith {
 		d.notSelf(with, resource.text, resource.means)
@@ -103,21 +98,6 @@ func (d *decoder) colocation(b instance) {
 	c.Influence = b.boolean("influence")
 	b.done()
 	d.addColocation(c)
-}
-
-// longRole reads a role that does not stand behind the name: literal names
-// cannot have one there.
-func (d *decoder) longRole(b *block, name string, role *string) {
-	if r := b.role(name); r != "" {
-		*role = r
-	}
-}
-
-// longAction does the same for an action.
-func (d *decoder) longAction(b *block, name string, action *string) {
-	if a := b.word(name, actions...); a != "" {
-		*action = a
-	}
 }
 
 // pairOrSets checks that a constraint has either two resources or sets.
@@ -140,8 +120,8 @@ func (d *decoder) order(b instance) {
 	if okThen && d.noRole(then) {
 		o.Then, o.ThenAction = then.means, then.action
 	}
-	d.longAction(b.block, "first-action", &o.FirstAction)
-	d.longAction(b.block, "then-action", &o.ThenAction)
+	o.FirstAction = cmp.Or(b.word("first-action", actions...), o.FirstAction)
+	o.ThenAction = cmp.Or(b.word("then-action", actions...), o.ThenAction)
 	o.FirstInstance, o.ThenInstance = b.text("first-instance"), b.text("then-instance")
 	if okFirst && okThen {
 		d.notSelf(then, first.text, first.means)
@@ -167,7 +147,7 @@ func (d *decoder) ticket(b instance) {
 	if r, ok := d.ref(b.block, "resource"); ok && d.noAction(r) {
 		t.Resource, t.ResourceRole = r.means, r.role
 	}
-	d.longRole(b.block, "resource-role", &t.ResourceRole)
+	t.ResourceRole = cmp.Or(b.role("resource-role"), t.ResourceRole)
 	t.Sets = d.sets(b.block, b.name)
 	if count(b.Body.Attributes["resource"] != nil, len(b.blocks("set")) > 0) != 1 {
 		d.errorf(b.head(), syntax.WrongBlock, "Wrong ticket", "a ticket has either a resource or set {} blocks")
@@ -212,25 +192,18 @@ func (d *decoder) set(b *block, id string) policy.ResourceSet {
 // spread reads a spread: resources that keep away from each other. It makes
 // one colocation for each pair, NAME-A-B, which the engine takes together.
 func (d *decoder) spread(b instance) {
-	type member struct {
-		means, text string
-		rng         hcl.Range
-	}
-	var all []member
+	var all []target
 	if a := b.attr("resources"); a != nil {
 		for _, e := range d.elements(a.Expr, b.ctx) {
 			if t, ok := d.resolve(e, b.ctx, placeable, "resource"); ok && d.noAction(t) {
-				all = append(all, member{t.means, t.text, t.rng})
+				all = append(all, t)
 			}
 		}
 	}
 	if a := b.Body.Attributes["resources"]; a == nil || len(all) < 2 && !d.found.HasErrors() {
 		d.errorf(b.head(), syntax.WrongBlock, "Wrong spread", "a spread needs resources = [a, b, …], two at least")
 	}
-	score := b.score("score")
-	if score == "" {
-		score = "-" + static.Infinity
-	}
+	score := cmp.Or(b.score("score"), "-"+static.Infinity)
 	if score[0] != '-' {
 		d.errorf(b.Body.Attributes["score"].Expr.Range(), syntax.WrongValue, "Wrong score", "resources that spread have a negative score; %s would pull them together", score)
 	}

@@ -66,9 +66,8 @@ func (d *decoder) declareBlock(b *block) {
 	last := max(len(b.Labels)-1, 0)
 	for _, turn := range turns {
 		in := instance{block: d.block(b.Block, turn.ctx), suffix: turn.suffix}
-		in.asked = []string{"for_each"}
-		if !slices.Contains(repeatable, b.Type) {
-			in.asked = nil
+		if slices.Contains(repeatable, b.Type) {
+			in.asked = []string{"for_each"}
 		}
 		in.name = b.label(last) + turn.suffix
 		if turn.suffix != "" {
@@ -131,13 +130,10 @@ func (d *decoder) declareTree(raw *hclsyntax.Block, suffix, outer string) bool {
 	if kind == "master" {
 		kind = "clone"
 	}
-	if outer == "" {
-		switch {
-		case kind == "clone" || kind == "bundle":
-			outer = name
-		default:
-			outer = d.declareWrapper(raw, name, suffix)
-		}
+	if outer == "" && (kind == "clone" || kind == "bundle") {
+		outer = name
+	} else if outer == "" {
+		outer = d.declareWrapper(raw, name, suffix)
 	}
 	if !d.declare(name, kind, cmp.Or(outer, name), rng) {
 		return false
@@ -161,22 +157,20 @@ func (d *decoder) declareTree(raw *hclsyntax.Block, suffix, outer string) bool {
 
 // declareWrapper names the clone that a clone or promotable sub-block makes.
 func (d *decoder) declareWrapper(raw *hclsyntax.Block, name, suffix string) string {
-	for _, inner := range raw.Body.Blocks {
-		if inner.Type != "clone" && inner.Type != "promotable" {
-			continue
-		}
-		id, rng := name+"-clone", inner.TypeRange
-		if a := inner.Body.Attributes["id"]; a != nil {
-			s, ok := d.scalar(a.Expr, d.base)
-			if !ok {
-				return ""
-			}
-			id, rng = s.text+suffix, a.Expr.Range()
-		}
-		if d.declare(id, "clone", id, rng) {
-			return id
-		}
+	inner := wrapperOf(raw)
+	if inner == nil {
 		return ""
+	}
+	id, rng := name+"-clone", inner.TypeRange
+	if a := inner.Body.Attributes["id"]; a != nil {
+		s, ok := d.scalar(a.Expr, d.base)
+		if !ok {
+			return ""
+		}
+		id, rng = s.text+suffix, a.Expr.Range()
+	}
+	if d.declare(id, "clone", id, rng) {
+		return id
 	}
 	return ""
 }

@@ -147,18 +147,7 @@ func (d *decoder) finishNames() {
 			n.Nodes = append(n.Nodes, name)
 		}
 	}
-	for _, name := range d.names.order {
-		switch d.names.entries[name].kind {
-		case "resource", "group", "clone", "bundle":
-			n.Resources = append(n.Resources, name)
-		case "fence":
-			n.Fences = append(n.Fences, name)
-		case "location", "colocation", "order", "ticket":
-			n.Constraints = append(n.Constraints, name)
-		case "template":
-			n.Templates = append(n.Templates, name)
-		case "tag":
-			n.Tags = append(n.Tags, name)
-		}
-	}
+	n.Resources = d.names.ofKind("resource", "group", "clone", "bundle")
+	n.Constraints = d.names.ofKind("location", "colocation", "order", "ticket")
+	n.Fences, n.Templates, n.Tags = d.names.ofKind("fence"), d.names.ofKind("template"), d.names.ofKind("tag")
 }

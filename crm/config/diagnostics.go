@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/lint"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -94,7 +95,7 @@ func (ds Diagnostics) Warnings() Diagnostics { return ds.only(Warning) }
 
 // Grave are those warnings on which a person should be asked.
 func (ds Diagnostics) Grave() Diagnostics {
-	return ds.where(func(d Diagnostic) bool { return d.Finding().Level == finding.Ask })
+	return lists.Filter(ds, func(d Diagnostic) bool { return d.Finding().Level == finding.Ask })
 }
 
 // FencingOff is whether a configuration with these findings does without fencing.
@@ -103,17 +104,7 @@ func (ds Diagnostics) FencingOff() bool {
 }
 
 func (ds Diagnostics) only(s Severity) Diagnostics {
-	return ds.where(func(d Diagnostic) bool { return d.Severity == s })
-}
-
-func (ds Diagnostics) where(keep func(Diagnostic) bool) Diagnostics {
-	var out Diagnostics
-	for _, d := range ds {
-		if keep(d) {
-			out = append(out, d)
-		}
-	}
-	return out
+	return lists.Filter(ds, func(d Diagnostic) bool { return d.Severity == s })
 }
 
 // Err is nil without errors, and otherwise an error of one line.
@@ -139,14 +130,7 @@ func (ds Diagnostics) sort() {
 // Render writes the diagnostics for people, one paragraph each. With color the
 // severity is coloured and the faulty characters are underlined, by ANSI codes.
 func (ds Diagnostics) Render(color bool) string {
-	var b strings.Builder
-	for i, d := range ds {
-		if i > 0 {
-			b.WriteByte('\n')
-		}
-		b.WriteString(d.Render(color))
-	}
-	return b.String()
+	return strings.Join(lists.Map(ds, func(d Diagnostic) string { return d.Render(color) }), "\n")
 }
 
 // String is Render without colour.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -183,10 +184,4 @@ func shownText(s string) string {
 }
 
 // DiffText renders changes for people.
-func DiffText(changes []Change) string {
-	var b strings.Builder
-	for _, c := range changes {
-		b.WriteString(c.String())
-	}
-	return b.String()
-}
+func DiffText(changes []Change) string { return strings.Join(lists.Map(changes, Change.String), "") }

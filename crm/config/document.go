@@ -3,6 +3,8 @@ package config
 import (
 	"cmp"
 	"slices"
+
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // Document is one configuration file: a name such as "nginx.hcl" and the text
@@ -39,23 +41,9 @@ func (s Set) Document(name string) (Document, bool) {
 
 // With is the set with one document added or replaced. The receiver stays as
 // it was.
-func (s Set) With(doc Document) Set {
-	docs := make([]Document, 0, len(s.Documents)+1)
-	for _, d := range s.Documents {
-		if d.Name != doc.Name {
-			docs = append(docs, d)
-		}
-	}
-	return NewSet(append(docs, doc)...)
-}
+func (s Set) With(doc Document) Set { return NewSet(append(s.Without(doc.Name).Documents, doc)...) }
 
 // Without is the set less the named document.
 func (s Set) Without(name string) Set {
-	var docs []Document
-	for _, d := range s.Documents {
-		if d.Name != name {
-			docs = append(docs, d)
-		}
-	}
-	return NewSet(docs...)
+	return NewSet(lists.Filter(s.Documents, func(d Document) bool { return d.Name != name })...)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // Edits give a new set and leave the old one as it was. They look at the text
@@ -119,7 +120,7 @@ func (s *source) deleteAttribute(at place, name string) Set {
 		return s.deletePair(at)
 	}
 	if len(at.outer) > 0 && len(b.Body.Attributes) == 1 && len(b.Body.Blocks) == 0 && disposable[b.Type] {
-		from, to := wholeLines(at.doc.text, blockRange(b))
+		from, to := wholeLines(at.doc.text, b.Range())
 		return s.splice(at.doc, from, to, "")
 	}
 	from, to := wholeLines(at.doc.text, b.Body.Attributes[name].SrcRange)
@@ -132,11 +133,7 @@ var disposable = map[string]bool{"meta": true, "params": true, "utilization": tr
 // locate finds the block that a path leads to, and the argument's name in it.
 // With create, missing inner blocks are made; otherwise the block may be nil.
 func locate(set Set, id, path string, create bool) (*source, place, string, error) {
-	s, err := open(set)
-	if err != nil {
-		return nil, place{}, "", err
-	}
-	at, err := s.find(id)
+	s, at, err := openAt(set, id)
 	if err != nil {
 		return nil, place{}, "", err
 	}
@@ -152,7 +149,7 @@ func locate(set Set, id, path string, create bool) (*source, place, string, erro
 	case !deep:
 		return s, at, path, checkArgument(path)
 	case kind == "op":
-		return s.locateOp(set, at, id, rest, create)
+		return s.locateOp(at, id, rest, create)
 	case disposable[kind]:
 		if s, at, arg, err, ok := s.locatePair(at, id, path, kind, rest, create); ok {
 			return s, at, arg, err
@@ -168,7 +165,7 @@ func locate(set Set, id, path string, create bool) (*source, place, string, erro
 		if inBody {
 			return s, at, rest, nil
 		}
-		return makeInner(s, at, id, path, kind+" {\n}", create)
+		return locate(s.putInside(at.doc, at.block, kind+" {\n}"), id, path, true)
 	}
 	return nil, place{}, "", fmt.Errorf("%q leads nowhere: write NAME, meta.NAME, params.NAME, utilization.NAME, attributes.NAME or op.OPERATION.NAME", path)
 }
@@ -202,25 +199,10 @@ func plainInner(b *hclsyntax.Block, kind, name string) *hclsyntax.Block {
 	return first
 }
 
-func hasRule(b *hclsyntax.Block) bool {
-	for _, inner := range b.Body.Blocks {
-		if inner.Type == "rule" {
-			return true
-		}
-	}
-	return false
-}
-
-// makeInner adds an empty inner block and locates again.
-func makeInner(s *source, at place, id, path, text string, create bool) (*source, place, string, error) {
-	if !create {
-		return s, at.into(nil), path, nil
-	}
-	return locate(s.putInside(at.doc, at.block, text), id, path, true)
-}
+func hasRule(b *hclsyntax.Block) bool { return len(innerOfType(b, "rule")) > 0 }
 
 // locateOp finds "monitor.timeout" or "monitor.10s.timeout" in a resource.
-func (s *source) locateOp(set Set, at place, id, path string, create bool) (*source, place, string, error) {
+func (s *source) locateOp(at place, id, path string, create bool) (*source, place, string, error) {
 	parts := strings.Split(path, ".")
 	arg := parts[len(parts)-1]
 	interval := ""
@@ -230,27 +212,20 @@ func (s *source) locateOp(set Set, at place, id, path string, create bool) (*sou
 	if len(parts) < 2 || len(parts) > 3 || !hclsyntax.ValidIdentifier(arg) || !validName(parts[0]) {
 		return nil, place{}, "", fmt.Errorf("write op.OPERATION.NAME or op.OPERATION.INTERVAL.NAME, not op.%s", path)
 	}
-	var fits []*hclsyntax.Block
-	for _, inner := range at.block.Body.Blocks {
-		if inner.Type != "op" || len(inner.Labels) != 1 || inner.Labels[0] != parts[0] {
-			continue
-		}
-		if interval == "" || sameInterval(inner, interval) {
-			fits = append(fits, inner)
-		}
-	}
+	fits := lists.Filter(innerOfType(at.block, "op"), func(op *hclsyntax.Block) bool {
+		return slices.Equal(op.Labels, parts[:1]) && (interval == "" || sameInterval(op, interval))
+	})
 	switch {
 	case len(fits) == 1:
 		return s, at.into(fits[0]), arg, nil
 	case len(fits) > 1:
 		return nil, place{}, "", fmt.Errorf("%q has %d %s operations: say which by its interval, op.%s.INTERVAL.%s", id, len(fits), parts[0], parts[0], arg)
-	case interval != "" || !create:
-		if create {
-			return nil, place{}, "", fmt.Errorf("%q has no %s with interval %s", id, parts[0], interval)
-		}
+	case !create:
 		return s, at.into(nil), arg, nil
+	case interval != "":
+		return nil, place{}, "", fmt.Errorf("%q has no %s with interval %s", id, parts[0], interval)
 	}
-	return makeInner(s, at, id, "op."+path, fmt.Sprintf("op %s {\n}", quoted(parts[0])), create)
+	return locate(s.putInside(at.doc, at.block, fmt.Sprintf("op %s {\n}", quoted(parts[0]))), id, "op."+path, true)
 }
 
 func sameInterval(op *hclsyntax.Block, want string) bool {
@@ -292,7 +267,7 @@ func deleteLoose(set Set, typ string, labels []string, name string) (Set, error)
 		return set, nil
 	}
 	if len(at.block.Body.Attributes) == 1 && len(at.block.Body.Blocks) == 0 {
-		from, to := wholeLines(at.doc.text, blockRange(at.block))
+		from, to := wholeLines(at.doc.text, at.block.Range())
 		return s.splice(at.doc, from, to, ""), nil
 	}
 	return s.deleteAttribute(at, name), nil

@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,9 +27,7 @@ func AddBlock(set Set, document, text string) (Set, error) {
 	if _, err := open(set); err != nil {
 		return set, err
 	}
-	if document == "" {
-		document = CommandDocument
-	}
+	document = cmp.Or(document, CommandDocument)
 	old, _ := set.Document(document)
 	out := bytes.TrimRight(old.Text, " \t\r\n")
 	if len(out) > 0 {
@@ -42,15 +41,11 @@ func AddBlock(set Set, document, text string) (Set, error) {
 // document of that name. For the clone that a sub-block makes, it is the
 // resource's block.
 func Source(set Set, id string) (document, text string, err error) {
-	s, err := open(set)
+	_, at, err := openAt(set, id)
 	if err != nil {
 		return "", "", err
 	}
-	at, err := s.find(id)
-	if err != nil {
-		return "", "", err
-	}
-	from, to := wholeLines(at.doc.text, blockRange(at.block))
+	from, to := wholeLines(at.doc.text, at.block.Range())
 	return at.doc.name, string(at.doc.text[from:to]), nil
 }
 
@@ -63,15 +58,11 @@ func ReplaceBlock(set Set, id, text string) (Set, error) {
 	if len(body.Blocks) != 1 || len(body.Attributes) > 0 {
 		return set, fmt.Errorf("exactly one block is needed in place of %q", id)
 	}
-	s, err := open(set)
+	s, at, err := openAt(set, id)
 	if err != nil {
 		return set, err
 	}
-	at, err := s.find(id)
-	if err != nil {
-		return set, err
-	}
-	from, to := wholeLines(at.doc.text, blockRange(at.block))
+	from, to := wholeLines(at.doc.text, at.block.Range())
 	if !bytes.ContainsAny(at.doc.text[from:to], "\n") && to < len(at.doc.text) {
 		return s.splice(at.doc, from, to, strings.TrimSpace(text)), nil
 	}
@@ -92,11 +83,7 @@ func Group(set Set, id string, members []string) (Set, error) {
 	var inner strings.Builder
 	document := ""
 	for _, m := range members {
-		s, err := open(set)
-		if err != nil {
-			return set, err
-		}
-		at, err := s.find(m)
+		s, at, err := openAt(set, m)
 		if err != nil {
 			return set, err
 		}
@@ -108,10 +95,8 @@ func Group(set Set, id string, members []string) (Set, error) {
 		case wrapperOf(at.block) != nil:
 			return set, fmt.Errorf("%q is a clone; clone the group instead", m)
 		}
-		if document == "" {
-			document = at.doc.name
-		}
-		from, to := wholeLines(at.doc.text, blockRange(at.block))
+		document = cmp.Or(document, at.doc.name)
+		from, to := wholeLines(at.doc.text, at.block.Range())
 		inner.Write(at.doc.text[from:to])
 		inner.WriteByte('\n')
 		set = s.splice(at.doc, from, to, "")
@@ -138,7 +123,7 @@ func DeleteObject(set Set, id string) (Set, []string, error) {
 		return set, nil, fmt.Errorf("%q is all there is in %s: delete that", id, blockTitle(at.outer[len(at.outer)-1]))
 	}
 	gone := declaredBy(at.block)
-	from, to := wholeLines(at.doc.text, blockRange(at.block))
+	from, to := wholeLines(at.doc.text, at.block.Range())
 	if at.wrapper != nil {
 		gone = map[string]bool{id: true}
 		if at.wrapper.Type == "promotable" { // the resource stays, and has no such roles
@@ -146,7 +131,7 @@ func DeleteObject(set Set, id string) (Set, []string, error) {
 				gone[at.block.Labels[len(at.block.Labels)-1]+"."+what] = true
 			}
 		}
-		from, to = wholeLines(at.doc.text, blockRange(at.wrapper))
+		from, to = wholeLines(at.doc.text, at.wrapper.Range())
 	}
 	if at.block.Type == "node" {
 		gone = map[string]bool{nodeMark + id: true}
@@ -155,15 +140,7 @@ func DeleteObject(set Set, id string) (Set, []string, error) {
 	return dropReferences(set, gone)
 }
 
-func countResources(b *hclsyntax.Block) int {
-	n := 0
-	for _, inner := range b.Body.Blocks {
-		if inner.Type == "resource" || inner.Type == "group" {
-			n++
-		}
-	}
-	return n
-}
+func countResources(b *hclsyntax.Block) int { return len(innerOfType(b, "resource", "group")) }
 
 // declaredBy are the names that go with a block; those of for_each end in "*".
 func declaredBy(b *hclsyntax.Block) map[string]bool {

@@ -37,7 +37,7 @@ func AddMember(set Set, group, member, where, beside string) (Set, error) {
 	case from != "" && from != group && countResources(at.outer[len(at.outer)-1]) == 1:
 		return set, fmt.Errorf("%q is all there is in %q: dissolve that first, with 'ungroup %s'", member, from, from)
 	}
-	start, end := wholeLines(at.doc.text, blockRange(at.block))
+	start, end := wholeLines(at.doc.text, at.block.Range())
 	text := string(at.doc.text[start:end])
 	if s, err = open(s.splice(at.doc, start, end, "")); err != nil {
 		return set, err
@@ -56,7 +56,7 @@ func AddMember(set Set, group, member, where, beside string) (Set, error) {
 	if len(next.outer) == 0 || next.outer[len(next.outer)-1] != into.block {
 		return set, fmt.Errorf("%q is not in %q", beside, group)
 	}
-	start, end = wholeLines(next.doc.text, blockRange(next.block))
+	start, end = wholeLines(next.doc.text, next.block.Range())
 	if where == "after" {
 		start = end
 	}
@@ -86,8 +86,8 @@ func RemoveMember(set Set, group, member string) (Set, []string, error) {
 	if countResources(of.block) == 1 {
 		return Ungroup(set, group)
 	}
-	from, to := wholeLines(at.doc.text, blockRange(at.block))
-	_, end := wholeLines(of.doc.text, blockRange(of.block))
+	from, to := wholeLines(at.doc.text, at.block.Range())
+	_, end := wholeLines(of.doc.text, of.block.Range())
 	text := string(of.doc.text[:from]) + string(of.doc.text[to:end]) + "\n" + outdented(string(of.doc.text[from:to]))
 	return s.splice(of.doc, 0, end, text), nil, nil
 }
@@ -106,18 +106,16 @@ func Ungroup(set Set, group string) (Set, []string, error) {
 	if w := wrapperOf(at.block); w != nil {
 		return set, nil, fmt.Errorf("%q is cloned as %q: delete that first", group, wrapperName(at.block, w))
 	}
-	if at.block.Body.Attributes["for_each"] != nil || slices.ContainsFunc(at.block.Body.Blocks, func(b *hclsyntax.Block) bool { return b.Type == "meta" && hasRule(b) }) {
+	if at.block.Body.Attributes["for_each"] != nil || slices.ContainsFunc(innerOfType(at.block, "meta"), hasRule) {
 		return set, nil, fmt.Errorf("%q has a for_each or rules that its members can not have by themselves: 'edit' it", group)
 	}
 	var texts, members []string
-	for _, b := range at.block.Body.Blocks {
-		if b.Type == "resource" {
-			from, to := wholeLines(at.doc.text, blockRange(b))
-			texts = append(texts, outdented(string(at.doc.text[from:to])))
-			members = append(members, b.Labels[len(b.Labels)-1])
-		}
+	for _, b := range innerOfType(at.block, "resource") {
+		from, to := wholeLines(at.doc.text, b.Range())
+		texts = append(texts, outdented(string(at.doc.text[from:to])))
+		members = append(members, b.Labels[len(b.Labels)-1])
 	}
-	from, to := wholeLines(at.doc.text, blockRange(at.block))
+	from, to := wholeLines(at.doc.text, at.block.Range())
 	out := s.splice(at.doc, from, to, strings.Join(texts, "\n"))
 	for _, m := range members {
 		if out, err = inherit(out, at, m); err != nil {
@@ -146,27 +144,14 @@ func inherit(set Set, group place, member string) (Set, error) {
 			}
 		}
 	}
-	for _, b := range group.block.Body.Blocks {
-		if b.Type != "meta" {
-			continue
-		}
-		for _, name := range sortedNames(b.Body.Attributes) {
-			if err := give("meta."+name, name, b.Body.Attributes[name]); err != nil {
+	for _, b := range innerOfType(group.block, "meta") {
+		for _, a := range inOrder(b.Body.Attributes) {
+			if err := give("meta."+a.Name, a.Name, a); err != nil {
 				return set, err
 			}
 		}
 	}
 	return set, nil
-}
-
-// sortedNames are the names of arguments in the order of the text.
-func sortedNames(all hclsyntax.Attributes) []string {
-	var names []string
-	for name := range all {
-		names = append(names, name)
-	}
-	slices.SortFunc(names, func(a, b string) int { return all[a].NameRange.Start.Byte - all[b].NameRange.Start.Byte })
-	return names
 }
 
 func (s *source) findGroup(id string) (place, error) {

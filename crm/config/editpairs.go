@@ -52,6 +52,6 @@ func (s *source) deletePair(at place) Set {
 	if set := at.outer[len(at.outer)-1]; len(set.Body.Attributes) == 0 && len(set.Body.Blocks) == 1 {
 		b = set
 	}
-	from, to := wholeLines(at.doc.text, blockRange(b))
+	from, to := wholeLines(at.doc.text, b.Range())
 	return s.splice(at.doc, from, to, "")
 }

@@ -184,13 +184,8 @@ func holdsReferences(p place) bool {
 
 // emptied says whether a constraint or topology lost its last set or level.
 func emptied(b *hclsyntax.Block) bool {
-	if !slices.Contains(rules, b.Type) {
+	if !slices.Contains(rules, b.Type) || len(innerOfType(b, "set", "level")) > 0 {
 		return false
-	}
-	for _, inner := range b.Body.Blocks {
-		if inner.Type == "set" || inner.Type == "level" {
-			return false
-		}
 	}
 	switch b.Type {
 	case "fence_topology":
@@ -210,6 +205,6 @@ func (s *source) dropBlock(p place, gone map[string]bool) Set {
 			gone[n] = true
 		}
 	}
-	from, to := wholeLines(p.doc.text, blockRange(p.block))
+	from, to := wholeLines(p.doc.text, p.block.Range())
 	return s.splice(p.doc, from, to, "")
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
@@ -30,6 +31,16 @@ func open(set Set) (*source, error) {
 		s.docs = append(s.docs, &file{name: doc.Name, text: doc.Text, body: body})
 	}
 	return s, nil
+}
+
+// openAt is open and find in one.
+func openAt(set Set, id string) (*source, place, error) {
+	s, err := open(set)
+	if err != nil {
+		return nil, place{}, err
+	}
+	at, err := s.find(id)
+	return s, at, err
 }
 
 func parseText(name string, text []byte) (*hclsyntax.Body, error) {
@@ -163,10 +174,7 @@ func literal(e hcl.Expression) string {
 
 // splice replaces text[from:to] of one document.
 func (s *source) splice(doc *file, from, to int, with string) Set {
-	out := make([]byte, 0, len(doc.text)+len(with))
-	out = append(out, doc.text[:from]...)
-	out = append(out, with...)
-	out = append(out, doc.text[to:]...)
+	out := slices.Concat(doc.text[:from], []byte(with), doc.text[to:])
 	if doc.name == CommandDocument && len(bytes.TrimSpace(out)) == 0 {
 		return s.set.Without(doc.name)
 	}
@@ -207,11 +215,6 @@ func lineEnd(text []byte, to int) int {
 		return to + n + 1
 	}
 	return len(text)
-}
-
-// blockRange is a block from its first label to its closing brace.
-func blockRange(b *hclsyntax.Block) hcl.Range {
-	return hcl.RangeBetween(b.TypeRange, b.CloseBraceRange)
 }
 
 // indentAt is the white space that begins the line of a byte.

@@ -3,6 +3,8 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -10,6 +12,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -19,32 +22,21 @@ import (
 // resource (with, after, prefers, avoids) when that makes the very same
 // constraint in the same place of their order. An id is written only where
 // something refers to it.
-func FromPolicy(cfg *policy.Config, name string) Document {
-	d := &Decoded{Policy: cfg}
-	return Encode(d, name)
-}
+func FromPolicy(cfg *policy.Config, name string) Document { return Encode(&Decoded{Policy: cfg}, name) }
 
 // Encode is FromPolicy for all that a configuration holds: cluster, alerts and
 // permissions too.
 func Encode(d *Decoded, name string) Document {
-	cfg := d.Policy
-	if cfg == nil {
-		cfg = &policy.Config{}
-	}
+	cfg := cmp.Or(d.Policy, &policy.Config{})
 	return Document{Name: name, Text: newWriter(d, cfg).document(d)}
 }
 
 // EncodeWithIDs is Encode with every id of sets, pairs, operations and rules,
 // whether something refers to it or not.
 func EncodeWithIDs(d *Decoded, name string) Document {
-	cfg := d.Policy
-	if cfg == nil {
-		cfg = &policy.Config{}
-	}
+	cfg := cmp.Or(d.Policy, &policy.Config{})
 	w := newWriter(d, cfg)
-	for id := range innerIDs(cfg) {
-		w.referenced[id] = true
-	}
+	maps.Copy(w.referenced, innerIDs(cfg))
 	return Document{Name: name, Text: w.document(d)}
 }
 
@@ -67,21 +59,9 @@ func (w *writer) document(d *Decoded) []byte {
 	for _, n := range cfg.Nodes {
 		w.node(n, d.Cluster.Members)
 	}
-	for _, s := range cfg.Options {
-		w.open("options")
-		w.set(s, setOptions)
-		w.close()
-	}
-	for _, s := range cfg.ResourceDefaults {
-		w.open("defaults", "resource")
-		w.set(s, setResourceDefaults)
-		w.close()
-	}
-	for _, s := range cfg.OpDefaults {
-		w.open("defaults", "op")
-		w.set(s, setOpDefaults)
-		w.close()
-	}
+	w.sets("options", cfg.Options, setOptions)
+	w.sets(`defaults "resource"`, cfg.ResourceDefaults, setResourceDefaults)
+	w.sets(`defaults "op"`, cfg.OpDefaults, setOpDefaults)
 	for _, t := range cfg.Templates {
 		w.resource(t, nil, true)
 	}
@@ -221,17 +201,11 @@ func (w *writer) node(n policy.Node, members []Member) {
 	w.close()
 }
 
-func textList(texts []string) string {
-	parts := make([]string, len(texts))
-	for i, s := range texts {
-		parts[i] = quoted(s)
-	}
-	return listOf(parts)
-}
+func textList(texts []string) string { return listOf(lists.Map(texts, quoted)) }
 
 func listOf(parts []string) string { return "[" + strings.Join(parts, ", ") + "]" }
 
-// sets writes sets of names and values as inner blocks.
+// sets writes each set of names and values as a block.
 func (w *writer) sets(typ string, sets []policy.NVSet, kind setKind) {
 	for _, s := range sets {
 		w.open(typ)
@@ -285,17 +259,7 @@ func (w *writer) direct(before []policy.Pair, p policy.Pair, reserved []string) 
 	if p.NoValue || p.IDRef != "" || w.referenced[p.ID] || !hclsyntax.ValidIdentifier(p.Name) {
 		return false
 	}
-	for _, r := range reserved {
-		if r == p.Name {
-			return false
-		}
-	}
-	for _, b := range before {
-		if b.Name == p.Name {
-			return false
-		}
-	}
-	return true
+	return !slices.Contains(reserved, p.Name) && !slices.ContainsFunc(before, func(b policy.Pair) bool { return b.Name == p.Name })
 }
 
 // levels writes a topology for each run of levels of one target.

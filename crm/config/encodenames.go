@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -151,11 +152,7 @@ func (w *writer) target(id string, kinds []string) string {
 }
 
 func (w *writer) targets(ids []string, kinds []string) string {
-	parts := make([]string, len(ids))
-	for i, id := range ids {
-		parts[i] = w.target(id, kinds)
-	}
-	return listOf(parts)
+	return listOf(lists.Map(ids, func(id string) string { return w.target(id, kinds) }))
 }
 
 // nodeRef writes the name of a node.

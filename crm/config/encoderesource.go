@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -165,7 +166,7 @@ func (w *writer) hostTargets(list string) bool {
 			return false
 		}
 	}
-	w.raw("targets", listText(names))
+	w.raw("targets", listOf(lists.Map(names, nameText)))
 	return true
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -106,20 +107,11 @@ func (w *writer) afterSugar(name, self string) {
 		made := &policy.Order{ID: name + "-after-" + text, First: c.Order.First, Then: self, Kind: "Mandatory", FirstAction: c.Order.FirstAction}
 		if made.FirstAction != "" {
 			made.ThenAction = "start"
-			ok = ok && kindOfAction(made.FirstAction)
+			ok = ok && slices.Contains(actions, made.FirstAction)
 		}
 		return scoredName{refText(text, made.FirstAction), static.Infinity}, policy.Constraint{Order: made}, ok && c.Order.First != self
 	})
 	w.scored("after", static.Infinity, items)
-}
-
-func kindOfAction(word string) bool {
-	for _, a := range actions {
-		if a == word {
-			return true
-		}
-	}
-	return false
 }
 
 // sugarName is the name behind the prefix of a constraint's id, if that name is
@@ -156,11 +148,8 @@ func (w *writer) spread() bool {
 	if !reflect.DeepEqual(spreadPairs(first.Spread, members, names, first.Score), pairs) {
 		return false
 	}
-	for i := range names {
-		names[i] = nameText(names[i])
-	}
 	w.open("spread", first.Spread)
-	w.raw("resources", listOf(names))
+	w.raw("resources", listOf(lists.Map(names, nameText)))
 	w.optional("score", first.Score, scoreCheck("score"))
 	w.close()
 	w.rest = w.rest[len(pairs):]

@@ -40,10 +40,8 @@ func (d *decoder) group(b *block, suffix string) (policy.Resource, bool) {
 
 // innerOnly refuses what only a resource of its own can have.
 func (d *decoder) innerOnly(b *block) {
-	for _, inner := range b.Body.Blocks {
-		if inner.Type == "clone" || inner.Type == "promotable" {
-			d.errorf(inner.TypeRange, syntax.WrongBlock, "Wrong block", "a member of a group is not cloned by itself; put %s {} into the group", inner.Type)
-		}
+	for _, inner := range innerOfType(b.Block, "clone", "promotable") {
+		d.errorf(inner.TypeRange, syntax.WrongBlock, "Wrong block", "a member of a group is not cloned by itself; put %s {} into the group", inner.Type)
 	}
 	if a := b.Body.Attributes["for_each"]; a != nil {
 		d.errorf(a.NameRange, syntax.WrongExpression, "Wrong for_each", "for_each belongs to the outermost block")

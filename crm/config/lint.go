@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/lint"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -22,12 +23,8 @@ func (d *decoder) lint() {
 	}
 	in.Checker, _ = d.opt.Agents.(agents.Checker)
 	in.Owner, _ = d.opt.Agents.(agents.Owner)
-	for _, m := range d.out.Cluster.Members {
-		in.Members = append(in.Members, lint.Member(m))
-	}
-	for _, e := range d.found.Errors() {
-		in.Errors = append(in.Errors, e.Pos())
-	}
+	in.Members = lists.Map(d.out.Cluster.Members, func(m Member) lint.Member { return lint.Member(m) })
+	in.Errors = lists.Map(d.found.Errors(), Diagnostic.Pos)
 	for _, f := range lint.Check(in) {
 		d.add(d.placeOf(f.Finding), f.Title, f.Finding)
 	}

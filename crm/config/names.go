@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
@@ -165,13 +166,12 @@ func (d *decoder) unknownName(rng hcl.Range, name string, kinds []string, what s
 	if d.partial {
 		return // it may stand in the document that could not be read
 	}
-	var known []string
-	for _, n := range d.names.order {
-		if slices.Contains(kinds, d.names.entries[n].kind) {
-			known = append(known, n)
-		}
-	}
-	d.errorf(rng, syntax.UnknownName, "Unknown "+what, "there is no %s named %q.%s", what, name, didYouMean(name, known))
+	d.errorf(rng, syntax.UnknownName, "Unknown "+what, "there is no %s named %q.%s", what, name, didYouMean(name, d.names.ofKind(kinds...)))
+}
+
+// ofKind lists the names of some kinds of objects, in document order.
+func (n namespace) ofKind(kinds ...string) []string {
+	return lists.Filter(n.order, func(name string) bool { return slices.Contains(kinds, n.entries[name].kind) })
 }
 
 // reference is the text of a reference expression.

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 
@@ -68,10 +69,7 @@ func numbered(base string, i int) string {
 // nvset reads one set: id, id-ref, score, rule and nvpair are its own, and
 // every other argument is a name with its value.
 func (d *decoder) nvset(b *block, id string, kind setKind) policy.NVSet {
-	set := policy.NVSet{ID: id, Pos: posOf(b.head())}
-	if s := b.text("id"); s != "" {
-		set.ID = s
-	}
+	set := policy.NVSet{ID: cmp.Or(b.text("id"), id), Pos: posOf(b.head())}
 	set.IDRef = b.text("id-ref")
 	set.Score = b.score("score")
 	set.Rules = d.rules(b, set.ID, kind.scope)

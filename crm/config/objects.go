@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -47,10 +48,7 @@ func (d *Decoded) object(id string) (object, bool) {
 func (d *Decoded) objects() []object {
 	l := &listing{d: d}
 	l.cluster()
-	p := d.Policy
-	if p == nil {
-		p = &policy.Config{}
-	}
+	p := cmp.Or(d.Policy, &policy.Config{})
 	for _, n := range p.Nodes {
 		o := l.add("node", n.ID, n.Pos)
 		if n.Name != n.ID {
@@ -148,9 +146,7 @@ func (l *listing) cluster() {
 	if c.NoRemoteAccess {
 		o.arg("remote-access", "false")
 	}
-	if len(c.RemoteNames) > 0 {
-		o.arg("remote-names", strings.Join(c.RemoteNames, ", "))
-	}
+	o.arg("remote-names", strings.Join(c.RemoteNames, ", "))
 	if c.Watchdog != nil {
 		o.arg("watchdog", c.Watchdog.Device+", "+c.Watchdog.Timeout.String())
 	}
@@ -220,10 +216,7 @@ func (l *listing) resource(kind string, r policy.Resource, parent string) {
 	}
 	o.arg("in", parent)
 	o.arg("description", r.Description)
-	var children []string
-	for _, c := range r.Children {
-		children = append(children, c.ID)
-	}
+	children := lists.Map(r.Children, func(c policy.Resource) string { return c.ID })
 	o.arg("members", strings.Join(children, ", "))
 	l.bundle(o, r.Bundle)
 	l.sets(o, "params", r.Params)
@@ -250,10 +243,7 @@ func (l *listing) op(o *object, op policy.Op) {
 	if op.IDRef != "" {
 		name += " id-ref " + op.IDRef
 	}
-	var parts []string
-	for _, a := range op.Attributes {
-		parts = append(parts, a.Name+"="+a.Value)
-	}
+	parts := lists.Map(op.Attributes, func(a policy.Pair) string { return a.Name + "=" + a.Value })
 	o.args = append(o.args, argument{name: name, value: strings.Join(parts, " ")})
 	l.sets(o, name+".params", op.Params)
 	l.sets(o, name+".meta", op.Meta)
@@ -281,18 +271,14 @@ func (l *listing) bundle(o *object, b *policy.BundleSpec) {
 func (l *listing) alerts() {
 	for _, a := range l.d.Alerts {
 		o := l.add("alert", a.Name, a.Pos)
-		for _, p := range [][2]string{
-			{"kind", a.Kind},
-			{"description", a.Description},
-			{"path", a.Path},
-			{"to", a.To},
-			{"from", a.From},
-			{"smtp", a.SMTP},
-			{"select", strings.Join(a.Select, ", ")},
-			{"select-attributes", strings.Join(a.SelectAttributes, ", ")},
-		} {
-			o.arg(p[0], p[1])
-		}
+		o.arg("kind", a.Kind)
+		o.arg("description", a.Description)
+		o.arg("path", a.Path)
+		o.arg("to", a.To)
+		o.arg("from", a.From)
+		o.arg("smtp", a.SMTP)
+		o.arg("select", strings.Join(a.Select, ", "))
+		o.arg("select-attributes", strings.Join(a.SelectAttributes, ", "))
 		o.hide("url", a.URL) // with most chat services, anyone who knows it may post
 		o.hide("secret", a.Secret)
 		l.flat(o, "params", a.Params)

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -108,11 +109,7 @@ func whenText(r policy.Rule, inner bool) string {
 	if strings.EqualFold(r.BooleanOp, "or") {
 		op = " || "
 	}
-	var parts []string
-	for _, c := range r.Conditions {
-		parts = append(parts, conditionText(c))
-	}
-	text := strings.Join(parts, op)
+	text := strings.Join(lists.Map(r.Conditions, conditionText), op)
 	if inner {
 		return "(" + text + ")"
 	}
@@ -200,9 +197,5 @@ func dateText(t policy.DateTest) string {
 }
 
 func pairTexts(pairs []policy.Pair) []string {
-	var out []string
-	for _, p := range pairs {
-		out = append(out, p.Name+" = "+quoted(p.Value))
-	}
-	return out
+	return lists.Map(pairs, func(p policy.Pair) string { return p.Name + " = " + quoted(p.Value) })
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -118,18 +119,14 @@ func (d *decoder) opAttributes(b *block, op policy.Op) []policy.Pair {
 		d.checkKind(s, a.Name, kind)
 		value := s.text
 		if a.Name == "role" {
-			if role, ok := roleNamed(value); ok {
-				value = role
-			}
+			value = canonicalRole(value)
 		}
 		if a.Name == "on-fail" {
 			d.checkOnFail(s, op)
 		}
 		out = append(out, policy.Pair{Name: a.Name, Value: value, Pos: posOf(a.NameRange)})
 	}
-	for name := range opKinds {
-		b.asked = append(b.asked, name) // for suggestions
-	}
+	b.asked = slices.AppendSeq(b.asked, maps.Keys(opKinds)) // for suggestions
 	// An nvpair is the form of attributes that nobody knows.
 	for _, p := range b.blocks("nvpair") {
 		pair := d.nvpair(p, "", setAny)

@@ -31,8 +31,7 @@ func valueText(s string) string {
 
 // plainText is valueText where no secret can stand.
 func plainText(s string) string {
-	switch {
-	case s == "true" || s == "false" || s == static.Infinity || s == "-"+static.Infinity || plainNumber(s):
+	if s == "true" || s == "false" || s == static.Infinity || s == "-"+static.Infinity || plainNumber(s) {
 		return s
 	}
 	return quoted(s)
@@ -65,13 +64,4 @@ func bareWord(s string) bool {
 		return false
 	}
 	return hclsyntax.ValidIdentifier(s) && !slices.Contains(reserved, s)
-}
-
-// listText writes references as a list.
-func listText(names []string) string {
-	parts := make([]string, len(names))
-	for i, n := range names {
-		parts[i] = nameText(n)
-	}
-	return listOf(parts)
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // Conflict is one object that two people changed in different ways.
@@ -239,14 +241,12 @@ func (m *merger) deleted(out []segment, base segment, inside string) []segment {
 
 // insertAfter puts a new thing behind the nearest one that stood before it.
 func insertAfter(out []segment, s segment, before []segment) []segment {
-	at := len(out)
-	for k := len(before) - 1; k >= 0; k-- {
-		if j := find(out, before[k].key); j >= 0 {
-			at = j + 1
-			break
+	for _, earlier := range slices.Backward(before) {
+		if j := find(out, earlier.key); j >= 0 {
+			return slices.Insert(out, j+1, s)
 		}
 	}
-	return slices.Insert(out, at, s)
+	return append(out, s)
 }
 
 func (m *merger) conflict(object, base, mine, theirs string) {
@@ -276,16 +276,10 @@ func lineDiff(old, new string) string {
 // whole, one after the other.
 func matchLines(a, b []string) []string {
 	const most = 1000
-	var out []string
 	if len(a) > most || len(b) > most {
-		for _, l := range a {
-			out = append(out, "- "+l)
-		}
-		for _, l := range b {
-			out = append(out, "+ "+l)
-		}
-		return out
+		return append(lists.Map(a, func(l string) string { return "- " + l }), lists.Map(b, func(l string) string { return "+ " + l })...)
 	}
+	var out []string
 	common := make([][]int, len(a)+1)
 	for i := range common {
 		common[i] = make([]int, len(b)+1)

@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -94,12 +95,7 @@ func (r *report) addHCL(code finding.Code, diags hcl.Diagnostics) {
 		if i > 0 && diags[i-1].Summary == unclosedText { // the parser takes all further lines for that text
 			return
 		}
-		var rng hcl.Range
-		if d.Subject != nil {
-			rng = *d.Subject
-		} else if d.Context != nil {
-			rng = *d.Context
-		}
+		rng := *cmp.Or(d.Subject, d.Context, &hcl.Range{})
 		level := finding.Refuse
 		if d.Severity == hcl.DiagWarning {
 			level = finding.Warn

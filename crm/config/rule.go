@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
@@ -51,9 +52,7 @@ func (d *decoder) rule(b *block, id string, scope ruleScope) (policy.Rule, bool)
 		b.done()
 		return rule, true
 	}
-	if s := b.text("id"); s != "" {
-		id = s
-	}
+	id = cmp.Or(b.text("id"), id)
 	when := b.attr("when")
 	if when == nil && isTree(b) {
 		rule = d.treeRule(b, id)

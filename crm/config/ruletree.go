@@ -24,17 +24,7 @@ import (
 var treeBlocks = []string{"expression", "date_expression", "rsc_expression", "op_expression", "unknown", "rule"}
 
 // isTree tells the literal form from a rule that lacks its "when".
-func isTree(b *block) bool {
-	if b.Body.Attributes["boolean-op"] != nil {
-		return true
-	}
-	for _, inner := range b.Body.Blocks {
-		if inner.Type != "rule" {
-			return true
-		}
-	}
-	return len(b.Body.Blocks) > 0
-}
+func isTree(b *block) bool { return b.Body.Attributes["boolean-op"] != nil || len(b.Body.Blocks) > 0 }
 
 // treeRule reads the operator and the conditions of a rule.
 func (d *decoder) treeRule(b *block, id string) policy.Rule {

@@ -2,6 +2,8 @@ package config
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -93,10 +95,7 @@ func (d *decoder) unknownRoot(t hcl.Traversal, ctx *hcl.EvalContext) bool {
 		if !ok || v.Type().HasAttribute(step.Name) {
 			return false
 		}
-		var known []string
-		for name := range v.Type().AttributeTypes() {
-			known = append(known, name)
-		}
+		known := slices.Collect(maps.Keys(v.Type().AttributeTypes()))
 		if d.partial && root != "each" {
 			return true
 		}
@@ -125,8 +124,8 @@ func (d *decoder) scalar(e hcl.Expression, ctx *hcl.EvalContext) (scalar, bool) 
 		return out, false
 	}
 	v, marks := v.Unmark()
-	out.masked = hasMark(marks, secretMark) || hasMark(marks, sensitiveMark)
-	out.literal = hasMark(marks, literalMark)
+	out.masked = marks.Has(secretMark) || marks.Has(sensitiveMark)
+	out.literal = marks.Has(literalMark)
 	if v.IsNull() {
 		out.null = true
 		return out, true
@@ -148,7 +147,7 @@ func (d *decoder) scalar(e hcl.Expression, ctx *hcl.EvalContext) (scalar, bool) 
 		d.errorf(out.rng, syntax.WrongValue, "Wrong value", "a value cannot contain a NUL character")
 		return out, false
 	}
-	if hasMark(marks, secretMark) {
+	if marks.Has(secretMark) {
 		_, name, isRef := secretref.Parse(out.text)
 		if !isRef || !validName(name) {
 			d.errorf(out.rng, syntax.SecretInTheOpen, "Secret inside a text", "secret(\"name\") must be the whole value: the secret itself is put in its place on the node")
@@ -166,11 +165,6 @@ func (s scalar) param() string {
 		return s.text
 	}
 	return secretref.Text(s.text)
-}
-
-func hasMark(marks cty.ValueMarks, m mark) bool {
-	_, ok := marks[m]
-	return ok
 }
 
 // source is the written text of a plain number; computed stands in for forms

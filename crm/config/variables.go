@@ -185,11 +185,10 @@ func (d *decoder) givenValue(b *block, name, given string, typ cty.Type) (cty.Va
 		return cty.NilVal, false
 	}
 	e, diags := hclsyntax.ParseExpression([]byte(given), "value of "+name, hcl.InitialPos)
-	if diags.HasErrors() {
-		d.errorf(b.head(), syntax.WrongValue, "Wrong value", "the value given for %q cannot be read: %s", name, diags[0].Detail)
-		return cty.NilVal, false
+	var v cty.Value
+	if !diags.HasErrors() {
+		v, diags = d.value(e, &hcl.EvalContext{})
 	}
-	v, diags := d.value(e, &hcl.EvalContext{})
 	if diags.HasErrors() {
 		d.errorf(b.head(), syntax.WrongValue, "Wrong value", "the value given for %q cannot be read: %s", name, diags[0].Detail)
 		return cty.NilVal, false

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -112,7 +111,7 @@ func (w *whenReader) object(e hcl.Expression, call string, names []string) ([]po
 		out = append(out, policy.Pair{Name: name, Value: s.text})
 	}
 	if len(obj.Items) == 0 {
-		good = w.errorf(e.Range(), syntax.WrongCondition, "Wrong call", "%s", fmt.Sprintf("%s() needs at least one of %s", call, strings.Join(names, ", ")))
+		good = w.errorf(e.Range(), syntax.WrongCondition, "Wrong call", "%s() needs at least one of %s", call, strings.Join(names, ", "))
 	}
 	return out, good
 }
