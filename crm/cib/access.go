@@ -2,30 +2,25 @@ package cib
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/rights"
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Alerts and permissions take no part in decisions, so they stand beside the
 // policy's configuration, in the words of the configuration language.
 
-// eventElements are what an alert can select, as element and as word.
-var eventElements = [...][2]string{
-	{"select_nodes", "nodes"}, {"select_fencing", "fencing"}, {"select_resources", "resources"}, {"select_attributes", "attributes"},
-}
+// events are what an alert can select. Their elements begin with "select_".
+var events = []string{"nodes", "fencing", "resources", "attributes"}
 
 func (in *importer) alerts(parent *element) []config.Alert {
 	var out []config.Alert
-	for _, e := range parent.children {
-		if e.name != "alert" {
-			in.unknown(e, parent)
-			continue
-		}
+	for e := range in.only(parent, "alert") {
 		a := config.Alert{Name: e.attr("id"), Kind: "script", Path: e.attr("path"), Description: e.attr("description"), Pos: in.pos(e)}
 		a.Params, a.Meta = in.flat(e, a.Name, "instance_attributes"), in.flat(e, a.Name, "meta_attributes")
 		for _, c := range e.children {
@@ -48,19 +43,16 @@ func (in *importer) alerts(parent *element) []config.Alert {
 }
 
 func (in *importer) selection(a *config.Alert, e *element) {
-next:
 	for _, c := range e.children {
-		for _, event := range eventElements {
-			if c.name != event[0] {
-				continue
-			}
-			a.Select = append(a.Select, event[1])
-			for _, attribute := range c.children {
-				a.SelectAttributes = append(a.SelectAttributes, attribute.attr("name"))
-			}
-			continue next
+		event, ok := strings.CutPrefix(c.name, "select_")
+		if !ok || !slices.Contains(events, event) {
+			in.unknown(c, e)
+			continue
 		}
-		in.unknown(c, e)
+		a.Select = append(a.Select, event)
+		for _, attribute := range c.children {
+			a.SelectAttributes = append(a.SelectAttributes, attribute.attr("name"))
+		}
 	}
 }
 
@@ -100,13 +92,7 @@ func (in *importer) acls(parent *element) (roles []config.ACLRole, users []confi
 			} else if name != "" {
 				u.Name = name
 			}
-			for _, r := range e.children {
-				if r.name == "role" {
-					u.Roles = append(u.Roles, r.attr("id"))
-				} else {
-					in.unknown(r, e)
-				}
-			}
+			u.Roles = in.references(e, "role")
 			users = append(users, u)
 		default:
 			in.unknown(e, parent)
@@ -117,11 +103,7 @@ func (in *importer) acls(parent *element) (roles []config.ACLRole, users []confi
 
 func (in *importer) aclRole(e *element) config.ACLRole {
 	role := config.ACLRole{Name: e.attr("id"), Description: e.attr("description"), Pos: in.pos(e)}
-	for _, p := range e.children {
-		if p.name != "acl_permission" {
-			in.unknown(p, e)
-			continue
-		}
+	for p := range in.only(e, "acl_permission") {
 		role.Permissions = append(role.Permissions, config.Permission{
 			Kind: p.attr("kind"), XPath: p.attr("xpath"), Reference: p.attr("reference"), ObjectType: p.attr("object-type"),
 			Attribute: p.attr("attribute"), Description: p.attr("description"),
@@ -134,20 +116,18 @@ func (x *exporter) alerts(alerts []config.Alert) []*element {
 	var out []*element
 	for _, a := range alerts {
 		if a.Kind != "script" {
-			note := newElement("!")
-			note.set("text", "alert "+a.Name+": alerts of kind "+a.Kind+" exist in Holdfast only")
-			out = append(out, note)
+			out = append(out, newElement("!", "text", "alert "+a.Name+": alerts of kind "+a.Kind+" exist in Holdfast only"))
 			continue
 		}
 		e := newElement("alert", "id", x.ids.of(a.Name, ""), "description", a.Description, "path", a.Path)
-		x.flat(e, a.Meta, a.Params, a.Name)
+		e.add(x.flat("meta_attributes", a.Meta, a.Name)...).add(x.flat("instance_attributes", a.Params, a.Name)...)
 		if len(a.Select)+len(a.SelectAttributes) > 0 {
 			e.add(x.selection(a))
 		}
 		for _, r := range a.Recipients {
 			to := newElement("recipient", "id", x.ids.of("", a.Name+"-recipient"), "description", r.Description)
 			to.set("value", r.Value)
-			x.flat(to, r.Meta, r.Params, to.attr("id"))
+			to.add(x.flat("meta_attributes", r.Meta, to.attr("id"))...).add(x.flat("instance_attributes", r.Params, to.attr("id"))...)
 			e.add(to)
 		}
 		out = append(out, e)
@@ -157,12 +137,12 @@ func (x *exporter) alerts(alerts []config.Alert) []*element {
 
 func (x *exporter) selection(a config.Alert) *element {
 	e := newElement("select")
-	for _, event := range eventElements {
-		attributes := event[1] == "attributes"
-		if !slices.Contains(a.Select, event[1]) && !(attributes && len(a.SelectAttributes) > 0) {
+	for _, event := range events {
+		attributes := event == "attributes"
+		if !slices.Contains(a.Select, event) && !(attributes && len(a.SelectAttributes) > 0) {
 			continue
 		}
-		c := newElement(event[0])
+		c := newElement("select_" + event)
 		for _, name := range a.SelectAttributes {
 			if attributes {
 				c.add(newElement("attribute", "id", x.ids.of("", a.Name+"-attribute-"+name), "name", name))
@@ -173,20 +153,13 @@ func (x *exporter) selection(a config.Alert) *element {
 	return e
 }
 
-// flat adds one set for each map that has something.
-func (x *exporter) flat(e *element, meta, params map[string]string, owner string) {
-	for _, s := range []struct {
-		name   string
-		values map[string]string
-	}{{"meta_attributes", meta}, {"instance_attributes", params}} {
-		var set policy.NVSet
-		for _, name := range slices.Sorted(maps.Keys(s.values)) {
-			set.Pairs = append(set.Pairs, policy.Pair{Name: name, Value: s.values[name]})
-		}
-		if len(set.Pairs) > 0 {
-			e.add(x.sets(s.name, []policy.NVSet{set}, owner+"-"+s.name)...)
-		}
+// flat writes values as one set, unless there are none.
+func (x *exporter) flat(kind string, values map[string]string, owner string) []*element {
+	if len(values) == 0 {
+		return nil
 	}
+	pairs := lists.Map(mapkeys.Sorted(values), func(name string) policy.Pair { return policy.Pair{Name: name, Value: values[name]} })
+	return x.sets(kind, []policy.NVSet{{Pairs: pairs}}, owner+"-"+kind)
 }
 
 // builtInPrefix begins the names of the roles that stand for the built-in ones.

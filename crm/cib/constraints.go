@@ -96,13 +96,7 @@ func (in *importer) resourceSets(parent *element) []policy.ResourceSet {
 			Kind:       e.attr("kind"),
 			Pos:        in.pos(e),
 		}
-		for _, c := range e.children {
-			if c.name == "resource_ref" {
-				s.Resources = append(s.Resources, c.attr("id"))
-			} else {
-				in.unknown(c, e)
-			}
-		}
+		s.Resources = in.references(e, "resource_ref")
 		out = append(out, s)
 	}
 	return out

@@ -48,8 +48,7 @@ func (p *parser) document() (*element, error) {
 // explain adds file and line to an error of the decoder.
 func (p *parser) explain(err error) error {
 	line, _ := p.decoder.InputPos()
-	var syntax *xml.SyntaxError
-	if errors.As(err, &syntax) {
+	if syntax, ok := errors.AsType[*xml.SyntaxError](err); ok {
 		return fmt.Errorf("%s:%d: malformed XML: %s", p.file, syntax.Line, syntax.Msg)
 	}
 	return fmt.Errorf("%s:%d: %w", p.file, line, err)

@@ -1,10 +1,13 @@
 package cib
 
 import (
+	"cmp"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -26,82 +29,59 @@ func (d *Document) Export(w io.Writer) error {
 
 // tree is the document as elements.
 func (d *Document) tree() *element {
-	cfg := d.Config
-	if cfg == nil {
-		cfg = &policy.Config{}
-	}
+	cfg := cmp.Or(d.Config, &policy.Config{})
 	x := exporter{ids: newIDs(cfg)}
 	for _, r := range d.Roles {
 		for _, p := range r.Permissions {
 			x.ids.keep(p.Reference)
 		}
 	}
-	configuration := newElement("configuration")
-	configuration.add(
-		x.section("crm_config", x.sets("cluster_property_set", cfg.Options, "cluster-options")...),
-		x.section("nodes", x.nodes(cfg.Nodes)...),
-		x.section("resources", append(x.resources(cfg.Templates), x.resources(cfg.Resources)...)...),
-		x.section("constraints", x.constraints(cfg.Constraints)...),
+	configuration := newElement("configuration").add(
+		newElement("crm_config").add(x.sets("cluster_property_set", cfg.Options, "cluster-options")...),
+		newElement("nodes").add(lists.Map(cfg.Nodes, x.node)...),
+		newElement("resources").add(lists.Map(slices.Concat(cfg.Templates, cfg.Resources), x.resource)...),
+		newElement("constraints").add(x.constraints(cfg.Constraints)...),
 	)
 	for _, optional := range []*element{
-		x.section("tags", x.tags(cfg.Tags)...),
-		x.section("fencing-topology", x.levels(cfg.FencingLevels)...),
-		x.section("acls", x.acls(d)...),
-		x.section("alerts", x.alerts(d.Alerts)...),
-		x.section("rsc_defaults", x.sets("meta_attributes", cfg.ResourceDefaults, "rsc-defaults")...),
-		x.section("op_defaults", x.sets("meta_attributes", cfg.OpDefaults, "op-defaults")...),
+		newElement("tags").add(lists.Map(cfg.Tags, x.tag)...),
+		newElement("fencing-topology").add(lists.Map(cfg.FencingLevels, x.level)...),
+		newElement("acls").add(x.acls(d)...),
+		newElement("alerts").add(x.alerts(d.Alerts)...),
+		newElement("rsc_defaults").add(x.sets("meta_attributes", cfg.ResourceDefaults, "rsc-defaults")...),
+		newElement("op_defaults").add(x.sets("meta_attributes", cfg.OpDefaults, "op-defaults")...),
 	} {
 		if len(optional.children) > 0 {
 			configuration.add(optional)
 		}
 	}
 	root := newElement("cib", "crm_feature_set", "3.19.0", "validate-with", ExportSchema, "epoch", "1", "num_updates", "0", "admin_epoch", "0")
-	root.add(configuration, newElement("status"))
-	return root
+	return root.add(configuration, newElement("status"))
 }
 
 // exporter makes elements of the policy's vocabulary.
 type exporter struct{ ids *ids }
 
-func (x *exporter) section(name string, children ...*element) *element {
-	e := newElement(name)
-	e.add(children...)
-	return e
+func (x *exporter) node(n policy.Node) *element {
+	e := newElement("node", "id", n.ID, "uname", n.Name, "type", n.Type, "score", n.Score)
+	e.add(x.sets("instance_attributes", n.Attributes, n.Name+"-attributes")...)
+	return e.add(x.sets("utilization", n.Utilization, n.Name+"-utilization")...)
 }
 
-func (x *exporter) nodes(nodes []policy.Node) []*element {
-	var out []*element
-	for _, n := range nodes {
-		e := newElement("node", "id", n.ID, "uname", n.Name, "type", n.Type, "score", n.Score)
-		e.add(x.sets("instance_attributes", n.Attributes, n.Name+"-attributes")...)
-		e.add(x.sets("utilization", n.Utilization, n.Name+"-utilization")...)
-		out = append(out, e)
-	}
-	return out
+func (x *exporter) tag(t policy.Tag) *element {
+	return newElement("tag", "id", t.ID).add(referring("obj_ref", t.Members)...)
 }
 
-func (x *exporter) tags(tags []policy.Tag) []*element {
-	var out []*element
-	for _, t := range tags {
-		e := newElement("tag", "id", t.ID)
-		for _, m := range t.Members {
-			e.add(newElement("obj_ref", "id", m))
-		}
-		out = append(out, e)
-	}
-	return out
+// referring makes an element of one name for each id.
+func referring(name string, ids []string) []*element {
+	return lists.Map(ids, func(id string) *element { return newElement(name, "id", id) })
 }
 
-func (x *exporter) levels(levels []policy.FenceLevel) []*element {
-	var out []*element
-	for _, l := range levels {
-		target := l.Target + l.TargetPattern + l.TargetAttribute
-		out = append(out, newElement("fencing-level",
-			"id", x.ids.of(l.ID, target+"-level-"+strconv.Itoa(l.Index)), "target", l.Target, "target-pattern", l.TargetPattern,
-			"target-attribute", l.TargetAttribute, "target-value", l.TargetValue, "index", strconv.Itoa(l.Index), "devices", strings.Join(l.Devices, ","),
-		))
-	}
-	return out
+func (x *exporter) level(l policy.FenceLevel) *element {
+	target := l.Target + l.TargetPattern + l.TargetAttribute
+	return newElement("fencing-level",
+		"id", x.ids.of(l.ID, target+"-level-"+strconv.Itoa(l.Index)), "target", l.Target, "target-pattern", l.TargetPattern,
+		"target-attribute", l.TargetAttribute, "target-value", l.TargetValue, "index", strconv.Itoa(l.Index), "devices", strings.Join(l.Devices, ","),
+	)
 }
 
 // sets writes sets of names and values; base begins the ids of those without.
@@ -124,15 +104,11 @@ func (x *exporter) sets(name string, sets []policy.NVSet, base string) []*elemen
 }
 
 func (x *exporter) pair(p policy.Pair, set string) *element {
-	if p.IDRef != "" {
-		e := newElement("nvpair", "id-ref", p.IDRef, "name", p.Name)
-		if !p.NoValue {
-			e.set("value", p.Value)
-		}
-		return e
+	e := newElement("nvpair", "id-ref", p.IDRef, "name", p.Name)
+	if p.IDRef == "" {
+		e = newElement("nvpair", "id", x.ids.of(p.ID, set+"-"+p.Name))
+		e.set("name", p.Name)
 	}
-	e := newElement("nvpair", "id", x.ids.of(p.ID, set+"-"+p.Name))
-	e.set("name", p.Name)
 	if !p.NoValue {
 		e.set("value", p.Value)
 	}

@@ -1,6 +1,9 @@
 package cib
 
-import "github.com/holdfast-ha/holdfast/policy"
+import (
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/policy"
+)
 
 func (x *exporter) constraints(list []policy.Constraint) []*element {
 	var out []*element
@@ -24,9 +27,8 @@ func (x *exporter) constraint(c policy.Constraint) *element {
 	switch {
 	case c.Location != nil:
 		l := c.Location
-		e := newElement("rsc_location", "id", l.ID, "rsc", l.Resource, "rsc-pattern", l.Pattern, "role", l.Role, "node", l.Node,
+		return newElement("rsc_location", "id", l.ID, "rsc", l.Resource, "rsc-pattern", l.Pattern, "role", l.Role, "node", l.Node,
 			"score", l.Score, "resource-discovery", l.Discovery)
-		return e
 	case c.Colocation != nil:
 		v := c.Colocation
 		return newElement("rsc_colocation", "id", v.ID, "rsc", v.Resource, "rsc-role", v.ResourceRole, "rsc-instance", v.ResourceInstance,
@@ -50,18 +52,11 @@ func (x *exporter) resourceSet(s policy.ResourceSet, owner string) *element {
 	}
 	e := newElement("resource_set", "id", x.ids.of(s.ID, owner+"-set"), "sequential", s.Sequential, "require-all", s.RequireAll,
 		"ordering", s.Ordering, "action", s.Action, "role", s.Role, "score", s.Score, "kind", s.Kind)
-	for _, r := range s.Resources {
-		e.add(newElement("resource_ref", "id", r))
-	}
-	return e
+	return e.add(referring("resource_ref", s.Resources)...)
 }
 
 func (x *exporter) rules(rules []policy.Rule, owner string) []*element {
-	var out []*element
-	for _, r := range rules {
-		out = append(out, x.rule(r, owner))
-	}
-	return out
+	return lists.Map(rules, func(r policy.Rule) *element { return x.rule(r, owner) })
 }
 
 func (x *exporter) rule(r policy.Rule, owner string) *element {
@@ -87,25 +82,14 @@ func (x *exporter) condition(c policy.Condition, rule string) *element {
 		if t.HasValue {
 			e.set("value", t.Value)
 		}
-		if t.ValueSource != "" {
-			e.set("value-source", t.ValueSource)
-		}
-		if t.Type != "" {
-			e.set("type", t.Type)
-		}
-		return e
+		return e.with("value-source", t.ValueSource, "type", t.Type)
 	case c.Date != nil:
 		return x.date(c.Date, id(c.Date.ID))
 	case c.Resource != nil:
 		e := newElement("rsc_expression", "id", id(c.Resource.ID))
-		for _, f := range []struct {
-			name  string
-			value *string
-		}{{"class", c.Resource.Class}, {"provider", c.Resource.Provider}, {"type", c.Resource.Type}} {
-			if f.value != nil {
-				e.set(f.name, *f.value)
-			}
-		}
+		e.setOptional("class", c.Resource.Class)
+		e.setOptional("provider", c.Resource.Provider)
+		e.setOptional("type", c.Resource.Type)
 		return e
 	case c.Op != nil:
 		return newElement("op_expression", "id", id(c.Op.ID), "name", c.Op.Name, "interval", c.Op.Interval)

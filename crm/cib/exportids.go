@@ -1,6 +1,7 @@
 package cib
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 
@@ -39,10 +40,7 @@ func (i *ids) of(id, fallback string) string {
 		i.used[id] = true
 		return id
 	}
-	if id == "" {
-		id = fallback
-	}
-	id = xmlID(id)
+	id = xmlID(cmp.Or(id, fallback))
 	for n, base := 2, id; i.used[id] || i.referred[id]; n++ {
 		id = base + "-" + strconv.Itoa(n)
 	}

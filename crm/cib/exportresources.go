@@ -1,14 +1,11 @@
 package cib
 
-import "github.com/holdfast-ha/holdfast/policy"
+import (
+	"cmp"
 
-func (x *exporter) resources(list []policy.Resource) []*element {
-	var out []*element
-	for _, r := range list {
-		out = append(out, x.resource(r))
-	}
-	return out
-}
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/policy"
+)
 
 func (x *exporter) resource(r policy.Resource) *element {
 	e := newElement(string(r.Kind), "id", r.ID, "description", r.Description, "class", r.Class, "provider", r.Provider, "type", r.Type, "template", r.Template)
@@ -21,8 +18,7 @@ func (x *exporter) resource(r policy.Resource) *element {
 	if r.Bundle != nil {
 		e.add(x.bundle(r.Bundle, r.ID)...)
 	}
-	e.add(x.resources(r.Children)...)
-	return e
+	return e.add(lists.Map(r.Children, x.resource)...)
 }
 
 func (x *exporter) operations(o policy.Operations, owner string) *element {
@@ -41,17 +37,9 @@ func (x *exporter) op(op policy.Op, owner string) *element {
 	if op.IDRef == "" {
 		e.set("id", x.ids.of(op.ID, owner+"-"+op.Name+"-"+op.Interval))
 		e.set("name", op.Name)
-		interval := op.Interval
-		if interval == "" {
-			interval = "0" // the schema demands one
-		}
-		e.set("interval", interval)
+		e.set("interval", cmp.Or(op.Interval, "0")) // the schema demands one
 	}
-	for _, a := range op.Attributes {
-		if _, twice := e.lookup(a.Name); !twice {
-			e.set(a.Name, a.Value)
-		}
-	}
+	withPairs(e, op.Attributes)
 	base := owner + "-" + op.Name
 	e.add(x.sets("instance_attributes", op.Params, base+"-params")...)
 	e.add(x.sets("meta_attributes", op.Meta, base+"-meta")...)

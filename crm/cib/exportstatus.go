@@ -5,6 +5,7 @@ import (
 	"io"
 	"strconv"
 
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	printable "github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -17,23 +18,15 @@ func (d *Document) ExportWithStatus(w io.Writer) error {
 		return root.write(w)
 	}
 	root.set("have-quorum", strconv.FormatBool(d.Status.Quorum))
-	if d.Status.DC != "" {
-		root.set("dc-uuid", d.Status.DC)
-	}
+	root.with("dc-uuid", d.Status.DC)
 	if !d.ExecutionDate.IsZero() {
 		root.set("execution-date", strconv.FormatInt(d.ExecutionDate.Unix(), 10))
 	}
 	status := root.children[len(root.children)-1]
 	x := exporter{ids: newIDs(&policy.Config{})}
-	for _, n := range d.Status.Nodes {
-		status.add(x.nodeState(n))
-	}
+	status.add(lists.Map(d.Status.Nodes, x.nodeState)...)
 	if len(d.Status.Tickets) > 0 {
-		tickets := newElement("tickets")
-		for _, t := range d.Status.Tickets {
-			tickets.add(ticketElement(t))
-		}
-		status.add(tickets)
+		status.add(newElement("tickets").add(lists.Map(d.Status.Tickets, ticketElement)...))
 	}
 	return root.write(w)
 }
@@ -56,31 +49,19 @@ func (x *exporter) nodeState(n policy.NodeState) *element {
 	if n.Remote {
 		e.set("remote_node", "true")
 	}
-	for _, a := range []struct {
-		name  string
-		value *string
-	}{{"in_ccm", n.InCCM}, {"crmd", n.Online}, {"join", n.Join}, {"expected", n.Expected}} {
-		if a.value != nil {
-			e.set(a.name, *a.value)
-		}
-	}
-	if n.Fenced != "" {
-		e.set("node_fenced", n.Fenced)
-	}
+	e.setOptional("in_ccm", n.InCCM)
+	e.setOptional("crmd", n.Online)
+	e.setOptional("join", n.Join)
+	e.setOptional("expected", n.Expected)
+	e.with("node_fenced", n.Fenced)
 	if len(n.Attributes)+len(n.Utilization) > 0 {
 		transient := newElement("transient_attributes", "id", n.ID)
 		transient.add(x.sets("instance_attributes", printableSets(n.Attributes), "status-"+n.Name)...)
 		transient.add(x.sets("utilization", printableSets(n.Utilization), "status-"+n.Name+"-utilization")...)
 		e.add(transient)
 	}
-	list := newElement("lrm_resources")
-	for _, h := range n.History {
-		list.add(historyElement(h))
-	}
-	lrm := newElement("lrm", "id", n.ID)
-	lrm.add(list)
-	e.add(lrm)
-	return e
+	list := newElement("lrm_resources").add(lists.Map(n.History, historyElement)...)
+	return e.add(newElement("lrm", "id", n.ID).add(list))
 }
 
 // printableSets are sets without what XML cannot hold: services set attributes,
@@ -101,26 +82,20 @@ func printableSets(sets []policy.NVSet) []policy.NVSet {
 func historyElement(h policy.ResourceHistory) *element {
 	e := newElement("lrm_resource", "id", h.ID, "class", h.Class, "provider", h.Provider, "type", h.Type,
 		"container", h.Container, "shutdown-lock", h.ShutdownLock)
-	for _, op := range h.Ops {
-		e.add(opElement(op))
-	}
-	return e
+	return e.add(lists.Map(h.Ops, opElement)...)
 }
 
 // opElement writes what opRecord reads.
 func opElement(op policy.OpRecord) *element {
 	e := newElement("lrm_rsc_op")
-	for _, name := range []string{
-		"id", "operation_key", "operation", "on_node", "exit-reason", "migrate_source", "migrate_target",
-		"op-digest", "op-restart-digest", "op-force-restart", "op-secure-digest", "op-secure-params", "crm_feature_set",
-	} {
-		if text := opText(&op, name); *text != "" {
-			e.set(name, printable.Part(*text))
+	for _, f := range opTexts(&op) {
+		if *f.value != "" {
+			e.set(f.name, printable.Part(*f.value))
 		}
 	}
-	for _, name := range []string{"interval", "call-id", "rc-code", "op-status", "last-rc-change", "last-run", "exec-time", "queue-time"} {
-		if n, absent := opNumber(&op, name); *n != policy.Unset && (*n != 0 || absent != 0) {
-			e.set(name, strconv.FormatInt(*n, 10))
+	for _, f := range opNumbers(&op) {
+		if *f.value != policy.Unset && *f.value != f.absent {
+			e.set(f.name, strconv.FormatInt(*f.value, 10))
 		}
 	}
 	key := fmt.Sprintf("0:%d:%d:%s", op.TransitionID, op.ExpectedRC, op.Decider)

@@ -1,105 +1,82 @@
 package cib
 
-import "github.com/holdfast-ha/holdfast/policy"
+import (
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/policy"
+)
 
 // history reads an <lrm_resource>: what a node remembers of one resource.
 func history(e *element) policy.ResourceHistory {
-	h := policy.ResourceHistory{
+	return policy.ResourceHistory{
 		ID:           e.attr("id"),
 		Class:        e.attr("class"),
 		Provider:     e.attr("provider"),
 		Type:         e.attr("type"),
 		Container:    e.attr("container"),
 		ShutdownLock: e.attr("shutdown-lock"),
+		Ops:          lists.Map(e.all("lrm_rsc_op"), opRecord),
 	}
-	for _, op := range e.children {
-		if op.name == "lrm_rsc_op" {
-			h.Ops = append(h.Ops, opRecord(op.attrs))
-		}
-	}
-	return h
 }
 
-// opRecord reads the attributes of one remembered operation. Of several with one
-// name, which differ in their name spaces, the first counts.
-func opRecord(attrs []attribute) policy.OpRecord {
-	op := policy.OpRecord{
-		CallID: policy.Unset, RC: policy.Unset, Status: policy.Unset, ExpectedRC: policy.Unset, TransitionID: policy.Unset,
-		LastChange: policy.Unset, LastRun: policy.Unset,
+// opRecord reads one remembered operation.
+func opRecord(e *element) (op policy.OpRecord) {
+	for _, f := range opTexts(&op) {
+		*f.value = e.attr(f.name)
 	}
-	for i := len(attrs) - 1; i >= 0; i-- {
-		name, value := attrs[i].name, attrs[i].value
-		if text := opText(&op, name); text != nil {
-			*text = value
-		} else if n, absent := opNumber(&op, name); n != nil {
-			*n = absent
-			if v, ok := integer(value); ok {
-				*n = v
-			}
-		} else if name == "transition-key" {
-			key, _ := parseTransitionKey(value)
-			op.ExpectedRC = key.expected
-		} else if name == "transition-magic" {
-			key, ok := parseTransitionMagic(value)
-			op.TransitionID, op.Decider, op.MagicOK = key.transition, key.decider, ok
+	for _, f := range opNumbers(&op) {
+		*f.value = f.absent
+		if n, ok := integer(e.attr(f.name)); ok {
+			*f.value = n
 		}
 	}
+	key, _ := parseTransitionKey(e.attr("transition-key"))
+	magic, ok := parseTransitionMagic(e.attr("transition-magic"))
+	op.ExpectedRC, op.TransitionID, op.Decider, op.MagicOK = key.expected, magic.transition, magic.decider, ok
 	return op
 }
 
-// opText is the field that keeps an attribute as text, or nil.
-func opText(op *policy.OpRecord, name string) *string {
-	switch name {
-	case "id":
-		return &op.ID
-	case "operation_key":
-		return &op.Key
-	case "operation":
-		return &op.Operation
-	case "on_node":
-		return &op.OnNode
-	case "exit-reason":
-		return &op.ExitReason
-	case "migrate_source":
-		return &op.MigrateSource
-	case "migrate_target":
-		return &op.MigrateTarget
-	case "op-digest":
-		return &op.Digest
-	case "op-restart-digest":
-		return &op.RestartDigest
-	case "op-force-restart":
-		return &op.RestartParams
-	case "op-secure-digest":
-		return &op.SecureDigest
-	case "op-secure-params":
-		return &op.SecureParams
-	case "crm_feature_set":
-		return &op.FeatureSet
-	}
-	return nil
+// textField ties an attribute to the text that keeps it.
+type textField struct {
+	name  string
+	value *string
 }
 
-// opNumber is the field that keeps an attribute as a number, or nil, and what it
-// says if the attribute is no number.
-func opNumber(op *policy.OpRecord, name string) (field *int64, absent int64) {
-	switch name {
-	case "interval":
-		return &op.IntervalMS, 0
-	case "call-id":
-		return &op.CallID, policy.Unset
-	case "rc-code":
-		return &op.RC, policy.Unset
-	case "op-status":
-		return &op.Status, policy.Unset
-	case "last-rc-change":
-		return &op.LastChange, policy.Unset
-	case "last-run":
-		return &op.LastRun, policy.Unset
-	case "exec-time":
-		return &op.ExecMS, 0
-	case "queue-time":
-		return &op.QueueMS, 0
+// opTexts are the texts of an operation, in the order of export.
+func opTexts(op *policy.OpRecord) []textField {
+	return []textField{
+		{"id", &op.ID},
+		{"operation_key", &op.Key},
+		{"operation", &op.Operation},
+		{"on_node", &op.OnNode},
+		{"exit-reason", &op.ExitReason},
+		{"migrate_source", &op.MigrateSource},
+		{"migrate_target", &op.MigrateTarget},
+		{"op-digest", &op.Digest},
+		{"op-restart-digest", &op.RestartDigest},
+		{"op-force-restart", &op.RestartParams},
+		{"op-secure-digest", &op.SecureDigest},
+		{"op-secure-params", &op.SecureParams},
+		{"crm_feature_set", &op.FeatureSet},
 	}
-	return nil, 0
+}
+
+// numberField ties an attribute to the number that keeps it.
+type numberField struct {
+	name   string
+	value  *int64
+	absent int64 // the value if the attribute is missing or no number
+}
+
+// opNumbers are the numbers of an operation, in the order of export.
+func opNumbers(op *policy.OpRecord) []numberField {
+	return []numberField{
+		{"interval", &op.IntervalMS, 0},
+		{"call-id", &op.CallID, policy.Unset},
+		{"rc-code", &op.RC, policy.Unset},
+		{"op-status", &op.Status, policy.Unset},
+		{"last-rc-change", &op.LastChange, policy.Unset},
+		{"last-run", &op.LastRun, policy.Unset},
+		{"exec-time", &op.ExecMS, 0},
+		{"queue-time", &op.QueueMS, 0},
+	}
 }

@@ -1,8 +1,10 @@
 package cib
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"iter"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
@@ -123,10 +125,7 @@ func (in *importer) section(name string) *element {
 }
 
 func (in *importer) config(root *element) *policy.Config {
-	configuration := root.child("configuration")
-	if configuration == nil {
-		configuration = &element{name: "configuration"}
-	}
+	configuration := cmp.Or(root.child("configuration"), &element{name: "configuration"})
 	c := &policy.Config{
 		Options:          in.sets(in.section("crm_config"), "cluster_property_set"),
 		ResourceDefaults: in.sets(in.section("rsc_defaults"), "meta_attributes"),
@@ -171,6 +170,27 @@ func (in *importer) problem(isError bool, pos policy.Pos, object, format string,
 			Error: isError, Object: object, Text: policy.Shorten(fmt.Sprintf(format, args...)), Pos: pos,
 		})
 	}
+}
+
+// only yields the children of one name, and reports the others.
+func (in *importer) only(parent *element, name string) iter.Seq[*element] {
+	return func(yield func(*element) bool) {
+		for _, e := range parent.children {
+			if e.name != name {
+				in.unknown(e, parent)
+			} else if !yield(e) {
+				return
+			}
+		}
+	}
+}
+
+// references lists the ids of the children of one name, and reports the others.
+func (in *importer) references(parent *element, name string) (ids []string) {
+	for e := range in.only(parent, name) {
+		ids = append(ids, e.attr("id"))
+	}
+	return ids
 }
 
 // unknown reports an element that has no meaning where it is.

@@ -3,6 +3,7 @@ package cib
 import (
 	"fmt"
 
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -26,11 +27,7 @@ func (in *importer) locations(e *element) []policy.Location {
 		case "rule":
 			whole.Rules = append(whole.Rules, in.rule(c))
 		case "lifetime":
-			for _, r := range c.children {
-				if r.name == "rule" {
-					lifetime = append(lifetime, in.rule(r))
-				}
-			}
+			lifetime = append(lifetime, lists.Map(c.all("rule"), in.rule)...)
 		}
 	}
 	if len(lifetime) > 0 {

@@ -11,11 +11,7 @@ const maxFencingLevel = 9
 
 func (in *importer) nodes(parent *element) []policy.Node {
 	var out []policy.Node
-	for _, e := range parent.children {
-		if e.name != "node" {
-			in.unknown(e, parent)
-			continue
-		}
+	for e := range in.only(parent, "node") {
 		out = append(out, policy.Node{
 			ID:          e.attr("id"),
 			Name:        e.attr("uname"),
@@ -31,31 +27,15 @@ func (in *importer) nodes(parent *element) []policy.Node {
 
 func (in *importer) tags(parent *element) []policy.Tag {
 	var out []policy.Tag
-	for _, e := range parent.children {
-		if e.name != "tag" {
-			in.unknown(e, parent)
-			continue
-		}
-		tag := policy.Tag{ID: e.attr("id"), Pos: in.pos(e)}
-		for _, ref := range e.children {
-			if ref.name == "obj_ref" {
-				tag.Members = append(tag.Members, ref.attr("id"))
-			} else {
-				in.unknown(ref, e)
-			}
-		}
-		out = append(out, tag)
+	for e := range in.only(parent, "tag") {
+		out = append(out, policy.Tag{ID: e.attr("id"), Members: in.references(e, "obj_ref"), Pos: in.pos(e)})
 	}
 	return out
 }
 
 func (in *importer) fencingLevels(parent *element) []policy.FenceLevel {
 	var out []policy.FenceLevel
-	for _, e := range parent.children {
-		if e.name != "fencing-level" {
-			in.unknown(e, parent)
-			continue
-		}
+	for e := range in.only(parent, "fencing-level") {
 		index, ok := integer(e.attr("index"))
 		if !ok || index < 1 || index > maxFencingLevel {
 			in.fail(e, e.attr("id"), "the index of a fencing level is 1 to %d, not %q: the level is left out", maxFencingLevel, e.attr("index"))

@@ -1,6 +1,7 @@
 package cib
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -12,7 +13,7 @@ import (
 // of the program knows one vocabulary.
 func (in *importer) normalise(doc *Document) {
 	c := doc.Config
-	renameOptions(c.Options, currentOptionName)
+	renameOptions(c.Options, func(name string) string { return cmp.Or(currentOptions[name], name) })
 	for i := range c.Options {
 		dropPairs(&c.Options[i], func(p policy.Pair) bool { return p.Name == "remove-after-stop" })
 		for j, p := range c.Options[i].Pairs {
@@ -29,17 +30,11 @@ func (in *importer) normalise(doc *Document) {
 	}
 }
 
-// currentOptionName maps renamed cluster options.
-func currentOptionName(name string) string {
-	switch name {
-	case "crmd-finalization-timeout":
-		return "join-finalization-timeout"
-	case "crmd-integration-timeout":
-		return "join-integration-timeout"
-	case "crmd-transition-delay":
-		return "transition-delay"
-	}
-	return name
+// currentOptions are the present names of renamed cluster options.
+var currentOptions = map[string]string{
+	"crmd-finalization-timeout": "join-finalization-timeout",
+	"crmd-integration-timeout":  "join-integration-timeout",
+	"crmd-transition-delay":     "transition-delay",
 }
 
 func renameOptions(sets []policy.NVSet, rename func(string) string) {
@@ -51,13 +46,7 @@ func renameOptions(sets []policy.NVSet, rename func(string) string) {
 }
 
 func dropPairs(s *policy.NVSet, drop func(policy.Pair) bool) {
-	kept := s.Pairs[:0]
-	for _, p := range s.Pairs {
-		if !drop(p) {
-			kept = append(kept, p)
-		}
-	}
-	s.Pairs = kept
+	s.Pairs = slices.DeleteFunc(s.Pairs, drop)
 }
 
 // dropFailureOverrides removes meta-attributes that once overrode how failures
@@ -71,22 +60,16 @@ func dropFailureOverrides(resources []policy.Resource) {
 		for j := range r.Operations.List {
 			op := &r.Operations.List[j]
 			for k := range op.Meta {
-				dropPairs(&op.Meta[k], func(p policy.Pair) bool { return isFailureOverride(p.Name) })
+				dropPairs(&op.Meta[k], isFailureOverride)
 			}
-			kept := op.Attributes[:0]
-			for _, p := range op.Attributes {
-				if !isFailureOverride(p.Name) {
-					kept = append(kept, p)
-				}
-			}
-			op.Attributes = kept
+			op.Attributes = slices.DeleteFunc(op.Attributes, isFailureOverride)
 		}
 		dropFailureOverrides(r.Children)
 	}
 }
 
-func isFailureOverride(name string) bool {
-	return name == "can_fail" || name == "role_after_failure"
+func isFailureOverride(p policy.Pair) bool {
+	return p.Name == "can_fail" || p.Name == "role_after_failure"
 }
 
 // pingNodes turns nodes that only answered pings into members that run nothing.

@@ -1,7 +1,6 @@
 package cib
 
 import (
-	"math"
 	"strconv"
 	"strings"
 
@@ -11,10 +10,7 @@ import (
 // integer reads a number leniently: blanks, a sign, digits; whatever follows is
 // ignored. Values beyond 64 bits are clipped. Without digits ok is false.
 func integer(text string) (n int64, ok bool) {
-	s := text
-	for s != "" && (s[0] == ' ' || s[0] >= '\t' && s[0] <= '\r') {
-		s = s[1:]
-	}
+	s := strings.TrimLeft(text, " \t\n\v\f\r")
 	end := 0
 	if end < len(s) && (s[end] == '-' || s[end] == '+') {
 		end++
@@ -26,12 +22,7 @@ func integer(text string) (n int64, ok bool) {
 	if end == first {
 		return 0, false
 	}
-	n, err := strconv.ParseInt(s[:end], 10, 64)
-	if err != nil && s[0] == '-' {
-		return math.MinInt64, true
-	} else if err != nil {
-		return math.MaxInt64, true
-	}
+	n, _ = strconv.ParseInt(s[:end], 10, 64) // it clips what is out of range
 	return n, true
 }
 

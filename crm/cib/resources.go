@@ -1,6 +1,7 @@
 package cib
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -64,19 +65,12 @@ func (in *importer) resource(e, parent *element) (r policy.Resource, ok bool) {
 // form of a promotable clone.
 func resourceKind(e *element) (policy.Kind, bool) {
 	e.name = strings.ToLower(e.name)
-	switch e.name {
-	case "primitive":
-		return policy.Primitive, true
-	case "group":
-		return policy.Group, true
-	case "clone", "master":
-		return policy.Clone, true
-	case "bundle":
-		return policy.Bundle, true
-	case "template":
-		return policy.Template, true
-	}
-	return "", false
+	kind, ok := resourceKinds[e.name]
+	return kind, ok
+}
+
+var resourceKinds = map[string]policy.Kind{
+	"primitive": policy.Primitive, "group": policy.Group, "clone": policy.Clone, "master": policy.Clone, "bundle": policy.Bundle, "template": policy.Template,
 }
 
 func promotableSet(id string, pos policy.Pos) policy.NVSet {
@@ -113,17 +107,8 @@ func (in *importer) resourcePart(r *policy.Resource, c, e *element) {
 }
 
 func (in *importer) operations(o *policy.Operations, e *element) {
-	if o.ID == "" {
-		o.ID = e.attr("id")
-	}
-	if o.IDRef == "" {
-		o.IDRef = e.attr("id-ref")
-	}
-	for _, c := range e.children {
-		if c.name != "op" {
-			in.unknown(c, e)
-			continue
-		}
+	o.ID, o.IDRef = cmp.Or(o.ID, e.attr("id")), cmp.Or(o.IDRef, e.attr("id-ref"))
+	for c := range in.only(e, "op") {
 		o.List = append(o.List, policy.Op{
 			ID:         c.attr("id"),
 			IDRef:      c.attr("id-ref"),

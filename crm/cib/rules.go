@@ -1,28 +1,27 @@
 package cib
 
-import "github.com/holdfast-ha/holdfast/policy"
+import (
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/policy"
+)
 
 func (in *importer) rule(e *element) policy.Rule {
-	r := policy.Rule{
+	return policy.Rule{
 		ID:             e.attr("id"),
 		IDRef:          e.attr("id-ref"),
 		BooleanOp:      e.attr("boolean-op"),
 		Score:          e.attr("score"),
 		ScoreAttribute: e.attr("score-attribute"),
 		Role:           e.attr("role"),
+		Conditions:     lists.Map(e.children, in.condition),
 		Pos:            in.pos(e),
 	}
-	for _, c := range e.children {
-		r.Conditions = append(r.Conditions, in.condition(c))
-	}
-	return r
 }
 
 func (in *importer) condition(e *element) policy.Condition {
 	switch e.name {
 	case "rule":
-		r := in.rule(e)
-		return policy.Condition{Rule: &r}
+		return policy.Condition{Rule: new(in.rule(e))}
 	case "expression":
 		return policy.Condition{Attribute: attributeTest(e)}
 	case "date_expression":

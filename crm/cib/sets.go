@@ -1,16 +1,13 @@
 package cib
 
-import "github.com/holdfast-ha/holdfast/policy"
+import (
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/policy"
+)
 
 // sets reads the child sets of one kind, in document order.
 func (in *importer) sets(parent *element, kind string) []policy.NVSet {
-	var out []policy.NVSet
-	for _, e := range parent.children {
-		if e.name == kind {
-			out = append(out, in.set(e))
-		}
-	}
-	return out
+	return lists.Map(parent.all(kind), in.set)
 }
 
 func (in *importer) set(e *element) policy.NVSet {
@@ -23,11 +20,7 @@ func (in *importer) set(e *element) policy.NVSet {
 			s.Pairs = append(s.Pairs, in.pair(c))
 		case "attributes":
 			// Documents of the 0.6 series wrap the pairs once more.
-			for _, p := range c.children {
-				if p.name == "nvpair" {
-					s.Pairs = append(s.Pairs, in.pair(p))
-				}
-			}
+			s.Pairs = append(s.Pairs, lists.Map(c.all("nvpair"), in.pair)...)
 		default:
 			in.unknown(c, e)
 		}

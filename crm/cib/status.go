@@ -1,6 +1,9 @@
 package cib
 
-import "github.com/holdfast-ha/holdfast/policy"
+import (
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/policy"
+)
 
 func (in *importer) status(root *element) *policy.Status {
 	s := &policy.Status{
@@ -15,11 +18,7 @@ func (in *importer) status(root *element) *policy.Status {
 		case "node_state":
 			s.Nodes = append(s.Nodes, in.nodeState(e))
 		case "tickets":
-			for _, t := range e.children {
-				if t.name == "ticket_state" {
-					s.Tickets = append(s.Tickets, ticketState(t))
-				}
-			}
+			s.Tickets = append(s.Tickets, lists.Map(e.all("ticket_state"), ticketState)...)
 		default:
 			in.unknown(e, section)
 		}
@@ -59,12 +58,8 @@ func (in *importer) nodeState(e *element) policy.NodeState {
 			n.Attributes = append(n.Attributes, in.sets(c, "instance_attributes")...)
 			n.Utilization = append(n.Utilization, in.sets(c, "utilization")...)
 		case "lrm":
-			for _, list := range c.children {
-				for _, r := range list.children {
-					if list.name == "lrm_resources" && r.name == "lrm_resource" {
-						n.History = append(n.History, history(r))
-					}
-				}
+			for _, list := range c.all("lrm_resources") {
+				n.History = append(n.History, lists.Map(list.all("lrm_resource"), history)...)
 			}
 		default:
 			in.unknown(c, e)

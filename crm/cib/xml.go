@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"slices"
 
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -68,16 +70,17 @@ func (e *element) optional(name string) *string {
 // pairs are the attributes in document order, without those named.
 func (e *element) pairs(without ...string) []policy.Pair {
 	var out []policy.Pair
-next:
 	for _, a := range e.attrs {
-		for _, name := range without {
-			if a.name == name {
-				continue next
-			}
+		if !slices.Contains(without, a.name) {
+			out = append(out, policy.Pair{Name: a.name, Value: a.value})
 		}
-		out = append(out, policy.Pair{Name: a.name, Value: a.value})
 	}
 	return out
+}
+
+// all lists the children of that name.
+func (e *element) all(name string) []*element {
+	return lists.Filter(e.children, func(c *element) bool { return c.name == name })
 }
 
 // child is the first child of that name, or nil.

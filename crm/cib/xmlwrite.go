@@ -11,8 +11,10 @@ import (
 
 // newElement makes an element; attributes come as name and value in turn, and
 // those with an empty value are left out.
-func newElement(name string, attrs ...string) *element {
-	e := &element{name: name}
+func newElement(name string, attrs ...string) *element { return (&element{name: name}).with(attrs...) }
+
+// with adds attributes as newElement does.
+func (e *element) with(attrs ...string) *element {
 	for i := 0; i+1 < len(attrs); i += 2 {
 		if attrs[i+1] != "" {
 			e.set(attrs[i], attrs[i+1])
@@ -26,8 +28,16 @@ func (e *element) set(name, value string) {
 	e.attrs = append(e.attrs, attribute{name, value})
 }
 
-func (e *element) add(children ...*element) {
+func (e *element) add(children ...*element) *element {
 	e.children = append(e.children, children...)
+	return e
+}
+
+// setOptional adds an attribute unless its value is nil.
+func (e *element) setOptional(name string, value *string) {
+	if value != nil {
+		e.set(name, *value)
+	}
 }
 
 // write prints the tree with two blanks for each level. An element named "!" is
