@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // attrdUpdater is attrd_updater(8). A delay belongs to one change, and is not kept for the next.
@@ -103,10 +104,7 @@ func (c *call) printAttribute(ctx context.Context, a api.Attribute, all bool) er
 		if err != nil {
 			return err
 		}
-		nodes = nil
-		for _, m := range cluster.Members {
-			nodes = append(nodes, m.Name)
-		}
+		nodes = lists.Map(cluster.Members, memberName)
 	}
 	found := false
 	for _, node := range nodes {

@@ -106,10 +106,7 @@ func (a *attributeCall) isSwitch() bool {
 }
 
 func (a *attributeCall) store(ctx context.Context) error {
-	value := ""
-	if a.Value != nil {
-		value = *a.Value
-	}
+	value := *cmp.Or(a.Value, new(""))
 	switch {
 	case a.isSwitch():
 		return a.switchNode(ctx, a.Node, a.Name, cmp.Or(value, "off"), !a.Lasting)

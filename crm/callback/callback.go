@@ -1,6 +1,7 @@
 package callback
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/nearest"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -138,10 +140,7 @@ func code(err error) int {
 	codes := map[api.Kind]int{
 		api.NoSuch: 105, api.NotConnected: 102, api.NoQuorum: 103, api.Privilege: 4, api.Timeout: 124, api.Unknown: 124, api.BadRequest: 64,
 	}
-	if code, ok := codes[e.Kind]; ok {
-		return code
-	}
-	return 1
+	return cmp.Or(codes[e.Kind], 1)
 }
 
 // byAgent says whether a resource agent calls. It has to be answered within seconds, and never
@@ -195,15 +194,14 @@ func noSuch(kind, name string, known []string) error {
 
 // nodeOf finds a node in the status.
 func nodeOf(st *api.Status, name string) (api.Node, error) {
-	var known []string
-	for _, n := range st.Nodes {
-		if n.Name == name {
-			return n, nil
-		}
-		known = append(known, n.Name)
+	known := lists.Map(st.Nodes, nodeName)
+	if i := slices.Index(known, name); i >= 0 {
+		return st.Nodes[i], nil
 	}
 	return api.Node{}, noSuch("node", name, known)
 }
+
+func nodeName(n api.Node) string { return n.Name }
 
 // resourceOf finds a resource in the shape of the configuration.
 func resourceOf(st *api.Status, name string) (*policy.Resource, error) {

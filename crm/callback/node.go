@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // crmNode is crm_node(8). A witness is no node: nothing runs there.
@@ -38,9 +39,10 @@ func crmNode(ctx context.Context, c *call) error {
 		}
 		fmt.Fprintln(c.out, self)
 	case *partition:
-		fmt.Fprintln(c.out, strings.Join(reached(nodes, cluster.Self), " "))
+		reached := kept(nodes, func(m api.Member) bool { return m.Name == cluster.Self || up(m) })
+		fmt.Fprintln(c.out, strings.Join(lists.Map(reached, memberName), " "))
 	case *quorum:
-		fmt.Fprintln(c.out, map[bool]int{true: 1}[cluster.Quorum])
+		fmt.Fprintln(c.out, digit(cluster.Quorum))
 	case *list:
 		for _, m := range nodes {
 			fmt.Fprintf(c.out, "%d %s %s\n", m.Number, m.Name, map[bool]string{true: "member", false: "lost"}[up(m)])
@@ -75,12 +77,4 @@ func pacemakerd(_ context.Context, c *call) error {
 
 func up(m api.Member) bool { return m.State == "up" || m.State == "suspect" }
 
-func reached(nodes []api.Member, self string) []string {
-	var names []string
-	for _, m := range nodes {
-		if m.Name == self || up(m) {
-			names = append(names, m.Name)
-		}
-	}
-	return names
-}
+func memberName(m api.Member) string { return m.Name }

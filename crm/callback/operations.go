@@ -1,6 +1,7 @@
 package callback
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -39,10 +40,7 @@ func (r *resourceCall) operations(ctx context.Context) error {
 				continue
 			}
 			agent := agents.Spec{Class: h.Class, Provider: h.Provider, Type: h.Type}
-			role := roles[h.ID]
-			if role == "" {
-				role = policy.RoleStopped
-			}
+			role := cmp.Or(roles[h.ID], policy.RoleStopped)
 			for _, op := range h.Ops {
 				fmt.Fprintf(r.out, "%s\t(%s):\t %s: %s\n", h.ID, agent, role, operation(h.ID, n.Name, op))
 			}
@@ -53,10 +51,7 @@ func (r *resourceCall) operations(ctx context.Context) error {
 
 // operation is "db_start_0 (node=n1, call=7, rc=0, last-rc-change=…, exec=115ms): complete".
 func operation(resource, node string, op policy.OpRecord) string {
-	key := op.Key
-	if key == "" {
-		key = fmt.Sprintf("%s_%s_%d", resource, op.Operation, op.IntervalMS)
-	}
+	key := cmp.Or(op.Key, fmt.Sprintf("%s_%s_%d", resource, op.Operation, op.IntervalMS))
 	parts := []string{"node=" + node}
 	if op.CallID > 0 {
 		parts = append(parts, fmt.Sprintf("call=%d", op.CallID))
@@ -65,7 +60,7 @@ func operation(resource, node string, op policy.OpRecord) string {
 		parts = append(parts, fmt.Sprintf("rc=%d", op.RC))
 	}
 	if op.LastChange > 0 {
-		parts = append(parts, "last-rc-change="+time.Unix(op.LastChange, 0).UTC().Format("2006-01-02 15:04:05Z"), fmt.Sprintf("exec=%dms", op.ExecMS))
+		parts = append(parts, "last-rc-change="+stamp(time.Unix(op.LastChange, 0)), fmt.Sprintf("exec=%dms", op.ExecMS))
 	}
 	return fmt.Sprintf("%s (%s): %s", key, strings.Join(parts, ", "), ending(op.Status))
 }
@@ -76,8 +71,5 @@ func ending(status int64) string {
 		policy.OpPending: "pending", policy.OpDone: "complete", policy.OpCancelled: "Cancelled", policy.OpTimeout: "Timed Out",
 		policy.OpNotSupported: "NOT SUPPORTED", policy.OpNotInstalled: "Not installed",
 	}
-	if word, ok := words[status]; ok {
-		return word
-	}
-	return "Error"
+	return cmp.Or(words[status], "Error")
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // pcs starts and stops other nodes through pcsd. No node can start or stop the daemon of another
@@ -143,12 +144,7 @@ func (p *pcsCall) awaitOthers(ctx context.Context, nodes []api.Node, self string
 	if given, err := time.ParseDuration(strings.TrimPrefix(p.wait, "--wait=")); err == nil {
 		limit = min(limit, given)
 	}
-	var missing []string
-	for _, n := range nodes {
-		if n.Name != self {
-			missing = append(missing, n.Name)
-		}
-	}
+	missing := kept(lists.Map(nodes, nodeName), func(name string) bool { return name != self })
 	for end, told := time.Now().Add(limit), false; ; told = true {
 		st, err := p.daemon.StateAsAllowed(ctx)
 		if err != nil {
@@ -186,8 +182,8 @@ func (p *pcsCall) systemctl(ctx context.Context, verb string) error {
 }
 
 func notConnected(err error) bool {
-	var e *api.Error
-	return errors.As(err, &e) && e.Kind == api.NotConnected
+	e, ok := errors.AsType[*api.Error](err)
+	return ok && e.Kind == api.NotConnected
 }
 
 // isThisHost compares a name with the host's, for when no daemon can say which node this is.

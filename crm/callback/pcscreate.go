@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -167,11 +168,7 @@ func (p *pcsCall) removeFromGroup(ctx context.Context) error {
 	if len(members) == 0 {
 		return p.commit(ctx, [][]string{{"ungroup", group}})
 	}
-	var commands [][]string
-	for _, member := range members {
-		commands = append(commands, []string{"modgroup", group, "remove", member})
-	}
-	return p.commit(ctx, commands)
+	return p.commit(ctx, lists.Map(members, func(member string) []string { return []string{"modgroup", group, "remove", member} }))
 }
 
 // listGroups prints "GROUP: MEMBER…" for each group, also for one in a clone.
@@ -187,10 +184,7 @@ func (p *pcsCall) listGroups(ctx context.Context) error {
 		if r.Kind != policy.Group {
 			continue
 		}
-		var members []string
-		for _, member := range r.Children {
-			members = append(members, member.ID)
-		}
+		members := lists.Map(r.Children, func(member policy.Resource) string { return member.ID })
 		p.line("%s: %s", r.ID, strings.Join(members, " "))
 	}
 	return nil

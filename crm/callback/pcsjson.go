@@ -1,6 +1,7 @@
 package callback
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/netip"
@@ -42,10 +43,7 @@ func (p *pcsCall) printJSON(ctx context.Context) error {
 
 // onlyJSON answers a command that has no text here.
 func (p *pcsCall) onlyJSON(context.Context) error {
-	instead := pcsReplaced[strings.TrimSuffix(p.command, " show")]
-	if instead == "" {
-		instead = pcsReplaced[strings.Fields(p.command)[0]]
-	}
+	instead := cmp.Or(pcsReplaced[strings.TrimSuffix(p.command, " show")], pcsReplaced[strings.Fields(p.command)[0]])
 	return usage("'pcs " + p.command + "' needs --output-format=json; for text: " + instead)
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -42,10 +43,7 @@ func (p *pcsCall) switchNodes(ctx context.Context, to setting) error {
 	if err != nil {
 		return err
 	}
-	var nodes []string
-	for _, n := range meant {
-		nodes = append(nodes, n.Name)
-	}
+	nodes := lists.Map(meant, nodeName)
 	if to.value == "on" {
 		return p.changeBy(ctx, append([]string{"node", to.name}, nodes...)...)
 	}

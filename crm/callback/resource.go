@@ -1,6 +1,7 @@
 package callback
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,9 +41,7 @@ func crmResource(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	if verb == "" {
-		verb = "list"
-	}
+	verb = cmp.Or(verb, "list")
 	limit := answerLimit
 	if !c.byAgent() && slices.Contains([]string{"wait", "restart", "set-parameter", "delete-parameter", "delete", "clear"}, verb) || strings.HasPrefix(verb, "force-") {
 		if limit, err = fencing.ParseDuration(r.timeout); err != nil || limit <= 0 {

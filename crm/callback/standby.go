@@ -3,8 +3,6 @@ package callback
 import (
 	"cmp"
 	"context"
-	"slices"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -52,7 +50,7 @@ func crmStandby(ctx context.Context, c *call) error {
 
 // boolean reads a value that must be a yes or a no.
 func boolean(name, value string) (bool, error) {
-	if !policy.IsTrue(value) && !slices.Contains([]string{"false", "no", "off", "n", "0"}, strings.ToLower(value)) {
+	if !policy.IsTrue(value) && !policy.IsFalse(value) {
 		return false, usage(name + " is on or off, not '" + value + "'")
 	}
 	return policy.IsTrue(value), nil

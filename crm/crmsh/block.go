@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/config/hclformat"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -137,10 +138,7 @@ func reference(name, suffix string) string {
 }
 
 func references(words []string) string {
-	list := make([]string, len(words))
-	for i, w := range words {
-		list[i] = reference(w, "")
-	}
+	list := lists.Map(words, func(w string) string { return reference(w, "") })
 	return "[" + strings.Join(list, ", ") + "]"
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/crmtext"
+	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 )
 
 // Command is one kind of line.
@@ -108,7 +109,7 @@ type line struct {
 	*crmtext.Statement // nil for modgroup and ungroup
 
 	command Command
-	words   []string
+	words   model.Words
 	set     config.Set
 	notes   []string
 }
@@ -117,27 +118,9 @@ func (l *line) usage() error {
 	return fmt.Errorf("it is written: %s %s", l.command.Name, l.command.Args)
 }
 
-// next takes the next word.
-func (l *line) next() (string, bool) {
-	if len(l.words) == 0 {
-		return "", false
-	}
-	w := l.words[0]
-	l.words = l.words[1:]
-	return w, true
-}
-
 func (l *line) exists(id string) bool {
 	_, _, err := config.Source(l.set, id)
 	return err == nil
-}
-
-// done refuses what is left over.
-func (l *line) done() error {
-	if len(l.words) > 0 {
-		return fmt.Errorf("%q is not understood; %w", l.words[0], l.usage())
-	}
-	return nil
 }
 
 func (l *line) add(b *block) (err error) {

@@ -160,20 +160,17 @@ func (l *line) monitor() error { return l.insert(l.Members[0], opBlock(*l.Op).te
 
 // modgroup is "web add extra before www" or "web remove extra".
 func (l *line) modgroup() error {
-	id, _ := l.next()
-	verb, _ := l.next()
-	member, ok := l.next()
-	if !ok {
-		return l.usage()
-	}
-	where, _ := l.next()
-	beside, placed := l.next()
-	if err := l.done(); err != nil {
-		return err
+	w := &l.words
+	given := len(*w)
+	id, verb, member, where, beside := w.Next(), w.Next(), w.Next(), w.Next(), w.Next()
+	if w.More() {
+		return fmt.Errorf("%q is not understood; %w", w.Peek(), l.usage())
 	}
 	var err error
 	switch {
-	case verb == "add" && (where == "" || placed && (where == "before" || where == "after")):
+	case given < 3:
+		return l.usage()
+	case verb == "add" && (where == "" || given == 5 && (where == "before" || where == "after")):
 		l.set, err = config.AddMember(l.set, id, member, where, beside)
 	case verb == "remove" && where == "":
 		l.set, l.notes, err = config.RemoveMember(l.set, id, member)
@@ -188,7 +185,7 @@ func (l *line) ungroup() error {
 	if len(l.words) == 0 {
 		return l.usage()
 	}
-	for id, ok := l.next(); ok; id, ok = l.next() {
+	for _, id := range l.words {
 		set, notes, err := config.Ungroup(l.set, id)
 		if err != nil {
 			return err

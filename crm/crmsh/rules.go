@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -27,10 +28,7 @@ func (b *block) rules(rules []policy.Rule) {
 }
 
 func when(r policy.Rule) string {
-	var parts []string
-	for _, c := range r.Conditions {
-		parts = append(parts, condition(c))
-	}
+	parts := lists.Map(r.Conditions, condition)
 	if r.BooleanOp == "or" {
 		return strings.Join(parts, " || ")
 	}
