@@ -12,7 +12,6 @@ import (
 	"syscall"
 
 	"github.com/holdfast-ha/holdfast/bench/internal/diskcopy"
-	"github.com/holdfast-ha/holdfast/crm/hosts"
 )
 
 var packages = []diskcopy.Package{
@@ -49,13 +48,7 @@ func run(ctx context.Context, crm, place string, chosen []string) error {
 			return fmt.Errorf("there is no story %q: there are plain, interrupted, undone, protected and pair", name)
 		}
 	}
-	if !diskcopy.Inside() {
-		if reasons := hosts.Missing(true); len(reasons) > 0 {
-			return errors.New(strings.Join(reasons, "; "))
-		}
-		return diskcopy.Enter(place, crm)
-	}
-	if err := diskcopy.Install(ctx, packages); err != nil {
+	if err := diskcopy.Prepare(ctx, place, crm, packages); err != nil {
 		return err
 	}
 	nodes := 3

@@ -60,11 +60,10 @@ func newBed(ctx context.Context) (*bed, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := b.lab.ServeFencing(hosts.FenceSocket, slowBoot{b.lab.Power()}); err != nil {
-		b.lab.Close()
-		return nil, err
+	if err = b.lab.ServeFencing(hosts.FenceSocket, slowBoot{b.lab.Power()}); err == nil {
+		err = b.everywhere(ctx, prepare, b.version)
 	}
-	if err := b.everywhere(ctx, prepare, b.version); err != nil {
+	if err != nil {
 		b.lab.Close()
 		return nil, err
 	}

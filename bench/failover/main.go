@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/bench/internal/diskcopy"
-	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // setups are the managers with their own settings, and with quicker ones.
@@ -64,11 +64,7 @@ func main() {
 }
 
 func names() string {
-	var all []string
-	for _, s := range setups {
-		all = append(all, s.name)
-	}
-	return strings.Join(all, ",")
+	return strings.Join(lists.Map(setups, func(s setup) string { return s.name }), ",")
 }
 
 func run(ctx context.Context, o options) error {
@@ -76,13 +72,7 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	if !diskcopy.Inside() {
-		if reasons := hosts.Missing(true); len(reasons) > 0 {
-			return errors.New(strings.Join(reasons, "; "))
-		}
-		return diskcopy.Enter(o.place, o.crm)
-	}
-	if err := diskcopy.Install(ctx, packages); err != nil {
+	if err := diskcopy.Prepare(ctx, o.place, o.crm, packages); err != nil {
 		return err
 	}
 	var all []measurement

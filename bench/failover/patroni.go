@@ -99,12 +99,8 @@ func (patroni) where() string {
 	return "host=10.77.0.11,10.77.0.12,10.77.0.13 target_session_attrs=read-write"
 }
 
-func (patroni) list(ctx context.Context, b *bed, host string) (string, error) {
-	return b.run(ctx, host, "patronictl -c /etc/patroni/config.yml list -f tsv")
-}
-
-func (p patroni) ready(ctx context.Context, b *bed) error {
-	out, err := p.list(ctx, b, "n1")
+func (patroni) ready(ctx context.Context, b *bed) error {
+	out, err := b.run(ctx, "n1", "patronictl -c /etc/patroni/config.yml list -f tsv")
 	if err != nil {
 		return err
 	}

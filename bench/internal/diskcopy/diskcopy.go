@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+
+	"github.com/holdfast-ha/holdfast/crm/hosts"
 )
 
 // Package is a package of Debian, with a program that shows whether it is installed.
@@ -42,12 +44,20 @@ cd /
 umount -l /run/old
 exec /run/bench/bench "$@"`
 
-// Inside reports whether this program runs in the copy.
-func Inside() bool { return os.Getenv(inCopy) != "" }
+// Prepare starts this program again in the copy, and returns there once the packages are installed.
+// The copy has crm as /usr/local/bin/crm. The folder place keeps what is written; "" is memory.
+func Prepare(ctx context.Context, place, crm string, packages []Package) error {
+	if os.Getenv(inCopy) != "" {
+		return install(ctx, packages)
+	}
+	if reasons := hosts.Missing(true); len(reasons) > 0 {
+		return errors.New(strings.Join(reasons, "; "))
+	}
+	return enter(place, crm)
+}
 
-// Enter starts this program again in the copy, which has crm as /usr/local/bin/crm. The folder place
-// keeps what is written; "" is memory. Enter does not return unless it fails.
-func Enter(place, crm string) error {
+// enter does not return unless it fails.
+func enter(place, crm string) error {
 	self, err := os.Executable()
 	if err != nil {
 		return err
@@ -68,8 +78,8 @@ func Enter(place, crm string) error {
 	return syscall.Exec(unshare, args, append(os.Environ(), inCopy+"=yes"))
 }
 
-// Install puts the packages that are missing into the copy, and starts nothing of them.
-func Install(ctx context.Context, packages []Package) error {
+// install puts the packages that are missing into the copy, and starts nothing of them.
+func install(ctx context.Context, packages []Package) error {
 	var missing []string
 	for _, p := range packages {
 		if _, err := os.Stat(p.Program); err != nil {
