@@ -96,8 +96,7 @@ func (w *imagined) nodeJoins(name string) {
 	s.Attributes = without(s.Attributes, func(name string) bool { // what its resources measure will be there again
 		return slices.Contains([]string{"shutdown", "terminate", "standby"}, name) || strings.HasPrefix(name, "fail") || strings.HasPrefix(name, "last-failure")
 	})
-	in, online, member := "true", "online", "member"
-	s.InCCM, s.Online, s.Join, s.Expected = &in, &online, &member, &member
+	s.InCCM, s.Online, s.Join, s.Expected = new("true"), new("online"), new("member"), new("member")
 }
 
 func (w *imagined) move(resource, node string) {

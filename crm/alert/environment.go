@@ -21,10 +21,8 @@ func (s Sender) environment(c Call, e Event) []string {
 	number("timestamp_usec", int64(e.At.Nanosecond()/1000))
 	add("kind", map[Kind]string{Node: "node", Fencing: "fencing", Resource: "resource", Servers: "resource", Attribute: "attribute"}[e.Kind])
 	add("node", e.Node)
-	if e.Kind == Node || e.Kind == Attribute {
-		if s.Number != nil && s.Number(e.Node) != 0 {
-			add("nodeid", strconv.FormatUint(s.Number(e.Node), 10))
-		}
+	if (e.Kind == Node || e.Kind == Attribute) && s.Number != nil && s.Number(e.Node) != 0 {
+		add("nodeid", strconv.FormatUint(s.Number(e.Node), 10))
 	}
 	switch e.Kind {
 	case Node:

@@ -1,6 +1,7 @@
 package alert
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 
@@ -37,11 +38,6 @@ func (q *Queue) Add(events []Event) {
 func (q *Queue) After(index uint64) []Event {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	first, _ := slices.BinarySearchFunc(q.events, index+1, func(e Event, i uint64) int {
-		if e.Index < i {
-			return -1
-		}
-		return 1
-	})
+	first, _ := slices.BinarySearchFunc(q.events, index+1, func(e Event, i uint64) int { return cmp.Compare(e.Index, i) })
 	return slices.Clone(q.events[first:])
 }

@@ -1,14 +1,15 @@
 package alert
 
 import (
+	"cmp"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Call is one message to one recipient.
@@ -64,14 +65,8 @@ func (c *Call) set(meta map[string]string) bool {
 	if d, err := fencing.ParseDuration(meta["timeout"]); err == nil && d > 0 {
 		c.Timeout = d
 	}
-	if f := meta["timestamp-format"]; f != "" {
-		c.Format = f
-	}
-	switch strings.ToLower(meta["enabled"]) {
-	case "false", "off", "no", "n", "0":
-		return false
-	}
-	return true
+	c.Format = cmp.Or(meta["timestamp-format"], c.Format)
+	return !policy.IsFalse(meta["enabled"])
 }
 
 func merged(base, over map[string]string) map[string]string {

@@ -63,8 +63,7 @@ func (s Sender) webhook(ctx context.Context, c Call, e Event) error {
 
 // withoutAddress is the cause of an error that quotes a whole address.
 func withoutAddress(err error) error {
-	var whole *url.Error
-	if errors.As(err, &whole) {
+	if whole, ok := errors.AsType[*url.Error](err); ok {
 		return whole.Err
 	}
 	return err

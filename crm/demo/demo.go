@@ -62,7 +62,12 @@ func Run(ctx context.Context, cfg Config) (err error) {
 	}
 	began := time.Now()
 	tale := &story{out: cfg.Out, json: cfg.JSON, began: began}
-	s, err := newStage(cfg)
+	var s stage
+	if cfg.Hosts {
+		s, err = newNamespaces(cfg)
+	} else {
+		s, err = newLoopback(cfg)
+	}
 	if err != nil {
 		return err
 	}
@@ -91,11 +96,4 @@ func Run(ctx context.Context, cfg Config) (err error) {
 		<-ctx.Done()
 	}
 	return nil
-}
-
-func newStage(cfg Config) (stage, error) {
-	if cfg.Hosts {
-		return newNamespaces(cfg)
-	}
-	return newLoopback(cfg)
 }

@@ -3,6 +3,7 @@ package demo
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -97,7 +98,7 @@ func (p *play) show(ctx context.Context, from string) error {
 
 // failover kills the active node and watches what the others do.
 func (p *play) failover(ctx context.Context, active string) (string, error) {
-	witness := other(active)
+	witness := nodes[slices.IndexFunc(nodes, func(n string) bool { return n != active })]
 	before := p.asker.Answers()
 	killed := time.Now()
 	if err := p.kill(active); err != nil {
@@ -124,36 +125,25 @@ func (p *play) failover(ctx context.Context, active string) (string, error) {
 	return next, p.await(ctx, witness, func(s *api.Status) bool { return running(s, "web") == next })
 }
 
-// other is a node that is not the one.
-func other(node string) string {
-	for _, n := range nodes {
-		if n != node {
-			return n
-		}
-	}
-	return ""
-}
-
 // recovery tells each step on the way, as a survivor sees it.
 func (p *play) recovery(ctx context.Context, dead, witness string) error {
 	steps := []struct {
 		name  string
-		node  string
 		holds func(*api.Status) string // what to tell, "" while it has not happened
 	}{
-		{"suspect", dead, func(s *api.Status) string {
+		{"suspect", func(s *api.Status) string {
 			if n := node(s, dead); n != nil && n.Membership != "up" {
 				return "is silent: suspect"
 			}
 			return ""
 		}},
-		{"lost", dead, func(s *api.Status) string {
+		{"lost", func(s *api.Status) string {
 			if n := node(s, dead); n != nil && (n.Phase == "lost" || n.Phase == "down") || len(s.FenceLog) > 0 {
 				return "is lost: nothing that it ran may start elsewhere before it is off for certain"
 			}
 			return ""
 		}},
-		{"fenced", dead, func(s *api.Status) string {
+		{"fenced", func(s *api.Status) string {
 			for _, f := range s.FenceLog {
 				if f.Target == dead && f.OK {
 					return fmt.Sprintf("is fenced: %s confirmed by %s with the device %q in %.2f s", f.Action, f.Executor, "power", f.Ended.Sub(f.Begun).Seconds())
@@ -162,17 +152,15 @@ func (p *play) recovery(ctx context.Context, dead, witness string) error {
 			return ""
 		}},
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	for _, step := range steps {
 		text := ""
-		wait, stop := context.WithTimeoutCause(ctx, stepLimit, fmt.Errorf("%s was not %s within %v", step.node, step.name, stepLimit))
+		wait, stop := context.WithTimeoutCause(ctx, stepLimit, fmt.Errorf("%s was not %s within %v", dead, step.name, stepLimit))
 		err := p.await(wait, witness, func(s *api.Status) bool { text = step.holds(s); return text != "" })
 		stop()
 		if err != nil {
 			return err
 		}
-		p.tale.tell(event{Event: step.name, Node: step.node, Text: text})
+		p.tale.tell(event{Event: step.name, Node: dead, Text: text})
 	}
 	return nil
 }

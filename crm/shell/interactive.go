@@ -15,6 +15,8 @@ import (
 
 	"github.com/peterh/liner"
 
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 )
 
@@ -114,26 +116,18 @@ func (s *Session) complete(ctx context.Context, text string, pos int) (head stri
 	prefix := head[cut:]
 	before := strings.Fields(head[:cut])
 	head = head[:cut]
-	if len(before) == 0 {
-		for name := range builtIns {
-			if strings.HasPrefix(name, prefix) {
-				words = append(words, name)
-			}
-		}
-	}
 	args := slices.Clone(s.level)
-	if len(before) > 0 {
+	if len(before) == 0 {
+		words = mapkeys.Sorted(builtIns)
+	} else {
 		m, err := s.resolve(before)
 		if err != nil {
 			return head, nil, tail
 		}
 		args = append(slices.Clone(m.path), m.rest...)
 	}
-	for _, w := range s.Host.Complete(ctx, append(args, prefix)) {
-		if strings.HasPrefix(w, prefix) {
-			words = append(words, w)
-		}
-	}
+	words = append(words, s.Host.Complete(ctx, append(args, prefix))...)
+	words = lists.Filter(words, func(w string) bool { return strings.HasPrefix(w, prefix) })
 	slices.Sort(words)
 	words = slices.Compact(words)
 	for i, w := range words {

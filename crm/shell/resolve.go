@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/replaced"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/nearest"
 )
 
@@ -29,17 +30,17 @@ func (s *Session) resolve(words []string) (*meaning, error) {
 		return nil, fmt.Errorf("the level %s is gone", strings.Join(s.level, "/"))
 	}
 	m, err := follow(here, s.level, words)
-	if err == nil && (m.cmd != here || here == root && strings.HasPrefix(words[0], "-")) {
+	if err != nil {
+		return nil, err
+	}
+	if m.cmd != here || here == root && strings.HasPrefix(words[0], "-") {
 		return m, nil
 	}
-	if len(s.level) > 0 && err == nil {
-		if top, topErr := follow(root, nil, words); topErr == nil && top.cmd != root {
+	if len(s.level) > 0 {
+		if top, err := follow(root, nil, words); err == nil && top.cmd != root {
 			top.absolute = true
 			return top, nil
 		}
-	}
-	if err != nil {
-		return nil, err
 	}
 	return nil, unknown(here, words[0])
 }
@@ -93,11 +94,7 @@ func find(cmd *cobra.Command, word string) (child *cobra.Command, exact bool, er
 	case 1:
 		return near[0], false, nil
 	}
-	var names []string
-	for _, c := range near {
-		names = append(names, c.Name())
-	}
-	return nil, false, fmt.Errorf("%q can be %s", word, strings.Join(names, ", "))
+	return nil, false, fmt.Errorf("%q can be %s", word, strings.Join(lists.Map(near, (*cobra.Command).Name), ", "))
 }
 
 func unknown(cmd *cobra.Command, word string) error {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -103,16 +104,13 @@ func (s *Session) command(ctx context.Context, words []string) int {
 	if err != nil {
 		return s.usage("%v", err)
 	}
-	path := append(append([]string{}, m.path...), m.rest...)
+	path := slices.Concat(m.path, m.rest)
 	if m.guessed {
 		fmt.Fprintf(s.Err, "(%s)\n", strings.Join(path, " "))
 	}
 	if len(m.rest) == 0 && m.cmd.HasAvailableSubCommands() {
 		if m.absolute {
-			if code := s.leave(ctx, 0); code != codeOK {
-				return code
-			}
-			return s.enter(ctx, m.path)
+			return s.Enter(ctx, m.path...)
 		}
 		return s.enter(ctx, m.path[len(s.level):])
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"os"
 	"path/filepath"
@@ -141,7 +142,7 @@ func (d *Daemon) openAll() error {
 func (d *Daemon) open(id *identity.Identity, dir string) *clusterMember {
 	ctx, leave := context.WithCancel(d.life)
 	s := &clusterMember{
-		id: id, dir: dir, runDir: marks(d.cfg.RunDir, id.ClusterID()), mux: d.mux, leave: leave, begun: make(chan struct{}), ended: make(chan struct{}),
+		id: id, dir: dir, runDir: filepath.Join(d.cfg.RunDir, id.ClusterID()), mux: d.mux, leave: leave, begun: make(chan struct{}), ended: make(chan struct{}),
 		log: d.log.With("of", id.ClusterName()),
 	}
 	d.mu.Lock()
@@ -172,14 +173,9 @@ func (d *Daemon) forget(s *clusterMember) {
 func (d *Daemon) all() []*clusterMember {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	out := make([]*clusterMember, 0, len(d.clusters))
-	for _, s := range d.clusters {
-		out = append(out, s)
-	}
-	slices.SortFunc(out, func(a, b *clusterMember) int {
+	return slices.SortedFunc(maps.Values(d.clusters), func(a, b *clusterMember) int {
 		return cmp.Or(cmp.Compare(a.id.ClusterName(), b.id.ClusterName()), cmp.Compare(a.id.ClusterID(), b.id.ClusterID()))
 	})
-	return out
 }
 
 // Votes are the clusters, by name.
@@ -222,20 +218,17 @@ func (d *Daemon) Join(ctx context.Context, req api.WitnessJoin) (*api.Vote, erro
 	case <-s.begun:
 	case <-s.ended:
 	}
-	v := s.vote()
-	return &v, nil
+	return new(s.vote()), nil
 }
 
 // refused gives up the files of a join that the cluster has said no to.
 func (d *Daemon) refused(place daemon.Place, err error) error {
-	var no *identity.Refusal
-	if !errors.As(err, &no) {
+	no, ok := errors.AsType[*identity.Refusal](err)
+	if !ok || no.Code == identity.Unavailable {
 		return &api.Error{Kind: api.Unavailable, Message: err.Error()}
 	}
 	kind := api.NotApplicable
 	switch no.Code {
-	case identity.Unavailable:
-		return &api.Error{Kind: api.Unavailable, Message: err.Error()}
 	case identity.NameTaken, identity.AddressTaken, identity.WitnessTaken:
 		kind = api.Exists
 	case identity.WrongToken, identity.TokenUsed, identity.TokenExpired:

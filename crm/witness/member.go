@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"sync"
 	"time"
 
@@ -26,7 +25,7 @@ const retry = 10 * time.Second
 type clusterMember struct {
 	id     *identity.Identity
 	dir    string // its files
-	runDir string // its marks
+	runDir string // its marks, which must not outlive a reboot
 	mux    *wire.Mux
 	log    hclog.Logger
 
@@ -145,6 +144,3 @@ func (s *clusterMember) turns(ctx context.Context) error {
 	}
 	return nil
 }
-
-// marks is where a member keeps what must not outlive a reboot.
-func marks(runDir, clusterID string) string { return filepath.Join(runDir, clusterID) }

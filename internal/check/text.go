@@ -5,15 +5,13 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // Text writes checks as one line, which [Parse] reads. Equal checks give equal text.
 func Text(checks ...Check) string {
-	texts := make([]string, len(checks))
-	for i, c := range checks {
-		texts[i] = c.String()
-	}
-	return strings.Join(texts, "; ")
+	return strings.Join(lists.Map(checks, Check.String), "; ")
 }
 
 // String is the kind and the arguments that were given.

@@ -3,6 +3,8 @@ package screen
 import (
 	"fmt"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // page is the part of a text that a terminal shows: pure, without the terminal.
@@ -105,9 +107,4 @@ func (p *page) hidden(end int) string {
 	return "q ends"
 }
 
-func more(lines int) string {
-	if lines == 1 {
-		return "1 more line"
-	}
-	return fmt.Sprintf("%d more lines", lines)
-}
+func more(lines int) string { return plain.Count(lines, "more line") }

@@ -50,20 +50,13 @@ func (p *Prose) put(text []byte) error {
 // Fold breaks the lines of a text between words. A word that is too long for any line
 // stays whole, because a terminal that breaks it by itself still copies it in one piece.
 func Fold(text string, limit int) string {
-	var b strings.Builder
-	for line := range strings.SplitAfterSeq(text, "\n") {
-		body, end := strings.TrimSuffix(line, "\n"), ""
-		if len(body) < len(line) {
-			end = "\n"
+	lines := strings.Split(text, "\n")
+	for i, line := range lines {
+		if !isCommand(line) {
+			lines[i] = strings.Join(wrap(line, limit, false), "\n")
 		}
-		parts := []string{body}
-		if !isCommand(body) {
-			parts = wrap(body, limit, false)
-		}
-		b.WriteString(strings.Join(parts, "\n"))
-		b.WriteString(end)
 	}
-	return b.String()
+	return strings.Join(lines, "\n")
 }
 
 func isCommand(line string) bool {

@@ -14,8 +14,7 @@ func fail(k api.Kind, format string, args ...any) *api.Error {
 
 // asError finds the kind of an error.
 func asError(err error) *api.Error {
-	var known *api.Error
-	if errors.As(err, &known) {
+	if known, ok := errors.AsType[*api.Error](err); ok {
 		return known
 	}
 	return fail(api.Internal, "%v", err)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // Fault is how the fence device behaves when a host is to be fenced.
@@ -62,12 +63,7 @@ func (k *keeper) setFault(names []string, m Fault) error {
 func describeFaults(faults map[string]Fault) []string {
 	var lines []string
 	for _, m := range []Fault{Refuses, Hangs, Slow, Lies} {
-		var names []string
-		for _, name := range slices.Sorted(maps.Keys(faults)) {
-			if faults[name] == m {
-				names = append(names, name)
-			}
-		}
+		names := lists.Filter(slices.Sorted(maps.Keys(faults)), func(name string) bool { return faults[name] == m })
 		if len(names) > 0 {
 			verb := map[bool]string{true: "is slow", false: string(m)}[m == Slow]
 			lines = append(lines, "the fence device "+verb+" when it is about "+list(names))

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -21,7 +22,7 @@ func (o *Options) Imitate(d *config.Decoded) (notes []string) {
 		o.imitateNodes(d.Cluster)
 	}
 	each := func(want func(policy.Resource) string) {
-		for r := range primitives(d.Policy.Resources) {
+		for _, r := range primitives(d.Policy) {
 			if note := want(r); note != "" {
 				notes = append(notes, r.ID+": "+note)
 			}
@@ -39,19 +40,13 @@ func (o *Options) Imitate(d *config.Decoded) (notes []string) {
 }
 
 // primitives are all resources that an agent runs, wherever they are.
-func primitives(list []policy.Resource) func(func(policy.Resource) bool) {
-	return func(yield func(policy.Resource) bool) {
-		for _, r := range list {
-			if len(r.Children) == 0 && !yield(r) {
-				return
-			}
-			for child := range primitives(r.Children) {
-				if !yield(child) {
-					return
-				}
-			}
+func primitives(c *policy.Config) (all []policy.Resource) {
+	state.EachResource(c, func(r *policy.Resource) {
+		if len(r.Children) == 0 {
+			all = append(all, *r)
 		}
-	}
+	})
+	return all
 }
 
 // parameter is a resource's parameter under the first of several names that it has.

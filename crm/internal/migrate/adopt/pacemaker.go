@@ -15,6 +15,7 @@ import (
 	"syscall"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -98,11 +99,7 @@ var linkAddress = model.Pattern(`(?m)^\s+(?:addr|id)\s*= (\S+)`)
 // addresses asks Corosync, because corosync.conf may have host names.
 func (p *Pacemaker) addresses(ctx context.Context) ([]string, error) {
 	out, err := p.Run(ctx, "corosync-cfgtool", "-s")
-	var found []string
-	for _, m := range linkAddress().FindAllSubmatch(out, -1) {
-		found = append(found, string(m[1]))
-	}
-	return found, err
+	return lists.Map(linkAddress().FindAllSubmatch(out, -1), func(m [][]byte) string { return string(m[1]) }), err
 }
 
 // mark creates the marker. That fails if it exists, so only one node can be the first.

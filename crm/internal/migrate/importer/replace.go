@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/config/hclformat"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/hclindex"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // Replace puts an imported document in the place of a configuration, as crmsh's "load
@@ -72,10 +73,7 @@ func withAddresses(set config.Set, before []config.Member, document string, r *R
 		return set, nil
 	}
 	for _, old := range before {
-		var quoted []string
-		for _, address := range old.Addresses {
-			quoted = append(quoted, hclformat.Quote(address))
-		}
+		quoted := lists.Map(old.Addresses, hclformat.Quote)
 		list := "[" + strings.Join(quoted, ", ") + "]"
 		switch i := slices.IndexFunc(r.Decoded.Cluster.Members, func(m config.Member) bool { return m.Name == old.Name }); {
 		case err != nil, quoted == nil:

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // A host's certificate is the same on every node and after every restart, for one period. A
@@ -93,11 +94,7 @@ func (s *Server) ownCertificate(host string) (tls.Certificate, error) {
 // and remote-names. A node's name is not among them, because a constraint covers all names
 // below it, and "dev" or "app" may be a node.
 func (s *Server) hosts() []string {
-	var out []string
-	for _, origin := range s.Origins() {
-		out = append(out, hostOf(strings.TrimPrefix(origin, "https://")))
-	}
-	return out
+	return lists.Map(s.Origins(), func(origin string) string { return hostOf(strings.TrimPrefix(origin, "https://")) })
 }
 
 // Origins lists remote-names, then this node, then the others with those that are up first.
