@@ -1,8 +1,11 @@
 package callback
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -98,4 +101,171 @@ func (c *call) printCIB(ctx context.Context, s selection) error {
 		all.write(c.out, 0)
 	}
 	return nil
+}
+
+var xmlName = regexp.MustCompile(`^[A-Za-z_][\w.-]*$`)
+
+// maxPath is the length of the longest XPath that is read. The library bounds the nesting.
+const maxPath = 8 << 10
+
+// parsePath reads an XPath that selects elements or attributes.
+func parsePath(text string) (*xpath.Expr, error) {
+	if len(text) > maxPath {
+		return nil, usage(fmt.Sprintf("the XPath is longer than %d bytes", maxPath))
+	}
+	path, err := compilePath(text)
+	if err != nil {
+		return nil, usage(fmt.Sprintf("the XPath %q cannot be read: %v; write it like //node_state[@crmd='online']//nvpair[@name='x']", text, err))
+	}
+	return path, nil
+}
+
+func compilePath(text string) (path *xpath.Expr, err error) {
+	defer catch(&err)
+	// The library ignores what follows a whole expression, which would answer half a question.
+	// No such rest fits between both kinds of brackets.
+	for _, form := range []string{"(" + text + ")", "*[" + text + "]", text} {
+		if path, err = xpath.Compile(form); err != nil {
+			return nil, err
+		}
+	}
+	if _, ok := path.Evaluate(index(newElement("cib"))).(*xpath.NodeIterator); !ok {
+		return nil, errors.New("it selects no elements")
+	}
+	return path, nil
+}
+
+// catch turns a panic into an error. The library panics on arguments of the wrong type.
+func catch(err *error) {
+	if r := recover(); r != nil {
+		*err = usage(fmt.Sprint("the XPath cannot be evaluated: ", r))
+	}
+}
+
+// selectFrom gives the elements that a path selects, in document order. An attribute stands for its
+// element, as in cibadmin.
+func selectFrom(root *element, path *xpath.Expr) (found []*xmlNode, err error) {
+	defer catch(&err)
+	for all := path.Select(index(root)); all.MoveNext(); {
+		n := all.Current().(*cursor).node
+		if n.parent == nil {
+			n = n.children[0]
+		}
+		found = append(found, n)
+	}
+	slices.SortFunc(found, func(a, b *xmlNode) int { return cmp.Compare(a.order, b.order) })
+	return slices.Compact(found), nil
+}
+
+// xmlNode is an element with its place in the document.
+type xmlNode struct {
+	element  *element
+	parent   *xmlNode // nil: the document itself
+	children []*xmlNode
+	sibling  int // its index among the parent's children
+	order    int // its number in the document; the following numbers are those of its attributes
+}
+
+// index gives a cursor at the document that holds root.
+func index(root *element) *cursor {
+	order := 0
+	var walk func(e *element, parent *xmlNode, sibling int) *xmlNode
+	walk = func(e *element, parent *xmlNode, sibling int) *xmlNode {
+		n := &xmlNode{element: e, parent: parent, sibling: sibling, order: order}
+		order += 1 + len(e.Attrs)
+		for i, c := range e.Children {
+			n.children = append(n.children, walk(c, n, i))
+		}
+		return n
+	}
+	return &cursor{node: walk(new(element).add(root), nil, 0)}
+}
+
+// path is an XPath that selects the element alone.
+func (n *xmlNode) path() string {
+	if n.parent == nil {
+		return ""
+	}
+	path := n.parent.path() + "/" + n.element.XMLName.Local
+	if id := n.element.attribute("id"); id != "" {
+		return fmt.Sprintf("%s[@id='%s']", path, id)
+	}
+	return path
+}
+
+// cursor is the [xpath.NodeNavigator] of a CIB, which has no text and no name spaces.
+type cursor struct {
+	node *xmlNode
+	attr int // 0: at the element; 1: at its first attribute
+}
+
+func (c *cursor) NodeType() xpath.NodeType {
+	switch {
+	case c.attr > 0:
+		return xpath.AttributeNode
+	case c.node.parent == nil:
+		return xpath.RootNode
+	}
+	return xpath.ElementNode
+}
+
+func (c *cursor) LocalName() string {
+	if c.attr > 0 {
+		return c.node.element.Attrs[c.attr-1].Name.Local
+	}
+	return c.node.element.XMLName.Local
+}
+
+func (c *cursor) Value() string {
+	if c.attr > 0 {
+		return c.node.element.Attrs[c.attr-1].Value
+	}
+	return ""
+}
+
+func (c *cursor) Prefix() string            { return "" }
+func (c *cursor) Identity() uint64          { return uint64(c.node.order + c.attr) }
+func (c *cursor) Copy() xpath.NodeNavigator { return new(*c) }
+func (c *cursor) MoveToChild() bool         { return c.moveBelow(c.node, 0) }
+func (c *cursor) MoveToFirst() bool         { return c.node.sibling > 0 && c.moveBelow(c.node.parent, 0) }
+func (c *cursor) MoveToNext() bool          { return c.moveBelow(c.node.parent, c.node.sibling+1) }
+func (c *cursor) MoveToPrevious() bool      { return c.moveBelow(c.node.parent, c.node.sibling-1) }
+
+// moveBelow moves to a child of parent. An attribute has neither children nor siblings.
+func (c *cursor) moveBelow(parent *xmlNode, i int) bool {
+	if c.attr > 0 || parent == nil || i < 0 || i >= len(parent.children) {
+		return false
+	}
+	c.node = parent.children[i]
+	return true
+}
+
+func (c *cursor) MoveToParent() bool {
+	switch {
+	case c.attr > 0:
+		c.attr = 0
+	case c.node.parent == nil:
+		return false
+	default:
+		c.node = c.node.parent
+	}
+	return true
+}
+
+func (c *cursor) MoveToRoot() {
+	for c.MoveToParent() {
+	}
+}
+
+func (c *cursor) MoveToNextAttribute() bool {
+	if c.attr == len(c.node.element.Attrs) {
+		return false
+	}
+	c.attr++
+	return true
+}
+
+func (c *cursor) MoveTo(other xpath.NodeNavigator) bool {
+	*c = *other.(*cursor)
+	return true
 }

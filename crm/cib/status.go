@@ -67,3 +67,79 @@ func (in *importer) nodeState(e *element) policy.NodeState {
 	}
 	return n
 }
+
+// history reads an <lrm_resource>: what a node remembers of one resource.
+func history(e *element) policy.ResourceHistory {
+	return policy.ResourceHistory{
+		ID:           e.attr("id"),
+		Class:        e.attr("class"),
+		Provider:     e.attr("provider"),
+		Type:         e.attr("type"),
+		Container:    e.attr("container"),
+		ShutdownLock: e.attr("shutdown-lock"),
+		Ops:          lists.Map(e.all("lrm_rsc_op"), opRecord),
+	}
+}
+
+// opRecord reads one remembered operation.
+func opRecord(e *element) (op policy.OpRecord) {
+	for _, f := range opTexts(&op) {
+		*f.value = e.attr(f.name)
+	}
+	for _, f := range opNumbers(&op) {
+		*f.value = f.absent
+		if n, ok := integer(e.attr(f.name)); ok {
+			*f.value = n
+		}
+	}
+	key, _ := parseTransitionKey(e.attr("transition-key"))
+	magic, ok := parseTransitionMagic(e.attr("transition-magic"))
+	op.ExpectedRC, op.TransitionID, op.Decider, op.MagicOK = key.expected, magic.transition, magic.decider, ok
+	return op
+}
+
+// textField ties an attribute to the text that keeps it.
+type textField struct {
+	name  string
+	value *string
+}
+
+// opTexts are the texts of an operation, in the order of export.
+func opTexts(op *policy.OpRecord) []textField {
+	return []textField{
+		{"id", &op.ID},
+		{"operation_key", &op.Key},
+		{"operation", &op.Operation},
+		{"on_node", &op.OnNode},
+		{"exit-reason", &op.ExitReason},
+		{"migrate_source", &op.MigrateSource},
+		{"migrate_target", &op.MigrateTarget},
+		{"op-digest", &op.Digest},
+		{"op-restart-digest", &op.RestartDigest},
+		{"op-force-restart", &op.RestartParams},
+		{"op-secure-digest", &op.SecureDigest},
+		{"op-secure-params", &op.SecureParams},
+		{"crm_feature_set", &op.FeatureSet},
+	}
+}
+
+// numberField ties an attribute to the number that keeps it.
+type numberField struct {
+	name   string
+	value  *int64
+	absent int64 // the value if the attribute is missing or no number
+}
+
+// opNumbers are the numbers of an operation, in the order of export.
+func opNumbers(op *policy.OpRecord) []numberField {
+	return []numberField{
+		{"interval", &op.IntervalMS, 0},
+		{"call-id", &op.CallID, policy.Unset},
+		{"rc-code", &op.RC, policy.Unset},
+		{"op-status", &op.Status, policy.Unset},
+		{"last-rc-change", &op.LastChange, policy.Unset},
+		{"last-run", &op.LastRun, policy.Unset},
+		{"exec-time", &op.ExecMS, 0},
+		{"queue-time", &op.QueueMS, 0},
+	}
+}

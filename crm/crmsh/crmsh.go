@@ -127,3 +127,11 @@ func (l *line) add(b *block) (err error) {
 	l.set, err = config.AddBlock(l.set, "", b.text())
 	return err
 }
+
+// Split divides a line into words. Quotes and backslashes work as in a POSIX shell,
+// also in the middle of a word: node_list="n1 n2". A "#" at the beginning of a word
+// starts a comment, unless a lower-case letter follows, as in rules (#uname).
+func Split(text string) ([]string, error) {
+	words, _, err := crmtext.Split(text)
+	return words, err
+}

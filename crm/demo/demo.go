@@ -2,11 +2,15 @@ package demo
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"net"
+	"net/http"
 	"net/netip"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -94,6 +98,91 @@ func Run(ctx context.Context, cfg Config) (err error) {
 			tale.line("  " + h)
 		}
 		<-ctx.Done()
+	}
+	return nil
+}
+
+// event is something that happened.
+type event struct {
+	At    float64 `json:"at"` // seconds since the demo began
+	Event string  `json:"event"`
+	Node  string  `json:"node,omitempty"`
+	Text  string  `json:"text"`
+	After float64 `json:"after-failure,omitempty"` // seconds since the node was killed
+}
+
+// story tells what happens, to people or to programs.
+type story struct {
+	out    io.Writer
+	json   bool
+	began  time.Time
+	failed time.Time // when the node was killed
+}
+
+func (s *story) tell(e event) { s.tellAt(time.Now(), e) }
+
+// tellAt tells an event that happened at a time.
+func (s *story) tellAt(at time.Time, e event) {
+	e.At = seconds(at.Sub(s.began))
+	if !s.failed.IsZero() && at.After(s.failed) {
+		e.After = seconds(at.Sub(s.failed))
+	}
+	if s.json {
+		line, err := json.Marshal(e)
+		if err == nil {
+			fmt.Fprintf(s.out, "%s\n", line)
+		}
+		return
+	}
+	text := e.Text
+	if e.Node != "" {
+		text = fmt.Sprintf("%-3s %s", e.Node, text)
+	}
+	after := strings.Repeat(" ", 9)
+	if e.After > 0 {
+		after = fmt.Sprintf("  +%5.2fs", e.After)
+	}
+	fmt.Fprintf(s.out, "%7.2fs%s  %s\n", e.At, after, text)
+}
+
+func seconds(d time.Duration) float64 {
+	return float64(d.Round(time.Millisecond)) / float64(time.Second)
+}
+
+// heading and line are for people only.
+func (s *story) heading(text string) { s.line(""); s.line(text) }
+
+func (s *story) line(text string) {
+	if !s.json {
+		fmt.Fprintln(s.out, text)
+	}
+}
+
+// block prints indented text.
+func (s *story) block(text string) {
+	for line := range strings.Lines(strings.TrimRight(text, "\n") + "\n") {
+		s.line(strings.TrimRight("        "+line, "\n "))
+	}
+}
+
+// Serve is the demo's service: a web server that says which node it runs on
+// (HOLDFAST_NODE, which the agent sets). It ends with ctx.
+func Serve(ctx context.Context, address string) error {
+	listener, err := net.Listen("tcp", address)
+	if err != nil {
+		return fmt.Errorf("the demo's web server: %w", err)
+	}
+	name := os.Getenv("HOLDFAST_NODE")
+	since := time.Now().UTC()
+	server := &http.Server{ReadHeaderTimeout: 5 * time.Second, Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+		w.Header().Set("Connection", "close")
+		fmt.Fprintf(w, "%s serves since %s\n", name, since.Format("15:04:05.000000"))
+	})}
+	stop := context.AfterFunc(ctx, func() { _ = server.Close() })
+	defer stop()
+	if err := server.Serve(listener); ctx.Err() == nil {
+		return fmt.Errorf("the demo's web server: %w", err)
 	}
 	return nil
 }

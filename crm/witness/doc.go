@@ -10,8 +10,7 @@
 // cluster's id, and none of them can harm another one.
 //
 //	daemon.go   the clusters that it serves, joining and leaving
-//	member.go   one cluster: from its files to its end
-//	replica.go  the cluster's state, which a witness keeps and does not read
+//	member.go   one cluster: from its files to its end, and its state, which a witness keeps and does not read
 //	status.go   what systemd is told
 //
 // When the vote counts, and why the witness never leads for long, is said in

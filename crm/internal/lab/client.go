@@ -151,3 +151,26 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 	}
 	return fail(api.NotConnected, "lab %s has crashed (%v): 'crm lab down%s' removes what it has left; its log is %s", name, err, named(name), c.place.log())
 }
+
+// fail makes an error that says how it differs from others.
+func fail(k api.Kind, format string, args ...any) *api.Error {
+	return &api.Error{Kind: k, Message: fmt.Sprintf(format, args...)}
+}
+
+// asError finds the kind of an error.
+func asError(err error) *api.Error {
+	if known, ok := errors.AsType[*api.Error](err); ok {
+		return known
+	}
+	return fail(api.Internal, "%v", err)
+}
+
+func notRoot() error { return fail(api.Privilege, "labs are for root: use sudo") }
+
+// named is the flag that a command needs to mean a lab.
+func named(lab string) string {
+	if lab == DefaultName {
+		return ""
+	}
+	return " --name " + lab
+}

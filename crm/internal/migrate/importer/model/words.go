@@ -3,9 +3,11 @@ package model
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -147,4 +149,10 @@ func SetFields(s *policy.ResourceSet) Fields {
 		"sequential": &s.Sequential, "require-all": &s.RequireAll, "action": &s.Action, "role": &s.Role,
 		"ordering": &s.Ordering, "score": &s.Score, "kind": &s.Kind,
 	}
+}
+
+// Pattern returns a regular expression that is compiled on first use. The importer
+// is linked into every crm command, and must not slow down their start.
+func Pattern(expression string) func() *regexp.Regexp {
+	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expression) })
 }
