@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/executor"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // runFenceTests answers the tests that wait for this node: would its devices
@@ -147,11 +148,7 @@ func level(levels []fencing.Level, device string) int {
 }
 
 func problemTexts(problems []fencing.Problem) []string {
-	var out []string
-	for _, p := range problems {
-		out = append(out, p.String())
-	}
-	return out
+	return lists.Map(problems, fencing.Problem.String)
 }
 
 // FenceLevels says how this node would fence another one.

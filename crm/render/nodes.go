@@ -3,6 +3,7 @@ package render
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -96,12 +97,7 @@ func (d *display) busy(node string) bool {
 // nodeWithResources shows a node and what runs there.
 func (d *display) nodeWithResources(n policy.NodeView) {
 	d.item(d.nodeKind(n) + " " + n.Name + ": " + d.nodeState(n) + ":")
-	var active []policy.Placement
-	for _, p := range d.Placement {
-		if p.Node == n.Name && p.Role != policy.RoleStopped {
-			active = append(active, p)
-		}
-	}
+	active := lists.Filter(d.Placement, func(p policy.Placement) bool { return p.Node == n.Name && p.Role != policy.RoleStopped })
 	if len(active) == 0 {
 		return
 	}

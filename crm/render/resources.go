@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -138,10 +139,7 @@ func (d *display) line(r resourceLine) string {
 	case len(active) == 1:
 		words = append(words, active[0].Node)
 	default:
-		names := make([]string, len(active))
-		for i, p := range active {
-			names[i] = p.Node
-		}
+		names := lists.Map(active, func(p policy.Placement) string { return p.Node })
 		words = append(words, nodeSet(sortedNames(names)))
 	}
 	if flags := d.flags(sum, active); len(flags) > 0 {

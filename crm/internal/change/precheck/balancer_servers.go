@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -96,11 +97,7 @@ func (t *serverTrial) question() Question {
 }
 
 func targetsOf(s balance.Service, members []balance.Server) []check.Target {
-	var targets []check.Target
-	for _, m := range members {
-		targets = append(targets, s.Target(m))
-	}
-	return targets
+	return lists.Map(members, s.Target)
 }
 
 func setOf[T comparable](list []T) map[T]bool {

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/replaced"
 	"github.com/holdfast-ha/holdfast/crm/shell"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -60,10 +61,7 @@ func showVirtualServers(ctx context.Context, a *console.App, name string) error 
 		return err
 	}
 	return a.ShowAsIs(all, func() string {
-		texts := make([]string, len(all))
-		for i, vs := range all {
-			texts[i] = virtualServerText(vs, time.Now())
-		}
+		texts := lists.Map(all, func(vs api.VirtualServer) string { return virtualServerText(vs, time.Now()) })
 		return cmp.Or(strings.Join(texts, "\n"), "no virtual server is configured\n")
 	})
 }

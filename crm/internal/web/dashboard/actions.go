@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -100,10 +101,7 @@ func (a action) title() string {
 	case a.Do == "rollback":
 		return "Roll back to version " + a.Version
 	}
-	resource := a.Resource
-	if resource == "" {
-		resource = "all resources"
-	}
+	resource := cmp.Or(a.Resource, "all resources")
 	text := strings.NewReplacer("NODE", a.Node, "RESOURCE", resource).Replace(verbs[a.Do].title)
 	if a.nodeIsOptional() && a.Node != "" {
 		text += " on " + a.Node

@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 
@@ -148,9 +149,7 @@ func apiError(err error) *api.Error {
 func errorPage(err error) *page {
 	e := apiError(err)
 	title := map[api.Kind]string{api.NoSuch: "Not found", api.Privilege: "Not allowed", api.NoQuorum: "No quorum"}[e.Kind]
-	if title == "" {
-		title = "That did not work"
-	}
+	title = cmp.Or(title, "That did not work")
 	return &page{Title: title, Template: "error", Data: e, Status: e.HTTPStatus()}
 }
 
