@@ -2,12 +2,15 @@ package render
 
 import (
 	"bufio"
+	"fmt"
 	"io"
 	"regexp"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Status writes the status display.
@@ -105,4 +108,161 @@ func (d *display) paint(code, text string) string {
 // nodeSet is "[ a b ]".
 func nodeSet(names []string) string {
 	return "[ " + strings.Join(names, " ") + " ]"
+}
+
+// timeFormat is how moments are shown: sortable, with their zone.
+const timeFormat = "2006-01-02 15:04:05 MST"
+
+func (d *display) summary() {
+	s := d.Summary
+	if s == nil {
+		return
+	}
+	d.section("Cluster Summary")
+	if s.Cluster != "" {
+		d.item("Cluster name: " + s.Cluster)
+	}
+	d.item("Current DC: " + d.controller(s))
+	if !s.LastUpdated.IsZero() {
+		d.item("Last updated: " + s.LastUpdated.Format(timeFormat))
+	}
+	if !s.LastChange.IsZero() {
+		text := "Last change:  " + s.LastChange.Format(timeFormat)
+		if s.ChangedBy != "" {
+			text += " by " + s.ChangedBy
+		}
+		d.item(text)
+	}
+	d.item(plain.Count(len(d.Nodes), "node") + " configured")
+	d.item(d.instances())
+	if s.NoFencing {
+		d.item(d.bad("Fencing is DISABLED: data is not protected"))
+	}
+	d.notices(s)
+}
+
+func (d *display) controller(s *Summary) string {
+	dc := s.DC
+	if dc == "" {
+		dc = d.bad("NONE")
+	} else if s.Version != "" {
+		dc += " (version " + s.Version + ")"
+	}
+	if s.Quorum {
+		return dc + " - partition with quorum"
+	}
+	return dc + " - partition " + d.bad("WITHOUT quorum")
+}
+
+// instances counts resources, and those that are kept from running.
+func (d *display) instances() string {
+	disabled, blocked := 0, 0
+	for _, p := range d.Placement {
+		if p.Disabled {
+			disabled++
+		}
+		if p.Blocked {
+			blocked++
+		}
+	}
+	text := plain.Count(d.lookup.instanceCount(), "resource instance") + " configured"
+	switch {
+	case disabled > 0 && blocked > 0:
+		text += fmt.Sprintf(" (%d DISABLED, %d BLOCKED from further action due to failure)", disabled, blocked)
+	case disabled > 0:
+		text += fmt.Sprintf(" (%d DISABLED)", disabled)
+	case blocked > 0:
+		text += fmt.Sprintf(" (%d BLOCKED from further action due to failure)", blocked)
+	}
+	return text
+}
+
+func (d *display) notices(s *Summary) {
+	switch {
+	case s.Maintenance:
+		d.out.WriteString("\n              *** Resource management is DISABLED ***\n" +
+			"  The cluster will not attempt to start, stop or recover services\n")
+	case s.StopAll:
+		d.out.WriteString("\n    *** Resource management is DISABLED ***\n" +
+			"  The cluster will keep all resources stopped\n")
+	}
+}
+
+func moment(t time.Time) string {
+	return "'" + t.Format(timeFormat) + "'"
+}
+
+// View is everything that a status display shows. Absent parts are left out.
+type View struct {
+	Summary   *Summary // nil: no such section
+	Config    *policy.Config
+	Nodes     []policy.NodeView
+	Placement []policy.Placement // of the present: Plan.Current; or Plan.Placement
+	Failures  []Failure
+	Fencing   []FenceEvent // newest first
+
+	// Agents names the agents of removed resources, by resource:
+	// "ocf:heartbeat:IPaddr2". Only the history still knows them.
+	Agents map[string]string
+}
+
+// Summary is the head of a status display.
+type Summary struct {
+	Cluster     string // the cluster's name, or ""
+	DC          string // the name of the designated controller, or ""
+	Version     string // of the DC's program, or ""
+	Quorum      bool
+	LastUpdated time.Time
+	LastChange  time.Time // of the configuration
+	ChangedBy   string    // "root by crm on n1", or ""
+	Maintenance bool      // option maintenance-mode
+	StopAll     bool      // option stop-all-resources
+	NoFencing   bool      // option fencing-enabled is false
+}
+
+// Failure is an operation that went wrong and was not cleaned up.
+type Failure struct {
+	Resource   string
+	Operation  string
+	IntervalMS int64
+	Node       string
+	RC         int64
+	Status     int64 // policy.OpDone …
+	CallID     int64
+	Reason     string    // what the agent said, or ""
+	LastChange time.Time // zero: unknown
+	QueueMS    int64
+	ExecMS     int64
+}
+
+// Outcome is how a fencing attempt stands.
+type Outcome string
+
+// The outcomes.
+const (
+	FencePending   Outcome = "pending"
+	FenceSucceeded Outcome = "successful"
+	FenceFailed    Outcome = "failed"
+)
+
+// FenceEvent is one entry of the fencing history.
+type FenceEvent struct {
+	Action    string // "reboot", "off", "on"
+	Target    string
+	Outcome   Outcome
+	Delegate  string    // the node that ran the device, or ""
+	Client    string    // the requester
+	Origin    string    // the node that it was asked on
+	Reason    string    // why it failed, or ""
+	Completed time.Time // zero while pending
+}
+
+// Options choose what Status shows and how.
+type Options struct {
+	Inactive  bool // show stopped resources too
+	Brief     bool // count resources by agent and node
+	ByNode    bool // list resources under their nodes
+	NoHeaders bool // without titles of sections
+	Indent    int  // levels, for a status inside of something else
+	Color     bool // colour what needs attention
 }

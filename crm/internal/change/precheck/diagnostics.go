@@ -60,3 +60,52 @@ func has(d config.Diagnostic, code finding.Code) bool {
 	}
 	return d.Title != "" && d.Title == titles[code] || code == ValidationFailed && slices.Contains(slices.Collect(maps.Values(levelTitles)), d.Title)
 }
+
+// The codes of what nodes say to a change.
+const (
+	NodeNotAsked        finding.Code = "node-not-asked"
+	AgentNotOnNode      finding.Code = "agent-not-on-node"
+	ParameterRejected   finding.Code = "parameter-rejected"
+	ValidationFailed    finding.Code = "validation-failed"
+	AgentRemark         finding.Code = "agent-remark"
+	AddressInUse        finding.Code = "address-in-use"
+	DiskAlias           finding.Code = "disk-alias"
+	UnitAlias           finding.Code = "unit-alias"
+	UnitStartsOther     finding.Code = "unit-starts-other"
+	UnitsConflict       finding.Code = "units-conflict"
+	UnitActiveTwice     finding.Code = "unit-active-twice"
+	UnitStopsSlowly     finding.Code = "unit-stops-slowly"
+	CheckFails          finding.Code = "new-check-fails"
+	CheckProgramMissing finding.Code = "check-program-missing"
+	ScriptFails         finding.Code = "new-script-fails"
+	AlertUndeliverable  finding.Code = "alert-undeliverable"
+	ServersFail         finding.Code = "new-servers-fail"
+	PortInUse           finding.Code = "port-in-use"
+	FirewallDoubt       finding.Code = "firewall-doubt"
+)
+
+// sharedCodes are those that nodes also report of themselves.
+var sharedCodes = []finding.Code{fault.SecretMissing, fault.NoWatchdog, fault.StartsAtBoot, fault.Balancing}
+
+// Codes explains the others.
+var Codes = []finding.Explanation{
+	{Code: NodeNotAsked, Meaning: "A node was silent, too slow or not yet a member, so it is not known whether it could run the changed resources.", Remedy: "Run 'crm doctor' when the node is online."},
+	{Code: AgentNotOnNode, Meaning: "A node lacks the agent or the unit of a resource. The change is refused if no node could run the resource.", Remedy: "Install it, correct its name, or keep the resource off that node."},
+	{Code: ParameterRejected, Meaning: "The agent says that a parameter is wrong on any node.", Remedy: "Correct the parameter; -F does not help."},
+	{Code: ValidationFailed, Meaning: "The agent says that a node lacks something for a resource, such as a program, user, interface or device. That is only a warning if another node can run it, or if a resource that starts earlier may bring it.", Remedy: "Mend the node or the parameter. Use -F if it will be there by the start."},
+	{Code: AgentRemark, Meaning: "A node could run the resource, but something there may cost data or a service, such as a unit that also starts at boot.", Remedy: "Do what the message says on the named nodes."},
+	{Code: AddressInUse, Meaning: "Another machine has the address that a resource is to bring.", Remedy: "Take a free address. If keepalived has it, run 'systemctl disable --now keepalived' on every node."},
+	{Code: DiskAlias, Meaning: "Two resources name one device differently. If two machines mount it, its file system is destroyed.", Remedy: "Give the device to one resource, or put both into one group. To hand it over, use the same name or stop the former owner first."},
+	{Code: UnitAlias, Meaning: "Two resources name one systemd unit differently, so the stop of one stops the other.", Remedy: "Keep one resource for the unit."},
+	{Code: UnitStartsOther, Meaning: "A unit also starts the unit or mount of another resource, which may run on another node.", Remedy: "Put both into one group, or tie them with an order and a colocation."},
+	{Code: UnitsConflict, Meaning: "Two units stop each other (Conflicts=), and may run on the same node.", Remedy: "Keep them apart by a colocation with the score -INFINITY."},
+	{Code: UnitActiveTwice, Meaning: "The unit of a new resource is active on several nodes. The cluster stops it on all of them, and then starts it on one.", Remedy: "First stop it on the nodes that shall not have it, or make it a clone."},
+	{Code: UnitStopsSlowly, Meaning: "On some nodes systemd waits longer for a unit than the resource's stop timeout, so a hung service gets the node fenced.", Remedy: "Give the unit the same TimeoutStopSec on all nodes, and run 'systemctl daemon-reload'."},
+	{Code: CheckFails, Meaning: "A new check fails where its resource runs, so a healthy service would be restarted. That is only a warning if other resources change too.", Remedy: "Correct the check, or mend the service first."},
+	{Code: CheckProgramMissing, Meaning: "A node lacks the program, user or ca-file of a check. The service would go unchecked there.", Remedy: "Install it on every node that may run the resource."},
+	{Code: ScriptFails, Meaning: "A new or changed tracked script fails where the resources that go by it run. It is tried if its timeout is at most 8 s. The change is refused if it passes on no node, and only scripts and virtual servers change.", Remedy: "Correct the script, or mend what it tests first."},
+	{Code: AlertUndeliverable, Meaning: "A node lacks a secret or the script of an alert, so alerts are lost while that node is the DC.", Remedy: "Install them on every node."},
+	{Code: ServersFail, Meaning: "Servers of a changed virtual server do not pass from its director or a backup. The change is refused if it would leave no good server, or lose the quorum.", Remedy: "Correct the check, the port or the server, or open the way to it."},
+	{Code: PortInUse, Meaning: "A program listens on a port that a virtual server would take, and would get no new clients.", Remedy: "Choose another port, move the program, or make it one of the servers."},
+	{Code: FirewallDoubt, Meaning: "A firewall rule may affect a virtual server, perhaps on purpose, or could not be judged.", Remedy: "Read the named rule. Nothing needs doing if it is meant."},
+}

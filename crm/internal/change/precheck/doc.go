@@ -2,7 +2,7 @@
 //
 //	[Changes], [Place], [Arriving] ─▶ [Round] ─▶ []Question ─▶ [Machine.Answer] on each node ─▶ [Round.Take] ─▶ findings
 //
-// kinds.go lists the kinds of questions. The file of each kind has the code that asks, answers and judges it.
+// question.go lists the kinds of questions. The file of each kind has the code that asks, answers and judges it.
 //
 // The main question is the agent's validate-all, and its answers are judged by what is certain (judge.go). A built-in
 // agent tells a parameter that is wrong everywhere (code 6) from what its node lacks (5). Other people's agents also

@@ -3,12 +3,14 @@ package submit
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -140,4 +142,110 @@ func orNothing(list []string) string {
 		return "waiting for the next decision"
 	}
 	return strings.Join(list, ", ")
+}
+
+// firstAnswerLimit is how long a finished change waits for the checks of what it has started.
+const firstAnswerLimit = 6 * time.Second
+
+// comingUp is how long a service may take to open its port before a failed check is worth a note.
+const comingUp = time.Second
+
+// mostAsked bounds the resources of a change for which each is asked whether it has checks.
+const mostAsked = 50
+
+// tellMovedAnswers does so for what a move, a standby or the like has started: a start succeeds also
+// on a node where the service is broken.
+func tellMovedAnswers(ctx context.Context, a *console.App, events []*api.Event) {
+	var names []string
+	for _, e := range events {
+		if x := e.Ended; x != nil && x.OK && x.Task == policy.TaskStart && !slices.Contains(names, state.BaseName(x.Resource)) {
+			names = append(names, state.BaseName(x.Resource))
+		}
+	}
+	if len(names) == 0 || len(names) > mostAsked {
+		return
+	}
+	if me, err := a.API().Whoami(ctx); err == nil {
+		TellAnswers(ctx, a, slices.DeleteFunc(names, func(name string) bool { return !me.MayOperate(name) }))
+	}
+}
+
+// TellAnswers runs the checks of resources once, and notes those that fail.
+func TellAnswers(ctx context.Context, a *console.App, names []string) {
+	ctx, cancel := context.WithTimeout(ctx, firstAnswerLimit)
+	defer cancel()
+	up, told := time.Now().Add(comingUp), map[string]bool{}
+	for _, name := range names {
+		results, _ := a.API().RunChecks(ctx, name) // the change is done, whatever comes of this
+		if left := time.Until(up); left > 0 && len(troubling(results)) > 0 {
+			time.Sleep(left)
+			if again, err := a.API().RunChecks(ctx, name); err == nil {
+				results = again
+			}
+		}
+		for _, r := range troubling(results) {
+			switch {
+			case told[r.Resource]: // an address answers for its virtual servers too
+			case r.Server != "":
+				a.Note("note: no server of %s passes its checks from %s yet (%s: %s). To ask again: crm check %[1]s", r.Resource, r.Node, r.Asked, r.Answer)
+			default:
+				a.Note("note: %s does not pass its check yet (on %s, %s: %s), and counts as failed unless it does within the check's grace. To ask again: crm check %[1]s",
+					r.Resource, r.Node, r.Asked, r.Answer)
+			}
+			told[r.Resource] = true
+		}
+	}
+}
+
+// troubling picks the failed checks that put a resource in doubt. A virtual server does without some of its
+// servers, so theirs count only if none is left.
+func troubling(results []api.CheckResult) (failures []api.CheckResult) {
+	failed, serves := map[[2]string]bool{}, map[string]bool{}
+	for _, r := range results {
+		if r.Result == api.CheckFailed {
+			failed[[2]string{r.Resource, r.Server}], failures = true, append(failures, r)
+		}
+	}
+	for _, r := range results {
+		serves[r.Resource] = serves[r.Resource] || r.Server != "" && !failed[[2]string{r.Resource, r.Server}]
+	}
+	return slices.DeleteFunc(failures, func(r api.CheckResult) bool { return serves[r.Resource] })
+}
+
+// lookNews is after how long a person hears what is waited for.
+const lookNews = time.Second
+
+// changeOf is a change of a node or a resource, tried or made.
+func changeOf(a *console.App, verb string, off bool, change func() (*api.Change, error)) (*api.Change, error) {
+	if verb == "cleanup" || verb == "ready" || verb == "manage" || verb == "maintenance" && off {
+		return afterProbing(a, change)
+	}
+	c, err := change()
+	if err == nil {
+		TellNotes(a, c)
+	}
+	return c, err
+}
+
+// afterProbing makes a change that ends a maintenance, or a refresh: the nodes are asked first what runs there.
+// It says so if that takes a while, and then which nodes have not answered.
+func afterProbing(a *console.App, change func() (*api.Change, error)) (*api.Change, error) {
+	answered, over := make(chan struct{}), make(chan struct{})
+	go func() {
+		defer close(over)
+		late := time.NewTimer(lookNews)
+		defer late.Stop()
+		select {
+		case <-late.C:
+			a.Note("Asking the nodes what runs there…")
+		case <-answered:
+		}
+	}()
+	c, err := change()
+	close(answered)
+	<-over
+	if err == nil {
+		TellNotes(a, c)
+	}
+	return c, err
 }

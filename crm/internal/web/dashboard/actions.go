@@ -175,3 +175,72 @@ func version(text string) (int64, error) {
 	}
 	return n, nil
 }
+
+// lacking is what the API would answer a viewer who may not carry an action out, and else "".
+func (d *Dashboard) lacking(ctx context.Context, a action) string {
+	var err error
+	if a.changesText() {
+		var candidate api.Candidate
+		if candidate, err = a.candidate(ctx, d.client); err == nil {
+			_, err = d.permits.Commit(ctx, candidate)
+		}
+	} else {
+		_, err = a.run(ctx, d.permits, false)
+	}
+	if err == nil || apiError(err).Kind != api.Privilege {
+		return ""
+	}
+	return apiError(err).Message
+}
+
+// offers are the actions on the page of a node or a resource.
+type offers struct {
+	Actions []button // that the viewer may carry out
+	Plans   []button // of which the viewer may only see the plan
+}
+
+func (d *Dashboard) offer(ctx context.Context, actions []action) offers {
+	var o offers
+	for _, a := range actions {
+		if d.lacking(ctx, a) == "" {
+			o.Actions = append(o.Actions, a.button())
+		} else {
+			o.Plans = append(o.Plans, a.button())
+		}
+	}
+	return o
+}
+
+// setting is what an operator has asked for, with the button that takes it back.
+type setting struct {
+	api.ManualRule
+	Button *button // nil if only the command in Undo does it
+}
+
+func settingsOf(rules []api.ManualRule) []setting {
+	var out []setting
+	for _, m := range rules {
+		s := setting{ManualRule: m}
+		for _, a := range undoing(m) {
+			if a.command() == m.Undo {
+				b := a.button()
+				s.Button = &b
+			}
+		}
+		out = append(out, s)
+	}
+	return out
+}
+
+func undoing(m api.ManualRule) []action {
+	return []action{
+		{Do: "cluster-ready"},
+		{Do: "node-online", Node: m.Object},
+		{Do: "node-ready", Node: m.Object},
+		{Do: "start", Resource: m.Object},
+		{Do: "ready", Resource: m.Object},
+		{Do: "manage", Resource: m.Object},
+		{Do: "clear", Resource: m.Object},
+		{Do: "clear", Resource: m.Object, Node: m.Node},
+	}
+}

@@ -1,0 +1,194 @@
+package precheck
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/coreos/go-systemd/v22/unit"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/systemd"
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// A unit may start the unit of another resource along with itself. Its agent refuses that where the other
+// one does not run, so the two have to be tied together. Two units that stop each other have to be kept apart.
+
+// puller is an agent whose resources start or stop systemd units beside their own.
+type puller interface {
+	PulledIn(context.Context, agents.Spec, map[string]string) []string
+	Conflicts(context.Context, agents.Spec, map[string]string) []string
+}
+
+// UnitOwners returns the primitives that are systemd units, by the unit's complete name. A file system counts
+// as the mount unit of its directory, which systemd makes of a line in fstab too (systemd.mount(5)).
+func UnitOwners(c *policy.Config) map[string]string {
+	owners, mounts := map[string]string{}, config.MountPoints(c)
+	for _, name := range slices.Sorted(maps.Keys(mounts)) {
+		owners[unit.UnitNamePathEscape(mounts[name])+".mount"] = name
+	}
+	state.EachResource(c, func(r *policy.Resource) {
+		if r.Class != "systemd" {
+			return
+		}
+		if name, err := systemd.UnitName(r.Type); err == nil {
+			owners[name] = r.ID
+		}
+	})
+	return owners
+}
+
+// unitTies finds the units of a change that start a resource which may run elsewhere, or stop one that may run
+// on the same node.
+func (r *Round) unitTies() (out finding.List) {
+	if r.after == nil {
+		return nil
+	}
+	owners := UnitOwners(r.after)
+	if len(owners) < 2 {
+		return nil
+	}
+	never := config.NeverTogether(r.after)
+	return slices.Concat(
+		r.involving(UnitStartsOther, owners, func(a Answer) []string { return a.Pulls }, config.Apart(r.after),
+			"its unit also starts %s (Requires=, Wants=, BindsTo= or RequiresMountsFor=), which is the resource %q, and is not tied to that: put both into one group, %[2]q first, or write an order and a colocation"),
+		r.involving(UnitsConflict, owners, func(a Answer) []string { return a.Conflicts }, func(a, b string) bool { return !never(a, b) },
+			"its unit and %s, which is the resource %q, stop each other (Conflicts=): keep the two apart by a colocation with the score -INFINITY"))
+}
+
+// involving has a finding for each unit in the answers that belongs to another resource, if the pair is wrong.
+// The format gets the unit and its resource.
+func (r *Round) involving(code finding.Code, owners map[string]string, units func(Answer) []string, wrong func(name, other string) bool, format string) (out finding.List) {
+	for _, name := range r.order {
+		nodes := map[string][]string{} // by unit
+		for node, a := range r.cases[name].Answers {
+			for _, u := range units(a) {
+				if other := owners[u]; other != "" && other != name && wrong(name, other) {
+					nodes[u] = append(nodes[u], node)
+				}
+			}
+		}
+		for _, u := range slices.Sorted(maps.Keys(nodes)) {
+			out = append(out, on(nodes[u], finding.New(code, finding.NeedsForce, format, u, owners[u]).About(name, "")))
+		}
+	}
+	return out
+}
+
+// A plan takes a new resource for stopped. If its unit runs on several nodes, as under keepalived, the
+// probes find that, and the cluster stops it on all of them. So the nodes are asked beforehand.
+
+// askForActiveUnits asks about the units of new resources that are no part of a clone.
+func (r *Round) askForActiveUnits(after *policy.Config) {
+	const warning = " is active on each of them, and a resource that is found on several nodes is stopped on all before it starts; " +
+		"to keep %s running, first stop the unit on the nodes that shall not have it"
+	active := remarks{}
+	r.judges = append(r.judges, func() finding.List { // one node alone is no fault
+		return slices.DeleteFunc(active.findings(), func(f finding.Finding) bool { return f.Node != "" })
+	})
+	for i := range after.Resources {
+		if top := &after.Resources[i]; top.Kind == policy.Primitive || top.Kind == policy.Group {
+			for _, name := range slices.Sorted(maps.Keys(state.Descendants(top))) {
+				c := r.cases[name]
+				if c == nil || c.Agent.Class != "systemd" || state.FindResource(r.state.Config.Policy, name) != nil {
+					continue
+				}
+				for node := range c.Answers {
+					r.ask(node, AskActiveUnit.about(name, "unit", c.Agent.Type), func(a Answer) {
+						if a.Reason != "" {
+							a.Reason += fmt.Sprintf(warning, name)
+						}
+						active.note(node, a, finding.Finding{Resource: name})
+					})
+				}
+			}
+		}
+	}
+}
+
+// activeUnit answers with the unit's complete name if it is active.
+func (Machine) activeUnit(_ context.Context, q Question) Answer {
+	return activeIn("/run/systemd/units", q)
+}
+
+// activeIn looks for the link that systemd keeps in dir while a unit is active.
+func activeIn(dir string, q Question) Answer {
+	for _, unit := range []string{q.Params["unit"], q.Params["unit"] + ".service"} {
+		if _, err := os.Lstat(filepath.Join(dir, "invocation:"+unit)); err == nil {
+			return Answer{Reason: unit}
+		}
+	}
+	return Answer{}
+}
+
+// The advice on timeouts goes by the units of the node that reads the configuration. A drop-in with a shorter
+// TimeoutStopSec is easily forgotten on one node, which is then fenced when the service hangs. So all are asked,
+// and those are named for which a timeout is too short that is enough for another.
+
+// askForStopTimes asks about the units that are new, or whose stop timeout changes.
+func (r *Round) askForStopTimes(before, after *policy.Config) {
+	slow, enough := remarks{}, map[string]bool{} // enough: the resource's timeout suits some node
+	r.judges = append(r.judges, func() finding.List {
+		return slices.DeleteFunc(slow.findings(), func(f finding.Finding) bool { return !enough[f.Resource] })
+	})
+	ruledOut := sync.OnceValue(func() func(resource, node string) bool {
+		next := *r.state
+		next.Config.Policy, next.Removed = after, nil
+		return policy.RuledOut(next.AsConfigured(r.now))
+	})
+	known := map[string]time.Duration{}
+	state.EachResource(before, func(res *policy.Resource) {
+		if res.Class == "systemd" {
+			known[res.ID] = config.Timeout(before, *res, policy.TaskStop)
+		}
+	})
+	state.EachResource(after, func(res *policy.Resource) {
+		if res.Class != "systemd" {
+			return
+		}
+		timeout := config.Timeout(after, *res, policy.TaskStop)
+		if timeout == known[res.ID] && r.cases[res.ID] == nil {
+			return
+		}
+		q := AskStopTime.about(res.ID, "unit", res.Type)
+		q.Timeout = timeout
+		for _, node := range r.members() {
+			r.ask(node, q, func(a Answer) {
+				if a.Reason == "" {
+					enough[res.ID] = true
+				} else if !ruledOut()(res.ID, node) && !ruledOut()(res.ID+":0", node) { // in a clone, only instances have names
+					slow.note(node, a, finding.Finding{Resource: res.ID})
+				}
+			})
+		}
+	})
+}
+
+// stopTime answers without a reason if the timeout is enough.
+func (m Machine) stopTime(ctx context.Context, q Question) Answer {
+	unit := agents.Spec{Class: "systemd", Type: q.Params["unit"]}
+	agent, err := m.Agents(unit)
+	if err != nil {
+		return Answer{Code: agents.ErrInstalled}
+	}
+	meta, err := agent.Metadata(ctx, unit)
+	if err != nil || ctx.Err() != nil {
+		return Answer{Code: agents.ErrGeneric}
+	}
+	for _, def := range meta.Actions {
+		if def.Name == policy.TaskStop && def.Timeout > q.Timeout {
+			return Answer{Reason: fmt.Sprintf("%s needs a stop timeout of %gs there, and %s has %gs, after which the node is fenced; "+
+				"give the unit the same TimeoutStopSec on all nodes, and run 'systemctl daemon-reload'", unit.Type, def.Timeout.Seconds(), q.Resource, q.Timeout.Seconds())}
+		}
+	}
+	return Answer{}
+}
