@@ -22,6 +22,9 @@ var LastFenceDevice = guard.Rule{
 	Remedy:  "Add or start another device for that node first.",
 	Judge: func(c *guard.Case) {
 		if text := c.Plan.ExposedText(); text != "" && c.Cluster.Quorum { // without quorum the devices stop with all else
+			if c.Verb == guard.Stop {
+				text = "without " + c.Resource + " " + text
+			}
 			c.Report(c.Resource, c.Plan.Exposed[0], "%s", text)
 		}
 	},
