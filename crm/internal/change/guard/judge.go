@@ -2,6 +2,7 @@ package guard
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -30,7 +31,8 @@ func Open(table []Rule, c *Case) *Hearing {
 }
 
 // Round calls the rules that have not had all their answers. It reports whether the verdict stands: none of
-// them waits for an answer, or one refuses the change anyway.
+// them waits for an answer, or one refuses the change even with -F. Since -F lifts all other refusals at once,
+// the operator must have heard of each.
 func (h *Hearing) Round(answers *inquiry.Answers) (over bool) {
 	over = true
 	for i := range h.table {
@@ -44,7 +46,8 @@ func (h *Hearing) Round(answers *inquiry.Answers) (over bool) {
 		}
 		over = over && h.settled[i]
 	}
-	return over || h.verdict.Refusal(h.c.DryRun && h.c.Verb == Apply) != nil
+	refusal := h.verdict.Refusal(h.c.DryRun && h.c.Verb == Apply)
+	return over || refusal != nil && len(refusal.Findings.At(finding.Refuse)) > 0
 }
 
 func (h *Hearing) judge(r *Rule, answers *inquiry.Answers) finding.List {
@@ -58,7 +61,11 @@ func (h *Hearing) judge(r *Rule, answers *inquiry.Answers) finding.List {
 			f := &c.found[i]
 			f.Code, f.Level, f.Text = r.Code, r.level(c.Verb), prefix+f.Text
 		}
-		return slices.Compact(c.found)
+		seen := map[finding.Finding]bool{}
+		return slices.DeleteFunc(c.found, func(f finding.Finding) (again bool) {
+			again, seen[f] = seen[f], true
+			return again
+		})
 	}
 	if found := run(h.c, ""); len(found) > 0 || !r.Later || h.later == nil {
 		return found
@@ -78,6 +85,9 @@ type Ruling struct {
 // Verdict is what the rules of a table have found.
 type Verdict []Ruling
 
+// named is how many findings the message of a refusal spells out.
+const named = 5
+
 // Refusal is the error for a change that a rule refuses, or nil. Its message is that of the first such rule.
 // The plan of a configuration passes the rules that refuse only a commit.
 func (v Verdict) Refusal(plan bool) *apitypes.Error {
@@ -90,7 +100,10 @@ func (v Verdict) Refusal(plan bool) *apitypes.Error {
 			refusal.Findings = append(refusal.Findings, found...)
 		default:
 			all := found[0]
-			all.Text = strings.Join(found.Texts(), "; ")
+			all.Text = strings.Join(found[:min(len(found), named)].Texts(), "; ")
+			if len(found) > named {
+				all.Text += fmt.Sprintf("; and %d more", len(found)-named)
+			}
 			refusal = apitypes.Refuse(cmp.Or(r.Rule.Kind, apitypes.Unsafe), all)
 			refusal.Findings = found
 		}

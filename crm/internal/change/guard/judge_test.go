@@ -62,7 +62,22 @@ func TestWhatARuleRefuses(t *testing.T) {
 	}
 }
 
+func TestARefusalHoldsAllThatForceWouldLift(t *testing.T) {
+	many := Rule{Code: "many", Level: finding.NeedsForce, Judge: func(c *Case) {
+		for _, name := range []string{"a", "b", "a", "c", "d", "e", "f", "g"} {
+			c.Report(name, "", "%s", name)
+		}
+	}}
+	v, _ := hear(Intent{Verb: Move}, many, asking("n1"))
+	e := v.Refusal(false)
+	if want := "a; b; c; d; e; and 2 more (-F does it all the same)"; e.Message != want || len(e.Findings) != 8 || !e.Findings.Has("asks") {
+		t.Errorf("%q with %+v", e.Message, e.Findings)
+	}
+}
+
 func TestWhoIsAsked(t *testing.T) {
+	final := objecting(0)
+	final.Level = finding.Refuse
 	for _, c := range []struct {
 		name    string
 		in      Intent
@@ -72,7 +87,8 @@ func TestWhoIsAsked(t *testing.T) {
 	}{
 		{"all rules' nodes at once", Intent{Verb: Move}, []Rule{asking("n1"), asking("n2")}, [][]string{{"n1", "n2"}}, "asks"},
 		{"a question that follows an answer", Intent{Verb: Move}, []Rule{asking("n1", "n2")}, [][]string{{"n1"}, {"n2"}}, "asks"},
-		{"nobody once the change is refused", Intent{Verb: Move}, []Rule{asking("n1"), objecting(0)}, nil, "objects"},
+		{"all whose objection -F would lift too", Intent{Verb: Move}, []Rule{objecting(0), asking("n1")}, [][]string{{"n1"}}, "objects"},
+		{"nobody once not even -F would help", Intent{Verb: Move}, []Rule{asking("n1"), final}, nil, "objects"},
 		{"nobody before a forced standby", Intent{Verb: Standby, Force: true}, []Rule{asking("n1")}, nil, ""},
 		{"nobody before a fencing", Intent{Verb: Fence}, []Rule{asking("n1")}, nil, ""},
 		{"nobody before a script's attribute", Intent{Verb: Attribute}, []Rule{asking("n1")}, nil, ""},

@@ -25,30 +25,39 @@ var BarredByFailures = guard.Rule{
 	Meaning: "A running resource would stop, because it or its tracked script has failed on all other nodes.",
 	Remedy:  "Mend the cause there, and run 'crm resource cleanup' if the failure stays.",
 	Judge: func(c *guard.Case) {
-		name := endedByFailures(c, guard.Shared(c, FindObstacles).Detour)
-		if name == "" {
-			return
-		}
-		related := decide.Related(c.To, name)
-		if barred := nodetest.Barred(c.To, related); len(barred) > 0 {
-			c.Report(name, "", "%s would stop, and start on no other node: %s", name, strings.Join(slices.Sorted(maps.Values(barred)), "; "))
-			return
-		}
-		said, told := Objections{}, map[[2]string]bool{} // one cause on a node may fail many resources
-		for _, f := range render.Failures(c.To.Input(c.Now, "", true).Status) {
-			reason := cmp.Or(f.Reason, render.ResultText(f.RC))
-			if text, cause := f.Resource+" has failed: "+reason, [2]string{f.Node, reason}; related[state.BaseName(f.Resource)] && !told[cause] {
-				said[text], told[cause] = append(said[text], f.Node), true
+		for _, name := range endedByFailures(c, guard.Shared(c, FindObstacles).Detour) {
+			if why := failuresOf(c, name); why != "" {
+				c.Report(name, "", "%s would stop, and start on no other node: %s", name, why)
 			}
-		}
-		if len(said) > 0 {
-			c.Report(name, "", "%s would stop, and start on no other node: %s; mend that, and run 'crm resource cleanup' if the failure stays", name, said.Text(c.To))
 		}
 	},
 }
 
-// endedByFailures names a running resource that a preview stops, and that would go on if nothing had failed, or is "".
-func endedByFailures(c *guard.Case, p *preview.Preview) string {
+// failuresOf says what has failed of a resource and of those that it is tied to.
+func failuresOf(c *guard.Case, name string) string {
+	related := decide.Related(c.To, name)
+	if barred := nodetest.Barred(c.To, related); len(barred) > 0 {
+		return strings.Join(slices.Sorted(maps.Values(barred)), "; ")
+	}
+	said, told := Objections{}, map[[2]string]bool{} // one cause on a node may fail many resources
+	for _, f := range guard.Shared(c, failures) {
+		reason := cmp.Or(f.Reason, render.ResultText(f.RC))
+		if text, cause := f.Resource+" has failed: "+reason, [2]string{f.Node, reason}; related[state.BaseName(f.Resource)] && !told[cause] {
+			said[text], told[cause] = append(said[text], f.Node), true
+		}
+	}
+	if len(said) == 0 {
+		return ""
+	}
+	return said.Text(c.To) + "; mend that, and run 'crm resource cleanup' if the failure stays"
+}
+
+func failures(c *guard.Case) []render.Failure {
+	return render.Failures(c.To.Input(c.Now, "", true).Status)
+}
+
+// endedByFailures names the running resources that a preview stops, and that would go on if nothing had failed.
+func endedByFailures(c *guard.Case, p *preview.Preview) []string {
 	placed, devices := lookup.ByResource(p.After.Plan.Placement), lookup.FenceDevices(c.To)
 	var ended []string
 	for _, at := range c.Running {
@@ -57,20 +66,15 @@ func endedByFailures(c *guard.Case, p *preview.Preview) string {
 		}
 	}
 	if len(ended) == 0 {
-		return ""
+		return nil
 	}
 	passed, err := nodetest.WithAllPassed(c.To, c.Now)
 	if err != nil {
-		return ""
+		return nil
 	}
 	cleaned := lookup.ByResource(c.Placement(c.With(passed, state.Command{Cleanup: &state.Cleanup{}})))
 	atFirst := lookup.ByResource(c.First.Plan.Placement) // the later decisions follow the stops of a removal
-	for _, name := range ended {
-		if len(cleaned[name]) > 0 && len(atFirst[name]) == 0 {
-			return name
-		}
-	}
-	return ""
+	return slices.DeleteFunc(ended, func(name string) bool { return len(cleaned[name]) == 0 || len(atFirst[name]) > 0 })
 }
 
 // TargetInstanceFails finds a move to a failing instance of a clone. The engine expects every failed instance

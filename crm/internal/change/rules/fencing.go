@@ -65,7 +65,6 @@ var UnprotectedStop = guard.Rule{
 			goesOn := len(m.To) > 0 && len(c.Before.Exposed([]string{m.To[0].Node}))+len(c.Before.NotYetProtected([]string{m.To[0].Node})) == 0
 			if why := c.Before.Unprotected(m.From[0].Node); why != "" && !goesOn {
 				c.Report(m.Resource, m.From[0].Node, "%s would stop, and start on no node, %s included: %s", m.Resource, m.From[0].Node, why)
-				return
 			}
 		}
 	},

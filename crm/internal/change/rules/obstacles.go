@@ -46,10 +46,7 @@ var StartImpossible = guard.Rule{
 				c.Report(name, node, "%s would stop, and not start again on %s: %s", name, node, inquiry.Discreet(c.To, mapkeys.Sorted(said)...))
 			case len(placed[name]) == 0:
 				c.Report(name, "", "%s would stop, and start on no other node: %s", name, said.Text(c.To))
-			default:
-				continue
 			}
-			return
 		}
 	},
 }

@@ -62,14 +62,12 @@ var StartHeldBack = guard.Rule{
 		for _, b := range held {
 			if name := state.BaseName(b.Resource); ended[b.Task+" "+b.Resource] || ended[b.Task+" "+name] {
 				c.Report(name, b.Node, "%s would be interrupted, and could not %s again: %s", name, b.Task, b.Reasons[0].Text)
-				return
 			}
 		}
 		for _, b := range c.After.Gated { // a new resource with the agent of a removed one counts as renamed
 			name := state.BaseName(b.Resource)
 			if old := removed[agentOf(state.FindResource(c.To.Config.Policy, name))]; old != "" && state.FindResource(c.From.Config.Policy, name) == nil {
 				c.Report(name, b.Node, "%s would stop, and %s could not start: %s", old, name, b.Reasons[0].Text)
-				return
 			}
 		}
 	},

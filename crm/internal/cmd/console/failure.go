@@ -53,6 +53,7 @@ func (a *App) Fail(args []string, err error) exit.Code {
 	default:
 		a.PrintDiagnostics(f.Diagnostics)
 		a.PrintError(WithCode(f.Error, f.Code))
+		a.TellAs("also: ", slices.DeleteFunc(f.Findings.Refusals(), func(o finding.Finding) bool { return o.Code == f.Code })...)
 	}
 	return f.ExitCode
 }

@@ -80,7 +80,7 @@ func (a *App) AddGlobalFlags(root *cobra.Command) {
 	f := root.PersistentFlags()
 	f.VarP(&a.Output, "output", "o", "print results as text or json")
 	f.BoolVarP(&a.Yes, "yes", "y", a.Yes, "answer every question with yes")
-	f.BoolVarP(&a.Force, "force", "F", a.Force, "override the safety check that the error names")
+	f.BoolVarP(&a.Force, "force", "F", a.Force, "make a change in spite of all findings that -F can lift")
 	f.VarP(&a.Wait, "wait", "w", "wait until a change has had its effect, at most this long: -w 90s")
 	f.Lookup("wait").NoOptDefVal = "forever"
 	f.BoolVar(&a.NoWait, "no-wait", a.NoWait, "return as soon as a change is accepted")

@@ -28,8 +28,8 @@ var DirectorUnfit = guard.Rule{
 	},
 }
 
-// tryDirectors reports the first virtual server that would not serve where it arrives, and whether there is one.
-func tryDirectors(c *guard.Case, st *state.State, from, to []policy.Placement, prefix string) bool {
+// tryDirectors reports each virtual server that would not serve where it arrives, and whether there is one.
+func tryDirectors(c *guard.Case, st *state.State, from, to []policy.Placement, prefix string) (found bool) {
 	if !lb.Balances(st) {
 		return false
 	}
@@ -40,10 +40,10 @@ func tryDirectors(c *guard.Case, st *state.State, from, to []policy.Placement, p
 		}
 		if why := whyUnfit(c, st, at); why != "" {
 			c.Report(at.Resource, at.Node, "%s%s would not serve on %s%s", prefix, at.Resource, at.Node, why)
-			return true
+			found = true
 		}
 	}
-	return false
+	return found
 }
 
 // whyUnfit is the end of the sentence about a node that could not direct a virtual server, or "".

@@ -31,7 +31,6 @@ var TargetFailsTest = guard.Rule{
 				for _, m := range c.Moves {
 					if at := slices.IndexFunc(m.To, fails); at >= 0 && parts[m.Resource] && len(m.From) > 0 && !slices.ContainsFunc(m.From, fails) {
 						c.Report(t.Resource, m.To[at].Node, "%s may not serve on %s: %s", t.Resource, m.To[at].Node, failing[m.To[at].Node])
-						return
 					}
 				}
 			}
@@ -59,7 +58,6 @@ var FailsOnArrival = guard.Rule{
 		for _, h := range all { // the old node last: leaving a hung service must not wait for its check
 			if there := failures(h.needs, h.to); len(there) > 0 && len(failures(h.needs, h.from)) == 0 {
 				c.Report(h.resource, h.to, "%s may not serve on %s: %s fails there now: %s", h.resource, h.to, there[0].Resource, inquiry.Discreet(c.From, there[0].Answer))
-				return
 			}
 		}
 	},
