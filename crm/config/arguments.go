@@ -86,7 +86,7 @@ func (b *block) checked(name string, check func(*decoder, scalar)) string {
 }
 
 func (d *decoder) checkScore(s scalar, name string) {
-	if !validScore(s.text) {
+	if !static.IsScore(s.text) {
 		d.unfit(s, s.rng, syntax.WrongValue, "Wrong score", "%s = %q is no score; write a whole number, INFINITY or -INFINITY", name, s.text)
 	}
 }

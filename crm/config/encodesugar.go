@@ -65,7 +65,7 @@ func (w *writer) scored(word, usual string, items []scoredName) {
 
 func (w *writer) nodeSugar(name, self, word string) {
 	w.scored(word, static.Infinity, w.take(func(c policy.Constraint) (scoredName, policy.Constraint, bool) {
-		if c.Location == nil || !validScore(c.Location.Score) {
+		if c.Location == nil || !static.IsScore(c.Location.Score) {
 			return scoredName{}, c, false
 		}
 		node, score := c.Location.Node, c.Location.Score
@@ -83,7 +83,7 @@ func (w *writer) nodeSugar(name, self, word string) {
 
 func (w *writer) withSugar(name, self string) {
 	w.scored("with", static.Infinity, w.take(func(c policy.Constraint) (scoredName, policy.Constraint, bool) {
-		if c.Colocation == nil || !validScore(c.Colocation.Score) {
+		if c.Colocation == nil || !static.IsScore(c.Colocation.Score) {
 			return scoredName{}, c, false
 		}
 		text, ok := w.sugarName(c.Colocation.ID, name+"-with-", c.Colocation.With, c.Colocation.WithRole)

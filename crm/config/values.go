@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
@@ -208,15 +207,4 @@ func traversalText(t hcl.Traversal) string {
 		}
 	}
 	return strings.Join(parts, ".")
-}
-
-// validScore says whether a text is a score: a whole number, an infinity, or
-// a health colour.
-func validScore(s string) bool {
-	switch s {
-	case static.Infinity, "+" + static.Infinity, "-" + static.Infinity, "red", "yellow", "green":
-		return true
-	}
-	_, err := strconv.ParseInt(s, 10, 64)
-	return err == nil
 }

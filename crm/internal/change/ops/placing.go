@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/track/trackrules"
@@ -101,6 +102,9 @@ func (r *Request) rule(name, verb string, req apitypes.ResourceRequest) (*apityp
 	}
 	if req.For < 0 {
 		return nil, apitypes.Errorf(apitypes.BadRequest, "a rule can not end in the past")
+	}
+	if req.Score != "" && !static.IsScore(req.Score) {
+		return nil, apitypes.Errorf(apitypes.BadRequest, "%q is no score: give a whole number, INFINITY or -INFINITY", req.Score)
 	}
 	st := r.backend.State()
 	m := &state.ManualRule{ID: verb + "-" + name + "-" + req.Node, Resource: name, Node: req.Node, Score: "-INFINITY"}

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/explain"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
@@ -84,10 +86,21 @@ var MoveReturns = guard.Rule{
 		case leader != "":
 			c.Report(name, node, "%s would go back to %s: %s", name, strings.Join(back, ", "), moveTheRole(leader, node))
 		default:
-			c.Report(name, node, "%s would go back to %s as soon as it runs on %s: it is preferred there, and its stickiness does not outweigh that; say where it is to live with 'crm resource prefer %[1]s %[3]s', or set resource-stickiness",
-				name, strings.Join(back, ", "), node)
+			remedy := fmt.Sprintf("say where it is to live with 'crm resource prefer %s %s', or set resource-stickiness", name, node)
+			c.Report(name, node, "%s would go back to %s as soon as it runs on %s: it is preferred there, and its stickiness does not outweigh that; %s",
+				name, strings.Join(back, ", "), node, cmp.Or(earlierPreference(c, back[0]), remedy))
 		}
 	},
+}
+
+// earlierPreference says how to end a preference that an operator gave the case's resource for a node, or is "".
+func earlierPreference(c *guard.Case, node string) string {
+	for _, r := range c.To.Settings.Rules {
+		if r.Resource == c.Resource && r.Node == node && static.Score(r.Score) > 0 && (r.Expires == 0 || r.Expires > c.Now.Unix()) {
+			return fmt.Sprintf("an earlier 'crm resource prefer' gives %s the score %s, and 'crm resource clear %s %[1]s' ends that", node, r.Score, c.Resource)
+		}
+	}
+	return ""
 }
 
 // arrived is the state when a move has ended.
@@ -126,7 +139,8 @@ var PreferenceTooWeak = guard.Rule{
 	Judge: func(c *guard.Case) {
 		at := lookup.Homes(c.To, c.After.Plan.Placement, c.Resource)
 		if !strings.HasPrefix(c.Command.AddRule.Score, "-") && len(at) == 1 && at[0] != c.Nodes[0] {
-			c.Report(c.Resource, at[0], "%s stays on %s for now: 'crm explain %[1]s' shows the scores, and --score gives another", c.Resource, at[0])
+			remedy := fmt.Sprintf("'crm explain %s' shows the scores, and --score gives another", c.Resource)
+			c.Report(c.Resource, at[0], "%s stays on %s for now: %s", c.Resource, at[0], cmp.Or(earlierPreference(c, at[0]), remedy))
 		}
 	},
 }

@@ -75,6 +75,16 @@ func True(sets []policy.NVSet, name string) bool {
 	return policy.IsTrue(v)
 }
 
+// IsScore says whether a text is a whole number, an infinity or a health colour.
+func IsScore(s string) bool {
+	switch s {
+	case Infinity, "+" + Infinity, "-" + Infinity, "red", "yellow", "green":
+		return true
+	}
+	_, err := strconv.ParseInt(s, 10, 64)
+	return err == nil
+}
+
 // Score reads a score as a number; infinities are a million.
 func Score(s string) int {
 	const million = 1000000
