@@ -44,6 +44,9 @@ func TestFaultsSurviveTheOldAttributes(t *testing.T) {
 
 func TestOlderMembersHearOfEveryKindOfFault(t *testing.T) {
 	for _, x := range Codes {
+		if x.Code == LinkDegraded || x.Code == Stalled { // only a node's own status has these; they never enter the log
+			continue
+		}
 		if got := FromAttributes(List{{x.Code, "r", "o", "t"}}.AsAttributes()); len(got) != 1 {
 			t.Errorf("%s comes back as %q", x.Code, got)
 		}
