@@ -64,9 +64,9 @@ var samples = map[string][]sample{
 
 var placeholders = strings.NewReplacer("{node}", "n2", "{rsc}", "db", "{n}", "1")
 
-// TestThePageSaysWhoMayUseWhat calls every route, with its real handler, as every kind of caller.
+// TestReferenceOfWhoMayUseWhat calls every route, with its real handler, as every kind of caller.
 // With -rewrite it writes the table into the page.
-func TestThePageSaysWhoMayUseWhat(t *testing.T) {
+func TestReferenceOfWhoMayUseWhat(t *testing.T) {
 	f, _ := withACLs(t, withRoles)
 	start := f.State()
 	allowed := func(who context.Context, x sample) bool {
