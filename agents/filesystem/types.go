@@ -77,8 +77,8 @@ func (c config) knownType() error {
 	if types[c.fstype] != "" || loadable(c.fstype) {
 		return nil
 	}
-	names := slices.Sorted(maps.Keys(types))
-	slices.Reverse(names) // of those equally close the first is suggested: ext4 before ext2
+	// A mistyped ext4 is as close to its predecessors, which are rarely meant.
+	names := slices.DeleteFunc(slices.Collect(maps.Keys(types)), func(name string) bool { return name == "ext2" || name == "ext3" })
 	return fmt.Errorf("fstype %s: this node's kernel does not know it, and there is no program mount.%s%s",
 		c.fstype, c.fstype, params.Meant(c.fstype, names))
 }
