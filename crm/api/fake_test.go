@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/agents/registry"
 	"github.com/holdfast-ha/holdfast/agents/vip"
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
@@ -296,8 +297,11 @@ func (f *fakeDaemon) Owns(spec agents.Spec, params map[string]string) []agents.P
 }
 
 func (f *fakeDaemon) AgentMetadata(_ context.Context, spec agents.Spec) (*agents.Metadata, error) {
-	if spec.Type == "vip" {
+	switch spec.Type {
+	case "vip":
 		return new(vip.Agent).Metadata(context.Background(), spec)
+	case "track":
+		return new(registry.TrackAgent).Metadata(context.Background(), spec)
 	}
 	return &agents.Metadata{Name: spec.Type, Parameters: []agents.Parameter{{Name: "command", Required: true}, {Name: "environment"}}}, nil
 }
@@ -311,7 +315,7 @@ func (f *fakeDaemon) FenceLevels(_ context.Context, node string) FenceLevels {
 }
 
 func (f *fakeDaemon) AgentNames(context.Context) []string {
-	return []string{"holdfast:process", "holdfast:vip", "ocf:heartbeat:Dummy", "stonith:fence_test"}
+	return []string{"holdfast:process", "holdfast:track", "holdfast:vip", "ocf:heartbeat:Dummy", "stonith:fence_test"}
 }
 
 // serve gives a client of a server for the fake.

@@ -199,3 +199,29 @@ func TestATestThatIsLeftAloneStillCounts(t *testing.T) {
 		}
 	}
 }
+
+func TestTheRestartOfAScriptNamesWhatItInterrupts(t *testing.T) {
+	tracked := strings.NewReplacer(`"process" "heard" {`, `"track" "heard" {`+"\ntests = \"8080\"", `== "yes"`, `!= "passes"`, "100000", "-INFINITY").Replace(testedFront)
+	const order = `order "o" {
+  first       = heard.start
+  then        = front.stop
+  kind        = "Optional"
+  symmetrical = false
+}`
+	for _, story := range []struct {
+		text, argument string
+		told           bool
+	}{
+		{tracked, "fall = 2", true},
+		{tracked + order, "fall = 2", false},
+		{tracked + order, `initial = "fails"`, true},
+	} {
+		_, c := withResults(t, story.text, "passes", "passes", "passes")
+		next := document(strings.Replace(story.text, "clone {}", story.argument+"\nclone {}", 1))
+		next.Base = 1
+		plan, err := c.Plan(t.Context(), next)
+		if err != nil || plan.Findings.Has("test-restarts") != story.told {
+			t.Errorf("%s in %s: %+v, %v", story.argument, story.text, plan, err)
+		}
+	}
+}

@@ -77,6 +77,7 @@ var All = []guard.Rule{
 	trackrules.TestedServiceUnordered,
 	trackrules.TestStillCounts,
 	trackrules.FollowsTest,
+	trackrules.TestRestarts,
 }
 
 // Codes explains the findings of the rules.

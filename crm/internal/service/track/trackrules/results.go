@@ -13,7 +13,9 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/language/lint"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/nodetest"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/track"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -169,4 +171,36 @@ var FollowsTest = guard.Rule{
 			}
 		}
 	},
+}
+
+// TestRestarts tells what the restart of a tracked script does to a resource that needs its result. The plan
+// does not show that, because the script's agent deletes the result.
+var TestRestarts = guard.Rule{
+	Code: "test-restarts", Level: finding.Ask, On: guard.Apply | guard.Restart, Lists: guard.Notes,
+	Meaning: "A tracked script restarts, and has no passing result for a moment. What may run only where it passes is stopped or moved.",
+	Remedy:  "Put that resource into maintenance during the change. Or make it wait, by an order with first = SCRIPT.start and then = RESOURCE.stop, and leave out initial = \"fails\".",
+	Judge: func(c *guard.Case) {
+		config := c.To.Config.Policy
+		for _, t := range nodetest.All(config) {
+			script, _ := track.Of(state.FindResource(config, t.Name))
+			if !t.Forbids || script.Initial != check.Fails && awaitsStart(config, t) {
+				continue
+			}
+			managed := slices.DeleteFunc(slices.Clone(c.Running), func(p policy.Placement) bool { return p.Unmanaged })
+			serving, testing := lookup.ActiveNodes(c.From, managed, t.Resource), lookup.ActiveNodes(c.To, c.After.Plan.Placement, t.Name)
+			for _, a := range c.Actions {
+				if a.Task == policy.TaskStop && state.BaseName(a.Resource) == t.Name && slices.Contains(serving, a.Node) && slices.Contains(testing, a.Node) {
+					c.Report(t.Resource, a.Node, "%s is interrupted on %s until %s has restarted and passes; 'crm resource maintenance %[1]s on' keeps it in place", t.Resource, a.Node, t.Name)
+				}
+			}
+		}
+	},
+}
+
+// awaitsStart reports whether an order holds the stop of a resource back until its test has started.
+func awaitsStart(c *policy.Config, t nodetest.Test) bool {
+	return slices.ContainsFunc(c.Constraints, func(k policy.Constraint) bool {
+		o := k.Order
+		return o != nil && lookup.CloneOf(c, o.First) == lookup.CloneOf(c, t.Name) && o.FirstAction != "stop" && o.Then == t.Resource && o.ThenAction == "stop"
+	})
 }
