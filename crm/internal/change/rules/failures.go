@@ -131,6 +131,6 @@ var NoNodeLeft = guard.Rule{
 		if len(ended) > 1 {
 			what = fmt.Sprintf("%s and %d more, so they stop", ended[0].Resource, len(ended)-1)
 		}
-		c.Report(ended[0].Resource, c.Nodes[0], "no other node may run %s: 'crm node online %s' takes that back", what, strings.Join(c.Nodes, " "))
+		c.Report(ended[0].Resource, c.Nodes[0], "no other node may run %s: 'crm node online %s' ends the standby", what, strings.Join(c.Nodes, " "))
 	},
 }

@@ -56,10 +56,10 @@ func whyNotMoved(c *guard.Case, name, node string) string {
 			return fmt.Sprintf("%s can not go to %s while a setting prefers %s with the score INFINITY: 'crm resource clear %[1]s %[3]s' ends that", name, node, r.Node)
 		}
 	}
-	why := explain.WhyNot(c.From, c.Cluster, c.After, name, node, c.Now)
 	if fails := nodetest.Barred(c.From, decide.Related(c.From, name))[node]; fails != "" {
-		why = fails + "; " + why
+		return fmt.Sprintf("%s can not go to %s: %s; mend what it tests there", name, node, fails)
 	}
+	why := explain.WhyNot(c.From, c.Cluster, c.After, name, node, c.Now)
 	if leader := lookup.FollowsPromoted(c.From.Config.Policy, name); leader != "" && !slices.Contains(lookup.Homes(c.From, c.Running, leader), node) {
 		why += "; " + moveTheRole(leader, node)
 	}
@@ -77,7 +77,8 @@ var MoveReturns = guard.Rule{
 	Remedy:  "Say where it is to live with 'crm resource prefer', or set resource-stickiness.",
 	Judge: func(c *guard.Case) {
 		name, node := c.Resource, c.Nodes[0]
-		if lookup.CloneOf(c.From.Config.Policy, name) != "" { // its agents have a say, too, once it has moved
+		arrives := slices.Contains(lookup.Homes(c.From, c.After.Plan.Placement, name), node)
+		if !arrives || lookup.CloneOf(c.From.Config.Policy, name) != "" { // a clone's agents have a say, too, once it has moved
 			return
 		}
 		back := lookup.Homes(c.From, c.Placement(arrived(c)), name)
@@ -134,12 +135,17 @@ var SecondCopy = guard.Rule{
 // PreferenceTooWeak tells of a preference that does not take its resource to the node.
 var PreferenceTooWeak = guard.Rule{
 	Code: "preference-too-weak", Level: finding.Note, On: guard.Prefer, Lists: guard.Notes,
-	Meaning: "The preference is recorded, but the resource has a higher score on another node.",
+	Meaning: "The preference is recorded, but the resource has a higher score on another node, or cannot run on this one.",
 	Remedy:  "'crm explain RESOURCE' shows the scores, and --score gives another.",
 	Judge: func(c *guard.Case) {
 		at := lookup.Homes(c.To, c.After.Plan.Placement, c.Resource)
 		if !strings.HasPrefix(c.Command.AddRule.Score, "-") && len(at) == 1 && at[0] != c.Nodes[0] {
 			remedy := fmt.Sprintf("'crm explain %s' shows the scores, and --score gives another", c.Resource)
+			pinned := *c.Command.AddRule
+			pinned.Score = static.Infinity
+			if c.Home(c.With(c.To, state.Command{AddRule: &pinned}), c.Resource) != pinned.Node {
+				remedy = fmt.Sprintf("no score takes it to %s, and 'crm explain %s %[1]s' says why", pinned.Node, c.Resource)
+			}
 			c.Report(c.Resource, at[0], "%s stays on %s for now: %s", c.Resource, at[0], cmp.Or(earlierPreference(c, at[0]), remedy))
 		}
 	},
