@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -16,7 +17,7 @@ func withStray(t *testing.T) (*fakeDaemon, *Client) {
 	if !f.State().Nodes["n1"].MayRun("db") {
 		t.Fatal("db is not on n1")
 	}
-	f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: "n2", Name: state.StraysAttribute, Value: "db umount /srv"}})
+	f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: "n2", Name: fault.StraysAttribute, Value: "db umount /srv"}})
 	return f, c
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -118,7 +119,7 @@ func TestAVirtualAddressLeadsToItsName(t *testing.T) {
 
 func TestAServerThatAnswersNoClientIsNoLastServer(t *testing.T) {
 	f, c, text := withBalancer(t, twoServers)
-	f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: f.mustPlace(t, "lb"), Name: state.SilentAttribute, Value: "lb 10.0.1.2:80"}})
+	f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: f.mustPlace(t, "lb"), Name: fault.SilentAttribute, Value: "lb 10.0.1.2:80"}})
 	_, err := c.SetServer(t.Context(), "lb", "a", "drain", ServerRequest{})
 	wantWords(t, "the drain", fmt.Sprint(err), "a is the last server of lb that answers clients", "-F")
 	next := document(strings.Replace(text, `address = "10.0.1.1:80"`, "\naddress = \"10.0.1.1:80\"\nweight = 0\n", 1))

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -11,7 +12,7 @@ func TestADiskThatIsMountedByHandIsNotMountedAgain(t *testing.T) {
 	for _, node := range []string{"n1", "n2", "n3"} {
 		w := three(t, 5, cluster())
 		report := func(text string) {
-			w.apply(state.Command{By: node, SetAttribute: &state.SetAttribute{Node: node, Name: state.AsideAttribute, Value: text}})
+			w.apply(state.Command{By: node, SetAttribute: &state.SetAttribute{Node: node, Name: fault.AsideAttribute, Value: text}})
 		}
 		w.apply(state.Command{By: "test", SetResource: &state.SetResource{Resource: "a", TargetRole: new("Stopped")}})
 		w.run(10 * time.Second)

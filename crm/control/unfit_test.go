@@ -20,7 +20,7 @@ func (w *world) drops(node, rsc string) {
 	if rsc != "" {
 		text = `[{"text":"it drops","stops":["` + rsc + `"]}]`
 	}
-	w.apply(state.Command{By: node, SetAttribute: &state.SetAttribute{Node: node, Name: state.ObjectionsAttribute, Value: text}})
+	w.apply(state.Command{By: node, SetAttribute: &state.SetAttribute{Node: node, Name: fault.ObjectionsAttribute, Value: text}})
 	w.run(10 * time.Second)
 }
 
@@ -110,7 +110,7 @@ func TestADirectorThatServesNobodyIsLeft(t *testing.T) {
 	ends := func(list string, nodes ...string) {
 		for _, node := range nodes {
 			text := `[{"text":"it drops","stops":["a","b"],"ends":[` + list + `]}]`
-			w.apply(state.Command{By: node, SetAttribute: &state.SetAttribute{Node: node, Name: state.ObjectionsAttribute, Value: text}})
+			w.apply(state.Command{By: node, SetAttribute: &state.SetAttribute{Node: node, Name: fault.ObjectionsAttribute, Value: text}})
 		}
 		w.run(10 * time.Second)
 	}

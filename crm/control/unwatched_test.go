@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -129,7 +130,7 @@ func TestAReportedCopyIsProbedBeforeAStart(t *testing.T) {
 		w.apply(state.Command{By: "test", SetResource: &state.SetResource{Resource: "c", TargetRole: new("Stopped")}})
 		w.run(10 * time.Second)
 		w.hosts[node].agent.Set("c", fake.Started)
-		w.apply(state.Command{By: node, SetAttribute: &state.SetAttribute{Node: node, Name: state.StraysAttribute, Value: "c kill it\nd kill it"}})
+		w.apply(state.Command{By: node, SetAttribute: &state.SetAttribute{Node: node, Name: fault.StraysAttribute, Value: "c kill it\nd kill it"}})
 		w.run(10 * time.Second)
 		if w.on("c") != node {
 			w.fail("the copy on %s was stopped", node)

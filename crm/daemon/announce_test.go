@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -31,7 +32,7 @@ func TestAnAddressIsAnnouncedWhenItIsKnownToBeOnlyHere(t *testing.T) {
 				st.Nodes["n"+number] = &state.Node{Phase: state.PhaseMember, History: map[string]*state.ResourceHistory{"ip": h}}
 			}
 			if strings.Contains(step, "s") {
-				st.Nodes["n2"].Attributes = map[string]string{state.StraysAttribute: "ip remove it"}
+				st.Nodes["n2"].Attributes = map[string]string{fault.StraysAttribute: "ip remove it"}
 			}
 			if got := doubted.settle(st, "n1"); got != strings.Contains(step, "!") {
 				t.Errorf("%s, step %d: %v", name, i+1, got)

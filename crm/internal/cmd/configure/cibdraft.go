@@ -55,7 +55,7 @@ func OpenWorkingCopy(ctx context.Context, a *console.App, name string) (*console
 	} else {
 		a.Note("The draft %s and the configuration in force have both changed %s.", name, conflicts[0].Object)
 	}
-	d.Stored = &console.StoredDraft{name, stored.Revision, d.Set}
+	d.Stored = &console.StoredDraft{Name: name, Revision: stored.Revision, Set: d.Set}
 	return d, nil
 }
 
@@ -94,7 +94,7 @@ func SaveDraft(ctx context.Context, a *console.App) error {
 	if err != nil {
 		return err
 	}
-	now.Stored = &console.StoredDraft{name, change.Index, merged}
+	now.Stored = &console.StoredDraft{Name: name, Revision: change.Index, Set: merged}
 	*a.Draft = *now
 	return a.ShowChange(change, nil)
 }

@@ -112,7 +112,7 @@ func toExport(ctx context.Context, a *console.App, files []string, vars map[stri
 	}
 	d, found := config.Decode(set, opt)
 	if found.HasErrors() {
-		return nil, &exit.Invalid{found}
+		return nil, &exit.Invalid{Found: found}
 	}
 	a.PrintDiagnostics(found)
 	return d, nil

@@ -56,17 +56,17 @@ func AttributesAt(where string) []console.Attribute {
 	object, path, _ := strings.Cut(where, ".")
 	name := path[strings.LastIndexByte(path, '.')+1:]
 	if object == "options" && agentsProperty(path) {
-		return []console.Attribute{{"property", "", path}}
+		return []console.Attribute{{Kind: "property", Name: path}}
 	}
 	switch path {
 	case MaintenanceOption:
 		if object == "options" {
-			return []console.Attribute{{"options", "", name}}
+			return []console.Attribute{{Kind: "options", Name: name}}
 		}
 	case "meta.target-role", "meta.is-managed", "meta.maintenance":
-		return []console.Attribute{{"resource", object, name}}
+		return []console.Attribute{{Kind: "resource", Object: object, Name: name}}
 	case "attributes.standby", "attributes.maintenance", "standby", "maintenance":
-		return []console.Attribute{{"node", object, name}}
+		return []console.Attribute{{Kind: "node", Object: object, Name: name}}
 	}
 	return nil
 }
@@ -107,12 +107,12 @@ func listOverrides(ctx context.Context, a *console.App, set config.Set) ([]overr
 	}
 	for _, name := range mapkeys.Sorted(st.Attributes) {
 		if text := state.Option(d.Policy, name); agentsProperty(name) && text != st.Attributes[name] {
-			out = append(out, override{Attribute: console.Attribute{"property", "", name}, written: text != ""})
+			out = append(out, override{Attribute: console.Attribute{Kind: "property", Name: name}, written: text != ""})
 		}
 	}
 	// The cluster comes last, so that it does not act on settings that are about to change.
 	if text := state.Option(d.Policy, MaintenanceOption); st.Settings.Cluster.Maintenance && !policy.IsTrue(text) {
-		out = append(out, override{Attribute: console.Attribute{"options", "", MaintenanceOption}, setting: "true", written: text != ""})
+		out = append(out, override{Attribute: console.Attribute{Kind: "options", Name: MaintenanceOption}, setting: "true", written: text != ""})
 	}
 	return out, nil
 }
@@ -127,7 +127,7 @@ func resourceOverrides(r *policy.Resource, defaults []policy.NVSet, set state.Re
 		}
 		verb, off := verbFor(name, text)
 		if was, wasOff := verbFor(name, setting); setting != "" && verb != "" && (verb != was || off != wasOff) {
-			out = append(out, override{console.Attribute{"resource", r.ID, name}, setting, written, verb, off})
+			out = append(out, override{console.Attribute{Kind: "resource", Object: r.ID, Name: name}, setting, written, verb, off})
 		}
 	}
 	return out
@@ -150,7 +150,7 @@ func nodeOverrides(c *policy.Config, node string, set state.NodeSetting) []overr
 	var out []override
 	add := func(name string, isSet bool, verb string) {
 		if text, written := model.Value(sets, name); isSet && !policy.IsTrue(text) {
-			out = append(out, override{Attribute: console.Attribute{"node", node, name}, setting: "true", written: written, verb: verb})
+			out = append(out, override{Attribute: console.Attribute{Kind: "node", Object: node, Name: name}, setting: "true", written: written, verb: verb})
 		}
 	}
 	add("standby", set.Standby || set.StandbyReboot, "online")

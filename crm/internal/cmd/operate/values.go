@@ -38,9 +38,9 @@ func valueCommand(a *console.App, cmd *cobra.Command, get func(context.Context, 
 		case help:
 			return cmd.Help()
 		case len(words) == 4 && words[1] == "set":
-			return change(cmd.Context(), configure.NamedValue{words[0], words[2], &words[3]})
+			return change(cmd.Context(), configure.NamedValue{Object: words[0], Name: words[2], Value: &words[3]})
 		case len(words) == 3 && words[1] == "delete":
-			return change(cmd.Context(), configure.NamedValue{words[0], words[2], nil})
+			return change(cmd.Context(), configure.NamedValue{Object: words[0], Name: words[2]})
 		case len(words) != 3 || words[1] != "show":
 			return console.WrongWords(cmd)
 		}

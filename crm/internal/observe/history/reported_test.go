@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -29,10 +30,10 @@ func TestWhatANodeReportsIsKept(t *testing.T) {
 	for _, x := range []struct{ attribute, was, is, want string }{
 		{UnheardAttribute, "", "n2", "all links from n1 to n2 have been down for 10 s or more"},
 		{UnheardAttribute, "n2 n3", "", "node n1 hears n2 again"},
-		{state.StraysAttribute, "", "web systemctl stop web", "web runs on n1 outside the cluster's control"},
-		{state.StraysAttribute, "web systemctl stop web", "", "web no longer runs on n1 outside the cluster's control"},
-		{state.AsideAttribute, "", "fs /mnt", "the disk of fs is mounted for writing on /mnt of n1, outside the cluster; fs starts nowhere until it is unmounted there"},
-		{state.AsideAttribute, "fs /mnt", "", "the disk of fs is no longer mounted on /mnt of n1"},
+		{fault.StraysAttribute, "", "web systemctl stop web", "web runs on n1 outside the cluster's control"},
+		{fault.StraysAttribute, "web systemctl stop web", "", "web no longer runs on n1 outside the cluster's control"},
+		{fault.AsideAttribute, "", "fs /mnt", "the disk of fs is mounted for writing on /mnt of n1, outside the cluster; fs starts nowhere until it is unmounted there"},
+		{fault.AsideAttribute, "fs /mnt", "", "the disk of fs is no longer mounted on /mnt of n1"},
 	} {
 		with := func(value string) *state.State {
 			n1 := &state.Node{Name: "n1", Phase: state.PhaseMember, Attributes: map[string]string{x.attribute: value}}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -12,7 +13,7 @@ func TestWhatIsMountedByHandElsewhereIsNotStopped(t *testing.T) {
 	f, c := guardedLab(t, "n1", "n2")
 	where := f.on(t, "web")
 	other := map[string]string{"n1": "n2", "n2": "n1"}[where]
-	f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: other, Name: state.AsideAttribute, Value: "web /mnt"}})
+	f.must(t, state.Command{SetAttribute: &state.SetAttribute{Node: other, Name: fault.AsideAttribute, Value: "web /mnt"}})
 	_, move := c.Resource(t.Context(), "web", "move", ResourceRequest{Node: other}, false)
 	_, ban := c.Resource(t.Context(), "web", "ban", ResourceRequest{Node: where}, false)
 	_, standby := c.Node(t.Context(), where, "standby", NodeRequest{}, false)
