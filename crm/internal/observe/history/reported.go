@@ -13,12 +13,6 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// The attributes in which a node tells of its links before log format 9.
-const (
-	LinksAttribute   = fault.LinksAttribute
-	UnheardAttribute = fault.UnheardAttribute
-)
-
 // LinkTo is "1:n2".
 func LinkTo(link int, member string) string { return fmt.Sprintf("%d:%s", link, member) }
 

@@ -11,10 +11,10 @@ import (
 func TestLinksGoDownAndUp(t *testing.T) {
 	with := func(down string) *state.State {
 		s := state.New()
-		s.Nodes = map[string]*state.Node{"n1": {Name: "n1", Attributes: map[string]string{LinksAttribute: down}}}
+		s.Nodes = map[string]*state.Node{"n1": {Name: "n1", Attributes: map[string]string{fault.LinksAttribute: down}}}
 		return s
 	}
-	cmd := &state.Command{By: "n1", SetAttribute: &state.SetAttribute{Node: "n1", Name: LinksAttribute}}
+	cmd := &state.Command{By: "n1", SetAttribute: &state.SetAttribute{Node: "n1", Name: fault.LinksAttribute}}
 	var got []string
 	for i, e := range Entry(with("0:n4 1:n2"), with("0:n2 0:n3 0:n4"), cmd, nil) {
 		if got = append(got, e.Text()); e.Part != i || e.Kind != Link {
@@ -28,8 +28,8 @@ func TestLinksGoDownAndUp(t *testing.T) {
 
 func TestWhatANodeReportsIsKept(t *testing.T) {
 	for _, x := range []struct{ attribute, was, is, want string }{
-		{UnheardAttribute, "", "n2", "all links from n1 to n2 have been down for 10 s or more"},
-		{UnheardAttribute, "n2 n3", "", "node n1 hears n2 again"},
+		{fault.UnheardAttribute, "", "n2", "all links from n1 to n2 have been down for 10 s or more"},
+		{fault.UnheardAttribute, "n2 n3", "", "node n1 hears n2 again"},
 		{fault.StraysAttribute, "", "web systemctl stop web", "web runs on n1 outside the cluster's control"},
 		{fault.StraysAttribute, "web systemctl stop web", "", "web no longer runs on n1 outside the cluster's control"},
 		{fault.AsideAttribute, "", "fs /mnt", "the disk of fs is mounted for writing on /mnt of n1, outside the cluster; fs starts nowhere until it is unmounted there"},
