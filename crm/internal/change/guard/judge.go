@@ -46,8 +46,11 @@ func (h *Hearing) Round(answers *inquiry.Answers) (over bool) {
 		}
 		over = over && h.settled[i]
 	}
+	if over {
+		return true
+	}
 	refusal := h.verdict.Refusal(h.c.DryRun && h.c.Verb == Apply)
-	return over || refusal != nil && len(refusal.Findings.At(finding.Refuse)) > 0
+	return refusal != nil && len(refusal.Findings.At(finding.Refuse)) > 0
 }
 
 func (h *Hearing) judge(r *Rule, answers *inquiry.Answers) finding.List {
