@@ -171,7 +171,7 @@ func (v snapshot) manualRules(lifetimes bool) []policy.Constraint {
 	var list []policy.Constraint
 	taken := map[string]bool{}
 	for _, r := range v.state.Settings.Rules {
-		if r.Expires != 0 && r.Expires <= v.Time.Unix() {
+		if !r.InForce(v.Time) {
 			continue
 		}
 		id := "cli-prefer-" + r.Resource

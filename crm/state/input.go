@@ -136,7 +136,7 @@ func settingPairs(set ResourceSetting) []policy.Pair {
 func (s *State) manualConstraints(now time.Time) []policy.Constraint {
 	var out []policy.Constraint
 	for _, r := range s.Settings.Rules {
-		if r.Expires == 0 || r.Expires > now.Unix() {
+		if r.InForce(now) {
 			out = append(out, policy.Constraint{Location: &policy.Location{ID: r.ID, Resource: r.Resource, Node: r.Node, Score: r.Score}})
 		}
 	}

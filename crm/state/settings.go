@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -153,6 +154,9 @@ func (t *transition) clearRules(c *ClearRules) *Refusal {
 	t.audit(AuditRecord{Resource: c.Resource}, "manual rules of %s removed: %d", cmp.Or(c.Resource, c.ID), cleared)
 	return nil
 }
+
+// InForce says whether a rule has not yet run out.
+func (r ManualRule) InForce(now time.Time) bool { return r.Expires == 0 || r.Expires > now.Unix() }
 
 // Pins says whether a rule holds a resource on its node as strongly as a move draws it away.
 func (r ManualRule) Pins(resource string) bool {

@@ -52,7 +52,7 @@ func whyNotPromoted(st *state.State, clone, node string) string {
 
 func whyNotMoved(c *guard.Case, name, node string) string {
 	for _, r := range c.To.Settings.Rules {
-		if r.Pins(name) && (r.Expires == 0 || r.Expires > c.Now.Unix()) && slices.Contains(lookup.Homes(c.From, c.After.Plan.Placement, name), r.Node) {
+		if r.Pins(name) && r.InForce(c.Now) && slices.Contains(lookup.Homes(c.From, c.After.Plan.Placement, name), r.Node) {
 			return fmt.Sprintf("%s can not go to %s while a setting prefers %s with the score INFINITY: 'crm resource clear %[1]s %[3]s' ends that", name, node, r.Node)
 		}
 	}
@@ -97,7 +97,7 @@ var MoveReturns = guard.Rule{
 // earlierPreference says how to end a preference that an operator gave the case's resource for a node, or is "".
 func earlierPreference(c *guard.Case, node string) string {
 	for _, r := range c.To.Settings.Rules {
-		if r.Resource == c.Resource && r.Node == node && static.Score(r.Score) > 0 && (r.Expires == 0 || r.Expires > c.Now.Unix()) {
+		if r.Resource == c.Resource && r.Node == node && static.Score(r.Score) > 0 && r.InForce(c.Now) {
 			return fmt.Sprintf("an earlier 'crm resource prefer' gives %s the score %s, and 'crm resource clear %s %[1]s' ends that", node, r.Score, c.Resource)
 		}
 	}

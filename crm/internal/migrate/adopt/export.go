@@ -145,7 +145,7 @@ func exportSettings(c *policy.Config, st *state.State, now time.Time) {
 		update(&r.Utilization, st.Needs[r.ID])
 	}
 	for _, r := range st.Settings.Rules {
-		if r.Expires != 0 && r.Expires <= now.Unix() {
+		if !r.InForce(now) {
 			continue
 		}
 		l := &policy.Location{ID: "cli-ban-" + r.Resource + "-on-" + r.Node, Resource: r.Resource, Node: r.Node, Score: r.Score}

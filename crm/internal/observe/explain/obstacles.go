@@ -126,7 +126,7 @@ func pinned(st *state.State, placement []policy.Placement, name, node string, no
 		}
 	}
 	for _, r := range st.Settings.Rules {
-		if r.Resource != name && r.Pins(r.Resource) && (r.Expires == 0 || r.Expires > now.Unix()) && holds(r.Resource, r.Node) {
+		if r.Resource != name && r.Pins(r.Resource) && r.InForce(now) && holds(r.Resource, r.Node) {
 			return fmt.Sprintf("a setting holds %s on %s with the score INFINITY: 'crm resource clear %[1]s %[2]s' ends that", r.Resource, r.Node)
 		}
 	}
