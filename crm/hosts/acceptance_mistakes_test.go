@@ -69,6 +69,7 @@ func TestMistakes(t *testing.T) {
 	other := `resource "vip" "second" { ip = "10.77.0.101/24" }`
 	c.configure("", group(), other)
 	c.awaitOn(time.Now(), 30*time.Second)
+	c.neverOKWhileDown(c.asked)
 	for _, m := range readMistakes(t) {
 		t.Run(strings.ReplaceAll(m.name, " ", "_"), func(t *testing.T) {
 			began := time.Now()
