@@ -22,8 +22,7 @@ func CheckManual(target string, c ManualConfirm, lastBeat, now time.Time) error 
 		return fmt.Errorf("confirm %s off: the typed name is %q; type %s itself", target, c.Typed, target)
 	}
 	if age, fresh := beatAge(lastBeat, now); fresh && c.Forced < 2 {
-		return fmt.Errorf("confirm %s off: it sent a heartbeat %v ago, so it may be on; switch it off and wait %v, "+
-			"or insist twice (--insist --insist) if that heartbeat cannot be its own", target, age.Round(time.Millisecond), FreshBeat)
+		return fmt.Errorf("confirm %s off: it sent a heartbeat %v ago, so it may be on; switch it off and wait %v, or insist twice (--insist --insist)", target, age.Round(time.Millisecond), FreshBeat)
 	}
 	return nil
 }

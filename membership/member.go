@@ -74,7 +74,7 @@ func Open(ctx context.Context, cfg Config) (*Member, error) {
 		return nil, err
 	}
 	if cfg.Name != "" && cfg.Name != id.Self.Name {
-		return nil, fmt.Errorf("membership in %s: this node is called %q in the cluster, but %q in its configuration; change the name back, or leave and join under the new one", cfg.Dir, id.Self.Name, cfg.Name)
+		return nil, fmt.Errorf("membership in %s: this node is called %q in the cluster, but %q in its configuration; change the name back, or leave and join again", cfg.Dir, id.Self.Name, cfg.Name)
 	}
 	if id.Again {
 		if err := setLogAside(cfg.Dir, id); err != nil {

@@ -61,7 +61,7 @@ func (s *settings) filtered(options string) string {
 	if filters == nil {
 		return ""
 	}
-	return fmt.Sprintf("every node needs all commits, so the agent ignores replicate_* filters, and commits that binlog_* filters leave out are missing after a failover: remove %s from %s or the files that it includes", strings.Join(filters, " and "), s.configFile())
+	return fmt.Sprintf("the agent ignores replicate_* filters, and what binlog_* filters leave out is missing after a failover: remove %s from %s or its includes", strings.Join(filters, " and "), s.configFile())
 }
 
 // askCopyable bounds the questions about a primary's tables. Without an answer there is no remark.

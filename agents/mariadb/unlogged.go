@@ -48,5 +48,5 @@ func unlogged(s settings) string {
 	if _, err := os.Stat(unloggedFile(s)); err != nil {
 		return ""
 	}
-	return fmt.Sprintf("a server outside the cluster ran on this data, and the other nodes lack whatever it wrote: if it wrote, have them copied anew before a switchover; then remove %s", unloggedFile(s))
+	return fmt.Sprintf("a server outside the cluster ran on this data, and the other nodes lack whatever it wrote: have them copied anew if it wrote; then remove %s", unloggedFile(s))
 }

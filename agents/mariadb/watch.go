@@ -449,7 +449,7 @@ func (a *Agent) unrecorded(op operation, rec Record) string {
 	if a.cfg.Cluster.Attribute(rec.Primary, op.s.name+"-server") != "" {
 		return "the primary on " + rec.Primary + " does not know of it yet"
 	}
-	return fmt.Sprintf("the last primary, on %[1]s, does not run, and this replica may lack its commits: bring the server on %[1]s back; if that node is in standby, run crm node online %[1]s", rec.Primary)
+	return fmt.Sprintf("the last primary, on %[1]s, does not run, and this replica may lack its commits: bring the server on %[1]s back (after a standby: crm node online)", rec.Primary)
 }
 
 // receive lets a replica connect again that has given up, for a reason that may have passed.
@@ -502,7 +502,7 @@ func (a *Agent) check(ctx context.Context, op operation, c session, status map[s
 		}
 	}
 	if first != "" {
-		why = fmt.Sprintf("transactions were written on this server that the primary lacks, while it was the primary or by an account with ALL on *.*; a copy discards them, and leaves their binary log in %s.kept.*; %s", op.s.data, why)
+		why = fmt.Sprintf("transactions were written on this server that the primary lacks; a copy discards them, and leaves their binary log in %s.kept.*; %s", op.s.data, why)
 	}
 	op.hold.view.ownLog.Set(ctx, first)
 	op.hold.view.stray(why, false)

@@ -20,7 +20,7 @@ func (a *Agent) Metadata(_ context.Context, spec agents.Spec) (*agents.Metadata,
 			"A primary that comes back after a failover is rewound or copied, as return says.",
 		Parameters: []agents.Parameter{
 			{Name: "data", Type: "string", Required: true, Unique: true, Short: "the data folder; an empty one is filled with a copy of the primary's"},
-			{Name: "replication", Type: "select", Options: []string{Sync, Async, Strict}, Default: Sync, Reloadable: true, Short: "sync: what is committed is on the next primary, and without a replica the primary goes on alone; strict: without a replica commits wait; async: commits wait for nobody"},
+			{Name: "replication", Type: "select", Options: []string{Sync, Async, Strict}, Default: Sync, Reloadable: true, Short: "sync: commits wait for the next primary, unless no replica runs; strict: without a replica commits wait too; async: commits wait for nobody"},
 			{Name: "max-lag", Type: "string", Default: "16MB", Reloadable: true, Short: "with async: a replica that is further behind does not become primary"},
 			{Name: "return", Type: "select", Options: []string{Rewind, Copy, Manual}, Default: Rewind, Reloadable: true, Short: "what to do with data that has diverged from the primary's: rewind it, copy it anew where it can not be rewound, or ask a person"},
 			{Name: "first", Type: "string", Reloadable: true, Short: "the node whose data counts when the cluster has never had a primary, and the nodes have different data"},

@@ -97,8 +97,7 @@ func (c session) pendingPort(ctx context.Context, op operation, next string) str
 	if err != nil || unreadable != nil || strconv.Itoa(port) == row[0] {
 		return ""
 	}
-	return fmt.Sprintf("port = %d waits for a restart, and the server runs on %s; servers on different ports do not replicate: "+
-		"undo the change, or make it on every node and run crm resource restart %s", port, row[0], op.s.name)
+	return fmt.Sprintf("port = %d waits for a restart, and the server runs on %s: undo the change, or make it on every node and run crm resource restart %s", port, row[0], op.s.name)
 }
 
 // missingPlace names a setting whose file or folder a start needs and does not find. A reload does not look at these.

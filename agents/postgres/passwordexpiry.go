@@ -23,7 +23,7 @@ func (c session) expiry(ctx context.Context, s settings) string {
 	if rows[0][2] == "t" {
 		state = "has expired"
 	}
-	return fmt.Sprintf("the password of %s %s (valid until %s), and without it no replica can connect again, as after a failover; run on the primary: ALTER ROLE %s VALID UNTIL 'infinity'", role, state, until, role)
+	return fmt.Sprintf("the password of %s %s (valid until %s), and no replica can connect again; run on the primary: ALTER ROLE %s VALID UNTIL 'infinity'", role, state, until, role)
 }
 
 // passwordHint explains a refused password. The server does not tell a client that it has expired.

@@ -13,8 +13,7 @@ import (
 // A replica pauses its replay when somebody calls pg_wal_replay_pause(), and since version 14 when the
 // primary has a higher max_connections or a similar limit ("Hot Standby", "Administrator's Overview").
 
-const pausedReplay = "replay is paused, so this replica's rows are stale: if its log names a setting that is lower than the primary's, " +
-	"such as max_connections, raise it and %s; otherwise run SELECT pg_wal_replay_resume()"
+const pausedReplay = "replay is paused, so this replica's rows are stale: if its log names a setting as too low, raise it and %s; otherwise run SELECT pg_wal_replay_resume()"
 
 // paused says whether a replica's replay is paused.
 func (c session) paused(ctx context.Context) bool {

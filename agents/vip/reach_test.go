@@ -148,7 +148,7 @@ func TestChangeOfARunningAddress(t *testing.T) {
 	for params, want := range map[string]string{
 		"ip=10.77.0.120":                           "ok",
 		"ip=10.77.0.120 interface=lan0":            "ok",
-		"ip=10.77.0.120 interface=svc0":            "not installed: parameter interface: the network of 10.77.0.120 is on lan0 of this node, and nobody would find the address on svc0; leave the parameter out, or write prefix = 32 if that is meant",
+		"ip=10.77.0.120 interface=svc0":            "not installed: parameter interface: the network of 10.77.0.120 is on lan0 of this node, and nobody would find the address on svc0; leave it out, or write prefix = 32",
 		"ip=10.77.0.120/32 interface=svc0":         "ok: parameter interface: the network of 10.77.0.120 is on lan0, where nobody hears that the address has moved",
 		"ip=10.77.0.120 interface=lan1":            `not installed: parameter interface: there is no lan1 on this node (it has lo, lan0, svc1, svc0); did you mean "lan0"?`,
 		"ip=10.77.0.120/24 interface=lo":           "not configured: parameter interface: with 10.77.0.120/24 on lo the node takes all of 10.77.0.0/24 for its own and " + lost + theLan + "lo alone",

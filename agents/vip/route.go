@@ -49,7 +49,7 @@ func parseRoute(text string, ip netip.Addr) (route, error) {
 			r.to = w.network(word)
 			destinations++
 		default:
-			w.fail("%q is not known here; a route has a destination and may have via, dev, src, table, metric, mtu, scope and onlink", word)
+			w.fail("%q is not known here; use via, dev, src, table, metric, mtu, scope and onlink", word)
 		}
 	}
 	if destinations != 1 {

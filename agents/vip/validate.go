@@ -35,7 +35,7 @@ func (a *Agent) validate(_ context.Context, c *claim, cfg config) agents.Result 
 		}
 	}
 	if other := cfg.belongs(table); other != "" {
-		r := outcome.Of(agents.ErrInstalled, "parameter interface: the network of %s is on %s of this node, and nobody would find the address on %s; leave the parameter out, or write prefix = %d if that is meant", cfg.ip, other, cfg.iface, cfg.ip.BitLen())
+		r := outcome.Of(agents.ErrInstalled, "parameter interface: the network of %s is on %s of this node, and nobody would find the address on %s; leave it out, or write prefix = %d", cfg.ip, other, cfg.iface, cfg.ip.BitLen())
 		r.Lasting = true
 		return r
 	}

@@ -43,7 +43,7 @@ func NewClient(socket string) *Client {
 // OfMember is for the socket of a machine that belongs to a cluster. If nobody answers there, the
 // cluster may well run, and the advice is not to make another one.
 func (c *Client) OfMember() *Client {
-	c.advice = "the daemon of this node does not run (nobody answers at %s): 'systemctl start holdfast' starts it, and 'journalctl -u holdfast' says why it ended; the other nodes may be at work"
+	c.advice = "the daemon of this node does not run (nobody answers at %s): 'systemctl start holdfast' starts it, and 'journalctl -u holdfast' says why it ended"
 	return c
 }
 

@@ -52,7 +52,7 @@ func TestWhatALostNodeKeepsDown(t *testing.T) {
 		if !slices.Equal(ran, named) {
 			t.Errorf("%s: %v ran on n2, and the status names %v", name, ran, named)
 		}
-		if all := strings.Join(st.Warnings, "\n"); !strings.Contains(all, "make sure that the machine is OFF") {
+		if all := strings.Join(st.Warnings, "\n"); !strings.Contains(all, "only if the machine is OFF") {
 			t.Errorf("%s: %s", name, all)
 		}
 	}

@@ -48,7 +48,7 @@ func refuseOtherCIB(cmd *cobra.Command) error {
 	}
 	for _, name := range []string{"CIB_file", "CIB_server"} {
 		if os.Getenv(name) != "" {
-			return exit.Errorf(exit.Usage, "%s is set, but %s works only on the cluster of this machine: 'crm simulate --cib FILE' and 'crm import FILE' read a CIB, and 'crm cib new NAME' makes a draft to edit",
+			return exit.Errorf(exit.Usage, "%s is set, but %s works only on the cluster of this machine: 'crm simulate --cib FILE' reads a CIB, and 'crm cib new NAME' makes a draft",
 				name, cmd.CommandPath())
 		}
 	}

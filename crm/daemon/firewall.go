@@ -219,8 +219,7 @@ func (d *Daemon) shutOut(v core.View) (warnings []string) {
 	shut := d.net.Shut()
 	for _, m := range v.Members {
 		if slices.Contains(shut, m.ID) {
-			warnings = append(warnings, m.Name+" can not be reached by new TCP connections to the cluster's port, so the cluster works only while this node can: "+
-				"open the port in the firewall of "+m.Name+", and let the answers through that of "+v.SelfName)
+			warnings = append(warnings, m.Name+" can not be reached by new TCP connections to the cluster's port: open the port in the firewall of "+m.Name+", and let the answers into "+v.SelfName)
 		}
 	}
 	return warnings

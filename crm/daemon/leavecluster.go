@@ -41,7 +41,7 @@ func (d *Daemon) Leave(ctx context.Context) error {
 	}
 	if n := d.machine.State().Nodes[d.name]; n != nil && len(n.Kept) > 0 {
 		d.leaving.Store(false)
-		return fmt.Errorf("this node still runs what the cluster may not stop (%s), so it stays a member: let the cluster manage that ('crm resource manage', 'crm maintenance off'), or end it by hand, and leave then", keptNames(n))
+		return fmt.Errorf("this node still runs what the cluster may not stop (%s), so it stays a member: end that by hand, or use 'crm resource manage' or 'crm maintenance off'", keptNames(n))
 	}
 	if d.fencesAnother.Load() {
 		d.leaving.Store(false)
@@ -121,7 +121,7 @@ func (d *Daemon) GiveUp(ctx context.Context) error {
 	}
 	if !idle && !d.startedNothing() {
 		d.leaving.Store(false)
-		return errors.New("this node can not tell that all services have ended here, so it stays a member: see 'crm status', or stop its daemon and what still runs, and say 'crm cluster leave -F' again")
+		return errors.New("this node can not tell that all services have ended here, so it stays a member: stop its daemon and what still runs, and repeat 'crm cluster leave -F'")
 	}
 	d.dissolved <- struct{}{}
 	return nil

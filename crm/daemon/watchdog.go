@@ -30,7 +30,7 @@ func (d *Daemon) promiseOf(node string) (boot uint64, timeout time.Duration, err
 	case n == nil:
 		return 0, 0, fmt.Errorf("%s is not in the cluster", node)
 	case len(s.Nodes) < minWatchdogNodes:
-		return 0, 0, fmt.Errorf("a cluster of %d nodes cannot fence by watchdogs alone: who is left has no majority and resets itself as well; add a node, disks (sbd), or a device that switches power", len(s.Nodes))
+		return 0, 0, fmt.Errorf("a cluster of %d nodes cannot fence by watchdogs alone, as who is left resets itself too: add a node, disks (sbd), or a device that switches power", len(s.Nodes))
 	case n.Watchdog.TimeoutMS == 0:
 		return 0, 0, fmt.Errorf("%s is not watched by its watchdog: see the log of its daemon", node)
 	}

@@ -128,5 +128,5 @@ func (b *Backlog[P]) String() string {
 	if !b.lags {
 		return ""
 	}
-	return "this replica has fallen more than " + lagBegins.String() + " behind in applying what it has received: it serves no readers until it has caught up, and its promotion would wait for that"
+	return "this replica has fallen more than " + lagBegins.String() + " behind in applying what it has received: it serves no readers until it has caught up, and a promotion would wait"
 }

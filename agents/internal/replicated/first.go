@@ -51,7 +51,7 @@ func (i Instance) NotFirst() string {
 	if system := MemberOf(i.Data); system != "" && i.Cluster.Attribute("", i.Known(system)) != "" {
 		return ""
 	} else if system != "" { // a node with newer data may not even have joined yet
-		return fmt.Sprintf("an earlier cluster has replicated this data, and this one does not know the last primary: once all nodes have joined, name it with 'crm resource param %s set first NODE'", i.Name)
+		return fmt.Sprintf("an earlier cluster has replicated this data, and its last primary is not known: once all nodes have joined, run 'crm resource param %s set first NODE'", i.Name)
 	}
 	var filled, unknown []string
 	for _, n := range i.Cluster.Nodes() {
@@ -65,10 +65,9 @@ func (i Instance) NotFirst() string {
 	}
 	switch {
 	case len(filled) > 0:
-		return fmt.Sprintf("there has been no primary yet, and there is also a database on %s: only one node may have data. "+
-			"Do not empty a folder while its server runs. If the data of %s does not count, %s", strings.Join(filled, ", "), i.Node, i.HowToCopy())
+		return fmt.Sprintf("there has been no primary yet, and there is also a database on %s: only one node may have data. If the data of %s does not count, %s", strings.Join(filled, ", "), i.Node, i.HowToCopy())
 	case len(unknown) > 0:
-		return fmt.Sprintf(`there has been no primary yet, and it is not known whether there is a database on %s: wait for that, or name the node whose data counts with first = "NODE"`, strings.Join(unknown, ", "))
+		return fmt.Sprintf(`there has been no primary yet, and it is not known whether there is a database on %s: wait, or name the node whose data counts with first = "NODE"`, strings.Join(unknown, ", "))
 	}
 	return ""
 }

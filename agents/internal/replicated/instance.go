@@ -42,8 +42,7 @@ func (i Instance) WayOut(failure error, live string) error {
 		return failure
 	}
 	if live == "" {
-		return fmt.Errorf("%w. Keep %s as it is: no primary answers, so it may hold the only copy of confirmed commits. "+
-			"Once another node is promoted, run crm resource cleanup %s for the next step; if none is, see \"Damaged data\" in the manual", failure, i.Data, i.Name)
+		return fmt.Errorf("%w. Keep %s as it is: it may hold the only copy of confirmed commits. After a promotion run crm resource cleanup %s; see \"Damaged data\"", failure, i.Data, i.Name)
 	}
 	return fmt.Errorf("%w. If the data is damaged, set it aside for a new copy from the primary on %s; %s", failure, live, i.HowToCopy())
 }

@@ -62,8 +62,7 @@ func Ailments(c Cluster) finding.List {
 
 // Stall is the warning for [Cluster.Stalled].
 func (c Cluster) Stall() string {
-	return c.Self + " has quorum but gets nothing into the cluster's log, so its failures are not recovered and the status may be out of date: " +
-		"see that every node accepts new TCP connections to the cluster's port, and that their disks work"
+	return c.Self + " has quorum but gets nothing into the cluster's log, so its failures are not recovered: check all nodes' disks, and TCP to the cluster's port"
 }
 
 // stateFault says that the state folder has gone, if it has.

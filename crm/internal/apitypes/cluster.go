@@ -139,7 +139,7 @@ func (a Alone) String() string {
 	case AloneRemoved:
 		return "this node was removed from the cluster: 'crm cluster leave -F', then join again"
 	case AloneUnknown:
-		return "a member refuses this node: it was removed from the cluster, or that member was away when it joined; switch on the others, and if they refuse it, too: 'crm cluster leave -F', then join again"
+		return "a member refuses this node: it was removed from the cluster, or is new to that member; if all others refuse it too: 'crm cluster leave -F', then join again"
 	}
 	return ""
 }

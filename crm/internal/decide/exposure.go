@@ -158,8 +158,7 @@ func (e *Exposure) reason(c *policy.Config, plan *policy.Plan, known evidence, p
 		return none + fmt.Sprintf(" for %s runs, for %s", nodes, why)
 	}
 	if !slices.ContainsFunc(e.Devices, func(device string) bool { return known.hasFailed(device) || !hasNoNode(plan, device) }) {
-		return none + fmt.Sprintf(" for %s is known to work, for %s may run on none of the available nodes: "+
-			"test it from another node ('crm fence test %s'), bring a node online where it may run, or lift its ban until it has started once",
+		return none + fmt.Sprintf(" for %s is known to work, for %s may run on none of the available nodes: try 'crm fence test %s', or let the device run somewhere",
 			nodes, e.Devices[0], e.Nodes[0])
 	}
 	return none + fmt.Sprintf(" for %s works yet (%s): see 'crm status' for its last failure, then 'crm resource cleanup %s'",

@@ -63,7 +63,7 @@ func holdKept(s *state.State, plan *policy.Plan, held map[string]bool, blocked *
 		held[a.ID] = true
 		*blocked = append(*blocked, policy.Blocked{Resource: a.Resource, Node: a.Node, Task: a.Task, Reasons: []policy.Reason{{
 			Rule: "kept", Object: node,
-			Text: fmt.Sprintf("%s still ran on %s when that node left: start the cluster there again, or 'crm node fence %s'; if no device can do that, switch it off and 'crm node confirm-off %s'",
+			Text: fmt.Sprintf("%s still ran on %s when that node left: start the cluster there again, 'crm node fence %s', or once it is off 'crm node confirm-off %s'",
 				a.Resource, node, node, node),
 		}}})
 	}

@@ -80,7 +80,7 @@ func TestANodeIsCutOff(t *testing.T) {
 		{"n2", 8, "off n1 0", "ok n1 has no key on any of 2 disks, which are reserved", "n2 n3"},    // n1 held the reservation
 		{"n1", 4, "off n2 8", "failed /dev/x: this node is not let in itself, so it can not cut off another one", "n2 n3"},
 		{"n2", 8, "off n2 8", "failed a node can not cut itself off", "n2 n3"},
-		{"n2", 7, "on n2 7", "failed /dev/x: boot 8 of this node is registered, and this is boot 7: another machine may have this node's name; if that one is gone for good, take its key 0x480480a93d000008 off the disk (sg_persist --out --preempt)", "n2 n3"},
+		{"n2", 7, "on n2 7", "failed /dev/x: boot 8 of this node is registered, and this is boot 7: another machine may have this node's name; if it is gone, preempt its key 0x480480a93d000008 (sg_persist)", "n2 n3"},
 	} {
 		if got := s.ask(t, step.node, step.boot, step.what); got != step.want {
 			t.Errorf("%s: %s:\n got %s\nwant %s", step.node, step.what, got, step.want)

@@ -16,8 +16,7 @@ func register(disk pr.Disk, self Key) error {
 	}
 	for _, k := range keys {
 		if k&^bootMask == self&^bootMask && k > self {
-			return fmt.Errorf("boot %d of this node is registered, and this is boot %d: another machine may have this node's name; "+
-				"if that one is gone for good, take its key %#x off the disk (sg_persist --out --preempt)", k.boot(), self.boot(), uint64(k))
+			return fmt.Errorf("boot %d of this node is registered, and this is boot %d: another machine may have this node's name; if it is gone, preempt its key %#x (sg_persist)", k.boot(), self.boot(), uint64(k))
 		}
 	}
 	if err := disk.Register(uint64(self)); err != nil {
@@ -132,8 +131,7 @@ func known(disk pr.Disk) ([]Key, error) {
 	keys, err := read(disk)
 	for _, k := range keys {
 		if err == nil && !k.ours() {
-			return nil, fmt.Errorf("somebody is registered by the key %#x, which another program has made: which node that is can not be told, "+
-				"so none is surely cut off; a node that joins replaces its own key", uint64(k))
+			return nil, fmt.Errorf("somebody is registered by the key %#x, which another program has made, so no node is surely cut off; a node that joins replaces its own key", uint64(k))
 		}
 	}
 	return keys, err

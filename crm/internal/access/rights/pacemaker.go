@@ -71,8 +71,7 @@ func Translate(list []Permission, c *policy.Config) (g Grant, problems []string)
 		switch {
 		case p.Kind == "deny":
 			denies = true
-			problems[i] = "roles only add rights, so nothing can be denied; remove it and grant less: roles = [look] hides all parameters, " +
-				"operate = [NAME] in a role allows only these resources, and roles = [configure] cannot change acl blocks"
+			problems[i] = "roles only add rights, so nothing can be denied; remove it and grant less: roles = [look] hides all parameters, operate = [NAME] allows only these resources"
 		case whole("write"):
 			g.Add(Grant{Role: Configure})
 		case p.Kind == "read" && whole("read"):
@@ -141,8 +140,7 @@ func insteadOfWrite(p Permission, c *policy.Config) string {
 	if len(Operating([]string{name}, c).Resources) == 0 {
 		name = "NAME"
 	}
-	return fmt.Sprintf("the configuration is edited as a whole or not at all; write operate = [%s] into the role to allow start, stop, move and cleanup, "+
-		"or give its holders roles = [configure]", name)
+	return fmt.Sprintf("the configuration is edited as a whole or not at all; write operate = [%s] into the role for start, stop and move, or give roles = [configure]", name)
 }
 
 // Permissions are the nearest that Pacemaker has to a grant of a built-in role or of resources.

@@ -81,8 +81,7 @@ func notJoinedYet(saved, now *state.State, rebuilt bool) []string {
 	if !rebuilt || len(absent) == 0 {
 		return nil
 	}
-	return []string{"not online in this cluster yet: " + strings.Join(absent, ", ") + ". Resources start as soon as a node is, even if the plan lists none. " +
-		"WHAT STILL RUNS ON THE OTHERS THEN RUNS TWICE: join them first, or switch them off"}
+	return []string{"not online in this cluster yet: " + strings.Join(absent, ", ") + ". Resources start without them, so WHAT STILL RUNS ON THE OTHERS THEN RUNS TWICE: join them first, or switch them off"}
 }
 
 // unknownPrimaries tells of the records of replication that only the backup has, as in a new cluster.
@@ -92,12 +91,10 @@ func unknownPrimaries(omitted []string, waiting map[string]string, c *policy.Con
 	}
 	state.EachResource(c, func(r *policy.Resource) {
 		if name := waiting[r.ID]; name != "" {
-			notes = append(notes, "this cluster does not know the last primary of "+r.ID+": with wait_last_known_master none is promoted until you name it, and without that any node is, "+
-				"with its older data: /run/holdfast/bin/crm_attribute --type crm_config --name "+name+" -v NODE")
+			notes = append(notes, "this cluster does not know the last primary of "+r.ID+"; name it: /run/holdfast/bin/crm_attribute --type crm_config --name "+name+" -v NODE")
 		}
 		if state.IsBuiltInDatabase(r) && slices.Contains(omitted, r.Type+"-"+r.ID) {
-			notes = append(notes, "this cluster does not know the last primary of "+r.ID+`: only the node that first = "NODE" names is promoted; `+
-				"join all nodes and name the one that was primary last, or its later commits can be lost")
+			notes = append(notes, "this cluster does not know the last primary of "+r.ID+`: join all nodes and name it with first = "NODE", or its later commits can be lost`)
 		}
 	})
 	return append(notes, "these records of replication are not restored, since the data may be newer: "+strings.Join(omitted, ", "))

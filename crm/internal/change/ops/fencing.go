@@ -180,7 +180,7 @@ func (s *Service) silent(ctx context.Context, name string, word fencing.ManualCo
 		return nil
 	}
 	if how := s.backend.ProbeHost(ctx, name); how != "" {
-		return unsafe(MayBeOn, name, "%s is on: %s; switch it off first, or start its daemon, which tells the cluster that it has booted; insist twice (--insist --insist) if that can not be its own answer", name, how)
+		return unsafe(MayBeOn, name, "%s is on: %s; switch it off first, or start its daemon; insist twice (--insist --insist) if that can not be its own answer", name, how)
 	}
 	return nil
 }

@@ -109,8 +109,7 @@ func (r *Request) Session(req apitypes.LinkRequest) (apitypes.Person, apitypes.C
 	}
 	p.AtMost = cmp.Or(req.Role, p.AtMost)
 	if p.Groups = r.groupsThatCount(p.Groups); len(p.Groups) > 0 && lasts > maxGroupSession {
-		return p, cred, apitypes.Errorf(apitypes.BadRequest, "a session with the rights of the group %s lasts at most 24h, because no other node would notice that you left the group while this one is down; "+
-			"for longer, ask an administrator for a certificate: crm access issue", p.Groups[0])
+		return p, cred, apitypes.Errorf(apitypes.BadRequest, "a session with the rights of the group %s lasts at most 24h; for longer, ask an administrator for a certificate: crm access issue", p.Groups[0])
 	}
 	return p, cred, nil
 }

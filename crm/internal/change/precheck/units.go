@@ -60,7 +60,7 @@ func (r *Round) unitTies() (out finding.List) {
 	never := config.NeverTogether(r.after)
 	return slices.Concat(
 		r.involving(UnitStartsOther, owners, func(a Answer) []string { return a.Pulls }, config.Apart(r.after),
-			"its unit also starts %s (Requires=, Wants=, BindsTo= or RequiresMountsFor=), which is the resource %q, and is not tied to that: put both into one group, %[2]q first, or write an order and a colocation"),
+			"its unit also starts %s, which is the resource %q, and is not tied to that: put both into one group, %[2]q first"),
 		r.involving(UnitsConflict, owners, func(a Answer) []string { return a.Conflicts }, func(a, b string) bool { return !never(a, b) },
 			"its unit and %s, which is the resource %q, stop each other (Conflicts=): keep the two apart by a colocation with the score -INFINITY"))
 }
@@ -89,8 +89,7 @@ func (r *Round) involving(code finding.Code, owners map[string]string, units fun
 
 // askForActiveUnits asks about the units of new resources that are no part of a clone.
 func (r *Round) askForActiveUnits(after *policy.Config) {
-	const warning = " is active on each of them, and a resource that is found on several nodes is stopped on all before it starts; " +
-		"to keep %s running, first stop the unit on the nodes that shall not have it"
+	const warning = " is active on each of them, and would be stopped on all before it starts; to keep %s running, first stop the unit on the nodes that shall not have it"
 	active := remarks{}
 	r.judges = append(r.judges, func() finding.List { // one node alone is no fault
 		return slices.DeleteFunc(active.findings(), func(f finding.Finding) bool { return f.Node != "" })
@@ -186,8 +185,7 @@ func (m Machine) stopTime(ctx context.Context, q Question) Answer {
 	}
 	for _, def := range meta.Actions {
 		if def.Name == policy.TaskStop && def.Timeout > q.Timeout {
-			return Answer{Reason: fmt.Sprintf("%s needs a stop timeout of %gs there, and %s has %gs, after which the node is fenced; "+
-				"give the unit the same TimeoutStopSec on all nodes, and run 'systemctl daemon-reload'", unit.Type, def.Timeout.Seconds(), q.Resource, q.Timeout.Seconds())}
+			return Answer{Reason: fmt.Sprintf("%s needs a stop timeout of %gs there, and %s has %gs, after which the node is fenced; give the unit the same TimeoutStopSec on all nodes", unit.Type, def.Timeout.Seconds(), q.Resource, q.Timeout.Seconds())}
 		}
 	}
 	return Answer{}

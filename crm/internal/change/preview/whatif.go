@@ -18,9 +18,6 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-const imaginable = "node-fail=NODE, node-standby=NODE, node-online=NODE, node-maintenance=NODE, link-fail=LINK, link-fail=NODE:LINK, " +
-	"resource-fail=NAME, resource-stop=NAME, resource-start=NAME or quorum-lost"
-
 // Supposition is a cluster in which imagined events have happened, all at the same moment.
 type Supposition struct {
 	State   *state.State
@@ -77,7 +74,7 @@ func (p *Supposition) event(text string) error {
 	case "resource-start":
 		return p.apply(state.Command{SetResource: &state.SetResource{Resource: object, TargetRole: &started}})
 	}
-	return apitypes.Errorf(apitypes.BadRequest, "nobody knows how to imagine %q: use %s", text, imaginable)
+	return apitypes.Errorf(apitypes.BadRequest, "nobody knows how to imagine %q: use one of the events in 'crm plan --help', such as node-fail=NODE", text)
 }
 
 func (p *Supposition) apply(cmd state.Command) error {

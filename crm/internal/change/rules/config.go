@@ -18,7 +18,7 @@ var DocumentOmitted = guard.Rule{
 	Remedy:  "Send all documents of GET /v1/config, or add ?prune=1 if this is meant.",
 	Judge: func(c *guard.Case) {
 		if what := omitted(c); what != "" && !c.Root {
-			c.Report("", "", "the request %s, so all that is defined there would be stopped and removed; nothing was done: send all documents of GET /v1/config, or add ?prune=1 if this is meant", what)
+			c.Report("", "", "the request %s, so all that is defined there would be stopped and removed: send all documents, or add ?prune=1 if this is meant", what)
 		}
 	},
 }

@@ -43,9 +43,8 @@ var UnprovenDevice = guard.Rule{
 		for _, change := range c.Plan.Changes {
 			wanted := func(p policy.Placement) bool { return p.Resource == change.ID && (lookup.Active(p) || p.Disabled) }
 			if change.Sign == config.Changed && devices[change.ID] && !slices.ContainsFunc(c.Running, wanted) {
-				c.Report(change.ID, c.Plan.Exposed[0], "%s runs nowhere, so its new definition could not be tried, and nothing would start or restart on %s until it has: "+
-					"first bring a node online where it may run, or remove its ban, which is not needed here ('crm explain %[1]s'); after a forced change, run 'crm fence test %[3]s'",
-					change.ID, strings.Join(c.Plan.Exposed, ", "), c.Plan.Exposed[0])
+				c.Report(change.ID, c.Plan.Exposed[0], "%s runs nowhere, so its new definition could not be tried, and nothing would start or restart on %s until it has: see 'crm explain %[1]s'",
+					change.ID, strings.Join(c.Plan.Exposed, ", "))
 			}
 		}
 	},
@@ -114,7 +113,7 @@ var MajorityNeeded = guard.Rule{
 	Remedy:  "Wait until the other nodes are back.",
 	Judge: func(c *guard.Case) {
 		if name := c.Nodes[0]; c.Command.FenceBegin != nil && (slices.Contains(c.Cluster.NeededNodes(), name) || soonNeeds(c.Cluster, c.From, name)) {
-			c.Report("", name, "without node %s there is no majority: all services would stop until it is back, and nobody could try again if it stays off; wait for the others, or insist with --force", name)
+			c.Report("", name, "without node %s there is no majority: all services would stop until it is back; wait for the others, or insist with --force", name)
 		}
 	},
 }

@@ -88,7 +88,7 @@ func keepsOthers(a *console.App, set config.Set, docs []config.Document) error {
 	if !readable || 2*len(lost) <= len(before) {
 		return nil
 	}
-	return exit.Refuse(exit.Usage, hazard.NamelessInput, "standard input has no name, and in the place of %s it would remove %s: say --as NEW.hcl for a document of its own, or --as %s to replace that one; to change only the objects that it has: crm configure load update -",
+	return exit.Refuse(exit.Usage, hazard.NamelessInput, "standard input has no name, and in the place of %s it would remove %s: say --as NEW.hcl for a new document, or --as %s to replace that one",
 		old.Name, strings.Join(lost, ", "), old.Name)
 }
 
@@ -118,6 +118,6 @@ func pathWord(path string) string {
 
 // replaceText says how a file takes the place of a document with another name.
 func replaceText(path, fresh, old string) string {
-	return fmt.Sprintf("A file replaces the document of the same name, so %s would stand beside %s. If it shall bring more than that has, give its resources names of their own. To change only the objects that it has:\n  crm configure load update %s\nTo put it in the place of %s, which removes all else in that:\n  crm apply --as %s %s",
+	return fmt.Sprintf("A file replaces the document of the same name, so %s would stand beside %s.\nIf it shall bring more than that has, give its resources names of their own. To change only the objects that it has:\n  crm configure load update %s\nTo put it in the place of %s, which removes all else in that:\n  crm apply --as %s %s",
 		fresh, old, pathWord(path), old, pathWord(old), pathWord(path))
 }

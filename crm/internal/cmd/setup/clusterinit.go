@@ -148,7 +148,7 @@ func clusterInit(ctx context.Context, a *console.App, name string, m *member) er
 		return err
 	}
 	if node, at := daemon.StillThere(ctx, m.stateDir, name); node != "" && !a.Force {
-		return exit.Refuse(exit.Unsafe, hazard.ClusterExists, "this machine has left cluster %s, and node %s of it answers at %s: to return, take the command that 'crm cluster token' prints there; a second cluster of that name knows nothing of the first, and both would mount the same disks (-F makes it all the same)", name, node, at)
+		return exit.Refuse(exit.Unsafe, hazard.ClusterExists, "this machine has left cluster %s, and node %s of it answers at %s: to return, see 'crm cluster token' there (-F makes it all the same)", name, node, at)
 	}
 	if err := m.writable(); err != nil {
 		return err

@@ -67,7 +67,7 @@ func leaveCluster(ctx context.Context, a *console.App, c *api.Cluster) error {
 // giveUp ends a membership without a majority, by the daemon.
 func giveUp(ctx context.Context, a *console.App, c *api.Cluster) error {
 	if !a.Force {
-		return exit.Refuse(exit.NoQuorum, hazard.LeaveUnagreed, "node %s has no contact with a majority of cluster %s, which would have to let it go: see 'crm cluster status'; if it never got in, or the cluster is gone for good, 'crm cluster leave -F' gives it up", c.Self, c.Name)
+		return exit.Refuse(exit.NoQuorum, hazard.LeaveUnagreed, "node %s has no contact with a majority of cluster %s, which would have to let it go; if that is gone for good, 'crm cluster leave -F' gives it up", c.Self, c.Name)
 	}
 	st, err := a.API().Status(ctx)
 	if err != nil {
@@ -102,7 +102,7 @@ func abandon(a *console.App, stateDir, runDir string, silence error) error {
 	case err != nil:
 		return &exit.Error{Code: placeCode(err), Err: err}
 	case !a.Force:
-		return exit.Refuse(exit.NotConnected, hazard.LeaveUnagreed, "the daemon of node %s of cluster %s does not run: start it ('systemctl start holdfast'), so that the node can leave in good order; if it never got in, or the cluster is gone for good, 'crm cluster leave -F' gives it up", id.Node(), id.ClusterName())
+		return exit.Refuse(exit.NotConnected, hazard.LeaveUnagreed, "the daemon of node %s of cluster %s does not run: start it ('systemctl start holdfast'); if the cluster is gone, 'crm cluster leave -F' gives it up", id.Node(), id.ClusterName())
 	}
 	left, err := daemon.LeftRunning(runDir)
 	if err != nil {

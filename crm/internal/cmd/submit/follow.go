@@ -189,7 +189,7 @@ func TellAnswers(ctx context.Context, a *console.App, names []string) {
 			case r.Server != "":
 				a.Note("note: no server of %s passes its checks from %s yet (%s: %s). To ask again: crm check %[1]s", r.Resource, r.Node, r.Asked, r.Answer)
 			default:
-				a.Note("note: %s does not pass its check yet (on %s, %s: %s), and counts as failed unless it does within the check's grace. To ask again: crm check %[1]s",
+				a.Note("note: %s does not pass its check yet (on %s, %s: %s), and counts as failed unless it does in time. To ask again: crm check %[1]s",
 					r.Resource, r.Node, r.Asked, r.Answer)
 			}
 			told[r.Resource] = true

@@ -19,9 +19,6 @@ type imagining struct {
 	texts []string // what was imagined, for people
 }
 
-const imaginable = "node-fail=NODE, node-up=NODE, node-standby=NODE, node-online=NODE, op=RESOURCE_OPERATION_INTERVAL@NODE=RC, " +
-	"quorum=yes|no, ticket-grant=TICKET, ticket-revoke=TICKET, ticket-standby=TICKET or now=TIME"
-
 // event imagines one: "node-fail=n2".
 func (g *imagining) event(text string) error {
 	what, object, _ := strings.Cut(text, "=")
@@ -52,7 +49,7 @@ func (g *imagining) event(text string) error {
 		g.say("it is %s", at.UTC().Format(time.RFC3339))
 		return nil
 	}
-	return exit.Errorf(exit.Usage, "there is no event %q: use %s", text, imaginable)
+	return exit.Errorf(exit.Usage, "there is no event %q: use one of those in 'crm simulate --help', such as node-fail=NODE", text)
 }
 
 func (g *imagining) say(format string, args ...any) {

@@ -89,8 +89,7 @@ func serverQuorums(c *config) (out finding.List) {
 	for _, p := range c.primitives {
 		threshold := static.Score(thresholds[p.ID])
 		if p.is(trait.Balancer) && cmp.Or(p.params["quorum"], "0") != "0" && threshold > 0 && threshold < static.Score(static.Infinity) && timeouts[p.ID] == "" {
-			out = append(out, p.warn("with its migration-threshold, outages of the servers ban %q from one node after the other, "+
-				`and then it stays stopped until a cleanup; add failure-timeout = "1min" to its meta block`, p.ID))
+			out = append(out, p.warn(`with its migration-threshold, outages of the servers ban %q from one node after the other, until a cleanup; add failure-timeout = "1min" to its meta`, p.ID))
 		}
 	}
 	return out

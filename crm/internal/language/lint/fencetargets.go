@@ -21,7 +21,7 @@ import (
 
 // sharedBoards finds management boards that are used for several nodes, one for each device.
 func sharedBoards(c *config) (out finding.List) {
-	const harm = "the wrong machine would be shot, and the right one count as off"
+	const harm = "the wrong machine would be shot"
 	type use struct {
 		node   string
 		device *policy.Resource
@@ -120,7 +120,7 @@ func mixedPlugs(c *config) (out finding.List) {
 				continue
 			}
 			out = append(out, raise(finding.NeedsForce, warnOf(&r,
-				"%q fences %s by switching %q off, which %s: the wrong machine would be shot, and %[2]s count as off while it runs; write the plug of %[2]s itself",
+				"%q fences %s by switching %q off, which %s: the wrong machine would be shot; use the plug of %[2]s itself",
 				r.ID, node, plug, which), node, plug))
 		}
 	}

@@ -49,8 +49,7 @@ func fencingDisabled(c *config) (out finding.List) {
 		return nil
 	}
 	for _, p := range pairs(c.Config.Options, fencingOptions...) {
-		out = append(out, warn(p.Pos, "nobody switches a lost node off: what it ran starts elsewhere while it may still run there, and both write the same data; "+
-			"of two nodes without a witness, neither takes over by itself; for a laboratory only"))
+		out = append(out, warn(p.Pos, "nobody switches a lost node off: what it ran starts elsewhere while it may still run there, and both write the same data; for a laboratory only"))
 	}
 	return out
 }

@@ -75,7 +75,7 @@ func nestedMounts(c *config) (out finding.List) {
 				how = "shows " + m.source
 			}
 			out = append(out, raise(finding.NeedsForce, m.warnAt("directory",
-				"%q %s, which lies in %s of %q (%s), and is not tied to it: the node could be fenced for a failed unmount; put both into one group, %[4]q first, or write an order and a colocation",
+				"%q %s, which lies in %s of %q (%s), and is not tied to it: group them, %[4]q first",
 				m.ID, how, lower.directory, lower.ID, lower.at("directory")), lower.ID))
 		}
 	}
@@ -92,7 +92,7 @@ func pathsOnMounts(c *config) (out finding.List) {
 		for _, name := range mapkeys.Sorted(p.params) {
 			file, _, _ := strings.Cut(p.params[name], " ") // of a command, the program
 			if m, ok := around(path.Clean(file)); ok && !p.is(trait.Mount) && !m.cloned && !c.ties().place.same(p.ID, m.ID) {
-				out = append(out, p.warnAt(name, "%s of %q lies in %s of %q (%s), but the two may run on different nodes; put both into one group, %[4]q first, or write an order and a colocation",
+				out = append(out, p.warnAt(name, "%s of %q lies in %s of %q (%s), but the two may run on different nodes; put both into one group, %[4]q first",
 					name, p.ID, m.directory, m.ID, m.at("directory")))
 				break
 			}
@@ -155,7 +155,7 @@ func lateMounts(c *config) (out finding.List) {
 	for _, p := range c.primitives {
 		near := beside[t.place.find(p.ID)]
 		if len(near) > 0 && !p.cloned && p.mayKeepData() && !slices.ContainsFunc(near, func(m mount) bool { return t.carries(m, p) }) {
-			out = append(out, p.warn("%q does not wait for %q: if it uses %s, it reads and writes the node's own disk; write the file system first in the group, or add after = [%[2]s]",
+			out = append(out, p.warn("%q does not wait for %q: if it uses %s, it reads and writes the node's own disk; write the file system first, or add after = [%[2]s]",
 				p.ID, near[0].ID, near[0].directory))
 		}
 	}

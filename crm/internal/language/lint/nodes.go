@@ -32,7 +32,7 @@ func (c *config) compareAddresses() (wrong finding.List, right int) {
 			if slices.ContainsFunc(has, func(own string) bool { return describesAddress(text, own) }) {
 				right++
 			} else if len(has) > 0 { // else it has not joined yet, or nobody was asked
-				wrong = append(wrong, warn(m.Pos, "node %q is reached at %s, and this does not change it to %s; to move the node, run 'crm cluster leave' there, and join again with --address %[3]s",
+				wrong = append(wrong, warn(m.Pos, "node %q is reached at %s, and this does not change it to %s; to move it, run 'crm cluster leave' there, and join again with --address %[3]s",
 					m.Name, strings.Join(has, ", "), text).About("", m.Name))
 			}
 		}

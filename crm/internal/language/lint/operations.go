@@ -156,8 +156,7 @@ func cloneChecks(c *config) (out finding.List) {
 			checks, _ := check.Parse(op.Check()) // the decoder reports a wrong one
 			for _, k := range checks {
 				if address := floating[static.IP(k.Host)]; address != "" && k.Kind != check.Exec {
-					out = append(out, raise(finding.NeedsForce, p.warn("each instance of %q would check %s, which %q puts on one node: all would be restarted when that one fails or the address stops; "+
-						"leave address out, so that each checks itself", p.ID, k.Host, address), k.Host))
+					out = append(out, raise(finding.NeedsForce, p.warn("each instance of %q would check %s, which %q puts on one node; leave address out, so that each checks itself", p.ID, k.Host, address), k.Host))
 				}
 			}
 		}

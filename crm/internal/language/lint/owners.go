@@ -70,7 +70,7 @@ func conflictText(first, second owner) string {
 	case second.isCommand():
 		return fmt.Sprintf("%q has %s (%s): it will run twice; if this is a new name for it, remove the old one", first.id, second.what, first.pos)
 	case first.top == slotsTop || second.top == slotsTop:
-		harm = SlotsHarm
+		harm = "SBD slots and a file system overwrite each other"
 	case second.isDevice():
 		harm = "when two machines mount it, its file system is destroyed"
 	}

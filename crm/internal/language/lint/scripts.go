@@ -135,8 +135,7 @@ func trackedServices(c *config) (out finding.List) {
 	for _, t := range c.testedServices() {
 		if !known[t] {
 			known[t] = true
-			out = append(out, raiseIf(t.script, c.byID[t.service].warn("%q may start only where the script of %q passes: if that script tests this service, "+
-				"it is never started again after a failure, on any node; then give %[1]q a check in place of the script", t.service, t.tester), t.tester))
+			out = append(out, raiseIf(t.script, c.byID[t.service].warn("%q may start only where the script of %q passes: if that script tests this service, it is never started again after a failure", t.service, t.tester), t.tester))
 		}
 	}
 	return out

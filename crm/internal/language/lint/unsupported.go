@@ -52,8 +52,7 @@ func unsupported(c *config) (out finding.List) {
 			for _, s := range t.Sets {
 				held = append(held, s.Resources...)
 			}
-			out = append(out, raise(finding.Refuse, warn(t.Pos, "this version does not have tickets: nothing can grant %q, and what needs it would be stopped. "+
-				"Leave it out, and stop what shall not run at a site by hand there: 'crm resource stop %s'", t.Ticket, strings.TrimSpace(strings.Join(held, " "))), "ticket", t.ID))
+			out = append(out, raise(finding.Refuse, warn(t.Pos, "this version does not have tickets: nothing can grant %q, and what needs it would be stopped. Leave it out, and use 'crm resource stop %s'", t.Ticket, strings.TrimSpace(strings.Join(held, " "))), "ticket", t.ID))
 		}
 	}
 	return out

@@ -66,8 +66,7 @@ func (b *builder) orderLoops() {
 func AclsWait(c *state.Config) bool { return !c.Cluster.ACLs && config.ACLsEnabled(c.Policy) }
 
 // AclsWaitText is the warning for [AclsWait].
-const AclsWaitText = "enable-acl was set under a version that did not enforce it, so the acl blocks grant nothing yet: " +
-	"review them with 'crm access list', then run 'crm configure property enable-acl=false' and the same with true"
+const AclsWaitText = "enable-acl was set under a version that did not enforce it, so the acl blocks grant nothing yet: review 'crm access list', then set it to false and to true"
 
 func (b *builder) unenforcedACLs() {
 	if AclsWait(&b.state.Config) {

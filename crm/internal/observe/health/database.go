@@ -18,7 +18,7 @@ import (
 const NoTakeover finding.Code = "no-takeover"
 
 var databaseCodes = []finding.Explanation{
-	{Code: NoTakeover, Meaning: "No replica of a database is known to have all commits, so none is promoted if the primary is lost.", Remedy: "Mend what the message names for each replica. A replica that has just started needs some seconds."},
+	{Code: NoTakeover, Meaning: "No replica of a database is known to have all commits, so none is promoted if the primary is lost.", Remedy: "Mend what the message names for each replica. A replica that has just started needs some seconds. If the last primary never comes back, see \"The only promotable node is gone for good\" in the manual."},
 }
 
 // replication lists the databases that have a promoted instance, and finds those where no replica may take over.
@@ -53,7 +53,7 @@ func (b *builder) noTakeover(c *policy.Resource, r apitypes.Replication) string 
 	case r.Primary == "" || len(roles) == 0 || len(b.state.Nodes) < 2:
 		return ""
 	case roles[r.Primary] == "" && !scored:
-		return fmt.Sprintf(`%s has no primary, as the replicas that run may lack what was committed on %s: %s; if that is impossible, see "The only promotable node is gone for good" in the manual`,
+		return fmt.Sprintf("%s has no primary, as the replicas that run may lack what was committed on %s: %s",
 			c.ID, r.Primary, b.bringBack(c.ID, r.Primary))
 	case roles[r.Primary] == policy.RolePromoted && !unmanaged[r.Primary] && len(r.Replicas) > 0 && !slices.ContainsFunc(r.Replicas, func(node string) bool { return !unmanaged[node] }):
 		return fmt.Sprintf("no replica of %s may take over from %s until the maintenance of %s has ended", c.ID, r.Primary, strings.Join(r.Replicas, " or "))

@@ -152,7 +152,7 @@ func (b *builder) lostAndLeaving() {
 		case n.Unclean && n.Phase == string(state.PhaseLost) && n.Membership == "up" && b.state.Fencing[n.Name] != nil:
 			b.warn(AwaitsFencing, "%s is heard again, but counts as lost until its fencing has ended: only what it has reported as stopped starts elsewhere before that", n.Name).on(n.Name)
 		case n.Unclean && !b.unheard(n.NodeView, n.Membership):
-			b.warn(AwaitsFencing, "what runs on %s is not known (%s), and starts elsewhere only after its fencing; if no device can fence it, make sure that the machine is OFF, and only then: crm node confirm-off %[1]s",
+			b.warn(AwaitsFencing, "what runs on %s is not known (%s), and starts elsewhere only after its fencing; only if the machine is OFF: crm node confirm-off %[1]s",
 				n.Name, n.Reason).on(n.Name)
 		}
 		if n.Leaving != "" {

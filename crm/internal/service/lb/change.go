@@ -199,9 +199,9 @@ func (c change) unstartedClone(s balance.Service) string {
 	case c.old.Clone != "" && len(c.with.members(c.old)) == 0:
 		return fmt.Sprintf("%s has no server from the stop of %s until %s has started; to avoid that, start %[3]s in an earlier change", c.id, c.old.Clone, s.Clone)
 	case len(s.Checks) > 0:
-		return fmt.Sprintf("%s keeps its servers until %s passes the checks or the reload's time is nearly over, and then sends all clients there; to be sure, start %[2]s in an earlier change", c.id, s.Clone)
+		return fmt.Sprintf("%s keeps its servers until %s passes the checks or the reload's time is nearly over; to be sure, start %[2]s in an earlier change", c.id, s.Clone)
 	}
-	return fmt.Sprintf("%s sends all clients to %s as soon as that counts as started, and they are refused until it listens; to avoid that, start %[2]s in an earlier change", c.id, s.Clone)
+	return fmt.Sprintf("%s sends all clients to %s as soon as that counts as started, and they are refused until it listens; start %[2]s in an earlier change", c.id, s.Clone)
 }
 
 // add tells what follows when the virtual server becomes s. Each sentence begins with when.

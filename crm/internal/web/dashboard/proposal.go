@@ -63,8 +63,7 @@ func (p *proposal) aboutAction(st *api.Status) []string {
 		return []string{"Until the maintenance ends, " + p.Resource + " is not watched, and not recovered if it or its node fails."}
 	case "cluster-ready", "node-ready", "ready", "manage":
 		if p.Do != "cluster-ready" || p.Lacking != "" { // otherwise the nodes were asked for this plan
-			return []string{"This plan does not know what was started or stopped by hand meanwhile. After the confirmation the nodes are asked: " +
-				"what runs stays where it is, what runs nowhere is started, and what runs twice is recovered."}
+			return []string{"This plan does not know what was started or stopped by hand meanwhile. The nodes are asked after the confirmation, and what runs once stays where it is."}
 		}
 	case "rollback":
 		if to, err := version(p.Version); err == nil && st.Config.Version-to > 1 {

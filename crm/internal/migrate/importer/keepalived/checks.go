@@ -79,7 +79,7 @@ func (t *translator) slowerRetries(c checker) {
 	if now > before && !t.slower[c.service.statement] {
 		t.slower[c.service.statement] = true
 		t.remark(c.service.statement, fmt.Sprintf("interval = %q", duration(max((before/time.Duration(retry+1)).Truncate(time.Second), check.MinInterval))),
-			"%s: a failed check is repeated at its interval, so a dead server gets connections for up to %s instead of %s. To keep that time, write in the check:",
+			"%s: a failed check is repeated at its interval, so a dead server gets connections for up to %s instead of %s. To keep that, write:",
 			c.service, duration(now), duration(before))
 	}
 }
@@ -158,8 +158,7 @@ const absentText = `check "exec" { command = "/bin/sh -c 'page=$(curl -sf http:/
 func (t *translator) pattern(b *block, url *statement) {
 	if s := url.last("regex_no_match"); s != nil {
 		url.all("regex", "regex_options")
-		t.remark(s, absentText, "regex with regex_no_match is left out: an http check cannot name a text that the page must not have, "+
-			"so a server that shows it stays in rotation. A program can ask instead:")
+		t.remark(s, absentText, "regex with regex_no_match is left out: an http check cannot forbid a text, so a server that shows it stays in rotation. A program can ask instead:")
 		return
 	}
 	plain := !slices.ContainsFunc(url.children, func(s *statement) bool { return s.is("regex_options") })

@@ -126,8 +126,7 @@ func (t *translator) notifications(g *group) {
 		}
 		b.add(monitor())
 		g.add(b)
-		t.remark(first, `resource "systemd" "NAME" { unit = "NAME.service" }`, "%s runs the notify scripts, but only on the node that takes or gives up the "+
-			"addresses, and ignores their results. If they start and stop a service, put that into the group instead:", name)
+		t.remark(first, `resource "systemd" "NAME" { unit = "NAME.service" }`, "%s runs the notify scripts, but only where the addresses come or go, and ignores their results. If they start a service, put that into the group:", name)
 	}
 }
 

@@ -55,8 +55,7 @@ func nodesOf(ranks []rank) (names []string) {
 // keepalived had, such as a third voter. One node's file does not name the others, so it gives none.
 func (t *translator) confine(resource string, nodes []string, s *statement) []*block {
 	if len(t.nodes) < 2 {
-		t.remark(s, "avoids = [NODE]", "%s may run on every node of the cluster: one node's file does not name the others. "+
-			"Import the files of all nodes together, or keep it off those that did not have it:", resource)
+		t.remark(s, "avoids = [NODE]", "%s may run on every node of the cluster: one node's file does not name the others. Import all nodes' files together, or write:", resource)
 		return nil
 	}
 	var others []string
@@ -128,8 +127,7 @@ func (t *translator) mixedPreemption(g *group, weighted bool) {
 		switch outranks := weighted || slices.ContainsFunc(g.ranks, func(other rank) bool { return other.priority < r.priority }); {
 		case r.preempts == best.preempts || !outranks:
 		case r.preempts:
-			t.remark(instance, "meta { resource-stickiness = 0 }", "%s: nopreempt of %s counts for all nodes now, so %s no longer takes over from a master "+
-				"of lower priority, and no weight moves the group. To let all nodes preempt, write:", instance, best.node, r.node)
+			t.remark(instance, "meta { resource-stickiness = 0 }", "%s: nopreempt of %s counts for all nodes now, so %s no longer takes over from a master of lower priority. To let all nodes preempt, write:", instance, best.node, r.node)
 		default:
 			t.remark(instance, "meta { resource-stickiness = 1000 }", "%s: all nodes preempt now as %s does, also %s, which had nopreempt. To let none, write:", instance, best.node, r.node)
 		}

@@ -189,8 +189,7 @@ func (t *translator) forwarding(b *block, s service) (method string) {
 	b.setText("method", method, kind)
 	if method == "nat" {
 		b.setText("return", "route")
-		t.remark(&statement{}, "", "NAT: connections to the servers pass the firewall's forward chain now. Rules in its input chain no longer restrict them, "+
-			"and a forward chain that drops by default must admit them: 'crm validate' on a node of the cluster names the rules concerned")
+		t.remark(&statement{}, "", "NAT: connections to the servers pass the firewall's forward chain now, and no longer its input chain: 'crm validate' on a node names the rules concerned")
 	}
 	return method
 }
@@ -204,14 +203,12 @@ func (t *translator) scheduling(b *block, s service) (weighted bool) {
 		b.set("sticky", true, persistence)
 	}
 	if persistence != nil && persistence.word(1) != "0" {
-		t.remark(persistence, "", "%s becomes a hash of the client's address, and no client is remembered: when a server is added, drained, reweighted, fails or returns, "+
-			"some clients get another server with their next connection, also in the middle of a session", persistence.keyword())
+		t.remark(persistence, "", "%s becomes a hash of the client's address, and no client is remembered: when the servers change, some clients get another one mid-session", persistence.keyword())
 	}
 	switch name {
 	case "", "rr", "wrr", "sh", "mh":
 	case "fo", "ovf":
-		t.remark(algorithm, `sorry = "ADDRESS:PORT"`, "%s preferred the server with the highest weight. Now the standby servers get connections too, by their weights. "+
-			`To keep one in reserve, unchecked, replace its server block and all-failed by:`, algorithm)
+		t.remark(algorithm, `sorry = "ADDRESS:PORT"`, "%s preferred the server with the highest weight. Now the standby servers get connections too. To keep one in reserve, replace it and all-failed by:", algorithm)
 	default:
 		t.remark(algorithm, "", "%s has no equivalent: a hash spreads new connections by the servers' weights, whatever their load", algorithm)
 	}
@@ -278,14 +275,12 @@ func (t *translator) whenServersFail(b *block, s service, servers []realServer) 
 		}
 		if count > 1 {
 			b.set("quorum", count, quorum)
-			t.remark(quorum, "", "%s was a sum of weights, which %d of the servers can reach. With fewer good ones the virtual server fails, and restarts or moves with its addresses; "+
-				"then the servers that are left get the connections, and a sorry server only when none is left", quorum, count)
+			t.remark(quorum, "", "%s was a sum of weights, which %d of the servers can reach. With fewer good ones the virtual server fails and moves; those left keep serving", quorum, count)
 			if weights[0] == 0 {
 				t.remark(quorum, "", "%s: a good server with weight 0 added nothing to the sum, but counts now. Remove such servers, or raise the quorum by their number", quorum)
 			}
 		} else {
-			t.remark(quorum, "", "%s is left out: it was a sum of weights, and a quorum counts servers now, of which one was enough. "+
-				"Any good server gets the connections, whatever its weight, and a sorry server only when none is left", quorum)
+			t.remark(quorum, "", "%s is left out: it was a sum of weights, and a quorum counts servers now, of which one was enough. A sorry server serves only when none is left", quorum)
 		}
 	}
 	t.sorryServer(b, s)
@@ -300,8 +295,7 @@ func (t *translator) sorryServer(b *block, s service) {
 			b.setText("sorry", hostPort(at), sorry)
 			return
 		}
-		t.remark(sorry, fmt.Sprintf(`sorry = "ADDRESS:%d"`, at.Port()), "sorry_server is left out: connections cannot be passed to a loopback address or to the virtual one. "+
-			"For a sorry server on the director, give the group one more vip, let the server listen on that too, and replace all-failed by:")
+		t.remark(sorry, fmt.Sprintf(`sorry = "ADDRESS:%d"`, at.Port()), "sorry_server is left out: connections cannot be passed to a loopback address or to the virtual one. Give it a vip of its own, and replace all-failed by:")
 	}
 	b.setText("all-failed", "refuse", sorry)
 }

@@ -215,7 +215,7 @@ func (t *translator) commandByServer(commands []ownCheck, servers []realServer) 
 	b.setText("command", shell+" -c "+shellQuote(script+" esac"))
 	b.setText("user", commands[0].values()["user"])
 	b.comments = []string{" Each server has a command of its own here. One that is not listed fails."}
-	t.remark(s.statement, "", "%s: its servers have different checks, so one command chooses by the server. Add each new server to that command, or it fails the check", s)
+	t.remark(s.statement, "", "%s: its servers have different checks, so one command chooses by the server. Add each new server to it, or that fails the check", s)
 	return t.inPlaceOf(b, commands)
 }
 
@@ -227,7 +227,7 @@ func (t *translator) substitute(lost []ownCheck) *block {
 		b.setText("command", pingCommand)
 	}
 	for _, c := range lost {
-		t.remark(c.checker.statement, "", "%s of %s is not carried over: not all servers have this very check, and a virtual server has the same for all. Instead, %s",
+		t.remark(c.checker.statement, "", "%s of %s is not carried over: not all servers have it. Instead, %s",
 			c.checker.keyword(), c.checker.server, instead)
 	}
 	return b

@@ -256,6 +256,5 @@ func (t *translator) trackedProcess(definition *statement) probe {
 
 func (t *translator) adviseService(definition *statement, service string) {
 	t.remark(definition, fmt.Sprintf(`resource "systemd" %q { unit = "%s.service" }`, identifier(service), service),
-		"%s only looks for a process. The cluster can run that service, and restart it, if you remove this and every other tracked script that tests it, "+
-			"and put it into the group instead:", definition.word(1))
+		"%s only looks for a process. The cluster can run that service, and restart it, if you remove all scripts that test it and put this into the group:", definition.word(1))
 }

@@ -66,7 +66,7 @@ func (t *translator) lostDifferences() {
 			case taken.pos == other.pos:
 				t.remark(other.statement, "", "%s: the nodes differ in %s; a cluster has one configuration, and the first node's is taken", other, list)
 			default:
-				t.remark(other.statement, "", "%s differs in %s from %s; a cluster has one configuration, and that one is taken", other, list, taken.pos)
+				t.remark(other.statement, "", "%s differs in %s from %s; that one is taken", other, list, taken.pos)
 			}
 		}
 	}

@@ -42,7 +42,7 @@ var NoPrimaryLeft = guard.Rule{
 			})
 			managed := slices.DeleteFunc(slices.Clone(staying), func(node string) bool { return c.To.Settings.Nodes[node].Maintenance })
 			if db.AllUnfit(c.From, r.ID, managed) || trait.AsksAllReplicas.Of(r) && len(staying) < len(record.Replicas) {
-				c.Report(r.ID, record.Primary, "%s would have no primary, as no replica may take over from %s now: try again when 'crm status' names a running one under Replication, and otherwise see its warning", r.ID, record.Primary)
+				c.Report(r.ID, record.Primary, "%s would have no primary, as no replica may take over from %s now: try again when 'crm status' names a running one under Replication", r.ID, record.Primary)
 			}
 		}
 	},

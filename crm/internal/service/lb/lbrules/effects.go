@@ -144,7 +144,7 @@ func unfinishedRemnants(c *guard.Case, v lb.View, resource string, removed []bal
 			return slices.ContainsFunc(v.Addresses[a.Node], func(own string) bool { return host(own) == host(r.Address) })
 		})
 		if at >= 0 {
-			c.Report(resource, stops[at].Node, "%s stops on %s, where %s still has connections to its former server %s (%d); 'crm lb drain %[3]s %[4]s --wait' lets them finish first",
+			c.Report(resource, stops[at].Node, "%s stops on %s, where %s still has connections to its former server %s (%d); 'crm lb drain %[3]s %[4]s --wait' lets them finish",
 				state.BaseName(stops[at].Resource), stops[at].Node, resource, r.Address, r.Connections)
 		}
 	}

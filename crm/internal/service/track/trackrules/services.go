@@ -43,7 +43,7 @@ var TestedServiceLeaves = guard.Rule{
 			case slices.Contains(lookup.ActiveNodes(c.From, c.After.Plan.Placement, s.Resource), node):
 				c.Report(s.Resource, node, "%s stops on %s, and %s seems to test it: %s is unmanaged or in maintenance, so it stays there and may serve nobody", name, node, s.Name, s.Resource)
 			case len(s.managedOn) > 0 && clone != "" && overtakes(s.stop, lb.WithVirtualServers(config, s.Resource), c.Actions):
-				c.Report(s.Resource, node, `%s may stop on %s before %s has left, and serves nobody meanwhile; an order with first = %s, then = %[3]s and kind = "Optional" avoids that`, name, node, s.Resource, clone)
+				c.Report(s.Resource, node, `%s may stop on %s before %s has left; an order with first = %s, then = %[3]s and kind = "Optional" avoids that`, name, node, s.Resource, clone)
 			}
 		}
 	},
@@ -99,14 +99,14 @@ func testedStop(st *state.State, t nodetest.Test, service, node string, actions 
 	if len(left) == 0 {
 		return fmt.Sprintf("%s stops wherever it runs, and %s seems to test it: %s may serve nobody until it is back", service, t.Name, t.Resource)
 	}
-	return fmt.Sprintf("%s stops on %s, and %s seems to test it: %s stays there until the script has noticed; to move it first: 'crm resource ban %[4]s %[2]s'", service, node, t.Name, t.Resource)
+	return fmt.Sprintf("%s stops on %s, and %s seems to test it: %s stays there until the script has noticed; first: 'crm resource ban %[4]s %[2]s'", service, node, t.Name, t.Resource)
 }
 
 // TestedServiceUnordered advises an order for each tested service that a change leaves without one, unless that was so before.
 var TestedServiceUnordered = guard.Rule{
 	Code: "tested-service-unordered", Level: finding.Note, On: guard.Apply,
 	Meaning: "A tracked script tests a cloned service that no order ties to the resource. A standby or shutdown may stop the service before the resource has left.",
-	Remedy:  "Add the two orders that the message names.",
+	Remedy:  `Add two orders with first = SERVICE and kind = "Optional": one with then = RESOURCE, and one with then = SCRIPT.`,
 	Judge: func(c *guard.Case) {
 		unordered := func(st *state.State) []nodetest.Service {
 			return slices.DeleteFunc(nodetest.Services(st, c.Now), func(t nodetest.Service) bool { return t.Ordered(st.Config.Policy) })
@@ -114,7 +114,7 @@ var TestedServiceUnordered = guard.Rule{
 		known := unordered(c.From)
 		for _, t := range unordered(c.To) {
 			if !slices.Contains(known, t) {
-				c.Report(t.Resource, "", `%s seems to test %s, which a standby or shutdown may stop before %s has left; add an order with first = %[2]s, then = %[3]s and kind = "Optional", and another with then = %[1]s`,
+				c.Report(t.Resource, "", "%s seems to test %s, which a standby or shutdown may stop before %s has left; add optional orders from %[2]s to %[3]s and to %[1]s",
 					t.Script, t.Service, t.Resource)
 			}
 		}
