@@ -3,6 +3,7 @@ package hosts_test
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -48,6 +49,7 @@ const (
 	cutOff        = "it is cut off"
 	processKilled = "its process is killed"
 	standby       = "its node goes to standby"
+	powerCut      = "all hosts lose power"
 )
 
 // onHosts runs a database's test on clusters of three and of two hosts; without
@@ -71,6 +73,18 @@ func (c *cluster) apart(one, other string) error {
 	return c.lab.AddCuts(hosts.Cut{From: one, To: other, Link: hosts.AllLinks}, hosts.Cut{From: other, To: one, Link: hosts.AllLinks})
 }
 
+// onAll does something to all hosts at the same time.
+func (c *cluster) onAll(do func(name string) error) {
+	c.t.Helper()
+	errs := make([]error, len(c.lab.Hosts()))
+	var all sync.WaitGroup
+	for i, name := range c.lab.Hosts() {
+		all.Go(func() { errs[i] = do(name) })
+	}
+	all.Wait()
+	c.must(errors.Join(errs...))
+}
+
 // befall does it to a primary, and gives what takes it back.
 func (c *cluster) befall(db *database, what, primary string) (undo func()) {
 	c.t.Helper()
@@ -84,6 +98,9 @@ func (c *cluster) befall(db *database, what, primary string) (undo func()) {
 			c.must(c.lab.Cut(primary))
 		}
 		return func() { c.must(c.lab.Heal(primary)) }
+	case powerCut:
+		c.onAll(c.lab.Kill)
+		c.onAll(func(name string) error { return c.lab.Boot(c.t.Context(), name) })
 	case processKilled:
 		mustExec(c.t, c.lab, primary, "pkill", "-9", "-x", db.process)
 	case standby:
@@ -152,8 +169,9 @@ func (c *cluster) primaryFails(db *database) {
 			c.await("another primary after "+f.name, max(60*time.Second, 2*limit(f.limit)), func(s *api.Status) bool {
 				return noticedBy(s, f.name, since) && writes()
 			})
-			outages[f.name] = append(outages[f.name], w.outage(since))
-			c.t.Logf("round %d, %s, %s: %s: %s", round+1, since.Format(time.TimeOnly), primary, f.name, ms(outages[f.name][round]))
+			outage := w.outage(since)
+			outages[f.name] = append(outages[f.name], outage)
+			c.t.Logf("round %d, %s, %s: %s: %s", round+1, since.Format(time.TimeOnly), primary, f.name, ms(outage))
 			undo()
 		}
 	}

@@ -89,25 +89,33 @@ func (c mariaRows) close(context.Context) {
 // told stays, and nobody has to help.
 func TestMariaDB(t *testing.T) {
 	alongside(t)
-	if _, err := os.Stat("/usr/sbin/mariadbd"); err != nil {
+	onHosts(t, 2, func(t *testing.T, count int) {
+		c, db := mariadbCluster(t, count)
+		c.primaryFails(db)
+	})
+}
+
+// mariadbCluster sets the template up on new hosts.
+func mariadbCluster(t *testing.T, count int) (*cluster, *database) {
+	t.Helper()
+	if _, err := os.Stat(hostsRoot() + "/usr/sbin/mariadbd"); err != nil {
 		t.Skip("left out: needs MariaDB (package mariadb-server)")
 	}
 	text, err := os.ReadFile("../../examples/mariadb-replica/mariadb.hcl")
 	if err != nil {
 		t.Fatal(err)
 	}
-	onHosts(t, 2, func(t *testing.T, count int) {
-		c := newClusterOn(t, hosts.Config{Count: count, Links: 1, WithClient: true})
-		for _, name := range c.lab.Hosts() {
-			mustExec(t, c.lab, name, "bash", "-c", prepareMariaDB)
-		}
-		c.configure("", strings.NewReplacer("192.0.2.104/24", "10.77.0.100/24", "192.0.2.105/24", "10.77.0.101/24", `secret("replicator")`, `"secret"`).Replace(string(text)))
-		c.primaryFails(&database{
-			resource: "db", process: "mariadbd", connect: connectMariaDB,
-			ready:   func(s *api.Status) bool { return c.mayFail(s) && c.takesOver() },
-			mishaps: []mishap{{hostKilled, 8 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, 6 * time.Second}, {standby, 3 * time.Second}},
-		})
-	})
+	c := newClusterOn(t, hosts.Config{Count: count, Links: 1, WithClient: true})
+	t.Log(mustExec(t, c.lab, "n1", "mariadbd", "--version"))
+	for _, name := range c.lab.Hosts() {
+		mustExec(t, c.lab, name, "bash", "-c", prepareMariaDB)
+	}
+	c.configure("", strings.NewReplacer("192.0.2.104/24", "10.77.0.100/24", "192.0.2.105/24", "10.77.0.101/24", `secret("replicator")`, `"secret"`).Replace(string(text)))
+	return c, &database{
+		resource: "db", process: "mariadbd", connect: connectMariaDB,
+		ready:   func(s *api.Status) bool { return c.mayFail(s) && c.takesOver() },
+		mishaps: []mishap{{hostKilled, 8 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, 6 * time.Second}, {standby, 3 * time.Second}},
+	}
 }
 
 // takesOver says whether a replica may take over.

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -24,25 +25,41 @@ func postgresUnit(t *testing.T, version string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return strings.NewReplacer("192.0.2.102/24", "10.77.0.100/24", "192.0.2.103/24", "10.77.0.101/24", `secret("replicator")`, `"secret"`, "/15/", "/"+version+"/").Replace(string(text))
+	return strings.NewReplacer("192.0.2.102/24", "10.77.0.100/24", "192.0.2.103/24", "10.77.0.101/24", "/15/", "/"+version+"/").Replace(string(text))
 }
 
-// prepare is what the manual asks for on each node.
+// prepare is what the manual asks for on each node. Its arguments are the version and the statement that makes the role.
 const prepare = `set -e
 v=$0
 cat >>/etc/postgresql/$v/main/pg_hba.conf <<END
-host all         all        samenet scram-sha-256
+host all         replicator samenet scram-sha-256
 host replication replicator samenet scram-sha-256
 END
 sed -i "s/^#*listen_addresses.*/listen_addresses = '*'/" /etc/postgresql/$v/main/postgresql.conf
+install -d -m 700 /var/lib/holdfast/secrets
+(umask 077; echo secret >/var/lib/holdfast/secrets/replicator)
 cd /
 if [ "$(hostname)" = n1 ]; then
 	pg_ctlcluster $v main start
-	su postgres -c "psql -qc \"CREATE ROLE replicator SUPERUSER LOGIN REPLICATION PASSWORD 'secret'\" -c 'CREATE TABLE written (id int)'"
+	runuser -u postgres -- psql -h /run/postgresql -qc "$1" -c 'CREATE TABLE written (id int)'
 	pg_ctlcluster $v main stop
 else
 	rm -rf /var/lib/postgresql/$v/main/*
 fi`
+
+// createRole is the manual's statement for the role of the replicas.
+func createRole(t *testing.T) string {
+	t.Helper()
+	manual, err := os.ReadFile("../../docs/postgresql.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	line := regexp.MustCompile(`(?m)^ +.*CREATE ROLE replicator .*$`).Find(manual)
+	if line == nil {
+		t.Fatal("the manual makes no role")
+	}
+	return strings.Replace(string(line), "…", "secret", 1)
+}
 
 // health is what a load balancer gets from a node.
 func (c *cluster) health(name, path string) int {
@@ -106,23 +123,34 @@ func TestPostgresAsync(t *testing.T) {
 	postgresFails(t, "async")
 }
 
-func postgresFails(t *testing.T, mode string) {
-	found, _ := filepath.Glob("/etc/postgresql/*/main/postgresql.conf")
+// postgresCluster sets the template up on new hosts.
+func postgresCluster(t *testing.T, count int, mode string) (*cluster, *database) {
+	t.Helper()
+	found, _ := filepath.Glob(hostsRoot() + "/etc/postgresql/*/main")
 	if len(found) == 0 {
 		t.Skip("left out: needs PostgreSQL (package postgresql)")
 	}
-	version := strings.Split(found[len(found)-1], "/")[3]
+	version := filepath.Base(filepath.Dir(found[len(found)-1]))
+	c := newClusterOn(t, hosts.Config{Count: count, Links: 1, WithClient: true})
+	t.Log(mustExec(t, c.lab, "n1", "/usr/lib/postgresql/"+version+"/bin/postgres", "--version"))
+	for _, name := range c.lab.Hosts() {
+		mustExec(t, c.lab, name, "bash", "-c", prepare, version, createRole(t))
+	}
+	c.configure("health-port = 8008", strings.Replace(postgresUnit(t, version), `"sync"`, strconv.Quote(mode), 1))
+	return c, &database{
+		resource: "db", process: "postgres", connect: connectPostgres, mayLose: mode == "async",
+		ready: func(s *api.Status) bool {
+			return saying(s, "db-serves", "yes") == count && c.replicated() && c.mayFail(s)
+		},
+		mishaps: []mishap{{hostKilled, 6 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, 6 * time.Second}, {standby, 1500 * time.Millisecond}},
+	}
+}
+
+func postgresFails(t *testing.T, mode string) {
 	for _, count := range []int{3, 2} {
 		t.Run(fmt.Sprint(count), func(t *testing.T) {
-			c := newClusterOn(t, hosts.Config{Count: count, Links: 1, WithClient: true})
-			for _, name := range c.lab.Hosts() {
-				mustExec(t, c.lab, name, "bash", "-c", prepare, version)
-			}
-			c.configure("health-port = 8008", strings.Replace(postgresUnit(t, version), `"sync"`, strconv.Quote(mode), 1))
-			ready := func(s *api.Status) bool {
-				return saying(s, "db-serves", "yes") == count && c.replicated() && c.mayFail(s)
-			}
-			c.await("a primary with replicas", 90*time.Second, ready)
+			c, db := postgresCluster(t, count, mode)
+			c.await("a primary with replicas", 90*time.Second, db.ready)
 			for _, name := range c.lab.Hosts() {
 				want := map[bool]string{true: "/primary", false: "/replica?lag=16MB"}[name == c.promoted("db")]
 				for _, path := range []string{"/primary", "/replica?lag=16MB"} {
@@ -134,9 +162,6 @@ func postgresFails(t *testing.T, mode string) {
 			if nice := mustExec(t, c.lab, "n1", "sh", "-c", "ps -o ni= -p $(pgrep -o -x postgres)"); strings.Contains(nice, "-") {
 				t.Errorf("the server has inherited the daemon's priority: nice %s", nice)
 			}
-			db := &database{resource: "db", process: "postgres", connect: connectPostgres, ready: ready, mayLose: mode == "async", mishaps: []mishap{
-				{hostKilled, 6 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, 6 * time.Second}, {standby, 1500 * time.Millisecond},
-			}}
 			c.primaryFails(db)
 		})
 	}

@@ -17,12 +17,15 @@ import (
 )
 
 // newLab makes machines, or skips the test where that is not possible.
+// hostsRoot is the system that the hosts boot, as packaging/make-test-root makes one; "" is this machine's.
+func hostsRoot() string { return os.Getenv("HOLDFAST_HOSTS_ROOT") }
+
 func newLab(t *testing.T, cfg hosts.Config) *hosts.Lab {
 	t.Helper()
 	if reasons := hosts.Missing(cfg.WithSystemd); len(reasons) > 0 {
 		t.Skipf("left out: %s", strings.Join(reasons, "; "))
 	}
-	cfg.Dir = t.TempDir()
+	cfg.Dir, cfg.Root = t.TempDir(), hostsRoot()
 	cfg.Logger = hclog.New(&hclog.LoggerOptions{Name: "hosts", Level: hclog.Info, Output: testWriter{t}})
 	began := time.Now()
 	lab, err := hosts.New(t.Context(), cfg)

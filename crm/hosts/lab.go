@@ -33,6 +33,8 @@ type Config struct {
 	// WithClient makes the client a host, too: one without systemd, in which
 	// commands can be run. It is no part of Hosts.
 	WithClient bool
+	// Root is a folder with the system that the hosts boot; empty: this machine's.
+	Root string
 	// Files are put into every host before it boots first.
 	Files []File
 	// Dir keeps the hosts' consoles (NAME.console); empty: they are not kept.

@@ -94,9 +94,9 @@ func (h *host) overlay(folder string) error {
 			return err
 		}
 	}
-	lower := folder
+	lower := filepath.Join(h.lab.cfg.Root, folder)
 	if _, err := os.Stat(filepath.Join(commonDir, folder)); err == nil {
-		lower = filepath.Join(commonDir, folder) + ":" + folder
+		lower = filepath.Join(commonDir, folder) + ":" + lower
 	}
 	options := fmt.Sprintf("lowerdir=%s,upperdir=%s/upper,workdir=%s/work", lower, place, place)
 	if err := unix.Mount("overlay", root, "overlay", 0, options); err != nil {
@@ -105,7 +105,7 @@ func (h *host) overlay(folder string) error {
 	return nil
 }
 
-// makeRoot makes a host's disk: an overlay over this machine's root, with the
+// makeRoot makes a host's disk: an overlay over this machine's root or Config.Root, with the
 // identity of a machine of its own. It runs on the keeper's thread.
 func (h *host) makeRoot() error {
 	if err := h.overlay("/"); err != nil {
@@ -116,7 +116,7 @@ func (h *host) makeRoot() error {
 		return err
 	}
 	for _, point := range systemFolders {
-		if !slices.Contains(points, point) {
+		if !slices.Contains(points, filepath.Join(h.lab.cfg.Root, point)) {
 			continue
 		}
 		if err := h.overlay(point); err != nil {

@@ -14,7 +14,8 @@
 #                              host replication replicator samenet scram-sha-256
 #      and keep, as first rule local all postgres peer
 #   3. where the data is that counts, while PostgreSQL runs there for a moment
-#                              CREATE ROLE replicator SUPERUSER LOGIN REPLICATION PASSWORD '…'
+#                              SET password_encryption = 'scram-sha-256';
+#                              CREATE ROLE replicator SUPERUSER LOGIN REPLICATION PASSWORD '…';
 #   4. on the other nodes, empty the data folder while no server runs: they make a copy
 #      by themselves. Debian's package has put a new database there
 #   5. the password into /var/lib/holdfast/secrets/replicator on every node
