@@ -1,11 +1,12 @@
 package callback
 
 import (
-	"bytes"
 	"encoding/xml"
 	"fmt"
 	"io"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // element is one element of an XML document, without the text between elements.
@@ -89,9 +90,7 @@ func (e *element) write(w io.Writer, depth int) {
 	indent := strings.Repeat("  ", depth)
 	fmt.Fprintf(w, "%s<%s", indent, e.XMLName.Local)
 	for _, a := range e.Attrs {
-		var value bytes.Buffer
-		_ = xml.EscapeText(&value, []byte(a.Value)) // a buffer takes everything
-		fmt.Fprintf(w, " %s=\"%s\"", a.Name.Local, value.Bytes())
+		fmt.Fprintf(w, " %s=\"%s\"", a.Name.Local, plain.XML(a.Value))
 	}
 	if len(e.Children) == 0 {
 		fmt.Fprintln(w, "/>")

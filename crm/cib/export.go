@@ -17,7 +17,7 @@ const ExportSchema = "pacemaker-3.9"
 // Export writes a configuration as a CIB without status, for Pacemaker and for
 // tools that read its XML. Reading it back gives the same configuration. Ids are
 // made where there are none, unique and valid in XML; the same configuration
-// always gives the same text. It fails on a value that XML cannot hold.
+// always gives the same text. A character that XML cannot hold becomes U+FFFD.
 func Export(cfg *policy.Config, w io.Writer) error {
 	return (&Document{Config: cfg}).Export(w)
 }

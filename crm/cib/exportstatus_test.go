@@ -80,3 +80,17 @@ func TestServicesCannotSpoilAnExport(t *testing.T) {
 		t.Errorf("got %+v at %v", again.Status, again.ExecutionDate)
 	}
 }
+
+func TestNoTextOfAConfigurationSpoilsAnExport(t *testing.T) {
+	const text = "a\x1b[1m\x00\xff\u202eb"
+	set := []policy.NVSet{{Pairs: []policy.Pair{{Name: text, Value: text}}}}
+	again := exported(t, &Document{Config: &policy.Config{
+		Options: set, Nodes: []policy.Node{{ID: "n1", Name: "n1", Attributes: set}},
+		Resources: []policy.Resource{{ID: "web", Kind: policy.Primitive, Class: "systemd", Type: "web", Description: text, Params: set, Meta: set}},
+	}}).Config
+	for _, got := range []string{again.Resources[0].Description, again.Resources[0].Params[0].Pairs[0].Value, again.Nodes[0].Attributes[0].Pairs[0].Name} {
+		if got != "a\ufffd[1m\ufffd\ufffd\u202eb" {
+			t.Errorf("it became %q", got)
+		}
+	}
+}

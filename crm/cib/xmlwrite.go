@@ -2,11 +2,13 @@ package cib
 
 import (
 	"bufio"
-	"encoding/xml"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"unicode/utf8"
+
+	printable "github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // newElement makes an element; attributes come as name and value in turn, and
@@ -43,7 +45,7 @@ func (e *element) setOptional(name string, value *string) {
 // write prints the tree with two blanks for each level. An element named "!" is
 // a comment.
 func (e *element) write(w io.Writer) error {
-	if err := e.printable(); err != nil {
+	if err := e.checkNames(); err != nil {
 		return err
 	}
 	out := bufio.NewWriter(w)
@@ -56,14 +58,15 @@ func (e *element) print(out *bufio.Writer, depth int) {
 	indent := strings.Repeat("  ", depth)
 	out.WriteString(indent)
 	if e.name == "!" {
-		fmt.Fprintf(out, "<!-- %s -->\n", strings.ReplaceAll(e.attr("text"), "--", "- -"))
+		fmt.Fprintf(out, "<!-- %s -->\n", strings.ReplaceAll(printable.Part(e.attr("text")), "--", "- -"))
 		return
+	}
+	if slices.ContainsFunc(e.attrs, func(a attribute) bool { return strings.ContainsFunc(a.value, notXML) || !utf8.ValidString(a.value) }) {
+		out.WriteString("<!-- below, U+FFFD stands for characters that XML cannot hold -->\n" + indent)
 	}
 	out.WriteString("<" + e.name)
 	for _, a := range e.attrs {
-		fmt.Fprintf(out, ` %s="`, a.name)
-		_ = xml.EscapeText(out, []byte(a.value)) // out remembers errors
-		out.WriteByte('"')
+		fmt.Fprintf(out, ` %s="%s"`, a.name, printable.XML(a.value))
 	}
 	if len(e.children) == 0 {
 		out.WriteString("/>\n")
@@ -76,13 +79,9 @@ func (e *element) print(out *bufio.Writer, depth int) {
 	fmt.Fprintf(out, "%s</%s>\n", indent, e.name)
 }
 
-// printable reports a value that XML cannot hold: XML has no form at all for
-// most control characters.
-func (e *element) printable() error {
+// checkNames reports a name that XML cannot hold.
+func (e *element) checkNames() error {
 	for _, a := range e.attrs {
-		if i := strings.IndexFunc(a.value, notXML); i >= 0 || !utf8.ValidString(a.value) {
-			return fmt.Errorf("<%s id=%q>: the value of %s holds a character that XML cannot hold: %q", e.name, e.attr("id"), a.name, a.value)
-		}
 		if !isXMLName(a.name) {
 			return fmt.Errorf("<%s id=%q>: %q cannot be the name of an attribute in XML", e.name, e.attr("id"), a.name)
 		}
@@ -91,13 +90,14 @@ func (e *element) printable() error {
 		return fmt.Errorf("%q cannot be the name of an element in XML", e.name)
 	}
 	for _, c := range e.children {
-		if err := c.printable(); err != nil {
+		if err := c.checkNames(); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// notXML is true of most control characters, for which XML has no form at all.
 func notXML(r rune) bool {
 	return r < 0x20 && r != '\t' && r != '\n' && r != '\r' || r >= 0xd800 && r <= 0xdfff || r == 0xfffe || r == 0xffff || r > 0x10ffff
 }

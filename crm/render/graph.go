@@ -1,7 +1,6 @@
 package render
 
 import (
-	"encoding/xml"
 	"fmt"
 	"io"
 	"slices"
@@ -9,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -105,19 +105,19 @@ func drawArrows(out *strings.Builder, b *box, left, width []float64) {
 func drawBox(out *strings.Builder, b *box, x float64) {
 	a := b.action
 	if a.Kind == policy.PseudoAction {
-		fmt.Fprintf(out, `<circle cx="%.0f" cy="%.1f" r="%.0f" fill="#99a"><title>%s</title></circle>`+"\n", x+dot/2, b.y, dot/2, escaped(a.ID))
+		fmt.Fprintf(out, `<circle cx="%.0f" cy="%.1f" r="%.0f" fill="#99a"><title>%s</title></circle>`+"\n", x+dot/2, b.y, dot/2, plain.XML(a.ID))
 		return
 	}
 	fill, line := colors(a)
 	fmt.Fprintf(out, `<g><title>%s</title><rect x="%.0f" y="%.1f" width="%.0f" height="%.0f" rx="4" fill="%s" stroke="%s"/>`,
-		escaped(a.ID+"\n"+why(a.Reasons)), x, b.y-boxHeight/2, boxWidth(a), boxHeight, fill, line)
+		plain.XML(a.ID+"\n"+why(a.Reasons)), x, b.y-boxHeight/2, boxWidth(a), boxHeight, fill, line)
 	first := b.y - 3
 	if a.Node == "" {
 		first = b.y + 4
 	}
-	fmt.Fprintf(out, `<text x="%.0f" y="%.1f">%s</text>`, x+7, first, escaped(ActionText(*a)))
+	fmt.Fprintf(out, `<text x="%.0f" y="%.1f">%s</text>`, x+7, first, plain.XML(ActionText(*a)))
 	if a.Node != "" {
-		fmt.Fprintf(out, `<text x="%.0f" y="%.1f" fill="#556">%s</text>`, x+7, b.y+11, escaped(a.Node))
+		fmt.Fprintf(out, `<text x="%.0f" y="%.1f" fill="#556">%s</text>`, x+7, b.y+11, plain.XML(a.Node))
 	}
 	out.WriteString("</g>\n")
 }
@@ -136,12 +136,6 @@ func colors(a *policy.Action) (fill, line string) {
 		return "#e6dcf8", "#85c"
 	}
 	return "#e4eefb", "#8ac"
-}
-
-func escaped(s string) string {
-	var b strings.Builder
-	_ = xml.EscapeText(&b, []byte(s)) // a strings.Builder takes everything
-	return b.String()
 }
 
 // Dot writes the graph of a plan in Graphviz's language: a box for each action,

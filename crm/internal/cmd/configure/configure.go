@@ -47,7 +47,7 @@ passwords, and the values of names that match the shell pattern.`,
 			if len(args) > 0 {
 				return showSelected(cmd.Context(), app, set, args)
 			}
-			return app.ShowAsIs(c, func() string { return DocumentsText(set) })
+			return app.ShowAsIs(c, func() string { return app.Source(DocumentsText(set)) })
 		},
 	}
 }

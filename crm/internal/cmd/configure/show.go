@@ -169,7 +169,7 @@ func ShowBlocks(a *console.App, blocks []ShownBlock) error {
 		for _, b := range blocks {
 			texts = append(texts, strings.TrimRight(b.Text, "\n")+"\n")
 		}
-		return strings.Join(slices.Compact(texts), "\n")
+		return a.Source(strings.Join(slices.Compact(texts), "\n"))
 	})
 }
 

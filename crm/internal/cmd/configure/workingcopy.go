@@ -217,7 +217,7 @@ func newConfigureSave(app *console.App) *cobra.Command {
 			defer noteUnsaved(cmd.Context(), app)
 			text := savedText(set, filepath.Base(args[0]))
 			if args[0] == "-" {
-				return app.PrintAsIs("%s", text)
+				return app.PrintAsIs("%s", app.Source(text))
 			}
 			return app.WriteFile(args[0], []byte(text), 0o600)
 		},

@@ -65,6 +65,15 @@ func (a *App) Print(format string, args ...any) error {
 // PrintAsIs writes text that programs read as well, such as a configuration.
 func (a *App) PrintAsIs(format string, args ...any) error { return a.printTo(a.Out, format, args...) }
 
+// Source is the text of a configuration as it is printed: exact for a file or a pipe, and with escapes in place of
+// control characters for a terminal.
+func (a *App) Source(text string) string {
+	if a.Terminal {
+		return plain.Escaped(text)
+	}
+	return text
+}
+
 func (a *App) printTo(out io.Writer, format string, args ...any) error {
 	_, err := fmt.Fprintf(out, format, args...)
 	if p, ok := out.(*screen.Prose); ok && err == nil {

@@ -72,7 +72,7 @@ func newHistoryShow(app *console.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return app.ShowAsIs(c, func() string { return configure.DocumentsText(c.Set()) })
+			return app.ShowAsIs(c, func() string { return app.Source(configure.DocumentsText(c.Set())) })
 		},
 	}
 }

@@ -122,12 +122,19 @@ func editValueOnce(ctx context.Context, a *console.App, kind string, v configure
 // dropOverride removes a value that an agent or crm_attribute has set, if it hides
 // the one that was just written into the configuration.
 func dropOverride(ctx context.Context, a *console.App, which api.Attribute, want *string) error {
-	got, err := a.API().Attribute(ctx, which)
-	if err != nil || got.Value == nil || want != nil && *got.Value == *want {
+	exact := a.NewClient() // the usual one makes values fit for a terminal
+	defer exact.Close()
+	before, err := exact.Attribute(ctx, which)
+	if err != nil || before.Value == nil || want != nil && *before.Value == *want {
 		return err
 	}
-	a.Note("The value of %s that was set outside the configuration is removed.", which.Name)
-	_, err = a.API().SetAttribute(ctx, which)
+	if _, err = a.API().SetAttribute(ctx, which); err != nil {
+		return err
+	}
+	after, err := exact.Attribute(ctx, which) // HCL normalises Unicode, so a value may differ without an override
+	if err == nil && (after.Value == nil || *after.Value != *before.Value) {
+		a.Note("The value of %s that was set outside the configuration is removed.", which.Name)
+	}
 	return err
 }
 

@@ -62,7 +62,7 @@ func protect(h http.Header) {
 func markup(name string, data any) (template.HTML, error) {
 	var b strings.Builder
 	err := templates().ExecuteTemplate(&b, name, data)
-	return template.HTML(b.String()), err
+	return template.HTML(plain.Page(b.String())), err
 }
 
 // sendPage puts a page into the layout.
