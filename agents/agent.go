@@ -128,6 +128,10 @@ type Request struct {
 
 	// Elsewhere says of a validate-all that another node of the cluster runs the resource now.
 	Elsewhere bool
+
+	// Routine says of a validate-all that the node asks it at intervals, and that no person waits for the answer. The
+	// agent leaves out what is costly or could disturb the service, and puts no changing figures into its reason.
+	Routine bool
 }
 
 // Result is what came of a Request.

@@ -30,7 +30,6 @@ func (a *Agent) validate(_ context.Context, req agents.Request, c config) agents
 	s := a.find(c)
 	own := a.traces.others(c, s.dev)
 	doubts := c.doubts(s)
-	taken := c.taken(t, s, own, req.Elsewhere)
 	unfit := c.fits(s)
 	lasting := errors.Join(c.knownType(), c.refusedOption(s)) // a device or a directory may come with another resource
 	if errors.As(unfit, new(errOtherType)) {
@@ -46,7 +45,10 @@ func (a *Agent) validate(_ context.Context, req agents.Request, c config) agents
 		}
 		return r
 	}
-	if taken != "" {
+	if req.Routine { // the rest opens the device exclusively, and searches all processes
+		return outcome.Of(agents.OK, "%s", strings.Join(doubts, "; "))
+	}
+	if taken := c.taken(t, s, own, req.Elsewhere); taken != "" {
 		r := outcome.Of(agents.ErrGeneric, "%s", strings.Join(append(doubts, taken), "; "))
 		r.Aside = c.writtenAt(t, s, runningTools)
 		return r

@@ -99,6 +99,9 @@ func (a *Agent) validate(ctx context.Context, req agents.Request, s settings) ag
 	if word := program.ShellOperator(s.command); word != "" {
 		return outcome.Of(agents.OK, "parameter command: no shell runs it, so the program gets %q as an argument; leave that out, or write sh -c '…'", word)
 	}
+	if req.Routine { // the rest connects to the service
+		return outcome.OK()
+	}
 	return outcome.Of(agents.OK, "%s", cmp.Or(a.readyDoubt(ctx, s, req.Elsewhere), a.foreignPidfile(s, req.Elsewhere)))
 }
 

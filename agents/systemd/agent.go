@@ -66,7 +66,8 @@ type Agent struct {
 	subs map[*subscription]struct{}
 	shut bool
 
-	apart Apart // under mu
+	apart     Apart                 // under mu
+	triggered map[string]triggering // under mu; by the unit that has failed
 }
 
 var (
@@ -82,7 +83,7 @@ func New(cfg Config) *Agent {
 	if log == nil {
 		log = hclog.NewNullLogger()
 	}
-	return &Agent{cfg: cfg, log: log, dial: make(chan struct{}, 1), subs: map[*subscription]struct{}{}}
+	return &Agent{cfg: cfg, log: log, dial: make(chan struct{}, 1), subs: map[*subscription]struct{}{}, triggered: map[string]triggering{}}
 }
 
 // Close ends the connection. Operations that still run fail.
@@ -134,7 +135,7 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 		agents.Stop:        a.stop,
 		agents.Monitor:     a.monitor,
 		agents.Reload:      a.reload,
-		agents.ValidateAll: a.validate,
+		agents.ValidateAll: func(ctx context.Context, name string) agents.Result { return a.validate(ctx, name, req.Routine) },
 	}[req.Action]
 	if r, refused := outcome.Refusal(ctx, req, "a systemd unit", ok); refused {
 		return r

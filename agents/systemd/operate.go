@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/godbus/dbus/v5"
@@ -159,6 +160,8 @@ func (a *Agent) monitor(ctx context.Context, name string) agents.Result {
 	switch {
 	case s.up() && mainGone(s):
 		return outcome.Of(agents.NotRunning, "main process %d of %s is gone, though systemd still says %s", s.MainPID, u.name, s)
+	case s.up() && slices.Contains(triggerSuffixes, suffixOf(u.id)):
+		return a.byTriggered(ctx, u)
 	case s.up():
 		return a.byParts(ctx, u, s, outcome.OK())
 	case s.Load == "not-found":

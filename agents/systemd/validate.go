@@ -3,6 +3,7 @@ package systemd
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path"
@@ -18,7 +19,7 @@ import (
 
 // validate says whether the unit could be started here, and warns of one that
 // systemd starts at boot by itself.
-func (a *Agent) validate(ctx context.Context, name string) agents.Result {
+func (a *Agent) validate(ctx context.Context, name string, routine bool) agents.Result {
 	u, _, err := a.find(ctx, name)
 	if err != nil {
 		return lost(ctx, "check of "+name, err)
@@ -29,17 +30,17 @@ func (a *Agent) validate(ctx context.Context, name string) agents.Result {
 	}
 	if err := unusable(u, s); err != nil {
 		r := refused(err)
-		if r.Status == agents.NotInstalled {
+		if r.Status == agents.NotInstalled && !routine {
 			r.Reason += meant(name, a.installed(ctx))
 		}
-		return r
-	}
-	if r := a.program(ctx, u); r.Code != agents.OK {
 		return r
 	}
 	if why := a.tangled(ctx, u); why != "" {
 		r := outcome.Of(agents.ErrInstalled, "%s", why)
 		r.Lasting = true
+		return r
+	}
+	if r := a.needs(ctx, u); r.Code != agents.OK {
 		return r
 	}
 	var file string
@@ -78,12 +79,17 @@ func (a *Agent) program(ctx context.Context, u unit) agents.Result {
 		if !ok || !filepath.IsAbs(file) {
 			continue
 		}
-		if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
+		if info, err := os.Stat(file); err == nil && info.Mode()&0o111 == 0 {
+			return refused(fmt.Errorf("unit %s starts %s, which is not executable on this node", u.name, file))
+		} else if errors.Is(err, fs.ErrNotExist) {
 			r := outcome.Of(agents.ErrInstalled, "unit %s starts %s, which is not there on this node", u.name, file)
 			r.Absent = file
 			r.Lasting = strings.HasPrefix(file, "/usr/") || strings.HasPrefix(file, "/bin/") || strings.HasPrefix(file, "/sbin/") // others may lie on a disk that comes with a resource
 			return r
 		}
+	}
+	if r := a.account(ctx, u); r.Code != agents.OK {
+		return r
 	}
 	return a.environment(ctx, u)
 }

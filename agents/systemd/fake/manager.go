@@ -259,6 +259,14 @@ func (m *Manager) property(u *state, name string) (any, bool) {
 			}
 		}
 		return before, true
+	case "Triggers":
+		triggers := []string{}
+		for _, other := range m.units {
+			if slices.Contains(other.TriggeredBy, u.Name) {
+				triggers = append(triggers, other.Name)
+			}
+		}
+		return triggers, true
 	case "CanReload":
 		return u.Load == "loaded", true
 	case "ConditionResult", "AssertResult":
