@@ -91,7 +91,7 @@ func (d *Daemon) Cluster() api.Cluster {
 		Name: v.ClusterName, ID: v.ClusterID, Self: v.SelfName, Leader: v.LeaderName, Term: v.Term, Quorum: v.Quorum,
 		DiskAge: v.DiskAge.Milliseconds(), Disk: d.disk(), Voters: v.Voters(), Format: v.Format, Strays: d.strays.list(d.machine.State(), d.name),
 	}
-	c.AtBoot, c.FailureTimeout = d.enabled.list(), time.Duration(d.failureTimeout.Load())
+	c.AtBoot, c.FailureTimeout = d.atBoot().Sentences(), time.Duration(d.failureTimeout.Load())
 	c.Unfit, c.LostAlerts = d.lacks().Sentences(), d.lostAlerts.Warnings(time.Now())
 	c.Unmended, c.Stalled = d.unmended(), v.Quorum && d.stall.lasts(time.Now())
 	c.ShutOut = d.shutOut(v)

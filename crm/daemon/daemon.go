@@ -53,9 +53,11 @@ type Daemon struct {
 	strays         strays
 	asides         strays     // by resource, the other directory on which its disk is mounted
 	publishing     sync.Mutex // held while these are brought to the log
-	enabled        enabledUnits
+	intruders      intruders
 	unfit          unfitness
-	failedLogins   foundFaults // at fence devices
+	patrolled      foundFaults
+	sensitive      func(params map[string]string) []string // finds the values that stay out of the log
+	failedLogins   foundFaults                             // at fence devices
 	firewall       firewallWatch
 	stall          stall
 	lostAlerts     dispatch.Losses
@@ -179,9 +181,9 @@ func (d *Daemon) open(ctx context.Context, member membership.Config) error {
 		return errors.Join(err, d.agents.Close())
 	}
 	d.started = time.Now()
-	sensitive := d.sensitiveValues()
+	d.sensitive = d.sensitiveValues()
 	d.fenceExec = fenceexec.New(fenceexec.Config{
-		Agents: discreetAgents{d.agents.stonith.run, func() []string { return d.fenceSecrets(sensitive) }}, Devices: d.device, Unusable: d.lacksSecret,
+		Agents: discreetAgents{d.agents.stonith.run, func() []string { return d.fenceSecrets(d.sensitive) }}, Devices: d.device, Unusable: d.lacksSecret,
 		Clock: fenceexec.SystemClock{}, Log: d.log.Named("fencing"),
 	})
 	d.agents.databases.Join(databaseCluster{d})
@@ -191,7 +193,7 @@ func (d *Daemon) open(ctx context.Context, member membership.Config) error {
 	d.agents.mariadb.Join(databaseCluster{d})
 	d.agents.track.Join(databaseCluster{d})
 	d.exec = executor.New(executor.Config{
-		Node: d.name, Incarnation: d.member.View().Incarnation, Agents: d.agents.Lookup, Report: d.report, Sensitive: sensitive,
+		Node: d.name, Incarnation: d.member.View().Incarnation, Agents: d.agents.Lookup, Report: d.report, Sensitive: d.sensitive,
 		Regained: d.regained, FoundAside: d.foundAside, Names: d.nameServers(), LeftAlone: d.leftAlone, RuledOut: d.ruledOut,
 		Secret: d.secret, RunDir: startedDir(cfg.RunDir), Logger: d.log.Named("executor"),
 	})
@@ -265,7 +267,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 	for _, loop := range []func(context.Context){
 		d.runController, d.runJoin, d.runExecutor, d.runReports, d.runFenceLoop, d.runFenceTests,
 		d.runSettings, d.runRoles, d.runAlerts, d.runNotify, d.runSelfFencing, d.runKeys,
-		d.machine.past.Run, d.runHistory, d.runQuorumNews, d.runLinkFaults, d.runStrays, d.runFirewall, d.joinBalancing, d.announceAfterSplits,
+		d.machine.past.Run, d.runHistory, d.runQuorumNews, d.runLinkFaults, d.runStrays, d.runPatrol, d.runFirewall, d.joinBalancing, d.announceAfterSplits,
 		d.announceAfterDoubts, d.runFenceLogins,
 	} {
 		d.work.Go(func() { loop(life) })

@@ -27,12 +27,23 @@ func (f *foundFaults) list() fault.List {
 
 // lacks are the faults for which resources would not start here.
 func (d *Daemon) lacks() fault.List {
-	return slices.Concat(d.unfit.list(), d.enabled.writers.list(), d.failedLogins.list())
+	out := slices.Concat(d.unfit.list(), d.intruders.writers.list(), d.failedLogins.list())
+	for _, f := range d.patrolled.list().Of(fault.Lacks...) {
+		if !slices.Contains(out, f) { // after a restart the patrol begins with all that was told
+			out = append(out, f)
+		}
+	}
+	return out
+}
+
+// atBoot are the faults by which this node would start a resource by itself.
+func (d *Daemon) atBoot() fault.List {
+	return slices.Concat(d.patrolled.list().Of(fault.StartsAtBoot), d.intruders.rival.list())
 }
 
 // ownFaults are all that this node finds wrong with itself now, but for single links.
 func (d *Daemon) ownFaults(s *state.State) fault.List {
-	c, out := d.Cluster(), slices.Concat(d.lacks(), d.balancingFaults(), d.strays.faults(fault.Stray), d.asides.faults(fault.MountedAside))
+	c, out := d.Cluster(), slices.Concat(d.lacks(), d.atBoot(), d.patrolled.list().Of(fault.Hazards...), d.balancingFaults(), d.strays.faults(fault.Stray), d.asides.faults(fault.MountedAside))
 	add := func(code finding.Code, texts ...string) {
 		for _, text := range texts {
 			if text != "" {
@@ -40,7 +51,6 @@ func (d *Daemon) ownFaults(s *state.State) fault.List {
 			}
 		}
 	}
-	add(fault.StartsAtBoot, c.AtBoot...)
 	add(fault.StateGone, api.Cluster{Self: c.Self, StateGone: c.StateGone}.ForOthers())
 	add(fault.NoWatchdog, c.Unwatched...)
 	add(fault.TableDamaged, c.Unmended...)
@@ -56,8 +66,10 @@ func (d *Daemon) ownFaults(s *state.State) fault.List {
 // publishFaults brings this node's faults to the log, for placement and for the status on every node.
 func (d *Daemon) publishFaults(ctx context.Context) {
 	d.publish(ctx, func(s *state.State, told fault.List) fault.List {
-		if d.unfit.Load() == nil { // a new daemon has not looked yet, and must not draw resources here meanwhile
-			return slices.Concat(told.Of(fault.SecretMissing, fault.CannotStart), d.ownFaults(s), told.Of(fault.LinkDown))
+		if d.patrolled.Load() == nil || d.unfit.Load() == nil { // a new daemon has not looked yet, and must not draw resources here meanwhile
+			own := d.ownFaults(s)
+			kept := told.Of(append([]finding.Code{fault.SecretMissing, fault.CannotStart, fault.StartsAtBoot}, fault.Hazards...)...)
+			return slices.Concat(slices.DeleteFunc(kept, func(f fault.Fault) bool { return slices.Contains(own, f) }), own, told.Of(fault.LinkDown))
 		}
 		return slices.Concat(d.ownFaults(s), told.Of(fault.LinkDown))
 	})

@@ -117,7 +117,6 @@ func (d *Daemon) runStrays(ctx context.Context) {
 			}
 			d.strays.keep(names)
 			disks.follow(d.agents.mounts, all)
-			d.enabled.askAgain(allowed)
 			d.unfit.follow(st, d.name)
 		}
 		d.asides.keep(names) // a probe may have found one that nobody would look at again
@@ -133,9 +132,8 @@ func (d *Daemon) runStrays(ctx context.Context) {
 			d.lookForStray(ctx, &all[next], next < mayRun)
 			next++
 		}
-		d.lookForEnabled(ctx)
-		d.enabled.lookForKeepalived(all)
-		d.enabled.lookForWriters()
+		d.intruders.lookForKeepalived(all)
+		d.intruders.lookForWriters(all[:mayRun])
 		for _, device := range d.unfit.look(st, d.name, d.lacksFor) {
 			d.probeAgain(ctx, device)
 		}
@@ -187,7 +185,7 @@ func (d *Daemon) lookForStray(ctx context.Context, a *policy.Action, allowed boo
 		d.strays.note(a.Resource, "")
 		return
 	}
-	r, err := d.askAside(ctx, a, agents.Monitor)
+	r, err := d.probeAside(ctx, a)
 	if err != nil || r.Status != agents.Done { // no answer: what was found before stands
 		return
 	}
@@ -205,12 +203,11 @@ func (d *Daemon) lookForStray(ctx context.Context, a *policy.Action, allowed boo
 	}
 }
 
-// askAside asks an agent something that changes nothing, without an order.
-func (d *Daemon) askAside(ctx context.Context, a *policy.Action, action agents.Action) (agents.Result, error) {
+// probeAside probes a resource without an order.
+func (d *Daemon) probeAside(ctx context.Context, a *policy.Action) (agents.Result, error) {
 	return d.cfg.machine(d.name, d.agents.Lookup).Run(ctx, agents.Request{
 		Resource: a.Resource, Agent: agents.Spec{Class: a.Class, Provider: a.Provider, Type: a.Type},
-		Action: action, Timeout: strayEvery, Params: a.Params, Meta: a.Meta, Node: d.name,
-		Elsewhere: action == agents.ValidateAll, // that another node has it is no objection here
+		Action: agents.Monitor, Timeout: strayEvery, Params: a.Params, Meta: a.Meta, Node: d.name,
 	})
 }
 

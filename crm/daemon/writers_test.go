@@ -17,9 +17,8 @@ func TestAWriterBelowAMountPointIsAWarning(t *testing.T) {
 		t.Fatal(err)
 	}
 	warnings := func() string {
-		var e enabledUnits
-		e.askAgain([]policy.Action{{Resource: "disk", Class: agents.BuiltIn, Type: "filesystem", Params: map[string]string{"directory": dir + "/"}}})
-		e.lookForWriters()
+		var e intruders
+		e.lookForWriters([]policy.Action{{Resource: "disk", Class: agents.BuiltIn, Type: "filesystem", Params: map[string]string{"directory": dir + "/"}}})
 		return strings.Join(e.writers.list().Sentences(), "\n")
 	}
 	if got := warnings(); !strings.HasPrefix(got, "it could not run disk: ") || !strings.Contains(got, f.Name()) {

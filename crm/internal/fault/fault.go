@@ -30,6 +30,15 @@ const (
 	MountedAside  finding.Code = "mounted-aside" // Object is the directory, or the program that uses the disk
 )
 
+// Faults that keep nothing from starting, and may do harm after a failover. Package precheck explains them.
+const (
+	AgentRemark         finding.Code = "agent-remark"
+	CheckProgramMissing finding.Code = "check-program-missing"
+	AlertUndeliverable  finding.Code = "alert-undeliverable" // Object is the alert
+	UnitStartsOther     finding.Code = "unit-starts-other"
+	UnitsConflict       finding.Code = "units-conflict"
+)
+
 // Faults of the node and its links.
 const (
 	StartsAtBoot finding.Code = "starts-at-boot"
@@ -52,14 +61,16 @@ var (
 	Lacks = []finding.Code{SecretMissing, CannotStart, FenceLogin}
 	// Objections are the faults that keep the node's kernel from balancing as configured.
 	Objections = []finding.Code{Balancing, DropsClients, ServesNobody}
+	// Hazards are the faults with which a resource starts, and is not safe.
+	Hazards = []finding.Code{AgentRemark, CheckProgramMissing, AlertUndeliverable, UnitStartsOther, UnitsConflict}
 	// Ailments are the faults whose text is a whole warning.
-	Ailments = []finding.Code{StartsAtBoot, StateGone, NoWatchdog, TableDamaged, PortClosed, AlertsLost, DiskFull, Other}
+	Ailments = append([]finding.Code{StartsAtBoot, StateGone, NoWatchdog, TableDamaged, PortClosed, AlertsLost, DiskFull, Other}, Hazards...)
 )
 
 // Codes explains them.
 var Codes = []finding.Explanation{
 	{Code: SecretMissing, Meaning: "A node lacks a secret of a resource. The resource starts on another node if one can take it.", Remedy: "Put the secret's file on that node."},
-	{Code: CannotStart, Meaning: "A node knows that a resource would fail to start there, as when forwarding is off or a process writes below the mount point. The resource starts on another node if one can take it.", Remedy: "Mend what the message names. The node notices that within seconds."},
+	{Code: CannotStart, Meaning: "A node knows that a resource would fail to start there, as when its unit is masked, or a program, user, device or mount point is missing. The resource starts on another node if one can take it.", Remedy: "Mend what the message names. The node notices that within 15 seconds, and tries a start again that has failed for it."},
 	{Code: FenceLogin, Meaning: "A fence device refuses a node since the device's secret changed there, so that node cannot fence with it.", Remedy: "Correct the secret on that node, then run 'crm fence test'."},
 	{Code: Balancing, Meaning: "A node's firewall or kernel keeps it from balancing as configured.", Remedy: "Change the rule or setting that the message names."},
 	{Code: DropsClients, Meaning: "Clients of a virtual server would hang with this node as the director. A director stays, but no virtual server moves there if another node can take it.", Remedy: "Change the rule or setting that the message names."},

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // The DC sends the alerts, and any member may become DC. So each is asked for their secrets and scripts.
@@ -48,18 +49,23 @@ func (r *Round) AskForAlerts(before func() []config.Alert, after []config.Alert)
 		}
 		for _, node := range r.members() {
 			r.ask(node, q, func(answer Answer) {
-				var lacks []string
-				for _, s := range answer.Missing {
-					lacks = append(lacks, s.String())
-				}
-				if answer.Reason != "" {
-					lacks = append(lacks, answer.Reason)
-				}
-				answer.Reason = strings.Join(lacks, "; ")
-				r.remarks.note(node, answer, finding.Finding{Object: a.Name, Text: "the alert " + a.Name + " is lost while the DC is there: "})
+				answer.Reason = alertLacks(a.Name, answer)
+				r.remarks.note(node, answer, finding.Finding{Object: a.Name})
 			})
 		}
 	}
+}
+
+// alertLacks is the warning for an answer about an alert, or "".
+func alertLacks(name string, a Answer) string {
+	lacks := lists.Map(a.Missing, Secret.String)
+	if a.Reason != "" {
+		lacks = append(lacks, a.Reason)
+	}
+	if len(lacks) == 0 {
+		return ""
+	}
+	return "the alert " + name + " is lost while the DC is there: " + strings.Join(lacks, "; ")
 }
 
 // alertNeeds answers with the secrets and the script that are missing.

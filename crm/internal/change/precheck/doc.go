@@ -2,6 +2,8 @@
 //
 //	[Changes], [Place], [Arriving] ─▶ [Round] ─▶ []Question ─▶ [Machine.Answer] on each node ─▶ [Round.Take] ─▶ findings
 //
+// Each node also puts the same questions to itself at intervals: [Posts] lists them, and makes faults of the answers.
+//
 // question.go lists the kinds of questions. The file of each kind has the code that asks, answers and judges it.
 //
 // The main question is the agent's validate-all, and its answers are judged by what is certain (judge.go). A built-in

@@ -27,6 +27,10 @@ type Machine struct {
 	Agents  func(agents.Spec) (agents.Agent, error)
 	Secret  func(name string) (string, error)
 	Secrets string // the folder where secrets belong
+	Routine bool   // the questions are those of a [Post]
+
+	// Sensitive returns the values among some parameters that must stand in no answer. It may be nil.
+	Sensitive func(params map[string]string) []string
 
 	hurried    bool // there are very many questions
 	keepalived keepalivedHolds
@@ -87,11 +91,14 @@ func (m Machine) validate(ctx context.Context, q Question) Answer {
 	// No other operation of the resource waits for this one: it changes nothing.
 	r := agent.Run(ctx, agents.Request{
 		Resource: q.Resource, Agent: q.Agent, Action: agents.ValidateAll, Timeout: q.Timeout, Params: params, Meta: q.Meta, Node: m.Node,
-		Elsewhere: q.Meta[runsElsewhere] == "true",
+		Elsewhere: q.Meta[runsElsewhere] == "true", Routine: m.Routine,
 	})
 	a := Answer{Status: r.Status, Code: r.Code, Reason: fenceagent.Hide(hidden, r.Reason), Lasting: r.Lasting, Aside: r.Aside != ""}
 	if r.AtBoot != "" && r.Code == agents.OK {
 		a.Finding = fault.StartsAtBoot
+	}
+	if m.Routine && r.Code == agents.OK {
+		a.Remarks = standingRemarks(q, params, a.Reason, r.AtBoot)
 	}
 	if r.Code != agents.OK && meta != nil {
 		a.Inner, a.Absent = looksInside(meta), ocf.AbsentPath(params, meta, r.Reason)
@@ -160,6 +167,9 @@ func (m Machine) reveal(params map[string]string) (plain map[string]string, hidd
 		}
 		hidden = append(hidden, secretive.Inside(text)...)
 		plain[name] = text
+	}
+	if m.Sensitive != nil {
+		hidden = append(hidden, m.Sensitive(params)...)
 	}
 	return plain, hidden, missing
 }

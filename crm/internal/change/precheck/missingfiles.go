@@ -134,8 +134,17 @@ func ChecksOf(res *policy.Resource) []check.Check {
 	return all
 }
 
-// askForChecks asks about the checks that are new, or belong to a resource that is. A file on a
-// file system of the cluster is there only while that is mounted, and is passed over.
+// checksWithFiles are the checks that need a file. One on a file system of the cluster is there only while that
+// is mounted, and is passed over.
+func checksWithFiles(res *policy.Resource, mounts []string) []check.Check {
+	return slices.DeleteFunc(ChecksOf(res), func(c check.Check) bool { return len(c.Files()) == 0 || anyInside(c.Files(), mounts) })
+}
+
+func uncheckedText(resource string) string {
+	return "a check of " + resource + " could not be made there: "
+}
+
+// askForChecks asks about the checks that are new, or belong to a resource that is.
 func (r *Round) askForChecks(before, after *policy.Config) {
 	known := map[[2]string]bool{}
 	state.EachResource(before, func(res *policy.Resource) {
@@ -145,9 +154,7 @@ func (r *Round) askForChecks(before, after *policy.Config) {
 	})
 	mounts := mountPoints(after)
 	state.EachResource(after, func(res *policy.Resource) {
-		checks := slices.DeleteFunc(ChecksOf(res), func(c check.Check) bool {
-			return known[[2]string{res.ID, c.String()}] || len(c.Files()) == 0 || anyInside(c.Files(), mounts)
-		})
+		checks := slices.DeleteFunc(checksWithFiles(res, mounts), func(c check.Check) bool { return known[[2]string{res.ID, c.String()}] })
 		if len(checks) == 0 {
 			return
 		}
@@ -155,7 +162,7 @@ func (r *Round) askForChecks(before, after *policy.Config) {
 			r.ask(node, AskCheckPrograms.about(res.ID, "checks", check.Text(checks...)), func(a Answer) {
 				// Where the checks were tried, the trial tells of it.
 				if !slices.ContainsFunc(r.Questions[node], func(q Question) bool { return q.Kind() == AskTrial && q.Resource == res.ID && !q.aside }) {
-					r.remarks.note(node, a, finding.Finding{Resource: res.ID, Text: "a check of " + res.ID + " could not be made there: "})
+					r.remarks.note(node, a, finding.Finding{Resource: res.ID, Text: uncheckedText(res.ID)})
 				}
 			})
 		}

@@ -41,11 +41,15 @@ func (r *Round) ObstaclesOf(name string) []string {
 	}
 	var out []string
 	for _, a := range r.cases[name].Answers {
-		c := *r.cases[name]
-		for _, f := range c.judge(a, c.Alone) {
-			if f.Level.Refuses() || (c.ours() || c.Agent.Class == "stonith") && a.Code == agents.ErrGeneric {
-				out = append(out, f.Text)
-			}
+		out = append(out, r.cases[name].obstacles(a)...)
+	}
+	return out
+}
+
+func (c *Case) obstacles(a Answer) (out []string) {
+	for _, f := range c.judge(a, c.Alone) {
+		if f.Level.Refuses() || (c.ours() || c.Agent.Class == "stonith") && a.Code == agents.ErrGeneric {
+			out = append(out, f.Text)
 		}
 	}
 	return out
@@ -54,16 +58,20 @@ func (r *Round) ObstaclesOf(name string) []string {
 // DoubtsOf are the files and programs that other people's agents miss, which are no obstacles, and that no
 // resource before the primitive explains. Such an agent may be wrong, so they refuse nothing.
 func (r *Round) DoubtsOf(name string) []string {
-	c := r.cases[name]
-	if c == nil || c.ours() {
+	if r.cases[name] == nil {
 		return nil
 	}
 	var out []string
-	for _, a := range c.Answers {
-		for _, f := range c.judge(a, c.Alone) {
-			if f.Level == finding.Warn && a.Status == agents.Done && (a.Code == agents.ErrInstalled || a.namedPath() != nil) && c.unexcused(a) {
-				out = append(out, c.said(a))
-			}
+	for _, a := range r.cases[name].Answers {
+		out = append(out, r.cases[name].doubts(a)...)
+	}
+	return out
+}
+
+func (c *Case) doubts(a Answer) (out []string) {
+	for _, f := range c.judge(a, c.Alone) {
+		if !c.ours() && f.Level == finding.Warn && a.Status == agents.Done && (a.Code == agents.ErrInstalled || a.namedPath() != nil) && c.unexcused(a) {
+			out = append(out, c.said(a))
 		}
 	}
 	return out

@@ -84,6 +84,9 @@ type Answer struct {
 
 	// Checks are the answers to a [Trial].
 	Checks []check.Answer `json:"checks,omitempty"`
+
+	// Remarks are the parts of Reason, each with its code. Only a routine validation has them, which stays on its node.
+	Remarks fault.List `json:"-"`
 }
 
 // Secret is one that a parameter refers to.

@@ -275,7 +275,9 @@ func (rs remarks) note(node string, a Answer, f finding.Finding) {
 }
 
 func (rs remarks) findings() (out finding.List) {
-	for _, f := range slices.SortedFunc(maps.Keys(rs), func(a, b finding.Finding) int { return strings.Compare(a.Text, b.Text) }) {
+	for _, f := range slices.SortedFunc(maps.Keys(rs), func(a, b finding.Finding) int {
+		return cmp.Or(strings.Compare(a.Text, b.Text), strings.Compare(a.Resource, b.Resource))
+	}) {
 		out = append(out, on(rs[f], f))
 	}
 	return out

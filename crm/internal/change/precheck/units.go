@@ -47,41 +47,52 @@ func UnitOwners(c *policy.Config) map[string]string {
 	return owners
 }
 
-// unitTies finds the units of a change that start a resource which may run elsewhere, or stop one that may run
-// on the same node.
-func (r *Round) unitTies() (out finding.List) {
+// unitTies judges what a unit does to the units of other resources.
+type unitTies struct {
+	owners       map[string]string
+	apart, never func(a, b string) bool
+}
+
+func unitTiesOf(c *policy.Config) unitTies {
+	t := unitTies{owners: UnitOwners(c)}
+	if len(t.owners) < 2 {
+		return unitTies{}
+	}
+	t.apart, t.never = config.Apart(c), config.NeverTogether(c)
+	return t
+}
+
+// judge finds the units in an answer that start a resource which may run elsewhere, or stop one that may run on the same node.
+func (t unitTies) judge(name string, a Answer) (out finding.List) {
+	for _, u := range slices.Sorted(slices.Values(a.Pulls)) {
+		if other := t.owners[u]; other != "" && other != name && t.apart(name, other) {
+			out = append(out, finding.New(UnitStartsOther, finding.NeedsForce,
+				"its unit also starts %s, which is the resource %q, and is not tied to that: put both into one group, %[2]q first", u, other).About(name, ""))
+		}
+	}
+	for _, u := range slices.Sorted(slices.Values(a.Conflicts)) {
+		if other := t.owners[u]; other != "" && other != name && !t.never(name, other) {
+			out = append(out, finding.New(UnitsConflict, finding.NeedsForce,
+				"its unit and %s, which is the resource %q, stop each other (Conflicts=): keep the two apart by a colocation with the score -INFINITY", u, other).About(name, ""))
+		}
+	}
+	return slices.Compact(out)
+}
+
+// unitTies has those findings for the units of a change.
+func (r *Round) unitTies() finding.List {
 	if r.after == nil {
 		return nil
 	}
-	owners := UnitOwners(r.after)
-	if len(owners) < 2 {
-		return nil
-	}
-	never := config.NeverTogether(r.after)
-	return slices.Concat(
-		r.involving(UnitStartsOther, owners, func(a Answer) []string { return a.Pulls }, config.Apart(r.after),
-			"its unit also starts %s, which is the resource %q, and is not tied to that: put both into one group, %[2]q first"),
-		r.involving(UnitsConflict, owners, func(a Answer) []string { return a.Conflicts }, func(a, b string) bool { return !never(a, b) },
-			"its unit and %s, which is the resource %q, stop each other (Conflicts=): keep the two apart by a colocation with the score -INFINITY"))
-}
-
-// involving has a finding for each unit in the answers that belongs to another resource, if the pair is wrong.
-// The format gets the unit and its resource.
-func (r *Round) involving(code finding.Code, owners map[string]string, units func(Answer) []string, wrong func(name, other string) bool, format string) (out finding.List) {
-	for _, name := range r.order {
-		nodes := map[string][]string{} // by unit
-		for node, a := range r.cases[name].Answers {
-			for _, u := range units(a) {
-				if other := owners[u]; other != "" && other != name && wrong(name, other) {
-					nodes[u] = append(nodes[u], node)
-				}
+	ties, found := unitTiesOf(r.after), remarks{}
+	for name, c := range r.cases {
+		for node, a := range c.Answers {
+			for _, f := range ties.judge(name, a) {
+				found[f] = append(found[f], node)
 			}
 		}
-		for _, u := range slices.Sorted(maps.Keys(nodes)) {
-			out = append(out, on(nodes[u], finding.New(code, finding.NeedsForce, format, u, owners[u]).About(name, "")))
-		}
 	}
-	return out
+	return found.findings()
 }
 
 // A plan takes a new resource for stopped. If its unit runs on several nodes, as under keepalived, the

@@ -38,6 +38,7 @@ func (b *builder) ownFaults() {
 	} else {
 		b.warnOn(c.Self, fault.CannotStart, c.Unfit...)
 	}
+	b.warnOfFaults(c.Self, b.ownReport().Of(fault.Hazards...))
 	b.warnOn(c.Self, fault.AlertsLost, c.LostAlerts...)
 }
 

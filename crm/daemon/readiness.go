@@ -1,0 +1,105 @@
+package daemon
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/readiness"
+	"github.com/holdfast-ha/holdfast/crm/state"
+)
+
+// The patrol has a goroutine of its own, since a dead disk can hold a question up for minutes.
+const (
+	patrolEvery = 2 * time.Second
+	patrolShare = 40 * time.Millisecond // no further question begins in a turn after this time
+	patrolLimit = 20 * time.Second      // for one answer
+)
+
+// runPatrol asks what this node would lack in a failover, a few questions at a time.
+func (d *Daemon) runPatrol(ctx context.Context) {
+	patrol := &readiness.Patrol{Node: d.name}
+	var known uint64 // the configuration and nodes that the posts are made of
+	var alerts []config.Alert
+	var version int64 // of the alerts
+	tick := time.NewTicker(patrolEvery)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		st := d.machine.State()
+		me := st.Nodes[d.name]
+		if me == nil || me.Phase != state.PhaseMember || me.Incarnation != d.member.View().Incarnation {
+			continue
+		}
+		if changed := max(st.Changed["config"], st.Changed["nodes"]); changed != known && !readiness.Busy(st, d.name) {
+			if version != st.Config.Version {
+				version, alerts = st.Config.Version, alertsIn(st)
+			}
+			known = changed
+			patrol.Follow(precheck.Posts(st, time.Now(), d.name, alerts), me.Faults(), time.Now())
+			d.notePatrol(ctx, patrol)
+		}
+		d.patrolOnce(ctx, patrol)
+	}
+}
+
+// alertsIn reads the documents only if they can have an alert.
+func alertsIn(st *state.State) []config.Alert {
+	if !slices.ContainsFunc(st.Config.Documents, func(doc state.Document) bool { return strings.Contains(doc.Text, "alert") }) {
+		return nil
+	}
+	return api.Alerts(st)
+}
+
+// patrolOnce is one turn. It has at most one costly question.
+func (d *Daemon) patrolOnce(ctx context.Context, patrol *readiness.Patrol) {
+	var mended []state.Cleanup
+	turn, due := time.Now(), patrol.Due(d.machine.State(), time.Now())
+	for _, post := range due {
+		if time.Since(turn) > patrolShare || readiness.Busy(d.machine.State(), d.name) {
+			break
+		}
+		began := time.Now()
+		answer := d.askSelf(ctx, post)
+		mended = append(mended, patrol.Take(post, answer, d.machine.State(), time.Now(), time.Since(began))...)
+		if post.Costly {
+			break
+		}
+	}
+	if len(due) > 0 {
+		d.notePatrol(ctx, patrol)
+	}
+	for _, c := range mended {
+		d.log.Info("this node has again what was lacking", "resource", c.Resource)
+		d.regained(ctx, c.Resource, c.Operation)
+	}
+}
+
+// askSelf answers a post. An agent's program is not run for a resource that a person may be working on.
+func (d *Daemon) askSelf(ctx context.Context, post *readiness.Post) precheck.Answer {
+	if post.Costly && d.leftAlone(post.Subject) {
+		return precheck.Answer{Status: agents.Cancelled}
+	}
+	ctx, cancel := context.WithTimeout(ctx, patrolLimit)
+	defer cancel()
+	m := d.cfg.machine(d.name, d.agents.Lookup)
+	m.Routine, m.Sensitive = true, d.sensitive
+	return m.Answer(ctx, []precheck.Question{post.Question})[0]
+}
+
+// notePatrol publishes the patrol's faults if they have changed.
+func (d *Daemon) notePatrol(ctx context.Context, patrol *readiness.Patrol) {
+	found := patrol.Faults()
+	if before := d.patrolled.Swap(&found); before != nil && !slices.Equal(*before, found) {
+		d.publishFaults(ctx)
+	}
+}
