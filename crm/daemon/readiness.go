@@ -3,7 +3,6 @@ package daemon
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -42,7 +41,7 @@ func (d *Daemon) runPatrol(ctx context.Context) {
 		}
 		if changed := max(st.Changed["config"], st.Changed["nodes"]); changed != known && !readiness.Busy(st, d.name) {
 			if version != st.Config.Version {
-				version, alerts = st.Config.Version, alertsIn(st)
+				version, alerts = st.Config.Version, api.Alerts(st)
 			}
 			known = changed
 			patrol.Follow(precheck.Posts(st, time.Now(), d.name, alerts), me.Faults(), time.Now())
@@ -50,14 +49,6 @@ func (d *Daemon) runPatrol(ctx context.Context) {
 		}
 		d.patrolOnce(ctx, patrol)
 	}
-}
-
-// alertsIn reads the documents only if they can have an alert.
-func alertsIn(st *state.State) []config.Alert {
-	if !slices.ContainsFunc(st.Config.Documents, func(doc state.Document) bool { return strings.Contains(doc.Text, "alert") }) {
-		return nil
-	}
-	return api.Alerts(st)
 }
 
 // patrolOnce is one turn. It has at most one costly question.

@@ -71,6 +71,7 @@ var commands = []kind{
 	// Configuration.
 	row[SetConfig]{apply: (*transition).setConfig, unchanged: configInForce, added: []addition[SetConfig]{
 		optional(8, (*SetConfig).hasPlan, (*SetConfig).dropPlan),
+		optional(9, func(c *SetConfig) bool { return len(c.Parted) > 0 }, func(c *SetConfig) { c.Parted = nil }), // else the status does not warn of them
 		{format: (*SetConfig).format},
 	}},
 	row[SetDraft]{since: 8, apply: (*transition).setDraft, unchanged: sameDraft},
@@ -178,6 +179,7 @@ var commands = []kind{
 	}},
 	row[RestoreBackup]{since: 5, apply: (*transition).restore, unchanged: sameAsBackup, added: []addition[RestoreBackup]{
 		optional(8, func(r *RestoreBackup) bool { return r.Config.hasPlan() }, func(r *RestoreBackup) { r.Config.dropPlan() }),
+		optional(9, func(r *RestoreBackup) bool { return len(r.Config.Parted) > 0 }, func(r *RestoreBackup) { r.Config.Parted = nil }),
 		{format: func(r *RestoreBackup) uint64 { return r.Config.format() }},
 		required(8, func(r *RestoreBackup) bool { return r.Settings.needsFormat8() || len(r.Certificates) > 0 }),
 	}},

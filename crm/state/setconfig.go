@@ -31,7 +31,7 @@ func (t *transition) setConfig(c *SetConfig) *Refusal {
 	t.forgetChangedDevices(cur.Policy, c.Policy)
 	t.s.Config = Config{
 		Version: cur.Version + 1, Documents: c.Documents, Policy: c.Policy, Cluster: c.Cluster,
-		Author: t.c.By, Comment: c.Comment, At: t.c.At,
+		Author: t.c.By, Comment: c.Comment, At: t.c.At, Parted: c.Parted,
 	}
 	removing := len(t.s.Removed) > 0
 	t.keepRemains(c.Remains)
@@ -86,6 +86,9 @@ type SetConfig struct {
 	Policy    *policy.Config `json:"policy"`
 	Cluster   Cluster        `json:"cluster,omitzero"`
 	Comment   string         `json:"comment,omitempty"`
+
+	// Parted are all separations that last with this configuration.
+	Parted []Separation `json:"parted,omitempty"`
 
 	// Ends are the resources that are gone with this change, or something else now: what
 	// operators asked of them ends, too. Remains is what stays in force until what is

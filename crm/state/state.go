@@ -107,6 +107,14 @@ type Config struct {
 	Author    string         `json:"author,omitempty"`
 	Comment   string         `json:"comment,omitempty"`
 	At        int64          `json:"at,omitempty"` // Unix milliseconds
+	Parted    []Separation   `json:"parted,omitempty"`
+}
+
+// Separation says that a change has untied a service from its file system, or an address from its service, and that no
+// later one has mended that.
+type Separation struct {
+	Resource string `json:"resource"`
+	From     string `json:"from"`
 }
 
 // Cluster is what the configuration says of the cluster as a whole.

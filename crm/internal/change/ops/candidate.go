@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/language/lint"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -115,6 +116,7 @@ func (s *Service) command(ctx context.Context, c *candidate) (state.Command, *co
 		Base: c.Base, Documents: c.Documents, Policy: dec.Policy, Comment: dec.Hide(plain.OneLine(c.Comment)), Cluster: cluster,
 	}
 	change.Part(s.backend.State())
+	change.Parted = health.PartedAfter(&now, dec.Policy)
 	cmd := state.Command{SetConfig: change}
 	cmd.Fit(s.backend.Cluster().Format) // so that a plan shows what will happen
 	return cmd, dec, diags, nil

@@ -31,6 +31,7 @@ run, as 'crm configure verify' does: secrets and agents that are gone, units tha
 starts at boot as well. It tells of links that are down or degraded, of a disk under
 /var/lib/holdfast that is nearly full, and of a database where no replica may take over.
 It names the firewall rules that would stop the clients of a virtual server.
+It lists the dangers of the configuration, such as a service that was untied from its disk.
 What is wrong is listed; the exit code is 1 if there is anything. What could not be
 judged, or may be intended, is a note and does not change the exit code.`,
 		Example: "  crm doctor\n  crm doctor -o json",
@@ -69,7 +70,7 @@ func doctorText(wrong, notes finding.List) (text string) {
 }
 
 // unsafeCodes are the findings of the status by which a failover would not happen, or would do harm.
-var unsafeCodes = []finding.Code{lint.FencingDisabled, lint.MajorityIgnored, health.Unfenceable, health.WatchdogNotArmed, health.DeviceWrong, health.NoTakeover}
+var unsafeCodes = append(lint.StandingCodes(), lint.FencingDisabled, lint.MajorityIgnored, health.Unfenceable, health.WatchdogNotArmed, health.DeviceWrong, health.NoTakeover)
 
 // faults makes findings of sentences that come without a code.
 func faults(code finding.Code, texts ...string) (out finding.List) {

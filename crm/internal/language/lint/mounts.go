@@ -92,8 +92,10 @@ func pathsOnMounts(c *config) (out finding.List) {
 		for _, name := range mapkeys.Sorted(p.params) {
 			file, _, _ := strings.Cut(p.params[name], " ") // of a command, the program
 			if m, ok := around(path.Clean(file)); ok && !p.is(trait.Mount) && !m.cloned && !c.ties().place.same(p.ID, m.ID) {
-				out = append(out, p.warnAt(name, "%s of %q lies in %s of %q (%s), but the two may run on different nodes; put both into one group, %[4]q first",
-					name, p.ID, m.directory, m.ID, m.at("directory")))
+				f := p.warnAt(name, "%s of %q lies in %s of %q (%s), but the two may run on different nodes; put both into one group, %[4]q first",
+					name, p.ID, m.directory, m.ID, m.at("directory"))
+				f.Object = m.ID
+				out = append(out, f)
 				break
 			}
 		}

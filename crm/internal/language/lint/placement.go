@@ -172,23 +172,42 @@ func unorderedAddresses(c *config) (out finding.List) {
 
 // untiedAddresses finds an address that a change parts from all services which it ran with, while one of them stays.
 func untiedAddresses(c *config) (out finding.List) {
+	for _, x := range c.partedAddresses() {
+		out = append(out, c.byID[x.Resource].warn("%q and %q may run on different nodes after this change, and clients would then reach no service; put both into one group, or add with = [%[2]s]", x.Resource, x.From))
+	}
+	return out
+}
+
+func (c *config) partedAddresses() (out []Separation) {
 	if c.old == nil {
 		return nil
 	}
-	before, now := c.old.ties().place, c.ties().place
-	served, former := map[string]bool{}, map[string]string{} // by the sets of what runs together
+	before, served, former := c.old.ties().place, c.served(), map[string]string{} // by the sets of what ran together
 	for _, p := range c.primitives {
-		if p.mayKeepData() || p.is(trait.Balancer) {
-			served[now.find(p.ID)], former[before.find(p.ID)] = true, p.ID
+		if p.takesClients() {
+			former[before.find(p.ID)] = p.ID
 		}
 	}
 	for _, p := range c.primitives {
-		if service := former[before.find(p.ID)]; service != "" && p.is(trait.Address) && !served[now.find(p.ID)] {
-			out = append(out, p.warn("%q and %q may run on different nodes after this change, and clients would then reach no service; put both into one group, or add with = [%[2]s]", p.ID, service))
+		if service := former[before.find(p.ID)]; service != "" && p.is(trait.Address) && !served[c.ties().place.find(p.ID)] {
+			out = append(out, Separation{p.ID, service})
 		}
 	}
 	return out
 }
+
+// served are the sets of what runs together that have a service.
+func (c *config) served() map[string]bool {
+	out := map[string]bool{}
+	for _, p := range c.primitives {
+		if p.takesClients() {
+			out[c.ties().place.find(p.ID)] = true
+		}
+	}
+	return out
+}
+
+func (p *primitive) takesClients() bool { return p.mayKeepData() || p.is(trait.Balancer) }
 
 func hasAddress(top *policy.Resource) bool {
 	return slices.ContainsFunc(static.Primitives(*top), func(r policy.Resource) bool { return trait.Address.Of(&r) })

@@ -62,9 +62,11 @@ type lint struct {
 type flags uint
 
 const (
-	advice    flags = 1 << iota // runs only with Input.Advice, and only if the configuration has no error
-	objection                   // does not run with Input.Foreign
-	grave                       // a person is asked about its warnings
+	advice          flags = 1 << iota // runs only with Input.Advice, and only if the configuration has no error
+	objection                         // does not run with Input.Foreign
+	grave                             // a person is asked about its warnings
+	stands                            // its findings stay in the status while the configuration is in force
+	standsIfCertain                   // only those that would refuse a change
 )
 
 // table has all lints. Findings on one line are shown in this order.
@@ -83,17 +85,17 @@ var table = []lint{
 		"Correct the parameter.",
 	},
 	{
-		QuotedSecret, "Not a secret", 0, quotedSecrets,
+		QuotedSecret, "Not a secret", stands, quotedSecrets,
 		"A parameter has secret(…) inside quotes, so the agent gets these letters and not the secret.",
 		`Write NAME = secret("NAME") without quotes around the call.`,
 	},
 	{
-		TwoOwners, "Two owners", objection, twoOwners,
+		TwoOwners, "Two owners", objection | standsIfCertain, twoOwners,
 		"Two resources, the instances of a clone, or a resource and a node have one address, device, unit or server. The stop of one takes it from the other.",
 		"Give each its own, or remove one.",
 	},
 	{
-		Contradiction, "Contradiction", objection, tornApart,
+		Contradiction, "Contradiction", objection | standsIfCertain, tornApart,
 		"A colocation keeps apart what a group or another colocation ties together. A group would be torn apart.",
 		"Remove one of the two.",
 	},
@@ -103,24 +105,24 @@ var table = []lint{
 		"Write the database's new name into the rule.",
 	},
 	{
-		FloatingCheck, "One address for all instances", objection, cloneChecks,
+		FloatingCheck, "One address for all instances", objection | stands, cloneChecks,
 		"All instances of a clone check an address that only one node has, so all are restarted for one fault.",
 		"Leave address out of the check.",
 	},
 	{
-		NestedMounts, "Nested mounts", objection, nestedMounts,
+		NestedMounts, "Nested mounts", objection | stands, nestedMounts,
 		"A file system lies in another and is not tied to it. One can hide the other, or keep it from being unmounted, for which the node is fenced.",
 		"Put both into one group, the outer one first, or write an order and a colocation.",
 	},
 	{
-		PathOnMount, "Not tied to its file system", objection, pathsOnMounts,
+		PathOnMount, "Not tied to its file system", objection | stands, pathsOnMounts,
 		"A resource has a path on a file system that may be mounted on another node. It would use the node's own disk.",
 		"Put both into one group, the file system first, or write an order and a colocation.",
 	},
 	{
 		MountRemoved, "Without its file system", objection | grave, removedMounts,
 		"The change takes a file system from a service that stays, or gives it another device. The service would run on other data.",
-		"Keep the file system before the service, or stop the service and move its data first.",
+		"Keep the file system before the service, or stop the service and move its data first. If they are meant to part, write a colocation with the score 0.",
 	},
 	{
 		WrongTrackedScript, "Wrong tracked script", objection, wrongLoops,
@@ -128,7 +130,7 @@ var table = []lint{
 		"Correct the variable, or replace the loop with a resource of the agent track.",
 	},
 	{
-		WrongMachine, "Wrong machine", objection, all(sharedBoards, mixedPlugs),
+		WrongMachine, "Wrong machine", objection | stands, all(sharedBoards, mixedPlugs),
 		"Two nodes have one board or plug, or a node has another's. A healthy node would be fenced, and the lost one count as off while it runs.",
 		"Give each node the address or the plug of its own machine.",
 	},
@@ -222,7 +224,7 @@ var table = []lint{
 	{
 		UntiedAddress, "Without its service", advice, untiedAddresses,
 		"The change parts an address from the services that it ran with.",
-		"Put both into one group, or add with = [THE_SERVICE] to the address.",
+		"Put both into one group, or add with = [THE_SERVICE] to the address. If they are meant to part, write a colocation with the score 0.",
 	},
 	{
 		NoWriteAddress, "No address for the primary", advice, writeAddresses,
@@ -235,12 +237,12 @@ var table = []lint{
 		"Write the file system first in the group, or add after = [THE_FILE_SYSTEM].",
 	},
 	{
-		MayRunTwice, "May run twice", advice | objection, mayRunTwice,
+		MayRunTwice, "May run twice", advice | objection | stands, mayRunTwice,
 		`With requires = "quorum" or "nothing", a resource starts elsewhere before its lost node is off.`,
 		"Remove requires, unless two copies do no harm.",
 	},
 	{
-		NotOnePrimary, "Not one primary", advice | objection, primaries,
+		NotOnePrimary, "Not one primary", advice | objection | stands, primaries,
 		"A built-in database would have no primary, or several.",
 		"Add promotable {}, and leave promoted-max at 1.",
 	},
@@ -260,7 +262,7 @@ var table = []lint{
 		"Use 10s. The built-in agents notice most failures at once anyway.",
 	},
 	{
-		HopelessTimeout, "Hopeless timeout", advice | grave, all(hopelessFencing, hopelessTimeouts),
+		HopelessTimeout, "Hopeless timeout", advice | grave | stands, all(hopelessFencing, hopelessTimeouts),
 		"A timeout is below one second, which no agent or fence device can be sure to keep. A failed stop fences the node.",
 		"Check the unit: ms are milliseconds.",
 	},
@@ -270,7 +272,7 @@ var table = []lint{
 		"Write the advised timeout into the op block.",
 	},
 	{
-		DataAtRisk, "Data at risk", advice, dataAtRisk,
+		DataAtRisk, "Data at risk", advice | standsIfCertain, dataAtRisk,
 		"A file system for one machine may be mounted elsewhere before its lost node is off. That destroys it.",
 		"Add a fence device, and remove requires from the resource.",
 	},

@@ -29,6 +29,8 @@ var checks = []func(*builder){
 	(*builder).noDecision,
 	(*builder).leftRunning,
 	(*builder).riskyOptions,
+	(*builder).dangerousConfiguration,
+	(*builder).stoppedByHand,
 	(*builder).notConfigured,
 	(*builder).slowDisk,
 	(*builder).missingVoters,
@@ -60,6 +62,7 @@ var checks = []func(*builder){
 	(*builder).nodeTests,
 	(*builder).untiedVirtualServers,
 	(*builder).outages, // after all critical checks: it leaves out their resources
+	(*builder).longInterruptions,
 	(*builder).deferredActions,
 }
 
@@ -121,7 +124,7 @@ var kinds = map[finding.Code]apitypes.FindingKind{
 var shownElsewhere = []finding.Code{
 	NoQuorum, CannotGoOnAlone, NodeUnclean, NodeOffline, NodeNotJoined, NodeStandby, StandbyAfterFailure,
 	NodeMaintenance, ClusterMaintenance, ResourceMaintenance, BeingFenced, FencingFailed, DeviceWrong,
-	Blocked, OperationFailed, Down, InstanceFailed, AddressUnserved, NoGoodServer,
+	Blocked, OperationFailed, Down, InstanceFailed, AddressUnserved, NoGoodServer, StoppedByHand, Interrupted,
 }
 
 // publish fills the fields of a status that tell of findings. A note is among the warnings, and does not change the health.

@@ -56,6 +56,8 @@ const (
 	OperationFailed finding.Code = "operation-failed"
 	OperationSlow   finding.Code = "operation-slow"
 	Down            finding.Code = "resource-down"
+	StoppedByHand   finding.Code = "stopped-by-hand"
+	Interrupted     finding.Code = "service-interrupted"
 	Failing         finding.Code = "resource-failing"
 	InstanceFailed  finding.Code = "instance-failed"
 	CrashLoop       finding.Code = "crash-loop"
@@ -119,6 +121,8 @@ var Codes = slices.Concat(databaseCodes, balancerCodes, []finding.Explanation{
 	{Code: OperationFailed, Meaning: "An operation has failed. The failure counts against its node until it is cleaned up or expires.", Remedy: "Mend the cause, then clean up to try it at once. A start that failed on every node is also tried again by itself."},
 	{Code: OperationSlow, Meaning: "An operation takes long and may time out. A stop that times out can get its node fenced.", Remedy: "See what it waits for with 'journalctl -u holdfast' on that node."},
 	{Code: Down, Meaning: "A resource has failed, and its recovery is not over.", Remedy: "Wait. If it lasts, mend the cause that the agent names."},
+	{Code: StoppedByHand, Meaning: "A resource is stopped or demoted by a command, or all are by stop-all-resources. Its clients get no answer.", Remedy: "Start it again. If it is to stay stopped, write target-role = \"Stopped\" into its meta block, which ends the warning."},
+	{Code: Interrupted, Meaning: "A resource should run or be promoted, and has been on its way there for five seconds or more, as in a slow move.", Remedy: "Wait. 'crm status' lists the operations under way."},
 	{Code: Failing, Meaning: "A resource counts as started, but its monitor or check fails: a restart has not helped, or failures are ignored.", Remedy: "Mend the cause, or move the resource if only that node has the fault."},
 	{Code: InstanceFailed, Meaning: "An instance of a clone has failed on the node of a resource that must run with it. That resource's clients reach no other instance.", Remedy: "Wait for the recovery, or move that resource."},
 	{Code: CrashLoop, Meaning: "A resource fails again after each start. It is started there again and again, with growing pauses.", Remedy: "Mend the cause, or move the resource if only that node has the fault."},

@@ -18,12 +18,15 @@ import (
 )
 
 // Reporter makes the statuses of one node. The zero value is ready.
-type Reporter struct{ failed failedHistories }
+type Reporter struct {
+	failed  failedHistories
+	dangers knownDangers
+}
 
 // Status builds the status from one state, one view of the membership and one decision.
 func (r *Reporter) Status(node backend.Backend, now time.Time) *apitypes.Status {
 	b := &builder{state: node.State(), cluster: node.Cluster(), now: now}
-	b.failed, b.config = r.failed.of(b.state), b.state.Effective(now)
+	b.failed, b.config, b.dangers = r.failed.of(b.state), b.state.Effective(now), r.dangers.of(&b.state.Config)
 	if b.decision, b.undecided = node.Decision(now); b.undecided != nil {
 		b.decision = &decide.Decision{Plan: &policy.Plan{}}
 	}
@@ -71,6 +74,7 @@ type builder struct {
 	now       time.Time
 	decision  *decide.Decision
 	undecided error
+	dangers   finding.List // of the configuration
 
 	out    *apitypes.Status
 	placed map[string][]policy.Placement // by primitive

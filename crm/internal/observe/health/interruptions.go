@@ -1,0 +1,95 @@
+package health
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+// Invariant: the health is not OK while a service that the configuration wants has been away for ten seconds.
+// Failures, blocked actions and lost nodes have findings of their own. These two cover what people ask for.
+
+// stoppedByHand finds what a command keeps from serving against the configuration. As with a standby, that is meant
+// for a while, and easily forgotten.
+func (b *builder) stoppedByHand() {
+	if b.out.Options.StopAll {
+		b.warn(StoppedByHand, "all resources are stopped (stop-all-resources=true)").fix("crm configure property stop-all-resources=false")
+	}
+	for _, m := range b.out.Manual {
+		role := b.state.Settings.Resources[m.Object].TargetRole
+		if m.ID != "target-role-"+m.Object || role != string(policy.RoleStopped) && role != string(policy.RoleUnpromoted) {
+			continue
+		}
+		if r := state.FindResource(b.state.Config.Policy, m.Object); r != nil && !strings.EqualFold(lookup.Meta(r, "target-role"), role) {
+			b.warn(StoppedByHand, "%s", m.Text).about(m.Object, "").since(m.At).fix(m.Undo)
+		}
+	}
+}
+
+// longInterruptions finds the resource that has waited longest for its start or promotion while no instance serves.
+// A graver finding, or a slow operation, tells of that already.
+func (b *builder) longInterruptions() {
+	if !b.cluster.Quorum || len(b.found.At(finding.Critical)) > 0 || b.found.Has(OperationSlow) {
+		return
+	}
+	awaited, since := map[string]policy.Role{}, map[string]time.Time{}
+	await := func(task, resource string) {
+		if name := state.BaseName(resource); task == policy.TaskPromote {
+			awaited[name] = policy.RolePromoted
+		} else if task == policy.TaskStart && awaited[name] == "" {
+			awaited[name] = policy.RoleStarted
+		}
+	}
+	for _, a := range b.out.Next {
+		await(a.Task, a.Resource)
+	}
+	for _, op := range slices.Backward(b.out.Pending) { // the oldest one last
+		if await(op.Task, op.Resource); state.Changes(op.Task) {
+			since[state.BaseName(op.Resource)] = op.Since
+		}
+	}
+	longest, began := "", b.now.Add(-slowOutage)
+	for _, name := range mapkeys.Sorted(awaited) {
+		if b.serves(name, awaited[name]) {
+			continue
+		}
+		for _, at := range []time.Time{since[name], lastEnded(b.state, name)} {
+			if !at.IsZero() && at.Before(began) {
+				longest, began = name, at
+			}
+		}
+	}
+	if longest != "" {
+		b.warn(Interrupted, "%s does not serve since %s, and is on its way back", longest, began.Format(lookup.TimeFormat)).about(longest, "").since(began)
+	}
+}
+
+// serves reports whether an instance of a primitive runs, promoted if that is the role, and is not being changed.
+func (b *builder) serves(name string, role policy.Role) bool {
+	return slices.ContainsFunc(b.placed[name], func(p policy.Placement) bool {
+		return lookup.Running(p) && (p.Pending == "" || !state.Changes(p.Pending)) && (role != policy.RolePromoted || p.Role == role)
+	})
+}
+
+// lastEnded is when a primitive was last stopped or demoted on any node; zero if that is not known.
+func lastEnded(s *state.State, name string) (at time.Time) {
+	for _, n := range s.Nodes {
+		for _, instance := range []string{name, name + ":0"} {
+			h := n.History[instance]
+			if h == nil {
+				continue
+			}
+			last, _ := h.LastRecord(instance)
+			if t := time.Unix(last.LastChange, 0).UTC(); (last.Operation == policy.TaskStop || last.Operation == policy.TaskDemote) && last.LastChange > 0 && t.After(at) {
+				at = t
+			}
+		}
+	}
+	return at
+}
