@@ -28,9 +28,10 @@ type feed struct {
 
 // listener is one watch's interest in the feed.
 type listener struct {
-	ip    netip.Addr
-	dirty chan struct{} // holds a token when something may have changed
-	words chan string   // the process that removed the address last: "" when the kernel did not say
+	ip      netip.Addr
+	dirty   chan struct{} // holds a token when something may have changed
+	retuned chan struct{} // the same, for the settings of an interface
+	words   chan string   // the process that removed the address last: "" when the kernel did not say
 }
 
 func newFeed(log hclog.Logger, more ...uint) *feed {
@@ -93,7 +94,7 @@ func (f *feed) listen(ip netip.Addr) (*listener, error) {
 			<-ended
 		}
 	}
-	l := &listener{ip: ip, dirty: make(chan struct{}, 1), words: make(chan string, 1)}
+	l := &listener{ip: ip, dirty: make(chan struct{}, 1), retuned: make(chan struct{}, 1), words: make(chan string, 1)}
 	f.listeners[l] = struct{}{}
 	return l, nil
 }
@@ -113,7 +114,7 @@ func (f *feed) leave(l *listener) {
 }
 
 func subscribe(more []uint) (*nl.NetlinkSocket, error) {
-	s, err := nl.Subscribe(unix.NETLINK_ROUTE, append([]uint{unix.RTNLGRP_LINK, unix.RTNLGRP_IPV4_IFADDR, unix.RTNLGRP_IPV6_IFADDR}, more...)...)
+	s, err := nl.Subscribe(unix.NETLINK_ROUTE, append([]uint{unix.RTNLGRP_LINK, unix.RTNLGRP_IPV4_IFADDR, unix.RTNLGRP_IPV6_IFADDR, unix.RTNLGRP_IPV4_NETCONF}, more...)...)
 	if err != nil {
 		return nil, err
 	}
@@ -161,6 +162,8 @@ func (f *feed) run(sock *nl.NetlinkSocket, done <-chan struct{}) {
 				if len(m.Data) >= unix.SizeofRtMsg && nl.DeserializeRtMsg(m.Data).Protocol == protocol {
 					f.pokeAll()
 				}
+			case unix.RTM_NEWNETCONF:
+				f.retuned()
 			case unix.RTM_DELADDR:
 				f.removed(m.Data, m.Header.Pid)
 			}
@@ -173,6 +176,17 @@ func (f *feed) pokeAll() {
 	defer f.mu.Unlock()
 	for l := range f.listeners {
 		l.poke()
+	}
+}
+
+func (f *feed) retuned() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for l := range f.listeners {
+		select {
+		case l.retuned <- struct{}{}:
+		default:
+		}
 	}
 }
 

@@ -112,15 +112,13 @@ func (a *Agent) addMacvlan(cfg config, lower iface) (iface, error) {
 	}
 	link, err := netlink.LinkByName(name)
 	if err == nil && cfg.ip.Is4() {
-		err = separateARP(link, lower)
+		err = recordARP(link, lower)
 	}
 	if err == nil {
-		// Without IPv6 in the kernel these do not exist, and are not needed.
-		_ = os.WriteFile(sysctl("ipv6", name, "accept_ra"), []byte("0"), 0o644)
-		_ = os.WriteFile(sysctl("ipv6", name, "addr_gen_mode"), []byte("1"), 0o644) // no link-local address
-		if !bytes.Equal(link.Attrs().HardwareAddr, cfg.mac) {
-			err = netlink.LinkSetHardwareAddr(link, cfg.mac)
-		}
+		_, err = cfg.setSysctls(lower.name)
+	}
+	if err == nil && !bytes.Equal(link.Attrs().HardwareAddr, cfg.mac) {
+		err = netlink.LinkSetHardwareAddr(link, cfg.mac)
 	}
 	if err == nil {
 		err = netlink.LinkSetUp(link)
@@ -131,8 +129,8 @@ func (a *Agent) addMacvlan(cfg config, lower iface) (iface, error) {
 	return ifaceOf(link), nil
 }
 
-// separateARP makes the macvlan and the interface below it speak for their own addresses only.
-func separateARP(link netlink.Link, lower iface) error {
+// recordARP notes the settings that the interface below had before its first macvlan.
+func recordARP(link netlink.Link, lower iface) error {
 	records, err := recordsAbove(lower.index)
 	if err != nil {
 		return err
@@ -142,13 +140,7 @@ func separateARP(link netlink.Link, lower iface) error {
 		return err
 	}
 	former := append(records, now)[0]
-	if err := netlink.LinkSetAlias(link, fmt.Sprintf(arpRecord, former.ignore, former.announce)); err != nil {
-		return err
-	}
-	name := link.Attrs().Name
-	// Answers leave by the interface below, so a strict check of the reverse path would drop all that arrives.
-	return errors.Join(now.strict().write(lower.name), arpSettings{}.strict().write(name),
-		os.WriteFile(sysctl("ipv4", name, "rp_filter"), []byte("2"), 0o644))
+	return netlink.LinkSetAlias(link, fmt.Sprintf(arpRecord, former.ignore, former.announce))
 }
 
 // removeMacvlan deletes the macvlan with its address. The last one above an interface restores
@@ -182,9 +174,5 @@ func (a *Agent) macvlanState(cfg config) (exists, serves bool, err error) {
 	}
 	link := table[at]
 	serves = link.flags&unix.IFF_UP != 0 && bytes.Equal(link.mac, cfg.mac) && len(config{ip: cfg.ip}.holders(table[at:at+1])) > 0
-	if serves && cfg.ip.Is4() {
-		now, err := readARPSettings(cfg.iface)
-		serves = err == nil && now == now.strict()
-	}
 	return true, serves, nil
 }

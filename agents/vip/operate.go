@@ -153,6 +153,9 @@ func (a *Agent) removeAddress(cfg config) agents.Result {
 		}
 		for _, f := range here {
 			forgetNeighbour(f.iface.index, cfg.ip)
+			if cfg.ip.Is4() {
+				_ = keepSecondaries(f.iface.name) // sysctl.d may have undone it since the start; the address must go either way
+			}
 			if err := delAddress(f.iface.index, f.entry.prefix); err != nil {
 				return outcome.Of(agents.ErrGeneric, "cannot remove %s from %s: %v", f.entry.prefix, f.iface.name, err)
 			}
@@ -174,6 +177,9 @@ func (a *Agent) monitor(_ context.Context, c *claim, cfg config) agents.Result {
 		r.Reason, r.Lacks = s.missing.Error(), true
 	}
 	with, err := a.survey(cfg)
+	if err == nil && r.Code == agents.OK {
+		err = a.keepSysctls(cfg)
+	}
 	switch {
 	case err != nil:
 		return outcome.Of(agents.ErrGeneric, "%v", err)

@@ -103,10 +103,23 @@ func (a *Agent) watch(ctx context.Context, req agents.Request, cfg config, emit 
 	defer feed.leave(news)
 	w := &watch{agent: a, claim: a.claim(cfg.ip), cfg: cfg, news: news, resource: req.Resource, alone: req.LeftAlone}
 	news.poke() // look once: what happened before we listened was not told to us
+	var regular <-chan time.Time
+	var retuned <-chan struct{}
+	keep := func() { _ = a.tryInside(func() error { return a.keepSysctls(cfg) }) } // the monitor reports the error
+	if cfg.mac != nil {
+		tick := time.NewTicker(sysctlsEvery)
+		defer tick.Stop()
+		regular, retuned = tick.C, news.retuned
+		keep() // udev may have been quicker than the subscription
+	}
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
+		case <-regular:
+			keep()
+		case <-retuned:
+			keep()
 		case <-news.dirty:
 			if err := a.inside(func() { w.look(ctx) }); err != nil {
 				w.tell("%v", err)
