@@ -184,6 +184,10 @@ func newKeyAndRequest() (request, key []byte, err error) {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: request}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), err
 }
 
+// browserFormat has 3DES and SHA-1, since Apple's keychain takes AES for a wrong password up to macOS 14.
+// Its weak derivation of keys does no harm: the password has 130 random bits.
+var browserFormat = pkcs12.LegacyDES
+
 // writePKCS12 converts the text of a certificate file. It leaves the authority out: trusting
 // that is a step of its own.
 func writePKCS12(a *console.App, path string, file []byte, password string) error {
@@ -191,7 +195,7 @@ func writePKCS12(a *console.App, path string, file []byte, password string) erro
 	if err != nil {
 		return err
 	}
-	data, err := pkcs12.Modern2023.Encode(r.Certificate.PrivateKey, r.Certificate.Leaf, nil, password)
+	data, err := browserFormat.Encode(r.Certificate.PrivateKey, r.Certificate.Leaf, nil, password)
 	if err != nil {
 		return err
 	}
