@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -45,6 +46,9 @@ func TestThePackagesNameFilesThatExist(t *testing.T) {
 		sources := source.FindAllSubmatch(text, -1)
 		if err != nil || len(sources) < 3 {
 			t.Fatalf("%s has %d files (%v)", name, len(sources), err)
+		}
+		if bytes.Contains(text, []byte("dst: /usr/bin/crm,")) && !bytes.Contains(text, []byte("\nconflicts: [crm114]")) {
+			t.Errorf("%s has the program of the package crm114, and no conflict with it", name)
 		}
 		for _, m := range sources {
 			if info, err := os.Stat(string(m[1])); m[2] == nil && string(m[1]) != "bin/crm" && (err != nil || info.Size() == 0) {

@@ -7,6 +7,8 @@ description: |-
   systemd units and databases. It fences a lost machine before its services
   start elsewhere, and runs the resource and fence agents of Pacemaker.
 suggests: [resource-agents, fence-agents]
+# This spam filter has a /usr/bin/crm too.
+conflicts: [crm114]
 # crmsh owns /usr/sbin/crm, crm.8 and the completion named "crm". These paths differ, so that
 # both can be installed while a cluster is adopted.
 contents:
