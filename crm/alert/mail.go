@@ -12,11 +12,12 @@ import (
 	"mime/quotedprintable"
 	"net"
 	"net/mail"
-	"net/smtp"
 	"os"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/wneessen/go-mail/smtp"
 
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
@@ -53,7 +54,7 @@ func (s Sender) mail(ctx context.Context, c Call, e Event) (err error) {
 		return err
 	}
 	m := s.message(c, e)
-	if err := errors.Join(client.Mail(m.from.Address), client.Rcpt(m.to.Address)); err != nil {
+	if err := errors.Join(client.Mail("<"+m.from.Address+">"), client.Rcpt("<"+m.to.Address+">")); err != nil {
 		return err
 	}
 	w, err := client.Data()
@@ -79,7 +80,33 @@ func (s Sender) login(client *smtp.Client, host string, params map[string]string
 	if params["username"] == "" {
 		return nil
 	}
-	return client.Auth(smtp.PlainAuth("", params["username"], params["password"], host))
+	_, offered := client.Extension("AUTH")
+	_, encrypted := client.TLSConnectionState()
+	auth, err := mechanism(offered, params["username"], params["password"], host, encrypted)
+	if err != nil {
+		return err
+	}
+	return client.Auth(auth)
+}
+
+// mechanism picks a way to log in from the server's list (RFC 4954, 3). Exchange has LOGIN, and no PLAIN.
+// None is used without TLS, except on this machine: a password can be guessed from a digest too.
+func mechanism(offered, user, password, host string, encrypted bool) (smtp.Auth, error) {
+	if !encrypted && !slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, host) {
+		return nil, fmt.Errorf("%s offers no TLS, and the password is not sent over an unencrypted connection", host)
+	}
+	has := func(name string) bool { return slices.Contains(strings.Fields(strings.ToUpper(offered)), name) }
+	switch {
+	case has("PLAIN") || offered == "": // some servers take a login that they do not announce
+		return smtp.PlainAuth("", user, password, host, true), nil
+	case has("LOGIN"):
+		return smtp.LoginAuth(user, password, host, true), nil
+	case has("SCRAM-SHA-256"):
+		return smtp.ScramSHA256Auth(user, password), nil
+	case has("CRAM-MD5"):
+		return smtp.CRAMMD5Auth(user, password), nil
+	}
+	return nil, fmt.Errorf("%s offers the logins %s, but none of PLAIN, LOGIN, SCRAM-SHA-256 and CRAM-MD5", host, offered)
 }
 
 // encryption returns the TLS configuration for a mail server. The certificate is verified
