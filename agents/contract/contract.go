@@ -34,6 +34,14 @@ type Subject struct {
 	// Stop must work. Nil leaves the clauses out which need it.
 	Hang func(t *testing.T) agents.Request
 
+	// Spawn is for an agent whose resources have processes. It makes a request as New does, calls start
+	// with it, and sees to it that a process of the resource runs program, which never ends. Nil leaves
+	// the clauses out which need it.
+	Spawn func(t *testing.T, program string, start func(agents.Request))
+
+	// Successor makes the agent that a restarted daemon would have. Nil is for an agent without a memory.
+	Successor func(t *testing.T) agents.Agent
+
 	// Bad are parameters that the agent must refuse, beyond the absence of
 	// each required one (which the suite takes from the metadata).
 	Bad []Bad
@@ -83,6 +91,8 @@ func Test(t *testing.T, s Subject) {
 		{"what never ran stops", stopNeverStarted},
 		{"monitor tells the truth", monitorTellsTruth},
 		{"a resource broken from outside is seen, stopped and started", brokenIsSeen},
+		{"a stop leaves no process, whichever died first", stopLeavesNoProcess},
+		{"what has left processes is not called stopped, and a start ends them", startEndsLeftovers},
 		{"resources do not disturb each other", resourcesAreApart},
 		{"a start given up half way can be stopped", abandonedStart},
 		{"a hanging start given up ends at once and can be stopped", abandonedHang},

@@ -24,6 +24,7 @@ type mutant struct {
 	run   func(ctx context.Context, req agents.Request, good func(context.Context, agents.Request) agents.Result) agents.Result
 	watch func(ctx context.Context, req agents.Request, emit func(agents.Event)) error
 	meta  func(*agents.Metadata)
+	leaks bool // its resources have processes, of which it knows nothing
 }
 
 func (m *mutant) Run(ctx context.Context, req agents.Request) agents.Result {
@@ -212,6 +213,10 @@ var mutants = map[string]struct {
 		}
 		return m
 	}},
+	"stop leaves processes": {"a stop leaves no process, whichever died first", func() *mutant { return &mutant{leaks: true} }},
+	"a probe overlooks processes": {"what has left processes is not called stopped, and a start ends them", func() *mutant {
+		return &mutant{leaks: true}
+	}},
 	"metadata forgets stop": {"metadata is present and consistent", func() *mutant {
 		return &mutant{meta: func(m *agents.Metadata) { m.Actions = m.Actions[:1] }}
 	}},
@@ -235,8 +240,17 @@ func TestMutant(t *testing.T) {
 			Timeout: 10 * time.Second, Params: map[string]string{}, Node: "n1",
 		}
 	}
+	var spawn func(*testing.T, string, func(agents.Request))
+	if m.leaks {
+		spawn = func(t *testing.T, program string, start func(agents.Request)) {
+			start(fresh(t))
+			if err := exec.Command("setsid", "-f", program).Run(); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
 	contract.Test(t, contract.Subject{
-		Agent: m, New: fresh,
+		Agent: m, New: fresh, Spawn: spawn,
 		Hang: func(t *testing.T) agents.Request {
 			r := fresh(t)
 			r.Params["delay"] = "forever"

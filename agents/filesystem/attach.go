@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
 // errTooLate says that the deadline came before the mount was attached.
@@ -180,11 +182,13 @@ func (a *Agent) runHelper(ctx context.Context, c config, s source, dir string) e
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = 100 * time.Millisecond
-	out, err := cmd.CombinedOutput()
+	how := program.Ordinary()
+	how.Mark = c.servers().Mark
+	out, err := how.Output(cmd)
 	if ctx.Err() != nil {
 		return fmt.Errorf("%s was ended at the deadline: is the server there?", c.helper)
 	}
-	if err != nil {
+	if err != nil && !errors.Is(err, exec.ErrWaitDelay) { // a server that it has started may keep the output open
 		return fmt.Errorf("%s: %w: %s", c.helper, err, lastLine(string(out)))
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -42,6 +43,7 @@ func TestContractTmpfs(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := 0
+	cfg.RunDir = t.TempDir()
 	contract.Test(t, contract.Subject{
 		Agent: New(cfg),
 		New: func(t *testing.T) agents.Request {
@@ -52,8 +54,19 @@ func TestContractTmpfs(t *testing.T) {
 			return request(map[string]string{"device": "192.0.2.1:/export", "directory": t.TempDir(), "fstype": "nfs"})
 		},
 		Break: unmountBehind,
-		Bad:   badParams,
-		Lacks: append(lacking, contract.Bad{Names: "fstype", Params: map[string]string{"fstype": "tmpfz"}, Lasting: true}),
+		Spawn: func(t *testing.T, program string, start func(agents.Request)) {
+			// This helper leaves a server, as that of a FUSE file system does.
+			script := "#!/bin/sh\n" + program + " &\nexec mount -i -t tmpfs \"$1\" \"$2\"\n"
+			if err := os.WriteFile(filepath.Join(cfg.HelperDir, "mount.fuse"), []byte(script), 0o755); err != nil {
+				t.Fatal(err)
+			}
+			req := request(map[string]string{"device": "pool", "directory": t.TempDir(), "fstype": "fuse.own"})
+			req.Timeout = 2 * time.Second // the server gets most of it
+			start(req)
+		},
+		Successor: func(*testing.T) agents.Agent { return New(cfg) },
+		Bad:       badParams,
+		Lacks:     append(lacking, contract.Bad{Names: "fstype", Params: map[string]string{"fstype": "tmpfz"}, Lasting: true}),
 	})
 }
 

@@ -32,6 +32,9 @@ func (a *Agent) monitor(ctx context.Context, req agents.Request, c config) agent
 			return outcome.Of(agents.ErrGeneric, "%s", why)
 		}
 		r.Aside = c.writtenAt(t, s, a.tools.list)
+		if c.hasServers() {
+			return c.servers().Probe(req, r)
+		}
 	}
 	if r.Code != agents.OK {
 		return r

@@ -27,10 +27,14 @@ func (a *Agent) stop(ctx context.Context, _ agents.Request, c config) agents.Res
 		// Leave a moment to say why.
 		u.end = deadline.Add(-min(500*time.Millisecond, time.Until(deadline)/10))
 	}
+	c.wakeServers()
 	if err := u.unmount(ctx); err != nil {
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}
 	remark, err := u.released(ctx)
+	if err == nil {
+		err = c.endServers(ctx)
+	}
 	if err != nil {
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	}

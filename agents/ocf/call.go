@@ -49,13 +49,16 @@ func (a *Agent) call(ctx context.Context, c command) *called {
 		return result
 	}
 	cmd := a.prepare(c, &result.output)
-	if result.err = cmd.Start(); result.err != nil {
-		return result
-	}
 	// Stops and monitors keep the daemon's priority: one that starves costs a recovery or the node.
 	// Other actions may launch the service.
-	if c.action != "stop" && c.action != "monitor" {
-		program.MakeOrdinary(cmd.Process.Pid)
+	how := program.Ordinary()
+	if how.Urgent = c.action == "stop" || c.action == "monitor" || c.action == "status"; how.Urgent {
+		result.err = how.Start(cmd)
+	} else {
+		result.err = how.Launch(cmd)
+	}
+	if result.err != nil {
+		return result
 	}
 	ended := make(chan struct{})
 	go func() {

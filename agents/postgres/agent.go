@@ -19,6 +19,8 @@ import (
 type Config struct {
 	// RunDir keeps what the servers are told, and must not outlive a reboot.
 	RunDir string
+	// LogDir has the logs of servers that have no usual place for one; "" is RunDir.
+	LogDir string
 	// Cluster may be nil where no daemon runs: then only parameters can be judged.
 	Cluster Cluster
 	Logger  hclog.Logger

@@ -40,8 +40,11 @@ func end(ctx context.Context, data string, grace time.Duration, dispensable []in
 		if err == nil && r == nil && unit != "" {
 			awaitUnit(ctx, unit, pid, min(unitTimeout, grace/6))
 		}
-		if err != nil || r == nil {
+		if err != nil {
 			return how, err
+		}
+		if r == nil {
+			return how, endLeftovers(ctx, data)
 		}
 		if how.killed == 0 && time.Since(alive) > hangLimit/10 && r.shutsDown() { // most shutdowns end before that, without a search of /proc
 			alive = time.Now()

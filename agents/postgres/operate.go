@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/logfile"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
@@ -73,9 +74,6 @@ func (a *Agent) apply(ctx context.Context, op operation) error {
 // stop ends the server and any job on its data.
 func (a *Agent) stop(ctx context.Context, op operation) error {
 	op.hold.jobs.Drop()
-	if err := endStrays(ctx, op.s.data); err != nil {
-		return err
-	}
 	remark := a.shutDown(ctx, op, op.Timeout*3/4)
 	if replicated.Refused(remark) {
 		return remark
@@ -120,7 +118,10 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return err
 	}
 	if r == nil {
-		return replicated.Says(agents.NotRunning, "")
+		return replicated.NoServer(op.Request, family(op.s.data))
+	}
+	if err := logfile.Trim(op.s.ownLog(a.cfg)); err != nil { // logrotate has the others
+		op.log.Debug("the log could not be shortened", "error", err)
 	}
 	if err := a.writePassword(op.s); err != nil {
 		op.log.Warn("the password file is not up to date", "error", err)
@@ -231,7 +232,10 @@ func (a *Agent) demote(ctx context.Context, op operation) error {
 		return err
 	}
 	if r == nil {
-		return nil // it is no primary any more, and the watch has told that it ended
+		if j := op.hold.jobs.Current(); j != nil && !j.Ended() {
+			return nil // it is being made a replica already
+		}
+		return endLeftovers(ctx, op.s.data) // the watch has told that it ended; a backend might still commit
 	}
 	if replica := checkpointPrimary(ctx, op, r); replica {
 		return nil

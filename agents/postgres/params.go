@@ -119,17 +119,20 @@ func (s *settings) configFile() string {
 	return filepath.Join(s.data, "postgresql.conf")
 }
 
-// logFile is where the server's output goes until its configuration says otherwise.
-func (s *settings) logFile(runDir string) string {
-	if s.log != "" {
-		return s.log
-	}
+// logFiles is where the server's output goes until its configuration says otherwise.
+func (s *settings) logFiles(cfg Config) (lasting, spare string) {
+	path := s.ownLog(cfg)
 	if m := debian.FindStringSubmatch(s.data); m != nil {
 		if _, err := os.Stat("/var/log/postgresql"); err == nil {
-			return "/var/log/postgresql/postgresql-" + m[1] + "-" + m[2] + ".log"
+			path = "/var/log/postgresql/postgresql-" + m[1] + "-" + m[2] + ".log"
 		}
 	}
-	return filepath.Join(runDir, s.name+".log")
+	return cmp.Or(s.log, path), filepath.Join(cfg.RunDir, s.name+".log")
+}
+
+// ownLog is the log of a server that has no usual place for one.
+func (s *settings) ownLog(cfg Config) string {
+	return filepath.Join(cmp.Or(cfg.LogDir, cfg.RunDir), s.name+".log")
 }
 
 func isFile(path string) bool {

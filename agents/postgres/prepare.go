@@ -29,7 +29,7 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 	}
 	a.noteWALLink(ctx, op)
 	if r == nil {
-		if err := endStrays(ctx, op.s.data); err != nil {
+		if err := endLeftovers(ctx, op.s.data); err != nil {
 			return err
 		}
 		if err := replicated.PutBack(op.s.data); err != nil {
@@ -376,7 +376,7 @@ const copier = "holdfast_copy"
 // copyFrom replaces the data by a copy of the primary's.
 func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) error {
 	j.Now(true, "the data is copied from %s", n.Name)
-	o, err := ownerOf(op.s.user)
+	o, err := op.s.writer()
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 // rewind runs pg_rewind, which needs data that was shut down in order: after a crash the
 // server recovers first, with nobody connected.
 func (a *Agent) rewind(ctx context.Context, op operation, n Node, c control) error {
-	o, err := ownerOf(op.s.user)
+	o, err := op.s.writer()
 	if err != nil {
 		return err
 	}

@@ -9,9 +9,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
-	"time"
 
+	"github.com/holdfast-ha/holdfast/agents/internal/logfile"
 	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -61,33 +60,6 @@ func look(data string) (*running, error) {
 	return &running{pid: pid, port: strings.TrimSpace(lines[3]), socket: strings.TrimSpace(lines[4]), status: strings.TrimSpace(lines[7])}, nil
 }
 
-// endStrays ends copies and rewinds of this data that an earlier daemon left under way.
-func endStrays(ctx context.Context, data string) error {
-	for wait := time.Millisecond; ; wait = min(2*wait, 50*time.Millisecond) {
-		all, err := proc.All()
-		if err != nil {
-			return err
-		}
-		left := 0
-		for _, p := range all {
-			if p.Dead() || !proc.SameNamespace(p.PID) {
-				continue
-			}
-			words, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", p.PID))
-			if err == nil && (strings.Contains(string(words), "\x00--pgdata="+data+"\x00") || strings.Contains(string(words), "\x00--target-pgdata="+data+"\x00")) {
-				left++
-				_ = syscall.Kill(p.PID, syscall.SIGKILL) // it may have ended by itself
-			}
-		}
-		if left == 0 {
-			return nil
-		}
-		if err := replicated.Pause(ctx, wait); err != nil {
-			return fmt.Errorf("a copy into %s goes on: %w", data, err)
-		}
-	}
-}
-
 // young finds a server that was launched a moment ago, and has not written its file yet.
 func young(data string) (*running, error) {
 	all, err := proc.All()
@@ -109,15 +81,16 @@ func young(data string) (*running, error) {
 // launch starts the server and returns at once. It outlives this program. ended tells
 // how it ended, if it does while this program lives.
 func (a *Agent) launch(s settings, args ...string) (ended <-chan error, err error) {
-	o, err := ownerOf(s.user)
+	o, err := s.writer()
 	if err != nil {
 		return nil, err
 	}
+	o.Unit, o.Env = s.packageUnit(), s.serverEnvironment()
 	if err := forgetOld(s.data); err != nil {
 		return nil, err
 	}
 	args = append([]string{"-D", s.data, "-c", "config_file=" + a.ownConfig(s)}, args...)
-	log := replicated.LogFromNow(s.logFile(a.cfg.RunDir))
+	log := replicated.LogFromNow(logfile.Choose(s.logFiles(a.cfg)))
 	a.holds.Of(s.name).logged.Store(log.From)
 	return o.Launch(log.Path, s.program("postgres"), args...)
 }

@@ -9,13 +9,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents/internal/logfile"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
 // serverLog is the log since the last launch. With logging_collector the server goes on in
 // another file, which it names in current_logfiles.
 func (a *Agent) serverLog(op operation) replicated.ServerLog {
-	log := replicated.ServerLog{Path: op.s.logFile(a.cfg.RunDir), From: op.hold.logged.Load()}
+	log := replicated.ServerLog{Path: logfile.Latest(op.s.logFiles(a.cfg)), From: op.hold.logged.Load()}
 	if !replicated.HasAny(strings.Join(log.Lines(), "\n"), "redirecting log output") {
 		return log
 	}

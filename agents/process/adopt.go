@@ -32,12 +32,12 @@ func (a *Agent) lookOrClaim(req agents.Request, s settings) (found, error) {
 	}
 	a.claiming.Lock() // two resources may have the same command
 	defer a.claiming.Unlock()
-	copies := slices.DeleteFunc(f.census.endingIn(s.command[1:]), func(p proc.Stat) bool { return !s.isCopy(l, p.PID) })
+	copies := slices.DeleteFunc(f.census.EndingIn(s.command[1:]), func(p proc.Stat) bool { return !s.isCopy(l, p.PID) })
 	if len(copies) == 0 {
 		return f, nil
 	}
-	for _, p := range f.census.withDescendants(copies) {
-		if err := setTag(p.PID, s.pidfile); err != nil {
+	for _, p := range f.census.WithDescendants(copies) {
+		if err := markOf(s.pidfile).Attach(p.PID); err != nil {
 			a.log.Warn("a stop may not find this process", "resource", req.Resource, "pid", p.PID, "error", err)
 		}
 	}
@@ -52,7 +52,7 @@ func (a *Agent) lookOrClaim(req agents.Request, s settings) (found, error) {
 
 // isCopy says whether a process is what the launcher would start, and belongs to no resource.
 func (s settings) isCopy(l launcher, pid int) bool {
-	if _, marked := proc.Variable(pid, markVariable); marked || isTag(tagOf(pid)) || !proc.SameNamespace(pid) {
+	if _, marked := proc.Variable(pid, markVariable); marked || proc.Tag(pid) != 0 || !proc.SameNamespace(pid) {
 		return false
 	}
 	if pid == 1 || !fromShell(proc.Unit(pid)) {

@@ -68,7 +68,4 @@ func poll(ctx context.Context, id identity) bool {
 }
 
 // lives says whether this very process has not ended.
-func lives(id identity) bool {
-	s, err := proc.Read(id.pid)
-	return err == nil && s.Born == id.born && !s.Dead()
-}
+func lives(id identity) bool { return proc.Stat{PID: id.pid, Born: id.born}.Lives() }

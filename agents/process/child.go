@@ -14,18 +14,18 @@ type child struct {
 	ended chan struct{}    // closed when it was reaped
 	state *os.ProcessState // set before ended is closed
 
-	logFrom int64 // where its output begins in the log
+	output output
 }
 
 // adopt makes a started command ours: a goroutine waits for its end, which is
 // the only thing that keeps it from staying a zombie. The goroutine lives as
 // long as the process. It only reaps what has ended: to wait in wait4(2) would
 // keep a thread for each process.
-func (a *Agent) adopt(s settings, id identity, cmd *exec.Cmd, logFrom int64) *child {
-	c := &child{id: id, logFrom: logFrom, ended: make(chan struct{})}
-	a.logs.join(s.logfile)
+func (a *Agent) adopt(s settings, id identity, cmd *exec.Cmd, out output) *child {
+	c := &child{id: id, output: out, ended: make(chan struct{})}
+	a.logs.join(s.logName)
 	go func() {
-		defer a.logs.leave(s.logfile)
+		defer a.logs.leave(s.logName)
 		awaitExit(context.Background(), id)
 		_ = cmd.Wait() // the state tells all
 		c.state = cmd.ProcessState

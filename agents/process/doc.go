@@ -55,11 +55,11 @@
 // for two seconds. Without ready, start waits for [Settle] and expects the process to
 // live. Monitors look at it from OCF_CHECK_LEVEL 10 on.
 //
-// The output goes to NAME.log in the run directory. When that has more than
+// The output goes to NAME.log in the folder of [Agent.LogTo]. When that has more than
 // [MaxLog] bytes, its end is moved to NAME.log.1, also while the process runs, so
 // a talkative program should log for itself. [Agent.Keep] removes the logs of
 // resources that have been deleted.
 //
 // The command must stay in the foreground. One that daemonizes counts as failed, and
-// the stop that follows ends the processes that it left (see tag.go).
+// the stop that follows ends the processes that it left.
 package process

@@ -1,12 +1,9 @@
 package process
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,10 +16,6 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
-
-// gate waits for a word on descriptor 3 and becomes the command. If the daemon
-// dies before it wrote the pid file, the pipe closes, and the command never runs.
-const gate = `read -r go <&3 && [ "$go" = go ] || exit 0; exec 3<&-; exec "$@"`
 
 const searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
@@ -62,7 +55,7 @@ func (s settings) plan(req agents.Request) (launcher, agents.Result) {
 	env := append([]string{
 		"PATH=" + searchPath, "LANG=C", "SHELL=/bin/sh", "HOME=" + who.HomeDir, "USER=" + who.Username, "LOGNAME=" + who.Username,
 	}, s.environment...)
-	env = append(env, "HOLDFAST_RESOURCE="+req.Resource, "HOLDFAST_NODE="+req.Node, markVariable+"="+s.pidfile)
+	env = append(env, "HOLDFAST_RESOURCE="+req.Resource, "HOLDFAST_NODE="+req.Node)
 	file, err := findProgram(s.command[0], s.directory, env)
 	if err != nil {
 		r := outcome.Of(agents.ErrInstalled, "parameter command: %v", err)
@@ -112,44 +105,30 @@ func findProgram(program, directory string, env []string) (string, error) {
 // launch brings the process into the world: behind the gate, then on record,
 // then through the gate. If ctx is over by then, the gate never opens.
 func (a *Agent) launch(ctx context.Context, l launcher, s settings) (identity, error) {
-	log, err := s.openLog()
+	log, out, err := a.logs.open(s.logName)
 	if err != nil {
 		return identity{}, err
 	}
 	defer log.Close()
-	from, err := log.Seek(0, io.SeekEnd)
+	cmd := &exec.Cmd{Args: l.argv, Env: l.env, Dir: s.directory, Stdout: log, Stderr: log, SysProcAttr: &syscall.SysProcAttr{Setsid: true, Credential: l.cred}}
+	how := program.Ordinary()
+	how.Mark = markOf(s.pidfile)
+	gate, err := how.Hold(cmd)
 	if err != nil {
-		return identity{}, fmt.Errorf("look at the log: %w", err)
-	}
-	hear, say, err := os.Pipe()
-	if err != nil {
-		return identity{}, fmt.Errorf("make a pipe: %w", err)
-	}
-	defer hear.Close()
-	defer say.Close()
-	cmd := exec.Command("/bin/sh", append([]string{"-c", gate, "holdfast-gate"}, l.argv...)...)
-	cmd.Env, cmd.Dir = l.env, s.directory
-	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = log, log, []*os.File{hear}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: l.cred}
-	if err := cmd.Start(); err != nil {
 		return identity{}, fmt.Errorf("start %q in %s: %w", l.argv[0], s.directory, err)
 	}
-	program.MakeOrdinary(cmd.Process.Pid)
-	if err := setTag(cmd.Process.Pid, s.pidfile); err != nil {
-		a.log.Warn("if the command daemonizes and overwrites its environment, a stop will not find it", "pid", cmd.Process.Pid, "error", err)
-	}
 	id, err := recordOf(cmd.Process.Pid, s.pidfile)
-	c := a.adopt(s, id, cmd, from)
+	c := a.adopt(s, id, cmd, out)
 	if err == nil {
 		err = ctx.Err()
 	}
 	if err != nil { // the gate stays shut, and the pipe's end ends it
 		a.setEnding(s.pidfile, id)
-		_ = say.Close()
+		gate.Close()
 		<-c.ended
 		return identity{}, err
 	}
-	if _, err := say.WriteString("go\n"); err != nil {
+	if err := gate.Open(); err != nil {
 		return identity{}, fmt.Errorf("open the gate of process %d: %w", id.pid, err)
 	}
 	return id, nil
@@ -170,26 +149,4 @@ func recordOf(pid int, pidfile string) (identity, error) {
 		return id, fmt.Errorf("write the pid file: %w", err)
 	}
 	return id, nil
-}
-
-// openLog opens the log for appending.
-func (s settings) openLog() (*os.File, error) {
-	if err := os.MkdirAll(filepath.Dir(s.logfile), 0o750); err != nil {
-		return nil, fmt.Errorf("make the run directory: %w", err)
-	}
-	if err := trim(s.logfile); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("shorten the log: %w", err)
-	}
-	f, err := os.OpenFile(s.logfile, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o640)
-	if err != nil {
-		return nil, fmt.Errorf("open the log: %w", err)
-	}
-	return f, nil
-}
-
-// atGate says whether the process has not become the command yet. An empty
-// command line is that of a process amid exec.
-func atGate(pid int) bool {
-	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
-	return err == nil && (len(line) == 0 || bytes.HasPrefix(line, []byte("/bin/sh\x00-c\x00"+gate+"\x00")))
 }

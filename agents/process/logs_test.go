@@ -96,3 +96,28 @@ func TestLastWordsAreItsOwn(t *testing.T) {
 		t.Errorf("reason %q", got.Reason)
 	}
 }
+
+// The run directory is lost with a reboot, and the node reads an older configuration first.
+func TestOutputOutlastsAReboot(t *testing.T) {
+	lasting := filepath.Join(t.TempDir(), "logs")
+	log := filepath.Join(lasting, "web.log")
+	for _, word := range []string{"before", "after"} {
+		r := newRunner(t)
+		r.LogTo(lasting)
+		r.Keep(nil)
+		got := r.do(request("web", "", "sh -c 'echo "+word+"; exit 1'"), agents.Start, "error: main process")
+		if !strings.HasSuffix(got.Reason, log+" ends with: "+word) {
+			t.Errorf("reason %q", got.Reason)
+		}
+	}
+	if text, err := os.ReadFile(log); string(text) != "before\nafter\n" {
+		t.Errorf("the log has %q (%v)", text, err)
+	}
+}
+
+func TestAStartNeedsNoFolderOfLogs(t *testing.T) {
+	r := newRunner(t)
+	r.LogTo("/dev/null/logs")
+	r.started(request("web", "", "sh -c 'echo up; exec sleep 1000'"))
+	until(t, "the run directory has the output", func() bool { return r.read("web.log") == "up\n" })
+}

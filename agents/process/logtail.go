@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 
+	"github.com/holdfast-ha/holdfast/agents/internal/logfile"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -14,15 +16,21 @@ const lastBytes = 4096
 // lastWords are the last lines that a process of ours has printed, for a reason; ""
 // if there are none. What an earlier one has printed says nothing about this.
 func (a *Agent) lastWords(s settings, id identity) string {
-	from := int64(0)
+	out := output{path: logfile.Latest(filepath.Join(a.logs.dir, s.logName), filepath.Join(a.logs.spare, s.logName))}
 	if c := a.ours(s.pidfile, id); c != nil {
-		from = c.logFrom
+		out = c.output
 	}
-	last := plain.LastLines(endOf(s.logfile, from), 3)
+	last := plain.LastLines(endOf(out.path, out.from), 3)
 	if last == "" {
 		return ""
 	}
-	return fmt.Sprintf("; %s ends with: %s", s.logfile, last)
+	return fmt.Sprintf("; %s ends with: %s", out.path, last)
+}
+
+// output is where that of one process begins.
+type output struct {
+	path string
+	from int64
 }
 
 // endOf is the end of a file, after a position. A log that is shorter than that has been begun

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/proc"
@@ -13,24 +12,16 @@ import (
 // found is the truth about a resource's processes.
 type found struct {
 	pidfile string
-	main    identity // of the main process, alive or not; pid 0: unknown
-	alive   bool     // whether the main process lives
-	state   byte     // of the main process, if it lives
-	left    []int    // its living descendants, sorted
+	main    identity    // of the main process, alive or not; pid 0: unknown
+	alive   bool        // whether the main process lives
+	state   byte        // of the main process, if it lives
+	left    []proc.Stat // its living descendants
 
 	boot   string
-	census *census // nil if none was needed
+	census *proc.Census // nil if none was needed
 }
 
 func (f found) nothing() bool { return !f.alive && len(f.left) == 0 }
-
-// all is every process to be ended, the main one first.
-func (f found) all() []int {
-	if f.alive {
-		return append([]int{f.main.pid}, f.left...)
-	}
-	return f.left
-}
 
 // look finds the resource's main process by its pid file, else by its mark.
 // Only when that is gone, or when children is set, are its children looked for,
@@ -58,24 +49,14 @@ func (a *Agent) look(pidfile string, children bool) (found, error) {
 			return f, nil
 		}
 	}
-	c, err := a.counter.take()
+	c, err := proc.Count()
 	if err != nil {
 		return found{}, err
 	}
 	if f.census = c; f.main.pid == 0 {
-		f.findMain(c.withMark(pidfile), boot)
+		f.findMain(c.Marked(markOf(pidfile)), boot)
 	}
-	candidates := slices.Concat(c.withMark(pidfile), c.withTag(pidfile))
-	if f.main.pid != 0 {
-		candidates = append(candidates, c.sessions[f.main.pid]...)
-	}
-	for _, s := range candidates {
-		if s.PID != f.main.pid && f.owns(s) {
-			f.left = append(f.left, s.PID)
-		}
-	}
-	slices.Sort(f.left)
-	f.left = slices.Compact(f.left)
+	f.left = slices.DeleteFunc(f.family().In(c), func(s proc.Stat) bool { return s.PID == f.main.pid })
 	return f, nil
 }
 
@@ -89,20 +70,23 @@ func (f *found) findMain(marked []proc.Stat, boot string) {
 	}
 }
 
-// owns says whether a process belongs to the resource: it has the resource's mark or tag, or it is
-// in the main process's session, is not older, and has no other resource's mark.
+// family is all processes of the resource. Besides those with its mark, these are the main process, and those in its
+// session that are not older and have no other resource's mark.
 //
 // The kernel does not use a number again while it still names a session, so membership alone is nearly
 // proof. It is needed for a process without a tag that has overwritten its environment.
-func (f *found) owns(s proc.Stat) bool {
-	if s.PID == os.Getpid() {
-		return false
-	}
-	if s.PID == f.main.pid && s.Born == f.main.born {
-		return true
-	}
-	if file, ok := markOf(s.PID); ok {
-		return file == f.pidfile
-	}
-	return f.main.pid != 0 && s.Session == f.main.pid && s.Born >= f.main.born || hasTag(s.PID, f.pidfile)
+func (f found) family() proc.Family {
+	return proc.Family{Mark: markOf(f.pidfile), Also: func(s proc.Stat) bool {
+		if s.PID == f.main.pid {
+			return s.Born == f.main.born
+		}
+		if f.main.pid == 0 || s.Session != f.main.pid || s.Born < f.main.born {
+			return false
+		}
+		if leader, err := proc.Read(f.main.pid); err == nil && leader.Born != f.main.born {
+			return false // the number is another's by now, and so is the session
+		}
+		_, marked := proc.Variable(s.PID, markVariable)
+		return !marked
+	}}
 }

@@ -23,7 +23,7 @@ type settings struct {
 	directory   string
 	environment []string
 	pidfile     string
-	logfile     string
+	logName     string // without a folder
 	stopSignal  syscall.Signal
 	killAfter   time.Duration
 	ready       string
@@ -40,7 +40,7 @@ const defaultKillAfter = 10 * time.Second
 func (a *Agent) settings(req agents.Request) (settings, []agents.Problem) {
 	name := url.PathEscape(req.Resource)
 	return read(req.Params, settings{
-		directory: "/", pidfile: filepath.Join(a.runDir, name+".pid"), logfile: filepath.Join(a.runDir, name+".log"),
+		directory: "/", pidfile: filepath.Join(a.runDir, name+".pid"), logName: name + ".log",
 	})
 }
 

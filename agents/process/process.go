@@ -12,6 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/limited"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
+	"github.com/holdfast-ha/holdfast/agents/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
@@ -20,7 +22,6 @@ type Agent struct {
 	runDir string
 	log    hclog.Logger
 
-	counter  counter
 	logs     logs
 	claiming sync.Mutex // held while a process that was started by hand becomes a resource's
 
@@ -42,10 +43,14 @@ func New(runDir string, log hclog.Logger) (*Agent, error) {
 	}
 	runDir, log = filepath.Clean(runDir), log.Named("process")
 	return &Agent{
-		runDir: runDir, log: log, logs: logs{dir: runDir, log: log, users: map[string]int{}},
+		runDir: runDir, log: log, logs: logs{dir: runDir, spare: runDir, log: log, users: map[string]int{}},
 		children: map[string]*child{}, ending: map[string]identity{}, started: map[string]chan struct{}{},
 	}, nil
 }
+
+// LogTo names a folder for the logs that outlasts a reboot. The run directory then has only those of processes that
+// were started while that folder's disk was full or read-only. Call it before any operation.
+func (a *Agent) LogTo(dir string) { a.logs.dir = dir }
 
 // Keep says which resources the configuration has: the logs of all others go, of
 // one that still runs when it has ended. Until it is called, all logs stay.
@@ -113,7 +118,7 @@ func (a *Agent) monitor(ctx context.Context, req agents.Request, s settings) age
 	case err != nil:
 		return outcome.Of(agents.ErrGeneric, "%v", err)
 	case !f.alive && len(f.left) > 0:
-		return outcome.Of(agents.ErrGeneric, "%s, but its children %v still run%s", a.epitaph(s.pidfile, f.main), f.left, a.lastWords(s, f.main))
+		return outcome.Of(agents.ErrGeneric, "%s, but its children %v still run%s", a.epitaph(s.pidfile, f.main), lists.Map(f.left, func(s proc.Stat) int { return s.PID }), a.lastWords(s, f.main))
 	case !f.alive && f.main.pid != 0:
 		return outcome.Of(agents.NotRunning, "%s%s", a.epitaph(s.pidfile, f.main), a.lastWords(s, f.main))
 	case !f.alive:

@@ -123,6 +123,21 @@ func TestContract(t *testing.T) {
 			}
 			awaitDeath(t, r.pid(req.Resource))
 		},
+		Spawn: func(t *testing.T, program string, start func(agents.Request)) {
+			req := fresh(t)
+			req.Params["command"], req.Params["kill-after"] = "sh -c '"+program+"; exec sleep 1000'", "50ms"
+			if os.Geteuid() == 0 {
+				req.Params["user"] = "nobody"
+			}
+			start(req)
+		},
+		Successor: func(t *testing.T) agents.Agent {
+			a, err := process.New(r.dir, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return a
+		},
 		Bad: []contract.Bad{
 			{Names: "command", Params: map[string]string{"command": "sleep 'x"}},
 			{Names: "directory", Params: map[string]string{"directory": "tmp"}},

@@ -13,12 +13,15 @@ import (
 	"github.com/google/renameio/v2"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/program"
 	"github.com/holdfast-ha/holdfast/internal/sockets"
 )
 
 // markVariable is in the environment of every process that this agent starts;
 // its value is the pid file.
 const markVariable = "HOLDFAST_PIDFILE"
+
+func markOf(pidfile string) program.Mark { return program.Mark{Variable: markVariable, Value: pidfile} }
 
 // identity is one process, once and for all.
 type identity struct {

@@ -15,6 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/program"
 	"github.com/holdfast-ha/holdfast/internal/sockets"
 )
 
@@ -108,7 +110,7 @@ type trial struct {
 func (t *trial) ask(ctx context.Context) error {
 	age := time.Since(t.began)
 	switch {
-	case atGate(t.id.pid):
+	case program.AtGate(t.id.pid):
 		return errors.New("the command does not run yet")
 	case t.set.ready == "" && age < Settle:
 		return fmt.Errorf("it must live for %s", Settle)
@@ -197,27 +199,10 @@ func (a *Agent) readyDoubt(ctx context.Context, s settings, elsewhere bool) stri
 
 // family is a process with all of its session and all descendants.
 func (a *Agent) family(main int) ([]int, error) {
-	c, err := a.counter.take()
+	c, err := proc.Count()
 	if err != nil {
 		return nil, err
 	}
-	children := map[int][]int{}
-	for _, s := range c.all {
-		children[s.Parent] = append(children[s.Parent], s.PID)
-	}
-	all := []int{main}
-	for _, s := range c.sessions[main] {
-		if s.PID != main {
-			all = append(all, s.PID)
-		}
-	}
-	seen := map[int]bool{}
-	for i := 0; i < len(all); i++ {
-		if !seen[all[i]] {
-			seen[all[i]] = true
-			all = append(all, children[all[i]]...)
-		}
-	}
-	slices.Sort(all)
-	return slices.Compact(all), nil
+	leader := proc.Stat{PID: main}
+	return lists.Map(c.WithDescendants([]proc.Stat{leader}), func(s proc.Stat) int { return s.PID }), nil
 }

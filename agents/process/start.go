@@ -29,7 +29,7 @@ func (a *Agent) start(ctx context.Context, req agents.Request, s settings) agent
 		return r
 	}
 	if len(f.left) > 0 {
-		a.log.Warn("children of an earlier run are still there, ending them", "resource", req.Resource, "pids", f.left)
+		a.log.Warn("children of an earlier run are still there, ending them", "resource", req.Resource, "pids", proc.Describe(f.left))
 		if r := a.end(ctx, req, s, f); r.Status != agents.Done || r.Code != agents.OK {
 			return r
 		}
@@ -104,9 +104,9 @@ func (a *Agent) obituary(ctx context.Context, pidfile string, id identity) strin
 // daemonized is the hint for a command that has ended and left a process in another session, or "".
 func (a *Agent) daemonized(s settings, id identity) string {
 	f, _ := a.look(s.pidfile, true) // without an answer there is no hint
-	for _, pid := range f.left {
-		if p, err := proc.Read(pid); err == nil && p.Session != id.pid {
-			return fmt.Sprintf("; it has daemonized as process %d, but the command must stay in the foreground", pid)
+	for _, p := range f.left {
+		if p.Session != id.pid {
+			return fmt.Sprintf("; it has daemonized as process %d, but the command must stay in the foreground", p.PID)
 		}
 	}
 	return ""

@@ -15,8 +15,8 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 		return fmt.Errorf("watch a process: the request names no resource")
 	}
 	s, _ := a.settings(req) // the pid file's place is right in any case
-	a.logs.join(s.logfile)
-	defer a.logs.leave(s.logfile)
+	a.logs.join(s.logName)
+	defer a.logs.leave(s.logName)
 	var told identity
 	for {
 		started := a.nextStart(s.pidfile) // before the look, so that no start is missed

@@ -87,6 +87,11 @@ func TestContract(t *testing.T) {
 		New:   func(*testing.T) agents.Request { return h.add(fake.Unit{}) },
 		Hang:  func(*testing.T) agents.Request { return h.add(fake.Unit{StartHangs: true}) },
 		Break: h.breakUnit,
+		Spawn: func(_ *testing.T, program string, start func(agents.Request)) {
+			req := h.add(fake.Unit{Script: program})
+			req.Timeout = 2 * time.Second // what ignores SIGTERM gets half of it
+			start(req)
+		},
 	})
 }
 

@@ -15,6 +15,7 @@
 //   - a manager that is away for a moment (daemon-reexec, a restarted message
 //     bus) is not a failed resource: the connection is made again, subscriptions
 //     too, and the question is asked again until the operation's own deadline;
+//   - a stop leaves no process, whatever the unit's KillMode=;
 //   - a stop also ends the unit's parts, and a unit without a program is judged by them;
 //   - a stop works also while systemd stops our own daemon (see stopMode).
 //

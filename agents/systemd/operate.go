@@ -19,7 +19,7 @@ func (a *Agent) start(ctx context.Context, name string) agents.Result {
 	if err != nil {
 		return lost(ctx, "start of "+name, err)
 	}
-	var s snapshot
+	s := snapshot{Active: now.Active}
 	if now.Load != "loaded" || !now.idle() {
 		if s, err = a.look(ctx, u); err != nil {
 			return lost(ctx, "start of "+name, err)
@@ -36,6 +36,11 @@ func (a *Agent) start(ctx context.Context, name string) agents.Result {
 		return lost(ctx, "start of "+name, err)
 	case why != "":
 		return outcome.Of(agents.ErrGeneric, "%s", why)
+	}
+	if s.down() && !s.between() {
+		if r := a.endLeftovers(ctx, u); !succeeded(r) {
+			return r
+		}
 	}
 	result, err := a.insist(ctx, u, "StartUnit", replacing, snapshot.up)
 	if err != nil {
@@ -105,7 +110,7 @@ func (a *Agent) stopUnit(ctx context.Context, u unit, now sight) agents.Result {
 	// A job may wait that would bring a stopped unit up, such as a start that was given up
 	// half way. Stopping cancels it.
 	if now.idle() {
-		return outcome.OK()
+		return a.endLeftovers(ctx, u)
 	}
 	result, err := a.insist(ctx, u, "StopUnit", a.stopMode(ctx), snapshot.down)
 	if err != nil {
@@ -117,7 +122,7 @@ func (a *Agent) stopUnit(ctx context.Context, u unit, now sight) agents.Result {
 		return a.gaveUp(ctx, "stop", u, err)
 	}
 	if s.down() {
-		return outcome.OK()
+		return a.endLeftovers(ctx, u)
 	}
 	why := jobFailure("stop", result)
 	if why == "" {
@@ -171,7 +176,7 @@ func (a *Agent) monitor(ctx context.Context, name string) agents.Result {
 	if s.Result == "exit-code" { // a program that gives up says why; one that is killed does not, and is restarted sooner
 		why += a.lastWords(ctx, s)
 	}
-	return a.byParts(ctx, u, s, agents.Result{Status: agents.Done, Code: agents.NotRunning, Reason: why})
+	return a.byParts(ctx, u, s, a.notRunning(ctx, u, s, why))
 }
 
 // mainGone says that the main process has ended and systemd did not notice yet.

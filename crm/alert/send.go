@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 	fenceagent "github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/program"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 )
 
@@ -90,7 +91,10 @@ func (s Sender) script(ctx context.Context, c Call, e Event) error {
 	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = said, said, time.Second
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	err := cmd.Run()
+	if err := program.Ordinary().Start(cmd); err != nil {
+		return err
+	}
+	err := cmd.Wait()
 	if err != nil && said.Len() > 0 {
 		return fmt.Errorf("%w: %s", err, said)
 	}

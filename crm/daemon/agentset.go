@@ -56,6 +56,7 @@ func newAgentSet(cfg Config) (*agentSet, error) {
 	if err != nil {
 		return nil, err
 	}
+	proc.LogTo(filepath.Join(cfg.logDir(), "processes"))
 	programs, err := ocf.New(cfg.ocf(), cfg.Logger)
 	if err != nil {
 		return nil, err
@@ -67,7 +68,7 @@ func newAgentSet(cfg Config) (*agentSet, error) {
 	s := &agentSet{stonith: newFenceDevice(builtin.New(devices), cfg.RunDir), ocf: programs, systemd: systemd.New(units), vip: vip.New(cfg.Logger), process: proc}
 	mounts := filesystem.DefaultConfig()
 	mounts.Logger, mounts.RunDir = cfg.Logger.Named("filesystem"), filepath.Join(cfg.RunDir, "filesystems")
-	s.databases = postgres.New(postgres.Config{RunDir: filepath.Join(cfg.RunDir, "postgres"), Logger: cfg.Logger.Named("postgres")})
+	s.databases = postgres.New(postgres.Config{RunDir: filepath.Join(cfg.RunDir, "postgres"), LogDir: filepath.Join(cfg.logDir(), "postgres"), Logger: cfg.Logger.Named("postgres")})
 	s.mariadb = mariadb.New(mariadb.Config{RunDir: filepath.Join(cfg.RunDir, "mariadb"), Logger: cfg.Logger.Named("mariadb")})
 	s.mounts = filesystem.New(mounts)
 	s.Set = registry.Set{VIP: s.vip, Postgres: s.databases, MariaDB: s.mariadb, Filesystem: s.mounts, Process: proc, Systemd: s.systemd, OCF: programs}

@@ -81,6 +81,14 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
+// logDir is where the output of services outlasts a reboot. Daemons that share a machine have one each.
+func (c Config) logDir() string {
+	if c.RunDir != DefaultConfig().RunDir {
+		return filepath.Join(c.StateDir, "log")
+	}
+	return "/var/log/holdfast"
+}
+
 // callbacks is where the commands are that agents call.
 func (c Config) callbacks() string { return filepath.Join(c.RunDir, "bin") }
 

@@ -2,8 +2,9 @@ package check
 
 import (
 	"maps"
-	"slices"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
 // Kind is the protocol by which a check asks.
@@ -51,7 +52,7 @@ type Check struct {
 
 	argv []string // exec
 	user string
-	env  []string
+	mark program.Mark
 
 	args map[string]string // as they were given
 }
@@ -62,9 +63,9 @@ type span struct{ from, to int }
 // Arguments returns the arguments as they were given to [New].
 func (c Check) Arguments() map[string]string { return maps.Clone(c.args) }
 
-// WithVariable returns the check with one more variable in the environment of its program.
-func (c Check) WithVariable(name, value string) Check {
-	c.env = append(slices.Clone(c.env), name+"="+value)
+// WithMark returns the check with a mark for its program, and for all that this starts.
+func (c Check) WithMark(m program.Mark) Check {
+	c.mark = m
 	return c
 }
 

@@ -55,17 +55,21 @@ func (c Check) runProgram(ctx context.Context, t Target) (string, error) {
 	var output beginning
 	cmd := exec.CommandContext(ctx, c.argv[0], c.argv[1:]...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = "/", &output, &output
-	cmd.Env = append([]string{
+	cmd.Env = []string{
 		"PATH=" + os.Getenv("PATH"), "LANG=C", "HOME=" + who.HomeDir, "USER=" + who.Username, "LOGNAME=" + who.Username,
 		"CHECK_ADDRESS=" + t.Host, "CHECK_PORT=" + strconv.Itoa(t.Port),
-	}, c.env...)
+	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Credential: cred}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = 50 * time.Millisecond // for children that keep the output open
-	if err := cmd.Start(); err != nil {
+	how := program.Ordinary()
+	start := how.Start
+	if how.Mark = c.mark; c.mark != (program.Mark{}) {
+		start = how.Launch
+	}
+	if err := start(cmd); err != nil {
 		return "", unable{fmt.Errorf("it can not be run: %s", cause(err))}
 	}
-	program.MakeOrdinary(cmd.Process.Pid)
 	_ = cmd.Wait()   // the state below says how it ended
 	_ = cmd.Cancel() // what it left running
 	text := cmd.ProcessState.String()

@@ -1,4 +1,4 @@
-// Package proc reads what the kernel says of processes, in /proc.
+// Package proc reads what the kernel says of processes, in /proc, and finds and ends those of a resource.
 package proc
 
 import (
@@ -22,10 +22,25 @@ type Stat struct {
 	Group   int    // process group
 	Session int    // the pid of the session's leader
 	Born    uint64 // clock ticks after boot: with the pid, unique until reboot
+
+	otherThreads bool // it has more than the first
+	ofKernel     bool
 }
 
-// Dead says whether the process has ended, whether reaped or not.
-func (s Stat) Dead() bool { return s.State == 'Z' || s.State == 'X' || s.State == 'x' }
+// kernelThread is PF_KTHREAD among the flags of a process.
+const kernelThread = 0x00200000
+
+// Dead says whether the process has ended, whether reaped or not. The state is that of its first thread,
+// and the others keep its files and locks until they have ended too.
+func (s Stat) Dead() bool {
+	return (s.State == 'Z' || s.State == 'X' || s.State == 'x') && !s.otherThreads
+}
+
+// Lives says whether this very process has still not ended.
+func (s Stat) Lives() bool {
+	now, err := Read(s.PID)
+	return err == nil && now.Born == s.Born && !now.Dead()
+}
 
 // Read asks the kernel; errors.Is(err, fs.ErrNotExist) if there is no such process.
 func Read(pid int) (Stat, error) {
@@ -57,34 +72,39 @@ func parse(text []byte) (Stat, error) {
 	group, err3 := strconv.Atoi(string(fields[2]))
 	session, err4 := strconv.Atoi(string(fields[3]))
 	born, err5 := strconv.ParseUint(string(fields[19]), 10, 64)
-	if errors.Join(err1, err2, err3, err4, err5) != nil {
+	threads, err6 := strconv.Atoi(string(fields[17]))
+	flags, err7 := strconv.ParseUint(string(fields[6]), 10, 64)
+	if errors.Join(err1, err2, err3, err4, err5, err6, err7) != nil {
 		return Stat{}, broken
 	}
-	return Stat{PID: pid, State: fields[0][0], Parent: parent, Group: group, Session: session, Born: born}, nil
+	return Stat{PID: pid, State: fields[0][0], Parent: parent, Group: group, Session: session, Born: born, otherThreads: threads > 1, ofKernel: flags&kernelThread != 0}, nil
 }
 
 // All lists the living processes. Those that vanish meanwhile are left out.
 func All() ([]Stat, error) {
+	pids, err := list()
+	var all []Stat
+	for _, pid := range pids {
+		if s, err := Read(pid); err == nil && !s.Dead() {
+			all = append(all, s)
+		}
+	}
+	return all, err
+}
+
+func list() (pids []int, err error) {
 	proc, err := os.Open("/proc")
 	if err != nil {
 		return nil, err
 	}
 	defer proc.Close()
 	names, err := proc.Readdirnames(-1)
-	if err != nil {
-		return nil, err
-	}
-	var all []Stat
 	for _, name := range names {
-		pid, err := strconv.Atoi(name)
-		if err != nil {
-			continue
-		}
-		if s, err := Read(pid); err == nil && !s.Dead() {
-			all = append(all, s)
+		if pid, err := strconv.Atoi(name); err == nil {
+			pids = append(pids, pid)
 		}
 	}
-	return all, nil
+	return pids, err
 }
 
 // Variable gives the value of a variable in a process's environment as it was at

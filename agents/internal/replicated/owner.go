@@ -23,6 +23,9 @@ type Owner struct {
 	UID, GID uint32
 	Env      []string // extra environment for the database's programs
 
+	Mark program.Mark // for the programs that write to the data; a stop ends them
+	Unit program.Unit // by which the package would run the server
+
 	groups []uint32
 	home   string
 }
@@ -63,11 +66,13 @@ func (o Owner) Command(ctx context.Context, program string, args ...string) *exe
 }
 
 // Tell runs a program to its end. If it fails, the error holds its output.
-func (o Owner) Tell(ctx context.Context, program string, args ...string) (string, error) {
-	out, err := o.Command(ctx, program, args...).CombinedOutput()
+func (o Owner) Tell(ctx context.Context, path string, args ...string) (string, error) {
+	how := program.Ordinary()
+	how.Mark = o.Mark
+	out, err := how.Output(o.Command(ctx, path, args...))
 	text := strings.TrimSpace(string(out))
 	if err != nil {
-		return text, fmt.Errorf("%s: %w: %s", filepath.Base(program), err, plain.LastLines(text, 3))
+		return text, fmt.Errorf("%s: %w: %s", filepath.Base(path), err, plain.LastLines(text, 3))
 	}
 	return text, nil
 }
@@ -95,10 +100,11 @@ func (o Owner) Launch(log, server string, args ...string) (ended <-chan error, e
 	}
 	c := o.Command(context.Background(), server, args...)
 	c.Stdout, c.Stderr = f, f
-	if err := c.Start(); err != nil {
+	how := o.Unit.Settings()
+	how.Mark = o.Mark
+	if err := how.Launch(c); err != nil {
 		return nil, err
 	}
-	program.MakeOrdinary(c.Process.Pid)
 	done := make(chan error, 1)
 	go func() { done <- c.Wait() }()
 	return done, nil

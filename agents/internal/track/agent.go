@@ -108,7 +108,7 @@ func (a *Agent) start(ctx context.Context, req agents.Request) agents.Result {
 	a.mu.Unlock()
 	if l == nil || !maps.Equal(l.params, req.Params) {
 		var err error
-		if l, err = a.begin(req); err != nil {
+		if l, err = a.begin(ctx, req); err != nil {
 			return outcome.Of(agents.ErrGeneric, "the tracked script can not be started: %v", err)
 		}
 	}
@@ -121,8 +121,8 @@ func (a *Agent) start(ctx context.Context, req agents.Request) agents.Result {
 }
 
 // begin starts a resource anew.
-func (a *Agent) begin(req agents.Request) (*loop, error) {
-	if _, err := a.halt(req); err != nil {
+func (a *Agent) begin(ctx context.Context, req agents.Request) (*loop, error) {
+	if _, err := a.halt(ctx, req); err != nil {
 		return nil, err
 	}
 	a.mu.Lock()
@@ -151,8 +151,8 @@ func (a *Agent) resume(req agents.Request) (*loop, verdict, error) {
 	return a.loops[attributeOf(req)], v, nil
 }
 
-// halt removes the record and ends the runs. It reports whether there was a record.
-func (a *Agent) halt(req agents.Request) (started bool, err error) {
+// halt removes the record and ends the runs with all that they have started. It reports whether there was a record.
+func (a *Agent) halt(ctx context.Context, req agents.Request) (started bool, err error) {
 	a.mu.Lock()
 	l := a.loops[attributeOf(req)]
 	delete(a.loops, attributeOf(req))
@@ -162,9 +162,9 @@ func (a *Agent) halt(req agents.Request) (started bool, err error) {
 		l.end()
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return false, nil
+		return false, a.recordOf(req).family().Kill(ctx)
 	}
-	return true, err
+	return true, errors.Join(err, a.recordOf(req).family().Kill(ctx))
 }
 
 // withdrawLimit bounds how long a stop tries to delete the attribute.
@@ -172,10 +172,7 @@ const withdrawLimit = 10 * time.Second
 
 // stop succeeds even if the attribute stays: a node without quorum must be able to stop, or it is fenced.
 func (a *Agent) stop(ctx context.Context, req agents.Request) agents.Result {
-	started, err := a.halt(req)
-	if err == nil {
-		err = endProcesses(ctx, a.recordOf(req))
-	}
+	started, err := a.halt(ctx, req)
 	if err != nil {
 		return outcome.Of(agents.ErrGeneric, "the tracked script can not be stopped: %v", err)
 	}
@@ -195,8 +192,9 @@ func (a *Agent) stop(ctx context.Context, req agents.Request) agents.Result {
 
 func (a *Agent) monitor(_ context.Context, req agents.Request) agents.Result {
 	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.look(req)
+	r := a.look(req)
+	a.mu.Unlock()
+	return a.recordOf(req).family().Probe(req, r)
 }
 
 // look is the monitor's answer. a.mu is held.

@@ -91,7 +91,8 @@ func must(t *testing.T, a *Agent, req agents.Request, action agents.Action, want
 }
 
 func TestContract(t *testing.T) {
-	a, made := joined(t, t.TempDir(), newCluster()), 0
+	dir, made := t.TempDir(), 0
+	a := joined(t, dir, newCluster())
 	running := func(command string) func(*testing.T) agents.Request {
 		return func(*testing.T) agents.Request {
 			made++
@@ -108,6 +109,12 @@ func TestContract(t *testing.T) {
 				t.Fatal(err)
 			}
 		},
+		Spawn: func(t *testing.T, program string, start func(agents.Request)) {
+			req := running("setsid -w sh -c '" + program + " &'")(t)
+			req.Params["interval"] = "1h"
+			start(req)
+		},
+		Successor: func(t *testing.T) agents.Agent { return joined(t, dir, newCluster()) },
 		Bad: []contract.Bad{
 			bad("command", ""), bad("command", "a || b"), bad("ask", "tcp port=80"), bad("interval", "2"), bad("timeout", "0s"),
 			bad("fall", "0"), bad("rise", "many"), bad("initial", "up"), bad("report", "perhaps"),
@@ -224,23 +231,26 @@ func TestNoProcessIsLeft(t *testing.T) {
 	a, req := joined(t, dir, c), request("chk", "command", "true", "interval", "1h")
 	left := func(attr *syscall.SysProcAttr) *exec.Cmd {
 		cmd := exec.CommandContext(t.Context(), "sleep", "300")
-		cmd.Env, cmd.SysProcAttr = []string{mark + "=" + string(a.recordOf(req))}, attr
+		cmd.Env, cmd.SysProcAttr = []string{a.recordOf(req).mark().String()}, attr
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
 		return cmd
+	}
+	if err := a.recordOf(req).write(verdict{Result: check.Passes}); err != nil { // an earlier daemon has started it
+		t.Fatal(err)
 	}
 	run, service := left(&syscall.SysProcAttr{Setpgid: true}), left(&syscall.SysProcAttr{Setsid: true})
 	must(t, a, req, agents.Start, "ok")
 	if err := run.Wait(); err == nil {
 		t.Error("the run of a dead daemon has ended by itself")
 	}
-	if found, err := marked(a.recordOf(req)); len(found) != 1 || found[0].PID != service.Process.Pid {
+	if found, err := a.recordOf(req).family().Members(); len(found) != 1 || found[0].PID != service.Process.Pid {
 		t.Errorf("the service of the script should be left alone: %v, %v", found, err)
 	}
 	c.refuses.Store(1) // a stop needs no quorum
 	must(t, a, req, agents.Stop, "ok")
-	if found, err := marked(a.recordOf(req)); len(found) > 0 || err != nil || service.Wait() == nil {
+	if found, err := a.recordOf(req).family().Members(); len(found) > 0 || err != nil || service.Wait() == nil {
 		t.Errorf("after the stop: %v, %v", found, err)
 	}
 }

@@ -78,7 +78,7 @@ func (a *Agent) newLoop(req agents.Request, script check.Tracked, v verdict) *lo
 		tick := time.NewTicker(script.Interval)
 		defer tick.Stop()
 		for {
-			answer := script.WithVariable(mark, string(file)).Run(ctx, check.Target{})
+			answer := script.WithMark(file.mark()).Run(ctx, check.Target{})
 			if ctx.Err() != nil {
 				return
 			}

@@ -48,6 +48,7 @@ func (m *Manager) export(c *dbus.Conn) error {
 		"Reload":           m.reload,
 		"ListUnitFiles":    m.unitFiles,
 		"ListUnitsByNames": m.unitsByNames,
+		"GetUnitProcesses": m.processes,
 		"Subscribe":        func() *dbus.Error { return nil },
 	}
 	if err := c.ExportMethodTable(manager, root, managerIface); err != nil {

@@ -7,6 +7,10 @@ import (
 
 	"github.com/coreos/go-systemd/v22/dbus"
 	godbus "github.com/godbus/dbus/v5"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
 // Unit is what the manager knows of a unit file.
@@ -21,6 +25,7 @@ type Unit struct {
 	TriggeredBy []string // units that start this one
 	WantedBy    []string // units that start this one along with themselves
 	Program     string   // the path in ExecStart
+	Script      string   // what its main process runs; a stop ends no other, as with KillMode=process
 	Ours        bool     // its main process is the one that asks
 	After       []string // units that start before it
 	Requires    []string // units with which it stops
@@ -152,8 +157,13 @@ func (m *Manager) up(u *state) error {
 	u.invocation++
 	if u.isService() {
 		cmd := exec.Command("sleep", "3600")
+		if u.Script != "" {
+			cmd = exec.Command(u.Script)
+		}
 		cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-		if err := cmd.Start(); err != nil {
+		how := program.Ordinary()
+		how.Mark = m.group(u.Name).Mark
+		if err := how.Launch(cmd); err != nil {
 			return err
 		}
 		u.process, u.pid = cmd, cmd.Process.Pid
@@ -204,4 +214,30 @@ func (m *Manager) set(u *state, active, sub string) {
 		m.emit(u.path(), propsIface+".PropertiesChanged", serviceIface,
 			map[string]godbus.Variant{"MainPID": godbus.MakeVariant(uint32(u.pid)), "Result": godbus.MakeVariant(u.result)}, []string{})
 	}
+}
+
+// group stands in for the control group of a unit.
+func (m *Manager) group(name string) proc.Family {
+	return proc.Family{Mark: program.Mark{Variable: "HOLDFAST_FAKE_UNIT", Value: m.socket + " " + name}}
+}
+
+// process is one as GetUnitProcesses gives it.
+type process struct {
+	Group   string
+	PID     uint32
+	Command string
+}
+
+func (m *Manager) processes(name string) ([]process, *godbus.Error) {
+	m.mu.Lock()
+	scripted := m.unit(name).Script != ""
+	m.mu.Unlock()
+	if !scripted {
+		return nil, nil
+	}
+	members, err := m.group(name).Members()
+	if err != nil {
+		return nil, godbus.MakeFailedError(err)
+	}
+	return lists.Map(members, func(s proc.Stat) process { return process{Group: "/" + name, PID: uint32(s.PID)} }), nil
 }

@@ -1,12 +1,10 @@
-package process
+package proc
 
 import (
 	"os"
 	"slices"
 	"testing"
 	"testing/synctest"
-
-	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 )
 
 // Callers that arrive while a walk is under way share the next one, and nobody gets the one
@@ -19,7 +17,7 @@ func TestCensusIsShared(t *testing.T) {
 
 func share(t *testing.T, asking int) {
 	c := &counter{running: true} // a walk is under way
-	answers := make(chan *census, asking)
+	answers := make(chan *Census, asking)
 	for range cap(answers) {
 		go func() {
 			n, err := c.take()
@@ -41,8 +39,8 @@ func share(t *testing.T, asking int) {
 			t.Fatal("two walks were made for one moment")
 		}
 	}
-	self := func(s proc.Stat) bool { return s.PID == os.Getpid() }
-	if !slices.ContainsFunc(first.all, self) || c.running {
-		t.Errorf("we are not among %d processes, or the counter goes on: %t", len(first.all), c.running)
+	self := func(s Stat) bool { return s.PID == os.Getpid() }
+	if !slices.ContainsFunc(first.All, self) || c.running {
+		t.Errorf("we are not among %d processes, or the counter goes on: %t", len(first.All), c.running)
 	}
 }

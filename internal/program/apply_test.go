@@ -13,7 +13,7 @@ import (
 )
 
 // A child loses an inherited advantage, and keeps a handicap that the administrator has chosen.
-func TestMakeOrdinary(t *testing.T) {
+func TestPriority(t *testing.T) {
 	for inherited, want := range map[int]int{-10: 0, 15: 15} {
 		child := exec.CommandContext(t.Context(), "sleep", "infinity")
 		child.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -26,7 +26,7 @@ func TestMakeOrdinary(t *testing.T) {
 			if err := unix.Setpriority(unix.PRIO_PROCESS, pid, inherited); err != nil {
 				t.Skip("left out: needs CAP_SYS_NICE:", err)
 			}
-			MakeOrdinary(pid)
+			Ordinary().apply(pid, nil)
 			if raw, err := unix.Getpriority(unix.PRIO_PROCESS, pid); err != nil || 20-raw != want {
 				t.Errorf("nice is %d (%v), want %d", 20-raw, err, want)
 			}
@@ -36,7 +36,7 @@ func TestMakeOrdinary(t *testing.T) {
 			if err := os.WriteFile(path, []byte(strconv.Itoa(inherited)), 0); err != nil {
 				t.Skip("left out: needs CAP_SYS_RESOURCE:", err)
 			}
-			MakeOrdinary(pid)
+			Ordinary().apply(pid, nil)
 			if got, err := os.ReadFile(path); err != nil || strings.TrimSpace(string(got)) != strconv.Itoa(want) {
 				t.Errorf("oom_score_adj is %q (%v), want %d", got, err, want)
 			}

@@ -1,0 +1,55 @@
+package filesystem
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/agents/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/program"
+)
+
+// The helper of a FUSE file system leaves a server running. That may still write to the device or to its remote end
+// after the unmount, as when it empties its cache, and it may have children.
+//
+// Invariant: a stop succeeds, and a mount begins, only when nothing that an earlier helper has started is left.
+
+// hasServers says whether the file system may have such processes. The rpc.statd that mount.nfs
+// may start serves all mounts of the machine.
+func (c config) hasServers() bool { return c.helper != "" && familyOf(c.fstype) != "nfs" }
+
+func (c config) servers() proc.Family {
+	if !c.hasServers() {
+		return proc.Family{}
+	}
+	return proc.Family{Mark: program.Mark{Variable: "HOLDFAST_MOUNT", Value: c.device + " on " + c.directory}}
+}
+
+// wakeServers continues those that are stopped, since an unmount may wait for their answer.
+func (c config) wakeServers() {
+	if c.hasServers() {
+		left, _ := c.servers().Members() // endServers reports the error
+		proc.Signal(left, unix.SIGCONT)
+	}
+}
+
+// endServers is for a file system that is not mounted. Its servers have half of the time to end by themselves,
+// and a quarter more after SIGTERM.
+func (c config) endServers(ctx context.Context) error {
+	if !c.hasServers() {
+		return nil
+	}
+	deadline, _ := ctx.Deadline()
+	patient, cancel := context.WithTimeout(ctx, time.Until(deadline)/2)
+	defer cancel()
+	err := c.servers().End(patient, 0, time.Until(deadline))
+	if err != nil && c.kill {
+		err = c.servers().End(ctx, unix.SIGTERM, time.Until(deadline)/2)
+	}
+	if err != nil {
+		return fmt.Errorf("%s is not mounted, but what %s has started still runs: %w", c.directory, c.helper, err)
+	}
+	return nil
+}

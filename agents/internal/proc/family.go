@@ -1,0 +1,149 @@
+package proc
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/program"
+)
+
+// Family is the processes of one resource. All built-in agents find and end theirs through it.
+//
+// Invariant: a stop succeeds, and a start begins, only when the family is empty, whichever of its
+// members died first. Nothing of it is kept in the daemon, so that holds across a restart too.
+type Family struct {
+	Mark program.Mark    // that its programs were started with; may be zero
+	Also func(Stat) bool // recognises members without the mark, such as those started by hand; may be nil
+}
+
+// ownTag is set if this daemon was itself started from a resource, as in a login through a managed sshd.
+// All of its children have that tag, so it identifies nothing.
+var ownTag = sync.OnceValue(func() uint64 { return Tag(os.Getpid()) })
+
+// Members are the living processes.
+func (f Family) Members() ([]Stat, error) {
+	c, err := Count()
+	if err != nil {
+		return nil, err
+	}
+	return f.In(c), nil
+}
+
+// In are the members in a census. known are processes that were members earlier.
+func (f Family) In(c *Census, known ...Stat) []Stat {
+	roots := append(c.Marked(f.Mark), living(known)...)
+	if tag := f.Mark.Tag(); tag != ownTag() {
+		roots = append(roots, c.tagged[tag]...)
+	}
+	for _, s := range c.All {
+		if f.Also != nil && f.Also(s) {
+			roots = append(roots, s)
+		}
+	}
+	return c.WithDescendants(roots)
+}
+
+// End asks the members to end by a signal, kills what is left after the grace, and returns when there is none.
+// With the signal 0 it only waits for that long.
+func (f Family) End(ctx context.Context, signal syscall.Signal, grace time.Duration) error {
+	polite, cancel := context.WithTimeout(ctx, grace)
+	defer cancel()
+	var left []Stat
+	for first := true; ; first = false {
+		c, err := Count()
+		if err != nil {
+			return err
+		}
+		if left = f.In(c, left...); len(left) == 0 {
+			return nil
+		}
+		switch {
+		case first && signal != syscall.SIGKILL:
+			Signal(left, signal)
+			Signal(left, syscall.SIGCONT) // what is stopped cannot obey
+			await(polite, left)
+		case polite.Err() == nil:
+			await(polite, left) // these are new, and may be what cleans up
+		case first || ctx.Err() == nil:
+			Signal(left, syscall.SIGKILL)
+			brief, cancel := context.WithTimeout(ctx, time.Second) // one of them may wait for a child that was forked meanwhile
+			await(brief, left)
+			cancel()
+		default:
+			return fmt.Errorf("processes have not ended: %s", Describe(left))
+		}
+	}
+}
+
+// Kill ends the members at once.
+func (f Family) Kill(ctx context.Context) error { return f.End(ctx, syscall.SIGKILL, 0) }
+
+// await returns when some processes have ended, or ctx is over.
+func await(ctx context.Context, some []Stat) {
+	for pause := time.Millisecond / 2; ctx.Err() == nil; pause = min(pause*3/2, 50*time.Millisecond) {
+		if some = living(some); len(some) == 0 {
+			return
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(pause):
+		}
+	}
+}
+
+func living(some []Stat) []Stat {
+	return slices.DeleteFunc(slices.Clone(some), func(s Stat) bool { return !s.Lives() })
+}
+
+// Signal sends a signal once to each process. The leader of a process group gets it with its whole group,
+// so a child that is being forked is not missed.
+func Signal(some []Stat, signal syscall.Signal) {
+	groups := map[int]bool{}
+	for _, s := range some {
+		if s.PID == s.Group && s.PID > 1 && s.Group != syscall.Getpgrp() && s.Lives() {
+			groups[s.Group] = syscall.Kill(-s.Group, signal) == nil
+		}
+	}
+	for _, s := range some {
+		if groups[s.Group] {
+			continue
+		}
+		p, _ := os.FindProcess(s.PID) // never fails on Unix; it holds a pidfd, which keeps naming the same process
+		if s.Lives() {
+			_ = p.Signal(signal) // it may have ended
+		}
+		_ = p.Release()
+	}
+}
+
+// Describe names a few processes and their states, for people.
+func Describe(some []Stat) string {
+	var names []string
+	for _, s := range some {
+		names = append(names, fmt.Sprintf("%d (state %c)", s.PID, s.State))
+	}
+	return plain.Few(names, 4)
+}
+
+// Probe corrects the result of a monitor. A probe that would say "not running" fails while members are left,
+// because no stop follows that answer. One does follow the failure of a recurring monitor.
+func (f Family) Probe(req agents.Request, r agents.Result) agents.Result {
+	if req.Interval > 0 || r.Code != agents.NotRunning {
+		return r
+	}
+	switch left, err := f.Members(); {
+	case err != nil:
+		return outcome.Of(agents.ErrGeneric, "%v", err)
+	case len(left) > 0:
+		return outcome.Of(agents.ErrGeneric, "it does not run, but has left processes: %s", Describe(left))
+	}
+	return r
+}
