@@ -79,6 +79,9 @@ type Answer struct {
 	// Behind says that a replica has not caught up within the time of a [CatchUp] question.
 	Behind bool `json:"behind,omitempty"`
 
+	// Unfinished names the work that would hold up the demotion of a primary.
+	Unfinished string `json:"unfinished,omitempty"`
+
 	// Objections are those to the node's firewall.
 	Objections []balance.Objection `json:"objections,omitempty"`
 
@@ -115,6 +118,7 @@ const (
 	AskCatchUp                   // has its replica caught up?
 	AskFirewall                  // does its firewall admit the clients of these virtual servers?
 	AskPorts                     // do programs listen on these ports?
+	AskUnfinished                // what would its primary have to finish?
 )
 
 // kinds says how each kind travels, how a node answers it, and the code of a bad answer.
@@ -137,6 +141,7 @@ var kinds = [...]struct {
 	AskCatchUp:       {agents.Spec{Class: "replica", Type: "catch-up"}, Machine.catchUp, ""}, // the caller judges it
 	AskFirewall:      {agents.Spec{Class: "check", Type: "firewall"}, Machine.firewall, fault.Balancing},
 	AskPorts:         {agents.Spec{Class: "check", Type: "ports"}, Machine.takenPorts, PortInUse},
+	AskUnfinished:    {agents.Spec{Class: "primary", Type: "unfinished"}, Machine.unfinished, ""}, // the caller judges it
 }
 
 // about makes a question of this kind. params are names and values in turn.

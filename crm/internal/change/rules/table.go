@@ -45,6 +45,7 @@ var All = []guard.Rule{
 	lbrules.RemainingServersFail,
 	MoveReturns,
 	dbrules.ReplicaBehind,
+	dbrules.PrimaryBusy,
 
 	// What a person is asked about.
 	LastFenceDevice,

@@ -88,6 +88,35 @@ var ReplicaBehind = guard.Rule{
 	},
 }
 
+// unfinishedLimit is how long a primary has to name its unfinished work.
+const unfinishedLimit = 3 * time.Second
+
+// PrimaryBusy finds a working primary whose demotion would prolong a switch or a restart. No answer counts as no objection.
+var PrimaryBusy = guard.Rule{
+	Code: "primary-busy", Level: finding.NeedsForce, AtCommit: true,
+	Meaning: "The primary has work that its demotion must finish or roll back, such as a large transaction, a bulk delete or a long ALTER TABLE. " +
+		"A switch or restart stops the address first, so nobody could write until that is done.",
+	Remedy: "Try again when the work has ended, or end its connection first: the primary serves other clients during a rollback. With -F uncommitted work is lost.",
+	Judge: func(c *guard.Case) {
+		for _, a := range c.Actions {
+			if a.Kind != policy.ResourceAction || a.Task != policy.TaskDemote {
+				continue
+			}
+			r := state.FindResource(c.From.Config.Policy, state.BaseName(a.Resource))
+			primary := func(p policy.Placement) bool {
+				return state.BaseName(p.Resource) == r.ID && p.Role == policy.RolePromoted && !p.Failed
+			}
+			if !db.KeepsRecord(r) || !slices.ContainsFunc(c.Running, primary) || c.Verb != guard.Restart && !slices.ContainsFunc(c.After.Plan.Placement, primary) {
+				continue // a failed primary has to go, and nobody waits for one that is to stay stopped
+			}
+			look := inquiry.Question{Node: a.Node, Checks: []precheck.Question{precheck.Unfinished(r.ID, r.Type, unfinishedLimit)}, Limit: inquiry.ShortLimit}
+			if answers := c.Answers.Ask(look).Checks; len(answers) == 1 && answers[0].Unfinished != "" {
+				c.Report(r.ID, a.Node, "%s on %s is busy, and nobody could write until it is done: %s; try again later", r.ID, a.Node, answers[0].Unfinished)
+			}
+		}
+	},
+}
+
 // ofPrimaries are the moves of the databases that have a primary, and that the change keeps.
 func ofPrimaries(c *guard.Case) iter.Seq2[*policy.Resource, lookup.Movement] {
 	return func(yield func(*policy.Resource, lookup.Movement) bool) {
