@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"sync/atomic"
@@ -14,7 +15,7 @@ import (
 
 // Config is what the agent needs beside a request.
 type Config struct {
-	// RunDir keeps the servers' pid files, and must not outlive a reboot.
+	// RunDir tells the servers of this daemon from those of others, and must not outlive a reboot.
 	RunDir string
 	// Cluster may be nil where no daemon runs: then only parameters can be judged.
 	Cluster Cluster
@@ -42,7 +43,8 @@ type hold struct {
 
 	attached atomic.Pointer[string] // the password with which this replica follows, as far as this program knows
 
-	log atomic.Pointer[replicated.ServerLog] // of the last launch
+	log     atomic.Pointer[replicated.ServerLog] // of the last launch
+	tending sync.Mutex                           // held while it is brought to the disk
 
 	verdict atomic.Pointer[verdict] // on the last options that were tried
 
@@ -50,6 +52,7 @@ type hold struct {
 	refusedAt atomic.Pointer[time.Time] // when root's login was refused; nil after one that worked
 
 	latest  atomic.Pointer[settings] // parameters of the last start or reload; a watch outlasts a reload
+	pid     atomic.Int64             // of the server that was found last
 	killed  atomic.Bool              // the agent has killed the last server
 	started atomic.Int64             // how many servers were launched
 }
@@ -71,10 +74,10 @@ func (a *Agent) Check(_ agents.Spec, params map[string]string) []agents.Problem 
 	return problems
 }
 
-// Owns is the data folder.
+// Owns is the data folder. No node is asked, so the usual one stands for that of the server's configuration.
 func (a *Agent) Owns(_ agents.Spec, params map[string]string) []agents.Possession {
 	s, problems := read(params)
-	return replicated.Owns(s.data, problems)
+	return replicated.Owns(cmp.Or(s.data, usual.data), problems)
 }
 
 // operation is one request with what belongs to it.
@@ -85,9 +88,9 @@ type operation struct {
 	log  hclog.Logger
 }
 
-func (a *Agent) operation(req agents.Request, s settings) operation {
+func (a *Agent) operation(ctx context.Context, req agents.Request, s settings) operation {
 	s.name = replicated.BaseName(req.Resource)
-	return operation{Request: req, s: s, hold: a.holds.Of(s.name), log: a.cfg.Logger.With("resource", req.Resource)}
+	return operation{Request: req, s: a.locate(ctx, s, req.Action), hold: a.holds.Of(s.name), log: a.cfg.Logger.With("resource", req.Resource)}
 }
 
 // CatchUp waits until this node's replica could be promoted without a long replay. It is false if the
@@ -103,5 +106,5 @@ func (a *Agent) Run(ctx context.Context, req agents.Request) agents.Result {
 		Start: a.start, Stop: a.stop, Monitor: a.monitor, Promote: a.promote, Demote: a.demote, Validate: a.validate, Reload: a.reload,
 		NoRoom: func(op operation) string { return replicated.NoRoom(op.s.data) },
 	}
-	return steps.Run(ctx, req, s.data, problems, func() operation { return a.operation(req, s) })
+	return steps.Run(ctx, req, cmp.Or(s.data, usual.data), problems, func() operation { return a.operation(ctx, req, s) })
 }

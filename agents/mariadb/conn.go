@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"github.com/go-sql-driver/mysql"
-
-	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // session is a connection to a server.
@@ -64,9 +62,29 @@ func pin(ctx context.Context, user, password, network, address, variables string
 	return c, nil
 }
 
+// open uses TLS where a server on the network offers it, since the server or the account may demand it. Nodes are dialled
+// by address, and most certificates are generated, so none is verified.
 func open(ctx context.Context, user, password, network, address string) (*sql.DB, error) {
+	if network == "tcp" {
+		db, err := openWith(ctx, user, password, network, address, "preferred")
+		if !handshakeFailed(err) || ctx.Err() != nil {
+			return db, err
+		}
+	}
+	return openWith(ctx, user, password, network, address, "false")
+}
+
+// handshakeFailed says whether a server was reached, and neither took the login nor refused it. Its certificate or
+// ciphers may be ones that Go does not accept.
+func handshakeFailed(err error) bool {
+	_, answered := errors.AsType[*mysql.MySQLError](err)
+	failure, onNetwork := errors.AsType[*net.OpError](err)
+	return err != nil && !answered && !(onNetwork && failure.Op == "dial")
+}
+
+func openWith(ctx context.Context, user, password, network, address, tls string) (*sql.DB, error) {
 	cfg := mysql.NewConfig()
-	cfg.User, cfg.Passwd, cfg.Net, cfg.Addr = user, password, network, address
+	cfg.User, cfg.Passwd, cfg.Net, cfg.Addr, cfg.TLSConfig = user, password, network, address, tls
 	cfg.Params = map[string]string{"sql_mode": "''", "autocommit": "1"} // whatever the server's configuration says
 	cfg.Timeout, cfg.Logger, cfg.MaxAllowedPacket = 3*time.Second, &mysql.NopLogger{}, maxPacket
 	connector, err := mysql.NewConnector(cfg)
@@ -147,7 +165,21 @@ func (c session) value(ctx context.Context, question string) (string, error) {
 // replica reports whether a server is read-only. Only a primary is not.
 func (c session) replica(ctx context.Context) (bool, error) {
 	v, err := c.value(ctx, "SELECT @@GLOBAL.read_only")
-	return v == "1", err
+	if err != nil {
+		return false, err
+	}
+	return readOnly(v)
+}
+
+// readOnly reads that variable: a number before MariaDB 12.0, and a word since. A role is never guessed.
+func readOnly(value string) (bool, error) {
+	switch value {
+	case "0", "OFF":
+		return false, nil
+	case "1", "ON", "NO_LOCK", "NO_LOCK_NO_ADMIN":
+		return true, nil
+	}
+	return false, fmt.Errorf("the server's role is not known: read_only is %q", value)
 }
 
 // errDropped says that a replica can not apply what it has received, and may have confirmed.
@@ -233,40 +265,6 @@ func (s *settings) ask(ctx context.Context, n Node) (p peer, err error) {
 // literal is a value in a statement; [connect] has set the mode in which it is read so.
 func literal(text string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, "'", "''", "\x00", "").Replace(text) + "'"
-}
-
-// inWords is why a connection failed, and what to do where a server refuses it; "" without an error.
-func inWords(err error) string {
-	if err == nil {
-		return ""
-	}
-	text := plain.LastLines(err.Error(), 1)
-	var e *mysql.MySQLError
-	if errors.As(err, &e) && remedy(e.Number) != "" {
-		text += ": " + remedy(e.Number)
-	}
-	return text
-}
-
-// refused reports whether a server has refused a login.
-func refused(err error) bool {
-	var e *mysql.MySQLError
-	return errors.As(err, &e) && remedy(e.Number) != ""
-}
-
-// remedy says what to do about a refused login; "" for other errors.
-func remedy(number uint16) string {
-	switch number {
-	case 1045, 1698: // ER_ACCESS_DENIED_ERROR, ER_ACCESS_DENIED_NO_PASSWORD_ERROR
-		return "the account's password is not replication-password"
-	case 1820, 1862: // ER_MUST_CHANGE_PASSWORD, …_LOGIN
-		return "the account's password has expired, and has to be set again on the primary (ALTER USER … IDENTIFIED BY …)"
-	case 4151: // ER_ACCOUNT_HAS_BEEN_LOCKED
-		return "ALTER USER … ACCOUNT UNLOCK, on the primary"
-	case 1130: // ER_HOST_NOT_PRIVILEGED
-		return "there is no such account for this node's address"
-	}
-	return ""
 }
 
 // enforceSettings restores the settings that keep commits safe, if they were changed with SET GLOBAL.

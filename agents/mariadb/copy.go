@@ -19,7 +19,7 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 	if err := op.s.copyable(ctx, n); err != nil {
 		return notCopied(n, err)
 	}
-	o, err := replicated.OwnerOf(op.s.user)
+	o, err := op.s.owner()
 	if err != nil {
 		return err
 	}
@@ -40,19 +40,28 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 	}
 	op.hold.view.stray("", false)
 	op.log.Info("the data was copied", "from", n.Name)
+	a.accept(ctx, op)
 	return replicated.RemoveIfThere(unloggedFile(op.s))
 }
 
+// loadsCopy is the last option of a server that is being filled.
+const loadsCopy = "--skip-networking"
+
 // build makes a new database in the data folder, and loads it through a server that nobody else reaches.
 func (a *Agent) build(ctx context.Context, op operation, o replicated.Owner, n Node) error {
-	if out, err := o.Tell(ctx, op.s.program("mariadb-install-db"), "--defaults-file="+op.s.configFile(), "--datadir="+op.s.data,
-		"--auth-root-authentication-method=socket", "--auth-root-socket-user=root", "--skip-test-db"); err != nil {
+	if out, err := o.Tell(ctx, op.s.program("mariadb-install-db"), op.s.ownOptions("--datadir="+op.s.data,
+		"--auth-root-authentication-method=socket", "--auth-root-socket-user=root", "--skip-test-db")...); err != nil {
 		return fmt.Errorf("%w (%s)", err, out)
 	}
+	if filepath.Dir(op.s.socket) == op.s.data { // as on Red Hat: local clients have to get there
+		if err := os.Chmod(op.s.data, 0o755); err != nil {
+			return err
+		}
+	}
 	inner := op.s
-	inner.socket = filepath.Join(a.cfg.RunDir, op.s.name, "copy.sock") // nobody else connects
-	ended, err := a.launch(inner, a.options(inner, op.Node, "--skip-networking", "--skip-log-bin", "--sync-binlog=0", "--innodb-flush-log-at-trx-commit=0",
-		fmt.Sprint("--max-allowed-packet=", maxPacket), "--secure-timestamp=NO", "--max-statement-time=0", "--autocommit=1"))
+	inner.socket = op.s.besideSocket("copy") // nobody else connects
+	ended, err := a.launch(inner, op.Node, "--skip-log-bin", "--sync-binlog=0", "--innodb-flush-log-at-trx-commit=0",
+		largePackets, "--secure-timestamp=NO", "--max-statement-time=0", "--autocommit=1", loadsCopy)
 	if err != nil {
 		return err
 	}
@@ -78,7 +87,7 @@ func notCopied(n Node, why error) error {
 func ownFile(path string) bool {
 	if replicated.Named(path, "ibdata[0-9]*", "ib_logfile[0-9]*", "ibtmp[0-9]*", "ib_buffer_pool", "undo[0-9][0-9][0-9]", "aria_log[._]*", "tc.log", "ddl_recovery*.log",
 		"holdfast-*", "holdfast.replicated", "*-bin.[0-9][0-9][0-9][0-9][0-9][0-9]*", "*-bin.index", "*-bin.state", "master.info", "multi-master.info", "relay-log.info",
-		"*_upgrade_info", "debian-*.flag", "*.pid", "#rocksdb") {
+		"*_upgrade_info", "debian-*.flag", "*.pid", "*.sock", "#rocksdb", "#binlog_cache_files") {
 		return true
 	}
 	entries, _ := os.ReadDir(path) // a file has none

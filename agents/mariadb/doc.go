@@ -61,12 +61,21 @@
 //
 // A copy reads the rows from one snapshot and verifies them: see [load]. The old data stays until it is complete.
 //
+// # The package's server
+//
+// A server runs with the paths, the environment and the upgrade that its package would give it: see [Agent.locate],
+// [settings.packagedUnit] and [Agent.upgrade]. A series that the agent does not know is not started.
+//
+// # Restored backups
+//
+// Data that somebody has put into the folder gets later commits only from a recorded primary: see [restored].
+//
 // # The first primary
 //
 // Without a record, a node gets a promotion score only if all others are known to have no data, or the
 // parameter first names it.
 //
-// What is assumed of MariaDB is in its documentation, versions 10.6 to 11.8: "Semisynchronous
+// What is assumed of MariaDB is in its documentation, versions 10.6 to 12.3: "Semisynchronous
 // Replication" with "Relay Log Durability", "Global Transaction ID", mariadbd options, mariadb-dump,
 // "System-Versioned Tables", "Enhancements for START TRANSACTION WITH CONSISTENT SNAPSHOT",
 // "Authentication Plugin - Unix Socket", ALTER EVENT, "Metadata Locking", "METADATA_LOCK_INFO Plugin".

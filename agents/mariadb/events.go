@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-
-	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
 // An event whose definer is an administrator writes in spite of read_only. So the event scheduler
@@ -29,11 +27,11 @@ func (c session) stopEvents(ctx context.Context) error {
 
 // wantsEvents says whether the server's own configuration turns the scheduler on.
 func (s *settings) wantsEvents(ctx context.Context) (bool, error) {
-	o, err := replicated.OwnerOf(s.user)
+	o, err := s.owner()
 	if err != nil {
 		return false, err
 	}
-	options, err := o.Tell(ctx, s.program("mariadbd"), "--defaults-file="+s.configFile(), "--print-defaults")
+	options, err := s.printDefaults(ctx, o)
 	return err == nil && schedulerOn(options), err
 }
 

@@ -101,13 +101,16 @@ func (a *Agent) wouldNotRestart(ctx context.Context, op operation) string {
 
 // badOptions reads the option files. why describes an error in them with which the server would not start, or is "".
 func (a *Agent) badOptions(ctx context.Context, op operation, c session) (options, why string) {
-	o, err := replicated.OwnerOf(op.s.user)
+	o, err := op.s.owner()
 	if err != nil {
 		return "", ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, op.Timeout/4)
 	defer cancel()
-	options, _ = op.s.printDefaults(ctx, o) // the trial names an error in them
+	options, _ = op.s.printDefaults(ctx, o)                  // the trial names an error in them
+	if why := op.s.unsupported(ctx, o, options); why != "" { // the packages may have been upgraded
+		return options, why + "; until then the server " + agents.CannotRestart
+	}
 	last := op.hold.verdict.Load()
 	if last == nil || last.options != options || last.why != "" { // a library may have been installed since
 		if why := op.s.tryOptions(ctx, o, c); ctx.Err() == nil {
@@ -122,10 +125,6 @@ func (a *Agent) badOptions(ctx context.Context, op operation, c session) (option
 		why = fmt.Sprintf("%s: until that is corrected, in %s or a file that it includes, the server %s", why, op.s.configFile(), agents.CannotRestart)
 	}
 	return last.options, why
-}
-
-func (s *settings) printDefaults(ctx context.Context, o replicated.Owner) (string, error) {
-	return o.Tell(ctx, s.program("mariadbd"), "--defaults-file="+s.configFile(), "--print-defaults")
 }
 
 // tryOptions is the error that mariadbd finds in its options, or "". With --help --verbose it reads them all
@@ -143,7 +142,7 @@ func (s *settings) tryOptions(ctx context.Context, o replicated.Owner, c session
 	if o.Own(empty) != nil {
 		return ""
 	}
-	args := []string{"--defaults-file=" + s.configFile(), "--datadir=" + empty, "--aria-log-dir-path=" + empty, "--skip-log-bin"}
+	args := s.ownOptions("--datadir="+empty, "--aria-log-dir-path="+empty, "--skip-log-bin")
 	for _, p := range plugins {
 		args = append(args, "--plugin-load-add="+p["file"])
 	}
@@ -177,13 +176,9 @@ func optionError(said string, failed bool) string {
 
 // missingPath names a file or folder in the options that a start needs and the server's user can not read.
 func missingPath(ctx context.Context, o replicated.Owner, options string) string {
-	values := map[string]string{}
-	for word := range strings.SplitSeq(strings.ReplaceAll(options, "\n", " "), " --") {
-		name, value, _ := strings.Cut(word, "=")
-		values[strings.ReplaceAll(name, "_", "-")] = strings.TrimSpace(value)
-	}
 	for _, name := range []string{"ssl-cert", "ssl-key", "ssl-ca", "tmpdir"} {
-		path, _, _ := strings.Cut(values[name], ":")
+		value, _ := option(wordsOf(options), name)
+		path, _, _ := strings.Cut(value, ":")
 		if !strings.HasPrefix(path, "/") {
 			continue
 		}

@@ -21,6 +21,13 @@ func (a *Agent) instance(op operation) replicated.Instance {
 	}
 }
 
+// tellData lets the other nodes know whether this one has data, unless it is not known where that would be.
+func (a *Agent) tellData(ctx context.Context, op operation) {
+	if op.s.unlocated == "" {
+		a.instance(op).TellData(ctx)
+	}
+}
+
 // markMember notes in the data folder that it holds the record's database, if it does. A failure,
 // as on a full disk, only keeps the folder from being replaced.
 func (a *Agent) markMember(ctx context.Context, op operation, c session) {
@@ -44,6 +51,8 @@ func (a *Agent) irreplaceable(op operation) string {
 		return err.Error()
 	case rec.Primary == "":
 		return "there is no primary yet"
+	case restored(op.s):
+		return op.s.data + " holds a restored backup, so it is kept: to set it aside for a copy, " + a.instance(op).HowToCopy()
 	}
 	return a.instance(op).Irreplaceable(rec.System, rec.Primary)
 }

@@ -25,7 +25,7 @@ func TestAFrozenServerIsKilled(t *testing.T) {
 	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
-	op := a.operation(req, s)
+	op := a.operation(t.Context(), req, s)
 	op.Timeout = time.Second // only the shares of it count here: the context has no deadline
 	if said := a.demote(t.Context(), op); said == nil || !strings.Contains(said.Error(), "was killed") {
 		t.Errorf("demote: %v", said)

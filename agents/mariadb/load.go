@@ -102,7 +102,7 @@ func load(ctx context.Context, s settings, n Node) error {
 		return err
 	}
 	defer into.close()
-	if err := into.provide(ctx, from.conn); err != nil {
+	if err := errors.Join(into.noteOrigin(ctx, s, from.conn), into.provide(ctx, from.conn)); err != nil {
 		return err
 	}
 	if err := s.feed(ctx, definitions); err != nil {
@@ -203,19 +203,22 @@ func (s *settings) definitions(ctx context.Context, n Node) (before, after []byt
 
 func (s *settings) dump(ctx context.Context, n Node, what ...string) ([]byte, error) {
 	return client(ctx, s.program("mariadb-dump"), nil, []string{"MYSQL_PWD=" + s.replPass},
-		append([]string{"--host=" + n.Address, "--port=" + s.port, "--user=" + s.replUser, "--single-transaction"}, what...))
+		append([]string{"--host=" + n.Address, "--port=" + s.port, "--user=" + s.replUser, "--ssl", "--skip-ssl-verify-server-cert", "--single-transaction", largePackets}, what...))
 }
 
 // feed runs a dump on this node's server. Without its options, the client would remove comments and
 // carriage returns from triggers.
 func (s *settings) feed(ctx context.Context, dump []byte) error {
-	_, err := client(ctx, s.program("mariadb"), dump, nil, []string{"--socket=" + s.socket, "--user=root", "--comments", "--binary-mode"})
+	_, err := client(ctx, s.program("mariadb"), dump, nil, s.asRoot("--comments", "--binary-mode", largePackets))
 	return err
 }
 
+// largePackets is the option with which a program takes any row.
+var largePackets = fmt.Sprint("--max-allowed-packet=", maxPacket)
+
 // client runs one of MariaDB's client programs, and returns its output.
 func client(ctx context.Context, program string, input []byte, env, options []string) ([]byte, error) {
-	cmd := exec.CommandContext(ctx, program, append([]string{"--no-defaults", fmt.Sprint("--max-allowed-packet=", maxPacket)}, options...)...)
+	cmd := exec.CommandContext(ctx, program, append([]string{"--no-defaults"}, options...)...)
 	var said strings.Builder
 	cmd.Env, cmd.Stdin, cmd.Stderr = append(env, "PATH=/usr/bin:/bin"), bytes.NewReader(input), &said
 	out, err := cmd.Output()

@@ -10,6 +10,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
@@ -42,15 +43,22 @@ func (a *Agent) connectOwn(ctx context.Context, s settings, user, password, netw
 	if err != nil {
 		return c, err
 	}
-	file, err := c.value(ctx, "SELECT @@GLOBAL.pid_file")
-	if err == nil && file != a.pidFile(s) {
-		err = fmt.Errorf("the server at %s was started by somebody else, with the pid file %s", address, file)
+	pid, _ := a.look(s) // without one no pid file is right
+	own, _ := option(proc.Arguments(pid), "pid-file")
+	its, err := c.row(ctx, "SELECT @@GLOBAL.pid_file AS file, @@GLOBAL.relay_log AS relay")
+	if err == nil && (its["file"] != own || its["relay"] != relayLog) {
+		err = fmt.Errorf("the server at %s was started by somebody else, with the pid file %s", address, its["file"])
 	}
 	if err != nil {
 		c.close()
 		return session{}, err
 	}
 	return c, nil
+}
+
+// asRoot are the options with which one of MariaDB's programs logs in likewise, and then more.
+func (s *settings) asRoot(more ...string) []string {
+	return append([]string{"--socket=" + s.socket, "--user=root", "--skip-ssl"}, more...)
 }
 
 // rootRefused says whether a server has refused root, or asked for a login that the agent does not have.

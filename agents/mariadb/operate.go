@@ -5,9 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
-	"syscall"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -20,24 +17,28 @@ func (a *Agent) start(ctx context.Context, op operation) error {
 	if a.cfg.Cluster == nil {
 		return errors.New("there is no cluster to ask")
 	}
-	a.instance(op).TellData(ctx)
+	a.tellData(ctx, op)
 	if pid, err := a.look(op.s); err != nil || pid == 0 {
 		if err := a.validate(ctx, op); replicated.Refused(err) {
 			return err
 		}
 	}
 	op.hold.latest.Store(&op.s)
+	remark := a.rolledForward(op)
+	if remark != "" {
+		op.log.Warn(remark)
+	}
 	j := a.begin(op)
 	select {
 	case <-j.Done():
 		if j.Err() != nil {
 			return j.Err()
 		}
-		return a.tell(ctx, op, !op.hold.lockedOut())
+		return cmp.Or(a.tell(ctx, op, !op.hold.lockedOut()), replicated.Remarks(remark))
 	case <-ctx.Done():
 		return fmt.Errorf("the server is not ready: %s; it goes on", j.Doing())
 	case <-j.Long():
-		return replicated.Says(agents.OK, "%s", j.Doing())
+		return replicated.Remarks(remark, j.Doing())
 	}
 }
 
@@ -72,7 +73,7 @@ func (a *Agent) stop(ctx context.Context, op operation) error {
 		}
 	}
 	if a.cfg.Cluster != nil {
-		if err := errors.Join(a.instance(op).Score(ctx, ""), a.instance(op).Serves(ctx, false), a.instance(op).NotDetached(ctx), a.ended(ctx, op), a.instance(op).TellUnreached(ctx, nil)); err != nil {
+		if err := errors.Join(a.instance(op).Score(ctx, ""), a.instance(op).Serves(ctx, false), a.instance(op).NotDetached(ctx), a.ended(ctx, op), a.tellRestored(ctx, op, false), a.instance(op).TellUnreached(ctx, nil)); err != nil {
 			op.log.Info("the others do not know yet that the server has ended", "error", err) // that makes them careful, and no more
 		}
 	}
@@ -95,7 +96,7 @@ func (a *Agent) ended(ctx context.Context, op operation) error {
 
 // monitor tells the role.
 func (a *Agent) monitor(ctx context.Context, op operation) error {
-	a.instance(op).TellData(ctx) // a probe also reaches the nodes that start no instance
+	a.tellData(ctx, op) // a probe also reaches the nodes that start no instance
 	op.takeOverPassword()
 	if j := op.hold.jobs.Current(); j != nil {
 		if !j.Ended() {
@@ -139,7 +140,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return a.instance(op).Stalled(ctx, full+": clients can not write")
 	}
 	flaw := a.examine(ctx, op, c, !replica)
-	others, byHand := cmp.Or(op.hold.view.others.Lasts(), a.blocked(op)), unlogged(op.s)
+	others, byHand := cmp.Or(op.hold.view.others.Lasts(), a.blocked(op)), cmp.Or(unlogged(op.s), c.notUpgraded(ctx, op.s))
 	if !replica {
 		if err := a.instance(op).Stalled(ctx, a.stalled(ctx, op, c)); err != nil {
 			return err
@@ -164,6 +165,8 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		switch {
 		case !op.hold.view.needsCopy():
 			return replicated.Says(agents.Degraded, "%s", why)
+		case restored(op.s):
+			return replicated.Says(agents.Degraded, "it can not follow the primary; %s", a.irreplaceable(op))
 		case op.s.returns == Manual: // another start would change nothing
 			return replicated.Says(agents.Degraded, "%s; with return = %q it would be copied anew", why, Copy)
 		}
@@ -228,63 +231,6 @@ func (op operation) takeOverPassword() {
 	s := *last
 	s.replPass = op.s.replPass
 	op.hold.latest.CompareAndSwap(last, &s)
-}
-
-// validate says what this node lacks.
-func (a *Agent) validate(ctx context.Context, op operation) error {
-	s := op.s
-	o, err := replicated.OwnerOf(s.user)
-	if err != nil {
-		return replicated.Says(agents.ErrInstalled, "%v", err)
-	}
-	for _, program := range []string{"mariadbd", "mariadb", "mariadb-dump", "mariadb-install-db"} {
-		if s.program(program) == "" {
-			return replicated.Says(agents.ErrInstalled, "there is no program %s on this node: install MariaDB's server and client, or name their folder in bin%s", program, in(s.bin))
-		}
-	}
-	if _, err := os.Stat(s.configFile()); err != nil {
-		return replicated.Says(agents.ErrInstalled, "there is no configuration %s on this node", s.config)
-	}
-	info, err := os.Stat(s.data)
-	if errors.Is(err, os.ErrNotExist) {
-		_, err = os.Stat(filepath.Dir(s.data))
-		info = nil
-	}
-	if err != nil {
-		return replicated.Says(agents.ErrInstalled, "%v", err)
-	}
-	if in := a.movedFrom(s); in != "" {
-		return replicated.Says(agents.ErrInstalled, "the database is in %s, and there is none in %s: is that the right folder? To move the data, stop the resource first", in, s.data)
-	}
-	if info != nil {
-		if st, ok := info.Sys().(*syscall.Stat_t); ok && st.Uid != o.UID {
-			return replicated.Says(agents.ErrInstalled, "%s does not belong to %s", s.data, s.user)
-		}
-	}
-	if a.cfg.Cluster != nil {
-		if op.Action == agents.ValidateAll {
-			if err := replicated.CheckFirst(a.cfg.Cluster, s.first); err != nil {
-				return err
-			}
-		}
-		for _, n := range a.cfg.Cluster.Nodes() {
-			if n.Name != op.Node && serverID(n.Name) == serverID(op.Node) {
-				return replicated.Says(agents.ErrConfigured, "the names of %s and %s give both servers the same server_id: one of these nodes needs another name", n.Name, op.Node)
-			}
-		}
-	}
-	if why := a.wouldNotRestart(ctx, op); why != "" {
-		return replicated.Unstartable(why)
-	}
-	options, _ := s.printDefaults(ctx, o) // a start names an error in them
-	return replicated.Remarks(s.unreachable(options), s.filtered(options), a.remarksOnData(ctx, op))
-}
-
-func in(dir string) string {
-	if dir == "" {
-		return ""
-	}
-	return " (it is " + dir + ")"
 }
 
 // demote turns a primary into a replica. It disconnects the clients, and lets the replicas catch up first.

@@ -26,10 +26,10 @@ const (
 // settings are a request's parsed parameters.
 type settings struct {
 	name        string // of the resource, without the number of an instance
-	data        string
+	data        string // "" until [Agent.locate] has found it, as the socket
 	config      string
 	bin         string // "" is the usual places
-	log         string // "" is Debian's, or one beside the socket's
+	log         string // "" is the default, see [settings.logFile]
 	socket      string
 	port        string
 	user        string // of the system: the server's owner
@@ -39,6 +39,12 @@ type settings struct {
 	returns     string
 	first       string
 	syncTimeout time.Duration // how long commits wait for a replica before the primary goes on alone
+	untested    bool          // a newer series than the known ones may run
+
+	// What [Agent.locate] adds.
+	pidFile   string
+	unit      environment
+	unlocated string // why data is only a guess
 }
 
 // read parses the parameters. Wrong ones get their defaults.
@@ -46,8 +52,8 @@ func read(values map[string]string) (settings, []agents.Problem) {
 	r := params.Reader{Values: values}
 	s := settings{
 		user: cmp.Or(values["user"], "mysql"), replUser: cmp.Or(values["replication-user"], "replicator"), replPass: values["replication-password"],
-		data: replicated.DataFolder(&r, "/var/lib/mysql"), bin: r.Path("bin", ""), config: r.Path("config", ""), log: r.Path("log", ""),
-		socket: r.Path("socket", "/run/mysqld/mysqld.sock"), first: values["first"],
+		data: replicated.DataFolder(&r, ""), bin: r.Path("bin", ""), config: r.Path("config", ""), log: r.Path("log", ""),
+		socket: r.Path("socket", ""), first: values["first"], untested: r.Bool(replicated.AllowUntested, false),
 		replication: r.Word("replication", Sync, Strict), returns: r.Word("return", Manual, Copy),
 		syncTimeout: r.Duration("patience", 3*time.Second), port: r.PortNumber("port", "3306"),
 	}
@@ -63,12 +69,12 @@ func (s *settings) program(name string) string {
 	return firstFile(dirs, name)
 }
 
-// configFile is the server's own configuration.
+// configFile is the server's own configuration, for messages.
 func (s *settings) configFile() string {
 	if s.config != "" {
 		return s.config
 	}
-	return firstFile([]string{"/etc/mysql", "/etc"}, "my.cnf")
+	return cmp.Or(firstFile([]string{"/etc/mysql", "/etc"}, "my.cnf"), "/etc/my.cnf")
 }
 
 func firstFile(dirs []string, name string) string {
@@ -79,15 +85,4 @@ func firstFile(dirs []string, name string) string {
 		}
 	}
 	return ""
-}
-
-// logFile is where the server's output goes until its configuration says otherwise.
-func (s *settings) logFile(runDir string) string {
-	if s.log != "" {
-		return s.log
-	}
-	if _, err := os.Stat("/var/log/mysql"); err == nil {
-		return "/var/log/mysql/" + s.name + ".log"
-	}
-	return filepath.Join(runDir, s.name+".log")
 }

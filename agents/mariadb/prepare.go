@@ -27,7 +27,11 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 	case err != nil:
 		return err
 	case pid != 0 && hasData(op.s.data):
-		return a.awaitReady(ctx, op, nil)
+		if err := a.awaitReady(ctx, op, nil); err != nil {
+			return err
+		}
+		a.upgrade(ctx, op, j)
+		return nil
 	case pid != 0: // an earlier daemon was copying
 		if err := a.end(ctx, op.s, 0); err != nil {
 			return err
@@ -60,6 +64,9 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 		return err
 	}
 	j.Now(false, "the server starts")
+	if err := a.tellRestored(ctx, op, restored(op.s)); err != nil { // before the others know of the server
+		return err
+	}
 	if err := a.register(ctx, op); err != nil {
 		return err
 	}
@@ -69,13 +76,14 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 	op.hold.view.locked.Is("")
 	op.hold.view.backlog.Forget()
 	op.hold.view.stray(a.partial(op), false) // a person may have mended the data; if not, that shows again
-	ended, err := a.launch(op.s, a.options(op.s, op.Node, role...))
+	ended, err := a.launch(op.s, op.Node, role...)
 	if err != nil {
 		return err
 	}
 	if err := a.awaitReady(ctx, op, ended); err != nil {
 		return err
 	}
+	a.upgrade(ctx, op, j)
 	op.hold.view.Deaf.Set(ctx, a.deaf(ctx, op)) // before it gets readers or a score
 	op.hold.view.Doomed.Set(ctx, "")
 	return nil

@@ -78,6 +78,7 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 	op.hold.view.locked.Is("")
 	op.hold.view.backlog.Forget()
 	a.markMember(ctx, op, c)
+	a.accept(ctx, op)
 	return errors.Join(a.instance(op).Score(ctx, replicated.PrimaryScore), a.instance(op).Serves(ctx, true))
 }
 
@@ -204,8 +205,8 @@ func (a *Agent) witnesses(op operation, rec Record) (runs []string, must bool, e
 		return nil, false, errors.New(why)
 	}
 	switch {
-	case rec.Primary == "" && a.instance(op).NotFirst() != "":
-		return nil, false, errors.New(a.instance(op).NotFirst())
+	case rec.Primary == "" && a.notFirst(op) != "":
+		return nil, false, errors.New(a.notFirst(op))
 	case rec.Primary == "" || rec.Primary == op.Node:
 		return a.runs(op), false, nil
 	case !rec.Whole:
@@ -320,13 +321,17 @@ func (c session) reachBy(ctx context.Context, target position, wait func(status 
 	}
 }
 
+// following is how a replica connects. As in [open], it uses TLS if the primary has it; since 11.4 it would demand TLS,
+// and a certificate for the primary's address.
+const following = "MASTER_DELAY=0, MASTER_CONNECT_RETRY=1, MASTER_HEARTBEAT_PERIOD=1, MASTER_USE_GTID=slave_pos, MASTER_SSL=1, MASTER_SSL_VERIFY_SERVER_CERT=0"
+
 // attach makes the server follow another one. That drops its relay log, so all that it received must be applied before.
 // The old primary's coordinates are cleared first: they may be stale if the server was started by hand meanwhile.
 func (a *Agent) attach(ctx context.Context, op operation, c session, n Node) error {
 	op.hold.attached.Store(&op.s.replPass)
 	err := c.exec(ctx, "STOP SLAVE", "RESET SLAVE ALL", "SET GLOBAL gtid_slave_pos=@@GLOBAL.gtid_current_pos", "SET GLOBAL rpl_semi_sync_slave_enabled=ON",
 		"SET SESSION sql_log_off=1, slow_query_log=0", // these logs would have the password
-		fmt.Sprintf("CHANGE MASTER TO MASTER_HOST=%s, MASTER_PORT=%s, MASTER_USER=%s, MASTER_PASSWORD=%s, MASTER_DELAY=0, MASTER_CONNECT_RETRY=1, MASTER_HEARTBEAT_PERIOD=1, MASTER_USE_GTID=slave_pos",
+		fmt.Sprintf("CHANGE MASTER TO MASTER_HOST=%s, MASTER_PORT=%s, MASTER_USER=%s, MASTER_PASSWORD=%s, "+following,
 			literal(n.Address), op.s.port, literal(op.s.replUser), literal(op.s.replPass)))
 	if err == nil {
 		err = c.dropFilters(ctx, op)

@@ -25,6 +25,15 @@ func (s *settings) unreachable(options string) string {
 	return "replicas on other nodes can not reach this server: set " + s.bindEverywhere()
 }
 
+// otherPort is the remark on a configured port that the default of the parameter overrides, or "". Each node has to know
+// the others' port, so it is not taken from a configuration.
+func (s *settings) otherPort(options string, given bool) string {
+	if port, _ := option(wordsOf(options), "port"); port != "" && port != s.port && !given {
+		return fmt.Sprintf("the server's configuration has port = %s, but the cluster runs it on %s: run crm resource param %s set port %[1]s", port, s.port, s.name)
+	}
+	return ""
+}
+
 func (s *settings) bindEverywhere() string {
 	return fmt.Sprintf("bind-address = 0.0.0.0 in the section [mysqld] where it is set now, in %s or a file that it includes (on Debian mariadb.conf.d/50-server.cnf)", s.configFile())
 }

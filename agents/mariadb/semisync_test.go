@@ -27,7 +27,7 @@ func semiSyncIsTurnedOffAndOn(t *testing.T, primary, _ *instance, _ *members) {
 
 func demotionHangs(t *testing.T, _, primary *instance, _ *members) {
 	primary.unwatch()
-	op, pid := primary.operation(primary.req, *primary.holds.Of(primary.req.Resource).latest.Load()), primary.pid(t)
+	op, pid := primary.operation(t.Context(), primary.req, *primary.holds.Of(primary.req.Resource).latest.Load()), primary.pid(t)
 	op.Timeout = time.Second
 	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
 		t.Fatal(err)

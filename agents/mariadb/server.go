@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
-	"os"
 	"path/filepath"
-	"strconv"
-	"strings"
+	"slices"
 	"syscall"
 	"time"
 
@@ -27,92 +25,61 @@ func serverID(node string) uint32 {
 	return max(1, h.Sum32())
 }
 
-// pidFile is also the sign by which a server of this agent is known.
-func (a *Agent) pidFile(s settings) string { return filepath.Join(a.cfg.RunDir, s.name, "pid") }
+// mark is the option by which every release knows a server of this agent. A later one names the real pid file.
+func (a *Agent) mark(s settings) string {
+	return "--pid-file=" + filepath.Join(a.cfg.RunDir, s.name, "pid")
+}
 
-// look finds the server that this agent has started; 0 is none. Its file comes only when the
-// recovery of the data has ended, and may outlive the server.
+// look finds the server that this agent has started; 0 is none.
 func (a *Agent) look(s settings) (int, error) {
-	sign := "--pid-file=" + a.pidFile(s)
-	if text, err := os.ReadFile(a.pidFile(s)); err == nil {
-		if pid, err := strconv.Atoi(strings.TrimSpace(string(text))); err == nil && isServer(pid, sign) {
-			return pid, nil
-		}
+	last := &a.holds.Of(s.name).pid
+	if pid := int(last.Load()); isServer(pid, a.mark(s)) {
+		return pid, nil
 	}
 	all, err := proc.All()
 	if err != nil {
 		return 0, err
 	}
 	for _, p := range all {
-		if p.Session == p.PID && !p.Dead() && proc.SameNamespace(p.PID) && isServer(p.PID, sign) {
+		if p.Session == p.PID && !p.Dead() && proc.SameNamespace(p.PID) && isServer(p.PID, a.mark(s)) {
+			last.Store(int64(p.PID))
 			return p.PID, nil
 		}
 	}
 	return 0, nil
 }
 
-func isServer(pid int, sign string) bool {
-	if st, err := proc.Read(pid); err != nil || st.Dead() {
-		return false
-	}
-	words, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
-	return err == nil && strings.Contains("\x00"+string(words), "\x00"+sign+"\x00")
+func isServer(pid int, mark string) bool {
+	st, err := proc.Read(pid)
+	return err == nil && !st.Dead() && slices.Contains(proc.Arguments(pid), mark)
 }
 
-// movedFrom is the data folder of the server that runs, if the parameters name another one in
+// movedFrom is the data folder of the server that runs, if the settings name another one in
 // which there is no database.
 func (a *Agent) movedFrom(s settings) string {
-	pid, err := a.look(s)
-	if err != nil || pid == 0 || hasData(s.data) {
+	if hasData(s.data) {
 		return ""
 	}
-	words, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
-	if err != nil {
-		return ""
-	}
-	for word := range strings.SplitSeq(string(words), "\x00") {
-		if dir, ok := strings.CutPrefix(word, "--datadir="); ok && dir != s.data && hasData(dir) {
-			return dir
-		}
+	if at, runs := a.runningAt(s); runs && hasData(at.data) {
+		return at.data
 	}
 	return ""
 }
 
-// options are what every server is told. They come after the server's own configuration, and
-// win over it.
-func (a *Agent) options(s settings, node string, more ...string) []string {
-	return append([]string{
-		"--defaults-file=" + s.configFile(), "--datadir=" + s.data, "--socket=" + s.socket, "--port=" + s.port, "--pid-file=" + a.pidFile(s),
-		fmt.Sprintf("--server-id=%d", serverID(node)), "--log-bin=holdfast-bin", "--relay-log=holdfast-relay", "--log-slave-updates=ON", "--gtid-strict-mode=ON",
-		"--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1", "--read-only=ON", "--skip-slave-start", "--event-scheduler=OFF",
-		"--rpl-semi-sync-master-enabled=OFF", "--rpl-semi-sync-master-timeout=" + never, "--rpl-semi-sync-master-wait-point=AFTER_SYNC", "--rpl-semi-sync-master-wait-no-slave=ON",
-		"--rpl-semi-sync-slave-kill-conn-timeout=1", // for as long ends no replication whose primary is off
-		// A primary says each second that it is there (MASTER_HEARTBEAT_PERIOD). Most failovers are over
-		// before this: a replica that tries to connect to a dead primary can not be told of the next one at once.
-		"--slave-net-timeout=10",
-		"--plugin-load-add=" + lockPlugin,
-		"--ignore-db-dirs=lost+found", // in a mount point it would pass for a schema that no copy can read; this adds to the configured ones
-	}, more...)
-}
-
 // launch starts a server. ended tells how it ended, if it does while this program lives.
-func (a *Agent) launch(s settings, options []string) (ended <-chan error, err error) {
-	o, err := replicated.OwnerOf(s.user)
+func (a *Agent) launch(s settings, node string, more ...string) (ended <-chan error, err error) {
+	o, err := s.owner()
 	if err != nil {
 		return nil, err
 	}
-	for _, dir := range []string{filepath.Dir(a.pidFile(s)), filepath.Dir(s.socket)} {
-		if _, err := os.Stat(dir); err == nil {
-			continue
-		}
-		if err := errors.Join(os.MkdirAll(dir, 0o755), o.Own(dir)); err != nil {
-			return nil, err
-		}
+	logging, err := a.prepareLog(s, o)
+	if err := errors.Join(err, s.makeFolders(o)); err != nil {
+		return nil, err
 	}
 	log := replicated.LogFromNow(a.errorLog(s, o))
 	a.holds.Of(s.name).log.Store(&log)
 	a.holds.Of(s.name).killed.Store(false)
-	return o.Launch(s.logFile(a.cfg.RunDir), s.program("mariadbd"), options...)
+	return o.Launch(s.logFile(a.cfg.RunDir), s.program("mariadbd"), a.options(s, node, append(logging, more...)...)...)
 }
 
 // end is shutDown for callers to whom it does not matter how the server ended.

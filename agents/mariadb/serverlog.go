@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -15,17 +16,21 @@ import (
 func (a *Agent) errorLog(s settings, o replicated.Owner) string {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	options, _ := o.Tell(ctx, s.program("mariadbd"), "--defaults-file="+s.configFile(), "--print-defaults") // a broken file names no log
-	path := s.logFile(a.cfg.RunDir)
-	for _, word := range strings.Fields(options) {
-		if name, value, _ := strings.Cut(word, "="); (name == "--log-error" || name == "--log_error") && value != "" {
-			if path = value; !filepath.IsAbs(path) {
-				path = filepath.Join(s.data, path)
-			}
-			if filepath.Ext(path) == "" {
-				path += ".err"
-			}
-		}
+	options, _ := s.printDefaults(ctx, o) // a broken file names no log
+	path, set := option(wordsOf(options), "log-error")
+	if !set {
+		return s.logFile(a.cfg.RunDir)
+	}
+	if path == "" {
+		base, _ := option(wordsOf(options), "log-basename")
+		host, _ := os.Hostname() // the server would not know it either
+		path, _, _ = strings.Cut(cmp.Or(base, host), ".")
+	}
+	if filepath.Ext(path) == "" {
+		path += ".err"
+	}
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(s.data, path)
 	}
 	return path
 }
@@ -34,7 +39,7 @@ func (a *Agent) errorLog(s settings, o replicated.Owner) string {
 func (a *Agent) serverLog(op operation) replicated.ServerLog {
 	if op.hold.log.Load() == nil {
 		path := op.s.logFile(a.cfg.RunDir)
-		if o, err := replicated.OwnerOf(op.s.user); err == nil {
+		if o, err := op.s.owner(); err == nil {
 			path = a.errorLog(op.s, o)
 		}
 		op.hold.log.CompareAndSwap(nil, &replicated.ServerLog{Path: path})

@@ -26,7 +26,7 @@ func TestAKilledServerAndDamagedData(t *testing.T) {
 	}
 	hurried := req
 	hurried.Timeout = time.Second // only for the grace: the context has no limit
-	if err := p.agent.stop(t.Context(), p.agent.operation(hurried, s)); replicated.Refused(err) || err == nil || !strings.Contains(err.Error(), "was killed") {
+	if err := p.agent.stop(t.Context(), p.agent.operation(t.Context(), hurried, s)); replicated.Refused(err) || err == nil || !strings.Contains(err.Error(), "was killed") {
 		t.Fatalf("stop: %v", err)
 	}
 

@@ -23,7 +23,7 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 	if err := replicated.Watchable(a.cfg.Cluster, problems); err != nil {
 		return err
 	}
-	op := a.operation(req, s)
+	op := a.operation(ctx, req, s)
 	op.hold.latest.CompareAndSwap(nil, &op.s) // a server that an earlier daemon started gets a new password, too
 	w := replicated.Watch{Resource: req.Resource, Server: &server{agent: a, op: op, emit: emit}, Jobs: &op.hold.jobs, Every: beatEvery, Emit: emit, Log: op.log}
 	w.Run(ctx)
@@ -100,6 +100,7 @@ func (v *server) connect(ctx context.Context) error {
 		if err == nil {
 			v.conn = &c
 			v.op.hold.watching.Store(v.conn)
+			_ = c.exec(ctx, "SET GLOBAL "+purgeAlone) // for a server that an earlier release has started
 		}
 		if !rootRefused(err) {
 			return err
@@ -153,6 +154,7 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 		if err != nil || !more {
 			v.op.hold.view.behind.Is(inWords(err))
 			v.agent.forgetPrimary(v.op)
+			v.agent.accept(ctx, v.op)
 			return errors.Join(err, v.agent.instance(v.op).Score(ctx, replicated.PrimaryScore), v.agent.instance(v.op).Serves(ctx, true), v.agent.instance(v.op).NotDetached(ctx))
 		}
 	}
@@ -224,6 +226,7 @@ func (a *Agent) survey(op operation) {
 		return
 	}
 	op.hold.surveyed = time.Now()
+	a.tendLog(op)
 	go func() {
 		defer op.hold.surveying.Unlock()
 		ctx, cancel := context.WithTimeout(context.Background(), surveyEvery)
@@ -231,8 +234,11 @@ func (a *Agent) survey(op operation) {
 		why, by := "", []string{}
 		for _, r := range a.runs(op) {
 			n, known := replicated.Find(a.cfg.Cluster, nodeOf(r))
-			if _, err := op.s.ask(ctx, n); known && refused(err) {
+			_, err := op.s.ask(ctx, n)
+			if known && objects(err) {
 				why = fmt.Sprintf("the server on %s: %s", n.Name, inWords(err))
+			}
+			if known && refused(err) {
 				by = append(by, r)
 			}
 		}
@@ -360,8 +366,11 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(s
 	}
 	if err != nil || rec.Primary == "" || rec.Primary == op.Node {
 		why := a.void(rec, op)
+		if rec.Primary == "" {
+			why = a.besideBackup(op)
+		}
 		if rec.Primary == "" && op.s.first == "" {
-			why = a.instance(op).NotFirst()
+			why = a.notFirst(op)
 		}
 		op.hold.view.behind.Is(cmp.Or(why, a.outdone(rec, op)))
 		return err
@@ -378,7 +387,10 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, tell func(s
 	if status["Master_Host"] == n.Address && !outdated(status, op.hold.attached.Load(), op.s.replPass) {
 		op.hold.view.behind.Is(map[bool]string{true: ioError(status)}[status["Slave_IO_Running"] != "Yes"])
 		if status["Slave_IO_Running"] == "Yes" && status["Slave_SQL_Running"] == "Yes" {
-			op.hold.view.stray("", false) // a person may have mended it
+			op.hold.view.stray("", false)        // a person may have mended it
+			if status["Master_Log_File"] != "" { // the primary has taken its position
+				a.accept(ctx, op)
+			}
 		}
 		if status["Slave_IO_Running"] != "No" {
 			return errors.Join(c.apply(ctx, status), a.check(ctx, op, c, status, tell))
@@ -534,7 +546,7 @@ func (a *Agent) merit(rec Record, op operation) string {
 			return "700"
 		}
 		return "800"
-	case rec.Primary == "" && a.instance(op).NotFirst() == "":
+	case rec.Primary == "" && a.notFirst(op) == "":
 		return "10"
 	}
 	return ""

@@ -6,7 +6,7 @@
 # Stands beside the description of the nodes and their fencing.
 # A second database in one cluster needs names of its own: 'crm new … --name NAME'.
 #
-# To be prepared, with the same version of MariaDB (10.6 or later) on every node:
+# To be prepared, with the same version of MariaDB (10.6 to 12.3) on every node:
 #
 #   1. systemctl disable --now mariadb
 #   2. in the server's configuration, such as /etc/mysql/mariadb.conf.d/50-server.cnf,
@@ -16,13 +16,13 @@
 #                              GRANT SELECT, RELOAD, PROCESS, LOCK TABLES, SHOW VIEW, EVENT, TRIGGER, EXECUTE,
 #                                REPLICATION SLAVE, BINLOG MONITOR, SLAVE MONITOR ON *.* TO replicator@'%';
 #   4. on the other nodes, empty the data folder while no server runs: they make a copy
-#      by themselves. Debian's package has put a new database there
+#      by themselves. Debian's package has put a new database there, in /var/lib/mysql or /var/lib/mariadb
 #   5. the password into /var/lib/holdfast/secrets/replicator on every node
 #
 # The cluster logs in as root@localhost through the socket. If root needs a password, keep that login:
 #   ALTER USER root@localhost IDENTIFIED VIA unix_socket OR mysql_native_password USING PASSWORD('…');
 
-variable "data" { default = "/var/lib/mysql" }         # the data folder
+variable "data" { default = "" }                       # the data folder; "" is that of the server's configuration
 variable "address" { default = "192.0.2.104/24" }      # where clients write
 variable "read_address" { default = "192.0.2.105/24" } # where clients read
 

@@ -26,7 +26,7 @@ func (v Versions) Refuses(version string, allowUntested bool) string {
 	case len(found) == 0:
 		return fmt.Sprintf("%s does not tell its version (%s): to run it all the same, set %s = true", v.Product, cmp.Or(version, "no answer"), AllowUntested)
 	case slices.Compare(found[:min(len(found), len(newest))], newest) > 0:
-		return fmt.Sprintf("%s %s is newer than %s, the last that was tested: to run it all the same, set %s = true", v.Product, version, v.Newest, AllowUntested)
+		return fmt.Sprintf("%s %s is newer than %s, the last that the agent knows: to run it all the same, set %s = true", v.Product, version, v.Newest, AllowUntested)
 	}
 	return ""
 }

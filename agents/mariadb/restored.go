@@ -1,0 +1,79 @@
+package mariadb
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+)
+
+// A backup that is put into a data folder looks like a replica that is behind. The later commits would be replayed on it,
+// with the accident that it is to undo. So a file beside the data names the folder that last replicated here, and any
+// other one counts as restored until it is the primary or follows it.
+//
+// Invariant: restored data is never replaced by a copy. It gets later commits only from a recorded primary, and its
+// start says so. Without a record nobody is promoted while some servers have restored data and others do not.
+
+func folderFile(s settings) string { return s.data + ".holdfast-folder" }
+
+// restored says whether somebody has put other data into the folder.
+func restored(s settings) bool {
+	noted, _ := os.ReadFile(folderFile(s)) // without it nothing has replicated here
+	return len(noted) > 0 && hasData(s.data) && string(noted) != identity(s)
+}
+
+// noteFolder records that the data in the folder is the replicated one.
+func noteFolder(s settings) error {
+	now := identity(s)
+	if noted, _ := os.ReadFile(folderFile(s)); now == "" || string(noted) == now {
+		return nil
+	}
+	return os.WriteFile(folderFile(s), []byte(now), 0o600)
+}
+
+// accept ends the state of restored data. A failure, as on a full disk, only keeps the folder from being replaced.
+func (a *Agent) accept(ctx context.Context, op operation) {
+	if err := errors.Join(noteFolder(op.s), a.tellRestored(ctx, op, false)); err != nil {
+		op.log.Debug("the data still counts as restored", "error", err)
+	}
+}
+
+// tellRestored lets the other nodes know whether this one's server has restored data.
+func (a *Agent) tellRestored(ctx context.Context, op operation, yes bool) error {
+	return a.instance(op).Flag(ctx, "restored", yes)
+}
+
+// rolledForward is the remark of a start on restored data that is going to follow a primary, or "".
+func (a *Agent) rolledForward(op operation) string {
+	rec, _ := a.record(op.s) // the start meets the same error
+	if !restored(op.s) || rec.Primary == "" || rec.Primary == op.Node {
+		return ""
+	}
+	return fmt.Sprintf(`%s holds a restored backup, which now gets all later commits from %s: to go back to the backup instead, see "Restoring a backup" in the manual`, op.s.data, rec.Primary)
+}
+
+// notFirst is why this node may not be promoted while there is no record, or "".
+func (a *Agent) notFirst(op operation) string {
+	return cmp.Or(a.besideBackup(op), a.instance(op).NotFirst())
+}
+
+// besideBackup describes servers of which some have restored data and others do not, or is "".
+func (a *Agent) besideBackup(op operation) string {
+	var backups, others []string
+	for _, r := range append(a.runs(op), run(op.Node, "")) {
+		if node := nodeOf(r); a.instance(op).Flagged(node, "restored") {
+			backups = append(backups, node)
+		} else {
+			others = append(others, node)
+		}
+	}
+	if backups == nil || others == nil {
+		return ""
+	}
+	if !slices.Contains(others, op.Node) {
+		return fmt.Sprintf("nothing is promoted, as the data of %s would be replayed on the restored backup of %s: see the warning of %[1]s", slices.Min(others), slices.Min(backups))
+	}
+	return fmt.Sprintf("this data would be replayed on the restored backup of %s: to keep that backup, %s", slices.Min(backups), a.instance(op).HowToCopy())
+}
