@@ -22,6 +22,9 @@ cat >/etc/mysql/mariadb.conf.d/70-test.cnf <<END
 bind-address = 0.0.0.0
 innodb_buffer_pool_size = 32M
 END
+mkdir -p /etc/systemd/system/mariadb.service.d
+printf '[Service]\nEnvironment=TZ=TST-3\n' >/etc/systemd/system/mariadb.service.d/zone.conf
+systemctl daemon-reload
 if [ "$(hostname)" = n1 ]; then
 	systemctl start mariadb
 	mariadb <<END
@@ -33,7 +36,7 @@ GRANT ALL ON shop.* TO app@'%' IDENTIFIED BY 'secret';
 END
 	systemctl stop mariadb
 else
-	rm -rf /var/lib/mysql/*
+	rm -rf /var/lib/mysql/* /var/lib/mariadb/*
 fi`
 
 // mariaRows is a client's connection.
@@ -92,7 +95,43 @@ func TestMariaDB(t *testing.T) {
 	onHosts(t, 2, func(t *testing.T, count int) {
 		c, db := mariadbCluster(t, count)
 		c.primaryFails(db)
+		c.runsAsPackaged("n1") // the first primary, whose host was killed
+		c.refusesToLeaveBusyPrimary()
 	})
+}
+
+// runsAsPackaged: the server has the package's pid file and its unit's environment, and its log goes back to before
+// the host was fenced. In /run and /var it has no file open that Debian's AppArmor profile would refuse.
+func (c *cluster) runsAsPackaged(host string) {
+	c.t.Helper()
+	said := mustExec(c.t, c.lab, host, "bash", "-ec", `
+		mariadb -Ne 'SELECT @@system_time_zone, @@log_error'
+		grep -m1 -o 'Starting MariaDB' /var/log/mysql/db.log
+		[ "$(stat -c %W /var/log/mysql/db.log)" -lt "$(stat -c %Z /run/mysqld)" ] && echo older than the boot
+		cd /proc/"$(cat /run/mysqld/mysqld.pid)"/fd
+		readlink * | grep -E '^/(run|var)/' | grep -Ev '^/(run|var/lib|var/log)/(mysql|mariadb)d?/' || true`)
+	if want := "TST\t/var/log/mysql/db.log\nStarting MariaDB\nolder than the boot"; strings.TrimSpace(said) != want {
+		c.t.Errorf("%s says:\n%s\nwant:\n%s", host, said, want)
+	}
+}
+
+// refusesToLeaveBusyPrimary: a switch names a large transaction, and leaves the address where it is.
+func (c *cluster) refusesToLeaveBusyPrimary() {
+	c.t.Helper()
+	client, err := connectMariaDB(c.t.Context(), fromClient(c.lab))
+	c.must(err)
+	defer client.close(c.t.Context())
+	for _, statement := range []string{"BEGIN", "INSERT INTO written SELECT -seq FROM seq_1_to_100000"} {
+		_, err := client.(mariaRows).ExecContext(c.t.Context(), statement)
+		c.must(err)
+	}
+	primary := c.promoted("db")
+	for _, command := range []string{"resource move db-clone", "node standby " + primary, "resource restart db"} {
+		if said := mustExec(c.t, c.lab, primary, "sh", "-c", "! crm -y "+command+" 2>&1"); !strings.Contains(said, "of app has 100000 uncommitted rows") {
+			c.t.Errorf("%s: %s", command, said)
+		}
+	}
+	c.must(client.add(c.t.Context(), -1))
 }
 
 // mariadbCluster sets the template up on new hosts.

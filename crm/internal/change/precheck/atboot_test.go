@@ -32,6 +32,7 @@ func TestADatabaseThatStartsAtBoot(t *testing.T) {
 		{postgres, "/var/lib/postgresql/15/shop", false},
 		{postgres, "/srv/pg", false},
 		{mariadb, "", true},
+		{mariadb, "/var/lib/mariadb/", true},
 		{mariadb, "/var/lib/mysql2", false},
 		{redis, "", false},
 		{drbd, "", false},

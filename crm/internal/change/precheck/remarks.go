@@ -131,6 +131,9 @@ var packagedServers = map[string]packaged{
 // primary on its old data, outside of the cluster. etc is "/etc".
 func remarkOnBoot(etc string, agent agents.Spec, params map[string]string) string {
 	p, known := packagedServers[agent.String()]
+	if p.unit == "mariadb.service" && filepath.Clean(params[p.param]) == "/var/lib/mariadb" { // where Debian has it after 13
+		p.below = "/var/lib/mariadb"
+	}
 	instance, same := strings.CutPrefix(filepath.Clean(cmp.Or(params[p.param], p.below))+"/", p.below+"/")
 	if !known || !same {
 		return ""
