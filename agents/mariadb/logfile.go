@@ -18,8 +18,8 @@ import (
 // logFolders are Debian's and Red Hat's. The first is made where there is none.
 var logFolders = []string{"/var/log/mysql", "/var/log/mariadb"}
 
-// longestLog is the size at which the agent begins its log anew, for nodes without logrotate.
-const longestLog = 64 << 20
+// longestLog is the size at which the agent begins its log anew.
+const longestLog = 4 << 20
 
 // logFile is where the server's output goes until its configuration says otherwise.
 func (s *settings) logFile(runDir string) string {
@@ -70,7 +70,7 @@ func (a *Agent) tendLog(op operation) {
 	}()
 }
 
-// boundLog moves the lines of a log that has passed a size into FILE.old. The server keeps the file open, and appends.
+// boundLog moves the lines of a log that has passed a size into FILE.1. The server keeps the file open, and appends.
 // The folder is the server's, so no link in it is followed.
 func boundLog(path string, limit int64, o replicated.Owner) error {
 	if info, err := os.Lstat(path); err != nil || info.Size() <= limit {
@@ -81,10 +81,10 @@ func boundLog(path string, limit int64, o replicated.Owner) error {
 		return err
 	}
 	defer log.Close()
-	if err := replicated.RemoveIfThere(path + ".old"); err != nil {
+	if err := replicated.RemoveIfThere(path + ".1"); err != nil {
 		return err
 	}
-	old, err := os.OpenFile(path+".old", os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
+	old, err := os.OpenFile(path+".1", os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
 	if err != nil {
 		return err
 	}

@@ -22,17 +22,17 @@ func TestALogIsBounded(t *testing.T) {
 			t.Fatal(err)
 		}
 		now, _ := os.ReadFile(path)
-		if old, _ := os.ReadFile(path + ".old"); string(now) != x[1] || string(old) != x[2] {
+		if old, _ := os.ReadFile(path + ".1"); string(now) != x[1] || string(old) != x[2] {
 			t.Errorf("after %q: %q and %q", x[0], now, old)
 		}
 	}
 
 	link := path + ".link"
-	if err := os.Symlink(path+".old", link); err != nil {
+	if err := os.Symlink(path+".1", link); err != nil {
 		t.Fatal(err)
 	}
 	err = boundLog(link, 1, replicated.Owner{})
-	if old, _ := os.ReadFile(path + ".old"); err == nil || len(old) == 0 {
+	if old, _ := os.ReadFile(path + ".1"); err == nil || len(old) == 0 {
 		t.Errorf("a link was followed: %v", err)
 	}
 }

@@ -29,21 +29,24 @@ type paths struct{ data, socket, pidFile string }
 // usual are the paths where no server tells them. Earlier releases always took these.
 var usual = paths{data: "/var/lib/mysql", socket: "/run/mysqld/mysqld.sock"}
 
-// askProgram bounds a question to a program about the server's configuration.
+// askProgram bounds those questions to programs that an operation can do without.
 const askProgram = 10 * time.Second
 
 // locate completes the settings with the paths that the parameters leave out. Programs are asked for a start and for a
 // validation, which is about the next start. A failover does not wait for them, and a stop does not depend on them.
 func (a *Agent) locate(ctx context.Context, s settings, action agents.Action) settings {
-	ctx, cancel := context.WithTimeout(ctx, askProgram)
-	defer cancel()
-	last := a.holds.Of(s.name).latest.Load()
-	asks := action == agents.Start || action == agents.ValidateAll || last == nil && action != agents.Stop
+	last, asks := a.holds.Of(s.name).latest.Load(), action == agents.Start || action == agents.ValidateAll
+	if !asks && last == nil && action != agents.Stop {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, askProgram)
+		defer cancel()
+		asks = true
+	}
 	var at paths
 	if asks {
 		s.unit = s.packagedUnit(ctx)
 	} else if last != nil {
-		s.unit, at = last.unit, paths{last.data, last.socket, last.pidFile}
+		s.unit, s.unlocated, at = last.unit, last.unlocated, paths{last.data, last.socket, last.pidFile}
 	}
 	now, runs := a.runningAt(s)
 	switch {
@@ -51,7 +54,7 @@ func (a *Agent) locate(ctx context.Context, s settings, action agents.Action) se
 		next, _ := a.configured(ctx, s) // the validation names an error in the configuration
 		at = paths{cmp.Or(next.data, now.data), now.socket, now.pidFile}
 	case runs:
-		at = now
+		at, s.unlocated = now, ""
 	case asks:
 		var err error
 		if at, err = a.configured(ctx, s); err != nil && s.data == "" {
