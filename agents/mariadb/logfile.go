@@ -2,56 +2,51 @@ package mariadb
 
 import (
 	"context"
-	"errors"
-	"io"
 	"os"
 	"path/filepath"
-	"slices"
-	"syscall"
 
+	"github.com/holdfast-ha/holdfast/agents/internal/logfile"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
 // Under its unit a server logs to the journal, unless its configuration names a file. The cluster's server logs to a file
-// in the package's folder for logs, which outlives a fencing, and which AppArmor and the package's logrotate know.
+// in the package's folder for logs, which outlives a fencing. AppArmor allows no other.
 
-// logFolders are Debian's and Red Hat's. The first is made where there is none.
-var logFolders = []string{"/var/log/mysql", "/var/log/mariadb"}
+// logFiles are where the server's output goes by default: to Red Hat's folder if only that exists, and else to Debian's.
+// The spare one is for a disk that is full or read-only.
+func (a *Agent) logFiles(s settings) (lasting, spare string) {
+	dir := "/var/log/mysql"
+	if _, err := os.Stat(dir); err != nil {
+		if _, err := os.Stat("/var/log/mariadb"); err == nil {
+			dir = "/var/log/mariadb"
+		}
+	}
+	return filepath.Join(dir, s.name+".log"), filepath.Join(a.cfg.RunDir, s.name+".log")
+}
 
-// longestLog is the size at which the agent begins its log anew.
-const longestLog = 4 << 20
-
-// logFile is where the server's output goes until its configuration says otherwise.
-func (s *settings) logFile(runDir string) string {
+// lastOutput is the file that the last server's output went to.
+func (a *Agent) lastOutput(s settings) string {
 	if s.log != "" {
 		return s.log
 	}
-	dir := runDir // a server starts even where /var/log is read-only
-	for _, folder := range slices.Backward(logFolders) {
-		if _, err := os.Stat(folder); err == nil {
-			dir = folder
-		}
-	}
-	return filepath.Join(dir, s.name+".log")
+	return logfile.Latest(a.logFiles(s))
 }
 
-// prepareLog makes the default log ready. options name it to the server, which otherwise would not reopen it after a rotation.
-func (a *Agent) prepareLog(s settings, o replicated.Owner) (options []string, err error) {
+// nextOutput chooses that file for a launch. reopens says that the server could open it by itself, after a rotation.
+func (a *Agent) nextOutput(s settings, o replicated.Owner) (file string, reopens bool, err error) {
 	if s.log != "" {
-		return nil, nil
+		return s.log, false, nil
 	}
-	if filepath.Dir(s.logFile(a.cfg.RunDir)) == filepath.Clean(a.cfg.RunDir) && makeFolder(logFolders[0], 0o750, o) != nil {
-		return nil, os.MkdirAll(a.cfg.RunDir, 0o755)
+	lasting, spare := a.logFiles(s)
+	_ = makeFolder(filepath.Dir(lasting), 0o750, o) // without it the spare one is chosen
+	if logfile.Choose(lasting, spare) == spare {
+		return spare, false, os.MkdirAll(a.cfg.RunDir, 0o755)
 	}
-	file := s.logFile(a.cfg.RunDir)
-	_ = boundLog(file, longestLog, o) // the watch tries again
-	if a.errorLog(s, o) == file && o.Command(context.Background(), "test", "-w", filepath.Dir(file)).Run() == nil {
-		options = []string{"--log-error=" + file}
-	}
-	return options, nil
+	_ = logfile.Trim(lasting) // the watch tries again
+	return lasting, o.Command(context.Background(), "test", "-w", filepath.Dir(lasting)).Run() == nil, nil
 }
 
-// tendLog brings the server's log to the disk, since a fencing cuts the power, and bounds the default one. It does not
+// tendLog bounds the default log, and brings the server's log to the disk, since a fencing cuts the power. It does not
 // wait for the disk.
 func (a *Agent) tendLog(op operation) {
 	if !op.hold.tending.TryLock() {
@@ -59,39 +54,11 @@ func (a *Agent) tendLog(op operation) {
 	}
 	go func() {
 		defer op.hold.tending.Unlock()
-		if f, err := os.OpenFile(a.serverLog(op).Path, os.O_RDONLY|syscall.O_NONBLOCK, 0); err == nil {
-			_ = errors.Join(f.Sync(), f.Close()) // it may be no file
-		}
-		if o, err := op.s.owner(); err == nil && op.s.log == "" {
-			if err := boundLog(op.s.logFile(a.cfg.RunDir), longestLog, o); err != nil {
+		if op.s.log == "" {
+			if err := logfile.Trim(a.lastOutput(op.s)); err != nil {
 				op.log.Debug("the server's log is not shortened", "error", err)
 			}
 		}
+		logfile.Sync(a.serverLog(op).Path)
 	}()
-}
-
-// boundLog moves the lines of a log that has passed a size into FILE.1. The server keeps the file open, and appends.
-// The folder is the server's, so no link in it is followed.
-func boundLog(path string, limit int64, o replicated.Owner) error {
-	if info, err := os.Lstat(path); err != nil || info.Size() <= limit {
-		return nil
-	}
-	log, err := os.OpenFile(path, os.O_RDWR|syscall.O_NOFOLLOW, 0)
-	if err != nil {
-		return err
-	}
-	defer log.Close()
-	if err := replicated.RemoveIfThere(path + ".1"); err != nil {
-		return err
-	}
-	old, err := os.OpenFile(path+".1", os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
-	if err != nil {
-		return err
-	}
-	defer old.Close()
-	_ = old.Chown(int(o.UID), -1) // only root may
-	if _, err := io.Copy(old, log); err != nil {
-		return err
-	}
-	return errors.Join(log.Truncate(0), old.Sync())
 }

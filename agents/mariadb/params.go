@@ -29,7 +29,7 @@ type settings struct {
 	data        string // "" until [Agent.locate] has found it, as the socket
 	config      string
 	bin         string // "" is the usual places
-	log         string // "" is the default, see [settings.logFile]
+	log         string // "" is the default, see [Agent.logFiles]
 	socket      string
 	port        string
 	user        string // of the system: the server's owner

@@ -78,7 +78,7 @@ const askCopyable = 5 * time.Second
 
 // remarksOnData name what keeps other nodes from copying or following this one, if it is the primary, or are "".
 func (a *Agent) remarksOnData(ctx context.Context, op operation) string {
-	if a.cfg.Cluster == nil || op.Action != agents.ValidateAll {
+	if a.cfg.Cluster == nil || op.Action != agents.ValidateAll || op.Routine { // this opens every table
 		return ""
 	}
 	n, known := replicated.Find(a.cfg.Cluster, op.Node)

@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -72,14 +73,18 @@ func (a *Agent) launch(s settings, node string, more ...string) (ended <-chan er
 	if err != nil {
 		return nil, err
 	}
-	logging, err := a.prepareLog(s, o)
+	output, reopens, err := a.nextOutput(s, o)
 	if err := errors.Join(err, s.makeFolders(o)); err != nil {
 		return nil, err
 	}
-	log := replicated.LogFromNow(a.errorLog(s, o))
+	configured := s.errorLog(o)
+	if configured == "" && reopens {
+		more = append([]string{"--log-error=" + output}, more...)
+	}
+	log := replicated.LogFromNow(cmp.Or(configured, output))
 	a.holds.Of(s.name).log.Store(&log)
 	a.holds.Of(s.name).killed.Store(false)
-	return o.Launch(s.logFile(a.cfg.RunDir), s.program("mariadbd"), a.options(s, node, append(logging, more...)...)...)
+	return o.Launch(output, s.program("mariadbd"), a.options(s, node, more...)...)
 }
 
 // end is shutDown for callers to whom it does not matter how the server ended.

@@ -12,14 +12,14 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
-// errorLog is where the server logs: the file that its configuration names, or else its output.
-func (a *Agent) errorLog(s settings, o replicated.Owner) string {
+// errorLog is the file that the server's configuration names for its log, or "".
+func (s *settings) errorLog(o replicated.Owner) string {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	options, _ := s.printDefaults(ctx, o) // a broken file names no log
 	path, set := option(wordsOf(options), "log-error")
 	if !set {
-		return s.logFile(a.cfg.RunDir)
+		return ""
 	}
 	if path == "" {
 		base, _ := option(wordsOf(options), "log-basename")
@@ -38,15 +38,15 @@ func (a *Agent) errorLog(s settings, o replicated.Owner) string {
 // serverLog is the log since the last launch, or all of it if an earlier daemon launched the server.
 func (a *Agent) serverLog(op operation) replicated.ServerLog {
 	if op.hold.log.Load() == nil {
-		path := op.s.logFile(a.cfg.RunDir)
+		path := a.lastOutput(op.s)
 		if o, err := op.s.owner(); err == nil {
-			path = a.errorLog(op.s, o)
+			path = cmp.Or(op.s.errorLog(o), path)
 		}
 		op.hold.log.CompareAndSwap(nil, &replicated.ServerLog{Path: path})
 	}
 	log := *op.hold.log.Load()
 	if _, err := os.Stat(log.Path); err != nil { // the server could not open it
-		return replicated.ServerLog{Path: op.s.logFile(a.cfg.RunDir)}
+		return replicated.ServerLog{Path: a.lastOutput(op.s)}
 	}
 	return log
 }

@@ -27,7 +27,7 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 	if _, err := os.Stat(s.config); err != nil && s.config != "" {
 		return replicated.Says(agents.ErrInstalled, "there is no configuration %s on this node", s.config)
 	}
-	options, _ := s.printDefaults(ctx, o) // a start names an error in them
+	options, _ := s.printDefaults(ctx, o)                                             // a start names an error in them
 	if why := cmp.Or(s.unsupported(ctx, o, options), s.unlocated); ctx.Err() != nil { // the programs had no time to answer
 		return ctx.Err()
 	} else if why != "" {

@@ -109,10 +109,15 @@ func (c *cluster) runsAsPackaged(host string) {
 		grep -m1 -o 'Starting MariaDB' /var/log/mysql/db.log
 		[ "$(stat -c %W /var/log/mysql/db.log)" -lt "$(stat -c %Z /run/mysqld)" ] && echo older than the boot
 		cd /proc/"$(cat /run/mysqld/mysqld.pid)"/fd
-		readlink * | grep -E '^/(run|var)/' | grep -Ev '^/(run|var/lib|var/log)/(mysql|mariadb)d?/' || true`)
+		readlink * | grep -E '^/(run|var)/' | grep -Ev '^/(run|var/lib|var/log)/(mysql|mariadb)d?/' || true
+		seq 1000000 >>/var/log/mysql/db.log`)
 	if want := "TST\t/var/log/mysql/db.log\nStarting MariaDB\nolder than the boot"; strings.TrimSpace(said) != want {
 		c.t.Errorf("%s says:\n%s\nwant:\n%s", host, said, want)
 	}
+	c.await("the long log is shortened", time.Minute, func(*api.Status) bool {
+		_, err := os.Stat(c.lab.Path(host, "/var/log/mysql/db.log.1"))
+		return err == nil
+	})
 }
 
 // refusesToLeaveBusyPrimary: a switch names a large transaction, and leaves the address where it is.
