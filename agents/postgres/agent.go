@@ -125,6 +125,9 @@ func (s *settings) preamble() string {
 	var b strings.Builder
 	b.WriteString("# Written by Holdfast at each change of roles.\n")
 	b.WriteString("wal_keep_size = '1GB'\n")
+	for _, setting := range s.packageDefaults() {
+		fmt.Fprintf(&b, "%s = %s\n", setting[0], literal(setting[1]))
+	}
 	fmt.Fprintf(&b, "include %s\n", literal(s.configFile()))
 	if s.port != "" {
 		fmt.Fprintf(&b, "port = %s\n", s.port)

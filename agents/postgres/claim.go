@@ -80,42 +80,6 @@ func (a *Agent) usurps(ctx context.Context, op operation) (string, error) {
 	return "", nil
 }
 
-// enforceSettings removes one of the agent's settings from postgresql.auto.conf, where ALTER SYSTEM has put it and where
-// it overrides the agent's. If it is not there, the server may have missed a reload.
-func (c session) enforceSettings(ctx context.Context, op operation, name string) error {
-	rows, err := c.rows(ctx, "SELECT 1 FROM pg_settings WHERE name = '"+name+"' AND sourcefile LIKE '%/postgresql.auto.conf'")
-	if err != nil {
-		return err
-	}
-	if len(rows) == 0 {
-		return c.reloadIfStale(ctx, name)
-	}
-	return c.resetAltered(ctx, op, name)
-}
-
-// needed are the settings that a replica needs to be queried, rewound and heard in time, and to follow a new primary.
-var needed = [][2]string{{"hot_standby", "on"}, {"wal_log_hints", "on"}, {"recovery_target_timeline", "latest"}, {"wal_receiver_status_interval", "1s"}}
-
-// keepNeeded resets those that ALTER SYSTEM has given another value.
-func (c session) keepNeeded(ctx context.Context, op operation) error {
-	for _, setting := range needed {
-		if altered := settingIn(filepath.Join(op.s.data, "postgresql.auto.conf"), setting[0], 0); altered != "" && altered != setting[1] {
-			return c.resetAltered(ctx, op, setting[0])
-		}
-	}
-	return nil
-}
-
-// resetAltered undoes an ALTER SYSTEM.
-func (c session) resetAltered(ctx context.Context, op operation, name string) error {
-	op.log.Warn("a setting that the cluster needs was set with ALTER SYSTEM; it is reset", "setting", name)
-	if _, err := c.rows(ctx, "ALTER SYSTEM RESET "+name); err != nil {
-		return err
-	}
-	_, err := c.rows(ctx, "SELECT pg_reload_conf()")
-	return err
-}
-
 // instance is this node's part of the database.
 func (a *Agent) instance(op operation) replicated.Instance {
 	return replicated.Instance{
@@ -131,7 +95,7 @@ func (a *Agent) instance(op operation) replicated.Instance {
 // markMember notes in the data folder that the cluster replicates it. A failure, as on a full disk, only
 // keeps the folder from being replaced.
 func markMember(op operation, system string) {
-	if err := replicated.MarkMember(op.s.data, system, op.s.user); err != nil {
+	if err := errors.Join(replicated.MarkMember(op.s.data, system, op.s.user), replicated.RemoveIfThere(filepath.Join(op.s.data, restoredFile))); err != nil {
 		op.log.Debug("the data is not marked as replicated", "error", err)
 	}
 }

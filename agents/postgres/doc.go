@@ -41,6 +41,8 @@
 // Without a record, a node gets a promotion score only if all others are known to have no data, or the
 // parameter first names it.
 //
+// Until then no server reads the WAL archive, so a restored backup stays as it was.
+//
 // What is assumed of PostgreSQL is in its documentation, versions 13 to 18: "High
 // Availability, Load Balancing, and Replication", "Streaming Replication Protocol",
 // pg_rewind, pg_basebackup, pg_controldata.

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
 func TestSharedBuffersBeyondTheMemory(t *testing.T) {
@@ -72,8 +73,6 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 		w.says("n2", agents.ValidateAll, agents.ErrInstalled, c.says) // before any monitor
 		w.says("n2", agents.Monitor, agents.Degraded, c.says, "can not start again")
 	}
-	w.file(config, settings+"recovery_target_time = '2020-01-01 00:00:00+00'\n")
-	w.says("n2", agents.Monitor, agents.Degraded, "recovery_target_time is set")
 	w.file(config, settings+"port = 5433\n")
 	w.says("n2", agents.Monitor, agents.Degraded, "port = 5433 waits for a restart, and the server runs on "+w.port, "crm resource restart db")
 	w.file(config, settings)
@@ -102,14 +101,10 @@ func TestAReplicaThatOnlyLooksWell(t *testing.T) {
 	w.ask("n2", "ALTER SYSTEM SET hot_standby = off")
 	w.ask("n2", "ALTER SYSTEM SET primary_slot_name = 'absent'")
 	w.ask("n2", "SELECT pg_reload_conf()")
-	w.until("the refused stream is named", func() bool {
-		return strings.Contains(w.run("n2", agents.Monitor).Reason, `replication slot "absent" does not exist`)
+	w.until("the settings are reset", func() bool {
+		return !replicated.HasAny(content(filepath.Join(w.dir, "n2", "data", alteredFile)), "hot_standby", "primary_slot_name")
 	})
-	if altered := content(filepath.Join(w.dir, "n2", "data", "postgresql.auto.conf")); strings.Contains(altered, "hot_standby") {
-		t.Errorf("after a restart nobody could ask this replica:\n%s", altered)
-	}
-	w.ask("n2", "ALTER SYSTEM RESET primary_slot_name")
-	w.ask("n2", "SELECT pg_reload_conf()")
+	w.awaitStream("n1", "n2")
 
 	const client = "host app app 10.0.0.0/8 scram-sha-256\n"
 	w.file(filepath.Join(w.dir, "n1", "hba"), rules+"host replication backup 10.0.0.7/32 trust\n"+client)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"path/filepath"
 	"strconv"
 	"strings"
 )
@@ -49,7 +48,7 @@ func (a *Agent) raisedLimits(ctx context.Context, s settings) ([]string, error) 
 	}
 	var args []string
 	for i, l := range limits {
-		written := cmp.Or(settingIn(filepath.Join(s.data, "postgresql.auto.conf"), l.name, 0), settingIn(s.configFile(), l.name, 0), l.preset)
+		written := cmp.Or(s.setting(l.name), l.preset)
 		if written == strconv.Itoa(c.limits[i]) { // the usual case needs no process
 			continue
 		}
@@ -80,7 +79,7 @@ func (a *Agent) pendingLimit(ctx context.Context, s settings, r *running) (text 
 	return "", false
 }
 
-// restartAsPrimary gives a server that was just promoted its configured limits. It keeps the orders
+// restartAsPrimary gives a server that was just promoted its configured settings. It keeps the orders
 // of a replica, so no commit is confirmed before the record is written.
 func (a *Agent) restartAsPrimary(ctx context.Context, op operation) error {
 	if _, err := end(ctx, op.s.data, op.Timeout/4, nil); err != nil {
@@ -89,14 +88,7 @@ func (a *Agent) restartAsPrimary(ctx context.Context, op operation) error {
 	if err := a.launchAndAwait(ctx, op, nil); err != nil {
 		return err
 	}
-	r, err := look(op.s.data)
-	if err != nil {
-		return err
-	}
-	if r == nil {
-		return fmt.Errorf("the server has ended: %s", whyEnded(a.serverLog(op)))
-	}
-	c, err := op.s.local(ctx, r)
+	c, r, err := a.connect(ctx, op)
 	if err != nil {
 		return err
 	}
@@ -104,10 +96,23 @@ func (a *Agent) restartAsPrimary(ctx context.Context, op operation) error {
 	return a.settle(ctx, op, c, r)
 }
 
+// connect logs in at a server that was just launched.
+func (a *Agent) connect(ctx context.Context, op operation) (session, *running, error) {
+	r, err := look(op.s.data)
+	if err != nil {
+		return session{}, nil, err
+	}
+	if r == nil {
+		return session{}, nil, fmt.Errorf("the server has ended: %s", whyEnded(a.serverLog(op)))
+	}
+	c, err := op.s.local(ctx, r)
+	return c, r, err
+}
+
 // launchAndAwait starts the server with further arguments, and waits until it is up.
 func (a *Agent) launchAndAwait(ctx context.Context, op operation, args []string) error {
 	op.hold.started.Add(1)
-	ended, err := a.launch(op.s, args...)
+	ended, err := a.launch(ctx, op.s, args...)
 	if err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ func (a *Agent) Metadata(_ context.Context, spec agents.Spec) (*agents.Metadata,
 	return &agents.Metadata{
 		Name: "postgres", Version: "1",
 		Short: "a PostgreSQL primary with streaming replicas",
-		Long: "Runs PostgreSQL 13 or later on each node of a promotable clone: one primary, the others replicas that follow it. Replicas reach the primary at the address of its node. " +
+		Long: "Runs PostgreSQL " + versions.Oldest + " to " + versions.Newest + " on each node of a promotable clone: one primary, the others replicas that follow it. Replicas reach the primary at the address of its node. " +
 			"A primary that comes back after a failover is rewound or copied, as return says.",
 		Parameters: []agents.Parameter{
 			{Name: "data", Type: "string", Required: true, Unique: true, Short: "the data folder; an empty one is filled with a copy of the primary's"},
@@ -32,6 +32,7 @@ func (a *Agent) Metadata(_ context.Context, spec agents.Spec) (*agents.Metadata,
 			{Name: "config", Type: "string", Short: "postgresql.conf; default: Debian's for this data folder, else the one in it"},
 			{Name: "bin", Type: "string", Short: "the folder of PostgreSQL's programs; default: that of the data's version"},
 			{Name: "log", Type: "string", Short: "where the server writes what it says before its own logging begins"},
+			{Name: replicated.AllowUntested, Type: "boolean", Default: "false", Reloadable: true, Short: "start a version that is newer than the tested ones"},
 		},
 		Actions: replicated.Actions(),
 	}, nil

@@ -29,14 +29,12 @@ func (a *Agent) nextStart(ctx context.Context, op operation, c session) string {
 	if err != nil {
 		return ""
 	}
-	why := c.badFiles(ctx, op.s.data, files)
+	why := c.badFiles(ctx, op.s, files)
+	if unsupported := op.s.unsupported(ctx); unsupported != "" {
+		why = unsupported + "; the server " + agents.CannotRestart
+	}
 	if op.hold.view.Fatal.Set(ctx, why); why != "" {
 		return why
-	}
-	for _, name := range []string{"recovery_target", "recovery_target_lsn", "recovery_target_name", "recovery_target_time", "recovery_target_xid"} {
-		if files[name] != "" { // every server starts as a replica
-			return fmt.Sprintf("%s is set, so after its next start this server would stop replaying at that target: remove the setting", name)
-		}
 	}
 	if address, needed := a.instance(op).Address(); needed && !replicated.OnlyLoopback(address) && replicated.OnlyLoopback(files["listen_addresses"]) {
 		return "after its next start nobody could connect to this server: write listen_addresses = '*' into " + op.s.configFile()
@@ -55,8 +53,8 @@ func (c session) fileSettings(ctx context.Context) (map[string]string, error) {
 }
 
 // badFiles describes a fault with which the server would not start, or is "".
-func (c session) badFiles(ctx context.Context, data string, files map[string]string) string {
-	why := cmp.Or(c.hbaError(ctx), c.tlsError(ctx, data, files), c.missingLibrary(ctx, files), missingPlace(files), openFolder(data), tooMuchMemory(files["shared_buffers"]))
+func (c session) badFiles(ctx context.Context, s settings, files map[string]string) string {
+	why := cmp.Or(c.hbaError(ctx), c.tlsError(ctx, s.data, files), c.missingLibrary(ctx, files), s.missingPlace(files), openFolder(s.data), tooMuchMemory(files["shared_buffers"]))
 	switch sockets, set := files["unix_socket_directories"]; {
 	case why != "":
 	case strings.EqualFold(files["wal_level"], "minimal"):
@@ -86,7 +84,7 @@ func (a *Agent) badFilesNow(ctx context.Context, op operation, r *running) strin
 	if err != nil {
 		return ""
 	}
-	return c.badFiles(ctx, op.s.data, files)
+	return c.badFiles(ctx, op.s, files)
 }
 
 // pendingPort describes a port that the next start would change, or is "". Each server looks for the others
@@ -101,15 +99,15 @@ func (c session) pendingPort(ctx context.Context, op operation, next string) str
 }
 
 // missingPlace names a setting whose file or folder a start needs and does not find. A reload does not look at these.
-func missingPlace(files map[string]string) string {
-	for _, setting := range []string{"hba_file", "data_directory", "unix_socket_directories"} {
-		paths := []string{files[setting]}
+func (s *settings) missingPlace(files map[string]string) string {
+	for _, setting := range []string{"hba_file", "data_directory", "unix_socket_directories", "stats_temp_directory"} {
+		paths, made := []string{files[setting]}, setting != "hba_file" && setting != "data_directory"
 		if setting == "unix_socket_directories" {
 			paths = strings.Split(files[setting], ",")
 		}
 		for _, path := range paths {
 			path = strings.Trim(path, `" `)
-			if _, err := os.Stat(path); filepath.IsAbs(path) && errors.Is(err, os.ErrNotExist) {
+			if _, err := os.Stat(path); filepath.IsAbs(path) && errors.Is(err, os.ErrNotExist) && !(made && s.canMake(path)) {
 				return fmt.Sprintf("%s: there is no %s", setting, path)
 			}
 		}

@@ -158,13 +158,13 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		if flaw != "" {
 			return a.instance(op).Flawed(agents.DegradedMaster, flaw)
 		}
-		if why := c.expiry(ctx, op.s); why != "" {
+		if why := cmp.Or(c.expiry(ctx, op.s), c.md5Password(ctx, op.s)); why != "" {
 			return replicated.Says(agents.DegradedMaster, "%s", why)
 		}
 		if pending, _ := a.pendingLimit(ctx, op.s, r); pending != "" {
 			return replicated.Says(agents.DegradedMaster, "%s: run crm resource restart %s", pending, op.s.name)
 		}
-		if why := cmp.Or(a.archiveBehind(ctx, op, c), lostWALLink(op.s.data)); why != "" {
+		if why := cmp.Or(a.archiveBehind(ctx, op, c), c.idleSlot(ctx, muchWAL), lostWALLink(op.s.data)); why != "" {
 			return replicated.Says(agents.DegradedMaster, "%s", why)
 		}
 		return replicated.Says(agents.RunningMaster, "")
@@ -295,6 +295,13 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 			return replicated.Says(agents.ErrInstalled, "%s", s.whyNoProgram(path))
 		}
 	}
+	r, _ := look(s.data)
+	switch why := s.unsupported(ctx); {
+	case why != "" && r == nil:
+		return replicated.Says(agents.ErrInstalled, "%s", why)
+	case why != "" && !op.Routine: // monitors tell it
+		return replicated.Unstartable(why)
+	}
 	if !isFile(s.configFile()) && hasData(s.data) {
 		return replicated.Says(agents.ErrInstalled, "there is no %s on this node", s.configFile())
 	}
@@ -306,6 +313,9 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 		if _, err := os.Stat(filepath.Dir(s.data)); err != nil {
 			return replicated.Says(agents.ErrInstalled, "there is no folder %s on this node", filepath.Dir(s.data))
 		}
+		if op.Routine {
+			return nil
+		}
 		return replicated.Says(agents.OK, "%s does not exist on this node yet: a copy of the primary's data will be made there", s.data)
 	}
 	if err != nil {
@@ -314,11 +324,14 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 	if st, ok := info.Sys().(*syscall.Stat_t); ok && st.Uid != o.UID {
 		return replicated.Says(agents.ErrInstalled, "%s does not belong to %s", s.data, s.user)
 	}
+	if op.Routine { // monitors find the faults among the rest, and the remarks may be intended
+		return nil
+	}
 	if op.Action != agents.ValidateAll || !hasData(s.data) {
 		return replicated.Remarks(s.unreachable())
 	}
 	why := s.unstartable(ctx, s.configFile()) // a start finds that out by itself
-	if r, _ := look(s.data); r != nil {
+	if r != nil {
 		if why = cmp.Or(why, a.badFilesNow(ctx, op, r)); why != "" {
 			return replicated.Unstartable(why)
 		}
@@ -326,7 +339,7 @@ func (a *Agent) validate(ctx context.Context, op operation) error {
 	if why != "" {
 		return replicated.Remarks(why)
 	}
-	return replicated.Remarks(s.unreachable(), s.slots(ctx), a.unlikeWAL(op), a.unlikePrimary(ctx, op))
+	return replicated.Remarks(s.unreachable(), s.unusedOptions(), s.slots(ctx), a.unlikeWAL(op), a.unlikePrimary(ctx, op))
 }
 
 // unreachable is the remark on a server that listens on its own node only, or "".

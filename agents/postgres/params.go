@@ -45,6 +45,8 @@ type settings struct {
 	first       string
 	maxLag      uint64
 	syncTimeout time.Duration // how long a replica may be silent before commits stop waiting for it
+
+	allowUntested bool // a newer version than the tested ones may start
 }
 
 const (
@@ -66,6 +68,7 @@ func read(values map[string]string) (settings, []agents.Problem) {
 	s.replication = r.Word("replication", Sync, Async, Strict)
 	s.returns = r.Word("return", Rewind, Copy, Manual)
 	s.syncTimeout = r.Duration("patience", defaultSyncTimeout)
+	s.allowUntested = r.Bool(replicated.AllowUntested, false)
 	s.port = r.PortNumber("port", "")
 	if text := values["max-lag"]; text != "" {
 		if n, ok := bytesize.Parse(text); ok {
@@ -85,8 +88,10 @@ func (s *settings) version() string {
 	if text, err := os.ReadFile(filepath.Join(s.data, "PG_VERSION")); err == nil {
 		return strings.TrimSpace(string(text))
 	}
-	if m := debian.FindStringSubmatch(s.data); m != nil {
-		return m[1]
+	for _, m := range [][]string{debian.FindStringSubmatch(s.data), pgdgData.FindStringSubmatch(s.data), debianConfig.FindStringSubmatch(s.config)} {
+		if m != nil {
+			return m[1]
+		}
 	}
 	return ""
 }
@@ -122,12 +127,10 @@ func (s *settings) configFile() string {
 // logFiles is where the server's output goes until its configuration says otherwise.
 func (s *settings) logFiles(cfg Config) (lasting, spare string) {
 	path := s.ownLog(cfg)
-	if m := debian.FindStringSubmatch(s.data); m != nil {
-		if _, err := os.Stat("/var/log/postgresql"); err == nil {
-			path = "/var/log/postgresql/postgresql-" + m[1] + "-" + m[2] + ".log"
-		}
+	if _, err := os.Stat("/var/log/postgresql"); err == nil && s.debianName() != "" {
+		path = "/var/log/postgresql/postgresql-" + s.debianName() + ".log"
 	}
-	return cmp.Or(s.log, path), filepath.Join(cfg.RunDir, s.name+".log")
+	return cmp.Or(s.log, s.linkedLog(), path), filepath.Join(cfg.RunDir, s.name+".log")
 }
 
 // ownLog is the log of a server that has no usual place for one.

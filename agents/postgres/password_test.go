@@ -17,7 +17,7 @@ func TestThePasswordOfAFirstCopy(t *testing.T) {
 	w := newTown(t)
 	w.do("n1", agents.Start)
 	w.do("n1", agents.Promote)
-	w.ask("n1", `ALTER ROLE replicator PASSWORD 'hidden:a\b ''c'`)
+	w.ask("n1", `SET password_encryption = 'scram-sha-256'; ALTER ROLE replicator PASSWORD 'hidden:a\b ''c'`)
 	w.do("n2", agents.Start)
 	w.reports("n2", agents.Degraded, "password authentication failed")
 	monitor := w.request("n2", agents.Monitor)

@@ -26,10 +26,22 @@ func (c session) expiry(ctx context.Context, s settings) string {
 	return fmt.Sprintf("the password of %s %s (valid until %s), and no replica can connect again; run on the primary: ALTER ROLE %s VALID UNTIL 'infinity'", role, state, until, role)
 }
 
+// md5Password describes a replication password that is stored as md5, the default up to version 13, while
+// pg_hba.conf asks for SCRAM. Without that fault it is "".
+func (c session) md5Password(ctx context.Context, s settings) string {
+	row, err := c.row(ctx, 1, "SELECT quote_ident(rolname) FROM pg_authid WHERE rolpassword LIKE 'md5%' AND rolname = E"+literal(s.replUser)+
+		" AND EXISTS (SELECT FROM pg_hba_file_rules WHERE auth_method = 'scram-sha-256' AND 'replication' = ANY(database) AND type <> 'local'"+
+		" AND (rolname::text = ANY(user_name) OR 'all' = ANY(user_name) AND address NOT IN ('127.0.0.1', '::1')))")
+	if err != nil {
+		return ""
+	}
+	return "replicas can not log in with an md5 password: run here SET password_encryption = 'scram-sha-256'; ALTER ROLE " + row[0] + " PASSWORD '…'"
+}
+
 // passwordHint explains a refused password. The server does not tell a client that it has expired.
 func passwordHint(err error) string {
 	if refusal := loginRefusal(err); refusal != nil && refusal.Code == "28P01" {
-		return ": replication-password is wrong on this node, or the role's password has expired (VALID UNTIL)"
+		return ": replication-password is wrong on this node, or the role's password has expired (VALID UNTIL) or is md5"
 	}
 	return ""
 }

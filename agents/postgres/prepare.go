@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -39,35 +40,43 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 			return err
 		}
 		j.Now(false, "the server starts")
+		if err := a.markRestored(ctx, op); err != nil {
+			return err
+		}
 		if _, err := a.order(op.s, orders{follow: a.leader(op), waits: nobody}); err != nil {
 			return err
 		}
-		if err := a.markReplica(op.s); err != nil {
-			return err
-		}
-		raised, err := a.raisedLimits(ctx, op.s)
-		if err != nil {
-			return a.wayOut(ctx, op, err)
-		}
-		if raised != nil {
-			op.log.Info("the server starts with higher limits than configured, which its data needs", "arguments", strings.Join(raised, " "))
-		}
-		return a.launchAndAwait(ctx, op, raised)
+		return a.launchReplica(ctx, op)
 	}
 	return a.awaitReady(ctx, op, nil)
 }
 
-// markReplica tells the server that it is a replica when it starts next (standby.signal).
-func (a *Agent) markReplica(s settings) error {
-	o, err := ownerOf(s.user)
+// launchReplica starts the server as a standby, with further arguments, and waits until it is up.
+func (a *Agent) launchReplica(ctx context.Context, op operation, args ...string) error {
+	if err := markReplica(op); err != nil {
+		return err
+	}
+	raised, err := a.raisedLimits(ctx, op.s)
+	if err != nil {
+		return a.wayOut(ctx, op, err)
+	}
+	if raised != nil {
+		op.log.Info("the server starts with higher limits than configured, which its data needs", "arguments", strings.Join(raised, " "))
+	}
+	return a.launchAndAwait(ctx, op, slices.Concat(raised, op.s.withoutArchive(), args))
+}
+
+// markReplica tells the server that it is a replica when it starts next, and of nobody but the cluster's primary.
+func markReplica(op operation) error {
+	o, err := ownerOf(op.s.user)
 	if err != nil {
 		return err
 	}
-	path := filepath.Join(s.data, "standby.signal")
+	path := filepath.Join(op.s.data, "standby.signal")
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
 		return err
 	}
-	return o.Own(path)
+	return errors.Join(o.Own(path), replicated.RemoveIfThere(filepath.Join(op.s.data, "recovery.signal")), dropOverrides(op, o))
 }
 
 // awaitReady waits until the server takes connections.
@@ -125,46 +134,6 @@ func (a *Agent) port(s settings) string {
 		return r.port
 	}
 	return cmp.Or(settingIn(s.configFile(), "port", 0), "5432")
-}
-
-// settingIn finds the last value of a setting in a configuration file and in what it includes.
-func settingIn(path, name string, depth int) string {
-	value, _ := findSetting(path, name, depth)
-	return value
-}
-
-// findSetting is [settingIn] with the place of the value, as FILE:LINE.
-func findSetting(path, name string, depth int) (value, place string) {
-	text, err := os.ReadFile(path)
-	if err != nil || depth > 5 {
-		return "", ""
-	}
-	for i, line := range strings.Split(string(text), "\n") {
-		line, _, _ = strings.Cut(line, "#")
-		words := strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(" \t\r\n='", r) })
-		if len(words) < 2 {
-			continue
-		}
-		switch word := strings.ToLower(words[0]); {
-		case word == name:
-			value, place = strings.Join(words[1:], " "), fmt.Sprintf("%s:%d", path, i+1)
-		case word == "include" || word == "include_if_exists" || word == "include_dir":
-			to := words[1]
-			if !filepath.IsAbs(to) {
-				to = filepath.Join(filepath.Dir(path), to)
-			}
-			files := []string{to}
-			if word == "include_dir" {
-				files, _ = filepath.Glob(filepath.Join(to, "[^.]*.conf")) // sorted, as the server reads them
-			}
-			for _, file := range files {
-				if v, at := findSetting(file, name, depth+1); v != "" {
-					value, place = v, at
-				}
-			}
-		}
-	}
-	return value, place
 }
 
 // prepare makes the data such that the server can follow the primary.

@@ -77,6 +77,9 @@ func (a *Agent) promoteBy(ctx context.Context, op operation, c session, r *runni
 			return err
 		}
 		op.hold.view.usurper.Is("") // that was said of an earlier server, which somebody promoted by hand
+		if done, err := a.promoteRestored(ctx, op, c, row[1]); done || err != nil {
+			return err
+		}
 		if err := turn(ctx, op, c); err != nil {
 			return err
 		}

@@ -21,11 +21,12 @@ func (a *Agent) rewind(ctx context.Context, op operation, n Node, c control) err
 	if _, err := a.order(op.s, orders{waits: ""}); err != nil { // for the recovery, which waits for nobody
 		return err
 	}
-	if err := errors.Join(forgetOld(op.s.data), replicated.RemoveIfThere(filepath.Join(op.s.data, "standby.signal"))); err != nil {
+	if err := errors.Join(forgetOld(op.s.data), replicated.RemoveIfThere(filepath.Join(op.s.data, "standby.signal")),
+		replicated.RemoveIfThere(filepath.Join(op.s.data, "recovery.signal")), dropOverrides(op, o)); err != nil {
 		return err
 	}
 	if !strings.HasPrefix(c.state, "shut down") {
-		if err := a.recoverAlone(ctx, op, o); err != nil {
+		if err := a.recoverAlone(ctx, op); err != nil {
 			return err
 		}
 	}
@@ -56,7 +57,7 @@ func (a *Agent) rewind(ctx context.Context, op operation, n Node, c control) err
 //
 // Invariant: data with that checkpoint is started only after a rewind that has removed it.
 func (a *Agent) rewindTorn(ctx context.Context, op operation, o owner, n Node) (string, error) {
-	if err := a.recoverAlone(ctx, op, o); err != nil {
+	if err := a.recoverAlone(ctx, op); err != nil {
 		return "", err
 	}
 	out, err := a.runRewind(ctx, op, o, n)
@@ -67,8 +68,12 @@ func (a *Agent) rewindTorn(ctx context.Context, op operation, o owner, n Node) (
 }
 
 // recoverAlone replays the data's own log to its end, and shuts it down as a primary's.
-func (a *Agent) recoverAlone(ctx context.Context, op operation, o owner) error {
-	_, err := o.Tell(ctx, op.s.program("postgres"), "--single", "-F", "-D", op.s.data, "-c", "config_file="+a.ownConfig(op.s), "template1")
+func (a *Agent) recoverAlone(ctx context.Context, op operation) error {
+	o, err := op.s.readyOwner(ctx)
+	if err != nil {
+		return err
+	}
+	_, err = o.Tell(ctx, op.s.program("postgres"), "--single", "-F", "-D", op.s.data, "-c", "config_file="+a.ownConfig(op.s), "template1")
 	return err
 }
 

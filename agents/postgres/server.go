@@ -28,6 +28,7 @@ func ownerOf(name string) (owner, error) {
 // running is a server that lives.
 type running struct {
 	pid    int
+	data   string
 	port   string
 	socket string // folder of its socket; "" where it has none
 	status string // "starting", "stopping", "ready" or "standby"
@@ -57,7 +58,7 @@ func look(data string) (*running, error) {
 			return nil, nil
 		}
 	}
-	return &running{pid: pid, port: strings.TrimSpace(lines[3]), socket: strings.TrimSpace(lines[4]), status: strings.TrimSpace(lines[7])}, nil
+	return &running{pid: pid, data: data, port: strings.TrimSpace(lines[3]), socket: strings.TrimSpace(lines[4]), status: strings.TrimSpace(lines[7])}, nil
 }
 
 // young finds a server that was launched a moment ago, and has not written its file yet.
@@ -72,7 +73,7 @@ func young(data string) (*running, error) {
 		}
 		words, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", p.PID))
 		if err == nil && strings.Contains(string(words), "\x00-D\x00"+data+"\x00-c\x00config_file=") {
-			return &running{pid: p.PID}, nil
+			return &running{pid: p.PID, data: data}, nil
 		}
 	}
 	return nil, nil
@@ -80,12 +81,11 @@ func young(data string) (*running, error) {
 
 // launch starts the server and returns at once. It outlives this program. ended tells
 // how it ended, if it does while this program lives.
-func (a *Agent) launch(s settings, args ...string) (ended <-chan error, err error) {
-	o, err := s.writer()
+func (a *Agent) launch(ctx context.Context, s settings, args ...string) (ended <-chan error, err error) {
+	o, err := s.readyOwner(ctx)
 	if err != nil {
 		return nil, err
 	}
-	o.Unit, o.Env = s.packageUnit(), s.serverEnvironment()
 	if err := forgetOld(s.data); err != nil {
 		return nil, err
 	}

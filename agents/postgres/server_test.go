@@ -197,7 +197,7 @@ func (w *town) initialise(node string) {
 		w.t.Fatal(err)
 	}
 	c := o.Command(w.t.Context(), filepath.Join(w.bin, "postgres"), "--single", "-D", data, "postgres")
-	c.Stdin = strings.NewReader("CREATE ROLE replicator SUPERUSER LOGIN REPLICATION PASSWORD 'it''s'\nCREATE TABLE t(i int)\n")
+	c.Stdin = strings.NewReader("SET password_encryption = 'scram-sha-256'\nCREATE ROLE replicator SUPERUSER LOGIN REPLICATION PASSWORD 'it''s'\nCREATE TABLE t(i int)\n")
 	if out, err := c.CombinedOutput(); err != nil {
 		w.t.Fatalf("%v: %s", err, out)
 	}

@@ -3,6 +3,7 @@ package postgres
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -81,18 +82,33 @@ func (r *running) dismiss(pids []int) {
 	}
 }
 
-// onlyArchives says whether the server has written and sent all, and waits for its archiver alone.
+// onlyArchives says whether the server has written and sent all, and waits for its archiver alone. Its other
+// children say nothing: some outlive the archiver, by version, and each refused connection has one for a moment.
 func (r *running) onlyArchives() (yes bool) {
+	if !isShutDown(r.data) {
+		return false
+	}
 	all, _ := r.processes() // without them it is waited for
 	for _, p := range all {
-		switch title := strings.Join(proc.Arguments(p.PID), " "); {
-		case strings.Contains(title, ": archiver"):
-			yes = true
-		case p.PID != r.pid && !replicated.HasAny(title, ": logger", ": stats collector"):
+		title := strings.Join(proc.Arguments(p.PID), " ")
+		if strings.Contains(title, ": walsender") {
 			return false
 		}
+		yes = yes || strings.Contains(title, ": archiver")
 	}
 	return yes
+}
+
+// isShutDown says whether the last checkpoint of a shutdown is written. The state follows the identifier and
+// two version numbers in pg_control (ControlFileData).
+func isShutDown(data string) bool {
+	const stateAt, shutDown, shutDownInRecovery = 16, 1, 2
+	file, _ := os.ReadFile(filepath.Join(data, sign))
+	if len(file) < stateAt+4 {
+		return false
+	}
+	state := binary.NativeEndian.Uint32(file[stateAt:])
+	return state == shutDown || state == shutDownInRecovery
 }
 
 // readySegment is one that waits for the archiver.

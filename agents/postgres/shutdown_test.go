@@ -1,9 +1,12 @@
 package postgres
 
 import (
+	"context"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -30,6 +33,9 @@ func TestADemotionWaitsOnlyForTheSuccessor(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.says("n1", agents.Monitor, agents.DegradedMaster, "a gap in the archive")
+	if work := w.agents["n1"].Unfinished(t.Context(), "db:0"); !strings.Contains(work, "the archiver fails or lags") {
+		t.Errorf("unfinished: %q", work)
+	}
 
 	silent, err := s.remote(t.Context(), "127.0.0.1", w.port)
 	if err != nil {
@@ -44,7 +50,20 @@ func TestADemotionWaitsOnlyForTheSuccessor(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	// Clients go on connecting, and each has a process until it is refused.
+	var clients sync.WaitGroup
+	knocking, stop := context.WithCancel(t.Context())
+	defer stop()
+	clients.Go(func() {
+		for tick := time.Tick(250 * time.Millisecond); knocking.Err() == nil; <-tick {
+			if conn, err := net.Dial("tcp", "127.0.0.1:"+w.port); err == nil {
+				time.AfterFunc(time.Second, func() { conn.Close() })
+			}
+		}
+	})
 	w.says("n1", agents.Demote, agents.OK, "the archiver has not finished") // and not that the server was killed
+	stop()
+	clients.Wait()
 	w.await("the end of the log is known", func(r Record) bool { return r.End != "" })
 	w.do("n2", agents.Promote)
 	if rows := w.ask("n2", "SELECT count(*) FROM t"); rows != "[[1]]" {

@@ -34,15 +34,17 @@ func (s *settings) slots(ctx context.Context) string {
 
 const unlimited = "current_setting('max_slot_wal_keep_size') = '-1'"
 
-// muchWAL is how much an unused slot may keep before its replica counts as degraded.
+// muchWAL is how much an unused slot may keep before its server counts as degraded.
 const muchWAL = 1 << 30
 
-// idleSlot is the warning about an unused slot of a replica that keeps at least so many bytes, and has no limit, or "".
+// idleSlot is the warning about an unused slot that keeps at least so many bytes, and has no limit, or "". On a
+// primary only a physical one with much WAL counts, such as an adopted replica has left.
 func (c session) idleSlot(ctx context.Context, least int) string {
-	row, err := c.row(ctx, 2, fmt.Sprintf("SELECT slot_name, pg_size_pretty(kept) FROM pg_replication_slots, pg_wal_lsn_diff(pg_last_wal_replay_lsn(), restart_lsn) AS kept "+
-		"WHERE pg_is_in_recovery() AND NOT active AND kept >= %d AND %s ORDER BY kept DESC LIMIT 1", least, unlimited))
+	row, err := c.row(ctx, 3, fmt.Sprintf("SELECT slot_name, pg_size_pretty(kept), CASE WHEN standby THEN 'replica' ELSE 'primary' END FROM pg_replication_slots, pg_is_in_recovery() AS standby, "+
+		"pg_wal_lsn_diff(CASE WHEN standby THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END, restart_lsn) AS kept "+
+		"WHERE (standby OR slot_type = 'physical' AND kept >= %d) AND NOT active AND kept >= %d AND %s ORDER BY kept DESC LIMIT 1", muchWAL, least, unlimited))
 	if err != nil {
 		return ""
 	}
-	return fmt.Sprintf("the unused replication slot %s keeps all WAL on this replica, %s so far: run SELECT pg_drop_replication_slot('%[1]s') here", row[0], row[1])
+	return fmt.Sprintf("the unused replication slot %s keeps all WAL on this %s, %s so far: run SELECT pg_drop_replication_slot('%[1]s') here", row[0], row[2], row[1])
 }

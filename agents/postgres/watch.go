@@ -132,8 +132,10 @@ func (v *server) Maintain(ctx context.Context, tell func(string, ...any)) error 
 	if ok, err := v.agent.legitimate(ctx, v.op, tell); !ok {
 		return err
 	}
-	_, err = v.agent.lead(ctx, v.op, *v.conn, v.found)
-	return err
+	if _, err := v.agent.lead(ctx, v.op, *v.conn, v.found); err != nil {
+		return err
+	}
+	return v.agent.noteTimeline(ctx, v.op)
 }
 
 // allowNoReplica is for a primary that was started by hand, as in maintenance. It has none of the
