@@ -28,7 +28,7 @@ TESTRUN  = $(GO) run ./internal/testrun $(RUNFLAGS) -- -vet=off $(TESTFLAGS)
 # The property tests draw the same cases in every run. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
 
-.PHONY: build static dist unit test soak packages layers lint docs race bench sizes failover adopt demo clean
+.PHONY: build static dist unit test soak versions packages layers lint docs race bench sizes failover adopt demo clean
 
 build: ## the binary for this machine, in bin/
 	$(GO) build -o bin/crm ./crm
@@ -74,6 +74,10 @@ soak: packages layers dist ## all rounds, strict time limits and new seeds; take
 	bin/crm sim --seeds $(SEEDS) --start $(FIRST_SEED)
 	$(TESTRUN) -count 1 -p 1 ./...
 	HOLDFAST_ACCEPTANCE= $(RACE) $(DATABASES)
+	$(MAKE) versions
+
+versions: packages ## the oldest and the newest databases, in roots of other Debian releases; ONLY=bullseye for some
+	GO='$(GO)' ./packaging/test-versions '$(ONLY)'
 
 packages: ## what the host-level tests need, on Debian, as root
 	@./packaging/install-test-packages
