@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/cib"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -267,6 +268,7 @@ func (v snapshot) document(whole bool) (*element, error) {
 // pairsOf merges sets without a rule: the first value of a name counts.
 func pairsOf(sets []policy.NVSet) map[string]string {
 	all := map[string]string{}
+	sets = slices.SortedStableFunc(slices.Values(sets), func(a, b policy.NVSet) int { return static.Score(b.Score) - static.Score(a.Score) })
 	for _, set := range slices.Backward(sets) {
 		for _, p := range set.Pairs {
 			if len(set.Rules) == 0 {

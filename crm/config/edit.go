@@ -273,7 +273,16 @@ func deleteLoose(set Set, typ string, labels []string, name string) (Set, error)
 	return s.deleteAttribute(at, name), nil
 }
 
-// loose finds the last block of a type that has the name, or else the last one
+// setScore is the score of a block of values, as it is written.
+func setScore(p place) int {
+	a := p.block.Body.Attributes["score"]
+	if a == nil {
+		return 0
+	}
+	return static.Score(strings.Trim(string(a.Expr.Range().SliceBytes(p.doc.text)), `"`))
+}
+
+// loose finds the block of a type that has the name with the highest score, or else the last one
 // that is plain: among equals the last one counts.
 func (s *source) loose(typ string, labels []string, name string) place {
 	var has, plain place
@@ -281,7 +290,7 @@ func (s *source) loose(typ string, labels []string, name string) place {
 		if len(p.outer) > 0 || p.block.Type != typ || strings.Join(p.block.Labels, " ") != strings.Join(labels, " ") || hasRule(p.block) {
 			return true
 		}
-		if p.block.Body.Attributes[name] != nil {
+		if p.block.Body.Attributes[name] != nil && (has.block == nil || setScore(p) >= setScore(has)) {
 			has = p
 		}
 		if p.block.Body.Attributes["score"] == nil && p.block.Body.Attributes["id-ref"] == nil {

@@ -29,6 +29,12 @@ variable "members" { default = "n1,n2,n3" }       # the nodes that have the data
 variable "address" { default = "192.0.2.102/24" } # where clients read and write
 variable "copying" { default = "2h" }             # what a full copy of the data takes at most
 
+# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+defaults "resource" {
+  score               = -1
+  resource-stickiness = 100
+}
+
 resource "ocf:heartbeat:galera" "db" {
   wsrep_cluster_address = "gcomm://${var.members}"
 

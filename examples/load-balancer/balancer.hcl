@@ -12,6 +12,12 @@ variable "address" { default = "192.0.2.110/24" } # where clients connect
 variable "first" { default = "192.0.2.21:8080" }  # one server
 variable "second" { default = "192.0.2.22:8080" } # another one
 
+# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+defaults "resource" {
+  score               = -1
+  resource-stickiness = 100
+}
+
 group "front" {
   meta { resource-stickiness = 100 } # a move resets the connections, so stay where you are
 

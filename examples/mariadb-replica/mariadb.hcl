@@ -26,6 +26,12 @@ variable "data" { default = "" }                       # the data folder; "" is 
 variable "address" { default = "192.0.2.104/24" }      # where clients write
 variable "read_address" { default = "192.0.2.105/24" } # where clients read
 
+# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+defaults "resource" {
+  score               = -1
+  resource-stickiness = 100
+}
+
 resource "mariadb" "db" {
   data                 = var.data
   replication          = "sync" # a confirmed commit is on a replica, too

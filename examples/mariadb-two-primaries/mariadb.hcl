@@ -33,6 +33,12 @@ variable "first" { default = "n1" }
 variable "second" { default = "n2" }
 variable "address" { default = "192.0.2.106/24" }
 
+# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+defaults "resource" {
+  score               = -1
+  resource-stickiness = 100
+}
+
 resource "systemd" "db" {
   unit = "mariadb.service"
   clone {

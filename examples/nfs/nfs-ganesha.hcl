@@ -35,6 +35,12 @@
 variable "disk" { default = "/dev/vg_files/data" }
 variable "address" { default = "192.0.2.105/24" } # that clients mount from
 
+# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+defaults "resource" {
+  score               = -1
+  resource-stickiness = 100
+}
+
 group "files" {
   resource "filesystem" "files_disk" {
     device    = var.disk

@@ -4,6 +4,12 @@
 # Stands beside a cluster.hcl such as the one in ../web: nodes n1, n2 and n3 with
 # fencing. It needs the package resource-agents on every node.
 
+# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+defaults "resource" {
+  score               = -1
+  resource-stickiness = 100
+}
+
 group "nfs" {
   prefers = { n1 = 100, n2 = 50 }
   avoids  = [n3] # no path to the storage: never here

@@ -24,6 +24,12 @@ variable "data" { default = "/var/lib/postgresql/15/main" } # the data folder
 variable "address" { default = "192.0.2.102/24" }           # where clients write
 variable "read_address" { default = "192.0.2.103/24" }      # where clients read
 
+# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+defaults "resource" {
+  score               = -1
+  resource-stickiness = 100
+}
+
 resource "postgres" "db" {
   data                 = var.data
   replication          = "sync" # a confirmed commit is on the next primary

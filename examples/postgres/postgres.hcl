@@ -8,6 +8,12 @@
 
 variable "version" { default = "15" }
 
+# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+defaults "resource" {
+  score               = -1
+  resource-stickiness = 100
+}
+
 group "postgres" {
   prefers = { n1 = 100, n2 = 50 }
 

@@ -32,6 +32,12 @@
 variable "config" { default = "/etc/redis/redis.conf" }
 variable "address" { default = "192.0.2.104/24" } # where clients write
 
+# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+defaults "resource" {
+  score               = -1
+  resource-stickiness = 100
+}
+
 resource "ocf:heartbeat:redis" "redis" {
   config = var.config
   rundir = "/run/redis-cluster" # redis-server.service removes /run/redis when it fails

@@ -23,6 +23,12 @@
 
 variable "volume" { default = "mirror" }
 
+# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+defaults "resource" {
+  score               = -1
+  resource-stickiness = 100
+}
+
 resource "ocf:linbit:drbd" "mirror" {
   drbd_resource = var.volume
   avoids        = [n3] # it has no disk for it

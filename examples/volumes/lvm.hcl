@@ -19,6 +19,12 @@
 variable "vg" { default = "vg_data" }
 variable "lv" { default = "data" }
 
+# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+defaults "resource" {
+  score               = -1
+  resource-stickiness = 100
+}
+
 group "data" {
   resource "ocf:heartbeat:LVM-activate" "data_vg" {
     vgname         = var.vg

@@ -2,6 +2,12 @@
 # address by which it is reached. A group starts in this order, stops in the
 # opposite one, and is always together on one node.
 
+# What runs stays where it is, and is not restarted to even out the nodes. A default of your own wins.
+defaults "resource" {
+  score               = -1
+  resource-stickiness = 100
+}
+
 group "web" {
   prefers = { n1 = 50 } # when nothing else speaks for another node
 

@@ -11,6 +11,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/daemon"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+	"github.com/holdfast-ha/holdfast/examples"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -70,5 +72,38 @@ func TestExamplesWithoutWarnings(t *testing.T) {
 				t.Error("what runs does not stay where it is: there is no default resource-stickiness")
 			}
 		})
+	}
+}
+
+// Each template brings a stickiness of its own. Beside a second template and a user's default, the user's counts.
+func TestTemplatesKeepBystandersInPlace(t *testing.T) {
+	stickiness := func(set config.Set) string {
+		dec, found := config.Decode(set, config.Options{NoLints: true})
+		if found.HasErrors() {
+			t.Error(found)
+		}
+		value, _ := static.Value(dec.Policy.ResourceDefaults, "resource-stickiness")
+		return value
+	}
+	own := config.Document{Name: "m.hcl", Text: []byte(`defaults "resource" { resource-stickiness = 7 }` + "\n")}
+	for _, x := range templates() {
+		if !strings.Contains(string(x.text), "\n  resource-stickiness = 100") {
+			t.Errorf("%s sets no default stickiness", x.Name)
+		}
+	}
+	docs := []config.Document{own}
+	for name, file := range map[string]string{"a.hcl": "volumes/lvm.hcl", "z.hcl": "postgres-replica/postgres.hcl"} {
+		text, err := examples.Files.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		docs = append(docs, config.Document{Name: name, Text: text})
+	}
+	edited, err := config.SetDefault(config.NewSet(docs...), "resource", "resource-stickiness", "8")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := []string{stickiness(config.NewSet(docs[1:]...)), stickiness(config.NewSet(docs...)), stickiness(edited)}; !slices.Equal(got, []string{"100", "7", "8"}) {
+		t.Errorf("alone, beside a default and after a command: %q", got)
 	}
 }
