@@ -140,10 +140,21 @@ func operations(old, now *state.Node, index uint64) []Event {
 				continue // a failure stands in two records
 			}
 			r.Operation = h.Task(r)
-			events = append(events, operation(now.Name, name, r))
+			if e := operation(now.Name, name, r); !old.History[name].KnownDead() || !afterDeath(&e) {
+				events = append(events, e)
+			}
 		}
 	}
 	return events
+}
+
+// afterDeath is for an event of a resource whose crash has been told. It reports whether the event only tells that again.
+// A demotion that finds nothing running is told, but not as a failure.
+func afterDeath(e *Event) (repeats bool) {
+	if e.Task == policy.TaskDemote && e.Status == policy.OpDone && e.RC == 7 {
+		e.Expected, e.Text = e.RC, fmt.Sprintf("%s on %s needed no demotion: it was not running any more", e.Resource, e.Node)
+	}
+	return e.Task == policy.TaskMonitor && (e.RC != e.Expected || e.Status != policy.OpDone)
 }
 
 // lastStops finds the stops by which something removed from the configuration has ended on

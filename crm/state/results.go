@@ -118,7 +118,7 @@ func (t *transition) noticed(n *Node, r *Result, rec policy.OpRecord) *Refusal {
 	} else { // so that the failure is forgotten with the parameters under which it happened
 		rec.Digest, rec.DigestsOf = basis.Digest, cmp.Or(basis.DigestsOf, basis.Operation)
 	}
-	t.write(t.node(r.Node), r.Resource, h.Class, h.Provider, h.Type, rec)
+	t.writeFinding(t.node(r.Node), r.Resource, rec)
 	return nil
 }
 
@@ -139,6 +139,7 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 		t.dropHistory(n, name)
 		return
 	}
+	dead := t.knownDead(n, name)
 	rec.Operation, rec.IntervalMS = op.Action.Task, op.Action.IntervalMS
 	rec.Key = fmt.Sprintf("%s_%s_%d", name, rec.Operation, rec.IntervalMS)
 	rec.ExpectedRC = int64(op.Action.ExpectedRC)
@@ -178,14 +179,15 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 	switch {
 	case op.Remember && migration(rec.Operation):
 		t.store(n, name, op.Class, op.Provider, op.Type, rec) // no fail count: a failed migration falls back to a start and bans no node
-	case op.Remember && findsItDead(n, name, rec):
+	case op.Remember && findsItDead(n, name, rec), dead && rec.Operation == policy.TaskDemote && rec.RC == 7:
 		t.store(n, name, op.Class, op.Provider, op.Type, rec) // the death has been counted, and stays the last failure
-	case op.Remember && rec.IntervalMS > 0 && noticedFailure(n, name):
+	case op.Remember && rec.IntervalMS > 0 && (dead || noticedFailure(n, name)):
 		t.writeUncounted(n, name, op.Class, op.Provider, op.Type, rec) // a monitor's first result can find the death that the watch has reported
 	default:
 		t.write(n, name, op.Class, op.Provider, op.Type, rec)
 	}
 	t.remember(n, name, op, rec)
+	n.History[name].Dead = dead && op.Action.Task == policy.TaskDemote // remember has made a copy
 	t.noteAnswer(op, rec)
 	t.noteDirector(op, rec)
 	t.endInterruption(name, op.Action.Task)

@@ -237,6 +237,9 @@ type ResourceHistory struct {
 	// FoundBy are the successors of a removed resource whose probes have found it running. The next
 	// result ends that. See [Refresh].
 	FoundBy []string `json:"found-by,omitempty"`
+
+	// Dead says that the last operation has demoted an instance that was found not running before.
+	Dead bool `json:"dead,omitempty"`
 }
 
 // Failure counts the failures of one operation of one resource on a node.
@@ -311,6 +314,7 @@ type Move struct {
 
 	// Holds says that a promoted role has arrived, and that the scores would take it away again. The move
 	// then has no deadline, and lasts until that is no longer so or the role has left the node.
+	// A resource that would leave only to even out the nodes is held too, for as long as it runs there.
 	Holds bool `json:"holds,omitempty"`
 
 	// Replaces has the move end the resource's earlier moves with a lifetime. It is not stored.

@@ -47,7 +47,7 @@ type Status struct {
 	Health  Health   `json:"health"`
 	Reasons []string `json:"reasons,omitempty"` // why it is not OK, most urgent first
 
-	Findings []Finding `json:"findings,omitempty"` // the same reasons, with what they are about
+	Findings []Finding `json:"findings,omitempty"` // those behind the reasons, with what they are about; one incident may have several
 
 	Cluster   Cluster          `json:"cluster"`
 	Config    ConfigInfo       `json:"config"`

@@ -99,19 +99,32 @@ const RuleDownSince = "down-since"
 var sideRules = []string{"standby", "offline", RuleDownSince, decide.RuleSpared, decide.RuleRetried, decide.RuleUntried}
 
 func (b *builder) blockedActions() {
-	stops := b.stopsByHand()
+	stops, waiting, told := b.stopsByHand(), b.waitingMembers(), map[string]bool{}
+	for _, members := range waiting {
+		for _, name := range members {
+			told[name] = true
+		}
+	}
 	for _, x := range b.out.Blocked {
+		if x.Task == policy.TaskStart && told[x.Resource] {
+			continue
+		}
 		what := strings.TrimSpace(x.Task + " " + x.Resource)
 		if x.Node != "" {
 			what += " on " + x.Node
 		}
 		e := b.critical(Blocked, "%s is blocked", what).about(x.Resource, x.Node)
+		if members := waiting[x.Resource]; x.Task == policy.TaskStart && members != nil {
+			e.Text += " (and with it " + plain.Few(members, 3) + ")"
+		}
 		main := max(0, slices.IndexFunc(x.Reasons, func(why policy.Reason) bool { return !slices.Contains(sideRules, why.Rule) }))
 		for i, why := range x.Reasons {
 			if i == main {
 				e.Text += ": " + why.Text
-			} else if why.Rule == decide.RuleSpared || why.Rule == decide.RuleRetried || why.Rule == decide.RuleUntried {
+			} else if why.Rule == decide.RuleSpared {
 				e.Text += "; " + why.Text
+			} else if why.Rule == decide.RuleRetried || why.Rule == decide.RuleUntried {
+				e.Detail = strings.TrimPrefix(e.Detail+"; "+why.Text, "; ")
 			}
 			e.Fix = cmp.Or(e.Fix, stops[why.Object])
 		}

@@ -138,8 +138,9 @@ func publish(found finding.List, st *apitypes.Status) {
 			st.Warnings, st.WarningCodes = append(st.Warnings, f.Text), append(st.WarningCodes, f.Code)
 		}
 	}
-	for _, f := range append(found.At(finding.Critical), found.At(finding.Warn)...) {
-		st.Reasons = append(st.Reasons, f.Text)
+	found = append(found.At(finding.Critical), found.At(finding.Warn)...)
+	st.Reasons = incidents(found)
+	for _, f := range found {
 		st.Findings = append(st.Findings, apitypes.Finding{
 			Code: f.Code, Kind: cmp.Or(kinds[f.Code], apitypes.FindingOther), Critical: f.Level == finding.Critical,
 			Text: f.Text, Detail: f.Detail, Fix: f.Fix, Node: f.Node, Resource: f.Resource, Since: f.Since,

@@ -66,8 +66,8 @@ func (b *builder) noTakeover(c *policy.Resource, r apitypes.Replication) string 
 		case node == r.Primary:
 		case roles[node] == "":
 			why = append(why, "none runs on "+node+" ("+b.bringBack(c.ID, node)+")")
-		case lookup.DegradedOn(b.state, c.ID, node) != "":
-			why = append(why, "the replica on "+node+" is degraded (its warning has the cause)")
+		case lookup.DegradedOn(b.state, c.ID, node) != "": // its own finding says why
+			why = append(why, "the replica on "+node+" is not ready")
 		case unmanaged[node]:
 			why = append(why, "the replica on "+node+" is in maintenance, and is stopped or behind")
 		default:

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
@@ -32,11 +33,22 @@ func (b *builder) listFailures() {
 	}
 }
 
+// failedOperations has one finding for a crash, however many monitors and checks report it and whatever its demotion finds.
 func (b *builder) failedOperations() {
+	crashed := map[[2]string]bool{}
 	for _, x := range b.out.Failures {
 		name := state.BaseName(x.Resource)
 		if x.Reason != "" && x.Reason == lookup.DegradedOn(b.failed, name, x.Node) { // this result is no failure: see degraded
 			continue
+		}
+		if x.Operation == state.Noticed {
+			x.Operation = policy.TaskMonitor
+		}
+		if at := [2]string{x.Resource, x.Node}; x.Operation == policy.TaskMonitor || x.Operation == policy.TaskDemote && agents.Code(x.RC) == agents.NotRunning {
+			if crashed[at] {
+				continue
+			}
+			crashed[at] = true
 		}
 		b.warn(OperationFailed, "%s of %s failed on %s", x.Operation, x.Resource, x.Node).
 			about(x.Resource, x.Node).since(x.At).detail(joinCause(x.Result, x.Reason)).fix("crm resource cleanup " + name)

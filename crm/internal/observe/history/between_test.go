@@ -18,12 +18,15 @@ type story struct {
 	t      *testing.T
 	s      *state.State
 	events []Event
+	alerts []alert.Event
+	format uint64 // of the log, if that is 9 or later
 }
 
 func (l *story) apply(c state.Command) state.Outcome {
 	l.t.Helper()
 	before := l.s
 	c.At = 1_700_000_000_000 + int64(before.Index)*1000
+	c.Log = l.format
 	data, err := c.Encode()
 	if err != nil {
 		l.t.Fatal(err)
@@ -32,7 +35,8 @@ func (l *story) apply(c state.Command) state.Outcome {
 	if l.s, out = state.Apply(before, state.Entry{Index: before.Index + 1, Term: 1, Data: data}); out.Refused != nil {
 		l.t.Fatal(out.Refused)
 	}
-	l.events = append(l.events, Entry(before, l.s, out.Command, alert.Between(before, l.s))...)
+	news := alert.Between(before, l.s)
+	l.events, l.alerts = append(l.events, Entry(before, l.s, out.Command, news)...), append(l.alerts, news...)
 	return out
 }
 
@@ -102,7 +106,7 @@ func TestReasonsReadAfterwards(t *testing.T) {
 		{policy.TaskStart, lost, true, "started ip on n1: it ran on n2, which has been fenced"},
 		{policy.TaskStop, disk, true, "stopped ip on n1: it needs disk, which has to be started again"},
 		{policy.TaskStart, disk, true, "started ip on n1: it waited for disk, which has started"},
-		{policy.TaskStart, policy.Reason{Rule: "failed", Text: "monitor failed"}, true, "started ip on n1: monitor failed"},
+		{policy.TaskStart, policy.Reason{Rule: "failed", Text: "monitor failed"}, true, "started ip on n1: it had failed"},
 	} {
 		if x.fenced && len(l.s.FenceLog) == 0 {
 			l.apply(state.Command{By: "root@n1", FenceConfirm: &state.FenceConfirm{Target: "n2", Boot: 1, Receipt: fencing.Receipt{Target: "n2", Boot: 1}}})

@@ -38,6 +38,7 @@ func withCase(r policy.Reason) policy.Reason {
 	}{
 		{"node-lost", "node " + r.Object + " is unclean", policy.CaseUnclean},
 		{"unprotected", "as soon as", policy.CaseDeviceStarts},
+		{"unprotected", "after the fence device", policy.CaseDeviceStarts},
 		{"placement", "no node scores better than ", policy.CaseNotRunning},
 		{"placement", r.Object + " scores ", policy.CaseOutscored},
 		{"promotion", r.Object + " is preferred on ", policy.CasePromotedOn},

@@ -27,6 +27,8 @@ func reasons(s *state.State, a *policy.Action) string {
 			if text = ""; a.Task == policy.TaskPromote {
 				text = "it was promoted there before its restart"
 			}
+		case r.Rule == "failed": // the failure has a line of its own
+			text = "it had failed"
 		case r.Rule == "node-lost" && a.Task == policy.TaskStart && a.HistoryID != a.Resource && strings.Contains(a.Resource, ":"):
 			text = wasNotRunning // instances that are alike swap their numbers: it may never have run on the lost node
 		case r.Rule == "placement" && a.Task == policy.TaskStart && move.Node == "" && awaited(s, a):
