@@ -69,6 +69,9 @@ func (m *model) decidingRules(a *action) (list []Reason) {
 		if len(list) == 0 && a.task == TaskStop && len(r.with(opKey{TaskMigrateTo, 0})) == 0 {
 			list = append(list, m.whyMoved(r)...)
 		}
+		if len(list) > 0 {
+			list[0] = untilThen(r, list[0])
+		}
 	case TaskStart, TaskPromote, TaskMigrateTo, TaskMigrateFrom:
 		to := a.node
 		if a.task == TaskMigrateTo {
@@ -96,6 +99,22 @@ func (m *model) decidingRules(a *action) (list []Reason) {
 		}
 	}
 	return list
+}
+
+// untilThen words the reason of a stop that is due because another resource has yet to start or to be promoted.
+func untilThen(r *resource, why Reason) Reason {
+	for own := r; own != nil; own = own.parent {
+		if own.id == why.Object {
+			return why
+		}
+	}
+	switch why.Case {
+	case CasePromote:
+		why.Text = "it needs the promoted instance of " + why.Object + ", and that is promoted anew"
+	case CaseStart:
+		why.Text = "it needs " + why.Object + ", which has yet to start"
+	}
+	return why
 }
 
 // predecessorOn is the instance whose place r takes on a node, or else r. Failed instances of an anonymous

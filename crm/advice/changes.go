@@ -67,7 +67,7 @@ func (f *fixer) prefer(n policy.NodeVerdict) []Change {
 	for _, r := range n.Why {
 		switch r.Rule {
 		case "must-be-there": // no move is stronger
-			list = append(list, Change{Text: "crm resource ban " + f.x.Resource + " " + r.Object, do: func(w *imagined) { w.ban(f.x.Resource, r.Object) }})
+			list = append(list, command(func(w *imagined) { w.ban(f.x.Resource, r.Object) }, "resource", "ban", f.x.Resource, r.Object))
 		case "utilization":
 			list = append(list, f.change(r, n.Node))
 		}
@@ -76,7 +76,14 @@ func (f *fixer) prefer(n policy.NodeVerdict) []Change {
 }
 
 func move(resource, node, note string) Change {
-	return Change{Text: "crm resource move " + resource + " " + node + note, move: true, do: func(w *imagined) { w.move(resource, node) }}
+	c := command(func(w *imagined) { w.move(resource, node) }, "resource", "move", resource, node)
+	c.Text, c.move = c.Text+note, true
+	return c
+}
+
+// command is a change that crm makes when it is given these words.
+func command(do func(*imagined), words ...string) Change {
+	return Change{Text: "crm " + strings.Join(words, " "), Command: words, do: do}
 }
 
 // change is what takes one of several reasons away; without text if nobody can.
@@ -84,9 +91,9 @@ func (f *fixer) change(r policy.Reason, node string, all ...policy.Reason) Chang
 	name := base(r.Object)
 	switch r.Rule {
 	case "standby", "standby-on-fail":
-		return Change{Text: "crm node online " + r.Object, do: func(w *imagined) { w.setNode(r.Object, "standby", "false") }}
+		return command(func(w *imagined) { w.setNode(r.Object, "standby", "false") }, "node", "online", r.Object)
 	case "maintenance":
-		return Change{Text: "crm node ready " + r.Object, do: func(w *imagined) { w.setNode(r.Object, "maintenance", "false") }}
+		return command(func(w *imagined) { w.setNode(r.Object, "maintenance", "false") }, "node", "ready", r.Object)
 	case "offline", "joining", "shutdown":
 		return Change{Text: "start the cluster on " + r.Object + " again, or reboot it if its daemon runs and is no member", do: func(w *imagined) { w.nodeJoins(r.Object) }}
 	case "node-lost":
@@ -107,7 +114,7 @@ func (f *fixer) change(r policy.Reason, node string, all ...policy.Reason) Chang
 	case "location":
 		return Change{Text: "remove location " + r.Object + place(r), do: func(w *imagined) { w.remove(r.Object) }}
 	case "manual-rule":
-		return Change{Text: "crm resource clear " + r.Object}
+		return command(nil, "resource", "clear", r.Object)
 	case "colocation", "colocation-follower", "colocation-preference":
 		return f.changeColocation(r, node, all)
 	case "resource-discovery":
@@ -115,7 +122,7 @@ func (f *fixer) change(r policy.Reason, node string, all ...policy.Reason) Chang
 	case "opt-in":
 		return Change{Text: "add a location that allows " + r.Object + " on " + node, do: func(w *imagined) { w.allow(r.Object, node, "") }}
 	case "failed-too-often", "failed", "blocked":
-		return Change{Text: strings.TrimSpace("crm resource cleanup " + name), do: func(w *imagined) { w.cleanup(name) }}
+		return command(func(w *imagined) { w.cleanup(name) }, strings.Fields("resource cleanup "+name)...)
 	case "clone-max":
 		return Change{Text: "raise clone-max of " + r.Object + place(r), do: func(w *imagined) { w.setMeta(r.Object, "clone-max", "99") }}
 	case "instances":
@@ -130,17 +137,17 @@ func (f *fixer) change(r policy.Reason, node string, all ...policy.Reason) Chang
 func (f *fixer) changeStopped(r policy.Reason, name string) Change {
 	switch r.Rule {
 	case "target-role":
-		return Change{Text: "crm resource start " + r.Object, do: func(w *imagined) { w.setMeta(r.Object, "target-role", "Started") }}
+		return command(func(w *imagined) { w.setMeta(r.Object, "target-role", "Started") }, "resource", "start", r.Object)
 	case "stop-all":
 		return Change{Text: "set option stop-all-resources to false", do: func(w *imagined) { w.setOption("stop-all-resources", "false") }}
 	case "maintenance-mode":
-		return Change{Text: "crm maintenance off", do: func(w *imagined) { w.setOption("maintenance-mode", "false") }}
+		return command(func(w *imagined) { w.setOption("maintenance-mode", "false") }, "maintenance", "off")
 	case "no-quorum":
 		return Change{Text: "bring back enough nodes for a quorum", do: func(w *imagined) { w.Status.Quorum = true }}
 	case "resource-maintenance":
-		return Change{Text: "crm resource maintenance " + r.Object + " off", do: func(w *imagined) { w.setMeta(r.Object, "maintenance", "false") }}
+		return command(func(w *imagined) { w.setMeta(r.Object, "maintenance", "false") }, "resource", "maintenance", r.Object, "off")
 	case "unmanaged":
-		return Change{Text: "crm resource manage " + name, do: func(w *imagined) { w.setMeta(name, "is-managed", "true") }}
+		return command(func(w *imagined) { w.setMeta(name, "is-managed", "true") }, "resource", "manage", name)
 	case "no-fencing":
 		return Change{Text: "configure a fence device", do: func(w *imagined) { w.setOption("have-watchdog", "true") }}
 	case "multiple-active":

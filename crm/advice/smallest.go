@@ -8,9 +8,10 @@ import (
 
 // Change is one thing that somebody could do.
 type Change struct {
-	Text string // a command where there is one
-	do   func(*imagined)
-	move bool // it can succeed only after the other changes
+	Text    string   // a command where there is one
+	Command []string // the arguments of crm, if that is all there is to do
+	do      func(*imagined)
+	move    bool // it can succeed only after the other changes
 }
 
 // Possible reports whether the change can be simulated. If not, it only says where

@@ -131,7 +131,7 @@ func TestTheFirstPlanIsWhatHappens(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := plan.Text()
-	wantWords(t, "the plan", text, "start power", "start web", "start db", "as soon as power could fence n")
+	wantWords(t, "the plan", text, "start power", "start web", "start db", "after the fence device power has started")
 	if strings.Contains(text, "Cannot happen") || strings.Index(text, "start web") < strings.Index(text, "start power") {
 		t.Errorf("got\n%s", text)
 	}

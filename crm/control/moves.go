@@ -17,7 +17,8 @@ func touches(d *decide.Decision, parts map[string]bool) bool {
 }
 
 // endMoves ends moves that have arrived or expired. The move of a promoted role becomes a hold while the role
-// would otherwise go back: some agents leave the best score with the former primary.
+// would otherwise go back: some agents leave the best score with the former primary. So does the move of a resource
+// without stickiness that would go back.
 //
 // Invariant: a hold, and the move of a restart, end when the instance fails. The agents then say who has the best data.
 func (t *turn) endMoves(d *decide.Decision) {
@@ -37,8 +38,14 @@ func (t *turn) endMoves(d *decide.Decision) {
 		case (m.Holds || m.Returns) && here(func(p policy.Placement) bool { return p.Failed }), !m.Holds && m.Until <= t.now.Unix():
 		case !arrived(d, s, m):
 			continue
-		default:
-			end.Holds = slices.Contains(decide.PromotedOn(d.Plan.Placement, parts), m.Node) && losesRoleWithout(d, m, parts)
+		case isClone(s, name):
+			promoted := func(plan *policy.Plan) bool { return slices.Contains(decide.PromotedOn(plan.Placement, parts), m.Node) }
+			end.Holds = needsMove(d, m, promoted)
+		default: // its hold is weak and can stay, which spares each later decision a second run of the engine
+			there := func(plan *policy.Plan) bool {
+				return slices.ContainsFunc(decide.Instances(plan.Placement, parts), func(p policy.Placement) bool { return p.Node == m.Node })
+			}
+			end.Holds = m.Holds && there(d.Plan) || !m.Holds && needsMove(d, m, there)
 		}
 		if !m.Holds || !end.Holds {
 			t.propose(fmt.Sprintf("move-end %s %d", name, m.At), state.Command{EndMove: end})
@@ -46,15 +53,23 @@ func (t *turn) endMoves(d *decide.Decision) {
 	}
 }
 
-// losesRoleWithout says whether another node would get the promoted role that a move has brought to its own.
-func losesRoleWithout(d *decide.Decision, m state.Move, parts map[string]bool) bool {
+func isClone(s *state.State, name string) bool {
+	r := state.FindResource(s.Config.Policy, name)
+	return r != nil && r.Kind == policy.Clone
+}
+
+// needsMove says whether what a move has brought about holds in the decision, and would not without the move.
+func needsMove(d *decide.Decision, m state.Move, holds func(*policy.Plan) bool) bool {
+	if !holds(d.Plan) {
+		return false
+	}
 	in, config := d.Input, *d.Input.Config
 	config.Constraints = slices.DeleteFunc(slices.Clone(config.Constraints), func(c policy.Constraint) bool {
 		return c.Location != nil && c.Location.ID == "move-"+m.Resource
 	})
 	in.Config = &config
 	plan, err := policy.Decide(in)
-	return err == nil && !slices.Contains(decide.PromotedOn(plan.Placement, parts), m.Node)
+	return err == nil && !holds(plan)
 }
 
 // arrived reports whether a move is over: the resource is on the target node, or cannot go there at all.

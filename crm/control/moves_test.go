@@ -182,3 +182,25 @@ func (w *world) changeParameter() {
 	ms.Children[0].Params = []policy.NVSet{{ID: "p-params", Pairs: []policy.Pair{{Name: "size", Value: "3"}}}}
 	w.apply(state.Command{By: "test", SetConfig: &state.SetConfig{Base: w.s.Config.Version, Policy: &next}})
 }
+
+// Without stickiness a resource would return to the node with the fewest. Its move holds it, and yields to any preference.
+func TestAMoveHoldsWhatHasNoStickiness(t *testing.T) {
+	c := cluster()
+	c.ResourceDefaults = nil
+	w := three(t, 1, c)
+	w.run(20 * time.Second)
+	home, crowded := w.on("d"), w.on("a")
+	if home == crowded {
+		w.fail("d is on the group's node already")
+	}
+	w.apply(state.Command{By: "test", StartMove: &state.Move{Resource: "d", Node: crowded, Until: w.now.Unix() + 10}})
+	w.run(time.Minute)
+	if w.on("d") != crowded || !w.s.Settings.Moves["d"].Holds {
+		w.fail("d is on %s, with %+v", w.on("d"), w.s.Settings.Moves)
+	}
+	w.apply(state.Command{By: "test", AddRule: &state.ManualRule{ID: "home", Resource: "d", Node: home, Score: "2"}})
+	w.run(20 * time.Second)
+	if w.on("d") != home || len(w.s.Settings.Moves) > 0 {
+		w.fail("d is on %s, with %+v", w.on("d"), w.s.Settings.Moves)
+	}
+}

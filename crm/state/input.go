@@ -143,7 +143,9 @@ func (s *State) manualConstraints(now time.Time) []policy.Constraint {
 	for _, name := range mapkeys.Sorted(s.Settings.Moves) {
 		m := s.Settings.Moves[name]
 		l := &policy.Location{ID: "move-" + name, Resource: name, Node: m.Node, Score: "INFINITY"}
-		if m.Holds {
+		if r := tree.FindResource(s.Config.Policy, name); m.Holds && r != nil && r.Kind != policy.Clone {
+			l.Score = stayScore
+		} else if m.Holds {
 			l.Score = holdScore
 		}
 		if m.Holds || m.Until > now.Unix() {
@@ -155,6 +157,9 @@ func (s *State) manualConstraints(now time.Time) []policy.Constraint {
 
 // holdScore outweighs the promotion scores of agents, and yields to a preference of INFINITY.
 const holdScore = "500000"
+
+// stayScore is the least stickiness. It outweighs the count of the nodes' resources, and yields to all else.
+const stayScore = "1"
 
 // Limit gives a location that stands for the rule in a CIB the rule's end, if it has one.
 func (r ManualRule) Limit(l *policy.Location) {

@@ -50,7 +50,7 @@ func (w *awaited) await(a *policy.Action, node *Exposure) bool {
 	w.ordered = true
 	if !w.follows(a) { // otherwise a predecessor has this reason
 		a.Reasons = append(slices.Clip(a.Reasons), policy.Reason{
-			Rule: "unprotected", Case: policy.CaseDeviceStarts, Object: devices[0], Text: "as soon as " + strings.Join(devices, " and ") + " could fence " + home(a),
+			Rule: "unprotected", Case: policy.CaseDeviceStarts, Object: devices[0], Text: "after the fence device " + strings.Join(devices, " and the device ") + " has started",
 		})
 	}
 	a.After = append(slices.Clip(a.After), ids...)

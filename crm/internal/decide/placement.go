@@ -174,7 +174,9 @@ type setOn struct{ set, node string }
 func (p *placer) sent() map[setOn]bool {
 	out := map[setOn]bool{}
 	for _, m := range p.s.Settings.Moves {
-		out[setOn{p.related.Of(p.s, m.Resource), m.Node}] = true
+		if top := p.tops[m.Resource]; !m.Holds || top != nil && top.Kind == policy.Clone { // any other hold is only a stickiness
+			out[setOn{p.related.Of(p.s, m.Resource), m.Node}] = true
+		}
 	}
 	for _, r := range p.s.Settings.Rules {
 		if r.Expires != 0 && r.Pins(r.Resource) {

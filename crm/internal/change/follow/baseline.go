@@ -25,6 +25,7 @@ type Baseline struct {
 	blocked map[string]bool  // blockedKey
 	leaving []apitypes.Ended // stops of what was removed or restarts: the state forgets them at once
 	running map[string]bool  // by leftKey
+	rest    rest
 
 	brought map[string]bool // resources that the change brings, or brings back
 	move    state.Move      // that it asks for, which may be over before anybody waits
@@ -112,7 +113,7 @@ func Before(b backend.Backend, cmd state.Command, now time.Time) *Baseline {
 	for _, op := range from.Pending { // if it is wanted again when it has ended, that is a new attempt
 		delete(base.ready, op.Key)
 	}
-	base.blocked = blockedKeys(lookup.Blocked(d))
+	base.blocked, base.rest = blockedKeys(lookup.Blocked(d)), restOf(from, d)
 	base.running = map[string]bool{}
 	for _, p := range d.Plan.Current {
 		if lookup.Active(p) && p.Pending == "" && !p.Failed {

@@ -112,7 +112,7 @@ func (f *Follower) Look(s *state.State, decide func() *decide.Decision, quorum b
 		e.At = now.UTC()
 		events = append(events, e)
 	}
-	if f.looked = s; f.widen(s) {
+	if f.looked = s; f.widen(s, nil) {
 		f.looked = nil
 		return append(events, f.Look(s, decide, quorum, now)...)
 	}
@@ -122,21 +122,27 @@ func (f *Follower) Look(s *state.State, decide func() *decide.Decision, quorum b
 	return events
 }
 
-// widen adds to the scope all that is tied to a resource that has failed, and reports whether that
-// is anything new. The plan did not foresee the failure, nor what is moved because of it.
-func (f *Follower) widen(s *state.State) bool {
-	if f.scope == nil || f.widened == len(f.failed) {
+// widen adds to the scope what the plan did not foresee: all that is tied to a resource that has failed, and
+// what the change has displaced. It reports whether that is anything new.
+func (f *Follower) widen(s *state.State, ready []policy.Action) bool {
+	if f.scope == nil {
+		return false
+	}
+	causes := f.displaced(s, ready)
+	for _, e := range f.failed[f.widened:] {
+		causes = append(causes, state.BaseName(e.Resource))
+	}
+	if f.widened = len(f.failed); len(causes) == 0 {
 		return false
 	}
 	f.scope = maps.Clone(f.scope) // other waits for this change share it
 	before, tied := len(f.scope), map[string]bool{}
-	for _, e := range f.failed[f.widened:] {
-		if !tied[state.BaseName(e.Resource)] {
-			maps.Copy(tied, decide.Related(s, e.Resource))
+	for _, name := range causes {
+		if !tied[name] {
+			maps.Copy(tied, decide.Related(s, name))
 		}
 	}
 	maps.Copy(f.scope, tied)
-	f.widened = len(f.failed)
 	return len(f.scope) > before
 }
 
@@ -210,7 +216,10 @@ func (f *Follower) settled(s *state.State, decide func() *decide.Decision, quoru
 		return nil
 	}
 	d := decide()
-	if d == nil || d.Index != s.Index || f.ready(s, d) || f.queued(s, d) {
+	if d == nil || d.Index != s.Index {
+		return nil
+	}
+	if f.widen(s, d.Ready) || f.ready(s, d) || f.queued(s, d) {
 		return nil
 	}
 	held := slices.Concat(f.held(d), f.unfenced(s, d), f.uncertain(s, d), WentBack(s, d, f.move))

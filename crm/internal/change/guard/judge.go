@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
@@ -88,8 +87,11 @@ type Ruling struct {
 // Verdict is what the rules of a table have found.
 type Verdict []Ruling
 
-// named is how many findings the message of a refusal spells out.
-const named = 5
+// The message of a refusal spells out so many findings, as far as they fit into so many characters. The error has them all.
+const (
+	mostNamed = 5
+	longest   = 120
+)
 
 // Refusal is the error for a change that a rule refuses, or nil. Its message is that of the first such rule.
 // The plan of a configuration passes the rules that refuse only a commit.
@@ -102,8 +104,10 @@ func (v Verdict) Refusal(plan bool) *apitypes.Error {
 		case refusal != nil:
 			refusal.Findings = append(refusal.Findings, found...)
 		default:
-			all := found[0]
-			all.Text = strings.Join(found[:min(len(found), named)].Texts(), "; ")
+			all, named := found[0], 1
+			for ; named < min(len(found), mostNamed) && len(all.Text)+len(found[named].Text) < longest; named++ {
+				all.Text += "; " + found[named].Text
+			}
 			if len(found) > named {
 				all.Text += fmt.Sprintf("; and %d more", len(found)-named)
 			}

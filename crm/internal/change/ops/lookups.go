@@ -53,7 +53,12 @@ func (r *Request) Explain(name, node string) (*apitypes.Explanation, error) {
 	if err != nil {
 		return nil, apitypes.Errorf(apitypes.Internal, "no decision: %v", err)
 	}
-	return explain.Resource(st, r.backend.Cluster(), d, rsc, name, node, now)
+	x, err := explain.Resource(st, r.backend.Cluster(), d, rsc, name, node, now)
+	if err != nil {
+		return nil, err
+	}
+	r.advise(x, st, d)
+	return x.Explanation, nil
 }
 
 // TestAlerts sends a test to the recipients of an alert, or of all.

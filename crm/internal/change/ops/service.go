@@ -67,6 +67,8 @@ type Request struct {
 	DryRun  bool
 	Hurried bool // the caller waits for nothing but the change itself
 	Keyed   bool // it has an idempotency key
+
+	rehearsal *rehearsal // it is advice that is tried out
 }
 
 // catchUp waits until this node has all that was acknowledged anywhere.

@@ -46,6 +46,9 @@ func (r *Request) Submit(ch Change) (*apitypes.Change, error) {
 	for i := range ch.Commands {
 		ch.Commands[i].By = cmp.Or(ch.Commands[i].By, r.By)
 	}
+	if r.rehearsal != nil {
+		return r.rehearse(ch)
+	}
 	for {
 		// Invariant: "nothing changes" is said only of a state that has all that was acknowledged before the request
 		// came. A node that lags would otherwise drop a request that undoes somebody else's.

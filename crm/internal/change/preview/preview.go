@@ -64,7 +64,7 @@ type Preview struct {
 
 	Before *decide.Decision // on From
 	First  *decide.Decision // on To
-	After  *decide.Decision // on To, once the removed resources have stopped
+	After  *decide.Decision // on To, once the removed resources have stopped; its placement has what follows a promotion
 
 	Running []policy.Placement // what runs before the change
 	Actions []policy.Action    // that the change adds
@@ -75,6 +75,9 @@ type Preview struct {
 
 	// Plan is for people. What waits for a failed fencing is among its blocked actions, and not among its moves.
 	Plan *apitypes.Plan
+
+	steps   []*decide.Decision // all that follow the change, in order
+	reports []state.Command    // of the agents, before the last step
 }
 
 // Compare previews the change from one state to another. before is the decision on from.
@@ -90,17 +93,20 @@ func (w World) Compare(from *state.State, before *decide.Decision, to *state.Sta
 func (p *Preview) Instead(to *state.State) (*Preview, error) { return p.Compare(p.From, p.Before, to) }
 
 func (w World) compare(from *state.State, before *decide.Decision, to *state.State) (*Preview, error) {
+	decided := to
 	steps, err := w.Foresee(to)
 	if err == nil {
-		if next := withoutEndedReports(to, before.Plan.Placement, steps[len(steps)-1].Plan.Placement, w.Now); next != to {
-			steps, err = w.Foresee(next)
+		if decided = withoutEndedReports(to, before.Plan.Placement, steps[len(steps)-1].Plan.Placement, w.Now); decided != to {
+			steps, err = w.Foresee(decided)
 		}
 	}
 	if err != nil {
 		return nil, apitypes.Errorf(apitypes.Invalid, "no decision on the changed state: %v", err)
 	}
-	p := &Preview{World: w, From: from, To: to, Before: before, First: steps[0], After: steps[len(steps)-1], Running: before.Plan.Current}
-	p.Actions, p.Moves = newActions(before, steps, to.Removed), lookup.Movements(before.Plan.Placement, p.After.Plan.Placement)
+	p := &Preview{World: w, From: from, To: to, Before: before, First: steps[0], After: steps[len(steps)-1], Running: before.Plan.Current, steps: steps}
+	p.Actions = newActions(before, steps, to.Removed)
+	p.foreseeRoles(decided)
+	p.Moves = lookup.Movements(before.Plan.Placement, p.After.Plan.Placement)
 	notFromFiles(to, p.Actions)
 	p.Plan = p.plan()
 	return p, nil

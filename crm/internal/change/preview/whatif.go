@@ -253,7 +253,7 @@ func (p *Supposition) resourceFails(name string) error {
 		p.note("%s runs nowhere, so it can not fail", name)
 		return nil
 	}
-	p.note("%s is found stopped on %s", r.ID, victim.Node)
+	p.note("%s crashes on %s", r.ID, victim.Node)
 	return p.apply(state.Command{Result: victim})
 }
 

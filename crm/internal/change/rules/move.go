@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/nodetest"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // MoveImpossible refuses a move that would not arrive.
@@ -81,17 +82,28 @@ var MoveReturns = guard.Rule{
 		if !arrives || lookup.CloneOf(c.From.Config.Policy, name) != "" { // a clone's agents have a say, too, once it has moved
 			return
 		}
-		back := lookup.Homes(c.From, c.Placement(arrived(c)), name)
+		then, err := c.Decide(c.Outcome())
+		if err != nil {
+			return
+		}
+		back := lookup.Homes(c.From, then.Plan.Placement, name)
 		switch leader := lookup.FollowsPromoted(c.From.Config.Policy, name); {
 		case len(back) == 0 || slices.Contains(back, node):
 		case leader != "":
 			c.Report(name, node, "%s would go back to %s: %s", name, strings.Join(back, ", "), moveTheRole(leader, node))
 		default:
-			remedy := fmt.Sprintf("say where it is to live with 'crm resource prefer %s %s', or set resource-stickiness", name, node)
-			c.Report(name, node, "%s would go back to %s as soon as it runs on %s: it is preferred there, and its stickiness does not outweigh that; %s",
-				name, strings.Join(back, ", "), node, cmp.Or(earlierPreference(c, back[0]), remedy))
+			c.Report(name, node, "%s would go back to %s: %s", name, strings.Join(back, ", "), cmp.Or(earlierPreference(c, back[0]), whyBack(then, name, back[0], node)))
 		}
 	},
+}
+
+// whyBack is the reason for which a decision takes a resource from the node of its move to another one.
+func whyBack(d *decide.Decision, name, back, node string) string {
+	why := back + " scores better than " + node
+	if x, err := policy.Explain(d.Input, name, back); err == nil && len(x.Nodes) == 1 && len(x.Nodes[0].Why) > 0 {
+		why = x.Nodes[0].Why[0].Text
+	}
+	return fmt.Sprintf("%s; see 'crm explain %s'", why, name)
 }
 
 // earlierPreference says how to end a preference that an operator gave the case's resource for a node, or is "".
@@ -102,18 +114,6 @@ func earlierPreference(c *guard.Case, node string) string {
 		}
 	}
 	return ""
-}
-
-// arrived is the state when a move has ended.
-func arrived(c *guard.Case) *state.State {
-	st := c.To
-	for name, n := range c.To.Nodes {
-		if n.Phase == state.PhaseLost { // the move arrives only after its fencing
-			st = state.Fenced(st, name)
-		}
-	}
-	end := &state.EndMove{Resource: c.Resource, At: st.Settings.Moves[c.Resource].At}
-	return c.With(state.Accomplished(st, c.First.Plan.Actions), state.Command{EndMove: end})
 }
 
 // SecondCopy finds a command whose probes would find a copy that was started by hand.

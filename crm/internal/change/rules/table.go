@@ -54,6 +54,7 @@ var All = []guard.Rule{
 	RegroupEndsSettings,
 	StopPostponed,
 	ReleaseInterrupts,
+	CloneRestarts,
 
 	// What is worth knowing.
 	NoEffect,

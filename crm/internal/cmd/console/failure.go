@@ -38,6 +38,9 @@ type Remark struct {
 	Diagnostics config.Diagnostics `json:"diagnostics,omitempty"`
 }
 
+// mostRefusals are printed beside an error. With -o json it has all.
+const mostRefusals = 10
+
 // Fail prints what went wrong with a command line, and returns its exit code.
 func (a *App) Fail(args []string, err error) exit.Code {
 	f := Failure{Diagnostics: exit.DiagnosticsOf(err)}
@@ -53,7 +56,8 @@ func (a *App) Fail(args []string, err error) exit.Code {
 	default:
 		a.PrintDiagnostics(f.Diagnostics)
 		a.PrintError(WithCode(f.Error, f.Code))
-		a.TellAs("also: ", slices.DeleteFunc(f.Findings.Refusals(), func(o finding.Finding) bool { return o.Code == f.Code })...)
+		others := slices.DeleteFunc(f.Findings.Refusals(), func(o finding.Finding) bool { return strings.Contains(f.Error, o.Text) })
+		a.TellAs("also: ", others[:min(len(others), mostRefusals)]...)
 	}
 	return f.ExitCode
 }

@@ -24,7 +24,7 @@ func newResourceMove(app *console.App) *cobra.Command {
 		Short:   "Move a resource to another node, once",
 		Long: `Move a resource to another node, once: to the one that is named, or to the best
 one where it is not. Of a promotable clone the promoted role moves. No rule is left
-behind; stickiness keeps it there. It is refused, with the reason, when the resource
+behind; stickiness keeps it there, and without any the move itself does. It is refused, with the reason, when the resource
 can not run there, and when that node says so itself: -F moves it then all the same.
 
 With a lifetime a rule holds it for that long, or until 'crm resource clear': a preference

@@ -17,8 +17,15 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Resource explains a decision on a resource or an instance, for one node or for all.
-func Resource(st *state.State, c apitypes.Cluster, d *decide.Decision, rsc *policy.Resource, name, node string, now time.Time) (*apitypes.Explanation, error) {
+// Explanation is one whose Fixes are still to be written.
+type Explanation struct {
+	*apitypes.Explanation
+	Advice map[string][]advice.Change // by node; under "" what stops the resource everywhere
+}
+
+// Resource explains a decision on a resource or an instance, for one node or for all. It advises what
+// the engine would accept, which the rules have yet to judge.
+func Resource(st *state.State, c apitypes.Cluster, d *decide.Decision, rsc *policy.Resource, name, node string, now time.Time) (*Explanation, error) {
 	in := d.Input
 	x, err := policy.Explain(in, name, node)
 	if err != nil {
@@ -51,7 +58,7 @@ func Resource(st *state.State, c apitypes.Cluster, d *decide.Decision, rsc *poli
 	}
 	d.TellExposed(x.Stopped)
 	unprotected(x, d)
-	out := &apitypes.Explanation{Explanation: x, Caveats: caveats(st, c, x, parts)}
+	out := &Explanation{Explanation: &apitypes.Explanation{Explanation: x, Caveats: caveats(st, c, x, parts)}}
 	x.Stopped = fromOuter(st, x.Stopped)
 	for _, m := range health.ManualRules(st, now) {
 		stops := func(r policy.Reason) bool { return r.Object == m.Object && m.ID == settingIDs[r.Rule]+r.Object }
@@ -62,7 +69,7 @@ func Resource(st *state.State, c apitypes.Cluster, d *decide.Decision, rsc *poli
 	}
 	decide.TellRemoved(x.Stopped, st.Removed)
 	byWhom(x, out.Settings)
-	out.Fixes = advice.Fixes(d.InputWithoutBans(), x)
+	out.Advice = advice.Changes(d.InputWithoutBans(), x)
 	heedObjections(out, st, lb.WithVirtualServers(st.Config.Policy, rsc.ID))
 	return out, nil
 }
@@ -190,15 +197,15 @@ func by(m apitypes.ManualRule) string {
 
 // heedObjections tells of a director that stops the clients of these resources now, and advises no move to a node
 // that would: that move is refused.
-func heedObjections(x *apitypes.Explanation, st *state.State, parts map[string]bool) {
+func heedObjections(x *Explanation, st *state.State, parts map[string]bool) {
 	for _, o := range health.ObjectionsIn(st) {
 		i := slices.IndexFunc(o.Stops, func(resource string) bool { return parts[resource] })
 		switch {
 		case i < 0:
 		case lookup.RunsOn(st, o.Stops[i], o.Node):
 			x.Caveats = append(x.Caveats, o.Stops[i]+" loses clients on "+o.String())
-		case len(x.Fixes[o.Node]) > 0:
-			x.Fixes[o.Node] = slices.Insert(x.Fixes[o.Node], 0, "first mend "+o.String())
+		case len(x.Advice[o.Node]) > 0:
+			x.Advice[o.Node] = slices.Insert(x.Advice[o.Node], 0, advice.Change{Text: "first mend " + o.String()})
 		}
 	}
 }

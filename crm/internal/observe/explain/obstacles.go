@@ -6,11 +6,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/advice"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -105,8 +107,8 @@ func WhyNot(st *state.State, c apitypes.Cluster, moving *decide.Decision, name, 
 		return "the policy places it elsewhere"
 	}
 	text := strings.Join(why, "; ")
-	if fixes := x.Fixes[node]; len(fixes) > 0 && !strings.HasPrefix(fixes[0], "crm resource move "+name+" ") {
-		text += " (to run it there: " + strings.Join(fixes, "; ") + ")"
+	if steps := x.Advice[node]; len(steps) > 0 && !slices.Equal(steps[0].Command, []string{"resource", "move", name, node}) {
+		text += " (to run it there: " + strings.Join(lists.Map(steps, func(c advice.Change) string { return c.Text }), "; ") + ")"
 	}
 	return text
 }

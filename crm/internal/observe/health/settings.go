@@ -86,6 +86,8 @@ func (b *builder) listSettings() {
 		switch {
 		case m.Returns:
 			text = name + " restarts, and is promoted on " + m.Node + " again"
+		case m.Holds && !lookup.Promotable(b.state.Config.Policy, name):
+			text, expires = name+" stays on "+m.Node+", where it was moved, and does not leave to even out the nodes", time.Time{}
 		case m.Holds:
 			text, expires = name+" stays promoted on "+m.Node+", though the scores favour another node", time.Time{}
 		}

@@ -1,0 +1,23 @@
+package db
+
+import "github.com/holdfast-ha/holdfast/policy"
+
+// primaryScore is the promotion score of a primary. The templates know it by this value.
+const primaryScore = "2000"
+
+// ReportedAfter are the node attributes that the agent of a database has changed once a task is done; "" is none.
+// A replica's promotion score comes later, and is left out.
+func ReportedAfter(task, resource string) map[string]string {
+	score, serves, detached := "master-"+resource, resource+"-serves", resource+"-detached"
+	switch task {
+	case policy.TaskStart:
+		return map[string]string{serves: "yes"}
+	case policy.TaskPromote:
+		return map[string]string{score: primaryScore, serves: "yes", detached: ""}
+	case policy.TaskDemote:
+		return map[string]string{score: ""}
+	case policy.TaskStop:
+		return map[string]string{score: "", serves: "", detached: ""}
+	}
+	return nil
+}
