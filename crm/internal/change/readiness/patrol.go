@@ -15,12 +15,12 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// How often a question is put. One that took long waits longer, so that it gets a small share of the time at most.
+// How often a question is put. A costly one that took long waits longer, so that it gets a small share of the time at most.
 const (
 	cheapEvery  = 10 * time.Second
 	costlyEvery = time.Minute
-	restFactor  = 200
-	longestRest = time.Hour
+	restFactor  = 50
+	longestRest = 15 * time.Minute
 
 	confirmAfter = time.Second      // a new fault
 	mendedEvery  = 4 * time.Second  // while a start is barred
@@ -100,7 +100,7 @@ func Busy(st *state.State, node string) bool {
 func (p *Post) rest(here sight) time.Duration {
 	every, least := cheapEvery, time.Duration(0)
 	if p.Costly {
-		every, least = costlyEvery, costlyAfter
+		every, least = min(max(costlyEvery, restFactor*p.took), longestRest), costlyAfter
 	}
 	switch {
 	case p.fresh, p.runs != here.runs[p.Subject]:
@@ -110,7 +110,7 @@ func (p *Post) rest(here sight) time.Duration {
 	case p.lacked || p.mayRetry(here):
 		return max(least, mendedEvery)
 	}
-	return min(max(every, restFactor*p.took), longestRest)
+	return every
 }
 
 // Take notes the answer to a post, which took some time. It returns the failures to clear, since their cause has gone.
