@@ -121,6 +121,7 @@ type Request struct {
 	Node     string            // this node's name
 	LetGo    bool              // of a start: another node of the cluster has stopped the resource well a moment ago
 	Released bool              // of a start: the resource was stopped well this very moment, and no node has it
+	Returns  bool              // of a stop: a start on this node is planned to follow
 
 	// LeftAlone, of a watch, says whether the cluster keeps its hands off the resource now, as in
 	// maintenance: a person may be moving it. Such a watch repairs nothing. Nil is never.

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
 	"github.com/holdfast-ha/holdfast/agents/internal/limited"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
+	"github.com/holdfast-ha/holdfast/internal/check"
 )
 
 // kernel is nftables or IPVS.
@@ -46,6 +47,7 @@ type Agent struct {
 	lvs    kernel
 	joined atomic.Pointer[Cluster]
 
+	secrets check.Secrets                           // see UseSecrets
 	unasked atomic.Pointer[map[netip.AddrPort]bool] // see Heed
 
 	life context.Context // ends with Close

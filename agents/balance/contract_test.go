@@ -34,7 +34,7 @@ func contractSubject(a *Agent, method string) contract.Subject {
 			{Names: "address", Params: map[string]string{"address": "10.0.0.320"}},
 			{Names: "listen", Params: map[string]string{"listen": "tcp:70000"}},
 			{Names: "server", Params: map[string]string{"server": "a=10.0.1.11 a=10.0.1.12"}},
-			{Names: "checks", Params: map[string]string{"checks": "ping"}},
+			{Names: "checks", Params: map[string]string{"checks": "pong"}},
 		},
 	}
 }

@@ -27,10 +27,13 @@ func (a *Agent) Heed(all []Objection) {
 	a.unasked.Store(&unasked)
 }
 
+// UseSecrets tells the agent how to read the passwords of checks. Call it before the first operation.
+func (a *Agent) UseSecrets(read func(name string) (string, error)) { a.secrets = read }
+
 // ask runs a check of a server.
 func (a *Agent) ask(ctx context.Context, c check.Check, server check.Target) check.Answer {
-	answer, unasked := c.Run(ctx, server), a.unasked.Load()
-	if answer.OK || unasked == nil || c.Kind == check.Exec {
+	answer, unasked := c.WithSecrets(a.secrets).Run(ctx, server), a.unasked.Load()
+	if answer.OK || unasked == nil || !c.AsksPort() {
 		return answer
 	}
 	at := c.Resolve(server)
@@ -70,7 +73,7 @@ func (in *inspection) traceChecks(server Server) {
 	for _, c := range in.Checks {
 		at := c.Resolve(in.Target(server))
 		host, err := netip.ParseAddr(at.Host)
-		if c.Kind == check.Exec || err != nil || in.isLocal(host) {
+		if !c.AsksPort() || err != nil || in.isLocal(host) {
 			continue
 		}
 		link := in.layout.linkTo(in.site, host)

@@ -3,14 +3,11 @@ package balance
 import (
 	"context"
 	"errors"
-	"net"
 	"net/netip"
 	"slices"
 	"sync"
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
 	"github.com/holdfast-ha/holdfast/internal/check"
@@ -33,7 +30,7 @@ func (s Service) unaskedPort(server Server) (netip.AddrPort, bool) {
 	}
 	port := s.Target(server).Port
 	asks := func(c check.Check) bool {
-		return c.Kind != check.Exec && !c.ByUDP() && (c.Port == 0 || c.Port == port)
+		return c.AsksPort() && !c.ByUDP() && (c.Port == 0 || c.Port == port)
 	}
 	return netip.AddrPortFrom(server.Address, uint16(port)), !slices.ContainsFunc(s.Checks, asks)
 }
@@ -109,20 +106,8 @@ func refusing(ctx context.Context, ports []netip.AddrPort) (found []netip.AddrPo
 	return found
 }
 
-// refuses sends a reset in place of the handshake's last packet, so the service sees no connection: MariaDB blocks a
-// host that keeps connecting without a login. Linux delays that packet when TCP_QUICKACK is off; see tcp(7).
 func refuses(ctx context.Context, at netip.AddrPort) bool {
-	dialer := net.Dialer{Timeout: portTimeout, KeepAlive: -1, Control: func(_, _ string, c syscall.RawConn) error {
-		var err error
-		closed := c.Control(func(fd uintptr) {
-			err = errors.Join(unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_QUICKACK, 0),
-				unix.SetsockoptLinger(int(fd), unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}))
-		})
-		return errors.Join(closed, err)
-	}}
-	conn, err := dialer.DialContext(ctx, "tcp", at.String())
-	if err == nil {
-		conn.Close()
-	}
-	return errors.Is(err, syscall.ECONNREFUSED)
+	ctx, cancel := context.WithTimeout(ctx, portTimeout)
+	defer cancel()
+	return errors.Is(check.Knock(ctx, at.String()), syscall.ECONNREFUSED)
 }

@@ -19,6 +19,7 @@ type Set struct {
 	MariaDB       agents.Agent // holdfast:mariadb
 	VirtualServer agents.Agent // holdfast:virtual_server
 	Track         agents.Agent // holdfast:track
+	Ping          agents.Agent // holdfast:ping
 	Systemd       agents.Agent // systemd:UNIT, every unit
 	OCF           agents.Agent // ocf:PROVIDER:TYPE, every program
 	LSB           agents.Agent // lsb:NAME, every init script
@@ -51,6 +52,7 @@ func (s Set) shipped() []named {
 		{"mariadb", s.MariaDB},
 		{"virtual_server", s.VirtualServer},
 		{"track", s.Track},
+		{"ping", s.Ping},
 	}
 }
 

@@ -201,7 +201,9 @@ func TestATestThatIsLeftAloneStillCounts(t *testing.T) {
 }
 
 func TestTheRestartOfAScriptNamesWhatItInterrupts(t *testing.T) {
-	tracked := strings.NewReplacer(`"process" "heard" {`, `"track" "heard" {`+"\ntests = \"8080\"", `== "yes"`, `!= "passes"`, "100000", "-INFINITY").Replace(testedFront)
+	forbidden := strings.NewReplacer(`== "yes"`, `!= "passes"`, "100000", "-INFINITY").Replace(testedFront)
+	tracked := strings.Replace(forbidden, `"process" "heard"`, `"track" "heard"`, 1)
+	loop := strings.Replace(forbidden, "clone {}", "check \"exec\" { command = \"true\" }\nclone {}", 1)
 	const order = `order "o" {
   first       = heard.start
   then        = front.stop
@@ -212,9 +214,10 @@ func TestTheRestartOfAScriptNamesWhatItInterrupts(t *testing.T) {
 		text, argument string
 		told           bool
 	}{
-		{tracked, "fall = 2", true},
-		{tracked + order, "fall = 2", false},
-		{tracked + order, `initial = "fails"`, true},
+		{tracked, "fall = 2", false},
+		{tracked, `initial = "fails"`, false},
+		{loop, `environment = "FALL=2"`, true},
+		{loop + order, `environment = "FALL=2"`, false},
 	} {
 		_, c := withResults(t, story.text, "passes", "passes", "passes")
 		next := document(strings.Replace(story.text, "clone {}", story.argument+"\nclone {}", 1))

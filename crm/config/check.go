@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
 	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/internal/secretive"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -83,6 +84,15 @@ func checkArgumentText(b *block, name string) string {
 			return "true"
 		}
 		return ""
+	case "password":
+		if a := b.attr(name); a != nil {
+			s, _ := b.d.scalar(a.Expr, b.ctx)
+			if s.ref || s.text == "" {
+				return s.text
+			}
+			return "not a secret" // which check.New refuses
+		}
+		return ""
 	case "status":
 		return strings.Join(b.texts(name), ",")
 	}
@@ -116,6 +126,8 @@ func (d *decoder) checkOperations(b *block, r *policy.Resource) {
 			continue
 		case (c.Kind == check.TCP || c.Kind == check.UDP) && c.Port == 0:
 			d.errorf(inner.head(), syntax.MissingArgument, "Missing argument", "a check %q needs a port, for example port = 5432", c.Kind)
+		case c.Kind == check.Ping && c.Host == "":
+			d.errorf(inner.head(), syntax.MissingArgument, "Missing argument", `a check "ping" needs an address; to leave a node that is cut off, write reaches = ["10.0.0.1"] instead`)
 		case !d.promotable && (role != "" || onFail == "demote"):
 			d.errorf(inner.head(), syntax.WrongBlock, "Not promotable", "role and on-fail = \"demote\" are for promotable resources, and %q is none", r.ID)
 		case role == "Unpromoted" && onFail == "demote":
@@ -172,5 +184,10 @@ func (l *listing) check(o *object, op policy.Op) {
 			text += " " + a.Name + "=" + a.Value
 		}
 	}
-	o.arg(name, cmp.Or(strings.TrimSpace(text), "with its defaults"))
+	o.args = append(o.args, argument{name: name, value: cmp.Or(strings.TrimSpace(text), "with its defaults"), masked: checkIsSecretive(text)})
+}
+
+// checkIsSecretive reports whether the text of a check seems to hold a password. A reference to a secret is none.
+func checkIsSecretive(text string) bool {
+	return secretive.Value(strings.ReplaceAll(text, " password=secret:", " "))
 }

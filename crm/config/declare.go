@@ -213,7 +213,6 @@ var absentQuorum = []struct{ name, instead string }{
 var absentAgents = map[string]string{
 	"lvm":      "use ocf:heartbeat:LVM-activate",
 	"exportfs": "use ocf:heartbeat:exportfs",
-	"ping":     "use ocf:pacemaker:ping",
 }
 
 // absent reports one of them.

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/reach"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
@@ -155,8 +156,9 @@ func locate(set Set, id, path string, create bool) (*source, place, string, erro
 			return s, at, arg, err
 		}
 		inBody := kind == "params" && at.block.Type != "group" && at.block.Type != "alert" && !slices.Contains(reservedInResource, rest)
-		unit := kind == "params" && rest == "unit" // it names the agent, and is described as a parameter
-		if (inBody || unit) && at.block.Body.Attributes[rest] != nil {
+		unit := kind == "params" && rest == "unit"      // it names the agent, and is described as a parameter
+		reaches := kind == "meta" && rest == reach.Meta // it may be an argument
+		if (inBody || unit || reaches) && at.block.Body.Attributes[rest] != nil {
 			return s, at, rest, nil
 		}
 		if inner := plainInner(at.block, kind, rest); inner != nil || !create {

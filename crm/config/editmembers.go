@@ -137,7 +137,7 @@ func inherit(set Set, group place, member string) (Set, error) {
 		set, err = SetExpression(set, member, path, string(group.doc.text[rng.Start.Byte:rng.End.Byte]))
 		return err
 	}
-	for _, name := range []string{"prefers", "avoids", "with", "after"} {
+	for _, name := range []string{"prefers", "avoids", "with", "after", "reaches"} {
 		if a := group.block.Body.Attributes[name]; a != nil {
 			if err := give(name, name, a); err != nil {
 				return set, err

@@ -31,8 +31,9 @@ func (w *writer) resource(r policy.Resource, clone *policy.Resource, top bool) {
 		w.open("group", r.ID)
 		w.description(r)
 		w.sugar(r.ID)
+		meta := w.reaches(r.Meta)
 		w.sets("params", r.Params, setParams)
-		w.sets("meta", r.Meta, setMeta)
+		w.sets("meta", meta, setMeta)
 		for _, c := range r.Children {
 			w.resource(c, nil, false)
 		}
@@ -128,6 +129,9 @@ func (w *writer) primitive(r policy.Resource, fence bool) {
 	}
 	if r.Kind == policy.Primitive && !fence {
 		w.sugar(r.ID)
+	}
+	if r.Class != static.FenceClass {
+		r.Meta = w.reaches(r.Meta)
 	}
 	params := r.Params
 	if len(params) > 0 && w.plainSet(params[0]) {
@@ -243,7 +247,7 @@ func (w *writer) opAttributes(op policy.Op) {
 // clone writes the sub-block that makes a clone of what it stands in.
 func (w *writer) clone(child, clone policy.Resource) {
 	typ, direct, meta := "clone", []policy.Pair(nil), clone.Meta
-	if len(meta) > 0 && w.plainSet(meta[0]) {
+	if len(meta) > 0 && w.plainInClone(meta[0]) {
 		direct, meta = meta[0].Pairs, meta[1:]
 		if direct[0].Name == "promotable" && direct[0].Value == "true" {
 			typ, direct = "promotable", direct[1:]

@@ -19,7 +19,7 @@ func (d *decoder) group(b *block, suffix string) (policy.Resource, bool) {
 	d.sugar(b, name)
 	r.Description = b.text("description")
 	r.Params = d.nvsets(b, "params", name+"-params", setParams.of(name))
-	r.Meta = d.nvsets(b, "meta", name+"-meta", setMeta)
+	r.Meta = d.withReaches(b, name, d.nvsets(b, "meta", name+"-meta", setMeta))
 	for _, c := range b.blocks("resource") {
 		d.innerOnly(c)
 		if child, ok := d.resource(c, suffix); ok {
@@ -81,6 +81,9 @@ func (d *decoder) cloneMeta(c *block, id string) []policy.NVSet {
 	set := policy.NVSet{ID: id + "-meta", Pos: posOf(c.head())}
 	if c.Type == "promotable" || c.Type == "master" {
 		set.Pairs = append(set.Pairs, policy.Pair{ID: set.ID + "-promotable", Name: "promotable", Value: "true", Pos: set.Pos})
+	}
+	for _, reaches := range d.withReaches(c, id, nil) {
+		set.Pairs = append(set.Pairs, reaches.Pairs...)
 	}
 	set.Pairs = append(set.Pairs, d.pairs(c, c.takeRest(), set.ID, setMeta)...)
 	if len(set.Pairs) == 0 {

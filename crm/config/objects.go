@@ -116,6 +116,9 @@ func (o *object) hide(name, value string) {
 func (l *listing) param(o *object, prefix, name, value string) {
 	text, _, _ := secretref.Parse(value)
 	masked := l.d.IsMasked(o.id, "params."+name) || secretive.Name(name) || secretive.Value(text)
+	if name == "checks" || name == "ask" {
+		masked = l.d.IsMasked(o.id, "params."+name) || checkIsSecretive(text)
+	}
 	o.args = append(o.args, argument{name: prefix + "." + name, value: value, masked: masked, param: true})
 }
 

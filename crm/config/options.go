@@ -7,13 +7,14 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/reach"
 	"github.com/holdfast-ha/holdfast/internal/nearest"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // valueKind says what values a known name takes.
 type valueKind struct {
-	what  string   // "", "boolean", "score", "integer", "duration", "timeout", "words"
+	what  string   // "", "boolean", "score", "integer", "duration", "timeout", "addresses", "words"
 	words []string // for "words"
 	also  []string // old names, taken and not advertised
 	exact bool     // the case of the letters matters
@@ -64,6 +65,7 @@ var metaKinds = map[string]valueKind{
 	"multiple-active": words("stop_start", "stop_only", "block", "stop_unexpected"), "priority": isScore, "provides": anyValue,
 	"remote-addr": anyValue, "remote-allow-migrate": isBoolean, "remote-connect-timeout": isTimeout, "remote-node": anyValue, "remote-port": isInteger,
 	"requires": words("nothing", "quorum", "fencing", "unfencing"), "resource-stickiness": isScore, "target-role": isRole,
+	reach.Meta: {what: "addresses"},
 	// of fence devices; package fencing checks the value
 	"class": anyValue,
 	// of groups
@@ -121,6 +123,10 @@ func (d *decoder) checkKind(s scalar, name string, kind valueKind) {
 		d.checkDuration(s, name, true)
 	case "timeout":
 		d.checkDuration(s, name, false)
+	case "addresses":
+		if _, err := reach.Parse(s.text); err != nil {
+			d.unfit(s, s.rng, syntax.WrongValue, "Wrong address", "%s: %v", name, err)
+		}
 	case "words":
 		if !kind.has(s.text) {
 			d.notOneOf(s, name, kind.words)

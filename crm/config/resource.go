@@ -25,7 +25,7 @@ func IsAgentWord(word string) bool { return slices.Contains(builtin, word) || ab
 
 // reservedInResource are words of ours in the body of a resource; a parameter
 // of the same name goes into params {}.
-var reservedInResource = []string{"description", "for_each", "prefers", "avoids", "with", "after", "targets", "unit", "id"}
+var reservedInResource = []string{"description", "for_each", "prefers", "avoids", "with", "after", "reaches", "targets", "unit", "id"}
 
 // topResource reads a resource, group, clone or bundle with all inside it.
 func (d *decoder) topResource(in instance) {
@@ -72,6 +72,10 @@ func (d *decoder) resource(b *block, suffix string) (policy.Resource, bool) {
 // primitiveBody reads what resources, templates and fence devices share.
 func (d *decoder) primitiveBody(b *block, r *policy.Resource) {
 	r.Description = b.text("description")
+	r.Meta = d.nvsets(b, "meta", r.ID+"-meta", setMeta)
+	if r.Class != static.FenceClass {
+		r.Meta = d.withReaches(b, r.ID, r.Meta)
+	}
 	for _, word := range reservedInResource {
 		if a := b.Body.Attributes[word]; a != nil && !slices.Contains(b.asked, word) {
 			b.attr(word)
@@ -81,7 +85,6 @@ func (d *decoder) primitiveBody(b *block, r *policy.Resource) {
 	kind := setParams.of(r.ID)
 	direct := policy.NVSet{ID: r.ID + "-params", Pos: r.Pos}
 	extra := d.nvsets(b, "params", r.ID+"-params-more", kind)
-	r.Meta = d.nvsets(b, "meta", r.ID+"-meta", setMeta)
 	r.Utilization = d.nvsets(b, "utilization", r.ID+"-utilization", setInteger)
 	r.Operations = d.operations(b, r.ID)
 	if trait.Balancer.Of(r) {

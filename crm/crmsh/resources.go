@@ -14,7 +14,7 @@ import (
 
 // reserved are the words of a resource block that cannot be parameters there.
 var reserved = []string{
-	"description", "for_each", "prefers", "avoids", "with", "after", "targets", "unit", "id", "params", "meta", "op", "operations",
+	"description", "for_each", "prefers", "avoids", "with", "after", "reaches", "targets", "unit", "id", "params", "meta", "op", "operations",
 	"utilization", "clone", "promotable", "check", "rule", "nvpair",
 }
 

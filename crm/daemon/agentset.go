@@ -73,8 +73,9 @@ func newAgentSet(cfg Config) (*agentSet, error) {
 	s.mounts = filesystem.New(mounts)
 	s.Set = registry.Set{VIP: s.vip, Postgres: s.databases, MariaDB: s.mariadb, Filesystem: s.mounts, Process: proc, Systemd: s.systemd, OCF: programs}
 	s.balance = balance.New(balance.Config{RunDir: cfg.RunDir, Logger: cfg.Logger.Named("virtual_server")})
-	s.track = registry.NewTrack(filepath.Join(cfg.RunDir, "track"), cfg.Logger.Named("track"))
-	s.VirtualServer, s.Track = s.balance, s.track
+	s.balance.UseSecrets(cfg.secret)
+	s.track = registry.NewTrack(filepath.Join(cfg.RunDir, "track"), cfg.secret, cfg.Logger.Named("track"))
+	s.VirtualServer, s.Track, s.Ping = s.balance, s.track, s.track
 	scripts := lsb.New("/etc/init.d", programs)
 	s.LSB, s.Service = scripts, lsb.NewService(s.systemd, scripts)
 	return s, nil

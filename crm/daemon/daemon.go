@@ -268,7 +268,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 		d.runController, d.runJoin, d.runExecutor, d.runReports, d.runFenceLoop, d.runFenceTests,
 		d.runSettings, d.runRoles, d.runAlerts, d.runNotify, d.runSelfFencing, d.runKeys,
 		d.machine.past.Run, d.runHistory, d.runQuorumNews, d.runLinkFaults, d.runStrays, d.runPatrol, d.runFirewall, d.joinBalancing, d.announceAfterSplits,
-		d.announceAfterDoubts, d.runFenceLogins,
+		d.announceAfterDoubts, d.runFenceLogins, d.runReaches,
 	} {
 		d.work.Go(func() { loop(life) })
 	}

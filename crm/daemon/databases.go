@@ -50,6 +50,11 @@ func (c databaseCluster) SetAttribute(ctx context.Context, node, name, value str
 	return c.proposeOnce(ctx, state.Command{SetAttribute: &state.SetAttribute{Node: node, Name: name, Value: value, Delete: value == ""}})
 }
 
+// RenameAttribute renames an attribute of all nodes through the log.
+func (c databaseCluster) RenameAttribute(ctx context.Context, from, to string) error {
+	return c.proposeOnce(ctx, state.Command{RenameAttribute: &state.RenameAttribute{From: from, To: to}})
+}
+
 // ServiceAddresses are the addresses that have to run with a database.
 func (c databaseCluster) ServiceAddresses(resource string) []string {
 	return addressesWith(c.machine.State().Config.Policy, resource)

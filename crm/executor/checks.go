@@ -19,7 +19,7 @@ func (e *Executor) repeatCheck(ctx context.Context, name string, r *Recurring) {
 		e.judgeCheck(ctx, name, r, &s, a)
 		return
 	}
-	s.check = checks[0]
+	s.check = checks[0].WithSecrets(e.cfg.Secret)
 	for {
 		asked := time.Now()
 		a := s.check.Run(ctx, check.Target{})

@@ -320,7 +320,7 @@ func (e *Executor) request(op *state.Operation, secrets secretValues) agents.Req
 	return agents.Request{
 		Resource: a.HistoryID, Agent: specOf(op), Action: agents.Action(a.Task), Interval: time.Duration(a.IntervalMS) * time.Millisecond,
 		Timeout: timeout, Params: params, Meta: meta, Node: e.cfg.Node,
-		LetGo: a.Meta[state.LetGo] == "true", Released: a.Meta[state.Released] == "true" && fresh(op),
+		Returns: op.Returns, LetGo: a.Meta[state.LetGo] == "true", Released: a.Meta[state.Released] == "true" && fresh(op),
 	}
 }
 

@@ -2,7 +2,10 @@ package state
 
 import (
 	"slices"
+	"strconv"
+	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/service/reach"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -45,6 +48,7 @@ var agents = []agent{
 	{class: "holdfast", name: VirtualServerType, format: 8, traits: balances},
 	{class: "holdfast", name: "vip", format: 8, params: []string{"routes", "rules", "mac", "namespace", "track-interfaces", "link-wait", "announce-every"}},
 	{class: "holdfast", name: "track", format: 9},
+	{class: "holdfast", name: "ping", format: 9},
 }
 
 // of reports whether an agent has the trait.
@@ -66,6 +70,9 @@ func agentsFormat(c *policy.Config) uint64 {
 	if c == nil {
 		return format
 	}
+	if len(reach.Needs(c)) > 0 { // older nodes would send no pings, and an older leader heed none
+		format = 9
+	}
 	look := func(r *policy.Resource) {
 		r = tree.Expanded(r, c)
 		for _, a := range agents {
@@ -73,12 +80,35 @@ func agentsFormat(c *policy.Config) uint64 {
 				format = max(format, a.format)
 			}
 		}
-		// Before format 8, a health check is taken for a plain monitor.
-		if slices.ContainsFunc(r.Operations.List, func(op policy.Op) bool { return op.Check() != "" }) {
-			format = max(format, 8)
+		for _, op := range r.Operations.List {
+			format = max(format, checksFormat(op.Check()))
+		}
+		if checks, _ := tree.Param(r, "checks"); balances.of(r.Class, r.Type) {
+			format = max(format, checksFormat(checks))
 		}
 	}
 	tree.Each(c.Resources, look)
 	tree.Each(c.Templates, look)
 	return format
+}
+
+// checksFormat returns the log format that checks need, given as package check writes them. Before format 8 a
+// check is taken for a plain monitor, and before format 9 some kinds are unknown.
+func checksFormat(text string) uint64 {
+	if text == "" {
+		return 1
+	}
+	for first := true; text != ""; {
+		if quoted, err := strconv.QuotedPrefix(text); err == nil && text[0] == '"' {
+			text = text[len(quoted):]
+			continue
+		}
+		end := strings.IndexAny(text+";", " ;=")
+		if first && slices.Contains([]string{"mysql", "postgres", "ping"}, text[:end]) {
+			return 9
+		}
+		first = first && end == 0 || strings.HasPrefix(text[end:], ";")
+		text = text[min(end+1, len(text)):]
+	}
+	return 8
 }

@@ -40,6 +40,27 @@ func (t *transition) setAttribute(c *SetAttribute) *Refusal {
 	return nil
 }
 
+// RenameAttribute gives a transient attribute another name on all nodes that have it. No decision sees only some of them changed.
+type RenameAttribute struct {
+	From string `json:"from"`
+	To   string `json:"to"`
+}
+
+func (t *transition) renameAttribute(c *RenameAttribute) *Refusal {
+	if c.From == "" || c.To == "" {
+		return refuse(Invalid, "the attribute has no name")
+	}
+	for _, name := range mapkeys.Sorted(t.s.Nodes) {
+		if value, has := t.s.Nodes[name].Attributes[c.From]; has {
+			n := t.node(name)
+			n.Attributes = withAttribute(n.Attributes, &SetAttribute{Name: c.From, Delete: true})
+			n.Attributes[c.To] = value
+			t.touch("nodes")
+		}
+	}
+	return nil
+}
+
 // withAttribute is a copy of some attributes with one more, or one less.
 func withAttribute(all map[string]string, c *SetAttribute) map[string]string {
 	all = clone(all)

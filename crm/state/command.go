@@ -54,6 +54,8 @@ type Command struct {
 	SetUnwatched *SetUnwatched `json:"set-unwatched,omitempty"`
 	SetFaults    *SetFaults    `json:"set-faults,omitempty"`
 
+	RenameAttribute *RenameAttribute `json:"rename-attribute,omitempty"`
+
 	SetDraft *SetDraft `json:"set-draft,omitempty"`
 
 	AddCertificate     *Certificate        `json:"add-certificate,omitempty"`
@@ -151,6 +153,7 @@ var commands = []kind{
 		required(2, func(c *SetAttribute) bool { return c.Lasting || c.Node == "" }),
 		required(8, func(c *SetAttribute) bool { return c.Utilization || c.Resource != "" }),
 	}},
+	row[RenameAttribute]{since: 9, apply: (*transition).renameAttribute},
 	row[SetResource]{apply: (*transition).setResource, unchanged: sameSettings[SetResource]},
 	row[ManualRule]{apply: (*transition).addRule, unchanged: sameRule},
 	row[ClearRules]{apply: (*transition).clearRules},

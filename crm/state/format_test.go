@@ -177,3 +177,35 @@ func TestTrackNeedsFormat9(t *testing.T) {
 		t.Errorf("it needs format %d", c.Format())
 	}
 }
+
+func TestNewKindsOfChecksNeedFormat9(t *testing.T) {
+	for text, want := range map[string]uint64{
+		"tcp port=3306": 8, "mysql": 9, "postgres user=a": 9, "ping address=10.0.0.1": 9, "tcp; mysql": 9, `http body="a\"b"; ping`: 9,
+		`exec command="sh -c 'true; ping x'"`: 8, "exec command=ping": 8, `exec command="mysql -e x" user=postgres`: 8,
+	} {
+		check := []policy.NVSet{{Pairs: []policy.Pair{{Name: policy.CheckParameter, Value: text}, {Name: "checks", Value: text}}}}
+		for _, r := range []policy.Resource{
+			{Class: "systemd", Operations: policy.Operations{List: []policy.Op{{Name: "monitor", Params: check}}}},
+			{Class: "holdfast", Type: VirtualServerType, Params: check},
+		} {
+			c := Command{SetConfig: &SetConfig{Policy: &policy.Config{Resources: []policy.Resource{r}}}}
+			if got := c.Format(); got != want {
+				t.Errorf("%s in a resource of class %s needs format %d, want %d", text, r.Class, got, want)
+			}
+		}
+	}
+}
+
+func TestPingsNeedFormat9(t *testing.T) {
+	reaches := []policy.NVSet{{Pairs: []policy.Pair{{Name: "reaches", Value: "10.0.0.1"}}}}
+	for name, c := range map[string]*policy.Config{
+		"the agent":  {Resources: []policy.Resource{{Class: "holdfast", Type: "ping"}}},
+		"a member":   {Resources: []policy.Resource{{Children: []policy.Resource{{Meta: reaches}}}}},
+		"a template": {Resources: []policy.Resource{{Template: "t"}}, Templates: []policy.Resource{{ID: "t", Meta: reaches}}},
+		"a default":  {Resources: []policy.Resource{{}}, ResourceDefaults: reaches},
+	} {
+		if got := (&Command{SetConfig: &SetConfig{Policy: c}}).Format(); got != 9 {
+			t.Errorf("%s needs format %d", name, got)
+		}
+	}
+}

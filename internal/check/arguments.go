@@ -24,19 +24,26 @@ type Problem struct {
 
 // Kinds lists the kinds of checks.
 func Kinds() []string {
-	return []string{string(TCP), string(UDP), string(HTTP), string(DNS), string(SMTP), string(Exec)}
+	return []string{string(TCP), string(UDP), string(HTTP), string(DNS), string(SMTP), string(MySQL), string(Postgres), string(Ping), string(Exec)}
 }
 
 // ArgumentNames lists the arguments that a kind takes.
 func ArgumentNames(kind Kind) []string {
+	login := []string{"user", "password", "database", "query", "expect", "host", "tls", "ca-file", "insecure"}
 	own := map[Kind][]string{
-		UDP:  {"send", "expect", "hex", "one-way"},
-		HTTP: {"path", "host", "tls", "ca-file", "insecure", "status", "body"},
-		DNS:  {"name", "type", "expect"},
-		SMTP: {"helo"},
-		Exec: {"command", "user"},
+		UDP:      {"send", "expect", "hex", "one-way"},
+		HTTP:     {"path", "host", "tls", "ca-file", "insecure", "status", "body"},
+		DNS:      {"name", "type", "expect"},
+		SMTP:     {"helo"},
+		MySQL:    login,
+		Postgres: login,
+		Exec:     {"command", "user"},
 	}[kind]
-	return slices.Concat([]string{"address", "port"}, own, []string{"interval", "timeout", "fail-after", "pass-after", "grace"})
+	place := []string{"address", "port"}
+	if kind == Ping {
+		place = place[:1]
+	}
+	return slices.Concat(place, own, []string{"interval", "timeout", "fail-after", "pass-after", "grace"})
 }
 
 // New reads a check from its arguments, and reports all problems at once. Durations are written
@@ -64,6 +71,12 @@ func New(kind Kind, args map[string]string) (Check, []Problem) {
 		r.dns(&c)
 	case SMTP:
 		c.helo = r.hostName("helo", "localhost")
+	case MySQL, Postgres:
+		r.login(&c)
+	case Ping:
+		if c.Port != 0 && args["port"] == "" {
+			r.wrong("address", "a ping asks a machine; leave the port out of %q", args["address"])
+		}
 	case Exec:
 		r.exec(&c)
 	}
@@ -122,7 +135,22 @@ func (r *reader) http(c *Check) {
 	if _, err := url.ParseRequestURI(c.path); err != nil || c.path[0] != '/' || strings.Contains(c.path, " ") {
 		r.wrong("path", "path = %q must begin with / and hold no blanks; host and port belong into address", c.path)
 	}
-	c.virtualHost, c.body, c.caFile = r.args["host"], r.args["body"], r.args["ca-file"]
+	c.body = r.args["body"]
+	r.secure(c)
+	for item := range strings.SplitSeq(cmp.Or(r.args["status"], "200-299"), ",") {
+		first, last, _ := strings.Cut(strings.TrimSpace(item), "-")
+		from, _ := strconv.Atoi(first)
+		to, _ := strconv.Atoi(cmp.Or(last, first))
+		if from < 100 || to > 599 || to < from {
+			r.wrong("status", "status %q is neither a code such as 200 nor a range such as 200-299", item)
+		}
+		c.status = append(c.status, span{from, to})
+	}
+}
+
+// secure reads the arguments for TLS.
+func (r *reader) secure(c *Check) {
+	c.virtualHost, c.caFile = r.args["host"], r.args["ca-file"]
 	if u, err := url.Parse("//" + c.virtualHost); err != nil || u.Host != c.virtualHost {
 		r.wrong("host", "host = %q is no host name", c.virtualHost)
 	}
@@ -134,15 +162,6 @@ func (r *reader) http(c *Check) {
 		r.wrong("insecure", "insecure = true accepts any certificate, so ca-file would have no effect; write one of them")
 	case !c.tls && (c.caFile != "" || c.insecure):
 		r.wrong("tls", "ca-file and insecure need tls = true")
-	}
-	for item := range strings.SplitSeq(cmp.Or(r.args["status"], "200-299"), ",") {
-		first, last, _ := strings.Cut(strings.TrimSpace(item), "-")
-		from, _ := strconv.Atoi(first)
-		to, _ := strconv.Atoi(cmp.Or(last, first))
-		if from < 100 || to > 599 || to < from {
-			r.wrong("status", "status %q is neither a code such as 200 nor a range such as 200-299", item)
-		}
-		c.status = append(c.status, span{from, to})
 	}
 }
 

@@ -12,12 +12,15 @@ type Kind string
 
 // The kinds of checks.
 const (
-	TCP  Kind = "tcp"
-	UDP  Kind = "udp"
-	HTTP Kind = "http"
-	DNS  Kind = "dns"
-	SMTP Kind = "smtp"
-	Exec Kind = "exec"
+	TCP      Kind = "tcp"
+	UDP      Kind = "udp"
+	HTTP     Kind = "http"
+	DNS      Kind = "dns"
+	SMTP     Kind = "smtp"
+	MySQL    Kind = "mysql"
+	Postgres Kind = "postgres"
+	Ping     Kind = "ping"
+	Exec     Kind = "exec"
 )
 
 // Limits of a check.
@@ -40,9 +43,14 @@ type Check struct {
 	PassAfter int           // good answers in a row that make a failed service good
 	Grace     time.Duration // of a resource: how long it may take to answer for the first time
 
-	path, virtualHost, caFile, body string // http
-	tls, insecure                   bool
-	status                          []span
+	path, body string // http
+	status     []span
+
+	virtualHost, caFile string // http and databases
+	tls, insecure       bool
+
+	database, query, secret string // databases, with user and expect
+	secrets                 Secrets
 
 	name, record, expect string // dns; expect also for udp
 	helo                 string // smtp
@@ -62,6 +70,9 @@ type span struct{ from, to int }
 
 // Arguments returns the arguments as they were given to [New].
 func (c Check) Arguments() map[string]string { return maps.Clone(c.args) }
+
+// AsksPort reports whether the check asks a port. A ping does not, and of a program it is not known.
+func (c Check) AsksPort() bool { return c.Kind != Exec && c.Kind != Ping }
 
 // WithMark returns the check with a mark for its program, and for all that this starts.
 func (c Check) WithMark(m program.Mark) Check {

@@ -1,4 +1,4 @@
-// Package check asks a service whether it serves: by TCP, HTTP, DNS, SMTP or a program.
+// Package check asks a service whether it serves: by its protocol, a ping or a program.
 //
 // The same checks watch resources and the servers of a virtual server.
 //
@@ -9,6 +9,6 @@
 //
 //	http path=/health port=8080; exec command="pg_isready -q"
 //
-// [Check.Run] returns within the check's timeout, whatever the service does, and reads a bounded
-// amount. All else in the package is pure.
+// [Check.Run] returns within the check's timeout, whatever the service does, and does nothing
+// for which a service would shut this node out. All else in the package is pure.
 package check

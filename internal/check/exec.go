@@ -30,21 +30,7 @@ var shells = []string{"sh", "ash", "bash", "dash", "ksh", "zsh"}
 // A program that touches a hung disk may survive SIGKILL, and hang before its exec, too. The
 // answer does not wait for it.
 func (c Check) askProgram(ctx context.Context, t Target) (string, error) {
-	type result struct {
-		text string
-		err  error
-	}
-	done := make(chan result, 1)
-	go func() {
-		text, err := c.runProgram(ctx, t)
-		done <- result{text, err}
-	}()
-	select {
-	case r := <-done:
-		return r.text, r.err
-	case <-ctx.Done():
-		return "", ctx.Err()
-	}
+	return detached(ctx, func() (string, error) { return c.runProgram(ctx, t) })
 }
 
 func (c Check) runProgram(ctx context.Context, t Target) (string, error) {

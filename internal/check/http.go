@@ -100,7 +100,7 @@ func excerpt(res *http.Response) string {
 	return ""
 }
 
-// tlsConfig is nil for plain HTTP. It reads ca-file each time, so a renewed one counts at once.
+// tlsConfig is nil without TLS. It reads ca-file each time, so a renewed one counts at once.
 func (c Check) tlsConfig(t Target) (*tls.Config, error) {
 	if !c.tls {
 		return nil, nil
@@ -130,7 +130,7 @@ func certificateHint(err error) error {
 	case errors.As(err, &authority):
 		return errors.New("the certificate's authority is unknown; set ca-file to a file that has it")
 	case errors.As(err, &tls.RecordHeaderError{}):
-		return errors.New("the server does not speak TLS on this port")
+		return errNoTLS
 	}
 	return err
 }

@@ -32,8 +32,9 @@ func (c Check) Files() []string {
 // Lacks says what this machine lacks to make the check, or is nil. It runs nothing.
 func (c Check) Lacks() error {
 	if c.Kind != Exec {
-		_, err := c.tlsConfig(Target{})
-		return err
+		_, noAuthority := c.tlsConfig(Target{})
+		_, noPassword := c.password()
+		return cmp.Or(noAuthority, noPassword)
 	}
 	if _, _, err := program.Account(c.user); err != nil {
 		return err

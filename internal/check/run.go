@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/echo"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -19,6 +20,8 @@ const maxText = 300
 
 // unable is an error of the asking side, which says nothing about the service.
 type unable struct{ error }
+
+var errNoPort = unable{errors.New("the check has no port")}
 
 // programs holds one value for each exec check that runs in this process.
 var programs = make(chan struct{}, MaxPrograms)
@@ -46,7 +49,7 @@ func (c Check) Run(ctx context.Context, t Target) Answer {
 		a.Unable, text = true, "cancelled"
 	case ownFault(err):
 		a.Unable, text = true, cause(err)
-	case a.Took >= c.Timeout:
+	case a.Took >= c.Timeout, errors.Is(err, echo.ErrSilent):
 		a.Silent, text = true, "no answer within "+c.Timeout.String()
 	default:
 		a.Silent, text = errors.Is(err, syscall.EHOSTUNREACH) || errors.Is(err, syscall.ENETUNREACH), cause(err)
@@ -57,8 +60,8 @@ func (c Check) Run(ctx context.Context, t Target) Answer {
 
 // Resolve returns the host and port to ask.
 func (c Check) Resolve(t Target) Target {
-	standard := map[Kind]int{HTTP: 80, DNS: 53, SMTP: 25}[c.Kind]
-	if c.tls {
+	standard := map[Kind]int{HTTP: 80, DNS: 53, SMTP: 25, MySQL: 3306, Postgres: 5432}[c.Kind]
+	if c.Kind == HTTP && c.tls {
 		standard = 443
 	}
 	return Target{Host: cmp.Or(c.Host, t.Host, "127.0.0.1"), Port: cmp.Or(c.Port, t.Port, standard)}
@@ -76,6 +79,8 @@ func (c Check) question(t Target) string {
 		return fmt.Sprintf("dns %s %s at %s", c.record, c.name, t.address())
 	case Exec:
 		return "exec " + c.argv[0]
+	case Ping:
+		return "ping " + t.Host
 	}
 	return string(c.Kind) + " " + t.address()
 }
@@ -90,16 +95,41 @@ func (c Check) ask(ctx context.Context, t Target) (string, error) {
 		return c.askUDP(ctx, t)
 	case SMTP:
 		return c.askSMTP(ctx, t)
+	case MySQL:
+		return c.askMySQL(ctx, t)
+	case Postgres:
+		return c.askPostgres(ctx, t)
+	case Ping:
+		return askPing(ctx, t)
 	case Exec:
 		return c.askProgram(ctx, t)
 	}
-	return converse(ctx, "tcp", t, func(net.Conn) (string, error) { return "connected", nil })
+	return askTCP(ctx, t)
+}
+
+// detached returns what ask returns, or leaves it to itself when ctx ends.
+func detached(ctx context.Context, ask func() (string, error)) (string, error) {
+	type result struct {
+		text string
+		err  error
+	}
+	done := make(chan result, 1)
+	go func() {
+		text, err := ask()
+		done <- result{text, err}
+	}()
+	select {
+	case r := <-done:
+		return r.text, r.err
+	case <-ctx.Done():
+		return "", ctx.Err()
+	}
 }
 
 // converse runs talk on a new connection, which is closed when ctx ends.
 func converse(ctx context.Context, network string, t Target, talk func(net.Conn) (string, error)) (string, error) {
 	if t.Port == 0 {
-		return "", unable{errors.New("the check has no port")}
+		return "", errNoPort
 	}
 	conn, err := (&net.Dialer{KeepAlive: -1}).DialContext(ctx, network, t.address())
 	if err != nil {

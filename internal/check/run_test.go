@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"io"
 	"log"
@@ -28,11 +29,19 @@ func expect(t *testing.T, at net.Addr, text, want string) {
 	if !strings.Contains(text, "timeout=") {
 		text += " timeout=1m"
 	}
-	a := parseOne(t, text).Run(t.Context(), Target{})
+	a := parseOne(t, text).WithSecrets(secrets).Run(t.Context(), Target{})
 	got := map[[2]bool]string{{true, false}: "ok", {false, false}: "failed", {false, true}: "unable"}[[2]bool{a.OK, a.Unable}]
 	if verdict, part, _ := strings.Cut(want, ": "); got != verdict || !strings.Contains(a.Text, part) {
 		t.Errorf("%s:\n got %s: %s\nwant %s", text, got, a.Text, want)
 	}
+}
+
+// secrets are their own names, but for one.
+func secrets(name string) (string, error) {
+	if name == "missing" {
+		return "", errors.New("no such secret")
+	}
+	return name, nil
 }
 
 // listen serves each connection with talk.
@@ -53,7 +62,7 @@ func listen(t *testing.T, talk func(net.Conn)) net.Listener {
 func TestServerThatNeverAnswers(t *testing.T) {
 	l := listen(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })
 	expect(t, l.Addr(), "tcp", "ok: connected")
-	for _, text := range []string{"http", "http tls=true", "smtp"} {
+	for _, text := range []string{"http", "http tls=true", "smtp", "mysql", "postgres", "postgres user=a", "postgres tls=true"} {
 		expect(t, l.Addr(), text+" timeout=50ms", "failed: no answer within 50ms")
 	}
 	l.Close()

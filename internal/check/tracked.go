@@ -61,6 +61,9 @@ func NewTracked(params map[string]string) (Tracked, []Problem) {
 	for _, p := range problems {
 		r.wrong(parameter, "%s", p.Text)
 	}
+	if kind == Ping && args["address"] == "" {
+		r.wrong("ask", `a ping needs an address, as in ask = "ping address=10.0.0.1"`)
+	}
 	return t, r.problems
 }
 

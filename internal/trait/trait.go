@@ -14,6 +14,7 @@ const (
 	Database                 // replicates from one primary, and sets node attributes that begin with its name
 	Process                  // runs the command line in its parameter command
 	Unit                     // runs a systemd unit or an init script
+	NodeTest                 // only tests its node, and keeps the result in a node attribute
 
 	OneSuccessor    // a Database whose primary chooses the one replica that confirms its commits
 	AsksAllReplicas // a Database whose next primary must reach every replica
@@ -35,6 +36,8 @@ var byAgent = map[[2]string]Set{
 	{"holdfast", "postgres"}:       Database | OneSuccessor,
 	{"holdfast", "mariadb"}:        Database | AsksAllReplicas,
 	{"holdfast", "process"}:        Process | Interruptible | RestartsOnChange,
+	{"holdfast", "track"}:          NodeTest,
+	{"holdfast", "ping"}:           NodeTest,
 	{"holdfast", "systemd"}:        Unit,
 	{"systemd", ""}:                Unit | Interruptible,
 	{"ocf", "redis"}:               Interruptible | CopiesPrimary,

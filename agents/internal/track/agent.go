@@ -25,23 +25,27 @@ import (
 type Cluster interface {
 	Attribute(node, name string) string
 	SetAttribute(ctx context.Context, node, name, value string) error
+	// RenameAttribute gives an attribute another name on all nodes that have it, at once.
+	RenameAttribute(ctx context.Context, from, to string) error
 }
 
-// Agent runs the tracked scripts of one node.
+// Agent runs the tracked scripts and pings of one node.
 type Agent struct {
-	dir string
-	log hclog.Logger
+	dir     string
+	secrets check.Secrets
+	log     hclog.Logger
 
 	mu      sync.Mutex // guards the fields below, and the records
 	cluster Cluster
-	loops   map[string]*loop // by attribute
-	changed chan struct{}    // closed and replaced when a record changes
+	loops   map[string]*loop       // by resource
+	kept    map[string]*time.Timer // by attribute; see keepAwhile
+	changed chan struct{}          // closed and replaced when a record changes
 	closed  bool
 }
 
 // New makes an agent that keeps its records in dir, which must not outlast the boot.
-func New(dir string, log hclog.Logger) *Agent {
-	return &Agent{dir: dir, log: log, loops: map[string]*loop{}, changed: make(chan struct{})}
+func New(dir string, secrets check.Secrets, log hclog.Logger) *Agent {
+	return &Agent{dir: dir, secrets: secrets, log: log, loops: map[string]*loop{}, kept: map[string]*time.Timer{}, changed: make(chan struct{})}
 }
 
 // Join gives the agent its cluster. Without one it only describes itself and judges parameters.
@@ -56,6 +60,9 @@ func (a *Agent) Close() error {
 	a.mu.Lock()
 	loops := a.loops
 	a.loops, a.closed = nil, true
+	for attribute := range a.kept {
+		a.claim(attribute)
+	}
 	a.mu.Unlock()
 	for _, l := range loops {
 		l.end()
@@ -64,12 +71,9 @@ func (a *Agent) Close() error {
 }
 
 // Check reports the parameters that are wrong on any node.
-func (a *Agent) Check(_ agents.Spec, params map[string]string) (out []agents.Problem) {
-	_, problems := check.NewTracked(params)
-	for _, p := range problems {
-		out = append(out, agents.Problem{Parameter: p.Argument, Text: "parameter " + p.Argument + ": " + p.Text})
-	}
-	return out
+func (a *Agent) Check(spec agents.Spec, params map[string]string) []agents.Problem {
+	_, problems := a.testOf(agents.Request{Agent: spec, Params: params})
+	return problems
 }
 
 // Run carries out one operation.
@@ -79,27 +83,27 @@ func (a *Agent) Run(ctx context.Context, req agents.Request) agents.Result {
 			agents.Start: a.start, agents.Stop: a.stop, agents.Monitor: a.monitor,
 			agents.ValidateAll: func(context.Context, agents.Request) agents.Result { return outcome.OK() },
 		}[req.Action]
-		if r, refused := outcome.Refusal(ctx, req, "a tracked script", op != nil); refused {
+		if r, refused := outcome.Refusal(ctx, req, "a test of the node", op != nil); refused {
 			return r
 		}
 		if problems := a.Check(req.Agent, req.Params); problems != nil {
 			return agents.Refuse(req, problems)
 		}
-		if attributeOf(req) == "" {
+		if nameOf(req) == "" {
 			return outcome.Unnamed()
 		}
 		return op(ctx, req)
 	})
 }
 
-// attributeOf is the resource's name without its instance number, which may change while it runs.
-func attributeOf(req agents.Request) string {
+// nameOf is the resource's name without its instance number, which may change while it runs.
+func nameOf(req agents.Request) string {
 	name, _, _ := strings.Cut(req.Resource, ":")
 	return name
 }
 
 func (a *Agent) recordOf(req agents.Request) record {
-	return record(filepath.Join(a.dir, url.PathEscape(attributeOf(req))+".json"))
+	return record(filepath.Join(a.dir, url.PathEscape(nameOf(req))+".json"))
 }
 
 func (a *Agent) start(ctx context.Context, req agents.Request) agents.Result {
@@ -109,14 +113,14 @@ func (a *Agent) start(ctx context.Context, req agents.Request) agents.Result {
 	if l == nil || !maps.Equal(l.params, req.Params) {
 		var err error
 		if l, err = a.begin(ctx, req); err != nil {
-			return outcome.Of(agents.ErrGeneric, "the tracked script can not be started: %v", err)
+			return outcome.Of(agents.ErrGeneric, "the test can not be started: %v", err)
 		}
 	}
 	select {
 	case <-l.published:
 		return outcome.OK()
 	case <-ctx.Done():
-		return outcome.Cancelled("the cluster has no first result of the tracked script yet")
+		return outcome.Cancelled("the cluster has no first result of the test yet")
 	}
 }
 
@@ -130,8 +134,11 @@ func (a *Agent) begin(ctx context.Context, req agents.Request) (*loop, error) {
 	if a.cluster == nil || a.closed {
 		return nil, errors.New("no daemon runs it")
 	}
-	script, _ := check.NewTracked(req.Params)
-	if err := a.recordOf(req).write(verdict{Result: script.Initial}); err != nil {
+	t, _ := a.testOf(req)
+	if a.claim(t.attribute) && t.initial != "" {
+		t.initial = a.cluster.Attribute(req.Node, t.attribute)
+	}
+	if err := a.recordOf(req).write(verdict{Result: t.initial}); err != nil {
 		return nil, err
 	}
 	l, _, err := a.resume(req)
@@ -144,18 +151,18 @@ func (a *Agent) resume(req agents.Request) (*loop, verdict, error) {
 	if err != nil {
 		return nil, v, err
 	}
-	script, problems := check.NewTracked(req.Params)
-	if name := attributeOf(req); a.loops[name] == nil && a.cluster != nil && !a.closed && problems == nil {
-		a.loops[name] = a.newLoop(req, script, v)
+	t, problems := a.testOf(req)
+	if name := nameOf(req); a.loops[name] == nil && a.cluster != nil && !a.closed && problems == nil {
+		a.loops[name] = a.newLoop(req, t, v)
 	}
-	return a.loops[attributeOf(req)], v, nil
+	return a.loops[nameOf(req)], v, nil
 }
 
 // halt removes the record and ends the runs with all that they have started. It reports whether there was a record.
 func (a *Agent) halt(ctx context.Context, req agents.Request) (started bool, err error) {
 	a.mu.Lock()
-	l := a.loops[attributeOf(req)]
-	delete(a.loops, attributeOf(req))
+	l := a.loops[nameOf(req)]
+	delete(a.loops, nameOf(req))
 	err = os.Remove(string(a.recordOf(req)))
 	a.mu.Unlock()
 	if l != nil {
@@ -167,27 +174,60 @@ func (a *Agent) halt(ctx context.Context, req agents.Request) (started bool, err
 	return true, errors.Join(err, a.recordOf(req).family().Kill(ctx))
 }
 
-// withdrawLimit bounds how long a stop tries to delete the attribute.
-const withdrawLimit = 10 * time.Second
+const (
+	withdrawLimit = 10 * time.Second // how long a stop tries to delete the attribute
+	keepLimit     = time.Minute      // how long a result outlasts a stop that a start was to follow
+)
 
 // stop succeeds even if the attribute stays: a node without quorum must be able to stop, or it is fenced.
 func (a *Agent) stop(ctx context.Context, req agents.Request) agents.Result {
-	started, err := a.halt(ctx, req)
-	if err != nil {
-		return outcome.Of(agents.ErrGeneric, "the tracked script can not be stopped: %v", err)
-	}
+	t, _ := a.testOf(req)
 	a.mu.Lock()
 	cluster := a.cluster
+	if l := a.loops[nameOf(req)]; l != nil {
+		t.attribute = l.attribute // the parameter may have changed
+	}
 	a.mu.Unlock()
-	if name := attributeOf(req); cluster != nil && (started || cluster.Attribute(req.Node, name) != "") {
+	started, err := a.halt(ctx, req)
+	switch {
+	case err != nil:
+		return outcome.Of(agents.ErrGeneric, "the test can not be stopped: %v", err)
+	case cluster == nil || !started && cluster.Attribute(req.Node, t.attribute) == "":
+	case req.Returns:
+		a.keepAwhile(cluster, req.Node, t.attribute)
+	default:
 		deadline, _ := ctx.Deadline()
-		ctx, cancel := context.WithTimeout(ctx, min(withdrawLimit, time.Until(deadline)/2))
-		defer cancel()
-		if err := cluster.SetAttribute(ctx, req.Node, name, ""); err != nil {
-			a.log.Warn("the result of a stopped script could not be deleted", "resource", name, "error", err)
-		}
+		a.withdraw(ctx, cluster, req.Node, t.attribute, min(withdrawLimit, time.Until(deadline)/2))
 	}
 	return outcome.OK()
+}
+
+// keepAwhile leaves a result in force across a restart, and withdraws it if the start does not come.
+func (a *Agent) keepAwhile(cluster Cluster, node, attribute string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.claim(attribute); !a.closed {
+		a.kept[attribute] = time.AfterFunc(keepLimit, func() { a.withdraw(context.Background(), cluster, node, attribute, withdrawLimit) })
+	}
+}
+
+// claim ends the wait of a kept result, and reports whether that is still in force. a.mu is held.
+func (a *Agent) claim(attribute string) bool {
+	timer := a.kept[attribute]
+	delete(a.kept, attribute)
+	return timer != nil && timer.Stop()
+}
+
+func (a *Agent) withdraw(ctx context.Context, cluster Cluster, node, attribute string, limit time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	var err error
+	if cluster.Attribute(node, waiting(attribute)) != "" {
+		err = cluster.SetAttribute(ctx, node, waiting(attribute), "")
+	}
+	if err = errors.Join(err, cluster.SetAttribute(ctx, node, attribute, "")); err != nil {
+		a.log.Warn("the result of a stopped test could not be deleted", "attribute", attribute, "error", err)
+	}
 }
 
 func (a *Agent) monitor(_ context.Context, req agents.Request) agents.Result {
@@ -199,16 +239,15 @@ func (a *Agent) monitor(_ context.Context, req agents.Request) agents.Result {
 
 // look is the monitor's answer. a.mu is held.
 func (a *Agent) look(req agents.Request) agents.Result {
-	script, _ := check.NewTracked(req.Params)
-	switch _, v, err := a.resume(req); {
+	_, v, err := a.resume(req)
+	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return outcome.Of(agents.NotRunning, "")
 	case err != nil:
-		return outcome.Of(agents.ErrGeneric, "the record of the tracked script can not be read: %v", err)
-	case script.Reports && v.Why != "":
-		return outcome.Of(agents.Degraded, "the tracked script fails: %s", v.Why)
+		return outcome.Of(agents.ErrGeneric, "the record of the test can not be read: %v", err)
 	}
-	return outcome.OK()
+	t, _ := a.testOf(req)
+	return t.judge(v)
 }
 
 // Watch tells when the monitor's code changes, and at once if it is not "ok".
@@ -219,7 +258,7 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 		a.mu.Unlock()
 		if now.Code != told || now.Code == agents.NotRunning {
 			told = now.Code
-			emit(agents.NewEvent(req.Resource, "%s", cmp.Or(now.Reason, "the tracked script is "+now.Code.String())))
+			emit(agents.NewEvent(req.Resource, "%s", cmp.Or(now.Reason, "the test is "+now.Code.String())))
 		}
 		select {
 		case <-changed:

@@ -48,6 +48,10 @@ func (c *attributes) SetAttribute(_ context.Context, _, name, value string) erro
 	return nil
 }
 
+func (c *attributes) RenameAttribute(ctx context.Context, from, to string) error {
+	return errors.Join(c.SetAttribute(ctx, "", to, c.Attribute("", from)), c.SetAttribute(ctx, "", from, ""))
+}
+
 func newCluster() *attributes {
 	return &attributes{values: map[string]string{}, changes: make(chan string, 1000)}
 }
@@ -65,7 +69,7 @@ func (c *attributes) expect(t *testing.T, want string) {
 }
 
 func joined(t *testing.T, dir string, c Cluster) *Agent {
-	a := New(dir, hclog.NewNullLogger())
+	a := New(dir, nil, hclog.NewNullLogger())
 	a.Join(c)
 	t.Cleanup(func() { _ = a.Close() })
 	return a
@@ -171,7 +175,7 @@ func TestWhatCountsAsFailed(t *testing.T) {
 		"ok": request("quiet", "command", "false", "report", "false"),
 	} {
 		must(t, a, req, agents.Start, "ok")
-		c.expect(t, attributeOf(req)+"=fails")
+		c.expect(t, nameOf(req)+"=fails")
 		must(t, a, req, agents.Monitor, want)
 	}
 }
@@ -253,4 +257,21 @@ func TestNoProcessIsLeft(t *testing.T) {
 	if found, err := a.recordOf(req).family().Members(); len(found) > 0 || err != nil || service.Wait() == nil {
 		t.Errorf("after the stop: %v, %v", found, err)
 	}
+}
+
+func TestARestartKeepsTheResult(t *testing.T) {
+	c := newCluster()
+	a, req := joined(t, t.TempDir(), c), request("chk", "command", "true")
+	must(t, a, req, agents.Start, "ok")
+	c.expect(t, "chk=passes")
+	req.Returns = true
+	must(t, a, req, agents.Stop, "ok")
+	must(t, a, req, agents.Monitor, "not running")
+	req = request("chk", "command", "true again", "initial", "fails", "rise", "100")
+	must(t, a, req, agents.Start, "ok")
+	if len(c.changes) > 0 {
+		t.Errorf("the restart has made the change %s", <-c.changes)
+	}
+	must(t, a, req, agents.Stop, "ok")
+	c.expect(t, "chk=")
 }

@@ -1,5 +1,6 @@
-// Package track is the agent "track": it runs a script or check again and again, as keepalived's vrrp_script does,
-// and keeps the result in the node attribute of the resource's name.
+// Package track has the agents "track" and "ping", which test a node again and again and keep the result in a node attribute.
+//
+// The first runs a script or check, as keepalived's vrrp_script does. The second counts the hosts that answer, as ocf:pacemaker:ping does.
 //
 // The runs are made by the daemon. A started resource has a record in the run directory, which holds its result.
 //
@@ -9,5 +10,6 @@
 //   - A failing script is no failure of the resource: the monitor says "degraded", and nothing is restarted.
 //   - A restart of the daemon changes no result. A run that it breaks off does not count, and the next daemon
 //     goes on from the record at its first monitor or watch.
+//   - Nor does a restart of the resource: its result stands until the new runs contradict it.
 //   - After a stop, no process of the script is left.
 package track

@@ -8,8 +8,11 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/check"
 )
 
-// Metadata describes the parameters, which [check.NewTracked] reads.
-func (a *Agent) Metadata(context.Context, agents.Spec) (*agents.Metadata, error) {
+// Metadata describes the parameters of "ping" or "track".
+func (a *Agent) Metadata(_ context.Context, spec agents.Spec) (*agents.Metadata, error) {
+	if spec.Type == pingType {
+		return pingMetadata(), nil
+	}
 	return &agents.Metadata{
 		Name: "track", Version: "1",
 		Short: "keeps the result of a script in a node attribute",
@@ -27,11 +30,15 @@ func (a *Agent) Metadata(context.Context, agents.Spec) (*agents.Metadata, error)
 			{Name: "report", Type: "boolean", Default: "true", Short: "a failure shows in the status and the health; false where failing is normal on some nodes"},
 			{Name: "tests", Type: "string", Short: "the resources, units or port numbers that it tests, so that a command which stops one can warn"},
 		},
-		Actions: []agents.ActionDef{
-			{Name: string(agents.Start), Timeout: 20 * time.Second},
-			{Name: string(agents.Stop), Timeout: 20 * time.Second},
-			{Name: string(agents.Monitor), Timeout: 20 * time.Second, Interval: 10 * time.Second, Depth: "0"},
-			{Name: string(agents.ValidateAll), Timeout: 5 * time.Second},
-		},
+		Actions: actions(),
 	}, nil
+}
+
+func actions() []agents.ActionDef {
+	return []agents.ActionDef{
+		{Name: string(agents.Start), Timeout: 20 * time.Second},
+		{Name: string(agents.Stop), Timeout: 20 * time.Second},
+		{Name: string(agents.Monitor), Timeout: 20 * time.Second, Interval: 10 * time.Second, Depth: "0"},
+		{Name: string(agents.ValidateAll), Timeout: 5 * time.Second},
+	}
 }

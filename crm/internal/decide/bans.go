@@ -29,6 +29,11 @@ func (d *Decision) tellBans() {
 	for i := range d.Plan.Actions {
 		a := &d.Plan.Actions[i]
 		d.TellExposed(a.Reasons)
+		for _, b := range d.evicted { // for a promoted role the engine names only the scores
+			if Ends(a.Task) && a.Node == b.Node && state.Descendants(b.top)[state.BaseName(a.Resource)] && !slices.Contains(a.Reasons, b.reason()) {
+				a.Reasons = slices.Concat([]policy.Reason{b.reason()}, a.Reasons)
+			}
+		}
 		for _, why := range avoided[state.BaseName(a.Resource)] {
 			if a.Task == policy.TaskStart && !slices.Contains(a.Reasons, why) {
 				a.Reasons = append(slices.Clip(a.Reasons), why)

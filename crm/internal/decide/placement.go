@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/reach"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -28,8 +29,10 @@ var precedence = []struct {
 	{[]finding.Code{fault.SecretMissing, fault.CannotStart}, "unfit"},
 	{[]finding.Code{PromotionFails}, ruleFailedTooOften},
 	{[]finding.Code{Displaces}, RuleUntried},
+	{[]finding.Code{NotReached}, "reaches"},
 	{[]finding.Code{fault.DropsClients, fault.ServesNobody}, "firewall"},
 	{[]finding.Code{Flaps}, ruleFailedTooOften},
+	{[]finding.Code{reachUnproven}, "reaches"},
 }
 
 // cost is the most that a ban may do to the plan.
@@ -42,7 +45,7 @@ const (
 	costsAnything             // so may the resource itself
 )
 
-// ban keeps a top-level resource, or for [PromotionFails] its promoted role, off a node.
+// ban keeps a top-level resource, or only its promoted role, off a node.
 type ban struct {
 	Unfit
 	rule string
@@ -58,7 +61,7 @@ func (b ban) reason() policy.Reason {
 
 func (b ban) constraint() policy.Constraint {
 	l := &policy.Location{ID: b.id(), Resource: b.top.ID, Node: b.Node, Score: "-INFINITY"}
-	if b.Why == PromotionFails {
+	if b.Why == PromotionFails || (b.Why == NotReached || b.Why == reachUnproven) && promotable(b.top) {
 		l.Role = string(policy.RolePromoted)
 	}
 	return policy.Constraint{Location: l}
@@ -69,6 +72,7 @@ type placer struct {
 	*Decision
 	s       *state.State
 	unfit   []Unfit
+	needs   []reach.Need
 	tops    TopIndex
 	related Relations
 	tried   map[string]bool // bans, by id
@@ -76,10 +80,11 @@ type placer struct {
 
 // placeAround changes the plan so that it avoids unfit nodes.
 func (d *Decision) placeAround(s *state.State, unfit []Unfit) error {
-	if len(unfit) == 0 && len(s.FailingApart()) == 0 {
+	needs := doubtfulNeeds(s)
+	if len(unfit)+len(needs) == 0 && len(s.FailingApart()) == 0 {
 		return nil
 	}
-	p := &placer{Decision: d, s: s, unfit: unfit, tops: TopsOf(d.Input.Config), tried: map[string]bool{}}
+	p := &placer{Decision: d, s: s, unfit: unfit, needs: needs, tops: TopsOf(d.Input.Config), tried: map[string]bool{}}
 	if p.goesAhead() {
 		return nil
 	}
@@ -115,8 +120,13 @@ func (p *placer) goesAhead() bool {
 // bans returns those for some causes that apply to the plan and were not tried.
 func (p *placer) bans(why []finding.Code, rule string) (out []ban) {
 	unfit := p.unfit
-	if why[0] == Displaces {
+	switch why[0] {
+	case Displaces:
 		unfit = displacing(p.s, p.Input.Config, p.Plan)
+	case NotReached:
+		unfit = p.cutOff()
+	case reachUnproven:
+		unfit = p.unproven()
 	}
 	var weigh func(ban) (cost, bool)
 	listed := map[string]bool{}
@@ -145,12 +155,16 @@ func (p *placer) scale() func(ban) (cost, bool) {
 			return costsAnything, true
 		case b.Why == PromotionFails:
 			return costsOthers, passesOver(p.s, p.Plan, b.Resource, b.Node)
+		case b.Why == NotReached:
+			return costsAMove, true
 		case unfenceable:
 			return costsNothing, false
 		case b.Why == Flaps:
 			return costsAMove, true
 		case sent[set], b.top.Class == "stonith":
 			return costsNothing, false
+		case b.Why == reachUnproven:
+			return costsNothing, true
 		case useless[set] && running[TopOn{b.top, b.Node}] && slices.Contains(fault.Objections, b.Why):
 			return costsAMove, true
 		}
@@ -229,6 +243,8 @@ func (p *placer) try(bans []ban) error {
 		for _, b := range bans {
 			if p.Decision.bans[b.id()] = b.reason(); b.cost == costsNothing && placed[TopOn{b.top, b.Node}] {
 				p.diverted = append(p.diverted, b)
+			} else if b.Why == NotReached && placed[TopOn{b.top, b.Node}] {
+				p.evicted = append(p.evicted, b)
 			}
 		}
 		p.Input.Config, p.Plan = &config, plan

@@ -57,7 +57,7 @@ func TestATrackedScriptThatIsMissing(t *testing.T) {
 		`SCRIPT=/no/such/script.sh`:                          false,
 		``:                                                   false,
 	} {
-		if a, found := lacksTrackedScript("chk:0", agents.Spec{Class: agents.BuiltIn, Type: "process"}, map[string]string{"environment": environment}); found != want {
+		if a, found := new(Machine).lacksTrackedScript("chk:0", agents.Spec{Class: agents.BuiltIn, Type: "process"}, map[string]string{"environment": environment}); found != want {
 			t.Errorf("%s: %+v", environment, a)
 		}
 	}

@@ -121,7 +121,7 @@ func (m Machine) validate(ctx context.Context, q Question) Answer {
 			}
 			return taken
 		}
-		if lacks, found := lacksTrackedScript(q.Resource, q.Agent, params); found {
+		if lacks, found := m.lacksTrackedScript(q.Resource, q.Agent, params); found {
 			return lacks
 		}
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
-	"github.com/holdfast-ha/holdfast/crm/internal/service/track"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/internal/trait"
@@ -32,7 +31,7 @@ var systemFolders = []string{"/usr", "/bin", "/sbin"}
 func mayBring(before []*policy.Resource, paths []string) bool {
 	return slices.ContainsFunc(before, func(r *policy.Resource) bool {
 		switch {
-		case (trait.Address | trait.Balancer).Of(r), r.Class == agents.BuiltIn && r.Type == track.Agent.Type:
+		case (trait.Address | trait.Balancer | trait.NodeTest).Of(r):
 			return false
 		case len(paths) == 0:
 			return true
@@ -110,10 +109,10 @@ func FindsItsLinks(c *policy.Config, primitive string) bool {
 // service unchecked after a failover, so every node that may run the resource is asked for that.
 
 // checkPrograms answers with the first thing that the node lacks for the checks.
-func (Machine) checkPrograms(_ context.Context, q Question) Answer {
+func (m Machine) checkPrograms(_ context.Context, q Question) Answer {
 	checks, _ := check.Parse(q.Params["checks"]) // the language has read them
 	for _, c := range checks {
-		if err := c.Lacks(); err != nil {
+		if err := c.WithSecrets(m.Secret).Lacks(); err != nil {
 			return Answer{Reason: err.Error()}
 		}
 	}
@@ -137,7 +136,7 @@ func ChecksOf(res *policy.Resource) []check.Check {
 // checksWithFiles are the checks that need a file. One on a file system of the cluster is there only while that
 // is mounted, and is passed over.
 func checksWithFiles(res *policy.Resource, mounts []string) []check.Check {
-	return slices.DeleteFunc(ChecksOf(res), func(c check.Check) bool { return len(c.Files()) == 0 || anyInside(c.Files(), mounts) })
+	return slices.DeleteFunc(ChecksOf(res), func(c check.Check) bool { return len(c.Files()) == 0 && c.Secret() == "" || anyInside(c.Files(), mounts) })
 }
 
 func uncheckedText(resource string) string {

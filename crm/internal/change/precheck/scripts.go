@@ -42,9 +42,9 @@ func Scripts(st *state.State, now time.Time) map[string]map[string]Script {
 
 // lacksTrackedScript finds the program or user of a tracked script missing. Its resource would start, report a
 // failure, and so take the addresses off this node.
-func lacksTrackedScript(resource string, agent agents.Spec, params map[string]string) (a Answer, found bool) {
+func (m Machine) lacksTrackedScript(resource string, agent agents.Spec, params map[string]string) (a Answer, found bool) {
 	if script, _ := track.Read(state.BaseName(resource), agent, params); script.Kind != "" {
-		if err := script.Lacks(); err != nil {
+		if err := script.WithSecrets(m.Secret).Lacks(); err != nil {
 			return Answer{Status: agents.Done, Code: agents.ErrInstalled, Lasting: true, Reason: "the tracked script can not be run, and would count as failed: " + err.Error()}, true
 		}
 	}

@@ -33,7 +33,7 @@ func Trial(resource, checks string, targets ...check.Target) Question {
 }
 
 // runChecks answers a Trial.
-func (Machine) runChecks(ctx context.Context, q Question) Answer {
+func (m Machine) runChecks(ctx context.Context, q Question) Answer {
 	checks, err := check.Parse(q.Params["checks"])
 	if err != nil {
 		return Answer{Status: agents.Done, Code: agents.ErrConfigured, Reason: err.Error()}
@@ -44,7 +44,9 @@ func (Machine) runChecks(ctx context.Context, q Question) Answer {
 	for i := range answers {
 		host, text, _ := net.SplitHostPort(targets[i/len(checks)])
 		port, _ := strconv.Atoi(text)
-		asked.Go(func() { answers[i] = checks[i%len(checks)].Run(ctx, check.Target{Host: host, Port: port}) })
+		asked.Go(func() {
+			answers[i] = checks[i%len(checks)].WithSecrets(m.Secret).Run(ctx, check.Target{Host: host, Port: port})
+		})
 	}
 	asked.Wait()
 	return Answer{Checks: answers}

@@ -104,9 +104,9 @@ func clientNetwork(c *config) finding.List {
 		}
 		for _, vip := range c.primitives {
 			network, ok := vip.network()
-			if ok && network.Addr().String() == lb.params["address"] && c.heardOutside(network) &&
+			if ok && network.Addr().String() == lb.params["address"] && c.heardOutside(network) && !c.mustReach(vip.top, lb.top) &&
 				!slices.ContainsFunc(slices.Concat(c.attributeLocations(vip.top), c.attributeLocations(lb.top)), testsNetwork) {
-				return finding.List{lb.warn("the cluster has a network other than that of %s, so a director that is cut off from the clients only keeps the address; add a test of the clients' network", network.Addr())}
+				return finding.List{lb.warn("the cluster has a network other than that of %s, so a director that is cut off from the clients only keeps the address; add reaches = [ROUTER]", network.Addr())}
 			}
 		}
 	}

@@ -192,5 +192,5 @@ func (c *config) waitingFor(resource string) map[string]bool {
 // tracked scripts and notify scripts.
 func (p *primitive) isService() bool {
 	notifies := p.is(trait.Process) && strings.HasPrefix(p.params["environment"], "MASTER=")
-	return !notifies && !p.is(trait.Address|trait.Balancer) && p.spec() != track.Agent
+	return !notifies && !p.is(trait.Address|trait.Balancer|trait.NodeTest)
 }

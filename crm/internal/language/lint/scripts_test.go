@@ -32,6 +32,7 @@ resource "vip" "side" {
 }
 `
 	const sticky = "defaults \"resource\" { resource-stickiness = 100 }\n"
+	const itself = "only addresses of the cluster"
 	const addsUp, cutOff = `of "side" counts for "front"`, "cut off from the clients only"
 	const outweighs, script = `"front" is 2000 in all`, "resource \"process\" \"chk\" {\ncommand = \"/bin/loop\"\nclone {}\n}\n"
 	held := strings.Replace(text, "stickiness = 0", "stickiness = 1000", 1) + script
@@ -41,6 +42,8 @@ resource "vip" "side" {
 		"two links":               {text, "10.0.0.11:7413 10.0.9.11:7413", cutOff},
 		"a tracked script":        {text + tracked, "10.0.9.11:7413", cutOff},
 		"the manual's test":       {text + strings.Replace(tracked, "20", "100000", 1), "10.0.9.11:7413", ""},
+		"reaches":                 {strings.Replace(text, "meta {", "reaches = [\"10.0.0.1\"]\nmeta {", 1), "10.0.9.11:7413", ""},
+		"only its own addresses":  {strings.Replace(text, "meta {", "reaches = [\"10.0.0.100\", \"10.0.9.11\"]\nmeta {", 1), "10.0.9.11:7413", itself},
 		"a ping":                  {text + strings.Replace(tracked, "chk", "pingd", 1), "10.0.9.11:7413", ""},
 		"stickiness alone":        {text + sticky, "", ""},
 		"stickiness and a weight": {text + sticky + tracked, "", addsUp},
@@ -50,7 +53,7 @@ resource "vip" "side" {
 		"as advised":              {strings.Replace(text, "with =", "meta { resource-stickiness = 0 }\nwith =", 1) + sticky + tracked, "", ""},
 	} {
 		_, found := decodeText(c.text, config.Options{NodeAddresses: map[string][]string{"n1": strings.Fields(c.links)}})
-		for _, advice := range []string{addsUp, cutOff, outweighs} {
+		for _, advice := range []string{addsUp, cutOff, outweighs, itself} {
 			if found.HasErrors() || strings.Contains(fmt.Sprint(found), advice) != (advice == c.want) {
 				t.Errorf("%s: %v", name, found)
 			}

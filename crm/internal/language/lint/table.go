@@ -30,6 +30,7 @@ const (
 	OtherAddress           finding.Code = "other-node-address"
 	OtherCluster           finding.Code = "other-cluster"
 	CheckWithoutPort       finding.Code = "check-without-port"
+	BareCheck              finding.Code = "check-without-protocol"
 	QuorumWithoutTimeout   finding.Code = "server-quorum-without-timeout"
 	StickinessAddsUp       finding.Code = "stickiness-adds-up"
 	ScriptOutweighed       finding.Code = "script-outweighed"
@@ -192,6 +193,12 @@ var table = []lint{
 		"Write the port into the check.",
 	},
 	{
+		BareCheck, "Check without the protocol", advice, bareChecks,
+		"A tcp check asks a database or a mail server, and passes while that refuses all clients. It resets its connection before the server sees it, but a busy node or a proxy may complete it. " +
+			"MySQL and MariaDB count each such connection, and block the node and its masqueraded clients at max_connect_errors. That case stands in the status.",
+		`Write check "mysql", "postgres" or "smtp". None of them needs a login. FLUSH HOSTS on the server ends a block.`,
+	},
+	{
 		QuorumWithoutTimeout, "Quorum without failure-timeout", advice, serverQuorums,
 		"Outages of the servers count as failures of the virtual server, and ban it from one node after the other.",
 		"Add a failure-timeout to its meta block.",
@@ -207,9 +214,9 @@ var table = []lint{
 		"Raise the score of the script's location, or lower the preference or the stickiness.",
 	},
 	{
-		ClientNetwork, "Clients' network not tested", advice, clientNetwork,
+		ClientNetwork, "Clients' network not tested", advice, all(clientNetwork, ownReaches),
 		"The cluster has another network than the clients'. A director that is cut off from the clients only, and has a carrier, keeps the address.",
-		`Test the clients' network, and the servers' if that is another: see "A node that is cut off from the clients" in the manual's page on keepalived.`,
+		`Write reaches = ["10.0.0.1"] into the group, with the clients' router, and a machine of the servers' network if that is another. The cluster's own addresses prove nothing.`,
 	},
 	{
 		ServiceUnderScript, "Service under a tracked script", advice, trackedServices,

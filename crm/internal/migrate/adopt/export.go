@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/reach"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/fencing/builtin"
@@ -71,6 +72,9 @@ func (s *Survey) surveyExport(st *state.State, d *config.Decoded, old *snapshot)
 		} else if r.Class == agents.BuiltIn {
 			s.refuse("%s: Pacemaker cannot run the built-in agent %s: change to an OCF agent first", r.ID, r.Type)
 		}
+	}
+	for _, need := range reach.Needs(d.Policy) {
+		s.remark(need.Top.ID, "Pacemaker ignores reaches: add a clone of ocf:pacemaker:ping and a location")
 	}
 	for _, r := range allResources(d.Policy) {
 		for _, set := range r.Params {

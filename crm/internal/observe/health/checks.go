@@ -31,6 +31,7 @@ var checks = []func(*builder){
 	(*builder).riskyOptions,
 	(*builder).dangerousConfiguration,
 	(*builder).stoppedByHand,
+	(*builder).harmfulChecks,
 	(*builder).notConfigured,
 	(*builder).slowDisk,
 	(*builder).missingVoters,
@@ -60,6 +61,7 @@ var checks = []func(*builder){
 	(*builder).unmanagedAndStopped,
 	(*builder).unmanagedAndUnserved,
 	(*builder).nodeTests,
+	(*builder).unreachedAddresses,
 	(*builder).untiedVirtualServers,
 	(*builder).outages, // after all critical checks: it leaves out their resources
 	(*builder).longInterruptions,

@@ -31,6 +31,10 @@ func (b *builder) riskyOptions() {
 	}
 }
 
+func (b *builder) harmfulChecks() {
+	b.found = append(b.found, lint.HarmfulChecks(b.state.Config.Policy)...)
+}
+
 func (b *builder) notConfigured() {
 	switch {
 	case b.state.Config.Version > 0:

@@ -126,7 +126,7 @@ func ListensOn(r *policy.Resource, port int) bool {
 	}
 	for _, op := range r.Operations.List {
 		checks, _ := check.Parse(op.Check()) // the configuration is valid
-		if slices.ContainsFunc(checks, func(c check.Check) bool { return c.Kind != check.Exec && c.Resolve(check.Target{}).Port == port }) {
+		if slices.ContainsFunc(checks, func(c check.Check) bool { return c.AsksPort() && c.Resolve(check.Target{}).Port == port }) {
 			return true
 		}
 	}

@@ -18,10 +18,8 @@ var checkers = map[string]struct {
 	retry int
 }{
 	"TCP_CHECK": {check.TCP, 1}, "HTTP_GET": {check.HTTP, 1}, "SSL_GET": {check.HTTP, 1}, "SMTP_CHECK": {check.SMTP, 1},
-	"DNS_CHECK": {check.DNS, 3}, "MISC_CHECK": {check.Exec, 0}, "PING_CHECK": {check.Exec, 1}, "UDP_CHECK": {check.UDP, 1},
+	"DNS_CHECK": {check.DNS, 3}, "MISC_CHECK": {check.Exec, 0}, "PING_CHECK": {check.Ping, 1}, "UDP_CHECK": {check.UDP, 1},
 }
-
-const pingCommand = `/bin/sh -c 'ping -c 1 "$CHECK_ADDRESS"'`
 
 // checker is one of a server's checkers.
 type checker struct {
@@ -94,6 +92,10 @@ func (t *translator) target(b *block, c checker) {
 		port = t.port(s, t.value(s))
 	}
 	switch {
+	case c.is("PING_CHECK"):
+		if ip != c.server.address.Addr() {
+			b.setText("address", ip.String())
+		}
 	case ip != c.server.address.Addr():
 		b.setText("address", hostPort(netip.AddrPortFrom(ip, port)))
 	case port != 0 && port != c.service.destination(c.server.address).Port():
@@ -115,8 +117,6 @@ func (t *translator) question(b *block, c checker, url *statement) {
 		}
 	case "UDP_CHECK":
 		t.udpQuestion(b, c)
-	case "PING_CHECK":
-		b.setText("command", pingCommand)
 	case "MISC_CHECK":
 		path := c.last("misc_path")
 		if path == nil {

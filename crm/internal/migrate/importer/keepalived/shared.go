@@ -177,6 +177,8 @@ func (c ownCheck) command() string {
 	case check.Exec:
 		words, _ := program.Words(values["command"]) // an error was reported with the checker
 		return shellLine(words)
+	case check.Ping:
+		return "ping -c 1 " + cmp.Or(values["address"], c.server().Addr().String())
 	case check.TCP:
 		host, port := c.server().Addr().String(), cmp.Or(values["port"], fmt.Sprint(c.server().Port()))
 		if other, err := netip.ParseAddrPort(values["address"]); err == nil {
@@ -223,8 +225,7 @@ func (t *translator) commandByServer(commands []ownCheck, servers []realServer) 
 func (t *translator) substitute(lost []ownCheck) *block {
 	b, instead := newBlock("check", string(check.TCP)), "a tcp check only asks whether each server accepts connections"
 	if protocol := lost[0].checker.service.last("protocol"); strings.EqualFold(protocol.word(1), "udp") {
-		b, instead = newBlock("check", string(check.Exec)), "a ping only asks whether each server's machine is up"
-		b.setText("command", pingCommand)
+		b, instead = newBlock("check", string(check.Ping)), "a ping only asks whether each server's machine is up"
 	}
 	for _, c := range lost {
 		t.remark(c.checker.statement, "", "%s of %s is not carried over: not all servers have it. Instead, %s",

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -173,17 +174,17 @@ var FollowsTest = guard.Rule{
 	},
 }
 
-// TestRestarts tells what the restart of a tracked script does to a resource that needs its result. The plan
-// does not show that, because the script's agent deletes the result.
+// TestRestarts tells what the restart of an older import's shell loop does to a resource that needs its result. The plan
+// does not show that the loop deletes its result. The agent "track" keeps it.
 var TestRestarts = guard.Rule{
 	Code: "test-restarts", Level: finding.Ask, On: guard.Apply | guard.Restart, Lists: guard.Notes,
-	Meaning: "A tracked script restarts, and has no passing result for a moment. What may run only where it passes is stopped or moved.",
-	Remedy:  "Put that resource into maintenance during the change. Or make it wait, by an order with first = SCRIPT.start and then = RESOURCE.stop, and leave out initial = \"fails\".",
+	Meaning: "The shell loop of an older import restarts, and has no passing result for a moment. What may run only where it passes is stopped or moved.",
+	Remedy:  "Put that resource into maintenance during the change. A resource of the agent track keeps its result across a restart.",
 	Judge: func(c *guard.Case) {
 		config := c.To.Config.Policy
 		for _, t := range nodetest.All(config) {
 			script, _ := track.Of(state.FindResource(config, t.Name))
-			if !t.Forbids || script.Initial != check.Fails && awaitsStart(config, t) {
+			if !t.Forbids || trait.NodeTest.Of(state.FindResource(config, t.Name)) || script.Initial != check.Fails && awaitsStart(config, t) {
 				continue
 			}
 			managed := slices.DeleteFunc(slices.Clone(c.Running), func(p policy.Placement) bool { return p.Unmanaged })

@@ -1,0 +1,136 @@
+package track
+
+import (
+	"cmp"
+	"context"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
+	"github.com/holdfast-ha/holdfast/agents/internal/params"
+	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/internal/plain"
+)
+
+const (
+	pingType = "ping"
+	maxHosts = 64
+)
+
+// pings is a resource of the agent "ping".
+type pings struct {
+	hosts                         []check.Check
+	attempts, multiplier, failure int
+}
+
+// readPing reads the parameters, which are those of ocf:pacemaker:ping.
+func readPing(values map[string]string) (test, []agents.Problem) {
+	r := params.Reader{Values: values}
+	number := func(name string, fallback, least int) int {
+		n, err := strconv.Atoi(cmp.Or(values[name], strconv.Itoa(fallback)))
+		if err != nil || n < least || n > 1_000_000 {
+			r.Wrong(name, "%q must be a whole number from %d to 1000000", values[name], least)
+		}
+		return n
+	}
+	p := pings{attempts: number("attempts", 3, 1), multiplier: number("multiplier", 1, 1), failure: number("failure_score", 0, 0)}
+	timeout := r.Duration("timeout", 2*time.Second)
+	hosts := strings.Fields(values["host_list"])
+	for _, host := range hosts {
+		c, problems := check.New(check.Ping, map[string]string{"address": host})
+		if c.Timeout = timeout; problems != nil {
+			r.Wrong("host_list", "%q is no address or host name; separate them by blanks", host)
+		}
+		p.hosts = append(p.hosts, c)
+	}
+	t := test{attribute: cmp.Or(values["name"], "pingd"), interval: r.Duration("interval", time.Second), run: p.run, judge: p.judge}
+	if text := values["dampen"]; text != "0" && text != "0s" {
+		t.dampen = r.Duration("dampen", 5*time.Second)
+	}
+	switch {
+	case len(hosts) == 0:
+		r.Missing("host_list", "give the addresses to ping, such as that of the router")
+	case len(hosts) > maxHosts:
+		r.Wrong("host_list", "%d hosts are more than the limit of %d", len(hosts), maxHosts)
+	case p.failure > len(hosts)*p.multiplier:
+		r.Wrong("failure_score", "%d can never be reached: all hosts together give %d", p.failure, len(hosts)*p.multiplier)
+	}
+	if t.interval < check.MinInterval {
+		r.Wrong("interval", "it must be at least %s", check.MinInterval)
+	}
+	if timeout <= 0 {
+		r.Wrong("timeout", "it must be longer than 0")
+	}
+	if strings.ContainsAny(t.attribute, "# \t\n") {
+		r.Wrong("name", "%q cannot be the name of a node attribute", t.attribute)
+	}
+	if strings.TrimSpace(values["options"]) != "" {
+		r.Wrong("options", "this agent runs no program that could take them; leave them out, or use ocf:pacemaker:ping")
+	}
+	return t, r.Problems
+}
+
+// run pings all hosts at once.
+func (p pings) run(ctx context.Context, _ verdict) verdict {
+	answers := make([]check.Answer, len(p.hosts))
+	var all sync.WaitGroup
+	for i, host := range p.hosts {
+		all.Go(func() {
+			for n := 0; n < p.attempts && !answers[i].OK && ctx.Err() == nil; n++ {
+				answers[i] = host.Run(ctx, check.Target{})
+			}
+		})
+	}
+	all.Wait()
+	var silent []string
+	for i, a := range answers {
+		if !a.OK && a.Unable {
+			silent = append(silent, p.hosts[i].Host+" ("+a.Text+")")
+		} else if !a.OK {
+			silent = append(silent, p.hosts[i].Host)
+		}
+	}
+	v := verdict{Result: strconv.Itoa((len(p.hosts) - len(silent)) * p.multiplier)}
+	if silent != nil {
+		v.Why = "no answer from " + plain.Few(silent, 3)
+	}
+	v.answer = cmp.Or(v.Why, "all hosts answer")
+	return v
+}
+
+func (p pings) judge(v verdict) agents.Result {
+	switch score, err := strconv.Atoi(v.Result); {
+	case err != nil: // no run has ended yet
+	case score < p.failure:
+		return outcome.Of(agents.ErrGeneric, "the score %d is below failure_score: %s", score, v.Why)
+	case score == 0:
+		return outcome.Of(agents.Degraded, "%s", v.Why)
+	}
+	return outcome.OK()
+}
+
+func pingMetadata() *agents.Metadata {
+	return &agents.Metadata{
+		Name: pingType, Version: "1",
+		Short: "keeps the number of hosts that answer pings in a node attribute",
+		Long:  "Takes the parameters of ocf:pacemaker:ping. Clone it, and let a location read the attribute. The argument reaches needs neither.",
+		Parameters: []agents.Parameter{
+			{Name: "host_list", Type: "string", Required: true, Short: "addresses or host names, separated by blanks"},
+			{Name: "name", Type: "string", Default: "pingd", Short: "the node attribute"},
+			{Name: "multiplier", Type: "integer", Default: "1", Short: "what each host that answers adds to the attribute"},
+			{Name: "dampen", Type: "time", Default: "5s", Short: "how long a change waits; then the waiting changes of all nodes take effect together"},
+			{Name: "attempts", Type: "integer", Default: "3", Short: "tries in a row after which a host counts as silent"},
+			{Name: "timeout", Type: "time", Default: "2s", Short: "how long one try waits"},
+			{Name: "interval", Type: "time", Default: "1s", Short: "from the beginning of one round to the next; at least 500ms"},
+			{Name: "failure_score", Type: "integer", Short: "the resource fails while the attribute is below this; default: never"},
+			{Name: "options", Type: "string", Deprecated: true, Short: "must be empty, since no ping program runs"},
+			{Name: "pidfile", Type: "string", Deprecated: true, Short: "no effect"},
+			{Name: "use_fping", Type: "string", Deprecated: true, Short: "no effect"},
+			{Name: "debug", Type: "string", Deprecated: true, Short: "no effect"},
+		},
+		Actions: actions(),
+	}
+}

@@ -1,0 +1,94 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/service/reach"
+	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/echo"
+	"github.com/holdfast-ha/holdfast/policy"
+)
+
+const (
+	reachEvery   = time.Second
+	reachTimeout = 900 * time.Millisecond
+)
+
+// runReaches pings the addresses that resources must reach, and keeps this node's results in its attributes.
+func (d *Daemon) runReaches(ctx context.Context) {
+	tick := time.NewTicker(reachEvery)
+	defer tick.Stop()
+	var config *policy.Config
+	var addresses []string
+	tallies := map[string]reach.Tally{}
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		if now := d.machine.State().Config.Policy; now != config {
+			config, addresses = now, reach.Addresses(reach.Needs(now))
+		}
+		// While the log takes nothing, the other nodes' results are out of date too. So all begin to count anew.
+		if rounds := pingAll(ctx, addresses); ctx.Err() != nil || !d.reportReaches(ctx, rounds, tallies) {
+			clear(tallies)
+		}
+	}
+}
+
+// pingAll makes one round.
+func pingAll(ctx context.Context, addresses []string) map[string]reach.Result {
+	ctx, cancel := context.WithTimeout(ctx, reachTimeout)
+	defer cancel()
+	var mu sync.Mutex
+	var pings sync.WaitGroup
+	rounds := map[string]reach.Result{}
+	for _, address := range addresses {
+		pings.Go(func() {
+			result := reach.No
+			if err := echo.Ask(ctx, address); err == nil {
+				result = reach.Yes
+			} else if errors.Is(err, echo.ErrNoSocket) {
+				result = reach.Unable
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			rounds[address] = result
+		})
+	}
+	pings.Wait()
+	return rounds
+}
+
+// reportReaches counts a round, and reports whether the log has this node's results now.
+func (d *Daemon) reportReaches(ctx context.Context, rounds map[string]reach.Result, tallies map[string]reach.Tally) bool {
+	me := d.machine.State().Nodes[d.name]
+	if !d.member.View().Quorum || me == nil || me.Phase != state.PhaseMember {
+		return false
+	}
+	told, due := reach.Reported(me.Attributes), map[string]reach.Result{}
+	for address := range told {
+		due[address] = ""
+	}
+	for address, round := range rounds {
+		t := tallies[address]
+		due[address] = t.Take(round, told[address])
+		tallies[address] = t
+	}
+	maps.DeleteFunc(tallies, func(address string, _ reach.Tally) bool { return rounds[address] == "" })
+	for address, result := range due {
+		if result == told[address] {
+			continue
+		}
+		d.log.Info("the pings of an address have a new result", "address", address, "reached", result)
+		if err := (databaseCluster{d}).SetAttribute(ctx, d.name, reach.Attribute(address), string(result)); err != nil {
+			return false
+		}
+	}
+	return true
+}
