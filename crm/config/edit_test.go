@@ -221,3 +221,20 @@ order "first" {
 		t.Error("what does not exist was deleted")
 	}
 }
+
+func TestATrackedScriptTakesItsLocationAlong(t *testing.T) {
+	location := func(name, when string) string {
+		return "location \"" + name + "\" {\nresource = ip\nrule {\nscore = -INFINITY\nwhen = " + when + "\n}\n}\n"
+	}
+	set := NewSet(Document{Name: "a.hcl", Text: []byte(`resource "vip" "ip" { ip = "10.0.0.9" }
+resource "track" "up" {
+  command = "true"
+  clone {}
+}
+` + location("own", `!defined(node.attr.up) || node.attr.up != "passes"`) + location("mixed", `node.attr.up == "fails" && node.attr.rack == "b"`))})
+	next, told, err := DeleteObject(set, "up")
+	d, _ := Decode(next, Options{NoLints: true})
+	if err != nil || len(told) != 1 || !slices.Equal(d.Names.Constraints, []string{"mixed"}) {
+		t.Errorf("%q are left: %q, %v", d.Names.Constraints, told, err)
+	}
+}

@@ -133,6 +133,9 @@ func DeleteObject(set Set, id string) (Set, []string, error) {
 		}
 		from, to = wholeLines(at.doc.text, at.wrapper.Range())
 	}
+	if at.wrapper == nil {
+		noteResults(at.block, gone)
+	}
 	if at.block.Type == "node" {
 		gone = map[string]bool{nodeMark + id: true}
 	}

@@ -149,6 +149,9 @@ func (s *source) dropIn(p place, gone map[string]bool) (Set, string, bool) {
 			}
 		}
 	}
+	if name := onlyResultRead(p.block, gone); name != "" && len(p.outer) == 0 {
+		return s.dropBlock(p, gone), title + " is deleted: it reads the result of " + name, true
+	}
 	for _, name := range shrink {
 		a := p.block.Body.Attributes[name]
 		if a == nil || !holdsReferences(p) {

@@ -28,7 +28,7 @@ type Decision struct {
 	bans     map[string]policy.Reason // the temporary bans, by id, with their reasons
 	missed   []policy.Blocked         // actions left out because their node cannot be fenced; see avoidUnfenceable
 	diverted []ban                    // bans without which a resource would have started on an unfit node
-	evicted []ban // bans for which a resource leaves a node that is cut off
+	evicted  []ban                    // bans for which a resource leaves a node that is cut off
 
 	devices evidence
 }

@@ -136,7 +136,9 @@ func ChecksOf(res *policy.Resource) []check.Check {
 // checksWithFiles are the checks that need a file. One on a file system of the cluster is there only while that
 // is mounted, and is passed over.
 func checksWithFiles(res *policy.Resource, mounts []string) []check.Check {
-	return slices.DeleteFunc(ChecksOf(res), func(c check.Check) bool { return len(c.Files()) == 0 && c.Secret() == "" || anyInside(c.Files(), mounts) })
+	return slices.DeleteFunc(ChecksOf(res), func(c check.Check) bool {
+		return len(c.Files()) == 0 && c.Secret() == "" || anyInside(c.Files(), mounts)
+	})
 }
 
 func uncheckedText(resource string) string {

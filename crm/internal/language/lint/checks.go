@@ -6,43 +6,29 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/service/track"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/internal/trait"
-	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // kindByPort has the usual ports of the servers whose protocol a check speaks.
 var kindByPort = map[int]check.Kind{3306: check.MySQL, 3307: check.MySQL, 5432: check.Postgres, 25: check.SMTP, 587: check.SMTP}
 
-// bareChecks finds the tcp checks of such ports.
-func bareChecks(c *config) (out finding.List) {
+// harmfulChecks finds the tcp checks for which a server may block the node.
+func harmfulChecks(c *config) (out finding.List) {
 	for _, p := range c.primitives {
-		if port, kind := p.bareCheck(); kind != "" {
-			out = append(out, bareWarning(p, port, kind))
-		}
-	}
-	return out
-}
-
-// HarmfulChecks are the findings of [BareCheck] that stand in the status: those for which a server may block a node.
-func HarmfulChecks(c *policy.Config) (out finding.List) {
-	if c == nil {
-		return nil
-	}
-	for _, p := range index(Input{Config: c}).primitives {
 		if port, kind := p.bareCheck(); kind == check.MySQL {
-			out = append(out, bareWarning(p, port, kind))
+			out = append(out, p.warn("the tcp check of %s on port %d may get the node blocked by MySQL or MariaDB; write mysql in place of tcp", p.ID, port))
 		}
 	}
 	return out
 }
 
-func bareWarning(p *primitive, port int, kind check.Kind) finding.Finding {
-	harm := "passes while the server refuses all clients"
-	if kind == check.MySQL {
-		harm = "may get the node blocked by MySQL or MariaDB"
+// shallowChecks finds the other tcp checks of such ports.
+func shallowChecks(c *config) (out finding.List) {
+	for _, p := range c.primitives {
+		if port, kind := p.bareCheck(); kind != "" && kind != check.MySQL {
+			out = append(out, p.warn("the tcp check of %s on port %d passes while the server refuses all clients; write %s in place of tcp", p.ID, port, kind))
+		}
 	}
-	f := p.warn("the tcp check of %s on port %d %s; write %s in place of tcp", p.ID, port, harm, kind)
-	f.Code = BareCheck
-	return f
+	return out
 }
 
 // bareCheck finds a port that a tcp check asks, and the kind of check that speaks its protocol. MySQL comes first.

@@ -33,7 +33,7 @@ func TestTCPChecksOfServersWithAProtocol(t *testing.T) {
 		if found.HasErrors() || strings.Contains(said, "in place of tcp") != (want != "") || want != "" && !strings.Contains(said, "write "+want) {
 			t.Errorf("%swant the advice %q, got %s", text, want, said)
 		}
-		if stands := lint.HarmfulChecks(d.Policy).Has(lint.BareCheck); stands != (want == "mysql") {
+		if stands := lint.Standing(d.Policy, nil).Has(lint.BareCheck); stands != (want == "mysql") {
 			t.Errorf("%sin the status: %v", text, stands)
 		}
 	}

@@ -193,11 +193,12 @@ var table = []lint{
 		"Write the port into the check.",
 	},
 	{
-		BareCheck, "Check without the protocol", advice, bareChecks,
+		BareCheck, "Check without the protocol", advice | stands, harmfulChecks,
 		"A tcp check asks a database or a mail server, and passes while that refuses all clients. It resets its connection before the server sees it, but a busy node or a proxy may complete it. " +
 			"MySQL and MariaDB count each such connection, and block the node and its masqueraded clients at max_connect_errors. That case stands in the status.",
 		`Write check "mysql", "postgres" or "smtp". None of them needs a login. FLUSH HOSTS on the server ends a block.`,
 	},
+	{BareCheck, "Check without the protocol", advice, shallowChecks, "", ""},
 	{
 		QuorumWithoutTimeout, "Quorum without failure-timeout", advice, serverQuorums,
 		"Outages of the servers count as failures of the virtual server, and ban it from one node after the other.",

@@ -31,7 +31,6 @@ var checks = []func(*builder){
 	(*builder).riskyOptions,
 	(*builder).dangerousConfiguration,
 	(*builder).stoppedByHand,
-	(*builder).harmfulChecks,
 	(*builder).notConfigured,
 	(*builder).slowDisk,
 	(*builder).missingVoters,

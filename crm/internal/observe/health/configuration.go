@@ -31,10 +31,6 @@ func (b *builder) riskyOptions() {
 	}
 }
 
-func (b *builder) harmfulChecks() {
-	b.found = append(b.found, lint.HarmfulChecks(b.state.Config.Policy)...)
-}
-
 func (b *builder) notConfigured() {
 	switch {
 	case b.state.Config.Version > 0:
