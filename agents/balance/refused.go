@@ -109,5 +109,5 @@ func refusing(ctx context.Context, ports []netip.AddrPort) (found []netip.AddrPo
 func refuses(ctx context.Context, at netip.AddrPort) bool {
 	ctx, cancel := context.WithTimeout(ctx, portTimeout)
 	defer cancel()
-	return errors.Is(check.Knock(ctx, at.String()), syscall.ECONNREFUSED)
+	return errors.Is(check.ProbePort(ctx, at.String()), syscall.ECONNREFUSED)
 }

@@ -112,6 +112,9 @@ func (f *fixer) change(r policy.Reason, node string, all ...policy.Reason) Chang
 	case "connection":
 		return Change{Text: "let its connection run: crm explain " + r.Object}
 	case "location":
+		if script := f.failingScript(r.Object, node); script != "" {
+			return Change{Text: "let the tracked script " + script + " run and pass on " + node + ": crm check " + script, do: func(w *imagined) { w.pass(script, node) }}
+		}
 		return Change{Text: "remove location " + r.Object + place(r), do: func(w *imagined) { w.remove(r.Object) }}
 	case "manual-rule":
 		return command(nil, "resource", "clear", r.Object)

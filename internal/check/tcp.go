@@ -9,12 +9,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Knock tries a TCP port. It sends a reset in place of the handshake's last packet, so the service sees no connection.
+// ProbePort tries a TCP port. It sends a reset in place of the handshake's last packet, so the service sees no connection.
 // MariaDB blocks a host that keeps connecting without a login, sshd delays it, and mail servers log it.
 //
 // Linux holds that packet back for some milliseconds when TCP_QUICKACK is off; see tcp(7). A process that is
 // stalled for longer completes the connection after all.
-func Knock(ctx context.Context, address string) error {
+func ProbePort(ctx context.Context, address string) error {
 	dialer := net.Dialer{KeepAlive: -1, Control: func(_, _ string, c syscall.RawConn) error {
 		var err error
 		closed := c.Control(func(fd uintptr) {
@@ -34,5 +34,5 @@ func askTCP(ctx context.Context, t Target) (string, error) {
 	if t.Port == 0 {
 		return "", errNoPort
 	}
-	return "connected", Knock(ctx, t.address())
+	return "connected", ProbePort(ctx, t.address())
 }

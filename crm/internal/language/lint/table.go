@@ -194,8 +194,7 @@ var table = []lint{
 	},
 	{
 		BareCheck, "Check without the protocol", advice | stands, harmfulChecks,
-		"A tcp check asks a database or a mail server, and passes while that refuses all clients. It resets its connection before the server sees it, but a busy node or a proxy may complete it. " +
-			"MySQL and MariaDB count each such connection, and block the node and its masqueraded clients at max_connect_errors. That case stands in the status.",
+		"A tcp check passes while a database or mail server refuses all clients. If a busy node or a proxy completes its connections, MySQL and MariaDB block the node.",
 		`Write check "mysql", "postgres" or "smtp". None of them needs a login. FLUSH HOSTS on the server ends a block.`,
 	},
 	{BareCheck, "Check without the protocol", advice, shallowChecks, "", ""},
@@ -217,7 +216,7 @@ var table = []lint{
 	{
 		ClientNetwork, "Clients' network not tested", advice, all(clientNetwork, ownReaches),
 		"The cluster has another network than the clients'. A director that is cut off from the clients only, and has a carrier, keeps the address.",
-		`Write reaches = ["10.0.0.1"] into the group, with the clients' router, and a machine of the servers' network if that is another. The cluster's own addresses prove nothing.`,
+		`Write reaches = ["10.0.0.1"] into the group, with the clients' router, and a machine of the servers' network if that is another.`,
 	},
 	{
 		ServiceUnderScript, "Service under a tracked script", advice, trackedServices,
