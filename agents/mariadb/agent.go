@@ -3,6 +3,7 @@ package mariadb
 import (
 	"cmp"
 	"context"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -90,6 +91,7 @@ type operation struct {
 
 func (a *Agent) operation(ctx context.Context, req agents.Request, s settings) operation {
 	s.name = replicated.BaseName(req.Resource)
+	s.family.Mark = replicated.MarkOf(filepath.Join(a.cfg.RunDir, s.name))
 	return operation{Request: req, s: a.locate(ctx, s, req.Action), hold: a.holds.Of(s.name), log: a.cfg.Logger.With("resource", req.Resource)}
 }
 

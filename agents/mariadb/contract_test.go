@@ -145,6 +145,21 @@ func TestContract(t *testing.T) {
 				pid, _ = a.look(s)
 			}
 		},
+		Spawn: func(t *testing.T, program string, start func(agents.Request)) {
+			req, s := p.request(t), settings{}
+			bin := filepath.Join(p.dir, req.Resource+".bin") // the server is a wrapper that has started a helper
+			wrapper := "#!/bin/sh\ncase $* in *--server-id=*) " + program + " & esac\nexec " + s.program("mariadbd") + " \"$@\"\n"
+			failed := errors.Join(os.Mkdir(bin, 0o755), os.WriteFile(filepath.Join(bin, "mariadbd"), []byte(wrapper), 0o755))
+			for _, name := range []string{"mariadb", "mariadb-dump", "mariadb-install-db", "mariadb-upgrade"} {
+				failed = errors.Join(failed, os.Symlink(s.program(name), filepath.Join(bin, name)))
+			}
+			if failed != nil {
+				t.Fatal(failed)
+			}
+			req.Params["bin"] = bin
+			start(req)
+		},
+		Successor: func(*testing.T) agents.Agent { return New(a.cfg) },
 		Bad: []contract.Bad{
 			{Names: "data", Params: map[string]string{"data": "mysql"}},
 			{Names: "replication", Params: map[string]string{"replication": "synch"}},

@@ -49,6 +49,7 @@ const loadsCopy = "--skip-networking"
 
 // build makes a new database in the data folder, and loads it through a server that nobody else reaches.
 func (a *Agent) build(ctx context.Context, op operation, o replicated.Owner, n Node) error {
+	o.Mark = op.s.family.Mark
 	if out, err := o.Tell(ctx, op.s.program("mariadb-install-db"), op.s.ownOptions("--datadir="+op.s.data,
 		"--auth-root-authentication-method=socket", "--auth-root-socket-user=root", "--skip-test-db")...); err != nil {
 		return fmt.Errorf("%w (%s)", err, out)

@@ -9,11 +9,12 @@ import (
 	"os/exec"
 	"reflect"
 	"slices"
-	"strings"
+	"time"
 
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
 // A copy takes the definitions and the schema mysql from mariadb-dump, and reads all other rows
@@ -202,14 +203,14 @@ func (s *settings) definitions(ctx context.Context, n Node) (before, after []byt
 }
 
 func (s *settings) dump(ctx context.Context, n Node, what ...string) ([]byte, error) {
-	return client(ctx, s.program("mariadb-dump"), nil, []string{"MYSQL_PWD=" + s.replPass},
+	return s.client(ctx, "mariadb-dump", nil, []string{"MYSQL_PWD=" + s.replPass},
 		append([]string{"--host=" + n.Address, "--port=" + s.port, "--user=" + s.replUser, "--ssl", "--skip-ssl-verify-server-cert", "--single-transaction", largePackets}, what...))
 }
 
 // feed runs a dump on this node's server. Without its options, the client would remove comments and
 // carriage returns from triggers.
 func (s *settings) feed(ctx context.Context, dump []byte) error {
-	_, err := client(ctx, s.program("mariadb"), dump, nil, s.asRoot("--comments", "--binary-mode", largePackets))
+	_, err := s.client(ctx, "mariadb", dump, nil, s.asRoot("--comments", "--binary-mode", largePackets))
 	return err
 }
 
@@ -217,13 +218,19 @@ func (s *settings) feed(ctx context.Context, dump []byte) error {
 var largePackets = fmt.Sprint("--max-allowed-packet=", maxPacket)
 
 // client runs one of MariaDB's client programs, and returns its output.
-func client(ctx context.Context, program string, input []byte, env, options []string) ([]byte, error) {
-	cmd := exec.CommandContext(ctx, program, append([]string{"--no-defaults"}, options...)...)
-	var said strings.Builder
-	cmd.Env, cmd.Stdin, cmd.Stderr = append(env, "PATH=/usr/bin:/bin"), bytes.NewReader(input), &said
-	out, err := cmd.Output()
+func (s *settings) client(ctx context.Context, name string, input []byte, env, options []string) ([]byte, error) {
+	cmd := exec.CommandContext(ctx, s.program(name), append([]string{"--no-defaults"}, options...)...)
+	var out, said bytes.Buffer
+	cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr = append(env, "PATH=/usr/bin:/bin"), bytes.NewReader(input), &out, &said
+	cmd.WaitDelay = 2 * time.Second // a stop waits for this call, and only then ends a child that keeps the output open
+	how := program.Ordinary()
+	how.Mark = s.family.Mark
+	err := how.Launch(cmd)
+	if err == nil {
+		err = cmd.Wait()
+	}
 	if err != nil && said.Len() > 0 {
 		err = errors.New(plain.LastLines(said.String(), 1))
 	}
-	return out, err
+	return out.Bytes(), err
 }

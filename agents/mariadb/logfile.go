@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -26,18 +27,16 @@ func (a *Agent) logFiles(s settings) (lasting, spare string) {
 
 // lastOutput is the file that the last server's output went to.
 func (a *Agent) lastOutput(s settings) string {
-	if s.log != "" {
-		return s.log
-	}
-	return logfile.Latest(a.logFiles(s))
+	lasting, spare := a.logFiles(s)
+	return logfile.Latest(cmp.Or(s.log, lasting), spare)
 }
 
 // nextOutput chooses that file for a launch. reopens says that the server could open it by itself, after a rotation.
 func (a *Agent) nextOutput(s settings, o replicated.Owner) (file string, reopens bool, err error) {
-	if s.log != "" {
-		return s.log, false, nil
-	}
 	lasting, spare := a.logFiles(s)
+	if s.log != "" {
+		return logfile.Choose(s.log, spare), false, os.MkdirAll(a.cfg.RunDir, 0o755)
+	}
 	_ = makeFolder(filepath.Dir(lasting), 0o750, o) // without it the spare one is chosen
 	if logfile.Choose(lasting, spare) == spare {
 		return spare, false, os.MkdirAll(a.cfg.RunDir, 0o755)

@@ -111,7 +111,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return err
 	}
 	if pid == 0 {
-		return replicated.Says(agents.NotRunning, "")
+		return replicated.NoServer(op.Request, op.s.family)
 	}
 	c, err := a.local(ctx, op.s)
 	if rootRefused(err) {

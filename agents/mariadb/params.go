@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/params"
+	"github.com/holdfast-ha/holdfast/agents/internal/proc"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 )
 
@@ -25,8 +26,9 @@ const (
 
 // settings are a request's parsed parameters.
 type settings struct {
-	name        string // of the resource, without the number of an instance
-	data        string // "" until [Agent.locate] has found it, as the socket
+	name        string      // of the resource, without the number of an instance
+	family      proc.Family // its processes: the server with all that this has started, and the programs of a copy or an upgrade
+	data        string      // "" until [Agent.locate] has found it, as the socket
 	config      string
 	bin         string // "" is the usual places
 	log         string // "" is the default, see [Agent.logFiles]

@@ -32,10 +32,10 @@ func (a *Agent) bringUp(ctx context.Context, op operation, j *job) error {
 		}
 		a.upgrade(ctx, op, j)
 		return nil
-	case pid != 0: // an earlier daemon was copying
-		if err := a.end(ctx, op.s, 0); err != nil {
-			return err
-		}
+	}
+	// An earlier daemon may have been copying, or a server that died may have left processes.
+	if err := a.end(ctx, op.s, 0); err != nil {
+		return err
 	}
 	op.hold.view.applied.Store(nil)
 	if err := a.awaitData(ctx, op, j); err != nil {

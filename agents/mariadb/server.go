@@ -84,6 +84,7 @@ func (a *Agent) launch(s settings, node string, more ...string) (ended <-chan er
 	log := replicated.LogFromNow(cmp.Or(configured, output))
 	a.holds.Of(s.name).log.Store(&log)
 	a.holds.Of(s.name).killed.Store(false)
+	o.Mark, o.Unit = s.family.Mark, packageUnit
 	return o.Launch(output, s.program("mariadbd"), a.options(s, node, more...)...)
 }
 
@@ -100,8 +101,11 @@ func (a *Agent) shutDown(ctx context.Context, s settings, grace time.Duration) (
 	asked := false
 	for pause := 2 * time.Millisecond; ; pause = min(pause*3/2, 50*time.Millisecond) {
 		pid, err := a.look(s)
-		if err != nil || pid == 0 {
+		if err != nil {
 			return killed, err
+		}
+		if pid == 0 {
+			return killed, s.family.Kill(ctx)
 		}
 		switch {
 		case !asked:

@@ -14,6 +14,12 @@ import (
 // Administrators give mariadb.service a time zone, another allocator (LD_PRELOAD) or options (MYSQLD_OPTS) in drop-ins.
 // The cluster's server takes the unit's place, so it gets them too.
 
+// packageUnit gives a server its limits.
+var packageUnit = program.Unit{
+	Names:    []string{"mariadb.service"},
+	Packaged: "LimitNOFILE=32768 LimitNOFILESoft=32768 LimitMEMLOCK=524288 LimitMEMLOCKSoft=524288 UMask=0007 AmbientCapabilities=cap_ipc_lock",
+}
+
 // environment is a unit's variables.
 type environment map[string]string
 

@@ -76,7 +76,7 @@ func (a *Agent) upgrade(ctx context.Context, op operation, j *job) {
 		return
 	}
 	j.Now(true, "mariadb-upgrade adapts the tables to this version")
-	if _, err := client(ctx, op.s.program("mariadb-upgrade"), nil, nil, op.s.asRoot("--skip-write-binlog", "--silent")); err != nil {
+	if _, err := op.s.client(ctx, "mariadb-upgrade", nil, nil, op.s.asRoot("--skip-write-binlog", "--silent")); err != nil {
 		op.log.Warn("the system tables are not upgraded", "error", err)
 	}
 }

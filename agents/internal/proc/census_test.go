@@ -44,3 +44,13 @@ func share(t *testing.T, asking int) {
 		t.Errorf("we are not among %d processes, or the counter goes on: %t", len(first.All), c.running)
 	}
 }
+
+func BenchmarkCensus(b *testing.B) {
+	for b.Loop() {
+		c, err := Count()
+		if err != nil {
+			b.Fatal(err)
+		}
+		b.ReportMetric(float64(len(c.All)), "processes")
+	}
+}

@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
-// MarkOf is the mark of the server of a data folder, and of the programs that copy or mend that.
-func MarkOf(data string) program.Mark { return program.Mark{Variable: "HOLDFAST_DATA", Value: data} }
+// MarkOf is the mark of a server, and of the programs that copy or mend its data. path is that by which the agent knows the server.
+func MarkOf(path string) program.Mark { return program.Mark{Variable: "HOLDFAST_DATA", Value: path} }
 
 // NoServer is the result of a monitor that finds no server.
 func NoServer(req agents.Request, family proc.Family) error {
