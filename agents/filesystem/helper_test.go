@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/moby/sys/mountinfo"
+	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents"
 )
@@ -103,4 +104,22 @@ func TestServedAs(t *testing.T) {
 			t.Errorf("%s %s is %s %s: %v", c.fstype, c.device, c.kernelType, c.source, got)
 		}
 	}
+}
+
+// The helper mounts a real FUSE file system and ends, as a server does that crashes.
+func TestAFUSEMountWithoutItsServer(t *testing.T) {
+	needRoot(t)
+	if err := unix.Access("/dev/fuse", unix.W_OK); err != nil {
+		t.Skip("left out: needs /dev/fuse:", err)
+	}
+	cfg := Config{HelperDir: t.TempDir()}
+	script := "#!/bin/sh\nexec mount -i -n -t fuse.own -o fd=3,rootmode=40000,user_id=0,group_id=0 \"$1\" \"$2\" 3<>/dev/fuse\n"
+	if err := os.WriteFile(filepath.Join(cfg.HelperDir, "mount.fuse"), []byte(script), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	a, req := New(cfg), tmpfs(t, "device", "pool", "fstype", "fuse.own", "options", "")
+	expectRun(t, a, req, agents.Start, "ok")
+	expectRun(t, a, req, agents.Monitor, "error: pool is mounted on "+req.Params["directory"]+", but its FUSE server has ended")
+	expectRun(t, a, req, agents.Stop, "ok")
+	expectRun(t, a, req, agents.Monitor, "not running")
 }

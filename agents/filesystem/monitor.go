@@ -40,6 +40,9 @@ func (a *Agent) monitor(ctx context.Context, req agents.Request, c config) agent
 		return r
 	}
 	a.traces.see(c, s, top)
+	if c.serverDied(top) {
+		return outcome.Of(agents.ErrGeneric, "%s is mounted on %s, but its FUSE server has ended", c.device, top.Mountpoint)
+	}
 	if req.Interval > 0 {
 		if why := a.hidden.find(c.directory, top); why != "" {
 			r = outcome.Of(agents.Degraded, "%s", why)

@@ -2,9 +2,12 @@ package filesystem
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 	"time"
 
+	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/proc"
@@ -52,4 +55,13 @@ func (c config) endServers(ctx context.Context) error {
 		return fmt.Errorf("%s is not mounted, but what %s has started still runs: %w", c.directory, c.helper, err)
 	}
 	return nil
+}
+
+// serverDied says whether a FUSE mount has lost its server. While one may live it is not asked, since it might hang.
+func (c config) serverDied(m *mountinfo.Info) bool {
+	if !strings.HasPrefix(m.FSType, "fuse") {
+		return false
+	}
+	left, err := c.servers().Members()
+	return err == nil && len(left) == 0 && errors.Is(unix.Statfs(m.Mountpoint, new(unix.Statfs_t)), unix.ENOTCONN)
 }
