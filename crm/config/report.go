@@ -21,6 +21,19 @@ type file struct {
 	name string
 	text []byte
 	body *hclsyntax.Body
+
+	lineStarts []int // made on first use
+}
+
+// startOf is the offset of a line, counted from 1, or the end of the text.
+func (f *file) startOf(line int) int {
+	if f.lineStarts == nil {
+		f.lineStarts = []int{0}
+		for l := range bytes.Lines(f.text) {
+			f.lineStarts = append(f.lineStarts, f.lineStarts[len(f.lineStarts)-1]+len(l))
+		}
+	}
+	return f.lineStarts[min(line, len(f.lineStarts))-1]
 }
 
 // report gathers diagnostics and knows the texts that they point into.
@@ -184,10 +197,7 @@ func posOf(rng hcl.Range) policy.Pos {
 func (r *report) lineRange(p policy.Pos) hcl.Range {
 	rng := hcl.Range{Filename: p.File, Start: hcl.Pos{Line: p.Line, Column: 1}, End: hcl.Pos{Line: p.Line, Column: 1}}
 	if f := r.files[p.File]; f != nil && p.Line > 0 {
-		lines := strings.SplitAfter(string(f.text), "\n")
-		for _, l := range lines[:min(p.Line-1, len(lines))] {
-			rng.Start.Byte += len(l)
-		}
+		rng.Start.Byte = f.startOf(p.Line)
 		text := lineAt(f.text, rng.Start.Byte)
 		blank := len(text) - len(strings.TrimLeft(text, " \t"))
 		rng.Start.Byte += blank

@@ -8,6 +8,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Strictness says which findings refuse a configuration.
@@ -35,8 +37,14 @@ func Diagnostics(set config.Set, dec *config.Decoded, found finding.List, strict
 	if strict.Lenient {
 		before = found
 	}
+	primitives := map[string]policy.Resource{}
+	for _, top := range dec.Policy.Resources {
+		for _, r := range static.Primitives(top) {
+			primitives[r.ID] = r
+		}
+	}
 	for i, f := range finding.Weigh(before, found, strict.Force) {
-		f.At = cmp.Or(f.At, dec.FindParameter(f.Resource, f.Object))
+		f.At = cmp.Or(f.At, static.ParamPos(primitives[f.Resource], f.Object))
 		if at := slices.IndexFunc(dec.Alerts, func(a config.Alert) bool { return a.Name == f.Object }); at >= 0 && f.Code == AlertUndeliverable {
 			f.At = dec.Alerts[at].Pos
 		}

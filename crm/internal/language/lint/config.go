@@ -16,9 +16,10 @@ type config struct {
 	Input
 	old *config // the one in force, or nil; that one's old is itself
 
-	primitives []*primitive                // those that run on nodes: no fence devices, nothing in a bundle
-	byID       map[string]*primitive       //
-	tops       map[string]*policy.Resource // the outermost resources, by their names and those of their primitives
+	primitives []*primitive                            // those that run on nodes: no fence devices, nothing in a bundle
+	byID       map[string]*primitive                   //
+	tops       map[string]*policy.Resource             // the outermost resources, by their names and those of their primitives
+	placing    map[*policy.Resource][]*policy.Location // by the outermost resource
 	mounts     []mount
 	knownTies  *ties
 }
@@ -64,7 +65,10 @@ func index(in Input) *config {
 			}
 		}
 	}
-	c.mounts = mountsOf(c.primitives)
+	c.mounts, c.placing = mountsOf(c.primitives), map[*policy.Resource][]*policy.Location{}
+	for _, l := range c.locations() {
+		c.placing[c.tops[l.Resource]] = append(c.placing[c.tops[l.Resource]], l)
+	}
 	return c
 }
 

@@ -22,8 +22,8 @@ func isWeight(r policy.Rule) bool {
 
 // attributeLocations place a resource, or a part of it, by a node attribute other than the node's name.
 func (c *config) attributeLocations(top *policy.Resource) []*policy.Location {
-	return slices.DeleteFunc(c.locations(), func(l *policy.Location) bool {
-		return c.tops[l.Resource] != top || !slices.ContainsFunc(policy.TestedAttributes(l.Rules...), func(a string) bool { return a != "#uname" })
+	return slices.DeleteFunc(slices.Clone(c.placing[top]), func(l *policy.Location) bool {
+		return !slices.ContainsFunc(policy.TestedAttributes(l.Rules...), func(a string) bool { return a != "#uname" })
 	})
 }
 
@@ -114,8 +114,8 @@ func (c *config) weightsOf(top *policy.Resource) (sum int) {
 // leadOf is by how much a resource prefers its best node to the next.
 func (c *config) leadOf(top *policy.Resource) int {
 	best, next := 0, 0
-	for _, l := range c.locations() {
-		if l.Node != "" && c.tops[l.Resource] == top {
+	for _, l := range c.placing[top] {
+		if l.Node != "" {
 			score := static.Score(l.Score)
 			best, next = max(best, score), max(next, min(best, score))
 		}
@@ -147,15 +147,16 @@ type testedService struct {
 }
 
 func (c *config) testedServices() (out []testedService) {
+	waitingFor := c.waiting()
 	for _, l := range c.locations() {
 		tester := c.testerOf(l)
 		if tester == nil || !slices.ContainsFunc(l.Rules, func(r policy.Rule) bool { return r.Score == "-"+static.Infinity }) {
 			continue
 		}
 		script, isScript := track.Read(tester.ID, tester.spec(), tester.params)
-		declared, held := isScript && !script.IsLoop() && len(script.Tests) > 0, c.waitingFor(l.Resource)
-		for _, p := range c.primitives {
-			if held[p.top.ID] && p.isService() && (!declared || script.TestsResource(&p.Resource)) {
+		declared := isScript && !script.IsLoop() && len(script.Tests) > 0
+		for _, p := range waitingFor(l.Resource) {
+			if p.isService() && (!declared || script.TestsResource(&p.Resource)) {
 				out = append(out, testedService{p.ID, tester.ID, isScript && !script.IsHandWritten()})
 			}
 		}
@@ -163,8 +164,8 @@ func (c *config) testedServices() (out []testedService) {
 	return out
 }
 
-// waitingFor are the outermost resources that cannot start without a resource, with the one that it is a part of.
-func (c *config) waitingFor(resource string) map[string]bool {
+// waiting returns a search for the primitives that cannot start without a resource, with all that it is a part of.
+func (c *config) waiting() func(resource string) []*primitive {
 	top := func(name string) string {
 		if r := c.tops[name]; r != nil {
 			return r.ID
@@ -179,13 +180,19 @@ func (c *config) waitingFor(resource string) map[string]bool {
 			needs[top(o.First)] = append(needs[top(o.First)], top(o.Then))
 		}
 	}
-	held := map[string]bool{}
-	for next := []string{top(resource)}; len(next) > 0; next = next[1:] {
-		if name := next[0]; !held[name] {
-			held[name], next = true, append(next, needs[name]...)
-		}
+	inside := map[string][]*primitive{}
+	for _, p := range c.primitives {
+		inside[p.top.ID] = append(inside[p.top.ID], p)
 	}
-	return held
+	return func(resource string) (out []*primitive) {
+		held := map[string]bool{}
+		for next := []string{top(resource)}; len(next) > 0; next = next[1:] {
+			if name := next[0]; !held[name] {
+				held[name], next, out = true, append(next, needs[name]...), append(out, inside[name]...)
+			}
+		}
+		return out
+	}
 }
 
 // isService leaves out what an import from keepalived puts beside a service: addresses, virtual servers,
