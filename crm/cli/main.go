@@ -71,6 +71,7 @@ func execute(ctx context.Context, a *console.App, root *cobra.Command, args []st
 		if err := refuseLocalCommand(a, cmd); err != nil {
 			return err
 		}
+		endOnInterrupt(a, cmd)
 		return enterDraft(a, cmd)
 	}
 	hadCopy := a.Draft != nil
